@@ -31,9 +31,14 @@ function countFailures(hasFailed) {
   }
 }
 
-window.addEventListener('error', ({ target }) => {
-  if (target instanceof Element && target.hasAttribute('data-needed')) missing.push(target.getAttribute('src') ?? target.getAttribute('href') ?? '');
-}, true);
+window.addEventListener(
+  'error',
+  ({ target }) => {
+    if (target instanceof Element && target.hasAttribute('data-needed'))
+      missing.push(target.getAttribute('src') ?? target.getAttribute('href') ?? '');
+  },
+  true,
+);
 
 window.addEventListener('load', async () => {
   const failures = countFailures(missing.length > 0);

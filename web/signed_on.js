@@ -15,7 +15,12 @@ import { t } from './languages/translate.js';
 function revoke(token) {
   if (!token) return;
   const headers = { 'content-type': 'application/json', authorization: `Bearer ${token}` };
-  fetch(new URL('raftogram.v1.Accounts/Logout', import.meta.url), { method: 'POST', headers, body: '{}', keepalive: true }).catch(() => {});
+  fetch(new URL('raftogram.v1.Accounts/Logout', import.meta.url), {
+    method: 'POST',
+    headers,
+    body: '{}',
+    keepalive: true,
+  }).catch(() => {});
 }
 
 /**
@@ -24,11 +29,25 @@ function revoke(token) {
  * @param {...HTMLElement} choices
  */
 function show(title, why, ...choices) {
-  document.head.append(make('meta', { name: 'viewport', content: 'width=device-width, initial-scale=1' }),
-    ...['style.css', 'accounts/accounts.css'].map((path) => make('link', { rel: 'stylesheet', href: new URL(path, import.meta.url).href })));
-  document.body.replaceChildren(make('main', { class: 'login-screen' },
-    make('dialog', { open: '', 'aria-labelledby': 'login-title', 'aria-describedby': 'login-why' },
-      make('h1', { id: 'login-title' }, title), make('p', { id: 'login-why' }, why), make('form', { class: 'form' }, ...choices))));
+  document.head.append(
+    make('meta', { name: 'viewport', content: 'width=device-width, initial-scale=1' }),
+    ...['style.css', 'accounts/accounts.css'].map((path) =>
+      make('link', { rel: 'stylesheet', href: new URL(path, import.meta.url).href }),
+    ),
+  );
+  document.body.replaceChildren(
+    make(
+      'main',
+      { class: 'login-screen' },
+      make(
+        'dialog',
+        { open: '', 'aria-labelledby': 'login-title', 'aria-describedby': 'login-why' },
+        make('h1', { id: 'login-title' }, title),
+        make('p', { id: 'login-why' }, why),
+        make('form', { class: 'form' }, ...choices),
+      ),
+    ),
+  );
 }
 
 /**
@@ -37,9 +56,18 @@ function show(title, why, ...choices) {
  * @returns {Promise<boolean>}
  */
 function isWanted(userId) {
-  const accept = make('button', { type: 'button', class: 'button' }, t('Log in as {username}', { username: `@${userId}` }));
+  const accept = make(
+    'button',
+    { type: 'button', class: 'button' },
+    t('Log in as {username}', { username: `@${userId}` }),
+  );
   const cancel = make('button', { type: 'button', class: 'button primary' }, t('Cancel'));
-  show(t('Are you {username}?', { username: `@${userId}` }), t('This login did not begin in this tab. If someone sent you the link, cancel: they could read what you write.'), accept, cancel);
+  show(
+    t('Are you {username}?', { username: `@${userId}` }),
+    t('This login did not begin in this tab. If someone sent you the link, cancel: they could read what you write.'),
+    accept,
+    cancel,
+  );
   cancel.focus();
   return new Promise((done) => {
     accept.addEventListener('click', () => done(true));
@@ -62,13 +90,15 @@ async function storeResult() {
   if (!result.token) return t(`|${result.error}`) || result.error || t('The node sent no result.'); // not translated: scripts/languages/reasons.mjs
   if (result.connected) {
     tabNotes.set('connected', result.connected); // the confirmed identity, which has ended the earlier session
-  } else if (isOwn || await isWanted(result.userId)) {
+  } else if (isOwn || (await isWanted(result.userId))) {
     revoke(loadSession()?.token);
   } else {
     revoke(result.token);
     return '';
   }
-  return saveSession(result) ? '' : t('This browser does not let the site store a login. Allow site data and try again.');
+  return saveSession(result)
+    ? ''
+    : t('This browser does not let the site store a login. Allow site data and try again.');
 }
 
 storeResult().then((problem) => {
@@ -78,5 +108,10 @@ storeResult().then((problem) => {
   target.hash = tabNotes.take('returnTo');
   // Without storage, the next document would not learn of the problem.
   if (tabNotes.get('signOnError') === problem) window.location.replace(target);
-  else show(t('Single sign-on failed'), problem, make('a', { class: 'button primary', href: target.href }, t('Back to the chat')));
+  else
+    show(
+      t('Single sign-on failed'),
+      problem,
+      make('a', { class: 'button primary', href: target.href }, t('Back to the chat')),
+    );
 });

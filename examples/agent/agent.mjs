@@ -12,7 +12,9 @@ if (!RAFTOGRAM_URL || !RAFTOGRAM_TOKEN || !OPENAI_BASE_URL || !OPENAI_MODEL) {
 }
 const client = connect(RAFTOGRAM_URL.split(','), { token: RAFTOGRAM_TOKEN });
 let botId = '';
-client.on('identity', ({ subject }) => { botId = subject; });
+client.on('identity', ({ subject }) => {
+  botId = subject;
+});
 
 /** @param {{clientMessageId: string}} message */
 const isNewChat = ({ clientMessageId }) => clientMessageId.startsWith('new-chat:');
@@ -22,14 +24,19 @@ async function contextOf(question) {
   const { channelId, sequence, threadSequence } = question;
   const earlier = [];
   if (threadSequence) {
-    const { value: root } = await client.historyBefore(channelId, { beforeSequence: BigInt(threadSequence) + 1n, current: true }).next();
+    const { value: root } = await client
+      .historyBefore(channelId, { beforeSequence: BigInt(threadSequence) + 1n, current: true })
+      .next();
     if (root?.sequence === threadSequence && !isNewChat(root)) earlier.push(root);
     for await (const reply of client.thread(channelId, threadSequence)) {
       if (reply.sequence === sequence) break;
       if (reply.text && earlier.push(reply) === CONTEXT_MESSAGES_MAX) earlier.shift();
     }
   }
-  return [...earlier, question].map(({ authorId, text }) => ({ role: authorId === botId ? 'assistant' : 'user', content: text }));
+  return [...earlier, question].map(({ authorId, text }) => ({
+    role: authorId === botId ? 'assistant' : 'user',
+    content: text,
+  }));
 }
 
 /** @param {Response} response */
@@ -48,7 +55,10 @@ async function* complete(question) {
   try {
     const response = await fetch(`${OPENAI_BASE_URL.replace(/\/$/, '')}/chat/completions`, {
       method: 'POST',
-      headers: { 'content-type': 'application/json', ...OPENAI_API_KEY && { authorization: `Bearer ${OPENAI_API_KEY}` } },
+      headers: {
+        'content-type': 'application/json',
+        ...(OPENAI_API_KEY && { authorization: `Bearer ${OPENAI_API_KEY}` }),
+      },
       body: JSON.stringify({ model: OPENAI_MODEL, stream: true, messages: await contextOf(question) }),
       signal: AbortSignal.timeout(ANSWER_MS_MAX),
     });

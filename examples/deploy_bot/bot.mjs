@@ -20,18 +20,30 @@ async function request(command) {
   if (!SERVICE.test(service)) return command.answer('Usage: `/deploy SERVICE`, as in `/deploy api`.');
   // A press brings the stored value back, so nobody can change it, and the bot needs no state of its own.
   const value = JSON.stringify({ service, requester: command.userId });
-  return command.say({
-    text: `${command.userId} wants to deploy \`${service}\`. Somebody else must approve.`,
-    buttons: [{ actionId: 'approve', label: 'Approve', value, style: 'PRIMARY' }, { actionId: 'reject', label: 'Reject', value, style: 'DANGER' }],
-  }).catch((error) => {
-    if (!['CHANNEL_ARCHIVED', 'CHANNEL_MOVED', 'CHANNEL_NOT_FOUND', 'CHANNEL_RESTRICTED', 'FORBIDDEN'].includes(error.reason)) throw error;
-    return command.answer('I cannot post here. Add me to the channel, and try again.');
-  });
+  return command
+    .say({
+      text: `${command.userId} wants to deploy \`${service}\`. Somebody else must approve.`,
+      buttons: [
+        { actionId: 'approve', label: 'Approve', value, style: 'PRIMARY' },
+        { actionId: 'reject', label: 'Reject', value, style: 'DANGER' },
+      ],
+    })
+    .catch((error) => {
+      if (
+        !['CHANNEL_ARCHIVED', 'CHANNEL_MOVED', 'CHANNEL_NOT_FOUND', 'CHANNEL_RESTRICTED', 'FORBIDDEN'].includes(
+          error.reason,
+        )
+      )
+        throw error;
+      return command.answer('I cannot post here. Add me to the channel, and try again.');
+    });
 }
 
 /** The message is the record of the decision: it has its buttons only until then. @param {Invocation} press */
 async function currentMessage({ pressedChannelId, sequence }) {
-  const { value } = await client.historyBefore(pressedChannelId, { beforeSequence: BigInt(sequence) + 1n, current: true }).next();
+  const { value } = await client
+    .historyBefore(pressedChannelId, { beforeSequence: BigInt(sequence) + 1n, current: true })
+    .next();
   return value?.sequence === sequence ? value : undefined;
 }
 
@@ -50,10 +62,13 @@ async function decide(press) {
   if (press.actionId === 'reject') return press.update(`${subject}, was rejected by ${press.userId}.`);
   const approved = `${subject}, was approved by ${press.userId}.`;
   await press.update(`${approved} ${UNDER_WAY}`);
-  const outcome = await promisify(execFile)(DEPLOY_COMMAND, [service], { maxBuffer: Infinity }).then(() => 'Deployed.', (error) => {
-    console.error(error);
-    return "The deployment has failed: see the bot's log.";
-  });
+  const outcome = await promisify(execFile)(DEPLOY_COMMAND, [service], { maxBuffer: Infinity }).then(
+    () => 'Deployed.',
+    (error) => {
+      console.error(error);
+      return "The deployment has failed: see the bot's log.";
+    },
+  );
   return press.update(`${approved} ${outcome}`);
 }
 
@@ -73,7 +88,9 @@ const stopping = new AbortController();
 for (const signal of ['SIGINT', 'SIGTERM']) process.once(signal, () => stopping.abort());
 try {
   await client.serve({
-    commands: { deploy: { hint: 'SERVICE', description: 'Deploy a service, once somebody else approves', run: request } },
+    commands: {
+      deploy: { hint: 'SERVICE', description: 'Deploy a service, once somebody else approves', run: request },
+    },
     onPress,
     signal: stopping.signal,
   });

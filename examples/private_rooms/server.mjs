@@ -31,7 +31,8 @@ class HttpError extends Error {
 
 /** @param {import('node:http').IncomingMessage} request */
 async function readForm(request) {
-  if (!(Number(request.headers['content-length']) <= BODY_BYTES_MAX)) throw new HttpError(413, 'The request is too large.');
+  if (!(Number(request.headers['content-length']) <= BODY_BYTES_MAX))
+    throw new HttpError(413, 'The request is too large.');
   const pieces = [];
   for await (const piece of request) pieces.push(piece);
   return new URLSearchParams(Buffer.concat(pieces).toString());
@@ -51,10 +52,13 @@ async function post(request, response) {
   if (request.url === '/token') return { token: signToken(subjectOf(user), 'user') };
   if (request.url !== '/rooms') throw new HttpError(404, 'Not found.');
 
-  const names = [...new Set([user, ...form.get('guests')?.match(/[^\s,]+/g) ?? []])];
+  const names = [...new Set([user, ...(form.get('guests')?.match(/[^\s,]+/g) ?? [])])];
   const unknown = names.find((name) => !passwords.has(name));
   if (unknown) throw new HttpError(400, `There is no user ${unknown}.`);
-  const { channelId } = await client.createPrivateChannel({ name: form.get('room') ?? '', memberIds: names.map(subjectOf) });
+  const { channelId } = await client.createPrivateChannel({
+    name: form.get('room') ?? '',
+    memberIds: names.map(subjectOf),
+  });
   return { channelId };
 }
 
@@ -62,18 +66,23 @@ async function post(request, response) {
 async function readStatic(url) {
   const inPackage = PACKAGE_FILE.exec(url)?.[1];
   const path = inPackage ? join(PACKAGE, inPackage) : join(PUBLIC, url === '/page.js' ? url : 'index.html');
-  const body = await readFile(path).catch(() => { throw new HttpError(404, 'Not found.'); });
+  const body = await readFile(path).catch(() => {
+    throw new HttpError(404, 'Not found.');
+  });
   return { type: extname(path) === '.js' ? 'text/javascript' : 'text/html', body };
 }
 
 createServer(async (request, response) => {
   try {
-    const { type, body } = request.method === 'POST'
-      ? { type: 'application/json', body: JSON.stringify(await post(request, response)) }
-      : await readStatic(request.url ?? '/');
+    const { type, body } =
+      request.method === 'POST'
+        ? { type: 'application/json', body: JSON.stringify(await post(request, response)) }
+        : await readStatic(request.url ?? '/');
     response.writeHead(200, { 'content-type': `${type}; charset=utf-8` }).end(body);
   } catch (/** @type {any} */ error) {
-    response.writeHead(error instanceof HttpError ? error.status : 502, { 'content-type': 'text/plain; charset=utf-8' }).end(error.message);
+    response
+      .writeHead(error instanceof HttpError ? error.status : 502, { 'content-type': 'text/plain; charset=utf-8' })
+      .end(error.message);
   }
 }).listen(PORT, '127.0.0.1', () => {
   for (const [name, password] of passwords) console.log(`${name}: ${password}`);

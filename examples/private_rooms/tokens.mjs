@@ -11,7 +11,9 @@ function loadKey() {
   if (!existsSync(path)) {
     const { privateKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' });
     mkdirSync(`${DIR}/jwt.d`, { recursive: true, mode: 0o700 });
-    writeFileSync(`${DIR}/jwt.d/${KEY_ID}.pem`, createPublicKey(privateKey).export({ type: 'spki', format: 'pem' }), { mode: 0o600 });
+    writeFileSync(`${DIR}/jwt.d/${KEY_ID}.pem`, createPublicKey(privateKey).export({ type: 'spki', format: 'pem' }), {
+      mode: 0o600,
+    });
     writeFileSync(path, privateKey.export({ type: 'pkcs8', format: 'pem' }), { mode: 0o600 });
   }
   return readFileSync(path);

@@ -8,10 +8,11 @@ export const FORMS = ['zero', 'one', 'two', 'few', 'many', 'other'];
 const placeholdersOf = (text) => [...new Set(text.match(/\{\w+\}|[{|}]/g))].sort().join(' ');
 
 /** @type {(entry: Catalog[string] | undefined) => [form: string, text: string][]} Without the empty ones, which are missing. */
-export const formsOf = (entry) => FORMS.flatMap((form) => {
-  const text = (typeof entry === 'string' ? { other: entry } : entry)?.[form];
-  return text ? [[form, text]] : [];
-});
+export const formsOf = (entry) =>
+  FORMS.flatMap((form) => {
+    const text = (typeof entry === 'string' ? { other: entry } : entry)?.[form];
+    return text ? [[form, text]] : [];
+  });
 
 /** @type {(tag: string) => string[]} The plural form of each count up to 199, as LANGUAGE_COUNTS has them. */
 export function formsByCount(tag) {
@@ -27,9 +28,16 @@ export function findProblems(tag, catalog, sources) {
     const forms = new Map(formsOf(catalog[key]));
     const lacking = forms.size === 0 ? [] : (one ? pluralCategories : ['other']).filter((form) => !forms.has(form));
     // A form that is for one number may say it in words.
-    const differing = [...forms].filter(([form, text]) =>
-      placeholdersOf(one && counted.indexOf(form) === counted.lastIndexOf(form) ? `${text}{count}` : text) !== placeholdersOf(other));
-    return [...lacking.map((form) => `${tag}.json: "${key}" lacks the form "${form}"`),
-      ...differing.map(([, text]) => `${tag}.json: "${text}" must have the placeholders of "${other}", and no other {, | or }`)];
+    const differing = [...forms].filter(
+      ([form, text]) =>
+        placeholdersOf(one && counted.indexOf(form) === counted.lastIndexOf(form) ? `${text}{count}` : text) !==
+        placeholdersOf(other),
+    );
+    return [
+      ...lacking.map((form) => `${tag}.json: "${key}" lacks the form "${form}"`),
+      ...differing.map(
+        ([, text]) => `${tag}.json: "${text}" must have the placeholders of "${other}", and no other {, | or }`,
+      ),
+    ];
   });
 }

@@ -6,7 +6,10 @@ import { REASONS } from './reasons.mjs';
 /** @typedef {{description: string, one?: string, other: string}} Source `description` names the files that use it */
 /** @typedef {[other: string, one?: string]} Found */
 
-const ORIGIN = { description: 'Never shown. Say in English who or what has translated this file.', other: 'Extracted from the sources.' };
+const ORIGIN = {
+  description: 'Never shown. Say in English who or what has translated this file.',
+  other: 'Extracted from the sources.',
+};
 const JS_TEXT = String.raw`'((?:[^'\\\n]|\\.)*)'`;
 const JS_CALL = new RegExp(String.raw`(?<![\w$])t(?:n(?:Parts)?\(\s*${JS_TEXT},|(?:Parts)?\()\s*${JS_TEXT}`, 'g');
 const C_TEXT = String.raw`((?:"(?:[^"\\]|\\.)*"\s*)+)`;
@@ -20,25 +23,35 @@ const inCalls = (source, call, toJson) =>
 /** @type {(path: string, source: string) => Found[]} */
 function textsOf(path, source) {
   if (path.endsWith('.c')) return inCalls(source, C_CALL, (literal) => literal.replace(/"\s+"/g, ''));
-  if (path.endsWith('.js')) return inCalls(source, JS_CALL, (literal) => `"${literal.replaceAll("\\'", "'").replaceAll('"', '\\"')}"`);
+  if (path.endsWith('.js'))
+    return inCalls(source, JS_CALL, (literal) => `"${literal.replaceAll("\\'", "'").replaceAll('"', '\\"')}"`);
   const body = source.slice(source.indexOf('<body')).replace(/<noscript>.*/, '');
-  return [...body.matchAll(HTML_TEXT)].map(([, text, value]) => (text ?? value).trim()).filter((text) => /\w/.test(text) && text !== 'raftogram').map((text) => [text]);
+  return [...body.matchAll(HTML_TEXT)]
+    .map(([, text, value]) => (text ?? value).trim())
+    .filter((text) => /\w/.test(text) && text !== 'raftogram')
+    .map((text) => [text]);
 }
 
 /** @type {(root: string, folder: string) => string[]} */
-const filesIn = (root, folder) => readdirSync(join(root, folder), { withFileTypes: true })
-  .flatMap((entry) => (entry.isDirectory() ? filesIn(root, join(folder, entry.name)) : join(folder, entry.name))).sort();
+const filesIn = (root, folder) =>
+  readdirSync(join(root, folder), { withFileTypes: true })
+    .flatMap((entry) => (entry.isDirectory() ? filesIn(root, join(folder, entry.name)) : join(folder, entry.name)))
+    .sort();
 
 /** @type {(root: string) => Map<string, Source>} by key, in the order of the sources */
 export function extract(root) {
-  const paths = ['web', 'node', 'frontends'].flatMap((folder) => filesIn(root, folder)).filter((path) => /^web\/(?!vendor).*\.(js|html)$|\.c$/.test(path));
+  const paths = ['web', 'node', 'frontends']
+    .flatMap((folder) => filesIn(root, folder))
+    .filter((path) => /^web\/(?!vendor).*\.(js|html)$|\.c$/.test(path));
   /** @type {Map<string, Source>} */
   const sources = new Map([['|origin', ORIGIN]]);
-  for (const [reason, other] of Object.entries(REASONS)) sources.set(`|${reason}`, { description: 'web/lib/errors.js', other });
+  for (const [reason, other] of Object.entries(REASONS))
+    sources.set(`|${reason}`, { description: 'web/lib/errors.js', other });
   for (const path of paths) {
     for (const [key, one] of textsOf(path, readFileSync(join(root, path), 'utf8'))) {
       const source = sources.get(key) ?? { description: path, one: one?.split('|')[0], other: key.split('|')[0] };
-      if (!source.one !== !one) throw new Error(`${path}: "${key}" is a plural here or in ${source.description}, but not in both`);
+      if (!source.one !== !one)
+        throw new Error(`${path}: "${key}" is a plural here or in ${source.description}, but not in both`);
       if (!source.description.includes(path)) source.description += ` ${path}`;
       sources.set(key, source);
     }

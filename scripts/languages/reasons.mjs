@@ -42,9 +42,11 @@ export const REASONS = {
   VIEW_CHANGED: 'The app has changed this form in the meantime.',
   VIEW_NOT_FOUND: 'This form is closed or has expired.',
   // The errors of single sign-on have no reasons, so their words are the key.
-  ...Object.fromEntries([
-    'The login has expired, or the browser did not keep its cookie. Log in again.',
-    'This browser did not start this login, or it has expired. Log in again.',
-    'The identity provider cannot be reached. Try again later.',
-  ].map((text) => [text, text])),
+  ...Object.fromEntries(
+    [
+      'The login has expired, or the browser did not keep its cookie. Log in again.',
+      'This browser did not start this login, or it has expired. Log in again.',
+      'The identity provider cannot be reached. Try again later.',
+    ].map((text) => [text, text]),
+  ),
 };

@@ -44,8 +44,9 @@ describe('an unpacked archive', () => {
 
   const ctl = (words, options) => host.sh(`cd /root && raftogramctl ${words} -timeout 30s`, options);
   const start = (name, env) => {
-    nodes[name] = host.start(name, `cd /root/cluster/${name} && exec raftogram -config raftogram.yaml`,
-      { env: { RAFTOGRAM_WEBHOOKS__ALLOWED_HOSTS: `["${receiverHost}"]`, ...env } });
+    nodes[name] = host.start(name, `cd /root/cluster/${name} && exec raftogram -config raftogram.yaml`, {
+      env: { RAFTOGRAM_WEBHOOKS__ALLOWED_HOSTS: `["${receiverHost}"]`, ...env },
+    });
   };
 
   before(async () => {
@@ -58,10 +59,18 @@ describe('an unpacked archive', () => {
     host.unpack(FOLDER);
     // The other names are in DNS. With this nsswitch.conf, glibc alone would find no name.
     host.write('/etc/hosts', '127.0.0.1 localhost\n127.0.0.11 one.test\n127.0.0.12 two.test\n');
-    host.write('/etc/nsswitch.conf', 'hosts: absent [UNAVAIL=return] files dns\npasswd: absent [UNAVAIL=return] files\n');
-    host.write('/usr/lib/ssl/openssl.cnf', 'config_diagnostics = 1\nopenssl_conf = a\n[a]\nproviders = b\n[b]\nfips = c\n[c]\nactivate = 1\n');
+    host.write(
+      '/etc/nsswitch.conf',
+      'hosts: absent [UNAVAIL=return] files dns\npasswd: absent [UNAVAIL=return] files\n',
+    );
+    host.write(
+      '/usr/lib/ssl/openssl.cnf',
+      'config_diagnostics = 1\nopenssl_conf = a\n[a]\nproviders = b\n[b]\nfips = c\n[c]\nactivate = 1\n',
+    );
     await host.sh(`mkdir -p /usr/local/bin && ln -s '${FOLDER}'/bin/* /usr/local/bin/`);
-    await ctl('init -in-place cluster node1=one.test:7101,9101,8101 node2=two.test:7102,9102,8102 node3=three.test:7103,9103,8103');
+    await ctl(
+      'init -in-place cluster node1=one.test:7101,9101,8101 node2=two.test:7102,9102,8102 node3=three.test:7103,9103,8103',
+    );
     host.write(RED_HAT_CAS, authority.pem + host.read('/root/cluster/ca.pem'));
     await manager.ready();
     start('node1', { NOTIFY_SOCKET: '/tmp/notify', WATCHDOG_USEC: '2000000' });
@@ -80,7 +89,10 @@ describe('an unpacked archive', () => {
   test('runs only code of its own, under its own name', () => {
     const code = host.codeOf(nodes.node1);
     assert.ok(code.includes(`${FOLDER}/lib/raftogram/libc.so.6`), code.join());
-    assert.deepEqual(code.filter((path) => !path.startsWith(`${FOLDER}/`)), []);
+    assert.deepEqual(
+      code.filter((path) => !path.startsWith(`${FOLDER}/`)),
+      [],
+    );
     assert.equal(readFileSync(`/proc/${nodes.node1.child.pid}/comm`, 'utf8'), 'raftogram\n');
   });
 
@@ -94,26 +106,40 @@ describe('an unpacked archive', () => {
     assert.match(await ctl("whoami -addr one.test:9101 -ca '~root/cluster/ca.pem'"), /alice/);
   });
 
-  test('trusts the CAs of SSL_CERT_FILE in place of the host\'s', async () => {
+  test("trusts the CAs of SSL_CERT_FILE in place of the host's", async () => {
     host.write('/tmp/other.pem', new Authority(host.scratch, 'other').pem);
     assert.match(await ctl('whoami', { env: { SSL_CERT_FILE: '/tmp/other.pem' }, code: 2 }), /no CA of -ca has signed/);
   });
 
   test('notifies systemd and its watchdog', async () => {
-    await until('the notifications', () => manager.told.some((line) => line.includes('READY=1')) && manager.count('WATCHDOG=1') > 0);
+    await until(
+      'the notifications',
+      () => manager.told.some((line) => line.includes('READY=1')) && manager.count('WATCHDOG=1') > 0,
+    );
   });
 
-  test('delivers a hook to a name in DNS, with the host\'s CAs', async () => {
+  test("delivers a hook to a name in DNS, with the host's CAs", async () => {
     await ctl(`hook add general mirror https://${receiverHost}/in`);
     await ctl("send general 'Hello from anywhere'");
     assert.match((await receiver.received('/in', 1))[0].body, /Hello from anywhere/);
   });
 
   test('imports a zip with names in other encodings, and finds its messages', async () => {
-    const channels = { да: { messages: [said('ann', 1, 'invoice one')] }, café: { messages: [said('ann', 2, 'invoice two')] } };
-    execFileSync('python3', ['-c', ZIP, writeSlack(host.scratch, { users: ['ann'], channels }), host.path('/root/export.zip')]);
+    const channels = {
+      да: { messages: [said('ann', 1, 'invoice one')] },
+      café: { messages: [said('ann', 2, 'invoice two')] },
+    };
+    execFileSync('python3', [
+      '-c',
+      ZIP,
+      writeSlack(host.scratch, { users: ['ann'], channels }),
+      host.path('/root/export.zip'),
+    ]);
     await ctl('import slack export.zip');
-    await until('both hits', async () => /invoice one/.test(await ctl('search invoice')) && /invoice two/.test(await ctl('search invoice')));
+    await until(
+      'both hits',
+      async () => /invoice one/.test(await ctl('search invoice')) && /invoice two/.test(await ctl('search invoice')),
+    );
   });
 
   test('takes backups, and executes itself again after a needless restore', async () => {
@@ -122,10 +148,17 @@ describe('an unpacked archive', () => {
     await ctl('backup save saved.backup');
     await ctl('backup verify saved.backup');
     assert.equal((await nodes.node3.stop()).code, 0);
-    await host.sh('cd /root/cluster/node3 && rm -r data && raftogram -config raftogram.yaml -restore /root/saved.backup');
+    await host.sh(
+      'cd /root/cluster/node3 && rm -r data && raftogram -config raftogram.yaml -restore /root/saved.backup',
+    );
     start('node3');
     await nodes.node3.event('restore_set_aside');
-    await until('the history on node3', async () => (await ctl('history general -addr three.test:9103 -forward')).includes('Hello from anywhere'));
-    assert.deepEqual(host.codeOf(nodes.node3).filter((path) => !path.startsWith(`${FOLDER}/`)), []);
+    await until('the history on node3', async () =>
+      (await ctl('history general -addr three.test:9103 -forward')).includes('Hello from anywhere'),
+    );
+    assert.deepEqual(
+      host.codeOf(nodes.node3).filter((path) => !path.startsWith(`${FOLDER}/`)),
+      [],
+    );
   });
 });

@@ -17,7 +17,15 @@ export class Host {
     this.root = join(this.scratch, 'root');
     for (const folder of ['root', 'upper', 'work']) mkdirSync(join(this.scratch, folder), { recursive: true });
     if (SYSTEM) {
-      tool('mount', '-t', 'overlay', 'overlay', '-o', `lowerdir=${SYSTEM},upperdir=${this.scratch}/upper,workdir=${this.scratch}/work`, this.root);
+      tool(
+        'mount',
+        '-t',
+        'overlay',
+        'overlay',
+        '-o',
+        `lowerdir=${SYSTEM},upperdir=${this.scratch}/upper,workdir=${this.scratch}/work`,
+        this.root,
+      );
     } else {
       this.addBusyBox();
     }
@@ -25,7 +33,8 @@ export class Host {
     chmodSync(this.path('/tmp'), 0o1777);
     tool('mount', '-t', 'proc', 'proc', this.path('/proc'));
     tool('mount', '--rbind', '/dev', this.path('/dev'));
-    for (const folder of ['/etc/ssl', '/etc/pki', '/etc/resolv.conf']) rmSync(this.path(folder), { recursive: true, force: true });
+    for (const folder of ['/etc/ssl', '/etc/pki', '/etc/resolv.conf'])
+      rmSync(this.path(folder), { recursive: true, force: true });
     this.write('/etc/resolv.conf', 'nameserver 127.0.0.1\n');
   }
 
@@ -40,9 +49,13 @@ export class Host {
     this.write('/etc/group', 'root:x:0:\n');
   }
 
-  path(inside) { return join(this.root, inside); }
+  path(inside) {
+    return join(this.root, inside);
+  }
 
-  read(inside) { return readFileSync(this.path(inside), 'utf8'); }
+  read(inside) {
+    return readFileSync(this.path(inside), 'utf8');
+  }
 
   write(inside, content, mode = 0o644) {
     mkdirSync(dirname(this.path(inside)), { recursive: true });
@@ -57,19 +70,32 @@ export class Host {
   // The arguments of `env` that run a shell script on the host.
   command(script, { user = '0:0', env = {} } = {}) {
     const variables = Object.entries({ PATH: '/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin', HOME: '/root', ...env });
-    return ['-i', ...variables.map((pair) => pair.join('=')), '/usr/sbin/chroot', `--userspec=${user}`, this.root, '/bin/sh', '-ec', script];
+    return [
+      '-i',
+      ...variables.map((pair) => pair.join('=')),
+      '/usr/sbin/chroot',
+      `--userspec=${user}`,
+      this.root,
+      '/bin/sh',
+      '-ec',
+      script,
+    ];
   }
 
   // Checks the exit code, and resolves to all output.
   async sh(script, { code = 0, ...options } = {}) {
     const result = await new Promise((done) => {
-      execFile('env', this.command(script, options), (error, stdout, stderr) => done({ code: error?.code ?? 0, text: stdout + stderr }));
+      execFile('env', this.command(script, options), (error, stdout, stderr) =>
+        done({ code: error?.code ?? 0, text: stdout + stderr }),
+      );
     });
     assert.equal(result.code, code, `${script}: ${result.text}`);
     return result.text;
   }
 
-  start(name, script, options) { return new Process(name, this.command(script, options), { program: 'env' }); }
+  start(name, script, options) {
+    return new Process(name, this.command(script, options), { program: 'env' });
+  }
 
   // The programs and libraries that a process has mapped, by their paths on the host.
   codeOf({ child }) {

@@ -36,23 +36,42 @@ export async function damageObject(store, kind, random) {
 export async function checkReports(cluster, timeout) {
   const leader = await cluster.leader();
   const statusOf = async () => (await cluster.status(leader)).backups;
-  const untilStatus = (what, holds) => until(what, async () => {
-    const status = await statusOf();
-    return holds(status) && status;
-  }, { timeout, every: 200 });
+  const untilStatus = (what, holds) =>
+    until(
+      what,
+      async () => {
+        const status = await statusOf();
+        return holds(status) && status;
+      },
+      { timeout, every: 200 },
+    );
   // The pass that is under way may have gone past the damage.
   for (let i = 0, sinceMs = Date.now(); i < 2; i += 1) {
-    sinceMs = Number((await untilStatus('a verification', (status) => Number(status.lastVerifiedUnixMs) > sinceMs)).lastVerifiedUnixMs);
+    sinceMs = Number(
+      (await untilStatus('a verification', (status) => Number(status.lastVerifiedUnixMs) > sinceMs)).lastVerifiedUnixMs,
+    );
   }
   const { histories } = await untilStatus('a good backup', ({ error }) => !error);
   const violations = histories.length > 0 ? ['one cluster has written several histories'] : [];
   const list = () => listBackups(leader.configPath);
   for (const { id, isDamaged } of await list()) {
-    const args = ['backup', 'fetch', id, join(cluster.dir, 'checked'), '-config', leader.configPath, ...(isDamaged ? ['-skip-damaged'] : [])];
+    const args = [
+      'backup',
+      'fetch',
+      id,
+      join(cluster.dir, 'checked'),
+      '-config',
+      leader.configPath,
+      ...(isDamaged ? ['-skip-damaged'] : []),
+    ];
     const { code, stderr } = await new Command(args).exited;
-    if (code !== 0 && code !== 4 && (await list()).some((each) => each.id === id)) violations.push(`${args.join(' ')}: ${stderr}`);
+    if (code !== 0 && code !== 4 && (await list()).some((each) => each.id === id))
+      violations.push(`${args.join(' ')}: ${stderr}`);
   }
-  await until('Status to count the marked backups', async () =>
-    (await statusOf()).damagedCount === (await list()).filter(({ isDamaged }) => isDamaged).length, { timeout, every: 200 });
+  await until(
+    'Status to count the marked backups',
+    async () => (await statusOf()).damagedCount === (await list()).filter(({ isDamaged }) => isDamaged).length,
+    { timeout, every: 200 },
+  );
   return violations;
 }

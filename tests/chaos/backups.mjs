@@ -16,7 +16,10 @@ export function backupsSection({ endpoint, bucket, credentialsFile }, keyFile) {
 export function awaitPruning(cluster, timeout) {
   const countOf = (/** @type {Cluster['nodes'][number]} */ node) => node.process.stderr.split('backup_stored').length;
   const counts = new Map(cluster.running.map((node) => [node, countOf(node)]));
-  return until('a pruning', () => [...counts.keys()].find((node) => countOf(node) > counts.get(node)), { timeout, every: 5 });
+  return until('a pruning', () => [...counts.keys()].find((node) => countOf(node) > counts.get(node)), {
+    timeout,
+    every: 5,
+  });
 }
 
 /** @param {string[]} args */
@@ -25,8 +28,11 @@ const json = async (...args) => JSON.parse((await ctl([...args, '-o', 'json'])).
 /** The listed backups, oldest first, each with the hash of the state that its node had, unless it is encrypted. @param {string} config */
 export async function listBackups(config) {
   const { stdout } = await ctl(['backup', 'list', '-config', config]);
-  return [...stdout.matchAll(/^(\w{8}-\w{8}) .*? (?:([0-9a-f]{16})|encrypted) (.*)/gm)]
-    .map(([, id, hash, rest]) => ({ id, hash, isDamaged: /\bdamaged$/.test(rest) }));
+  return [...stdout.matchAll(/^(\w{8}-\w{8}) .*? (?:([0-9a-f]{16})|encrypted) (.*)/gm)].map(([, id, hash, rest]) => ({
+    id,
+    hash,
+    isDamaged: /\bdamaged$/.test(rest),
+  }));
 }
 
 /**
@@ -41,7 +47,10 @@ export async function restoreBackup(store, original, id, inspect) {
   const [node] = restored.nodes;
   try {
     const { stateHash } = await json('backup', 'fetch', id, fetched, '-config', original.nodes[0].configPath);
-    for (const flags of [['-restore', fetched], ['-salvage', salvaged]]) {
+    for (const flags of [
+      ['-restore', fetched],
+      ['-salvage', salvaged],
+    ]) {
       const { code, stderr } = await runDaemon(['-config', node.configPath, ...flags]);
       if (code !== 0) throw new Error(`${flags[0]} of ${id}: ${stderr}`);
     }
@@ -56,10 +65,21 @@ export async function restoreBackup(store, original, id, inspect) {
 /** Resolves once a backup of the resting cluster has the state hash of a full copy. @param {Cluster} cluster @param {number} timeout */
 export function awaitEqualBackup(cluster, timeout) {
   const flags = ['-addr', cluster.nodes.map(({ grpc }) => grpc).join(), '-timeout', '30s'];
-  return until('a backup with the state hash of the cluster', async () => {
-    const dir = mkdtempSync(join(cluster.dir, 'compared-'));
-    await ctl(['backup', 'now', ...flags]);
-    const fetched = await json('backup', 'fetch', 'latest', join(dir, 'fetched'), '-config', cluster.nodes[0].configPath);
-    return fetched.stateHash === (await json('backup', 'save', join(dir, 'saved'), ...flags)).stateHash;
-  }, { timeout, every: 200 });
+  return until(
+    'a backup with the state hash of the cluster',
+    async () => {
+      const dir = mkdtempSync(join(cluster.dir, 'compared-'));
+      await ctl(['backup', 'now', ...flags]);
+      const fetched = await json(
+        'backup',
+        'fetch',
+        'latest',
+        join(dir, 'fetched'),
+        '-config',
+        cluster.nodes[0].configPath,
+      );
+      return fetched.stateHash === (await json('backup', 'save', join(dir, 'saved'), ...flags)).stateHash;
+    },
+    { timeout, every: 200 },
+  );
 }

@@ -55,7 +55,11 @@ async function send(world, random, fields) {
 
 async function uploadAndAttach(world, random) {
   const node = random.pick(world.cluster.nodes);
-  const size = random.weighted([[6, random.below(2 * CHUNK_BYTES)], [2, random.below(4) * CHUNK_BYTES], [1, random.below(1 << 20)]]);
+  const size = random.weighted([
+    [6, random.below(2 * CHUNK_BYTES)],
+    [2, random.below(4) * CHUNK_BYTES],
+    [1, random.below(1 << 20)],
+  ]);
   const bytes = randomBytes(size);
   const what = random.pick(['HTTP upload', 'gRPC upload']);
   let stored;
@@ -107,12 +111,18 @@ async function fetchAndJudge(world, node, file, { isHttp, firstSequence }) {
   const { fileId } = file;
   let hash;
   try {
-    const { bytes } = await (isHttp ? downloadOverHttp(world, node, fileId) : grpcDownload(world.clients[node.index], { fileId }, world.login));
+    const { bytes } = await (isHttp
+      ? downloadOverHttp(world, node, fileId)
+      : grpcDownload(world.clients[node.index], { fileId }, world.login));
     hash = sha256(bytes);
   } catch (error) {
     if (reasonOf(error) !== 'FILE_NOT_FOUND') throw error;
   }
-  const violation = judgeDownload(file, { call, sha256: hash, firstSequence: firstSequence ?? world.files.sendCount - KEPT + 1 });
+  const violation = judgeDownload(file, {
+    call,
+    sha256: hash,
+    firstSequence: firstSequence ?? world.files.sendCount - KEPT + 1,
+  });
   if (violation) world.report(violation[0], `${node.id}: ${violation[1]}`);
   return hash !== undefined;
 }
@@ -135,7 +145,8 @@ export async function startFiles(world) {
   await world.addChannel(CHANNEL, { maxMessages: KEPT });
   // unknownBytes: of uploads that may be complete though their client was not told. They stay for an hour.
   world.files = { records: [], sendCount: 0, unknownBytes: 0 };
-  for (let i = 0; i < 2; i += 1) world.work(`upload ${i}`, (random) => uploadAndAttach(world, random), { pause: 2 * PAUSE_MS });
+  for (let i = 0; i < 2; i += 1)
+    world.work(`upload ${i}`, (random) => uploadAndAttach(world, random), { pause: 2 * PAUSE_MS });
   world.work('upload cut off', (random) => cutOff(world, random), { pause: 5 * PAUSE_MS });
   world.work('file deletion', (random) => deleteOne(world, random), { pause: 5 * PAUSE_MS });
   world.work('download', (random) => downloadOne(world, random), { pause: PAUSE_MS });
@@ -143,9 +154,15 @@ export async function startFiles(world) {
 
 // The records of the files that the node's history has, and its first sequence.
 async function readListed(world, node, timeout) {
-  const messages = await until(`${CHANNEL} on ${node.id}`, () => world.clients[node.index].all(CHANNEL), { timeout, every: 200 });
+  const messages = await until(`${CHANNEL} on ${node.id}`, () => world.clients[node.index].all(CHANNEL), {
+    timeout,
+    every: 200,
+  });
   const ids = new Set(messages.flatMap((message) => message.files.map(({ fileId }) => fileId)));
-  return { listed: world.files.records.filter(({ fileId }) => ids.has(fileId)), firstSequence: Number(messages[0]?.sequence ?? 1) };
+  return {
+    listed: world.files.records.filter(({ fileId }) => ids.has(fileId)),
+    firstSequence: Number(messages[0]?.sequence ?? 1),
+  };
 }
 
 /** At rest, each node serves the files of the messages that are left, and no others. */
@@ -156,10 +173,16 @@ export async function checkFiles(world, timeout) {
   for (const node of world.cluster.nodes) {
     const { listed, firstSequence } = await readListed(world, node, timeout);
     for (const file of files.records) {
-      const { isFound } = await until(`file ${file.fileId} on ${node.id}`,
-        async () => ({ isFound: await fetchAndJudge(world, node, file, { isHttp: true, firstSequence }) }), { timeout, every: 200 });
+      const { isFound } = await until(
+        `file ${file.fileId} on ${node.id}`,
+        async () => ({ isFound: await fetchAndJudge(world, node, file, { isHttp: true, firstSequence }) }),
+        { timeout, every: 200 },
+      );
       if (isFound !== listed.includes(file)) {
-        world.report('differs', `${node.id}: file ${file.fileId} is ${isFound ? 'served, but in no message' : 'in a message, but not served'}`);
+        world.report(
+          'differs',
+          `${node.id}: file ${file.fileId} is ${isFound ? 'served, but in no message' : 'in a message, but not served'}`,
+        );
       }
       checked.files = (checked.files ?? 0) + Number(isFound);
     }
@@ -168,12 +191,16 @@ export async function checkFiles(world, timeout) {
 
 async function awaitUsage(world, what, isRight, timeout) {
   for (const node of world.cluster.nodes) {
-    await until(`${what} on ${node.id}`, async () => {
-      const metrics = parseMetrics((await exchange(node, '/metrics', { headers: world.login })).text);
-      const usage = { count: valueOf(metrics, 'raftogram_files'), bytes: valueOf(metrics, 'raftogram_files_bytes') };
-      if (!isRight(usage)) throw new Error(`it has ${usage.count} files of ${usage.bytes} bytes`);
-      return true;
-    }, { timeout, every: 200 });
+    await until(
+      `${what} on ${node.id}`,
+      async () => {
+        const metrics = parseMetrics((await exchange(node, '/metrics', { headers: world.login })).text);
+        const usage = { count: valueOf(metrics, 'raftogram_files'), bytes: valueOf(metrics, 'raftogram_files_bytes') };
+        if (!isRight(usage)) throw new Error(`it has ${usage.count} files of ${usage.bytes} bytes`);
+        return true;
+      },
+      { timeout, every: 200 },
+    );
   }
 }
 
@@ -182,9 +209,20 @@ export async function checkQuota(world, timeout) {
   const [client] = world.clients;
   const { listed } = await readListed(world, world.cluster.nodes[0], timeout);
   const least = listed.reduce((sum, { size }) => sum + size, 0);
-  await awaitUsage(world, `files to take ${least} bytes`, ({ bytes }) => bytes >= least && bytes <= least + world.files.unknownBytes, timeout);
+  await awaitUsage(
+    world,
+    `files to take ${least} bytes`,
+    ({ bytes }) => bytes >= least && bytes <= least + world.files.unknownBytes,
+    timeout,
+  );
   const options = { deadline: 6000, metadata: { 'raftogram-forward': '1' } };
-  await until('the deletion of the channel', () => client.call(client.messenger, 'DeleteChannel', { channelId: CHANNEL }, options)
-    .catch((error) => error.code === grpc.status.NOT_FOUND || Promise.reject(error)), { timeout, every: 200 });
+  await until(
+    'the deletion of the channel',
+    () =>
+      client
+        .call(client.messenger, 'DeleteChannel', { channelId: CHANNEL }, options)
+        .catch((error) => error.code === grpc.status.NOT_FOUND || Promise.reject(error)),
+    { timeout, every: 200 },
+  );
   await awaitUsage(world, 'the whole quota to return', ({ count, bytes }) => count === 0 && bytes === 0, timeout);
 }

@@ -9,7 +9,12 @@ const ABSENT = new Set(['CHANNEL_NOT_FOUND', 'REMOVED_FROM_CHANNEL']);
 const RECENT = 20; // messages that a reader goes back
 
 const as = (person, deadline = 6000) => ({ deadline, metadata: { ...loginOf(person), 'raftogram-forward': '1' } });
-const seen = ({ sequence, kind, authorId, payload }) => ({ sequence: Number(sequence), kind, author: authorId, text: String(payload) });
+const seen = ({ sequence, kind, authorId, payload }) => ({
+  sequence: Number(sequence),
+  kind,
+  author: authorId,
+  text: String(payload),
+});
 const call = (client, method, request, person) => client.call(client.messenger, method, request, as(person));
 
 // To a guest the channel may well be absent.
@@ -46,7 +51,12 @@ async function send(world, channel, random) {
   const request = { channelId: channel.id, payload: Buffer.from(record.text), clientMessageId: record.text };
   channel.sends.push(record);
   try {
-    const { sequence } = await call(random.pick(world.clients), 'SendMessage', request, random.pick([OWNER, ...GUESTS]));
+    const { sequence } = await call(
+      random.pick(world.clients),
+      'SendMessage',
+      request,
+      random.pick([OWNER, ...GUESTS]),
+    );
     Object.assign(record, { outcome: 'ok', sequence: Number(sequence) });
     channel.known = Math.max(channel.known, record.sequence);
     world.count('private send', 'ok');
@@ -58,7 +68,11 @@ async function send(world, channel, random) {
 async function read(world, channel, random) {
   const node = random.pick(world.cluster.nodes);
   const run = { person: random.pick(GUESTS), where: `a read on ${node.id}`, known: channel.known };
-  const request = { channelId: channel.id, afterSequence: Math.max(0, channel.known - random.below(RECENT)), limit: 50 };
+  const request = {
+    channelId: channel.id,
+    afterSequence: Math.max(0, channel.known - random.below(RECENT)),
+    limit: 50,
+  };
   try {
     const { messages } = await call(world.clients[node.index], 'ReadHistory', request, run.person);
     channel.runs.push({ ...run, at: world.tick(), messages: messages.map(seen) });
@@ -81,7 +95,9 @@ async function follow(world, channel, node, person) {
       run.at ??= world.tick();
       run.messages.push(...messages.map(seen));
     });
-    const error = await new Promise((done) => { stream.on('error', done).on('end', done); });
+    const error = await new Promise((done) => {
+      stream.on('error', done).on('end', done);
+    });
     run.isOpen = false;
     cursor = (error && resumeOf(error)) ?? run.messages.at(-1)?.sequence ?? cursor;
     if (error && !world.isStopping) outcomeOf(world, error, 'private subscription');
@@ -91,15 +107,25 @@ async function follow(world, channel, node, person) {
 
 export async function startPrivate(world) {
   for (const history of ['ALL', 'SINCE_JOIN']) {
-    const created = await until('a private channel', () => call(world.clients[0], 'CreatePrivateChannel', { history }, OWNER));
+    const created = await until('a private channel', () =>
+      call(world.clients[0], 'CreatePrivateChannel', { history }, OWNER),
+    );
     const channel = {
-      id: created.channel.channelId, owner: OWNER, isSinceJoin: history === 'SINCE_JOIN', inside: new Set(), known: 0, adds: [], sends: [], runs: [],
+      id: created.channel.channelId,
+      owner: OWNER,
+      isSinceJoin: history === 'SINCE_JOIN',
+      inside: new Set(),
+      known: 0,
+      adds: [],
+      sends: [],
+      runs: [],
     };
     world.privateChannels.push(channel);
     world.work(`members ${history}`, (random) => changeMembers(world, channel, random), { pause: 100 });
     world.work(`private send ${history}`, (random) => send(world, channel, random));
     world.work(`private read ${history}`, (random) => read(world, channel, random), { pause: 50 });
-    for (const node of world.cluster.nodes) world.workers.push(follow(world, channel, node, GUESTS[node.index % GUESTS.length]));
+    for (const node of world.cluster.nodes)
+      world.workers.push(follow(world, channel, node, GUESTS[node.index % GUESTS.length]));
   }
 }
 
@@ -111,8 +137,11 @@ export async function checkPrivateChannels(world, timeout) {
     channel.runs = channel.runs.filter((run) => run.isOpen);
     const finals = [];
     for (const node of world.cluster.nodes) {
-      const messages = await until(`${channel.id} on ${node.id}`,
-        () => world.clients[node.index].all(channel.id, as(OWNER, 20000)), { timeout, every: 200 });
+      const messages = await until(
+        `${channel.id} on ${node.id}`,
+        () => world.clients[node.index].all(channel.id, as(OWNER, 20000)),
+        { timeout, every: 200 },
+      );
       finals.push({ where: node.id, messages: messages.map(seen) });
     }
     checkPrivate({ ...channel, runs }, finals, (kind, text) => world.report(kind, `${channel.id}: ${text}`));

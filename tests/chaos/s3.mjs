@@ -31,7 +31,13 @@ const PRUNING_MS = 60; // about as long as one takes
 const DAMAGE = /CORRUPT|DATA_LOSS|INTERNAL/;
 
 const { values: options } = parseArgs({
-  options: { s3: { type: 'boolean' }, key: { type: 'boolean' }, minutes: { type: 'string', default: '5' }, seed: { type: 'string' }, help: { type: 'boolean' } },
+  options: {
+    s3: { type: 'boolean' },
+    key: { type: 'boolean' },
+    minutes: { type: 'string', default: '5' },
+    seed: { type: 'string' },
+    help: { type: 'boolean' },
+  },
 });
 if (options.help || !(Number(options.minutes) > 0)) {
   console.log(USAGE);
@@ -80,8 +86,10 @@ async function succeed(node, method, request) {
 
 // Repeats a call on any node until it succeeds, or fails with `finalReason`.
 async function insist(random, method, request, finalReason) {
-  const attempt = () => succeed(random.pick(cluster.running), method, request)
-    .catch((error) => (finalReason && error.outcome?.endsWith(finalReason) ? { isRefused: true } : Promise.reject(error)));
+  const attempt = () =>
+    succeed(random.pick(cluster.running), method, request).catch((error) =>
+      finalReason && error.outcome?.endsWith(finalReason) ? { isRefused: true } : Promise.reject(error),
+    );
   return until(method, attempt, { timeout: PATIENCE_MS, every: 100 });
 }
 
@@ -93,7 +101,13 @@ function send(random, fields, finalReason) {
 const liveFiles = () => files.filter(({ mayBeDeleted }) => !mayBeDeleted);
 
 async function uploadAndAttach(random) {
-  const bytes = randomBytes(random.weighted([[1, 0], [12, random.below(200000)], [3, random.below(3 << 20)]]));
+  const bytes = randomBytes(
+    random.weighted([
+      [1, 0],
+      [12, random.below(200000)],
+      [3, random.below(3 << 20)],
+    ]),
+  );
   const { fileId } = await upload(random.pick(cluster.nodes), CHANNEL, bytes);
   note('upload', fileId);
   const { sequence, isRefused } = await send(random, { fileIds: [fileId] }, 'FILE_NOT_FOUND');
@@ -116,12 +130,14 @@ async function abandon(random) {
 
 async function deleteSome(random) {
   const live = random.shuffle(liveFiles());
-  await Promise.all(live.slice(0, Math.max(live.length - LIVE_FILES_MAX, live.length > 5 ? 1 : 0)).map(async (file) => {
-    file.mayBeDeleted = true;
-    await send(random, { kind: 'DELETE', targetSequence: file.sequence }, 'TARGET_NOT_FOUND');
-    file.deletedAt = (ticks += 1);
-    note('deletion', file.fileId);
-  }));
+  await Promise.all(
+    live.slice(0, Math.max(live.length - LIVE_FILES_MAX, live.length > 5 ? 1 : 0)).map(async (file) => {
+      file.mayBeDeleted = true;
+      await send(random, { kind: 'DELETE', targetSequence: file.sequence }, 'TARGET_NOT_FOUND');
+      file.deletedAt = ticks += 1;
+      note('deletion', file.fileId);
+    }),
+  );
 }
 
 async function move(random) {
@@ -136,7 +152,11 @@ async function judge(node, file) {
   const tick = (ticks += 1);
   const response = await download(node, file.fileId);
   if (response.status !== 200 && response.status !== 404) throw Refusal.ofConnect(response.json);
-  const violation = judgeDownload(file, { call: tick, sha256: response.status === 200 ? sha256(response.bytes) : undefined, firstSequence: 1 });
+  const violation = judgeDownload(file, {
+    call: tick,
+    sha256: response.status === 200 ? sha256(response.bytes) : undefined,
+    firstSequence: 1,
+  });
   if (violation) report(violation[0], `${node.id}: ${violation[1]}`);
   note('download', file.fileId);
   return true;
@@ -152,7 +172,7 @@ async function watchBackups() {
   const hadFiles = files.length > 0;
   const id = (await listBackups(cluster.nodes[0].configPath)).at(-1)?.id ?? '';
   if (!hadFiles || lastBackup === undefined) lastBackup = id;
-  if (id > lastBackup) note('backup', lastBackup = id);
+  if (id > lastBackup) note('backup', (lastBackup = id));
 }
 
 async function work(name, operation, pauseMs) {
@@ -229,11 +249,26 @@ async function strike(name, faults, pauseMs, run) {
 }
 
 async function awaitEnd(deadline) {
-  const wanted = [...Object.keys({ ...NODE_FAULTS, ...STORE_FAULTS }), 'upload', 'download', 'deletion', 'move to s3', 'move to store', 'backup',
-    ...Object.keys(OBJECT_KINDS).map((kind) => `damaged ${kind}`)];
+  const wanted = [
+    ...Object.keys({ ...NODE_FAULTS, ...STORE_FAULTS }),
+    'upload',
+    'download',
+    'deletion',
+    'move to s3',
+    'move to store',
+    'backup',
+    ...Object.keys(OBJECT_KINDS).map((kind) => `damaged ${kind}`),
+  ];
   try {
-    await until('the end of the round', () => violations.length > 0 || Date.now() > deadline, { timeout: ROUND_MS + PATIENCE_MS, every: 100 });
-    for (const what of wanted) await until(`"${what}" to occur`, () => violations.length > 0 || counts[what], { timeout: PATIENCE_MS, every: 100 });
+    await until('the end of the round', () => violations.length > 0 || Date.now() > deadline, {
+      timeout: ROUND_MS + PATIENCE_MS,
+      every: 100,
+    });
+    for (const what of wanted)
+      await until(`"${what}" to occur`, () => violations.length > 0 || counts[what], {
+        timeout: PATIENCE_MS,
+        every: 100,
+      });
   } finally {
     isOver = true;
   }
@@ -243,47 +278,66 @@ async function awaitEnd(deadline) {
 
 // A restored node has the files of its moment, except those whose objects were deleted or moved while it was taken.
 async function inspectRestored(node) {
-  await Promise.all(files.slice(-2 * LIVE_FILES_MAX).map(async (file) => {
-    const { status, bytes } = await download(node, file.fileId);
-    if (status !== 200) return note(`download from a restored node: ${status}`, file.fileId);
-    if (sha256(bytes) !== file.sha256) report('backup', `the restored file ${file.fileId} has other bytes`);
-    return note('download from a restored node', file.fileId);
-  }));
+  await Promise.all(
+    files.slice(-2 * LIVE_FILES_MAX).map(async (file) => {
+      const { status, bytes } = await download(node, file.fileId);
+      if (status !== 200) return note(`download from a restored node: ${status}`, file.fileId);
+      if (sha256(bytes) !== file.sha256) report('backup', `the restored file ${file.fileId} has other bytes`);
+      return note('download from a restored node', file.fileId);
+    }),
+  );
 }
 
 // Random faults seldom hit a pruning, which is short. So all nodes die at once in one that has a backup to remove.
 async function killInPruning(random) {
   let isKilled = false;
   const change = async () => {
-    for (; !isKilled; await delay(100)) await succeed(random.pick(cluster.nodes), 'Messenger/SendMessage', { channelId: CHANNEL, payload: 'AA==' }).catch(() => {});
+    for (; !isKilled; await delay(100))
+      await succeed(random.pick(cluster.nodes), 'Messenger/SendMessage', { channelId: CHANNEL, payload: 'AA==' }).catch(
+        () => {},
+      );
   };
   const kill = async () => {
-    await until('two backups, and no damaged one', async () => {
-      const listed = await listBackups(cluster.nodes[0].configPath);
-      return listed.length >= 2 && !listed.some(({ isDamaged }) => isDamaged);
-    }, { timeout: PATIENCE_MS, every: 200 });
+    await until(
+      'two backups, and no damaged one',
+      async () => {
+        const listed = await listBackups(cluster.nodes[0].configPath);
+        return listed.length >= 2 && !listed.some(({ isDamaged }) => isDamaged);
+      },
+      { timeout: PATIENCE_MS, every: 200 },
+    );
     await awaitPruning(cluster, PATIENCE_MS);
     await delay(random.below(PRUNING_MS));
     await Promise.all(cluster.nodes.map(({ index }) => cluster.kill(index)));
   };
-  await Promise.all([change(), kill().finally(() => { isKilled = true; })]);
+  await Promise.all([
+    change(),
+    kill().finally(() => {
+      isKilled = true;
+    }),
+  ]);
 }
 
 // After that, the destination alone must do.
 async function verifyBackups(random) {
   const { configPath } = cluster.nodes[0];
   // Most of the round's damage was pruned with its backups. This hits what the resting cluster keeps.
-  for (const kind of Object.keys(OBJECT_KINDS)) note('damage at rest', await damageObject(store, kind, random).catch(String));
+  for (const kind of Object.keys(OBJECT_KINDS))
+    note('damage at rest', await damageObject(store, kind, random).catch(String));
   for (const text of await checkReports(cluster, PATIENCE_MS)) report('backup', text);
   await killInPruning(random);
   const listed = await listBackups(configPath);
   note(`kill in a pruning, with ${listed.length} backups listed`);
   if (listed.length < 2) report('backup', 'the pruning has not kept two backups');
-  await Promise.all([ctl(['backup', 'verify', '-config', configPath]), ...[listed[0], listed.at(-1)].map(async ({ id, hash }) => {
-    const { fetched, found } = await restoreBackup(store, cluster, id, inspectRestored);
-    if (found !== (hash ?? fetched)) report('backup', `${id} was taken at the state hash ${hash ?? fetched}, and restores ${found}`);
-    note('restored backup', id);
-  })]);
+  await Promise.all([
+    ctl(['backup', 'verify', '-config', configPath]),
+    ...[listed[0], listed.at(-1)].map(async ({ id, hash }) => {
+      const { fetched, found } = await restoreBackup(store, cluster, id, inspectRestored);
+      if (found !== (hash ?? fetched))
+        report('backup', `${id} was taken at the state hash ${hash ?? fetched}, and restores ${found}`);
+      note('restored backup', id);
+    }),
+  ]);
   cluster.startAll();
 }
 
@@ -291,23 +345,33 @@ async function verify(random) {
   await verifyBackups(random);
   await cluster.leader();
   const judged = [...liveFiles(), ...files.filter(({ mayBeDeleted }) => mayBeDeleted).slice(-10)];
-  await Promise.all(cluster.nodes.map(async (node) => {
-    for (const file of judged) await until(`file ${file.fileId} on ${node.id}`, () => judge(node, file), { timeout: PATIENCE_MS, every: 200 });
-  }));
+  await Promise.all(
+    cluster.nodes.map(async (node) => {
+      for (const file of judged)
+        await until(`file ${file.fileId} on ${node.id}`, () => judge(node, file), { timeout: PATIENCE_MS, every: 200 });
+    }),
+  );
   // Nodes never list the bucket, so an object without a reference would stay.
   await insist(random, 'Messenger/DeleteChannel', { channelId: CHANNEL }, 'CHANNEL_NOT_FOUND');
   let left = [];
-  await until('an empty bucket', async () => (left = (await store.list('chat/')).filter(({ key }) => !isMarker(key))).length === 0, { timeout: PATIENCE_MS, every: 200 })
-    .catch(() => report('orphan', `${left.length} objects outlive all files, such as ${left[0]?.key}`));
+  await until(
+    'an empty bucket',
+    async () => (left = (await store.list('chat/')).filter(({ key }) => !isMarker(key))).length === 0,
+    { timeout: PATIENCE_MS, every: 200 },
+  ).catch(() => report('orphan', `${left.length} objects outlive all files, such as ${left[0]?.key}`));
   await awaitEqualBackup(cluster, PATIENCE_MS);
 }
 
 // So that objects of every kind exist when the damage begins.
 function awaitFirstPruning() {
-  return until('a first pruning', async () => {
-    await send(round, { payload: 'AA==' });
-    return (await store.list('backups/')).some(({ key }) => OBJECT_KINDS.pruned.test(key));
-  }, { timeout: PATIENCE_MS, every: 200 });
+  return until(
+    'a first pruning',
+    async () => {
+      await send(round, { payload: 'AA==' });
+      return (await store.list('backups/')).some(({ key }) => OBJECT_KINDS.pruned.test(key));
+    },
+    { timeout: PATIENCE_MS, every: 200 },
+  );
 }
 
 async function runRound(milliseconds) {
@@ -319,10 +383,17 @@ async function runRound(milliseconds) {
   await awaitFirstPruning();
   await Promise.all([
     awaitEnd(Date.now() + milliseconds),
-    work('upload 1', uploadAndAttach, 60), work('upload 2', uploadAndAttach, 60), work('upload 3', uploadAndAttach, 60),
-    work('abandon', abandon, 700), work('delete', deleteSome, 200), work('move', move, 200), work('download', downloadOne, 50),
-    work('backups', watchBackups, 1000), work('damage', damage, 1000),
-    strike('nodes', NODE_FAULTS, 2000, exclusively), strike('store', STORE_FAULTS, 2500, (fault) => fault()),
+    work('upload 1', uploadAndAttach, 60),
+    work('upload 2', uploadAndAttach, 60),
+    work('upload 3', uploadAndAttach, 60),
+    work('abandon', abandon, 700),
+    work('delete', deleteSome, 200),
+    work('move', move, 200),
+    work('download', downloadOne, 50),
+    work('backups', watchBackups, 1000),
+    work('damage', damage, 1000),
+    strike('nodes', NODE_FAULTS, 2000, exclusively),
+    strike('store', STORE_FAULTS, 2500, (fault) => fault()),
   ]);
   if (violations.length === 0) await verify(round.stream('check'));
 }
@@ -341,5 +412,8 @@ await store.destroy({ keep: violations.length > 0 });
 console.log(`seed ${seed}: ${((Date.now() - begin) / 60000).toFixed(1)} minutes`);
 for (const [what, count] of Object.entries(counts).sort()) console.log(`    ${what.padEnd(64)} ${count}`);
 console.log([`violations: ${violations.length}`, ...violations].join('\n    '));
-if (violations.length > 0) console.log(`evidence: ${cluster.dir} and ${store.dir}; again: ./do chaos --s3${options.key ? ' --key' : ''} --seed ${seed}`);
+if (violations.length > 0)
+  console.log(
+    `evidence: ${cluster.dir} and ${store.dir}; again: ./do chaos --s3${options.key ? ' --key' : ''} --seed ${seed}`,
+  );
 process.exit(violations.length > 0 ? 1 : 0);

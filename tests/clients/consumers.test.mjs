@@ -11,23 +11,66 @@ const SUBSCRIPTIONS_MAX = 5;
 // For each name: the texts that mention it, and those that do not.
 const MENTIONS = {
   ann: [
-    ['@ann', 'hi @ann!', '@ANN', '(@ann)', '@ann, @bob', '@anna @ann', '@ann.', '@ann\'s', '@ann-', '@ann- x', 'a\n@ann\nb', '-@ann', '@@ann',
-      '«@ann»', '@ann…', '👍@ann👍', '@ann、', '@ann\u00a0x'],
-    ['ann', '@', '@an', '@ ann', '@anna', '@ann1', '@ann_', '@ann-lee', '@ann-é', '@anné', 'é@ann', '@annさん', 'bob@ann', '_@ann', '1@ann',
-      'https://example.com/@ann', '@ann\u0301'],
+    [
+      '@ann',
+      'hi @ann!',
+      '@ANN',
+      '(@ann)',
+      '@ann, @bob',
+      '@anna @ann',
+      '@ann.',
+      "@ann's",
+      '@ann-',
+      '@ann- x',
+      'a\n@ann\nb',
+      '-@ann',
+      '@@ann',
+      '«@ann»',
+      '@ann…',
+      '👍@ann👍',
+      '@ann、',
+      '@ann\u00a0x',
+    ],
+    [
+      'ann',
+      '@',
+      '@an',
+      '@ ann',
+      '@anna',
+      '@ann1',
+      '@ann_',
+      '@ann-lee',
+      '@ann-é',
+      '@anné',
+      'é@ann',
+      '@annさん',
+      'bob@ann',
+      '_@ann',
+      '1@ann',
+      'https://example.com/@ann',
+      '@ann\u0301',
+    ],
   ],
-  'Kim Lée': [['@Kim Lée', 'so, @kim lée?'], ['@Kim', '@Kim Lées', '@Kim  Lée', '@KIM LÉE', '@\u212aim Lée']],
-  'c++.bot': [['@c++.bot', '@C++.BOT: go'], ['@cc.bot', '@c++xbot']],
+  'Kim Lée': [
+    ['@Kim Lée', 'so, @kim lée?'],
+    ['@Kim', '@Kim Lées', '@Kim  Lée', '@KIM LÉE', '@\u212aim Lée'],
+  ],
+  'c++.bot': [
+    ['@c++.bot', '@C++.BOT: go'],
+    ['@cc.bot', '@c++xbot'],
+  ],
 };
 
 const replyId = (...parts) => `re-${createHash('sha256').update(parts.join('\n')).digest('hex').slice(0, 32)}`;
 
 describe('a consumer', { concurrency: 4 }, () => {
   const scene = new Scene({
-    size: 1, extra: `limits: {max_subscriptions_per_connection: ${SUBSCRIPTIONS_MAX}, per_client: {subscriptions: ${SUBSCRIPTIONS_MAX}}}`,
+    size: 1,
+    extra: `limits: {max_subscriptions_per_connection: ${SUBSCRIPTIONS_MAX}, per_client: {subscriptions: ${SUBSCRIPTIONS_MAX}}}`,
   });
 
-  const textsIn = (consumer, channel) => consumer.messages.filter((each) => each.channel === channel && each.kind === 'MESSAGE').map(({ text }) => text);
+  const textsIn = (consumer, channel) =>
+    consumer.messages.filter((each) => each.channel === channel && each.kind === 'MESSAGE').map(({ text }) => text);
 
   // A guest can read only the private channel, so its consumer of all channels is independent of the other tests.
   async function guest(driver, isOfAll) {
@@ -36,17 +79,24 @@ describe('a consumer', { concurrency: 4 }, () => {
     return { client, channel, scope: isOfAll ? {} : { channel } };
   }
 
-  for (const [kind, isOfAll] of [['of one channel', false], ['of all channels', true]]) {
+  for (const [kind, isOfAll] of [
+    ['of one channel', false],
+    ['of all channels', true],
+  ]) {
     scene.test(`${kind} does not answer twice after kill -9, or when it repeats a failed reply`, async (driver) => {
       const subject = scene.name('bot');
       const channel = await scene.privateChannel(subject);
       await scene.say(channel, `@${subject} ping`);
-      const fields = { ...isOfAll ? {} : { channel }, replies: ['pong', 'again'] };
+      const fields = { ...(isOfAll ? {} : { channel }), replies: ['pong', 'again'] };
 
       const doomed = new Driver(driver.name);
       let first;
       try {
-        first = (await scene.connect(doomed, { subject, role: 'guest' })).start('consume', { ...fields, step: true, failFirst: true });
+        first = (await scene.connect(doomed, { subject, role: 'guest' })).start('consume', {
+          ...fields,
+          step: true,
+          failFirst: true,
+        });
         await first.received(`@${subject} ping`);
       } finally {
         await doomed.kill();
@@ -58,8 +108,10 @@ describe('a consumer', { concurrency: 4 }, () => {
       await second.cancel();
       for (const { events } of [first, second]) assert.deepEqual(events[0].replies, [2, 3]);
       const answers = (await scene.stock.all(channel)).slice(1);
-      assert.deepEqual(answers.map(({ authorId, payload, clientMessageId }) => [authorId, payload.toString(), clientMessageId]),
-        fields.replies.map((text, i) => [subject, text, replyId(subject, channel, 1, i + 1)]));
+      assert.deepEqual(
+        answers.map(({ authorId, payload, clientMessageId }) => [authorId, payload.toString(), clientMessageId]),
+        fields.replies.map((text, i) => [subject, text, replyId(subject, channel, 1, i + 1)]),
+      );
     });
 
     scene.test(`${kind} marks what is finished, and resumes there`, async (driver) => {
@@ -76,7 +128,10 @@ describe('a consumer', { concurrency: 4 }, () => {
       assert.equal(await scene.mark(channel, client.subject), 2, 'closing flushes the mark');
 
       const second = client.start('consume', scope);
-      await until('the mark to be written in the background', async () => await scene.mark(channel, client.subject) === 5);
+      await until(
+        'the mark to be written in the background',
+        async () => (await scene.mark(channel, client.subject)) === 5,
+      );
       await second.cancel();
       assert.deepEqual(second.texts, ['m3', 'm4', 'm5']);
     });
@@ -128,7 +183,7 @@ describe('a consumer', { concurrency: 4 }, () => {
     const old = await create();
     const consumer = (await scene.connect(driver, { role: 'news' })).start('consume');
     await consumer.received('m1');
-    const channels = [...old, ...await create()];
+    const channels = [...old, ...(await create())];
     for (const channel of channels) await scene.say(channel, 'm4');
     await consumer.until('all messages', () => channels.every((channel) => textsIn(consumer, channel).includes('m4')));
     await consumer.cancel();
@@ -140,8 +195,12 @@ describe('a consumer', { concurrency: 4 }, () => {
     const channel = await scene.channel([`@${name}`]);
     const member = await scene.connect(driver);
     assertError(await member.start('consume', { name, channel }).error(), { reason: 'AUTHOR_MISMATCH' });
-    const consumer = (await scene.connect(driver, { role: 'backend' })).start('consume', { name, channel, replies: ['pong'] });
-    await until('the mark', async () => await scene.mark(channel, name) >= 1);
+    const consumer = (await scene.connect(driver, { role: 'backend' })).start('consume', {
+      name,
+      channel,
+      replies: ['pong'],
+    });
+    await until('the mark', async () => (await scene.mark(channel, name)) >= 1);
     await consumer.cancel();
     const [, { authorId, clientMessageId }] = await scene.stock.all(channel);
     assert.deepEqual([authorId, clientMessageId], [name, replyId(name, channel, 1, 1)]);
@@ -155,7 +214,8 @@ describe('a consumer', { concurrency: 4 }, () => {
       const payload = Buffer.from(`@${name}`);
       await scene.say(channel, '@here', '@channel');
       await scene.stock.send({ channelId: channel, payload, authorId: name });
-      for (const kind of ['EDIT', 'REACTION']) await scene.stock.send({ channelId: channel, payload, kind, targetSequence: mentioning.length + 1 });
+      for (const kind of ['EDIT', 'REACTION'])
+        await scene.stock.send({ channelId: channel, payload, kind, targetSequence: mentioning.length + 1 });
       const { sequence } = await scene.stock.send({ channelId: channel, payload });
       await scene.stock.send({ channelId: channel, kind: 'DELETE', targetSequence: sequence });
       await scene.say(channel, 'end');
@@ -163,7 +223,10 @@ describe('a consumer', { concurrency: 4 }, () => {
       const consumer = (await scene.connect(driver, { role: 'backend' })).start('consume', { name, channel });
       await consumer.received('end');
       await consumer.cancel();
-      assert.deepEqual(consumer.events.filter(({ mentions }) => mentions).map(({ message }) => message.text), mentioning);
+      assert.deepEqual(
+        consumer.events.filter(({ mentions }) => mentions).map(({ message }) => message.text),
+        mentioning,
+      );
     });
   }
 });

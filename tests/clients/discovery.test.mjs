@@ -13,7 +13,12 @@ describe('a client whose connection is healthy', () => {
     const [node] = scene.cluster.nodes;
     const relays = { grpc: await Relay.open(node.grpc), http: await Relay.open(node.http) };
     const addresses = { grpc: relays.grpc.grpc, http: relays.http.http };
-    await scene.call('UpdateMember', { nodeId: node.id, raftAddr: node.raft, grpcAddr: addresses.grpc, httpAddr: addresses.http });
+    await scene.call('UpdateMember', {
+      nodeId: node.id,
+      raftAddr: node.raft,
+      grpcAddr: addresses.grpc,
+      httpAddr: addresses.http,
+    });
     return { relays, addresses };
   }
 
@@ -28,8 +33,11 @@ describe('a client whose connection is healthy', () => {
 
     const second = await move();
     // A response to Discover names the caller.
-    await scene.each((driver, i) => until('a response with the new address',
-      () => responses.some((bytes) => bytes.includes(second.addresses[driver.port]) && bytes.includes(clients[i].subject))));
+    await scene.each((driver, i) =>
+      until('a response with the new address', () =>
+        responses.some((bytes) => bytes.includes(second.addresses[driver.port]) && bytes.includes(clients[i].subject)),
+      ),
+    );
     await send();
     for (const relay of Object.values(first.relays)) relay.down();
     await send();

@@ -13,7 +13,9 @@ const eventOf = (content) => `data: ${JSON.stringify({ choices: [{ delta: { cont
 test('the agent streams one answer to each question, also after a crash', async (t) => {
   const team = await (await Team.create({ size: 1 })).start();
   const requests = [];
-  const model = createServer(async (request, response) => requests.push({ url: request.url, body: await json(request), response }));
+  const model = createServer(async (request, response) =>
+    requests.push({ url: request.url, body: await json(request), response }),
+  );
   let agent;
   t.after(async () => {
     await agent?.stop('SIGKILL');
@@ -25,26 +27,41 @@ test('the agent streams one answer to each question, also after a crash', async 
   await team.call(team.root, 'SetCommands', { botId: 'agent' });
   const { token } = await team.call(team.root, 'CreateToken', { userId: 'agent', name: 'test' });
   const env = {
-    RAFTOGRAM_URL: `http://${team.cluster.nodes[0].http}`, RAFTOGRAM_TOKEN: token,
-    OPENAI_BASE_URL: `http://127.0.0.1:${model.address().port}/v1/`, OPENAI_MODEL: 'mock', OPENAI_API_KEY: '',
+    RAFTOGRAM_URL: `http://${team.cluster.nodes[0].http}`,
+    RAFTOGRAM_TOKEN: token,
+    OPENAI_BASE_URL: `http://127.0.0.1:${model.address().port}/v1/`,
+    OPENAI_MODEL: 'mock',
+    OPENAI_API_KEY: '',
   };
-  const start = () => new Process('agent', [join(ROOT, 'examples/agent/agent.mjs')], { program: process.execPath, env });
-  const awaited = (what, probe) => until(what, () => {
-    if (!agent.isRunning) throw new Hopeless(agent.stderr);
-    return probe();
-  }, { every: 50 });
+  const start = () =>
+    new Process('agent', [join(ROOT, 'examples/agent/agent.mjs')], { program: process.execPath, env });
+  const awaited = (what, probe) =>
+    until(
+      what,
+      () => {
+        if (!agent.isRunning) throw new Hopeless(agent.stderr);
+        return probe();
+      },
+      { every: 50 },
+    );
   const ann = await team.join('ann');
   agent = start();
   await awaited('its features', async () => (await team.call(ann, 'ListApps', {})).apps[0].features?.isAssistant);
   const { channelId } = await team.call(ann, 'OpenHome', { botId: 'agent', isMessages: true });
   const call = (method, request) => team.call(ann, method, { channelId, ...request });
   const asked = () => awaited('a request', () => requests.shift());
-  const said = (pattern) => awaited(String(pattern), async () => (await call('ReadHistory')).messages.find(({ payload }) => pattern.test(payload)));
+  const said = (pattern) =>
+    awaited(String(pattern), async () =>
+      (await call('ReadHistory')).messages.find(({ payload }) => pattern.test(payload)),
+    );
 
   const root = (await call('SendMessage', { payload: Buffer.from('Who am I?') })).sequence;
   (await asked()).response.write(eventOf('Hm'));
   const { sequence, threadSequence } = await said(/^Thinking/);
-  await awaited('the piece', async () => (await call('ReadStreams', { cursors: [{ sequence }] })).updates[0].text === 'Hm');
+  await awaited(
+    'the piece',
+    async () => (await call('ReadStreams', { cursors: [{ sequence }] })).updates[0].text === 'Hm',
+  );
   await agent.stop('SIGKILL');
   agent = start();
   (await asked()).response.end(`: comment\n\n${[null, 'You are ', '@ann'].map(eventOf).join('')}data: [DONE]`);
@@ -53,8 +70,10 @@ test('the agent streams one answer to each question, also after a crash', async 
 
   await call('SendMessage', { payload: Buffer.from('Sure?'), targetSequence: root, inThread: true });
   const { url, body, response } = await asked();
-  assert.deepEqual([url, body.model, ...body.messages.map(({ role, content }) => `${role}: ${content}`)],
-    ['/v1/chat/completions', 'mock', 'user: Who am I?', 'assistant: You are @ann', 'user: Sure?']);
+  assert.deepEqual(
+    [url, body.model, ...body.messages.map(({ role, content }) => `${role}: ${content}`)],
+    ['/v1/chat/completions', 'mock', 'user: Who am I?', 'assistant: You are @ann', 'user: Sure?'],
+  );
   response.end(eventOf('Well'));
   await said(/^Well\n\nI could not finish/);
 

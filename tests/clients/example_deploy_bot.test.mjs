@@ -20,7 +20,11 @@ test('the deploy bot deploys once, after somebody else has approved', async (t) 
     await team.destroy();
   });
   writeFileSync(log, '');
-  writeFileSync(script, `#!/bin/sh\nexec > /dev/null 2>&1\necho "$1" >> '${log}'\nwhile [ -e '${hold}' ]; do sleep 0.05; done\n[ "$1" != broken ]\n`, { mode: 0o755 });
+  writeFileSync(
+    script,
+    `#!/bin/sh\nexec > /dev/null 2>&1\necho "$1" >> '${log}'\nwhile [ -e '${hold}' ]; do sleep 0.05; done\n[ "$1" != broken ]\n`,
+    { mode: 0o755 },
+  );
   const deployed = () => readFileSync(log, 'utf8').split('\n').filter(Boolean);
 
   const tokenOf = async (userId) => {
@@ -33,22 +37,43 @@ test('the deploy bot deploys once, after somebody else has approved', async (t) 
   await team.call(team.root, 'SetCommands', { botId: 'deploy' });
   await team.call(team.root, 'CreateChannel', { channelId });
 
-  const startBot = () => new Process('bot', [join(ROOT, 'examples/deploy_bot/bot.mjs')],
-    { program: process.execPath, env: { RAFTOGRAM_URL: `http://${node.http}`, RAFTOGRAM_TOKEN: token, DEPLOY_COMMAND: script } });
-  const awaited = (what, probe) => until(what, () => {
-    if (!bot.isRunning) throw new Hopeless(bot.stderr);
-    return probe();
-  }, { every: 50 });
-  const history = async (id) => (await team.call(bearer(token), 'ReadHistory', { channelId: id })).messages
-    .filter(({ authorId }) => authorId === 'deploy').map((message) => ({ ...message, text: message.payload.toString() }));
-  const answers = async (receipt) => (await history(receipt.channelId)).filter(({ aboutChannelId }) => aboutChannelId === channelId).map(({ text }) => text);
-  const answered = (receipt, text) => awaited(text, async () => (await answers(receipt)).some((each) => each.startsWith(text)));
-  const updated = (sequence, pattern) => awaited(String(pattern), async () =>
-    (await history(channelId)).find(({ targetSequence, text }) => targetSequence === sequence && pattern.test(text)));
-  const press = (who, sequence, actionId = 'approve') => team.call(who, 'PressButton', { channelId, sequence, actionId });
+  const startBot = () =>
+    new Process('bot', [join(ROOT, 'examples/deploy_bot/bot.mjs')], {
+      program: process.execPath,
+      env: { RAFTOGRAM_URL: `http://${node.http}`, RAFTOGRAM_TOKEN: token, DEPLOY_COMMAND: script },
+    });
+  const awaited = (what, probe) =>
+    until(
+      what,
+      () => {
+        if (!bot.isRunning) throw new Hopeless(bot.stderr);
+        return probe();
+      },
+      { every: 50 },
+    );
+  const history = async (id) =>
+    (await team.call(bearer(token), 'ReadHistory', { channelId: id })).messages
+      .filter(({ authorId }) => authorId === 'deploy')
+      .map((message) => ({ ...message, text: message.payload.toString() }));
+  const answers = async (receipt) =>
+    (await history(receipt.channelId))
+      .filter(({ aboutChannelId }) => aboutChannelId === channelId)
+      .map(({ text }) => text);
+  const answered = (receipt, text) =>
+    awaited(text, async () => (await answers(receipt)).some((each) => each.startsWith(text)));
+  const updated = (sequence, pattern) =>
+    awaited(String(pattern), async () =>
+      (await history(channelId)).find(({ targetSequence, text }) => targetSequence === sequence && pattern.test(text)),
+    );
+  const press = (who, sequence, actionId = 'approve') =>
+    team.call(who, 'PressButton', { channelId, sequence, actionId });
   async function request(service) {
     await team.call(ann, 'RunCommand', { channelId, name: 'deploy', text: service });
-    return (await awaited('the request', async () => (await history(channelId)).find(({ text }) => text.includes(`deploy \`${service}\``)))).sequence;
+    return (
+      await awaited('the request', async () =>
+        (await history(channelId)).find(({ text }) => text.includes(`deploy \`${service}\``)),
+      )
+    ).sequence;
   }
 
   bot = startBot();
@@ -63,8 +88,14 @@ test('the deploy bot deploys once, after somebody else has approved', async (t) 
   const [bobs, , cys] = [await press(bob, api), await press(bob, api), await press(cy, api)];
   bot = startBot();
   const done = await updated(api, /requested by ann, was approved by (bob|cy)\. Deployed\.$/);
-  await awaited('two refusals', async () => [...await answers(bobs), ...await answers(cys)].filter((text) => text === DECIDED).length === 2);
-  assert.deepEqual([deployed(), done.buttons, await outcomeOf(press(cy, api))], [['api'], [], 'NOT_FOUND BUTTON_NOT_FOUND']);
+  await awaited(
+    'two refusals',
+    async () => [...(await answers(bobs)), ...(await answers(cys))].filter((text) => text === DECIDED).length === 2,
+  );
+  assert.deepEqual(
+    [deployed(), done.buttons, await outcomeOf(press(cy, api))],
+    [['api'], [], 'NOT_FOUND BUTTON_NOT_FOUND'],
+  );
 
   const [unwanted, broken, slow] = [await request('unwanted'), await request('broken'), await request('slow')];
   await press(ann, unwanted, 'reject');

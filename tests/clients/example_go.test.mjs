@@ -29,7 +29,10 @@ describe('the notifier', () => {
     const { cert, key } = authority.issue('server', 'DNS:localhost,IP:127.0.0.1');
     const token = issuer.token('ci', ['poster']);
     cluster = await Cluster.start({
-      size: 1, dir, metadata: bearer(token), credentials: grpc.credentials.createSsl(readFileSync(authority.cert)),
+      size: 1,
+      dir,
+      metadata: bearer(token),
+      credentials: grpc.credentials.createSsl(readFileSync(authority.cert)),
       extra: `tls: {cert_file: ${cert}, key_file: ${key}}
 auth:
   mode: required
@@ -40,20 +43,32 @@ auth:
     });
     const node = await cluster.leader();
     client = cluster.client(node);
-    env = { RAFTOGRAM_ADDR: node.grpc, RAFTOGRAM_CA: authority.cert, RAFTOGRAM_TOKEN_FILE: saveSecret(dir, 'token', token) };
+    env = {
+      RAFTOGRAM_ADDR: node.grpc,
+      RAFTOGRAM_CA: authority.cert,
+      RAFTOGRAM_TOKEN_FILE: saveSecret(dir, 'token', token),
+    };
   });
   after(() => cluster?.destroy());
 
   async function notify(args, input = '') {
     const child = spawn(binary, args, { env: { ...process.env, ...env }, timeout: 60000 });
     let output = '';
-    for (const stream of [child.stdout, child.stderr]) stream.on('data', (data) => { output += data; });
+    for (const stream of [child.stdout, child.stderr])
+      stream.on('data', (data) => {
+        output += data;
+      });
     child.stdin.end(input);
     const [status] = await once(child, 'close');
     return { status, output };
   }
 
-  const create = (channelId) => client.call(client.stubs.find((stub) => stub.CreateChannel), 'CreateChannel', { channelId });
+  const create = (channelId) =>
+    client.call(
+      client.stubs.find((stub) => stub.CreateChannel),
+      'CreateChannel',
+      { channelId },
+    );
   const stored = async (channel) => (await client.all(channel)).map(({ payload }) => payload.toString());
 
   test('posts the lines of its input in order', async () => {

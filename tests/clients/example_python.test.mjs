@@ -18,14 +18,20 @@ test('the mention bot answers each mention once, across restarts', async (t) => 
   const client = cluster.client(node);
   const channelId = 'general';
   const say = (authorId, text, fields) => client.send({ channelId, authorId, payload: Buffer.from(text), ...fields });
-  const replies = async () => (await client.all(channelId))
-    .filter(({ authorId }) => authorId === 'greeter').map(({ payload }) => payload.toString());
-  const answered = (name) => until(`the reply to ${name}`, async () => {
-    if (!bot.isRunning) throw new Hopeless(bot.stderr);
-    return (await replies()).includes(`Hello, ${name}!`);
-  });
-  const startBot = () => new Process('bot', [join(ROOT, 'examples/mention_bot/bot.py')],
-    { program: 'python3', env: { ...PYTHON_ENV, RAFTOGRAM_ADDR: node.grpc } });
+  const replies = async () =>
+    (await client.all(channelId))
+      .filter(({ authorId }) => authorId === 'greeter')
+      .map(({ payload }) => payload.toString());
+  const answered = (name) =>
+    until(`the reply to ${name}`, async () => {
+      if (!bot.isRunning) throw new Hopeless(bot.stderr);
+      return (await replies()).includes(`Hello, ${name}!`);
+    });
+  const startBot = () =>
+    new Process('bot', [join(ROOT, 'examples/mention_bot/bot.py')], {
+      program: 'python3',
+      env: { ...PYTHON_ENV, RAFTOGRAM_ADDR: node.grpc },
+    });
 
   bot = startBot();
   await client.createChannel({ channelId });

@@ -26,7 +26,8 @@ describe('three nodes', () => {
   });
   after(() => Promise.all(proxies.map((proxy) => proxy.stop())));
 
-  const startTraffic = (route, options) => scene.each(async (driver) => traffic.push(await Traffic.start(scene, driver, route, options)));
+  const startTraffic = (route, options) =>
+    scene.each(async (driver) => traffic.push(await Traffic.start(scene, driver, route, options)));
   const progress = () => forAll(traffic, (each) => each.progress());
 
   async function verify() {
@@ -40,7 +41,12 @@ describe('three nodes', () => {
 
   async function startProxyTraffic(recipe) {
     const ports = await freePorts(2);
-    const { proxy, authority } = await startProxy(recipe, mkdtempSync(join(scene.dir, 'proxy-')), scene.cluster.nodes, ports);
+    const { proxy, authority } = await startProxy(
+      recipe,
+      mkdtempSync(join(scene.dir, 'proxy-')),
+      scene.cluster.nodes,
+      ports,
+    );
     proxies.push(proxy);
     const [http, grpc] = ports.map((port) => `127.0.0.1:${port}`);
     await startTraffic(recipe.name, { nodes: [{ http, grpc }], caFile: authority.cert });
@@ -53,15 +59,18 @@ describe('three nodes', () => {
 
   test('a client that is given a name of a follower writes to the leader', async () => {
     const [follower] = scene.cluster.followersOf(await scene.cluster.leader());
-    const forwards = async () => parseMetrics(await (await fetch(`http://${follower.http}/metrics`,
-      { headers: scene.cluster.metadata })).text()).get('raftogram_forwards_total').samples[0].value;
+    const forwards = async () =>
+      parseMetrics(
+        await (await fetch(`http://${follower.http}/metrics`, { headers: scene.cluster.metadata })).text(),
+      ).get('raftogram_forwards_total').samples[0].value;
     const channel = await scene.channel();
     const clients = await scene.each((driver) =>
-      scene.connect(driver, { nodes: [{ [driver.port]: follower[driver.port].replace('127.0.0.1', 'localhost') }] }));
+      scene.connect(driver, { nodes: [{ [driver.port]: follower[driver.port].replace('127.0.0.1', 'localhost') }] }),
+    );
     await until('a round of sends that the follower does not forward', async () => {
       const count = await forwards();
       await Promise.all(clients.map((client) => client.send({ channel, text: 'hello' })));
-      return await forwards() === count;
+      return (await forwards()) === count;
     });
   });
 
@@ -80,32 +89,36 @@ describe('three nodes', () => {
   });
 
   const recipes = RECIPES.filter(({ file }) => !file.includes('-path'));
-  test('nothing is lost, repeated or reordered, directly and behind proxies', Object.assign({}, ...recipes.map(({ options }) => options)), async (t) => {
-    const { cluster } = scene;
-    await Promise.all([startTraffic('all addresses'), ...recipes.map(startProxyTraffic)]);
+  test(
+    'nothing is lost, repeated or reordered, directly and behind proxies',
+    Object.assign({}, ...recipes.map(({ options }) => options)),
+    async (t) => {
+      const { cluster } = scene;
+      await Promise.all([startTraffic('all addresses'), ...recipes.map(startProxyTraffic)]);
 
-    t.diagnostic('kill -9 of the leader');
-    const killed = await cluster.leader();
-    await cluster.kill(killed.index);
-    await progress().finally(() => restart(killed));
+      t.diagnostic('kill -9 of the leader');
+      const killed = await cluster.leader();
+      await cluster.kill(killed.index);
+      await progress().finally(() => restart(killed));
 
-    t.diagnostic('SIGSTOP of the leader');
-    const frozen = await cluster.leader();
-    await frozen.process.pause();
-    await progress();
-    frozen.process.resume();
+      t.diagnostic('SIGSTOP of the leader');
+      const frozen = await cluster.leader();
+      await frozen.process.pause();
+      await progress();
+      frozen.process.resume();
 
-    t.diagnostic('a graceful restart of the leader');
-    const stopped = await cluster.leader();
-    await cluster.stopNode(stopped.index);
-    await progress().finally(() => restart(stopped));
+      t.diagnostic('a graceful restart of the leader');
+      const stopped = await cluster.leader();
+      await cluster.stopNode(stopped.index);
+      await progress().finally(() => restart(stopped));
 
-    t.diagnostic('kill -9 of all nodes');
-    await Promise.all(cluster.nodes.map(({ index }) => cluster.kill(index)));
-    await Promise.all(cluster.nodes.map(restart));
-    await progress();
-    await verify();
-  });
+      t.diagnostic('kill -9 of all nodes');
+      await Promise.all(cluster.nodes.map(({ index }) => cluster.kill(index)));
+      await Promise.all(cluster.nodes.map(restart));
+      await progress();
+      await verify();
+    },
+  );
 
   test('clients follow the cluster when every member is replaced', async () => {
     const { cluster } = scene;
@@ -116,7 +129,10 @@ describe('three nodes', () => {
       await cluster.leader();
       const node = cluster.startNode((await cluster.enlist()).index);
       old.process.isAskedToEnd = true;
-      const request = { oldNodeId: old.id, new: { nodeId: node.id, raftAddr: node.raft, grpcAddr: node.grpc, httpAddr: node.http } };
+      const request = {
+        oldNodeId: old.id,
+        new: { nodeId: node.id, raftAddr: node.raft, grpcAddr: node.grpc, httpAddr: node.http },
+      };
       await until('the previous change to end', () => scene.call('ReplaceMember', request));
       await until(`${old.id} to be removed`, () => !old.process.isRunning);
       await progress();
@@ -137,7 +153,9 @@ describe('a cluster that is restored from a backup', () => {
     const backup = join(scene.dir, 'backup');
     channel = await scene.channel(['saved'], 'news');
     questions = await scene.channel(['saved']);
-    await ctl(['backup', 'save', backup, '-addr', node.grpc], { env: { RAFTOGRAM_TOKEN_FILE: saveSecret(scene.dir, 'token', scene.operatorToken) } });
+    await ctl(['backup', 'save', backup, '-addr', node.grpc], {
+      env: { RAFTOGRAM_TOKEN_FILE: saveSecret(scene.dir, 'token', scene.operatorToken) },
+    });
     await scene.say(channel, 'lost');
     await scene.say(questions, 'lost', scene.drivers.map(({ name }) => `@${name}`).join(' '));
     readers = await scene.each(async (driver) => {
@@ -147,9 +165,19 @@ describe('a cluster that is restored from a backup', () => {
         return call;
       };
       const subscription = await start('subscribe', { channel, after: 0 });
-      const busy = (await scene.connect(driver, { subject: driver.name })).start('consume', { channel: questions, replies: ['pong'], step: true });
+      const busy = (await scene.connect(driver, { subject: driver.name })).start('consume', {
+        channel: questions,
+        replies: ['pong'],
+        step: true,
+      });
       await busy.received('saved');
-      return { subscription, busy, position: await subscription.position(), one: await start('consume', { channel }), all: await start('consume') };
+      return {
+        subscription,
+        busy,
+        position: await subscription.position(),
+        one: await start('consume', { channel }),
+        all: await start('consume'),
+      };
     });
 
     await cluster.kill(node.index);
@@ -160,7 +188,11 @@ describe('a cluster that is restored from a backup', () => {
     for (const each of [channel, questions]) await scene.say(each, 'in place of the lost one', 'next');
   });
 
-  for (const [key, what] of [['subscription', 'a subscription'], ['one', 'a consumer of one channel'], ['all', 'a consumer of all channels']]) {
+  for (const [key, what] of [
+    ['subscription', 'a subscription'],
+    ['one', 'a consumer of one channel'],
+    ['all', 'a consumer of all channels'],
+  ]) {
     scene.test(`ends ${what}`, async (_, i) => {
       assertError(await readers[i][key].error(), { type: 'clusterChanged', reason: 'CLUSTER_CHANGED' });
       assert.deepEqual(readers[i][key].texts, ['saved', 'lost']);
@@ -177,6 +209,8 @@ describe('a cluster that is restored from a backup', () => {
   scene.test('rejects a stored cursor', async (driver, i) => {
     const { cursor, clusterId } = readers[i].position;
     const client = await scene.connect(driver);
-    assertError(await client.start('subscribe', { channel, after: cursor, clusterId }).error(), { type: 'clusterChanged' });
+    assertError(await client.start('subscribe', { channel, after: cursor, clusterId }).error(), {
+      type: 'clusterChanged',
+    });
   });
 });

@@ -15,7 +15,8 @@ describe('generated code', needs(runs('buf', '--version'), 'buf is missing'), ()
   const inCopy = (...command) => run(command, { cwd: dir });
   const generate = (...args) => inCopy('python3', '-B', 'scripts/generate.py', ...args);
   const changes = () => inCopy('git', 'status', '--porcelain');
-  const edit = (file, from, to) => writeFileSync(join(dir, file), readFileSync(join(dir, file), 'utf8').replace(from, to));
+  const edit = (file, from, to) =>
+    writeFileSync(join(dir, file), readFileSync(join(dir, file), 'utf8').replace(from, to));
 
   before(async () => {
     dir = mkdtempSync(join(tmpdir(), 'raftogram-generate-'));
@@ -36,7 +37,12 @@ describe('generated code', needs(runs('buf', '--version'), 'buf is missing'), ()
 
   test('protoc --go_out needs no options', async () => {
     mkdirSync(join(dir, 'out'));
-    await inCopy('protoc', '-Iproto', '--go_out=out', ...(await inCopy('git', 'ls-files', 'proto/*.proto')).trim().split('\n'));
+    await inCopy(
+      'protoc',
+      '-Iproto',
+      '--go_out=out',
+      ...(await inCopy('git', 'ls-files', 'proto/*.proto')).trim().split('\n'),
+    );
     assert.ok(existsSync(join(dir, 'out', GO_MODULE, 'pb/messaging.pb.go')));
   });
 
@@ -49,15 +55,24 @@ describe('generated code', needs(runs('buf', '--version'), 'buf is missing'), ()
   });
 
   test("the API reference follows a method's row", async () => {
-    edit('node/services/attention/handlers_pins.c', '"SetPinned", AUTH_SEND, ', '"SetPinned", AUTH_MODERATE, METHOD_NO_GUESTS | ');
+    edit(
+      'node/services/attention/handlers_pins.c',
+      '"SetPinned", AUTH_SEND, ',
+      '"SetPinned", AUTH_MODERATE, METHOD_NO_GUESTS | ',
+    );
     await assert.rejects(generate('--check'), /docs\/reference\/api\.md/);
     assert.equal((await generate()).trim(), 'docs/reference/api.md');
-    assert.match(readFileSync(join(dir, 'docs/reference/api.md'), 'utf8'),
-      /### SetPinned\n[^#]*\| `moderate` and `send` on the channel \| no \|/);
+    assert.match(
+      readFileSync(join(dir, 'docs/reference/api.md'), 'utf8'),
+      /### SetPinned\n[^#]*\| `moderate` and `send` on the channel \| no \|/,
+    );
   });
 
   test('the API reference offers guests no hooks', () => {
-    assert.match(readFileSync(join(dir, 'docs/reference/api.md'), 'utf8'), /### CreateIncomingHook\n[^#]* channel \| no \|/);
+    assert.match(
+      readFileSync(join(dir, 'docs/reference/api.md'), 'utf8'),
+      /### CreateIncomingHook\n[^#]* channel \| no \|/,
+    );
   });
 
   for (const module of [GO_MODULE.replace(/^[^/]+/, 'example.invalid/Someone'), `${GO_MODULE}lang`]) {

@@ -27,7 +27,10 @@ function firstBlock(file, language) {
 // The manual shows only the body of main().
 function goProgramOf(snippet) {
   const body = /\bctx :=/.test(snippet) ? snippet : `ctx := context.Background()\n${snippet}`;
-  const imports = ['context', 'fmt', 'log'].filter((name) => body.includes(`${name}.`)).map((name) => `"${name}"; `).join('');
+  const imports = ['context', 'fmt', 'log']
+    .filter((name) => body.includes(`${name}.`))
+    .map((name) => `"${name}"; `)
+    .join('');
   return `package main\nimport (${imports}raftogram "${GO_MODULE}")\nfunc main() {\n${body}}\n`;
 }
 
@@ -37,18 +40,28 @@ describe('outside the checkout', { concurrency: 3 }, () => {
   let commit;
   let goCache;
 
-  const packageFile = (suffix) => join(dir, 'packages', readdirSync(join(dir, 'packages')).find((name) => name.endsWith(suffix)));
+  const packageFile = (suffix) =>
+    join(
+      dir,
+      'packages',
+      readdirSync(join(dir, 'packages')).find((name) => name.endsWith(suffix)),
+    );
 
   // With a module cache of their own, the tests would compile gRPC again. So they clear our module from the shared one.
   function forgetGoModule() {
     const list = (folder) => (existsSync(folder) ? readdirSync(folder).map((name) => join(folder, name)) : []);
     const paths = [GO_MODULE, GIT_MODULE].map((path) => path.replace(/[A-Z]/g, (letter) => `!${letter.toLowerCase()}`));
-    const clones = list(join(goCache, 'cache/vcs')).filter((file) => file.endsWith('.info') && readFileSync(file, 'utf8').includes(GIT_URL));
+    const clones = list(join(goCache, 'cache/vcs')).filter(
+      (file) => file.endsWith('.info') && readFileSync(file, 'utf8').includes(GIT_URL),
+    );
     for (const path of [
       ...paths.map((module) => join(goCache, 'cache/download', module)),
-      ...paths.flatMap((module) => list(dirname(join(goCache, module))).filter((each) => each.startsWith(join(goCache, `${module}@`)))),
+      ...paths.flatMap((module) =>
+        list(dirname(join(goCache, module))).filter((each) => each.startsWith(join(goCache, `${module}@`))),
+      ),
       ...clones.flatMap((info) => [info, info.replace(/\.info$/, '')]),
-    ]) rmSync(path, { recursive: true, force: true });
+    ])
+      rmSync(path, { recursive: true, force: true });
   }
 
   before(async () => {
@@ -72,9 +85,14 @@ describe('outside the checkout', { concurrency: 3 }, () => {
   const INSTALLERS = {
     async js(cwd, isFromGit) {
       // The package gets the tests' versions of Node.js and ws, and the git URL the oldest that it allows.
-      const ws = isFromGit ? JSON.parse(read('package.json')).dependencies.ws.replace('^', '') : JSON.parse(read('node_modules/ws/package.json')).version;
+      const ws = isFromGit
+        ? JSON.parse(read('package.json')).dependencies.ws.replace('^', '')
+        : JSON.parse(read('node_modules/ws/package.json')).version;
       writeFileSync(join(cwd, 'package.json'), JSON.stringify({ overrides: { ws } }));
-      await run(['npm', 'install', '--no-audit', '--no-fund', isFromGit ? `git+file://${repository}` : packageFile('.tgz')], { cwd, env: NPM_ENV });
+      await run(
+        ['npm', 'install', '--no-audit', '--no-fund', isFromGit ? `git+file://${repository}` : packageFile('.tgz')],
+        { cwd, env: NPM_ENV },
+      );
       return ['main.mjs', [isFromGit ? oldestNode() : process.execPath, 'main.mjs']];
     },
 
@@ -85,22 +103,50 @@ describe('outside the checkout', { concurrency: 3 }, () => {
       // later Python than Debian 12's.
       const hasOldWheels = (await run([python, '--version'])).startsWith('Python 3.11.');
       const [dependencies] = /^dependencies = \[[^]*?\]$/m.exec(read('clients/python/pyproject.toml'));
-      const oldest = hasOldWheels ? [...dependencies.matchAll(/"([\w-]+) *>= *([\d.]+)/g)].map(([, name, version]) => `${name}==${version}`) : [];
-      const wanted = isFromGit ? [`git+file://${repository}#subdirectory=clients/python`, ...oldest] : [packageFile('.whl')];
+      const oldest = hasOldWheels
+        ? [...dependencies.matchAll(/"([\w-]+) *>= *([\d.]+)/g)].map(([, name, version]) => `${name}==${version}`)
+        : [];
+      const wanted = isFromGit
+        ? [`git+file://${repository}#subdirectory=clients/python`, ...oldest]
+        : [packageFile('.whl')];
       // As a variable, the constraints also hold for the environment in which pip builds the wheel.
       const isOldest = (line) => wanted.some((each) => each.startsWith(`${line.split('==')[0]}==`));
-      writeFileSync(join(cwd, 'constraints.txt'), read('tests/integration/requirements.txt').split('\n').filter((line) => !isOldest(line)).join('\n'));
+      writeFileSync(
+        join(cwd, 'constraints.txt'),
+        read('tests/integration/requirements.txt')
+          .split('\n')
+          .filter((line) => !isOldest(line))
+          .join('\n'),
+      );
       const env = { PYTHONPATH: '', PIP_CONSTRAINT: join(cwd, 'constraints.txt') };
-      await run(['python3', '-m', 'pip', '--python', python, 'install', '--quiet', '--disable-pip-version-check', '--no-compile', ...wanted], { cwd, env });
+      await run(
+        [
+          'python3',
+          '-m',
+          'pip',
+          '--python',
+          python,
+          'install',
+          '--quiet',
+          '--disable-pip-version-check',
+          '--no-compile',
+          ...wanted,
+        ],
+        { cwd, env },
+      );
       return ['main.py', [python, '-I', '-u', 'main.py']];
     },
 
     async go(cwd, isFromGit) {
       // Nothing is looked up on the network: git may read only folders, and the dependencies are in the module cache.
-      writeFileSync(join(cwd, 'gitconfig'),
-        `[protocol]\nallow = never\n[protocol "file"]\nallow = always\n[url "file://${repository}"]\ninsteadOf = ${GIT_URL}\n`);
+      writeFileSync(
+        join(cwd, 'gitconfig'),
+        `[protocol]\nallow = never\n[protocol "file"]\nallow = always\n[url "file://${repository}"]\ninsteadOf = ${GIT_URL}\n`,
+      );
       const env = {
-        GOPROXY: `${isFromGit ? '' : `file://${cwd}/proxy,`}file://${goCache}/cache/download`, GONOPROXY: GIT_MODULE, GOSUMDB: 'off',
+        GOPROXY: `${isFromGit ? '' : `file://${cwd}/proxy,`}file://${goCache}/cache/download`,
+        GONOPROXY: GIT_MODULE,
+        GOSUMDB: 'off',
         GOFLAGS: `${process.env.GOFLAGS ?? ''} -modcacherw`,
         GIT_CONFIG_GLOBAL: join(cwd, 'gitconfig'),
       };
@@ -120,17 +166,26 @@ describe('outside the checkout', { concurrency: 3 }, () => {
     try {
       const [node] = cluster.nodes;
       await cluster.ready(node);
-      const local = code.replace(/(?:localhost|127\.0\.0\.1):(900|808)[0-2]/g, (_, port) => (port === '900' ? node.grpc : node.http));
+      const local = code.replace(/(?:localhost|127\.0\.0\.1):(900|808)[0-2]/g, (_, port) =>
+        port === '900' ? node.grpc : node.http,
+      );
       assert.notEqual(local, code, 'the example names no node of ./do run');
       writeFileSync(join(cwd, file), local);
       await compile?.();
-      example = new Process('example', args, { program, cwd, env: { RAFTOGRAM_URL: undefined, RAFTOGRAM_ADDR: undefined } });
+      example = new Process('example', args, {
+        program,
+        cwd,
+        env: { RAFTOGRAM_URL: undefined, RAFTOGRAM_ADDR: undefined },
+      });
       // A snippet may go on subscribing.
       await until('the example', () => !example.isRunning || (isSnippet && /hello/i.test(example.stdout)));
       assert.equal(example.result?.code ?? 0, 0, example.stderr);
       assert.match(example.stdout, /hello/i);
       const { channels } = await cluster.client(node).channels();
-      assert.ok(channels.some(({ lastSequence }) => lastSequence !== '0'), 'the example has stored no message');
+      assert.ok(
+        channels.some(({ lastSequence }) => lastSequence !== '0'),
+        'the example has stored no message',
+      );
     } finally {
       await example?.stop('SIGKILL');
       await cluster.destroy();

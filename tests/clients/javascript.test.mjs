@@ -18,11 +18,19 @@ cyclic.self = cyclic;
 
 const INVALID = [
   ...['text', 'channelId', 'authorId', 'clientMessageId', 'kind', HALF].map((field) => ({ [field]: HALF })),
-  { fileIds: ['🎉'.slice(1)] }, { text: `\\${HALF}` },
+  { fileIds: ['🎉'.slice(1)] },
+  { text: `\\${HALF}` },
   ...[undefined, null, NaN, 42, {}, () => {}, Symbol('text')].map((text) => ({ text })),
   ...[undefined, new ArrayBuffer(1), 'not base64!'].map((payload) => ({ text: undefined, payload })),
-  { authorId: {} }, { kind: 'SHOUT' }, { targetSequence: -1 }, { targetSequence: 1n }, { fileIds: 'one' },
-  { 'a\0b': 1 }, { extra: nested(2047) }, { extra: Array(140000).fill(0) }, { extra: cyclic },
+  { authorId: {} },
+  { kind: 'SHOUT' },
+  { targetSequence: -1 },
+  { targetSequence: 1n },
+  { fileIds: 'one' },
+  { 'a\0b': 1 },
+  { extra: nested(2047) },
+  { extra: Array(140000).fill(0) },
+  { extra: cyclic },
 ];
 
 describe('JavaScript', () => {
@@ -40,20 +48,31 @@ describe('JavaScript', () => {
     t.after(() => client.close());
     const channelId = `c${++number}`;
     await client.call('CreateChannel', { channelId }, { retry: true });
-    const stored = async () => (await client.call('ReadHistory', { channelId, encoding: 'text', limit: 1000 })).messages.map(({ text }) => text);
+    const stored = async () =>
+      (await client.call('ReadHistory', { channelId, encoding: 'text', limit: 1000 })).messages.map(({ text }) => text);
     return { client, channelId, stored };
   }
 
-  for (const [name, connectTo] of [['the package', connect], ['raftogram.js', connectCore]]) {
+  for (const [name, connectTo] of [
+    ['the package', connect],
+    ['raftogram.js', connectCore],
+  ]) {
     test(`${name}: an invalid message fails alone, and at once`, async (t) => {
       const { client, channelId, stored } = await open(t, connectTo);
       const sends = INVALID.map((fields, i) => [
-        client.send({ channelId, text: 'bad', ...fields }).then(() => 'stored', (error) => [error.status, error.outcomeUnknown]),
+        client.send({ channelId, text: 'bad', ...fields }).then(
+          () => 'stored',
+          (error) => [error.status, error.outcomeUnknown],
+        ),
         client.send({ channelId, text: `good ${i}` }),
       ]);
       await Promise.all(sends.flat());
-      for (const [i, [bad]] of sends.entries()) assert.deepEqual(await bad, ['INVALID_ARGUMENT', false], `message ${i}`);
-      assert.deepEqual(await stored(), INVALID.map((_, i) => `good ${i}`));
+      for (const [i, [bad]] of sends.entries())
+        assert.deepEqual(await bad, ['INVALID_ARGUMENT', false], `message ${i}`);
+      assert.deepEqual(
+        await stored(),
+        INVALID.map((_, i) => `good ${i}`),
+      );
     });
 
     test(`${name}: what only looks invalid is stored`, async (t) => {
@@ -78,7 +97,12 @@ describe('JavaScript', () => {
       await assert.rejects(client.call('SetTopic', { channelId, topic: HALF }), invalid);
       await assert.rejects(client.call('SendMessage', { channelId, text: undefined }), invalid);
       await assert.rejects(client.call('SendMessages', { messages: [{ channelId, text: null }] }), invalid);
-      await assert.rejects(new Promise((_, onEnd) => { client.subscribe(HALF, {}, { onEnd }); }), invalid);
+      await assert.rejects(
+        new Promise((_, onEnd) => {
+          client.subscribe(HALF, {}, { onEnd });
+        }),
+        invalid,
+      );
       assert.deepEqual(await stored(), []);
     });
 
@@ -93,12 +117,24 @@ describe('JavaScript', () => {
   test('a string or a number in place of options is an error', async (t) => {
     const { client, channelId: id } = await open(t);
     for (const misuse of [
-      () => client.consume('name'), () => client.consume({ name: 'bot', channel: id }), () => client.channels('prefix'),
-      () => client.kv.keys('prefix'), () => client.history(id, 5), () => client.historyBefore(id, 5), () => client.subscribe(id, 5),
-      () => client.subscribe(id, () => {}), () => client.subscribe(id, {}, () => {}), () => client.watchChannels('prefix'),
-      () => client.search('word').next(), () => client.send(id, 'text'), () => client.send({ channelId: id, text: '' }, 5),
-      () => client.createChannel(id, 'Name'), () => client.call('Status', {}, 5), () => connect(address, 'token').close(),
-    ]) await assert.rejects(async () => misuse(), { name: 'TypeError', message: /as in|channelId/ }, String(misuse));
+      () => client.consume('name'),
+      () => client.consume({ name: 'bot', channel: id }),
+      () => client.channels('prefix'),
+      () => client.kv.keys('prefix'),
+      () => client.history(id, 5),
+      () => client.historyBefore(id, 5),
+      () => client.subscribe(id, 5),
+      () => client.subscribe(id, () => {}),
+      () => client.subscribe(id, {}, () => {}),
+      () => client.watchChannels('prefix'),
+      () => client.search('word').next(),
+      () => client.send(id, 'text'),
+      () => client.send({ channelId: id, text: '' }, 5),
+      () => client.createChannel(id, 'Name'),
+      () => client.call('Status', {}, 5),
+      () => connect(address, 'token').close(),
+    ])
+      await assert.rejects(async () => misuse(), { name: 'TypeError', message: /as in|channelId/ }, String(misuse));
   });
 
   test('send() and createChannel() may be the callback of map()', async (t) => {
@@ -122,7 +158,9 @@ describe('JavaScript', () => {
   test('workers of a cluster and threads store all their messages, and end once their clients are closed', async (t) => {
     const { channelId, stored } = await open(t);
     const file = join(cluster.dir, 'workers.mjs');
-    writeFileSync(file, `
+    writeFileSync(
+      file,
+      `
       import cluster from 'node:cluster';
       import { Worker, isMainThread } from 'node:worker_threads';
       import { connect } from ${JSON.stringify(join(ROOT, 'clients/js/src/node.js'))};
@@ -132,7 +170,8 @@ describe('JavaScript', () => {
         await client.close();
       }
       if (isMainThread && cluster.isPrimary) for (let i = 0; i < 2; i += 1) [cluster.fork(), new Worker(new URL(import.meta.url))];
-      else cluster.worker?.disconnect();`);
+      else cluster.worker?.disconnect();`,
+    );
     await run([process.execPath, file], { timeout: 60000 });
     assert.equal((await stored()).length, 25);
   });

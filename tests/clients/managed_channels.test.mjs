@@ -15,16 +15,20 @@ describe('managed channels', () => {
   }
 
   const restrict = (channelId) => scene.call('SetChannelPolicy', { channelId, policy: { posting: 'RESTRICTED' } });
-  const makePrivate = async (channelId, { subject }) => (await scene.call('MakeChannelPrivate', { channelId, memberIds: [subject] })).channel.channelId;
+  const makePrivate = async (channelId, { subject }) =>
+    (await scene.call('MakeChannelPrivate', { channelId, memberIds: [subject] })).channel.channelId;
 
   // Every third message goes to `refusing`.
   async function assertFailAlone(client, refusing, expected) {
     const open = await scene.channel();
     const messages = numbered(60).map((text, i) => ({ channel: i % 3 === 1 ? refusing : open, text }));
     const results = await client.call('send', { messages });
-    for (const { error } of results.filter((_, i) => i % 3 === 1)) assertError(error, { ...expected, unknown: undefined });
-    assert.deepEqual((await client.call('history', { channel: open })).map(({ text }) => text),
-      messages.filter(({ channel }) => channel === open).map(({ text }) => text));
+    for (const { error } of results.filter((_, i) => i % 3 === 1))
+      assertError(error, { ...expected, unknown: undefined });
+    assert.deepEqual(
+      (await client.call('history', { channel: open })).map(({ text }) => text),
+      messages.filter(({ channel }) => channel === open).map(({ text }) => text),
+    );
   }
 
   scene.test('restricted messages fail alone, and the others keep their order', async (driver) => {
@@ -83,7 +87,10 @@ describe('managed channels', () => {
     await answer({ channel });
     const movedTo = await makePrivate(channel, client);
     for (const source of [{ channel: movedTo }, { inbox: true }]) await answer(source);
-    assert.deepEqual((await client.call('history', { channel: movedTo })).map((message) => message.text).filter(Boolean), [text, 'pong']);
+    assert.deepEqual(
+      (await client.call('history', { channel: movedTo })).map((message) => message.text).filter(Boolean),
+      [text, 'pong'],
+    );
   });
 
   scene.test('a consumer of all channels is told the new id, and continues under it', async (driver) => {

@@ -19,7 +19,12 @@ describe('a client that is given a read replica', () => {
     const [voter, given, other] = [cluster.nodes[0], await cluster.addReadReplica(), await cluster.addReadReplica()];
     // Clients can learn of the voter only under these addresses.
     const relays = [await Relay.open(voter.grpc), await Relay.open(voter.http)];
-    await scene.call('UpdateMember', { nodeId: voter.id, raftAddr: voter.raft, grpcAddr: relays[0].grpc, httpAddr: relays[1].http });
+    await scene.call('UpdateMember', {
+      nodeId: voter.id,
+      raftAddr: voter.raft,
+      grpcAddr: relays[0].grpc,
+      httpAddr: relays[1].http,
+    });
     const channel = await scene.channel();
     await cluster.client(given).all(channel); // it has applied the new addresses
 
@@ -31,7 +36,10 @@ describe('a client that is given a read replica', () => {
       await clients[i].call('kvSet', { key: name, value: 'set' });
       assert.equal((await clients[i].call('kvGet', { key: name })).value, 'set');
     });
-    assert.deepEqual(relays.map(({ accepted }) => accepted), [0, 0]);
+    assert.deepEqual(
+      relays.map(({ accepted }) => accepted),
+      [0, 0],
+    );
 
     await cluster.kill(given.index);
     for (const [i, client] of clients.entries()) {
@@ -39,7 +47,7 @@ describe('a client that is given a read replica', () => {
       await until(`${client.driver.name} to send through the other replica`, async () => {
         const before = await forwards(other);
         for (let count = 0; count < 5; count++) await client.send({ channel, text });
-        return await forwards(other) >= before + 5;
+        return (await forwards(other)) >= before + 5;
       });
       await subscriptions[i].received(text);
     }

@@ -19,7 +19,8 @@ describe('sending', () => {
     return { client, channel, relay: client.relay };
   }
 
-  const isStored = (channel, text) => until(`"${text}" to be stored`, async () => (await scene.stored(channel)).includes(text));
+  const isStored = (channel, text) =>
+    until(`"${text}" to be stored`, async () => (await scene.stored(channel)).includes(text));
 
   const commitIndex = async () => Number((await scene.stock.status()).commitIndex);
 
@@ -31,10 +32,17 @@ describe('sending', () => {
       const client = await scene.connect(driver, { role: 'sender' });
       assert.deepEqual(sequencesOf(await client.sendAll(channel, numbered(COUNT))), sequences(COUNT));
       const messages = await scene.stock.all(channel);
-      assert.deepEqual(messages.map(({ payload }) => payload.toString()), numbered(COUNT));
-      assert.equal(new Set(messages.map(({ clientMessageId }) => clientMessageId)).size, COUNT, 'each has an id of its own');
+      assert.deepEqual(
+        messages.map(({ payload }) => payload.toString()),
+        numbered(COUNT),
+      );
+      assert.equal(
+        new Set(messages.map(({ clientMessageId }) => clientMessageId)).size,
+        COUNT,
+        'each has an id of its own',
+      );
     });
-    assert.ok(await commitIndex() - first < COUNT, 'a library has used a log entry for each message');
+    assert.ok((await commitIndex()) - first < COUNT, 'a library has used a log entry for each message');
   });
 
   scene.test('a batch stays within the size limit of a request', async (driver) => {
@@ -43,7 +51,7 @@ describe('sending', () => {
     assert.deepEqual(sequencesOf(await client.sendAll(await scene.channel(), texts)), sequences(40));
   });
 
-  scene.test('the caller\'s id is kept, so a repeat gets the first sequence', async (driver) => {
+  scene.test("the caller's id is kept, so a repeat gets the first sequence", async (driver) => {
     const channel = await scene.channel();
     const client = await scene.connect(driver);
     const results = await client.call('send', { messages: ['a', 'b', 'a'].map((id) => ({ channel, text: id, id })) });
@@ -56,20 +64,37 @@ describe('sending', () => {
     const channel = await scene.channel();
     const client = await scene.connect(driver);
     const invalid = [
-      [{ channel: 'absent', text: 'x' }, { code: 'NOT_FOUND', reason: 'CHANNEL_NOT_FOUND' }],
-      [{ channel, text: 'x', kind: 'EDIT', target: 9999 }, { code: 'NOT_FOUND', reason: 'TARGET_NOT_FOUND' }],
-      [{ channel, text: 'x', author: 'someone else' }, { code: 'PERMISSION_DENIED', reason: 'AUTHOR_MISMATCH' }],
+      [
+        { channel: 'absent', text: 'x' },
+        { code: 'NOT_FOUND', reason: 'CHANNEL_NOT_FOUND' },
+      ],
+      [
+        { channel, text: 'x', kind: 'EDIT', target: 9999 },
+        { code: 'NOT_FOUND', reason: 'TARGET_NOT_FOUND' },
+      ],
+      [
+        { channel, text: 'x', author: 'someone else' },
+        { code: 'PERMISSION_DENIED', reason: 'AUTHOR_MISMATCH' },
+      ],
       [{ channel, text: 'x', id: 'i'.repeat(5000) }, { code: 'INVALID_ARGUMENT' }],
-      [{ channel, text: 'x'.repeat(70000) }, { code: 'INVALID_ARGUMENT', reason: 'PAYLOAD_TOO_LARGE' }],
+      [
+        { channel, text: 'x'.repeat(70000) },
+        { code: 'INVALID_ARGUMENT', reason: 'PAYLOAD_TOO_LARGE' },
+      ],
       [{ channel, text: 'x'.repeat(2 << 20) }, { code: 'INVALID_ARGUMENT' }],
       [{ channel, text: 'x'.repeat(17 << 20) }, { code: 'INVALID_ARGUMENT' }],
       [{ channel: 'a\0b', text: 'x' }, { code: 'INVALID_ARGUMENT' }],
       [{ channel: '', text: 'x' }, { code: 'INVALID_ARGUMENT' }],
       [{ channel, text: 'x', files: Array(200000).fill('') }, { code: 'INVALID_ARGUMENT' }],
     ];
-    const messages = invalid.flatMap(([message], i) => [message, ...numbered(10, 10 * i + 1).map((text) => ({ channel, text }))]);
+    const messages = invalid.flatMap(([message], i) => [
+      message,
+      ...numbered(10, 10 * i + 1).map((text) => ({ channel, text })),
+    ]);
     const results = await client.call('send', { messages });
-    invalid.forEach(([, expected], i) => assertError(results[11 * i].error ?? {}, { type: 'error', unknown: undefined, ...expected }));
+    invalid.forEach(([, expected], i) =>
+      assertError(results[11 * i].error ?? {}, { type: 'error', unknown: undefined, ...expected }),
+    );
     assert.deepEqual(sequencesOf(results.filter((_, i) => i % 11 !== 0)), sequences(10 * invalid.length));
     assert.deepEqual(await scene.stored(channel), numbered(10 * invalid.length));
   });
@@ -78,20 +103,29 @@ describe('sending', () => {
     const COUNT = 500;
     const first = await commitIndex();
     await scene.each(async (driver) => {
-      const messages = [...numbered(COUNT).map((text) => ({ channel: 'absent', text })), { channel: await scene.channel(), text: 'x' }];
+      const messages = [
+        ...numbered(COUNT).map((text) => ({ channel: 'absent', text })),
+        { channel: await scene.channel(), text: 'x' },
+      ];
       const client = await scene.connect(driver);
       // Isolating these rejections makes the batches small, which must not last.
       await client.call('send', { messages: numbered(4).map((text) => ({ channel: `absent-${text}`, text })) });
       const results = await client.call('send', { messages });
-      assert.deepEqual(results.map(({ sequence, error }) => sequence ?? error.reason), [...Array(COUNT).fill('CHANNEL_NOT_FOUND'), 1]);
+      assert.deepEqual(
+        results.map(({ sequence, error }) => sequence ?? error.reason),
+        [...Array(COUNT).fill('CHANNEL_NOT_FOUND'), 1],
+      );
     });
-    assert.ok(await commitIndex() - first < COUNT, 'a library has used a log entry for each rejection');
+    assert.ok((await commitIndex()) - first < COUNT, 'a library has used a log entry for each rejection');
   });
 
   describe('on a bad connection', { concurrency: true }, () => {
     scene.test('the outcome is known if no node was reached', async (driver) => {
       const client = await scene.connect(driver, { nodes: [await deadNode()] });
-      assertError(await client.sendError({ channel: 'any', text: 'x' }, { timeoutMs: 500 }), { type: 'error', unknown: undefined });
+      assertError(await client.sendError({ channel: 'any', text: 'x' }, { timeoutMs: 500 }), {
+        type: 'error',
+        unknown: undefined,
+      });
     });
 
     scene.test('messages whose responses were lost are stored once', async (driver) => {
@@ -144,7 +178,8 @@ describe('sending', () => {
     scene.test('a call that is not idempotent is not repeated', async (driver) => {
       const { client, relay } = await muted(driver, { role: 'author' });
       const name = scene.name('room');
-      const count = async () => (await scene.call('ListChannels', { limit: 1000 })).channels.filter((each) => each.name === name).length;
+      const count = async () =>
+        (await scene.call('ListChannels', { limit: 1000 })).channels.filter((each) => each.name === name).length;
       const call = client.start('createPrivate', { name, members: [] });
       await until('the channel', count);
       relay.cut();
@@ -155,7 +190,8 @@ describe('sending', () => {
     scene.test('a lost response does not bring back a member who was removed meanwhile', async (driver) => {
       const { client, relay } = await muted(driver);
       const channelId = await scene.privateChannel(client.subject);
-      const isMember = async () => (await scene.call('ListChannelMembers', { channelId })).members.some(({ userId }) => userId === 'eve');
+      const isMember = async () =>
+        (await scene.call('ListChannelMembers', { channelId })).members.some(({ userId }) => userId === 'eve');
       const call = client.start('addMembers', { channel: channelId, users: ['eve'] });
       await until('the new member', isMember);
       await scene.call('RemoveChannelMember', { channelId, userId: 'eve' });
@@ -178,8 +214,11 @@ describe('sending', () => {
     scene.test('an idempotent write is repeated', async (driver) => {
       const { client, relay } = await muted(driver, { role: 'author' });
       const call = client.start('openDirect', { users: ['eve'] });
-      await until('the channel', async () => (await scene.call('ListUnread', { readerId: client.subject, limit: 1000 })).rows
-        .some(({ channelId }) => !channelId.startsWith('channel-')));
+      await until('the channel', async () =>
+        (await scene.call('ListUnread', { readerId: client.subject, limit: 1000 })).rows.some(
+          ({ channelId }) => !channelId.startsWith('channel-'),
+        ),
+      );
       relay.cut();
       assert.ifError((await call.ended()).error);
     });
@@ -212,7 +251,10 @@ describe('sending', () => {
     scene.test('a token is not sent in plain text to another host', async (driver) => {
       const channel = await scene.channel();
       const nodes = [{ [driver.port]: scene.cluster.nodes[0][driver.port].replace('127.0.0.1', '0.0.0.0') }];
-      await assert.rejects(async () => (await scene.connect(driver, { nodes })).send({ channel, text: 'x' }), /TLS|https|wss/);
+      await assert.rejects(
+        async () => (await scene.connect(driver, { nodes })).send({ channel, text: 'x' }),
+        /TLS|https|wss/,
+      );
       assert.deepEqual(await scene.stored(channel), []);
     });
   });

@@ -13,7 +13,10 @@ describe('speakers', () => {
     await scene.call('CreateBot', { userId: author });
     await client.send({ channel, author, text: 'no' });
     await client.send({ channel, text: 'yes', kind: 'EDIT', target: 1 });
-    assert.deepEqual((await client.call('history', { channel })).map(({ sender }) => sender), [client.subject, undefined]);
+    assert.deepEqual(
+      (await client.call('history', { channel })).map(({ sender }) => sender),
+      [client.subject, undefined],
+    );
     const consumer = client.start('consume', { channel });
     await consumer.received('no');
     await consumer.cancel();

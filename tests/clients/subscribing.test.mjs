@@ -19,18 +19,30 @@ describe('over TLS', { concurrency: 4 }, () => {
   class TokenFile {
     path = join(scene.dir, scene.name('token'));
 
-    constructor(token) { this.set(token); }
+    constructor(token) {
+      this.set(token);
+    }
 
     set(token) {
       writeFileSync(`${this.path}.new`, token);
       renameSync(`${this.path}.new`, this.path);
     }
 
-    get calls() { return existsSync(`${this.path}.calls`) ? readFileSync(`${this.path}.calls`).length : 0; }
+    get calls() {
+      return existsSync(`${this.path}.calls`) ? readFileSync(`${this.path}.calls`).length : 0;
+    }
   }
 
-  const expired = (token) => until('the token to expire', () => scene.stock.channels({ limit: 1 }, { metadata: bearer(token) })
-    .then(() => false, ({ code }) => code === grpc.status.UNAUTHENTICATED), { every: 200 });
+  const expired = (token) =>
+    until(
+      'the token to expire',
+      () =>
+        scene.stock.channels({ limit: 1 }, { metadata: bearer(token) }).then(
+          () => false,
+          ({ code }) => code === grpc.status.UNAUTHENTICATED,
+        ),
+      { every: 200 },
+    );
 
   scene.test('a subscription and concurrent calls outlive their token, with one renewal', async (driver) => {
     const channel = await scene.channel(['m1']);
@@ -43,23 +55,31 @@ describe('over TLS', { concurrency: 4 }, () => {
     file.set(scene.issuer.token(subject, ['member']));
     await subscription.received('m1');
     await expired(short);
-    await Promise.all([client.sendAll(channel, numbered(20, 2)), ...numbered(10).map(() => client.call('history', { channel }))]);
+    await Promise.all([
+      client.sendAll(channel, numbered(20, 2)),
+      ...numbered(10).map(() => client.call('history', { channel })),
+    ]);
     await subscription.received('m21');
     assert.deepEqual(subscription.texts, numbered(21));
     // The WebSocket warns of the expiry, and a renewal at that moment may still have read the old token.
     assert.ok(file.calls <= (driver.port === 'http' ? 3 : 2), `the token function was called ${file.calls} times`);
   });
 
-  scene.test('a token that expires for good is lost access, and until then an idle connection is kept', async (driver) => {
-    const channel = await scene.channel();
-    const client = await scene.connectByRelay(driver, { token: scene.issuer.token(scene.name('brief'), ['reader'], { exp: inSeconds(8) }) });
-    const subscription = client.start('subscribe', { channel });
-    await subscription.opened();
-    const { accepted } = client.relay;
-    await expired(scene.issuer.token('clock', ['reader'], { exp: inSeconds(5) }));
-    if (!subscription.response) assert.equal(client.relay.accepted, accepted);
-    assertError(await subscription.error(), { type: 'accessLost', code: 'UNAUTHENTICATED', channel });
-  });
+  scene.test(
+    'a token that expires for good is lost access, and until then an idle connection is kept',
+    async (driver) => {
+      const channel = await scene.channel();
+      const client = await scene.connectByRelay(driver, {
+        token: scene.issuer.token(scene.name('brief'), ['reader'], { exp: inSeconds(8) }),
+      });
+      const subscription = client.start('subscribe', { channel });
+      await subscription.opened();
+      const { accepted } = client.relay;
+      await expired(scene.issuer.token('clock', ['reader'], { exp: inSeconds(5) }));
+      if (!subscription.response) assert.equal(client.relay.accepted, accepted);
+      assertError(await subscription.error(), { type: 'accessLost', code: 'UNAUTHENTICATED', channel });
+    },
+  );
 
   scene.test('a silent stream is resumed on a new connection', async (driver) => {
     const channel = await scene.channel(['m1']);
@@ -75,8 +95,12 @@ describe('over TLS', { concurrency: 4 }, () => {
   scene.test('a fresh token that is rejected too is final', async (driver) => {
     const file = new TokenFile('invalid');
     const client = await scene.connect(driver, { tokenFile: file.path });
-    assertError(await client.sendError({ channel: await scene.channel(), text: 'x' }),
-      { type: 'error', code: 'UNAUTHENTICATED', reason: 'TOKEN_INVALID', unknown: undefined });
+    assertError(await client.sendError({ channel: await scene.channel(), text: 'x' }), {
+      type: 'error',
+      code: 'UNAUTHENTICATED',
+      reason: 'TOKEN_INVALID',
+      unknown: undefined,
+    });
   });
 
   scene.test('an error of the token function is final only until it has returned a token', async (driver) => {
@@ -85,7 +109,11 @@ describe('over TLS', { concurrency: 4 }, () => {
     const file = new TokenFile('');
     rmSync(file.path);
     const client = await scene.connect(driver, { tokenFile: file.path });
-    assertError(await client.sendError({ channel, text: 'x' }), { code: 'UNAUTHENTICATED', reason: 'TOKEN_UNAVAILABLE', unknown: undefined });
+    assertError(await client.sendError({ channel, text: 'x' }), {
+      code: 'UNAUTHENTICATED',
+      reason: 'TOKEN_UNAVAILABLE',
+      unknown: undefined,
+    });
 
     const short = scene.issuer.token(subject, ['member'], { exp: inSeconds(4) });
     file.set(short);
@@ -118,7 +146,9 @@ describe('over TLS', { concurrency: 4 }, () => {
   });
 
   scene.test('without TLS, the error says that it is needed, and the outcome is known', async (driver) => {
-    const error = await (await scene.connect(driver, { caFile: undefined })).sendError({ channel: 'any', text: 'x' }, { timeoutMs: 2000 });
+    const error = await (
+      await scene.connect(driver, { caFile: undefined })
+    ).sendError({ channel: 'any', text: 'x' }, { timeoutMs: 2000 });
     assertError(error, { type: 'error', unknown: undefined });
     assert.match(error.message, /WithTLS|tls=|https/);
   });
@@ -126,7 +156,10 @@ describe('over TLS', { concurrency: 4 }, () => {
   scene.test('at the wrong port of a node, the error says so', async (driver) => {
     const [{ grpc: http, http: grpcPort }] = scene.cluster.nodes;
     const client = await scene.connect(driver, { nodes: [{ http, grpc: grpcPort }] });
-    assert.match((await client.sendError({ channel: 'any', text: 'x' }, { timeoutMs: 2000 })).message, /node's (gRPC|HTTP) port/);
+    assert.match(
+      (await client.sendError({ channel: 'any', text: 'x' }, { timeoutMs: 2000 })).message,
+      /node's (gRPC|HTTP) port/,
+    );
   });
 
   scene.test('a later subscription continues at the position of an earlier one', async (driver) => {
@@ -166,7 +199,9 @@ describe('over TLS', { concurrency: 4 }, () => {
     const subscription = client.start('subscribe', { channel });
     await subscription.opened();
     let isResumed = false;
-    relay.onResponseBytes = (data) => { isResumed ||= data.includes(accepted); };
+    relay.onResponseBytes = (data) => {
+      isResumed ||= data.includes(accepted);
+    };
     relay.cut();
     await scene.say(channel, 'm1');
     await subscription.received('m1');
@@ -174,49 +209,75 @@ describe('over TLS', { concurrency: 4 }, () => {
   });
 
   for (const old of [[], ['old']]) {
-    scene.test(`new messages that arrive during an outage are delivered, after ${old.length} old ones`, async (driver) => {
-      const channel = await scene.channel(old);
-      const client = await scene.connectByRelay(driver);
-      const subscription = client.start('subscribe', { channel });
-      await subscription.opened();
-      client.relay.down();
-      await scene.say(channel, 'm1', 'm2');
-      await client.relay.up();
-      await subscription.received('m2');
-      assert.deepEqual(subscription.texts, numbered(2));
-    });
+    scene.test(
+      `new messages that arrive during an outage are delivered, after ${old.length} old ones`,
+      async (driver) => {
+        const channel = await scene.channel(old);
+        const client = await scene.connectByRelay(driver);
+        const subscription = client.start('subscribe', { channel });
+        await subscription.opened();
+        client.relay.down();
+        await scene.say(channel, 'm1', 'm2');
+        await client.relay.up();
+        await subscription.received('m2');
+        assert.deepEqual(subscription.texts, numbered(2));
+      },
+    );
 
-    scene.test(`messages that are trimmed during an outage are an error, at the cursor ${old.length}`, async (driver) => {
-      const channel = await scene.channel(old);
-      const client = await scene.connectByRelay(driver);
-      const subscription = client.start('subscribe', { channel });
-      await subscription.opened();
-      client.relay.down();
-      await scene.say(channel, ...numbered(5 - old.length));
-      await scene.purge(channel, 3);
-      await client.relay.up();
-      assertError(await subscription.error(), { type: 'trimmed', reason: 'CURSOR_TRIMMED', channel, first: 4, last: 5 });
-      assert.deepEqual(subscription.texts, []);
-    });
+    scene.test(
+      `messages that are trimmed during an outage are an error, at the cursor ${old.length}`,
+      async (driver) => {
+        const channel = await scene.channel(old);
+        const client = await scene.connectByRelay(driver);
+        const subscription = client.start('subscribe', { channel });
+        await subscription.opened();
+        client.relay.down();
+        await scene.say(channel, ...numbered(5 - old.length));
+        await scene.purge(channel, 3);
+        await client.relay.up();
+        assertError(await subscription.error(), {
+          type: 'trimmed',
+          reason: 'CURSOR_TRIMMED',
+          channel,
+          first: 4,
+          last: 5,
+        });
+        assert.deepEqual(subscription.texts, []);
+      },
+    );
   }
 
-  scene.test('in a trimmed channel, the cursor 0 starts at the oldest message and an old cursor fails', async (driver) => {
-    const channel = await scene.channel(numbered(5));
-    await scene.purge(channel, 3);
-    const client = await scene.connect(driver);
-    const subscription = client.start('subscribe', { channel, after: 0 });
-    await subscription.received('m5');
-    assert.deepEqual(subscription.texts, ['m4', 'm5']);
-    for (const op of ['subscribe', 'history']) {
-      assertError(await client.start(op, { channel, after: 1 }).error(), { type: 'trimmed', channel, first: 4, last: 5 });
-    }
-  });
+  scene.test(
+    'in a trimmed channel, the cursor 0 starts at the oldest message and an old cursor fails',
+    async (driver) => {
+      const channel = await scene.channel(numbered(5));
+      await scene.purge(channel, 3);
+      const client = await scene.connect(driver);
+      const subscription = client.start('subscribe', { channel, after: 0 });
+      await subscription.received('m5');
+      assert.deepEqual(subscription.texts, ['m4', 'm5']);
+      for (const op of ['subscribe', 'history']) {
+        assertError(await client.start(op, { channel, after: 1 }).error(), {
+          type: 'trimmed',
+          channel,
+          first: 4,
+          last: 5,
+        });
+      }
+    },
+  );
 
   scene.test('a subscription that never opens has not lost access', async (driver) => {
     const client = await scene.connect(driver, { role: 'sender' });
-    assertError(await client.start('subscribe', { channel: await scene.channel() }).error(), { type: 'error', reason: 'FORBIDDEN' });
+    assertError(await client.start('subscribe', { channel: await scene.channel() }).error(), {
+      type: 'error',
+      reason: 'FORBIDDEN',
+    });
     const reader = await scene.connect(driver);
-    assertError(await reader.start('subscribe', { channel: 'absent' }).error(), { type: 'error', reason: 'CHANNEL_NOT_FOUND' });
+    assertError(await reader.start('subscribe', { channel: 'absent' }).error(), {
+      type: 'error',
+      reason: 'CHANNEL_NOT_FOUND',
+    });
   });
 
   const remove = (channelId, userId) => scene.call('RemoveChannelMember', { channelId, userId });

@@ -22,9 +22,12 @@ for (const release of RELEASES.filter((build) => build.hasLogins && build.format
     await team.call(team.operator, 'CreateChannel', { channelId: 'a' });
 
     const jwt = bearer(team.issuer.token('ann', ['member']));
-    const register = () => team.connect(upgraded, {}, 'Register', { code: SETUP_CODE, userId: 'root', password: PASSWORD });
-    const sendEverywhere = (headers) => Promise.all(cluster.nodes.map((node) =>
-      team.grpc(node, headers, 'SendMessage', { channelId: 'a' }, { isSteady: true })));
+    const register = () =>
+      team.connect(upgraded, {}, 'Register', { code: SETUP_CODE, userId: 'root', password: PASSWORD });
+    const sendEverywhere = (headers) =>
+      Promise.all(
+        cluster.nodes.map((node) => team.grpc(node, headers, 'SendMessage', { channelId: 'a' }, { isSteady: true })),
+      );
     for (const leader of [old, upgraded]) {
       await until(`${leader.id} to lead`, async () => {
         const current = await cluster.leader();

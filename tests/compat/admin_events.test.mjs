@@ -6,7 +6,8 @@ import { until } from '../integration/lib/cluster.mjs';
 import { upload } from '../integration/lib/files.mjs';
 import { RELEASES, TODAY, assertNothingQuarantined } from './lib/builds.mjs';
 
-const ROLES = '    boss: {channels: {"*": [read, send, create, manage, moderate]}, cluster: [users], conversations: [create]}\n';
+const ROLES =
+  '    boss: {channels: {"*": [read, send, create, manage, moderate]}, cluster: [users], conversations: [create]}\n';
 
 for (const release of RELEASES.filter(({ format }) => format === 11)) {
   test(`calls that ${release.name} serves gain no event beside it, and keep the rollback`, async (t) => {
@@ -56,8 +57,10 @@ for (const release of RELEASES.filter(({ format }) => format === 11)) {
 
     const first = await team.connect(upgraded, boss, 'ListAdminEvents', { limit: 1 });
     const rest = await team.connect(old, boss, 'ListAdminEvents', { pageToken: first.nextPageToken });
-    assert.deepEqual([...first.events, ...rest.events].map(({ method, target, detail }) => [method, target, detail]),
-      ['cat', 'bob', 'ann'].map((id) => ['SetGuest', id, undefined]));
+    assert.deepEqual(
+      [...first.events, ...rest.events].map(({ method, target, detail }) => [method, target, detail]),
+      ['cat', 'bob', 'ann'].map((id) => ['SetGuest', id, undefined]),
+    );
     cluster.nodes.forEach(assertNothingQuarantined);
   });
 }

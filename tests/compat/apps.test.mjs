@@ -28,11 +28,24 @@ for (const release of RELEASES.filter(({ format }) => format === 10)) {
     const calls = [
       [team.root, 'SetCommands', { botId: 'ship', commands: [{ name: 'deploy' }] }],
       [bot, 'SendMessage', { channelId: direct, text: 'choose', buttons }],
-      [bot, 'SendMessages', { messages: [{ channelId: direct, text: 'plain' }, { channelId: direct, text: 'private', aboutChannelId: 'a' }] }],
+      [
+        bot,
+        'SendMessages',
+        {
+          messages: [
+            { channelId: direct, text: 'plain' },
+            { channelId: direct, text: 'private', aboutChannelId: 'a' },
+          ],
+        },
+      ],
       [ann, 'RunCommand', { channelId: 'a', name: 'deploy' }],
       [ann, 'PressButton', { channelId: direct, sequence: 1, actionId: 'go' }],
     ];
-    const slack = async (method, form = '') => JSON.parse((await exchange(upgraded, `/slack/api/${method}?${form}`, { method: 'POST', headers: bearer(`xoxb-${token}`) })).text);
+    const slack = async (method, form = '') =>
+      JSON.parse(
+        (await exchange(upgraded, `/slack/api/${method}?${form}`, { method: 'POST', headers: bearer(`xoxb-${token}`) }))
+          .text,
+      );
 
     for (const leader of [old, upgraded]) {
       await until(`${leader.id} to lead`, async () => {
@@ -41,7 +54,11 @@ for (const release of RELEASES.filter(({ format }) => format === 10)) {
         return current === leader;
       });
       for (const [who, method, request] of calls) {
-        assert.equal(await outcomeOf(team.connect(upgraded, who, method, request)), 'UNAVAILABLE MEMBER_TOO_OLD', `${method}: ${leader.id} leads`);
+        assert.equal(
+          await outcomeOf(team.connect(upgraded, who, method, request)),
+          'UNAVAILABLE MEMBER_TOO_OLD',
+          `${method}: ${leader.id} leads`,
+        );
       }
       assert.deepEqual(await team.connect(upgraded, ann, 'ListCommands'), { commands: [] });
       assert.equal((await slack('chat.postMessage', 'channel=a&text=plain')).ok, true);
@@ -56,12 +73,20 @@ for (const release of RELEASES.filter(({ format }) => format === 10)) {
     await cluster.leader();
     await cluster.ready(old);
     for (const [who, method, request] of calls) {
-      await until(`${method} to succeed`, async () => await outcomeOf(team.connect(upgraded, who, method, request)) === 'OK');
+      await until(
+        `${method} to succeed`,
+        async () => (await outcomeOf(team.connect(upgraded, who, method, request))) === 'OK',
+      );
     }
     assert.equal((await slack('apps.connections.open')).ok, true);
     const { messages } = await team.connect(old, bot, 'ReadHistory', { channelId: direct });
-    assert.deepEqual(messages.map(({ buttons: [button] = [], aboutChannelId, interaction }) => button?.label ?? aboutChannelId ?? (interaction?.command || interaction?.value)),
-      ['Go', undefined, 'a', 'deploy', 'v1']);
+    assert.deepEqual(
+      messages.map(
+        ({ buttons: [button] = [], aboutChannelId, interaction }) =>
+          button?.label ?? aboutChannelId ?? (interaction?.command || interaction?.value),
+      ),
+      ['Go', undefined, 'a', 'deploy', 'v1'],
+    );
     cluster.nodes.forEach(assertNothingQuarantined);
   });
 }

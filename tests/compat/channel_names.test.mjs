@@ -24,7 +24,10 @@ for (const release of RELEASES.filter(({ format }) => format === 11)) {
     const channelId = await create('early');
     const { ts } = await callSlack(old, token, 'chat.postMessage', { channel: channelId, text: 'x' });
     assert.match((await post('#a')).ts, /\.000001$/);
-    assert.equal(await outcomeOf(call('BindChannelName', { name: 'x', channelId, botId: 'app' })), 'UNAVAILABLE MEMBER_TOO_OLD');
+    assert.equal(
+      await outcomeOf(call('BindChannelName', { name: 'x', channelId, botId: 'app' })),
+      'UNAVAILABLE MEMBER_TOO_OLD',
+    );
 
     assert.equal((await cluster.stopNode(old.index)).code, 0);
     old.program = TODAY.daemon;

@@ -12,9 +12,16 @@ test('no damaged object of a released series widens access, or costs messages be
     await t.test(chunk.kind, async () => {
       const { lost, messageCount } = await workspace.fetch([chunk]);
       assert.equal(messageCount, workspace.original.messageCount);
-      assert.equal(lost.some(({ kind }) => kind === 'messages'), chunk.kind === 'messages');
+      assert.equal(
+        lost.some(({ kind }) => kind === 'messages'),
+        chunk.kind === 'messages',
+      );
       for (const [name, { bytes }] of Object.entries(workspace.files)) {
-        if (chunk.contents.includes(bytes)) assert.ok(lost.some((loss) => loss.name === name), name);
+        if (chunk.contents.includes(bytes))
+          assert.ok(
+            lost.some((loss) => loss.name === name),
+            name,
+          );
       }
       if (['channels', 'records', 'file'].includes(chunk.kind)) await workspace.restore();
     });

@@ -23,8 +23,10 @@ for (const release of RELEASES.filter(({ format }) => format === 11)) {
     writeFileSync(join(path, 'image'), blinkingGif());
     appendFileSync(join(path, 'import.jsonl'), '\n{"type":"emoji","emoji":{"name":"imported","image":"image"}}');
     const token = saveSecret(cluster.dir, 'token', team.root.authorization.replace('Bearer ', ''));
-    const runImport = async () => (await ctl(['import', 'mattermost', path, '-addr', upgraded.grpc, '-token-file', token])).stdout;
-    const add = (node, name) => team.connect(node, team.root, 'SetEmoji', { name, image: blinkingGif().toString('base64') });
+    const runImport = async () =>
+      (await ctl(['import', 'mattermost', path, '-addr', upgraded.grpc, '-token-file', token])).stdout;
+    const add = (node, name) =>
+      team.connect(node, team.root, 'SetEmoji', { name, image: blinkingGif().toString('base64') });
     assert.equal(await outcomeOf(add(upgraded, 'ours')), 'UNAVAILABLE MEMBER_TOO_OLD');
     assert.deepEqual((await team.connect(upgraded, team.root, 'ListEmoji')).emoji, []);
     assert.match(await runImport(), /custom emoji, until the upgrade is finalized/);

@@ -14,7 +14,10 @@ export const EXCEPTIONS = {
     { subject: 'Exit code of `raftogramctl status`', facts: /^raftogramctl status without a quorum: exit code$/ },
     { subject: 'Default author', facts: /^raftogramctl history anonymous: json.0.authorId$/ },
     { subject: 'Bash completion' },
-    { subject: '`firstSequence` of an empty channel', facts: /^raftogramctl channels -prefix empty: json.0.channels.0.firstSequence$/ },
+    {
+      subject: '`firstSequence` of an empty channel',
+      facts: /^raftogramctl channels -prefix empty: json.0.channels.0.firstSequence$/,
+    },
     { subject: 'Log key `module`', facts: /^log key room$/ },
     { subject: '`raftogram_election_count`', facts: /^metric raftogram_election_count: type$/ },
     { subject: 'Signals' },

@@ -5,7 +5,16 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { Team, outcomeOf } from '../integration/lib/accounts.mjs';
 import { until } from '../integration/lib/cluster.mjs';
-import { RELEASES, TODAY, assertNothingQuarantined, createCluster, execute, start, stop, succeed } from './lib/builds.mjs';
+import {
+  RELEASES,
+  TODAY,
+  assertNothingQuarantined,
+  createCluster,
+  execute,
+  start,
+  stop,
+  succeed,
+} from './lib/builds.mjs';
 
 // The last release that refuses every fence.
 const UNFENCED = RELEASES.find(({ format }) => format === 8);
@@ -21,7 +30,8 @@ async function createTeam(t, build, size, maxFormat) {
 }
 
 // A message under another account's id has format 9.
-const sendAsRoot = (team) => team.connect(team.cluster.knownLeader, team.agent, 'SendMessage', { channelId: 'a', authorId: 'root' });
+const sendAsRoot = (team) =>
+  team.connect(team.cluster.knownLeader, team.agent, 'SendMessage', { channelId: 'a', authorId: 'root' });
 
 async function restartAs(cluster, node, build) {
   await cluster.stopNode(node.index);
@@ -78,7 +88,10 @@ test('a data_dir that 9ad814d8 never used refuses older ones from its first acco
   // Without the limit, a new cluster is fenced from its start.
   const { cluster } = await createTeam(t, TODAY, 1, 10);
   await cluster.kill(0);
-  await assertRefused(cluster.nodes[0], RELEASES.filter(({ format }) => format < UNFENCED.format));
+  await assertRefused(
+    cluster.nodes[0],
+    RELEASES.filter(({ format }) => format < UNFENCED.format),
+  );
 });
 
 test('a member that was rolled back is remembered as old, and a snapshot fences its receiver', async (t) => {
@@ -112,7 +125,10 @@ test('a member that was rolled back is remembered as old, and a snapshot fences 
 // More than a cluster that this release has bootstrapped takes without fencing itself.
 async function sendMany(client, prefix) {
   for (let batch = 0; batch < 12; batch++) {
-    const messages = Array.from({ length: 500 }, (_, i) => ({ channelId: 'a', clientMessageId: `${prefix}/${batch}/${i}` }));
+    const messages = Array.from({ length: 500 }, (_, i) => ({
+      channelId: 'a',
+      clientMessageId: `${prefix}/${batch}/${i}`,
+    }));
     await client.sendAll(messages);
     if (batch >= 9) await client.call(client.cluster, 'Compact', {});
   }

@@ -10,7 +10,16 @@ import { until } from '../integration/lib/cluster.mjs';
 import { grpcUpload, upload } from '../integration/lib/files.mjs';
 import { errorDetails } from '../integration/lib/messenger.mjs';
 import { metric } from '../integration/lib/prometheus.mjs';
-import { RELEASES, TODAY, assertNothingQuarantined, createCluster, execute, start, stop, succeed } from './lib/builds.mjs';
+import {
+  RELEASES,
+  TODAY,
+  assertNothingQuarantined,
+  createCluster,
+  execute,
+  start,
+  stop,
+  succeed,
+} from './lib/builds.mjs';
 
 const FILE_FORMAT = 7;
 const HOOK_FORMAT = 8;
@@ -60,12 +69,22 @@ for (const release of RELEASES.filter((build) => build.hasLogins && build.format
           return current === leader;
         });
         assert.equal(await outcomeOf(upload(upgraded, 'a', BYTES)), 'UNAVAILABLE MEMBER_TOO_OLD', `${leader.id} leads`);
-        assert.equal(await outcomeOf(grpcUpload(client, { channelId: 'a', name: 'b' }, BYTES)), 'UNAVAILABLE MEMBER_TOO_OLD');
-        const send = client.send({ channelId: 'a', fileIds: ['0'.repeat(32)] }, { metadata: { 'raftogram-forward': '1' } });
+        assert.equal(
+          await outcomeOf(grpcUpload(client, { channelId: 'a', name: 'b' }, BYTES)),
+          'UNAVAILABLE MEMBER_TOO_OLD',
+        );
+        const send = client.send(
+          { channelId: 'a', fileIds: ['0'.repeat(32)] },
+          { metadata: { 'raftogram-forward': '1' } },
+        );
         assert.equal(errorDetails(await send.catch((error) => error)).info.reason, 'MEMBER_TOO_OLD');
         for (const [method, request] of Object.entries(HOOK_CHANGES)) {
           const call = client.call(client.hooks, method, request, { metadata: { 'raftogram-forward': '1' } });
-          assert.equal(errorDetails(await call.catch((error) => error)).info.reason, 'MEMBER_TOO_OLD', `${method}, ${leader.id} leads`);
+          assert.equal(
+            errorDetails(await call.catch((error) => error)).info.reason,
+            'MEMBER_TOO_OLD',
+            `${method}, ${leader.id} leads`,
+          );
         }
       }
       assert.equal(await metric(upgraded, 'raftogram_files'), 0);
@@ -110,7 +129,10 @@ for (const release of RELEASES.filter((build) => build.hasLogins && build.format
       install(cluster, old, release);
       cluster.startAll();
       const logged = (event) => cluster.nodes.flatMap((node) => node.process.events(event));
-      await until('the leader to decide', () => logged('snapshot_sending').length + logged('snapshot_peer_too_old').length > 0);
+      await until(
+        'the leader to decide',
+        () => logged('snapshot_sending').length + logged('snapshot_peer_too_old').length > 0,
+      );
       assert.deepEqual(logged('snapshot_sending'), []);
       return logged('snapshot_peer_too_old')[0].required_format;
     };
@@ -123,7 +145,9 @@ for (const release of RELEASES.filter((build) => build.hasLogins && build.format
       await cluster.stopNode(old.index);
       await assertUpgradeServes();
       const client = cluster.client(await cluster.leader());
-      await until('the first hook', () => client.call(client.hooks, 'CreateIncomingHook', HOOK_CHANGES.CreateIncomingHook));
+      await until('the first hook', () =>
+        client.call(client.hooks, 'CreateIncomingHook', HOOK_CHANGES.CreateIncomingHook),
+      );
       await succeed(TODAY.ctl, ['compact', '-addr', cluster.nodes.map((node) => node.grpc).join()]);
       assert.equal(await formatWithheldFromOld(), HOOK_FORMAT);
     });

@@ -6,11 +6,21 @@ import { Team, bearer } from '../integration/lib/accounts.mjs';
 import { saveSecret } from '../integration/lib/logins.mjs';
 import { addBot } from '../integration/streams/streaming.mjs';
 import { until } from '../integration/lib/cluster.mjs';
-import { RELEASES, TODAY, assertNothingQuarantined, createCluster, execute, start, stop, succeed } from './lib/builds.mjs';
+import {
+  RELEASES,
+  TODAY,
+  assertNothingQuarantined,
+  createCluster,
+  execute,
+  start,
+  stop,
+  succeed,
+} from './lib/builds.mjs';
 
 const LAST = RELEASES.find(({ format }) => format === 11);
 
-const ctl = (node, words, build = TODAY) => execute(build.ctl, [...words.split(' '), '-addr', node.grpc, '-timeout', '20s']);
+const ctl = (node, words, build = TODAY) =>
+  execute(build.ctl, [...words.split(' '), '-addr', node.grpc, '-timeout', '20s']);
 const statusAt = async (node) => JSON.parse((await ctl(node, 'upgrade status -o json')).stdout);
 
 async function restartAs(cluster, node, build, maxFormat) {
@@ -31,8 +41,14 @@ test('an upgraded cluster returns to 0.2.0 until it is finalized, which max_form
   await restartAs(cluster, second, TODAY);
   const mixed = await statusAt(third);
   assert.deepEqual([mixed.rollback, mixed.rollbackRelease], ['open', '0.2.0']);
-  assert.deepEqual(mixed.nodes.map(({ rollback }) => rollback), ['open', 'open', 'open']);
-  assert.match((await ctl(third, 'upgrade finalize', TODAY)).stderr, new RegExp(`${first.id} has cluster.max_format.*\n.*${third.id} still runs 0\\.2\\.0`));
+  assert.deepEqual(
+    mixed.nodes.map(({ rollback }) => rollback),
+    ['open', 'open', 'open'],
+  );
+  assert.match(
+    (await ctl(third, 'upgrade finalize', TODAY)).stderr,
+    new RegExp(`${first.id} has cluster.max_format.*\n.*${third.id} still runs 0\\.2\\.0`),
+  );
 
   await restartAs(cluster, third, TODAY);
   for (const build of [TODAY, LAST]) assert.notEqual((await ctl(third, 'upgrade finalize -timeout 2s', build)).code, 0);
@@ -58,12 +74,15 @@ test("a browser's language keeps the rollback to 0.2.0, and a chosen one waits f
   const set = async (language, isLanguageSuggestion) => {
     const headers = { ...team.root, 'content-type': 'application/json' };
     const body = JSON.stringify({ settings: { language }, isLanguageSuggestion });
-    return (await fetch(`http://${node.http}/raftogram.v1.Accounts/SetNotifications`, { method: 'POST', headers, body })).json();
+    return (
+      await fetch(`http://${node.http}/raftogram.v1.Accounts/SetNotifications`, { method: 'POST', headers, body })
+    ).json();
   };
   await until('the refusal', async () => /MEMBER_TOO_OLD/.test(JSON.stringify(await set('de'))));
   for (const build of [TODAY, LAST, TODAY]) {
     await restartAs(team.cluster, old, build);
-    for (const request of [['de', true], ['']]) assert.equal((await until('a response', async () => (await set(...request)).settings)).language, '');
+    for (const request of [['de', true], ['']])
+      assert.equal((await until('a response', async () => (await set(...request)).settings)).language, '');
   }
   await until('the language', async () => (await set('de')).settings?.language === 'de');
 });
@@ -82,7 +101,8 @@ test('0.2.0 refuses the data and the backup of a new cluster, unless that has ma
       await restartAs(cluster, node, LAST);
     } else {
       await stop(cluster);
-      for (const { configPath } of [node, empty.nodes[0]]) assert.equal((await execute(LAST.daemon, ['-config', configPath])).code, 1);
+      for (const { configPath } of [node, empty.nodes[0]])
+        assert.equal((await execute(LAST.daemon, ['-config', configPath])).code, 1);
     }
   }
 });
@@ -122,11 +142,25 @@ test("the raftogramctl of 0.2.0 saves a backup with a bot's blocks, and does not
   const team = await Team.create({ size: 1 });
   t.after(() => team.destroy());
   await team.start();
-  const { dir, nodes: [node] } = team.cluster;
+  const {
+    dir,
+    nodes: [node],
+  } = team.cluster;
   const { token } = await addBot(team, 'agent', ['member']);
-  await team.connect(node, bearer(token), 'SendMessage', { channelId: 'a', layout: '{"blocks":[{"type":"divider"}],"text":"line"}' });
+  await team.connect(node, bearer(token), 'SendMessage', {
+    channelId: 'a',
+    layout: '{"blocks":[{"type":"divider"}],"text":"line"}',
+  });
   const [release, backup] = [RELEASES.find(({ format }) => format === 11), join(dir, 'blocks.backup')];
-  await succeed(release.ctl, ['backup', 'save', backup, '-addr', node.grpc, '-token-file', saveSecret(dir, 'token', team.operator.authorization.slice(7))]);
+  await succeed(release.ctl, [
+    'backup',
+    'save',
+    backup,
+    '-addr',
+    node.grpc,
+    '-token-file',
+    saveSecret(dir, 'token', team.operator.authorization.slice(7)),
+  ]);
   await succeed(TODAY.ctl, ['backup', 'verify', backup]);
   const { code, stderr } = await execute(release.ctl, ['backup', 'verify', backup]);
   assert.equal(code, 1);

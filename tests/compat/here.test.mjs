@@ -27,8 +27,12 @@ for (const release of RELEASES.filter(({ format }) => format === 8 || format ===
       const { sequence } = await call('SendMessage', message);
       if (hasMentions) await call('SendMessage', { ...message, targetSequence: sequence, inThread: true });
       const { messages } = await team.connect(old, ann, 'ReadHistory', { channelId: 'a' });
-      for (const { mentioned } of messages) assert.deepEqual(mentioned, hasMentions ? { userIds: [], isEveryone: true } : undefined);
-      for (const [displayName, isShared] of [['R00T', true], ['Ann', false]]) {
+      for (const { mentioned } of messages)
+        assert.deepEqual(mentioned, hasMentions ? { userIds: [], isEveryone: true } : undefined);
+      for (const [displayName, isShared] of [
+        ['R00T', true],
+        ['Ann', false],
+      ]) {
         assert.equal((await call('SetProfile', { displayName })).user.isNameShared, isShared);
         assert.equal((await call('GetUsers', { userIds: ['root'] })).users[0].isNameShared, isShared);
       }

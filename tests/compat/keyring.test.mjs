@@ -11,15 +11,26 @@ const WebSocket = require('ws');
 const release = RELEASES.find(({ name }) => name === '0.2.0');
 
 test('URLs work across releases, and a backup of 0.2.0 makes none once its last node has stopped', async (t) => {
-  const mailing = await Mailing.start(3, 'slack: {enabled: true}\nfiles: {quota: 8MiB, max_bytes: 1MiB}\n', release.daemon);
+  const mailing = await Mailing.start(
+    3,
+    'slack: {enabled: true}\nfiles: {quota: 8MiB, max_bytes: 1MiB}\n',
+    release.daemon,
+  );
   t.after(() => mailing.destroy());
-  const { team, team: { cluster } } = mailing;
+  const {
+    team,
+    team: { cluster },
+  } = mailing;
   const [first, second, last] = cluster.nodes;
   const { token, directId } = await addApp(team);
   const bob = await mailedPerson(mailing, 'bob');
   const early = await issue(first, token);
   const backup = await Backup.save(team);
-  const useBackup = (node) => Promise.all([...backup.tickets(token, directId).map((path) => redeem(node, path)), unsubscribe(node, backup.stopCode(bob))]);
+  const useBackup = (node) =>
+    Promise.all([
+      ...backup.tickets(token, directId).map((path) => redeem(node, path)),
+      unsubscribe(node, backup.stopCode(bob)),
+    ]);
   assert.deepEqual(await useBackup(first), [101, 200, 200, 200]);
 
   const restart = async (node, build) => {
@@ -43,7 +54,9 @@ test('URLs work across releases, and a backup of 0.2.0 makes none once its last 
   const socket = new WebSocket(`ws://${first.http}${await issue(last, token, 'apps.connections.open')}`);
   t.after(() => socket.terminate());
   let url;
-  socket.on('message', (data) => { url ??= JSON.parse(data).payload?.response_url; });
+  socket.on('message', (data) => {
+    url ??= JSON.parse(data).payload?.response_url;
+  });
   await once(socket, 'message');
   await team.call(team.root, 'RunCommand', { channelId: 'a', name: 'deploy' });
   const response = new URL(await until('the command', () => url)).pathname;
@@ -52,7 +65,7 @@ test('URLs work across releases, and a backup of 0.2.0 makes none once its last 
   assert.deepEqual(await Promise.all(sealed.map((path) => redeem(last, path))), [101, 200, 200]);
 
   await cluster.kill(last.index);
-  await until('the end of unsealed URLs', async () => await unsubscribe(first, bob.code) === 403);
+  await until('the end of unsealed URLs', async () => (await unsubscribe(first, bob.code)) === 403);
   await restart(last, TODAY);
   for (const node of cluster.nodes) assert.deepEqual(await useBackup(node), [401, 401, 404, 403]);
   assert.equal(await redeem(last, response), 200);

@@ -20,7 +20,12 @@ for (const release of RELEASES.filter((build) => build.has('ListHooks') && !buil
     const [ann, bob] = [await team.join('ann', ['keeper']), await team.join('bob', ['keeper'])];
     const { hookId } = await call(ann, 'CreateIncomingHook', { channelId: 'a', name: 'ci' });
     await call(team.root, 'CreateBot', { userId: 'robot' });
-    assert.deepEqual((await call(team.root, 'SetDisabled', { userId: 'ann', isDisabled: true })).pausedHooks.map((hook) => hook.hookId), [hookId]);
+    assert.deepEqual(
+      (await call(team.root, 'SetDisabled', { userId: 'ann', isDisabled: true })).pausedHooks.map(
+        (hook) => hook.hookId,
+      ),
+      [hookId],
+    );
     const giveToAnn = async () => {
       const { channelId } = (await call(bob, 'CreatePrivateChannel', { memberIds: ['ann'] })).channel;
       return outcomeOf(call(bob, 'SetChannelOwner', { channelId, userId: 'ann' }));
@@ -36,12 +41,15 @@ for (const release of RELEASES.filter((build) => build.has('ListHooks') && !buil
       assert.equal(await outcomeOf(call(bob, 'AdoptHook', { hookId })), TOO_OLD);
       assert.equal(await outcomeOf(call(team.root, 'EraseUser', { userId: 'ann' })), TOO_OLD);
     }
-    assert.deepEqual((await call(team.root, 'ListHandovers', { userId: 'ann' })).botTokens.map((item) => item.isCreatorKnown), [false, false]);
+    assert.deepEqual(
+      (await call(team.root, 'ListHandovers', { userId: 'ann' })).botTokens.map((item) => item.isCreatorKnown),
+      [false, false],
+    );
 
     assert.equal((await cluster.stopNode(old.index)).code, 0);
     old.program = TODAY.daemon;
     await cluster.ready(cluster.startNode(old.index));
-    await until('the new rule', async () => await giveToAnn() === 'FAILED_PRECONDITION MEMBER_DISABLED');
+    await until('the new rule', async () => (await giveToAnn()) === 'FAILED_PRECONDITION MEMBER_DISABLED');
     await call(bob, 'AdoptHook', { hookId });
     await call(team.root, 'EraseUser', { userId: 'ann' });
     assert.equal((await team.grpc(old, team.root, 'GetUsers', { userIds: ['ann'] })).users[0].isErased, true);

@@ -10,13 +10,28 @@ import { RELEASES, TODAY, execute } from './lib/builds.mjs';
 // Parts of the scenarios' names, by file. The others test a library's own timers and handling of faults. They are slow,
 // and a release's test cannot be fixed if it turns out to be flaky.
 const SCENARIOS = {
-  calls: ['files are uploaded', 'go through all pages', 'keep their text', 'can be deleted', 'private channels have members',
-    'one direct channel', 'keys are set', 'the generated stubs'],
+  calls: [
+    'files are uploaded',
+    'go through all pages',
+    'keep their text',
+    'can be deleted',
+    'private channels have members',
+    'one direct channel',
+    'keys are set',
+    'the generated stubs',
+  ],
   sending: ['a repeat gets the first sequence', 'a rejected message fails alone'],
   subscribing: ['continues at the position', 'in a trimmed channel', 'ends an open subscription as lost access'],
   consumers: ['marks what is finished', 'takes up new ones', 'only with send_as', 'finds the same mentions'],
-  attention: ['sends and reads threads', 'joins, leaves, finds', 'follows the stored mentions', 'starts from now',
-    'the inbox has mentions', 'an item in an archived channel', 'the inbox needs an account'],
+  attention: [
+    'sends and reads threads',
+    'joins, leaves, finds',
+    'follows the stored mentions',
+    'starts from now',
+    'the inbox has mentions',
+    'an item in an archived channel',
+    'the inbox needs an account',
+  ],
   speakers: ['names its sender'],
   replicas: ['leaves the voters alone'],
 };
@@ -24,11 +39,23 @@ const SCENARIOS = {
 // Those that a release has added, which later releases have too.
 const ADDED = {
   '0.2.0': {
-    attention: ['follow edits and deletions', 'has each direct message once', 'a conversation that begins later', 'a reply takes files',
-      'an imported message has its flag'],
+    attention: [
+      'follow edits and deletions',
+      'has each direct message once',
+      'a conversation that begins later',
+      'a reply takes files',
+      'an imported message has its flag',
+    ],
     apps: ['an app handles commands and presses', 'no consumer marks the commands'],
-    managed_channels: ['restricted messages fail alone', 'a restricted reply fails once', 'the former id of a private channel',
-      'a move ends a subscription', 'a move ends the consumer', 'comes again under the new id', 'is told the new id'],
+    managed_channels: [
+      'restricted messages fail alone',
+      'a restricted reply fails once',
+      'the former id of a private channel',
+      'a move ends a subscription',
+      'a move ends the consumer',
+      'comes again under the new id',
+      'is told the new id',
+    ],
     sending: ['changes too many inbox items'],
     subscribing: ['resumes the TLS session'],
   },
@@ -37,7 +64,7 @@ const ADDED = {
 function scenariosOf(release) {
   const all = structuredClone(SCENARIOS);
   for (const { name } of RELEASES.slice(0, RELEASES.indexOf(release) + 1)) {
-    for (const [file, names] of Object.entries(ADDED[name] ?? {})) all[file] = [...all[file] ?? [], ...names];
+    for (const [file, names] of Object.entries(ADDED[name] ?? {})) all[file] = [...(all[file] ?? []), ...names];
   }
   return all;
 }
@@ -59,8 +86,14 @@ for (const release of RELEASES.filter(({ source }) => existsSync(join(source, 't
       await t.test(file, async () => {
         const args = ['--test-reporter=spec', `--test-name-pattern=${names.join('|')}`, `${file}.test.mjs`];
         const { code, stdout, stderr } = await execute(process.execPath, args, {
-          cwd: join(release.source, 'tests/clients'), timeoutMs: 480000,
-          env: { ...process.env, NODE_TEST_CONTEXT: undefined, RAFTOGRAM_DRIVERS: undefined, RAFTOGRAM_BUILD: programs },
+          cwd: join(release.source, 'tests/clients'),
+          timeoutMs: 480000,
+          env: {
+            ...process.env,
+            NODE_TEST_CONTEXT: undefined,
+            RAFTOGRAM_DRIVERS: undefined,
+            RAFTOGRAM_BUILD: programs,
+          },
         });
         assert.equal(code, 0, stdout + stderr);
         for (const name of names) assert.match(stdout, new RegExp(`✔ .*${name}`));

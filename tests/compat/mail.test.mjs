@@ -44,12 +44,18 @@ for (const release of RELEASES.filter(({ format }) => format === 10)) {
     await restart(upgraded, TODAY.daemon);
     const ann = { authorization: `Bearer ${(await login()).token}` };
     const setEmail = () => outcome(ann, 'SetEmail', { email: ANN, password: PASSWORD });
-    assert.deepEqual([await setEmail(), await outcome(team.root, 'CreateInvite', { email: ANN, isMailed: true }),
-      await outcome({}, 'RequestPasswordReset', { login: ANN })], Array(3).fill('UNAVAILABLE MEMBER_TOO_OLD'));
+    assert.deepEqual(
+      [
+        await setEmail(),
+        await outcome(team.root, 'CreateInvite', { email: ANN, isMailed: true }),
+        await outcome({}, 'RequestPasswordReset', { login: ANN }),
+      ],
+      Array(3).fill('UNAVAILABLE MEMBER_TOO_OLD'),
+    );
     assert.deepEqual(relay.mails, []);
 
     await restart(old, TODAY.daemon);
-    await until('the new format', async () => await setEmail() === 'OK');
+    await until('the new format', async () => (await setEmail()) === 'OK');
     assert.equal(await outcome({}, 'ConfirmEmail', { code: codeIn(await relay.next(ANN), 'confirm') }), 'OK');
     assert.equal(await outcome({}, 'RequestPasswordReset', { login: ANN }), 'OK');
     const code = codeIn(await relay.next(ANN), 'invite');
@@ -70,34 +76,41 @@ for (const release of RELEASES.filter(({ format }) => format === 10)) {
     section = `mail: {url: "smtp://${node.http}", from: chat@example.com}\n`; // no mail is sent
     cluster.writeConfigs();
     cluster.startNode(0);
-    await until('the new format', () => node.process.events('data_dir_fenced').some(({ format }) => Number(format) === 11));
+    await until('the new format', () =>
+      node.process.events('data_dir_fenced').some(({ format }) => Number(format) === 11),
+    );
     assert.equal(node.process.events('mail_ends_rollback').length, 1);
   });
 }
 
 for (const release of RELEASES.filter(({ format }) => format === 11).slice(-1)) {
-  test(`on the format of ${release.name}, a run repeats the mail of a node that was killed`, needsRelay(), async (t) => {
-    const relay = await Relay.start();
-    const team = await Team.create({ size: 1, extra: () => HTTP_SECTION + relay.section() });
-    t.after(() => Promise.all([team.destroy(), relay.stop()]));
-    const [node] = team.cluster.nodes;
-    node.program = release.daemon;
-    await team.start();
-    for (const userId of ['ann', 'bob']) await team.call(team.root, 'CreateUser', { userId, email: `${userId}@example.com` });
-    await team.cluster.stopNode(0);
-    node.program = TODAY.daemon;
-    team.cluster.startNode(0);
-    await team.cluster.leader();
+  test(
+    `on the format of ${release.name}, a run repeats the mail of a node that was killed`,
+    needsRelay(),
+    async (t) => {
+      const relay = await Relay.start();
+      const team = await Team.create({ size: 1, extra: () => HTTP_SECTION + relay.section() });
+      t.after(() => Promise.all([team.destroy(), relay.stop()]));
+      const [node] = team.cluster.nodes;
+      node.program = release.daemon;
+      await team.start();
+      for (const userId of ['ann', 'bob'])
+        await team.call(team.root, 'CreateUser', { userId, email: `${userId}@example.com` });
+      await team.cluster.stopNode(0);
+      node.program = TODAY.daemon;
+      team.cluster.startNode(0);
+      await team.cluster.leader();
 
-    const run = async () => (await ctl([...operatorFlags(team, node), 'invite', '-unclaimed', '-mail'])).stderr;
-    await relay.rule({ at: 'RCPT', to: ANN });
-    const running = run();
-    await relay.untilRuled(ANN);
-    await node.process.stop('SIGKILL');
-    await relay.rule();
-    team.cluster.startNode(0);
-    assert.match(await running, /Mailed: 2/);
-    await relay.next(ANN);
-    assert.match(await run(), /Skipped: 2/);
-  });
+      const run = async () => (await ctl([...operatorFlags(team, node), 'invite', '-unclaimed', '-mail'])).stderr;
+      await relay.rule({ at: 'RCPT', to: ANN });
+      const running = run();
+      await relay.untilRuled(ANN);
+      await node.process.stop('SIGKILL');
+      await relay.rule();
+      team.cluster.startNode(0);
+      assert.match(await running, /Mailed: 2/);
+      await relay.next(ANN);
+      assert.match(await run(), /Skipped: 2/);
+    },
+  );
 }

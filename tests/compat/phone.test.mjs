@@ -18,7 +18,11 @@ for (const release of RELEASES.filter(({ format }) => format === 11).slice(-1)) 
     const [old, upgraded] = cluster.nodes;
     old.program = release.daemon;
     await team.start();
-    const options = { WebSocket: require('ws'), followPeers: false, getToken: () => team.root.authorization.replace('Bearer ', '') };
+    const options = {
+      WebSocket: require('ws'),
+      followPeers: false,
+      getToken: () => team.root.authorization.replace('Bearer ', ''),
+    };
     const clients = [old, upgraded].map(({ http }) => connect(http, options));
     t.after(() => clients.forEach((client) => client.close()));
     globalThis.window = { setTimeout: () => 0 }; // no tail is stored
@@ -26,7 +30,9 @@ for (const release of RELEASES.filter(({ format }) => format === 11).slice(-1)) 
     /** @type {(node: any, channelId: string) => Promise<void>} A page begins at the upgraded node, and goes on at `node`. */
     const visit = async (node, channelId) => {
       let client = clients[upgraded.index];
-      const tails = new Tails(new Proxy({}, { get: (_, name) => client[name]?.bind?.(client) ?? client[name] }), { put() {} });
+      const tails = new Tails(new Proxy({}, { get: (_, name) => client[name]?.bind?.(client) ?? client[name] }), {
+        put() {},
+      });
       const confirm = () => tails.confirm([{ tail: tails.get(channelId), listedLast: 1 }]);
       const data = randomBytes(300000);
       const put = async () => (await client.upload({ channelId, data, name: 'photo', retryKey: channelId })).fileId;
@@ -43,7 +49,12 @@ for (const release of RELEASES.filter(({ format }) => format === 11).slice(-1)) 
       await client.send({ channelId, kind: 'DELETE', targetSequence: 1 });
       assert.deepEqual(await confirm(), []);
       await tails.read(channelId, 3, false);
-      assert.deepEqual(allOf(tails.get(channelId)).map(({ text }) => text).filter(Boolean), ['photo']);
+      assert.deepEqual(
+        allOf(tails.get(channelId))
+          .map(({ text }) => text)
+          .filter(Boolean),
+        ['photo'],
+      );
       assert.equal((await download(node, first, team.root)).status, node === old ? 200 : 404);
       for (const member of cluster.nodes) assert.ok((await download(member, second, team.root)).bytes.equals(data));
     };

@@ -23,7 +23,11 @@ for (const release of RELEASES.filter((build) => build.has('OpenDirect') && !bui
         if (current !== leader) await cluster.client(current).transfer(leader.id);
         return current === leader;
       });
-      assert.equal(await outcomeOf(call(upgraded, 'SetPreference', THEME)), 'UNAVAILABLE MEMBER_TOO_OLD', `${leader.id} leads`);
+      assert.equal(
+        await outcomeOf(call(upgraded, 'SetPreference', THEME)),
+        'UNAVAILABLE MEMBER_TOO_OLD',
+        `${leader.id} leads`,
+      );
       assert.deepEqual((await call(upgraded, 'ListPreferences')).preferences, []);
     }
 
@@ -31,7 +35,7 @@ for (const release of RELEASES.filter((build) => build.has('OpenDirect') && !bui
     old.program = TODAY.daemon;
     cluster.startNode(old.index);
     await cluster.ready(old);
-    await until('the first preference', async () => await outcomeOf(call(upgraded, 'SetPreference', THEME)) === 'OK');
+    await until('the first preference', async () => (await outcomeOf(call(upgraded, 'SetPreference', THEME))) === 'OK');
     assert.deepEqual((await call(old, 'ListPreferences')).preferences, [THEME]);
     cluster.nodes.forEach(assertNothingQuarantined);
   });

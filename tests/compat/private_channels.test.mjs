@@ -18,7 +18,10 @@ for (const release of RELEASES.filter((build) => build.hasLogins && build.format
     const { cluster, operator } = team;
     const [old, upgraded] = cluster.nodes;
     const config = readFileSync(old.configPath, 'utf8');
-    writeFileSync(old.configPath, config.replace(', users], conversations: [create]', ']').replaceAll(/conversations: \[\w+\]/g, ''));
+    writeFileSync(
+      old.configPath,
+      config.replace(', users], conversations: [create]', ']').replaceAll(/conversations: \[\w+\]/g, ''),
+    );
     old.program = release.daemon;
     await start(cluster);
     for (const channelId of ['a', LOOKALIKE]) await team.call(operator, 'CreateChannel', { channelId });
@@ -31,11 +34,18 @@ for (const release of RELEASES.filter((build) => build.hasLogins && build.format
         return current === leader;
       });
       for (const method of ['CreatePrivateChannel', 'OpenDirect', 'SetTopic']) {
-        assert.equal(await outcomeOf(team.connect(upgraded, operator, method, { channelId: 'a' })), 'UNAVAILABLE MEMBER_TOO_OLD', `${method}: ${leader.id} leads`);
+        assert.equal(
+          await outcomeOf(team.connect(upgraded, operator, method, { channelId: 'a' })),
+          'UNAVAILABLE MEMBER_TOO_OLD',
+          `${method}: ${leader.id} leads`,
+        );
       }
       for (const channelId of ['a', LOOKALIKE]) {
         const { messages } = await call('ReadHistory', { channelId });
-        assert.equal((await team.connect(upgraded, operator, 'SendMessage', { channelId })).sequence, `${messages.length + 1}`);
+        assert.equal(
+          (await team.connect(upgraded, operator, 'SendMessage', { channelId })).sequence,
+          `${messages.length + 1}`,
+        );
       }
     }
 

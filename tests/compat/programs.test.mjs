@@ -7,7 +7,16 @@ import { EXCEPTIONS } from './exceptions.mjs';
 import { RELEASES, TODAY, createCluster, start } from './lib/builds.mjs';
 import { ReleaseClient } from './lib/client.mjs';
 import { Facts } from './lib/facts.mjs';
-import { observeCtl, observeDaemon, observeFlags, observeHttp, observeLostQuorum, observeProtos, observeScript, subcommandsOf } from './lib/observe.mjs';
+import {
+  observeCtl,
+  observeDaemon,
+  observeFlags,
+  observeHttp,
+  observeLostQuorum,
+  observeProtos,
+  observeScript,
+  subcommandsOf,
+} from './lib/observe.mjs';
 import { observeTeam } from './lib/observe_team.mjs';
 import { runWorkload } from './lib/workload.mjs';
 
@@ -58,8 +67,13 @@ describe('releases', { concurrency: 2 }, () => {
       await Promise.allSettled(runs);
       const then = await runs[0];
       t.diagnostic(`${then.size} facts`);
-      const isUsed = (subcommand) => [...then.keys()].some((name) => new RegExp(`^raftogramctl ${subcommand}[ :]`).test(name));
-      assert.deepEqual((await subcommandsOf(release)).filter((name) => !isUsed(name)), [], 'subcommands without a step');
+      const isUsed = (subcommand) =>
+        [...then.keys()].some((name) => new RegExp(`^raftogramctl ${subcommand}[ :]`).test(name));
+      assert.deepEqual(
+        (await subcommandsOf(release)).filter((name) => !isUsed(name)),
+        [],
+        'subcommands without a step',
+      );
 
       await t.test("today's interfaces include those of the release", async () => {
         const broken = then.brokenBy(await runs[1]);
@@ -69,7 +83,9 @@ describe('releases', { concurrency: 2 }, () => {
       });
 
       await t.test("its raftogramctl and raftogram.js work against today's daemon", async () => {
-        const ofClients = new Facts([...then].filter(([name]) => /^raftogram\.js |^raftogramctl (?!.* without a quorum).*: /.test(name)));
+        const ofClients = new Facts(
+          [...then].filter(([name]) => /^raftogram\.js |^raftogramctl (?!.* without a quorum).*: /.test(name)),
+        );
         assert.deepEqual(without(ofClients.brokenBy(await runs[2]), exceptions), {});
       });
     });
@@ -79,7 +95,10 @@ describe('releases', { concurrency: 2 }, () => {
       const name = new RegExp(`^\\| ([\\d.]+) \\| ${release.name}`, 'm').exec(page)?.[1] ?? release.name;
       const section = page.split(/^## /m).find((text) => text.startsWith(`Incompatible changes since ${name}`));
       const subjects = [...(section ?? '').matchAll(/^\| (.+?) \|/gm)].map(([, subject]) => subject).slice(1);
-      assert.deepEqual(subjects, exceptions.map(({ subject }) => subject));
+      assert.deepEqual(
+        subjects,
+        exceptions.map(({ subject }) => subject),
+      );
     });
   }
 });

@@ -5,7 +5,9 @@ import { RELEASES, TODAY, createCluster, start, succeed } from './lib/builds.mjs
 import { ReleaseClient } from './lib/client.mjs';
 
 const release = RELEASES.find(({ name }) => name === 'e902af4');
-const [SAVE, RESTORE] = [...release.read('README.md').matchAll(/```sh\n([^`]*backup\/messages\.jsonl[^`]*)```/g)].map(([, script]) => script);
+const [SAVE, RESTORE] = [...release.read('README.md').matchAll(/```sh\n([^`]*backup\/messages\.jsonl[^`]*)```/g)].map(
+  ([, script]) => script,
+);
 
 const MESSAGES = [
   { authorId: 'ann', clientMessageId: 'text', payload: Buffer.from('two\nlines\n') },
@@ -16,20 +18,29 @@ const MESSAGES = [
 ];
 
 test("the backup recipe of e902af4 works with today's raftogramctl, also for empty messages", async (t) => {
-  const [source, target] = await Promise.all([release, TODAY].map(async (build) =>
-    new ReleaseClient(release, await start(await createCluster(t, build, { size: 1 })))));
+  const [source, target] = await Promise.all(
+    [release, TODAY].map(
+      async (build) => new ReleaseClient(release, await start(await createCluster(t, build, { size: 1 }))),
+    ),
+  );
   await source.call('CreateChannel', { channelId: 'general', name: 'General' });
   for (const message of MESSAGES) await source.call('SendMessage', { channelId: 'general', ...message });
 
-  const run = (script, { cluster }) => succeed('bash', ['-c', script], {
-    cwd: source.cluster.dir,
-    env: { PATH: `${TODAY.programs}:${process.env.PATH}`, RAFTOGRAM_ADDR: cluster.nodes[0].grpc, USER: 'operator' },
-  });
+  const run = (script, { cluster }) =>
+    succeed('bash', ['-c', script], {
+      cwd: source.cluster.dir,
+      env: { PATH: `${TODAY.programs}:${process.env.PATH}`, RAFTOGRAM_ADDR: cluster.nodes[0].grpc, USER: 'operator' },
+    });
   await run(SAVE, source);
   await run(RESTORE, target);
   await run(RESTORE, target); // it may be repeated
 
-  const read = async (client) => (await client.history('general')).map(({ sequence, authorId, payload, clientMessageId }) =>
-    ({ sequence, authorId, payload, clientMessageId: clientMessageId.replace(/^restored-\d+$/, '') }));
+  const read = async (client) =>
+    (await client.history('general')).map(({ sequence, authorId, payload, clientMessageId }) => ({
+      sequence,
+      authorId,
+      payload,
+      clientMessageId: clientMessageId.replace(/^restored-\d+$/, ''),
+    }));
   assert.deepEqual(await read(target), await read(source));
 });

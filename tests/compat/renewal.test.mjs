@@ -12,7 +12,8 @@ for (const release of RELEASES.filter(({ format }) => format === 10)) {
     const { cluster } = team;
     const [old, upgraded] = cluster.nodes;
     const config = cluster.config.bind(cluster);
-    cluster.config = (node) => config(node).replace('accounts: {', `accounts: {${node === old ? '' : 'session_max: 365d, '}`);
+    cluster.config = (node) =>
+      config(node).replace('accounts: {', `accounts: {${node === old ? '' : 'session_max: 365d, '}`);
     cluster.writeConfigs();
     old.program = release.daemon;
     await team.start();

@@ -29,34 +29,60 @@ const SHOWN_AS = {
 };
 
 // What format 11's commands do, where no enum says it.
-const VARIANTS = [/upkeep .* task=backfill/, /upkeep .* task=sweep/, /apps .* by=admin/, /apps .* by=bot/, /interaction .* command=/,
-  /interaction .* action_id=/, /ticket timestamp_ms=\d+$/m, /ticket .* sequence=/, /guest .* operation=create_invite/, /guest .* operation=import/];
+const VARIANTS = [
+  /upkeep .* task=backfill/,
+  /upkeep .* task=sweep/,
+  /apps .* by=admin/,
+  /apps .* by=bot/,
+  /interaction .* command=/,
+  /interaction .* action_id=/,
+  /ticket timestamp_ms=\d+$/m,
+  /ticket .* sequence=/,
+  /guest .* operation=create_invite/,
+  /guest .* operation=import/,
+];
 
 // A pattern for each operation of the commands that have several.
 function operationsOf(release) {
-  const headers = release.files('node/chat', /\.h$/).map((file) => release.read(`node/chat/${file}`)).join('');
+  const headers = release
+    .files('node/chat', /\.h$/)
+    .map((file) => release.read(`node/chat/${file}`))
+    .join('');
   return [...headers.matchAll(/^enum (\w+)_operation \{[^}]*\};/gm)].flatMap(([body, kind]) =>
-    [...body.matchAll(/\b[A-Z]+_(\w+) =\s+(\d+)/g)].map(([, name, number]) => new RegExp(
-      SHOWN_AS[kind]?.(name.toLowerCase(), number) ?? `${kind}s? timestamp_ms=.* operation=${name.toLowerCase()} `)));
+    [...body.matchAll(/\b[A-Z]+_(\w+) =\s+(\d+)/g)].map(
+      ([, name, number]) =>
+        new RegExp(
+          SHOWN_AS[kind]?.(name.toLowerCase(), number) ?? `${kind}s? timestamp_ms=.* operation=${name.toLowerCase()} `,
+        ),
+    ),
+  );
 }
 
 // The kinds, operations, fields and options that the release's source defines and that `-dump-log` does not show.
 async function findUncovered(release, node) {
   const dump = await succeed(release.daemon, ['-dump-log', node.dataDir]);
   // Up to 85894dbe, command.c has all kinds and options. Later releases declare them in rows.
-  const source = release.files('node/chat', /^(command\w*|\w+_commands)\.c$/)
-    .map((file) => release.read(`node/chat/${file}`)).join('');
-  const kinds = namesIn(/enum command_kind \{[^}]*\}/.exec(release.read('node/chat/command.h'))[0], /COMMAND_(\w+) = /g);
+  const source = release
+    .files('node/chat', /^(command\w*|\w+_commands)\.c$/)
+    .map((file) => release.read(`node/chat/${file}`))
+    .join('');
+  const kinds = namesIn(
+    /enum command_kind \{[^}]*\}/.exec(release.read('node/chat/command.h'))[0],
+    /COMMAND_(\w+) = /g,
+  );
   const fields = namesIn(source, /FIELD\((\w+), COMMAND_/g);
   const options = namesIn(source, /case OPTION_(\w+):/g)
     .map((option) => new RegExp(`\\[OPTION_${option}\\] = "(\\w+)"`, 'i').exec(source)?.[1] ?? 'option')
     .concat(namesIn(source, /OPTION\(\d+, "(\w+)"/g))
     .filter((name) => !UNSHOWN.includes(name));
   const prefixes = ['sender_id', 'has_reaction_share', 'mentions'].filter((name) => source.includes(`command.${name}`));
-  assert.ok(kinds.length > 0 && fields.length > 0 && (options.length > 0 || release.format === 1), 'the source is understood');
+  assert.ok(
+    kinds.length > 0 && fields.length > 0 && (options.length > 0 || release.format === 1),
+    'the source is understood',
+  );
   return [
     ...kinds.filter((kind) => !dump.includes(`${kind} timestamp_ms=`)),
-    ...[...operationsOf(release), ...release.format >= 11 ? VARIANTS : []].filter((pattern) => !pattern.test(dump)),
+    ...[...operationsOf(release), ...(release.format >= 11 ? VARIANTS : [])].filter((pattern) => !pattern.test(dump)),
     ...[...prefixes, ...fields, ...options].filter((name) => !new RegExp(` ${name}(_bytes)?=([1-9]|"[^"])`).test(dump)),
   ];
 }
@@ -80,11 +106,15 @@ async function storedIndex(cluster, node) {
 
 // Stops both nodes at the same log index, and returns the hashes in their stores.
 async function hashesOf(cluster, nodes) {
-  await until('both stores to have the whole log', async () => {
-    const { lastIndex } = await cluster.status(await cluster.leader());
-    const stored = await Promise.all(nodes.map((node) => storedIndex(cluster, node)));
-    return stored.every((index) => index === Number(lastIndex));
-  }, { every: 100 });
+  await until(
+    'both stores to have the whole log',
+    async () => {
+      const { lastIndex } = await cluster.status(await cluster.leader());
+      const stored = await Promise.all(nodes.map((node) => storedIndex(cluster, node)));
+      return stored.every((index) => index === Number(lastIndex));
+    },
+    { every: 100 },
+  );
   await Promise.all(nodes.map((node) => cluster.stopNode(node.index)));
   const tool = join(TODAY.programs, 'raftogram-store-hashes');
   return Promise.all(nodes.map(async (node) => JSON.parse(await succeed(tool, [join(node.dataDir, 'store')]))));
@@ -100,10 +130,14 @@ describe('replay', { concurrency: true }, () => {
       if (release.has('AddMember')) await changeMembers(client);
       if (release.has('FinalizeUpgrade')) await until('the finalization', () => client.call('FinalizeUpgrade'));
       // Some commands are the leader's own, and it proposes them only every 30 s.
-      await until('a log with every kind, field and option of the release', async () => {
-        assert.deepEqual(await findUncovered(release, await cluster.leader()), []);
-        return true;
-      }, { timeout: 100000, every: 1000 });
+      await until(
+        'a log with every kind, field and option of the release',
+        async () => {
+          assert.deepEqual(await findUncovered(release, await cluster.leader()), []);
+          return true;
+        },
+        { timeout: 100000, every: 1000 },
+      );
 
       // A node without a store replays its log from the first entry.
       const [replaying, witness] = cluster.followersOf(await cluster.leader());
@@ -112,12 +146,19 @@ describe('replay', { concurrency: true }, () => {
       replaying.program = TODAY.daemon;
       cluster.startNode(replaying.index);
       await cluster.ready(replaying);
-      assert.equal((await cluster.status(replaying)).firstIndex, '1', 'it has replayed the log, not installed a snapshot');
+      assert.equal(
+        (await cluster.status(replaying)).firstIndex,
+        '1',
+        'it has replayed the log, not installed a snapshot',
+      );
       if (release.has('Verify')) {
         // Here the release computes its state hash itself.
         const { members } = await until('the hashes of all members', async () => {
           const response = await client.call('Verify');
-          assert.deepEqual(response.members.map(({ error }) => error), ['', '', '']);
+          assert.deepEqual(
+            response.members.map(({ error }) => error),
+            ['', '', ''],
+          );
           return response;
         });
         always(() => assert.equal(new Set(members.map(({ stateHash }) => stateHash)).size, 1, JSON.stringify(members)));

@@ -13,7 +13,16 @@ test(`a replica is added only once ${release.name} is gone, which then cannot re
   await start(cluster);
   const replica = await cluster.enlist();
   const addr = cluster.running.map((node) => node.grpc).join();
-  const add = ['member', 'add', '-replica', `${replica.id}=${replica.raft},${replica.grpc}`, '-addr', addr, '-timeout', '2s'];
+  const add = [
+    'member',
+    'add',
+    '-replica',
+    `${replica.id}=${replica.raft},${replica.grpc}`,
+    '-addr',
+    addr,
+    '-timeout',
+    '2s',
+  ];
 
   for (const leader of [old, upgraded]) {
     // On a busy machine, the leader can change or the timeout expire before the refusal.

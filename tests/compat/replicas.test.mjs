@@ -33,13 +33,19 @@ for (const release of RELEASES) {
     const client = connect(`ws://${replica.http}/ws`, { WebSocket: require('ws') });
     t.after(() => client.close());
     const texts = [];
-    client.subscribe(channelId, { afterSequence: '0', encoding: 'text' }, { onMessages: (page) => texts.push(...page.map(({ text }) => text)) });
+    client.subscribe(
+      channelId,
+      { afterSequence: '0', encoding: 'text' },
+      { onMessages: (page) => texts.push(...page.map(({ text }) => text)) },
+    );
     await client.call('SendMessage', { channelId, authorId: 'ann', text: 'by script' });
     await until('both messages', () => texts.join() === 'by ctl,by script');
 
     const library = join(release.source, 'clients/python/src');
     if (!existsSync(library)) return;
-    const shown = await succeed('python3', ['-B', '-c', PYTHON, replica.grpc, channelId], { env: { PYTHONPATH: library } });
+    const shown = await succeed('python3', ['-B', '-c', PYTHON, replica.grpc, channelId], {
+      env: { PYTHONPATH: library },
+    });
     assert.equal(shown, "['by ctl', 'by script', 'by python']\n");
   });
 }

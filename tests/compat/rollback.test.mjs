@@ -6,7 +6,15 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { until } from '../integration/lib/cluster.mjs';
 import { always } from '../integration/lib/faults.mjs';
-import { ROLLBACK_RELEASES, TODAY, assertNothingQuarantined, createCluster, start, stop, succeed } from './lib/builds.mjs';
+import {
+  ROLLBACK_RELEASES,
+  TODAY,
+  assertNothingQuarantined,
+  createCluster,
+  start,
+  stop,
+  succeed,
+} from './lib/builds.mjs';
 import { ReleaseClient } from './lib/client.mjs';
 import { readContents, writeHistory } from './lib/workload.mjs';
 
@@ -33,7 +41,10 @@ async function rollBack(t, release) {
   async function assertSameHashes() {
     const { members } = await until('the hashes of both members', async () => {
       const response = await client.call('Verify');
-      assert.deepEqual(response.members.map(({ error }) => error), ['', '']);
+      assert.deepEqual(
+        response.members.map(({ error }) => error),
+        ['', ''],
+      );
       return response;
     });
     always(() => assert.equal(members[0].stateHash, members[1].stateHash));

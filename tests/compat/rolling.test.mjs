@@ -54,8 +54,12 @@ for (const release of RELEASES) {
       const value = `${senders.acknowledged.size}`;
       await until('more writes', () => senders.acknowledged.size >= Number(value) + entries, { timeout: 120000 });
       assert.deepEqual(await client.call('SendMessage', first), { sequence: '1', deduplicated: true });
-      await until('a key to be set', async () =>
-        (await client.call('Propose', { data: Buffer.from(JSON.stringify({ op: 'SET', key: 'count', value })) })).success);
+      await until(
+        'a key to be set',
+        async () =>
+          (await client.call('Propose', { data: Buffer.from(JSON.stringify({ op: 'SET', key: 'count', value })) }))
+            .success,
+      );
       assert.equal((await client.call('Read', { key: 'count' })).value, value);
       for (const node of cluster.nodes) {
         const { messages } = await cluster.client(node).history({ channelId: CHANNEL, afterSequence: value, limit: 1 });
@@ -92,13 +96,20 @@ for (const release of RELEASES) {
     cluster.nodes.forEach(assertNothingQuarantined);
 
     // With the last node upgraded, the newer commands work, also on the old data.
-    await until('a channel with a retention', () => client.call('CreateChannel', { channelId: 'late', retention: { maxMessages: 5 } }));
-    const { channels: [{ retention }] } = await client.call('ListChannels', { prefix: 'late' });
+    await until('a channel with a retention', () =>
+      client.call('CreateChannel', { channelId: 'late', retention: { maxMessages: 5 } }),
+    );
+    const {
+      channels: [{ retention }],
+    } = await client.call('ListChannels', { prefix: 'late' });
     assert.deepEqual(retention, { ...retention, ...KEEPS_ALL, maxMessages: '5' });
     const { channel } = await client.call('UpdateChannel', { channelId: CHANNEL, retention: { maxMessages: 10 } });
     assert.deepEqual([channel.name, Number(channel.firstSequence)], ['Load', channel.lastSequence - 9]);
     const [[clientMessageId, sequence]] = senders.acknowledged;
-    assert.deepEqual(await client.call('SendMessage', { channelId: CHANNEL, clientMessageId }), { sequence, deduplicated: true });
+    assert.deepEqual(await client.call('SendMessage', { channelId: CHANNEL, clientMessageId }), {
+      sequence,
+      deduplicated: true,
+    });
     await assertConsistent(client);
 
     const added = await cluster.enlist();
@@ -142,7 +153,10 @@ for (const release of RELEASES) {
     for (const node of others) await upgrade(cluster, node);
     cluster.startNode(behind.index);
     const logged = (event) => others.flatMap((node) => node.process.events(event));
-    await until('the leader to decide', () => logged('snapshot_sending').length + logged('snapshot_peer_too_old').length > 0);
+    await until(
+      'the leader to decide',
+      () => logged('snapshot_sending').length + logged('snapshot_peer_too_old').length > 0,
+    );
     const [refusal] = logged('snapshot_peer_too_old');
     if (refusal !== undefined) {
       assert.deepEqual([refusal.peer, refusal.peer_format], [behind.id, release.format]);
@@ -158,7 +172,16 @@ for (const release of RELEASES.filter((build) => build.format === 3)) {
   test(`raftogramctl reports that a leader of ${release.name} drops -expire-newest`, async (t) => {
     const [node] = (await start(await createCluster(t, release, { size: 1 }))).nodes;
     for (const command of ['create', 'update']) {
-      const { code, stderr } = await execute(TODAY.ctl, ['channel', command, 'c', '-max-age', '1h', '-expire-newest', '-addr', node.grpc]);
+      const { code, stderr } = await execute(TODAY.ctl, [
+        'channel',
+        command,
+        'c',
+        '-max-age',
+        '1h',
+        '-expire-newest',
+        '-addr',
+        node.grpc,
+      ]);
       assert.equal(code, 1, command);
       assert.match(stderr, /-expire-newest was not stored/);
     }

@@ -15,7 +15,9 @@ for (const release of RELEASES.filter(({ format }) => format >= FILE_FORMAT && f
   test(`S3 and ${release.name}`, async (t) => {
     const store = await MockS3.start();
     t.after(() => store.destroy());
-    const cluster = await createCluster(t, TODAY, { extra: (node) => (node.program === release.daemon ? WITH_FILES : store.section()) });
+    const cluster = await createCluster(t, TODAY, {
+      extra: (node) => (node.program === release.daemon ? WITH_FILES : store.section()),
+    });
     const [old, upgraded] = cluster.nodes;
     old.program = release.daemon;
     cluster.writeConfigs();

@@ -22,7 +22,8 @@ function startWith(build, cluster) {
 async function prepare(t, release) {
   const store = await MockS3.start();
   t.after(() => store.destroy());
-  const create = () => createCluster(t, release, { size: 1, extra: store.section({ prefix: 'chat/', keep_deleted: '0s' }) });
+  const create = () =>
+    createCluster(t, release, { size: 1, extra: store.section({ prefix: 'chat/', keep_deleted: '0s' }) });
   const original = await start(await create());
   await original.client(original.nodes[0]).createChannel({ channelId: 'a' });
   const files = [];
@@ -34,7 +35,10 @@ async function prepare(t, release) {
 
   async function restoreAndOwn() {
     const restored = await create();
-    assert.equal((await execute(release.daemon, ['-config', restored.nodes[0].configPath, '-restore', backup])).code, 0);
+    assert.equal(
+      (await execute(release.daemon, ['-config', restored.nodes[0].configPath, '-restore', backup])).code,
+      0,
+    );
     await run(await start(restored), 'file', 'own');
     await stop(restored);
     return restored;
@@ -45,7 +49,7 @@ async function prepare(t, release) {
     const [node] = cluster.nodes;
     const isGone = async () => (await store.list(`chat/${files[index].fileId}`)).length === 0;
     await cluster.client(node).send({ channelId: 'a', kind: 'DELETE', targetSequence: index + 1 });
-    await until('a decision', async () => await isGone() || await metric(node, 'raftogram_files_s3_unowned') === 1);
+    await until('a decision', async () => (await isGone()) || (await metric(node, 'raftogram_files_s3_unowned')) === 1);
     return isGone();
   }
 
@@ -73,8 +77,19 @@ for (const release of RELEASES.filter((build) => build.has('OwnFiles'))) {
     await assertServes(chosen.nodes[0], files);
     assert.equal(await deletes(chosen, 1), true);
     // From 0.2.0 on, a node also reports the object that the chosen cluster has deleted.
-    const { code, stderr } = await execute(TODAY.ctl, ['file', 'own', '-addr', abandoned.nodes[0].grpc, '-timeout', '30s']);
-    assert.deepEqual([code, stderr.includes(`${files[1].fileId} is missing`)], release.has('VerifyFiles') ? [1, true] : [0, false], stderr);
+    const { code, stderr } = await execute(TODAY.ctl, [
+      'file',
+      'own',
+      '-addr',
+      abandoned.nodes[0].grpc,
+      '-timeout',
+      '30s',
+    ]);
+    assert.deepEqual(
+      [code, stderr.includes(`${files[1].fileId} is missing`)],
+      release.has('VerifyFiles') ? [1, true] : [0, false],
+      stderr,
+    );
     assert.equal(await deletes(chosen, 2), false);
   });
 
@@ -91,8 +106,8 @@ for (const release of RELEASES.filter((build) => build.has('OwnFiles'))) {
     assert.equal(store.objects.size, 3);
 
     async function assertDeletes(leader, targetSequence) {
-      if (await cluster.leader() !== leader) await run(cluster, 'transfer-leader', leader.id);
-      await until('the new leader', async () => await cluster.leader() === leader);
+      if ((await cluster.leader()) !== leader) await run(cluster, 'transfer-leader', leader.id);
+      await until('the new leader', async () => (await cluster.leader()) === leader);
       await cluster.client(leader).send({ channelId: 'a', kind: 'DELETE', targetSequence });
       await until(`deletion ${targetSequence}`, () => store.objects.size === 3 - targetSequence);
     }
@@ -101,12 +116,14 @@ for (const release of RELEASES.filter((build) => build.has('OwnFiles'))) {
     await assertDeletes(old, 2);
     for (const node of upgraded) {
       await cluster.stopNode(node.index);
-      renameSync(node.dataDir, node.dataDir += '-moved');
+      renameSync(node.dataDir, (node.dataDir += '-moved'));
       cluster.writeConfigs();
       cluster.startNode(node.index);
       await cluster.ready(node);
-      await until('the move to be logged', () => readFileSync(join(node.dataDir, 'location'), 'utf8').includes('-moved'));
-      await until('the cluster to give up', async () => await metric(old, 'raftogram_files_s3_unowned') === 1);
+      await until('the move to be logged', () =>
+        readFileSync(join(node.dataDir, 'location'), 'utf8').includes('-moved'),
+      );
+      await until('the cluster to give up', async () => (await metric(old, 'raftogram_files_s3_unowned')) === 1);
     }
     await run(cluster, 'file', 'own');
     await assertDeletes(upgraded[1], 3);

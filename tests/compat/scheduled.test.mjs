@@ -15,7 +15,8 @@ for (const release of RELEASES.filter(({ format }) => format === 11).slice(-1)) 
     await team.start();
     /** @type {(method: string, request?: object) => Promise<any>} */
     const call = (method, request) => team.connect(upgraded, team.root, method, request);
-    const schedule = () => outcomeOf(call('ScheduleMessage', { message: { channelId: 'a', text: 'later' }, sendUnixMs: Date.now() + 1000 }));
+    const schedule = () =>
+      outcomeOf(call('ScheduleMessage', { message: { channelId: 'a', text: 'later' }, sendUnixMs: Date.now() + 1000 }));
     const register = () => call('SetCommands', { botId: 'memo', commands: [{ name: 'remind' }] });
     await call('CreateBot', { userId: 'memo', roles: ['member'] });
     await register();
@@ -31,8 +32,11 @@ for (const release of RELEASES.filter(({ format }) => format === 11).slice(-1)) 
     await cluster.stopNode(old.index);
     old.program = TODAY.daemon;
     cluster.startNode(old.index);
-    await until('scheduling to work', async () => await schedule() === 'OK');
-    await until('the message', async () => (await team.connect(old, team.root, 'ReadHistory', { channelId: 'a' })).messages.length === 1);
+    await until('scheduling to work', async () => (await schedule()) === 'OK');
+    await until(
+      'the message',
+      async () => (await team.connect(old, team.root, 'ReadHistory', { channelId: 'a' })).messages.length === 1,
+    );
     await register();
     await call('RunCommand', { channelId: 'a', name: 'remind' });
     cluster.nodes.forEach(assertNothingQuarantined);

@@ -11,7 +11,10 @@ for (const build of [RELEASES.findLast(({ format }) => format <= 10), TODAY]) {
     assert.equal((await ctl('channel create a')).code, 0);
     for (const text of ['ship,draft', 'ship,final']) assert.equal((await ctl(`send a ${text}`)).code, 0);
     await until('the index', async () => JSON.parse((await ctl('search ship -o json')).stdout).hits.length === 2);
-    for (const [flags, texts] of [['-without draft', ['ship,final']], ['-has-file', []]]) {
+    for (const [flags, texts] of [
+      ['-without draft', ['ship,final']],
+      ['-has-file', []],
+    ]) {
       const { code, stdout, stderr } = await ctl(`search ship ${flags} -o json`);
       if (build === TODAY) {
         assert.deepEqual([code, JSON.parse(stdout).hits.map(({ text }) => text)], [0, texts]);

@@ -9,25 +9,42 @@ const QUERIES = ['tea', 'tea*', 'cups', '"green teas"', 'c++', '会議', '東', 
 
 test('the index of the last release is kept, and that release can return', async (t) => {
   const release = RELEASES.at(-1);
-  const cluster = await start(await createCluster(t, release, { size: 1, extra: 'search: {enabled: true, languages: [english]}' }));
+  const cluster = await start(
+    await createCluster(t, release, { size: 1, extra: 'search: {enabled: true, languages: [english]}' }),
+  );
   const [node] = cluster.nodes;
   const call = async (method, request) => {
-    const response = await fetch(`http://${node.http}/raftogram.v1.Messenger/${method}`,
-      { method: 'POST', headers: { 'content-type': 'application/json' }, body: JSON.stringify(request) });
+    const response = await fetch(`http://${node.http}/raftogram.v1.Messenger/${method}`, {
+      method: 'POST',
+      headers: { 'content-type': 'application/json' },
+      body: JSON.stringify(request),
+    });
     assert.equal(response.status, 200);
     return response.json();
   };
-  const send = async () => { for (const text of TEXTS) await call('SendMessage', { channelId: 'a', authorId: 'ann', text }); };
-  const counts = () => Promise.all(QUERIES.flatMap((query) => [{ query }, { query, matchForms: true, channelId: 'a', authorId: 'ann' }])
-    .map(async (request) => (await until('the index', async () => {
-      const result = await call('SearchMessages', request);
-      return !result.isPartial && result;
-    })).hits.length));
-  const metric = async (name) => Number(new RegExp(`^raftogram_${name} (\\d+)`, 'm').exec(await (await fetch(`http://${node.http}/metrics`)).text())[1]);
+  const send = async () => {
+    for (const text of TEXTS) await call('SendMessage', { channelId: 'a', authorId: 'ann', text });
+  };
+  const counts = () =>
+    Promise.all(
+      QUERIES.flatMap((query) => [{ query }, { query, matchForms: true, channelId: 'a', authorId: 'ann' }]).map(
+        async (request) =>
+          (
+            await until('the index', async () => {
+              const result = await call('SearchMessages', request);
+              return !result.isPartial && result;
+            })
+          ).hits.length,
+      ),
+    );
+  const metric = async (name) =>
+    Number(
+      new RegExp(`^raftogram_${name} (\\d+)`, 'm').exec(await (await fetch(`http://${node.http}/metrics`)).text())[1],
+    );
   const rebuilds = () => metric('search_rebuilds_total');
   const restartAs = async (build) => {
     // Before its first flush a store has no cluster id, so the index would be another cluster's.
-    await until('the store', async () => await metric('durable_applied_index') === await metric('applied_index'));
+    await until('the store', async () => (await metric('durable_applied_index')) === (await metric('applied_index')));
     await stop(cluster);
     node.program = build.daemon;
     await start(cluster);
@@ -36,7 +53,10 @@ test('the index of the last release is kept, and that release can return', async
   await succeed(TODAY.ctl, ['channel', 'create', 'a', '-addr', node.grpc, '-timeout', '20s']);
   await send();
   const once = await counts();
-  assert.ok(once.every((count) => count > 0), `${once}`);
+  assert.ok(
+    once.every((count) => count > 0),
+    `${once}`,
+  );
   const twice = once.map((count) => 2 * count);
 
   await restartAs(TODAY);

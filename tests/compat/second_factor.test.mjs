@@ -38,14 +38,20 @@ for (const release of RELEASES.filter(({ format }) => format === 10)) {
     await enableTotp((method, request) => team.call(ann, method, request));
     old.program = release.daemon;
     cluster.startNode(old.index);
-    await until('the old node to listen', () => fetch(`http://${old.http}/health`).then(() => true, () => false));
+    await until('the old node to listen', () =>
+      fetch(`http://${old.http}/health`).then(
+        () => true,
+        () => false,
+      ),
+    );
     const deadline = { 'connect-timeout-ms': '1500' };
     const ways = [
       team.connect(old, deadline, 'Login', login),
       team.connect(old, { ...basic('ann', PASSWORD), ...deadline }, 'SendMessage', { channelId: 'a' }),
       team.connect(old, { ...basic('ann', PASSWORD), ...deadline }, 'ReadHistory', { channelId: 'a' }),
     ];
-    for (const outcome of await Promise.all(ways.map(outcomeOf))) assert.match(outcome, /^(UNAVAILABLE|DEADLINE_EXCEEDED|UNAUTHENTICATED|ABORTED)/);
+    for (const outcome of await Promise.all(ways.map(outcomeOf)))
+      assert.match(outcome, /^(UNAVAILABLE|DEADLINE_EXCEEDED|UNAUTHENTICATED|ABORTED)/);
     assert.equal(await outcomeOf(team.call({}, 'Login', login)), 'UNAUTHENTICATED SECOND_FACTOR_REQUIRED');
   });
 }

@@ -6,7 +6,16 @@ import { test } from 'node:test';
 import { assertServes, attach } from '../integration/lib/attachments.mjs';
 import { MockS3 } from '../integration/lib/s3.mjs';
 import { bucketOf, section, take, untilStatus } from '../integration/lib/schedules.mjs';
-import { RELEASES, TODAY, assertNothingQuarantined, createCluster, execute, start, stop, succeed } from './lib/builds.mjs';
+import {
+  RELEASES,
+  TODAY,
+  assertNothingQuarantined,
+  createCluster,
+  execute,
+  start,
+  stop,
+  succeed,
+} from './lib/builds.mjs';
 
 const FILE_BYTES = 300000;
 const FORMAT_WITH_OBJECTS = 2;
@@ -26,7 +35,8 @@ for (const release of RELEASES.filter((build) => build.has('TakeBackup'))) {
       const [node] = cluster.nodes;
       cluster.extra = `${store.section({ prefix: 'chat/' })}\n${section({ ...destination(cluster, bucket), keep: { last: 20 } })}`;
       cluster.writeConfigs();
-      const offline = (build, ...args) => succeed(build.ctl, ['backup', ...args, '-config', node.configPath, '-o', 'json']);
+      const offline = (build, ...args) =>
+        succeed(build.ctl, ['backup', ...args, '-config', node.configPath, '-o', 'json']);
       const files = [];
       const backups = [];
 
@@ -37,8 +47,16 @@ for (const release of RELEASES.filter((build) => build.has('TakeBackup'))) {
         await cluster.client(node).createChannel({ channelId: 'a' });
         files.push(await attach(cluster, 'a', randomBytes(FILE_BYTES)));
         const { backupId, storedBytes } = await take(cluster, node);
-        assert.ok(Number(storedBytes) < 2 * FILE_BYTES, `${build.name} has stored ${storedBytes} bytes, and so earlier files again`);
-        const { error, isUnowned } = await untilStatus('the end of the run', cluster, node, ({ isRunning }) => !isRunning);
+        assert.ok(
+          Number(storedBytes) < 2 * FILE_BYTES,
+          `${build.name} has stored ${storedBytes} bytes, and so earlier files again`,
+        );
+        const { error, isUnowned } = await untilStatus(
+          'the end of the run',
+          cluster,
+          node,
+          ({ isRunning }) => !isRunning,
+        );
         assert.deepEqual({ error, isUnowned }, { error: '', isUnowned: false });
         await stop(cluster);
         assertNothingQuarantined(node);
@@ -51,7 +69,10 @@ for (const release of RELEASES.filter((build) => build.has('TakeBackup'))) {
         const restored = await createCluster(t, restorer, { size: 1, extra: store.section({ prefix }) });
         const path = join(restored.dir, 'fetched');
         await offline(fetcher, 'fetch', backup.id, path);
-        assert.equal(JSON.parse(await succeed(restorer.ctl, ['backup', 'info', path, '-o', 'json'])).format, FORMAT_WITH_OBJECTS);
+        assert.equal(
+          JSON.parse(await succeed(restorer.ctl, ['backup', 'info', path, '-o', 'json'])).format,
+          FORMAT_WITH_OBJECTS,
+        );
         const { code, stderr } = await execute(restorer.ctl, ['backup', 'verify', path]);
         assert.deepEqual({ code, stderr }, { code: 0, stderr: '' });
         await succeed(restorer.daemon, ['-config', restored.nodes[0].configPath, '-restore', path]);
@@ -60,10 +81,17 @@ for (const release of RELEASES.filter((build) => build.has('TakeBackup'))) {
         await stop(restored);
       }
 
-      for (const [writer, reader] of [[release, TODAY], [TODAY, release], [release, TODAY]]) {
+      for (const [writer, reader] of [
+        [release, TODAY],
+        [TODAY, release],
+        [release, TODAY],
+      ]) {
         await continueWith(writer);
         const listed = JSON.parse(await offline(reader, 'list')).backups.map(({ id }) => id);
-        assert.deepEqual(listed.filter((id) => backups.some((backup) => backup.id === id)), backups.map(({ id }) => id));
+        assert.deepEqual(
+          listed.filter((id) => backups.some((backup) => backup.id === id)),
+          backups.map(({ id }) => id),
+        );
         await offline(reader, 'verify');
         for (const fetcher of [reader, writer]) await assertRestores(fetcher, reader, backups.at(-1));
       }

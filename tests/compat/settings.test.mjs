@@ -5,7 +5,10 @@ import { until } from '../integration/lib/cluster.mjs';
 import { RELEASES, TODAY, createCluster, execute, start, stop } from './lib/builds.mjs';
 
 test('status names what differs between the upgraded nodes while 0.2.0 leads', async (t) => {
-  const cluster = await createCluster(t, TODAY, { size: 3, extra: ({ index }) => `files: {max_bytes: ${index + 1}MiB}\n` });
+  const cluster = await createCluster(t, TODAY, {
+    size: 3,
+    extra: ({ index }) => `files: {max_bytes: ${index + 1}MiB}\n`,
+  });
   const [old] = cluster.nodes;
   old.program = RELEASES.find(({ format }) => format === 11).daemon;
   await start(cluster);

@@ -7,7 +7,16 @@ import { test } from 'node:test';
 import { until } from '../integration/lib/cluster.mjs';
 import { always } from '../integration/lib/faults.mjs';
 import { fill } from '../integration/lib/load.mjs';
-import { RELEASES, TODAY, assertNothingQuarantined, createCluster, execute, start, stop, succeed } from './lib/builds.mjs';
+import {
+  RELEASES,
+  TODAY,
+  assertNothingQuarantined,
+  createCluster,
+  execute,
+  start,
+  stop,
+  succeed,
+} from './lib/builds.mjs';
 import { ReleaseClient } from './lib/client.mjs';
 import { readContents, sendAgain, writeHistory } from './lib/workload.mjs';
 
@@ -34,8 +43,10 @@ for (const release of RELEASES) {
     const [node] = cluster.nodes;
     const client = new ReleaseClient(release, cluster);
     const saved = (name) => join(cluster.dir, name);
-    const ctl = (build, ...args) => succeed(build.ctl, args,
-      { env: { RAFTOGRAM_ADDR: node.grpc, ...(cluster.token && { RAFTOGRAM_TOKEN_FILE: saved('token') }) } });
+    const ctl = (build, ...args) =>
+      succeed(build.ctl, args, {
+        env: { RAFTOGRAM_ADDR: node.grpc, ...(cluster.token && { RAFTOGRAM_TOKEN_FILE: saved('token') }) },
+      });
 
     await compactLog(cluster);
     cluster.extra = '';
@@ -43,7 +54,11 @@ for (const release of RELEASES) {
     const team = await writeHistory(t, client);
     await cluster.kill(0);
     // Such a fence also means store format 4, with the second round's client ids in tables.
-    if (release.format > 8) assert.match(readFileSync(join(node.dataDir, 'identity'), 'utf8'), new RegExp(`^raftogram data_dir ${release.format}\n`));
+    if (release.format > 8)
+      assert.match(
+        readFileSync(join(node.dataDir, 'identity'), 'utf8'),
+        new RegExp(`^raftogram data_dir ${release.format}\n`),
+      );
     cpSync(node.dataDir, saved('killed'), { recursive: true });
     await start(cluster);
     const contents = await readContents(client);
@@ -75,14 +90,22 @@ for (const release of RELEASES) {
     }
 
     for (const name of ['stopped', 'killed']) {
-      await t.test(`the data directory of a ${name} node opens whole`, () => assertWhole(name, () => cpSync(saved(name), node.dataDir, { recursive: true })));
+      await t.test(`the data directory of a ${name} node opens whole`, () =>
+        assertWhole(name, () => cpSync(saved(name), node.dataDir, { recursive: true })),
+      );
     }
     if (!release.has('Backup')) return;
-    const restore = (...flags) => succeed(TODAY.daemon, ['-config', node.configPath, '-restore', saved('backup'), ...flags]);
+    const restore = (...flags) =>
+      succeed(TODAY.daemon, ['-config', node.configPath, '-restore', saved('backup'), ...flags]);
     await t.test('its backup restores', () => assertWhole('restore', restore, { hasCredentials: false }));
-    if (team) await t.test('its backup restores with its tokens and hooks', () => assertWhole('restore', () => restore('-keep-credentials')));
+    if (team)
+      await t.test('its backup restores with its tokens and hooks', () =>
+        assertWhole('restore', () => restore('-keep-credentials')),
+      );
     await t.test('its backup verifies, with the same state hash', async () => {
-      const [then, now] = await Promise.all([release, TODAY].map((build) => ctl(build, 'backup', 'verify', saved('backup'), '-o', 'json')));
+      const [then, now] = await Promise.all(
+        [release, TODAY].map((build) => ctl(build, 'backup', 'verify', saved('backup'), '-o', 'json')),
+      );
       assert.match(JSON.parse(then).stateHash, /^[0-9a-f]{16}$/);
       assert.equal(JSON.parse(now).stateHash, JSON.parse(then).stateHash);
       await assertNoFindings(saved('backup'));

@@ -15,8 +15,13 @@ for (const release of RELEASES.filter(({ format }) => format === 11)) {
     old.program = release.daemon;
     await team.start();
     const { token } = await addBot(team, 'agent', ['member']);
-    const call = (method, request, node = upgraded) => team.connect(node, bearer(token), method, { channelId: 'a', ...request });
-    for (const [method, request] of [['SendMessage', { isStreaming: true }], ['AppendStream'], ['SetAssistantThread']]) {
+    const call = (method, request, node = upgraded) =>
+      team.connect(node, bearer(token), method, { channelId: 'a', ...request });
+    for (const [method, request] of [
+      ['SendMessage', { isStreaming: true }],
+      ['AppendStream'],
+      ['SetAssistantThread'],
+    ]) {
       assert.equal(await outcomeOf(call(method, request)), 'UNAVAILABLE MEMBER_TOO_OLD', method);
     }
     assert.deepEqual((await call('GetAssistantThreads', { rootSequences: [0] })).threads, []);

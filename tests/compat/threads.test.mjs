@@ -24,13 +24,19 @@ for (const release of RELEASES.filter((build) => build.has('FollowThread') && !b
     }
     async function discuss(text, author, replier) {
       const { sequence } = await team.call(author, 'SendMessage', { channelId: 'a', payload: base64(text) });
-      await team.call(replier, 'SendMessage', { channelId: 'a', payload: base64('reply'), targetSequence: sequence, inThread: true });
+      await team.call(replier, 'SendMessage', {
+        channelId: 'a',
+        payload: base64('reply'),
+        targetSequence: sequence,
+        inThread: true,
+      });
     }
     async function listed() {
       const { threads, isPartial } = await team.call(ann, 'ListThreads', {});
       return { texts: threads.map(({ text }) => text), isPartial };
     }
-    const members = async () => (await team.call(ann, 'ListChannelMembers', { channelId: 'a' })).members.map(({ userId }) => userId);
+    const members = async () =>
+      (await team.call(ann, 'ListChannelMembers', { channelId: 'a' })).members.map(({ userId }) => userId);
     const addRoot = () => outcomeOf(team.call(ann, 'AddChannelMembers', { channelId: 'a', userIds: ['root'] }));
     for (const who of [ann, team.root]) await team.call(who, 'JoinChannel', { channelId: 'a' });
     await discuss('quiet', team.root, ann);
@@ -38,7 +44,10 @@ for (const release of RELEASES.filter((build) => build.has('FollowThread') && !b
     await restartAs(TODAY);
     await discuss('new', ann, team.root);
     await until('a round of the job that finalizes a new cluster', async () =>
-      /^raftogram_job_last_success\w*\{name="fence"\} [1-9]/m.test(await (await fetch(`http://${node.http}/metrics`, { headers: team.operator })).text()));
+      /^raftogram_job_last_success\w*\{name="fence"\} [1-9]/m.test(
+        await (await fetch(`http://${node.http}/metrics`, { headers: team.operator })).text(),
+      ),
+    );
     assert.deepEqual(await listed(), { texts: ['new', 'old'], isPartial: true });
     assert.deepEqual(await members(), ['ann', 'operator', 'root']);
     await team.call(team.root, 'RemoveChannelMember', { channelId: 'a' });

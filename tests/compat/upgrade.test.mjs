@@ -4,7 +4,17 @@ import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { until } from '../integration/lib/cluster.mjs';
-import { RELEASES, ROLLBACK_RELEASES, TODAY, assertNothingQuarantined, createCluster, execute, start, stop, succeed } from './lib/builds.mjs';
+import {
+  RELEASES,
+  ROLLBACK_RELEASES,
+  TODAY,
+  assertNothingQuarantined,
+  createCluster,
+  execute,
+  start,
+  stop,
+  succeed,
+} from './lib/builds.mjs';
 
 const BEFORE_FINALIZE = RELEASES.findLast((release) => !release.has('FinalizeUpgrade'));
 // More than a cluster that was bootstrapped with format 11 takes without finalizing.
@@ -40,11 +50,18 @@ async function sendMany(cluster) {
   for (let sent = 0; sent < MANY; sent += 500) {
     await client.sendAll(Array.from({ length: 500 }, (_, i) => ({ channelId: 'a', clientMessageId: `${sent + i}` })));
   }
-  await until('a round of the job', async () => /^raftogram_job_last_success\w*\{name="fence"\} [1-9]/m.test(await (await fetch(`http://${leader.http}/metrics`)).text()));
+  await until('a round of the job', async () =>
+    /^raftogram_job_last_success\w*\{name="fence"\} [1-9]/m.test(
+      await (await fetch(`http://${leader.http}/metrics`)).text(),
+    ),
+  );
 }
 
 async function assertWhole(cluster, node) {
-  await until('all messages', async () => Number((await cluster.client(node).channels()).channels[0].lastSequence) === MANY);
+  await until(
+    'all messages',
+    async () => Number((await cluster.client(node).channels()).channels[0].lastSequence) === MANY,
+  );
 }
 
 for (const release of RELEASES.filter((build) => !build.has('FinalizeUpgrade'))) {
@@ -52,7 +69,10 @@ for (const release of RELEASES.filter((build) => !build.has('FinalizeUpgrade')))
     const cluster = await start(await createCluster(t, release, { size: 3 }));
     const [upgraded, old, down] = cluster.nodes;
     const before = await statusAt(old);
-    assert.deepEqual([before.rollback, before.nodes[0].version, before.nodes[0].supportedFormat], ['unknown', '0.1.0', 0]);
+    assert.deepEqual(
+      [before.rollback, before.nodes[0].version, before.nodes[0].supportedFormat],
+      ['unknown', '0.1.0', 0],
+    );
     assert.equal((await ctl(old, 'upgrade finalize')).code, 1);
 
     await restartAs(cluster, upgraded, TODAY);
@@ -60,18 +80,34 @@ for (const release of RELEASES.filter((build) => !build.has('FinalizeUpgrade')))
       const status = await statusAt(old);
       return status.nodes.every(({ supportedFormat }) => supportedFormat > 0) && status;
     });
-    assert.deepEqual(nodes.map(({ supportedFormat }) => supportedFormat), [TODAY.format, release.format, release.format]);
-    assert.deepEqual([nodes[1].version, nodes[1].commit, nodes[1].release.slice(0, 7), nodes[1].rollback], ['0.1.0', '', release.name, 'unknown']);
+    assert.deepEqual(
+      nodes.map(({ supportedFormat }) => supportedFormat),
+      [TODAY.format, release.format, release.format],
+    );
+    assert.deepEqual(
+      [nodes[1].version, nodes[1].commit, nodes[1].release.slice(0, 7), nodes[1].rollback],
+      ['0.1.0', '', release.name, 'unknown'],
+    );
 
     await cluster.stopNode(down.index);
     const { stdout } = await ctl(upgraded, 'upgrade status');
     assert.match(stdout, new RegExp(`^${old.id} +0\\.1\\.0 +- +${release.format} like ${release.name}`, 'm'));
-    assert.match(stdout, new RegExp(`^${down.id} +unreachable +- +${release.format} like ${release.name}\\w? \\(last seen\\)`, 'm'));
+    assert.match(
+      stdout,
+      new RegExp(`^${down.id} +unreachable +- +${release.format} like ${release.name}\\w? \\(last seen\\)`, 'm'),
+    );
     const { code, stderr } = await ctl(upgraded, 'upgrade finalize');
     assert.equal(code, 1);
-    assert.match(stderr, new RegExp(`${old.id} still runs 0\\.1\\.0.*\n.*${down.id} does not respond.*\n.*not finalized`));
+    assert.match(
+      stderr,
+      new RegExp(`${old.id} still runs 0\\.1\\.0.*\n.*${down.id} does not respond.*\n.*not finalized`),
+    );
 
-    await restartAs(cluster, upgraded, RELEASES.find(({ name }) => rollbackRelease.startsWith(name)));
+    await restartAs(
+      cluster,
+      upgraded,
+      RELEASES.find(({ name }) => rollbackRelease.startsWith(name)),
+    );
   });
 }
 
@@ -81,16 +117,25 @@ for (const release of RELEASES.filter((build) => build.has('FinalizeUpgrade') &&
     const [upgraded, old, down] = cluster.nodes;
     await restartAs(cluster, upgraded, TODAY);
     const { nodes } = await statusAt(old);
-    assert.deepEqual(nodes.map(({ supportedFormat }) => supportedFormat), [TODAY.format, release.format, release.format]);
+    assert.deepEqual(
+      nodes.map(({ supportedFormat }) => supportedFormat),
+      [TODAY.format, release.format, release.format],
+    );
     assert.equal(nodes[1].version, release.version);
 
     await until('both announcements', async () => (await cluster.status(upgraded)).upgrade.members.length === 2);
     await cluster.stopNode(down.index);
     const { stdout } = await ctl(upgraded, 'upgrade status');
-    assert.match(stdout, new RegExp(`^${down.id} +unreachable +- +${release.format} like ${release.version} \\(last seen\\)`, 'm'));
+    assert.match(
+      stdout,
+      new RegExp(`^${down.id} +unreachable +- +${release.format} like ${release.version} \\(last seen\\)`, 'm'),
+    );
     const { code, stderr } = await ctl(upgraded, 'upgrade finalize');
     assert.equal(code, 1);
-    assert.match(stderr, new RegExp(`${old.id} still runs ${release.version}.*\n.*${down.id} does not respond.*\n.*not finalized`));
+    assert.match(
+      stderr,
+      new RegExp(`${old.id} still runs ${release.version}.*\n.*${down.id} does not respond.*\n.*not finalized`),
+    );
     await restartAs(cluster, upgraded, release);
   });
 }
@@ -119,7 +164,12 @@ for (const release of ROLLBACK_RELEASES) {
     for (const each of cluster.nodes) {
       const { code, stdout, stderr } = await execute(release.daemon, ['-config', each.configPath]);
       assert.equal(code, 1);
-      assert.match(stdout + stderr, new RegExp(`written by a newer raftogram \\(format ${TODAY.format}, this one knows ${release.format}\\); upgrade this node`));
+      assert.match(
+        stdout + stderr,
+        new RegExp(
+          `written by a newer raftogram \\(format ${TODAY.format}, this one knows ${release.format}\\); upgrade this node`,
+        ),
+      );
       assertNothingQuarantined(each);
     }
     await start(cluster);
@@ -147,7 +197,10 @@ for (const release of ROLLBACK_RELEASES) {
       const result = await ctl(leader, 'upgrade status');
       return result.code === 0 && result;
     });
-    assert.match(stderr, new RegExp(`warning: ${late.id} runs ${release.version}, which cannot read the cluster's new writes`));
+    assert.match(
+      stderr,
+      new RegExp(`warning: ${late.id} runs ${release.version}, which cannot read the cluster's new writes`),
+    );
     await restartAs(cluster, late, TODAY);
     assert.equal((await ctl(leader, 'upgrade status')).stderr, '');
   });
@@ -161,7 +214,10 @@ for (const release of ROLLBACK_RELEASES) {
     assert.equal((await ctl(voter, `member add -replica ${replica.id}=${replica.raft},${replica.grpc}`)).code, 0);
     await cluster.ready(replica);
     const client = cluster.client(voter);
-    await assert.rejects(client.call(client.cluster, 'FinalizeUpgrade', {}, { patience: 0 }), new RegExp(`${replica.id} is not known`));
+    await assert.rejects(
+      client.call(client.cluster, 'FinalizeUpgrade', {}, { patience: 0 }),
+      new RegExp(`${replica.id} is not known`),
+    );
     await restartAs(cluster, replica, TODAY);
     assert.equal((await ctl(voter, 'upgrade finalize')).code, 0);
   });

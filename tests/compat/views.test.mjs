@@ -20,8 +20,10 @@ for (const release of RELEASES.filter(({ format }) => format === 11)) {
     await call('CreateChannel', { channelId: 'hall' });
     const { sequence } = await call('SendMessage', { channelId: 'hall', text: 'root' });
     const run = () => call('RunCommand', { channelId: 'hall', name: 'go', threadSequence: sequence });
-    const threadOfCommand = async () => (await call('ReadHistory', { channelId: (await run()).channelId })).messages.at(-1).interaction.threadSequence;
-    const open = async () => call('SetView', { trigger: await run(), content: '{"type":"modal","title":{"text":"x"},"blocks":[]}' }, app);
+    const threadOfCommand = async () =>
+      (await call('ReadHistory', { channelId: (await run()).channelId })).messages.at(-1).interaction.threadSequence;
+    const open = async () =>
+      call('SetView', { trigger: await run(), content: '{"type":"modal","title":{"text":"x"},"blocks":[]}' }, app);
     assert.equal(await threadOfCommand(), undefined);
     assert.equal(await outcomeOf(open()), 'UNAVAILABLE MEMBER_TOO_OLD');
     assert.equal(await outcomeOf(call('SetAppFeatures', {}, app)), 'UNAVAILABLE MEMBER_TOO_OLD');
@@ -32,7 +34,10 @@ for (const release of RELEASES.filter(({ format }) => format === 11)) {
     cluster.startNode(old.index);
     await cluster.leader();
     await cluster.ready(old);
-    await until('all members to be known', async () => await outcomeOf(call('OpenHome', { botId: 'app' })) === 'FAILED_PRECONDITION NO_HOME');
+    await until(
+      'all members to be known',
+      async () => (await outcomeOf(call('OpenHome', { botId: 'app' }))) === 'FAILED_PRECONDITION NO_HOME',
+    );
     assert.equal(await threadOfCommand(), undefined, 'nothing has raised the format');
     await open();
     await call('ListApps', {}); // the node catches up

@@ -28,7 +28,10 @@ async function mountDisk() {
 network.step('backup.md: backups go to a second disk', async () => {
   const steps = await shell.type('/srv/archive/bin/raftogramctl init cluster node1=chat.example.com');
   await shell.type(printed(steps, /^sudo /));
-  await shell.type(`${printed(steps, /^raftogramctl login/).replace('USER', 'alice')} -invite-file cluster/node1/setup-code`, { input: PASSWORD });
+  await shell.type(
+    `${printed(steps, /^raftogramctl login/).replace('USER', 'alice')} -invite-file cluster/node1/setup-code`,
+    { input: PASSWORD },
+  );
   await mountDisk();
   await shell.type(recipe('operate/backup', 'Setting up')[3]);
   await shell.type('raftogramctl create general; raftogramctl send general "On the disk"; raftogramctl backup now');
@@ -49,33 +52,48 @@ network.step('what root does to the backups leaves no file that the node cannot 
   assert.equal(await host.asRoot(`find ${BACKUPS} ! -user raftogram`), '');
   assert.match(await shell.type(recipe('operate/backup', 'Erased data')[0]), /^removed [1-9]\d*, kept 1,/m);
   assert.equal(await host.asRoot(`find ${BACKUPS} ! -user raftogram`), '');
-  await shell.type(`for FILE in own.backup /tmp/other.backup; do sudo raftogramctl backup fetch latest $FILE -config ${CONFIG}; done`);
+  await shell.type(
+    `for FILE in own.backup /tmp/other.backup; do sudo raftogramctl backup fetch latest $FILE -config ${CONFIG}; done`,
+  );
   assert.equal(await shell.type('stat -c "%U %a" own.backup /tmp/other.backup'), 'ops 600\nroot 600\n');
 });
 
-network.step('restore.md: the disk moves to a new host, where the user has another id and the service starts too early', async () => {
-  const [kept, oldUser, oldSeries] = [host.fileOfOperator('cluster.tar.gz'), await shell.type('id -u raftogram'), (await shell.json('raftogramctl backup series')).series];
-  await host.lose();
-  host = await network.addHost('chat.example.com', 2);
-  shell = host.login();
-  await host.receive('cluster.tar.gz', kept);
-  const [install, , fetchAndStart, logIn] = restore('After the loss of a host');
-  await host.asRoot('useradd --system other');
-  await shell.type(await download(host, install));
-  assert.notEqual(await shell.type('id -u raftogram'), oldUser);
-  await mountDisk(); // with a reboot, which starts the service
-  await shell.type(`sudo chown -R raftogram: ${BACKUPS}; sudo systemctl restart raftogram`);
-  await host.event('backup_stored');
+network.step(
+  'restore.md: the disk moves to a new host, where the user has another id and the service starts too early',
+  async () => {
+    const [kept, oldUser, oldSeries] = [
+      host.fileOfOperator('cluster.tar.gz'),
+      await shell.type('id -u raftogram'),
+      (await shell.json('raftogramctl backup series')).series,
+    ];
+    await host.lose();
+    host = await network.addHost('chat.example.com', 2);
+    shell = host.login();
+    await host.receive('cluster.tar.gz', kept);
+    const [install, , fetchAndStart, logIn] = restore('After the loss of a host');
+    await host.asRoot('useradd --system other');
+    await shell.type(await download(host, install));
+    assert.notEqual(await shell.type('id -u raftogram'), oldUser);
+    await mountDisk(); // with a reboot, which starts the service
+    await shell.type(`sudo chown -R raftogram: ${BACKUPS}; sudo systemctl restart raftogram`);
+    await host.event('backup_stored');
 
-  await shell.type(restore('Restoring a backup file')[0]);
-  assert.match(await host.asRoot(fetchAndStart, { code: 2 }), new RegExp(`-cluster: .*${oldSeries} \\(newest`));
-  await host.asRoot(fetchAndStart.with('raftogramctl backup', `raftogramctl -cluster ${oldSeries} backup`));
-  assert.match(await shell.type(logIn.with('-ca system', '-ca ~/cluster/ca.pem'), { input: PASSWORD }), /backup \d+-/);
-  assert.deepEqual(await texts(shell, 'general'), ['On the disk']);
+    await shell.type(restore('Restoring a backup file')[0]);
+    assert.match(await host.asRoot(fetchAndStart, { code: 2 }), new RegExp(`-cluster: .*${oldSeries} \\(newest`));
+    await host.asRoot(fetchAndStart.with('raftogramctl backup', `raftogramctl -cluster ${oldSeries} backup`));
+    assert.match(
+      await shell.type(logIn.with('-ca system', '-ca ~/cluster/ca.pem'), { input: PASSWORD }),
+      /backup \d+-/,
+    );
+    assert.deepEqual(await texts(shell, 'general'), ['On the disk']);
 
-  await shell.type(restore('Deleting the old backups')[0].with('OLD_ID', oldSeries));
-  assert.match(await shell.type(`sudo raftogramctl backup list -cluster ${oldSeries} -config ${CONFIG}`, { code: 1 }), /has no backups here/);
-});
+    await shell.type(restore('Deleting the old backups')[0].with('OLD_ID', oldSeries));
+    assert.match(
+      await shell.type(`sudo raftogramctl backup list -cluster ${oldSeries} -config ${CONFIG}`, { code: 1 }),
+      /has no backups here/,
+    );
+  },
+);
 
 network.step('after a reboot with the disk dead, the chat starts, and backups fail', async () => {
   host.write('/etc/fstab', `/mnt/dead ${BACKUPS} ext4 nofail 0 0\n`);

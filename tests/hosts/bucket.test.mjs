@@ -30,9 +30,14 @@ network.step('backup.md: a new cluster stores encrypted backups in the bucket', 
   const steps = await shell.type(init.with(' init ', ` init -backup-key -acme admin@example.com ${acmeFlag} `));
   await shell.type(printed(steps, /^(tar|ssh) /));
   await host.event('acme_issued');
-  await shell.type(`${printed(steps, /^raftogramctl login/).replace('USER', 'alice')} -invite-file cluster/node1/setup-code`, { input: PASSWORD });
+  await shell.type(
+    `${printed(steps, /^raftogramctl login/).replace('USER', 'alice')} -invite-file cluster/node1/setup-code`,
+    { input: PASSWORD },
+  );
   await laptop.receive('plan.bin', PLAN);
-  await shell.type('raftogramctl create general; raftogramctl send general "Før brannen" -file plan.bin; raftogramctl channel create -private secret');
+  await shell.type(
+    'raftogramctl create general; raftogramctl send general "Før brannen" -file plan.bin; raftogramctl channel create -private secret',
+  );
   assert.match(await shell.type(check), /stored backup[^]*last backup .* ago, in s3:/);
   await shell.type(backup('Backups')[0]);
   await shell.type(backup('Saving a backup file')[0]);
@@ -58,7 +63,9 @@ network.step('restore.md: the team comes back on a new host', async () => {
 
 network.step('without the old series, erased data leaves the bucket with the earlier backups', async () => {
   const folderOf = ({ key }) => key.split('/')[0];
-  const folders = async () => [...new Set((await store.list()).filter(({ key }) => dirname(key) !== '.').map(folderOf))];
+  const folders = async () => [
+    ...new Set((await store.list()).filter(({ key }) => dirname(key) !== '.').map(folderOf)),
+  ];
   const { series } = await shell.json('raftogramctl backup series');
   const old = (await folders()).find((folder) => folder !== series);
   const onNode = host.login();

@@ -5,7 +5,15 @@ import { until } from '../integration/lib/cluster.mjs';
 import { CONFIG } from './lib/host.mjs';
 import { printed, recipe } from './lib/manual.mjs';
 import { MAIL_LOGIN, Network, PASSWORD } from './lib/network.mjs';
-import { VERSION, configure, download, runningProgram, texts, upgradeCommands, waitUntilReady } from './lib/operator.mjs';
+import {
+  VERSION,
+  configure,
+  download,
+  runningProgram,
+  texts,
+  upgradeCommands,
+  waitUntilReady,
+} from './lib/operator.mjs';
 
 const deploy = (heading) => recipe('start/deploy', heading);
 const restore = (heading) => recipe('operate/restore', heading);
@@ -22,7 +30,9 @@ let kept; // cluster.tar.gz
 // Whenever a node is added, the first streams are refused until both sides know each other, and `peers` becomes
 // outdated. On a busy machine, a node also warns of what has taken long.
 function isOrdinaryWarning(entry) {
-  const isFirstStream = ['peer_stream_refused', 'refused_by_peer'].includes(entry.event) && /not among the peers|does not name the cluster/.test(entry.reason);
+  const isFirstStream =
+    ['peer_stream_refused', 'refused_by_peer'].includes(entry.event) &&
+    /not among the peers|does not name the cluster/.test(entry.reason);
   return entry.level === 'warn' && (isFirstStream || entry.event === 'configured_peers_differ' || 'took_ms' in entry);
 }
 
@@ -30,7 +40,10 @@ async function bringChannelBack() {
   await shell.type('raftogramctl create plans; raftogramctl send plans "Lost and found"; raftogramctl backup now');
   const listed = await host.login().type(recipe('operate/backup', 'Backups')[1]);
   assert.match(listed, /(\d+) of \1 backups are intact/);
-  const commands = restore('Bringing one channel back')[0].with('00000042-9f3c01ab', listed.match(/^\d{8}-\w{8}/gm).at(-1));
+  const commands = restore('Bringing one channel back')[0].with(
+    '00000042-9f3c01ab',
+    listed.match(/^\d{8}-\w{8}/gm).at(-1),
+  );
   await host.login().type(commands);
   assert.deepEqual(await texts(shell, 'old-plans'), ['Lost and found']);
   await shell.type('for CHANNEL in plans old-plans; do raftogramctl channel delete $CHANNEL; done');
@@ -54,7 +67,10 @@ network.step('deploy.md: three commands start a node, which gets its certificate
 
 network.step('deploy.md: the first admin logs in', async () => {
   // What the browser does with the link.
-  await shell.type(`XDG_CONFIG_HOME=~/browser raftogramctl login alice -addr chat.example.com:9000 -ca system -invite '${link}'`, { input: PASSWORD });
+  await shell.type(
+    `XDG_CONFIG_HOME=~/browser raftogramctl login alice -addr chat.example.com:9000 -ca system -invite '${link}'`,
+    { input: PASSWORD },
+  );
   assert.match(await shell.type(deploy('2. Create the first admin')[0], { input: PASSWORD }), /node1.*leader/i);
   await shell.type('raftogramctl create general; raftogramctl send general "Before the fire"');
 });
@@ -62,7 +78,9 @@ network.step('deploy.md: the first admin logs in', async () => {
 network.step('deploy.md: backups go to a bucket', async () => {
   const store = await storing;
   const [saveKey, key, section, restart] = deploy('3. Send backups to a bucket');
-  await shell.type(saveKey, { edited: key.with('SECRET', store.credentials.secretKey).with('= KEY_ID', `= ${store.credentials.keyId}`) });
+  await shell.type(saveKey, {
+    edited: key.with('SECRET', store.credentials.secretKey).with('= KEY_ID', `= ${store.credentials.keyId}`),
+  });
   await configure(host, section);
   assert.match(await shell.type(restart), /backup \d+-/);
   assert.ok((await store.list()).length > 0);
@@ -96,8 +114,13 @@ network.step('a reload with a wrong key fails, and the node goes on', async () =
 
 network.step("a reload checks the keys in the unit's edited environment", async () => {
   const folder = '/etc/systemd/system/raftogram.service.d';
-  for (const [key, code] of [['LEVLE', 1], ['LEVEL', 0]]) {
-    await host.asRoot(`mkdir -p ${folder}; printf '[Service]\\nEnvironment=RAFTOGRAM_LOG__${key}=info\\n' >${folder}/log.conf; systemctl daemon-reload`);
+  for (const [key, code] of [
+    ['LEVLE', 1],
+    ['LEVEL', 0],
+  ]) {
+    await host.asRoot(
+      `mkdir -p ${folder}; printf '[Service]\\nEnvironment=RAFTOGRAM_LOG__${key}=info\\n' >${folder}/log.conf; systemctl daemon-reload`,
+    );
     await shell.type('sudo systemctl reload raftogram', { code });
   }
   await host.asRoot(`rm ${folder}/log.conf; systemctl daemon-reload`);
@@ -145,29 +168,44 @@ network.step('restore.md: the chat comes back on a new host', async () => {
   assert.equal(await host.property('NRestarts'), '0');
 });
 
-network.step('beside the series from before the restore, a channel comes back, and erasure fails until that series is ended', async () => {
-  await bringChannelBack();
-  const [, old] = /the series (\w+) is from before a restore/.exec(await eraseFromBackups({ code: 1 }));
-  await host.login().type(restore('Deleting the old backups')[0].with('OLD_ID', old));
-  await shell.type('raftogramctl send general "After the pruning"');
-  await eraseFromBackups();
-});
+network.step(
+  'beside the series from before the restore, a channel comes back, and erasure fails until that series is ended',
+  async () => {
+    await bringChannelBack();
+    const [, old] = /the series (\w+) is from before a restore/.exec(await eraseFromBackups({ code: 1 }));
+    await host.login().type(restore('Deleting the old backups')[0].with('OLD_ID', old));
+    await shell.type('raftogramctl send general "After the pruning"');
+    await eraseFromBackups();
+  },
+);
 
-network.step('nodes.md: nodes join the restored one as they join any other, and one sends mail when it leads', async () => {
-  const since = new Date();
-  const added = await Promise.all([4, 5].map((number) => network.addHost(`chat${number}.example.com`, number)));
-  await Promise.all(added.map((each) => each.login().type('sudo /srv/archive/install')));
-  const steps = await host.login().type(recipe('operate/nodes', 'Adding and removing nodes')[0]);
-  await host.login().type(printed(steps, /^(tar|ssh) /));
-  await host.login().type(printed(steps, /^raftogramctl member add/));
-  await until('three voters', async () => (await shell.type('raftogramctl member list')).match(/VOTER/g).length === 3, { every: 500 });
-  await Promise.all(added.map((each) => each.event('acme_issued')));
-  await shell.type('raftogramctl transfer-leader node4');
-  await shell.type('raftogramctl invite -roles member -email bob@example.com -mail');
-  await relay.next('bob@example.com');
-  assert.equal(network.mailers.at(-1), added[0].address);
-  for (const each of [...added, host]) {
-    const complaints = (await each.log()).filter(({ level, time }) => !['debug', 'info'].includes(level) && new Date(time) >= since);
-    assert.deepEqual(complaints.filter((entry) => !isOrdinaryWarning(entry)), []);
-  }
-});
+network.step(
+  'nodes.md: nodes join the restored one as they join any other, and one sends mail when it leads',
+  async () => {
+    const since = new Date();
+    const added = await Promise.all([4, 5].map((number) => network.addHost(`chat${number}.example.com`, number)));
+    await Promise.all(added.map((each) => each.login().type('sudo /srv/archive/install')));
+    const steps = await host.login().type(recipe('operate/nodes', 'Adding and removing nodes')[0]);
+    await host.login().type(printed(steps, /^(tar|ssh) /));
+    await host.login().type(printed(steps, /^raftogramctl member add/));
+    await until(
+      'three voters',
+      async () => (await shell.type('raftogramctl member list')).match(/VOTER/g).length === 3,
+      { every: 500 },
+    );
+    await Promise.all(added.map((each) => each.event('acme_issued')));
+    await shell.type('raftogramctl transfer-leader node4');
+    await shell.type('raftogramctl invite -roles member -email bob@example.com -mail');
+    await relay.next('bob@example.com');
+    assert.equal(network.mailers.at(-1), added[0].address);
+    for (const each of [...added, host]) {
+      const complaints = (await each.log()).filter(
+        ({ level, time }) => !['debug', 'info'].includes(level) && new Date(time) >= since,
+      );
+      assert.deepEqual(
+        complaints.filter((entry) => !isOrdinaryWarning(entry)),
+        [],
+      );
+    }
+  },
+);

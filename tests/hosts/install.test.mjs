@@ -9,19 +9,27 @@ const network = await Network.start('install');
 const acmeFlag = await network.startAcme();
 const host = await network.addHost('chat.example.com', 1);
 const shell = host.login();
-const state = () => Promise.all(['UnitFileState', 'ActiveState', 'NeedDaemonReload', 'MainPID'].map((name) => host.property(name)));
+const state = () =>
+  Promise.all(['UnitFileState', 'ActiveState', 'NeedDaemonReload', 'MainPID'].map((name) => host.property(name)));
 const [, undo] = recipe('start/install', 'Upgrading and removing');
 
-network.step('enables a service that was installed without systemd, as into an image, but does not start it unconfigured', async () => {
-  await shell.type('sudo unshare --mount sh -c "mount -t tmpfs none /run && /srv/archive/install" | grep "does not run systemd"');
-  assert.equal(await host.property('UnitFileState'), 'disabled');
-  assert.match(await shell.type('sudo /srv/archive/install'), /not configured yet/);
-  assert.deepEqual(await state(), ['enabled', 'inactive', 'no', '0']);
-});
+network.step(
+  'enables a service that was installed without systemd, as into an image, but does not start it unconfigured',
+  async () => {
+    await shell.type(
+      'sudo unshare --mount sh -c "mount -t tmpfs none /run && /srv/archive/install" | grep "does not run systemd"',
+    );
+    assert.equal(await host.property('UnitFileState'), 'disabled');
+    assert.match(await shell.type('sudo /srv/archive/install'), /not configured yet/);
+    assert.deepEqual(await state(), ['enabled', 'inactive', 'no', '0']);
+  },
+);
 
 // pi-hole/FTL#715, tailscale/tailscale#15171: every shell here has the umask 077.
 network.step('starts a node with the command that init prints', async () => {
-  const steps = await shell.type(`/srv/archive/bin/raftogramctl init -acme admin@example.com ${acmeFlag} ~/cluster node1=chat.example.com`);
+  const steps = await shell.type(
+    `/srv/archive/bin/raftogramctl init -acme admin@example.com ${acmeFlag} ~/cluster node1=chat.example.com`,
+  );
   assert.match(await shell.type(printed(steps, /^sudo /)), /^raftogram .* is installed[^]*The node is running/);
   assert.deepEqual((await state()).slice(0, 3), ['enabled', 'active', 'no']);
   assert.equal(await host.property('AmbientCapabilities'), 'cap_net_bind_service');

@@ -20,7 +20,9 @@ const shell = host.login();
 
 async function statusOfPreview(image) {
   await host.receive('image', image);
-  const { fileId } = JSON.parse(await shell.type(`curl -sS -H 'Content-Type: image/png' --data-binary @image '${URL}/v1/files?channel=a&name=a'`));
+  const { fileId } = JSON.parse(
+    await shell.type(`curl -sS -H 'Content-Type: image/png' --data-binary @image '${URL}/v1/files?channel=a&name=a'`),
+  );
   return Number(await shell.type(`curl -sS -o /dev/null -w '%{http_code}\\n' '${URL}/v1/files/${fileId}?preview=400'`));
 }
 

@@ -38,7 +38,8 @@ async function upgrade() {
     await shell.type(`raftogramctl send general "${host.name} is upgraded"`);
   }
   await shell.type(checkResult);
-  for (const program of await onAll(runningProgram)) assert.ok(program.startsWith(`/opt/raftogram/${VERSION}/`), program);
+  for (const program of await onAll(runningProgram))
+    assert.ok(program.startsWith(`/opt/raftogram/${VERSION}/`), program);
 }
 
 // zulip/zulip#12125: the service's user can read neither the file nor the current folder.
@@ -56,7 +57,9 @@ network.step('the earlier release runs on three hosts', async () => {
   hosts = await Promise.all([1, 2, 3].map((number) => network.addHost(`chat${number}.example.com`, number)));
   await onAll(installOldRelease);
   shell = hosts[0].login();
-  const steps = await shell.type('raftogramctl init cluster node1=chat1.example.com node2=chat2.example.com node3=chat3.example.com');
+  const steps = await shell.type(
+    'raftogramctl init cluster node1=chat1.example.com node2=chat2.example.com node3=chat3.example.com',
+  );
   await shell.type(printed(steps, /^(tar|ssh) /));
   await onAll((host) => waitUntilReady(host, OWN_CA));
   logIn = printed(steps, /^raftogramctl login/).replace('USER', 'alice');

@@ -10,8 +10,12 @@ import { part } from '../lib/dom.js';
 import { followLanguage } from '../notifications/language.js';
 import { t, tn } from '../languages/translate.js';
 
-const withLanguageDialog = onDemand(() => import('../notifications/language_dialog.js'), { sheet: new URL('../lib/dialogs.css', import.meta.url) });
-const withAccountDialog = onDemand(() => import('./account_dialog.js'), { sheet: new URL('../lib/dialogs.css', import.meta.url) });
+const withLanguageDialog = onDemand(() => import('../notifications/language_dialog.js'), {
+  sheet: new URL('../lib/dialogs.css', import.meta.url),
+});
+const withAccountDialog = onDemand(() => import('./account_dialog.js'), {
+  sheet: new URL('../lib/dialogs.css', import.meta.url),
+});
 
 const RELOAD_MS = 50000; // a node confirms the identity about once a minute
 
@@ -36,12 +40,17 @@ export class AccountControls {
     this.#login = login;
     this.#unsentCount = unsentCount;
     this.#onProfileChange = onProfileChange;
-    client.on('hello', () => { this.#loaded.atMs = 0; }); // another node, or another configuration
+    client.on('hello', () => {
+      this.#loaded.atMs = 0;
+    }); // another node, or another configuration
     part('language-button').addEventListener('click', () =>
-      withLanguageDialog(({ openLanguageDialog }) => openLanguageDialog(client, Boolean(login.sessionUserId))));
+      withLanguageDialog(({ openLanguageDialog }) => openLanguageDialog(client, Boolean(login.sessionUserId))),
+    );
     client.on('secondFactorRequired', () => login.demandSecondFactor());
     // The link that confirms an address opens in another tab, or on another device.
-    window.addEventListener('focus', () => { if (this.#prompt.isShown) this.#reloadAccount(); });
+    window.addEventListener('focus', () => {
+      if (this.#prompt.isShown) this.#reloadAccount();
+    });
   }
 
   // A change of roles or of the configuration may demand a second factor at any time.
@@ -79,10 +88,19 @@ export class AccountControls {
   showOwn(signOn, isForAddress = false, typedAddress = '') {
     const { sessionUserId, subject, roles } = this.#login;
     if (sessionUserId) {
-      withAccountDialog(({ openAccountDialog }) => openAccountDialog({
-        client: this.#client, userId: sessionUserId, roles, signOn, isForAddress, typedAddress,
-        onProfileChange: this.#onProfileChange, onLogout: () => this.#logOut(), reloadAccount: () => this.#reloadAccount(),
-      }));
+      withAccountDialog(({ openAccountDialog }) =>
+        openAccountDialog({
+          client: this.#client,
+          userId: sessionUserId,
+          roles,
+          signOn,
+          isForAddress,
+          typedAddress,
+          onProfileChange: this.#onProfileChange,
+          onLogout: () => this.#logOut(),
+          reloadAccount: () => this.#reloadAccount(),
+        }),
+      );
     } else if (subject) {
       this.#login.show();
     }
@@ -91,7 +109,12 @@ export class AccountControls {
 
   async #logOut() {
     const count = this.#unsentCount();
-    const text = tn('{count} message or change has not been sent, and will be discarded.', '{count} messages or changes have not been sent, and will be discarded.', count);
-    if (count === 0 || await confirmed({ title: t('Log out?'), text, action: t('Discard and log out') })) this.#login.logOut();
+    const text = tn(
+      '{count} message or change has not been sent, and will be discarded.',
+      '{count} messages or changes have not been sent, and will be discarded.',
+      count,
+    );
+    if (count === 0 || (await confirmed({ title: t('Log out?'), text, action: t('Discard and log out') })))
+      this.#login.logOut();
   }
 }

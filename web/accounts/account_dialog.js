@@ -38,9 +38,17 @@ function profileSection(options) {
   const { userId } = options;
   const name = input('profile-name', { name: 'name', autocomplete: 'name', dir: 'auto', placeholder: userId });
   name.value = actions.get('name', '')?.args.displayName ?? directory.account(userId)?.displayName ?? '';
-  const action = async () => (await actions.submit('name', '', { displayName: name.value.trim() }) ? t('Saved.') : queuedNote());
-  return make('section', { class: 'part' }, pictureEditor(options),
-    form({ id: 'profile-form', submit: t('Save name'), action, look: '' }, field(t('Display name'), name, t('others mention you as {username}', { username: `@${userId}` }))));
+  const action = async () =>
+    (await actions.submit('name', '', { displayName: name.value.trim() })) ? t('Saved.') : queuedNote();
+  return make(
+    'section',
+    { class: 'part' },
+    pictureEditor(options),
+    form(
+      { id: 'profile-form', submit: t('Save name'), action, look: '' },
+      field(t('Display name'), name, t('others mention you as {username}', { username: `@${userId}` })),
+    ),
+  );
 }
 
 /** @param {Options} options */
@@ -52,16 +60,27 @@ function passwordSection({ client, userId }) {
   const action = async () => {
     const params = { oldPassword: current.control.value, newPassword: next.control.value };
     const isChanged = await code.call(client, 'ChangePassword', params, { wrong }).catch((error) => {
-      if (error.outcomeUnknown) wrong = t('The current password is wrong. Your earlier try may have worked: then the new password is the current one.');
+      if (error.outcomeUnknown)
+        wrong = t(
+          'The current password is wrong. Your earlier try may have worked: then the new password is the current one.',
+        );
       throw error;
     });
     if (!isChanged) return '';
     element.reset();
     return t('Password changed.');
   };
-  const element = form({ id: 'password-form', submit: t('Change password'), action, look: '' },
-    usernameHint(userId), make('div', { class: 'field-pair' }, current.element, next.element), code.element);
-  return section(t('Password'), t('Changing it logs you out on your other devices, and programs that use your API tokens stop working.'), element);
+  const element = form(
+    { id: 'password-form', submit: t('Change password'), action, look: '' },
+    usernameHint(userId),
+    make('div', { class: 'field-pair' }, current.element, next.element),
+    code.element,
+  );
+  return section(
+    t('Password'),
+    t('Changing it logs you out on your other devices, and programs that use your API tokens stop working.'),
+    element,
+  );
 }
 
 /**
@@ -83,7 +102,8 @@ function addressSection(options, user) {
     await options.reloadAccount();
     if (!element.isConnected) return;
     const now = directory.account(user.userId) ?? user;
-    if (now.email !== user.email || now.isEmailConfirmed !== user.isEmailConfirmed) element.replaceWith(addressSection(options, now));
+    if (now.email !== user.email || now.isEmailConfirmed !== user.isEmailConfirmed)
+      element.replaceWith(addressSection(options, now));
     else window.addEventListener('focus', follow, { once: true });
   };
   follow();
@@ -106,16 +126,29 @@ function loginSections(options, show) {
   };
   const isProvided = isExternal && user?.isEmailConfirmed && loadSession()?.offeredEmail === undefined;
   const shownAddress = email ? section(t('Email address'), t('{email}. Only you and admins see it.', { email })) : null;
-  const news = signOn?.problem ? [sentences(t('Single sign-on failed, and nothing has changed.'), asSentence(signOn.problem))]
-    : tParts('Single sign-on is connected. From now on, log in as {name}.', { name: make('bdi', {}, signOn?.connected ?? '') });
+  const news = signOn?.problem
+    ? [sentences(t('Single sign-on failed, and nothing has changed.'), asSentence(signOn.problem))]
+    : tParts('Single sign-on is connected. From now on, log in as {name}.', {
+        name: make('bdi', {}, signOn?.connected ?? ''),
+      });
   return [
     signOn?.offer ? confirmSection(options.client, signOn.offer, userId) : null,
-    signOn && !signOn.offer ? make('section', { class: 'part' }, make('p', { class: 'part-news', role: 'alert' }, ...news)) : null,
-    isExternal ? section(t('Single sign-on'), t('You log in through your company’s login, which also manages your password and your roles.')) : passwordSection(options),
+    signOn && !signOn.offer
+      ? make('section', { class: 'part' }, make('p', { class: 'part-news', role: 'alert' }, ...news))
+      : null,
+    isExternal
+      ? section(
+          t('Single sign-on'),
+          t('You log in through your company’s login, which also manages your password and your roles.'),
+        )
+      : passwordSection(options),
     user?.hasSecondFactor !== undefined && !isExternal ? ownFactorSection(client, user, factorChanged) : null,
     !isExternal && client.hello?.hasSignOn ? connectSection(options) : null,
     user && mail.isOn && !isProvided ? addressSection(options, user) : shownAddress,
-    section(t('Roles'), roles.length > 0 ? commaList(roles) : t('You have no role, so nothing is allowed. Ask an admin for one.')),
+    section(
+      t('Roles'),
+      roles.length > 0 ? commaList(roles) : t('You have no role, so nothing is allowed. Ask an admin for one.'),
+    ),
   ];
 }
 
@@ -137,11 +170,24 @@ export async function openAccountDialog(options) {
       { label: t('Login|noun'), render: (show) => loginSections(options, show) },
       {
         label: t('Sessions'),
-        render: () => [section(t('Where you are logged in'), t('If you do not recognize one, revoke it. That logs it out.'), new TokenList(client, 'SESSION').element)],
+        render: () => [
+          section(
+            t('Where you are logged in'),
+            t('If you do not recognize one, revoke it. That logs it out.'),
+            new TokenList(client, 'SESSION').element,
+          ),
+        ],
       },
       {
         label: t('API tokens'),
-        render: () => apiTokenSections(client, t('A token is a password for a program, such as a script or an IRC app. Whoever has it can do all that you can.'), { isExternal }),
+        render: () =>
+          apiTokenSections(
+            client,
+            t(
+              'A token is a password for a program, such as a script or an IRC app. Whoever has it can do all that you can.',
+            ),
+            { isExternal },
+          ),
       },
       {
         label: t('Notifications'),

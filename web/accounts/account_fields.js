@@ -15,8 +15,14 @@ export const USERNAME_RULE = t('lowercase letters, digits, - and _');
  */
 export function newUsernameInput(id, autocomplete) {
   return input(id, {
-    name: 'username', autocomplete, required: '', autocapitalize: 'none', maxlength: '32', dir: 'ltr',
-    pattern: String.raw`[a-z][a-z0-9_\-]{0,31}`, title: t('Begin with a letter, and use only lowercase letters, digits, - and _'),
+    name: 'username',
+    autocomplete,
+    required: '',
+    autocapitalize: 'none',
+    maxlength: '32',
+    dir: 'ltr',
+    pattern: String.raw`[a-z][a-z0-9_\-]{0,31}`,
+    title: t('Begin with a letter, and use only lowercase letters, digits, - and _'),
   });
 }
 
@@ -37,11 +43,28 @@ export function roleNote(all, role) {
  */
 export function roleChoice(all, chosen) {
   /** @type {HTMLInputElement[]} */
-  const boxes = [...new Set([...all.keys(), ...chosen])].map((role, i) => make('input', {
-    type: 'checkbox', value: role, checked: chosen.includes(role) ? '' : null, 'aria-labelledby': `role-${i}`, 'aria-describedby': `role-${i}-note`,
-  }));
-  const labels = boxes.map((box, i) => make('label', {}, box, make('span', { class: 'row-text' },
-    make('b', { id: `role-${i}` }, box.value), make('small', { id: `role-${i}-note` }, roleNote(all, box.value)))));
+  const boxes = [...new Set([...all.keys(), ...chosen])].map((role, i) =>
+    make('input', {
+      type: 'checkbox',
+      value: role,
+      checked: chosen.includes(role) ? '' : null,
+      'aria-labelledby': `role-${i}`,
+      'aria-describedby': `role-${i}-note`,
+    }),
+  );
+  const labels = boxes.map((box, i) =>
+    make(
+      'label',
+      {},
+      box,
+      make(
+        'span',
+        { class: 'row-text' },
+        make('b', { id: `role-${i}` }, box.value),
+        make('small', { id: `role-${i}-note` }, roleNote(all, box.value)),
+      ),
+    ),
+  );
   return {
     element: make('fieldset', { class: 'choices' }, make('legend', {}, t('Roles')), ...labels),
     read: () => boxes.filter((box) => box.checked).map((box) => box.value),

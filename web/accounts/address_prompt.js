@@ -17,7 +17,9 @@ export class AddressPrompt {
     });
   }
 
-  get isShown() { return !part('address-prompt').hidden; }
+  get isShown() {
+    return !part('address-prompt').hidden;
+  }
 
   /** @param {import('../raftogram.js').User} user who is logged in */
   show({ email, isEmailConfirmed, isExternal }) {
@@ -25,13 +27,28 @@ export class AddressPrompt {
     const canConfirm = !isExternal || offeredEmail !== undefined;
     // No password guards the address of single sign-on, so its owner is told of one that the provider does not name.
     const isOther = isExternal && isEmailConfirmed && email?.toLowerCase() !== offeredEmail?.toLowerCase();
-    this.#namedAddress = isOther ? email ?? '' : '';
+    this.#namedAddress = isOther ? (email ?? '') : '';
     const isDismissed = dismissedAddress === this.#namedAddress;
-    const [request, label] = email || offeredEmail
-      ? [isExternal ? t('Confirm your email address, so that you hear of missed messages.') : t('Confirm your email address, so that you can reset a forgotten password.'), t('Confirm…')]
-      : [isExternal ? t('Add your email address, so that you hear of missed messages.') : t('Add your email address, so that you can reset a forgotten password.'), t('Add…')];
-    part('address-prompt').hidden = !mail.isOn || !canConfirm || isDismissed || !(isOther || isEmailConfirmed === false);
-    setText(part('address-prompt-text'), isOther ? t('Your missed messages are mailed to {email}.', { email }) : request);
+    const [request, label] =
+      email || offeredEmail
+        ? [
+            isExternal
+              ? t('Confirm your email address, so that you hear of missed messages.')
+              : t('Confirm your email address, so that you can reset a forgotten password.'),
+            t('Confirm…'),
+          ]
+        : [
+            isExternal
+              ? t('Add your email address, so that you hear of missed messages.')
+              : t('Add your email address, so that you can reset a forgotten password.'),
+            t('Add…'),
+          ];
+    part('address-prompt').hidden =
+      !mail.isOn || !canConfirm || isDismissed || !(isOther || isEmailConfirmed === false);
+    setText(
+      part('address-prompt-text'),
+      isOther ? t('Your missed messages are mailed to {email}.', { email }) : request,
+    );
     setText(part('address-prompt-button'), isOther ? t('Change…') : label);
   }
 }

@@ -23,7 +23,9 @@ const TITLE = t('Single sign-on');
 async function providerUrl(client, ticket, identity) {
   const headers = { 'raftogram-ticket': ticket, ...(identity && { 'raftogram-identity': identity }) };
   const request = { method: 'POST', headers, signal: AbortSignal.timeout(CALL_OPTIONS.timeoutMs + client.slackMs) };
-  const { url, error } = await fetch(new URL('../login/connect', import.meta.url), request).then((response) => response.json()).catch(() => ({}));
+  const { url, error } = await fetch(new URL('../login/connect', import.meta.url), request)
+    .then((response) => response.json())
+    .catch(() => ({}));
   if (!url) throw new Error(error || t('The server of this page could not be reached. Try again in a moment.'));
   return url;
 }
@@ -31,11 +33,24 @@ async function providerUrl(client, ticket, identity) {
 /** @type {(provider: string, roles: string) => string} Either may be empty. */
 function rolesWarning(provider, roles) {
   if (provider) {
-    return roles ? t('Your roles will be those that {provider} gives you, in place of {roles}. If they allow less, webhooks that you have created may pause.', { provider, roles })
-      : t('Your roles will be those that {provider} gives you. If they allow less, webhooks that you have created may pause.', { provider });
+    return roles
+      ? t(
+          'Your roles will be those that {provider} gives you, in place of {roles}. If they allow less, webhooks that you have created may pause.',
+          { provider, roles },
+        )
+      : t(
+          'Your roles will be those that {provider} gives you. If they allow less, webhooks that you have created may pause.',
+          { provider },
+        );
   }
-  return roles ? t('Your roles will be those that your company’s login gives you, in place of {roles}. If they allow less, webhooks that you have created may pause.', { roles })
-    : t('Your roles will be those that your company’s login gives you. If they allow less, webhooks that you have created may pause.');
+  return roles
+    ? t(
+        'Your roles will be those that your company’s login gives you, in place of {roles}. If they allow less, webhooks that you have created may pause.',
+        { roles },
+      )
+    : t(
+        'Your roles will be those that your company’s login gives you. If they allow less, webhooks that you have created may pause.',
+      );
 }
 
 /** @param {string} url the provider's */
@@ -60,10 +75,21 @@ export function confirmSection(client, { ticket, identity, name }, userId) {
     leaveFor(url);
   };
   const choice = form({ id: 'connect-confirm-form', submit: t('Connect this identity'), action, look: '' });
-  const element = section(t('Is this you?'), '',
-    make('p', { class: 'part-news', role: 'alert' },
-      ...tParts('Single sign-on knows you as {name}. Once connected, only that login opens {username}. You may be asked to log in once more.', { name: make('bdi', {}, name), username: `@${userId}` })), choice);
-  const decline = () => element.replaceChildren(make('p', { class: 'part-news', role: 'alert' }, t('Nothing has been connected.')));
+  const element = section(
+    t('Is this you?'),
+    '',
+    make(
+      'p',
+      { class: 'part-news', role: 'alert' },
+      ...tParts(
+        'Single sign-on knows you as {name}. Once connected, only that login opens {username}. You may be asked to log in once more.',
+        { name: make('bdi', {}, name), username: `@${userId}` },
+      ),
+    ),
+    choice,
+  );
+  const decline = () =>
+    element.replaceChildren(make('p', { class: 'part-news', role: 'alert' }, t('Nothing has been connected.')));
   choice.querySelector('button')?.after(' ', button(t('This is not me'), decline));
   return element;
 }
@@ -77,26 +103,50 @@ export function connectSection({ client, userId, roles }) {
   const provider = String(client.hello?.signOnLabel ?? '');
   if (home.origin !== window.location.origin) {
     const link = make('a', { href: home.href, dir: 'ltr' }, home.href);
-    return section(TITLE, '', make('p', { class: 'part-note' }, ...provider ? tParts('To connect this account to {provider}, log in at {link}.', { provider, link })
-      : tParts('To connect this account to your company’s login, log in at {link}.', { link })));
+    return section(
+      TITLE,
+      '',
+      make(
+        'p',
+        { class: 'part-note' },
+        ...(provider
+          ? tParts('To connect this account to {provider}, log in at {link}.', { provider, link })
+          : tParts('To connect this account to your company’s login, log in at {link}.', { link })),
+      ),
+    );
   }
   const password = passwordField('connect-password', t('Your password here'), 'current-password');
   const hasFactor = directory.account(userId)?.hasSecondFactor;
   const code = new CodeStep('connect-code', hasFactor);
   const action = async () => {
-    const { ticket } = await code.call(client, 'ConnectIdentity', { password: password.control.value }, { wrong: t('The password is wrong.') }) ?? {};
+    const { ticket } =
+      (await code.call(
+        client,
+        'ConnectIdentity',
+        { password: password.control.value },
+        { wrong: t('The password is wrong.') },
+      )) ?? {};
     if (!ticket) return;
     const url = await providerUrl(client, ticket);
     password.control.value = '';
     tabNotes.set('ticket', ticket);
     leaveFor(url);
   };
-  const purpose = provider ? t('Log in with {provider} from now on, and keep this account with all its messages.', { provider })
+  const purpose = provider
+    ? t('Log in with {provider} from now on, and keep this account with all its messages.', { provider })
     : t('Log in with your company’s login from now on, and keep this account with all its messages.');
-  const effect = hasFactor ? t('Your password, second factor and API tokens stop working, and you are logged out on other devices.')
+  const effect = hasFactor
+    ? t('Your password, second factor and API tokens stop working, and you are logged out on other devices.')
     : t('Your password and API tokens stop working, and you are logged out on other devices.');
-  return section(TITLE, sentences(purpose, effect),
+  return section(
+    TITLE,
+    sentences(purpose, effect),
     make('p', { class: 'part-news', id: 'connect-warning' }, rolesWarning(provider, commaList(roles))),
-    form({ id: 'connect-form', submit: t('Connect single sign-on'), action, look: '' },
-      usernameHint(userId), password.element, code.element));
+    form(
+      { id: 'connect-form', submit: t('Connect single sign-on'), action, look: '' },
+      usernameHint(userId),
+      password.element,
+      code.element,
+    ),
+  );
 }

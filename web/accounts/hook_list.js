@@ -11,7 +11,9 @@ import { explainWrite } from '../lib/errors.js';
 /** @typedef {import('../raftogram.js').Client} Client */
 /** @typedef {import('../raftogram.js').Hook} Hook */
 
-const NOT_ADOPTABLE = t('Only somebody who could create this webhook can adopt it. In a private channel, that is the owner.');
+const NOT_ADOPTABLE = t(
+  'Only somebody who could create this webhook can adopt it. In a private channel, that is the owner.',
+);
 const REFRESH_MS = 2000;
 export const URL_BYTES_MAX = 2048;
 export const HOOKS_MAX = 1000; // of a channel, and of one response; a person's further ones appear as these are removed
@@ -22,14 +24,28 @@ export const HOOKS_MAX = 1000; // of a channel, and of one response; a person's 
  * @returns {{label: string, look: string, detail: string}}
  */
 function stateOf({ isPaused, isIncoming, lastError, deliveredSequence }, lastSequence) {
-  if (isPaused) return { label: t('Paused|webhook'), look: 'is-bad', detail: t('Whoever created it is disabled, or no longer has the permission.') };
-  if (isIncoming) return { label: lastError ? t('Invalid|webhook') : t('Active|webhook'), look: lastError ? 'is-bad' : 'is-good', detail: lastError };
+  if (isPaused)
+    return {
+      label: t('Paused|webhook'),
+      look: 'is-bad',
+      detail: t('Whoever created it is disabled, or no longer has the permission.'),
+    };
+  if (isIncoming)
+    return {
+      label: lastError ? t('Invalid|webhook') : t('Active|webhook'),
+      look: lastError ? 'is-bad' : 'is-good',
+      detail: lastError,
+    };
   const backlog = (lastSequence ?? 0) - Number(deliveredSequence);
-  const detail = [backlog > 0 ? tn('{count} entry waiting', '{count} entries waiting', backlog) : '', lastError].filter(Boolean).join(' · ');
+  const detail = [backlog > 0 ? tn('{count} entry waiting', '{count} entries waiting', backlog) : '', lastError]
+    .filter(Boolean)
+    .join(' · ');
   // A note about skipped messages stays after later deliveries.
   if (lastError.replace(/^skipped [^;]*/, '')) return { label: t('Failing|webhook'), look: 'is-bad', detail };
   if (lastSequence === undefined) return { label: t('Active|webhook'), look: 'is-good', detail };
-  return backlog > 0 ? { label: t('Behind|webhook'), look: '', detail } : { label: t('Delivered|webhook'), look: 'is-good', detail };
+  return backlog > 0
+    ? { label: t('Behind|webhook'), look: '', detail }
+    : { label: t('Delivered|webhook'), look: 'is-good', detail };
 }
 
 export class HookList {
@@ -63,13 +79,25 @@ export class HookList {
     const { channelId } = this.#owner;
     clearTimeout(this.#timer);
     try {
-      const channel = channelId ? (await whenConnected(this.#status, () => this.#client.call('ListChannels', { prefix: channelId, limit: 1 }, CALL_OPTIONS))).channels[0] : undefined;
-      const { hooks } = await whenConnected(this.#status, () => this.#client.call('ListHooks', { ...this.#owner, limit: HOOKS_MAX }, CALL_OPTIONS));
-      if (round === this.#round) this.#show(hooks, channel && channel.channelId === channelId ? Number(channel.lastSequence) : undefined);
+      const channel = channelId
+        ? (
+            await whenConnected(this.#status, () =>
+              this.#client.call('ListChannels', { prefix: channelId, limit: 1 }, CALL_OPTIONS),
+            )
+          ).channels[0]
+        : undefined;
+      const { hooks } = await whenConnected(this.#status, () =>
+        this.#client.call('ListHooks', { ...this.#owner, limit: HOOKS_MAX }, CALL_OPTIONS),
+      );
+      if (round === this.#round)
+        this.#show(hooks, channel && channel.channelId === channelId ? Number(channel.lastSequence) : undefined);
     } catch (error) {
       if (round === this.#round) setText(this.#status, sentences(t('The list could not be loaded.'), describe(error)));
     }
-    if (round === this.#round) this.#timer = window.setTimeout(() => { if (this.element.isConnected) this.load(); }, REFRESH_MS);
+    if (round === this.#round)
+      this.#timer = window.setTimeout(() => {
+        if (this.element.isConnected) this.load();
+      }, REFRESH_MS);
   }
 
   /**
@@ -94,7 +122,10 @@ export class HookList {
       if (!hook.isPaused && adopt === document.activeElement) this.element.focus();
       adopt.toggleAttribute('hidden', !hook.isPaused);
     }
-    setText(this.#status, hooks.length > 0 ? '' : this.#owner.channelId ? t('This channel has none yet.|webhooks') : t('No webhooks.'));
+    setText(
+      this.#status,
+      hooks.length > 0 ? '' : this.#owner.channelId ? t('This channel has none yet.|webhooks') : t('No webhooks.'),
+    );
   }
 
   /** @param {Hook} hook */
@@ -103,10 +134,25 @@ export class HookList {
     remove.setAttribute('aria-label', t('Remove: {name}', { name: hook.name }));
     const adopt = button(t('Adopt'), () => this.#adopt(hook));
     adopt.setAttribute('aria-label', t('Adopt: {name}', { name: hook.name }));
-    const kind = hook.isIncoming ? t('Incoming|webhook')
-      : hook.format === 'SLACK' ? t('Slack’s format to {url}', { url: hook.url }) : t('JSON to {url}', { url: hook.url });
-    const row = make('li', {}, make('div', { class: 'row-text' }, make('bdi', {}, hook.name), make('small', {}, kind, this.#placeOf(hook)), make('small')),
-      make('span'), adopt, remove);
+    const kind = hook.isIncoming
+      ? t('Incoming|webhook')
+      : hook.format === 'SLACK'
+        ? t('Slack’s format to {url}', { url: hook.url })
+        : t('JSON to {url}', { url: hook.url });
+    const row = make(
+      'li',
+      {},
+      make(
+        'div',
+        { class: 'row-text' },
+        make('bdi', {}, hook.name),
+        make('small', {}, kind, this.#placeOf(hook)),
+        make('small'),
+      ),
+      make('span'),
+      adopt,
+      remove,
+    );
     this.#rows.set(hook.hookId, row);
     this.#list.append(row);
     return row;
@@ -115,28 +161,42 @@ export class HookList {
   /** @param {Hook} hook */
   #placeOf({ channelId }) {
     if (this.#owner.channelId || channelId === undefined) return '';
-    return channelId === '' || isPrivateId(channelId) ? ` · ${t('in a private channel')}`
+    return channelId === '' || isPrivateId(channelId)
+      ? ` · ${t('in a private channel')}`
       : make('span', {}, ' · ', ...tParts('in #{channel}', { channel: make('bdi', {}, channelId) }));
   }
 
   /** @param {Hook} hook */
   async #adopt({ hookId, name, isIncoming, url: origin }) {
-    const url = input('adopt-url', { type: 'url', dir: 'ltr', required: '', autocomplete: 'off', placeholder: `${origin}/…` }, { bytesMax: URL_BYTES_MAX });
-    const action = () => this.#client.call('AdoptHook', { hookId, url: url.value }, CALL_OPTIONS).catch((error) => {
-      if (error.reason === 'FORBIDDEN') throw new Error(NOT_ADOPTABLE);
-      if (error.reason !== 'HOOK_NOT_PAUSED') throw error;
-    });
-    const text = isIncoming ? t('It becomes yours and works again at the same URL. Whoever knows that URL can post, also its former owner.')
-      : t('It becomes yours and delivers again, with the same signing secret. Enter its URL anew, so that you know who receives the messages.');
-    await askAndDo({ id: 'adopt', title: t('Adopt {name}', { name }), text, submit: t('Adopt'), action }, isIncoming ? null : field(t('Receiver’s URL'), url));
+    const url = input(
+      'adopt-url',
+      { type: 'url', dir: 'ltr', required: '', autocomplete: 'off', placeholder: `${origin}/…` },
+      { bytesMax: URL_BYTES_MAX },
+    );
+    const action = () =>
+      this.#client.call('AdoptHook', { hookId, url: url.value }, CALL_OPTIONS).catch((error) => {
+        if (error.reason === 'FORBIDDEN') throw new Error(NOT_ADOPTABLE);
+        if (error.reason !== 'HOOK_NOT_PAUSED') throw error;
+      });
+    const text = isIncoming
+      ? t('It becomes yours and works again at the same URL. Whoever knows that URL can post, also its former owner.')
+      : t(
+          'It becomes yours and delivers again, with the same signing secret. Enter its URL anew, so that you know who receives the messages.',
+        );
+    await askAndDo(
+      { id: 'adopt', title: t('Adopt {name}', { name }), text, submit: t('Adopt'), action },
+      isIncoming ? null : field(t('Receiver’s URL'), url),
+    );
     await this.load();
     if (!this.#rows.has(hookId)) this.element.focus();
   }
 
   /** @param {Hook} hook */
   async #remove({ hookId, name, isIncoming }) {
-    const text = isIncoming ? t('Its URL stops working at once. Its messages stay.') : t('Its receiver gets no more messages, not even those that are waiting.');
-    if (!await confirmed({ title: t('Remove this webhook?'), quote: name, text, action: t('Remove') })) return;
+    const text = isIncoming
+      ? t('Its URL stops working at once. Its messages stay.')
+      : t('Its receiver gets no more messages, not even those that are waiting.');
+    if (!(await confirmed({ title: t('Remove this webhook?'), quote: name, text, action: t('Remove') }))) return;
     this.#problem.hidden = true;
     try {
       await this.#client.call('DeleteHook', { hookId }, CALL_OPTIONS);

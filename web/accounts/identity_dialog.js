@@ -8,14 +8,27 @@ import { commaList, locale, t } from '../languages/translate.js';
  */
 export function openIdentityDialog({ subject, roles = [], expiresUnixMs }, onLogout) {
   const until = Number(expiresUnixMs);
-  const dialog = make('dialog', { id: 'identity-dialog', 'aria-labelledby': 'identity-title' },
-    make('form', { method: 'dialog' },
+  const dialog = make(
+    'dialog',
+    { id: 'identity-dialog', 'aria-labelledby': 'identity-title' },
+    make(
+      'form',
+      { method: 'dialog' },
       make('h2', { id: 'identity-title', dir: 'auto' }, subject),
-      make('p', {}, roles.length > 0 ? t('Roles: {roles}', { roles: commaList(roles) }) : t('No role: nothing is allowed.')),
+      make(
+        'p',
+        {},
+        roles.length > 0 ? t('Roles: {roles}', { roles: commaList(roles) }) : t('No role: nothing is allowed.'),
+      ),
       until > 0 ? make('p', {}, t('Logged in until {date}', { date: new Date(until).toLocaleString(locale) })) : null,
-      make('menu', {},
+      make(
+        'menu',
+        {},
         make('li', {}, make('button', { type: 'submit', class: 'button' }, t('Close'))),
-        make('li', {}, make('button', { type: 'submit', class: 'button primary', value: 'leave' }, t('Log out'))))));
+        make('li', {}, make('button', { type: 'submit', class: 'button primary', value: 'leave' }, t('Log out'))),
+      ),
+    ),
+  );
   dialog.addEventListener('close', () => {
     dialog.remove();
     if (dialog.returnValue === 'leave') onLogout();

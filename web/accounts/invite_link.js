@@ -19,7 +19,9 @@ function takeFromAddress() {
 takeFromAddress();
 // A link that is opened in a running tab. These listeners precede the ones that would take it for a channel.
 for (const event of ['popstate', 'hashchange']) {
-  window.addEventListener(event, () => { if (takeFromAddress()) window.location.reload(); });
+  window.addEventListener(event, () => {
+    if (takeFromAddress()) window.location.reload();
+  });
 }
 
 /** @returns {Invite | null} */

@@ -35,7 +35,9 @@ const TOKEN_REASONS = {
 /** @type {Record<string, string>} */
 const SESSION_ENDS = {
   LOGGED_OUT: t('You have logged out.'),
-  NOT_REVOKED: t('You are logged out in this browser, but the server could not confirm it. To be safe, log in later and revoke the old session in your account, under “Sessions”.'),
+  NOT_REVOKED: t(
+    'You are logged out in this browser, but the server could not confirm it. To be safe, log in later and revoke the old session in your account, under “Sessions”.',
+  ),
   TOKEN_EXPIRED: t('Your login has expired. Log in again to continue.'),
   TOKEN_INVALID: t('You were logged out from somewhere else. Log in again to continue.'),
   USER_DISABLED: t('Your account was disabled. Ask an admin to enable it.'),
@@ -50,7 +52,9 @@ const loadSteps = () => withNote(imported(() => import('./login_steps.js'))).cat
 const LOGIN_BYTES_MAX = 254; // of an address
 const TOKEN_BYTES_MAX = 16384;
 const PASSWORD_FIRST = t('Have a password? Log in with it first, and connect single sign-on in your account.');
-const NEEDS_HTTPS = t('Others could read your password on its way. Open this page with https://, or ask an admin to set that up.');
+const NEEDS_HTTPS = t(
+  'Others could read your password on its way. Open this page with https://, or ask an admin to set that up.',
+);
 
 /** @param {string} text */
 const lead = (text) => make('p', { id: 'login-why' }, text);
@@ -60,10 +64,21 @@ const lead = (text) => make('p', { id: 'login-why' }, text);
  * @param {Client} client
  */
 function sharedChoice({ hello }) {
-  const box = make('input', { type: 'checkbox', id: 'login-shared', 'aria-describedby': 'login-shared-note', checked: isSharedComputer() ? '' : null });
+  const box = make('input', {
+    type: 'checkbox',
+    id: 'login-shared',
+    'aria-describedby': 'login-shared-note',
+    checked: isSharedComputer() ? '' : null,
+  });
   box.addEventListener('change', () => setSharedComputer(box.checked));
-  return hello?.forbidsOfflineCopy ? null : make('div', { class: 'login-shared' }, make('label', {}, box, t('This is a shared computer')),
-    make('small', { id: 'login-shared-note' }, t('Keeps no copy for reading offline. Remember to log out.')));
+  return hello?.forbidsOfflineCopy
+    ? null
+    : make(
+        'div',
+        { class: 'login-shared' },
+        make('label', {}, box, t('This is a shared computer')),
+        make('small', { id: 'login-shared-note' }, t('Keeps no copy for reading offline. Remember to log out.')),
+      );
 }
 
 export class LoginScreen {
@@ -72,12 +87,17 @@ export class LoginScreen {
   #resolve = () => {};
 
   // Shown while there is nothing to ask, such as before a node has said how to log in.
-  wait(text = t('One moment…')) { this.#show(make('span', {}, organization.nameElement()), lead(text)); }
+  wait(text = t('One moment…')) {
+    this.#show(make('span', {}, organization.nameElement()), lead(text));
+  }
 
   /** @param {string} text replaces the text of wait(); a form stays as it is */
   explainWait(text) {
     if (!this.#element.isConnected || this.#element.querySelector('form')) return;
-    setText(this.#element.querySelector('#login-why'), tabNotes.get('ended') === 'NOT_REVOKED' ? sentences(t('You are logged out in this browser.'), text) : text);
+    setText(
+      this.#element.querySelector('#login-why'),
+      tabNotes.get('ended') === 'NOT_REVOKED' ? sentences(t('You are logged out in this browser.'), text) : text,
+    );
   }
 
   /**
@@ -88,12 +108,15 @@ export class LoginScreen {
     const { client, invite, reason } = question;
     const wantsPassword = client.hello?.hasAccounts && !TOKEN_REASONS[reason];
     organization.load(client);
-    if ((invite || wantsPassword) && !window.isSecureContext) this.#show(t('This connection is not encrypted'), lead(NEEDS_HTTPS));
+    if ((invite || wantsPassword) && !window.isSecureContext)
+      this.#show(t('This connection is not encrypted'), lead(NEEDS_HTTPS));
     else if (pendingConfirmation()) this.#showConfirmation(question);
     else if (invite) this.#showInvite(question, invite);
     else if (wantsPassword) this.#showPassword(question);
     else this.#showToken(question);
-    return new Promise((done) => { this.#resolve = done; });
+    return new Promise((done) => {
+      this.#resolve = done;
+    });
   }
 
   /**
@@ -103,10 +126,20 @@ export class LoginScreen {
    */
   async demandSecondFactor(client, session, logOut) {
     this.wait();
-    const [steps] = await Promise.all([loadSteps(), loadSheet(new URL('../lib/dialogs.css', import.meta.url).href).catch(() => {})]);
-    this.#show(t('Set up a second factor'),
-      lead(t('The account {username} must have one. Logging in then also takes a code from an app on your phone.', { username: session.userId })),
-      steps?.demandedSetup(client, session) ?? alert(NOT_LOADED), make('footer', {}, button(t('Log out'), logOut, 'text-button')));
+    const [steps] = await Promise.all([
+      loadSteps(),
+      loadSheet(new URL('../lib/dialogs.css', import.meta.url).href).catch(() => {}),
+    ]);
+    this.#show(
+      t('Set up a second factor'),
+      lead(
+        t('The account {username} must have one. Logging in then also takes a code from an app on your phone.', {
+          username: session.userId,
+        }),
+      ),
+      steps?.demandedSetup(client, session) ?? alert(NOT_LOADED),
+      make('footer', {}, button(t('Log out'), logOut, 'text-button')),
+    );
   }
 
   /** @param {Answer | null} answer */
@@ -122,8 +155,14 @@ export class LoginScreen {
    */
   #show(title, ...content) {
     this.#element.replaceChildren(
-      make('dialog', { id: 'login-dialog', open: '', 'aria-labelledby': 'login-title', 'aria-describedby': 'login-why' },
-        organization.logoElement(48), make('h1', { id: 'login-title' }, title), ...content));
+      make(
+        'dialog',
+        { id: 'login-dialog', open: '', 'aria-labelledby': 'login-title', 'aria-describedby': 'login-why' },
+        organization.logoElement(48),
+        make('h1', { id: 'login-title' }, title),
+        ...content,
+      ),
+    );
     document.body.append(this.#element);
     this.#element.querySelector('#login-sign-on, input:not([readonly], #login-shared)')?.focus();
   }
@@ -131,37 +170,66 @@ export class LoginScreen {
   /** @param {import('../raftogram.js').LoginResult} result */
   #loggedIn({ token, expiresUnixMs, user }) {
     forgetInvite();
-    this.close({ token, session: { token, expiresUnixMs, userId: user.userId }, needsSecondFactor: user.needsSecondFactor });
+    this.close({
+      token,
+      session: { token, expiresUnixMs, userId: user.userId },
+      needsSecondFactor: user.needsSecondFactor,
+    });
   }
 
   /** @param {Question} question */
   #showPassword(question) {
     const { client } = question;
-    const username = input('login-username', { name: 'username', autocomplete: 'username', required: '', autocapitalize: 'none', dir: 'ltr' }, { bytesMax: LOGIN_BYTES_MAX });
+    const username = input(
+      'login-username',
+      { name: 'username', autocomplete: 'username', required: '', autocapitalize: 'none', dir: 'ltr' },
+      { bytesMax: LOGIN_BYTES_MAX },
+    );
     const password = passwordField('login-password', t('Password'), 'current-password');
     const code = new CodeStep('login-code');
     const action = async () => {
       const name = username.value.trim();
-      const result = await code.call(client, 'Login', { userId: name.includes('@') ? name : name.toLowerCase(), password: password.control.value });
+      const result = await code.call(client, 'Login', {
+        userId: name.includes('@') ? name : name.toLowerCase(),
+        password: password.control.value,
+      });
       if (result) this.#loggedIn(result);
     };
     const help = make('p', {}, t('New here, or forgot your password?'), make('br'), t('Ask an admin for a link.'));
     const offerReset = () => {
       if (!mail.isOn || help.querySelector('button')) return;
-      help.replaceChildren(button(t('Forgot your password?'), () => this.#showForgotten(question, username.value), 'text-button'),
-        make('br'), t('New here? Ask an admin for an invite.'));
+      help.replaceChildren(
+        button(t('Forgot your password?'), () => this.#showForgotten(question, username.value), 'text-button'),
+        make('br'),
+        t('New here? Ask an admin for an invite.'),
+      );
     };
     offerReset();
     mail.refresh(client).then(offerReset);
     const signOnError = tabNotes.take('signOnError');
     const signOn = this.#signOn(client);
-    this.#show(make('span', {}, ...tParts('Log in to {organization}', { organization: organization.nameElement() })),
+    this.#show(
+      make('span', {}, ...tParts('Log in to {organization}', { organization: organization.nameElement() })),
       lead(SESSION_ENDS[tabNotes.take('ended')] ?? window.location.host),
       alert(signOnError && sentences(t('Single sign-on failed.'), asSentence(signOnError))),
-      signOn && sharedChoice(client), signOn, signOn && make('p', { class: 'part-note', id: 'login-hint' }, PASSWORD_FIRST), signOn && make('p', { class: 'login-or' }, t('or')),
-      form({ id: 'login-form', submit: t('Log in'), action, look: signOn ? '' : 'primary' },
-        field(t('Username'), username, t('or your email address')), password.element, code.element, signOn ? null : sharedChoice(client)),
-      make('footer', {}, help, button(t('Use a token instead'), () => this.#showToken({ ...question, reason: '' }), 'text-button')));
+      signOn && sharedChoice(client),
+      signOn,
+      signOn && make('p', { class: 'part-note', id: 'login-hint' }, PASSWORD_FIRST),
+      signOn && make('p', { class: 'login-or' }, t('or')),
+      form(
+        { id: 'login-form', submit: t('Log in'), action, look: signOn ? '' : 'primary' },
+        field(t('Username'), username, t('or your email address')),
+        password.element,
+        code.element,
+        signOn ? null : sharedChoice(client),
+      ),
+      make(
+        'footer',
+        {},
+        help,
+        button(t('Use a token instead'), () => this.#showToken({ ...question, reason: '' }), 'text-button'),
+      ),
+    );
   }
 
   /**
@@ -182,11 +250,24 @@ export class LoginScreen {
    */
   async #showForgotten(question, typed) {
     const steps = await loadSteps();
-    const back = (/** @type {string} */ look) => button(t('Back to the login'), () => this.#showPassword(question), look);
-    const onSent = () => this.#showOutcome(t('Check your mail'),
-      lead(t('If this account has a confirmed address, a link is on its way, and works for an hour. If nothing arrives, look in the spam folder, or ask an admin.')), back('button'));
-    this.#show(t('Forgot your password?'), lead(t('You get a link with which you choose a new one.')),
-      steps?.resetRequestForm(question.client, typed, onSent) ?? alert(NOT_LOADED), make('footer', {}, back('text-button')));
+    const back = (/** @type {string} */ look) =>
+      button(t('Back to the login'), () => this.#showPassword(question), look);
+    const onSent = () =>
+      this.#showOutcome(
+        t('Check your mail'),
+        lead(
+          t(
+            'If this account has a confirmed address, a link is on its way, and works for an hour. If nothing arrives, look in the spam folder, or ask an admin.',
+          ),
+        ),
+        back('button'),
+      );
+    this.#show(
+      t('Forgot your password?'),
+      lead(t('You get a link with which you choose a new one.')),
+      steps?.resetRequestForm(question.client, typed, onSent) ?? alert(NOT_LOADED),
+      make('footer', {}, back('text-button')),
+    );
   }
 
   /**
@@ -202,17 +283,34 @@ export class LoginScreen {
     /** @param {import('../raftogram.js').User} user */
     const onConfirmed = ({ userId, email }) => {
       forgetInvite();
-      this.#showOutcome(t('Address confirmed'), lead(t('{email} is now the address of {username}.', { email, username: userId })), button(t('Continue'), leave, 'button primary'));
+      this.#showOutcome(
+        t('Address confirmed'),
+        lead(t('{email} is now the address of {username}.', { email, username: userId })),
+        button(t('Continue'), leave, 'button primary'),
+      );
     };
-    this.#show(t('Confirm your address'), lead(t('Go on only if you have asked for this link. That account’s mail, such as password resets, will then come to you.')),
-      steps?.confirmationForm(client, pendingConfirmation(), loadSession(), onConfirmed) ?? alert(NOT_LOADED), make('footer', {}, button(t('Cancel'), leave, 'text-button')));
+    this.#show(
+      t('Confirm your address'),
+      lead(
+        t(
+          'Go on only if you have asked for this link. That account’s mail, such as password resets, will then come to you.',
+        ),
+      ),
+      steps?.confirmationForm(client, pendingConfirmation(), loadSession(), onConfirmed) ?? alert(NOT_LOADED),
+      make('footer', {}, button(t('Cancel'), leave, 'text-button')),
+    );
   }
 
   /** @param {Client} client */
   #signOn({ hello }) {
     if (!hello?.hasSignOn) return null;
-    const link = make('a', { id: 'login-sign-on', class: 'button primary', href: 'login/oidc' },
-      hello.signOnLabel ? t('Continue with {provider}', { provider: String(hello.signOnLabel) }) : t('Continue with single sign-on'));
+    const link = make(
+      'a',
+      { id: 'login-sign-on', class: 'button primary', href: 'login/oidc' },
+      hello.signOnLabel
+        ? t('Continue with {provider}', { provider: String(hello.signOnLabel) })
+        : t('Continue with single sign-on'),
+    );
     link.addEventListener('click', () => tabNotes.set('returnTo', window.location.hash));
     return link;
   }
@@ -221,7 +319,13 @@ export class LoginScreen {
   #showToken(question) {
     const { client, reason, tokenProblem } = question;
     const token = make('input', {
-      id: 'login-token', type: 'password', required: '', autocomplete: 'off', spellcheck: 'false', dir: 'ltr', 'aria-describedby': 'login-why',
+      id: 'login-token',
+      type: 'password',
+      required: '',
+      autocomplete: 'off',
+      spellcheck: 'false',
+      dir: 'ltr',
+      'aria-describedby': 'login-why',
     });
     const action = async () => {
       // A node closes the connection at a frame this long, which would look like an outage.
@@ -229,12 +333,21 @@ export class LoginScreen {
       if (token.value.trim() === '') throw new Error(t('Paste a token first.'));
       this.close({ token: token.value.trim() });
     };
-    this.#show(t('Log in'),
-      lead(sentences(TOKEN_REASONS[reason] ?? t('This chat needs a login.'), t('Paste the token that you were given.'))),
+    this.#show(
+      t('Log in'),
+      lead(
+        sentences(TOKEN_REASONS[reason] ?? t('This chat needs a login.'), t('Paste the token that you were given.')),
+      ),
       alert(tokenProblem),
       form({ id: 'login-token-form', submit: t('Log in'), action }, field(t('Token'), token)),
       client.hello?.hasAccounts
-        ? make('footer', {}, button(t('Use a password instead'), () => this.#showPassword(question), 'text-button')) : null);
+        ? make(
+            'footer',
+            {},
+            button(t('Use a password instead'), () => this.#showPassword(question), 'text-button'),
+          )
+        : null,
+    );
   }
 
   /**
@@ -248,11 +361,31 @@ export class LoginScreen {
       forgetInvite();
       this.close();
     };
-    const purpose = userId ? t('Then you can start chatting. If you had a password before, this replaces it and logs you out on other devices.') : t('You are invited. Create your account to start chatting.');
+    const purpose = userId
+      ? t(
+          'Then you can start chatting. If you had a password before, this replaces it and logs you out on other devices.',
+        )
+      : t('You are invited. Create your account to start chatting.');
     const isSwitch = currentUserId !== '' && currentUserId !== userId;
-    this.#show(userId ? t('Choose your password') : make('span', {}, ...tParts('Join {organization}', { organization: organization.nameElement() })),
-      lead(isSwitch ? sentences(purpose, t('Continuing logs {username} out of this browser.', { username: currentUserId })) : purpose),
+    this.#show(
+      userId
+        ? t('Choose your password')
+        : make('span', {}, ...tParts('Join {organization}', { organization: organization.nameElement() })),
+      lead(
+        isSwitch
+          ? sentences(purpose, t('Continuing logs {username} out of this browser.', { username: currentUserId }))
+          : purpose,
+      ),
       module?.inviteForm(client, invite, (result) => this.#loggedIn(result), sharedChoice(client)) ?? alert(NOT_LOADED),
-      make('footer', {}, button(currentUserId ? t('Stay logged in as {username}', { username: currentUserId }) : t('I already have a login'), dismiss, 'text-button')));
+      make(
+        'footer',
+        {},
+        button(
+          currentUserId ? t('Stay logged in as {username}', { username: currentUserId }) : t('I already have a login'),
+          dismiss,
+          'text-button',
+        ),
+      ),
+    );
   }
 }

@@ -38,10 +38,13 @@ function revoke(client, token) {
     const deadline = performance.now() + patienceMs;
     // The client does not repeat Logout, which could then end a newer session. This one has only the one token.
     const attempt = () => {
-      revoker.call('Logout', {}, { retry: true, timeoutMs: deadline - performance.now() }).then(() => finish(true), (error) => {
-        if (error.status === 'ABORTED' && performance.now() < deadline) attempt();
-        else finish(false);
-      });
+      revoker.call('Logout', {}, { retry: true, timeoutMs: deadline - performance.now() }).then(
+        () => finish(true),
+        (error) => {
+          if (error.status === 'ABORTED' && performance.now() < deadline) attempt();
+          else finish(false);
+        },
+      );
     };
     attempt();
   });
@@ -70,7 +73,7 @@ export async function logOut(client, session, next) {
   if (next) saveSession(next);
   else removeSession(session, 'LOGGED_OUT');
   await erased;
-  const reason = await revoked ? 'LOGGED_OUT' : 'NOT_REVOKED';
+  const reason = (await revoked) ? 'LOGGED_OUT' : 'NOT_REVOKED';
   if (!next) tabNotes.set('ended', reason);
   window.location.reload();
 }
@@ -101,7 +104,7 @@ export async function finishLogout() {
   await unsubscribe().catch(() => {}); // also if no node has confirmed the logout
   try {
     const registration = await ownRegistration(REGISTRATION_WAIT_MS);
-    for (const notification of await registration?.getNotifications?.() ?? []) notification.close();
+    for (const notification of (await registration?.getNotifications?.()) ?? []) notification.close();
     await registration?.unregister();
     await caches.delete('raftogram');
   } catch {

@@ -39,13 +39,19 @@ function cropper(image) {
   /** @type {Crop} */
   const crop = { ...MIDDLE };
   /** @type {HTMLCanvasElement} */
-  const canvas = make('canvas', { class: 'crop', tabindex: '0', role: 'img', 'aria-label': t('Preview. The arrow keys move the picture.') });
+  const canvas = make('canvas', {
+    class: 'crop',
+    tabindex: '0',
+    role: 'img',
+    'aria-label': t('Preview. The arrow keys move the picture.'),
+  });
   const zoom = make('input', { id: 'picture-zoom', type: 'range', min: '1', max: ZOOM_MAX, step: '0.05', value: '1' });
   /** @type {(right: number, down: number) => void} both are fractions of the square's side */
   const move = (right, down) => {
     const side = sideOf(image, crop);
     /** @type {(at: number, by: number, length: number) => number} */
-    const moved = (at, by, length) => (length > side ? Math.min(1, Math.max(0, at - by * side / (length - side))) : at);
+    const moved = (at, by, length) =>
+      length > side ? Math.min(1, Math.max(0, at - (by * side) / (length - side))) : at;
     crop.x = moved(crop.x, right, image.naturalWidth);
     crop.y = moved(crop.y, down, image.naturalHeight);
     drawSquare(image, crop, canvas);
@@ -84,8 +90,17 @@ async function edit(file, save) {
     const image = await loadImage(url);
     if (!image) throw new Error(t('This browser cannot read that file as an image. Choose a JPEG, PNG or WebP.'));
     const { canvas, zoom } = cropper(image);
-    await askAndDo({ id: 'picture', title: t('Your picture'), text: t('Drag it into place.'), submit: t('Save picture'), action: () => save(encode(canvas)) },
-      canvas, field(t('Zoom|noun'), zoom));
+    await askAndDo(
+      {
+        id: 'picture',
+        title: t('Your picture'),
+        text: t('Drag it into place.'),
+        submit: t('Save picture'),
+        action: () => save(encode(canvas)),
+      },
+      canvas,
+      field(t('Zoom|noun'), zoom),
+    );
   } finally {
     URL.revokeObjectURL(url);
   }
@@ -96,12 +111,16 @@ async function edit(file, save) {
  * @returns {HTMLElement}
  */
 export function pictureEditor({ userId }) {
-  const queued = make('div', { class: 'part-note', 'aria-live': 'polite' }, actions.get('picture', '') ? queuedNote() : null);
+  const queued = make(
+    'div',
+    { class: 'part-note', 'aria-live': 'polite' },
+    actions.get('picture', '') ? queuedNote() : null,
+  );
   const problem = make('p', { class: 'form-error', role: 'alert', hidden: '' });
   const chooser = make('input', { id: 'picture-file', type: 'file', accept: 'image/*', hidden: '' });
   /** @param {string} image */
   const save = async (image) => {
-    queued.replaceChildren(await actions.submit('picture', '', { image }) ? '' : queuedNote());
+    queued.replaceChildren((await actions.submit('picture', '', { image })) ? '' : queuedNote());
     remove.hidden = image === '';
   };
   /** @param {() => Promise<void>} change */
@@ -123,5 +142,11 @@ export function pictureEditor({ userId }) {
     chooser.value = ''; // the same file can be chosen again
     if (file) attempt(() => edit(file, save));
   });
-  return make('div', {}, make('div', { class: 'picture-row' }, avatar(userId), chooser, choose, remove), queued, problem);
+  return make(
+    'div',
+    {},
+    make('div', { class: 'picture-row' }, avatar(userId), chooser, choose, remove),
+    queued,
+    problem,
+  );
 }

@@ -27,7 +27,10 @@ const OF_KV = {
 };
 
 /** @type {(words: Record<string, string>, granted?: string[]) => string[]} */
-const wordsFor = (words, granted = []) => Object.keys(words).filter((permission) => granted.includes(permission)).map((permission) => words[permission]);
+const wordsFor = (words, granted = []) =>
+  Object.keys(words)
+    .filter((permission) => granted.includes(permission))
+    .map((permission) => words[permission]);
 
 /**
  * Only the longest pattern applies to a channel, so a shorter one is for the others.
@@ -39,9 +42,13 @@ function patternText(pattern, all, permissions) {
   if (!pattern.endsWith('*')) return t('{channel}: {permissions}.', { channel: `#${pattern}`, permissions });
   const start = pattern.slice(0, -1);
   const isRest = all.some((longer) => longer !== pattern && longer.startsWith(start));
-  if (start === '') return isRest ? t('Other public channels: {permissions}.', { permissions }) : t('Public channels: {permissions}.', { permissions });
+  if (start === '')
+    return isRest
+      ? t('Other public channels: {permissions}.', { permissions })
+      : t('Public channels: {permissions}.', { permissions });
   const prefix = `#${start}`;
-  return isRest ? t('Other channels that begin with {prefix}: {permissions}.', { prefix, permissions })
+  return isRest
+    ? t('Other channels that begin with {prefix}: {permissions}.', { prefix, permissions })
     : t('Channels that begin with {prefix}: {permissions}.', { prefix, permissions });
 }
 
@@ -49,19 +56,27 @@ function patternText(pattern, all, permissions) {
 function channelTexts(channels) {
   const patterns = Object.keys(channels).sort((a, b) => b.replace(/\*$/, '').length - a.replace(/\*$/, '').length);
   const lists = patterns.map((pattern) => commaList(wordsFor(IN_CHANNELS, channels[pattern])));
-  return lists.some(Boolean) ? patterns.map((pattern, i) => patternText(pattern, patterns, lists[i] || t('no access|instead of a list of permissions'))) : [];
+  return lists.some(Boolean)
+    ? patterns.map((pattern, i) =>
+        patternText(pattern, patterns, lists[i] || t('no access|instead of a list of permissions')),
+      )
+    : [];
 }
 
 /** @param {Grants} grants */
 export function roleText({ channels = {}, kv = {}, cluster = [], conversations = [] }) {
   if (cluster.includes('users')) {
-    return t('Has full control: can invite and remove people, and give anybody any role. Give it only to those whom you trust with everything.');
+    return t(
+      'Has full control: can invite and remove people, and give anybody any role. Give it only to those whom you trust with everything.',
+    );
   }
   const ofKv = wordsFor(OF_KV, Object.values(kv).flat());
-  return sentences(
-    ...channelTexts(channels),
-    ...wordsFor(OF_CONVERSATIONS, conversations),
-    ...wordsFor(OF_CLUSTER, cluster),
-    ...ofKv.length > 1 ? [t('Can read and change data that programs store here.')] : ofKv,
-  ) || t('Allows nothing by itself.');
+  return (
+    sentences(
+      ...channelTexts(channels),
+      ...wordsFor(OF_CONVERSATIONS, conversations),
+      ...wordsFor(OF_CLUSTER, cluster),
+      ...(ofKv.length > 1 ? [t('Can read and change data that programs store here.')] : ofKv),
+    ) || t('Allows nothing by itself.')
+  );
 }

@@ -43,10 +43,33 @@ export function loadSession() {
  * @param {Session} session
  * @returns {boolean} false if storage is full or forbidden
  */
-export function saveSession({ token, userId, expiresUnixMs, replacedByUnixMs, renewAtUnixMs, isRenewed, previous, dismissedAddress, offeredEmail }) {
+export function saveSession({
+  token,
+  userId,
+  expiresUnixMs,
+  replacedByUnixMs,
+  renewAtUnixMs,
+  isRenewed,
+  previous,
+  dismissedAddress,
+  offeredEmail,
+}) {
   if (loadSession()?.userId !== userId) storeTag('');
   try {
-    localStorage.setItem(KEY, JSON.stringify({ token, userId, expiresUnixMs, replacedByUnixMs, renewAtUnixMs, isRenewed, previous, dismissedAddress, offeredEmail }));
+    localStorage.setItem(
+      KEY,
+      JSON.stringify({
+        token,
+        userId,
+        expiresUnixMs,
+        replacedByUnixMs,
+        renewAtUnixMs,
+        isRenewed,
+        previous,
+        dismissedAddress,
+        offeredEmail,
+      }),
+    );
     return true;
   } catch {
     return false;
@@ -73,7 +96,9 @@ export function watchSession(handler) {
   window.addEventListener('storage', ({ key, newValue }) => {
     if (key === KEY || key === null) handler(parse(newValue)?.reason ?? 'LOGGED_OUT');
   });
-  window.addEventListener('pageshow', ({ persisted }) => { if (persisted) handler('LOGGED_OUT'); });
+  window.addEventListener('pageshow', ({ persisted }) => {
+    if (persisted) handler('LOGGED_OUT');
+  });
 }
 
 export const tabNotes = {

@@ -8,9 +8,15 @@ import { t } from '../languages/translate.js';
 /** @typedef {import('../raftogram.js').Client} Client */
 
 const TYPING_PAUSE_MS = 250;
-const RESET_ENDED = t('This link has expired, was withdrawn or was already used. If you have had a password, “Forgot your password?” on the login screen mails a new link. Otherwise ask an admin.');
-const IN_DOUBT = t('This link or username is already used, perhaps by your earlier try. Enter the same username and password as then, or ask an admin.');
-const UNCLAIMED = t('An account with this username is waiting for its owner. If that is you, do not create another: ask an admin for your own link, which comes with your messages.');
+const RESET_ENDED = t(
+  'This link has expired, was withdrawn or was already used. If you have had a password, “Forgot your password?” on the login screen mails a new link. Otherwise ask an admin.',
+);
+const IN_DOUBT = t(
+  'This link or username is already used, perhaps by your earlier try. Enter the same username and password as then, or ask an admin.',
+);
+const UNCLAIMED = t(
+  'An account with this username is waiting for its owner. If that is you, do not create another: ask an admin for your own link, which comes with your messages.',
+);
 
 /**
  * Fills in a readable id while a name is typed, until the user chooses one. The node transliterates: its tables are
@@ -57,16 +63,27 @@ export function inviteForm(client, { code, userId }, onDone, choice) {
     const result = await step.call(client, 'Register', params).catch(async (error) => {
       isInDoubt ||= error.outcomeUnknown;
       if (isInDoubt && ['INVITE_INVALID', 'USER_EXISTS'].includes(error.reason)) {
-        return client.call('Login', { userId: params.userId, password: params.password, ...(secondFactor && { secondFactor }) }, CALL_OPTIONS).catch((failure) => {
-          throw withCause(failure, IN_DOUBT);
-        });
+        return client
+          .call(
+            'Login',
+            { userId: params.userId, password: params.password, ...(secondFactor && { secondFactor }) },
+            CALL_OPTIONS,
+          )
+          .catch((failure) => {
+            throw withCause(failure, IN_DOUBT);
+          });
       }
-      if (error.reason === 'INVITE_INVALID' && userId && await mail.refresh(client)) throw new Error(RESET_ENDED);
+      if (error.reason === 'INVITE_INVALID' && userId && (await mail.refresh(client))) throw new Error(RESET_ENDED);
       throw error.reason === 'USER_EXISTS' && String(error.data.unclaimed) === 'true' ? new Error(UNCLAIMED) : error;
     });
     if (result) onDone(result);
   };
-  return form({ id: 'invite-form', submit: userId ? t('Set password') : t('Create account'), action },
+  return form(
+    { id: 'invite-form', submit: userId ? t('Set password') : t('Create account'), action },
     userId ? null : field(t('Display name'), name, t('what others see')),
-    field(t('Username'), username, userId ? t('you log in with this') : USERNAME_RULE), password.element, step.element, choice);
+    field(t('Username'), username, userId ? t('you log in with this') : USERNAME_RULE),
+    password.element,
+    step.element,
+    choice,
+  );
 }

@@ -32,7 +32,11 @@ const ENDS = [
  * @returns {HTMLElement}
  */
 export function statusSection({ userId, onProfileChange }) {
-  const text = input('status-text', { autocomplete: 'off', dir: 'auto', placeholder: t('On holiday') }, { bytesMax: STATUS_BYTES_MAX });
+  const text = input(
+    'status-text',
+    { autocomplete: 'off', dir: 'auto', placeholder: t('On holiday') },
+    { bytesMax: STATUS_BYTES_MAX },
+  );
   const quiet = make('input', { id: 'status-quiet', type: 'checkbox' });
   const end = select('status-end', []);
   let ends = ENDS;
@@ -43,7 +47,8 @@ export function statusSection({ userId, onProfileChange }) {
     quiet.checked = status?.isQuiet ?? false;
     clear.hidden = status === null;
     const untilMs = Number(status?.untilUnixMs);
-    ends = untilMs > 0 ? [[t('Keep it until {date}', { date: endTime.format(untilMs) }), () => untilMs], ...ENDS] : ENDS;
+    ends =
+      untilMs > 0 ? [[t('Keep it until {date}', { date: endTime.format(untilMs) }), () => untilMs], ...ENDS] : ENDS;
     end.replaceChildren(...ends.map(([label]) => make('option', {}, label)));
   };
   const action = async () => {
@@ -55,16 +60,27 @@ export function statusSection({ userId, onProfileChange }) {
     if (!isStored) return t('Others will see this once you are connected.');
     return isSet ? t('Saved.') : t('You have no status.');
   };
-  const clear = button(t('Clear|verb'), () => {
-    text.value = '';
-    text.setCustomValidity('');
-    quiet.checked = false;
-    text.focus();
-    element.requestSubmit();
-  }, 'text-button');
-  const element = form({ id: 'status-form', submit: t('Save status'), action, look: '' },
+  const clear = button(
+    t('Clear|verb'),
+    () => {
+      text.value = '';
+      text.setCustomValidity('');
+      quiet.checked = false;
+      text.focus();
+      element.requestSubmit();
+    },
+    'text-button',
+  );
+  const element = form(
+    { id: 'status-form', submit: t('Save status'), action, look: '' },
     make('div', { class: 'field-pair' }, field(t('Status'), text), field(t('Ends|when a status ends'), end)),
-    make('label', { class: 'check' }, quiet, make('span', {}, `${t('Do not disturb')} `, make('small', {}, t('silences notifications on all your devices')))));
+    make(
+      'label',
+      { class: 'check' },
+      quiet,
+      make('span', {}, `${t('Do not disturb')} `, make('small', {}, t('silences notifications on all your devices'))),
+    ),
+  );
   element.querySelector('[type=submit]')?.after(clear);
   fill();
   return make('section', { class: 'part' }, element);

@@ -12,12 +12,26 @@ import { explainWrite } from '../lib/errors.js';
 /** @typedef {import('../raftogram.js').Token} Token */
 
 const KINDS = {
-  SESSION: { none: t('No sessions.'), question: t('Revoke this session?'), effect: t('The browser or program that uses it is logged out at once.') },
-  API: { none: t('No API tokens.'), question: t('Revoke this API token?'), effect: t('Programs that use it stop working at once.') },
-  INVITE: { none: t('No invites.'), question: t('Revoke this invite?'), effect: t('Its link stops working. Accounts that were created with it stay.') },
+  SESSION: {
+    none: t('No sessions.'),
+    question: t('Revoke this session?'),
+    effect: t('The browser or program that uses it is logged out at once.'),
+  },
+  API: {
+    none: t('No API tokens.'),
+    question: t('Revoke this API token?'),
+    effect: t('Programs that use it stop working at once.'),
+  },
+  INVITE: {
+    none: t('No invites.'),
+    question: t('Revoke this invite?'),
+    effect: t('Its link stops working. Accounts that were created with it stay.'),
+  },
 };
 
-const NO_EXTERNAL_TOKENS = t('API tokens are turned off for people with single sign-on. Whoever runs your servers can allow them with auth.oidc.token_lifetime.');
+const NO_EXTERNAL_TOKENS = t(
+  'API tokens are turned off for people with single sign-on. Whoever runs your servers can allow them with auth.oidc.token_lifetime.',
+);
 
 /** @param {Token} token The node names invites in English. */
 function nameOf({ kind, name }) {
@@ -51,8 +65,13 @@ export class TokenList {
 
   async load() {
     try {
-      const { tokens } = await whenConnected(this.#status, () => this.#client.call('ListTokens', { userId: this.#userId }, CALL_OPTIONS));
-      const shown = tokens.filter(({ kind }) => kind === this.#kind).reverse().sort((a, b) => Number(b.isCurrent) - Number(a.isCurrent));
+      const { tokens } = await whenConnected(this.#status, () =>
+        this.#client.call('ListTokens', { userId: this.#userId }, CALL_OPTIONS),
+      );
+      const shown = tokens
+        .filter(({ kind }) => kind === this.#kind)
+        .reverse()
+        .sort((a, b) => Number(b.isCurrent) - Number(a.isCurrent));
       this.#list.replaceChildren(...shown.map((token) => this.#row(token)));
       setText(this.#status, shown.length === 0 ? KINDS[this.#kind].none : '');
     } catch (error) {
@@ -63,24 +82,30 @@ export class TokenList {
   /** @param {Token} token */
   #row(token) {
     const created = timeText(token.createdUnixMs);
-    const began = token.kind === 'SESSION' ? t('Logged in {date}', { date: created }) : t('Created {date}', { date: created });
+    const began =
+      token.kind === 'SESSION' ? t('Logged in {date}', { date: created }) : t('Created {date}', { date: created });
     const date = Number(token.expiresUnixMs) > 0 ? timeText(token.expiresUnixMs) : '';
-    const times = token.name ? `${began} · ${date ? t('expires {date}', { date }) : t('never expires')}`
-      : date ? t('Expires {date}', { date }) : t('Never expires');
+    const times = token.name
+      ? `${began} · ${date ? t('expires {date}', { date }) : t('never expires')}`
+      : date
+        ? t('Expires {date}', { date })
+        : t('Never expires');
     const title = nameOf(token) || began;
     const uses = token.usesLeft ? ` · ${tn('{count} use left', '{count} uses left', token.usesLeft)}` : '';
     const revoke = button(t('Revoke'), () => this.#revoke(token), 'button is-warning');
     revoke.setAttribute('aria-label', t('Revoke: {name}', { name: title }));
-    return make('li', {},
-      make('div', { class: 'row-text' }, make('bdi', {}, title),
-        make('small', {}, times, uses)),
-      token.isCurrent ? make('span', { class: 'tag is-good' }, t('This browser')) : revoke);
+    return make(
+      'li',
+      {},
+      make('div', { class: 'row-text' }, make('bdi', {}, title), make('small', {}, times, uses)),
+      token.isCurrent ? make('span', { class: 'tag is-good' }, t('This browser')) : revoke,
+    );
   }
 
   /** @param {Token} token */
   async #revoke({ tokenId, kind }) {
     const { question, effect } = KINDS[kind];
-    if (!await confirmed({ title: question, text: effect, action: t('Revoke') })) return;
+    if (!(await confirmed({ title: question, text: effect, action: t('Revoke') }))) return;
     try {
       await this.#client.call('RevokeToken', { tokenId }, CALL_OPTIONS);
     } catch (/** @type {any} */ error) {
@@ -103,20 +128,46 @@ export class TokenList {
 export function apiTokenSections(client, note, { userId = '', isExternal = false }) {
   const list = new TokenList(client, 'API', userId);
   const name = input('token-name', { required: '', autocomplete: 'off', placeholder: t('Deploy script'), dir: 'auto' });
-  const lifetime = select('token-lifetime', isExternal ? [[t('The longest time allowed'), 0], [t('1 day'), DAY_MS]]
-    : [[t('90 days'), 90 * DAY_MS], [t('30 days'), 30 * DAY_MS], [t('1 year'), 365 * DAY_MS], [t('Never'), 0]]);
+  const lifetime = select(
+    'token-lifetime',
+    isExternal
+      ? [
+          [t('The longest time allowed'), 0],
+          [t('1 day'), DAY_MS],
+        ]
+      : [
+          [t('90 days'), 90 * DAY_MS],
+          [t('30 days'), 30 * DAY_MS],
+          [t('1 year'), 365 * DAY_MS],
+          [t('Never'), 0],
+        ],
+  );
   const action = async () => {
-    const { token, expiresUnixMs } = await client.call('CreateToken', { name: name.value.trim(), ttlMs: lifetime.value, userId }, CALL_OPTIONS).catch((error) => {
-      throw error.reason === 'EXTERNAL_ACCOUNT' ? new Error(NO_EXTERNAL_TOKENS) : error;
-    });
+    const { token, expiresUnixMs } = await client
+      .call('CreateToken', { name: name.value.trim(), ttlMs: lifetime.value, userId }, CALL_OPTIONS)
+      .catch((error) => {
+        throw error.reason === 'EXTERNAL_ACCOUNT' ? new Error(NO_EXTERNAL_TOKENS) : error;
+      });
     name.value = '';
     list.load();
-    return secret('token-secret', t('New token'), token,
-      Number(expiresUnixMs) > 0 ? t('Copy it now. It is not shown again. It works until {date}.', { date: timeText(expiresUnixMs) }) : t('Copy it now. It is not shown again.'));
+    return secret(
+      'token-secret',
+      t('New token'),
+      token,
+      Number(expiresUnixMs) > 0
+        ? t('Copy it now. It is not shown again. It works until {date}.', { date: timeText(expiresUnixMs) })
+        : t('Copy it now. It is not shown again.'),
+    );
   };
   return [
-    section(t('Create an API token'), note, form({ id: 'token-form', submit: t('Create token'), action },
-      make('div', { class: 'field-pair' }, field(t('Token name'), name), field(t('Expires after'), lifetime)))),
+    section(
+      t('Create an API token'),
+      note,
+      form(
+        { id: 'token-form', submit: t('Create token'), action },
+        make('div', { class: 'field-pair' }, field(t('Token name'), name), field(t('Expires after'), lifetime)),
+      ),
+    ),
     section(t('API tokens'), '', list.element),
   ];
 }

@@ -4,8 +4,13 @@ import { onDemand } from '../lib/on_demand.js';
 import { watch } from '../store/effects.js';
 import { session } from '../store/state.js';
 
-const withAdminDialog = onDemand(() => import('./admin_dialog.js'),
-  { sheet: [new URL('../lib/dialogs.css', import.meta.url), new URL('./admin.css', import.meta.url), new URL('../apps/app_sections.css', import.meta.url)] });
+const withAdminDialog = onDemand(() => import('./admin_dialog.js'), {
+  sheet: [
+    new URL('../lib/dialogs.css', import.meta.url),
+    new URL('./admin.css', import.meta.url),
+    new URL('../apps/app_sections.css', import.meta.url),
+  ],
+});
 
 const INVITE_BUTTONS = ['invite-button', 'welcome-invite-button', 'invite-hint-button'];
 
@@ -17,15 +22,25 @@ export class AdminControls {
   /** @param {Omit<import('./admin_account.js').Admin, 'allRoles' | 'ownUserId' | 'allows'>} parts */
   constructor(parts) {
     this.#parts = parts;
-    document.getElementById('admin-button')?.addEventListener('click', () => this.#show(parts.health.sign ? 'servers-tab' : 'people-tab'));
-    for (const id of INVITE_BUTTONS) document.getElementById(id)?.addEventListener('click', () => this.#show('invite-tab'));
-    watch(() => [session.identity, session.hello], () => this.#offer());
+    document
+      .getElementById('admin-button')
+      ?.addEventListener('click', () => this.#show(parts.health.sign ? 'servers-tab' : 'people-tab'));
+    for (const id of INVITE_BUTTONS)
+      document.getElementById(id)?.addEventListener('click', () => this.#show('invite-tab'));
+    watch(
+      () => [session.identity, session.hello],
+      () => this.#offer(),
+    );
   }
 
   /** @param {string} permission of the scope `cluster` */
   #allows = (permission) => {
     const { login } = this.#parts;
-    return login.subject !== '' && login.allowsOnCluster(permission) && (permission !== 'users' || session.hello?.hasAccounts === true);
+    return (
+      login.subject !== '' &&
+      login.allowsOnCluster(permission) &&
+      (permission !== 'users' || session.hello?.hasAccounts === true)
+    );
   };
 
   /** @param {string} first */
@@ -34,7 +49,8 @@ export class AdminControls {
     if (first === 'invite-tab' && !mail.isKnown) await mail.refresh(this.#parts.client);
     withAdminDialog(({ openAdminDialog }) => {
       const { allRoles, subject: ownUserId } = this.#parts.login;
-      if (!this.#area?.dialog.open) this.#area = openAdminDialog({ ...this.#parts, allRoles, ownUserId, allows: this.#allows }, first);
+      if (!this.#area?.dialog.open)
+        this.#area = openAdminDialog({ ...this.#parts, allRoles, ownUserId, allows: this.#allows }, first);
     });
   }
 

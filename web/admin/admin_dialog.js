@@ -27,12 +27,20 @@ import { t } from '../languages/translate.js';
  * @returns {HTMLElement[]}
  */
 function botTab(admin, show) {
-  const name = input('bot-name', { autocomplete: 'off', dir: 'auto', placeholder: t('Build server|example of a bot’s name') });
+  const name = input('bot-name', {
+    autocomplete: 'off',
+    dir: 'auto',
+    placeholder: t('Build server|example of a bot’s name'),
+  });
   const userId = newUsernameInput('bot-username', 'off');
   userId.placeholder = 'builds'; // not translated: a username
   const roles = newRoleChoice(admin.allRoles, 'bot');
   const action = async () => {
-    const { user } = await admin.client.call('CreateBot', { userId: userId.value, displayName: name.value.trim(), roles: roles.read() }, CALL_OPTIONS);
+    const { user } = await admin.client.call(
+      'CreateBot',
+      { userId: userId.value, displayName: name.value.trim(), roles: roles.read() },
+      CALL_OPTIONS,
+    );
     directory.learn([user]);
     showAccount(admin, user, show, () => {
       show(botTab(admin, show));
@@ -45,21 +53,54 @@ function botTab(admin, show) {
   };
   return [
     appsSection(admin, show, { onBack, onChoose: (bot) => showAccount(admin, bot, show, onBack) }),
-    section(t('Create a bot'), t('A bot is an account for a program. In place of a password it has tokens, which you create next. Your bots are listed under “People”.'),
-      form({ id: 'bot-form', submit: t('Create bot'), action }, field(t('Display name'), name), field(t('Username'), userId, USERNAME_RULE), roles.element)),
-    section(t('Your webhooks'), t('A webhook connects one channel to another program. Create one in that channel’s details, under “Settings”. Other people’s are listed with their accounts.'),
-      new HookList(admin.client, { creatorId: admin.ownUserId }).element),
+    section(
+      t('Create a bot'),
+      t(
+        'A bot is an account for a program. In place of a password it has tokens, which you create next. Your bots are listed under “People”.',
+      ),
+      form(
+        { id: 'bot-form', submit: t('Create bot'), action },
+        field(t('Display name'), name),
+        field(t('Username'), userId, USERNAME_RULE),
+        roles.element,
+      ),
+    ),
+    section(
+      t('Your webhooks'),
+      t(
+        'A webhook connects one channel to another program. Create one in that channel’s details, under “Settings”. Other people’s are listed with their accounts.',
+      ),
+      new HookList(admin.client, { creatorId: admin.ownUserId }).element,
+    ),
   ];
 }
 
 /** @param {Admin} admin */
 function rolesTab({ allRoles }) {
-  const rows = [...allRoles.keys()].map((role) => make('li', {},
-    make('div', { class: 'row-text' }, make('b', {}, role), roleNote(allRoles, role) || t('What it allows is shown once this server is upgraded.'))));
+  const rows = [...allRoles.keys()].map((role) =>
+    make(
+      'li',
+      {},
+      make(
+        'div',
+        { class: 'row-text' },
+        make('b', {}, role),
+        roleNote(allRoles, role) || t('What it allows is shown once this server is upgraded.'),
+      ),
+    ),
+  );
   return [
-    section(t('What each role allows'), t('A person can do whatever one of their roles allows, and use any private channel that they were added to. Give roles under “People”.'),
-      make('div', { class: 'token-list' }, make('ul', { class: 'rows', id: 'role-list' }, ...rows))),
-    section(t('Need another role?'), t('Whoever runs your servers can add or change roles, in the setting auth.roles.')),
+    section(
+      t('What each role allows'),
+      t(
+        'A person can do whatever one of their roles allows, and use any private channel that they were added to. Give roles under “People”.',
+      ),
+      make('div', { class: 'token-list' }, make('ul', { class: 'rows', id: 'role-list' }, ...rows)),
+    ),
+    section(
+      t('Need another role?'),
+      t('Whoever runs your servers can add or change roles, in the setting auth.roles.'),
+    ),
   ];
 }
 
@@ -84,7 +125,15 @@ const SECTIONS = [
  */
 export function openAdminDialog(admin, first) {
   /** @type {import('../lib/tabbed_dialog.js').Tab[]} */
-  const tabs = SECTIONS.map(({ label, needs, isOn = () => true, render }) =>
-    ({ label, isOffered: () => admin.allows(needs) && isOn(), render: (show) => render(admin, show) }));
-  return openTabbedDialog({ id: 'admin-dialog', title: t('Administration'), tabs, first: SECTIONS.findIndex(({ id }) => id === first) });
+  const tabs = SECTIONS.map(({ label, needs, isOn = () => true, render }) => ({
+    label,
+    isOffered: () => admin.allows(needs) && isOn(),
+    render: (show) => render(admin, show),
+  }));
+  return openTabbedDialog({
+    id: 'admin-dialog',
+    title: t('Administration'),
+    tabs,
+    first: SECTIONS.findIndex(({ id }) => id === first),
+  });
 }

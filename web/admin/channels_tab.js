@@ -40,8 +40,11 @@ const STATES = {
 const labelOfChannel = (channel) => labelOf({ name: nameOfChannel(channel), isPrivate: channel.isPrivate });
 
 /** @param {Channel} channel */
-const factsOf = ({ joinedCount = 0, storedBytes, formerId }) =>
-  [tn('{count} member', '{count} members', joinedCount), byteCount(Number(storedBytes)), ...formerId ? [t('formerly {channel}', { channel: `#${withoutControls(formerId)}` })] : []];
+const factsOf = ({ joinedCount = 0, storedBytes, formerId }) => [
+  tn('{count} member', '{count} members', joinedCount),
+  byteCount(Number(storedBytes)),
+  ...(formerId ? [t('formerly {channel}', { channel: `#${withoutControls(formerId)}` })] : []),
+];
 
 /**
  * A section with its one button at the side.
@@ -67,14 +70,30 @@ function managingSections({ client, login }, channel, { redraw, finish }) {
   const control = (id, submit, action, look = '') => form({ id, submit, action, look });
   /** @type {(changed: Channel, focusId: string) => Promise<void>} A command's result has no permissions. */
   const reload = async (changed, focusId) =>
-    redraw(await findChannel(client, channelId).catch(() => undefined) ?? { ...changed, permissions: channel.permissions }, focusId);
-  const setDefault = async () => reload((await client.call('SetChannelDefault', { channelId, isDefault: !isDefault }, CALL_OPTIONS)).channel, 'admin-default');
-  const archive = async () => reload((await client.call('ArchiveChannel', { channelId, isArchived: !isArchived }, CALL_OPTIONS)).channel, 'admin-archive');
+    redraw(
+      (await findChannel(client, channelId).catch(() => undefined)) ?? { ...changed, permissions: channel.permissions },
+      focusId,
+    );
+  const setDefault = async () =>
+    reload(
+      (await client.call('SetChannelDefault', { channelId, isDefault: !isDefault }, CALL_OPTIONS)).channel,
+      'admin-default',
+    );
+  const archive = async () =>
+    reload(
+      (await client.call('ArchiveChannel', { channelId, isArchived: !isArchived }, CALL_OPTIONS)).channel,
+      'admin-archive',
+    );
   const restrict = async () => openPolicy({ client, channel, onDone: (changed) => reload(changed, 'admin-policy') });
-  const makePrivate = () => openMakePrivate({ client, channel, onDone: () => finish(t('{channel} is now private.', { channel: label })) });
+  const makePrivate = () =>
+    openMakePrivate({ client, channel, onDone: () => finish(t('{channel} is now private.', { channel: label })) });
   const undoTrash = async () => {
     await restoreChannel(client, channelId);
-    await finish(isDefault ? t('{channel} is back. It is no longer a default channel.', { channel: label }) : t('{channel} is back.', { channel: label }));
+    await finish(
+      isDefault
+        ? t('{channel} is back. It is no longer a default channel.', { channel: label })
+        : t('{channel} is back.', { channel: label }),
+    );
   };
   const trash = async () => {
     const outcome = await trashChannel(client, { channelId, label });
@@ -83,15 +102,41 @@ function managingSections({ client, login }, channel, { redraw, finish }) {
   };
   const maySetDefault = !isPrivate && login.manages(channel) && (isDefault || !isArchived);
   const sections = [
-    permits(channel, 'set_policy') && setting(t('Posting'), policyText(channel) || t('Everybody in it can post.'), control('admin-policy', t('Choose who can post…'), restrict)),
-    maySetDefault && setting(t('Default channel'), isDefault ? t('New accounts join it, except guests.') : t('New accounts join the default channels. This is not one.'),
-      control('admin-default', isDefault ? t('Remove from the defaults') : t('Make it a default'), setDefault)),
-    permits(channel, 'make_private') ? setting(t('Privacy'), t('It is public. Making it private cannot be undone.'), control('admin-private', t('Make private…'), makePrivate))
+    permits(channel, 'set_policy') &&
+      setting(
+        t('Posting'),
+        policyText(channel) || t('Everybody in it can post.'),
+        control('admin-policy', t('Choose who can post…'), restrict),
+      ),
+    maySetDefault &&
+      setting(
+        t('Default channel'),
+        isDefault
+          ? t('New accounts join it, except guests.')
+          : t('New accounts join the default channels. This is not one.'),
+        control('admin-default', isDefault ? t('Remove from the defaults') : t('Make it a default'), setDefault),
+      ),
+    permits(channel, 'make_private')
+      ? setting(
+          t('Privacy'),
+          t('It is public. Making it private cannot be undone.'),
+          control('admin-private', t('Make private…'), makePrivate),
+        )
       : maySetDefault && isDefault && setting(t('Privacy'), t('A default channel cannot be made private.'), null),
-    permits(channel, 'archive') && setting(t('Archive|verb'),
-      isArchived ? t('It is archived: people can read and search it, but not write.') : t('An archived channel can be read and searched, but nobody can write in it.'),
-      control('admin-archive', isArchived ? t('Unarchive') : t('Archive|verb'), archive)),
-    permits(channel, 'trash') && setting(t('Delete'), t('It moves to the trash, from where it can be restored for a while.'), control('admin-trash', t('Delete…'), trash, 'is-warning')),
+    permits(channel, 'archive') &&
+      setting(
+        t('Archive|verb'),
+        isArchived
+          ? t('It is archived: people can read and search it, but not write.')
+          : t('An archived channel can be read and searched, but nobody can write in it.'),
+        control('admin-archive', isArchived ? t('Unarchive') : t('Archive|verb'), archive),
+      ),
+    permits(channel, 'trash') &&
+      setting(
+        t('Delete'),
+        t('It moves to the trash, from where it can be restored for a while.'),
+        control('admin-trash', t('Delete…'), trash, 'is-warning'),
+      ),
   ].flatMap((element) => element || []);
   return sections.length > 0 ? sections : [section(t('Settings'), t('Your roles do not let you manage this channel.'))];
 }
@@ -103,7 +148,12 @@ function managingSections({ client, login }, channel, { redraw, finish }) {
 export function channelsTab(admin, show) {
   const outcome = new Outcome();
   const choice = filterChoice('channel-filter', {
-    All: t('All|channels'), Default: t('Default|channels'), Private: t('Private|channels'), Restricted: t('Restricted|channels'), Guests: t('Guests'), Archived: t('Archived|channels'),
+    All: t('All|channels'),
+    Default: t('Default|channels'),
+    Private: t('Private|channels'),
+    Restricted: t('Restricted|channels'),
+    Guests: t('Guests'),
+    Archived: t('Archived|channels'),
   });
   /** @type {View['finish']} */
   const finish = async (text, undo) => {
@@ -114,30 +164,43 @@ export function channelsTab(admin, show) {
   /** @type {View['redraw']} */
   const showChannel = (channel, focusId) => {
     const { channelId, topic } = channel;
-    const head = backHead(() => {
-      show([overview]);
-      list.focus(channelId, channel);
-    }, signOf(channel, ''), make('bdi', {}, nameOfChannel(channel)), [...factsOf(channel), withoutControls(plainText(topic))].filter(Boolean).join(' · '));
+    const head = backHead(
+      () => {
+        show([overview]);
+        list.focus(channelId, channel);
+      },
+      signOf(channel, ''),
+      make('bdi', {}, nameOfChannel(channel)),
+      [...factsOf(channel), withoutControls(plainText(topic))].filter(Boolean).join(' · '),
+    );
     const open = button(t('Open|verb'), () => {
       open.closest('dialog')?.close();
       admin.goTo(channelId);
     });
     if (permits(channel, 'read')) head.element.append(open);
     show([head.element, ...managingSections(admin, channel, { redraw: showChannel, finish })]);
-    (/** @type {HTMLElement | null} */ (document.getElementById(focusId)?.querySelector('button')) ?? head).focus();
+    /** @type {HTMLElement | null} */ (document.getElementById(focusId)?.querySelector('button') ?? head).focus();
   };
   /** @param {Channel} channel */
   const rowOf = (channel) => {
-    const tags = Object.values(STATES).filter(({ holds }) => holds(channel)).map(({ tag }) => make('span', { class: 'tag' }, tag));
+    const tags = Object.values(STATES)
+      .filter(({ holds }) => holds(channel))
+      .map(({ tag }) => make('span', { class: 'tag' }, tag));
     const row = button('', () => showChannel(channel, ''), 'row-button');
     row.append(...channelRowContent(channel, ...factsOf(channel)), make('span', { class: 'tags' }, ...tags));
     return make('li', { 'data-key': channel.channelId }, row);
   };
   const list = new PagedList({
     id: 'admin-channels',
-    load: (cursor, text) => channelPage(admin.client, cursor, text, (channel) => Boolean(STATES[choice.read()]?.holds(channel) ?? choice.read() === 'All')),
+    load: (cursor, text) =>
+      channelPage(admin.client, cursor, text, (channel) =>
+        Boolean(STATES[choice.read()]?.holds(channel) ?? choice.read() === 'All'),
+      ),
     rowOf,
-    countText: (count, isPartial) => (isPartial ? tn('The first {count} channel', 'The first {count} channels', count) : tn('{count} channel', '{count} channels', count)),
+    countText: (count, isPartial) =>
+      isPartial
+        ? tn('The first {count} channel', 'The first {count} channels', count)
+        : tn('{count} channel', '{count} channels', count),
     emptyText: () => t('No channel found.'),
     search: { label: t('Search channels'), placeholder: t('Search by name or topic') },
     filter: choice.element,
@@ -148,6 +211,9 @@ export function channelsTab(admin, show) {
 
 /** @param {Admin} admin */
 export const trashTab = (admin) => [
-  section(t('Trash'), t('Nobody sees these channels. Restoring one brings back its messages, files, members and webhooks.'),
-    trashList({ client: admin.client, mayDelete: (channel) => admin.login.manages(channel) })),
+  section(
+    t('Trash'),
+    t('Nobody sees these channels. Restoring one brings back its messages, files, members and webhooks.'),
+    trashList({ client: admin.client, mayDelete: (channel) => admin.login.manages(channel) }),
+  ),
 ];

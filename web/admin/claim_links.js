@@ -13,7 +13,9 @@ import { sentences, t, tn } from '../languages/translate.js';
 /** @typedef {import('../raftogram.js').User & {link: string}} Row */
 
 const CALLS_AT_ONCE = 10;
-const TOO_MANY = t('An admin can have 1,000 open invites. Go on when these are used or have expired, or let another admin go on.');
+const TOO_MANY = t(
+  'An admin can have 1,000 open invites. Go on when these are used or have expired, or let another admin go on.',
+);
 
 /**
  * Yields the links in the order of the ids, without a gap, so that another run can begin after the last.
@@ -28,10 +30,15 @@ async function* createLinks(client, { text, after, ttlMs }) {
     const users = items.filter(({ isDisabled }) => !isDisabled);
     while (users.length > 0) {
       const batch = users.splice(0, CALLS_AT_ONCE);
-      const results = await Promise.allSettled(batch.map(({ userId }) => client.call('CreateInvite', { userId, ttlMs }, CALL_OPTIONS)));
+      const results = await Promise.allSettled(
+        batch.map(({ userId }) => client.call('CreateInvite', { userId, ttlMs }, CALL_OPTIONS)),
+      );
       for (const [i, result] of results.entries()) {
         if (result.status === 'rejected') throw result.reason;
-        yield { ...batch[i], link: inviteLink({ code: result.value.code, userId: batch[i].userId }, client.hello?.publicUrl) };
+        yield {
+          ...batch[i],
+          link: inviteLink({ code: result.value.code, userId: batch[i].userId }, client.hello?.publicUrl),
+        };
       }
     }
     cursor = next;
@@ -40,7 +47,11 @@ async function* createLinks(client, { text, after, ttlMs }) {
 
 /** @param {Row[]} rows */
 function tableToCopy(rows) {
-  const table = make('textarea', { id: 'claim-table', readonly: '', rows: '6', wrap: 'off', dir: 'ltr', spellcheck: 'false' }, linkTable(rows));
+  const table = make(
+    'textarea',
+    { id: 'claim-table', readonly: '', rows: '6', wrap: 'off', dir: 'ltr', spellcheck: 'false' },
+    linkTable(rows),
+  );
   table.addEventListener('focus', () => table.select());
   const copy = button(t('Copy the table'), async () => {
     try {
@@ -50,7 +61,16 @@ function tableToCopy(rows) {
       table.focus(); // the user copies the selection
     }
   });
-  return make('div', { class: 'secret' }, field(tn('{count} link', '{count} links', rows.length), table, t('Paste them into a spreadsheet now. They are not shown again.')), copy);
+  return make(
+    'div',
+    { class: 'secret' },
+    field(
+      tn('{count} link', '{count} links', rows.length),
+      table,
+      t('Paste them into a spreadsheet now. They are not shown again.'),
+    ),
+    copy,
+  );
 }
 
 /**
@@ -58,7 +78,10 @@ function tableToCopy(rows) {
  * @param {string} text what the list was searched for
  */
 export function openClaimLinks(client, text) {
-  const lifetime = select('claim-lifetime', [14, 7, 30].map((days) => [tn('{count} day', '{count} days', days), days * DAY_MS]));
+  const lifetime = select(
+    'claim-lifetime',
+    [14, 7, 30].map((days) => [tn('{count} day', '{count} days', days), days * DAY_MS]),
+  );
   const after = input('claim-after', { autocomplete: 'off', autocapitalize: 'none', dir: 'ltr' });
   const progress = make('p', { class: 'part-note' });
   const action = async () => {
@@ -66,24 +89,55 @@ export function openClaimLinks(client, text) {
     const rows = [];
     let problem = '';
     try {
-      for await (const row of createLinks(client, { text, after: after.value.trim().replace(/^@/, ''), ttlMs: lifetime.value })) {
+      for await (const row of createLinks(client, {
+        text,
+        after: after.value.trim().replace(/^@/, ''),
+        ttlMs: lifetime.value,
+      })) {
         if (!dialog.open) return;
-        setText(progress, tn('{count} link so far. Keep this dialog open.', '{count} links so far. Keep this dialog open.', rows.push(row)));
+        setText(
+          progress,
+          tn(
+            '{count} link so far. Keep this dialog open.',
+            '{count} links so far. Keep this dialog open.',
+            rows.push(row),
+          ),
+        );
       }
     } catch (/** @type {any} */ error) {
       problem = error.reason === 'TOO_MANY_TOKENS' ? TOO_MANY : describe(error);
     }
     setText(progress, '');
     if (rows.length === 0) throw new Error(problem || t('Nobody in this list is waiting for a link.'));
-    asking.replaceWith(tableToCopy(rows),
-      problem ? make('p', { class: 'part-news', role: 'alert' }, sentences(t('These are not all: the next run should begin after {username}.', { username: rows.at(-1)?.userId }), problem)) : '');
+    asking.replaceWith(
+      tableToCopy(rows),
+      problem
+        ? make(
+            'p',
+            { class: 'part-news', role: 'alert' },
+            sentences(
+              t('These are not all: the next run should begin after {username}.', { username: rows.at(-1)?.userId }),
+              problem,
+            ),
+          )
+        : '',
+    );
     /** @type {HTMLElement | null} */ (dialog.querySelector('.secret button'))?.focus();
   };
-  const asking = form({ id: 'claim-form', submit: t('Create links'), action },
-    field(t('Expire after'), lifetime), field(t('Begin after the username'), after, t('optional, to continue an earlier run')), progress);
+  const asking = form(
+    { id: 'claim-form', submit: t('Create links'), action },
+    field(t('Expire after'), lifetime),
+    field(t('Begin after the username'), after, t('optional, to continue an earlier run')),
+    progress,
+  );
   const note = text
-    ? t('One link for each unclaimed account that matches “{text}”, unless it is disabled. Whoever opens a link gets that account and its private conversations, so send each person only their own.', { text })
-    : t('One link for each unclaimed account, unless it is disabled. Whoever opens a link gets that account and its private conversations, so send each person only their own.');
+    ? t(
+        'One link for each unclaimed account that matches “{text}”, unless it is disabled. Whoever opens a link gets that account and its private conversations, so send each person only their own.',
+        { text },
+      )
+    : t(
+        'One link for each unclaimed account, unless it is disabled. Whoever opens a link gets that account and its private conversations, so send each person only their own.',
+      );
   const dialog = openDialog('claim-dialog', t('Create claim links'), make('p', { class: 'part-note' }, note), asking);
   lifetime.focus();
 }

@@ -44,8 +44,12 @@ export class Handovers {
   #channels = listPart('leaver-channels');
   #tokens = listPart('leaver-tokens');
   #secrets = make('div'); // they outlast the rows
-  tokenSection = section(t('Bots’ tokens that they created'), t('These keep working, and the person may have a copy. Give the program a new token, then revoke the old one.'),
-    this.#tokens.element, this.#secrets);
+  tokenSection = section(
+    t('Bots’ tokens that they created'),
+    t('These keep working, and the person may have a copy. Give the program a new token, then revoke the old one.'),
+    this.#tokens.element,
+    this.#secrets,
+  );
 
   /** @type {HTMLElement[]} */
   sections = [section(t('Private channels that they own'), '', this.#channels.element), this.tokenSection];
@@ -62,14 +66,24 @@ export class Handovers {
 
   async #load() {
     try {
-      const { channels, hiddenChannelCount, botTokens, hasMore } = await whenConnected(this.#channels.status, () => this.#client.call('ListHandovers', { userId: this.#userId }, CALL_OPTIONS));
-      const hidden = hiddenChannelCount > 0 ? tn('{count} channel needs an admin with the permission to manage conversations.', '{count} channels need an admin with the permission to manage conversations.', hiddenChannelCount) : '';
+      const { channels, hiddenChannelCount, botTokens, hasMore } = await whenConnected(this.#channels.status, () =>
+        this.#client.call('ListHandovers', { userId: this.#userId }, CALL_OPTIONS),
+      );
+      const hidden =
+        hiddenChannelCount > 0
+          ? tn(
+              '{count} channel needs an admin with the permission to manage conversations.',
+              '{count} channels need an admin with the permission to manage conversations.',
+              hiddenChannelCount,
+            )
+          : '';
       this.#channels.list.replaceChildren(...channels.map((channel) => this.#channelRow(channel)));
       setText(this.#channels.status, hidden || (channels.length === 0 ? t('No channels.') : hasMore ? MORE : ''));
       this.#tokens.list.replaceChildren(...botTokens.map((token) => this.#tokenRow(token)));
       setText(this.#tokens.status, botTokens.length === 0 ? t('No tokens.') : hasMore ? MORE : '');
     } catch (error) {
-      for (const { status } of [this.#channels, this.#tokens]) setText(status, sentences(t('The list could not be loaded.'), describe(error)));
+      for (const { status } of [this.#channels, this.#tokens])
+        setText(status, sentences(t('The list could not be loaded.'), describe(error)));
     }
   }
 
@@ -91,10 +105,19 @@ export class Handovers {
   /** @param {OwnedChannel} channel */
   #channelRow(channel) {
     const name = withoutControls(channel.name) || t('Unnamed channel');
-    return make('li', {},
-      make('div', { class: 'row-text' }, make('bdi', {}, name), make('small', {}, tn('{count} member', '{count} members', channel.memberCount))),
-      channel.successorId ? rowButton(t('Hand over'), name, () => this.#attempt(this.#channels, () => this.#handOver(channel, name)))
-        : make('span', { class: 'tag' }, t('No other enabled member')));
+    return make(
+      'li',
+      {},
+      make(
+        'div',
+        { class: 'row-text' },
+        make('bdi', {}, name),
+        make('small', {}, tn('{count} member', '{count} members', channel.memberCount)),
+      ),
+      channel.successorId
+        ? rowButton(t('Hand over'), name, () => this.#attempt(this.#channels, () => this.#handOver(channel, name)))
+        : make('span', { class: 'tag' }, t('No other enabled member')),
+    );
   }
 
   /**
@@ -102,18 +125,32 @@ export class Handovers {
    * @param {string} name
    */
   async #handOver({ channelId, successorId }, name) {
-    const { members } = await held('SetChannelOwner', () => this.#client.call('ListChannelMembers', { channelId, limit: MEMBERS_MAX }, CALL_OPTIONS));
-    const userIds = [...new Set([successorId, ...members.map(({ userId }) => userId)])].filter((userId) => userId !== this.#userId).slice(0, MEMBERS_MAX);
+    const { members } = await held('SetChannelOwner', () =>
+      this.#client.call('ListChannelMembers', { channelId, limit: MEMBERS_MAX }, CALL_OPTIONS),
+    );
+    const userIds = [...new Set([successorId, ...members.map(({ userId }) => userId)])]
+      .filter((userId) => userId !== this.#userId)
+      .slice(0, MEMBERS_MAX);
     directory.learn((await this.#client.call('GetUsers', { userIds }, CALL_OPTIONS)).users);
-    const owner = make('select', { id: 'handover-owner' },
-      ...userIds.filter((userId) => !directory.account(userId)?.isDisabled).map((userId) => make('option', { value: userId }, nameText(userId))));
-    await askAndDo({
-      id: 'handover',
-      title: t('Hand over {channel}', { channel: name }),
-      text: t('The owner can remove members and messages, and delete the channel. The former owner’s webhooks pause until the new one adopts them. The member who has been there longest is listed first.'),
-      submit: t('Make owner'),
-      action: () => this.#client.call('SetChannelOwner', { channelId, userId: owner.value }, CALL_OPTIONS),
-    }, field(t('New owner'), owner));
+    const owner = make(
+      'select',
+      { id: 'handover-owner' },
+      ...userIds
+        .filter((userId) => !directory.account(userId)?.isDisabled)
+        .map((userId) => make('option', { value: userId }, nameText(userId))),
+    );
+    await askAndDo(
+      {
+        id: 'handover',
+        title: t('Hand over {channel}', { channel: name }),
+        text: t(
+          'The owner can remove members and messages, and delete the channel. The former owner’s webhooks pause until the new one adopts them. The member who has been there longest is listed first.',
+        ),
+        submit: t('Make owner'),
+        action: () => this.#client.call('SetChannelOwner', { channelId, userId: owner.value }, CALL_OPTIONS),
+      },
+      field(t('New owner'), owner),
+    );
   }
 
   /** @param {BotToken} botToken */
@@ -122,11 +159,23 @@ export class Handovers {
     const name = withoutControls(token.name) || t('Unnamed token');
     const what = t('{token} of {bot}', { token: name, bot: botId });
     const time = timeText(token.createdUnixMs);
-    return make('li', {},
-      make('div', { class: 'row-text' }, make('bdi', {}, name), nameElement(botId),
-        make('small', {}, isCreatorKnown ? t('Created {time}', { time }) : t('Created {time}, perhaps by somebody else', { time }))),
+    return make(
+      'li',
+      {},
+      make(
+        'div',
+        { class: 'row-text' },
+        make('bdi', {}, name),
+        nameElement(botId),
+        make(
+          'small',
+          {},
+          isCreatorKnown ? t('Created {time}', { time }) : t('Created {time}, perhaps by somebody else', { time }),
+        ),
+      ),
       rowButton(t('New token'), what, () => this.#renew(botToken)),
-      rowButton(t('Revoke'), what, () => this.#attempt(this.#tokens, () => this.#revoke(botToken, what)), 'is-warning'));
+      rowButton(t('Revoke'), what, () => this.#attempt(this.#tokens, () => this.#revoke(botToken, what)), 'is-warning'),
+    );
   }
 
   /**
@@ -137,7 +186,12 @@ export class Handovers {
     const ttlMs = Math.max(0, Number(expiresUnixMs) - Number(createdUnixMs));
     try {
       const { token, tokenId } = await this.#client.call('CreateToken', { userId: botId, name, ttlMs }, CALL_OPTIONS);
-      const shown = secret(`new-token-${tokenId}`, t('New token for {token} of {bot}', { token: withoutControls(name) || t('Unnamed token'), bot: botId }), token, t('Copy it now. It is not shown again.'));
+      const shown = secret(
+        `new-token-${tokenId}`,
+        t('New token for {token} of {bot}', { token: withoutControls(name) || t('Unnamed token'), bot: botId }),
+        token,
+        t('Copy it now. It is not shown again.'),
+      );
       this.#secrets.append(shown);
       shown.querySelector('input')?.focus();
     } catch (error) {
@@ -150,7 +204,17 @@ export class Handovers {
    * @param {string} what
    */
   async #revoke({ token: { tokenId } }, what) {
-    if (!await confirmed({ title: t('Revoke this token?'), quote: what, text: t('Programs that use it stop working at once.'), action: t('Revoke') })) return;
-    await this.#client.call('RevokeToken', { tokenId }, CALL_OPTIONS).catch((error) => { if (error.reason !== 'TOKEN_NOT_FOUND') throw error; });
+    if (
+      !(await confirmed({
+        title: t('Revoke this token?'),
+        quote: what,
+        text: t('Programs that use it stop working at once.'),
+        action: t('Revoke'),
+      }))
+    )
+      return;
+    await this.#client.call('RevokeToken', { tokenId }, CALL_OPTIONS).catch((error) => {
+      if (error.reason !== 'TOKEN_NOT_FOUND') throw error;
+    });
   }
 }

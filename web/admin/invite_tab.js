@@ -23,7 +23,8 @@ import { t, tn } from '../languages/translate.js';
  */
 async function requireGuests(client) {
   const { user } = await held('CreateInvite', () => client.call('WhoAmI', {}, CALL_OPTIONS));
-  if (user.isGuest === undefined) throw new Error(t('Guests and invites with channels work once the server is upgraded.'));
+  if (user.isGuest === undefined)
+    throw new Error(t('Guests and invites with channels work once the server is upgraded.'));
 }
 
 /**
@@ -33,8 +34,27 @@ async function requireGuests(client) {
  */
 function kindOf(id, label, note) {
   /** @type {HTMLInputElement} */
-  const radio = make('input', { id, type: 'radio', name: 'invite-kind', 'aria-labelledby': `${id}-label`, 'aria-describedby': `${id}-note` });
-  return { radio, element: make('label', {}, radio, make('span', { class: 'row-text' }, make('b', { id: `${id}-label` }, label), make('small', { id: `${id}-note` }, note))) };
+  const radio = make('input', {
+    id,
+    type: 'radio',
+    name: 'invite-kind',
+    'aria-labelledby': `${id}-label`,
+    'aria-describedby': `${id}-note`,
+  });
+  return {
+    radio,
+    element: make(
+      'label',
+      {},
+      radio,
+      make(
+        'span',
+        { class: 'row-text' },
+        make('b', { id: `${id}-label` }, label),
+        make('small', { id: `${id}-note` }, note),
+      ),
+    ),
+  };
 }
 
 /** @param {Admin} admin */
@@ -42,13 +62,28 @@ export function inviteTab(admin) {
   const { client, allRoles, ownUserId } = admin;
   const list = new TokenList(client, 'INVITE');
   const roles = newRoleChoice(allRoles, 'member');
-  const uses = select('invite-uses', [1, 5, 25, 100].map((count) => [tn('{count} person', '{count} people', count), count]));
-  const lifetime = select('invite-lifetime', [7, 1, 30].map((days) => [tn('{count} day', '{count} days', days), days * DAY_MS]));
+  const uses = select(
+    'invite-uses',
+    [1, 5, 25, 100].map((count) => [tn('{count} person', '{count} people', count), count]),
+  );
+  const lifetime = select(
+    'invite-lifetime',
+    [7, 1, 30].map((days) => [tn('{count} day', '{count} days', days), days * DAY_MS]),
+  );
   const colleagues = kindOf('invite-colleagues', t('Colleagues'), t('What their roles allow'));
   const guests = kindOf('invite-guests', t('Guests'), t('Only the channels that you choose'));
-  const kinds = make('fieldset', { class: 'choices' }, make('legend', {}, t('Who')), make('div', { class: 'field-pair' }, colleagues.element, guests.element));
+  const kinds = make(
+    'fieldset',
+    { class: 'choices' },
+    make('legend', {}, t('Who')),
+    make('div', { class: 'field-pair' }, colleagues.element, guests.element),
+  );
   const end = endDateField('invite-last-day');
-  const picker = new ChannelPicker({ client, max: CHANNELS_AT_ONCE_MAX, isOffered: ({ channelId, isPrivate }) => !isPrivate || admin.isMemberOf(channelId) });
+  const picker = new ChannelPicker({
+    client,
+    max: CHANNELS_AT_ONCE_MAX,
+    isOffered: ({ channelId, isPrivate }) => !isPrivate || admin.isMemberOf(channelId),
+  });
   const summary = make('summary');
   const channels = make('details', { id: 'invite-channels', class: 'disclosure' }, summary, picker.element);
   const followKind = () => {
@@ -68,34 +103,62 @@ export function inviteTab(admin) {
     const isGuest = guests.radio.checked;
     const { channelIds } = picker;
     if (isGuest && channelIds.length === 0) throw new Error(t('Choose a channel. A guest without one sees nothing.'));
-    if (!isGuest && roles.read().length === 0) throw new Error(t('Choose a role. An account without one can do nothing.'));
+    if (!isGuest && roles.read().length === 0)
+      throw new Error(t('Choose a role. An account without one can do nothing.'));
     if (channelIds.length > 0) await requireGuests(client);
     const kind = isGuest ? { isGuest, guestUntilUnixMs: end.read() } : { roles: roles.read() };
-    const settings = { ...kind, ...channelIds.length > 0 && { channelIds }, ttlMs: lifetime.value };
+    const settings = { ...kind, ...(channelIds.length > 0 && { channelIds }), ttlMs: lifetime.value };
     if (addresses?.isUsed) return addresses.send(settings).finally(() => list.load());
-    const { code, expiresUnixMs } = await client.call('CreateInvite', { ...settings, maxUses: Number(uses.value) }, CALL_OPTIONS);
+    const { code, expiresUnixMs } = await client.call(
+      'CreateInvite',
+      { ...settings, maxUses: Number(uses.value) },
+      CALL_OPTIONS,
+    );
     list.load();
-    return secret('invite-link', isGuest ? t('Invite link for guests') : t('Invite link'), inviteLink({ code, userId: '' }, client.hello?.publicUrl),
-      t('Copy it now. It works until {time}.', { time: timeText(expiresUnixMs) }));
+    return secret(
+      'invite-link',
+      isGuest ? t('Invite link for guests') : t('Invite link'),
+      inviteLink({ code, userId: '' }, client.hello?.publicUrl),
+      t('Copy it now. It works until {time}.', { time: timeText(expiresUnixMs) }),
+    );
   };
   const usesField = field(t('Valid for|a number of people'), uses);
   const followAddresses = () => {
     usesField.hidden = addresses?.isUsed === true;
-    setText(asking.querySelector('[type=submit]'), !addresses?.isUsed ? t('Create invite link')
-      : addresses.count > 0 ? tn('Send {count} invite', 'Send {count} invites', addresses.count) : t('Send invites'));
+    setText(
+      asking.querySelector('[type=submit]'),
+      !addresses?.isUsed
+        ? t('Create invite link')
+        : addresses.count > 0
+          ? tn('Send {count} invite', 'Send {count} invites', addresses.count)
+          : t('Send invites'),
+    );
   };
   /** @type {InviteAddresses | null} */
   const addresses = mail.isOn ? new InviteAddresses(client, followAddresses) : null;
   kinds.addEventListener('change', () => addresses?.setKind(guests.radio.checked));
   /** @type {HTMLFormElement} */
-  const asking = form({ id: 'new-invite-form', submit: t('Create invite link'), action }, addresses?.element ?? null, kinds,
-    make('div', { class: 'field-pair' }, usesField, addresses?.languageField, field(t('Expires after'), lifetime)), roles.element, end.element, channels);
+  const asking = form(
+    { id: 'new-invite-form', submit: t('Create invite link'), action },
+    addresses?.element ?? null,
+    kinds,
+    make('div', { class: 'field-pair' }, usesField, addresses?.languageField, field(t('Expires after'), lifetime)),
+    roles.element,
+    end.element,
+    channels,
+  );
   if (addresses?.restore()) {
     guests.radio.checked = true;
     kinds.dispatchEvent(new Event('change'));
   }
   return [
-    section(t('Invite people'), addresses ? t('Whoever opens an invite can create an account.') : t('Whoever opens the link can create an account, so send it privately.'), asking),
+    section(
+      t('Invite people'),
+      addresses
+        ? t('Whoever opens an invite can create an account.')
+        : t('Whoever opens the link can create an account, so send it privately.'),
+      asking,
+    ),
     section(t('Your open invites'), '', list.element),
   ];
 }

@@ -18,7 +18,9 @@ import { commaList, sentences, t, tn } from '../languages/translate.js';
 
 const ERASING_POLL_MS = 2000;
 const BOTS_NAMED_MAX = 10;
-const ERASED = t('This account is erased. Its data leaves the servers’ disks at their next clean-up (compaction), and stays in earlier backups.');
+const ERASED = t(
+  'This account is erased. Its data leaves the servers’ disks at their next clean-up (compaction), and stays in earlier backups.',
+);
 
 /**
  * @param {Admin} admin
@@ -29,18 +31,50 @@ const ERASED = t('This account is erased. Its data leaves the servers’ disks a
 function accessSection({ client, ownUserId }, user, redraw, news) {
   const { userId, isDisabled } = user;
   const action = async () => {
-    const text = userId === ownUserId ? t('You are logged out at once, and only another admin can enable you again.')
-      : t('The account is locked out at once, and its webhooks pause until somebody adopts them. Its messages stay, and you can enable it again.');
-    if (!isDisabled && !await confirmed({ title: t('Disable {name}?', { name: nameText(userId) }), text, action: t('Disable') })) return;
-    const { pausedHooks = [], hasMore } = await client.call('SetDisabled', { userId, isDisabled: !isDisabled }, CALL_OPTIONS);
-    directory.learn([{ ...directory.account(userId) ?? user, isDisabled: !isDisabled }]);
-    redraw(pausedHooks.length === 0 ? '' : hasMore
-      ? tn('More than {count} webhook has paused. Adopt what the team still needs.', 'More than {count} webhooks have paused. Adopt what the team still needs.', pausedHooks.length)
-      : tn('{count} webhook has paused. Adopt what the team still needs.', '{count} webhooks have paused. Adopt what the team still needs.', pausedHooks.length));
+    const text =
+      userId === ownUserId
+        ? t('You are logged out at once, and only another admin can enable you again.')
+        : t(
+            'The account is locked out at once, and its webhooks pause until somebody adopts them. Its messages stay, and you can enable it again.',
+          );
+    if (
+      !isDisabled &&
+      !(await confirmed({ title: t('Disable {name}?', { name: nameText(userId) }), text, action: t('Disable') }))
+    )
+      return;
+    const { pausedHooks = [], hasMore } = await client.call(
+      'SetDisabled',
+      { userId, isDisabled: !isDisabled },
+      CALL_OPTIONS,
+    );
+    directory.learn([{ ...(directory.account(userId) ?? user), isDisabled: !isDisabled }]);
+    redraw(
+      pausedHooks.length === 0
+        ? ''
+        : hasMore
+          ? tn(
+              'More than {count} webhook has paused. Adopt what the team still needs.',
+              'More than {count} webhooks have paused. Adopt what the team still needs.',
+              pausedHooks.length,
+            )
+          : tn(
+              '{count} webhook has paused. Adopt what the team still needs.',
+              '{count} webhooks have paused. Adopt what the team still needs.',
+              pausedHooks.length,
+            ),
+    );
   };
-  return section(t('Access|noun'), isDisabled ? t('This account is disabled.') : t('A disabled account can neither log in nor use its tokens.'),
+  return section(
+    t('Access|noun'),
+    isDisabled ? t('This account is disabled.') : t('A disabled account can neither log in nor use its tokens.'),
     news ? make('p', { class: 'part-news', role: 'alert' }, news) : null,
-    form({ id: 'access-form', submit: isDisabled ? t('Enable account') : t('Disable account'), action, look: isDisabled ? '' : 'is-warning' }));
+    form({
+      id: 'access-form',
+      submit: isDisabled ? t('Enable account') : t('Disable account'),
+      action,
+      look: isDisabled ? '' : 'is-warning',
+    }),
+  );
 }
 
 /**
@@ -50,21 +84,52 @@ function accessSection({ client, ownUserId }, user, redraw, news) {
  */
 async function leftoversOf(client, userId) {
   try {
-    const [{ hooks }, { botTokens, hasMore }] = await held('EraseUser', () => Promise.all([
-      client.call('ListHooks', { creatorId: userId, limit: HOOKS_MAX }, CALL_OPTIONS), client.call('ListHandovers', { userId }, CALL_OPTIONS)]));
+    const [{ hooks }, { botTokens, hasMore }] = await held('EraseUser', () =>
+      Promise.all([
+        client.call('ListHooks', { creatorId: userId, limit: HOOKS_MAX }, CALL_OPTIONS),
+        client.call('ListHandovers', { userId }, CALL_OPTIONS),
+      ]),
+    );
     const bots = [...new Set(botTokens.map(({ botId }) => `@${botId}`))];
     const named = { bots: commaList(bots.slice(0, BOTS_NAMED_MAX)) };
     return sentences(
-      hooks.length === 0 ? t('They have no webhooks.') : hooks.length < HOOKS_MAX
-        ? tn('It destroys {count} webhook that nobody has adopted.', 'It destroys {count} webhooks that nobody has adopted.', hooks.length)
-        : tn('It destroys at least {count} webhook that nobody has adopted.', 'It destroys at least {count} webhooks that nobody has adopted.', hooks.length),
-      bots.length === 0 ? '' : hasMore || bots.length > BOTS_NAMED_MAX
-        ? tn('{count} token that they may have a copy of will keep working, for {bots} and others.', '{count} tokens that they may have a copy of will keep working, for {bots} and others.', botTokens.length, named)
-        : tn('{count} token that they may have a copy of will keep working, for {bots}.', '{count} tokens that they may have a copy of will keep working, for {bots}.', botTokens.length, named),
+      hooks.length === 0
+        ? t('They have no webhooks.')
+        : hooks.length < HOOKS_MAX
+          ? tn(
+              'It destroys {count} webhook that nobody has adopted.',
+              'It destroys {count} webhooks that nobody has adopted.',
+              hooks.length,
+            )
+          : tn(
+              'It destroys at least {count} webhook that nobody has adopted.',
+              'It destroys at least {count} webhooks that nobody has adopted.',
+              hooks.length,
+            ),
+      bots.length === 0
+        ? ''
+        : hasMore || bots.length > BOTS_NAMED_MAX
+          ? tn(
+              '{count} token that they may have a copy of will keep working, for {bots} and others.',
+              '{count} tokens that they may have a copy of will keep working, for {bots} and others.',
+              botTokens.length,
+              named,
+            )
+          : tn(
+              '{count} token that they may have a copy of will keep working, for {bots}.',
+              '{count} tokens that they may have a copy of will keep working, for {bots}.',
+              botTokens.length,
+              named,
+            ),
     );
   } catch (/** @type {any} */ error) {
     if (error.reason === 'CANCELLED') return null;
-    return sentences(t('It destroys the webhooks that nobody has adopted, and their bots’ tokens keep working. These could not be listed.'), describe(error));
+    return sentences(
+      t(
+        'It destroys the webhooks that nobody has adopted, and their bots’ tokens keep working. These could not be listed.',
+      ),
+      describe(error),
+    );
   }
 }
 
@@ -80,22 +145,51 @@ async function erase({ client }, { userId, isErased }, redraw) {
   const typed = input('erase-username', { required: '', autocomplete: 'off', autocapitalize: 'none', dir: 'ltr' });
   let isDone = false;
   const action = async () => {
-    if (typed.value.trim().replace(/^@/, '') !== userId) throw new Error(t('Type {username} to confirm.', { username: userId }));
-    const { isErasing } = await client.call('EraseUser', { userId, eraseMessages: isErased || messages.checked }, CALL_OPTIONS);
-    directory.learn([{ userId, displayName: '', roles: [], isBot: false, isExternal: false, isDisabled: true, isErased: true, isErasing }]);
+    if (typed.value.trim().replace(/^@/, '') !== userId)
+      throw new Error(t('Type {username} to confirm.', { username: userId }));
+    const { isErasing } = await client.call(
+      'EraseUser',
+      { userId, eraseMessages: isErased || messages.checked },
+      CALL_OPTIONS,
+    );
+    directory.learn([
+      {
+        userId,
+        displayName: '',
+        roles: [],
+        isBot: false,
+        isExternal: false,
+        isDisabled: true,
+        isErased: true,
+        isErasing,
+      },
+    ]);
     directory.refresh(userId, 0);
     isDone = true;
   };
   const question = isErased
-    ? { title: t('Delete the messages of {username}?', { username: `@${userId}` }), text: t('This cannot be undone. It deletes all their texts, reactions and files.'), submit: t('Delete messages') }
+    ? {
+        title: t('Delete the messages of {username}?', { username: `@${userId}` }),
+        text: t('This cannot be undone. It deletes all their texts, reactions and files.'),
+        submit: t('Delete messages'),
+      }
     : {
-      title: t('Erase {username}?', { username: `@${userId}` }),
-      text: sentences(t('This cannot be undone. It removes their name, address, picture, logins and memberships, and the private channels with no other member. The username stays in old messages, and is never given out again.'), leftovers),
-      submit: t('Erase'),
-    };
-  await askAndDo({ id: 'erase', ...question, look: 'danger', action },
+        title: t('Erase {username}?', { username: `@${userId}` }),
+        text: sentences(
+          t(
+            'This cannot be undone. It removes their name, address, picture, logins and memberships, and the private channels with no other member. The username stays in old messages, and is never given out again.',
+          ),
+          leftovers,
+        ),
+        submit: t('Erase'),
+      };
+  await askAndDo(
+    { id: 'erase', ...question, look: 'danger', action },
     field(t('Their username'), typed, t('type {username} to confirm', { username: userId })),
-    isErased ? null : make('label', { class: 'check' }, messages, t('Also delete all their messages, reactions and files')));
+    isErased
+      ? null
+      : make('label', { class: 'check' }, messages, t('Also delete all their messages, reactions and files')),
+  );
   if (isDone) redraw();
 }
 
@@ -110,10 +204,18 @@ function erasedSection(admin, user, redraw) {
   const follow = () => {
     const isErasing = directory.account(user.userId)?.isErasing;
     setText(status, isErasing ? t('Erasing… It goes on if you close this dialog.') : ERASED);
-    if (isErasing) setTimeout(() => { if (status.isConnected) directory.load(user.userId, 0).then(follow); }, ERASING_POLL_MS);
+    if (isErasing)
+      setTimeout(() => {
+        if (status.isConnected) directory.load(user.userId, 0).then(follow);
+      }, ERASING_POLL_MS);
   };
   follow();
-  return section(t('Erased|account'), '', status, button(t('Delete their messages…'), () => erase(admin, user, redraw), 'button is-warning'));
+  return section(
+    t('Erased|account'),
+    '',
+    status,
+    button(t('Delete their messages…'), () => erase(admin, user, redraw), 'button is-warning'),
+  );
 }
 
 /**
@@ -128,18 +230,36 @@ export function leaverSections(admin, user, redraw, news) {
   const { userId, isDisabled, isErased } = user;
   if (isErased) return [erasedSection(admin, user, redraw), new Handovers(client, userId).tokenSection];
   let isAsking = false; // a second click may come while the question loads
-  const eraseButton = button(t('Erase account…'), async () => {
-    if (isAsking) return;
-    isAsking = true;
-    await erase(admin, user, redraw).finally(() => { isAsking = false; });
-  }, 'button is-warning');
+  const eraseButton = button(
+    t('Erase account…'),
+    async () => {
+      if (isAsking) return;
+      isAsking = true;
+      await erase(admin, user, redraw).finally(() => {
+        isAsking = false;
+      });
+    },
+    'button is-warning',
+  );
   return [
     accessSection(admin, user, redraw, news),
-    section(t('Webhooks'), isDisabled ? '' : t('They pause when the account is disabled. You can then adopt them.'), new HookList(client, { creatorId: userId }).element),
+    section(
+      t('Webhooks'),
+      isDisabled ? '' : t('They pause when the account is disabled. You can then adopt them.'),
+      new HookList(client, { creatorId: userId }).element,
+    ),
     ...new Handovers(client, userId).sections,
-    section(t('Open invites|not used yet'), t('They end when the account is disabled. Create your own for whoever still needs one.'),
-      new TokenList(client, 'INVITE', userId).element),
-    section(t('Erase'), isDisabled ? t('Removes the person’s data for good. Hand everything over first.') : t('Only a disabled account can be erased.'),
-      isDisabled ? eraseButton : null),
+    section(
+      t('Open invites|not used yet'),
+      t('They end when the account is disabled. Create your own for whoever still needs one.'),
+      new TokenList(client, 'INVITE', userId).element,
+    ),
+    section(
+      t('Erase'),
+      isDisabled
+        ? t('Removes the person’s data for good. Hand everything over first.')
+        : t('Only a disabled account can be erased.'),
+      isDisabled ? eraseButton : null,
+    ),
   ];
 }

@@ -20,7 +20,8 @@ const FILTERS = { Everybody: 'EVERYBODY', Guests: 'GUESTS', Unclaimed: 'UNCLAIME
 function tagsOf({ roles, isDisabled, isGuest, isUnclaimed, hasSecondFactor, guestUntilUnixMs = '0' }, isOfUnclaimed) {
   if (isDisabled) return [];
   const end = Number(guestUntilUnixMs) > 0 ? [t('until {date}', { date: dateText(guestUntilUnixMs) })] : [];
-  const waiting = isUnclaimed && !isOfUnclaimed ? [make('span', { class: 'tag is-waiting' }, t('unclaimed|account'))] : [];
+  const waiting =
+    isUnclaimed && !isOfUnclaimed ? [make('span', { class: 'tag is-waiting' }, t('unclaimed|account'))] : [];
   const factor = hasSecondFactor ? [make('span', { class: 'tag is-good' }, t('second factor'))] : [];
   return [...waiting, ...factor, ...(isGuest ? end : roles).map((tag) => make('span', { class: 'tag' }, tag))];
 }
@@ -30,21 +31,32 @@ function tagsOf({ roles, isDisabled, isGuest, isUnclaimed, hasSecondFactor, gues
  * @param {import('./admin_account.js').Show} show
  */
 export function peopleTab(admin, show) {
-  const choice = filterChoice('people-filter', { Everybody: t('Everybody'), Guests: t('Guests'), Unclaimed: t('Unclaimed|accounts'), Disabled: t('Disabled|accounts') });
+  const choice = filterChoice('people-filter', {
+    Everybody: t('Everybody'),
+    Guests: t('Guests'),
+    Unclaimed: t('Unclaimed|accounts'),
+    Disabled: t('Disabled|accounts'),
+  });
   const read = () => FILTERS[choice.read()];
-  const claiming = make('div', { class: 'list-note', hidden: '' },
+  const claiming = make(
+    'div',
+    { class: 'list-note', hidden: '' },
     make('p', {}, t('These people have never logged in. Each needs a link of their own.')),
     mail.isOn ? button(t('Mail links to all…'), () => openClaimMails(admin.client, search.text)) : null,
-    button(t('Create links for all…'), () => openClaimLinks(admin.client, search.text)));
-  choice.element.addEventListener('change', () => { claiming.hidden = read() !== 'UNCLAIMED'; });
+    button(t('Create links for all…'), () => openClaimLinks(admin.client, search.text)),
+  );
+  choice.element.addEventListener('change', () => {
+    claiming.hidden = read() !== 'UNCLAIMED';
+  });
   /** @type {PeopleSearch} */
   const search = new PeopleSearch({
     tagsOf: (user) => tagsOf(user, read() === 'UNCLAIMED'),
     filter: { element: make('div', {}, choice.element, claiming), read },
-    onChoose: (user) => showAccount(admin, user, show, () => {
-      show([search.element]);
-      search.focus(user.userId);
-    }),
+    onChoose: (user) =>
+      showAccount(admin, user, show, () => {
+        show([search.element]);
+        search.focus(user.userId);
+      }),
   });
   return [search.element];
 }

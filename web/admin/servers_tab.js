@@ -10,9 +10,19 @@ import { t } from '../languages/translate.js';
 
 /** @param {import('../cluster/cluster_health.js').Server} server */
 function rowOf({ nodeId, isDown, isVoter, isReplica }) {
-  const note = isVoter ? null : make('small', {}, isReplica ? t('An extra copy; chat does not depend on it') : t('Being added; chat does not depend on it yet'));
-  return make('li', {}, make('div', { class: 'row-text' }, nodeId, note),
-    make('span', { class: `tag ${isDown ? 'is-bad' : 'is-good'}` }, isDown ? t('Not responding') : t('Running|server')));
+  const note = isVoter
+    ? null
+    : make(
+        'small',
+        {},
+        isReplica ? t('An extra copy; chat does not depend on it') : t('Being added; chat does not depend on it yet'),
+      );
+  return make(
+    'li',
+    {},
+    make('div', { class: 'row-text' }, nodeId, note),
+    make('span', { class: `tag ${isDown ? 'is-bad' : 'is-good'}` }, isDown ? t('Not responding') : t('Running|server')),
+  );
 }
 
 /** @param {import('./admin_account.js').Admin} admin */
@@ -25,10 +35,22 @@ export function serversTab(admin) {
     backups.render(tab.backups && backupHealthOf(tab.backups.status, tab.backups.atMs));
     setText(summary, tab.health?.text ?? t('Waiting for the server to respond…'));
     summary.className = tab.health?.sign ? 'part-news' : 'part-note';
-    list.replaceChildren(...tab.health?.servers.map(rowOf) ?? []);
+    list.replaceChildren(...(tab.health?.servers.map(rowOf) ?? []));
   };
-  const stop = afterChange(() => [tab.health, tab.backups, session.identity], () => (list.isConnected ? render() : stop()));
+  const stop = afterChange(
+    () => [tab.health, tab.backups, session.identity],
+    () => (list.isConnected ? render() : stop()),
+  );
   render();
   health.poll();
-  return [section(t('Your servers'), '', summary, make('div', { class: 'token-list' }, list), button(t('Technical details'), showCluster)), backups.element];
+  return [
+    section(
+      t('Your servers'),
+      '',
+      summary,
+      make('div', { class: 'token-list' }, list),
+      button(t('Technical details'), showCluster),
+    ),
+    backups.element,
+  ];
 }

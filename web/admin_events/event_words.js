@@ -58,7 +58,10 @@ const OF_DETAIL = {
   'CreateInvite guest': ['self', (names) => tParts('{actor} created an invite for a guest', names)],
   'Register guest': ['self', (names) => tParts('{actor} created their account as a guest', names)],
   'RevokeToken invite': ['person', (names) => tParts('{actor} revoked an invite created by {name}', names)],
-  'SignOn created': ['person', (names) => tParts('{actor} created the account of {name} at their first single sign-on', names)],
+  'SignOn created': [
+    'person',
+    (names) => tParts('{actor} created the account of {name} at their first single sign-on', names),
+  ],
   'SetGroup created': ['group', (names) => tParts('{actor} created the group {group}', names)],
   'SetGroup changed': ['group', (names) => tParts('{actor} changed the group {group}', names)],
   'ArchiveChannel archived': ['channel', (names) => tParts('{actor} archived {channel}', names)],
@@ -99,7 +102,10 @@ export function splitDetail(detail = '') {
   const match = /(?:^| )times=(\d+) lastUnixMs=(\d+)$/.exec(detail);
   if (!match) return { own: detail, repeats: '' };
   const time = new Date(Number(match[2])).toLocaleString(locale);
-  return { own: detail.slice(0, match.index), repeats: ` ${tn('({count} time, until {time})', '({count} times, until {time})', Number(match[1]), { time })}` };
+  return {
+    own: detail.slice(0, match.index),
+    repeats: ` ${tn('({count} time, until {time})', '({count} times, until {time})', Number(match[1]), { time })}`,
+  };
 }
 
 /**
@@ -108,12 +114,26 @@ export function splitDetail(detail = '') {
  * @returns {{kind: TargetKind, sentence: Sentence}}
  */
 export function wordsOf({ actorId, method, target, detail = '' }) {
-  const parts = splitDetail(detail).own.split(' ').map((part) => part.split('='));
-  const known = OF_DETAIL[`${method} ${parts[0][0]}`]
-    ?? [actorId ? {} : OF_SERVER, SENTENCES].find((table) => Object.hasOwn(table, method))?.[method];
+  const parts = splitDetail(detail)
+    .own.split(' ')
+    .map((part) => part.split('='));
+  const known =
+    OF_DETAIL[`${method} ${parts[0][0]}`] ??
+    [actorId ? {} : OF_SERVER, SENTENCES].find((table) => Object.hasOwn(table, method))?.[method];
   /** @type {Sentence} */
-  const unknown = ({ actor }) => (target ? tParts('{actor} called {method} for {target}', { actor, method, target }) : tParts('{actor} called {method}', { actor, method }));
+  const unknown = ({ actor }) =>
+    target
+      ? tParts('{actor} called {method} for {target}', { actor, method, target })
+      : tParts('{actor} called {method}', { actor, method });
   const [kind, sentence] = known ?? ['none', unknown];
-  const values = parts.filter(([name]) => kind !== 'guest' && Object.hasOwn(VALUES, name)).map(([name, value]) => VALUES[name](value));
-  return { kind, sentence: (names) => [...sentence(names), values.length > 0 ? ` (${values.join(t('; |between the items of a list'))})` : ''] };
+  const values = parts
+    .filter(([name]) => kind !== 'guest' && Object.hasOwn(VALUES, name))
+    .map(([name, value]) => VALUES[name](value));
+  return {
+    kind,
+    sentence: (names) => [
+      ...sentence(names),
+      values.length > 0 ? ` (${values.join(t('; |between the items of a list'))})` : '',
+    ],
+  };
 }

@@ -17,7 +17,9 @@ import { t, tn } from '../languages/translate.js';
 const EVENTS_FORMAT = 11; // the command format from which events are recorded
 const LOOKUPS_AT_ONCE = 10;
 // Status does not say which of the two a cluster is.
-const NOT_FINALIZED = t('If your servers were upgraded or restored, they record no events yet, because the upgrade is not finalized. A new installation records them from the start.');
+const NOT_FINALIZED = t(
+  'If your servers were upgraded or restored, they record no events yet, because the upgrade is not finalized. A new installation records them from the start.',
+);
 
 // The names of the channels that events refer to.
 class ChannelNames {
@@ -28,7 +30,9 @@ class ChannelNames {
   #trashLoaded;
 
   /** @param {Admin['client']} client */
-  constructor(client) { this.#client = client; }
+  constructor(client) {
+    this.#client = client;
+  }
 
   /**
    * A name that cannot be loaded only makes a sentence less precise.
@@ -36,13 +40,19 @@ class ChannelNames {
    */
   async load(channelIds) {
     /** @param {import('../raftogram.js').Channel | undefined} channel */
-    const learn = (channel) => { if (channel && !channel.isDirect) this.#names.set(channel.channelId, nameOfChannel(channel)); };
-    this.#trashLoaded ??= this.#client.call('ListTrash', { limit: 1000 }, CALL_OPTIONS)
-      .then(({ channels }) => channels.forEach(({ channel }) => learn(channel)), () => {});
+    const learn = (channel) => {
+      if (channel && !channel.isDirect) this.#names.set(channel.channelId, nameOfChannel(channel));
+    };
+    this.#trashLoaded ??= this.#client.call('ListTrash', { limit: 1000 }, CALL_OPTIONS).then(
+      ({ channels }) => channels.forEach(({ channel }) => learn(channel)),
+      () => {},
+    );
     await this.#trashLoaded;
     const unknown = [...new Set(channelIds)].filter((channelId) => channelId && !this.#names.has(channelId));
     while (unknown.length > 0) {
-      await Promise.allSettled(unknown.splice(0, LOOKUPS_AT_ONCE).map(async (channelId) => learn(await findChannel(this.#client, channelId))));
+      await Promise.allSettled(
+        unknown.splice(0, LOOKUPS_AT_ONCE).map(async (channelId) => learn(await findChannel(this.#client, channelId))),
+      );
     }
   }
 
@@ -51,7 +61,12 @@ class ChannelNames {
     const isPrivate = channelId === '' || isPrivateId(channelId);
     const name = this.#names.get(channelId);
     if (isPrivate && name === undefined) return t('a private channel|in place of its name in an event');
-    return make('b', {}, isPrivate ? icon('lock', t('Private|channel')) : null, make('bdi', {}, labelOf({ name: name ?? channelId, isPrivate })));
+    return make(
+      'b',
+      {},
+      isPrivate ? icon('lock', t('Private|channel')) : null,
+      make('bdi', {}, labelOf({ name: name ?? channelId, isPrivate })),
+    );
   }
 }
 
@@ -75,9 +90,17 @@ function rowOf(event, channels) {
     group: make('b', { dir: 'ltr' }, `@${target}`),
     channel: channels.element(channelIdOf(event)),
   });
-  return make('li', {}, make('div', { class: 'row-text' },
-    make('span', {}, ...words, splitDetail(event.detail).repeats), ' ',
-    make('small', {}, make('time', { datetime: new Date(Number(unixMs)).toISOString() }, timeText(unixMs)))));
+  return make(
+    'li',
+    {},
+    make(
+      'div',
+      { class: 'row-text' },
+      make('span', {}, ...words, splitDetail(event.detail).repeats),
+      ' ',
+      make('small', {}, make('time', { datetime: new Date(Number(unixMs)).toISOString() }, timeText(unixMs))),
+    ),
+  );
 }
 
 /**
@@ -89,8 +112,10 @@ async function explainUpgrade({ client, allows }, place) {
   const { supportedFormat = 0, usedFormat = 0 } = status?.upgrade ?? {};
   if (supportedFormat < EVENTS_FORMAT || usedFormat >= EVENTS_FORMAT) return;
   const action = async () => {
-    const text = t('Your servers can then no longer go back to the previous release. All of them must be upgraded and running.');
-    if (!await confirmed({ title: t('Finalize the upgrade?'), text, action: t('Finalize') })) return;
+    const text = t(
+      'Your servers can then no longer go back to the previous release. All of them must be upgraded and running.',
+    );
+    if (!(await confirmed({ title: t('Finalize the upgrade?'), text, action: t('Finalize') }))) return;
     await client.call('FinalizeUpgrade', {}, CALL_OPTIONS);
     const done = make('p', { class: 'outcome', tabindex: '-1' }, t('Events are recorded from now on.'));
     place.replaceChildren(done);
@@ -98,7 +123,8 @@ async function explainUpgrade({ client, allows }, place) {
   };
   place.replaceChildren(
     make('p', { class: 'part-news' }, NOT_FINALIZED),
-    allows('operate') ? form({ id: 'finalize-form', submit: t('Finalize the upgrade…'), action, look: '' }) : '');
+    allows('operate') ? form({ id: 'finalize-form', submit: t('Finalize the upgrade…'), action, look: '' }) : '',
+  );
 }
 
 /** @param {Admin} admin */
@@ -109,20 +135,42 @@ export function eventsTab(admin) {
   const side = filterChoice('event-side', { 'Done to': t('Done to'), 'Done by': t('Done by') });
   const list = new PagedList({
     id: 'event-list',
-    search: { label: t('Filter by the id of a person, group or channel'), placeholder: t('Exact user, group or channel id') },
+    search: {
+      label: t('Filter by the id of a person, group or channel'),
+      placeholder: t('Exact user, group or channel id'),
+    },
     filter: side.element,
     load: async (pageToken, text) => {
       const field = side.read() === 'Done by' ? 'actorId' : 'target';
       const id = text.replace(/^[@#]/, '');
-      const { events, nextPageToken } = await client.call('ListAdminEvents', { pageToken, limit: ROWS_PER_STEP, ...(id && { [field]: id }) }, CALL_OPTIONS);
+      const { events, nextPageToken } = await client.call(
+        'ListAdminEvents',
+        { pageToken, limit: ROWS_PER_STEP, ...(id && { [field]: id }) },
+        CALL_OPTIONS,
+      );
       await channels.load(events.map(channelIdOf));
       if (!pageToken && !id && events.length === 0) await explainUpgrade(admin, upgrade);
       // A node of release 0.2.0 ignores the filter.
       return { items: events.filter((event) => !id || event[field] === id), next: nextPageToken };
     },
     rowOf: (event) => rowOf(event, channels),
-    countText: (count, isPartial) => (isPartial ? tn('The first {count} event', 'The first {count} events', count) : tn('{count} event', '{count} events', count)),
-    emptyText: (text) => (text ? t('No events match this id.') : admin.allows('status') ? t('No events yet.') : t('No events yet. After an upgrade of your servers, none are recorded until it is finalized.')),
+    countText: (count, isPartial) =>
+      isPartial
+        ? tn('The first {count} event', 'The first {count} events', count)
+        : tn('{count} event', '{count} events', count),
+    emptyText: (text) =>
+      text
+        ? t('No events match this id.')
+        : admin.allows('status')
+          ? t('No events yet.')
+          : t('No events yet. After an upgrade of your servers, none are recorded until it is finalized.'),
   });
-  return [section(t('Events'), t('Who has changed accounts, groups and channels, newest first.'), upgrade, make('div', { class: 'token-list' }, list.element))];
+  return [
+    section(
+      t('Events'),
+      t('Who has changed accounts, groups and channels, newest first.'),
+      upgrade,
+      make('div', { class: 'token-list' }, list.element),
+    ),
+  ];
 }

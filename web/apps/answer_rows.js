@@ -18,7 +18,14 @@ const COMMAND_MAX = 200; // characters that are shown
 const keyOf = ({ channelId, message }) => `${channelId}/${message.sequence}`;
 
 /** @param {() => void} dismiss */
-const noteOf = (dismiss) => make('div', { class: 'private-note' }, icon('lock'), make('span', {}, t('Only visible to you')), button(t('Dismiss'), dismiss, 'text-button'));
+const noteOf = (dismiss) =>
+  make(
+    'div',
+    { class: 'private-note' },
+    icon('lock'),
+    make('span', {}, t('Only visible to you')),
+    button(t('Dismiss'), dismiss, 'text-button'),
+  );
 
 export class AnswerRows {
   #timeline;
@@ -43,8 +50,13 @@ export class AnswerRows {
     const channelId = this.#timeline.channelId ?? '';
     const dismissed = new Set(memory.dismissedIn(channelId));
     const answers = this.#answers.shownIn(channelId).filter((answer) => !dismissed.has(keyOf(answer)));
-    const waiting = this.#interactions.all.filter((other) => other.channelId === channelId && other.command && ['waiting', 'silent'].includes(other.state));
-    return [...answers.map((answer) => this.#ofAnswer(answer)), ...waiting.map((interaction) => this.#ofCommand(interaction))];
+    const waiting = this.#interactions.all.filter(
+      (other) => other.channelId === channelId && other.command && ['waiting', 'silent'].includes(other.state),
+    );
+    return [
+      ...answers.map((answer) => this.#ofAnswer(answer)),
+      ...waiting.map((interaction) => this.#ofCommand(interaction)),
+    ];
   }
 
   /** @param {Answer} answer */
@@ -53,20 +65,42 @@ export class AnswerRows {
     const unixMs = Number(message.timestampUnixMs);
     const element = this.#elements.get(answer) ?? this.#createAnswer(answer);
     const view = story.of(message);
-    fillMessage(element, { view, place: { channelId, shownIn }, isOwn: false, may: null, me: memory.subject, quote: null, threadLink: '', isErased: false, flags: '' });
+    fillMessage(element, {
+      view,
+      place: { channelId, shownIn },
+      isOwn: false,
+      may: null,
+      me: memory.subject,
+      quote: null,
+      threadLink: '',
+      isErased: false,
+      flags: '',
+    });
     setText(element.querySelector('time'), dayAndTime(unixMs)); // no line for a day precedes it
-    const interaction = this.#interactions.all.find(({ stored }) => stored?.channelId === channelId && stored.sequence === cause);
-    return { element, unixMs, thread: Number(message.aboutThreadSequence ?? interaction?.thread ?? 0), words: t('{name}, only visible to you: {text}', { name: nameText(message.authorId), text: view.message.text ?? '' }) };
+    const interaction = this.#interactions.all.find(
+      ({ stored }) => stored?.channelId === channelId && stored.sequence === cause,
+    );
+    return {
+      element,
+      unixMs,
+      thread: Number(message.aboutThreadSequence ?? interaction?.thread ?? 0),
+      words: t('{name}, only visible to you: {text}', {
+        name: nameText(message.authorId),
+        text: view.message.text ?? '',
+      }),
+    };
   }
 
   /** @param {Answer} answer */
   #createAnswer(answer) {
     const element = messageElement({ ...answer.message, sequence: undefined }); // that is one of another channel
     element.classList.add('is-private');
-    element.append(noteOf(() => {
-      memory.dismissIn(answer.shownIn, keyOf(answer));
-      this.#timeline.scheduleSettle();
-    }));
+    element.append(
+      noteOf(() => {
+        memory.dismissIn(answer.shownIn, keyOf(answer));
+        this.#timeline.scheduleSettle();
+      }),
+    );
     this.#elements.set(answer, element);
     return element;
   }
@@ -74,9 +108,19 @@ export class AnswerRows {
   /** @param {Interaction} interaction */
   #ofCommand(interaction) {
     const { command, thread, state } = interaction;
-    const element = this.#elements.get(interaction) ?? make('li', { class: 'message is-private is-command' },
-      make('div', { class: 'message-body' }, make('code', { dir: 'auto' }, cut(command, { charactersMax: COMMAND_MAX })), make('p', { class: 'bot-progress', role: 'status' })),
-      noteOf(() => this.#interactions.dismiss(interaction)));
+    const element =
+      this.#elements.get(interaction) ??
+      make(
+        'li',
+        { class: 'message is-private is-command' },
+        make(
+          'div',
+          { class: 'message-body' },
+          make('code', { dir: 'auto' }, cut(command, { charactersMax: COMMAND_MAX })),
+          make('p', { class: 'bot-progress', role: 'status' }),
+        ),
+        noteOf(() => this.#interactions.dismiss(interaction)),
+      );
     this.#elements.set(interaction, element);
     const progress = /** @type {HTMLElement} */ (element.querySelector('.bot-progress'));
     progress.dataset.state = state;

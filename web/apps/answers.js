@@ -51,20 +51,29 @@ export class Answers {
   constructor(client, onRead) {
     this.#client = client;
     this.#onRead = onRead;
-    afterChange(() => directory.version, () => this.#followBots());
+    afterChange(
+      () => directory.version,
+      () => this.#followBots(),
+    );
   }
 
   /** @param {string} channelId */
   shownIn(channelId) {
-    return [...this.#feeds.values()].flatMap(({ answers }) => [...answers.values()])
-      .filter((answer) => answer.shownIn === channelId && answer.channelId !== channelId && !answer.story.isDeleted(answer.message));
+    return [...this.#feeds.values()]
+      .flatMap(({ answers }) => [...answers.values()])
+      .filter(
+        (answer) =>
+          answer.shownIn === channelId && answer.channelId !== channelId && !answer.story.isDeleted(answer.message),
+      );
   }
 
   /**
    * Whether a private answer has followed this interaction.
    * @param {{channelId: string, sequence: number}} stored
    */
-  follows({ channelId, sequence }) { return [...this.#feeds.get(channelId)?.answers.values() ?? []].some(({ cause }) => cause === sequence); }
+  follows({ channelId, sequence }) {
+    return [...(this.#feeds.get(channelId)?.answers.values() ?? [])].some(({ cause }) => cause === sequence);
+  }
 
   /** @param {import('../raftogram.js').ChannelChange[]} changes */
   watched(changes) {
@@ -94,7 +103,16 @@ export class Answers {
   /** @param {import('../raftogram.js').Channel} channel */
   #note({ channelId, firstSequence, lastSequence, lastUnixMs }) {
     const unixMs = Number(lastUnixMs);
-    const feed = this.#feeds.get(channelId) ?? { channelId, unixMs, last: 0, read: 0, answers: new Map(), story: new Story(), cause: 0, pressedIn: '' };
+    const feed = this.#feeds.get(channelId) ?? {
+      channelId,
+      unixMs,
+      last: 0,
+      read: 0,
+      answers: new Map(),
+      story: new Story(),
+      cause: 0,
+      pressedIn: '',
+    };
     this.#feeds.set(channelId, Object.assign(feed, { unixMs, last: Number(lastSequence) }));
     for (const sequence of feed.answers.keys()) {
       if (sequence >= Number(firstSequence)) break;
@@ -118,7 +136,11 @@ export class Answers {
     const isAfresh = read === 0 || last - read > PAGE;
     const cursor = isAfresh ? { beforeSequence: last + 1 } : { afterSequence: read };
     try {
-      const { messages } = await this.#client.call('ReadHistory', { channelId, ...cursor, limit: PAGE, encoding: 'text' }, { retry: true });
+      const { messages } = await this.#client.call(
+        'ReadHistory',
+        { channelId, ...cursor, limit: PAGE, encoding: 'text' },
+        { retry: true },
+      );
       if (isAfresh) feed.answers.clear(); // their edits or deletions may be in the gap
       for (const message of messages) take(feed, message);
       feed.read = Number(messages.at(-1)?.sequence ?? last);
@@ -126,7 +148,10 @@ export class Answers {
       this.#onRead(channelId, messages);
     } catch (/** @type {any} */ error) {
       if (error.reason === 'CURSOR_TRIMMED' && !isAfresh) feed.read = 0;
-      else if (isPassing(error)) await new Promise((done) => { setTimeout(done, RETRY_MS); });
+      else if (isPassing(error))
+        await new Promise((done) => {
+          setTimeout(done, RETRY_MS);
+        });
       else this.#feeds.delete(channelId);
       this.#onRead(channelId, []);
     }

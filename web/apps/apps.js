@@ -49,8 +49,12 @@ export class Apps {
   }
 
   /** @param {import('../raftogram.js').ChannelChange[]} changes of the sidebar's watch */
-  watched(changes) { this.#answers.watched(changes); }
+  watched(changes) {
+    this.#answers.watched(changes);
+  }
 
   /** @param {(channelId: string) => boolean} isGone */
-  forget(isGone) { this.interactions.forget(isGone); }
+  forget(isGone) {
+    this.interactions.forget(isGone);
+  }
 }

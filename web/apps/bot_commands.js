@@ -29,32 +29,59 @@ export class BotCommands {
   }
 
   /** Whether the cluster can have any. */
-  get isOn() { return memory.subject !== '' && Boolean(this.#client.hello?.hasAccounts ?? memory.hasAccounts); }
+  get isOn() {
+    return memory.subject !== '' && Boolean(this.#client.hello?.hasAccounts ?? memory.hasAccounts);
+  }
 
-  get isDue() { return this.isOn && performance.now() - this.#loadedMs > FRESH_MS; }
+  get isDue() {
+    return this.isOn && performance.now() - this.#loadedMs > FRESH_MS;
+  }
 
-  get isLoading() { return this.#loading !== null; }
+  get isLoading() {
+    return this.#loading !== null;
+  }
 
   /** The global ones. */
   get shortcuts() {
-    return (session.apps ?? []).flatMap(({ botId, features }) => features.shortcuts.filter(({ isForMessage }) => !isForMessage)
-      .map((shortcut) => ({ botId, name: shortcut.name, about: shortcut.description, choose: () => this.runShortcut(botId, shortcut) })));
+    return (session.apps ?? []).flatMap(({ botId, features }) =>
+      features.shortcuts
+        .filter(({ isForMessage }) => !isForMessage)
+        .map((shortcut) => ({
+          botId,
+          name: shortcut.name,
+          about: shortcut.description,
+          choose: () => this.runShortcut(botId, shortcut),
+        })),
+    );
   }
 
   /** After a failure, the known ones stay. */
-  loadApps() { return this.#client.call('ListApps', {}, { timeoutMs: TIMEOUT_MS }).then(({ apps }) => { session.apps = apps; }, () => { session.apps ??= []; }); }
+  loadApps() {
+    return this.#client.call('ListApps', {}, { timeoutMs: TIMEOUT_MS }).then(
+      ({ apps }) => {
+        session.apps = apps;
+      },
+      () => {
+        session.apps ??= [];
+      },
+    );
+  }
 
   load() {
-    this.#loading ??= Promise.all([this.#read(), this.loadApps()]).finally(() => { this.#loading = null; });
+    this.#loading ??= Promise.all([this.#read(), this.loadApps()]).finally(() => {
+      this.#loading = null;
+    });
     return this.#loading;
   }
 
   async #read() {
     this.#loadedMs = performance.now(); // after a failure too: entering an unknown command always asks again
-    const { commands } = await this.#client.call('ListCommands', {}, { retry: true, timeoutMs: TIMEOUT_MS }).catch((error) => {
-      if (!isTooOld(error) && error.reason !== 'FORBIDDEN') throw error;
-      return { commands: [] };
-    });
+    const { commands } = await this.#client
+      .call('ListCommands', {}, { retry: true, timeoutMs: TIMEOUT_MS })
+      .catch((error) => {
+        if (!isTooOld(error) && error.reason !== 'FORBIDDEN') throw error;
+        return { commands: [] };
+      });
     botCommands.clear();
     for (const { name, hint, description, botId } of commands) {
       botCommands.set(name, {
@@ -62,7 +89,8 @@ export class BotCommands {
         botId,
         takes: hint,
         about: description,
-        run: (text, { channelId, thread }) => this.#interactions.run({ botId, channelId, thread, name, text }).then(() => ''),
+        run: (text, { channelId, thread }) =>
+          this.#interactions.run({ botId, channelId, thread, name, text }).then(() => ''),
       });
     }
   }

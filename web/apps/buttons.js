@@ -48,10 +48,14 @@ export class Buttons {
     this.#interactions = interactions;
   }
 
-  refresh() { for (const element of document.getElementsByClassName('bot-buttons')) this.#refreshes.get(element)?.(); }
+  refresh() {
+    for (const element of document.getElementsByClassName('bot-buttons')) this.#refreshes.get(element)?.();
+  }
 
   /** @param {Place} place */
-  isArchived(place) { return Boolean(this.#channels.get(place.shownIn ?? place.channelId)?.isArchived); }
+  isArchived(place) {
+    return Boolean(this.#channels.get(place.shownIn ?? place.channelId)?.isArchived);
+  }
 
   /** @type {(status: HTMLElement, key: string, place: Place) => void} Of the last interaction whose key begins so. */
   showProgress(status, key, place) {
@@ -59,7 +63,16 @@ export class Buttons {
     status.dataset.state = last?.state ?? '';
     // A card, such as a search result, has no place for the answer.
     const isElsewhere = last?.stored && place.isCard && this.#answers.follows(last.stored);
-    setText(status, !last ? '' : isElsewhere ? t('{app} has answered you privately. Open the message to read the answer in its channel.', { app: nameText(last.botId) }) : progressOf(last));
+    setText(
+      status,
+      !last
+        ? ''
+        : isElsewhere
+          ? t('{app} has answered you privately. Open the message to read the answer in its channel.', {
+              app: nameText(last.botId),
+            })
+          : progressOf(last),
+    );
   }
 
   /**
@@ -69,7 +82,8 @@ export class Buttons {
    */
   elementOf(place, message) {
     const key = messageKey(place.channelId, message.sequence);
-    const pressOf = (/** @type {string} */ actionId) => this.#interactions.all.findLast((other) => other.key === key + actionId);
+    const pressOf = (/** @type {string} */ actionId) =>
+      this.#interactions.all.findLast((other) => other.key === key + actionId);
     const status = make('p', { class: 'bot-progress', role: 'status' });
     const buttons = (message.buttons ?? []).map(({ actionId, label, style }) => {
       const text = withVisibleControls(label);
@@ -79,14 +93,26 @@ export class Buttons {
         if (isPending(pressOf(actionId))) return;
         // Where blocks were stored as text, the id has the text of `confirm`.
         const asked = /^button-\d+\?([^]*)/.exec(actionId);
-        if (asked && !await confirmed({
-          title: t('Are you sure?'), quote: withVisibleControls(asked[1]), text: t('The app {app} asks you to confirm this.', { app: nameText(message.authorId) }), action: text,
-        })) return;
+        if (
+          asked &&
+          !(await confirmed({
+            title: t('Are you sure?'),
+            quote: withVisibleControls(asked[1]),
+            text: t('The app {app} asks you to confirm this.', { app: nameText(message.authorId) }),
+            action: text,
+          }))
+        )
+          return;
         this.#interactions.press(place, message, actionId);
       });
       return { actionId, button };
     });
-    const element = make('div', { class: 'bot-buttons' }, make('div', { role: 'group', 'aria-label': t('Buttons') }, ...buttons.map(({ button }) => button)), status);
+    const element = make(
+      'div',
+      { class: 'bot-buttons' },
+      make('div', { role: 'group', 'aria-label': t('Buttons') }, ...buttons.map(({ button }) => button)),
+      status,
+    );
     const refresh = () => {
       const isArchived = this.isArchived(place);
       for (const { actionId, button } of buttons) {

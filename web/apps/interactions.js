@@ -58,14 +58,20 @@ export class Interactions {
     this.#client = client;
     this.#timeline = timeline;
     this.#onChange = onChange;
-    timeline.addEventListener('messages', (event) => this.#saw(timeline.channelId, /** @type {CustomEvent} */ (event).detail));
+    timeline.addEventListener('messages', (event) =>
+      this.#saw(timeline.channelId, /** @type {CustomEvent} */ (event).detail),
+    );
     timeline.addEventListener('change', () => this.#followChannel());
   }
 
-  get all() { return this.#all; }
+  get all() {
+    return this.#all;
+  }
 
   /** @param {string} prefix of its key */
-  lastOf(prefix) { return this.#all.findLast(({ key }) => key.startsWith(prefix)); }
+  lastOf(prefix) {
+    return this.#all.findLast(({ key }) => key.startsWith(prefix));
+  }
 
   /**
    * Rejects if the command is not known to be stored.
@@ -74,7 +80,13 @@ export class Interactions {
   async run({ botId, channelId, thread, name, text }) {
     const key = JSON.stringify(['run', channelId, thread, name, text]);
     const interaction = this.#begin({ key, botId, channelId, thread, command: `/${name} ${text}`.trimEnd() });
-    await this.#send(interaction, (clientMessageId) => this.#client.call('RunCommand', { channelId, name, text, clientMessageId, threadSequence: thread || undefined }, CALL_OPTIONS));
+    await this.#send(interaction, (clientMessageId) =>
+      this.#client.call(
+        'RunCommand',
+        { channelId, name, text, clientMessageId, threadSequence: thread || undefined },
+        CALL_OPTIONS,
+      ),
+    );
     if (interaction.state === 'failed') throw interaction.error;
     if (channelId === this.#timeline.channelId && !thread) this.#timeline.toEnd();
   }
@@ -85,8 +97,11 @@ export class Interactions {
    * @param {string} actionId
    */
   press({ channelId, shownIn = channelId }, { sequence, authorId }, actionId) {
-    this.act({ key: messageKey(channelId, sequence) + actionId, botId: authorId, channelId: shownIn },
-      (clientMessageId) => this.#client.call('PressButton', { channelId, sequence, actionId, clientMessageId }, CALL_OPTIONS));
+    this.act(
+      { key: messageKey(channelId, sequence) + actionId, botId: authorId, channelId: shownIn },
+      (clientMessageId) =>
+        this.#client.call('PressButton', { channelId, sequence, actionId, clientMessageId }, CALL_OPTIONS),
+    );
   }
 
   /**
@@ -95,7 +110,11 @@ export class Interactions {
    * @param {(clientMessageId: string) => Promise<Trigger>} call
    */
   async act(what, call) {
-    const interaction = this.#begin({ ...what, command: '', thread: what.channelId === this.#live ? messageBox.thread : 0 });
+    const interaction = this.#begin({
+      ...what,
+      command: '',
+      thread: what.channelId === this.#live ? messageBox.thread : 0,
+    });
     await this.#send(interaction, call);
     return interaction.state !== 'failed';
   }
@@ -126,11 +145,15 @@ export class Interactions {
   }
 
   /** @param {(channelId: string) => boolean} isGone */
-  forget(isGone) { this.#all = this.#all.filter(({ channelId }) => !isGone(channelId)); }
+  forget(isGone) {
+    this.#all = this.#all.filter(({ channelId }) => !isGone(channelId));
+  }
 
   /** @param {Pick<Interaction, 'key' | 'botId' | 'channelId' | 'command' | 'thread'>} what */
   #begin(what) {
-    const failed = this.#all.find(({ key, state, unixMs }) => key === what.key && state === 'failed' && Date.now() - unixMs < RETRY_MS);
+    const failed = this.#all.find(
+      ({ key, state, unixMs }) => key === what.key && state === 'failed' && Date.now() - unixMs < RETRY_MS,
+    );
     const isOpen = what.channelId === this.#live;
     /** @type {Interaction} */
     const interaction = {
@@ -169,9 +192,12 @@ export class Interactions {
    */
   async #check(interaction, ms) {
     if (!this.#unansweredIn(interaction.channelId).includes(interaction)) return;
-    const asked = await this.#client.call('GetInteraction', { ...interaction.stored }, { timeoutMs: SILENCE_MS }).catch(() => null);
+    const asked = await this.#client
+      .call('GetInteraction', { ...interaction.stored }, { timeoutMs: SILENCE_MS })
+      .catch(() => null);
     if (asked?.isAcknowledged) interaction.state = 'answered';
-    if (ms === SILENCE_MS && interaction.state === 'waiting' && interaction.channelId !== this.#live) await this.#scan(interaction.channelId);
+    if (ms === SILENCE_MS && interaction.state === 'waiting' && interaction.channelId !== this.#live)
+      await this.#scan(interaction.channelId);
     if (ms >= SILENCE_MS && interaction.state === 'waiting') interaction.state = 'silent';
     this.#onChange();
   }
@@ -179,13 +205,16 @@ export class Interactions {
   #settle() {
     for (const interaction of this.#all) {
       const { stored, isAnsweredInChannel } = interaction;
-      if (stored && (isAnsweredInChannel || (this.#lastAnswers.get(stored.channelId) ?? 0) > stored.sequence)) interaction.state = 'answered';
+      if (stored && (isAnsweredInChannel || (this.#lastAnswers.get(stored.channelId) ?? 0) > stored.sequence))
+        interaction.state = 'answered';
     }
     this.#onChange();
   }
 
   /** @param {string | null} channelId */
-  #unansweredIn(channelId) { return this.#all.filter((other) => other.channelId === channelId && other.state !== 'answered'); }
+  #unansweredIn(channelId) {
+    return this.#all.filter((other) => other.channelId === channelId && other.state !== 'answered');
+  }
 
   /**
    * @param {string | null} channelId
@@ -194,8 +223,13 @@ export class Interactions {
   #saw(channelId, messages) {
     const unanswered = this.#unansweredIn(channelId);
     for (const interaction of unanswered) {
-      interaction.isAnsweredInChannel ||= messages.some((message) => authorOf(message) === interaction.botId &&
-        (interaction.after >= 0 ? Number(message.sequence) > interaction.after : Number(message.timestampUnixMs) >= interaction.unixMs));
+      interaction.isAnsweredInChannel ||= messages.some(
+        (message) =>
+          authorOf(message) === interaction.botId &&
+          (interaction.after >= 0
+            ? Number(message.sequence) > interaction.after
+            : Number(message.timestampUnixMs) >= interaction.unixMs),
+      );
     }
     if (unanswered.length > 0) this.#settle();
   }
@@ -216,7 +250,9 @@ export class Interactions {
     if (!first) return;
     const from = first.after >= 0 ? { afterSequence: first.after } : { fromTimeUnixMs: first.unixMs };
     // After a failure, the next visit tries again.
-    const page = await this.#client.call('ReadHistory', { channelId, ...from, limit: SCANNED_MAX }, CALL_OPTIONS).catch(() => null);
+    const page = await this.#client
+      .call('ReadHistory', { channelId, ...from, limit: SCANNED_MAX }, CALL_OPTIONS)
+      .catch(() => null);
     this.#saw(channelId, page?.messages ?? []);
   }
 }

@@ -28,12 +28,23 @@ const PROBLEMS = {
  */
 async function validate(manifest) {
   const headers = { 'content-type': 'application/json', authorization: `Bearer ${loadSession()?.token}` };
-  const request = { method: 'POST', headers, body: JSON.stringify({ manifest }), signal: AbortSignal.timeout(CALL_OPTIONS.timeoutMs) };
-  const result = await fetch('slack/api/apps.manifest.validate', request).then((response) => response.json()).catch(() => ({}));
+  const request = {
+    method: 'POST',
+    headers,
+    body: JSON.stringify({ manifest }),
+    signal: AbortSignal.timeout(CALL_OPTIONS.timeoutMs),
+  };
+  const result = await fetch('slack/api/apps.manifest.validate', request)
+    .then((response) => response.json())
+    .catch(() => ({}));
   if (result.ok) return result.app;
   const detail = result.response_metadata?.messages?.[0].replace('[ERROR] ', '');
-  throw new Error(PROBLEMS[result.error]
-    ?? (detail ? sentences(t('This manifest cannot be read.'), isolate(detail)) : t('Reading a manifest needs a connection. Try again in a moment.')));
+  throw new Error(
+    PROBLEMS[result.error] ??
+      (detail
+        ? sentences(t('This manifest cannot be read.'), isolate(detail))
+        : t('Reading a manifest needs a connection. Try again in a moment.')),
+  );
 }
 
 /** @param {File} file */
@@ -41,22 +52,38 @@ async function textOf(file) {
   if (file.size > FILE_BYTES_MAX) throw new Error(t('This file is too large for a manifest.'));
   const bytes = new Uint8Array(await file.arrayBuffer());
   try {
-    return new TextDecoder(bytes[0] === 0xff ? 'utf-16le' : bytes[0] === 0xfe ? 'utf-16be' : 'utf-8', { fatal: true }).decode(bytes);
+    return new TextDecoder(bytes[0] === 0xff ? 'utf-16le' : bytes[0] === 0xfe ? 'utf-16be' : 'utf-8', {
+      fatal: true,
+    }).decode(bytes);
   } catch {
     throw new Error(t('Save this file as UTF-8, and choose it again.'));
   }
 }
 
 /** @param {Manifest | null} manifest */
-export const manifestNotes = (manifest) => (manifest?.notes.length
-  ? make('div', { class: 'app-warning app-notes' }, make('p', {}, t('These parts of the manifest are not supported, or need your attention:')),
-    make('ul', { dir: 'ltr' }, ...manifest.notes.map((note) => make('li', {}, note))))
-  : null);
+export const manifestNotes = (manifest) =>
+  manifest?.notes.length
+    ? make(
+        'div',
+        { class: 'app-warning app-notes' },
+        make('p', {}, t('These parts of the manifest are not supported, or need your attention:')),
+        make('ul', { dir: 'ltr' }, ...manifest.notes.map((note) => make('li', {}, note))),
+      )
+    : null;
 
 /** @param {Manifest} manifest */
-const summaryOf = ({ features }) => make('p', { class: 'part-note' }, sentences(t('The manifest was read.'),
-  features?.hasHome && t('The app has a Home.'), features?.isAssistant && t('It is an assistant.'),
-  features?.shortcuts.length && t('Its shortcuts: {names}.', { names: commaList(features.shortcuts.map(({ name }) => name)) })));
+const summaryOf = ({ features }) =>
+  make(
+    'p',
+    { class: 'part-note' },
+    sentences(
+      t('The manifest was read.'),
+      features?.hasHome && t('The app has a Home.'),
+      features?.isAssistant && t('It is an assistant.'),
+      features?.shortcuts.length &&
+        t('Its shortcuts: {names}.', { names: commaList(features.shortcuts.map(({ name }) => name)) }),
+    ),
+  );
 
 /**
  * @param {string} note
@@ -65,7 +92,13 @@ const summaryOf = ({ features }) => make('p', { class: 'part-note' }, sentences(
  *   without a text
  */
 export function manifestField(note, onRead) {
-  const control = make('textarea', { id: 'app-manifest', rows: '3', dir: 'ltr', spellcheck: 'false', autocapitalize: 'none' });
+  const control = make('textarea', {
+    id: 'app-manifest',
+    rows: '3',
+    dir: 'ltr',
+    spellcheck: 'false',
+    autocapitalize: 'none',
+  });
   const picker = make('input', { type: 'file', accept: '.json,.yaml,.yml,.txt', hidden: '' });
   const status = make('div', { role: 'status' });
   /** @type {{text: string, manifest: Manifest} | null} */
@@ -102,5 +135,16 @@ export function manifestField(note, onRead) {
     picker.value = ''; // so that the file can be chosen again after a change
   });
   const choose = button(t('Choose a file'), () => picker.click(), 'text-button');
-  return { element: make('div', { class: 'app-manifest' }, field(t('Slack app manifest'), control, note), choose, picker, status), control, read };
+  return {
+    element: make(
+      'div',
+      { class: 'app-manifest' },
+      field(t('Slack app manifest'), control, note),
+      choose,
+      picker,
+      status,
+    ),
+    control,
+    read,
+  };
 }

@@ -11,7 +11,12 @@ const TURN_MS = 3000; // of a loading message
 
 export class AssistantBar {
   #status = make('p', { class: 'assistant-status', role: 'status' });
-  #prompts = make('div', { class: 'assistant-prompts', role: 'group', 'aria-label': t('Suggested prompts'), hidden: '' });
+  #prompts = make('div', {
+    class: 'assistant-prompts',
+    role: 'group',
+    'aria-label': t('Suggested prompts'),
+    hidden: '',
+  });
   element = make('div', { class: 'assistant-bar' }, this.#status, this.#prompts);
   /** @type {Shown} */
   #shown = {};
@@ -19,7 +24,9 @@ export class AssistantBar {
   #send;
 
   /** @param {(text: string) => void} send */
-  constructor(send) { this.#send = send; }
+  constructor(send) {
+    this.#send = send;
+  }
 
   /** @param {Shown} shown */
   show(shown) {
@@ -32,7 +39,9 @@ export class AssistantBar {
   #showStatus({ botId = '', status }) {
     clearInterval(this.#timer);
     const loading = make('bdi', { 'aria-hidden': 'true' }); // a screen reader would never come to rest
-    this.#status.replaceChildren(...(status ? [nameElement(botId), ' ', make('bdi', {}, lineOf(status.text)), ' ', loading] : []));
+    this.#status.replaceChildren(
+      ...(status ? [nameElement(botId), ' ', make('bdi', {}, lineOf(status.text)), ' ', loading] : []),
+    );
     if (!status?.loadingMessages.length) return;
     let turns = 0;
     const turn = () => {
@@ -45,12 +54,23 @@ export class AssistantBar {
 
   /** @param {Shown} shown */
   #showPrompts({ suggested }) {
-    const buttons = (suggested?.prompts ?? []).filter(({ message }) => message.trim()).map(({ title, message }) => {
-      const button = make('button', { type: 'button', class: 'assistant-button', title: message, dir: 'auto' }, lineOf(title || message));
-      button.addEventListener('click', (/** @type {MouseEvent} */ { detail }) => { if (detail < 2) this.#send(message); });
-      return button;
-    });
+    const buttons = (suggested?.prompts ?? [])
+      .filter(({ message }) => message.trim())
+      .map(({ title, message }) => {
+        const button = make(
+          'button',
+          { type: 'button', class: 'assistant-button', title: message, dir: 'auto' },
+          lineOf(title || message),
+        );
+        button.addEventListener('click', (/** @type {MouseEvent} */ { detail }) => {
+          if (detail < 2) this.#send(message);
+        });
+        return button;
+      });
     this.#prompts.hidden = buttons.length === 0;
-    this.#prompts.replaceChildren(suggested?.title ? make('p', { dir: 'auto' }, lineOf(suggested.title)) : '', ...buttons);
+    this.#prompts.replaceChildren(
+      suggested?.title ? make('p', { dir: 'auto' }, lineOf(suggested.title)) : '',
+      ...buttons,
+    );
   }
 }

@@ -33,7 +33,12 @@ export class Assistants {
   #asked = 0; // the user's message whose thread is to open
   #channelBar = new AssistantBar((text) => this.#send({ text }));
   #threadBar = new AssistantBar((text) => this.#send({ text, inThread: true, targetSequence: threadInAddress() }));
-  #newChat = make('button', { type: 'button', class: 'assistant-button', id: 'new-chat-button', 'aria-describedby': 'new-chat-context' }, icon('plus'), t('New chat'));
+  #newChat = make(
+    'button',
+    { type: 'button', class: 'assistant-button', id: 'new-chat-button', 'aria-describedby': 'new-chat-context' },
+    icon('plus'),
+    t('New chat'),
+  );
   #contextNote = make('p', { id: 'new-chat-context', hidden: '' });
   #followSoon = perFrame(() => this.#follow());
 
@@ -76,25 +81,31 @@ export class Assistants {
   }
 
   get #roots() {
-    const rows = this.#known?.assistantId ? [...part('messages').querySelectorAll(':scope > [data-sequence]')].slice(-TITLES_MAX) : [];
+    const rows = this.#known?.assistantId
+      ? [...part('messages').querySelectorAll(':scope > [data-sequence]')].slice(-TITLES_MAX)
+      : [];
     return [...new Set([0, this.#thread?.root ?? 0, ...rows.map((row) => Number(row.getAttribute('data-sequence')))])];
   }
 
   #followChannel() {
     const channelId = this.#parts.timeline.channelId ?? '';
-    if (channelId !== this.#channelId) [this.#channelId, this.#known, this.#thread, this.#titles, this.#asked] = [channelId, null, null, {}, 0];
+    if (channelId !== this.#channelId)
+      [this.#channelId, this.#known, this.#thread, this.#titles, this.#asked] = [channelId, null, null, {}, 0];
   }
 
   #follow() {
     this.#followChannel();
     if (this.#thread?.root !== threadInAddress()) this.#thread = null;
     const isWanted = this.#thread || (this.#isWithBot && this.#known?.assistantId !== '');
-    this.#read.follow(isWanted && this.#parts.timeline.isCurrent && !document.hidden ? `${this.#roots} ${this.#channelId}` : '');
+    this.#read.follow(
+      isWanted && this.#parts.timeline.isCurrent && !document.hidden ? `${this.#roots} ${this.#channelId}` : '',
+    );
     this.#draw();
     if (!this.#known) return;
     // The box would move into the thread in the middle of a sentence.
     const isTyping = /** @type {HTMLTextAreaElement} */ (part('composer-text')).value !== '';
-    if (this.#asked && this.#known.assistantId && !isTyping) window.location.hash = threadHash(this.#channelId, this.#asked);
+    if (this.#asked && this.#known.assistantId && !isTyping)
+      window.location.hash = threadHash(this.#channelId, this.#asked);
     this.#asked = 0;
   }
 
@@ -102,26 +113,46 @@ export class Assistants {
     const { channels } = this.#parts;
     const { previousId } = this.#visited;
     const channel = channels.about(previousId);
-    this.#contextId = channel && !channel.isDirect && new TextEncoder().encode(previousId).length <= CONTEXT_BYTES_MAX ? previousId : '';
+    this.#contextId =
+      channel && !channel.isDirect && new TextEncoder().encode(previousId).length <= CONTEXT_BYTES_MAX
+        ? previousId
+        : '';
     this.#contextNote.hidden = !this.#contextId;
-    setText(this.#contextNote, this.#contextId && t('New chat tells the app that you came from {channel}.', { channel: labelOf({ ...channel, name: channels.nameOf(previousId) }) }));
+    setText(
+      this.#contextNote,
+      this.#contextId &&
+        t('New chat tells the app that you came from {channel}.', {
+          channel: labelOf({ ...channel, name: channels.nameOf(previousId) }),
+        }),
+    );
   }
 
   #draw() {
     this.#drawContext();
     const { timeline } = this.#parts;
     const { threads = [], assistantId, suggested } = this.#known ?? {};
-    const [outside, open] = [0, this.#thread?.root].map((root) => threads.find(({ rootSequence }) => Number(rootSequence) === root));
+    const [outside, open] = [0, this.#thread?.root].map((root) =>
+      threads.find(({ rootSequence }) => Number(rootSequence) === root),
+    );
     const defaults = outside?.suggested ?? suggested;
     const rows = /** @type {{message: Message}[]} */ (timeline.threadRows());
-    const isEmpty = rows.length > 0 && rows.every(({ message }) => message.authorId === assistantId || message.clientMessageId?.startsWith('new-chat:'));
+    const isEmpty =
+      rows.length > 0 &&
+      rows.every(({ message }) => message.authorId === assistantId || message.clientMessageId?.startsWith('new-chat:'));
     this.#channelBar.show({ ...outside, suggested: threadInAddress() ? undefined : defaults });
-    this.#threadBar.show({ ...open, suggested: this.#isWithBot ? open?.suggested ?? (isEmpty ? defaults : undefined) : undefined });
+    this.#threadBar.show({
+      ...open,
+      suggested: this.#isWithBot ? (open?.suggested ?? (isEmpty ? defaults : undefined)) : undefined,
+    });
     if (!assistantId) this.#channelBar.element.remove();
     else if (!this.#channelBar.element.isConnected) part('typing').before(this.#channelBar.element);
     if (!this.#thread) this.#threadBar.element.remove();
     else if (!this.#threadBar.element.parentNode) this.#thread.box.prepend(this.#threadBar.element);
-    const titles = Object.fromEntries(threads.filter(({ title }) => title && this.#isWithBot).map(({ rootSequence, title }) => [rootSequence, lineOf(title)]));
+    const titles = Object.fromEntries(
+      threads
+        .filter(({ title }) => title && this.#isWithBot)
+        .map(({ rootSequence, title }) => [rootSequence, lineOf(title)]),
+    );
     if (isEqual(titles, this.#titles)) return;
     this.#titles = titles;
     timeline.redraw();
@@ -129,7 +160,13 @@ export class Assistants {
 
   /** @param {Message[]} messages */
   #arrived(messages) {
-    const asked = messages.findLast((message) => isPlain(message) && !message.threadSequence && !message.interaction && memory.isOwn(/** @type {any} */ (message)));
+    const asked = messages.findLast(
+      (message) =>
+        isPlain(message) &&
+        !message.threadSequence &&
+        !message.interaction &&
+        memory.isOwn(/** @type {any} */ (message)),
+    );
     if (asked && this.#isWithBot && document.hasFocus()) this.#asked = Number(asked.sequence);
   }
 
@@ -147,7 +184,11 @@ export class Assistants {
     if (this.#newChat.ariaDisabled) return;
     this.#newChat.ariaDisabled = 'true';
     try {
-      const { rootSequence } = await client.call('StartAssistantThread', { channelId, contextChannelId: this.#contextId, clientMessageId: `${Date.now()}-${Math.random()}` }, { retry: true });
+      const { rootSequence } = await client.call(
+        'StartAssistantThread',
+        { channelId, contextChannelId: this.#contextId, clientMessageId: `${Date.now()}-${Math.random()}` },
+        { retry: true },
+      );
       if (channelId === this.#channelId) window.location.hash = threadHash(channelId, Number(rootSequence));
     } catch (/** @type {any} */ error) {
       composer.tell(place, explainWrite(t('The new chat was not started.'), error));

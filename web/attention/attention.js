@@ -29,7 +29,9 @@ import { explainWrite } from '../lib/errors.js';
  * @property {() => import('../compose/drafts.js').Edit | undefined} editInBox
  */
 
-const sheet = ['../lib/dialogs.css', '../search/search_panel.css', './attention.css'].map((path) => new URL(path, import.meta.url));
+const sheet = ['../lib/dialogs.css', '../search/search_panel.css', './attention.css'].map(
+  (path) => new URL(path, import.meta.url),
+);
 const withPanel = onDemand(() => import('./list_panel.js'), { sheet });
 const withBrowser = onDemand(() => import('./channel_browser.js'), { sheet });
 const withWarnings = onDemand(() => import('./mention_warnings.js'), { sheet });
@@ -67,48 +69,86 @@ export class Attention {
     const { client, channels, timeline } = parts;
     this.parts = parts;
     const threadCount = new ThreadCount(client);
-    timeline.addEventListener('thread', () => { tab.threadChanges += 1; });
+    timeline.addEventListener('thread', () => {
+      tab.threadChanges += 1;
+    });
     timeline.rows.flagsOf = (sequence) =>
-      (this.isOn ? { isPinned: this.#isPinned(sequence), isSaved: this.savedTimes.has(this.#savedKey(sequence)) } : null);
+      this.isOn ? { isPinned: this.#isPinned(sequence), isSaved: this.savedTimes.has(this.#savedKey(sequence)) } : null;
     /** @type {(id: string, action: () => unknown) => void} */
     const on = (id, action) => part(id).addEventListener('click', action);
-    for (const list of /** @type {const} */ (['inbox', 'threads', 'saved'])) on(`${list}-button`, () => this.#toggleList(list));
-    for (const id of ['browse-button', 'welcome-browse-button']) on(id, () => withBrowser(({ openBrowser }) => openBrowser(this)));
+    for (const list of /** @type {const} */ (['inbox', 'threads', 'saved']))
+      on(`${list}-button`, () => this.#toggleList(list));
+    for (const id of ['browse-button', 'welcome-browse-button'])
+      on(id, () => withBrowser(({ openBrowser }) => openBrowser(this)));
     on('join-button', () => this.#joinOpen());
     const field = /** @type {HTMLTextAreaElement} */ (part('composer-text'));
     field.addEventListener('input', () => this.warn(field.value));
     field.addEventListener('replace', () => (field.value ? this.warn(field.value) : this.#warnings?.emptied()));
-    afterChange(() => [tab.isConnected, this.#channel], () => this.#warnings?.refresh(this.#channel));
-    const refresh = () => { if (!document.hidden) this.refresh(); };
+    afterChange(
+      () => [tab.isConnected, this.#channel],
+      () => this.#warnings?.refresh(this.#channel),
+    );
+    const refresh = () => {
+      if (!document.hidden) this.refresh();
+    };
     client.on('hello', () => this.refresh());
     document.addEventListener('visibilitychange', refresh);
     setInterval(refresh, REFRESH_MS);
-    afterChange(() => tab.imports, () => this.refresh());
-    watch(() => this.#channel?.channelId, () => {
-      place.pins = new Set(slices.pins.get(this.#channel?.channelId ?? '')?.sequences);
-      this.#warnings?.clear();
-      this.warn(field.value);
-      this.#loadPins();
-    });
+    afterChange(
+      () => tab.imports,
+      () => this.refresh(),
+    );
+    watch(
+      () => this.#channel?.channelId,
+      () => {
+        place.pins = new Set(slices.pins.get(this.#channel?.channelId ?? '')?.sequences);
+        this.#warnings?.clear();
+        this.warn(field.value);
+        this.#loadPins();
+      },
+    );
     follow(() => this.#show());
-    afterChange(() => [this.isOn, place.pins, actions.all('pin'), this.#saved], () => timeline.redraw());
-    watch(() => (this.isOn && channels.hasListedJoined && !tab.isLocked ? this.threadsState : ''), (state) => threadCount.follow(state));
-    afterChange(() => [this.threadsState, this.savedTimes, channels.statesVersion], () => this.#panel?.follow());
-    watch((hasStarted) => hasStarted || this.isCurrent, () => this.#startVisit(), false);
+    afterChange(
+      () => [this.isOn, place.pins, actions.all('pin'), this.#saved],
+      () => timeline.redraw(),
+    );
+    watch(
+      () => (this.isOn && channels.hasListedJoined && !tab.isLocked ? this.threadsState : ''),
+      (state) => threadCount.follow(state),
+    );
+    afterChange(
+      () => [this.threadsState, this.savedTimes, channels.statesVersion],
+      () => this.#panel?.follow(),
+    );
+    watch(
+      (hasStarted) => hasStarted || this.isCurrent,
+      () => this.#startVisit(),
+      false,
+    );
   }
 
-  get #hasAccount() { return memory.subject !== '' && Boolean(session.hello?.hasAccounts ?? memory.hasAccounts); }
+  get #hasAccount() {
+    return memory.subject !== '' && Boolean(session.hello?.hasAccounts ?? memory.hasAccounts);
+  }
 
-  get isOn() { return this.#hasAccount && !this.#isRefused.value; }
+  get isOn() {
+    return this.#hasAccount && !this.#isRefused.value;
+  }
 
   /** Changes when the inbox or the followed threads may have. */
-  get threadsState() { return `${this.parts.channels.inbox.changes} ${tab.threadChanges} ${overrides.entries}`; }
+  get threadsState() {
+    return `${this.parts.channels.inbox.changes} ${tab.threadChanges} ${overrides.entries}`;
+  }
 
   /** Whether the joined channels and the preferences are a node's, and not just restored. */
-  get isCurrent() { return this.isOn && this.parts.channels.hasListedJoined && tab.hasPreferences && this.preferences.has('web.visit'); }
+  get isCurrent() {
+    return this.isOn && this.parts.channels.hasListedJoined && tab.hasPreferences && this.preferences.has('web.visit');
+  }
 
   /** @returns {Channel | undefined} */
-  get #channel() { return this.parts.channels.open; }
+  get #channel() {
+    return this.parts.channels.open;
+  }
 
   /** @returns {Promise<void>} */
   async loadPreferences() {
@@ -132,7 +172,8 @@ export class Attention {
       const theme = this.preferences.get('web.theme');
       if (!actions.get('theme', '') && (theme === 'light' || theme === 'dark')) onTheme(theme);
     } catch (/** @type {any} */ error) {
-      if (error.reason === 'MEMBER_TOO_OLD' || (!isPassing(error) && !this.preferences.has('web.visit'))) this.#isRefused.value = true;
+      if (error.reason === 'MEMBER_TOO_OLD' || (!isPassing(error) && !this.preferences.has('web.visit')))
+        this.#isRefused.value = true;
     }
     tab.threadChanges += 1; // another device may have read or followed one
     channels.refresh();
@@ -184,12 +225,22 @@ export class Attention {
   #show() {
     for (const list of ['inbox', 'threads', 'saved']) part(`${list}-button`).hidden = !this.isOn;
     part('browse-button').hidden = !this.isOn || isGuest();
-    for (const [list, count] of Object.entries({ inbox: this.parts.channels.totals.inbox, threads: tab.isLocked ? 0 : session.threadsUnread })) {
+    for (const [list, count] of Object.entries({
+      inbox: this.parts.channels.totals.inbox,
+      threads: tab.isLocked ? 0 : session.threadsUnread,
+    })) {
       part(`${list}-count`).hidden = count === 0;
       setText(part(`${list}-count`), count > 99 ? '99+' : String(count));
     }
     part('preview').hidden = !this.#isPreview;
-    setText(part('preview-text'), tn('This is a preview. {count} person has joined.', 'This is a preview. {count} people have joined.', this.#channel?.joinedCount ?? 0));
+    setText(
+      part('preview-text'),
+      tn(
+        'This is a preview. {count} person has joined.',
+        'This is a preview. {count} people have joined.',
+        this.#channel?.joinedCount ?? 0,
+      ),
+    );
   }
 
   #startVisit() {
@@ -204,7 +255,9 @@ export class Attention {
     return (this.parts.channels.deferred.get(channel.channelId) ?? channel.isJoined) === false;
   }
 
-  clear() { this.#panel?.clear(); }
+  clear() {
+    this.#panel?.clear();
+  }
 
   /** @param {(channelId: string) => boolean} isGone */
   forget(isGone) {
@@ -225,10 +278,14 @@ export class Attention {
    * @param {string} channelId
    * @param {string} root
    */
-  threadChanged(channelId, root) { this.parts.timeline.refreshThread(Number(root), channelId); }
+  threadChanged(channelId, root) {
+    this.parts.timeline.refreshThread(Number(root), channelId);
+  }
 
   /** @param {string} channelId */
-  join(channelId) { return actions.submit('listed', channelId, { channelId, isListed: true }); }
+  join(channelId) {
+    return actions.submit('listed', channelId, { channelId, isListed: true });
+  }
 
   #joinOpen() {
     const channelId = this.#channel?.channelId ?? '';
@@ -241,23 +298,36 @@ export class Attention {
    * @param {string} [level] all, mentions or none
    */
   setLevel(channelId, level) {
-    if (memory.accountLevels) this.attempt(t('The setting was not stored.'), () => actions.submit('level', channelId, { channelId, level: level ?? 'mentions' }));
+    if (memory.accountLevels)
+      this.attempt(t('The setting was not stored.'), () =>
+        actions.submit('level', channelId, { channelId, level: level ?? 'mentions' }),
+      );
     else memory.setNoticeLevelIn(channelId, level);
   }
 
   /** @param {string} channelId */
   keepSettings(channelId, { level = memory.noticeLevelIn(channelId), isHidden = false } = {}) {
-    return this.parts.client.call('SetChannelSettings', { channelId, notify: level.toUpperCase(), isHidden }, CALL_OPTIONS);
+    return this.parts.client.call(
+      'SetChannelSettings',
+      { channelId, notify: level.toUpperCase(), isHidden },
+      CALL_OPTIONS,
+    );
   }
 
   /** @param {string} theme */
-  keepTheme(theme) { if (this.isOn) this.attempt(t('The theme was not stored.'), () => actions.submit('theme', '', { theme })); }
+  keepTheme(theme) {
+    if (this.isOn) this.attempt(t('The theme was not stored.'), () => actions.submit('theme', '', { theme }));
+  }
 
   /** @param {number} sequence */
-  #savedKey(sequence) { return `${SAVED}${sequence}/${this.parts.timeline.channelId}`; }
+  #savedKey(sequence) {
+    return `${SAVED}${sequence}/${this.parts.timeline.channelId}`;
+  }
 
   /** The preferences of the saved messages, with the pending changes. */
-  get savedTimes() { return this.#savedTimes.value; }
+  get savedTimes() {
+    return this.#savedTimes.value;
+  }
 
   get #saved() {
     return [...this.savedTimes].flatMap(([key, value]) => {
@@ -266,7 +336,9 @@ export class Attention {
     });
   }
 
-  get savedChannelIds() { return this.#saved.map(({ channelId }) => channelId); }
+  get savedChannelIds() {
+    return this.#saved.map(({ channelId }) => channelId);
+  }
 
   /**
    * @param {string} oldId of a channel that was made private
@@ -288,19 +360,32 @@ export class Attention {
     return this.attempt(t('That was not stored.'), async () => {
       if (flag === 'pin') return this.setPinned(sequence, !this.#isPinned(sequence));
       const isSaved = this.savedTimes.has(key);
-      if (!isSaved && this.savedTimes.size >= SAVED_MAX) throw new Error(tn('You can save {count} message. Remove one first.', 'You can save {count} messages. Remove one first.', SAVED_MAX));
+      if (!isSaved && this.savedTimes.size >= SAVED_MAX)
+        throw new Error(
+          tn(
+            'You can save {count} message. Remove one first.',
+            'You can save {count} messages. Remove one first.',
+            SAVED_MAX,
+          ),
+        );
       return actions.submit('save', key, { value: isSaved ? '' : String(Date.now()) });
     });
   }
 
   /** @type {(sequence: number) => boolean} */
-  #isPinned(sequence) { return actions.get('pin', `${sequence}/${place.channelId}`)?.args.isPinned ?? place.pins.has(sequence); }
+  #isPinned(sequence) {
+    return actions.get('pin', `${sequence}/${place.channelId}`)?.args.isPinned ?? place.pins.has(sequence);
+  }
 
   /** @type {(sequence: number, isPinned: boolean) => Promise<boolean>} In the open channel. */
-  setPinned(sequence, isPinned) { return actions.submit('pin', `${sequence}/${place.channelId}`, { channelId: place.channelId, sequence, isPinned }); }
+  setPinned(sequence, isPinned) {
+    return actions.submit('pin', `${sequence}/${place.channelId}`, { channelId: place.channelId, sequence, isPinned });
+  }
 
   // The panel shows the error.
-  async #loadPins() { if (this.isOn) await this.listPins(slices.pins.get(this.#channel?.channelId ?? '')?.tag).catch(() => {}); }
+  async #loadPins() {
+    if (this.isOn) await this.listPins(slices.pins.get(this.#channel?.channelId ?? '')?.tag).catch(() => {});
+  }
 
   /** @param {string} knownTag of pins that need not be listed again */
   async listPins(knownTag = '') {
@@ -324,7 +409,12 @@ export class Attention {
 
   /** @param {Channel | undefined} channel Whether a mention of everyone needs a confirmation there. */
   asksAboutEveryone(channel) {
-    return this.isOn && channel !== undefined && (channel.joinedCount ?? 0) >= MANY && this.parts.conversations.allows('mention_everyone', channel.channelId);
+    return (
+      this.isOn &&
+      channel !== undefined &&
+      (channel.joinedCount ?? 0) >= MANY &&
+      this.parts.conversations.allows('mention_everyone', channel.channelId)
+    );
   }
 
   /**
@@ -337,9 +427,10 @@ export class Attention {
     const isAgreed = text === this.#agreed;
     this.#agreed = '';
     const count = this.#channel?.joinedCount ?? 0;
-    if (!this.asksAboutEveryone(this.#channel) || isAgreed || !/[@＠](channel|here|all|everyone)/i.test(text)) return false;
+    if (!this.asksAboutEveryone(this.#channel) || isAgreed || !/[@＠](channel|here|all|everyone)/i.test(text))
+      return false;
     withWarnings(async ({ isEveryoneAgreed }) => {
-      if (!await isEveryoneAgreed(text, count, original)) return;
+      if (!(await isEveryoneAgreed(text, count, original))) return;
       this.#agreed = text;
       send();
     });

@@ -18,12 +18,25 @@ const ROWS_MAX = 1000;
 const TYPING_PAUSE_MS = 150;
 
 /** @param {string} text */
-const wordsOf = (text) => text.normalize('NFKD').replace(/[\u0300-\u036f]/g, '').toLowerCase().match(/[\p{L}\p{M}\p{N}]+/gu) ?? [];
+const wordsOf = (text) =>
+  text
+    .normalize('NFKD')
+    .replace(/[\u0300-\u036f]/g, '')
+    .toLowerCase()
+    .match(/[\p{L}\p{M}\p{N}]+/gu) ?? [];
 
 class ChannelBrowser {
   #attention;
   /** @type {HTMLInputElement} */
-  #field = make('input', { type: 'search', id: 'browse-text', dir: 'auto', maxlength: '60', placeholder: t('Search by name or topic'), 'aria-label': t('Search channels'), autocomplete: 'off' });
+  #field = make('input', {
+    type: 'search',
+    id: 'browse-text',
+    dir: 'auto',
+    maxlength: '60',
+    placeholder: t('Search by name or topic'),
+    'aria-label': t('Search channels'),
+    autocomplete: 'off',
+  });
   /** @type {HTMLInputElement} */
   #isArchived = make('input', { type: 'checkbox', id: 'browse-archived' });
   #list = make('ul', { class: 'rows', id: 'browse-list' });
@@ -39,14 +52,30 @@ class ChannelBrowser {
   /** @param {import('./attention.js').Attention} attention */
   constructor(attention) {
     this.#attention = attention;
-    const trash = button(t('Trash'), () => {
-      this.#dialog.close();
-      attention.parts.openTrash();
-    }, 'text-button');
-    this.#dialog = openDialog('browse-dialog', t('Browse channels'), make('div', { class: 'people-search' },
-      make('div', { class: 'filter' }, icon('search'), this.#field),
-      make('div', { class: 'browse-options' }, make('label', { class: 'check' }, this.#isArchived, t('Archived channels')), attention.parts.conversations.mayGovernSome ? trash : null),
-      make('div', { class: 'browse-body' }, this.#list, this.#status, this.#more)));
+    const trash = button(
+      t('Trash'),
+      () => {
+        this.#dialog.close();
+        attention.parts.openTrash();
+      },
+      'text-button',
+    );
+    this.#dialog = openDialog(
+      'browse-dialog',
+      t('Browse channels'),
+      make(
+        'div',
+        { class: 'people-search' },
+        make('div', { class: 'filter' }, icon('search'), this.#field),
+        make(
+          'div',
+          { class: 'browse-options' },
+          make('label', { class: 'check' }, this.#isArchived, t('Archived channels')),
+          attention.parts.conversations.mayGovernSome ? trash : null,
+        ),
+        make('div', { class: 'browse-body' }, this.#list, this.#status, this.#more),
+      ),
+    );
     this.#field.addEventListener('input', () => {
       clearTimeout(this.#timer);
       this.#timer = window.setTimeout(() => this.#restart(), TYPING_PAUSE_MS);
@@ -67,20 +96,43 @@ class ChannelBrowser {
   async #load() {
     this.#round += 1;
     const [round, count] = [this.#round, this.#list.children.length];
-    const [query = '', ...others] = (this.#field.value.match(/[\p{L}\p{M}\p{N}]+/gu) ?? []).sort((a, b) => b.length - a.length);
+    const [query = '', ...others] = (this.#field.value.match(/[\p{L}\p{M}\p{N}]+/gu) ?? []).sort(
+      (a, b) => b.length - a.length,
+    );
     let hasMore = true;
     setText(this.#status, t('Loading…'));
     this.#more.hidden = count === 0;
     try {
-      for (let pages = 0; hasMore && pages < PAGES_MAX && this.#list.children.length < count + ROWS_WANTED; pages += 1) {
-        const page = await whenConnected(this.#status, () => this.#attention.parts.client.call('ListChannels', { query, afterChannelId: this.#after, limit: PAGE }, CALL_OPTIONS));
+      for (
+        let pages = 0;
+        hasMore && pages < PAGES_MAX && this.#list.children.length < count + ROWS_WANTED;
+        pages += 1
+      ) {
+        const page = await whenConnected(this.#status, () =>
+          this.#attention.parts.client.call(
+            'ListChannels',
+            { query, afterChannelId: this.#after, limit: PAGE },
+            CALL_OPTIONS,
+          ),
+        );
         if (round !== this.#round || !this.#dialog.open) return;
-        this.#list.append(...page.channels.filter((channel) => this.#isWanted(channel, wordsOf(others.join(' ')))).map((channel) => this.#rowOf(channel)));
+        this.#list.append(
+          ...page.channels
+            .filter((channel) => this.#isWanted(channel, wordsOf(others.join(' '))))
+            .map((channel) => this.#rowOf(channel)),
+        );
         this.#after = page.channels.at(-1)?.channelId ?? this.#after;
         ({ hasMore } = page);
       }
       const isFull = hasMore && this.#list.children.length >= ROWS_MAX;
-      setText(this.#status, isFull ? t('Search to find the others.') : this.#list.children.length === 0 && !hasMore ? t('No channel found.') : '');
+      setText(
+        this.#status,
+        isFull
+          ? t('Search to find the others.')
+          : this.#list.children.length === 0 && !hasMore
+            ? t('No channel found.')
+            : '',
+      );
       hasMore &&= !isFull;
     } catch (error) {
       if (round !== this.#round) return;
@@ -122,17 +174,36 @@ class ChannelBrowser {
     const name = titleOf(channel, '') || channelId;
     const facts = make('small', { dir: 'auto' });
     /** @param {number} count */
-    const showFacts = (count) => setText(facts, [tn('{count} member', '{count} members', count), withoutControls(plainText(topic))].filter(Boolean).join(' · '));
+    const showFacts = (count) =>
+      setText(
+        facts,
+        [tn('{count} member', '{count} members', count), withoutControls(plainText(topic))].filter(Boolean).join(' · '),
+      );
     showFacts(joinedCount);
-    const open = button('', () => {
-      this.#dialog.close();
-      goTo(channelId);
-    }, 'row-button');
-    open.append(signOf(channel, ''), make('span', { class: 'row-text' }, make('b', { dir: 'auto' }, name), ' ', this.#idOf(channelId, name), ' ', facts));
+    const open = button(
+      '',
+      () => {
+        this.#dialog.close();
+        goTo(channelId);
+      },
+      'row-button',
+    );
+    open.append(
+      signOf(channel, ''),
+      make(
+        'span',
+        { class: 'row-text' },
+        make('b', { dir: 'auto' }, name),
+        ' ',
+        this.#idOf(channelId, name),
+        ' ',
+        facts,
+      ),
+    );
     const joined = make('span', { class: 'tag is-good' }, t('Joined|you have joined the channel'));
     const join = button(t('Join'), async () => {
       try {
-        if (!await this.#attention.join(channelId)) channels.add(channel); // the sidebar needs its name
+        if (!(await this.#attention.join(channelId))) channels.add(channel); // the sidebar needs its name
         open.focus();
         join.replaceWith(joined);
         showFacts(channels.get(channelId)?.joinedCount ?? joinedCount);

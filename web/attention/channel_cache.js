@@ -26,5 +26,7 @@ export class ChannelCache {
   }
 
   /** @param {(channelId: string) => boolean} isGone */
-  forget(isGone) { for (const channelId of this.#channels.keys()) if (isGone(channelId)) this.#channels.delete(channelId); }
+  forget(isGone) {
+    for (const channelId of this.#channels.keys()) if (isGone(channelId)) this.#channels.delete(channelId);
+  }
 }

@@ -16,7 +16,8 @@ async function joinDefaults(attention) {
   if (channels.sorted.some(({ isPrivate }) => !isPrivate)) return;
   for (let pages = 0, afterChannelId = ''; pages < PAGES_MAX; pages += 1) {
     const page = await client.call('ListChannels', { afterChannelId, limit: 1000 }, CALL_OPTIONS);
-    for (const { channelId, isDefault, isArchived } of page.channels) if (isDefault && !isArchived) await attention.join(channelId);
+    for (const { channelId, isDefault, isArchived } of page.channels)
+      if (isDefault && !isArchived) await attention.join(channelId);
     if (!page.hasMore) return;
     afterChannelId = page.channels.at(-1)?.channelId ?? '';
   }
@@ -28,7 +29,8 @@ async function askForMarks(attention) {
   if (attention.preferences.has(key) || actions.get('marks', '')) return;
   await attention.prefer(key, memory.marks || 'auto');
   const { preferences } = await attention.parts.client.call('ListPreferences', {}, CALL_OPTIONS);
-  if (attention.preferences.get(key) === 'auto') attention.preferences.set(key, preferences.find((row) => row.key === key)?.value);
+  if (attention.preferences.get(key) === 'auto')
+    attention.preferences.set(key, preferences.find((row) => row.key === key)?.value);
 }
 
 /**
@@ -37,7 +39,9 @@ async function askForMarks(attention) {
  * @param {string} channelId
  */
 async function hasOwnLevel({ parts: { client } }, channelId) {
-  const { rows: [row] } = await client.call('ListUnread', { afterChannelId: textBefore(channelId), limit: 1 }, CALL_OPTIONS);
+  const {
+    rows: [row],
+  } = await client.call('ListUnread', { afterChannelId: textBefore(channelId), limit: 1 }, CALL_OPTIONS);
   return row?.channelId === channelId && (row.notify === 'ALL' || row.notify === 'NONE');
 }
 
@@ -49,8 +53,10 @@ async function carrySettings(attention) {
   const { theme } = document.documentElement.dataset;
   if (theme && !attention.preferences.has('web.theme')) await attention.prefer('web.theme', theme);
   for (const [channelId, level] of memory.storedLevels) {
-    if (level !== 'mentions' && !await hasOwnLevel(attention, channelId)) {
-      await attention.keepSettings(channelId, { level }).catch((error) => { if (isPassing(error)) throw error; }); // else it is gone
+    if (level !== 'mentions' && !(await hasOwnLevel(attention, channelId))) {
+      await attention.keepSettings(channelId, { level }).catch((error) => {
+        if (isPassing(error)) throw error;
+      }); // else it is gone
     }
     memory.setNoticeLevelIn(channelId, undefined);
   }

@@ -25,7 +25,13 @@ export function cardsOf(items) {
     const [{ channelId, message }] = group;
     const unread = group.filter(({ isRead }) => !isRead);
     const shown = unread.findLast(({ reason }) => reason === 'MENTION') ?? unread[0] ?? group[0];
-    return { channelId, sequence: message.threadSequence ?? message.sequence, shown, isThread: Boolean(message.threadSequence), unread };
+    return {
+      channelId,
+      sequence: message.threadSequence ?? message.sequence,
+      shown,
+      isThread: Boolean(message.threadSequence),
+      unread,
+    };
   });
 }
 
@@ -36,7 +42,7 @@ export function cardsOf(items) {
 export function marksOf({ channelId, sequence, unread }) {
   const reply = unread.find(({ message }) => message.threadSequence);
   return [
-    ...reply ? [{ channelId, sequence: reply.message.sequence, rootSequence: sequence }] : [],
-    ...unread.some(({ message }) => message.sequence === sequence) ? [{ channelId, sequence }] : [],
+    ...(reply ? [{ channelId, sequence: reply.message.sequence, rootSequence: sequence }] : []),
+    ...(unread.some(({ message }) => message.sequence === sequence) ? [{ channelId, sequence }] : []),
   ];
 }

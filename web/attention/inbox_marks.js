@@ -6,8 +6,11 @@ const PAGE = 100;
 const PAGES_MAX = 100; // for one click; the inbox goes on counting what is left
 
 /** @param {{channelId: string, message: import('../raftogram.js').StoredMessage}} item */
-const markOf = ({ channelId, message: { sequence, threadSequence, isThreadOnly } }) =>
-  ({ channelId, sequence, rootSequence: isThreadOnly ? threadSequence : undefined });
+const markOf = ({ channelId, message: { sequence, threadSequence, isThreadOnly } }) => ({
+  channelId,
+  sequence,
+  rootSequence: isThreadOnly ? threadSequence : undefined,
+});
 
 /**
  * @param {Pick<import('../raftogram.js').Client, 'call'>} client

@@ -32,7 +32,9 @@ export class ListPanel {
   #rows = new Map();
   /** @type {Item[]} as they were loaded; under the pointer, the rows keep their order */
   #loaded = [];
-  #isPointedAt = watchPointer('#list-items', () => this.#show(this.#loaded.filter((item) => this.#rows.get(JSON.stringify(item))?.element.isConnected)));
+  #isPointedAt = watchPointer('#list-items', () =>
+    this.#show(this.#loaded.filter((item) => this.#rows.get(JSON.stringify(item))?.element.isConnected)),
+  );
   #title = make('span');
   /** @type {HTMLInputElement} */
   #unreadOnly = make('input', { type: 'checkbox' });
@@ -45,18 +47,28 @@ export class ListPanel {
   });
 
   #body = make('div', { class: 'panel-body', tabindex: '-1' }, this.#status, this.#items, this.#more);
-  #panel = new Panel({ name: 'list', kind: 'list', title: [this.#title], actions: [this.#filter], content: [this.#body], onDismiss: () => this.clear() });
+  #panel = new Panel({
+    name: 'list',
+    kind: 'list',
+    title: [this.#title],
+    actions: [this.#filter],
+    content: [this.#body],
+    onDismiss: () => this.clear(),
+  });
 
   /** @param {import('./attention.js').Attention} attention */
   constructor(attention) {
     this.#attention = attention;
     this.#unreadOnly.addEventListener('change', () => this.#load());
     this.#panel.element.addEventListener('click', () => {
-      this.#current = [...this.#rows.values()].find(({ element }) => element.querySelector('[aria-current]'))?.key ?? this.#current;
+      this.#current =
+        [...this.#rows.values()].find(({ element }) => element.querySelector('[aria-current]'))?.key ?? this.#current;
     });
   }
 
-  get #list() { return LISTS[this.#name]; }
+  get #list() {
+    return LISTS[this.#name];
+  }
 
   /** @param {Name} name */
   toggle(name) {
@@ -92,7 +104,8 @@ export class ListPanel {
   #setOpen(isOpen) {
     if (isOpen) this.#panel.open();
     else this.#panel.close();
-    for (const name of Object.keys(LISTS)) part(`${name}-button`).setAttribute('aria-expanded', String(isOpen && name === this.#name));
+    for (const name of Object.keys(LISTS))
+      part(`${name}-button`).setAttribute('aria-expanded', String(isOpen && name === this.#name));
   }
 
   /** @param {(channelId: string) => boolean} isGone */
@@ -128,14 +141,25 @@ export class ListPanel {
     try {
       const options = { limit: this.#limit, unreadOnly: this.#unreadOnly.checked, cache: this.#cache };
       const { items, hasMore, isStale, remark } = await whenConnected(this.#status, async () =>
-        (round === this.#round ? this.#list.load(this.#attention, options) : { items: [], hasMore: false, isStale: false, remark: '' }));
+        round === this.#round
+          ? this.#list.load(this.#attention, options)
+          : { items: [], hasMore: false, isStale: false, remark: '' },
+      );
       await this.#attention.parts.channels.learn(items.flatMap(({ hit }) => hit?.channelId ?? []));
       if (round !== this.#round) return;
       if (isStale) this.#state = '';
       this.#show(items);
       const isFull = hasMore && this.#limit >= ITEMS_MAX;
       const empty = this.#list.hasUnread && options.unreadOnly ? t('Nothing here is unread.') : this.#list.empty;
-      setText(this.#status, remark || (isFull ? tn('The newest {count} is listed.', 'The newest {count} are listed.', ITEMS_MAX) : items.length === 0 && !hasMore ? empty : ''));
+      setText(
+        this.#status,
+        remark ||
+          (isFull
+            ? tn('The newest {count} is listed.', 'The newest {count} are listed.', ITEMS_MAX)
+            : items.length === 0 && !hasMore
+              ? empty
+              : ''),
+      );
       this.#more.hidden = !hasMore || isFull;
       this.follow();
     } catch (error) {
@@ -153,10 +177,15 @@ export class ListPanel {
     this.#loaded = items;
     /** @type {Item[]} */
     const earlier = this.#isPointedAt() ? [...before.values()].map(({ key }) => ({ key, note: '' })) : [];
-    this.#rows = new Map(inPlace(items, earlier, ({ key }) => key).map((item) => {
-      const key = JSON.stringify(item);
-      return [key, before.get(key) ?? { key: item.key, channelId: item.hit?.channelId ?? '', element: this.#rowOf(item) }];
-    }));
+    this.#rows = new Map(
+      inPlace(items, earlier, ({ key }) => key).map((item) => {
+        const key = JSON.stringify(item);
+        return [
+          key,
+          before.get(key) ?? { key: item.key, channelId: item.hit?.channelId ?? '', element: this.#rowOf(item) },
+        ];
+      }),
+    );
     for (const [key, { element }] of before) if (!this.#rows.has(key)) element.remove();
     [...this.#rows.values()].forEach(({ element }, i) => {
       if (this.#items.children[i] !== element) this.#items.insertBefore(element, this.#items.children[i] ?? null);
@@ -175,11 +204,14 @@ export class ListPanel {
   /** @param {Item} item */
   #rowOf(item) {
     const row = rowOf(item, this.#attention.parts.channels, (action) => {
-      action().then((isStored) => {
-        if (isStored) return this.#load();
-        this.#body.focus({ preventScroll: true });
-        return row.remove(); // until the list is loaded again
-      }, (error) => setText(this.#status, describe(error)));
+      action().then(
+        (isStored) => {
+          if (isStored) return this.#load();
+          this.#body.focus({ preventScroll: true });
+          return row.remove(); // until the list is loaded again
+        },
+        (error) => setText(this.#status, describe(error)),
+      );
     });
     return row;
   }

@@ -11,8 +11,12 @@ export const GONE = t('This message is no longer available.');
 /** @param {import('./lists.js').Item['root']} root */
 function titleOf(root) {
   const line = lineOf(root?.text ?? '') || plainName(root?.message.files?.[0]?.name ?? '');
-  return make('span', { class: 'item-title' }, icon('thread', t('Thread:')),
-    make('span', { dir: 'auto' }, ...root ? snippetNodes(line, [], root.message.mentioned) : [GONE]));
+  return make(
+    'span',
+    { class: 'item-title' },
+    icon('thread', t('Thread:')),
+    make('span', { dir: 'auto' }, ...(root ? snippetNodes(line, [], root.message.mentioned) : [GONE])),
+  );
 }
 
 /**
@@ -21,12 +25,21 @@ function titleOf(root) {
  * @param {(action: () => Promise<unknown>) => void} run
  */
 export function rowOf({ hit, root, href, note, isUnread = false, action, onOpen }, channels, run) {
-  const row = hit ? hitElement({ editorId: '', ...hit }, [], channels) : make('li', {}, make('p', { class: 'hit' }, GONE));
+  const row = hit
+    ? hitElement({ editorId: '', ...hit }, [], channels)
+    : make('li', {}, make('p', { class: 'hit' }, GONE));
   if (href) row.querySelector('a')?.setAttribute('href', href);
   if (onOpen) row.querySelector('a')?.addEventListener('click', onOpen);
   if (root !== undefined) row.querySelector('.hit-place')?.after(' ', titleOf(root));
   if (hit && !hit.message.authorId) row.querySelector('.hit-author')?.remove();
   row.classList.toggle('is-unread', isUnread);
-  row.append(make('div', { class: 'item-foot' }, make('span', {}, note), action && button(action[0], () => run(action[1]), 'text-button')));
+  row.append(
+    make(
+      'div',
+      { class: 'item-foot' },
+      make('span', {}, note),
+      action && button(action[0], () => run(action[1]), 'text-button'),
+    ),
+  );
   return row;
 }

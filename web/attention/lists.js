@@ -41,11 +41,20 @@ const PAGES_MAX = 10; // in one load
 const DIRECT_ROWS = 5; // in which a direct conversation's newest message of another person is sought
 const EMPTY_PAGES_MAX = 100; // beside those: mentions in channels that the user may not read fill them
 /** @type {Record<string, string>} */
-const REASONS = { MENTION: t('Mentions you'), EVERYONE: t('Mentions everybody'), REPLY: t('Reply to you|noun'), REASON_UNSPECIFIED: '' };
+const REASONS = {
+  MENTION: t('Mentions you'),
+  EVERYONE: t('Mentions everybody'),
+  REPLY: t('Reply to you|noun'),
+  REASON_UNSPECIFIED: '',
+};
 const CUT = t('Busy threads fill this list. Older items are not shown.');
-const FLOODED = t('You were mentioned very often in channels that you cannot read, so older items are not shown. Ask an admin to look into it.');
+const FLOODED = t(
+  'You were mentioned very often in channels that you cannot read, so older items are not shown. Ask an admin to look into it.',
+);
 const NOT_YET = t('The list of threads will be here once all servers are updated. New replies still reach your inbox.');
-const PARTIAL = t('Threads without recent replies may be missing until an administrator finishes the update of the servers.');
+const PARTIAL = t(
+  'Threads without recent replies may be missing until an administrator finishes the update of the servers.',
+);
 
 /**
  * @param {import('../raftogram.js').Client} client
@@ -104,16 +113,25 @@ function inboxItem(attention, card, counts) {
   const { channelId, sequence, shown, isThread, unread } = card;
   const isUnread = unread.length > 0;
   const count = Number(counts?.unread ?? unread.filter(({ message }) => message.threadSequence).length);
-  const state = !isUnread ? counts && tn('{count} reply', '{count} replies', Number(counts.replyCount)) : count > 0 ? newReplies(count) : t('New|unread message');
+  const state = !isUnread
+    ? counts && tn('{count} reply', '{count} replies', Number(counts.replyCount))
+    : count > 0
+      ? newReplies(count)
+      : t('New|unread message');
   const reason = isThread && shown.reason === 'REPLY' ? '' : REASONS[shown.reason];
   /** @param {import('./inbox_cards.js').InboxItem} item */
   const open = (item) => overrides.open({ ...itemOf(item), isRead: readInCluster.has(item) });
   async function read() {
-    const isStored = (await Promise.all(marksOf(card).map((mark) => {
-      if ('rootSequence' in mark) overrides.readThread(channelId, Number(sequence), Number(mark.sequence));
-      else if (mayPassUnseen(attention, channelId, sequence)) return open(unread[unread.length - 1]) ?? tab.isConnected;
-      return markRead(mark);
-    }))).every(Boolean);
+    const isStored = (
+      await Promise.all(
+        marksOf(card).map((mark) => {
+          if ('rootSequence' in mark) overrides.readThread(channelId, Number(sequence), Number(mark.sequence));
+          else if (mayPassUnseen(attention, channelId, sequence))
+            return open(unread[unread.length - 1]) ?? tab.isConnected;
+          return markRead(mark);
+        }),
+      )
+    ).every(Boolean);
     unread.filter((item) => overrides.isMarked(itemOf(item))).forEach(open);
     if (isStored && isThread) attention.threadChanged(channelId, sequence);
     return isStored;
@@ -126,7 +144,11 @@ function inboxItem(attention, card, counts) {
   return {
     key: `${sequence}/${channelId}`,
     hit: shown,
-    href: isInChannel ? messageHash(channelId, Number(sequence)) : isUnread && (target ?? oldest) === oldest ? thread : `${thread}/${shown.message.sequence}`,
+    href: isInChannel
+      ? messageHash(channelId, Number(sequence))
+      : isUnread && (target ?? oldest) === oldest
+        ? thread
+        : `${thread}/${shown.message.sequence}`,
     onOpen: target && (() => open(target)),
     note: [state, reason].filter(Boolean).join(' · '),
     isUnread,
@@ -136,7 +158,9 @@ function inboxItem(attention, card, counts) {
 
 /** @param {Attention} attention newest first */
 const unreadDirects = ({ parts: { channels } }) =>
-  channels.unread.filter(({ channelId, isDirect }) => isDirect && !memory.isMuted(channelId)).sort((a, b) => b.lastUnixMs - a.lastUnixMs);
+  channels.unread
+    .filter(({ channelId, isDirect }) => isDirect && !memory.isMuted(channelId))
+    .sort((a, b) => b.lastUnixMs - a.lastUnixMs);
 
 /** @type {WeakMap<Cache, Set<string>>} A direct conversation keeps its card while the panel is open. */
 const shownDirects = new WeakMap();
@@ -144,8 +168,11 @@ const shownDirects = new WeakMap();
 /** @type {(attention: Attention, cache: Cache, channelId: string) => Promise<Item & {isStale: boolean}>} */
 async function directItem({ parts: { client, channels } }, cache, channelId) {
   const { unread, lastSequence } = channels.get(channelId);
-  const { value, isStale } = cache.get(channelId, channels.stateOf([channelId]), `direct ${lastSequence}`, async () => { // not translated: a key
-    const { messages } = await new History(client, channelId).before(lastSequence + 1, DIRECT_ROWS).catch(() => ({ messages: [] }));
+  const { value, isStale } = cache.get(channelId, channels.stateOf([channelId]), `direct ${lastSequence}`, async () => {
+    // not translated: a key
+    const { messages } = await new History(client, channelId)
+      .before(lastSequence + 1, DIRECT_ROWS)
+      .catch(() => ({ messages: [] }));
     const rows = messages.filter((message) => isPlain(message) && hasRow(message) && !message.isDeleted);
     const newest = rows.findLast((message) => authorOf(message) !== memory.subject) ?? rows.at(-1);
     return newest && readMessage(client, channelId, newest.sequence);
@@ -155,21 +182,40 @@ async function directItem({ parts: { client, channels } }, cache, channelId) {
     channels.readTo(channelId, lastSequence);
     return tab.isConnected;
   }
-  const note = unread > 0 ? tn('{count} new direct message', '{count} new direct messages', unread) : t('Direct message');
-  return { key: channelId, hit: await value, href: `#${encodeURIComponent(channelId)}`, note, isUnread: unread > 0, action: unread > 0 ? [t('Mark as read'), read] : undefined, isStale };
+  const note =
+    unread > 0 ? tn('{count} new direct message', '{count} new direct messages', unread) : t('Direct message');
+  return {
+    key: channelId,
+    hit: await value,
+    href: `#${encodeURIComponent(channelId)}`,
+    note,
+    isUnread: unread > 0,
+    action: unread > 0 ? [t('Mark as read'), read] : undefined,
+    isStale,
+  };
 }
 
 /** @type {List} */
 const inbox = {
   title: t('Inbox'),
-  empty: t('Nothing here. Unread direct messages, mentions of you, and replies in the threads that you follow, appear in this list.'),
+  empty: t(
+    'Nothing here. Unread direct messages, mentions of you, and replies in the threads that you follow, appear in this list.',
+  ),
   hasUnread: true,
-  stateOf: (attention) => `${attention.threadsState} ${session.overridden.length} ${unreadDirects(attention).map(({ channelId, unread }) => unread + channelId)}`,
+  stateOf: (attention) =>
+    `${attention.threadsState} ${session.overridden.length} ${unreadDirects(attention).map(({ channelId, unread }) => unread + channelId)}`,
   async load(attention, { limit, unreadOnly, cache }) {
     const { client, channels } = attention.parts;
-    const directIds = new Set([...(!unreadOnly && shownDirects.get(cache)) || [], ...unreadDirects(attention).map(({ channelId }) => channelId)].filter((id) => channels.isListed(id)));
+    const directIds = new Set(
+      [
+        ...((!unreadOnly && shownDirects.get(cache)) || []),
+        ...unreadDirects(attention).map(({ channelId }) => channelId),
+      ].filter((id) => channels.isListed(id)),
+    );
     shownDirects.set(cache, directIds);
-    const directs = Promise.all([...directIds].slice(0, limit).map((channelId) => directItem(attention, cache, channelId)));
+    const directs = Promise.all(
+      [...directIds].slice(0, limit).map((channelId) => directItem(attention, cache, channelId)),
+    );
     const hasMarked = session.overridden.some(({ isRead }) => isRead);
     const found = [];
     /** @type {string} */
@@ -177,20 +223,35 @@ const inbox = {
     let [pages, emptyPages] = [0, 0];
     do {
       /** @type {import('../raftogram.js').Methods['ListInbox'][1]} */
-      const page = await client.call('ListInbox', { unreadOnly: unreadOnly && !hasMarked, limit: PAGE, pageToken }, CALL_OPTIONS);
-      found.push(...page.items.map(withOverrides).filter(({ channelId, message, isRead }) => !(unreadOnly && isRead) && (message.isThreadOnly || !directIds.has(channelId))));
+      const page = await client.call(
+        'ListInbox',
+        { unreadOnly: unreadOnly && !hasMarked, limit: PAGE, pageToken },
+        CALL_OPTIONS,
+      );
+      found.push(
+        ...page.items
+          .map(withOverrides)
+          .filter(
+            ({ channelId, message, isRead }) =>
+              !(unreadOnly && isRead) && (message.isThreadOnly || !directIds.has(channelId)),
+          ),
+      );
       pageToken = page.nextPageToken;
       if (page.items.length > 0) pages += 1;
       else emptyPages += 1;
     } while (pageToken && cardsOf(found).length < limit && pages < PAGES_MAX && emptyPages < EMPTY_PAGES_MAX);
     const cards = cardsOf(found);
     // One call names most threads. The others are read one by one, as all are from an older node.
-    const followed = cards.some(({ isThread }) => isThread) ? await client.call('ListThreads', { limit: PAGE }).catch(() => null) : null;
+    const followed = cards.some(({ isThread }) => isThread)
+      ? await client.call('ListThreads', { limit: PAGE }).catch(() => null)
+      : null;
     /** @type {Item[]} */
-    const items = [...await directs];
+    const items = [...(await directs)];
     let isStale = (await directs).some((item) => item.isStale);
     for (const card of cards.slice(0, limit)) {
-      const known = followed?.threads.find(({ channelId, thread }) => channelId === card.channelId && thread.rootSequence === card.sequence);
+      const known = followed?.threads.find(
+        ({ channelId, thread }) => channelId === card.channelId && thread.rootSequence === card.sequence,
+      );
       const item = inboxItem(attention, card, known && overrides.thread(card.channelId, known.thread));
       items.push(item);
       if (card.shown.message.sequence === card.sequence) continue;
@@ -199,7 +260,12 @@ const inbox = {
       item.root = (known?.root ? { message: known.root, text: known.text } : await cached?.value) ?? null;
     }
     const cut = emptyPages === EMPTY_PAGES_MAX ? FLOODED : CUT;
-    return { items, hasMore: Math.max(cards.length, directIds.size) > limit || (pageToken !== '' && cards.length === limit), isStale, remark: pageToken && cards.length < limit ? cut : '' };
+    return {
+      items,
+      hasMore: Math.max(cards.length, directIds.size) > limit || (pageToken !== '' && cards.length === limit),
+      isStale,
+      remark: pageToken && cards.length < limit ? cut : '',
+    };
   },
 };
 
@@ -213,9 +279,15 @@ function threadItem(attention, { channelId, root, text, editorId, thread }) {
   const [count, unread] = [Number(thread.replyCount), Number(overrides.thread(channelId, thread).unread)];
   return {
     key: `${rootSequence}/${channelId}`,
-    hit: { channelId, editorId, text: root ? text : GONE, message: { ...root, timestampUnixMs: count > 0 ? lastUnixMs : root?.timestampUnixMs ?? Date.now() } },
+    hit: {
+      channelId,
+      editorId,
+      text: root ? text : GONE,
+      message: { ...root, timestampUnixMs: count > 0 ? lastUnixMs : (root?.timestampUnixMs ?? Date.now()) },
+    },
     href: threadHash(channelId, Number(rootSequence)),
-    note: unread > 0 ? newReplies(unread) : count > 0 ? tn('{count} reply', '{count} replies', count) : t('No replies yet'),
+    note:
+      unread > 0 ? newReplies(unread) : count > 0 ? tn('{count} reply', '{count} replies', count) : t('No replies yet'),
     isUnread: unread > 0,
     action: [t('Unfollow'), () => followThread(channelId, rootSequence, false)],
   };
@@ -233,14 +305,24 @@ const threads = {
     let page = { threads: [], nextPageToken: '', isPartial: false };
     try {
       do {
-        page = await attention.parts.client.call('ListThreads', { unreadOnly: unreadOnly && !session.overridden.some(({ root, isRead }) => root && isRead), limit: limit - found.length, pageToken: page.nextPageToken }, CALL_OPTIONS);
+        page = await attention.parts.client.call(
+          'ListThreads',
+          {
+            unreadOnly: unreadOnly && !session.overridden.some(({ root, isRead }) => root && isRead),
+            limit: limit - found.length,
+            pageToken: page.nextPageToken,
+          },
+          CALL_OPTIONS,
+        );
         found.push(...page.threads);
       } while (page.nextPageToken && found.length < limit);
     } catch (/** @type {any} */ error) {
       if (error.code !== METHOD_NOT_FOUND) throw error;
       return { items: [], hasMore: false, remark: NOT_YET };
     }
-    const items = found.map((followed) => threadItem(attention, followed)).filter(({ isUnread }) => isUnread || !unreadOnly);
+    const items = found
+      .map((followed) => threadItem(attention, followed))
+      .filter(({ isUnread }) => isUnread || !unreadOnly);
     return { items, hasMore: page.nextPageToken !== '', remark: page.isPartial && !unreadOnly ? PARTIAL : '' };
   },
 };

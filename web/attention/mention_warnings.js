@@ -41,11 +41,14 @@ function mentionsEveryone(text) {
  * @param {number} count of those who have joined
  * @param {string} original the text before an edit
  */
-export const isEveryoneAgreed = async (text, count, original) => !mentionsEveryone(text) || mentionsEveryone(original) || confirmed({
-  title: tn('Notify {count} person?', 'Notify {count} people?', count),
-  text: t('This message mentions everybody who has joined the channel.'),
-  action: t('Send to everybody'),
-});
+export const isEveryoneAgreed = async (text, count, original) =>
+  !mentionsEveryone(text) ||
+  mentionsEveryone(original) ||
+  confirmed({
+    title: tn('Notify {count} person?', 'Notify {count} people?', count),
+    text: t('This message mentions everybody who has joined the channel.'),
+    action: t('Send to everybody'),
+  });
 
 /** The warnings above one text field. */
 export class MentionWarnings {
@@ -75,16 +78,24 @@ export class MentionWarnings {
   constructor(attention, field, name) {
     this.#attention = attention;
     this.#field = field;
-    [this.#people, this.#doubts] = ['warning', 'doubts'].map((kind) => make('div', { class: 'mention-warning', id: `${name}-${kind}`, role: 'status' }));
+    [this.#people, this.#doubts] = ['warning', 'doubts'].map((kind) =>
+      make('div', { class: 'mention-warning', id: `${name}-${kind}`, role: 'status' }),
+    );
   }
 
-  get elements() { return [this.#people, this.#doubts]; }
+  get elements() {
+    return [this.#people, this.#doubts];
+  }
 
   /** @returns {string} all that is shown */
-  get text() { return `${this.#people.textContent}${this.#doubts.textContent}`; }
+  get text() {
+    return `${this.#people.textContent}${this.#doubts.textContent}`;
+  }
 
   /** The warnings about people, if there was time to read them. */
-  get readText() { return performance.now() - this.#drawnAtMs < READ_MS ? '' : this.#people.textContent ?? ''; }
+  get readText() {
+    return performance.now() - this.#drawnAtMs < READ_MS ? '' : (this.#people.textContent ?? '');
+  }
 
   clear() {
     this.#writing = undefined;
@@ -122,7 +133,8 @@ export class MentionWarnings {
   /** @param {Channel} [channel] as it is now, after a change of its members or of the connection */
   refresh(channel) {
     this.#cache = undefined;
-    if (this.#writing && this.#writing.channel.channelId === channel?.channelId) this.#writing = { ...this.#writing, channel };
+    if (this.#writing && this.#writing.channel.channelId === channel?.channelId)
+      this.#writing = { ...this.#writing, channel };
     return this.#run();
   }
 
@@ -140,22 +152,31 @@ export class MentionWarnings {
   async #read() {
     const writing = this.#writing;
     if (!writing) return;
-    if (!this.#cache || performance.now() - this.#cache.sinceMs > FRESH_MS) this.#cache = { unreached: new Unreached(this.#attention.parts), sinceMs: performance.now() };
+    if (!this.#cache || performance.now() - this.#cache.sinceMs > FRESH_MS)
+      this.#cache = { unreached: new Unreached(this.#attention.parts), sinceMs: performance.now() };
     const cache = this.#cache;
     const found = await cache.unreached.find(writing).catch(() => /** @type {Finding[]} */ ([{ cause: 'unchecked' }]));
     if (cache !== this.#cache) return;
     /** @param {Finding} finding */
-    const isBeingTyped = ({ doubt }) => this.#isTyping && doubt && [writing.text.length, this.#field.selectionEnd].includes(doubt.at + doubt.typed.length);
+    const isBeingTyped = ({ doubt }) =>
+      this.#isTyping &&
+      doubt &&
+      [writing.text.length, this.#field.selectionEnd].includes(doubt.at + doubt.typed.length);
     // The outbox reports the doubts of a text that has been sent.
-    this.#draw(found.filter((finding) => !isBeingTyped(finding) && !(finding.doubt && this.#writing?.isSent))
-      .map((finding) => ({ finding, line: this.lineOf(finding, writing.channel) })));
+    this.#draw(
+      found
+        .filter((finding) => !isBeingTyped(finding) && !(finding.doubt && this.#writing?.isSent))
+        .map((finding) => ({ finding, line: this.lineOf(finding, writing.channel) })),
+    );
     if (writing === this.#writing && !found.some(isBeingTyped)) this.#people.removeAttribute('aria-busy');
   }
 
   /** @param {{finding: Finding, line: HTMLElement}[]} rows */
   #draw(rows) {
     for (const element of this.elements) {
-      const own = rows.filter(({ finding }) => Boolean(finding.doubt || finding.cause === 'restricted') === (element === this.#doubts));
+      const own = rows.filter(
+        ({ finding }) => Boolean(finding.doubt || finding.cause === 'restricted') === (element === this.#doubts),
+      );
       const lines = new Map(own.map(({ line }) => [line.textContent, line]));
       // A screen reader repeats what is written again.
       if ([...lines.keys()].join('') === element.textContent) continue;
@@ -168,10 +189,15 @@ export class MentionWarnings {
   lineOf(finding, channel) {
     const { cause, doubt, userIds = [] } = finding;
     const { conversations } = this.#attention.parts;
-    const buttons = doubt?.candidates?.map((userId) => button(nameText(userId), () => this.#choose(doubt, userId), 'text-button')) ?? [];
+    const buttons =
+      doubt?.candidates?.map((userId) => button(nameText(userId), () => this.#choose(doubt, userId), 'text-button')) ??
+      [];
     // Only a guest cannot read a public channel, and adding one there takes `manage`.
-    const mayAdd = conversations.allows('add_members', channel.channelId) && (channel.isPrivate || conversations.allows('manage', channel.channelId));
-    if (cause === 'outsider' && mayAdd && userIds.length <= NAMED_MAX) buttons.push(button(t('Add to the channel'), () => this.#add(userIds, channel), 'text-button'));
+    const mayAdd =
+      conversations.allows('add_members', channel.channelId) &&
+      (channel.isPrivate || conversations.allows('manage', channel.channelId));
+    if (cause === 'outsider' && mayAdd && userIds.length <= NAMED_MAX)
+      buttons.push(button(t('Add to the channel'), () => this.#add(userIds, channel), 'text-button'));
     return make('p', { 'data-cause': cause }, sentenceOf(finding, channel), ...buttons.flatMap((one) => [' ', one]));
   }
 
@@ -182,8 +208,12 @@ export class MentionWarnings {
    */
   #choose({ at, typed }, userId) {
     const field = this.#field;
-    const starts = [...field.value.matchAll(/[@＠]/g)].map(({ index }) => index)
-      .filter((start) => field.value.startsWith(typed, start) && !/[\p{L}\p{N}]/u.test(field.value.charAt(start + typed.length)));
+    const starts = [...field.value.matchAll(/[@＠]/g)]
+      .map(({ index }) => index)
+      .filter(
+        (start) =>
+          field.value.startsWith(typed, start) && !/[\p{L}\p{N}]/u.test(field.value.charAt(start + typed.length)),
+      );
     const [start] = starts.sort((a, b) => Math.abs(a - at) - Math.abs(b - at));
     if (start !== undefined) replaceIn(field, { start, end: start + typed.length, text: `@${userId}` });
     field.setSelectionRange(field.value.length, field.value.length);
@@ -195,9 +225,12 @@ export class MentionWarnings {
    */
   #add(userIds, channel) {
     this.#field.focus(); // the button goes
-    this.#attention.attempt(userIds.length === 1 ? t('{name} was not added.', { name: nameText(userIds[0]) }) : t('Nobody was added.'), async () => {
-      if (await addMembers(this.#attention.parts.client, channel, userIds)) await this.refresh();
-    });
+    this.#attention.attempt(
+      userIds.length === 1 ? t('{name} was not added.', { name: nameText(userIds[0]) }) : t('Nobody was added.'),
+      async () => {
+        if (await addMembers(this.#attention.parts.client, channel, userIds)) await this.refresh();
+      },
+    );
   }
 }
 
@@ -220,7 +253,10 @@ export class BoxWarnings extends MentionWarnings {
   /** @param {Parameters<MentionWarnings['check']>[0]} [sent] without it, the text in the box is checked */
   update(sent) {
     const { value } = /** @type {HTMLTextAreaElement} */ (part('composer-text'));
-    const { channels: { open: channel }, editInBox } = this.#parts;
+    const {
+      channels: { open: channel },
+      editInBox,
+    } = this.#parts;
     this.#moveOn();
     this.check(sent ?? { text: commandIn(value)?.command?.run ? '' : value, channel, edit: editInBox() });
     if (sent?.channel && /[@＠#]/.test(sent.text)) this.#sent = { ...sent, channel: sent.channel };
@@ -235,13 +271,19 @@ export class BoxWarnings extends MentionWarnings {
 
   /** @param {Channel} [channel] */
   refresh(channel) {
-    this.#review(this.#missed.filter(({ view, writing }) => !view || writing.channel.channelId === this.#parts.channels.open?.channelId));
+    this.#review(
+      this.#missed.filter(
+        ({ view, writing }) => !view || writing.channel.channelId === this.#parts.channels.open?.channelId,
+      ),
+    );
     return super.refresh(channel);
   }
 
   #moveOn() {
     if (!this.#sent) return;
-    this.#missed = [...this.#missed, { writing: this.#sent, readText: this.readText, isKnown: this.text !== '' }].slice(-MISSED_MAX);
+    this.#missed = [...this.#missed, { writing: this.#sent, readText: this.readText, isKnown: this.text !== '' }].slice(
+      -MISSED_MAX,
+    );
     this.#sent = undefined;
     this.#review(this.#missed.slice(-1));
   }
@@ -251,22 +293,48 @@ export class BoxWarnings extends MentionWarnings {
     const unreached = new Unreached(this.#parts);
     for (const entry of entries) {
       const { channel, text } = entry.writing;
-      const found = await unreached.find(entry.writing).catch(() => /** @type {Finding[]} */ ([{ cause: 'unchecked' }]));
-      const lines = found.filter(({ doubt, cause }) => !doubt && cause !== 'unchecked').map((finding) => this.lineOf(finding, channel))
+      const found = await unreached
+        .find(entry.writing)
+        .catch(() => /** @type {Finding[]} */ ([{ cause: 'unchecked' }]));
+      const lines = found
+        .filter(({ doubt, cause }) => !doubt && cause !== 'unchecked')
+        .map((finding) => this.lineOf(finding, channel))
         .filter(({ textContent }) => !entry.readText.includes(textContent ?? ''));
       if (lines.length === 0) {
         if (!found.some(({ cause }) => cause === 'unchecked')) this.#drop(entry);
         continue;
       }
       const isElsewhere = channel.channelId !== this.#parts.channels.open?.channelId;
-      if (isElsewhere && !entry.isKnown) alertAbout({ channelId: channel.channelId, thread: 0 }, t('Your message does not reach everybody that it is meant for.'));
+      if (isElsewhere && !entry.isKnown)
+        alertAbout(
+          { channelId: channel.channelId, thread: 0 },
+          t('Your message does not reach everybody that it is meant for.'),
+        );
       entry.isKnown = true;
-      const dismiss = button(t('Dismiss'), () => {
-        this.#drop(entry);
-        part('composer-text').focus();
-      }, 'text-button');
-      const excerpt = excerptOf(text, EXCERPT_MAX, /** @type {any} */ ({ userIds: found.flatMap(({ userIds = [] }) => userIds) }));
-      entry.view = make('div', {}, make('header', {}, make('span', {}, t('You wrote “{excerpt}”', { excerpt: `\u2068${excerpt}\u2069` })), dismiss), ...lines);
+      const dismiss = button(
+        t('Dismiss'),
+        () => {
+          this.#drop(entry);
+          part('composer-text').focus();
+        },
+        'text-button',
+      );
+      const excerpt = excerptOf(
+        text,
+        EXCERPT_MAX,
+        /** @type {any} */ ({ userIds: found.flatMap(({ userIds = [] }) => userIds) }),
+      );
+      entry.view = make(
+        'div',
+        {},
+        make(
+          'header',
+          {},
+          make('span', {}, t('You wrote “{excerpt}”', { excerpt: `\u2068${excerpt}\u2069` })),
+          dismiss,
+        ),
+        ...lines,
+      );
       this.#show();
     }
   }
@@ -278,7 +346,11 @@ export class BoxWarnings extends MentionWarnings {
   }
 
   #show() {
-    const views = this.#missed.filter(({ writing }) => writing.channel.channelId === this.#parts.channels.open?.channelId).flatMap(({ view }) => view ?? []).reverse();
-    if (views.map(({ textContent }) => textContent).join('') !== this.#element.textContent) this.#element.replaceChildren(...views);
+    const views = this.#missed
+      .filter(({ writing }) => writing.channel.channelId === this.#parts.channels.open?.channelId)
+      .flatMap(({ view }) => view ?? [])
+      .reverse();
+    if (views.map(({ textContent }) => textContent).join('') !== this.#element.textContent)
+      this.#element.replaceChildren(...views);
   }
 }

@@ -13,7 +13,9 @@ export class ThreadCount {
   #isBusy = false;
 
   /** @param {import('../raftogram.js').Client} client */
-  constructor(client) { this.#client = client; }
+  constructor(client) {
+    this.#client = client;
+  }
 
   /** @param {string} state changes when the number may have; empty: it cannot be counted now */
   async follow(state) {
@@ -23,8 +25,14 @@ export class ThreadCount {
     this.#isBusy = true;
     this.#counted = state;
     const page = await this.#client.call('ListThreads', { unreadOnly: true, limit: COUNTED_MAX }).catch(() => null); // the list shows the error
-    const marked = overrides.entries.filter(([, field]) => /^u[^0]/.test(field)).map(([channelId, field]) => `${field}/${channelId}`);
-    if (page) session.threadsUnread = new Set([...marked, ...page.threads.map(({ channelId, thread }) => `u${thread.rootSequence}/${channelId}`)]).size;
+    const marked = overrides.entries
+      .filter(([, field]) => /^u[^0]/.test(field))
+      .map(([channelId, field]) => `${field}/${channelId}`);
+    if (page)
+      session.threadsUnread = new Set([
+        ...marked,
+        ...page.threads.map(({ channelId, thread }) => `u${thread.rootSequence}/${channelId}`),
+      ]).size;
     setTimeout(() => {
       this.#isBusy = false;
       this.follow(this.#wanted);

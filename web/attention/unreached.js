@@ -40,7 +40,8 @@ const LINKS_MAX = 5;
 const SIGNED_ID = /(?<![\w\\/])[@＠]([a-z][\w-]{0,31})(?![\w/])/gi;
 
 /** @param {string} text */
-export const linksIn = (text) => (text.includes('#') ? linkedPlaces(make('div', { class: 'text' }, ...markedNodes(text))) : []);
+export const linksIn = (text) =>
+  text.includes('#') ? linkedPlaces(make('div', { class: 'text' }, ...markedNodes(text))) : [];
 
 /** @type {<Item>(items: Item[]) => Item[]} */
 const distinct = (items) => [...new Set(items)];
@@ -86,19 +87,42 @@ export class Unreached extends CommandLookUps {
     const typedOf = (matches) => distinct(mentions.filter(matches).map(({ typed }) => typed));
     /** @type {Finding[]} */
     const found = [
-      ...doubts.map((doubt) => /** @type {Finding} */ ({ cause: doubt.candidates?.length ? 'ambiguous' : isGuest() ? 'hidden' : 'unknown', typed: [doubt.typed], doubt })),
-      { cause: isGuest() ? 'hidden' : 'unknown', typed: typedOf(({ userId = '' }) => excluded.unknown.includes(userId)) },
+      ...doubts.map(
+        (doubt) =>
+          /** @type {Finding} */ ({
+            cause: doubt.candidates?.length ? 'ambiguous' : isGuest() ? 'hidden' : 'unknown',
+            typed: [doubt.typed],
+            doubt,
+          }),
+      ),
+      {
+        cause: isGuest() ? 'hidden' : 'unknown',
+        typed: typedOf(({ userId = '' }) => excluded.unknown.includes(userId)),
+      },
       { cause: 'disabled', userIds: excluded.disabled },
-      { cause: isUncertainIn(channel) ? 'notJoined' : 'outsider', userIds: excluded.outside.filter((userId) => !excluded.unknown.includes(userId)) },
+      {
+        cause: isUncertainIn(channel) ? 'notJoined' : 'outsider',
+        userIds: excluded.outside.filter((userId) => !excluded.unknown.includes(userId)),
+      },
       { cause: 'joinedLater', userIds: excluded.late },
-      ...await this.#ofGroups(distinct(mentions.flatMap(({ groupId }) => groupId ?? [])), writing),
+      ...(await this.#ofGroups(distinct(mentions.flatMap(({ groupId }) => groupId ?? [])), writing)),
       { cause: 'restricted', typed: typedOf(({ everyone }) => everyone && isRestricted) },
       { cause: 'limit', typed: typedOf(({ isOverLimit }) => isOverLimit) },
       { cause: 'quoted', typed: this.#hasAccounts ? await this.#quoted(text, mentions) : [] },
-      { cause: 'edit', typed: typedOf((one) => edit && targetOf(one) && !before.includes(targetOf(one)) && !isExcluded(one.userId)) },
+      {
+        cause: 'edit',
+        typed: typedOf((one) => edit && targetOf(one) && !before.includes(targetOf(one)) && !isExcluded(one.userId)),
+      },
     ];
     const links = linksIn(text);
-    for (const link of links.slice(0, LINKS_MAX)) found.push(...await this.#ofLink(link, channel, named.filter((userId) => !isExcluded(userId))));
+    for (const link of links.slice(0, LINKS_MAX))
+      found.push(
+        ...(await this.#ofLink(
+          link,
+          channel,
+          named.filter((userId) => !isExcluded(userId)),
+        )),
+      );
     if (this.#isPartial || links.length > LINKS_MAX) found.push({ cause: 'unchecked' });
     return found.filter(({ userIds, typed }) => (userIds ?? typed)?.length !== 0);
   }
@@ -114,7 +138,11 @@ export class Unreached extends CommandLookUps {
 
   /** @type {<Result>(key: string, read: () => Promise<Result>) => Promise<Result | undefined>} Undefined without a response. */
   #once(key, read) {
-    if (!this.#calls.has(key)) this.#calls.set(key, promptly(read).catch(() => undefined));
+    if (!this.#calls.has(key))
+      this.#calls.set(
+        key,
+        promptly(read).catch(() => undefined),
+      );
     return /** @type {Promise<any>} */ (this.#calls.get(key));
   }
 
@@ -133,7 +161,9 @@ export class Unreached extends CommandLookUps {
   }
 
   /** @param {Methods['ListChannelMembers'][0]} range */
-  #members(range) { return this.#once(JSON.stringify(range), () => this.#client.call('ListChannelMembers', range)); }
+  #members(range) {
+    return this.#once(JSON.stringify(range), () => this.#client.call('ListChannelMembers', range));
+  }
 
   /**
    * The sequence from which each of these may read, or Infinity. Each page begins at the next one who is in question.
@@ -151,7 +181,8 @@ export class Unreached extends CommandLookUps {
       if (!page) break;
       const listed = new Map(page.members.map(({ userId, firstSequence }) => [userId, Number(firstSequence)]));
       const last = page.members.at(-1)?.userId ?? '';
-      for (const userId of open) if (!page.hasMore || userId <= last) firsts.set(userId, listed.get(userId) ?? Infinity);
+      for (const userId of open)
+        if (!page.hasMore || userId <= last) firsts.set(userId, listed.get(userId) ?? Infinity);
       open = open.filter((userId) => !firsts.has(userId));
     }
     this.#isPartial ||= open.length > 0;
@@ -166,12 +197,21 @@ export class Unreached extends CommandLookUps {
    */
   async #excluded(userIds, channel, sequence = Infinity) {
     const users = await this.#users(this.#hasAccounts ? userIds : []);
-    const asked = userIds.filter((userId) => !users.get(userId)?.isDisabled && (channel.isPrivate || isUncertainIn(channel) || users.get(userId)?.isGuest));
+    const asked = userIds.filter(
+      (userId) =>
+        !users.get(userId)?.isDisabled && (channel.isPrivate || isUncertainIn(channel) || users.get(userId)?.isGuest),
+    );
     const firsts = await this.#firstSequences(asked, channel);
     const outside = asked.filter((userId) => firsts.get(userId) === Infinity);
-    const late = asked.filter((userId) => channel.isPrivate && firsts.get(userId) !== Infinity && (firsts.get(userId) ?? 0) > sequence);
+    const late = asked.filter(
+      (userId) => channel.isPrivate && firsts.get(userId) !== Infinity && (firsts.get(userId) ?? 0) > sequence,
+    );
     const disabled = userIds.filter((userId) => users.get(userId)?.isDisabled);
-    directory.learn([outside, late, disabled].flatMap((ids) => ids.slice(0, MENTIONS_MAX)).flatMap((userId) => users.get(userId) ?? []));
+    directory.learn(
+      [outside, late, disabled]
+        .flatMap((ids) => ids.slice(0, MENTIONS_MAX))
+        .flatMap((userId) => users.get(userId) ?? []),
+    );
     return { outside, late, disabled, unknown: userIds.filter((userId) => !users.has(userId)) };
   }
 
@@ -181,7 +221,11 @@ export class Unreached extends CommandLookUps {
    */
   async #ofGroups(groupIds, { channel, edit }) {
     const lists = groupIds.map((groupId) => groups.get(groupId)?.memberIds ?? []);
-    const { outside, late, disabled } = await this.#excluded(distinct(lists.flat().slice(0, GROUP_MEMBERSHIPS_MAX)), channel, edit?.sequence);
+    const { outside, late, disabled } = await this.#excluded(
+      distinct(lists.flat().slice(0, GROUP_MEMBERSHIPS_MAX)),
+      channel,
+      edit?.sequence,
+    );
     const [uncounted, missed] = [new Set([...outside, ...late]), new Set([...outside, ...late, ...disabled])];
     const people = new Set();
     let memberships = 0;
@@ -189,9 +233,14 @@ export class Unreached extends CommandLookUps {
       const typed = [`@${groupIds[i]}`];
       memberships += memberIds.length;
       for (const userId of memberIds) if (!uncounted.has(userId)) people.add(userId);
-      if (people.size > GROUP_PEOPLE_MAX || memberships > GROUP_MEMBERSHIPS_MAX) return /** @type {Finding} */ ({ cause: 'groupLimit', typed });
+      if (people.size > GROUP_PEOPLE_MAX || memberships > GROUP_MEMBERSHIPS_MAX)
+        return /** @type {Finding} */ ({ cause: 'groupLimit', typed });
       if (memberIds.length === 0) return /** @type {Finding} */ ({ cause: 'emptyGroup', typed });
-      return /** @type {Finding} */ ({ cause: 'group', typed, userIds: memberIds.filter((userId) => missed.has(userId)) });
+      return /** @type {Finding} */ ({
+        cause: 'group',
+        typed,
+        userIds: memberIds.filter((userId) => missed.has(userId)),
+      });
     });
   }
 
@@ -202,8 +251,11 @@ export class Unreached extends CommandLookUps {
    */
   async #quoted(text, mentions) {
     const [places, targets] = [new Set(mentions.map(({ at }) => at)), new Set(mentions.map(targetOf))];
-    const ids = distinct([...text.matchAll(SIGNED_ID)].filter(({ index }) => !places.has(index)).map(([, id]) => id.toLowerCase()))
-      .filter((id) => id !== directory.ownUserId && !targets.has(ALL.includes(id) ? '@' : id)).slice(0, MENTIONS_MAX);
+    const ids = distinct(
+      [...text.matchAll(SIGNED_ID)].filter(({ index }) => !places.has(index)).map(([, id]) => id.toLowerCase()),
+    )
+      .filter((id) => id !== directory.ownUserId && !targets.has(ALL.includes(id) ? '@' : id))
+      .slice(0, MENTIONS_MAX);
     const users = await this.#users(ids);
     if (users.size < ids.length) await this.#once('groups', () => groups.search(''));
     return ids.filter((id) => ALL.includes(id) || users.has(id) || groups.get(id)).map((id) => `@${id}`);
@@ -216,9 +268,11 @@ export class Unreached extends CommandLookUps {
    */
   async #sourceOf({ channelId, sequence }) {
     try {
-      const { messages: [message] } = await this.#client.call('ReadHistory', { channelId, beforeSequence: String(sequence + 1), limit: 1 });
+      const {
+        messages: [message],
+      } = await this.#client.call('ReadHistory', { channelId, beforeSequence: String(sequence + 1), limit: 1 });
       if (Number(message?.sequence) !== sequence || message.isDeleted) return null;
-      return this.#channels.about(channelId) ?? await findChannel(this.#client, channelId);
+      return this.#channels.about(channelId) ?? (await findChannel(this.#client, channelId));
     } catch (/** @type {any} */ error) {
       if (isTransient(error)) throw error;
       return movedTo(error) ? this.#sourceOf({ channelId: movedTo(error), sequence }) : null;
@@ -248,7 +302,10 @@ export class Unreached extends CommandLookUps {
     const others = distinct([...named, ...audience]).filter((userId) => userId !== directory.ownUserId);
     const { outside, late } = await this.#excluded(others, source, link.sequence);
     /** @type {Finding[]} */
-    const found = [{ cause: isUncertainIn(source) ? 'linkNotJoined' : 'linkOutsider', userIds: outside }, { cause: 'linkEarlier', userIds: late }];
+    const found = [
+      { cause: isUncertainIn(source) ? 'linkNotJoined' : 'linkOutsider', userIds: outside },
+      { cause: 'linkEarlier', userIds: late },
+    ];
     if (!isWhole && isElsewhere) found.push({ cause: source.isPrivate ? 'linkPrivate' : 'linkGuests' });
     return found;
   }

@@ -30,7 +30,8 @@ function shared(read) {
   /** @type {{query: string, atMs: number, page: ReturnType<typeof read>} | undefined} */
   let last;
   return (query) => {
-    if (last?.query !== query || performance.now() - last.atMs > FRESH_MS) last = { query, atMs: performance.now(), page: read(query) };
+    if (last?.query !== query || performance.now() - last.atMs > FRESH_MS)
+      last = { query, atMs: performance.now(), page: read(query) };
     return last.page;
   };
 }
@@ -53,8 +54,11 @@ const readChannels = shared(async (query) => {
 });
 
 /** @param {import('../raftogram.js').User[]} users */
-const peopleChoices = (users) => users.filter(({ isDisabled, isErased }) => !isDisabled && !isErased).slice(0, PAGE)
-  .map(({ userId }) => ({ value: userId, label: nameText(userId) }));
+const peopleChoices = (users) =>
+  users
+    .filter(({ isDisabled, isErased }) => !isDisabled && !isErased)
+    .slice(0, PAGE)
+    .map(({ userId }) => ({ value: userId, label: nameText(userId) }));
 
 /** @type {(channelId: string) => Source} */
 export const people = (channelId) => ({
@@ -70,24 +74,39 @@ export const people = (channelId) => ({
 });
 
 /** @param {import('../raftogram.js').Channel} channel */
-const kindOf = ({ isPrivate, isDirect, memberIds }) => (isDirect ? (memberIds.length > 2 ? 'mpim' : 'im') : isPrivate ? 'private' : 'public');
+const kindOf = ({ isPrivate, isDirect, memberIds }) =>
+  isDirect ? (memberIds.length > 2 ? 'mpim' : 'im') : isPrivate ? 'private' : 'public';
 
 /** @type {(channel: import('../raftogram.js').Channel) => Choice} Names are not unique, so a public one has its id unless that repeats it. */
 function channelChoice(channel) {
   const { channelId: value, isPrivate, isDirect } = channel;
   const name = titleOf(channel, tab.name) || value;
   if (isPrivate) return { value, label: name, group: isDirect ? t('Direct messages') : t('Private channels') };
-  return { value, label: lineOf(name.toLowerCase().replaceAll(' ', '-') === value ? `#${name}` : `${name} (#${value})`) };
+  return {
+    value,
+    label: lineOf(name.toLowerCase().replaceAll(' ', '-') === value ? `#${name}` : `${name} (#${value})`),
+  };
 }
 
 /** @type {(filter?: import('./json.js').Json) => Source & {offers: (channel: any) => boolean}} */
 export function conversations(filter) {
   const kinds = listOf(filter?.include);
   /** @param {import('../raftogram.js').Channel} channel */
-  const offers = (channel) => !channel.isArchived && (kinds.length === 0 || kinds.includes(kindOf(channel))) &&
-    !(filter?.exclude_bot_users && kindOf(channel) === 'im' && channel.memberIds.some((userId) => directory.account(userId)?.isBot));
-  const known = (/** @type {string} */ query) => [...slices.channels].map(([, channel]) => channel).filter(offers).map(channelChoice)
-    .filter(({ label }) => label.toLowerCase().includes(query.toLowerCase())).slice(0, PAGE);
+  const offers = (channel) =>
+    !channel.isArchived &&
+    (kinds.length === 0 || kinds.includes(kindOf(channel))) &&
+    !(
+      filter?.exclude_bot_users &&
+      kindOf(channel) === 'im' &&
+      channel.memberIds.some((userId) => directory.account(userId)?.isBot)
+    );
+  const known = (/** @type {string} */ query) =>
+    [...slices.channels]
+      .map(([, channel]) => channel)
+      .filter(offers)
+      .map(channelChoice)
+      .filter(({ label }) => label.toLowerCase().includes(query.toLowerCase()))
+      .slice(0, PAGE);
   return {
     placeholder: t('Choose a conversation'),
     searchLabel: t('Search conversations'),
@@ -96,7 +115,10 @@ export function conversations(filter) {
     async load(query) {
       const { channels, hasMore } = await readChannels(query);
       const own = known(query);
-      return { choices: [...own, ...channels.filter(offers).map(channelChoice)], hasMore: hasMore || own.length === PAGE };
+      return {
+        choices: [...own, ...channels.filter(offers).map(channelChoice)],
+        hasMore: hasMore || own.length === PAGE,
+      };
     },
     labelOf(id) {
       const channel = slices.channels.get(id) ?? slices.otherChannels.get(id);

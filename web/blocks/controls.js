@@ -53,7 +53,9 @@ function signButton(label, sign, action) {
 /** @type {Maker} */
 function overflow({ options }, slot) {
   const node = signButton(t('More options'), icon('more'), () => {
-    const items = objectsOf(options).slice(0, MENU_ITEMS_MAX).map((option) => pressable(option, slot, 'side-button'));
+    const items = objectsOf(options)
+      .slice(0, MENU_ITEMS_MAX)
+      .map((option) => pressable(option, slot, 'side-button'));
     const menu = make('dialog', { class: 'menu block-menu', 'aria-label': t('More options') }, ...items);
     menu.addEventListener('close', () => menu.remove());
     makeMenu(menu);
@@ -66,17 +68,30 @@ function overflow({ options }, slot) {
 /** @type {Maker} */
 function feedback(spec, { commit }) {
   /** @type {HTMLElement[]} */
-  const buttons = [[spec.positive_button, t('Good|rating of an answer')], [spec.negative_button, t('Bad|rating of an answer')]].map(([side, label], i) =>
+  const buttons = [
+    [spec.positive_button, t('Good|rating of an answer')],
+    [spec.negative_button, t('Bad|rating of an answer')],
+  ].map(([side, label], i) =>
     signButton(lineOf(side?.text) || label, icon('thumb'), async () => {
-      if (await commit({ value: stringOf(side?.value) })) buttons.forEach((other, j) => { other.ariaPressed = String(i === j); });
-    }));
+      if (await commit({ value: stringOf(side?.value) }))
+        buttons.forEach((other, j) => {
+          other.ariaPressed = String(i === j);
+        });
+    }),
+  );
   return { node: make('div', { class: 'block-row block-feedback' }, ...buttons) };
 }
 
 /** @type {Record<string, Maker>} */
 export const CONTROLS = {
-  button: (spec, slot) => ({ node: pressable(spec, slot, rowOf({ primary: 'button primary', danger: 'button danger' }, spec.style) ?? 'button') }),
-  icon_button: (spec, { commit }) => ({ node: signButton(lineOf(spec.text) || t('Delete'), icon('delete'), () => commit({ value: stringOf(spec.value) || null })) }),
+  button: (spec, slot) => ({
+    node: pressable(spec, slot, rowOf({ primary: 'button primary', danger: 'button danger' }, spec.style) ?? 'button'),
+  }),
+  icon_button: (spec, { commit }) => ({
+    node: signButton(lineOf(spec.text) || t('Delete'), icon('delete'), () =>
+      commit({ value: stringOf(spec.value) || null }),
+    ),
+  }),
   feedback_buttons: feedback,
   overflow,
   static_select: staticSelect,

@@ -39,7 +39,10 @@ export function wordNodes(source, budget) {
     const code = shortCodeAt(text, at);
     if (!code) continue;
     budget.left -= 1;
-    nodes.push(text.slice(end, at), /^skin-tone-[2-6]$/.test(code) ? String.fromCodePoint(0x1f3f9 + Number(code.at(-1))) : emojiElement(code));
+    nodes.push(
+      text.slice(end, at),
+      /^skin-tone-[2-6]$/.test(code) ? String.fromCodePoint(0x1f3f9 + Number(code.at(-1))) : emojiElement(code),
+    );
     end = at + code.length + 2;
   }
   return [...nodes, text.slice(end)];
@@ -67,24 +70,32 @@ export function linkNodes(url, label, draw = (/** @type {string} */ text) => [li
 /** @type {(kind: 'userId' | 'groupId', id: unknown, label?: string) => Piece} */
 export function mention(kind, id, label = '') {
   const own = ownId(id);
-  return ACCOUNT_ID.test(own) ? reference({ text: `@${own}`, [kind]: own }, tab.name) : `@${lineOf(label.replace(/^@/, '') || own)}`;
+  return ACCOUNT_ID.test(own)
+    ? reference({ text: `@${own}`, [kind]: own }, tab.name)
+    : `@${lineOf(label.replace(/^@/, '') || own)}`;
 }
 
 /** @param {unknown} range */
-export const broadcast = (range) => reference({ text: range === 'here' || range === 'everyone' ? `@${range}` : '@channel', isEveryone: true }, tab.name);
+export const broadcast = (range) =>
+  reference({ text: range === 'here' || range === 'everyone' ? `@${range}` : '@channel', isEveryone: true }, tab.name);
 
 /** @type {(id: unknown) => Piece} The app's label is not shown, because it could name another channel. */
 export function channelLink(id) {
   const channelId = wellFormed(ownId(id));
   const name = (slices.channels.get(channelId) ?? slices.otherChannels.get(channelId))?.name;
-  return reference({ text: !name && isPrivateId(channelId) ? t('Private conversation') : `#${lineOf(name || channelId)}`, channelId }, tab.name);
+  return reference(
+    { text: !name && isPrivateId(channelId) ? t('Private conversation') : `#${lineOf(name || channelId)}`, channelId },
+    tab.name,
+  );
 }
 
 /** @type {(date: Date) => string} As a date input has it, with the time. */
-export const localIso = (date) => new Date(date.getTime() - date.getTimezoneOffset() * 60000).toISOString().slice(0, 16);
+export const localIso = (date) =>
+  new Date(date.getTime() - date.getTimezoneOffset() * 60000).toISOString().slice(0, 16);
 
 /** @type {(seconds: unknown) => Date | null} */
-export const dateOf = (seconds) => (/^\d{1,11}(\.\d*)?$/.test(stringOf(seconds)) ? new Date(Number(seconds) * 1000) : null);
+export const dateOf = (seconds) =>
+  /^\d{1,11}(\.\d*)?$/.test(stringOf(seconds)) ? new Date(Number(seconds) * 1000) : null;
 
 const formatter = (/** @type {Intl.DateTimeFormatOptions} */ options) => {
   /** @type {Intl.DateTimeFormat} */
@@ -109,9 +120,17 @@ const DATE_TOKENS = {
 /** @type {(date: import('./json.js').Json) => Piece[]} In the reader's time zone. */
 export function dateNodes({ timestamp, format, url, fallback }) {
   const date = dateOf(timestamp);
-  const text = date && stringOf(format).replace(/\{(\w+?)(?:_pretty)?\}/g, (token, name) => rowOf(DATE_TOKENS, name)?.(date) ?? token);
+  const text =
+    date &&
+    stringOf(format).replace(/\{(\w+?)(?:_pretty)?\}/g, (token, name) => rowOf(DATE_TOKENS, name)?.(date) ?? token);
   return linkNodes(url, text || stringOf(fallback));
 }
 
 /** @type {(url: unknown, label: unknown) => HTMLElement} Loading it would tell its host who reads the message. */
-export const imageLink = (url, label) => make('div', { class: 'text block-image' }, icon('image'), ...linkNodes(targetOf(url)?.href, lineOf(label) || t('Image')));
+export const imageLink = (url, label) =>
+  make(
+    'div',
+    { class: 'text block-image' },
+    icon('image'),
+    ...linkNodes(targetOf(url)?.href, lineOf(label) || t('Image')),
+  );

@@ -20,44 +20,78 @@ const controlOf = (field, name, initial) => ({
   name,
   initial: [stringOf(initial)],
   get: () => (field.value.trim() === '' ? [] : [wellFormed(field.value)]),
-  set: ([value = '']) => { field.value = value; },
+  set: ([value = '']) => {
+    field.value = value;
+  },
   problem: () => field.validationMessage,
 });
 
 /** @type {(field: HTMLInputElement, spec: Json) => string} Too long a text is refused and not cut, so that no paste loses its end. */
 function problemOf({ type, value, validationMessage }, spec) {
   const { length } = [...value];
-  const [min, max] = [Number(stringOf(spec.min_length)), Math.min(Number(stringOf(spec.max_length)) || CHARACTERS_MAX, CHARACTERS_MAX)];
-  if (length > max) return tn('Use at most {count} characters. This has {length}.', 'Use at most {count} characters. This has {length}.', max, { length: numberText(length) });
+  const [min, max] = [
+    Number(stringOf(spec.min_length)),
+    Math.min(Number(stringOf(spec.max_length)) || CHARACTERS_MAX, CHARACTERS_MAX),
+  ];
+  if (length > max)
+    return tn(
+      'Use at most {count} characters. This has {length}.',
+      'Use at most {count} characters. This has {length}.',
+      max,
+      { length: numberText(length) },
+    );
   if (length > 0 && length < min) return tn('Use at least {count} character.', 'Use at least {count} characters.', min);
-  return type === 'url' && !/^(https?:\/\/\S+)?$/i.test(value) ? t('Enter an address that begins with https:// or http://.') : validationMessage;
+  return type === 'url' && !/^(https?:\/\/\S+)?$/i.test(value)
+    ? t('Enter an address that begins with https:// or http://.')
+    : validationMessage;
 }
 
 /** @type {(type: string) => Maker} */
-export const textInput = (type) => (spec, { isDispatched, commit }) => {
-  const isRich = spec.type === 'rich_text_input';
-  const range = type === 'number' && { min: stringOf(spec.min_value), max: stringOf(spec.max_value), step: spec.is_decimal_allowed ? 'any' : '1' };
-  const common = { dir: type === 'text' ? 'auto' : 'ltr', autocomplete: 'off', placeholder: lineOf(spec.placeholder) || null };
-  const field = spec.multiline || isRich ? make('textarea', { rows: '3', ...common }) : make('input', { type, ...common, ...range });
-  const triggers = isDispatched ? listOf(spec.dispatch_action_config?.trigger_actions_on ?? ['on_enter_pressed']) : [];
-  let timer = 0;
-  field.addEventListener('input', () => {
-    clearTimeout(timer);
-    if (triggers.includes('on_character_entered')) timer = window.setTimeout(() => { if (!problemOf(field, spec)) commit(); }, TYPING_PAUSE_MS);
-  });
-  field.addEventListener('keydown', (/** @type {KeyboardEvent} */ event) => {
-    if (event.key !== 'Enter' || event.shiftKey || isOfInputMethod(event) || !triggers.includes('on_enter_pressed')) return;
-    event.preventDefault();
-    clearTimeout(timer);
-    if (!event.repeat) commit();
-  });
-  const lines = objectsOf(spec.initial_value?.elements).flatMap((part) => (part.type === 'rich_text_list' ? objectsOf(part.elements) : part));
-  return {
-    ...controlOf(field, t('Text'), isRich ? lines.map(plainOf).join('\n') : spec.initial_value),
-    problem: () => problemOf(field, spec),
-    note: triggers.includes('on_enter_pressed') ? t('Press Enter to send this.') : '',
+export const textInput =
+  (type) =>
+  (spec, { isDispatched, commit }) => {
+    const isRich = spec.type === 'rich_text_input';
+    const range = type === 'number' && {
+      min: stringOf(spec.min_value),
+      max: stringOf(spec.max_value),
+      step: spec.is_decimal_allowed ? 'any' : '1',
+    };
+    const common = {
+      dir: type === 'text' ? 'auto' : 'ltr',
+      autocomplete: 'off',
+      placeholder: lineOf(spec.placeholder) || null,
+    };
+    const field =
+      spec.multiline || isRich
+        ? make('textarea', { rows: '3', ...common })
+        : make('input', { type, ...common, ...range });
+    const triggers = isDispatched
+      ? listOf(spec.dispatch_action_config?.trigger_actions_on ?? ['on_enter_pressed'])
+      : [];
+    let timer = 0;
+    field.addEventListener('input', () => {
+      clearTimeout(timer);
+      if (triggers.includes('on_character_entered'))
+        timer = window.setTimeout(() => {
+          if (!problemOf(field, spec)) commit();
+        }, TYPING_PAUSE_MS);
+    });
+    field.addEventListener('keydown', (/** @type {KeyboardEvent} */ event) => {
+      if (event.key !== 'Enter' || event.shiftKey || isOfInputMethod(event) || !triggers.includes('on_enter_pressed'))
+        return;
+      event.preventDefault();
+      clearTimeout(timer);
+      if (!event.repeat) commit();
+    });
+    const lines = objectsOf(spec.initial_value?.elements).flatMap((part) =>
+      part.type === 'rich_text_list' ? objectsOf(part.elements) : part,
+    );
+    return {
+      ...controlOf(field, t('Text'), isRich ? lines.map(plainOf).join('\n') : spec.initial_value),
+      problem: () => problemOf(field, spec),
+      note: triggers.includes('on_enter_pressed') ? t('Press Enter to send this.') : '',
+    };
   };
-};
 
 /** @type {(type: string, slot: import('./controls.js').Slot) => HTMLInputElement} While it is typed, each digit makes another valid date. */
 function pickerField(type, { commit }) {
@@ -71,7 +105,9 @@ function pickerField(type, { commit }) {
     isKeyDown = true;
     if (key === 'Enter' || key === ' ') finish();
   });
-  field.addEventListener('keyup', () => { isKeyDown = false; });
+  field.addEventListener('keyup', () => {
+    isKeyDown = false;
+  });
   field.addEventListener('blur', finish);
   field.addEventListener('change', () => {
     isChanged = true;
@@ -84,8 +120,10 @@ function pickerField(type, { commit }) {
 export const datePicker = (spec, slot) => controlOf(pickerField('date', slot), t('Date'), spec.initial_date);
 
 /** @type {Maker} */
-export const timePicker = (spec, slot) =>
-  ({ ...controlOf(pickerField('time', slot), t('Time|of day'), spec.initial_time), note: spec.timezone ? t('Time zone: {zone}', { zone: lineOf(spec.timezone) }) : '' });
+export const timePicker = (spec, slot) => ({
+  ...controlOf(pickerField('time', slot), t('Time|of day'), spec.initial_time),
+  note: spec.timezone ? t('Time zone: {zone}', { zone: lineOf(spec.timezone) }) : '',
+});
 
 /** @type {Maker} Its value is in Unix seconds. */
 export function momentPicker(spec, slot) {

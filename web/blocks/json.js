@@ -36,7 +36,11 @@ export function parseObject(text = '') {
 export function ownId(id) {
   const text = stringOf(id);
   if (!/^[UBSCDG][A-Z2-7]{2,410}$/.test(text)) return text;
-  const bytes = [...text.slice(1)].map((digit) => BASE32.indexOf(digit).toString(2).padStart(5, '0')).join('').match(/.{1,8}/g) ?? [];
+  const bytes =
+    [...text.slice(1)]
+      .map((digit) => BASE32.indexOf(digit).toString(2).padStart(5, '0'))
+      .join('')
+      .match(/.{1,8}/g) ?? [];
   if (bytes[bytes.length - 1].length < 8 && !/^0{1,4}$/.test(bytes.pop() ?? '')) return text;
   const decoded = new TextDecoder().decode(Uint8Array.from(bytes, (bits) => parseInt(bits, 2)));
   return /[\p{Cc}\ufffd]/u.test(decoded) ? text : decoded;

@@ -18,7 +18,8 @@ const SELECTED_MAX = 100; // as in node/blocks/blocks.h
 const TYPING_PAUSE_MS = 150;
 
 /** @type {(spec: Json, noun: string) => any[]} */
-const initialOf = (spec, noun) => [spec[`initial_${noun}s`] ?? spec[`initial_${noun}`] ?? []].flat().slice(0, SELECTED_MAX);
+const initialOf = (spec, noun) =>
+  [spec[`initial_${noun}s`] ?? spec[`initial_${noun}`] ?? []].flat().slice(0, SELECTED_MAX);
 
 /** @param {Json} option */
 const valueOf = (option) => stringOf(option.value);
@@ -37,7 +38,14 @@ function optionElements(choices) {
 /** @param {HTMLSelectElement} field In a closed select, a key would choose each option on the way to the wanted one. */
 function openOnKeys(field) {
   field.addEventListener('keydown', (event) => {
-    if (!/^(\S|Arrow.*|Page.*|Home|End)$/u.test(event.key) || event.ctrlKey || event.metaKey || event.altKey || !field.showPicker) return;
+    if (
+      !/^(\S|Arrow.*|Page.*|Home|End)$/u.test(event.key) ||
+      event.ctrlKey ||
+      event.metaKey ||
+      event.altKey ||
+      !field.showPicker
+    )
+      return;
     if (CSS.supports('selector(:open)') && field.matches(':open')) return;
     event.preventDefault();
     field.showPicker();
@@ -75,7 +83,12 @@ class Select {
     this.#placeholder = lineOf(spec.placeholder) || source.placeholder;
     this.#choices = source.known('');
     if (this.isMultiple || slot.isDispatched) openOnKeys(this.field);
-    this.field.addEventListener('change', () => this.#choose([...this.isMultiple ? this.get() : [], ...this.field.selectedIndex > 0 ? [this.field.value] : []]));
+    this.field.addEventListener('change', () =>
+      this.#choose([
+        ...(this.isMultiple ? this.get() : []),
+        ...(this.field.selectedIndex > 0 ? [this.field.value] : []),
+      ]),
+    );
     if (!source.load) return;
     slot.budget.left -= 100; // for the options to come
     let timer = 0;
@@ -91,17 +104,27 @@ class Select {
     this.#load();
   }
 
-  get() { return [...this.#chosen.keys()]; }
+  get() {
+    return [...this.#chosen.keys()];
+  }
 
   /** @param {string[]} values */
   set(values) {
-    this.#chosen = new Map(values.slice(0, this.#max).flatMap((value) => {
-      const label = this.#source.labelOf(value);
-      const choice = this.#choices.find((other) => other.value === value) ?? this.#chosen.get(value) ?? (label !== undefined && { value, label });
-      return choice ? [[value, choice]] : [];
-    }));
+    this.#chosen = new Map(
+      values.slice(0, this.#max).flatMap((value) => {
+        const label = this.#source.labelOf(value);
+        const choice =
+          this.#choices.find((other) => other.value === value) ??
+          this.#chosen.get(value) ??
+          (label !== undefined && { value, label });
+        return choice ? [[value, choice]] : [];
+      }),
+    );
     const choices = new Map([...this.#choices, ...this.#chosen.values()].map((choice) => [choice.value, choice]));
-    this.field.replaceChildren(make('option', { value: '' }, this.#placeholder), ...optionElements([...choices.values()]));
+    this.field.replaceChildren(
+      make('option', { value: '' }, this.#placeholder),
+      ...optionElements([...choices.values()]),
+    );
     const [none, ...options] = this.field.options;
     none.selected = true;
     none.disabled = this.#slot.isDispatched && !this.isMultiple; // apps expect a choice in an action
@@ -110,15 +133,21 @@ class Select {
       else if (this.#chosen.has(option.value)) option.selected = true;
     }
     this.#chips.hidden = !this.isMultiple || this.#chosen.size === 0;
-    this.#chips.replaceChildren(...this.isMultiple ? [...this.#chosen.values()].map((choice) => this.#chipOf(choice)) : []);
+    this.#chips.replaceChildren(
+      ...(this.isMultiple ? [...this.#chosen.values()].map((choice) => this.#chipOf(choice)) : []),
+    );
   }
 
   /** @param {import('./choices.js').Choice} choice */
   #chipOf({ value, label }) {
-    const chip = button('', () => {
-      this.field.focus();
-      this.#choose(this.get().filter((other) => other !== value));
-    }, 'chip');
+    const chip = button(
+      '',
+      () => {
+        this.field.focus();
+        this.#choose(this.get().filter((other) => other !== value));
+      },
+      'chip',
+    );
     chip.ariaLabel = t('Remove {name}', { name: label });
     chip.append(make('bdi', {}, label), icon('close'));
     return make('li', {}, chip);
@@ -135,34 +164,67 @@ class Select {
     const page = await whenConnected(null, async () => source.load?.(query)).catch(() => undefined);
     if (query !== this.#search.value.trim()) return;
     this.#choices = (page?.choices ?? source.known(query)).sort((a, b) => a.label.localeCompare(b.label));
-    if (page?.hasMore) Object.assign(this.#search, { hidden: false, placeholder: source.searchLabel, ariaLabel: source.searchLabel });
+    if (page?.hasMore)
+      Object.assign(this.#search, { hidden: false, placeholder: source.searchLabel, ariaLabel: source.searchLabel });
     this.#found.hidden = this.#search.hidden;
-    if (!this.#found.hidden) setText(this.#found, page?.hasMore ? t('The list has only the first ones. Search for others.') : this.#choices.length > 0 ? t('The list has the matches.') : t('Nothing matches.'));
+    if (!this.#found.hidden)
+      setText(
+        this.#found,
+        page?.hasMore
+          ? t('The list has only the first ones. Search for others.')
+          : this.#choices.length > 0
+            ? t('The list has the matches.')
+            : t('Nothing matches.'),
+      );
     this.set(this.get());
   }
 }
 
 /** @type {Maker} */
 export function staticSelect(spec, slot) {
-  const choices = [{ options: spec.options, label: '' }, ...objectsOf(spec.option_groups)].flatMap(({ label, options }) =>
-    objectsOf(options).map((option) => ({ value: valueOf(option), label: lineOf(option.text), group: lineOf(label) })));
+  const choices = [{ options: spec.options, label: '' }, ...objectsOf(spec.option_groups)].flatMap(
+    ({ label, options }) =>
+      objectsOf(options).map((option) => ({
+        value: valueOf(option),
+        label: lineOf(option.text),
+        group: lineOf(label),
+      })),
+  );
   const initial = new Map(objectsOf(initialOf(spec, 'option')).map((option) => [valueOf(option), lineOf(option.text)]));
-  return new Select(spec, slot, { placeholder: t('Choose an option'), known: () => choices, labelOf: (value) => initial.get(value) }, [...initial.keys()]);
+  return new Select(
+    spec,
+    slot,
+    { placeholder: t('Choose an option'), known: () => choices, labelOf: (value) => initial.get(value) },
+    [...initial.keys()],
+  );
 }
 
 /** @type {Maker} */
-export const userSelect = (spec, slot) => new Select(spec, slot, people(slot.channelId), initialOf(spec, 'user').map(ownId).filter(Boolean));
+export const userSelect = (spec, slot) =>
+  new Select(spec, slot, people(slot.channelId), initialOf(spec, 'user').map(ownId).filter(Boolean));
 
 /** @type {Maker} */
 export const channelSelect = (spec, slot) =>
-  new Select(spec, slot, { ...conversations({ include: ['public'] }), placeholder: t('Choose a channel') }, initialOf(spec, 'channel').map(ownId).filter(Boolean));
+  new Select(
+    spec,
+    slot,
+    { ...conversations({ include: ['public'] }), placeholder: t('Choose a channel') },
+    initialOf(spec, 'channel').map(ownId).filter(Boolean),
+  );
 
 /** @type {Maker} */
 export function conversationSelect(spec, slot) {
   const source = conversations(spec.filter);
   const initial = initialOf(spec, 'conversation').map(ownId).filter(Boolean);
-  const current = spec.default_to_current_conversation && (slices.channels.get(slot.channelId) ?? slices.otherChannels.get(slot.channelId));
-  return new Select(spec, slot, source, initial.length === 0 && current && source.offers(current) ? [slot.channelId] : initial);
+  const current =
+    spec.default_to_current_conversation &&
+    (slices.channels.get(slot.channelId) ?? slices.otherChannels.get(slot.channelId));
+  return new Select(
+    spec,
+    slot,
+    source,
+    initial.length === 0 && current && source.offers(current) ? [slot.channelId] : initial,
+  );
 }
 
 /** @type {Maker} Checkboxes or radio buttons. */
@@ -170,12 +232,24 @@ export function optionGroup(spec, { budget, commit }) {
   const isMultiple = spec.type === 'checkboxes';
   const name = newId();
   const node = make('div', { class: 'block-options', role: isMultiple ? 'group' : 'radiogroup' });
-  const boxes = objectsOf(spec.options).slice(0, SELECTED_MAX).map((option) => {
-    const note = option.description ? make('small', { id: newId(), class: 'text', dir: 'auto' }, ...objectNodes(option.description, budget)) : null;
-    const box = make('input', { type: isMultiple ? 'checkbox' : 'radio', name, value: valueOf(option), 'aria-describedby': note?.id });
-    node.append(make('label', {}, box, make('span', { class: 'text', dir: 'auto' }, ...objectNodes(option.text, budget))), note ?? '');
-    return box;
-  });
+  const boxes = objectsOf(spec.options)
+    .slice(0, SELECTED_MAX)
+    .map((option) => {
+      const note = option.description
+        ? make('small', { id: newId(), class: 'text', dir: 'auto' }, ...objectNodes(option.description, budget))
+        : null;
+      const box = make('input', {
+        type: isMultiple ? 'checkbox' : 'radio',
+        name,
+        value: valueOf(option),
+        'aria-describedby': note?.id,
+      });
+      node.append(
+        make('label', {}, box, make('span', { class: 'text', dir: 'auto' }, ...objectNodes(option.text, budget))),
+        note ?? '',
+      );
+      return box;
+    });
   budget.left -= boxes.length;
   node.addEventListener('change', () => commit());
   return {
@@ -185,6 +259,8 @@ export function optionGroup(spec, { budget, commit }) {
     isMultiple,
     initial: objectsOf(initialOf(spec, 'option')).map(valueOf),
     get: () => [...new Set(boxes.filter(({ checked }) => checked).map(({ value }) => value))],
-    set: (values) => { for (const box of boxes) box.checked = values.includes(box.value); },
+    set: (values) => {
+      for (const box of boxes) box.checked = values.includes(box.value);
+    },
   };
 }

@@ -53,7 +53,7 @@ const isRequired = (block) => block.type === 'input' && block.optional !== true;
 const isDispatched = (block) => block.type !== 'input' || block.dispatch_action === true;
 
 /** @type {(entry?: Entry) => any[]} */
-const focusablesOf = (entry) => [...entry?.node.querySelectorAll(FOCUSABLE) ?? []];
+const focusablesOf = (entry) => [...(entry?.node.querySelectorAll(FOCUSABLE) ?? [])];
 
 /** @type {(entry: Entry, text: string) => boolean} Returns whether there is one. */
 function showError({ error, control }, text) {
@@ -90,12 +90,15 @@ export class Surface {
   constructor(owner) {
     this.#owner = owner;
     this.element.addEventListener('click', ({ target }) => {
-      if (target instanceof HTMLElement && target.matches('[data-copies]:not(.message *)')) copyBy(target, target.previousSibling?.textContent);
+      if (target instanceof HTMLElement && target.matches('[data-copies]:not(.message *)'))
+        copyBy(target, target.previousSibling?.textContent);
     });
   }
 
   /** Whether the user has changed an input. */
-  get isDirty() { return [...this.#entries.values()].some((entry) => entry.block.type === 'input' && isChanged(entry)); }
+  get isDirty() {
+    return [...this.#entries.values()].some((entry) => entry.block.type === 'input' && isChanged(entry));
+  }
 
   /** @param {Json} root has `blocks` and `attachments` */
   show(root) {
@@ -111,40 +114,62 @@ export class Surface {
       else this.element.insertBefore(node, next);
     }
     restoreFocus();
-    if (this.#drawn.some(({ source }) => source[0] === '?')) catalog.load().then((isLoaded) => isLoaded && this.show(this.#root));
+    if (this.#drawn.some(({ source }) => source[0] === '?'))
+      catalog.load().then((isLoaded) => isLoaded && this.show(this.#root));
   }
 
   /** Marks the buttons that wait for the app. `disabled` would drop the focus. */
   refresh() {
-    for (const entry of this.#entries.values()) if (entry.spec.type === 'button') entry.control.node.ariaDisabled = this.#owner.isPending?.(entry) ? 'true' : null;
+    for (const entry of this.#entries.values())
+      if (entry.spec.type === 'button')
+        entry.control.node.ariaDisabled = this.#owner.isPending?.(entry) ? 'true' : null;
   }
 
   /** Returns false if there is no field to begin with. */
   focus() {
     const entries = [...this.#entries.values()].filter(({ control }) => control.field);
-    const [field] = focusablesOf(entries.find(({ spec }) => spec.focus_on_load) ?? entries.find(({ block }) => block.type === 'input'));
+    const [field] = focusablesOf(
+      entries.find(({ spec }) => spec.focus_on_load) ?? entries.find(({ block }) => block.type === 'input'),
+    );
     field?.focus({ preventScroll: !entries.some(({ spec }) => spec.focus_on_load) });
     return Boolean(field);
   }
 
   /** Shows what is missing or invalid, and returns whether nothing is. */
   validate() {
-    return !this.#showErrors((entry) => entry.control.problem?.() || (entry.control.field && isRequired(entry.block) && stateOf(entry).length === 0 ? t('This field is required.') : ''));
+    return !this.#showErrors(
+      (entry) =>
+        entry.control.problem?.() ||
+        (entry.control.field && isRequired(entry.block) && stateOf(entry).length === 0
+          ? t('This field is required.')
+          : ''),
+    );
   }
 
   /** @param {Json} errors the app's, by block. Returns those that no element can show. */
   reject(errors) {
     this.#showErrors(({ blockId }) => lineOf(rowOf(errors, blockId)));
     const shown = new Set([...this.#entries.values()].map(({ blockId }) => blockId));
-    return Object.keys(errors).filter((blockId) => !shown.has(blockId)).map((blockId) => lineOf(errors[blockId]));
+    return Object.keys(errors)
+      .filter((blockId) => !shown.has(blockId))
+      .map((blockId) => lineOf(errors[blockId]));
   }
 
   /** @type {(used?: Entry, value?: string | null) => string} As UseElement and UseView take them. */
   values(used, value) {
     const values = Object.create(null);
     for (const entry of this.#entries.values()) {
-      const { blockId, actionId, control: { field, isMultiple } } = entry;
-      if (field || entry === used) (values[blockId] ??= Object.create(null))[actionId] = !field ? value : isMultiple ? stateOf(entry) : stateOf(entry)[0] ?? null;
+      const {
+        blockId,
+        actionId,
+        control: { field, isMultiple },
+      } = entry;
+      if (field || entry === used)
+        (values[blockId] ??= Object.create(null))[actionId] = !field
+          ? value
+          : isMultiple
+            ? stateOf(entry)
+            : (stateOf(entry)[0] ?? null);
     }
     return JSON.stringify(values);
   }
@@ -167,7 +192,10 @@ export class Surface {
     for (const [i, json] of [...blocks, ...objectsOf(root.attachments)].entries()) {
       const text = JSON.stringify([i < blocks.length, json]);
       // An option can hold only text, so it is drawn again once the emoji have loaded.
-      const source = catalog.groups.size === 0 && /:[a-z+][\w+-]*:/.test(text) && /"(options|placeholder)"/.test(text) ? `?${text}` : text;
+      const source =
+        catalog.groups.size === 0 && /:[a-z+][\w+-]*:/.test(text) && /"(options|placeholder)"/.test(text)
+          ? `?${text}`
+          : text;
       const { left } = budget;
       /** @type {Entry[]} */
       const entries = [];
@@ -179,7 +207,12 @@ export class Surface {
         entries.push(entry);
         return entry.node;
       };
-      const drawn = unused.get(source) ?? { source, entries, node: (i < blocks.length ? blockElement : attachmentElement)(json, { budget, control }), cost: 1 + left - budget.left };
+      const drawn = unused.get(source) ?? {
+        source,
+        entries,
+        node: (i < blocks.length ? blockElement : attachmentElement)(json, { budget, control }),
+        cost: 1 + left - budget.left,
+      };
       unused.delete(source);
       all.push(drawn);
       budget.left = left - drawn.cost;
@@ -192,12 +225,23 @@ export class Surface {
   #entryOf(block, spec, budget) {
     const [blockId, actionId] = [stringOf(block.block_id), stringOf(spec.action_id)];
     const key = JSON.stringify([blockId, actionId, spec.type]);
-    const control = rowOf(CONTROLS, spec.type)?.(spec, { budget, channelId: this.#owner.channelId, isDispatched: isDispatched(block), commit: (pressed) => this.#commit(key, pressed) });
+    const control = rowOf(CONTROLS, spec.type)?.(spec, {
+      budget,
+      channelId: this.#owner.channelId,
+      isDispatched: isDispatched(block),
+      commit: (pressed) => this.#commit(key, pressed),
+    });
     if (!control) return undefined;
     control.set?.(control.initial ?? []);
     const initial = control.get?.() ?? [];
     const error = make('p', { id: newId(), class: 'block-error', role: 'alert', dir: 'auto', hidden: '' });
-    const node = make('div', { class: 'block-control' }, control.node, control.note ? make('p', { class: 'block-small' }, control.note) : null, error);
+    const node = make(
+      'div',
+      { class: 'block-control' },
+      control.node,
+      control.note ? make('p', { class: 'block-small' }, control.note) : null,
+      error,
+    );
     const entry = { key, blockId, actionId, block, spec, control, node, error, initial, agreed: initial };
     const before = this.#entries.get(key);
     // Outside an input, a new initial value is the app's response to the choice.
@@ -215,14 +259,18 @@ export class Surface {
     if (!asked || (asked.control.node.ariaDisabled && !pressed?.href)) return false;
     const { block, spec, control } = asked;
     if (isDispatched(block) && showError(asked, control.problem?.() ?? '')) return false;
-    const isAgreed = !isObject(spec.confirm) || await confirmedForApp(this.#owner.botId, spec.confirm);
+    const isAgreed = !isObject(spec.confirm) || (await confirmedForApp(this.#owner.botId, spec.confirm));
     const entry = this.#entries.get(key);
     if (!entry) return false;
-    if (!isEqual([entry.spec.value, entry.spec.confirm], [spec.value, spec.confirm])) return !showError(entry, t('The app has changed this meanwhile. Nothing was sent.'));
+    if (!isEqual([entry.spec.value, entry.spec.confirm], [spec.value, spec.confirm]))
+      return !showError(entry, t('The app has changed this meanwhile. Nothing was sent.'));
     if (isAgreed && pressed?.href) window.open(pressed.href, '_blank', 'noopener,noreferrer');
     const { blockId, actionId } = entry;
     const state = stateOf(entry);
-    const isDone = isAgreed && (!isDispatched(block) || await this.#owner.send({ blockId, actionId, values: this.values(entry, pressed?.value) }, entry));
+    const isDone =
+      isAgreed &&
+      (!isDispatched(block) ||
+        (await this.#owner.send({ blockId, actionId, values: this.values(entry, pressed?.value) }, entry)));
     if (isDone) entry.agreed = state;
     else if (!spec.type.endsWith('_input')) entry.control.set?.(entry.agreed);
     return isDone;

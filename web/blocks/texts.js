@@ -5,21 +5,34 @@ import { addressAt } from '../markup/links.js';
 import { codeBlock, linkTo } from '../markup/markdown.js';
 import { textNodes } from '../messages/message_view.js';
 import { tab } from '../store/state.js';
-import { broadcast, channelLink, dateNodes, drawEach, linkNodes, literal, mention, unescaped, wordNodes } from './inline.js';
+import {
+  broadcast,
+  channelLink,
+  dateNodes,
+  drawEach,
+  linkNodes,
+  literal,
+  mention,
+  unescaped,
+  wordNodes,
+} from './inline.js';
 import { ownId, textOf } from './json.js';
 
 /** @typedef {import('./inline.js').Piece} Piece */
 /** @typedef {import('./inline.js').Budget} Budget */
 
 // Marks within these mean nothing.
-const ATOM = /(`[^`\n]+`|<(?:[@#!]|https?:|mailto:|tel:|[a-z]{1,20}:\/\/)[^<>\n]+>|(?<![a-z\d])https?:\/\/[^\s<>`]*[^\s<>`*_~.,;:!?])/gi;
-const EMPHASIS = /(?<![A-Za-z\d/\\])(?:\*[^\s*][^*\n]*\*|~[^\s~][^~\n]*~)(?![A-Za-z\d])|(?<![\p{L}\p{N}_/\\])_[^\s_](?:[^_\n]|(?<=[\p{L}\p{N}])_(?=[\p{L}\p{N}]))*_(?![\p{L}\p{N}_])/gu;
+const ATOM =
+  /(`[^`\n]+`|<(?:[@#!]|https?:|mailto:|tel:|[a-z]{1,20}:\/\/)[^<>\n]+>|(?<![a-z\d])https?:\/\/[^\s<>`]*[^\s<>`*_~.,;:!?])/gi;
+const EMPHASIS =
+  /(?<![A-Za-z\d/\\])(?:\*[^\s*][^*\n]*\*|~[^\s~][^~\n]*~)(?![A-Za-z\d])|(?<![\p{L}\p{N}_/\\])_[^\s_](?:[^_\n]|(?<=[\p{L}\p{N}])_(?=[\p{L}\p{N}]))*_(?![\p{L}\p{N}_])/gu;
 const QUOTATION = /(^(?:>|&gt;){3}[^]*|(?:^(?:>|&gt;).*\n?)+)/m;
 /** @type {Record<string, string>} */
 const TAGS = { '*': 'strong', _: 'em', '~': 's' };
 
 /** @type {(text: string, pattern: RegExp, budget: Budget, outside: (text: string) => Piece[], inside: (text: string) => Piece | Piece[]) => Piece[]} */
-const divided = (text, pattern, budget, outside, inside) => drawEach([...text.split(pattern).entries()], budget, ([i, part]) => (i % 2 ? inside : outside)(part));
+const divided = (text, pattern, budget, outside, inside) =>
+  drawEach([...text.split(pattern).entries()], budget, ([i, part]) => (i % 2 ? inside : outside)(part));
 
 /** @type {(inner: string, budget: Budget) => Piece | Piece[]} */
 function bracketed(inner, budget) {
@@ -32,17 +45,26 @@ function bracketed(inner, budget) {
   if (word === '!date') return dateNodes({ timestamp: id, format, url, fallback: unescaped(label) });
   if (/^!(here|channel|everyone)$/.test(word)) return broadcast(word.slice(1));
   if (target[0] === '!') return wordNodes(label || `<${inner}>`, budget);
-  return linkNodes(unescaped(target), unescaped(label), (text) => emphasized(text.replaceAll('&', '&amp;'), budget, wordNodes));
+  return linkNodes(unescaped(target), unescaped(label), (text) =>
+    emphasized(text.replaceAll('&', '&amp;'), budget, wordNodes),
+  );
 }
 
 /** @type {(text: string, budget: Budget) => Piece[]} */
-const atoms = (text, budget) => divided(text, ATOM, budget, (words) => wordNodes(words, budget), (atom) => {
-  if (atom[0] === '`') return make('code', {}, literal(unescaped(atom.slice(1, -1))));
-  if (atom[0] === '<') return bracketed(atom.slice(1, -1), budget);
-  const address = unescaped(atom);
-  const { text: taken, href, shown } = addressAt(address, 0);
-  return href ? [linkTo({ href, needsGap: true }, shown), literal(address.slice(taken.length))] : literal(address);
-});
+const atoms = (text, budget) =>
+  divided(
+    text,
+    ATOM,
+    budget,
+    (words) => wordNodes(words, budget),
+    (atom) => {
+      if (atom[0] === '`') return make('code', {}, literal(unescaped(atom.slice(1, -1))));
+      if (atom[0] === '<') return bracketed(atom.slice(1, -1), budget);
+      const address = unescaped(atom);
+      const { text: taken, href, shown } = addressAt(address, 0);
+      return href ? [linkTo({ href, needsGap: true }, shown), literal(address.slice(taken.length))] : literal(address);
+    },
+  );
 
 /** @type {(text: string, budget: Budget, draw?: typeof atoms) => Piece[]} No mark holds its own kind, so there are three levels at most. */
 function emphasized(text, budget, draw = atoms) {
@@ -59,9 +81,20 @@ function emphasized(text, budget, draw = atoms) {
 /** @type {(text: string, budget: Budget) => Piece[]} */
 export function mrkdwnNodes(text, budget) {
   const unquoted = (/** @type {string} */ lines) => lines.replace(/^(?:>|&gt;)(?:(?:>|&gt;){2})? ?/gm, '');
-  return divided(text, /```\n?([^]+?)```\n?/, budget,
-    (prose) => divided(prose, QUOTATION, budget, (lines) => emphasized(lines, budget), (lines) => make('blockquote', {}, ...emphasized(unquoted(lines), budget))),
-    (code) => codeBlock({ content: literal(unescaped(code)).replace(/\n$/, '') }));
+  return divided(
+    text,
+    /```\n?([^]+?)```\n?/,
+    budget,
+    (prose) =>
+      divided(
+        prose,
+        QUOTATION,
+        budget,
+        (lines) => emphasized(lines, budget),
+        (lines) => make('blockquote', {}, ...emphasized(unquoted(lines), budget)),
+      ),
+    (code) => codeBlock({ content: literal(unescaped(code)).replace(/\n$/, '') }),
+  );
 }
 
 /** @type {(text: any, budget: Budget) => Piece[]} */
@@ -75,14 +108,21 @@ export const paragraph = (nodes, look = '') => make('div', { class: `text ${look
 
 /** @type {(source: string, budget: Budget) => HTMLElement} Markdown with Slack's references. */
 export function markdownElement(source, budget) {
-  const mentioned = { userIds: /** @type {string[]} */ ([]), groupIds: /** @type {string[]} */ ([]), isEveryone: false };
-  const text = source.replace(/```[^]*?```|`[^`\n]+`|<(@|#|!subteam\^|!(?=here|channel|everyone)|(?=https?:))([^\s<>|]+)(?:\|([^<>\n]*))?>/g, (whole, sign, id, label) => {
-    if (!sign) return label ? `[${label}](<${unescaped(id)}>)` : whole;
-    if (sign === '#') return `#${ownId(id)}`;
-    if (sign === '!') mentioned.isEveryone = true;
-    else mentioned[sign === '@' ? 'userIds' : 'groupIds'].push(ownId(id));
-    return `@${ownId(id)}`;
-  });
+  const mentioned = {
+    userIds: /** @type {string[]} */ ([]),
+    groupIds: /** @type {string[]} */ ([]),
+    isEveryone: false,
+  };
+  const text = source.replace(
+    /```[^]*?```|`[^`\n]+`|<(@|#|!subteam\^|!(?=here|channel|everyone)|(?=https?:))([^\s<>|]+)(?:\|([^<>\n]*))?>/g,
+    (whole, sign, id, label) => {
+      if (!sign) return label ? `[${label}](<${unescaped(id)}>)` : whole;
+      if (sign === '#') return `#${ownId(id)}`;
+      if (sign === '!') mentioned.isEveryone = true;
+      else mentioned[sign === '@' ? 'userIds' : 'groupIds'].push(ownId(id));
+      return `@${ownId(id)}`;
+    },
+  );
   const element = paragraph(textNodes(text, tab.name, { mentioned }));
   budget.left -= element.getElementsByTagName('*').length;
   return element;

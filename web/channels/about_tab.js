@@ -24,8 +24,11 @@ import { explainWrite } from '../lib/errors.js';
 function factsOf(channel) {
   const { isPrivate, isDirect, isDefault, isArchived, hasGuests } = channel;
   return sentences(
-    isDirect ? t('A direct message, for the people in it.') : isPrivate ? t('A private channel, for its members. Admins can see its name.')
-      : t('A public channel. People can find and read it without being added.'),
+    isDirect
+      ? t('A direct message, for the people in it.')
+      : isPrivate
+        ? t('A private channel, for its members. Admins can see its name.')
+        : t('A public channel. People can find and read it without being added.'),
     isDefault && t('New people join it automatically.'),
     isArchived && t('It is archived, so nobody can write in it.'),
     hasGuests && t('It has guests.'),
@@ -43,7 +46,9 @@ function quickButtons(details, { channelId }) {
     element.prepend(icon(symbol));
     return element;
   };
-  const star = quick('details-star', t('Star|verb'), 'star', () => sidebar.setStarred(channelId, !sidebar.isStarred(channelId)));
+  const star = quick('details-star', t('Star|verb'), 'star', () =>
+    sidebar.setStarred(channelId, !sidebar.isStarred(channelId)),
+  );
   const mute = quick('details-mute', t('Mute|verb'), 'mute', () => details.toggleMute(channelId));
   const jump = quick('details-jump', t('Jump to a date'), 'calendar', () => {
     details.close();
@@ -62,7 +67,11 @@ function topicPart(details, { channelId }) {
   const { channels, conversations } = details.parts;
   const refusal = make('p', { class: 'part-note' });
   const words = make('p', { id: 'details-topic', class: 'topic', dir: 'auto' });
-  const text = input('topic-text', { dir: 'auto', autocomplete: 'off', spellcheck: 'true' }, { bytesMax: TOPIC_BYTES_MAX });
+  const text = input(
+    'topic-text',
+    { dir: 'auto', autocomplete: 'off', spellcheck: 'true' },
+    { bytesMax: TOPIC_BYTES_MAX },
+  );
   /** @param {boolean} isEditing */
   const turn = (isEditing) => {
     editor.hidden = !isEditing;
@@ -73,9 +82,21 @@ function topicPart(details, { channelId }) {
   };
   const edit = button('', () => turn(true), 'text-button');
   edit.id = 'topic-button';
-  const reader = make('div', {}, make('div', { class: 'details-row' }, make('h3', {}, t('Topic')), edit), words, refusal);
-  const editor = form({ id: 'topic-form', submit: t('Save'), action: () => details.setTopic(channelId, text.value).then(() => turn(false)) },
-    field(t('Topic'), text, t('everybody here sees it under the name')));
+  const reader = make(
+    'div',
+    {},
+    make('div', { class: 'details-row' }, make('h3', {}, t('Topic')), edit),
+    words,
+    refusal,
+  );
+  const editor = form(
+    {
+      id: 'topic-form',
+      submit: t('Save'),
+      action: () => details.setTopic(channelId, text.value).then(() => turn(false)),
+    },
+    field(t('Topic'), text, t('everybody here sees it under the name')),
+  );
   editor.querySelector('[type=submit]')?.after(button(t('Cancel'), () => turn(false), 'text-button'));
   editor.hidden = true;
   editor.addEventListener('keydown', (/** @type {KeyboardEvent} */ event) => {
@@ -91,10 +112,13 @@ function topicPart(details, { channelId }) {
     setText(refusal, refusalOf(channel, 'curating'));
     element.hidden = edit.hidden && !topic;
   };
-  watch(() => channels.topicOf(channelId), (topic) => {
-    words.replaceChildren(...lineNodes(topic));
-    setText(edit, topic ? t('Edit the topic') : t('Add a topic'));
-  });
+  watch(
+    () => channels.topicOf(channelId),
+    (topic) => {
+      words.replaceChildren(...lineNodes(topic));
+      setText(edit, topic ? t('Edit the topic') : t('Add a topic'));
+    },
+  );
   return { content: [element], follow };
 }
 
@@ -103,36 +127,66 @@ function topicPart(details, { channelId }) {
 /** @type {{offer: Offer, run: (details: Details, channel: Channel) => Promise<unknown>}[]} */
 const CHOICES = [
   {
-    offer: ({ parts: { login, conversations } }, channel) => login.subject !== '' && !channel.isArchived && conversations.allows('set_policy', channel.channelId) &&
-      [t('Choose who can post'), policyText(channel) ? t('It is restricted now') : t('For example, make it a channel for announcements')],
-    run: async (details, channel) => openPolicy({ client: details.parts.client, channel, onDone: (changed) => details.changed(changed) }),
+    offer: ({ parts: { login, conversations } }, channel) =>
+      login.subject !== '' &&
+      !channel.isArchived &&
+      conversations.allows('set_policy', channel.channelId) && [
+        t('Choose who can post'),
+        policyText(channel) ? t('It is restricted now') : t('For example, make it a channel for announcements'),
+      ],
+    run: async (details, channel) =>
+      openPolicy({ client: details.parts.client, channel, onDone: (changed) => details.changed(changed) }),
   },
   {
-    offer: ({ parts: { conversations } }, { channelId }) => conversations.allows('make_private', channelId) &&
-      [t('Make it private'), t('Only the people you choose keep it')],
-    run: ({ parts: { client, channels, onMoved } }, channel) => openMakePrivate({
-      client,
-      channel,
-      onDone(moved) {
-        channels.add(moved, true);
-        onMoved(channel.channelId, moved.channelId);
-      },
-    }),
+    offer: ({ parts: { conversations } }, { channelId }) =>
+      conversations.allows('make_private', channelId) && [
+        t('Make it private'),
+        t('Only the people you choose keep it'),
+      ],
+    run: ({ parts: { client, channels, onMoved } }, channel) =>
+      openMakePrivate({
+        client,
+        channel,
+        onDone(moved) {
+          channels.add(moved, true);
+          onMoved(channel.channelId, moved.channelId);
+        },
+      }),
   },
   {
     offer: ({ parts: { attention, conversations } }, { channelId, isPrivate, isArchived, isDefault }) =>
-      attention.isOn && !isPrivate && !isArchived && conversations.allows('manage', channelId) &&
-      (isDefault ? [t('Remove from the default channels'), t('New people no longer join it automatically')] : [t('Make it a default channel'), t('New people join it automatically')]),
+      attention.isOn &&
+      !isPrivate &&
+      !isArchived &&
+      conversations.allows('manage', channelId) &&
+      (isDefault
+        ? [t('Remove from the default channels'), t('New people no longer join it automatically')]
+        : [t('Make it a default channel'), t('New people join it automatically')]),
     run: async (details, { channelId, isDefault }) =>
-      details.changed((await details.parts.client.call('SetChannelDefault', { channelId, isDefault: !isDefault }, CALL_OPTIONS)).channel),
+      details.changed(
+        (await details.parts.client.call('SetChannelDefault', { channelId, isDefault: !isDefault }, CALL_OPTIONS))
+          .channel,
+      ),
   },
   {
-    offer: ({ parts: { attention, conversations } }, { channelId, isArchived }) => attention.isOn && conversations.allows('archive', channelId) &&
-      (isArchived ? [t('Unarchive the channel'), t('It returns to the sidebars of its members')] : [t('Archive the channel'), t('It can still be read and searched')]),
+    offer: ({ parts: { attention, conversations } }, { channelId, isArchived }) =>
+      attention.isOn &&
+      conversations.allows('archive', channelId) &&
+      (isArchived
+        ? [t('Unarchive the channel'), t('It returns to the sidebars of its members')]
+        : [t('Archive the channel'), t('It can still be read and searched')]),
     async run(details, { channelId, isPrivate, isArchived }) {
       const { client, channels } = details.parts;
       const title = t('Archive {channel}?', { channel: labelOf({ name: channels.nameOf(channelId), isPrivate }) });
-      if (!isArchived && !await confirmed({ title, text: t('It leaves everybody’s sidebar, and nobody can write in it. This can be undone.'), action: t('Archive|verb') })) return;
+      if (
+        !isArchived &&
+        !(await confirmed({
+          title,
+          text: t('It leaves everybody’s sidebar, and nobody can write in it. This can be undone.'),
+          action: t('Archive|verb'),
+        }))
+      )
+        return;
       const { channel } = await client.call('ArchiveChannel', { channelId, isArchived: !isArchived }, CALL_OPTIONS);
       details.close();
       channels.add(channel);
@@ -140,9 +194,20 @@ const CHOICES = [
   },
   {
     offer({ parts: { attention, channels, conversations } }, { channelId, isPrivate, isDirect }) {
-      if (isPrivate && !isDirect) return conversations.isMember && [t('Leave the channel'), t('Only a member can add you again')];
-      return attention.isOn && channels.isListed(channelId) && (isDirect ? [t('Close the conversation'), t('It returns with its next message')]
-        : [t('Leave the channel'), isGuest() ? t('You cannot return by yourself') : t('You can still read it, and mentions of you reach your inbox')]);
+      if (isPrivate && !isDirect)
+        return conversations.isMember && [t('Leave the channel'), t('Only a member can add you again')];
+      return (
+        attention.isOn &&
+        channels.isListed(channelId) &&
+        (isDirect
+          ? [t('Close the conversation'), t('It returns with its next message')]
+          : [
+              t('Leave the channel'),
+              isGuest()
+                ? t('You cannot return by yourself')
+                : t('You can still read it, and mentions of you reach your inbox'),
+            ])
+      );
     },
     run: (details, { channelId }) => details.leave(channelId),
   },
@@ -154,18 +219,27 @@ function choicesPart(details, opened) {
   const problem = make('p', { class: 'form-error', role: 'alert', hidden: '' });
   const rows = CHOICES.map(({ offer, run }) => {
     const [title, note] = [make('b'), make('small')];
-    const choice = button('', () => {
-      problem.hidden = true;
-      run(details, channel).catch((error) => {
-        setText(problem, explainWrite(t('That did not work.'), error, describe(error)));
-        problem.hidden = false;
-        problem.scrollIntoView({ block: 'nearest' });
-      });
-    }, 'row-button');
+    const choice = button(
+      '',
+      () => {
+        problem.hidden = true;
+        run(details, channel).catch((error) => {
+          setText(problem, explainWrite(t('That did not work.'), error, describe(error)));
+          problem.hidden = false;
+          problem.scrollIntoView({ block: 'nearest' });
+        });
+      },
+      'row-button',
+    );
     choice.append(make('span', { class: 'row-text' }, title, ' ', note));
     return { offer, title, note, row: make('li', {}, choice) };
   });
-  const element = make('section', { class: 'part' }, make('ul', { class: 'details-choices' }, ...rows.map(({ row }) => row)), problem);
+  const element = make(
+    'section',
+    { class: 'part' },
+    make('ul', { class: 'details-choices' }, ...rows.map(({ row }) => row)),
+    problem,
+  );
   /** @param {Channel} current */
   const follow = (current) => {
     channel = current;
@@ -183,10 +257,15 @@ function choicesPart(details, opened) {
 /** @type {typeof quickButtons} */
 export function aboutTab(details, opened) {
   const facts = make('p');
-  const creator = opened.creatorId ? make('p', { class: 'part-note' }, ...tParts('Created by {name}', { name: nameElement(opened.creatorId) })) : null;
+  const creator = opened.creatorId
+    ? make('p', { class: 'part-note' }, ...tParts('Created by {name}', { name: nameElement(opened.creatorId) }))
+    : null;
   const [quick, ...others] = [quickButtons, topicPart, choicesPart].map((build) => build(details, opened));
   return {
-    content: [make('section', { class: 'part' }, facts, creator, ...quick.content), ...others.flatMap(({ content }) => content)],
+    content: [
+      make('section', { class: 'part' }, facts, creator, ...quick.content),
+      ...others.flatMap(({ content }) => content),
+    ],
     follow(channel) {
       setText(facts, factsOf(channel));
       for (const { follow } of [quick, ...others]) follow(channel);

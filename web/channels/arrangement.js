@@ -42,12 +42,19 @@ const listText = (ids) => (ids.length > 0 ? JSON.stringify(ids) : '');
  * @returns {Arrangement} with the sections by name
  */
 export function arrangementOf(preferences) {
-  const sections = [...preferences].filter(([key]) => key.startsWith(SECTION)).flatMap(([key, value]) => {
-    const [id, section] = [key.slice(SECTION.length), parse(value)];
-    const isValid = typeof section?.name === 'string' && section.name.trim() !== '' && !BUILT_IN.includes(id);
-    return isValid ? [{ id, name: section.name.slice(0, NAME_MAX), channelIds: strings(section.channelIds) }] : [];
-  }).sort((a, b) => a.name.localeCompare(b.name, undefined, { numeric: true }) || (a.id < b.id ? -1 : 1));
-  return { starred: new Set(strings(parse(preferences.get(STARRED)))), folded: new Set(strings(parse(preferences.get(FOLDED)))), sections };
+  const sections = [...preferences]
+    .filter(([key]) => key.startsWith(SECTION))
+    .flatMap(([key, value]) => {
+      const [id, section] = [key.slice(SECTION.length), parse(value)];
+      const isValid = typeof section?.name === 'string' && section.name.trim() !== '' && !BUILT_IN.includes(id);
+      return isValid ? [{ id, name: section.name.slice(0, NAME_MAX), channelIds: strings(section.channelIds) }] : [];
+    })
+    .sort((a, b) => a.name.localeCompare(b.name, undefined, { numeric: true }) || (a.id < b.id ? -1 : 1));
+  return {
+    starred: new Set(strings(parse(preferences.get(STARRED)))),
+    folded: new Set(strings(parse(preferences.get(FOLDED)))),
+    sections,
+  };
 }
 
 /**
@@ -63,7 +70,9 @@ export function group(channels, { starred, sections }) {
   const homes = new Map(sections.flatMap(({ id, channelIds }) => channelIds.map((channelId) => [channelId, id])));
   for (const channel of channels) {
     const { channelId, isDirect } = channel;
-    groups.get(starred.has(channelId) ? 'starred' : homes.get(channelId) ?? (isDirect ? 'directs' : 'channels'))?.push(channel);
+    groups
+      .get(starred.has(channelId) ? 'starred' : (homes.get(channelId) ?? (isDirect ? 'directs' : 'channels')))
+      ?.push(channel);
   }
   return groups;
 }
@@ -75,14 +84,18 @@ export function group(channels, { starred, sections }) {
  * @param {(channelId: string) => boolean} isListed
  */
 function fitted(channelIds, toText, isListed) {
-  const text = [toText(channelIds), toText(channelIds.filter(isListed))].find((each) => encoder.encode(each).length <= VALUE_BYTES_MAX);
+  const text = [toText(channelIds), toText(channelIds.filter(isListed))].find(
+    (each) => encoder.encode(each).length <= VALUE_BYTES_MAX,
+  );
   if (text === undefined) throw new Error(t('This section is full. Take a conversation out of it first.'));
   return text;
 }
 
 /** @type {(section: OwnSection, isListed?: (channelId: string) => boolean) => [string, string]} */
-const stored = ({ id, name, channelIds }, isListed = () => true) =>
-  [SECTION + id, fitted(channelIds, (ids) => JSON.stringify({ name, channelIds: ids }), isListed)];
+const stored = ({ id, name, channelIds }, isListed = () => true) => [
+  SECTION + id,
+  fitted(channelIds, (ids) => JSON.stringify({ name, channelIds: ids }), isListed),
+];
 
 /**
  * @param {OwnSection[]} sections
@@ -95,8 +108,9 @@ function existing(sections, id) {
 }
 
 /** @type {(channelId: string, isStarred: boolean, isListed: (channelId: string) => boolean) => Change} */
-export const star = (channelId, isStarred, isListed) => (preferences) =>
-  [[STARRED, fitted(withId(arrangementOf(preferences).starred, channelId, isStarred), listText, isListed)]];
+export const star = (channelId, isStarred, isListed) => (preferences) => [
+  [STARRED, fitted(withId(arrangementOf(preferences).starred, channelId, isStarred), listText, isListed)],
+];
 
 /** @type {(id: string, isFolded: boolean) => Change} */
 export const fold = (id, isFolded) => (preferences) => {
@@ -112,9 +126,14 @@ export const fold = (id, isFolded) => (preferences) => {
  */
 export const move = (channelId, id, isListed) => (preferences) => {
   const { sections } = arrangementOf(preferences);
-  const changed = [...(id ? [existing(sections, id)] : []), ...sections.filter((other) => other.id !== id && other.channelIds.includes(channelId))];
+  const changed = [
+    ...(id ? [existing(sections, id)] : []),
+    ...sections.filter((other) => other.id !== id && other.channelIds.includes(channelId)),
+  ];
   return [
-    ...changed.map((section) => stored({ ...section, channelIds: withId(section.channelIds, channelId, section.id === id) }, isListed)),
+    ...changed.map((section) =>
+      stored({ ...section, channelIds: withId(section.channelIds, channelId, section.id === id) }, isListed),
+    ),
     ...star(channelId, false, isListed)(preferences),
   ];
 };
@@ -126,20 +145,31 @@ export const move = (channelId, id, isListed) => (preferences) => {
 export const addSection = (section) => (preferences) => {
   const { sections } = arrangementOf(preferences);
   if (sections.some(({ id }) => id === section.id)) return [];
-  if (sections.length >= SECTIONS_MAX) throw new Error(tn('You can have {count} section. Delete one first.', 'You can have {count} sections. Delete one first.', SECTIONS_MAX));
+  if (sections.length >= SECTIONS_MAX)
+    throw new Error(
+      tn(
+        'You can have {count} section. Delete one first.',
+        'You can have {count} sections. Delete one first.',
+        SECTIONS_MAX,
+      ),
+    );
   const taken = new Set(sections.flatMap(({ channelIds }) => channelIds));
   return [stored({ ...section, channelIds: section.channelIds.filter((channelId) => !taken.has(channelId)) })];
 };
 
 /** @type {(id: string, name: string, isListed: (channelId: string) => boolean) => Change} */
-export const renameSection = (id, name, isListed) => (preferences) => [stored({ ...existing(arrangementOf(preferences).sections, id), name }, isListed)];
+export const renameSection = (id, name, isListed) => (preferences) => [
+  stored({ ...existing(arrangementOf(preferences).sections, id), name }, isListed),
+];
 
 /** @type {(oldId: string, newId: string, isListed: (channelId: string) => boolean) => Change} */
 export const replaceChannel = (oldId, newId, isListed) => (preferences) => {
   const { starred, sections } = arrangementOf(preferences);
   /** @param {Iterable<string>} ids */
   const replaced = (ids) => withId(withId(ids, oldId, false), newId, true);
-  const changes = sections.filter(({ channelIds }) => channelIds.includes(oldId)).map((section) => stored({ ...section, channelIds: replaced(section.channelIds) }, isListed));
+  const changes = sections
+    .filter(({ channelIds }) => channelIds.includes(oldId))
+    .map((section) => stored({ ...section, channelIds: replaced(section.channelIds) }, isListed));
   return starred.has(oldId) ? [...changes, [STARRED, fitted(replaced(starred), listText, isListed)]] : changes;
 };
 
@@ -151,4 +181,5 @@ export const deleteSection = (id) => () => [[SECTION + id, '']];
  * @param {Change[]} changes
  * @returns {Preferences} a copy with the changes, in which a removed preference is empty
  */
-export const applied = (preferences, ...changes) => changes.reduce((before, change) => new Map([...before, ...change(before)]), preferences);
+export const applied = (preferences, ...changes) =>
+  changes.reduce((before, change) => new Map([...before, ...change(before)]), preferences);

@@ -17,7 +17,9 @@ const ADDED_MAX = 1000;
 const AUDIENCES = {
   open: t('This channel is public: anybody who can open this page can read it.'),
   public: t('This channel is public: everybody in your team can find it and read all of it, also without joining.'),
-  private: t('This channel is private: it is for its members, and any of them can add people. Admins can see its name.'),
+  private: t(
+    'This channel is private: it is for its members, and any of them can add people. Admins can see its name.',
+  ),
 };
 
 /** @param {string} id */
@@ -54,9 +56,13 @@ export class ChannelDialog {
     this.#name.addEventListener('input', () => {
       if (!this.#isIdOwn) this.#id.value = slug(this.#name.value);
     });
-    this.#id.addEventListener('input', () => { this.#isIdOwn = this.#id.value !== ''; });
+    this.#id.addEventListener('input', () => {
+      this.#isIdOwn = this.#id.value !== '';
+    });
     part('channel-kinds').addEventListener('change', () => this.#showKind());
-    this.#dialog.addEventListener('close', () => { if (!this.#dialog.open) this.#clear(); });
+    this.#dialog.addEventListener('close', () => {
+      if (!this.#dialog.open) this.#clear();
+    });
     this.#form.addEventListener('submit', (event) => {
       event.preventDefault();
       this.#create();
@@ -73,7 +79,8 @@ export class ChannelDialog {
     this.#isPrivate.checked = !mayPublic;
     this.#isDefault.parentElement?.toggleAttribute('hidden', !mayDefault);
     this.#isDefault.checked = mayPublic && mayDefault && isFirst;
-    if (this.#isDefault.checked) [this.#name.value, this.#id.value] = [t('General|name of the first channel'), 'general'];
+    if (this.#isDefault.checked)
+      [this.#name.value, this.#id.value] = [t('General|name of the first channel'), 'general'];
     acquit(this.#form);
     this.#isIdOwn = false;
     this.#showKind();
@@ -104,7 +111,9 @@ export class ChannelDialog {
   async #create() {
     const button = /** @type {HTMLButtonElement} */ (part('channel-submit'));
     const isPrivate = this.#isPrivate.checked;
-    const isValid = isPrivate ? isFilled(this.#name, PRIVATE_NAME_BYTES_MAX) : isFilled(this.#name) && isFilled(this.#id, ID_BYTES_MAX);
+    const isValid = isPrivate
+      ? isFilled(this.#name, PRIVATE_NAME_BYTES_MAX)
+      : isFilled(this.#name) && isFilled(this.#id, ID_BYTES_MAX);
     if (button.disabled || !isValid) return;
     const [name, channelId] = [this.#name.value.trim(), this.#id.value.trim()];
     const isDefault = this.#isDefault.checked;
@@ -114,7 +123,12 @@ export class ChannelDialog {
     this.#error.hidden = true;
     let isCreated = false;
     try {
-      const isAgreed = await isNameAgreed(this.#client, isPrivate ? { name } : { name, channelId }, t('Create anyway'), 'CreateChannel');
+      const isAgreed = await isNameAgreed(
+        this.#client,
+        isPrivate ? { name } : { name, channelId },
+        t('Create anyway'),
+        'CreateChannel',
+      );
       if (isAgreed && isPrivate) {
         const { channel } = await this.#client.call('CreatePrivateChannel', { name, memberIds, history }, CALL_OPTIONS);
         this.#dialog.close();
@@ -122,15 +136,28 @@ export class ChannelDialog {
       } else if (isAgreed) {
         const made = await this.#client.call('CreateChannel', { channelId, name }, CALL_OPTIONS);
         isCreated = true;
-        if (isDefault) await this.#client.call('SetChannelDefault', { channelId: made.channelId, isDefault }, CALL_OPTIONS);
+        if (isDefault)
+          await this.#client.call('SetChannelDefault', { channelId: made.channelId, isDefault }, CALL_OPTIONS);
         this.#dialog.close();
         this.#onCreated({ channelId: made.channelId, name: made.name }, made.created);
       }
     } catch (/** @type {any} */ problem) {
       const isInTrash = problem.reason === 'CHANNEL_IN_TRASH';
-      const created = problem.outcomeUnknown ? t('The channel was created, but it is unknown whether new people join it.') : t('The channel was created, but new people do not join it.');
-      setText(this.#error, sentences(isCreated ? sentences(created, explain(problem)) : explainWrite(t('The channel was not created.'), problem), isInTrash && t('Choose another id, or bring that one back with its messages.')));
-      if (isInTrash) this.#error.append(' ', makeButton(t('Restore it'), () => this.#restore(channelId), 'text-button'));
+      const created = problem.outcomeUnknown
+        ? t('The channel was created, but it is unknown whether new people join it.')
+        : t('The channel was created, but new people do not join it.');
+      setText(
+        this.#error,
+        sentences(
+          isCreated ? sentences(created, explain(problem)) : explainWrite(t('The channel was not created.'), problem),
+          isInTrash && t('Choose another id, or bring that one back with its messages.'),
+        ),
+      );
+      if (isInTrash)
+        this.#error.append(
+          ' ',
+          makeButton(t('Restore it'), () => this.#restore(channelId), 'text-button'),
+        );
       this.#error.hidden = false;
     }
     button.disabled = false;
@@ -144,7 +171,12 @@ export class ChannelDialog {
     } catch (/** @type {any} */ problem) {
       const isRefused = problem.reason === 'CHANNEL_NOT_FOUND' || problem.code === Status.PERMISSION_DENIED;
       this.#id.focus(); // the button goes
-      setText(this.#error, isRefused ? t('You cannot restore that channel. Ask an admin, or choose another id.') : explainWrite(t('The channel was not restored.'), problem));
+      setText(
+        this.#error,
+        isRefused
+          ? t('You cannot restore that channel. Ask an admin, or choose another id.')
+          : explainWrite(t('The channel was not restored.'), problem),
+      );
     }
   }
 }

@@ -34,8 +34,19 @@ export function openNewDirect(chosen, open, goTo) {
     dialog.close();
     goTo(channelId);
   };
-  const dialog = openForm({ id: 'direct', title: t('New direct message'), submit: t('Open conversation'), action },
-    make('p', { class: 'part-note' }, tn('Choose up to {count} person. Nobody can be added later.', 'Choose up to {count} people. Nobody can be added later.', DIRECT_OTHERS_MAX)), picker.element);
+  const dialog = openForm(
+    { id: 'direct', title: t('New direct message'), submit: t('Open conversation'), action },
+    make(
+      'p',
+      { class: 'part-note' },
+      tn(
+        'Choose up to {count} person. Nobody can be added later.',
+        'Choose up to {count} people. Nobody can be added later.',
+        DIRECT_OTHERS_MAX,
+      ),
+    ),
+    picker.element,
+  );
   return dialog;
 }
 
@@ -45,7 +56,10 @@ export function openNewDirect(chosen, open, goTo) {
  * @param {string[]} memberIds
  */
 export function openAddMembers(client, channel, memberIds) {
-  const picker = new PeoplePicker({ max: ADDED_MAX, present: new Map(memberIds.map((userId) => [userId, t('Member')])) });
+  const picker = new PeoplePicker({
+    max: ADDED_MAX,
+    present: new Map(memberIds.map((userId) => [userId, t('Member')])),
+  });
   const action = async () => {
     if (picker.userIds.length === 0) throw new Error(t('Choose somebody first.'));
     if (await addMembers(client, channel, picker.userIds)) dialog.close();

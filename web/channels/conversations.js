@@ -17,7 +17,9 @@ import { sentences, t } from '../languages/translate.js';
 
 /** @typedef {import('../raftogram.js').Channel} Channel */
 
-const withDialogs = onDemand(() => import('./conversation_dialogs.js'), { sheet: new URL('../lib/dialogs.css', import.meta.url) });
+const withDialogs = onDemand(() => import('./conversation_dialogs.js'), {
+  sheet: new URL('../lib/dialogs.css', import.meta.url),
+});
 
 const CHECK_PAUSE_MS = 1000; // between two look-ups of the members, however busy the channel is
 const SMALL_CHANNEL_MAX = 100; // members; up to here that look-up returns all of them
@@ -45,12 +47,18 @@ export class Conversations {
     this.#channels = channels;
     this.#goTo = goTo;
     part('new-direct-button').addEventListener('click', () => this.#askDirect([]));
-    watch(() => this.#channelId, () => this.#select(channels.open));
+    watch(
+      () => this.#channelId,
+      () => this.#select(channels.open),
+    );
     follow(() => this.#showName());
-    watch(() => channels.topicOf(this.#channelId), (topic) => {
-      part('channel-subtitle').replaceChildren(...lineNodes(topic));
-      part('channel-subtitle').title = plainText(topic);
-    });
+    watch(
+      () => channels.topicOf(this.#channelId),
+      (topic) => {
+        part('channel-subtitle').replaceChildren(...lineNodes(topic));
+        part('channel-subtitle').title = plainText(topic);
+      },
+    );
     follow(() => {
       part('new-direct-button').hidden = !this.mayCreate;
       part('new-channel-button').hidden = !login.mayAllow('create') && !this.mayCreatePrivate;
@@ -73,15 +81,26 @@ export class Conversations {
     /** @param {'read' | 'send'} permission members of a private channel and guests need no role for these */
     const holds = (permission) => isPrivate || isGuest() || this.#login.allows(permission, channelId);
     switch (action) {
-      case 'send': return !channel?.isArchived && may('retract');
-      case 'retract': return may('post') || may('reply') || (Boolean(channel?.isArchived || refusalOf(channel, 'posting')) && holds('send'));
-      case 'purge': return isPrivate ? may('moderate') : this.#login.allows('moderate', channelId);
-      case 'manage': return isPrivate ? may('rename') : this.#login.manages({ channelId });
-      case 'delete': return this.#login.manages({ channelId, isPrivate });
+      case 'send':
+        return !channel?.isArchived && may('retract');
+      case 'retract':
+        return (
+          may('post') ||
+          may('reply') ||
+          (Boolean(channel?.isArchived || refusalOf(channel, 'posting')) && holds('send'))
+        );
+      case 'purge':
+        return isPrivate ? may('moderate') : this.#login.allows('moderate', channelId);
+      case 'manage':
+        return isPrivate ? may('rename') : this.#login.manages({ channelId });
+      case 'delete':
+        return this.#login.manages({ channelId, isPrivate });
       default:
         if (channel?.permissions !== undefined) return permits(channel, action);
         // The list has not come yet. Only reading and writing do not wait for it: the outbox also works offline.
-        return action === 'read' ? holds('read') : ['post', 'reply', 'mention_everyone'].includes(action) && holds('send');
+        return action === 'read'
+          ? holds('read')
+          : ['post', 'reply', 'mention_everyone'].includes(action) && holds('send');
     }
   }
 
@@ -94,37 +113,65 @@ export class Conversations {
     const channel = this.#channels.about(channelId);
     const [posting, replying] = /** @type {const} */ (['posting', 'replying']).map((rule) => refusalOf(channel, rule));
     const mayReply = hasThreads && !replying;
-    const refusals = posting ? {
-      channel: sentences(posting, mayReply ? t('You can reply in threads and react.') : t('You can react.')),
-      thread: mayReply ? '' : policyText(channel, replying ? ['posting', 'replying'] : ['posting']),
-    } : {};
-    const audience = !channel?.hasGuests || isGuest() ? '' : channel.isDirect ? t('This conversation includes a guest.') : t('Guests can read this channel.');
+    const refusals = posting
+      ? {
+          channel: sentences(posting, mayReply ? t('You can reply in threads and react.') : t('You can react.')),
+          thread: mayReply ? '' : policyText(channel, replying ? ['posting', 'replying'] : ['posting']),
+        }
+      : {};
+    const audience =
+      !channel?.hasGuests || isGuest()
+        ? ''
+        : channel.isDirect
+          ? t('This conversation includes a guest.')
+          : t('Guests can read this channel.');
     return { refusals, audience };
   }
 
   // The open channel as it stands in a sentence.
   get label() {
     const { channelId } = place;
-    return channelId === null ? '' : labelOf({ name: this.#channels.nameOf(channelId), isPrivate: this.#channels.isPrivate(channelId) });
+    return channelId === null
+      ? ''
+      : labelOf({ name: this.#channels.nameOf(channelId), isPrivate: this.#channels.isPrivate(channelId) });
   }
 
-  get memberIds() { return this.#memberIds; }
+  get memberIds() {
+    return this.#memberIds;
+  }
 
   // Of the open private channel, which the permission `access` opens to others too.
-  get isMember() { return place.membership !== null || !this.#login.allowsOnConversations('access'); }
+  get isMember() {
+    return place.membership !== null || !this.#login.allowsOnConversations('access');
+  }
 
   // The first sequence of the open channel that the user's membership lets them read.
-  get visibleFrom() { return Number(place.membership?.firstSequence ?? 1); }
+  get visibleFrom() {
+    return Number(place.membership?.firstSequence ?? 1);
+  }
 
   // Whether the user may start direct messages.
-  get mayCreate() { return this.#channels.isWatched && this.#login.allowsOnConversations('create'); }
+  get mayCreate() {
+    return this.#channels.isWatched && this.#login.allowsOnConversations('create');
+  }
 
-  get mayCreatePrivate() { return this.mayCreate && !isGuest(); }
+  get mayCreatePrivate() {
+    return this.mayCreate && !isGuest();
+  }
 
   // Whether the user may be a manager of any channel.
-  get mayGovernSome() { return this.mayCreatePrivate || this.#login.mayAllow('create') || this.#login.mayAllow('manage') || this.#login.manages({ isPrivate: true }); }
+  get mayGovernSome() {
+    return (
+      this.mayCreatePrivate ||
+      this.#login.mayAllow('create') ||
+      this.#login.mayAllow('manage') ||
+      this.#login.manages({ isPrivate: true })
+    );
+  }
 
-  get #channelId() { return this.#channels.open?.channelId; }
+  get #channelId() {
+    return this.#channels.open?.channelId;
+  }
 
   #showName() {
     const [{ channelId }, channel] = [place, this.#channels.open];
@@ -137,13 +184,19 @@ export class Conversations {
   }
 
   /** @param {string} channelId of a channel that has changed */
-  updated(channelId) { if (channelId === this.#channelId) this.#check(); }
+  updated(channelId) {
+    if (channelId === this.#channelId) this.#check();
+  }
 
   /** @param {string[]} userIds */
-  startDirect(userIds) { return this.#openDirect(userIds).then(this.#goTo, () => this.#askDirect(userIds)); }
+  startDirect(userIds) {
+    return this.#openDirect(userIds).then(this.#goTo, () => this.#askDirect(userIds));
+  }
 
   /** @param {string[]} userIds */
-  #openDirect(userIds) { return openDirect({ client: this.#client, channels: this.#channels }, userIds); }
+  #openDirect(userIds) {
+    return openDirect({ client: this.#client, channels: this.#channels }, userIds);
+  }
 
   /** @param {string[]} chosen are tried at once, which shows why they were refused */
   #askDirect(chosen) {
@@ -172,7 +225,9 @@ export class Conversations {
       if (!channel?.isPrivate || channel.isDirect) break;
       await this.#loadMembership(channel);
       place.memberChecks += 1;
-      await new Promise((done) => { setTimeout(done, CHECK_PAUSE_MS); });
+      await new Promise((done) => {
+        setTimeout(done, CHECK_PAUSE_MS);
+      });
     }
     this.#isChecking = false;
   }

@@ -50,7 +50,9 @@ export class CountOverlaps {
    * @returns {Replies}
    */
   seenIn(channelId, after, last) {
-    return new Map([...this.#replies.get(channelId) ?? []].filter(([sequence]) => sequence > after && sequence <= last));
+    return new Map(
+      [...(this.#replies.get(channelId) ?? [])].filter(([sequence]) => sequence > after && sequence <= last),
+    );
   }
 
   /**
@@ -66,12 +68,16 @@ export class CountOverlaps {
     this.#isBusy = true;
     this.#state = state;
     const before = [...this.#replies.keys()];
-    await this.#read(new Map(channels.map((channel) => [channel.channelId, channel])), inbox.unread)
-      .catch((error) => { if (isPassing(error)) this.#state = ''; }); // meanwhile the cluster's counts stand
-    setTimeout(() => {
-      this.#isBusy = false;
-      this.#due?.();
-    }, this.#state === '' ? RETRY_MS : PAUSE_MS);
+    await this.#read(new Map(channels.map((channel) => [channel.channelId, channel])), inbox.unread).catch((error) => {
+      if (isPassing(error)) this.#state = '';
+    }); // meanwhile the cluster's counts stand
+    setTimeout(
+      () => {
+        this.#isBusy = false;
+        this.#due?.();
+      },
+      this.#state === '' ? RETRY_MS : PAUSE_MS,
+    );
     for (const channelId of [...before, ...this.#replies.keys()]) this.#recount(channelId);
   }
 
@@ -91,27 +97,54 @@ export class CountOverlaps {
    */
   async #read(channels, inboxUnread) {
     const { items } = await this.#client.call('ListInbox', { limit: ITEMS_MAX });
-    const isCut = items.filter(({ isRead }) => !isRead).length < inboxUnread && [...channels.values()].some(({ isDirect }) => isDirect);
+    const isCut =
+      items.filter(({ isRead }) => !isRead).length < inboxUnread &&
+      [...channels.values()].some(({ isDirect }) => isDirect);
     const unread = isCut ? (await this.#client.call('ListInbox', { unreadOnly: true, limit: ITEMS_MAX })).items : items;
-    const inDirects = unread.filter(({ channelId, message, isRead }) => !isRead && !message.isThreadOnly && channels.get(channelId)?.isDirect);
+    const inDirects = unread.filter(
+      ({ channelId, message, isRead }) => !isRead && !message.isThreadOnly && channels.get(channelId)?.isDirect,
+    );
     /** @type {Map<string, Replies>} */
     const replies = new Map();
     /** @type {(channelId: string, message: StoredMessage, isMention: boolean) => void} */
     const take = (channelId, { sequence, threadSequence, isThreadOnly, isDeleted }, isMention) => {
-      if (!threadSequence || isThreadOnly || isDeleted || !(Number(sequence) > Number(channels.get(channelId)?.marks.read))) return;
+      if (
+        !threadSequence ||
+        isThreadOnly ||
+        isDeleted ||
+        !(Number(sequence) > Number(channels.get(channelId)?.marks.read))
+      )
+        return;
       replies.set(channelId, (replies.get(channelId) ?? new Map()).set(Number(sequence), isMention));
     };
-    for (const { channelId, message, reason, isRead } of items) if (isRead) take(channelId, message, reason !== 'REPLY');
-    const remembered = [...channels.values()].flatMap(({ channelId, marks }) => this.#memory.seenRepliesIn(channelId)
-      .filter((sequence) => sequence > marks.read && !replies.get(channelId)?.has(sequence)).map((sequence) => ({ channelId, sequence })));
-    for (const { channelId, sequence } of remembered.slice(0, LOOK_UPS_MAX)) { // it may have been deleted since
-      const { messages: [message] } = await this.#client.call('ReadHistory', { channelId, beforeSequence: sequence + 1, limit: 1, encoding: 'text' })
+    for (const { channelId, message, reason, isRead } of items)
+      if (isRead) take(channelId, message, reason !== 'REPLY');
+    const remembered = [...channels.values()].flatMap(({ channelId, marks }) =>
+      this.#memory
+        .seenRepliesIn(channelId)
+        .filter((sequence) => sequence > marks.read && !replies.get(channelId)?.has(sequence))
+        .map((sequence) => ({ channelId, sequence })),
+    );
+    for (const { channelId, sequence } of remembered.slice(0, LOOK_UPS_MAX)) {
+      // it may have been deleted since
+      const {
+        messages: [message],
+      } = await this.#client
+        .call('ReadHistory', { channelId, beforeSequence: sequence + 1, limit: 1, encoding: 'text' })
         .catch((error) => (isPassing(error) ? Promise.reject(error) : { messages: [] }));
-      if (Number(message?.sequence) === sequence) take(channelId, message, isAddressed({ text: message.text, mentioned: message.mentioned }, this.#memory.subject));
+      if (Number(message?.sequence) === sequence)
+        take(
+          channelId,
+          message,
+          isAddressed({ text: message.text, mentioned: message.mentioned }, this.#memory.subject),
+        );
     }
     this.#replies = replies;
     session.inboxBesideDirects = Math.max(0, inboxUnread - inDirects.length);
-    for (const { channelId, marks: { read, last, unread: count } } of channels.values()) {
+    for (const {
+      channelId,
+      marks: { read, last, unread: count },
+    } of channels.values()) {
       const seen = [...this.seenIn(channelId, read, last).keys()];
       if (seen.length >= count) this.#onRead(channelId, Math.max(...seen));
     }

@@ -25,7 +25,9 @@ import { sentences, t } from '../languages/translate.js';
  */
 /** @typedef {(channelId: string) => boolean} Choice */
 
-const withDialog = onDemand(() => import('../trash/unsent_dialog.js'), { sheet: new URL('../lib/dialogs.css', import.meta.url) });
+const withDialog = onDemand(() => import('../trash/unsent_dialog.js'), {
+  sheet: new URL('../lib/dialogs.css', import.meta.url),
+});
 
 const ASKED_MAX = 200; // channels that are not in the sidebar, in one search for moves
 
@@ -36,7 +38,11 @@ const ASKED_MAX = 200; // channels that are not in the sidebar, in one search fo
 function draftsIn(channelId) {
   /** @type {Partial<import('../compose/drafts.js').Work>} */
   const { edits = [], threads = [] } = memory.workIn(channelId) ?? {};
-  return [memory.draftIn(channelId), ...threads.map(([, text]) => text), ...edits.filter(({ text, original }) => text !== original).map(({ text }) => text)];
+  return [
+    memory.draftIn(channelId),
+    ...threads.map(([, text]) => text),
+    ...edits.filter(({ text, original }) => text !== original).map(({ text }) => text),
+  ];
 }
 
 export class Departures {
@@ -49,8 +55,14 @@ export class Departures {
   /** @param {Parts} parts */
   constructor(parts) {
     this.#parts = parts;
-    watch(() => parts.channels.namesVersion, () => this.#withdrawOffers());
-    watch((previous) => this.#privateIds ?? previous, (privateIds) => this.#search(privateIds));
+    watch(
+      () => parts.channels.namesVersion,
+      () => this.#withdrawOffers(),
+    );
+    watch(
+      (previous) => this.#privateIds ?? previous,
+      (privateIds) => this.#search(privateIds),
+    );
   }
 
   /**
@@ -107,7 +119,12 @@ export class Departures {
   get #privateIds() {
     const { channels, attention } = this.#parts;
     const isReady = !tab.isLocked && (attention.isOn ? attention.isCurrent : channels.isWatched && !channels.isPartial);
-    return isReady ? channels.sorted.filter(({ isPrivate, isDirect }) => isPrivate && !isDirect).map(({ channelId }) => channelId).join() : undefined;
+    return isReady
+      ? channels.sorted
+          .filter(({ isPrivate, isDirect }) => isPrivate && !isDirect)
+          .map(({ channelId }) => channelId)
+          .join()
+      : undefined;
   }
 
   /** @param {string} privateIds Finds the channels that went while this tab was not connected. */
@@ -115,7 +132,11 @@ export class Departures {
     const { channels, attention, outbox } = this.#parts;
     await outbox.loaded;
     const kept = privateIds ? [...this.#arrangedIds, ...attention.savedChannelIds] : [];
-    await this.#ask([...memory.unfinishedChannelIds, ...outbox.channelIds, ...kept].filter((channelId) => !channels.isListed(channelId)));
+    await this.#ask(
+      [...memory.unfinishedChannelIds, ...outbox.channelIds, ...kept].filter(
+        (channelId) => !channels.isListed(channelId),
+      ),
+    );
   }
 
   /** @param {Choice} isGone is true of channels that have left the list. Those that are public keep their text. */
@@ -129,8 +150,13 @@ export class Departures {
     const { client, outbox, composer, timeline } = this.#parts;
     /** @type {string[]} */
     const gone = [];
-    for (const channelId of [...new Set(channelIds)].filter((id) => !isPrivateId(id) && !isProvisional(id)).slice(0, ASKED_MAX)) {
-      const error = await client.call('ReadHistory', { channelId, limit: 1 }, { retry: true }).then(() => undefined, (problem) => problem);
+    for (const channelId of [...new Set(channelIds)]
+      .filter((id) => !isPrivateId(id) && !isProvisional(id))
+      .slice(0, ASKED_MAX)) {
+      const error = await client.call('ReadHistory', { channelId, limit: 1 }, { retry: true }).then(
+        () => undefined,
+        (problem) => problem,
+      );
       if (movedTo(error)) this.moved(channelId, movedTo(error));
       if (error?.reason !== 'CHANNEL_NOT_FOUND' || this.#offered.has(channelId)) continue;
       this.#offered.set(channelId, undefined);
@@ -170,10 +196,15 @@ export class Departures {
       erase?.();
       alert.remove();
     };
-    const news = files.length > 0 ? t('A conversation is no longer available, and you had unsent files in it.')
-      : t('A conversation is no longer available, and you had unsent text in it.');
-    const alert = alertWith(sentences(news, outbox.hasDoubtIn(isMeant) && t('Some of it may have arrived after all.')), t('Show'),
-      () => withDialog(({ openUnsent }) => openUnsent({ texts, files, isStored: erase !== undefined, discard })));
+    const news =
+      files.length > 0
+        ? t('A conversation is no longer available, and you had unsent files in it.')
+        : t('A conversation is no longer available, and you had unsent text in it.');
+    const alert = alertWith(
+      sentences(news, outbox.hasDoubtIn(isMeant) && t('Some of it may have arrived after all.')),
+      t('Show'),
+      () => withDialog(({ openUnsent }) => openUnsent({ texts, files, isStored: erase !== undefined, discard })),
+    );
     return alert;
   }
 }

@@ -28,7 +28,9 @@ import { locale, sentences, t, tn } from '../languages/translate.js';
  * @property {(oldId: string, newId: string) => void} onMoved
  */
 
-const sheet = ['../lib/dialogs.css', '../search/search_panel.css', './details.css'].map((path) => new URL(path, import.meta.url));
+const sheet = ['../lib/dialogs.css', '../search/search_panel.css', './details.css'].map(
+  (path) => new URL(path, import.meta.url),
+);
 const withPanel = onDemand(() => import('./details_panel.js'), { sheet });
 
 // The channel list is not told when others join a public channel, so the open one's count is read.
@@ -47,16 +49,24 @@ export class Details {
     this.parts = parts;
     part('details-button').addEventListener('click', () => this.open());
     part('people-button').addEventListener('click', () => this.open('Members')); // not translated: an id
-    watch(() => this.channel?.channelId, () => {
-      this.close();
-      this.#countIn(COUNT_DELAY_MS);
-    });
-    afterChange(() => tab.imports, () => this.#countIn(0));
+    watch(
+      () => this.channel?.channelId,
+      () => {
+        this.close();
+        this.#countIn(COUNT_DELAY_MS);
+      },
+    );
+    afterChange(
+      () => tab.imports,
+      () => this.#countIn(0),
+    );
     follow(() => this.#show());
   }
 
   /** @returns {Channel | undefined} the open one */
-  get channel() { return this.parts.channels.open; }
+  get channel() {
+    return this.parts.channels.open;
+  }
 
   /** Undefined for a public channel where there are no accounts, which has no members. */
   get memberCount() {
@@ -79,14 +89,19 @@ export class Details {
   #countIn(delayMs) {
     clearTimeout(this.#countTimer);
     this.#countTimer = window.setTimeout(async () => {
-      const { channel, parts: { attention, channels } } = this;
-      if (channel && !channel.isPrivate && attention.isOn && !document.hidden) await channels.countJoined(channel.channelId);
+      const {
+        channel,
+        parts: { attention, channels },
+      } = this;
+      if (channel && !channel.isPrivate && attention.isOn && !document.hidden)
+        await channels.countJoined(channel.channelId);
       if (channel?.channelId === this.channel?.channelId) this.#countIn(this.#panel ? COUNT_IN_PANEL_MS : COUNT_MS);
     }, delayMs);
   }
 
   /** @param {TabName} first */
-  open(first = 'About') { // not translated: an id
+  open(first = 'About') {
+    // not translated: an id
     return withPanel(({ openPanel }) => {
       this.close();
       if (this.channel) this.#panel = openPanel(this, this.channel, first);
@@ -97,7 +112,8 @@ export class Details {
   /** Takes the panel, and the dialogs that it has opened, out of the document. */
   close() {
     if (!this.#panel) return;
-    for (const id of ['confirm-dialog', 'add-members-dialog', 'policy-dialog', 'make-private-dialog']) /** @type {HTMLDialogElement | null} */ (document.getElementById(id))?.close();
+    for (const id of ['confirm-dialog', 'add-members-dialog', 'policy-dialog', 'make-private-dialog'])
+      /** @type {HTMLDialogElement | null} */ (document.getElementById(id))?.close();
     this.#panel.stop();
     this.#panel.frame.close();
     this.#panel.frame.element.remove();
@@ -114,7 +130,9 @@ export class Details {
    * @param {string} channelId
    * @param {string} topic empty removes it
    */
-  setTopic(channelId, topic) { return actions.append('topic', { channelId, topic: topic.trim(), before: this.parts.channels.topicOf(channelId) }); }
+  setTopic(channelId, topic) {
+    return actions.append('topic', { channelId, topic: topic.trim(), before: this.parts.channels.topicOf(channelId) });
+  }
 
   /**
    * Resolves to false if the user has thought better of it.
@@ -124,7 +142,8 @@ export class Details {
    */
   async invite(channelId, userIds, isAgreed) {
     const { client, channels } = this.parts;
-    if (channels.get(channelId)?.isDirect) throw new Error(t('Nobody can be added to a direct message. Start a new one with everybody.'));
+    if (channels.get(channelId)?.isDirect)
+      throw new Error(t('Nobody can be added to a direct message. Start a new one with everybody.'));
     return addMembers(client, { channelId, isPrivate: channels.isPrivate(channelId) }, userIds, isAgreed);
   }
 
@@ -145,14 +164,29 @@ export class Details {
     const { channels, attention, timeline, goTo } = this.parts;
     const { isPrivate, isDirect, memberCount, lastSequence } = channels.get(channelId) ?? {};
     if (!isDirect && (isPrivate || isGuest())) {
-      const hooks = this.parts.conversations.allows('manage', channelId) && t('Any webhooks of yours in it pause until its owner adopts them.');
-      const text = isPrivate && memberCount === 1 ? t('You are the last member, so the channel is deleted with all its messages.')
-        : isPrivate ? sentences(t('You can no longer read its messages, until a member adds you again.'), hooks)
-          : t('You can no longer read its messages. As a guest you cannot return by yourself: an admin has to add you again.');
-      if (!await confirmed({ title: t('Leave {channel}?', { channel: channels.nameOf(channelId) }), text, action: t('Leave') })) return false;
+      const hooks =
+        this.parts.conversations.allows('manage', channelId) &&
+        t('Any webhooks of yours in it pause until its owner adopts them.');
+      const text =
+        isPrivate && memberCount === 1
+          ? t('You are the last member, so the channel is deleted with all its messages.')
+          : isPrivate
+            ? sentences(t('You can no longer read its messages, until a member adds you again.'), hooks)
+            : t(
+                'You can no longer read its messages. As a guest you cannot return by yourself: an admin has to add you again.',
+              );
+      if (
+        !(await confirmed({
+          title: t('Leave {channel}?', { channel: channels.nameOf(channelId) }),
+          text,
+          action: t('Leave'),
+        }))
+      )
+        return false;
       await actions.submit('listed', channelId, { channelId, isListed: false, isForGood: true, memberCount });
     } else {
-      if (!attention.isOn) throw new Error(t('Without an account, every conversation stays in your list. You can mute it instead.'));
+      if (!attention.isOn)
+        throw new Error(t('Without an account, every conversation stays in your list. You can mute it instead.'));
       if (!channels.isListed(channelId)) throw new Error(t('This conversation is not in your list.'));
       await actions.submit('listed', channelId, { channelId, isListed: false, isDirect, lastSequence });
     }

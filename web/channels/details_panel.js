@@ -23,7 +23,9 @@ function settingsTab(details, { channelId }) {
     allows: (/** @type {Parameters<typeof conversations.allows>[0]} */ right) => conversations.allows(right, channelId),
     remove: () => trash.remove(channelId),
     nameOf: () => channels.nameOf(channelId),
-    onDone: () => { if (settings.element.isConnected) details.close(); },
+    onDone: () => {
+      if (settings.element.isConnected) details.close();
+    },
     onChanged: (/** @type {Channel} */ channel) => details.changed(channel),
     onDeleted: () => {
       channels.remove(channelId);
@@ -44,7 +46,10 @@ const TABS = [
     name: 'Settings', // not translated: an id
     label: t('Settings'),
     view: settingsTab,
-    isOffered: ({ parts }, { channelId }) => /** @type {const} */ (['rename', 'purge', 'delete', 'trash']).some((right) => parts.conversations.allows(right, channelId)),
+    isOffered: ({ parts }, { channelId }) =>
+      /** @type {const} */ (['rename', 'purge', 'delete', 'trash']).some((right) =>
+        parts.conversations.allows(right, channelId),
+      ),
   },
 ];
 
@@ -57,8 +62,11 @@ export function openPanel(details, opened, first) {
   const channel = () => details.channel ?? opened;
   let stopTab = () => {};
   const heading = make('bdi');
-  const title = tParts('Details of {channel}', { channel: heading }).map((piece) => (piece === heading ? piece : make('span', { class: 'visually-hidden' }, piece)));
-  const showTitle = () => setText(heading, labelOf({ name: details.parts.channels.nameOf(opened.channelId), isPrivate: opened.isPrivate }));
+  const title = tParts('Details of {channel}', { channel: heading }).map((piece) =>
+    piece === heading ? piece : make('span', { class: 'visually-hidden' }, piece),
+  );
+  const showTitle = () =>
+    setText(heading, labelOf({ name: details.parts.channels.nameOf(opened.channelId), isPrivate: opened.isPrivate }));
   const tabs = TABS.map(({ name, label, view, isOffered }) => ({
     label: name === 'Members' && details.memberCount === undefined ? t('People') : label,
     isOffered: () => isOffered?.(details, channel()) ?? true,
@@ -74,7 +82,12 @@ export function openPanel(details, opened, first) {
     },
   }));
   const id = 'details-dialog';
-  const { content, offerTabs } = makeTabs({ id, titleId: 'details-title', tabs, first: TABS.findIndex(({ name }) => name === first) });
+  const { content, offerTabs } = makeTabs({
+    id,
+    titleId: 'details-title',
+    tabs,
+    first: TABS.findIndex(({ name }) => name === first),
+  });
   const frame = new Panel({ name: 'details', id, kind: 'details', title, content, onDismiss: () => details.close() });
   frame.open();
   const stops = [follow(showTitle), follow(offerTabs), () => stopTab()];

@@ -7,7 +7,11 @@ import { t } from '../languages/translate.js';
 /** @typedef {import('../raftogram.js').Client} Client */
 
 const NAME_BYTES_MAX = 64;
-const KINDS = { INCOMING: t('Incoming: a program posts here'), JSON: t('Outgoing: signed JSON'), SLACK: t('Outgoing: Slack’s format') };
+const KINDS = {
+  INCOMING: t('Incoming: a program posts here'),
+  JSON: t('Outgoing: signed JSON'),
+  SLACK: t('Outgoing: Slack’s format'),
+};
 const ONCE = t('Copy it now. It is not shown again.');
 
 /**
@@ -17,8 +21,17 @@ const ONCE = t('Copy it now. It is not shown again.');
 async function createIncoming(client, params) {
   const created = await client.call('CreateIncomingHook', params, CALL_OPTIONS);
   const url = created.url || new URL(`..${created.path}`, import.meta.url).href;
-  return make('div', {}, secret('hook-secret', t('Webhook URL'), url, ONCE),
-    secret('hook-curl', t('Try it'), `curl -d 'Hello' '${url.replaceAll('\'', '%27')}'`, t('Anybody who has the URL can post.')));
+  return make(
+    'div',
+    {},
+    secret('hook-secret', t('Webhook URL'), url, ONCE),
+    secret(
+      'hook-curl',
+      t('Try it'),
+      `curl -d 'Hello' '${url.replaceAll("'", '%27')}'`,
+      t('Anybody who has the URL can post.'),
+    ),
+  );
 }
 
 /**
@@ -27,9 +40,21 @@ async function createIncoming(client, params) {
  * @param {() => void} onCreated
  */
 function creationForm(client, channelId, onCreated) {
-  const kind = make('select', { id: 'hook-kind' }, ...Object.entries(KINDS).map(([value, label]) => make('option', { value }, label)));
-  const name = input('hook-name', { required: '', autocomplete: 'off', placeholder: 'Alertmanager', dir: 'auto' }, { bytesMax: NAME_BYTES_MAX }); // not translated: a product
-  const url = input('hook-url', { type: 'url', required: '', autocomplete: 'off', placeholder: 'https://', dir: 'ltr' }, { bytesMax: URL_BYTES_MAX }); // not translated: a URL
+  const kind = make(
+    'select',
+    { id: 'hook-kind' },
+    ...Object.entries(KINDS).map(([value, label]) => make('option', { value }, label)),
+  );
+  const name = input(
+    'hook-name',
+    { required: '', autocomplete: 'off', placeholder: 'Alertmanager', dir: 'auto' },
+    { bytesMax: NAME_BYTES_MAX },
+  ); // not translated: a product
+  const url = input(
+    'hook-url',
+    { type: 'url', required: '', autocomplete: 'off', placeholder: 'https://', dir: 'ltr' },
+    { bytesMax: URL_BYTES_MAX },
+  ); // not translated: a URL
   const urlField = field(t('Receiver’s URL'), url, t('it gets all new messages of this channel'));
   const offerUrl = () => {
     url.disabled = kind.value === 'INCOMING';
@@ -39,7 +64,11 @@ function creationForm(client, channelId, onCreated) {
   offerUrl();
   /** @param {{channelId: string, name: string}} params */
   const createOutgoing = async (params) => {
-    const created = await client.call('CreateOutgoingHook', { ...params, url: url.value, format: kind.value }, CALL_OPTIONS);
+    const created = await client.call(
+      'CreateOutgoingHook',
+      { ...params, url: url.value, format: kind.value },
+      CALL_OPTIONS,
+    );
     return secret('hook-secret', t('Signing secret'), created.secret, ONCE);
   };
   const action = async () => {
@@ -50,7 +79,12 @@ function creationForm(client, channelId, onCreated) {
     onCreated();
     return shown;
   };
-  return form({ id: 'hook-form', submit: t('Create webhook'), action, look: '' }, field(t('Kind'), kind), field(t('Webhook title'), name), urlField);
+  return form(
+    { id: 'hook-form', submit: t('Create webhook'), action, look: '' },
+    field(t('Kind'), kind),
+    field(t('Webhook title'), name),
+    urlField,
+  );
 }
 
 /**
@@ -61,7 +95,16 @@ function creationForm(client, channelId, onCreated) {
  */
 export function hookSettings(client, channelId) {
   const list = new HookList(client, { channelId });
-  return make('section', { class: 'settings-part', 'aria-labelledby': 'hooks-title' },
+  return make(
+    'section',
+    { class: 'settings-part', 'aria-labelledby': 'hooks-title' },
     make('h3', { id: 'hooks-title' }, t('Webhooks')),
-    make('p', { class: 'part-note' }, t('A webhook lets another program post here, or sends that program every new message.')), list.element, creationForm(client, channelId, () => list.load()));
+    make(
+      'p',
+      { class: 'part-note' },
+      t('A webhook lets another program post here, or sends that program every new message.'),
+    ),
+    list.element,
+    creationForm(client, channelId, () => list.load()),
+  );
 }

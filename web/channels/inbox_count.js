@@ -13,7 +13,11 @@ const UNLIKELY_PAUSE_MS = 60000;
  * Whether more has happened in a channel than the arrival of ordinary messages.
  * @param {[before: Marks, after: Marks]} change
  */
-const mayConcernInbox = ([before, after]) => !before || !after || before.read !== after.read || before.mentions !== after.mentions ||
+const mayConcernInbox = ([before, after]) =>
+  !before ||
+  !after ||
+  before.read !== after.read ||
+  before.mentions !== after.mentions ||
   after.last - before.last !== after.unread - before.unread;
 
 export class InboxCount {
@@ -27,9 +31,13 @@ export class InboxCount {
     return isDeferred && args.newestMs !== 0 ? 0 : session.inboxUnread;
   }
 
-  get isFull() { return this.unread >= UNREAD_MAX; }
+  get isFull() {
+    return this.unread >= UNREAD_MAX;
+  }
 
-  get changes() { return tab.inboxChanges; }
+  get changes() {
+    return tab.inboxChanges;
+  }
 
   /**
    * Takes a response of WatchChannels.

@@ -39,14 +39,24 @@ function presentPeople(details, title, listed) {
   follow(() => {
     const { userIds, count } = place.present;
     const rest = count - userIds.size;
-    setText(more, rest > 0 ? tn('and {count} more|people', 'and {count} more|people', rest, { count: rest }) : count === 0 ? t('Nobody at the moment.') : '');
+    setText(
+      more,
+      rest > 0
+        ? tn('and {count} more|people', 'and {count} more|people', rest, { count: rest })
+        : count === 0
+          ? t('Nobody at the moment.')
+          : '',
+    );
   });
   const others = () => [...place.present.userIds].filter((id) => !listed?.().some(({ userId }) => userId === id));
-  watch(() => others().sort((a, b) => nameText(a).localeCompare(nameText(b))), (userIds) => {
-    if (list.contains(document.activeElement)) list.focus();
-    list.replaceChildren(...userIds.map((userId) => make('li', {}, personButton(details, userId))));
-    element.hidden = listed !== undefined && userIds.length === 0;
-  });
+  watch(
+    () => others().sort((a, b) => nameText(a).localeCompare(nameText(b))),
+    (userIds) => {
+      if (list.contains(document.activeElement)) list.focus();
+      list.replaceChildren(...userIds.map((userId) => make('li', {}, personButton(details, userId))));
+      element.hidden = listed !== undefined && userIds.length === 0;
+    },
+  );
   return element;
 }
 
@@ -58,7 +68,11 @@ class MemberList {
   #members = signal([]);
   #pages = 1;
   #round = 0; // the response to an earlier load is dropped
-  #orphaned = make('p', { class: 'part-note', hidden: '' }, t('The owner’s account is disabled. The member who has been here longest can choose a new one.'));
+  #orphaned = make(
+    'p',
+    { class: 'part-note', hidden: '' },
+    t('The owner’s account is disabled. The member who has been here longest can choose a new one.'),
+  );
   #count = make('h3');
   #unnamed = make('p', { class: 'part-note', hidden: '' });
   #add;
@@ -80,35 +94,74 @@ class MemberList {
     this.#context = { client, me: login.subject, onDone: (/** @type {Channel} */ changed) => details.changed(changed) };
     this.#channel = channel;
     this.#more.hidden = true;
-    this.#add = channel.isDirect ? make('p', { class: 'part-note' }, t('To talk with other people too, start a new direct message.'))
-      : button(t('Add people'), () => openAddMembers(client, channel, this.#members.value.map(({ userId }) => userId)), 'button primary');
+    this.#add = channel.isDirect
+      ? make('p', { class: 'part-note' }, t('To talk with other people too, start a new direct message.'))
+      : button(
+          t('Add people'),
+          () =>
+            openAddMembers(
+              client,
+              channel,
+              this.#members.value.map(({ userId }) => userId),
+            ),
+          'button primary',
+        );
     const present = channel.isPrivate ? null : presentPeople(details, t('Also here now'), () => this.#members.value);
     const head = channel.isPrivate ? this.#add : make('div', { class: 'members-head' }, this.#count, this.#add);
     const queued = make('div', { class: 'part-note', 'aria-live': 'polite' });
-    follow(() => setText(queued, sentences(...actions.all('members').filter(({ args, isDeferred }) => isDeferred && args.channelId === channel.channelId)
-      .map(({ args }) => {
-        const names = commaList(args.userIds.map(nameText));
-        return args.isAdded ? t('{names} will be added once you are connected.', { names }) : t('{names} will be removed once you are connected.', { names });
-      }))));
-    this.content = [head, this.#orphaned, this.#problem, queued, this.#status, this.#list, this.#more, this.#unnamed, present];
-    watch(() => (channel.isPrivate ? place.memberChecks : details.memberCount), () => this.load());
-    watch(() => ({
-      members: this.#members.value,
-      mayChange: conversations.allows('remove_members', channel.channelId),
-      isOrphaned: this.#members.value.some(({ userId, isOwner }) => isOwner && directory.account(userId)?.isDisabled),
-    }), ({ members, mayChange, isOrphaned }) => {
-      this.#orphaned.hidden = !isOrphaned;
-      if (this.#list.contains(document.activeElement)) this.#list.focus();
-      this.#list.replaceChildren(...members.map((member) => this.#row(member, mayChange)));
-      this.follow();
-    });
+    follow(() =>
+      setText(
+        queued,
+        sentences(
+          ...actions
+            .all('members')
+            .filter(({ args, isDeferred }) => isDeferred && args.channelId === channel.channelId)
+            .map(({ args }) => {
+              const names = commaList(args.userIds.map(nameText));
+              return args.isAdded
+                ? t('{names} will be added once you are connected.', { names })
+                : t('{names} will be removed once you are connected.', { names });
+            }),
+        ),
+      ),
+    );
+    this.content = [
+      head,
+      this.#orphaned,
+      this.#problem,
+      queued,
+      this.#status,
+      this.#list,
+      this.#more,
+      this.#unnamed,
+      present,
+    ];
+    watch(
+      () => (channel.isPrivate ? place.memberChecks : details.memberCount),
+      () => this.load(),
+    );
+    watch(
+      () => ({
+        members: this.#members.value,
+        mayChange: conversations.allows('remove_members', channel.channelId),
+        isOrphaned: this.#members.value.some(({ userId, isOwner }) => isOwner && directory.account(userId)?.isDisabled),
+      }),
+      ({ members, mayChange, isOrphaned }) => {
+        this.#orphaned.hidden = !isOrphaned;
+        if (this.#list.contains(document.activeElement)) this.#list.focus();
+        this.#list.replaceChildren(...members.map((member) => this.#row(member, mayChange)));
+        this.follow();
+      },
+    );
   }
 
   follow() {
     const { userIds } = place.present;
-    this.#add.hidden = !this.#channel.isDirect && !this.#details.parts.conversations.allows('add_members', this.#channel.channelId);
+    this.#add.hidden =
+      !this.#channel.isDirect && !this.#details.parts.conversations.allows('add_members', this.#channel.channelId);
     setText(this.#count, tn('{count} member', '{count} members', this.#details.memberCount ?? 0));
-    for (const row of this.#list.children) setText(row.querySelector('small'), userIds.has(row.dataset.userId) ? t('Here now') : '');
+    for (const row of this.#list.children)
+      setText(row.querySelector('small'), userIds.has(row.dataset.userId) ? t('Here now') : '');
   }
 
   async load() {
@@ -122,13 +175,17 @@ class MemberList {
     try {
       for (let pages = 0; hasMore && pages < this.#pages; pages += 1) {
         const params = { channelId: this.#channel.channelId, afterUserId: members.at(-1)?.userId ?? '', limit: PAGE };
-        const page = await whenConnected(this.#status, () => this.#context.client.call('ListChannelMembers', params, CALL_OPTIONS));
+        const page = await whenConnected(this.#status, () =>
+          this.#context.client.call('ListChannelMembers', params, CALL_OPTIONS),
+        );
         if (round !== this.#round) return;
         members.push(...page.members);
         hasMore = page.hasMore;
       }
       const { channelId, isPrivate } = this.#channel;
-      const { channels = [] } = isPrivate ? {} : await this.#context.client.call('ListChannels', { prefix: channelId, limit: 1 }, CALL_OPTIONS);
+      const { channels = [] } = isPrivate
+        ? {}
+        : await this.#context.client.call('ListChannels', { prefix: channelId, limit: 1 }, CALL_OPTIONS);
       if (round !== this.#round) return;
       counted = channels.find((row) => row.channelId === channelId);
     } catch (error) {
@@ -139,7 +196,15 @@ class MemberList {
     this.#more.hidden = !hasMore;
     const unnamed = hasMore ? 0 : (counted?.joinedCount ?? 0) - members.length;
     this.#unnamed.hidden = unnamed <= 0;
-    setText(this.#unnamed, tn('And {count} without an account, whose names are not known.', 'And {count} without an account, whose names are not known.', unnamed, { count: unnamed }));
+    setText(
+      this.#unnamed,
+      tn(
+        'And {count} without an account, whose names are not known.',
+        'And {count} without an account, whose names are not known.',
+        unnamed,
+        { count: unnamed },
+      ),
+    );
     if (counted && counted.joinedCount !== this.#details.memberCount) this.#details.changed(counted);
     const owner = members.find(({ isOwner }) => isOwner);
     if (owner) directory.refresh(owner.userId, 0);
@@ -157,13 +222,23 @@ class MemberList {
       return element;
     };
     const { isPrivate } = this.#channel;
-    const person = isPrivate ? [avatar(userId), make('span', { class: 'row-text' }, nameElement(userId), make('small'))]
+    const person = isPrivate
+      ? [avatar(userId), make('span', { class: 'row-text' }, nameElement(userId), make('small'))]
       : [personButton(this.#details, userId, make('small'))];
-    return make('li', { 'data-user-id': userId }, ...person,
-      make('span', { class: 'member-actions' },
+    return make(
+      'li',
+      { 'data-user-id': userId },
+      ...person,
+      make(
+        'span',
+        { class: 'member-actions' },
         isOwner ? make('span', { class: 'tag is-good' }, t('Owner')) : null,
-        isPrivate && (mayChange || !this.#orphaned.hidden) && !isOwner ? action(t('Make owner'), () => this.#makeOwner(userId)) : null,
-        mayChange && userId !== this.#context.me ? action(t('Remove'), () => this.#remove(userId)) : null));
+        isPrivate && (mayChange || !this.#orphaned.hidden) && !isOwner
+          ? action(t('Make owner'), () => this.#makeOwner(userId))
+          : null,
+        mayChange && userId !== this.#context.me ? action(t('Remove'), () => this.#remove(userId)) : null,
+      ),
+    );
   }
 
   /** @param {() => Promise<void>} change */
@@ -185,22 +260,38 @@ class MemberList {
 
   /** @param {string} userId */
   async #makeOwner(userId) {
-    const text = t('A channel has one owner, who can remove members and messages, and delete the channel. The former owner’s webhooks pause until the new one adopts them.');
-    if (!await confirmed({ title: t('Make {name} the owner?', { name: nameText(userId) }), text, action: t('Make owner') })) return;
+    const text = t(
+      'A channel has one owner, who can remove members and messages, and delete the channel. The former owner’s webhooks pause until the new one adopts them.',
+    );
+    if (
+      !(await confirmed({
+        title: t('Make {name} the owner?', { name: nameText(userId) }),
+        text,
+        action: t('Make owner'),
+      }))
+    )
+      return;
     const { client, onDone } = this.#context;
-    onDone((await client.call('SetChannelOwner', { channelId: this.#channel.channelId, userId }, CALL_OPTIONS)).channel);
+    onDone(
+      (await client.call('SetChannelOwner', { channelId: this.#channel.channelId, userId }, CALL_OPTIONS)).channel,
+    );
   }
 
   /** @param {string} userId */
   async #remove(userId) {
-    const text = this.#channel.isPrivate || isGuest(userId) ? t('They lose access to the channel and its history at once. Their messages stay.')
-      : t('The channel leaves their sidebar. It is public, so they can still read it and join again.');
-    if (!await confirmed({ title: t('Remove {name}?', { name: nameText(userId) }), text, action: t('Remove') })) return;
+    const text =
+      this.#channel.isPrivate || isGuest(userId)
+        ? t('They lose access to the channel and its history at once. Their messages stay.')
+        : t('The channel leaves their sidebar. It is public, so they can still read it and join again.');
+    if (!(await confirmed({ title: t('Remove {name}?', { name: nameText(userId) }), text, action: t('Remove') })))
+      return;
     await queueMembers(this.#channel.channelId, { userIds: [userId], isAdded: false });
   }
 }
 
 /** @type {(details: Details, channel: Channel) => import('./details_panel.js').View} */
 export function membersTab(details, channel) {
-  return details.memberCount === undefined ? { content: [presentPeople(details, t('Here now'))] } : new MemberList(details, channel);
+  return details.memberCount === undefined
+    ? { content: [presentPeople(details, t('Here now'))] }
+    : new MemberList(details, channel);
 }

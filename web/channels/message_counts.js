@@ -53,7 +53,9 @@ export class MessageCounts {
    * @param {number} last
    */
   inThreads(channelId, after, last) {
-    const replies = this.#range(channelId, Math.max(after, last - RANGE_MAX), last).messages.filter(({ isThreadOnly }) => isThreadOnly);
+    const replies = this.#range(channelId, Math.max(after, last - RANGE_MAX), last).messages.filter(
+      ({ isThreadOnly }) => isThreadOnly,
+    );
     return { unread: replies.length, mentions: replies.filter(({ isMention }) => isMention).length };
   }
 
@@ -85,8 +87,13 @@ export class MessageCounts {
       const known = this.#known.get(channelId);
       if (!scan || !known) continue; // the next change asks again
       if (known.last === after) {
-        const news = scan.messages.filter((message) => !staysInThread(message) && !message.isImported && !this.#isOwn(message)).map((message) =>
-          ({ sequence: Number(message.sequence), isThreadOnly: Boolean(message.isThreadOnly), isMention: this.#isMention(message) }));
+        const news = scan.messages
+          .filter((message) => !staysInThread(message) && !message.isImported && !this.#isOwn(message))
+          .map((message) => ({
+            sequence: Number(message.sequence),
+            isThreadOnly: Boolean(message.isThreadOnly),
+            isMention: this.#isMention(message),
+          }));
         known.messages = [...news, ...known.messages].slice(0, KEPT_MAX);
         known.last = last;
       }

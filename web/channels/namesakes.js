@@ -18,12 +18,19 @@ const fold = (name) => slug(name) || name.toLowerCase();
 export async function isNameAgreed(client, { name, channelId }, action, method = 'UpdateChannel') {
   const [query] = (name.match(/[\p{L}\p{N}]+/gu) ?? [name]).sort((a, b) => b.length - a.length);
   // If this fails, so does the change, which reports it.
-  const { channels } = await held(method, () => client.call('ListChannels', { query, limit: 1000 }, { timeoutMs: ASK_MS }).catch(() => ({ channels: [] })));
-  const other = channels.find((channel) => !channel.isDirect && channel.channelId !== channelId && fold(channel.name || channel.channelId) === fold(name));
+  const { channels } = await held(method, () =>
+    client.call('ListChannels', { query, limit: 1000 }, { timeoutMs: ASK_MS }).catch(() => ({ channels: [] })),
+  );
+  const other = channels.find(
+    (channel) =>
+      !channel.isDirect && channel.channelId !== channelId && fold(channel.name || channel.channelId) === fold(name),
+  );
   if (!other) return true;
   const values = { name: other.name || other.channelId };
-  const text = other.isArchived ? t('An archived channel is already named “{name}”. People may confuse the two.', values)
-    : other.isPrivate ? t('A private channel is already named “{name}”. People may confuse the two.', values)
+  const text = other.isArchived
+    ? t('An archived channel is already named “{name}”. People may confuse the two.', values)
+    : other.isPrivate
+      ? t('A private channel is already named “{name}”. People may confuse the two.', values)
       : t('A channel is already named “{name}”. People may confuse the two.', values);
   return confirmed({ title: t('This name is in use'), text, action });
 }

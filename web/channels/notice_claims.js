@@ -23,13 +23,15 @@ export class NoticeClaims {
     const key = JSON.stringify([readerId, channelId, scope]);
     return new Promise((granted) => {
       /** @type {() => Promise<void>} */
-      const hold = () => new Promise((end) => {
-        this.#end(key);
-        this.#held.set(key, end);
-        if (this.#held.size > CLAIMS_MAX) this.#end([...this.#held.keys()][0]);
-        granted();
-      });
-      if (navigator.locks) navigator.locks.request(`${PREFIX}${key} ${sequence}`, { mode: 'shared' }, hold).catch(() => granted());
+      const hold = () =>
+        new Promise((end) => {
+          this.#end(key);
+          this.#held.set(key, end);
+          if (this.#held.size > CLAIMS_MAX) this.#end([...this.#held.keys()][0]);
+          granted();
+        });
+      if (navigator.locks)
+        navigator.locks.request(`${PREFIX}${key} ${sequence}`, { mode: 'shared' }, hold).catch(() => granted());
       else granted();
     });
   }
@@ -49,7 +51,10 @@ export class NoticeClaims {
       /** @param {Scope} scope */
       const claimed = (scope) => {
         const start = `${PREFIX}${JSON.stringify([readerId, channelId, scope])} `;
-        return Math.max(0, ...held.map(({ name = '' }) => (name.startsWith(start) ? Number(name.slice(start.length)) : 0)));
+        return Math.max(
+          0,
+          ...held.map(({ name = '' }) => (name.startsWith(start) ? Number(name.slice(start.length)) : 0)),
+        );
       };
       return decide({ all: claimed('all'), ordinary: claimed('ordinary') });
     });

@@ -22,19 +22,23 @@ export const areNoticesOn = () => memory.wantsNotices && window.Notification?.pe
  * @param {{channelId: string, isDirect: boolean}} channel
  * @returns {Level}
  */
-export const levelIn = ({ channelId, isDirect }) => (isDirect && !memory.isMuted(channelId) ? 'all' : memory.noticeLevelIn(channelId));
+export const levelIn = ({ channelId, isDirect }) =>
+  isDirect && !memory.isMuted(channelId) ? 'all' : memory.noticeLevelIn(channelId);
 
 export class NoticeSettings {
   constructor() {
     part('notify-button').hidden = !('Notification' in window);
     part('notify-button').addEventListener('click', () => this.turn(!areNoticesOn()));
     // The browser's permission may change at any time.
-    watch(() => [areNoticesOn(), tab.polls], ([isOn]) => part('notify-button').setAttribute('aria-pressed', String(isOn)));
+    watch(
+      () => [areNoticesOn(), tab.polls],
+      ([isOn]) => part('notify-button').setAttribute('aria-pressed', String(isOn)),
+    );
   }
 
   /** @param {boolean} wants */
   async turn(wants) {
-    const isAllowed = !wants || await Notification.requestPermission() === 'granted';
+    const isAllowed = !wants || (await Notification.requestPermission()) === 'granted';
     memory.wantsNotices = wants && isAllowed;
     setText(part('notify-note'), isAllowed ? '' : BLOCKED);
   }

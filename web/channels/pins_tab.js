@@ -23,14 +23,23 @@ export function pinsTab(details, { channelId }) {
 
   /** @param {Awaited<ReturnType<typeof attention.listPins>>[number]} pin */
   const rowOf = (pin) => {
-    const unpin = () => attention.setPinned(Number(pin.message.sequence), false)
-      .then(() => {
-        loaded.value = loaded.value.filter((/** @type {object} */ other) => other !== pin);
-        return load();
-      }, (error) => setText(status, describe(error)));
+    const unpin = () =>
+      attention.setPinned(Number(pin.message.sequence), false).then(
+        () => {
+          loaded.value = loaded.value.filter((/** @type {object} */ other) => other !== pin);
+          return load();
+        },
+        (error) => setText(status, describe(error)),
+      );
     const row = hitElement({ editorId: '', ...pin }, [], channels);
-    row.append(make('div', { class: 'details-row' }, make('small', {}, pin.pinnedBy && t('Pinned by {name}', { name: nameText(pin.pinnedBy) })),
-      conversations.allows('curate', channelId) ? button(t('Unpin'), unpin, 'text-button') : null));
+    row.append(
+      make(
+        'div',
+        { class: 'details-row' },
+        make('small', {}, pin.pinnedBy && t('Pinned by {name}', { name: nameText(pin.pinnedBy) })),
+        conversations.allows('curate', channelId) ? button(t('Unpin'), unpin, 'text-button') : null,
+      ),
+    );
     return row;
   };
 
@@ -38,7 +47,14 @@ export function pinsTab(details, { channelId }) {
     try {
       const pins = await whenConnected(status, () => attention.listPins());
       const mayPin = conversations.allows('curate', channelId);
-      setText(status, pins.length > 0 ? '' : mayPin ? t('Nothing is pinned here. Choose “Pin” on a message to keep it at hand for everybody.') : t('Nothing is pinned here.'));
+      setText(
+        status,
+        pins.length > 0
+          ? ''
+          : mayPin
+            ? t('Nothing is pinned here. Choose “Pin” on a message to keep it at hand for everybody.')
+            : t('Nothing is pinned here.'),
+      );
       loaded.value = pins;
     } catch (error) {
       setText(status, sentences(t('The pins could not be loaded.'), describe(error)));
@@ -58,9 +74,12 @@ export function pinsTab(details, { channelId }) {
     }, PAUSE_MS);
   }
 
-  watch(() => [loaded.value, conversations.allows('curate', channelId)], ([pins]) => {
-    if (list.contains(document.activeElement)) list.focus();
-    list.replaceChildren(...pins.map(rowOf));
-  });
+  watch(
+    () => [loaded.value, conversations.allows('curate', channelId)],
+    ([pins]) => {
+      if (list.contains(document.activeElement)) list.focus();
+      list.replaceChildren(...pins.map(rowOf));
+    },
+  );
   return { content: [list, status, refusal], follow };
 }

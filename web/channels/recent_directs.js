@@ -12,7 +12,9 @@ export class RecentDirects {
   #kept = new Set();
 
   /** @param {Pick<typeof import('../lib/memory.js').memory, 'draftIn' | 'workIn'>} memory */
-  constructor(memory) { this.#memory = memory; }
+  constructor(memory) {
+    this.#memory = memory;
+  }
 
   /**
    * @template {Direct} Channel
@@ -31,9 +33,17 @@ export class RecentDirects {
   #rank(directs) {
     const since = Date.now() - RECENT_MS;
     // A node of an older release tells no times. Then any conversation with a message may be recent.
-    const latest = directs.map(({ channelId, lastSequence, lastUnixMs }) => ({ channelId, unixMs: lastUnixMs || (lastSequence > 0 ? since : 0) }))
-      .sort((a, b) => b.unixMs - a.unixMs).slice(0, SHOWN_MAX).filter(({ unixMs }, i) => i < SHOWN_MIN || unixMs >= since);
-    const drafted = directs.filter(({ channelId }) => this.#memory.draftIn(channelId) || this.#memory.workIn(channelId));
+    const latest = directs
+      .map(({ channelId, lastSequence, lastUnixMs }) => ({
+        channelId,
+        unixMs: lastUnixMs || (lastSequence > 0 ? since : 0),
+      }))
+      .sort((a, b) => b.unixMs - a.unixMs)
+      .slice(0, SHOWN_MAX)
+      .filter(({ unixMs }, i) => i < SHOWN_MIN || unixMs >= since);
+    const drafted = directs.filter(
+      ({ channelId }) => this.#memory.draftIn(channelId) || this.#memory.workIn(channelId),
+    );
     return new Set([...latest, ...drafted].map(({ channelId }) => channelId));
   }
 }

@@ -17,10 +17,17 @@ import { isRightToLeft, t } from '../languages/translate.js';
 /** @typedef {import('./sidebar_section.js').Listed} Listed */
 /** @typedef {{section: SidebarSection, index: number}} Place of a row */
 
-const withMenus = onDemand(() => import('./sidebar_menus.js'), { sheet: new URL('../lib/dialogs.css', import.meta.url) });
+const withMenus = onDemand(() => import('./sidebar_menus.js'), {
+  sheet: new URL('../lib/dialogs.css', import.meta.url),
+});
 
 /** @type {Record<string, string>} */
-const NAMES = { unread: t('Catch up'), starred: t('Starred|conversations'), channels: t('Channels'), directs: t('Direct messages') };
+const NAMES = {
+  unread: t('Catch up'),
+  starred: t('Starred|conversations'),
+  channels: t('Channels'),
+  directs: t('Direct messages'),
+};
 const PLAIN = 2; // the rank of an unread channel without a mention
 const ROWS_ASSUMED = 10; // until the list has been on the screen
 const MARGIN = 1; // in rows, beside one that is scrolled to: a hint may yet shorten the list
@@ -35,16 +42,38 @@ export class Sidebar {
   /** @type {Map<string, SidebarSection>} in the order of the document */
   #sections = new Map();
   /** @type {{value: Map<string, Listed[]>}} */
-  #groups = computed(() => (tab.isLocked ? new Map([['channels', []], ['directs', []]]) : group(this.#channels.sorted, this.arrangement)));
+  #groups = computed(() =>
+    tab.isLocked
+      ? new Map([
+          ['channels', []],
+          ['directs', []],
+        ])
+      : group(this.#channels.sorted, this.arrangement),
+  );
   /** @type {{value: Listed[]}} */
   #directs = derive(() => this.#chooseDirects());
   /** @type {{value: Map<string, boolean>}} the conversations that want attention, and whether they mention the user */
-  #unread = derive(() => new Map(this.#channels.unread.filter(({ channelId, mentions }) => mentions > 0 || !memory.isMuted(channelId))
-    .map(({ channelId, mentions }) => [channelId, mentions > 0])));
+  #unread = derive(
+    () =>
+      new Map(
+        this.#channels.unread
+          .filter(({ channelId, mentions }) => mentions > 0 || !memory.isMuted(channelId))
+          .map(({ channelId, mentions }) => [channelId, mentions > 0]),
+      ),
+  );
 
   /** @type {{value: [channelId: string, rank: number][]}} direct messages first, then mentions, then the rest */
-  #ranked = derive(() => this.#channels.sorted.filter(({ channelId, isDirect }) => this.#unread.value.has(channelId) && !(isDirect && memory.isMuted(channelId)))
-    .map(({ channelId, isDirect }) => /** @type {[string, number]} */ ([channelId, isDirect ? 0 : this.#unread.value.get(channelId) ? 1 : PLAIN])).sort((a, b) => a[1] - b[1]));
+  #ranked = derive(() =>
+    this.#channels.sorted
+      .filter(
+        ({ channelId, isDirect }) => this.#unread.value.has(channelId) && !(isDirect && memory.isMuted(channelId)),
+      )
+      .map(
+        ({ channelId, isDirect }) =>
+          /** @type {[string, number]} */ ([channelId, isDirect ? 0 : this.#unread.value.get(channelId) ? 1 : PLAIN]),
+      )
+      .sort((a, b) => a[1] - b[1]),
+  );
 
   /** @type {Map<string, number>} those of them that stand at the top, because the list does not fit */
   #lifted = new Map();
@@ -54,7 +83,9 @@ export class Sidebar {
   #releases = signal(0); // how often the pointer has left
   #stepped = ''; // the channel that a key has opened
   #isRevealing = false; // the open channel must be visible, until the user scrolls
-  #isPointedAt = watchPointer('#channels', () => { this.#releases.value += 1; });
+  #isPointedAt = watchPointer('#channels', () => {
+    this.#releases.value += 1;
+  });
   /** @type {{above?: Place, below?: Place}} where the hints lead */
   #hinted = {};
   /** @type {(() => void) | undefined} */
@@ -74,7 +105,9 @@ export class Sidebar {
     this.arranger = new Arranger({ client, attention, actions, isListed: this.isListed });
     for (const id of ['channels', 'directs']) this.#sections.set(id, new SidebarSection(id, part(`${id}-part`), this));
     const soon = perFrame(() => {
-      const rows = (part('account-button').getBoundingClientRect().top - this.#scroller.getBoundingClientRect().top) / Number(part('channels-part').firstElementChild?.clientHeight);
+      const rows =
+        (part('account-button').getBoundingClientRect().top - this.#scroller.getBoundingClientRect().top) /
+        Number(part('channels-part').firstElementChild?.clientHeight);
       if (rows > 0) this.#capacity.value = Math.floor(rows);
       this.#draw(true);
     });
@@ -82,39 +115,68 @@ export class Sidebar {
     const observer = new ResizeObserver(soon);
     for (const id of ['channels', 'sections', 'places']) observer.observe(part(id));
     for (const type of ['wheel', 'pointerdown', 'keydown']) {
-      this.#scroller.addEventListener(type, () => { this.#isRevealing = false; }, { passive: true });
+      this.#scroller.addEventListener(
+        type,
+        () => {
+          this.#isRevealing = false;
+        },
+        { passive: true },
+      );
     }
     this.#scroller.addEventListener('click', (event) => this.#clicked(event));
     this.#scroller.addEventListener('contextmenu', (event) => this.#clicked(event));
-    for (const id of ['channels', 'switcher-button']) part(id).addEventListener('keydown', (event) => this.#pressed(event));
-    for (const side of /** @type {const} */ (['above', 'below'])) part(`unread-${side}`).addEventListener('click', () => this.#focus(this.#hinted[side]));
+    for (const id of ['channels', 'switcher-button'])
+      part(id).addEventListener('keydown', (event) => this.#pressed(event));
+    for (const side of /** @type {const} */ (['above', 'below']))
+      part(`unread-${side}`).addEventListener('click', () => this.#focus(this.#hinted[side]));
     part('sidebar-note-close').addEventListener('click', () => this.tell(''));
     part('sidebar-undo').addEventListener('click', () => this.#undo?.());
-    watch(() => open.channelId, () => { this.#isRevealing = true; });
-    watch(() => ['unread', ...this.#groups.value.keys()], (ids) => this.#keepSections(ids));
+    watch(
+      () => open.channelId,
+      () => {
+        this.#isRevealing = true;
+      },
+    );
+    watch(
+      () => ['unread', ...this.#groups.value.keys()],
+      (ids) => this.#keepSections(ids),
+    );
     follow(() => [this.#releases.value, this.#render()]);
-    watch(() => this.arrangement, () => this.#draw(true));
+    watch(
+      () => this.arrangement,
+      () => this.#draw(true),
+    );
   }
 
   /** Whether there is an account to keep stars, sections and folding. */
-  get canArrange() { return this.#attention.isOn; }
+  get canArrange() {
+    return this.#attention.isOn;
+  }
 
-  get arrangement() { return this.arranger.arrangement; }
+  get arrangement() {
+    return this.arranger.arrangement;
+  }
 
   /** The conversations that want attention, the most urgent first. */
-  get unreadIds() { return this.#ranked.value.map(([channelId]) => channelId); }
+  get unreadIds() {
+    return this.#ranked.value.map(([channelId]) => channelId);
+  }
 
   /** Whether a conversation may be in the sidebar. */
   isListed = (/** @type {string} */ channelId) => !this.#channels.hasListedJoined || this.#channels.isListed(channelId);
 
   /** @param {string} channelId */
-  isStarred(channelId) { return this.arrangement.starred.has(channelId); }
+  isStarred(channelId) {
+    return this.arrangement.starred.has(channelId);
+  }
 
   /**
    * @param {string} channelId
    * @param {boolean} isStarred
    */
-  setStarred(channelId, isStarred) { return this.change(['star', channelId, isStarred]); }
+  setStarred(channelId, isStarred) {
+    return this.change(['star', channelId, isStarred]);
+  }
 
   /**
    * Shows the changes at once. If they cannot be stored, it takes them back and says so.
@@ -147,7 +209,9 @@ export class Sidebar {
   neighbour(step, isUnread = false) {
     const shown = this.#shown.map(({ channelId }) => channelId);
     const unread = new Set(this.unreadIds);
-    const ids = isUnread ? [...new Set([...shown, ...unread])].filter((id) => unread.has(id) || id === open.channelId) : shown;
+    const ids = isUnread
+      ? [...new Set([...shown, ...unread])].filter((id) => unread.has(id) || id === open.channelId)
+      : shown;
     const index = ids.indexOf(open.channelId ?? '');
     this.#stepped = ids.at(index < 0 ? Math.min(step, 0) : (index + step) % ids.length) ?? '';
     return this.#stepped || null;
@@ -175,23 +239,39 @@ export class Sidebar {
     const current = open.channelId;
     const all = (this.#groups.value.get('directs') ?? []).map(({ channelId }) => this.#channels.get(channelId));
     // Not at every keystroke of a draft.
-    return untracked(() => this.#recent.choose(all, ({ channelId, unread }) => unread > 0 || channelId === current)
-      .map(({ channelId }) => this.#channels.about(channelId)));
+    return untracked(() =>
+      this.#recent
+        .choose(all, ({ channelId, unread }) => unread > 0 || channelId === current)
+        .map(({ channelId }) => this.#channels.about(channelId)),
+    );
   }
 
   /** @type {(id: string) => Listed[]} */
-  #channelsOf(id) { return id === 'directs' ? this.#directs.value : this.#groups.value.get(id) ?? []; }
+  #channelsOf(id) {
+    return id === 'directs' ? this.#directs.value : (this.#groups.value.get(id) ?? []);
+  }
 
   /** @param {boolean} isHeld The open conversation keeps its place until it is left, read or not. */
   #lift(isHeld) {
     const [before, current] = [this.#lifted, open.channelId ?? ''];
-    const rows = [...this.#groups.value.keys()].reduce((sum, id) =>
-      sum + 1 + this.#channelsOf(id).filter(({ channelId }) => !this.arrangement.folded.has(id) || this.#unread.value.has(channelId)).length, 0);
+    const rows = [...this.#groups.value.keys()].reduce(
+      (sum, id) =>
+        sum +
+        1 +
+        this.#channelsOf(id).filter(
+          ({ channelId }) => !this.arrangement.folded.has(id) || this.#unread.value.has(channelId),
+        ).length,
+      0,
+    );
     const wanted = rows > this.#capacity.value ? this.#ranked.value.filter(([channelId]) => channelId !== current) : [];
     if (!isHeld) this.#lifted = new Map([...wanted, ...[...before].filter(([channelId]) => channelId === current)]);
-    this.#isTopDue ||= [...this.#lifted].some(([channelId, rank]) => rank < (before.get(channelId) ?? PLAIN) || !this.#hasListed);
+    this.#isTopDue ||= [...this.#lifted].some(
+      ([channelId, rank]) => rank < (before.get(channelId) ?? PLAIN) || !this.#hasListed,
+    );
     const rankOf = (/** @type {Listed} */ { channelId }) => this.#lifted.get(channelId) ?? -1;
-    return tab.isLocked ? [] : this.#channels.sorted.filter((channel) => rankOf(channel) >= 0).sort((a, b) => rankOf(a) - rankOf(b));
+    return tab.isLocked
+      ? []
+      : this.#channels.sorted.filter((channel) => rankOf(channel) >= 0).sort((a, b) => rankOf(a) - rankOf(b));
   }
 
   // Places the rows, each of which draws itself.
@@ -205,14 +285,23 @@ export class Sidebar {
     this.#hasListed = isSwept;
     const focused = this.#scroller.querySelector('li:focus-within');
     // Without an account there are no sections to leave, so a channel goes to the top of the one list.
-    const liftedTo = (/** @type {string} */ id) => lifted.filter(({ isDirect }) => id === (this.canArrange || isDirect ? 'unread' : 'channels'));
+    const liftedTo = (/** @type {string} */ id) =>
+      lifted.filter(({ isDirect }) => id === (this.canArrange || isDirect ? 'unread' : 'channels'));
     for (const [id, section] of this.#sections) {
       let channels = [...liftedTo(id), ...this.#channelsOf(id).filter(({ channelId }) => !this.#lifted.has(channelId))];
       if (isHeld && id === 'directs') channels = inPlace(channels, section.rows.items, ({ channelId }) => channelId);
       const name = arrangement.sections.find((own) => own.id === id)?.name ?? NAMES[id];
-      const isUnused = channels.length === 0 && (id === 'starred' || id === 'unread' || (id === 'directs' && !this.#conversations.mayCreate));
+      const isUnused =
+        channels.length === 0 &&
+        (id === 'starred' || id === 'unread' || (id === 'directs' && !this.#conversations.mayCreate));
       section.element.toggleAttribute('hidden', isUnused);
-      hasMoved = section.show(channels, { name, isFolded: id !== 'unread' && arrangement.folded.has(id), isHeld, unread: this.#unread.value }) || hasMoved;
+      hasMoved =
+        section.show(channels, {
+          name,
+          isFolded: id !== 'unread' && arrangement.folded.has(id),
+          isHeld,
+          unread: this.#unread.value,
+        }) || hasMoved;
     }
     part('directs-empty').toggleAttribute('hidden', sorted[0]?.isDirect === true);
     part('channels-empty').toggleAttribute('hidden', !isLoaded || sorted.at(-1)?.isDirect === false);
@@ -221,11 +310,14 @@ export class Sidebar {
     this.#draw(hasMoved);
     if (focused?.isConnected === false) this.#focus(this.#placeOf(focused.getAttribute('data-channel-id') ?? ''));
     if (!this.#isRevealing) return;
-    if (lifted.length === 0 || current === this.#stepped || this.#lifted.has(current)) this.#reveal(this.#placeOf(current));
+    if (lifted.length === 0 || current === this.#stepped || this.#lifted.has(current))
+      this.#reveal(this.#placeOf(current));
     this.#isRevealing = !isSwept; // while the list is growing, the open channel moves down
   }
 
-  get #shown() { return [...this.#sections.values()].flatMap(({ rows }) => rows.items); }
+  get #shown() {
+    return [...this.#sections.values()].flatMap(({ rows }) => rows.items);
+  }
 
   /** @param {string[]} ids in order */
   #keepSections(ids) {
@@ -235,9 +327,16 @@ export class Sidebar {
       rows.render(); // ends their views
       element.remove();
     }
-    this.#sections = new Map(ids.map((id) => [id, this.#sections.get(id) ?? new SidebarSection(id, makeSectionElement(!Object.hasOwn(NAMES, id)), this)]));
+    this.#sections = new Map(
+      ids.map((id) => [
+        id,
+        this.#sections.get(id) ?? new SidebarSection(id, makeSectionElement(!Object.hasOwn(NAMES, id)), this),
+      ]),
+    );
     const holder = part('sections');
-    [...this.#sections.values()].forEach(({ element }, i) => { if (holder.children[i] !== element) holder.insertBefore(element, holder.children[i]); });
+    [...this.#sections.values()].forEach(({ element }, i) => {
+      if (holder.children[i] !== element) holder.insertBefore(element, holder.children[i]);
+    });
   }
 
   /** @param {boolean} hasMoved */
@@ -257,7 +356,8 @@ export class Sidebar {
     for (const section of this.#sections.values()) {
       section.rows.items.forEach(({ channelId }, index) => {
         const distance = unread.has(channelId) && channelId !== current ? section.rows.distanceTo(index, -0.4) : 0;
-        if (distance !== 0) unseen[distance < 0 ? 'above' : 'below'].push({ section, index, isUrgent: unread.get(channelId) === true });
+        if (distance !== 0)
+          unseen[distance < 0 ? 'above' : 'below'].push({ section, index, isUrgent: unread.get(channelId) === true });
       });
     }
     unseen.above.reverse();
@@ -276,7 +376,11 @@ export class Sidebar {
    * @returns {Place | undefined}
    */
   #placeOf(channelId) {
-    return [...this.#sections.values()].map((section) => ({ section, index: section.rows.items.findIndex((channel) => channel.channelId === channelId) }))
+    return [...this.#sections.values()]
+      .map((section) => ({
+        section,
+        index: section.rows.items.findIndex((channel) => channel.channelId === channelId),
+      }))
       .find(({ index }) => index >= 0);
   }
 
@@ -320,11 +424,16 @@ export class Sidebar {
     const { target, type } = event;
     if (!(target instanceof Element)) return;
     const id = target.closest('.section')?.getAttribute('data-section') ?? '';
-    const opener = type === 'click' ? target.closest('.menu-button') : target.closest('li, .channels-head')?.querySelector('.menu-button');
+    const opener =
+      type === 'click'
+        ? target.closest('.menu-button')
+        : target.closest('li, .channels-head')?.querySelector('.menu-button');
     if (opener instanceof HTMLElement) {
       const channel = this.#channels.get(opener.closest('li')?.dataset.channelId);
       event.preventDefault();
-      withMenus((menus) => (channel ? menus.openConversationMenu(this, opener, channel) : menus.openSectionMenu(this, opener, id)));
+      withMenus((menus) =>
+        channel ? menus.openConversationMenu(this, opener, channel) : menus.openSectionMenu(this, opener, id),
+      );
     } else if (type === 'click' && target.closest('.fold-button')) {
       this.change(['fold', id, !this.arrangement.folded.has(id)]);
     }

@@ -25,8 +25,12 @@ function item(sign, label, action) {
  * @param {HTMLElement[]} items
  */
 function openMenu(opener, title, items) {
-  const dialog = make('dialog', { id: 'sidebar-menu', class: 'menu', 'aria-label': title },
-    make('p', { class: 'menu-title row-name', dir: 'auto', 'aria-hidden': 'true' }, title), ...items);
+  const dialog = make(
+    'dialog',
+    { id: 'sidebar-menu', class: 'menu', 'aria-label': title },
+    make('p', { class: 'menu-title row-name', dir: 'auto', 'aria-hidden': 'true' }, title),
+    ...items,
+  );
   dialog.addEventListener('close', () => dialog.remove());
   document.body.append(dialog);
   makeMenu(dialog);
@@ -39,13 +43,24 @@ function openMenu(opener, title, items) {
  * @param {(name: string) => void} onName
  */
 function askName({ title, submit, name = '' }, onName) {
-  const attributes = { dir: 'auto', required: '', pattern: String.raw`.*\S.*`, maxlength: String(NAME_MAX), placeholder: t('Projects'), autocomplete: 'off' };
+  const attributes = {
+    dir: 'auto',
+    required: '',
+    pattern: String.raw`.*\S.*`,
+    maxlength: String(NAME_MAX),
+    placeholder: t('Projects'),
+    autocomplete: 'off',
+  };
   const text = input('section-name', attributes, { bytesMax: 4 * NAME_MAX });
   const action = async () => {
     dialog.close();
     onName(text.value.trim());
   };
-  const dialog = openDialog('section-dialog', title, form({ id: 'section-form', submit, action }, field(t('Name'), text, t('only you see your sections'))));
+  const dialog = openDialog(
+    'section-dialog',
+    title,
+    form({ id: 'section-form', submit, action }, field(t('Name'), text, t('only you see your sections'))),
+  );
   text.value = name;
   text.focus();
   text.select();
@@ -65,17 +80,23 @@ export function openConversationMenu(sidebar, opener, { channelId, name, isDirec
     sidebar.change(...changes);
     sidebar.focusOn(channelId);
   };
-  const targets = [...sections, { id: '', name: isDirect ? t('Direct messages') : t('Channels') }].filter(({ id }) => id !== home);
+  const targets = [...sections, { id: '', name: isDirect ? t('Direct messages') : t('Channels') }].filter(
+    ({ id }) => id !== home,
+  );
   const menu = openMenu(opener, name || channelId, [
     item('star', isStarred ? t('Remove the star') : t('Star|verb'), () => {
       sidebar.setStarred(channelId, !isStarred);
       sidebar.focusOn(channelId);
     }),
-    ...targets.map((target) => item('folder', t('Move to {section}', { section: target.name }), () => change(['move', channelId, target.id]))),
-    item('plus', t('Move to a new section…'), () => askName({ title: t('New section'), submit: t('Create') }, (chosen) => {
-      const id = crypto.getRandomValues(new Uint32Array(1))[0].toString(16);
-      change(['addSection', { id, name: chosen, channelIds: [] }], ['move', channelId, id]);
-    })),
+    ...targets.map((target) =>
+      item('folder', t('Move to {section}', { section: target.name }), () => change(['move', channelId, target.id])),
+    ),
+    item('plus', t('Move to a new section…'), () =>
+      askName({ title: t('New section'), submit: t('Create') }, (chosen) => {
+        const id = crypto.getRandomValues(new Uint32Array(1))[0].toString(16);
+        change(['addSection', { id, name: chosen, channelIds: [] }], ['move', channelId, id]);
+      }),
+    ),
   ]);
   menu.dataset.channelId = channelId;
 }
@@ -94,13 +115,18 @@ export function openSectionMenu(sidebar, opener, id) {
     sidebar.focusOnSection(id);
   };
   openMenu(opener, section.name, [
-    item('edit', t('Rename…'), () => askName({ title: t('Rename the section'), submit: t('Rename'), name: section.name }, (name) => {
-      sidebar.change(['renameSection', id, name]);
-      sidebar.focusOnSection(id);
-    })),
+    item('edit', t('Rename…'), () =>
+      askName({ title: t('Rename the section'), submit: t('Rename'), name: section.name }, (name) => {
+        sidebar.change(['renameSection', id, name]);
+        sidebar.focusOnSection(id);
+      }),
+    ),
     item('delete', t('Delete the section'), () => {
       sidebar.change(['deleteSection', id]);
-      sidebar.tell(t('The section “{section}” is deleted. You still have its conversations.', { section: section.name }), undo);
+      sidebar.tell(
+        t('The section “{section}” is deleted. You still have its conversations.', { section: section.name }),
+        undo,
+      );
       document.getElementById('sidebar-undo')?.focus();
     }),
   ]);

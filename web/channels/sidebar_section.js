@@ -17,19 +17,32 @@ const capped = (count) => (count > UNREAD_MAX ? `${numberText(UNREAD_MAX)}+` : n
 
 /** @param {string} label */
 const menuButton = (label) =>
-  make('button', { type: 'button', class: 'icon-button menu-button', 'aria-haspopup': 'dialog', 'aria-label': label, title: label }, icon('more'));
+  make(
+    'button',
+    { type: 'button', class: 'icon-button menu-button', 'aria-haspopup': 'dialog', 'aria-label': label, title: label },
+    icon('more'),
+  );
 
 /** @type {(channel: Listed, state: State) => HTMLElement} */
 function makeRow(channel, state) {
   const { channelId } = channel;
-  const row = make('li', { 'data-channel-id': channelId },
-    make('a', { class: 'channel', href: `#${encodeURIComponent(channelId)}` },
+  const row = make(
+    'li',
+    { 'data-channel-id': channelId },
+    make(
+      'a',
+      { class: 'channel', href: `#${encodeURIComponent(channelId)}` },
       signOf(channel, memory.subject),
       make('span', { class: 'channel-name', dir: 'auto' }),
       make('span', { class: 'draft', hidden: '' }),
       make('span', { class: 'mentions' }),
-      make('span', { class: 'unread' })));
-  watch(() => lookOf(slices.channels.get(channelId) ?? channel, state), (look) => fillRow(row, look));
+      make('span', { class: 'unread' }),
+    ),
+  );
+  watch(
+    () => lookOf(slices.channels.get(channelId) ?? channel, state),
+    (look) => fillRow(row, look),
+  );
   return row;
 }
 
@@ -64,7 +77,9 @@ function fillRow(row, { channel, unread, mentions, isCurrent, isMuted, hasDraft,
   const [, label, draft, mentionMark, mark] = link.children;
   showTitle(/** @type {HTMLElement} */ (label), channel, name || channelId, memory.subject);
   showCount(mark, unread, capped(unread), () => tn('{count} unread message', '{count} unread messages', unread));
-  showCount(mentionMark, isDirect ? 0 : mentions, `@${capped(mentions)}`, () => tn('{count} mention', '{count} mentions', mentions));
+  showCount(mentionMark, isDirect ? 0 : mentions, `@${capped(mentions)}`, () =>
+    tn('{count} mention', '{count} mentions', mentions),
+  );
   draft.toggleAttribute('hidden', !hasDraft);
   if (hasDraft && !draft.firstChild) draft.append(icon('edit', t('Draft|noun'))); // icons make rows slow to scroll in
   link.setAttribute('title', isPrivate ? name : name && channelId);
@@ -74,7 +89,8 @@ function fillRow(row, { channel, unread, mentions, isCurrent, isMuted, hasDraft,
   if (isCurrent) link.setAttribute('aria-current', 'page');
   else link.removeAttribute('aria-current');
   // Tab stops at one of these buttons. The arrow key leads to the others.
-  if (canArrange) (more ?? row.appendChild(menuButton(t('Star or move')))).setAttribute('tabindex', isCurrent ? '0' : '-1');
+  if (canArrange)
+    (more ?? row.appendChild(menuButton(t('Star or move')))).setAttribute('tabindex', isCurrent ? '0' : '-1');
   else more?.remove();
 }
 
@@ -83,8 +99,13 @@ function fillRow(row, { channel, unread, mentions, isCurrent, isMuted, hasDraft,
  * @param {boolean} isOwn it can be renamed and deleted
  * @returns {HTMLElement}
  */
-export const makeSectionElement = (isOwn) => make('div', { class: 'section' },
-  make('div', { class: 'channels-head' }, make('h2'), isOwn ? menuButton(t('Rename or delete this section')) : null), make('ul'));
+export const makeSectionElement = (isOwn) =>
+  make(
+    'div',
+    { class: 'section' },
+    make('div', { class: 'channels-head' }, make('h2'), isOwn ? menuButton(t('Rename or delete this section')) : null),
+    make('ul'),
+  );
 
 export class SidebarSection {
   element;
@@ -125,8 +146,11 @@ export class SidebarSection {
    */
   show(channels, { name, isFolded, isHeld, unread }) {
     const canArrange = this.#state.canArrange && this.element.dataset.section !== 'unread';
-    const held = isHeld && isFolded && this.isFolded ? new Set(this.rows.items.map(({ channelId }) => channelId)) : null;
-    const shown = !isFolded ? channels : channels.filter(({ channelId }) => channelId === place.channelId || (held ?? unread).has(channelId));
+    const held =
+      isHeld && isFolded && this.isFolded ? new Set(this.rows.items.map(({ channelId }) => channelId)) : null;
+    const shown = !isFolded
+      ? channels
+      : channels.filter(({ channelId }) => channelId === place.channelId || (held ?? unread).has(channelId));
     this.isFolded = isFolded;
     if (this.#name.textContent !== name) this.#list.setAttribute('aria-label', name);
     setText(this.#name, name);
@@ -134,9 +158,13 @@ export class SidebarSection {
       if (canArrange) this.#fold.append(this.#name);
       this.#heading.replaceChildren(canArrange ? this.#fold : this.#name);
     }
-    if (this.#fold.getAttribute('aria-expanded') !== String(!isFolded)) this.#fold.setAttribute('aria-expanded', String(!isFolded));
+    if (this.#fold.getAttribute('aria-expanded') !== String(!isFolded))
+      this.#fold.setAttribute('aria-expanded', String(!isFolded));
     this.element.classList.toggle('is-folded', isFolded);
-    this.element.classList.toggle('holds-unread', held !== null && channels.some((channel) => unread.has(channel.channelId) && !shown.includes(channel)));
+    this.element.classList.toggle(
+      'holds-unread',
+      held !== null && channels.some((channel) => unread.has(channel.channelId) && !shown.includes(channel)),
+    );
     return this.rows.take(shown);
   }
 }

@@ -40,8 +40,15 @@ const TYPING_PAUSE_MS = 120;
 const hint = (text) => make('span', { class: 'switcher-hint' }, text);
 
 /** @type {(unread: number, mentions: number) => string} */
-const badgeText = (unread, mentions) => (mentions > 0 ? tn('{count} mention', '{count} mentions', mentions)
-  : tn('{count} new|messages', '{count} new|messages', Math.min(unread, 99), unread > 99 ? { count: `${numberText(99)}+` } : {}));
+const badgeText = (unread, mentions) =>
+  mentions > 0
+    ? tn('{count} mention', '{count} mentions', mentions)
+    : tn(
+        '{count} new|messages',
+        '{count} new|messages',
+        Math.min(unread, 99),
+        unread > 99 ? { count: `${numberText(99)}+` } : {},
+      );
 
 /**
  * @param {any} channel
@@ -55,9 +62,18 @@ function channelChoice(channel, { channels, timeline, person, goTo }) {
     key: `#${channelId}`,
     names: [name || channelId, ...(isPrivate ? memberIds : [channelId])],
     weight: channelId === timeline.channelId ? -1 : Math.sign(unread) + Math.sign(mentions),
-    content: () => [signOf(channel, person.name),
-      showTitle(make('span', { class: 'row-name', dir: 'auto' }), channel, name || channelId, person.name), hint(isArchived ? t('Archived|channel') : plainText(topic)),
-      unread > 0 ? make('span', { class: mentions > 0 ? 'count is-urgent' : 'count' }, badgeText(unread, channel.isDirect ? 0 : mentions)) : null],
+    content: () => [
+      signOf(channel, person.name),
+      showTitle(make('span', { class: 'row-name', dir: 'auto' }), channel, name || channelId, person.name),
+      hint(isArchived ? t('Archived|channel') : plainText(topic)),
+      unread > 0
+        ? make(
+            'span',
+            { class: mentions > 0 ? 'count is-urgent' : 'count' },
+            badgeText(unread, channel.isDirect ? 0 : mentions),
+          )
+        : null,
+    ],
     choose: () => goTo(channelId),
   };
 }
@@ -88,8 +104,16 @@ const searchChoice = (words, { search }) => ({
   key: 'search',
   names: [],
   weight: 0,
-  content: () => [make('span', { class: 'channel-sign' }, icon('search')),
-    make('span', { class: 'row-name' }, words ? t('Search messages for “{words}”', { words }) : t('Back to the results for “{words}”', { words: search.words }))],
+  content: () => [
+    make('span', { class: 'channel-sign' }, icon('search')),
+    make(
+      'span',
+      { class: 'row-name' },
+      words
+        ? t('Search messages for “{words}”', { words })
+        : t('Back to the results for “{words}”', { words: search.words }),
+    ),
+  ],
   choose: () => search.open(words),
 });
 
@@ -98,23 +122,41 @@ const shortcutChoice = ({ botId, name, choose }, index) => ({
   key: `/${index}`,
   names: [name],
   weight: -3,
-  content: () => [make('span', { class: 'channel-sign' }, icon('shortcut')), make('span', { class: 'row-name', dir: 'auto' }, name), hint(t('Shortcut of {name}', { name: nameText(botId) }))],
+  content: () => [
+    make('span', { class: 'channel-sign' }, icon('shortcut')),
+    make('span', { class: 'row-name', dir: 'auto' }, name),
+    hint(t('Shortcut of {name}', { name: nameText(botId) })),
+  ],
   choose,
 });
 
 class Switcher {
   #parts;
   #field = make('input', {
-    id: 'switcher-text', role: 'combobox', dir: 'auto', autocomplete: 'off', autocapitalize: 'none', spellcheck: 'false',
-    placeholder: t('Channels, people and messages'), 'aria-label': t('Find channels, people and messages'),
-    'aria-controls': 'switcher-list', 'aria-expanded': 'true', 'aria-autocomplete': 'list', enterkeyhint: 'go',
+    id: 'switcher-text',
+    role: 'combobox',
+    dir: 'auto',
+    autocomplete: 'off',
+    autocapitalize: 'none',
+    spellcheck: 'false',
+    placeholder: t('Channels, people and messages'),
+    'aria-label': t('Find channels, people and messages'),
+    'aria-controls': 'switcher-list',
+    'aria-expanded': 'true',
+    'aria-autocomplete': 'list',
+    enterkeyhint: 'go',
   });
 
   #list = make('ul', { id: 'switcher-list', role: 'listbox', 'aria-label': t('Matches|noun') });
   #status = make('p', { class: 'switcher-status', role: 'status' });
   #close = make('button', { type: 'button', class: 'icon-button', 'aria-label': t('Close') }, icon('close'));
-  dialog = make('dialog', { id: 'switcher-dialog', class: 'switcher', 'aria-label': t('Search|noun') },
-    make('div', { class: 'switcher-head' }, icon('search'), this.#field, this.#close), this.#list, this.#status);
+  dialog = make(
+    'dialog',
+    { id: 'switcher-dialog', class: 'switcher', 'aria-label': t('Search|noun') },
+    make('div', { class: 'switcher-head' }, icon('search'), this.#field, this.#close),
+    this.#list,
+    this.#status,
+  );
 
   #channelSearch;
   /** @type {string[]} accounts that the cluster has found */
@@ -138,7 +180,9 @@ class Switcher {
     this.#field.addEventListener('input', () => this.#seek());
     this.#field.addEventListener('keydown', (/** @type {KeyboardEvent} */ event) => this.#pressed(event));
     this.#close.addEventListener('click', () => this.dialog.close());
-    this.dialog.addEventListener('click', (/** @type {Event} */ { target }) => { if (target === this.dialog) this.dialog.close(); });
+    this.dialog.addEventListener('click', (/** @type {Event} */ { target }) => {
+      if (target === this.dialog) this.dialog.close();
+    });
     this.dialog.addEventListener('close', () => {
       clearTimeout(this.#timer);
       this.#channelSearch.seek('');
@@ -168,14 +212,17 @@ class Switcher {
     this.#channelSearch.seek((hasOthers || !isWatched) && sign !== '@' && mayBeName ? words : '');
     clearTimeout(this.#timer);
     this.#isAskingPeople = sign !== '#' && mayBeName && this.#parts.client.hello?.hasAccounts === true;
-    if (this.#isAskingPeople) this.#timer = window.setTimeout(() => this.#askPeople(words), words ? TYPING_PAUSE_MS : 0);
+    if (this.#isAskingPeople)
+      this.#timer = window.setTimeout(() => this.#askPeople(words), words ? TYPING_PAUSE_MS : 0);
     this.render();
   }
 
   /** @param {string} prefix */
   async #askPeople(prefix) {
     // Without the permission to list accounts, the people whom this tab has shown remain.
-    const { users } = await whenConnected(null, () => directory.search({ prefix, limit: PEOPLE_MAX })).catch(() => ({ users: [] }));
+    const { users } = await whenConnected(null, () => directory.search({ prefix, limit: PEOPLE_MAX })).catch(() => ({
+      users: [],
+    }));
     if (prefix !== this.#query.words) return;
     this.#userIds = users.map(({ userId }) => userId);
     this.#isAskingPeople = false;
@@ -186,38 +233,74 @@ class Switcher {
     const { sign, words } = this.#query;
     const { channels, person, search } = this.#parts;
     const beyond = this.#channelSearch.found.filter(({ channelId }) => !channels.isListed(channelId));
-    const listed = [...channels.sorted.map(({ channelId }) => channels.get(channelId)), ...beyond].filter(({ isDirect }) => sign !== (isDirect ? '#' : '@'));
-    const met = new Set([person.name, ...listed.flatMap(({ isDirect, memberIds }) => (isDirect && memberIds.length === 2 ? memberIds : []))]);
-    const known = tab.isConnected ? [] : knownAccounts(words).slice(0, PEOPLE_MAX).map(({ userId }) => userId);
-    const userIds = sign === '#' ? [] : [...new Set([...this.#userIds, ...known, ...references.names])]
-      .filter((userId) => !met.has(userId) && !directory.account(userId)?.isDisabled);
-    const choices = [...listed.map((channel) => channelChoice(channel, this.#parts)), ...userIds.map((userId) => personChoice(userId, this.#parts))];
+    const listed = [...channels.sorted.map(({ channelId }) => channels.get(channelId)), ...beyond].filter(
+      ({ isDirect }) => sign !== (isDirect ? '#' : '@'),
+    );
+    const met = new Set([
+      person.name,
+      ...listed.flatMap(({ isDirect, memberIds }) => (isDirect && memberIds.length === 2 ? memberIds : [])),
+    ]);
+    const known = tab.isConnected
+      ? []
+      : knownAccounts(words)
+          .slice(0, PEOPLE_MAX)
+          .map(({ userId }) => userId);
+    const userIds =
+      sign === '#'
+        ? []
+        : [...new Set([...this.#userIds, ...known, ...references.names])].filter(
+            (userId) => !met.has(userId) && !directory.account(userId)?.isDisabled,
+          );
+    const choices = [
+      ...listed.map((channel) => channelChoice(channel, this.#parts)),
+      ...userIds.map((userId) => personChoice(userId, this.#parts)),
+    ];
     // They come last, so that Enter after a channel's name never runs one.
     const shortcuts = words && !sign && !this.#isAsking ? this.#parts.apps.commands.shortcuts.map(shortcutChoice) : [];
-    const matches = this.#isForMessages && !words ? [] : [...ranked(choices, words), ...ranked(shortcuts, words)].slice(0, ROWS_MAX);
+    const matches =
+      this.#isForMessages && !words ? [] : [...ranked(choices, words), ...ranked(shortcuts, words)].slice(0, ROWS_MAX);
     return { matches, search: sign || !(words || search.words) ? [] : [searchChoice(words, this.#parts)] };
   }
 
-  get #isAsking() { return tab.isConnected && (this.#isAskingPeople || this.#channelSearch.isAsking); }
+  get #isAsking() {
+    return tab.isConnected && (this.#isAskingPeople || this.#channelSearch.isAsking);
+  }
 
   render() {
     if (!this.dialog.open) return;
     const { matches, search } = this.#matches();
     this.#choices = matches.length === 0 && this.#isAsking && !this.#isForMessages ? [] : [...matches, ...search];
-    this.#list.replaceChildren(...this.#choices.map((choice, i) => {
-      const row = make('li', { id: `switcher-row-${i}`, role: 'option', class: choice.key === 'search' ? 'is-search' : null }, ...choice.content());
-      row.addEventListener('click', () => this.#choose(choice));
-      return row;
-    }));
+    this.#list.replaceChildren(
+      ...this.#choices.map((choice, i) => {
+        const row = make(
+          'li',
+          { id: `switcher-row-${i}`, role: 'option', class: choice.key === 'search' ? 'is-search' : null },
+          ...choice.content(),
+        );
+        row.addEventListener('click', () => this.#choose(choice));
+        return row;
+      }),
+    );
     this.#list.hidden = this.#choices.length === 0;
     this.#field.setAttribute('aria-expanded', String(!this.#list.hidden));
-    const none = this.#isForMessages ? MESSAGE_HINT : !tab.isConnected ? WAITING : this.#isAsking ? t('Searching…') : t('No channel or person of that name.');
+    const none = this.#isForMessages
+      ? MESSAGE_HINT
+      : !tab.isConnected
+        ? WAITING
+        : this.#isAsking
+          ? t('Searching…')
+          : t('No channel or person of that name.');
     setText(this.#status, this.#channelSearch.note || (matches.length > 0 ? '' : none));
     this.#highlight();
     if (this.#isEnterDue) this.#enter();
   }
 
-  get #index() { return Math.max(0, this.#choices.findIndex(({ key }) => key === this.#chosenKey)); }
+  get #index() {
+    return Math.max(
+      0,
+      this.#choices.findIndex(({ key }) => key === this.#chosenKey),
+    );
+  }
 
   #highlight() {
     const row = this.#list.children[this.#index];
@@ -257,7 +340,9 @@ class Switcher {
 let current = null;
 
 // For when a channel that it may show is gone.
-export function refreshSwitcher() { queueMicrotask(() => current?.render()); }
+export function refreshSwitcher() {
+  queueMicrotask(() => current?.render());
+}
 
 /**
  * @param {Parts} parts

@@ -6,7 +6,13 @@
  * Ignores case and accents, and treats punctuation as a space.
  * @param {string} text
  */
-const fold = (text) => text.normalize('NFKD').replace(/[\u0300-\u036f]/g, '').toLowerCase().replace(/[\s\p{P}]+/gu, ' ').trim();
+const fold = (text) =>
+  text
+    .normalize('NFKD')
+    .replace(/[\u0300-\u036f]/g, '')
+    .toLowerCase()
+    .replace(/[\s\p{P}]+/gu, ' ')
+    .trim();
 
 /**
  * From 4 for the whole name down to 1 for parts anywhere; 0: no match.
@@ -31,7 +37,8 @@ export function ranked(candidates, text) {
   const sought = fold(text);
   /** @param {string} name */
   const scoreOf = (name) => (sought ? score(fold(name), sought) : Number(name.includes(text)));
-  return candidates.map((item) => ({ item, best: Math.max(0, ...item.names.map(scoreOf)) }))
+  return candidates
+    .map((item) => ({ item, best: Math.max(0, ...item.names.map(scoreOf)) }))
     .filter(({ best }) => best > 0)
     .sort((a, b) => b.best - a.best || b.item.weight - a.item.weight)
     .map(({ item }) => item);

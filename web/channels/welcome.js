@@ -12,9 +12,11 @@ const ACCOUNTS_ASKED = 20; // the first accounts may be bots
 
 /** @type {Record<string, (code: Node) => (string | Node)[]>} */
 const INVITATIONS = {
-  link: () => tParts('Create an invite link and send it to your team. Everybody chooses their own username and password.'),
+  link: () =>
+    tParts('Create an invite link and send it to your team. Everybody chooses their own username and password.'),
   address: (address) => tParts('No login is needed. Whoever can reach this address can join: {address}', { address }),
-  token: (command) => tParts('Send everybody this page’s address and a token of their own, made with {command}', { command }),
+  token: (command) =>
+    tParts('Send everybody this page’s address and a token of their own, made with {command}', { command }),
 };
 
 export class Welcome {
@@ -34,19 +36,33 @@ export class Welcome {
     this.#login = login;
     this.#channels = channels;
     client.on('hello', () => this.#countPeople());
-    afterChange(() => [directory.version, tab.polls], () => { if (this.#isAlone.value) this.#countPeople(); });
+    afterChange(
+      () => [directory.version, tab.polls],
+      () => {
+        if (this.#isAlone.value) this.#countPeople();
+      },
+    );
     part('invite-hint-close').addEventListener('click', () => {
       tabNotes.set('inviteHint', 'closed');
       this.#show();
     });
-    follow(() => { if (!tab.isLocked) this.#show(); });
-    watch(() => (channels.isLoaded ? this.#howToInvite() : []), ([how, copied]) => {
-      part('welcome-invite').hidden = !how;
-      part('welcome-invite-text').replaceChildren(...INVITATIONS[how]?.(make('code', { dir: 'ltr' }, copied)) ?? []);
+    follow(() => {
+      if (!tab.isLocked) this.#show();
     });
+    watch(
+      () => (channels.isLoaded ? this.#howToInvite() : []),
+      ([how, copied]) => {
+        part('welcome-invite').hidden = !how;
+        part('welcome-invite-text').replaceChildren(
+          ...(INVITATIONS[how]?.(make('code', { dir: 'ltr' }, copied)) ?? []),
+        );
+      },
+    );
   }
 
-  get #mayInvite() { return session.hello?.hasAccounts === true && this.#login.subject !== '' && this.#login.allowsOnCluster('users'); }
+  get #mayInvite() {
+    return session.hello?.hasAccounts === true && this.#login.subject !== '' && this.#login.allowsOnCluster('users');
+  }
 
   async #countPeople() {
     if (!this.#mayInvite) return;
@@ -60,16 +76,34 @@ export class Welcome {
     const isEmpty = isLoaded && size === 0;
     const mayCreate = this.#login.mayAllow('create');
     // The first admin has nothing to browse.
-    const mayBrowse = isLoaded && !isGuest() && this.#channels.wantsJoined() && this.#login.mayAllow('read') && !(isEmpty && this.#isAlone.value);
+    const mayBrowse =
+      isLoaded &&
+      !isGuest() &&
+      this.#channels.wantsJoined() &&
+      this.#login.mayAllow('read') &&
+      !(isEmpty && this.#isAlone.value);
     part('welcome-browse').hidden = !mayBrowse;
-    part('invite-hint').hidden = !isOpen || !this.#isAlone.value || !this.#mayInvite || tabNotes.get('inviteHint') !== '';
+    part('invite-hint').hidden =
+      !isOpen || !this.#isAlone.value || !this.#mayInvite || tabNotes.get('inviteHint') !== '';
     part('app').classList.toggle('is-empty', isEmpty);
     part('welcome').hidden = isOpen;
     part('welcome-import').hidden = !isEmpty || !this.#isAlone.value || !this.#mayInvite;
     part('welcome-create').hidden = !isLoaded || !mayCreate;
     part('welcome-button').hidden = !isLoaded || !mayCreate;
-    setText(part('welcome-title'), !isLoaded ? t('Connecting…') : !isEmpty ? t('Choose a channel') : mayCreate || mayBrowse ? t('Welcome to {organization}', { organization: organization.name }) : t('No channel yet'));
-    setText(part('welcome-text'), isEmpty && mayBrowse ? t('You have not joined a channel yet.') : this.#lead(isEmpty, mayCreate));
+    setText(
+      part('welcome-title'),
+      !isLoaded
+        ? t('Connecting…')
+        : !isEmpty
+          ? t('Choose a channel')
+          : mayCreate || mayBrowse
+            ? t('Welcome to {organization}', { organization: organization.name })
+            : t('No channel yet'),
+    );
+    setText(
+      part('welcome-text'),
+      isEmpty && mayBrowse ? t('You have not joined a channel yet.') : this.#lead(isEmpty, mayCreate),
+    );
   }
 
   /**

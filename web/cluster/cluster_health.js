@@ -15,7 +15,8 @@ const SILENCE_MS = 10000; // a frozen node keeps its connections, but the leader
 /** @param {number} spare the voters that may still fail */
 function outlook(spare) {
   if (spare < 0) return t('Nobody can send messages until more are back.');
-  return spare === 0 ? t('Chat works, but it stops if another server fails.')
+  return spare === 0
+    ? t('Chat works, but it stops if another server fails.')
     : tn('Chat works, and goes on if {count} more fails.', 'Chat works, and goes on if {count} more fail.', spare);
 }
 
@@ -31,22 +32,48 @@ export function healthOf({ nodeId: ownId, role: ownRole, members, configDifferen
     isDown: state === 'unreachable' || (ownRole === 'leader' && nodeId !== ownId && Number(lastContactMs) > SILENCE_MS),
   }));
   const voters = servers.filter(({ isVoter }) => isVoter);
-  const recovering = members.filter(({ nodeId, state }) => state === 'recovering' && voters.some((voter) => voter.nodeId === nodeId && !voter.isDown));
+  const recovering = members.filter(
+    ({ nodeId, state }) => state === 'recovering' && voters.some((voter) => voter.nodeId === nodeId && !voter.isDown),
+  );
   const spare = voters.filter(({ isDown }) => !isDown).length - recovering.length - (Math.floor(voters.length / 2) + 1);
   const down = servers.filter(({ isDown }) => isDown).map(({ nodeId }) => nodeId);
   if (down.length > 0) {
     const names = new Intl.ListFormat(language).format(down);
-    const which = down.length === 1 ? t('{server} is not responding.', { server: names }) : t('{servers} are not responding.', { servers: names });
-    return { servers, sign: tn('{count} server down', '{count} servers down', down.length), text: sentences(which, outlook(spare), t('Tell whoever runs your servers.')) };
+    const which =
+      down.length === 1
+        ? t('{server} is not responding.', { server: names })
+        : t('{servers} are not responding.', { servers: names });
+    return {
+      servers,
+      sign: tn('{count} server down', '{count} servers down', down.length),
+      text: sentences(which, outlook(spare), t('Tell whoever runs your servers.')),
+    };
   }
-  const running = servers.length === 1 ? t('The server is running.') : tn('All {count} server is running.', 'All {count} servers are running.', servers.length);
+  const running =
+    servers.length === 1
+      ? t('The server is running.')
+      : tn('All {count} server is running.', 'All {count} servers are running.', servers.length);
   if (configDifferences.length > 0) {
     const keys = commaList(configDifferences.map(({ key }) => key));
-    return { servers, sign: t('settings differ'), text: sentences(running, t('Their settings differ, so some things may work only at times: {settings}. Tell whoever runs your servers.', { settings: keys })) };
+    return {
+      servers,
+      sign: t('settings differ'),
+      text: sentences(
+        running,
+        t('Their settings differ, so some things may work only at times: {settings}. Tell whoever runs your servers.', {
+          settings: keys,
+        }),
+      ),
+    };
   }
-  const margin = spare > 0 ? tn('Chat goes on even if {count} of them fails.', 'Chat goes on even if {count} of them fail.', spare)
-    : servers.length === 1 ? t('Chat stops if it fails.')
-      : voters.length === 1 ? t('Chat stops if {server} fails.', { server: voters[0].nodeId }) : t('Chat stops if one of them fails.');
+  const margin =
+    spare > 0
+      ? tn('Chat goes on even if {count} of them fails.', 'Chat goes on even if {count} of them fail.', spare)
+      : servers.length === 1
+        ? t('Chat stops if it fails.')
+        : voters.length === 1
+          ? t('Chat stops if {server} fails.', { server: voters[0].nodeId })
+          : t('Chat stops if one of them fails.');
   return { servers, sign: '', text: sentences(running, margin) };
 }
 
@@ -75,7 +102,9 @@ export class ClusterHealth {
     this.#round += 1;
     const round = this.#round;
     const canAsk = this.#client.state === 'open' && this.#mayAsk();
-    const status = canAsk ? await this.#client.call('Status', {}, { timeoutMs: POLL_WHILE_DOWN_MS }).catch(() => null) : null;
+    const status = canAsk
+      ? await this.#client.call('Status', {}, { timeoutMs: POLL_WHILE_DOWN_MS }).catch(() => null)
+      : null;
     if (round !== this.#round) return;
     tab.health = status?.members.length ? healthOf(status) : null;
     tab.backups = status && tab.health ? { status: status.backups, atMs: Date.now() } : undefined;

@@ -52,9 +52,12 @@ export class CommandRunner {
     if (bots?.isDue) bots.load().then(onMore, () => {}); // entering a command reports the error
     const place = { isLoggedIn: this.#parts.login.subject !== '', isInThread, hasFiles: false };
     const word = begun.toLowerCase();
-    const found = [...COMMANDS.filter((row) => !isTaken(row)), ...botCommands.values()].filter((command) => command.name.startsWith(word) && !obstacleOf(command, place));
+    const found = [...COMMANDS.filter((row) => !isTaken(row)), ...botCommands.values()].filter(
+      (command) => command.name.startsWith(word) && !obstacleOf(command, place),
+    );
     // While the commands load, Enter would run a shortcut in place of the one that was typed.
-    const shortcuts = !bots || bots.isLoading ? [] : bots.shortcuts.filter(({ name }) => wordsOf(name).includes(wordsOf(word)));
+    const shortcuts =
+      !bots || bots.isLoading ? [] : bots.shortcuts.filter(({ name }) => wordsOf(name).includes(wordsOf(word)));
     return found.some(({ name }) => name === word) ? [] : [...found, ...shortcuts].slice(0, CHOICES_MAX);
   }
 
@@ -74,7 +77,9 @@ export class CommandRunner {
    */
   refusalOfEdit(text, original) {
     const command = commandIn(text)?.command;
-    return command?.run && command !== commandIn(original)?.command ? t('{command} does not work while you edit a message. Nothing was changed.', { command: `/${command.name}` }) : '';
+    return command?.run && command !== commandIn(original)?.command
+      ? t('{command} does not work while you edit a message. Nothing was changed.', { command: `/${command.name}` })
+      : '';
   }
 
   /**
@@ -97,17 +102,28 @@ export class CommandRunner {
     }
     const found = commandIn(text);
     if (failure) {
-      box.ask(sentences(t('The commands could not be loaded.'), failure, t('Nothing was sent.')), [t('Send as a message'), () => box.post(text)]);
+      box.ask(sentences(t('The commands could not be loaded.'), failure, t('Nothing was sent.')), [
+        t('Send as a message'),
+        () => box.post(text),
+      ]);
     } else if (!found) {
       box.post(text);
     } else if (!found.command) {
-      box.ask(t('{command} is not a command, so nothing was sent.', { command: found.typed }), [t('Send as a message'), () => box.post(text)]);
+      box.ask(t('{command} is not a command, so nothing was sent.', { command: found.typed }), [
+        t('Send as a message'),
+        () => box.post(text),
+      ]);
     } else {
       this.#running.add(text);
       try {
-        await this.#run(found.command, (found.command.botId ? commandIn(box.written) ?? found : found).rest, box);
+        await this.#run(found.command, (found.command.botId ? (commandIn(box.written) ?? found) : found).rest, box);
       } catch (/** @type {any} */ error) {
-        box.tell(sentences(explainWrite(t('{command} did not work.', { command: `/${found.command.name}` }), error), !error.outcomeUnknown && t('Nothing was posted.')));
+        box.tell(
+          sentences(
+            explainWrite(t('{command} did not work.', { command: `/${found.command.name}` }), error),
+            !error.outcomeUnknown && t('Nothing was posted.'),
+          ),
+        );
       }
       this.#running.delete(text);
     }
@@ -119,7 +135,8 @@ export class CommandRunner {
    * @param {Box} box
    */
   async #run(command, rest, box) {
-    const problem = obstacleOf(command, { ...box, isLoggedIn: this.#parts.login.subject !== '' }) || misuseOf(command, rest);
+    const problem =
+      obstacleOf(command, { ...box, isLoggedIn: this.#parts.login.subject !== '' }) || misuseOf(command, rest);
     if (problem) throw new Error(problem);
     if (box.isLater && command.run) throw new Error(t('A command cannot be scheduled.'));
     const { channelId } = box;
@@ -129,7 +146,12 @@ export class CommandRunner {
       return;
     }
     box.ask(t('Running {command}…', { command: `/${command.name}` }));
-    const outcome = await command.run?.(rest, { ...this.#parts, channelId: box.channelId, thread: box.thread, isStillOpen: box.isStillOpen });
+    const outcome = await command.run?.(rest, {
+      ...this.#parts,
+      channelId: box.channelId,
+      thread: box.thread,
+      isStillOpen: box.isStillOpen,
+    });
     if (outcome !== false) box.clear();
     if (box.isStillOpen()) box.tell(outcome || '');
   }

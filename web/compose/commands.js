@@ -56,7 +56,11 @@ const listOf = (userIds) => new Intl.ListFormat(language).format(userIds.map(nam
 /** @param {import('./typed_mentions.js').Mention} mention */
 function userIdOf({ typed, userId, candidates = [] }) {
   if (userId) return userId;
-  throw new Error(candidates.length > 0 ? t('It is not clear who {name} is. Type @ and choose from the list.', { name: typed }) : t('No account is called {name}.', { name: typed }));
+  throw new Error(
+    candidates.length > 0
+      ? t('It is not clear who {name} is. Type @ and choose from the list.', { name: typed })
+      : t('No account is called {name}.', { name: typed }),
+  );
 }
 
 /**
@@ -72,9 +76,19 @@ async function recipientsIn(written) {
     rest = rest.slice(mention.at + mention.typed.length);
     // "@Bob Smith" is not for bob, who is Bob Baker.
     const isOtherName = !mention.isName && mention.typed.slice(1) !== mention.userId && /^ \p{Lu}/u.test(rest);
-    userIds.add(userIdOf(isOtherName && mention.userId ? { ...mention, userId: undefined, candidates: [mention.userId] } : mention));
+    userIds.add(
+      userIdOf(
+        isOtherName && mention.userId ? { ...mention, userId: undefined, candidates: [mention.userId] } : mention,
+      ),
+    );
     if (userIds.size > RECIPIENTS_MAX) {
-      throw new Error(tn('A direct message can go to {count} person at most. Create a private channel instead.', 'A direct message can go to {count} people at most. Create a private channel instead.', RECIPIENTS_MAX));
+      throw new Error(
+        tn(
+          'A direct message can go to {count} person at most. Create a private channel instead.',
+          'A direct message can go to {count} people at most. Create a private channel instead.',
+          RECIPIENTS_MAX,
+        ),
+      );
     }
   }
   return { userIds: [...userIds], text: rest.replace(/^[,:]?\s*/, '') };
@@ -85,12 +99,19 @@ async function sendDirect(rest, { client, channels, send, goTo, isStillOpen }) {
   if (!/^[@＠]\S/.test(rest)) throw new Error(t('Name the person first, as in /dm @ann Hello.'));
   const { userIds, text } = await recipientsIn(rest);
   // "/dm @ann @bob is late again" may be about Bob, and not for him.
-  if (userIds.length > 1 && text && !await confirmed({
-    title: t('Send to {names}?', { names: listOf(userIds) }),
-    quote: cut(text, { charactersMax: QUOTED_MAX }),
-    text: t('They will all read it, in one conversation. To write only to {name}, put a colon after that name.', { name: nameText(userIds[0]) }),
-    action: t('Send to all'),
-  })) return false;
+  if (
+    userIds.length > 1 &&
+    text &&
+    !(await confirmed({
+      title: t('Send to {names}?', { names: listOf(userIds) }),
+      quote: cut(text, { charactersMax: QUOTED_MAX }),
+      text: t('They will all read it, in one conversation. To write only to {name}, put a colon after that name.', {
+        name: nameText(userIds[0]),
+      }),
+      action: t('Send to all'),
+    }))
+  )
+    return false;
   const channelId = await openDirect({ client, channels }, userIds);
   if (text && !send({ channelId, text })) throw new Error(t('Too many messages are waiting to be sent.'));
   if (isStillOpen()) goTo(channelId);
@@ -102,21 +123,31 @@ async function invite(rest, { channels, details, channelId }) {
   const typedAtMs = Date.now(); // the look-up may wait for a connection
   const mentions = await typedMentions(rest, new CommandLookUps());
   const others = mentions.reduceRight((left, { at, typed }) => left.slice(0, at) + left.slice(at + typed.length), rest);
-  if (!/^([\s,]|and)*$/.test(others) || mentions.length === 0) throw new Error(t('Name only people, as in /invite @ann @bob.'));
+  if (!/^([\s,]|and)*$/.test(others) || mentions.length === 0)
+    throw new Error(t('Name only people, as in /invite @ann @bob.'));
   const userIds = [...new Set(mentions.map(userIdOf))];
   const names = listOf(userIds);
   const exposes = channels.isPrivate(channelId) && !channels.get(channelId)?.isDirect;
-  const text = sentences(exposes && t('They will be able to read this private channel.'), Date.now() - typedAtMs >= EXPECTED_MS && MEMBERS_WARNING);
+  const text = sentences(
+    exposes && t('They will be able to read this private channel.'),
+    Date.now() - typedAtMs >= EXPECTED_MS && MEMBERS_WARNING,
+  );
   const isAgreed = () => !text || confirmed({ title: t('Add {names}?', { names }), text, action: t('Add') });
   const outcome = await details.invite(channelId, userIds, isAgreed);
   if (outcome !== 'stored') return outcome && QUEUED;
-  return userIds.length > 1 ? t('{names} are members of this channel.', { names }) : t('{name} is a member of this channel.', { name: names }); // some may have been before
+  return userIds.length > 1
+    ? t('{names} are members of this channel.', { names })
+    : t('{name} is a member of this channel.', { name: names }); // some may have been before
 }
 
 /** @type {(text: string, bytesMax: number) => string} A node would refuse it in English. */
 function within(text, bytesMax) {
   if (cut(text, { bytesMax }) === text) return text;
-  throw new Error(tn('This is too long: use at most {count} byte.', 'This is too long: use at most {count} bytes.', bytesMax, { count: bytesMax }));
+  throw new Error(
+    tn('This is too long: use at most {count} byte.', 'This is too long: use at most {count} bytes.', bytesMax, {
+      count: bytesMax,
+    }),
+  );
 }
 
 /** @type {NonNullable<Command['run']>} */
@@ -147,25 +178,43 @@ export const COMMANDS = [
     takes: t('text|what follows a command'),
     about: t('Set the topic of this conversation'),
     isOfChannel: true,
-    run: (rest, { details, channelId }) => details.setTopic(channelId, within(rest, TOPIC_BYTES_MAX)).then((isStored) => (isStored ? t('The topic is set.') : QUEUED)),
+    run: (rest, { details, channelId }) =>
+      details
+        .setTopic(channelId, within(rest, TOPIC_BYTES_MAX))
+        .then((isStored) => (isStored ? t('The topic is set.') : QUEUED)),
   },
-  { name: 'invite', takes: t('@person'), about: t('Add people to this channel'), needsLogin: true, isOfChannel: true, isNotForGuests: true, run: invite },
+  {
+    name: 'invite',
+    takes: t('@person'),
+    about: t('Add people to this channel'),
+    needsLogin: true,
+    isOfChannel: true,
+    isNotForGuests: true,
+    run: invite,
+  },
   {
     name: 'leave',
     takes: '',
     about: t('Leave this conversation'),
     needsLogin: true,
     isOfChannel: true,
-    run: async (_, { details, channelId }) => await details.leave(channelId) && '',
+    run: async (_, { details, channelId }) => (await details.leave(channelId)) && '',
   },
   {
     name: 'mute',
     takes: '',
     about: t('Mute or unmute this conversation'),
     isOfChannel: true,
-    run: async (_, { details, channelId }) => (details.toggleMute(channelId) ? t('Muted. Type /mute again to unmute.') : t('No longer muted.')),
+    run: async (_, { details, channelId }) =>
+      details.toggleMute(channelId) ? t('Muted. Type /mute again to unmute.') : t('No longer muted.'),
   },
-  { name: 'status', takes: t('text|what follows a command'), about: t('Set your status, or “clear” it|“clear” is typed, and stays English'), needsLogin: true, run: setStatus },
+  {
+    name: 'status',
+    takes: t('text|what follows a command'),
+    about: t('Set your status, or “clear” it|“clear” is typed, and stays English'),
+    needsLogin: true,
+    run: setStatus,
+  },
   {
     name: 'search',
     takes: t('words|what follows a command'),
@@ -187,7 +236,13 @@ export const COMMANDS = [
     yieldsToApp: true,
     run: (rest, { withScheduler }) => withScheduler((scheduler) => scheduler.remind(rest)),
   },
-  { name: 'shrug', takes: t('message|what follows a command'), about: t('Add {emoticon}', { emoticon: '¯\\_(ツ)_/¯' }), mayBeBare: true, write: (rest) => `${rest} ¯\\_(ツ)_/¯`.trimStart() },
+  {
+    name: 'shrug',
+    takes: t('message|what follows a command'),
+    about: t('Add {emoticon}', { emoticon: '¯\\_(ツ)_/¯' }),
+    mayBeBare: true,
+    write: (rest) => `${rest} ¯\\_(ツ)_/¯`.trimStart(),
+  },
 ];
 
 /** @type {Map<string, Command>} by name, as far as they are loaded */

@@ -25,7 +25,11 @@ function buttonOf([label, action]) {
  * @param {ReturnType<import('../messages/timeline.js').Timeline['quoteOf']>} quote
  */
 function stateOf(quote) {
-  return { excerpt: quoteWords(quote), authorId: authorOf(quote.view?.message ?? {}), isGone: quote.isGone || quote.view?.isDeleted };
+  return {
+    excerpt: quoteWords(quote),
+    authorId: authorOf(quote.view?.message ?? {}),
+    isGone: quote.isGone || quote.view?.isDeleted,
+  };
 }
 
 export class ComposeStatus {
@@ -78,8 +82,17 @@ export class ComposeStatus {
     const key = pausedEdits.map((paused) => `${paused.sequence} ${paused.text}`).join('\n');
     if (key === this.#pausedKey) return; // a button keeps the focus
     this.#pausedKey = key;
-    this.#paused.replaceChildren(...pausedEdits.map((paused) => make('div', { class: 'about is-paused' },
-      make('span', {}, t('Unfinished edit')), make('bdi', { class: 'about-text' }, excerptOf(paused.text)), ...this.#actionsOf(paused).map(buttonOf))));
+    this.#paused.replaceChildren(
+      ...pausedEdits.map((paused) =>
+        make(
+          'div',
+          { class: 'about is-paused' },
+          make('span', {}, t('Unfinished edit')),
+          make('bdi', { class: 'about-text' }, excerptOf(paused.text)),
+          ...this.#actionsOf(paused).map(buttonOf),
+        ),
+      ),
+    );
   }
 
   /**
@@ -88,7 +101,9 @@ export class ComposeStatus {
    */
   notify(text, ...actions) {
     this.#isQuestion = false;
-    this.#notice.replaceChildren(...text ? [text === QUEUED ? queuedNote() : make('span', {}, text), ...actions.map(buttonOf)] : []);
+    this.#notice.replaceChildren(
+      ...(text ? [text === QUEUED ? queuedNote() : make('span', {}, text), ...actions.map(buttonOf)] : []),
+    );
   }
 
   /**
@@ -101,5 +116,7 @@ export class ComposeStatus {
     this.#isQuestion = true;
   }
 
-  withdrawQuestion() { if (this.#isQuestion) this.notify(''); }
+  withdrawQuestion() {
+    if (this.#isQuestion) this.notify('');
+  }
 }

@@ -14,7 +14,12 @@ const isApple = /Mac|iPhone|iPad/.test(navigator.platform);
 const FORMATS = [
   [t('Bold'), 'B', 'M6 4h5a3 3 0 0 1 0 6H6zM6 10h5.8a3 3 0 0 1 0 6H6z', (field) => wrap(field, '**')],
   [t('Italic'), 'I', 'M8.5 4h7M4.5 16h7M12 4 8 16', (field) => wrap(field, '_')],
-  [t('Strikethrough'), 'Shift+X', 'M3.5 10h13M13.5 6c-1-3-7.5-2.7-7 .8M6 13.7c1 3.5 8 3.3 7.6-.9', (field) => wrap(field, '~~')],
+  [
+    t('Strikethrough'),
+    'Shift+X',
+    'M3.5 10h13M13.5 6c-1-3-7.5-2.7-7 .8M6 13.7c1 3.5 8 3.3 7.6-.9',
+    (field) => wrap(field, '~~'),
+  ],
   [t('Code|text format'), 'E', 'm7 6-4 4 4 4M13 6l4 4-4 4', code],
   [t('Link|text format'), 'Shift+L', 'M8 6.5H6a3.5 3.5 0 0 0 0 7h2M12 6.5h2a3.5 3.5 0 0 1 0 7h-2M7 10h6', link],
   [t('List|text format'), 'Shift+8', 'M8 5h9M8 10h9M8 15h9M3.5 5H4M3.5 10H4M3.5 15H4', (field) => prefix(field, '- ')],
@@ -54,15 +59,20 @@ export class ComposeTools {
       const { selectionStart: start, selectionEnd: end, value } = field;
       const text = await pickEmoji(emoji);
       const gap = /\S/.test(value[start - 1] ?? '') ? ' ' : ''; // within a word, a short code is only text
-      if (text && field.value === value) replaceIn(field, { start, end, text: text[0] === ':' ? `${gap}${text} ` : text });
+      if (text && field.value === value)
+        replaceIn(field, { start, end, text: text[0] === ':' ? `${gap}${text} ` : text });
     });
     emoji.id = 'emoji-button';
     emoji.setAttribute('aria-haspopup', 'dialog');
     // A narrow box shows the formats on request.
-    const toggle = this.#button(t('Formatting'), '', t('Aa|icon of the formatting button'), () => toggle.setAttribute('aria-expanded', String(this.element.classList.toggle('is-open'))));
+    const toggle = this.#button(t('Formatting'), '', t('Aa|icon of the formatting button'), () =>
+      toggle.setAttribute('aria-expanded', String(this.element.classList.toggle('is-open'))),
+    );
     toggle.id = 'format-button';
     toggle.setAttribute('aria-expanded', 'false');
-    const formats = FORMATS.map(([label, keys, path, format]) => this.#button(label, keys, drawing(path), () => replaceIn(field, format(field))));
+    const formats = FORMATS.map(([label, keys, path, format]) =>
+      this.#button(label, keys, drawing(path), () => replaceIn(field, format(field))),
+    );
     this.#shortcuts.set('U', attach);
     this.element.append(attach, emoji, toggle, make('div', { class: 'compose-formats' }, ...formats));
     // The toolbar is one stop of the Tab key, at a button that is never hidden. The arrows move within it.
@@ -86,10 +96,17 @@ export class ComposeTools {
    * @returns {HTMLButtonElement}
    */
   #button(label, keys, sign, action) {
-    const button = make('button', {
-      type: 'button', class: 'icon-button', 'aria-label': label, title: keys ? `${label} (${isApple ? '⌘' : t('Ctrl|key')}+${keys.replace('Shift', t('Shift|key'))})` : label,
-      'aria-keyshortcuts': keys ? `${isApple ? 'Meta' : 'Control'}+${keys}` : null,
-    }, sign);
+    const button = make(
+      'button',
+      {
+        type: 'button',
+        class: 'icon-button',
+        'aria-label': label,
+        title: keys ? `${label} (${isApple ? '⌘' : t('Ctrl|key')}+${keys.replace('Shift', t('Shift|key'))})` : label,
+        'aria-keyshortcuts': keys ? `${isApple ? 'Meta' : 'Control'}+${keys}` : null,
+      },
+      sign,
+    );
     button.addEventListener('click', action);
     if (keys) this.#shortcuts.set(keys, button);
     return button;
@@ -100,7 +117,11 @@ export class ComposeTools {
     const step = { ArrowRight: 1, ArrowLeft: -1 }[event.key];
     if (!step || event.altKey) return;
     event.preventDefault();
-    const buttons = [...this.element.querySelectorAll('button')].filter((button) => button.offsetParent && !button.disabled);
-    buttons.at((buttons.findIndex((button) => button === event.target) + (isRightToLeft ? -step : step)) % buttons.length)?.focus();
+    const buttons = [...this.element.querySelectorAll('button')].filter(
+      (button) => button.offsetParent && !button.disabled,
+    );
+    buttons
+      .at((buttons.findIndex((button) => button === event.target) + (isRightToLeft ? -step : step)) % buttons.length)
+      ?.focus();
   }
 }

@@ -43,7 +43,9 @@ export class Drafts {
     if (!clusterId || clusterId === memory.clusterId) return;
     // In another cluster the sequences are those of other messages, so only the text is kept.
     this.#work = empty;
-    this.text = [this.#draft, ...edits.map(({ text }) => text), ...threads.map(([, text]) => text)].filter(Boolean).join('\n');
+    this.text = [this.#draft, ...edits.map(({ text }) => text), ...threads.map(([, text]) => text)]
+      .filter(Boolean)
+      .join('\n');
   }
 
   /**
@@ -56,8 +58,11 @@ export class Drafts {
     const drafts = new Drafts({ clusterId, draftIn, workIn, setDraftIn() {}, setWorkIn() {} }, channelId);
     const { replyTo, edits, threads, sendTimes } = drafts.#work;
     const timeOf = (/** @type {number} */ thread) => (sendTimes?.[thread] ? { sendUnixMs: sendTimes[thread] } : {});
-    return [{ thread: 0, text: drafts.#draft, replyTo, ...timeOf(0) }, ...threads.map(([thread, text]) => ({ thread, text, ...timeOf(thread) })),
-      ...edits.filter(({ text, original }) => text !== original).map((edit) => ({ thread: 0, text: edit.text, edit }))];
+    return [
+      { thread: 0, text: drafts.#draft, replyTo, ...timeOf(0) },
+      ...threads.map(([thread, text]) => ({ thread, text, ...timeOf(thread) })),
+      ...edits.filter(({ text, original }) => text !== original).map((edit) => ({ thread: 0, text: edit.text, edit })),
+    ];
   }
 
   /** The stored state, with the box where it is. */
@@ -69,22 +74,29 @@ export class Drafts {
 
   /** Takes the stored drafts of the threads in which the box is not. */
   adoptThreads() {
-    const stored = Drafts.entriesIn(this.#memory, this.#channelId).filter(({ thread }) => thread && thread !== this.#thread);
+    const stored = Drafts.entriesIn(this.#memory, this.#channelId).filter(
+      ({ thread }) => thread && thread !== this.#thread,
+    );
     this.#work.threads = this.#work.threads.filter(([thread]) => thread === this.#thread);
     for (const { thread, text, sendUnixMs } of stored) this.#write(thread, text, sendUnixMs);
     this.#kept.threads = this.#work.threads;
   }
 
   /** @param {number} thread 0 for the channel's draft */
-  textIn(thread) { return thread ? new Map(this.#work.threads).get(thread) ?? '' : this.#draft; }
+  textIn(thread) {
+    return thread ? (new Map(this.#work.threads).get(thread) ?? '') : this.#draft;
+  }
 
   /** @param {number} thread The beginning of its draft, for when the box is elsewhere. */
-  previewOf(thread) { return this.textIn(thread).trim().slice(0, PREVIEW_MAX); }
+  previewOf(thread) {
+    return this.textIn(thread).trim().slice(0, PREVIEW_MAX);
+  }
 
   /** @param {Entry} entry stays if it has changed since */
   discard({ thread, text, edit }) {
     if (!edit) this.clear(thread, text, { withTarget: true });
-    else if (this.#work.edits.some((own) => own.sequence === edit.sequence && own.text === text)) this.dropEdit(edit.sequence);
+    else if (this.#work.edits.some((own) => own.sequence === edit.sequence && own.text === text))
+      this.dropEdit(edit.sequence);
   }
 
   /** @param {Entry} entry is put before what was written there since. An edit that has no room becomes the channel's draft. */
@@ -93,20 +105,29 @@ export class Drafts {
     const present = this.textIn(thread);
     this.#work.replyTo ??= replyTo;
     if (edit && !this.has(edit.sequence) && edits.length < EDITS_MAX) edits.push(edit);
-    else if (!(edit && edits.some((own) => own.text === text)) && !present.startsWith(text)) this.#write(thread, [text, present].filter(Boolean).join('\n'), sendUnixMs);
+    else if (!(edit && edits.some((own) => own.text === text)) && !present.startsWith(text))
+      this.#write(thread, [text, present].filter(Boolean).join('\n'), sendUnixMs);
     this.#keep();
   }
 
   /** The edit that is in the box. */
-  get edit() { return this.#work.edits.find(({ sequence }) => sequence === this.#work.editing); }
+  get edit() {
+    return this.#work.edits.find(({ sequence }) => sequence === this.#work.editing);
+  }
 
   /** The edits that something else has interrupted. */
-  get pausedEdits() { return this.#work.edits.filter((edit) => edit !== this.edit); }
+  get pausedEdits() {
+    return this.#work.edits.filter((edit) => edit !== this.edit);
+  }
 
   /** @param {number} sequence of a message that may have an unfinished edit */
-  has(sequence) { return this.#work.edits.some((edit) => edit.sequence === sequence); }
+  has(sequence) {
+    return this.#work.edits.some((edit) => edit.sequence === sequence);
+  }
 
-  get replyTo() { return this.#thread ? null : this.#work.replyTo; }
+  get replyTo() {
+    return this.#thread ? null : this.#work.replyTo;
+  }
 
   set replyTo(target) {
     this.#work.replyTo = target;
@@ -114,7 +135,9 @@ export class Drafts {
   }
 
   /** The first message of the thread in which the box is, or 0. */
-  get thread() { return this.#thread; }
+  get thread() {
+    return this.#thread;
+  }
 
   set thread(sequence) {
     this.pauseEdit();
@@ -122,7 +145,9 @@ export class Drafts {
   }
 
   /** When the draft in the box was meant to be sent, or 0. */
-  get sendUnixMs() { return this.#work.sendTimes?.[this.#thread] ?? 0; }
+  get sendUnixMs() {
+    return this.#work.sendTimes?.[this.#thread] ?? 0;
+  }
 
   set sendUnixMs(unixMs) {
     this.#work.sendTimes = { ...this.#work.sendTimes, [this.#thread]: unixMs };
@@ -130,7 +155,9 @@ export class Drafts {
   }
 
   /** @returns {string} what is in the box */
-  get text() { return this.edit?.text ?? this.textIn(this.#thread); }
+  get text() {
+    return this.edit?.text ?? this.textIn(this.#thread);
+  }
 
   set text(text) {
     const { edit } = this;
@@ -176,7 +203,7 @@ export class Drafts {
     const { edits } = this.#work;
     if (!this.has(sequence)) {
       if (edits.length >= EDITS_MAX) return false;
-      edits.push({ sequence, text, original: text, hasFiles, ...stored !== text && { stored } });
+      edits.push({ sequence, text, original: text, hasFiles, ...(stored !== text && { stored }) });
     }
     this.#work.editing = sequence;
     this.#keep();

@@ -30,9 +30,17 @@ export function wrap(field, mark) {
   if (inner === '') return { start, end, text: mark + mark, from: length, to: length };
   // Marks end with their line.
   const lines = inner.split('\n');
-  const isMarked = lines.every((line) => line.trim() === '' || (line.trim().startsWith(mark) && line.trim().endsWith(mark)));
-  const text = lines.map((line) => line.replace(/\S(?:.*\S)?/, (words) => (isMarked ? words.slice(length, -length) : mark + words + mark))).join('\n');
-  return lines.length > 1 || isMarked ? { start, end, text, from: 0 } : { start, end, text, from: length, to: text.length - length };
+  const isMarked = lines.every(
+    (line) => line.trim() === '' || (line.trim().startsWith(mark) && line.trim().endsWith(mark)),
+  );
+  const text = lines
+    .map((line) =>
+      line.replace(/\S(?:.*\S)?/, (words) => (isMarked ? words.slice(length, -length) : mark + words + mark)),
+    )
+    .join('\n');
+  return lines.length > 1 || isMarked
+    ? { start, end, text, from: 0 }
+    : { start, end, text, from: length, to: text.length - length };
 }
 
 /**
@@ -44,7 +52,8 @@ export function code(field) {
   const { value, selectionStart: start, selectionEnd: end } = field;
   const inner = value.slice(start, end);
   if (!inner.includes('\n')) return wrap(field, '`');
-  if (value.slice(0, start).endsWith('```\n') && value.startsWith('\n```', end)) return { start: start - 4, end: end + 4, text: inner, from: 0 };
+  if (value.slice(0, start).endsWith('```\n') && value.startsWith('\n```', end))
+    return { start: start - 4, end: end + 4, text: inner, from: 0 };
   const before = start === 0 || value[start - 1] === '\n' ? '```\n' : '\n```\n';
   const after = end === value.length || value[end] === '\n' ? '\n```' : '\n```\n';
   return { start, end, text: before + inner + after, from: before.length, to: before.length + inner.length };
@@ -58,7 +67,8 @@ export function code(field) {
 export function link(field) {
   const { start, end, inner } = selectionOf(field);
   const label = t('text|sample label of a link');
-  if (inner === '' || /^https?:\/\/\S+$/i.test(inner)) return { start, end, text: `[${label}](${inner || 'https://'})`, from: 1, to: 1 + label.length };
+  if (inner === '' || /^https?:\/\/\S+$/i.test(inner))
+    return { start, end, text: `[${label}](${inner || 'https://'})`, from: 1, to: 1 + label.length };
   const text = `[${inner}](https://)`;
   return { start, end, text, from: inner.length + 3, to: text.length - 1 };
 }

@@ -6,7 +6,10 @@ import { t } from '../languages/translate.js';
 
 const GROUPS_MAX = 3; // among the choices
 
-export const EVERYONE_NOTES = { here: t('Notifies members who have the chat open'), channel: t('Notifies all members of this channel') };
+export const EVERYONE_NOTES = {
+  here: t('Notifies members who have the chat open'),
+  channel: t('Notifies all members of this channel'),
+};
 
 /**
  * As begunReference(), for a cluster that stores mentions. There one may follow any character outside ASCII, since many
@@ -30,7 +33,11 @@ export function mentionChoices(begun, { people, ownName, everyone }) {
   const words = wordsOf(begun);
   const choices = [...new Set([...people, ...EVERYONE])].filter((name) => {
     const account = directory.account(name);
-    return name !== ownName && !account?.isErased && [name, account?.displayName ?? ''].some((text) => wordsOf(text).includes(words));
+    return (
+      name !== ownName &&
+      !account?.isErased &&
+      [name, account?.displayName ?? ''].some((text) => wordsOf(text).includes(words))
+    );
   });
   if (whole === undefined) return choices;
   const others = choices.filter((name) => name !== whole);
@@ -48,9 +55,15 @@ export function mentionChoices(begun, { people, ownName, everyone }) {
  */
 export function withGroupChoices(begun, people, groups, max) {
   const typed = withoutEnd(begun.split(' ')[0]).toLowerCase();
-  const matches = groups.filter(({ groupId, name }) => [groupId, name].some((text) => wordsOf(text).includes(wordsOf(begun)))).map(({ groupId }) => groupId);
-  const others = matches.filter((groupId) => groupId !== typed).sort().slice(0, GROUPS_MAX);
+  const matches = groups
+    .filter(({ groupId, name }) => [groupId, name].some((text) => wordsOf(text).includes(wordsOf(begun))))
+    .map(({ groupId }) => groupId);
+  const others = matches
+    .filter((groupId) => groupId !== typed)
+    .sort()
+    .slice(0, GROUPS_MAX);
   const choices = [...people.slice(0, max - others.length), ...others];
-  if (groups.some(({ groupId }) => groupId === typed)) return choices.length > 0 && begun.toLowerCase() === typed ? [typed, ...choices] : [];
+  if (groups.some(({ groupId }) => groupId === typed))
+    return choices.length > 0 && begun.toLowerCase() === typed ? [typed, ...choices] : [];
   return people.length === 0 && (directory.account(typed) || ALL.includes(typed)) ? [] : choices;
 }

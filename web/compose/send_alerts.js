@@ -16,11 +16,19 @@ part('app').append(list);
  */
 export function alertAbout({ channelId, thread }, text) {
   const href = thread ? threadHash(channelId, thread) : `#${encodeURIComponent(channelId)}`;
-  if ([...list.children].some((other) => other.firstChild?.textContent === text && other.querySelector('a')?.getAttribute('href') === href)) return;
+  if (
+    [...list.children].some(
+      (other) => other.firstChild?.textContent === text && other.querySelector('a')?.getAttribute('href') === href,
+    )
+  )
+    return;
   const show = make('a', { href }, t('Show'));
   const alert = add(text, show);
   show.addEventListener('click', () => alert.remove());
-  [...list.children].filter((other) => other.querySelector('a')).slice(0, -SHOWN_MAX).forEach((other) => other.remove());
+  [...list.children]
+    .filter((other) => other.querySelector('a'))
+    .slice(0, -SHOWN_MAX)
+    .forEach((other) => other.remove());
 }
 
 /**
@@ -29,7 +37,8 @@ export function alertAbout({ channelId, thread }, text) {
  * @param {string} [label]
  * @param {() => unknown} [action]
  */
-export const alertWith = (text, label = '', action = undefined) => add(text, action ? button(label, action, 'text-button') : null);
+export const alertWith = (text, label = '', action = undefined) =>
+  add(text, action ? button(label, action, 'text-button') : null);
 
 /**
  * @param {string} text
@@ -37,9 +46,17 @@ export const alertWith = (text, label = '', action = undefined) => add(text, act
  * @returns {HTMLElement}
  */
 function add(text, control) {
-  const alert = make('p', {}, make('span', {}, text), control, button(t('Dismiss'), () => alert.remove(), 'text-button'));
+  const alert = make(
+    'p',
+    {},
+    make('span', {}, text),
+    control,
+    button(t('Dismiss'), () => alert.remove(), 'text-button'),
+  );
   list.append(alert);
   return alert;
 }
 
-export function clearAlerts() { list.replaceChildren(); }
+export function clearAlerts() {
+  list.replaceChildren();
+}

@@ -67,7 +67,7 @@ function signsIn(text) {
  */
 async function usersOf(call) {
   try {
-    const { users = [], hasMore = false } = await call ?? {};
+    const { users = [], hasMore = false } = (await call) ?? {};
     return { users: users.filter(({ isErased }) => !isErased), hasMore, isRefused: false };
   } catch (/** @type {any} */ error) {
     if (isPassing(error)) throw error;
@@ -110,7 +110,9 @@ export class CommandLookUps extends LookUps {
   }
 
   /** @param {string} word */
-  account(word) { return directory.account(idsIn(word)[0]) ? accountOf(word) : held('RunCommand', () => accountOf(word)); }
+  account(word) {
+    return directory.account(idsIn(word)[0]) ? accountOf(word) : held('RunCommand', () => accountOf(word));
+  }
 }
 
 /**
@@ -124,11 +126,14 @@ async function wholeNameIn(words, lookUps) {
   const found = await lookUps.search(`${parts[0]} ${parts[1]}`, FOUND_MAX);
   const { isRefused } = found;
   // Without the list, the name may still be that of somebody whom this tab has shown, or spell an id.
-  if (isRefused && !lookUps.isOffline) await Promise.all(['-', '_'].map((joint) => lookUps.account(`${parts[0]}${joint}${parts[1]}`)));
+  if (isRefused && !lookUps.isOffline)
+    await Promise.all(['-', '_'].map((joint) => lookUps.account(`${parts[0]}${joint}${parts[1]}`)));
   const users = isRefused ? directory.accounts.filter(({ isErased }) => !isErased) : found.users;
   for (const { index, 0: last } of [...words.matchAll(WORD_END)].reverse()) {
     const name = words.slice(0, index + last.length);
-    const owners = users.filter(({ userId, displayName }) => [userId, displayName].some((other) => keyOf(other) === keyOf(name)));
+    const owners = users.filter(({ userId, displayName }) =>
+      [userId, displayName].some((other) => keyOf(other) === keyOf(name)),
+    );
     const hasMore = isRefused ? owners.some(({ isNameShared }) => isNameShared !== false) : found.hasMore;
     if (owners.length > 0 && name.length > parts[0].length) return { whole: { name, owners, hasMore }, isRefused };
   }
@@ -170,7 +175,8 @@ export async function mentionAt(text, at, lookUps = new LookUps()) {
   if (everyone) return rest[everyone.length] === '/' ? place(word) : { ...place(word), everyone };
   const account = await lookUps.account(word); // first, since a refused search falls back on the loaded accounts
   const groupId = account ? '' : await groupIdOf(word);
-  if (groupId && !MORE_OF_NAME.test(rest.slice(groupId.length))) return { ...place(rest.slice(0, groupId.length)), groupId };
+  if (groupId && !MORE_OF_NAME.test(rest.slice(groupId.length)))
+    return { ...place(rest.slice(0, groupId.length)), groupId };
   const { whole, isRefused } = await wholeNameIn(words, lookUps);
   const id = rest.slice(0, account?.userId.length ?? 0);
   const byId = MORE_OF_NAME.test(rest.slice(id.length)) ? undefined : account?.userId;
@@ -185,7 +191,7 @@ export async function mentionAt(text, at, lookUps = new LookUps()) {
     const userIds = owners.map(({ userId }) => userId);
     // "@mark long time no see" may be for mark, and not for Mark Long.
     const isId = byId && (id === byId || !owners.some(({ displayName }) => displayName === name));
-    const candidates = [...new Set([...userIds, ...isId ? [byId] : []])];
+    const candidates = [...new Set([...userIds, ...(isId ? [byId] : [])])];
     if (candidates.length > 1 || hasMore) return { ...place(name), candidates: candidates.slice(0, CANDIDATES_MAX) };
     return id === byId ? { ...place(id), userId: byId } : { ...place(name), userId: userIds[0], isName: true };
   }
@@ -231,13 +237,28 @@ export function mentionFinder() {
  */
 export async function addressed(written) {
   const mentions = await typedMentions(written);
-  const text = mentions.filter(({ isName }) => isName)
-    .reduceRight((done, { at, typed, userId }) => `${done.slice(0, at)}@${userId}${done.slice(at + typed.length)}`, written);
+  const text = mentions
+    .filter(({ isName }) => isName)
+    .reduceRight(
+      (done, { at, typed, userId }) => `${done.slice(0, at)}@${userId}${done.slice(at + typed.length)}`,
+      written,
+    );
   const doubts = [...new Set(mentions.filter(({ candidates }) => candidates).map(({ typed }) => typed))];
   const everyone = mentions.flatMap((mention) => mention.everyone ?? []);
   const isHere = everyone.length > 0 && everyone.every((name) => name === 'here');
   const groupIds = [...new Set(mentions.flatMap(({ groupId }) => groupId ?? []))];
   if (!isHere && doubts.length + groupIds.length === 0) return { content: { text }, doubts };
   const userIds = [...new Set(mentions.flatMap(({ userId }) => userId ?? []))];
-  return { content: { text, mentioned: { userIds, isEveryone: everyone.length > 0, ...(isHere && { isHere }), ...(groupIds.length > 0 && { groupIds }) } }, doubts };
+  return {
+    content: {
+      text,
+      mentioned: {
+        userIds,
+        isEveryone: everyone.length > 0,
+        ...(isHere && { isHere }),
+        ...(groupIds.length > 0 && { groupIds }),
+      },
+    },
+    doubts,
+  };
 }

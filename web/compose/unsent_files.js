@@ -18,14 +18,21 @@ const RUNNING_MAX = 3;
 const CHANNEL_RUNNING_MAX = 2;
 
 /** @param {Event} event */
-const askBeforeLeaving = (event) => { if (!OutboxStore.isErased) event.preventDefault(); };
+const askBeforeLeaving = (event) => {
+  if (!OutboxStore.isErased) event.preventDefault();
+};
 
 /**
  * Copies in memory, which outlast the removal of the files.
  * @param {Upload[]} uploads
  */
 export async function copiesOf(uploads) {
-  const copies = uploads.map((upload) => upload.data().then((data) => [new File([data], upload.record.name, { type: upload.record.contentType })], () => []));
+  const copies = uploads.map((upload) =>
+    upload.data().then(
+      (data) => [new File([data], upload.record.name, { type: upload.record.contentType })],
+      () => [],
+    ),
+  );
   return (await Promise.all(copies)).flat();
 }
 
@@ -58,8 +65,10 @@ export class UnsentFiles extends EventTarget {
       client,
       store,
       lease: new SenderLease(),
-      fits: (upload) => this.#all.filter(({ record, isCopying }) => record.isKept || (isCopying && record.order <= upload.record.order))
-        .reduce((sum, { record }) => sum + record.size, 0) <= KEPT_BYTES_MAX,
+      fits: (upload) =>
+        this.#all
+          .filter(({ record, isCopying }) => record.isKept || (isCopying && record.order <= upload.record.order))
+          .reduce((sum, { record }) => sum + record.size, 0) <= KEPT_BYTES_MAX,
       enqueue: (channelId, signal, task) => {
         const queue = this.#queues.get(channelId) ?? new TaskQueue(CHANNEL_RUNNING_MAX);
         this.#queues.set(channelId, queue);
@@ -68,16 +77,24 @@ export class UnsentFiles extends EventTarget {
       onWaiting: () => this.#persist(),
       onChange: () => this.changed(),
     };
-    const wake = () => { for (const upload of this.#all) upload.wake(); };
-    client.on('state', ({ state }) => { if (state === 'open') wake(); });
+    const wake = () => {
+      for (const upload of this.#all) upload.wake();
+    };
+    client.on('state', ({ state }) => {
+      if (state === 'open') wake();
+    });
     window.addEventListener('online', wake); // the WebSocket may have outlived a short tunnel
   }
 
-  get #all() { return [...this.#uploads.values()].sort((a, b) => a.record.order - b.record.order); }
+  get #all() {
+    return [...this.#uploads.values()].sort((a, b) => a.record.order - b.record.order);
+  }
 
   get own() {
     const { subject, name } = this.#memory;
-    return this.#all.filter(({ record }) => record.subject === subject && (subject !== '' || ['', name].includes(record.authorId)));
+    return this.#all.filter(
+      ({ record }) => record.subject === subject && (subject !== '' || ['', name].includes(record.authorId)),
+    );
   }
 
   get drafts() {
@@ -86,27 +103,38 @@ export class UnsentFiles extends EventTarget {
   }
 
   /** How many more may be attached. */
-  get capacity() { return FILES_MAX - this.own.length; }
+  get capacity() {
+    return FILES_MAX - this.own.length;
+  }
 
   /**
    * In another cluster a thread's sequence is that of another message, so its files go to the channel's draft.
    * @param {Place} place
    */
   at({ channelId, thread }) {
-    return this.drafts.filter(({ record }) => record.channelId === channelId && (record.clusterId === this.#memory.clusterId ? record.thread : 0) === thread);
+    return this.drafts.filter(
+      ({ record }) =>
+        record.channelId === channelId && (record.clusterId === this.#memory.clusterId ? record.thread : 0) === thread,
+    );
   }
 
   /** @param {Place} place When its files were meant to be sent. */
-  sendTimeAt(place) { return this.at(place).find(({ record }) => record.sendUnixMs)?.record.sendUnixMs; }
+  sendTimeAt(place) {
+    return this.at(place).find(({ record }) => record.sendUnixMs)?.record.sendUnixMs;
+  }
 
   /** @param {{uploads?: {id: string}[]}} entry of the outbox */
-  of({ uploads = [] }) { return uploads.flatMap(({ id }) => this.#uploads.get(id) ?? []); }
+  of({ uploads = [] }) {
+    return uploads.flatMap(({ id }) => this.#uploads.get(id) ?? []);
+  }
 
   /**
    * Whether the nodes would keep these beside the user's other unattached uploads.
    * @param {Upload[]} uploads
    */
-  hasSlotsFor(uploads, slotsMax = UNATTACHED_MAX) { return new Set([...uploads, ...this.own.filter(({ takesSlot }) => takesSlot)]).size <= slotsMax; }
+  hasSlotsFor(uploads, slotsMax = UNATTACHED_MAX) {
+    return new Set([...uploads, ...this.own.filter(({ takesSlot }) => takesSlot)]).size <= slotsMax;
+  }
 
   /**
    * Resolves to whether the browser has stored it.
@@ -117,7 +145,17 @@ export class UnsentFiles extends EventTarget {
     const { subject, name: authorId, clusterId } = this.#memory;
     const order = Math.max(Date.now(), (this.#all.at(-1)?.record.order ?? 0) + 1);
     const upload = this.adopt({
-      id: `file/${newClientMessageId()}`, name: file.name, contentType: file.type, size: file.size, subject, authorId, clusterId, channelId, thread, order, sendUnixMs,
+      id: `file/${newClientMessageId()}`,
+      name: file.name,
+      contentType: file.type,
+      size: file.size,
+      subject,
+      authorId,
+      clusterId,
+      channelId,
+      thread,
+      order,
+      sendUnixMs,
     });
     const kept = upload.take(file);
     if (!isProvisional(channelId) && this.hasSlotsFor([upload], EARLY_MAX)) upload.start();
@@ -143,7 +181,12 @@ export class UnsentFiles extends EventTarget {
 
   /** @param {FileRecord[]} records all that are stored, after the page was suspended */
   reload(records) {
-    this.forget(this.#all.map(({ record }) => record).filter(({ id, isKept }) => isKept && !records.some((other) => other.id === id)).map(({ id }) => id));
+    this.forget(
+      this.#all
+        .map(({ record }) => record)
+        .filter(({ id, isKept }) => isKept && !records.some((other) => other.id === id))
+        .map(({ id }) => id),
+    );
     for (const record of records) this.updatedElsewhere(record, record);
   }
 
@@ -190,14 +233,17 @@ export class UnsentFiles extends EventTarget {
   }
 
   /** After the browser has dropped its storage. */
-  keepAll() { for (const upload of this.#all) upload.keep(); }
+  keepAll() {
+    for (const upload of this.#all) upload.keep();
+  }
 
   changed() {
     if (this.#isChangeDue) return;
     this.#isChangeDue = true;
     queueMicrotask(() => {
       this.#isChangeDue = false;
-      if (this.own.some(({ isOnlyHere, isCopying }) => isOnlyHere || isCopying)) window.addEventListener('beforeunload', askBeforeLeaving);
+      if (this.own.some(({ isOnlyHere, isCopying }) => isOnlyHere || isCopying))
+        window.addEventListener('beforeunload', askBeforeLeaving);
       else window.removeEventListener('beforeunload', askBeforeLeaving);
       this.dispatchEvent(new Event('change'));
     });

@@ -18,8 +18,19 @@ const REDRAW_MS = 150; // not at every keystroke
 export class DraftList {
   parts;
   #count = make('span', { class: 'drafts-count', id: 'drafts-count' });
-  button = make('button', { type: 'button', class: 'place-row', id: 'drafts-button', hidden: '' }, icon('edit'), t('Drafts'), this.#count);
-  #hint = make('a', { class: 'draft-hint', id: 'draft-hint', hidden: '' }, icon('edit'), t('Continue your draft in a thread'));
+  button = make(
+    'button',
+    { type: 'button', class: 'place-row', id: 'drafts-button', hidden: '' },
+    icon('edit'),
+    t('Drafts'),
+    this.#count,
+  );
+  #hint = make(
+    'a',
+    { class: 'draft-hint', id: 'draft-hint', hidden: '' },
+    icon('edit'),
+    t('Continue your draft in a thread'),
+  );
   #tabs = new BroadcastChannel(`${STORAGE_NAME}.drafts`);
   /** @type {DraftsPanel | undefined} */
   #panel;
@@ -28,7 +39,9 @@ export class DraftList {
   /** @param {import('../app.js').Parts} parts */
   constructor(parts) {
     this.parts = parts;
-    const soon = () => { this.#timer ||= window.setTimeout(() => this.draw(), REDRAW_MS); };
+    const soon = () => {
+      this.#timer ||= window.setTimeout(() => this.draw(), REDRAW_MS);
+    };
     watch(() => [slices.revisions.version, place.address, tab.isLocked], soon);
     parts.outbox.files.addEventListener('change', soon);
     part('composer-text').addEventListener('replace', soon);
@@ -47,7 +60,9 @@ export class DraftList {
       window.location.hash = threadHash(last.channelId, last.thread);
     });
     // A tab has its own copy of what was typed in it, and would store that again when it closes.
-    this.#tabs.onmessage = ({ data }) => { if (data.owner === tab.name) this.#change(data.draft, 'discard'); };
+    this.#tabs.onmessage = ({ data }) => {
+      if (data.owner === tab.name) this.#change(data.draft, 'discard');
+    };
     // So that a thread's draft of another tab can be continued in this one.
     window.addEventListener('storage', ({ key }) => {
       const { channelId } = parts.composer.place;
@@ -58,7 +73,10 @@ export class DraftList {
 
   /** @returns {Draft[]} */
   get all() {
-    const channelIds = new Set([...memory.unfinishedChannelIds, ...this.parts.outbox.files.drafts.map(({ record }) => record.channelId)]);
+    const channelIds = new Set([
+      ...memory.unfinishedChannelIds,
+      ...this.parts.outbox.files.drafts.map(({ record }) => record.channelId),
+    ]);
     return tab.isLocked ? [] : [...channelIds].flatMap((channelId) => this.#in(channelId));
   }
 
@@ -97,9 +115,15 @@ export class DraftList {
     const { files } = this.parts.outbox;
     const entries = Drafts.entriesIn(memory, channelId);
     for (const { record } of files.drafts) {
-      if (record.channelId === channelId && !entries.some(({ thread }) => thread === record.thread)) entries.push({ thread: record.thread, text: '' });
+      if (record.channelId === channelId && !entries.some(({ thread }) => thread === record.thread))
+        entries.push({ thread: record.thread, text: '' });
     }
-    return entries.map((entry) => ({ ...entry, channelId, uploads: entry.edit ? [] : files.at({ channelId, thread: entry.thread }) }))
+    return entries
+      .map((entry) => ({
+        ...entry,
+        channelId,
+        uploads: entry.edit ? [] : files.at({ channelId, thread: entry.thread }),
+      }))
       .filter(({ text, uploads }) => text.trim() !== '' || uploads.length > 0);
   }
 }

@@ -42,7 +42,11 @@ export class DraftsPanel {
   /** @type {{draft: Draft, files: File[]}[]} */
   #discarded = [];
   #list = make('ul', { id: 'drafts-list' });
-  #empty = make('p', { class: 'panel-status' }, t('You have no drafts. What you write and do not send is kept here, in this browser.'));
+  #empty = make(
+    'p',
+    { class: 'panel-status' },
+    t('You have no drafts. What you write and do not send is kept here, in this browser.'),
+  );
   #status = make('span', { role: 'status' });
   #undo = textButton(t('Undo'), () => this.#restore());
   #more = textButton(t('Show more'), () => {
@@ -55,7 +59,10 @@ export class DraftsPanel {
     name: 'drafts',
     kind: 'list',
     title: [t('Drafts')],
-    content: [make('div', { class: 'panel-body', tabindex: '-1' }, this.#empty, this.#list, this.#more), make('p', { class: 'drafts-note' }, this.#status, this.#undo)],
+    content: [
+      make('div', { class: 'panel-body', tabindex: '-1' }, this.#empty, this.#list, this.#more),
+      make('p', { class: 'drafts-note' }, this.#status, this.#undo),
+    ],
     onDismiss: () => this.#close(),
   });
 
@@ -63,15 +70,23 @@ export class DraftsPanel {
   constructor(drafts) {
     this.#drafts = drafts;
     this.#parts = drafts.parts;
-    afterChange(() => [this.#parts.channels.namesVersion, directory.version, tab.isConnected], () => this.draw());
-    afterChange(() => [tab.isLocked, tab.name], () => {
-      this.#discarded = [];
-      this.#tell('');
-      this.#close();
-    });
+    afterChange(
+      () => [this.#parts.channels.namesVersion, directory.version, tab.isConnected],
+      () => this.draw(),
+    );
+    afterChange(
+      () => [tab.isLocked, tab.name],
+      () => {
+        this.#discarded = [];
+        this.#tell('');
+        this.#close();
+      },
+    );
   }
 
-  get isOpen() { return this.#panel.isOpen; }
+  get isOpen() {
+    return this.#panel.isOpen;
+  }
 
   toggle() {
     if (this.isOpen && !this.#panel.isAside) {
@@ -87,17 +102,29 @@ export class DraftsPanel {
   draw() {
     if (!this.isOpen) return;
     const { channels } = this.#parts;
-    const all = this.#drafts.all.map((draft) => ({ ...draft, name: channels.nameOf(draft.channelId) }))
+    const all = this.#drafts.all
+      .map((draft) => ({ ...draft, name: channels.nameOf(draft.channelId) }))
       .sort((a, b) => a.name.localeCompare(b.name) || a.thread - b.thread);
     const shown = all.slice(0, this.#limit);
-    this.#rows = new Map(shown.map((draft) => {
-      const context = this.#contexts.get(keyOf(draft));
-      const look = JSON.stringify([keyOf(draft), draft.name, draft.text, withNames(draft.text), draft.uploads.map(({ record }) => record.id), context?.note]);
-      return [look, this.#rows.get(look) ?? this.#rowOf(draft, context)];
-    }));
+    this.#rows = new Map(
+      shown.map((draft) => {
+        const context = this.#contexts.get(keyOf(draft));
+        const look = JSON.stringify([
+          keyOf(draft),
+          draft.name,
+          draft.text,
+          withNames(draft.text),
+          draft.uploads.map(({ record }) => record.id),
+          context?.note,
+        ]);
+        return [look, this.#rows.get(look) ?? this.#rowOf(draft, context)];
+      }),
+    );
     const [rows, hadFocus] = [[...this.#rows.values()], this.#list.contains(document.activeElement)];
     for (const row of [...this.#list.children]) if (!rows.includes(row)) row.remove();
-    rows.forEach((row, i) => { if (this.#list.children[i] !== row) this.#list.insertBefore(row, this.#list.children[i] ?? null); });
+    rows.forEach((row, i) => {
+      if (this.#list.children[i] !== row) this.#list.insertBefore(row, this.#list.children[i] ?? null);
+    });
     if (hadFocus && !this.#list.contains(document.activeElement)) this.#panel.focus();
     this.#empty.hidden = all.length > 0;
     this.#more.hidden = all.length === shown.length;
@@ -115,13 +142,15 @@ export class DraftsPanel {
 
   /** @param {Draft[]} shown Asks about one place at a time, and again when its channel comes or goes. */
   async #readNext(shown) {
-    const stateOf = (/** @type {Draft} */ { channelId }) => `${this.#parts.channels.isListed(channelId)} ${tab.disconnectedAtMs}`;
+    const stateOf = (/** @type {Draft} */ { channelId }) =>
+      `${this.#parts.channels.isListed(channelId)} ${tab.disconnectedAtMs}`;
     const draft = shown.find((one) => this.#contexts.get(keyOf(one))?.state !== stateOf(one));
     if (!draft || this.#isReading || !tab.isConnected) return;
     this.#isReading = true;
     const state = stateOf(draft);
-    const context = await this.#contextOf(draft)
-      .catch((error) => (isTransient(error) ? { note: '' } : { note: t('This conversation is no longer available.'), isGone: true }));
+    const context = await this.#contextOf(draft).catch((error) =>
+      isTransient(error) ? { note: '' } : { note: t('This conversation is no longer available.'), isGone: true },
+    );
     if (this.isOpen) this.#contexts.set(keyOf(draft), { ...context, state });
     this.#isReading = false;
     this.draw();
@@ -137,7 +166,12 @@ export class DraftsPanel {
     if (channels.about(channelId)?.isArchived) return { note: t('This channel is archived.'), isGone: true };
     if (!thread && !edit) return { note: '' };
     const view = await readLinked(client, { channelId, sequence: edit?.sequence ?? thread });
-    if (!view) return { note: edit ? t('The message is no longer available.') : t('The message that began this thread is no longer available.') };
+    if (!view)
+      return {
+        note: edit
+          ? t('The message is no longer available.')
+          : t('The message that began this thread is no longer available.'),
+      };
     return { note: attributedWords(view) };
   }
 
@@ -145,34 +179,67 @@ export class DraftsPanel {
   #rowOf(draft, { note, isGone } = { note: '' }) {
     const { channelId, thread, edit, text, uploads, name } = draft;
     const { channels } = this.#parts;
-    const sign = channels.about(channelId)?.isDirect ? icon('people', t('Direct messages')) : channels.isPrivate(channelId) ? icon('lock', t('Private|channel')) : '#';
+    const sign = channels.about(channelId)?.isDirect
+      ? icon('people', t('Direct messages'))
+      : channels.isPrivate(channelId)
+        ? icon('lock', t('Private|channel'))
+        : '#';
     const href = thread ? threadHash(channelId, thread) : `#${encodeURIComponent(channelId)}`;
-    const card = make(isGone ? 'div' : 'a', { class: 'hit', href: isGone ? null : href, draggable: 'false' },
-      make('span', { class: 'hit-place' }, make('span', { class: 'hit-channel' }, sign, make('bdi', {}, name)), ' ', edit ? t('Unfinished edit') : thread ? t('In a thread') : ''), ' ',
-      note ? make('span', { class: 'draft-context', dir: 'auto' }, ...withCustomEmoji(note)) : null, ' ',
+    const card = make(
+      isGone ? 'div' : 'a',
+      { class: 'hit', href: isGone ? null : href, draggable: 'false' },
+      make(
+        'span',
+        { class: 'hit-place' },
+        make('span', { class: 'hit-channel' }, sign, make('bdi', {}, name)),
+        ' ',
+        edit ? t('Unfinished edit') : thread ? t('In a thread') : '',
+      ),
+      ' ',
+      note ? make('span', { class: 'draft-context', dir: 'auto' }, ...withCustomEmoji(note)) : null,
+      ' ',
       make('span', { class: 'hit-text', dir: 'auto' }, withNames(text)),
-      ...uploads.map(({ record }) => make('span', { class: 'hit-file' }, icon('attach', t('File')), make('bdi', {}, plainName(record.name)))));
+      ...uploads.map(({ record }) =>
+        make('span', { class: 'hit-file' }, icon('attach', t('File')), make('bdi', {}, plainName(record.name))),
+      ),
+    );
     if (!isGone) card.addEventListener('click', (/** @type {MouseEvent} */ event) => this.#follow(draft, event));
     const copy = textButton(t('Copy text'), () => copyBy(copy, text));
-    const saves = (isGone ? uploads : []).map((upload) => textButton(t('Save {file}', { file: plainName(upload.record.name) }), async () => {
-      const [file] = await copiesOf([upload]);
-      if (file) saveCopy(file, file.name);
-      else this.#tell(t('The browser has not kept that file.'));
-    }));
-    return make('li', {}, card, make('div', { class: 'draft-actions', role: 'group', 'aria-label': name },
-      ...saves, text ? copy : null, textButton(t('Discard'), () => this.#discard(draft))));
+    const saves = (isGone ? uploads : []).map((upload) =>
+      textButton(t('Save {file}', { file: plainName(upload.record.name) }), async () => {
+        const [file] = await copiesOf([upload]);
+        if (file) saveCopy(file, file.name);
+        else this.#tell(t('The browser has not kept that file.'));
+      }),
+    );
+    return make(
+      'li',
+      {},
+      card,
+      make(
+        'div',
+        { class: 'draft-actions', role: 'group', 'aria-label': name },
+        ...saves,
+        text ? copy : null,
+        textButton(t('Discard'), () => this.#discard(draft)),
+      ),
+    );
   }
 
   /** @type {(draft: Draft, event: MouseEvent) => void} Puts the draft into the box, once the link has led there. */
   #follow({ channelId, thread, edit }, { ctrlKey, metaKey, shiftKey }) {
     if (ctrlKey || metaKey || shiftKey) return;
     const { composer } = this.#parts;
-    window.addEventListener('hashchange', () => {
-      if (composer.place.channelId !== channelId) return;
-      composer.reload(); // another tab may have written it
-      if (edit) composer.edit(edit);
-      else if (composer.place.thread === thread) composer.insert('');
-    }, { once: true });
+    window.addEventListener(
+      'hashchange',
+      () => {
+        if (composer.place.channelId !== channelId) return;
+        composer.reload(); // another tab may have written it
+        if (edit) composer.edit(edit);
+        else if (composer.place.thread === thread) composer.insert('');
+      },
+      { once: true },
+    );
   }
 
   /** @param {Draft} draft */
@@ -193,7 +260,9 @@ export class DraftsPanel {
     if (!draft) return;
     this.#drafts.change(draft, 'restore');
     this.#parts.composer.attach(draft, files);
-    this.#tell(this.#discarded.length > 0 ? t('The draft is back. Another was discarded before it.') : t('The draft is back.'));
+    this.#tell(
+      this.#discarded.length > 0 ? t('The draft is back. Another was discarded before it.') : t('The draft is back.'),
+    );
     if (this.#undo.hidden) this.#panel.focus();
   }
 

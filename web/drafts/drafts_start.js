@@ -13,7 +13,10 @@ export function startDrafts(parts) {
   /** @type {import('./draft_list.js').DraftList | undefined} */
   let list;
   const load = () => {
-    if (!list && memory.unfinishedChannelIds.length + files.drafts.length > 0) withList(({ DraftList }) => { list ??= new DraftList(parts); });
+    if (!list && memory.unfinishedChannelIds.length + files.drafts.length > 0)
+      withList(({ DraftList }) => {
+        list ??= new DraftList(parts);
+      });
   };
   watch(() => [slices.revisions.version, tab.isLocked, tab.isConnected], load);
   files.addEventListener('change', load);

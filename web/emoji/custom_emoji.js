@@ -9,7 +9,9 @@ export { known } from './known_emoji.js';
 const TYPING_PAUSE_MS = 150;
 const FRESH_MS = 5000;
 
-const withManager = onDemand(() => import('./emoji_manager.js'), { sheet: new URL('../lib/dialogs.css', import.meta.url) });
+const withManager = onDemand(() => import('./emoji_manager.js'), {
+  sheet: new URL('../lib/dialogs.css', import.meta.url),
+});
 
 defineShortCode();
 
@@ -22,9 +24,13 @@ export class Finder {
   #onMore;
 
   /** @param {() => void} onMore */
-  constructor(onMore) { this.#onMore = onMore; }
+  constructor(onMore) {
+    this.#onMore = onMore;
+  }
 
-  get mayManage() { return this.#hasResponse && !session.identity?.isGuest; }
+  get mayManage() {
+    return this.#hasResponse && !session.identity?.isGuest;
+  }
 
   /** @type {(typed: string, limit: number) => string[]} With their colons. */
   find(typed, limit) {
@@ -34,12 +40,17 @@ export class Finder {
       clearTimeout(this.#last.timer);
       const last = { key, atMs: Infinity, timer: 0 };
       this.#last = last;
-      last.timer = window.setTimeout(async () => {
-        if (await seek(query, limit)) this.#hasResponse = true;
-        last.atMs = performance.now();
-        this.#onMore();
-      }, query === '' ? 0 : TYPING_PAUSE_MS);
+      last.timer = window.setTimeout(
+        async () => {
+          if (await seek(query, limit)) this.#hasResponse = true;
+          last.atMs = performance.now();
+          this.#onMore();
+        },
+        query === '' ? 0 : TYPING_PAUSE_MS,
+      );
     }
-    return matches(query).slice(0, limit).map((name) => `:${name}:`);
+    return matches(query)
+      .slice(0, limit)
+      .map((name) => `:${name}:`);
   }
 }

@@ -10,8 +10,15 @@ const SCALED_PIXELS = 128;
 const UNSUITABLE = t('This browser cannot read that file as a picture. Choose a PNG, GIF, JPEG or WebP.');
 
 /** @param {string} fileName */
-export const nameOf = (fileName) => fileName.replace(/(\.[a-z]{3,4})+$/i, '').normalize('NFKD').toLowerCase().trim()
-  .replace(/[\s.]+/g, '_').replace(/[^a-z0-9_+-]/g, '').slice(0, 62);
+export const nameOf = (fileName) =>
+  fileName
+    .replace(/(\.[a-z]{3,4})+$/i, '')
+    .normalize('NFKD')
+    .toLowerCase()
+    .trim()
+    .replace(/[\s.]+/g, '_')
+    .replace(/[^a-z0-9_+-]/g, '')
+    .slice(0, 62);
 
 /** @param {Uint8Array} bytes of a GIF */
 function hasSecondFrame(bytes) {
@@ -26,10 +33,14 @@ function hasSecondFrame(bytes) {
 }
 
 /** @param {Blob} file */
-const moves = async (file) => (await file.slice(0, 3).text() === 'GIF' ? hasSecondFrame(new Uint8Array(await file.arrayBuffer())) : isAnimated(file));
+const moves = async (file) =>
+  (await file.slice(0, 3).text()) === 'GIF'
+    ? hasSecondFrame(new Uint8Array(await file.arrayBuffer()))
+    : isAnimated(file);
 
 /** @type {(blob: Blob) => Promise<string>} */
-const base64Of = async (blob) => btoa(Array.from(new Uint8Array(await blob.arrayBuffer()), (byte) => String.fromCharCode(byte)).join(''));
+const base64Of = async (blob) =>
+  btoa(Array.from(new Uint8Array(await blob.arrayBuffer()), (byte) => String.fromCharCode(byte)).join(''));
 
 /**
  * A still picture is always drawn again, which also removes a photo's location.
@@ -42,7 +53,7 @@ export async function imageOf(file) {
     const picture = await loadImage(url);
     if (!picture) throw new Error(UNSUITABLE);
     const still = await base64Of(await stillOf(picture, SCALED_PIXELS));
-    if (!await moves(file)) return { image: still, still };
+    if (!(await moves(file))) return { image: still, still };
     if (file.size > BYTES_MAX || Math.max(picture.naturalWidth, picture.naturalHeight) > PIXELS_MAX) {
       throw new Error(t('This animation is too large. Choose one of at most 256 KiB and 512 by 512 pixels.'));
     }

@@ -23,10 +23,14 @@ let loadCount = 0;
  */
 export function stillOf(image, side) {
   const scale = Math.min(1, side / Math.max(image.naturalWidth, image.naturalHeight));
-  const [width, height] = [image.naturalWidth, image.naturalHeight].map((size) => Math.max(1, Math.round(size * scale)));
+  const [width, height] = [image.naturalWidth, image.naturalHeight].map((size) =>
+    Math.max(1, Math.round(size * scale)),
+  );
   const canvas = make('canvas', { width, height });
   Object.assign(canvas.getContext('2d'), { imageSmoothingQuality: 'high' }).drawImage(image, 0, 0, width, height);
-  return new Promise((done) => { canvas.toBlob(done); });
+  return new Promise((done) => {
+    canvas.toBlob(done);
+  });
 }
 
 /** @param {string} url */
@@ -40,7 +44,9 @@ async function download(url) {
     ask(name, 0);
     throw new Error('it has another image now'); // not translated: never shown
   }
-  const blob = new Blob([Uint8Array.from(atob(response.image), (sign) => sign.charCodeAt(0))], { type: response.contentType });
+  const blob = new Blob([Uint8Array.from(atob(response.image), (sign) => sign.charCodeAt(0))], {
+    type: response.contentType,
+  });
   pictureStorage()?.put(url, blob);
   return blob;
 }
@@ -51,7 +57,8 @@ async function fill(url, entry) {
   entry.moving = URL.createObjectURL(blob);
   const image = await loadImage(entry.moving);
   // isAnimated() reads only the start of a file.
-  const still = image && (blob.size > HEAD_BYTES || await isAnimated(blob)) ? await stillOf(image, STILL_PIXELS) : null;
+  const still =
+    image && (blob.size > HEAD_BYTES || (await isAnimated(blob))) ? await stillOf(image, STILL_PIXELS) : null;
   entry.still = still ? URL.createObjectURL(still) : entry.moving;
   entry.bytes += blob.size + (still?.size ?? 0);
   entry.state = image ? 'ready' : 'invalid';
@@ -86,9 +93,13 @@ export function loadImages(urls, onChange) {
     const entry = { state: 'loading', moving: '', still: '', bytes: ENTRY_BYTES };
     images.set(url, entry);
     loadCount += 1;
-    fill(url, entry).catch(() => { entry.state = 'failed'; }).then(() => {
-      loadCount -= 1;
-      onChange();
-    });
+    fill(url, entry)
+      .catch(() => {
+        entry.state = 'failed';
+      })
+      .then(() => {
+        loadCount -= 1;
+        onChange();
+      });
   }
 }

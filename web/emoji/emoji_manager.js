@@ -22,7 +22,8 @@ const PROBLEMS = {
 };
 
 /** @param {Emoji} emoji */
-const mayDelete = ({ creatorId }) => creatorId === session.identity?.subject ||
+const mayDelete = ({ creatorId }) =>
+  creatorId === session.identity?.subject ||
   session.identity?.grants.some((/** @type {{cluster?: string[]}} */ { cluster }) => cluster?.includes('users'));
 
 /** @param {() => void} onAdded */
@@ -41,35 +42,59 @@ function addForm(onAdded) {
     proposed = nameOf(file.name);
     const loading = imageOf(file);
     chosen = loading;
-    const { still, error } = await loading.then((image) => ({ ...image, error: '' }), (cause) => ({ still: '', error: describe(cause) }));
+    const { still, error } = await loading.then(
+      (image) => ({ ...image, error: '' }),
+      (cause) => ({ still: '', error: describe(cause) }),
+    );
     if (chosen !== loading) return;
-    sample.replaceChildren(still ? make('img', { src: `data:image/png;base64,${still}`, alt: t('The chosen picture') }) : icon('emoji'));
+    sample.replaceChildren(
+      still ? make('img', { src: `data:image/png;base64,${still}`, alt: t('The chosen picture') }) : icon('emoji'),
+    );
     Object.assign(element.querySelector('.form-error') ?? {}, { textContent: error, hidden: !error });
     element.querySelector('.form-result')?.replaceChildren();
   });
   const action = async () => {
     const wanted = queryOf(name.value);
     if (!chosen) throw new Error(t('Choose a picture first.'));
-    if (!NAME.test(wanted)) throw new Error(t('A name has up to 62 of the letters a to z, digits, and the signs _ + -.'));
-    const { emoji } = await client().call('SetEmoji', { name: wanted, image: (await chosen).image }, CALL_OPTIONS)
-      .catch((error) => { throw PROBLEMS[error.reason] ? new Error(PROBLEMS[error.reason]) : error; });
+    if (!NAME.test(wanted))
+      throw new Error(t('A name has up to 62 of the letters a to z, digits, and the signs _ + -.'));
+    const { emoji } = await client()
+      .call('SetEmoji', { name: wanted, image: (await chosen).image }, CALL_OPTIONS)
+      .catch((error) => {
+        throw PROBLEMS[error.reason] ? new Error(PROBLEMS[error.reason]) : error;
+      });
     learn(wanted, emoji ?? null);
     [chosen, name.value] = [undefined, ''];
     sample.replaceChildren(icon('emoji'));
     onAdded();
     return t('{emoji} was added.', { emoji: `:${wanted}:` });
   };
-  const element = form({ id: 'emoji-form', submit: t('Add emoji'), action },
-    make('div', { class: 'picture-row' }, sample, chooser, button(t('Choose a picture'), () => chooser.click())),
-    field(t('Name'), name, t('Letters a to z, digits, and _ + -')));
+  const element = form(
+    { id: 'emoji-form', submit: t('Add emoji'), action },
+    make(
+      'div',
+      { class: 'picture-row' },
+      sample,
+      chooser,
+      button(t('Choose a picture'), () => chooser.click()),
+    ),
+    field(t('Name'), name, t('Letters a to z, digits, and _ + -')),
+  );
   return element;
 }
 
 /** @param {Emoji} emoji Resolves to whether it is gone. */
 async function deleteEmoji({ name }) {
-  const text = t('Messages and reactions will show its name instead. Its aliases are deleted too, and only an admin can use these names again.');
-  if (!await confirmed({ title: t('Delete {emoji}?', { emoji: `:${name}:` }), text, action: t('Delete') })) return false;
-  await client().call('DeleteEmoji', { name }, CALL_OPTIONS).catch((error) => { if (error.reason !== 'EMOJI_NOT_FOUND') throw error; });
+  const text = t(
+    'Messages and reactions will show its name instead. Its aliases are deleted too, and only an admin can use these names again.',
+  );
+  if (!(await confirmed({ title: t('Delete {emoji}?', { emoji: `:${name}:` }), text, action: t('Delete') })))
+    return false;
+  await client()
+    .call('DeleteEmoji', { name }, CALL_OPTIONS)
+    .catch((error) => {
+      if (error.reason !== 'EMOJI_NOT_FOUND') throw error;
+    });
   for (const [other, emoji] of [...slices.emoji]) if (other === name || emoji?.aliasOf === name) learn(other, null);
   return true;
 }
@@ -79,26 +104,34 @@ export function manageEmoji() {
   const problem = make('p', { class: 'form-error', role: 'alert', hidden: '' });
   /** @param {Emoji} emoji */
   const deleteButton = (emoji) => {
-    const element = button('', async () => {
-      problem.hidden = true;
-      try {
-        if (!await deleteEmoji(emoji)) return;
-        rows.element.focus({ preventScroll: true });
-        for (const [name, value] of slices.emoji) if (value === null) rows.remove(name);
-      } catch (error) {
-        setText(problem, describe(error));
-        problem.hidden = false;
-        problem.scrollIntoView({ block: 'nearest' });
-      }
-    }, 'icon-button');
-    for (const key of ['aria-label', 'title']) element.setAttribute(key, t('Delete {emoji}', { emoji: `:${emoji.name}:` }));
+    const element = button(
+      '',
+      async () => {
+        problem.hidden = true;
+        try {
+          if (!(await deleteEmoji(emoji))) return;
+          rows.element.focus({ preventScroll: true });
+          for (const [name, value] of slices.emoji) if (value === null) rows.remove(name);
+        } catch (error) {
+          setText(problem, describe(error));
+          problem.hidden = false;
+          problem.scrollIntoView({ block: 'nearest' });
+        }
+      },
+      'icon-button',
+    );
+    for (const key of ['aria-label', 'title'])
+      element.setAttribute(key, t('Delete {emoji}', { emoji: `:${emoji.name}:` }));
     element.append(icon('delete'));
     return element;
   };
   /** @type {PagedList<Emoji>} */
   const rows = new PagedList({
     id: 'emoji-rows',
-    countText: (count, isPartial) => (isPartial ? tn('The first {count} name', 'The first {count} names', count) : tn('{count} name', '{count} names', count)),
+    countText: (count, isPartial) =>
+      isPartial
+        ? tn('The first {count} name', 'The first {count} names', count)
+        : tn('{count} name', '{count} names', count),
     search: { label: t('Search custom emoji'), placeholder: t('Search custom emoji') },
     emptyText: (text) => (text ? t('No emoji matches.') : t('There are no custom emoji yet.')),
     async load(afterName, text) {
@@ -107,11 +140,29 @@ export function manageEmoji() {
       const { emoji, hasMore } = await list({ afterName, query, limit: ROWS_PER_STEP });
       return { items: emoji, next: hasMore ? emoji[emoji.length - 1].name : '' };
     },
-    rowOf: (emoji) => make('li', { 'data-key': emoji.name },
-      make('span', { class: 'emoji-sample', 'aria-hidden': 'true' }, ...withCustomEmoji(`:${emoji.name}:`)),
-      make('span', { class: 'row-text' }, make('bdi', { dir: 'ltr' }, `:${emoji.name}:`),
-        make('small', {}, emoji.aliasOf ? t('An alias of {emoji}', { emoji: `:${emoji.aliasOf}:` }) : nameElement(emoji.creatorId))),
-      mayDelete(emoji) ? deleteButton(emoji) : null),
+    rowOf: (emoji) =>
+      make(
+        'li',
+        { 'data-key': emoji.name },
+        make('span', { class: 'emoji-sample', 'aria-hidden': 'true' }, ...withCustomEmoji(`:${emoji.name}:`)),
+        make(
+          'span',
+          { class: 'row-text' },
+          make('bdi', { dir: 'ltr' }, `:${emoji.name}:`),
+          make(
+            'small',
+            {},
+            emoji.aliasOf ? t('An alias of {emoji}', { emoji: `:${emoji.aliasOf}:` }) : nameElement(emoji.creatorId),
+          ),
+        ),
+        mayDelete(emoji) ? deleteButton(emoji) : null,
+      ),
   });
-  openDialog('emoji-manager', t('Custom emoji'), addForm(() => rows.reload()), problem, rows.element);
+  openDialog(
+    'emoji-manager',
+    t('Custom emoji'),
+    addForm(() => rows.reload()),
+    problem,
+    rows.element,
+  );
 }

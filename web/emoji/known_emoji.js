@@ -27,8 +27,12 @@ let oldHello = null;
 export const client = () => /** @type {import('../raftogram.js').Client} */ (directory.client);
 
 /** False also for a while after a failure. */
-export const canAsk = () => session.hello?.hasAccounts === true && tab.isConnected && !tab.isLocked &&
-  client().hello !== oldHello && performance.now() - failedAtMs > FRESH_MS;
+export const canAsk = () =>
+  session.hello?.hasAccounts === true &&
+  tab.isConnected &&
+  !tab.isLocked &&
+  client().hello !== oldHello &&
+  performance.now() - failedAtMs > FRESH_MS;
 
 /** @param {string} name Returns null if there is no such emoji, and undefined if that is unknown. */
 export const known = (name) => untracked(() => slices.emoji.get(name));
@@ -48,13 +52,16 @@ export function learn(name, emoji) {
 
 /** @param {{afterName?: string, limit?: number, names?: string[], query?: string}} request */
 export async function list(request) {
-  const page = await client().call('ListEmoji', request, CALL_OPTIONS).catch((error) => {
-    if (isTooOld(error)) oldHello = client().hello;
-    throw error;
-  });
+  const page = await client()
+    .call('ListEmoji', request, CALL_OPTIONS)
+    .catch((error) => {
+      if (isTooOld(error)) oldHello = client().hello;
+      throw error;
+    });
   const { afterName = '', query = '', names } = request;
   const listed = page.emoji.map(({ name }) => name);
-  const isCovered = (/** @type {string} */ name) => name > afterName && name.includes(query) && (!page.hasMore || name < listed[listed.length - 1]);
+  const isCovered = (/** @type {string} */ name) =>
+    name > afterName && name.includes(query) && (!page.hasMore || name < listed[listed.length - 1]);
   for (const name of names ?? slices.emoji.keys().filter(isCovered)) if (!listed.includes(name)) learn(name, null);
   for (const emoji of page.emoji) learn(emoji.name, emoji);
   return page;
@@ -70,8 +77,12 @@ export async function ask(name, freshMs = FRESH_MS) {
   while (wanted.size > 0 && canAsk()) {
     const names = [...wanted].slice(0, NAMES_MAX);
     for (const each of names) wanted.delete(each);
-    await list({ names }).catch(() => { failedAtMs = performance.now(); });
-    await new Promise((done) => { setTimeout(done, PAUSE_MS); });
+    await list({ names }).catch(() => {
+      failedAtMs = performance.now();
+    });
+    await new Promise((done) => {
+      setTimeout(done, PAUSE_MS);
+    });
   }
   isAsking = false;
 }
@@ -81,7 +92,10 @@ export const queryOf = (typed) => typed.trim().toLowerCase().replace(/^:|:$/g, '
 
 /** @param {string} query Returns the known names that contain it, and first those that begin with it. */
 export function matches(query) {
-  const names = slices.emoji.keys().filter((name) => name.includes(query) && known(name)).sort();
+  const names = slices.emoji
+    .keys()
+    .filter((name) => name.includes(query) && known(name))
+    .sort();
   return [...new Set([...names.filter((name) => name.startsWith(query)), ...names])];
 }
 
@@ -93,8 +107,9 @@ export function matches(query) {
 export async function seek(query, limit) {
   if (!canAsk() || (query !== '' && !NAME.test(query))) return false;
   const read = async () => {
-    if ((await list({ query, limit })).hasMore && query !== '') await Promise.all([list({ names: [query] }), list({ query, limit, afterName: query })]);
+    if ((await list({ query, limit })).hasMore && query !== '')
+      await Promise.all([list({ names: [query] }), list({ query, limit, afterName: query })]);
     return true;
   };
-  return await promptly(read).catch(() => false) ?? false;
+  return (await promptly(read).catch(() => false)) ?? false;
 }

@@ -12,7 +12,10 @@ const IDLE_AFTER_MS = 2 * 60000; // since the last key or movement
 const POLL_IDLE_MS = 10 * 60000;
 const TONES = ['light', 'medium_light', 'medium', 'medium_dark', 'dark'];
 // Slack has these as custom emoji in every workspace, and programs draw progress bars with them.
-const SLACK_DEFAULTS = new Map([['black_square', '⬛'], ['white_square', '⬜']]);
+const SLACK_DEFAULTS = new Map([
+  ['black_square', '⬛'],
+  ['white_square', '⬜'],
+]);
 const WITH_TONE = new RegExp(`^(.*?)(?:::skin-tone-([2-6])|_(${TONES.join('|')})_skin_tone)?$`);
 
 const reducedMotion = window.matchMedia('(prefers-reduced-motion: reduce)');
@@ -54,7 +57,9 @@ class ShortCode extends HTMLElement {
   #text;
   #hasFailed = false; // the text stays during another attempt
 
-  get name() { return this.dataset.emoji ?? ''; }
+  get name() {
+    return this.dataset.emoji ?? '';
+  }
 
   connectedCallback() {
     this.#text ??= [...this.childNodes];
@@ -81,7 +86,8 @@ class ShortCode extends HTMLElement {
     const standard = emoji?.url === '' ? standardText(emoji.aliasOf) : fallback;
     const needsCatalog = emoji?.url === '' && catalog.groups.size === 0;
     if (needsCatalog) catalog.load().then((isLoaded) => isLoaded && update());
-    const isPending = (emoji === undefined || needsCatalog) && canAsk() && performance.now() - this.sinceMs < PENDING_MS;
+    const isPending =
+      (emoji === undefined || needsCatalog) && canAsk() && performance.now() - this.sinceMs < PENDING_MS;
     if (isPending) {
       pendingTimer ||= window.setTimeout(() => {
         pendingTimer = 0;
@@ -94,7 +100,8 @@ class ShortCode extends HTMLElement {
     if (!emoji && !fallback && this.#text?.length) {
       if (this.firstChild !== this.#text[0]) this.replaceChildren(...this.#text);
     } else if (!src) setText(this, standard ?? code);
-    else if (this.querySelector('img')?.src !== src) this.replaceChildren(make('img', { src, alt: code, draggable: 'false' }));
+    else if (this.querySelector('img')?.src !== src)
+      this.replaceChildren(make('img', { src, alt: code, draggable: 'false' }));
   }
 }
 
@@ -119,6 +126,9 @@ export function defineShortCode() {
   reducedMotion.addEventListener('change', update);
   afterChange(() => [tab.isConnected, tab.confirmations, session.hello?.hasAccounts], recheck);
   document.addEventListener('visibilitychange', recheck);
-  for (const type of ['pointermove', 'pointerdown', 'keydown', 'wheel']) document.addEventListener(type, touched, { capture: true, passive: true });
-  setInterval(() => { if (!isIdle() || performance.now() - checkedAtMs > POLL_IDLE_MS) recheck(); }, POLL_MS);
+  for (const type of ['pointermove', 'pointerdown', 'keydown', 'wheel'])
+    document.addEventListener(type, touched, { capture: true, passive: true });
+  setInterval(() => {
+    if (!isIdle() || performance.now() - checkedAtMs > POLL_IDLE_MS) recheck();
+  }, POLL_MS);
 }

@@ -32,16 +32,25 @@ export class Album {
     const row = timeline?.rows.rowOf(box);
     this.#signal = signal;
     this.#transcript = row?.transcript;
-    if (!timeline || !row) { // an unsent message, or a bot's private answer
-      this.#photos = [...box.parentElement?.children ?? []].flatMap((other) => photoAt(other) ?? []).map((file) => ({ file }));
+    if (!timeline || !row) {
+      // an unsent message, or a bot's private answer
+      this.#photos = [...(box.parentElement?.children ?? [])]
+        .flatMap((other) => photoAt(other) ?? [])
+        .map((file) => ({ file }));
       return;
     }
-    const rows = [...row.element.parentElement?.children ?? []].flatMap((element) => timeline.rows.rowOf(element) ?? []);
+    const rows = [...(row.element.parentElement?.children ?? [])].flatMap(
+      (element) => timeline.rows.rowOf(element) ?? [],
+    );
     const [first, last] = [rows[0].sequence, rows[rows.length - 1].sequence];
     this.#photos = rows.flatMap(({ message }) => (this.#isGone(message) ? [] : photosOf(message)));
     const pages = row.thread ? PAGES_MAX : 0; // the history's rows are not a thread's
     this.#ends.set(-1, { cursor: first, isComplete: first <= (row.thread || row.transcript.firstKept), pages });
-    this.#ends.set(1, { cursor: last, isComplete: last >= Number(row.transcript.threadOf(row.thread)?.lastSequence ?? timeline.latest), pages });
+    this.#ends.set(1, {
+      cursor: last,
+      isComplete: last >= Number(row.transcript.threadOf(row.thread)?.lastSequence ?? timeline.latest),
+      pages,
+    });
   }
 
   /**
@@ -49,13 +58,19 @@ export class Album {
    * @param {number} step -1 or 1
    * @returns {StoredFile | undefined}
    */
-  beside({ fileId }, step) { return this.#photos[this.#photos.findIndex(({ file }) => file.fileId === fileId) + step]?.file; }
+  beside({ fileId }, step) {
+    return this.#photos[this.#photos.findIndex(({ file }) => file.fileId === fileId) + step]?.file;
+  }
 
   /** @param {string} fileId */
-  has(fileId) { return this.#photos.some(({ file, message }) => message && file.fileId === fileId); }
+  has(fileId) {
+    return this.#photos.some(({ file, message }) => message && file.fileId === fileId);
+  }
 
   /** @param {number} step */
-  isComplete(step) { return this.#ends.get(step)?.isComplete ?? true; }
+  isComplete(step) {
+    return this.#ends.get(step)?.isComplete ?? true;
+  }
 
   /**
    * Reads on until a page has a photo. Without a connection it waits.
@@ -63,7 +78,10 @@ export class Album {
    */
   async extend(step) {
     const end = this.#ends.get(step);
-    if (end) await (end.reading ??= this.#read(end, step).finally(() => { end.reading = undefined; }));
+    if (end)
+      await (end.reading ??= this.#read(end, step).finally(() => {
+        end.reading = undefined;
+      }));
   }
 
   /** Removes and returns the photos whose messages were deleted or trimmed. */
@@ -75,7 +93,11 @@ export class Album {
 
   /** @param {StoredMessage} [message] */
   #isGone(message) {
-    return message && this.#transcript && (this.#transcript.isDeleted(message) || Number(message.sequence) < this.#transcript.firstKept);
+    return (
+      message &&
+      this.#transcript &&
+      (this.#transcript.isDeleted(message) || Number(message.sequence) < this.#transcript.firstKept)
+    );
   }
 
   /**
@@ -84,7 +106,10 @@ export class Album {
    */
   async #read(end, step) {
     while (this.#transcript && !end.isComplete && end.pages < PAGES_MAX && !this.#signal.aborted) {
-      const { messages, hasMore } = await this.#transcript.history[step < 0 ? 'before' : 'after'](end.cursor, PAGE_ROWS);
+      const { messages, hasMore } = await this.#transcript.history[step < 0 ? 'before' : 'after'](
+        end.cursor,
+        PAGE_ROWS,
+      );
       const cursor = Number(messages.at(step < 0 ? 0 : -1)?.sequence ?? end.cursor);
       Object.assign(end, { cursor, isComplete: !hasMore, pages: end.pages + 1 });
       const found = messages.filter((message) => hasRow(message) && !this.#isGone(message)).flatMap(photosOf);

@@ -8,7 +8,11 @@ export async function isAnimated(blob) {
   const tag = (/** @type {number} */ at) => String.fromCharCode(...bytes.subarray(at, at + 4));
   if (tag(8) === 'WEBP') return tag(12) === 'VP8X' && (bytes[20] & 2) !== 0;
   if (tag(0) !== '\x89PNG') return tag(0) === 'GIF8';
-  for (let at = 8; at + 8 <= bytes.length && tag(at + 4) !== 'IDAT'; at += 12 + new DataView(bytes.buffer).getUint32(at)) {
+  for (
+    let at = 8;
+    at + 8 <= bytes.length && tag(at + 4) !== 'IDAT';
+    at += 12 + new DataView(bytes.buffer).getUint32(at)
+  ) {
     if (tag(at + 4) === 'acTL') return true;
   }
   return false;

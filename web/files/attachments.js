@@ -16,16 +16,22 @@ let client;
 /** @type {import('../messages/timeline.js').Timeline | undefined} */
 let timeline;
 
-const withViewer = onDemand(() => import('./image_viewer.js'), { sheet: new URL('./image_viewer.css', import.meta.url) });
+const withViewer = onDemand(() => import('./image_viewer.js'), {
+  sheet: new URL('./image_viewer.css', import.meta.url),
+});
 /** @type {typeof import('./image_viewer.js') | null} once it has been used */
 let viewer = null;
 const withSaves = onDemand(() => import('./file_saves.js'));
 /** @type {typeof import('./file_saves.js') | null} once it has been used */
 let saves = null;
-const withDialog = onDemand(() => import('./file_dialog.js'), { sheet: new URL('../lib/dialogs.css', import.meta.url) });
+const withDialog = onDemand(() => import('./file_dialog.js'), {
+  sheet: new URL('../lib/dialogs.css', import.meta.url),
+});
 /** @type {typeof import('./file_dialog.js') | null} once it has been used */
 let dialog = null;
-const withExport = onDemand(() => import('./photo_export.js'), { sheet: new URL('../lib/dialogs.css', import.meta.url) });
+const withExport = onDemand(() => import('./photo_export.js'), {
+  sheet: new URL('../lib/dialogs.css', import.meta.url),
+});
 /** @type {typeof import('./photo_export.js') | null} once it has been used */
 let exporter = null;
 
@@ -46,8 +52,18 @@ class ImageBox extends HTMLElement {
     super();
     this.file = file;
     this.dataset.fileId = file.fileId;
-    const button = make('button', { type: 'button', class: 'image-button', 'aria-haspopup': 'dialog' }, this.#frame,
-      make('span', { class: 'image-caption' }, fileNameElement(file.name), ' ', make('span', { class: 'file-facts' }, byteCount(Number(file.size)))));
+    const button = make(
+      'button',
+      { type: 'button', class: 'image-button', 'aria-haspopup': 'dialog' },
+      this.#frame,
+      make(
+        'span',
+        { class: 'image-caption' },
+        fileNameElement(file.name),
+        ' ',
+        make('span', { class: 'file-facts' }, byteCount(Number(file.size))),
+      ),
+    );
     button.addEventListener('click', () => {
       if (this.dataset.state === 'failed') this.#load();
       withViewer((module) => {
@@ -59,7 +75,9 @@ class ImageBox extends HTMLElement {
     if (images.small.urlOf(file.fileId)) this.#show(images.small.urlOf(file.fileId));
   }
 
-  connectedCallback() { inView.observe(this); }
+  connectedCallback() {
+    inView.observe(this);
+  }
 
   disconnectedCallback() {
     inView.unobserve(this);
@@ -86,11 +104,22 @@ class ImageBox extends HTMLElement {
     this.#release();
     this.#use = new AbortController();
     const { signal } = this.#use;
-    const image = await retrying(() => images.small.hold(this.file, signal), signal, (error) => {
-      const state = error instanceof NotShowable ? 'invalid' : error instanceof OnlyOnRequest ? 'large' : 'failed';
-      this.dataset.state = state;
-      setText(this.#frame, { invalid: t('No preview'), large: t('Large image: open it to load it'), failed: t('The image could not be loaded') }[state]);
-    });
+    const image = await retrying(
+      () => images.small.hold(this.file, signal),
+      signal,
+      (error) => {
+        const state = error instanceof NotShowable ? 'invalid' : error instanceof OnlyOnRequest ? 'large' : 'failed';
+        this.dataset.state = state;
+        setText(
+          this.#frame,
+          {
+            invalid: t('No preview'),
+            large: t('Large image: open it to load it'),
+            failed: t('The image could not be loaded'),
+          }[state],
+        );
+      },
+    );
     if (!image) return;
     delete this.dataset.state;
     this.#show(image.url);
@@ -119,10 +148,13 @@ export const photoAt = (element) => /** @type {ImageBox | null} */ (element.clos
  * Lets the viewer step from one message's photos to the next's.
  * @param {import('../messages/timeline.js').Timeline} given
  */
-export function browsePhotosOf(given) { timeline = given; }
+export function browsePhotosOf(given) {
+  timeline = given;
+}
 
 /** @param {StoredFile} file */
-export const canSharePhoto = (file) => navigator.canShare?.({ files: [new File(['x'], plainName(file.name), { type: essenceOf(file) })] }) ?? false;
+export const canSharePhoto = (file) =>
+  navigator.canShare?.({ files: [new File(['x'], plainName(file.name), { type: essenceOf(file) })] }) ?? false;
 
 /**
  * @param {StoredFile} file
@@ -144,10 +176,12 @@ export function exportPhoto(file, verb) {
 export function saveButton(button, facts, file) {
   facts.dataset.fileId = file.fileId;
   setText(facts, byteCount(Number(file.size)));
-  button.addEventListener('click', () => withSaves((module) => {
-    saves = module;
-    saves.toggleSave(file);
-  }));
+  button.addEventListener('click', () =>
+    withSaves((module) => {
+      saves = module;
+      saves.toggleSave(file);
+    }),
+  );
   return button;
 }
 
@@ -165,8 +199,17 @@ export function openFile(file) {
 /** @param {StoredFile} file */
 function mediaCard(file) {
   const facts = make('span', { class: 'file-facts', 'data-file-id': file.fileId }, byteCount(Number(file.size)));
-  const button = make('button', { type: 'button', class: 'file-card', title: t('Play {file}', { file: plainName(file.name) }), 'aria-haspopup': 'dialog' },
-    make('span', { class: 'file-icon' }, icon('play', t('Play|verb'))), make('span', { class: 'file-text' }, fileNameElement(file.name), ' ', facts));
+  const button = make(
+    'button',
+    {
+      type: 'button',
+      class: 'file-card',
+      title: t('Play {file}', { file: plainName(file.name) }),
+      'aria-haspopup': 'dialog',
+    },
+    make('span', { class: 'file-icon' }, icon('play', t('Play|verb'))),
+    make('span', { class: 'file-text' }, fileNameElement(file.name), ' ', facts),
+  );
   button.addEventListener('click', () => openFile(file));
   return button;
 }
@@ -175,8 +218,12 @@ function mediaCard(file) {
 function fileCard(file) {
   if (playerOf(file)) return mediaCard(file);
   const facts = make('span', { class: 'file-facts' });
-  const button = make('button', { type: 'button', class: 'file-card', title: t('Download {file}', { file: plainName(file.name) }) },
-    make('span', { class: 'file-icon' }, icon('file', t('Download|verb'))), make('span', { class: 'file-text' }, fileNameElement(file.name), ' ', facts));
+  const button = make(
+    'button',
+    { type: 'button', class: 'file-card', title: t('Download {file}', { file: plainName(file.name) }) },
+    make('span', { class: 'file-icon' }, icon('file', t('Download|verb'))),
+    make('span', { class: 'file-text' }, fileNameElement(file.name), ' ', facts),
+  );
   return saveButton(button, facts, file);
 }
 
@@ -186,8 +233,12 @@ function fileCard(file) {
  */
 export function attachmentsElement(files) {
   const boxes = files.filter(isImage).map((file) => new ImageBox(file));
-  return make('div', { class: 'attachments' },
-    boxes.length > 0 ? make('div', { class: 'images' }, ...boxes) : null, ...files.filter((file) => !isImage(file)).map(fileCard));
+  return make(
+    'div',
+    { class: 'attachments' },
+    boxes.length > 0 ? make('div', { class: 'images' }, ...boxes) : null,
+    ...files.filter((file) => !isImage(file)).map(fileCard),
+  );
 }
 
 /**
@@ -220,5 +271,9 @@ export const viewerClosed = () => viewer?.closed();
 
 /** Erases what the page holds of all files that neither a message nor the viewer shows. */
 export function forgetHiddenFiles() {
-  forget((fileId) => !viewer?.isInAlbum(fileId) && !document.querySelector(`#app:not([hidden]) .attachments [data-file-id="${CSS.escape(fileId)}"]`));
+  forget(
+    (fileId) =>
+      !viewer?.isInAlbum(fileId) &&
+      !document.querySelector(`#app:not([hidden]) .attachments [data-file-id="${CSS.escape(fileId)}"]`),
+  );
 }

@@ -56,14 +56,25 @@ class FileDialog {
           file = described;
           part('file-dialog-title').replaceChildren(fileNameElement(file.name));
         },
-        onProgress: ({ loaded, total }) => setText(this.#facts, t('{size} of {total}', { size: byteCount(loaded), total: byteCount(total) })),
+        onProgress: ({ loaded, total }) =>
+          setText(this.#facts, t('{size} of {total}', { size: byteCount(loaded), total: byteCount(total) })),
       });
       setText(this.#facts, byteCount(blob.size));
-      this.#actions.append(make('li', {}, button(t('Download|verb'), () => saveBlob(blob, file.name))));
+      this.#actions.append(
+        make(
+          'li',
+          {},
+          button(t('Download|verb'), () => saveBlob(blob, file.name)),
+        ),
+      );
       await this.#show(blob, file);
     } catch (error) {
       const { reason } = /** @type {any} */ (error);
-      this.#warn(['FILE_NOT_FOUND', 'INVALID_FIELD'].includes(reason) ? NOT_FOUND : sentences(t('The file was not loaded.'), explainFileError(error)));
+      this.#warn(
+        ['FILE_NOT_FOUND', 'INVALID_FIELD'].includes(reason)
+          ? NOT_FOUND
+          : sentences(t('The file was not loaded.'), explainFileError(error)),
+      );
     }
     if (signal.aborted) this.close();
   }
@@ -76,7 +87,13 @@ class FileDialog {
     const kind = playerOf(file);
     if (kind) {
       this.#url = URL.createObjectURL(blob.slice(0, blob.size, essenceOf(file)));
-      const player = make(kind, { src: this.#url, controls: '', autoplay: '', playsinline: '', 'aria-label': plainName(file.name) });
+      const player = make(kind, {
+        src: this.#url,
+        controls: '',
+        autoplay: '',
+        playsinline: '',
+        'aria-label': plainName(file.name),
+      });
       player.addEventListener('error', () => {
         player.remove();
         this.#warn(t('This browser cannot play the file. Download it instead.'));

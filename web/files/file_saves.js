@@ -44,7 +44,8 @@ async function save(file) {
   const { signal } = controller;
   const size = byteCount(Number(file.size));
   /** @param {{loaded: number}} progress */
-  const onProgress = ({ loaded }) => report(file, t('{size} of {total}. Press to cancel', { size: byteCount(loaded), total: size }));
+  const onProgress = ({ loaded }) =>
+    report(file, t('{size} of {total}. Press to cancel', { size: byteCount(loaded), total: size }));
   running.set(file.fileId, controller);
   onProgress({ loaded: 0 });
   try {

@@ -22,8 +22,12 @@ export const plainName = (name) => name.replace(INVISIBLE, '\ufffd').replace(BLA
 export function fileNameElement(name) {
   const plain = plainName(name);
   const extension = EXTENSION.exec(plain)?.[0] ?? '';
-  return make('span', { class: 'file-name', dir: 'ltr', title: plain },
-    make('bdi', {}, plain.slice(0, plain.length - extension.length)), make('bdi', { dir: 'ltr' }, extension));
+  return make(
+    'span',
+    { class: 'file-name', dir: 'ltr', title: plain },
+    make('bdi', {}, plain.slice(0, plain.length - extension.length)),
+    make('bdi', { dir: 'ltr' }, extension),
+  );
 }
 
 /**
@@ -43,18 +47,33 @@ export function filesExcerpt(files) {
  */
 export function explainFileError(error) {
   switch (error.reason) {
-    case 'FILES_DISABLED': return t('Files are switched off on this server.');
+    case 'FILES_DISABLED':
+      return t('Files are switched off on this server.');
     case 'FILE_TOO_LARGE':
-      return error.data?.maxBytes ? t('It is larger than the limit of {size}.', { size: byteCount(Number(error.data.maxBytes)) }) : t('It is too large for this server.');
-    case 'FILE_QUOTA': return t('There is no space for more of your files right now. Try again in an hour, or ask an admin.');
-    case 'DISK_FULL': return t('The server has run out of space for files. Tell an admin.');
-    case 'FILE_STORE_UNAVAILABLE': return t('Files cannot be reached right now. Try again in a moment.');
-    case 'CORRUPT': return t('The stored file is damaged or missing, and an admin has to restore it.');
-    case 'FILE_NOT_FOUND': return t('The file was deleted or has expired.');
-    case 'FILE_UNREADABLE': return t('It is a folder, or has changed since you chose it.');
-    case 'FILE_LOST': return t('This browser could not keep the file. Attach it again.');
-    case 'LOCATION_KEPT': return t('This photo may tell where it was taken, and that could not be removed.');
-    case 'TIMEOUT': case 'CONNECTION_LOST': case 'UPLOAD_STALLED': return t('The connection was lost.');
-    default: return explain(error);
+      return error.data?.maxBytes
+        ? t('It is larger than the limit of {size}.', { size: byteCount(Number(error.data.maxBytes)) })
+        : t('It is too large for this server.');
+    case 'FILE_QUOTA':
+      return t('There is no space for more of your files right now. Try again in an hour, or ask an admin.');
+    case 'DISK_FULL':
+      return t('The server has run out of space for files. Tell an admin.');
+    case 'FILE_STORE_UNAVAILABLE':
+      return t('Files cannot be reached right now. Try again in a moment.');
+    case 'CORRUPT':
+      return t('The stored file is damaged or missing, and an admin has to restore it.');
+    case 'FILE_NOT_FOUND':
+      return t('The file was deleted or has expired.');
+    case 'FILE_UNREADABLE':
+      return t('It is a folder, or has changed since you chose it.');
+    case 'FILE_LOST':
+      return t('This browser could not keep the file. Attach it again.');
+    case 'LOCATION_KEPT':
+      return t('This photo may tell where it was taken, and that could not be removed.');
+    case 'TIMEOUT':
+    case 'CONNECTION_LOST':
+    case 'UPLOAD_STALLED':
+      return t('The connection was lost.');
+    default:
+      return explain(error);
   }
 }

@@ -13,7 +13,9 @@ class Reader {
   at = 0;
 
   /** @param {Bytes} bytes */
-  constructor(bytes) { this.bytes = bytes; }
+  constructor(bytes) {
+    this.bytes = bytes;
+  }
 
   /** @param {number} length */
   take(length) {
@@ -23,7 +25,9 @@ class Reader {
   }
 
   /** @param {number} length in bytes */
-  number(length) { return this.take(length).reduce((value, byte) => value * 256 + byte, 0); }
+  number(length) {
+    return this.take(length).reduce((value, byte) => value * 256 + byte, 0);
+  }
 
   /** Reads the rest. */
   boxes() {
@@ -62,7 +66,8 @@ function metadataItems(meta) {
     const { reader, version } = open([box], 'infe');
     const id = reader.number(version === 3 ? 4 : 2);
     const type = textAt(reader.take(6), 2, 4);
-    if (['Exif', 'mime', 'uri '].includes(type)) types.set(id, type); // not translated: item types
+    if (['Exif', 'mime', 'uri '].includes(type))
+      types.set(id, type); // not translated: item types
     else if (!PICTURES.test(type)) throw new RangeError('an unknown item');
   }
   return types;
@@ -85,7 +90,10 @@ function erase(item, type) {
 function eraseItems(file, meta) {
   const types = metadataItems(meta);
   const { reader, version } = open(meta, 'iloc');
-  const [offsetBytes, lengthBytes, baseBytes, indexBytes] = [...reader.take(2)].flatMap((byte) => [byte >> 4, byte & 15]);
+  const [offsetBytes, lengthBytes, baseBytes, indexBytes] = [...reader.take(2)].flatMap((byte) => [
+    byte >> 4,
+    byte & 15,
+  ]);
   const idBytes = version === 2 ? 4 : 2;
   for (let count = reader.number(idBytes); count > 0; count -= 1) {
     const id = reader.number(idBytes);
@@ -93,7 +101,9 @@ function eraseItems(file, meta) {
     reader.take(2);
     const base = reader.number(baseBytes);
     const extentCount = reader.number(2);
-    const extent = new Reader(reader.take(extentCount * ((version === 0 ? 0 : indexBytes) + offsetBytes + lengthBytes)));
+    const extent = new Reader(
+      reader.take(extentCount * ((version === 0 ? 0 : indexBytes) + offsetBytes + lengthBytes)),
+    );
     const type = types.get(id);
     if (!type) continue;
     const source = [file, meta.find((box) => box.type === 'idat')?.body][method];

@@ -31,7 +31,8 @@ async function openImage(blob, contentType) {
   if (!isImage({ contentType })) throw new NotShowable();
   const image = new Image();
   image.src = URL.createObjectURL(blob.slice(0, blob.size, essenceOf({ contentType })));
-  await new Promise((done) => { // reads the dimensions, and decodes nothing
+  await new Promise((done) => {
+    // reads the dimensions, and decodes nothing
     image.onload = done;
     image.onerror = done;
   });
@@ -61,16 +62,22 @@ export class ImageCache {
   #trimTimer = 0;
 
   /** @param {(file: StoredFile, signal: AbortSignal) => Promise<Blob>} download */
-  constructor(download) { this.#download = download; }
+  constructor(download) {
+    this.#download = download;
+  }
 
   /**
    * Empty if the image is not loaded.
    * @param {string} fileId
    */
-  urlOf(fileId) { return this.#entries.get(fileId)?.image?.url ?? ''; }
+  urlOf(fileId) {
+    return this.#entries.get(fileId)?.image?.url ?? '';
+  }
 
   /** @param {string} fileId */
-  blobOf(fileId) { return this.#entries.get(fileId)?.image?.blob; }
+  blobOf(fileId) {
+    return this.#entries.get(fileId)?.image?.blob;
+  }
 
   /**
    * Loads an image. Its URL stays valid until `signal`.
@@ -116,7 +123,9 @@ export class ImageCache {
       entry.image = image;
       return image;
     });
-    loaded.catch((error) => { if (!signal.aborted && !(error instanceof NotShowable)) this.#entries.delete(file.fileId); });
+    loaded.catch((error) => {
+      if (!signal.aborted && !(error instanceof NotShowable)) this.#entries.delete(file.fileId);
+    });
     /** @type {Entry} */
     const entry = { loaded, controller, users: 0 };
     return entry;
@@ -128,7 +137,8 @@ export class ImageCache {
     const kept = new Set();
     let bytes = 0;
     for (const [fileId, { users, image }] of [...this.#entries].reverse()) {
-      if (users > 0 || !image || kept.size === UNUSED_IMAGES_MAX || bytes + image.blob.size > UNUSED_BYTES_MAX) continue;
+      if (users > 0 || !image || kept.size === UNUSED_IMAGES_MAX || bytes + image.blob.size > UNUSED_BYTES_MAX)
+        continue;
       bytes += image.blob.size;
       kept.add(fileId);
     }

@@ -22,7 +22,8 @@ const DIRECTION = isRightToLeft ? -1 : 1;
 const isPinched = () => (window.visualViewport?.scale ?? 1) > PINCHED_SCALE_MIN;
 
 /** @type {(file: StoredFile, image: Loaded) => boolean} */
-const hasLargerPreview = (file, { blob, width, height }) => !isOriginal(file, blob) && [400, 800].includes(Math.max(width, height));
+const hasLargerPreview = (file, { blob, width, height }) =>
+  !isOriginal(file, blob) && [400, 800].includes(Math.max(width, height));
 
 /** @type {Viewer | null} */
 let current = null;
@@ -33,7 +34,11 @@ let current = null;
  * @param {() => void} action
  */
 function iconButton(name, label, action, className = '') {
-  const button = make('button', { type: 'button', class: `icon-button ${className}`, 'aria-label': label, title: label }, icon(name));
+  const button = make(
+    'button',
+    { type: 'button', class: `icon-button ${className}`, 'aria-label': label, title: label },
+    icon(name),
+  );
   button.addEventListener('click', action);
   return button;
 }
@@ -53,9 +58,19 @@ class Viewer {
   #zoom = make('button', { type: 'button', class: 'viewer-zoom', title: t('Actual size') });
   #stage = make('div', { class: 'viewer-stage' });
   #status = make('p', { class: 'viewer-status', role: 'status' });
-  #dialog = make('dialog', { id: 'image-dialog', class: 'viewer', 'aria-labelledby': 'image-title' },
-    make('div', { class: 'viewer-head' }, make('div', { class: 'file-text', 'aria-live': 'polite' }, this.#title, this.#facts), this.#tools, this.#close),
-    this.#stage, make('div', { class: 'viewer-foot' }, this.#previous, this.#status, this.#next));
+  #dialog = make(
+    'dialog',
+    { id: 'image-dialog', class: 'viewer', 'aria-labelledby': 'image-title' },
+    make(
+      'div',
+      { class: 'viewer-head' },
+      make('div', { class: 'file-text', 'aria-live': 'polite' }, this.#title, this.#facts),
+      this.#tools,
+      this.#close,
+    ),
+    this.#stage,
+    make('div', { class: 'viewer-foot' }, this.#previous, this.#status, this.#next),
+  );
 
   /**
    * @param {HTMLElement} box
@@ -78,15 +93,25 @@ class Viewer {
     this.#dialog.addEventListener('close', () => this.close());
     this.#zoom.addEventListener('click', () => this.#keepingCenter(() => this.#setZoom(!this.#isZoomed)));
     onSwipe(this.#stage, (step) => this.#step(step * DIRECTION));
-    window.visualViewport?.addEventListener('resize', () => {
-      this.#setZoom(this.#isZoomed);
-      if (isPinched()) this.#loadOriginal();
-    }, { signal });
-    timeline?.addEventListener('change', () => {
-      forgetFiles(this.#album.takeGone()); // the timeline reports only the files of the rows that it has drawn
-      if (timeline.channelId === null) this.close(); // also if it opens again: the album would miss deletions
-    }, { signal });
-    this.closed = new Promise((done) => { signal.addEventListener('abort', done); });
+    window.visualViewport?.addEventListener(
+      'resize',
+      () => {
+        this.#setZoom(this.#isZoomed);
+        if (isPinched()) this.#loadOriginal();
+      },
+      { signal },
+    );
+    timeline?.addEventListener(
+      'change',
+      () => {
+        forgetFiles(this.#album.takeGone()); // the timeline reports only the files of the rows that it has drawn
+        if (timeline.channelId === null) this.close(); // also if it opens again: the album would miss deletions
+      },
+      { signal },
+    );
+    this.closed = new Promise((done) => {
+      signal.addEventListener('abort', done);
+    });
     document.body.append(this.#dialog);
     this.#show(file, 0);
     this.#dialog.showModal();
@@ -102,9 +127,13 @@ class Viewer {
   }
 
   /** @param {string} fileId */
-  has(fileId) { return this.#album.has(fileId); }
+  has(fileId) {
+    return this.#album.has(fileId);
+  }
 
-  get #isZoomed() { return this.#zoom.getAttribute('aria-pressed') === 'true'; }
+  get #isZoomed() {
+    return this.#zoom.getAttribute('aria-pressed') === 'true';
+  }
 
   /** @param {boolean} isZoomed */
   #setZoom(isZoomed) {
@@ -116,10 +145,13 @@ class Viewer {
   /** @param {() => void} resize */
   #keepingCenter(resize) {
     const stage = this.#stage;
-    const x = (stage.scrollLeft + DIRECTION * stage.clientWidth / 2) / stage.scrollWidth;
+    const x = (stage.scrollLeft + (DIRECTION * stage.clientWidth) / 2) / stage.scrollWidth;
     const y = (stage.scrollTop + stage.clientHeight / 2) / stage.scrollHeight;
     resize();
-    stage.scrollTo(x * stage.scrollWidth - DIRECTION * stage.clientWidth / 2, y * stage.scrollHeight - stage.clientHeight / 2);
+    stage.scrollTo(
+      x * stage.scrollWidth - (DIRECTION * stage.clientWidth) / 2,
+      y * stage.scrollHeight - stage.clientHeight / 2,
+    );
   }
 
   /** @param {number} step -1 or 1 */
@@ -130,21 +162,35 @@ class Viewer {
       setText(this.#status, step < 0 ? t('Looking for earlier photos…') : t('Looking for later photos…'));
       await this.#album.extend(step).catch((error) => {
         const reason = explain(error);
-        problem = step < 0 ? sentences(t('The earlier messages could not be read.'), reason) : sentences(t('The later messages could not be read.'), reason);
+        problem =
+          step < 0
+            ? sentences(t('The earlier messages could not be read.'), reason)
+            : sentences(t('The later messages could not be read.'), reason);
       });
       if (signal.aborted) return;
     }
     const file = this.#album.beside(this.file, step);
     if (file) this.#show(file, step);
     else if (problem) setText(this.#status, problem);
-    else if (this.#album.isComplete(step)) setText(this.#status, step < 0 ? t('No earlier photos.') : t('No later photos.'));
-    else setText(this.#status, step < 0 ? t('For earlier photos, scroll the conversation.') : t('For later photos, scroll the conversation.'));
+    else if (this.#album.isComplete(step))
+      setText(this.#status, step < 0 ? t('No earlier photos.') : t('No later photos.'));
+    else
+      setText(
+        this.#status,
+        step < 0 ? t('For earlier photos, scroll the conversation.') : t('For later photos, scroll the conversation.'),
+      );
     this.#offerSteps();
   }
 
   #offerSteps() {
-    for (const [button, step] of [[this.#previous, -1], [this.#next, 1]]) {
-      button.setAttribute('aria-disabled', String(!this.#album.beside(this.file, step) && this.#album.isComplete(step)));
+    for (const [button, step] of [
+      [this.#previous, -1],
+      [this.#next, 1],
+    ]) {
+      button.setAttribute(
+        'aria-disabled',
+        String(!this.#album.beside(this.file, step) && this.#album.isComplete(step)),
+      );
     }
   }
 
@@ -160,11 +206,18 @@ class Viewer {
     this.#rank = -1;
     this.#wantsOriginal = false;
     const facts = make('span', { class: 'file-facts' });
-    if (this.#tools.contains(document.activeElement) || this.#stage.contains(document.activeElement)) this.#close.focus();
+    if (this.#tools.contains(document.activeElement) || this.#stage.contains(document.activeElement))
+      this.#close.focus();
     this.#title.replaceChildren(fileNameElement(file.name));
     this.#facts.replaceChildren(facts);
-    this.#tools.replaceChildren(canSharePhoto(file) ? iconButton('share', t('Share|verb'), () => exportPhoto(file, 'Share')) : '', // not translated: the verb is a code
-      saveButton(iconButton('down', t('Download|verb'), () => {}), facts, file));
+    this.#tools.replaceChildren(
+      canSharePhoto(file) ? iconButton('share', t('Share|verb'), () => exportPhoto(file, 'Share')) : '', // not translated: the verb is a code
+      saveButton(
+        iconButton('down', t('Download|verb'), () => {}),
+        facts,
+        file,
+      ),
+    );
     this.#stage.replaceChildren();
     this.#setZoom(false);
     this.#offerSteps();
@@ -178,11 +231,13 @@ class Viewer {
 
   #offerOriginal() {
     setText(this.#status, '');
-    this.#stage.replaceChildren(textButton(t('Load this image ({size})', { size: byteCount(Number(this.file.size)) }), () => {
-      this.#close.focus();
-      this.#stage.replaceChildren();
-      this.#loadOriginal();
-    }));
+    this.#stage.replaceChildren(
+      textButton(t('Load this image ({size})', { size: byteCount(Number(this.file.size)) }), () => {
+        this.#close.focus();
+        this.#stage.replaceChildren();
+        this.#loadOriginal();
+      }),
+    );
   }
 
   #loadOriginal() {
@@ -199,12 +254,20 @@ class Viewer {
   async #load(size, onTooLarge) {
     const { file } = this;
     const { signal } = this.#shown;
-    const image = await retrying(() => images[size].hold(file, signal), signal, (error) => {
-      if (size === 'large') return; // the small one stays
-      if (error instanceof OnlyOnRequest) onTooLarge?.();
-      else if (error instanceof NotShowable) setText(this.#status, t('This image is damaged, too large, or in a format that this browser cannot show. You can download it.'));
-      else setText(this.#status, sentences(t('The image could not be loaded.'), explainFileError(error)));
-    });
+    const image = await retrying(
+      () => images[size].hold(file, signal),
+      signal,
+      (error) => {
+        if (size === 'large') return; // the small one stays
+        if (error instanceof OnlyOnRequest) onTooLarge?.();
+        else if (error instanceof NotShowable)
+          setText(
+            this.#status,
+            t('This image is damaged, too large, or in a format that this browser cannot show. You can download it.'),
+          );
+        else setText(this.#status, sentences(t('The image could not be loaded.'), explainFileError(error)));
+      },
+    );
     if (!image) return undefined;
     const element = make('img', { src: image.url, alt: plainName(file.name), draggable: 'false' });
     if (this.#rank >= 0) await element.decode().catch(() => {}); // or the stage would be blank meanwhile
@@ -213,7 +276,8 @@ class Viewer {
     if (this.#wantsOriginal ? SIZES[rank] === 'original' : size === 'small') setText(this.#status, '');
     this.#rank = rank;
     // A small preview takes the place that the large one will.
-    const factor = size === 'small' && hasLargerPreview(file, image) ? LARGE_SIDE / Math.max(image.width, image.height) : 1;
+    const factor =
+      size === 'small' && hasLargerPreview(file, image) ? LARGE_SIDE / Math.max(image.width, image.height) : 1;
     element.style.setProperty('--width', `${image.width * factor}px`);
     element.style.setProperty('--ratio', String(image.width / image.height));
     this.#keepingCenter(() => this.#zoom.replaceChildren(element));

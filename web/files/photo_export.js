@@ -20,7 +20,12 @@ export async function openExport(file, verb) {
   const controller = new AbortController();
   const { signal } = controller;
   const status = make('p', { class: 'file-facts' }, t('Downloading…'));
-  const dialog = openDialog('export-dialog', verb === 'Save' ? t('Save photo') : t('Share photo'), fileNameElement(file.name), status);
+  const dialog = openDialog(
+    'export-dialog',
+    verb === 'Save' ? t('Save photo') : t('Share photo'),
+    fileNameElement(file.name),
+    status,
+  );
   current?.dialog.close();
   current = { fileId: file.fileId, dialog };
   dialog.addEventListener('close', () => {
@@ -32,19 +37,32 @@ export async function openExport(file, verb) {
     setText(status, words);
   };
   /** @param {{loaded: number}} progress */
-  const onProgress = ({ loaded }) => tell(t('{size} of {total}', { size: byteCount(loaded), total: byteCount(Number(file.size)) }));
-  const blob = await retrying(() => loadOriginal(file, { signal, onProgress }), signal, (error) => tell(sentences(t('Not downloaded.'), explainFileError(error)), true));
+  const onProgress = ({ loaded }) =>
+    tell(t('{size} of {total}', { size: byteCount(loaded), total: byteCount(Number(file.size)) }));
+  const blob = await retrying(
+    () => loadOriginal(file, { signal, onProgress }),
+    signal,
+    (error) => tell(sentences(t('Not downloaded.'), explainFileError(error)), true),
+  );
   if (!blob) return;
   const save = () => {
     saveBlob(blob, file.name);
     dialog.close();
   };
-  const share = () => navigator.share({ files: [new File([blob], plainName(file.name), { type: essenceOf(file) })] })
-    .catch((error) => { if (error.name !== 'AbortError') throw error; })
-    .then(() => dialog.close());
+  const share = () =>
+    navigator
+      .share({ files: [new File([blob], plainName(file.name), { type: essenceOf(file) })] })
+      .catch((error) => {
+        if (error.name !== 'AbortError') throw error;
+      })
+      .then(() => dialog.close());
   // A browser shares only within seconds of a tap, which the download may have outlasted.
   const askAgain = () => {
-    const again = button(t('Share|verb'), () => share().catch(() => tell(t('The browser cannot share this photo. Save it instead.'), true)), 'button primary');
+    const again = button(
+      t('Share|verb'),
+      () => share().catch(() => tell(t('The browser cannot share this photo. Save it instead.'), true)),
+      'button primary',
+    );
     tell(t('The photo is ready.'));
     dialog.append(make('menu', {}, button(t('Save'), save), again));
     again.focus();

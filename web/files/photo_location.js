@@ -52,7 +52,8 @@ function cleanJpeg(bytes) {
     if (marker === JPEG.START_OF_SCAN) end = endOfScan(bytes, end);
     const name = textAt(bytes, at + 4, 12);
     const isMetadata = (marker >= JPEG.APP0 && marker <= JPEG.APP15) || marker === JPEG.COMMENT;
-    const exif = marker === JPEG.APP1 && name.startsWith('Exif\0') ? orientationExif(bytes.subarray(at + 10, end)) : null;
+    const exif =
+      marker === JPEG.APP1 && name.startsWith('Exif\0') ? orientationExif(bytes.subarray(at + 10, end)) : null;
     if (exif) add(parts, Uint8Array.of(0xff, JPEG.APP1, 0, 8 + exif.length), ascii('Exif\0\0'), exif);
     else if (!isMetadata || JPEG_NEEDED.test(name)) add(parts, bytes.subarray(at, end));
     at = end;
@@ -112,8 +113,17 @@ function cleanWebp(bytes) {
     at = end;
   }
   const [first] = parts;
-  if (textAt(first, 0, 4) === 'VP8X') first[WEBP_FLAGS_AT] = (first[WEBP_FLAGS_AT] & ~(WEBP_HAS.EXIF | WEBP_HAS.XMP)) | flags;
-  return [ascii('RIFF'), uint32(parts.reduce((sum, { length }) => sum + length, 4), true), ascii('WEBP'), ...parts];
+  if (textAt(first, 0, 4) === 'VP8X')
+    first[WEBP_FLAGS_AT] = (first[WEBP_FLAGS_AT] & ~(WEBP_HAS.EXIF | WEBP_HAS.XMP)) | flags;
+  return [
+    ascii('RIFF'),
+    uint32(
+      parts.reduce((sum, { length }) => sum + length, 4),
+      true,
+    ),
+    ascii('WEBP'),
+    ...parts,
+  ];
 }
 
 // By the first bytes, because a name can be wrong. The last row is TIFF, the cameras' raw formats, and JPEG XL.
@@ -142,7 +152,13 @@ function isSame(parts, bytes) {
 const failure = (reason) => Object.assign(new Error(reason), { reason });
 
 /** @param {Blob} blob */
-const read = (blob) => blob.arrayBuffer().then((buffer) => new Uint8Array(buffer), () => { throw failure('FILE_UNREADABLE'); });
+const read = (blob) =>
+  blob.arrayBuffer().then(
+    (buffer) => new Uint8Array(buffer),
+    () => {
+      throw failure('FILE_UNREADABLE');
+    },
+  );
 
 /**
  * Resolves to the file itself if it is no photo, or has nothing to remove. Rejects with the reason LOCATION_KEPT if it

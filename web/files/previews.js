@@ -46,30 +46,40 @@ export const smallSide = () => (Math.min(window.screen.width, window.screen.heig
 export const isOriginal = (file, blob) => blob?.size === Number(file.size);
 
 /** @param {import('../raftogram.js').Client} downloader */
-export function startPreviews(downloader) { client = downloader; }
+export function startPreviews(downloader) {
+  client = downloader;
+}
 
 /**
  * The storage has the limits and does the erasure. `put` gets at most 2 MiB. It may be repeated, and may come before the
  * file's message exists (the user's own upload) or after it has gone (a prefetch).
  * @param {PreviewStorage} [given]
  */
-export function keepPreviewsIn(given) { storage = given; }
+export function keepPreviewsIn(given) {
+  storage = given;
+}
 
 /** @param {string} fileId */
 async function readKept(fileId) {
   try {
     /** @type {Blob | undefined} */
-    const blob = await Promise.race([storage?.get(fileId), new Promise((done) => { setTimeout(done, STORAGE_PATIENCE_MS); })]);
-    return blob && await isShowable(blob) ? blob : undefined;
+    const blob = await Promise.race([
+      storage?.get(fileId),
+      new Promise((done) => {
+        setTimeout(done, STORAGE_PATIENCE_MS);
+      }),
+    ]);
+    return blob && (await isShowable(blob)) ? blob : undefined;
   } catch {
     return undefined;
   }
 }
 
 /** @type {(fileId: string, preview: Blob | Promise<Blob>, signal: AbortSignal) => Promise<void>} */
-const keep = (fileId, preview, signal) => Promise.resolve(preview)
-  .then((blob) => (signal.aborted || blob.size > KEPT_BYTES_MAX ? undefined : storage?.put(fileId, blob)))
-  .catch(() => {}); // the storage may be full or denied
+const keep = (fileId, preview, signal) =>
+  Promise.resolve(preview)
+    .then((blob) => (signal.aborted || blob.size > KEPT_BYTES_MAX ? undefined : storage?.put(fileId, blob)))
+    .catch(() => {}); // the storage may be full or denied
 
 /**
  * @param {StoredFile} file
@@ -100,7 +110,10 @@ async function downloadPreview(file, preview, bytesMax, signal) {
   };
   try {
     return await client.download(file.fileId, {
-      preview, signal: controller.signal, onFile: ({ size }) => check(Number(size)), onProgress: ({ loaded }) => check(loaded),
+      preview,
+      signal: controller.signal,
+      onFile: ({ size }) => check(Number(size)),
+      onProgress: ({ loaded }) => check(loaded),
     });
   } catch (/** @type {any} */ error) {
     if (error.reason === 'NO_PREVIEW') return downloadWhole(file, bytesMax, signal);
@@ -118,10 +131,12 @@ async function downloadSmall(file, bytesMax, signal) {
   const mayPlay = type !== 'image/jpeg' && Number(file.size) <= UNASKED_BYTES_MAX;
   if (Number(file.size) <= TINY_BYTES_MAX || (mayPlay && type === 'image/gif')) {
     const whole = await downloadWhole(file, bytesMax, signal);
-    if (type !== 'image/jpeg' || await isShowable(whole)) return whole; // a node also reads arithmetic coding
+    if (type !== 'image/jpeg' || (await isShowable(whole))) return whole; // a node also reads arithmetic coding
   }
-  const [preview, plays] = await Promise.all([downloadPreview(file, smallSide(), bytesMax, signal),
-    mayPlay && client.download(file.fileId, { firstBytes: HEAD_BYTES, signal }).then(isAnimated)]);
+  const [preview, plays] = await Promise.all([
+    downloadPreview(file, smallSide(), bytesMax, signal),
+    mayPlay && client.download(file.fileId, { firstBytes: HEAD_BYTES, signal }).then(isAnimated),
+  ]);
   return plays && !isOriginal(file, preview) ? downloadWhole(file, bytesMax, signal) : preview;
 }
 
@@ -133,10 +148,13 @@ async function downloadSmall(file, bytesMax, signal) {
  */
 async function downloadAndKeep(file, bytesMax, signal) {
   const { fileId } = file;
-  const shared = running.has(fileId) && await running.get(fileId);
+  const shared = running.has(fileId) && (await running.get(fileId));
   if (shared) return shared;
   const download = downloadSmall(file, bytesMax, signal);
-  running.set(fileId, download.catch(() => undefined));
+  running.set(
+    fileId,
+    download.catch(() => undefined),
+  );
   const blob = await download.finally(() => running.delete(fileId));
   if (storage) keep(fileId, isOriginal(file, blob) ? scaled(blob, smallSide(), signal) : blob, signal);
   return blob;
@@ -148,13 +166,18 @@ async function downloadAndKeep(file, bytesMax, signal) {
  */
 async function loadSmall(file, signal) {
   const ownPreview = await own.get(file.fileId)?.preview;
-  if (ownPreview && await isShowable(ownPreview)) {
+  if (ownPreview && (await isShowable(ownPreview))) {
     keep(file.fileId, ownPreview, signal);
     return ownPreview;
   }
   // The first read is outside the queue, which stands still without a network. A prefetch may end before the second.
-  return await readKept(file.fileId) ??
-    downloadQueue.run(signal, async () => await readKept(file.fileId) ?? downloadAndKeep(file, UNASKED_BYTES_MAX, signal));
+  return (
+    (await readKept(file.fileId)) ??
+    downloadQueue.run(
+      signal,
+      async () => (await readKept(file.fileId)) ?? downloadAndKeep(file, UNASKED_BYTES_MAX, signal),
+    )
+  );
 }
 
 /** @type {Record<'small' | 'large' | 'original', ImageCache>} */
@@ -172,8 +195,13 @@ export const images = {
  */
 export async function loadOriginal(file, options) {
   const held = [own.get(file.fileId)?.blob, images.original.blobOf(file.fileId)].find(Boolean);
-  const isReadable = await held?.slice(0, 1).arrayBuffer().catch(() => false); // it may have left the disk
-  return held && isReadable ? held.slice(0, held.size, 'application/octet-stream') : client.download(file.fileId, options);
+  const isReadable = await held
+    ?.slice(0, 1)
+    .arrayBuffer()
+    .catch(() => false); // it may have left the disk
+  return held && isReadable
+    ? held.slice(0, held.size, 'application/octet-stream')
+    : client.download(file.fileId, options);
 }
 
 /**
@@ -186,12 +214,18 @@ export async function prefetchPreview(file) {
   const { fileId } = file;
   const { signal } = new AbortController();
   const prefetch = async () => {
-    if (!storage || await storage.get(fileId)) return;
+    if (!storage || (await storage.get(fileId))) return;
     const held = own.get(fileId)?.preview ?? images.small.blobOf(fileId);
     await (held ? keep(fileId, held, signal) : downloadAndKeep(file, PREFETCH_BYTES_MAX, signal));
   };
   if (isImage(file) && !prefetches.has(fileId) && prefetches.size < PREFETCHES_MAX) {
-    prefetches.set(fileId, prefetchQueue.run(signal, prefetch).catch(() => {}).finally(() => prefetches.delete(fileId)));
+    prefetches.set(
+      fileId,
+      prefetchQueue
+        .run(signal, prefetch)
+        .catch(() => {})
+        .finally(() => prefetches.delete(fileId)),
+    );
   }
   await prefetches.get(fileId);
 }
@@ -208,7 +242,8 @@ function forgetOwn(fileId) {
  * @param {Blob} blob
  */
 export function keepOwnImage(fileId, blob) {
-  const { controller = new AbortController(), preview = scaled(blob, LARGE_SIDE, controller.signal) } = own.get(fileId) ?? {};
+  const { controller = new AbortController(), preview = scaled(blob, LARGE_SIDE, controller.signal) } =
+    own.get(fileId) ?? {};
   own.set(fileId, { blob, preview, controller });
   keep(fileId, preview, controller.signal);
   let bytes = 0;

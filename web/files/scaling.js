@@ -23,17 +23,24 @@ function isCanvasReadable() {
  */
 export async function scaled(blob, side, signal) {
   if (blob.size <= UNSCALED_BYTES_MAX) return blob;
-  return queue.run(signal, async () => {
-    if (await isAnimated(blob) || !isCanvasReadable() || !await isShowable(blob)) return blob;
-    const isJpeg = new DataView(await blob.slice(0, 2).arrayBuffer()).getUint16(0) === 0xffd8;
-    const bitmap = await createImageBitmap(blob);
-    const factor = Math.min(1, side / Math.max(bitmap.width, bitmap.height));
-    const [width, height] = [bitmap.width, bitmap.height].map((length) => Math.max(1, Math.round(length * factor)));
-    const context = /** @type {OffscreenCanvasRenderingContext2D} */ (new OffscreenCanvas(width, height).getContext('2d'));
-    context.imageSmoothingQuality = 'high';
-    context.drawImage(bitmap, 0, 0, width, height);
-    bitmap.close();
-    const preview = await context.canvas.convertToBlob({ type: isJpeg ? 'image/jpeg' : 'image/webp', quality: QUALITY });
-    return preview.size < blob.size ? preview : blob;
-  }).catch(() => blob);
+  return queue
+    .run(signal, async () => {
+      if ((await isAnimated(blob)) || !isCanvasReadable() || !(await isShowable(blob))) return blob;
+      const isJpeg = new DataView(await blob.slice(0, 2).arrayBuffer()).getUint16(0) === 0xffd8;
+      const bitmap = await createImageBitmap(blob);
+      const factor = Math.min(1, side / Math.max(bitmap.width, bitmap.height));
+      const [width, height] = [bitmap.width, bitmap.height].map((length) => Math.max(1, Math.round(length * factor)));
+      const context = /** @type {OffscreenCanvasRenderingContext2D} */ (
+        new OffscreenCanvas(width, height).getContext('2d')
+      );
+      context.imageSmoothingQuality = 'high';
+      context.drawImage(bitmap, 0, 0, width, height);
+      bitmap.close();
+      const preview = await context.canvas.convertToBlob({
+        type: isJpeg ? 'image/jpeg' : 'image/webp',
+        quality: QUALITY,
+      });
+      return preview.size < blob.size ? preview : blob;
+    })
+    .catch(() => blob);
 }

@@ -52,7 +52,8 @@ const copies = new TaskQueue(2); // each holds a whole file in memory
 const failure = (reason) => Object.assign(new Error(reason), { reason });
 
 /** @param {any} error */
-const isRefusal = (error) => ['FILE_QUOTA', 'DISK_FULL'].includes(error.reason) ||
+const isRefusal = (error) =>
+  ['FILE_QUOTA', 'DISK_FULL'].includes(error.reason) ||
   !(isPassing(error) || error.reason === 'CLOSED' || error.code === Status.UNAUTHENTICATED);
 
 /**
@@ -94,16 +95,28 @@ export class Upload extends EventTarget {
     context.lease.observe(record.id);
   }
 
-  get isUploading() { return this.#job !== null; }
+  get isUploading() {
+    return this.#job !== null;
+  }
 
-  get isOnlyHere() { return this.#data !== null && !this.record.isKept && !this.#isClosed; }
+  get isOnlyHere() {
+    return this.#data !== null && !this.record.isKept && !this.#isClosed;
+  }
 
-  get isMissing() { return !this.#data && !this.record.isKept; }
+  get isMissing() {
+    return !this.#data && !this.record.isKept;
+  }
 
-  get hasFailed() { return this.error !== null || this.record.location === 'kept' || (this.isMissing && !this.record.stored && !this.#job); }
+  get hasFailed() {
+    return (
+      this.error !== null || this.record.location === 'kept' || (this.isMissing && !this.record.stored && !this.#job)
+    );
+  }
 
   /** Whether it counts among the user's unattached uploads. */
-  get takesSlot() { return this.isUploading || Date.now() - (this.record.stored?.atMs ?? 0) < UNATTACHED_MS; }
+  get takesSlot() {
+    return this.isUploading || Date.now() - (this.record.stored?.atMs ?? 0) < UNATTACHED_MS;
+  }
 
   /**
    * Copies the bytes: a phone may delete a picked file at any time.
@@ -118,9 +131,15 @@ export class Upload extends EventTarget {
       });
       if (data !== file) this.update({ location: 'removed', size: data.size });
       if (data.size > FILE_BYTES_MAX) return data;
-      return new Blob([await data.arrayBuffer().catch(() => { throw failure('FILE_UNREADABLE'); })]);
+      return new Blob([
+        await data.arrayBuffer().catch(() => {
+          throw failure('FILE_UNREADABLE');
+        }),
+      ]);
     });
-    this.#data.catch((error) => { this.error = error; });
+    this.#data.catch((error) => {
+      this.error = error;
+    });
     return this.keep();
   }
 
@@ -132,7 +151,7 @@ export class Upload extends EventTarget {
     this.record.isKept = false;
     lease.take(this.record.id);
     const [hasRow, data] = await Promise.all([store.putFile({ ...this.record }), this.#data.catch(() => null)]);
-    if (hasRow && data && fits(this) && await store.putBytes(this.record, data)) await this.update({ isKept: true });
+    if (hasRow && data && fits(this) && (await store.putBytes(this.record, data))) await this.update({ isKept: true });
     this.isCopying = false;
     this.#changed();
   }
@@ -167,7 +186,11 @@ export class Upload extends EventTarget {
 
   async cacheImage() {
     const { stored } = this.record;
-    if (stored && isImage(this.record)) await this.data().then((data) => keepOwnImage(stored.fileId, data), () => {});
+    if (stored && isImage(this.record))
+      await this.data().then(
+        (data) => keepOwnImage(stored.fileId, data),
+        () => {},
+      );
   }
 
   /** Resolves once it is stored, refused or stopped. */
@@ -175,8 +198,13 @@ export class Upload extends EventTarget {
     if (this.#job || this.record.stored || this.#isClosed) return this.#job?.done;
     const controller = new AbortController();
     const { signal } = controller;
-    const done = this.#repeat(signal).catch((error) => { if (!signal.aborted) this.error = error; })
-      .then(() => { if (!signal.aborted) this.stop(); });
+    const done = this.#repeat(signal)
+      .catch((error) => {
+        if (!signal.aborted) this.error = error;
+      })
+      .then(() => {
+        if (!signal.aborted) this.stop();
+      });
     this.#job = { controller, done };
     this.error = null;
     this.#changed();
@@ -194,13 +222,20 @@ export class Upload extends EventTarget {
   }
 
   /** Ends the pause between two attempts. */
-  wake() { this.#wake(); }
+  wake() {
+    this.#wake();
+  }
 
-  allowLocation() { if (this.record.location === 'kept') this.update({ location: 'allowed' }); }
+  allowLocation() {
+    if (this.record.location === 'kept') this.update({ location: 'allowed' });
+  }
 
   /** Frees its quota. A file that a message has attached stays. */
   discard(stored = this.record.stored) {
-    if (stored) this.#context.client.call('DiscardUpload', { channelId: stored.channelId, fileId: stored.fileId }, { retry: true }).catch(() => {});
+    if (stored)
+      this.#context.client
+        .call('DiscardUpload', { channelId: stored.channelId, fileId: stored.fileId }, { retry: true })
+        .catch(() => {});
   }
 
   close() {
@@ -221,12 +256,18 @@ export class Upload extends EventTarget {
       }
       const { channelId } = this.record;
       const restarts = this.#restarts;
-      const error = await enqueue(channelId, signal, () => this.#attempt(channelId, signal)).catch((problem) => problem);
+      const error = await enqueue(channelId, signal, () => this.#attempt(channelId, signal)).catch(
+        (problem) => problem,
+      );
       if (!error || signal.aborted || channelId !== this.record.channelId) continue;
       if (isRefusal(error)) throw error;
       if (this.#restarts > restarts) continue;
-      const isUnanswered = this.sentBytes === this.record.size && ['CONNECTION_LOST', 'TIMEOUT', ''].includes(error.reason ?? '');
-      const [pauses, count] = isUnanswered && !client.hello?.hasTags ? [UNANSWERED_PAUSES_MS, failures.unanswered++] : [PAUSES_MS, failures.all++];
+      const isUnanswered =
+        this.sentBytes === this.record.size && ['CONNECTION_LOST', 'TIMEOUT', ''].includes(error.reason ?? '');
+      const [pauses, count] =
+        isUnanswered && !client.hello?.hasTags
+          ? [UNANSWERED_PAUSES_MS, failures.unanswered++]
+          : [PAUSES_MS, failures.all++];
       this.sentBytes = null;
       this.problem = error;
       onWaiting();
@@ -258,10 +299,15 @@ export class Upload extends EventTarget {
       this.dispatchEvent(new Event('change'));
     };
     // The timeout leaves the client no time for repetitions of its own. It does not limit an attempt.
-    const { fileId } = await client.upload({ channelId, name: validName(name), contentType, data, retryKey: id }, { signal: attempt.signal, onProgress, timeoutMs: 1 })
+    const { fileId } = await client
+      .upload(
+        { channelId, name: validName(name), contentType, data, retryKey: id },
+        { signal: attempt.signal, onProgress, timeoutMs: 1 },
+      )
       .finally(attempt.end);
     const stored = { fileId, channelId, atMs: Date.now() };
-    if (this.record.stored || this.#isClosed) this.discard(stored); // another tab took over while this one was suspended
+    if (this.record.stored || this.#isClosed)
+      this.discard(stored); // another tab took over while this one was suspended
     else await Promise.race([this.update({ stored }), this.#pause(LEASE_POLL_MS)]); // other tabs learn it before the lease is free
   }
 
@@ -277,10 +323,13 @@ export class Upload extends EventTarget {
     const stopListening = this.#context.client.on('state', ({ state }) => {
       clearTimeout(timer);
       if (state !== 'open') return;
-      timer = setTimeout(() => {
-        this.#restarts += 1;
-        abort();
-      }, RESTART_MS * 2 ** this.#restarts);
+      timer = setTimeout(
+        () => {
+          this.#restarts += 1;
+          abort();
+        },
+        RESTART_MS * 2 ** this.#restarts,
+      );
     });
     signal.addEventListener('abort', abort);
     const end = () => {

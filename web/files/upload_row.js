@@ -17,13 +17,17 @@ const withSaves = onDemand(() => import('./file_saves.js'));
  * @param {Blob} blob
  * @param {string} name
  */
-export const saveCopy = (blob, name) => withSaves(({ saveBlob }) => saveBlob(blob.slice(0, blob.size, 'application/octet-stream'), name));
+export const saveCopy = (blob, name) =>
+  withSaves(({ saveBlob }) => saveBlob(blob.slice(0, blob.size, 'application/octet-stream'), name));
 
 /** @param {Upload} upload */
 function factsOf({ record, sentBytes, isUploading }) {
   const size = byteCount(record.size);
   if (isUploading && sentBytes === null) return t('{size}, waiting', { size });
-  if (sentBytes !== null) return sentBytes < record.size ? t('{size} of {total}', { size: byteCount(sentBytes), total: size }) : t('{size}, finishing', { size });
+  if (sentBytes !== null)
+    return sentBytes < record.size
+      ? t('{size} of {total}', { size: byteCount(sentBytes), total: size })
+      : t('{size}, finishing', { size });
   if (record.location === 'removed') return t('{size}, location and camera details removed', { size });
   return playerOf(record) === 'video' ? t('{size}, may show where it was filmed', { size }) : size;
 }
@@ -50,12 +54,22 @@ export class UploadRow {
     this.#upload = upload;
     this.#draft = draft;
     /** @type {HTMLElement} */
-    this.element = make('li', { class: 'upload' }, this.#picture,
-      make('span', { class: 'file-text' }, fileNameElement(name), this.#facts, this.#progress), this.#save, ...draft ? [this.#retry, this.#remove] : []);
+    this.element = make(
+      'li',
+      { class: 'upload' },
+      this.#picture,
+      make('span', { class: 'file-text' }, fileNameElement(name), this.#facts, this.#progress),
+      this.#save,
+      ...(draft ? [this.#retry, this.#remove] : []),
+    );
     this.#progress.setAttribute('aria-label', t('Upload of {file}', { file: plainName(name) }));
     this.#save.setAttribute('aria-label', t('Save {file}', { file: plainName(name) }));
-    this.#save.addEventListener('click', () => upload.data()
-      .then((data) => saveCopy(data, name), (error) => setText(this.#facts, sentences(t('Not saved.'), explainFileError(error)))));
+    this.#save.addEventListener('click', () =>
+      upload.data().then(
+        (data) => saveCopy(data, name),
+        (error) => setText(this.#facts, sentences(t('Not saved.'), explainFileError(error))),
+      ),
+    );
     this.#remove.addEventListener('click', () => draft?.onRemove());
     this.#retry.addEventListener('click', () => {
       this.#remove.focus();
@@ -73,31 +87,45 @@ export class UploadRow {
 
   async #preview() {
     this.#previewUrl = '';
-    this.#previewUrl = await this.#upload.data().then((data) => imageUrl(data, this.#upload.record.contentType)).catch(() => '');
+    this.#previewUrl = await this.#upload
+      .data()
+      .then((data) => imageUrl(data, this.#upload.record.contentType))
+      .catch(() => '');
     if (this.#closing.signal.aborted) this.close();
-    else if (this.#previewUrl) this.#picture.replaceChildren(make('img', { src: this.#previewUrl, alt: '', decoding: 'async' }));
+    else if (this.#previewUrl)
+      this.#picture.replaceChildren(make('img', { src: this.#previewUrl, alt: '', decoding: 'async' }));
   }
 
   #render() {
     const { record, hasFailed, isUploading, isMissing, isOnlyHere, isCopying, sentBytes } = this.#upload;
     const name = plainName(record.name);
-    const error = record.location === 'kept' && !isMissing ? { reason: 'LOCATION_KEPT' } : this.#upload.error ?? { reason: 'FILE_LOST' };
+    const error =
+      record.location === 'kept' && !isMissing
+        ? { reason: 'LOCATION_KEPT' }
+        : (this.#upload.error ?? { reason: 'FILE_LOST' });
     const before = this.element.dataset.state;
     let state = record.stored ? 'stored' : 'ready';
     if (isUploading) state = 'uploading';
     if (hasFailed) state = 'failed';
     this.element.dataset.state = state;
     const status = factsOf(this.#upload);
-    const facts = isOnlyHere && !isCopying ? `${status} · ${t('This browser cannot store it: keep this tab open.')}` : status;
+    const facts =
+      isOnlyHere && !isCopying ? `${status} · ${t('This browser cannot store it: keep this tab open.')}` : status;
     setText(this.#facts, hasFailed && this.#draft ? sentences(t('Not uploaded.'), explainFileError(error)) : facts);
     this.#progress.hidden = state !== 'uploading';
     this.#progress.value = (sentBytes ?? 0) / (record.size || 1);
     this.#save.hidden = isMissing || error.reason === 'FILE_UNREADABLE';
     this.#retry.hidden = !hasFailed || isMissing || FINAL.includes(error.reason);
     setText(this.#retry, record.location === 'kept' ? t('Upload anyway') : t('Retry'));
-    this.#retry.setAttribute('aria-label', record.location === 'kept' ? t('Upload anyway {file}', { file: name }) : t('Retry {file}', { file: name }));
+    this.#retry.setAttribute(
+      'aria-label',
+      record.location === 'kept' ? t('Upload anyway {file}', { file: name }) : t('Retry {file}', { file: name }),
+    );
     this.#remove.title = state === 'uploading' ? t('Cancel') : t('Remove');
-    this.#remove.setAttribute('aria-label', state === 'uploading' ? t('Cancel {file}', { file: name }) : t('Remove {file}', { file: name }));
+    this.#remove.setAttribute(
+      'aria-label',
+      state === 'uploading' ? t('Cancel {file}', { file: name }) : t('Remove {file}', { file: name }),
+    );
     if (this.#previewUrl === null && !isMissing && isPreviewed(record)) this.#preview();
     if (!before || before === state) return;
     if (hasFailed) this.#draft?.announce(`${name}. ${this.#facts.textContent}`);

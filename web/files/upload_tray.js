@@ -32,8 +32,17 @@ export class UploadTray {
   #announcer = make('p', { class: 'visually-hidden', role: 'status' });
   #dropZone = make('div', { class: 'drop-zone', id: 'drop-zone', 'aria-hidden': 'true', hidden: '' });
   /** @type {HTMLButtonElement} */
-  button = make('button', { type: 'button', class: 'icon-button', id: 'attach-button', 'aria-label': t('Attach files'), title: t('Attach files') },
-    icon('attach'));
+  button = make(
+    'button',
+    {
+      type: 'button',
+      class: 'icon-button',
+      id: 'attach-button',
+      'aria-label': t('Attach files'),
+      title: t('Attach files'),
+    },
+    icon('attach'),
+  );
 
   /** @type {HTMLElement} */
   element = make('div', { class: 'upload-tray', id: 'upload-tray', hidden: '' }, this.#list, this.#note);
@@ -54,17 +63,23 @@ export class UploadTray {
       this.#input.value = '';
     });
     field.addEventListener('paste', (event) => this.#pasted(event));
-    field.addEventListener('input', () => { if (this.#note.textContent) this.#say(''); });
+    field.addEventListener('input', () => {
+      if (this.#note.textContent) this.#say('');
+    });
     this.#acceptDrops();
   }
 
-  get #shown() { return this.#place && !this.#isEditing ? this.#files.at(this.#place) : []; }
+  get #shown() {
+    return this.#place && !this.#isEditing ? this.#files.at(this.#place) : [];
+  }
 
   /** Why no file can be added now; empty if one can. */
   get #obstacle() {
     if (!this.#place || this.button.disabled) return t('Files cannot be attached here.');
     const { hello } = this.#client;
-    return hello && !Number(hello.maxFileBytes) ? t('Files are switched off on this server. An admin can switch them on.') : '';
+    return hello && !Number(hello.maxFileBytes)
+      ? t('Files are switched off on this server. An admin can switch them on.')
+      : '';
   }
 
   /** @param {{isAllowed: boolean, isEditing: boolean}} box where nothing may be written, files can still be saved or removed */
@@ -87,7 +102,14 @@ export class UploadTray {
   /** Returns whether the files can be sent, and otherwise says why not. */
   check() {
     const shown = this.#shown;
-    if (shown.length > MESSAGE_FILES_MAX) this.#say(tn('A message can have {count} file. Remove some, then send again.', 'A message can have {count} files. Remove some, then send again.', MESSAGE_FILES_MAX));
+    if (shown.length > MESSAGE_FILES_MAX)
+      this.#say(
+        tn(
+          'A message can have {count} file. Remove some, then send again.',
+          'A message can have {count} files. Remove some, then send again.',
+          MESSAGE_FILES_MAX,
+        ),
+      );
     else this.#say(shown.some(({ hasFailed }) => hasFailed) ? HAS_FAILED : '');
     return this.#note.textContent === '';
   }
@@ -103,7 +125,10 @@ export class UploadTray {
     const kept = files.slice(0, capacity).map((file) => this.#files.add(place, file));
     const left = files.slice(capacity);
     if (left.length > 0) {
-      const reason = this.#files.capacity > 0 ? tn('A message can have {count} file.', 'A message can have {count} files.', MESSAGE_FILES_MAX) : t('Too many files are unsent. Send or remove some first.');
+      const reason =
+        this.#files.capacity > 0
+          ? tn('A message can have {count} file.', 'A message can have {count} files.', MESSAGE_FILES_MAX)
+          : t('Too many files are unsent. Send or remove some first.');
       if (left.length === 1) tell(sentences(t('{file} was not added.', { file: plainName(left[0].name) }), reason));
       else tell(sentences(tn('{count} file was not added.', '{count} files were not added.', left.length), reason));
     }
@@ -144,13 +169,15 @@ export class UploadTray {
       depth = Math.max(0, depth - 1);
       if (depth === 0) this.#dropZone.hidden = true;
     });
-    window.addEventListener('dragover', (event) => { if (hasFiles(event)) event.preventDefault(); });
+    window.addEventListener('dragover', (event) => {
+      if (hasFiles(event)) event.preventDefault();
+    });
     window.addEventListener('drop', (event) => {
       depth = 0;
       this.#dropZone.hidden = true;
       if (!hasFiles(event)) return;
       event.preventDefault();
-      if (isOpen()) this.#add([...event.dataTransfer?.files ?? []]);
+      if (isOpen()) this.#add([...(event.dataTransfer?.files ?? [])]);
     });
   }
 
@@ -167,7 +194,8 @@ export class UploadTray {
       this.#files.remove([upload]);
       this.#say('');
     };
-    const row = this.#rows.get(upload) ?? new UploadRow(upload, { onRemove, announce: (text) => setText(this.#announcer, text) });
+    const row =
+      this.#rows.get(upload) ?? new UploadRow(upload, { onRemove, announce: (text) => setText(this.#announcer, text) });
     this.#rows.set(upload, row);
     return row;
   }

@@ -47,7 +47,11 @@ function linkTo({ channelId, view: { message } }) {
 function textOf(comment, link) {
   if (comment.trim() === '') return link;
   const text = `${comment.trimEnd()}\n\n${link}`;
-  const isPreviewed = comment.length <= LEADING_COMMENT_MAX && linksIn(text).slice(0, PREVIEWS_MAX).some(({ isForward }) => isForward);
+  const isPreviewed =
+    comment.length <= LEADING_COMMENT_MAX &&
+    linksIn(text)
+      .slice(0, PREVIEWS_MAX)
+      .some(({ isForward }) => isForward);
   return isPreviewed ? text : `${link}\n\n${comment.trimEnd()}`;
 }
 
@@ -57,12 +61,18 @@ function textOf(comment, link) {
  */
 function tellSent({ goTo, timeline }, channelId) {
   if (channelId === timeline.channelId) return;
-  const note = alertWith(tab.isConnected ? t('Your forward is on its way.') : t('Your forward is sent once you are connected.'), t('Show'), () => {
-    note.remove();
-    goTo(channelId);
-  });
+  const note = alertWith(
+    tab.isConnected ? t('Your forward is on its way.') : t('Your forward is sent once you are connected.'),
+    t('Show'),
+    () => {
+      note.remove();
+      goTo(channelId);
+    },
+  );
   note.classList.add('is-forwarded');
-  setTimeout(() => { if (!note.matches(':hover, :focus-within')) note.remove(); }, NOTE_MS);
+  setTimeout(() => {
+    if (!note.matches(':hover, :focus-within')) note.remove();
+  }, NOTE_MS);
 }
 
 /**
@@ -76,8 +86,18 @@ export function openForward(parts, subject, send, typed) {
   const { client, attention, conversations, timeline } = parts;
   const link = linkTo(subject);
   /** @type {HTMLTextAreaElement} */
-  const comment = make('textarea', { id: 'forward-comment', rows: '2', dir: 'auto' }, unsent.link === link ? unsent.comment : '');
-  const quote = make('blockquote', { class: 'forward-quote' }, nameElement(authorOf(subject.view.message)), ' ', make('bdi', {}, ...withCustomEmoji(attributedWords(subject.view))));
+  const comment = make(
+    'textarea',
+    { id: 'forward-comment', rows: '2', dir: 'auto' },
+    unsent.link === link ? unsent.comment : '',
+  );
+  const quote = make(
+    'blockquote',
+    { class: 'forward-quote' },
+    nameElement(authorOf(subject.view.message)),
+    ' ',
+    make('bdi', {}, ...withCustomEmoji(attributedWords(subject.view))),
+  );
   const audience = make('p', { class: 'part-note', role: 'status' });
   const [host, closed] = [make('div', { class: 'forward-aids' }), new AbortController()];
   const message = () => ({ typed: comment.value, text: outgoing(withEmoji(comment.value)) });
@@ -95,24 +115,40 @@ export function openForward(parts, subject, send, typed) {
     const [{ channel }, seen, written] = [picker, warnings.text, comment.value];
     const text = textOf(withEmoji(written), link);
     if (!channel) throw new Error(t('Choose where to forward the message.'));
-    if (new Blob([text]).size > Number(client.hello?.maxPayloadBytes ?? Infinity)) throw new Error(t('The comment is too long.'));
+    if (new Blob([text]).size > Number(client.hello?.maxPayloadBytes ?? Infinity))
+      throw new Error(t('The comment is too long.'));
     await warnings.finish();
-    if (![seen, ''].includes(warnings.text)) return t('Nothing was sent yet. Read the warning, then choose Forward again.');
-    if (attention.asksAboutEveryone(channel) && !await isEveryoneAgreed(text, channel.joinedCount ?? 0, '')) return '';
+    if (![seen, ''].includes(warnings.text))
+      return t('Nothing was sent yet. Read the warning, then choose Forward again.');
+    if (attention.asksAboutEveryone(channel) && !(await isEveryoneAgreed(text, channel.joinedCount ?? 0, '')))
+      return '';
     if (!dialog.open || comment.value !== written || picker.channel?.channelId !== channel.channelId) return '';
     if (!send({ channelId: channel.channelId, text })) throw new Error(t('Too many other messages are waiting.'));
     comment.value = '';
     dialog.close();
     return tellSent(parts, channel.channelId);
   };
-  const fields = form({ id: 'forward-form', submit: t('Forward|verb'), action }, quote, picker.element, field(t('Comment|noun'), comment, t('optional')), host, audience, ...warnings.elements);
+  const fields = form(
+    { id: 'forward-form', submit: t('Forward|verb'), action },
+    quote,
+    picker.element,
+    field(t('Comment|noun'), comment, t('optional')),
+    host,
+    audience,
+    ...warnings.elements,
+  );
   const dialog = openDialog('forward-dialog', t('Forward the message'), fields);
   const withdraw = () => {
     if (subject.isCurrent() || !quote.firstElementChild) return;
     setText(quote, t('This message is no longer shown.'));
     warnings.refresh();
   };
-  const views = scope(() => ({ connection: afterChange(() => tab.isConnected, () => warnings.refresh()) }));
+  const views = scope(() => ({
+    connection: afterChange(
+      () => tab.isConnected,
+      () => warnings.refresh(),
+    ),
+  }));
   timeline.addEventListener('change', withdraw);
   dialog.addEventListener('close', () => {
     unsent = { link, comment: comment.value };

@@ -26,7 +26,9 @@ const FOUND_PEOPLE_MAX = 20;
 /** @param {Recipient} recipient */
 function contentOf(recipient) {
   if (typeof recipient === 'string') return [avatar(recipient), nameElement(recipient)];
-  return recipient.isDirect ? [signOf(recipient, tab.name), make('bdi', { class: 'name' }, recipient.name)] : channelRowContent(recipient);
+  return recipient.isDirect
+    ? [signOf(recipient, tab.name), make('bdi', { class: 'name' }, recipient.name)]
+    : channelRowContent(recipient);
 }
 
 export class RecipientPicker {
@@ -52,7 +54,11 @@ export class RecipientPicker {
       load: (_, text) => this.#search(text.replace(/^[@#]/, '')),
       known: (text) => this.#offers(text, [], knownAccounts(text.replace(/^@/, ''))),
       rowOf: (recipient) => {
-        const choice = button('', () => this.#set(typeof recipient === 'string' ? [...new Set([...this.#userIds, recipient])] : [recipient]), 'row-button');
+        const choice = button(
+          '',
+          () => this.#set(typeof recipient === 'string' ? [...new Set([...this.#userIds, recipient])] : [recipient]),
+          'row-button',
+        );
         choice.append(...contentOf(recipient));
         return make('li', {}, choice);
       },
@@ -62,7 +68,9 @@ export class RecipientPicker {
     });
     this.element = make('div', { class: 'people-picker recipient-picker' }, this.#chips, this.#list.element);
     this.#box = /** @type {HTMLInputElement} */ (this.element.querySelector('input'));
-    this.#box.addEventListener('input', () => this.element.classList.toggle('is-done', this.#chosen.length > 0 && this.#box.value === ''));
+    this.#box.addEventListener('input', () =>
+      this.element.classList.toggle('is-done', this.#chosen.length > 0 && this.#box.value === ''),
+    );
     this.#list.element.addEventListener('keydown', (event) => this.#pressed(event));
   }
 
@@ -73,7 +81,9 @@ export class RecipientPicker {
     return first && channels.about(typeof first === 'string' ? directIdOf(channels, this.#userIds) : first.channelId);
   }
 
-  focus() { this.#box.focus(); }
+  focus() {
+    this.#box.focus();
+  }
 
   /** @param {string} text */
   search(text) {
@@ -81,17 +91,31 @@ export class RecipientPicker {
     this.#list.reload();
   }
 
-  get #userIds() { return /** @type {string[]} */ (this.#chosen.filter((recipient) => typeof recipient === 'string')); }
+  get #userIds() {
+    return /** @type {string[]} */ (this.#chosen.filter((recipient) => typeof recipient === 'string'));
+  }
 
-  get #hasPeople() { return this.#parts.attention.isOn && this.#parts.login.allowsOnConversations('create'); }
+  get #hasPeople() {
+    return this.#parts.attention.isOn && this.#parts.login.allowsOnConversations('create');
+  }
 
-  get #placeholder() { return this.#chosen.length > 0 ? t('Add another person') : this.#hasPeople ? t('Search channels and people') : t('Search channels'); }
+  get #placeholder() {
+    return this.#chosen.length > 0
+      ? t('Add another person')
+      : this.#hasPeople
+        ? t('Search channels and people')
+        : t('Search channels');
+  }
 
   /** @param {string} text */
   async #search(text) {
     const [page, people] = await Promise.all([
-      text ? channelPage(this.#parts.client, '', text, (channel) => !channel.isArchived && permits(channel, 'post')) : undefined,
-      text && this.#hasPeople ? directory.search({ prefix: text, limit: FOUND_PEOPLE_MAX }).catch(() => ({ users: knownAccounts(text) })) : undefined,
+      text
+        ? channelPage(this.#parts.client, '', text, (channel) => !channel.isArchived && permits(channel, 'post'))
+        : undefined,
+      text && this.#hasPeople
+        ? directory.search({ prefix: text, limit: FOUND_PEOPLE_MAX }).catch(() => ({ users: knownAccounts(text) }))
+        : undefined,
     ]);
     return { items: this.#offers(text, page?.items ?? [], people?.users ?? []), next: '' };
   }
@@ -105,15 +129,39 @@ export class RecipientPicker {
    */
   #offers(text, found, users) {
     const { channels, conversations } = this.#parts;
-    const directs = channels.sorted.filter(({ isDirect }) => isDirect).map(({ channelId }) => channels.get(channelId)).sort((a, b) => b.lastUnixMs - a.lastUnixMs);
+    const directs = channels.sorted
+      .filter(({ isDirect }) => isDirect)
+      .map(({ channelId }) => channels.get(channelId))
+      .sort((a, b) => b.lastUnixMs - a.lastUnixMs);
     /** @type {Recipient[]} */
-    const own = [...directs.slice(0, RECENT_MAX), ...channels.sorted.filter(({ isDirect }) => !isDirect), ...directs.slice(RECENT_MAX)]
-      .filter(({ channelId, name, isPrivate, isArchived }) => !isArchived && hasWords(isPrivate ? name : `${name} ${channelId}`, text) && conversations.allows('post', channelId))
-      .map((/** @type {Channel} */ channel) => (this.#hasPeople && channel.memberIds.length === 2 && channel.memberIds.find((id) => id !== tab.name)) || channel);
+    const own = [
+      ...directs.slice(0, RECENT_MAX),
+      ...channels.sorted.filter(({ isDirect }) => !isDirect),
+      ...directs.slice(RECENT_MAX),
+    ]
+      .filter(
+        ({ channelId, name, isPrivate, isArchived }) =>
+          !isArchived &&
+          hasWords(isPrivate ? name : `${name} ${channelId}`, text) &&
+          conversations.allows('post', channelId),
+      )
+      .map(
+        (/** @type {Channel} */ channel) =>
+          (this.#hasPeople && channel.memberIds.length === 2 && channel.memberIds.find((id) => id !== tab.name)) ||
+          channel,
+      );
     const isShared = (/** @type {Recipient} */ one) => typeof one !== 'string' && one.isDirect; // a name means its owner first
-    const all = new Set([...own.filter((one) => !isShared(one)), ...this.#hasPeople ? users.map(({ userId }) => userId) : [],
-      ...own.filter(isShared), ...found.filter(({ channelId }) => !channels.isListed(channelId))]);
-    return [...all].filter((one) => (typeof one === 'string' ? !this.#chosen.includes(one) && !directory.account(one)?.isDisabled : this.#chosen.length === 0));
+    const all = new Set([
+      ...own.filter((one) => !isShared(one)),
+      ...(this.#hasPeople ? users.map(({ userId }) => userId) : []),
+      ...own.filter(isShared),
+      ...found.filter(({ channelId }) => !channels.isListed(channelId)),
+    ]);
+    return [...all].filter((one) =>
+      typeof one === 'string'
+        ? !this.#chosen.includes(one) && !directory.account(one)?.isDisabled
+        : this.#chosen.length === 0,
+    );
   }
 
   /** @param {Recipient[]} chosen */
@@ -123,11 +171,16 @@ export class RecipientPicker {
     if (typeof first === 'object' && !channels.about(first.channelId)) channels.add(first);
     this.#chosen = chosen;
     this.#chips.hidden = !first;
-    this.#chips.replaceChildren(...chosen.map((recipient) => {
-      const chip = button('', () => this.#set(chosen.filter((other) => other !== recipient)), 'chip');
-      chip.append(...spokenAround((name) => tParts('Remove {name}', { name }), ...contentOf(recipient)), icon('close'));
-      return make('li', {}, chip);
-    }));
+    this.#chips.replaceChildren(
+      ...chosen.map((recipient) => {
+        const chip = button('', () => this.#set(chosen.filter((other) => other !== recipient)), 'chip');
+        chip.append(
+          ...spokenAround((name) => tParts('Remove {name}', { name }), ...contentOf(recipient)),
+          icon('close'),
+        );
+        return make('li', {}, chip);
+      }),
+    );
     this.element.classList.toggle('is-done', Boolean(first));
     this.#list.element.hidden = typeof first === 'object' || chosen.length >= PEOPLE_MAX;
     Object.assign(this.#box, { value: '', placeholder: this.#placeholder });

@@ -19,7 +19,9 @@ export async function openGroupCard(groupId, openPerson) {
   const list = make('ul', { class: 'rows', id: 'group-card-list' });
   const dialog = openDialog('group-card', `@${groupId}`, status, list);
   closeOnBackdrop(dialog);
-  const group = await whenConnected(status, () => groups.load(groupId, 0)).catch((error) => setText(status, describe(error)) ?? null);
+  const group = await whenConnected(status, () => groups.load(groupId, 0)).catch(
+    (error) => setText(status, describe(error)) ?? null,
+  );
   if (group === null) return;
   setText(status, group ? groupSummary(group) : t('This group no longer exists.'));
   const memberIds = group?.memberIds ?? [];

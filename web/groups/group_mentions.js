@@ -20,9 +20,16 @@ function fill(element) {
  * @param {string} groupId
  */
 export function groupMention(groupId) {
-  const element = make('a', { class: 'reference', href: `#/@${groupId}`, 'data-group': groupId, 'aria-haspopup': 'dialog' }, `@${groupId}`);
+  const element = make(
+    'a',
+    { class: 'reference', href: `#/@${groupId}`, 'data-group': groupId, 'aria-haspopup': 'dialog' },
+    `@${groupId}`,
+  );
   fill(element);
   return element;
 }
 
-afterChange(() => groups.version, () => document.querySelectorAll('a[data-group]').forEach(fill));
+afterChange(
+  () => groups.version,
+  () => document.querySelectorAll('a[data-group]').forEach(fill),
+);

@@ -25,9 +25,12 @@ const PAGE = 100;
  */
 async function create(client, group) {
   const { groupId } = group;
-  if (await held('SetGroup', () => knownGroups.load(groupId, 0))) throw new Error(t('There is a group {group} already.', { group: `@${groupId}` }));
+  if (await held('SetGroup', () => knownGroups.load(groupId, 0)))
+    throw new Error(t('There is a group {group} already.', { group: `@${groupId}` }));
   await client.call('SetGroup', group, CALL_OPTIONS).catch((error) => {
-    throw error.reason === 'USER_EXISTS' ? new Error(t('{group} is somebody’s username. Choose another handle.', { group: `@${groupId}` })) : error;
+    throw error.reason === 'USER_EXISTS'
+      ? new Error(t('{group} is somebody’s username. Choose another handle.', { group: `@${groupId}` }))
+      : error;
   });
 }
 
@@ -37,10 +40,21 @@ async function create(client, group) {
  * @param {(groupId: string) => Promise<void>} onSaved
  */
 function groupForm(client, group, onSaved) {
-  const name = input('group-name', { autocomplete: 'off', dir: 'auto', placeholder: t('On-call engineers'), value: group?.name ?? '' });
+  const name = input('group-name', {
+    autocomplete: 'off',
+    dir: 'auto',
+    placeholder: t('On-call engineers'),
+    value: group?.name ?? '',
+  });
   const id = input('group-id', {
-    autocomplete: 'off', required: '', autocapitalize: 'none', maxlength: '32', dir: 'ltr', placeholder: 'oncall', // not translated: a handle
-    pattern: String.raw`[a-z][a-z0-9_\-]{0,31}`, title: t('Begin with a letter, and use only lowercase letters, digits, - and _'),
+    autocomplete: 'off',
+    required: '',
+    autocapitalize: 'none',
+    maxlength: '32',
+    dir: 'ltr',
+    placeholder: 'oncall', // not translated: a handle
+    pattern: String.raw`[a-z][a-z0-9_\-]{0,31}`,
+    title: t('Begin with a letter, and use only lowercase letters, digits, - and _'),
   });
   const picker = new PeoplePicker({ max: MEMBERS_MAX, chosen: group?.memberIds });
   const action = async () => {
@@ -48,9 +62,16 @@ function groupForm(client, group, onSaved) {
     await (group ? client.call('SetGroup', changed, CALL_OPTIONS) : create(client, changed));
     await onSaved(changed.groupId);
   };
-  return form({ id: 'group-form', submit: group ? t('Save group') : t('Create group'), action },
-    make('div', { class: 'field-pair' }, field(t('Name'), name), group ? null : field(t('Handle|of a group'), id, t('what follows the @'))),
-    make('fieldset', {}, make('legend', {}, t('Members')), picker.element));
+  return form(
+    { id: 'group-form', submit: group ? t('Save group') : t('Create group'), action },
+    make(
+      'div',
+      { class: 'field-pair' },
+      field(t('Name'), name),
+      group ? null : field(t('Handle|of a group'), id, t('what follows the @')),
+    ),
+    make('fieldset', {}, make('legend', {}, t('Members')), picker.element),
+  );
 }
 
 /**
@@ -80,39 +101,81 @@ export function groupsTab({ client }, show) {
         await finish(groupId, t('{group} is back.', { group: `@${groupId}` }));
       });
     };
-    return section(t('Delete'), t('Its members and its earlier mentions stay.'), form({ id: 'delete-group-form', submit: t('Delete group'), action, look: 'is-warning' }));
+    return section(
+      t('Delete'),
+      t('Its members and its earlier mentions stay.'),
+      form({ id: 'delete-group-form', submit: t('Delete group'), action, look: 'is-warning' }),
+    );
   };
   /** @param {Group} [group] */
   const edit = (group) => {
-    const head = backHead(() => {
-      show([overview]);
-      list.focus(group?.groupId ?? '');
-    }, null, group ? `@${group.groupId}` : t('New group'));
-    show([head.element, make('section', { class: 'part' }, groupForm(client, group, (groupId) => finish(groupId, t('{group} is saved.', { group: `@${groupId}` })))), group ? deleteSection(group) : null]);
+    const head = backHead(
+      () => {
+        show([overview]);
+        list.focus(group?.groupId ?? '');
+      },
+      null,
+      group ? `@${group.groupId}` : t('New group'),
+    );
+    show([
+      head.element,
+      make(
+        'section',
+        { class: 'part' },
+        groupForm(client, group, (groupId) => finish(groupId, t('{group} is saved.', { group: `@${groupId}` }))),
+      ),
+      group ? deleteSection(group) : null,
+    ]);
     head.focus();
   };
   /** @param {Group} group */
   const rowOf = (group) => {
     const choice = button('', () => edit(group), 'row-button');
-    choice.append(make('span', { class: 'avatar is-group' }, icon('people')), make('span', { class: 'row-text' },
-      make('b', { dir: 'auto' }, withoutControls(group.name) || group.groupId), ' ', make('small', {}, `${isolate(`@${group.groupId}`)} · ${tn('{count} member', '{count} members', group.memberIds.length)}`)));
+    choice.append(
+      make('span', { class: 'avatar is-group' }, icon('people')),
+      make(
+        'span',
+        { class: 'row-text' },
+        make('b', { dir: 'auto' }, withoutControls(group.name) || group.groupId),
+        ' ',
+        make(
+          'small',
+          {},
+          `${isolate(`@${group.groupId}`)} · ${tn('{count} member', '{count} members', group.memberIds.length)}`,
+        ),
+      ),
+    );
     return make('li', { 'data-key': group.groupId }, choice);
   };
   const list = new PagedList({
     id: 'group-list',
     load: async (afterGroupId, text) => {
       const { groups, hasMore } = await client.call('ListGroups', { afterGroupId, limit: PAGE }, CALL_OPTIONS);
-      const next = hasMore ? groups.at(-1)?.groupId ?? '' : '';
+      const next = hasMore ? (groups.at(-1)?.groupId ?? '') : '';
       return { items: groups.filter(({ groupId, name }) => hasWords(`${groupId} ${name}`, text)), next };
     },
     rowOf,
-    countText: (count, isPartial) => (isPartial ? tn('The first {count} group', 'The first {count} groups', count) : tn('{count} group', '{count} groups', count)),
+    countText: (count, isPartial) =>
+      isPartial
+        ? tn('The first {count} group', 'The first {count} groups', count)
+        : tn('{count} group', '{count} groups', count),
     emptyText: (text) => (text ? t('No group found.') : t('No groups yet.')),
     search: { label: t('Search groups'), placeholder: t('Search by name or handle') },
   });
-  const overview = make('div', {},
-    make('div', { class: 'list-head' }, section(t('Groups'), t('A mention such as @oncall notifies the group’s members. A group gives no access to anything.')),
-      button(t('New group'), () => edit(), 'button primary')),
-    outcome.element, list.element);
+  const overview = make(
+    'div',
+    {},
+    make(
+      'div',
+      { class: 'list-head' },
+      section(
+        t('Groups'),
+        t('A mention such as @oncall notifies the group’s members. A group gives no access to anything.'),
+      ),
+      button(t('New group'), () => edit(), 'button primary'),
+    ),
+    outcome.element,
+    list.element,
+  );
   return [overview];
 }

@@ -19,18 +19,25 @@ const GROUP_ID = /^[a-z][a-z0-9_-]{0,31}$/;
  * ListGroups begins after a text. No id lies between this one and `id`.
  * @param {string} id
  */
-const textBefore = (id) => (id.slice(0, -1) + String.fromCharCode(id.charCodeAt(id.length - 1) - 1)).padEnd(ID_MAX, 'z');
+const textBefore = (id) =>
+  (id.slice(0, -1) + String.fromCharCode(id.charCodeAt(id.length - 1) - 1)).padEnd(ID_MAX, 'z');
 
 class KnownGroups {
   /** @type {Map<string, {atMs: number, next: Promise<string>}>} the recent calls, by their parameters */
   #calls = new Map();
 
-  get version() { return slices.groups.version; }
+  get version() {
+    return slices.groups.version;
+  }
 
   /** @param {string} groupId */
-  get(groupId) { return slices.groups.get(groupId); }
+  get(groupId) {
+    return slices.groups.get(groupId);
+  }
 
-  get all() { return slices.groups.values().sort((a, b) => (a.groupId < b.groupId ? -1 : 1)); }
+  get all() {
+    return slices.groups.values().sort((a, b) => (a.groupId < b.groupId ? -1 : 1));
+  }
 
   /** For a new connection: replaces what was restored or asked for before it. */
   async refresh() {
@@ -65,7 +72,9 @@ class KnownGroups {
    * @param {{mentioned?: {groupIds?: string[]}}[]} messages
    */
   loadMentioned(messages) {
-    return Promise.allSettled(messages.flatMap(({ mentioned }) => mentioned?.groupIds ?? []).map((groupId) => this.load(groupId, CALL_MS)));
+    return Promise.allSettled(
+      messages.flatMap(({ mentioned }) => mentioned?.groupIds ?? []).map((groupId) => this.load(groupId, CALL_MS)),
+    );
   }
 
   /**
@@ -73,7 +82,8 @@ class KnownGroups {
    * @param {string} prefix
    */
   async search(prefix) {
-    if (await this.#list('', PAGE, FRESH_MS) && GROUP_ID.test(prefix)) await this.#list(textBefore(prefix), MATCHES_MAX, FRESH_MS);
+    if ((await this.#list('', PAGE, FRESH_MS)) && GROUP_ID.test(prefix))
+      await this.#list(textBefore(prefix), MATCHES_MAX, FRESH_MS);
   }
 
   /**
@@ -105,12 +115,17 @@ class KnownGroups {
       slices.groups.replace([]);
       return '';
     }
-    const { groups, hasMore } = await client.call('ListGroups', { afterGroupId, limit }, { timeoutMs: CALL_MS }).catch((error) => {
-      if (isPassing(error) && error.reason !== 'MEMBER_TOO_OLD') throw error;
-      return { groups: /** @type {Group[]} */ ([]), hasMore: false };
-    });
+    const { groups, hasMore } = await client
+      .call('ListGroups', { afterGroupId, limit }, { timeoutMs: CALL_MS })
+      .catch((error) => {
+        if (isPassing(error) && error.reason !== 'MEMBER_TOO_OLD') throw error;
+        return { groups: /** @type {Group[]} */ ([]), hasMore: false };
+      });
     const last = groups.at(-1)?.groupId ?? '';
-    slices.groups.replace(groups.map((group) => [group.groupId, group]), (groupId) => groupId > afterGroupId && (!hasMore || groupId <= last));
+    slices.groups.replace(
+      groups.map((group) => [group.groupId, group]),
+      (groupId) => groupId > afterGroupId && (!hasMore || groupId <= last),
+    );
     for (const groupId of slices.groups.keys().slice(0, -KNOWN_MAX)) slices.groups.delete(groupId);
     return hasMore ? last : '';
   }

@@ -4,7 +4,8 @@ import { field } from '../lib/forms.js';
 import { t } from '../languages/translate.js';
 
 /** @param {Date} date */
-const dayOf = (date) => [date.getFullYear(), date.getMonth() + 1, date.getDate()].map((part) => String(part).padStart(2, '0')).join('-');
+const dayOf = (date) =>
+  [date.getFullYear(), date.getMonth() + 1, date.getDate()].map((part) => String(part).padStart(2, '0')).join('-');
 
 /**
  * A day ends by this browser's clock. A time that the user leaves alone keeps its exact value.

@@ -28,7 +28,8 @@ const CHANNELS_NAMED_MAX = 8;
 const labelOfChannel = (channel) => labelOf({ name: nameOfChannel(channel), isPrivate: channel.isPrivate });
 
 /** @param {...(Node | string)} lines */
-const consequences = (...lines) => make('ul', { class: 'bullets consequences' }, ...lines.map((line) => make('li', {}, line)));
+const consequences = (...lines) =>
+  make('ul', { class: 'bullets consequences' }, ...lines.map((line) => make('li', {}, line)));
 
 /**
  * Without `conversations: [access]`, these are the public ones.
@@ -37,8 +38,15 @@ const consequences = (...lines) => make('ul', { class: 'bullets consequences' },
  * @param {string} afterChannelId
  */
 async function joinedPage(client, readerId, afterChannelId) {
-  const { channels, hasMore } = await client.call('ListChannels', { joinedOnly: true, readerId, afterChannelId, limit: ROWS_PER_STEP }, CALL_OPTIONS);
-  return { items: channels.filter(({ isDirect }) => !isDirect), next: hasMore ? channels.at(-1)?.channelId ?? '' : '' };
+  const { channels, hasMore } = await client.call(
+    'ListChannels',
+    { joinedOnly: true, readerId, afterChannelId, limit: ROWS_PER_STEP },
+    CALL_OPTIONS,
+  );
+  return {
+    items: channels.filter(({ isDirect }) => !isDirect),
+    next: hasMore ? (channels.at(-1)?.channelId ?? '') : '',
+  };
 }
 
 /**
@@ -47,24 +55,56 @@ async function joinedPage(client, readerId, afterChannelId) {
  */
 function makeGuest({ client, ownUserId }, { userId }) {
   const end = endDateField('guest-end');
-  const kept = make('span', {}, t('They keep the public channels that they have joined, and their private conversations. Every other channel disappears for them.'));
-  joinedPage(client, userId, '').then(({ items, next }) => {
-    const labels = items.filter(({ isPrivate }) => !isPrivate).map(labelOfChannel);
-    if (labels.length === 0) return;
-    const channels = commaList(labels.slice(0, CHANNELS_NAMED_MAX));
-    setText(kept, labels.length > CHANNELS_NAMED_MAX || next
-      ? t('They keep the public channels that they have joined ({channels} and others), and their private conversations. Every other channel disappears for them.', { channels })
-      : t('They keep the public channels that they have joined ({channels}), and their private conversations. Every other channel disappears for them.', { channels }));
-  }, () => {}); // the sentence is true without the names
-  const action = async () => directory.learn([(await client.call('SetGuest', { userId, isGuest: true, untilUnixMs: end.read() }, CALL_OPTIONS)).user]);
-  return askAndDo({ id: 'make-guest', title: t('Make {name} a guest?', { name: nameText(userId) }), text: t('This takes effect at once.'), submit: t('Make a guest'), action },
+  const kept = make(
+    'span',
+    {},
+    t(
+      'They keep the public channels that they have joined, and their private conversations. Every other channel disappears for them.',
+    ),
+  );
+  joinedPage(client, userId, '').then(
+    ({ items, next }) => {
+      const labels = items.filter(({ isPrivate }) => !isPrivate).map(labelOfChannel);
+      if (labels.length === 0) return;
+      const channels = commaList(labels.slice(0, CHANNELS_NAMED_MAX));
+      setText(
+        kept,
+        labels.length > CHANNELS_NAMED_MAX || next
+          ? t(
+              'They keep the public channels that they have joined ({channels} and others), and their private conversations. Every other channel disappears for them.',
+              { channels },
+            )
+          : t(
+              'They keep the public channels that they have joined ({channels}), and their private conversations. Every other channel disappears for them.',
+              { channels },
+            ),
+      );
+    },
+    () => {},
+  ); // the sentence is true without the names
+  const action = async () =>
+    directory.learn([
+      (await client.call('SetGuest', { userId, isGuest: true, untilUnixMs: end.read() }, CALL_OPTIONS)).user,
+    ]);
+  return askAndDo(
+    {
+      id: 'make-guest',
+      title: t('Make {name} a guest?', { name: nameText(userId) }),
+      text: t('This takes effect at once.'),
+      submit: t('Make a guest'),
+      action,
+    },
     consequences(
       kept,
-      userId === ownUserId ? t('You are no longer an admin, and only another admin can change that.') : t('Their roles stop counting, also an admin’s.'),
+      userId === ownUserId
+        ? t('You are no longer an admin, and only another admin can change that.')
+        : t('Their roles stop counting, also an admin’s.'),
       t('They find only the people in their channels, and cannot create channels or add anybody.'),
       t('Their open invites end, and their webhooks pause.'),
-      t('Others see the label “Guest” beside their name.')),
-    end.element);
+      t('Others see the label “Guest” beside their name.'),
+    ),
+    end.element,
+  );
 }
 
 /**
@@ -75,18 +115,32 @@ function makeGuest({ client, ownUserId }, { userId }) {
 function makeMember({ client }, { userId, roles, isExternal }, chooseRoles) {
   const choice = isExternal ? null : chooseRoles();
   const action = async () => {
-    if (choice?.read().length === 0) throw new Error(t('Choose a role. A member without one loses all public channels.'));
+    if (choice?.read().length === 0)
+      throw new Error(t('Choose a role. A member without one loses all public channels.'));
     // A guest's roles count for nothing, so this order never gives them the wrong ones.
-    if (choice && choice.read().join() !== roles.join()) await client.call('SetRoles', { userId, roles: choice.read() }, CALL_OPTIONS);
+    if (choice && choice.read().join() !== roles.join())
+      await client.call('SetRoles', { userId, roles: choice.read() }, CALL_OPTIONS);
     directory.learn([(await client.call('SetGuest', { userId, isGuest: false }, CALL_OPTIONS)).user]);
   };
-  return askAndDo({ id: 'make-member', title: t('Make {name} a member?', { name: nameText(userId) }), text: t('This takes effect at once.'), submit: t('Make a member'), action },
+  return askAndDo(
+    {
+      id: 'make-member',
+      title: t('Make {name} a member?', { name: nameText(userId) }),
+      text: t('This takes effect at once.'),
+      submit: t('Make a member'),
+      action,
+    },
     consequences(
       isExternal
-        ? t('They can read every public channel that their roles allow, with its history. Single sign-on has given them these: {roles}.', { roles: commaList(roles) || t('none|no roles') })
+        ? t(
+            'They can read every public channel that their roles allow, with its history. Single sign-on has given them these: {roles}.',
+            { roles: commaList(roles) || t('none|no roles') },
+          )
         : t('They can read every public channel that their roles allow, with its history.'),
-      t('They find everybody, and their account has no last day.')),
-    choice?.element ?? null);
+      t('They find everybody, and their account has no last day.'),
+    ),
+    choice?.element ?? null,
+  );
 }
 
 /**
@@ -97,8 +151,12 @@ function channelsSection({ client }, { userId }) {
   const outcome = new Outcome();
   /** @param {Channel} channel */
   const remove = async (channel) => {
-    const question = { title: t('Remove {name} from {channel}?', { name: nameText(userId), channel: labelOfChannel(channel) }), text: t('They can no longer read it. Their messages stay.'), action: t('Remove') };
-    if (!await confirmed(question)) return;
+    const question = {
+      title: t('Remove {name} from {channel}?', { name: nameText(userId), channel: labelOfChannel(channel) }),
+      text: t('They can no longer read it. Their messages stay.'),
+      action: t('Remove'),
+    };
+    if (!(await confirmed(question))) return;
     await client.call('RemoveChannelMember', { channelId: channel.channelId, userId }, CALL_OPTIONS);
     list.remove(channel.channelId);
     outcome.tell(t('Removed from {channel}.', { channel: labelOfChannel(channel) }));
@@ -110,20 +168,41 @@ function channelsSection({ client }, { userId }) {
     return make('li', { 'data-key': channel.channelId }, ...channelRowContent(channel), control);
   };
   const list = new PagedList({
-    id: 'guest-channels', load: (cursor) => joinedPage(client, userId, cursor), rowOf, emptyText: () => t('They are in no public channel.'),
-    countText: (count, isPartial) => (isPartial ? tn('The first {count} channel', 'The first {count} channels', count) : tn('{count} channel', '{count} channels', count)),
+    id: 'guest-channels',
+    load: (cursor) => joinedPage(client, userId, cursor),
+    rowOf,
+    emptyText: () => t('They are in no public channel.'),
+    countText: (count, isPartial) =>
+      isPartial
+        ? tn('The first {count} channel', 'The first {count} channels', count)
+        : tn('{count} channel', '{count} channels', count),
   });
   const add = async () => {
     const picker = new ChannelPicker({ client, max: CHANNELS_AT_ONCE_MAX, isOffered: ({ isPrivate }) => !isPrivate });
     const action = async () => {
       if (picker.channelIds.length === 0) throw new Error(t('Choose a channel.'));
-      for (const channelId of picker.channelIds) await client.call('AddChannelMembers', { channelId, userIds: [userId] }, CALL_OPTIONS);
+      for (const channelId of picker.channelIds)
+        await client.call('AddChannelMembers', { channelId, userIds: [userId] }, CALL_OPTIONS);
     };
-    await askAndDo({ id: 'guest-add', title: t('Add {name} to channels', { name: nameText(userId) }), text: t('They can read all of each channel’s history.'), submit: t('Add'), action }, picker.element);
+    await askAndDo(
+      {
+        id: 'guest-add',
+        title: t('Add {name} to channels', { name: nameText(userId) }),
+        text: t('They can read all of each channel’s history.'),
+        submit: t('Add'),
+        action,
+      },
+      picker.element,
+    );
     list.reload();
   };
-  return section(t('Channels'), t('Archived channels may be missing here. A private one is managed by its members.'), outcome.element,
-    make('div', { class: 'token-list' }, list.element), button(t('Add to channels…'), add));
+  return section(
+    t('Channels'),
+    t('Archived channels may be missing here. A private one is managed by its members.'),
+    outcome.element,
+    make('div', { class: 'token-list' }, list.element),
+    button(t('Add to channels…'), add),
+  );
 }
 
 /**
@@ -137,26 +216,49 @@ function channelsSection({ client }, { userId }) {
 export function guestSections(admin, user, chooseRoles, redraw) {
   const { userId, isGuest, isBot, isDisabled, guestUntilUnixMs = '0' } = user;
   /** @param {Promise<void>} asked */
-  const redrawAfter = (asked) => asked.then(() => { if (directory.account(userId)?.isGuest !== isGuest) redraw(); });
+  const redrawAfter = (asked) =>
+    asked.then(() => {
+      if (directory.account(userId)?.isGuest !== isGuest) redraw();
+    });
   if (isGuest === undefined || (isBot && !isGuest)) return [];
   if (!isGuest) {
-    return [section(t('Guest access'), t('A guest sees only the channels that they were added to.'), button(t('Make a guest…'), () => redrawAfter(makeGuest(admin, user))))];
+    return [
+      section(
+        t('Guest access'),
+        t('A guest sees only the channels that they were added to.'),
+        button(t('Make a guest…'), () => redrawAfter(makeGuest(admin, user))),
+      ),
+    ];
   }
   const end = endDateField('guest-last-day', guestUntilUnixMs);
   const hasEnded = Number(guestUntilUnixMs) > 0 && Number(guestUntilUnixMs) <= Date.now();
   const action = async () => {
     // SetGuest would also turn them back into a guest.
-    const { users: [now] } = await held('SetGuest', () => admin.client.call('GetUsers', { userIds: [userId] }, CALL_OPTIONS));
+    const {
+      users: [now],
+    } = await held('SetGuest', () => admin.client.call('GetUsers', { userIds: [userId] }, CALL_OPTIONS));
     directory.learn([now]);
     if (!now.isGuest) throw new Error(t('Somebody has made them a member meanwhile, so they have no last day.'));
-    directory.learn([(await admin.client.call('SetGuest', { userId, isGuest: true, untilUnixMs: end.read() }, CALL_OPTIONS)).user]);
+    directory.learn([
+      (await admin.client.call('SetGuest', { userId, isGuest: true, untilUnixMs: end.read() }, CALL_OPTIONS)).user,
+    ]);
     return isDisabled ? t('Saved. The account is still disabled: enable it under “Leaving”.') : t('Saved.');
   };
   return [
-    section(t('Guest'), hasEnded ? t('They see only the channels that they were added to. Their time ended on {time}.', { time: timeText(guestUntilUnixMs) })
-      : t('They see only the channels that they were added to.'),
-      form({ id: 'guest-end-form', submit: t('Save last day'), action, look: '' }, end.element)),
+    section(
+      t('Guest'),
+      hasEnded
+        ? t('They see only the channels that they were added to. Their time ended on {time}.', {
+            time: timeText(guestUntilUnixMs),
+          })
+        : t('They see only the channels that they were added to.'),
+      form({ id: 'guest-end-form', submit: t('Save last day'), action, look: '' }, end.element),
+    ),
     channelsSection(admin, user),
-    section(t('Membership'), t('A member can use whatever their roles allow.'), button(t('Make a member…'), () => redrawAfter(makeMember(admin, user, chooseRoles)))),
+    section(
+      t('Membership'),
+      t('A member can use whatever their roles allow.'),
+      button(t('Make a member…'), () => redrawAfter(makeMember(admin, user, chooseRoles))),
+    ),
   ];
 }

@@ -22,18 +22,37 @@ export const isGuest = (userId = directory.ownUserId) => directory.account(userI
  * @returns {Promise<'stored' | 'queued' | false>} false if the user declines
  */
 export async function addMembers(client, { channelId, isPrivate }, userIds, isAgreed = () => true) {
-  if (client.hello?.hasAccounts) directory.learn((await promptly(() => client.call('GetUsers', { userIds }, CALL_OPTIONS)))?.users ?? []);
+  if (client.hello?.hasAccounts)
+    directory.learn((await promptly(() => client.call('GetUsers', { userIds }, CALL_OPTIONS)))?.users ?? []);
   const guests = userIds.filter((userId) => isGuest(userId));
-  const names = new Intl.ListFormat(language).format([...guests.slice(0, NAMED_MAX).map(nameText), ...guests.length > NAMED_MAX ? [t('others|ends a list of people')] : []]);
-  const isConfirmed = guests.length === 0 ? await isAgreed() : await confirmed({
-    title: guests.length === 1 ? t('Add a guest?') : tn('Add {count} guest?', 'Add {count} guests?', guests.length, { count: guests.length }),
-    text: isPrivate
-      ? t('{names} will see this channel’s messages and files, also the earlier ones unless it hides them from new members. They will also see its members, and can write to them directly.|one guest or several', { names })
-      : t('{names} will see this channel’s messages and files, back to the first one. They will also see its members, and can write to them directly.|one guest or several', { names }),
-    action: t('Add'),
-  });
-  return isConfirmed && (await queueMembers(channelId, { userIds, isAdded: true, guestIds: guests }) ? 'stored' : 'queued');
+  const names = new Intl.ListFormat(language).format([
+    ...guests.slice(0, NAMED_MAX).map(nameText),
+    ...(guests.length > NAMED_MAX ? [t('others|ends a list of people')] : []),
+  ]);
+  const isConfirmed =
+    guests.length === 0
+      ? await isAgreed()
+      : await confirmed({
+          title:
+            guests.length === 1
+              ? t('Add a guest?')
+              : tn('Add {count} guest?', 'Add {count} guests?', guests.length, { count: guests.length }),
+          text: isPrivate
+            ? t(
+                '{names} will see this channel’s messages and files, also the earlier ones unless it hides them from new members. They will also see its members, and can write to them directly.|one guest or several',
+                { names },
+              )
+            : t(
+                '{names} will see this channel’s messages and files, back to the first one. They will also see its members, and can write to them directly.|one guest or several',
+                { names },
+              ),
+          action: t('Add'),
+        });
+  return (
+    isConfirmed && ((await queueMembers(channelId, { userIds, isAdded: true, guestIds: guests })) ? 'stored' : 'queued')
+  );
 }
 
 /** @type {(channelId: string, change: {userIds: string[], isAdded: boolean, guestIds?: string[]}) => Promise<boolean>} */
-export const queueMembers = (channelId, change) => actions.append('members', { channelId, ...change, lastSequence: slices.counts.get(channelId)?.lastSequence ?? 0 });
+export const queueMembers = (channelId, change) =>
+  actions.append('members', { channelId, ...change, lastSequence: slices.counts.get(channelId)?.lastSequence ?? 0 });

@@ -8,7 +8,8 @@ const baseOf = (tag) => tag.split('-')[0].toLowerCase();
 
 /** @param {string} tag */
 export const catalogFor = (tag) =>
-  LANGUAGES.find((own) => own.toLowerCase() === tag.toLowerCase()) ?? LANGUAGES.find((own) => baseOf(own) === baseOf(tag));
+  LANGUAGES.find((own) => own.toLowerCase() === tag.toLowerCase()) ??
+  LANGUAGES.find((own) => baseOf(own) === baseOf(tag));
 
 export const browserTags = (globalThis.document && globalThis.navigator?.languages) ?? [];
 

@@ -5,5 +5,12 @@ const language = languageFor(storedTag());
 const icon = /** @type {HTMLLinkElement} */ (document.querySelector('link')); // is in the bundle's folder
 if (language !== 'en') {
   document.documentElement.lang = language;
-  icon.after(Object.assign(document.createElement('link'), { rel: 'preload', as: 'fetch', crossOrigin: '', href: new URL(`${language}.json`, icon.href) }));
+  icon.after(
+    Object.assign(document.createElement('link'), {
+      rel: 'preload',
+      as: 'fetch',
+      crossOrigin: '',
+      href: new URL(`${language}.json`, icon.href),
+    }),
+  );
 }

@@ -18,7 +18,9 @@ async function load(tag) {
   const signal = AbortSignal.timeout(PATIENCE_MS);
   let found = null;
   for (let tries = 0; !found && tries < TRIES_MAX; tries += 1) {
-    found = await fetch(catalogUrl(tag), { signal }).then((response) => (response.ok ? response.json() : null)).catch(() => null);
+    found = await fetch(catalogUrl(tag), { signal })
+      .then((response) => (response.ok ? response.json() : null))
+      .catch(() => null);
   }
   return found;
 }
@@ -46,11 +48,14 @@ export const isolate = (text) => (isRightToLeft ? `\u2068${text}\u2069` : text);
 export function tParts(text, values = {}, key = text, form = 'other') {
   const entry = catalog?.[key];
   const pattern = (typeof entry === 'string' ? entry : entry?.[form] || entry?.other) || text.split('|')[0];
-  return pattern.split(/\{(\w+)\}/).map((piece, i) => {
-    const value = i % 2 ? values[piece] : piece;
-    if (typeof value === 'object') return value;
-    return i % 2 ? isolate(`${value}`) : piece;
-  }).filter(Boolean);
+  return pattern
+    .split(/\{(\w+)\}/)
+    .map((piece, i) => {
+      const value = i % 2 ? values[piece] : piece;
+      if (typeof value === 'object') return value;
+      return i % 2 ? isolate(`${value}`) : piece;
+    })
+    .filter(Boolean);
 }
 
 /** @type {(one: string, other: string, count: number, values?: PartValues) => (string | Node)[]} */
@@ -70,4 +75,8 @@ export const listText = (items, type) => new Intl.ListFormat(catalog ? locale : 
 export const commaList = (items) => items.join(t(', |between the items of a list'));
 
 /** @type {(...all: unknown[]) => string} Joins whole sentences, and leaves out falsy values. Full-width marks bring their own space. */
-export const sentences = (...all) => all.filter(Boolean).map((text, i, { length }) => (i === length - 1 || /[。！？]$/.test(`${text}`) ? text : `${text} `)).join('');
+export const sentences = (...all) =>
+  all
+    .filter(Boolean)
+    .map((text, i, { length }) => (i === length - 1 || /[。！？]$/.test(`${text}`) ? text : `${text} `))
+    .join('');

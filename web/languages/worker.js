@@ -13,9 +13,18 @@ const tagOf = (url = '') => CATALOG.exec(url)?.[1] ?? 'en';
 
 /** @returns {Promise<{t: Translate, language: string}>} */
 async function loadTranslation() {
-  const url = await caches.has('raftogram').then(async (has) => (has ? (await keptCatalogs(await caches.open('raftogram'))).at(-1) : '')).catch(() => '');
-  const catalog = url && await caches.match(url, { ignoreVary: true }).then((kept) => kept?.json()).catch(() => null);
+  const url = await caches
+    .has('raftogram')
+    .then(async (has) => (has ? (await keptCatalogs(await caches.open('raftogram'))).at(-1) : ''))
+    .catch(() => '');
+  const catalog =
+    url &&
+    (await caches
+      .match(url, { ignoreVary: true })
+      .then((kept) => kept?.json())
+      .catch(() => null));
   /** @type {Translate} */
-  const t = (text, values) => `${(catalog?.[text]?.other ?? catalog?.[text]) || text}`.replace(/\{(\w+)\}/g, (_, name) => `${values?.[name]}`);
+  const t = (text, values) =>
+    `${(catalog?.[text]?.other ?? catalog?.[text]) || text}`.replace(/\{(\w+)\}/g, (_, name) => `${values?.[name]}`);
   return { t, language: tagOf(url) };
 }

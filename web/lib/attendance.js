@@ -13,7 +13,9 @@ const isInputRecent = () => Date.now() - inputAtMs < UNATTENDED_MS;
 export const isAttended = () => !document.hidden && document.hasFocus() && isInputRecent();
 
 /** @param {() => void} listener runs when the person may have come back */
-export function onReturn(listener) { listeners.push(listener); }
+export function onReturn(listener) {
+  listeners.push(listener);
+}
 
 function noteReturn() {
   inputAtMs = Date.now();
@@ -31,4 +33,6 @@ window.addEventListener('focusin', ({ target, relatedTarget: from }) => {
   if (from instanceof Node && target instanceof Node && !target.contains(from)) noteInput();
 });
 window.addEventListener('focus', noteReturn);
-document.addEventListener('visibilitychange', () => { if (!document.hidden) noteReturn(); });
+document.addEventListener('visibilitychange', () => {
+  if (!document.hidden) noteReturn();
+});

@@ -14,6 +14,11 @@ export function backHead(onBack, sign, title, note = '') {
   const back = button('', onBack, 'icon-button');
   back.setAttribute('aria-label', t('Back'));
   back.append(icon('back'));
-  const text = make('div', { class: 'row-text' }, make('h3', {}, title), note ? make('small', { dir: 'auto' }, note) : null);
+  const text = make(
+    'div',
+    { class: 'row-text' },
+    make('h3', {}, title),
+    note ? make('small', { dir: 'auto' }, note) : null,
+  );
   return { element: make('div', { class: 'account-head' }, back, sign, text), focus: () => back.focus() };
 }

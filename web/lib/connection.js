@@ -13,14 +13,20 @@ const WAITERS_MAX = 100; // beyond it the oldest fails
 const waiters = [];
 const isUsable = () => tab.isConnected && tab.connection.shown !== 'quorum';
 
-watch(isUsable, (isBack) => { if (isBack) for (const wake of waiters.splice(0)) wake(true); });
+watch(isUsable, (isBack) => {
+  if (isBack) for (const wake of waiters.splice(0)) wake(true);
+});
 
 /** @param {HTMLElement} note says QUEUED, and is removed once no change waits. The queue reports a refusal. */
 export function queuedNote(note = make('span', {}, QUEUED)) {
-  const stop = watch(() => actions.deferredCount === 0, () => {
-    note.remove();
-    stop();
-  }, false);
+  const stop = watch(
+    () => actions.deferredCount === 0,
+    () => {
+      note.remove();
+      stop();
+    },
+    false,
+  );
   return note;
 }
 
@@ -30,14 +36,17 @@ export function queuedNote(note = make('span', {}, QUEUED)) {
  * @param {() => Promise<Result>} read
  * @returns {Promise<Result | undefined>}
  */
-export const promptly = (read) => new Promise((resolve, reject) => {
-  if (!isUsable()) {
-    resolve(undefined);
-    return;
-  }
-  const timer = setTimeout(() => resolve(undefined), DEFER_MS);
-  read().then(resolve, (error) => (isUnreachable(error) ? resolve(undefined) : reject(error))).finally(() => clearTimeout(timer));
-});
+export const promptly = (read) =>
+  new Promise((resolve, reject) => {
+    if (!isUsable()) {
+      resolve(undefined);
+      return;
+    }
+    const timer = setTimeout(() => resolve(undefined), DEFER_MS);
+    read()
+      .then(resolve, (error) => (isUnreachable(error) ? resolve(undefined) : reject(error)))
+      .finally(() => clearTimeout(timer));
+  });
 
 /**
  * Runs `read` once there is a connection, and again if it fails for the lack of one.
@@ -51,7 +60,9 @@ export async function whenConnected(status, read) {
     if (mustWait) {
       const before = status?.textContent === WAITING ? '' : status?.textContent;
       if (status) setText(status, WAITING);
-      const isBack = await new Promise((wake) => { if (waiters.push(wake) > WAITERS_MAX) waiters.shift()?.(false); });
+      const isBack = await new Promise((wake) => {
+        if (waiters.push(wake) > WAITERS_MAX) waiters.shift()?.(false);
+      });
       if (!isBack) throw Object.assign(new Error('too many views wait'), { reason: 'NOT_CONNECTED' }); // not translated: shown by its reason
       if (status?.textContent === WAITING) setText(status, before);
     }
@@ -60,7 +71,8 @@ export async function whenConnected(status, read) {
       return await read();
     } catch (/** @type {any} */ error) {
       const isCutOff = !isUsable() || tab.disconnectedAtMs !== disconnectedAtMs;
-      if (!isCutOff || !isTransient(error) || error.reason === 'CANCELLED' || status?.isConnected === false) throw error;
+      if (!isCutOff || !isTransient(error) || error.reason === 'CANCELLED' || status?.isConnected === false)
+        throw error;
     }
   }
 }

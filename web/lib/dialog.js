@@ -15,8 +15,12 @@ export function openDialog(id, title, ...content) {
   close.setAttribute('aria-label', t('Close'));
   close.append(icon('close'));
   /** @type {HTMLDialogElement} */
-  const dialog = make('dialog', { id, class: 'conversation-dialog', 'aria-labelledby': `${id}-title` },
-    make('div', { class: 'dialog-head' }, make('h2', { id: `${id}-title` }, title), close), ...content);
+  const dialog = make(
+    'dialog',
+    { id, class: 'conversation-dialog', 'aria-labelledby': `${id}-title` },
+    make('div', { class: 'dialog-head' }, make('h2', { id: `${id}-title` }, title), close),
+    ...content,
+  );
   dialog.addEventListener('close', () => dialog.remove());
   document.body.append(dialog);
   dialog.showModal();

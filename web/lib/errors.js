@@ -50,7 +50,9 @@ const BY_REASON = {
   CORRUPT: t('The server’s copy of it is damaged. Tell an admin.'),
   CLUSTER_CHANGED: t('The chat was restored from a backup, or set up anew.'),
   SEARCH_DISABLED: t('Search is turned off on this server.'),
-  HOST_NOT_ALLOWED: t('Webhooks may not send to this address. Ask whoever runs your servers to add its host and port to webhooks.allowed_hosts.'),
+  HOST_NOT_ALLOWED: t(
+    'Webhooks may not send to this address. Ask whoever runs your servers to add its host and port to webhooks.allowed_hosts.',
+  ),
   SECOND_FACTOR_REQUIRED: t('Your account needs a second factor first.'),
   OTHER_NAME: t('It was written under another name, before you logged in.'),
 };
@@ -73,7 +75,8 @@ const BY_CODE = {
 
 // With these, a node's message says which field or limit is meant.
 const DETAILED_CODES = [undefined, 3, 5, 6, 8, 9, 11];
-const CODE_IN_TEXT = /[A-Z]{2,}_[A-Z]{2,}|\b(?:UNAVAILABLE|UNAUTHENTICATED|UNIMPLEMENTED|INTERNAL|ABORTED|CANCELLED|UNKNOWN)\b|^[A-Z]+$/;
+const CODE_IN_TEXT =
+  /[A-Z]{2,}_[A-Z]{2,}|\b(?:UNAVAILABLE|UNAUTHENTICATED|UNIMPLEMENTED|INTERNAL|ABORTED|CANCELLED|UNKNOWN)\b|^[A-Z]+$/;
 
 /**
  * Whether this node, or another one of its cluster, lacks the method.
@@ -94,12 +97,21 @@ export const isOfClocks = ({ data }) => Boolean(data?.clocksDiffer ?? data?.cloc
  */
 export function throwForManager(error) {
   if (error.reason !== 'FORBIDDEN') throw error;
-  throw new Error(t('It needs an admin. A channel’s creator may do it only until others have written there, and cannot undo what an admin has set.'));
+  throw new Error(
+    t(
+      'It needs an admin. A channel’s creator may do it only until others have written there, and cannot undo what an admin has set.',
+    ),
+  );
 }
 
 /** @type {(message: string) => string} The messages of a node or a browser may lack a capital and a period. */
 export const asSentence = (message) =>
-  message && isolate(/[\p{Sentence_Terminal}…]\p{Cf}*$/u.test(message) ? message : `${message.replace(/^[a-z](?=[a-z’']*[ ,:])/, (first) => first.toUpperCase())}.`);
+  message &&
+  isolate(
+    /[\p{Sentence_Terminal}…]\p{Cf}*$/u.test(message)
+      ? message
+      : `${message.replace(/^[a-z](?=[a-z’']*[ ,:])/, (first) => first.toUpperCase())}.`,
+  );
 
 /** @type {(summary: string, message: string) => string} A node's messages are in English. */
 export const withNodeMessage = (summary, message) => sentences(language !== 'en' && summary, asSentence(message));
@@ -109,8 +121,11 @@ function explainAllowance(message) {
   const waitS = Number(/ in (\d+) s$/.exec(message)?.[1]);
   const minute = Math.ceil((Date.now() / 1000 + waitS) / 60);
   return sentences(
-    message.includes('channels_per_day') ? t('You have reached your daily limit for starting conversations and adding people.') : t('You have reached your daily limit for messages and changes.'),
-    waitS > 0 && t('You can continue after {time}.', { time: timeText(`${minute * 60000}`) }));
+    message.includes('channels_per_day')
+      ? t('You have reached your daily limit for starting conversations and adding people.')
+      : t('You have reached your daily limit for messages and changes.'),
+    waitS > 0 && t('You can continue after {time}.', { time: timeText(`${minute * 60000}`) }),
+  );
 }
 
 /**
@@ -133,10 +148,14 @@ export function explain({ reason = '', code, message = '', data }) {
  * @param {{reason?: string, code?: number, message?: string, outcomeUnknown?: boolean}} error
  */
 export const explainWrite = (failure, error, reason = explain(error)) =>
-  sentences(error.outcomeUnknown ? !reason.includes(UNKNOWN_OUTCOME) && t('It may or may not have worked.') : failure, reason);
+  sentences(
+    error.outcomeUnknown ? !reason.includes(UNKNOWN_OUTCOME) && t('It may or may not have worked.') : failure,
+    reason,
+  );
 
 /**
  * For a write that is repeated until a node takes or refuses it.
  * @type {(failure: string, reason: string, isInDoubt?: boolean) => string}
  */
-export const explainRefusal = (failure, reason, isInDoubt) => sentences(failure, reason, isInDoubt && t('An earlier attempt may have worked, though.'));
+export const explainRefusal = (failure, reason, isInDoubt) =>
+  sentences(failure, reason, isInDoubt && t('An earlier attempt may have worked, though.'));

@@ -15,7 +15,9 @@ const PROBLEMS = {
   TOO_MANY_ATTEMPTS: t('Too many failed attempts. Wait a moment and try again.'),
   USER_DISABLED: t('This account is disabled. Ask an admin to enable it.'),
   USER_EXISTS: t('This username is taken. Choose another one.'),
-  INVITE_INVALID: t('This link has expired, was withdrawn or was already used. If you have used it yourself, log in. Otherwise ask an admin for a new one.'),
+  INVITE_INVALID: t(
+    'This link has expired, was withdrawn or was already used. If you have used it yourself, log in. Otherwise ask an admin for a new one.',
+  ),
   EMAIL_OF_DISABLED_USER: t('A disabled account has this address. Enable that account instead.'),
   EMAIL_TAKEN: t('Another account has this address.'),
   BACKUP_FAILED: t('The backup has failed.'),
@@ -29,7 +31,12 @@ const PROBLEMS = {
 /** @param {any} error */
 export function describe(error) {
   if (isOfClocks(error)) return explain(error);
-  return PROBLEMS[error.reason] ?? (error.reason === 'MAIL_FAILED' && error.message ? withNodeMessage(t('The mail was not sent.'), error.message) : explain(error));
+  return (
+    PROBLEMS[error.reason] ??
+    (error.reason === 'MAIL_FAILED' && error.message
+      ? withNodeMessage(t('The mail was not sent.'), error.message)
+      : explain(error))
+  );
 }
 
 /**
@@ -41,8 +48,13 @@ export function describe(error) {
  */
 export function field(label, control, note = '', shown = control) {
   if (note) control.setAttribute('aria-describedby', `${control.id}-note`);
-  return make('div', { class: 'field' }, make('label', { for: control.id }, label),
-    note ? make('small', { id: `${control.id}-note` }, note) : null, shown);
+  return make(
+    'div',
+    { class: 'field' },
+    make('label', { for: control.id }, label),
+    note ? make('small', { id: `${control.id}-note` }, note) : null,
+    shown,
+  );
 }
 
 /**
@@ -56,8 +68,15 @@ export function input(id, attributes, { bytesMin = 0, bytesMax = 128 } = {}) {
   const element = make('input', { id, spellcheck: 'false', ...attributes });
   element.addEventListener('input', () => {
     const bytes = encoder.encode(element.value).length;
-    element.setCustomValidity(bytes > bytesMax ? tn('This is too long: use at most {count} byte.', 'This is too long: use at most {count} bytes.', bytesMax, { count: bytesMax })
-      : bytes < bytesMin ? tn('Use at least {count} character.', 'Use at least {count} characters.', bytesMin) : '');
+    element.setCustomValidity(
+      bytes > bytesMax
+        ? tn('This is too long: use at most {count} byte.', 'This is too long: use at most {count} bytes.', bytesMax, {
+            count: bytesMax,
+          })
+        : bytes < bytesMin
+          ? tn('Use at least {count} character.', 'Use at least {count} characters.', bytesMin)
+          : '',
+    );
   });
   return element;
 }
@@ -70,14 +89,26 @@ export function input(id, attributes, { bytesMin = 0, bytesMax = 128 } = {}) {
  */
 export function passwordField(id, label, autocomplete) {
   const isNew = autocomplete === 'new-password';
-  const control = input(id, { type: 'password', name: autocomplete, autocomplete, required: '', autocapitalize: 'none' },
-    { bytesMin: isNew ? 8 : 0, bytesMax: 1024 });
-  const toggle = button(t('Show|password'), () => {
-    control.type = control.type === 'password' ? 'text' : 'password';
-    setText(toggle, control.type === 'password' ? t('Show|password') : t('Hide|password'));
-  }, 'text-button');
+  const control = input(
+    id,
+    { type: 'password', name: autocomplete, autocomplete, required: '', autocapitalize: 'none' },
+    { bytesMin: isNew ? 8 : 0, bytesMax: 1024 },
+  );
+  const toggle = button(
+    t('Show|password'),
+    () => {
+      control.type = control.type === 'password' ? 'text' : 'password';
+      setText(toggle, control.type === 'password' ? t('Show|password') : t('Hide|password'));
+    },
+    'text-button',
+  );
   toggle.setAttribute('aria-controls', id);
-  const element = field(label, control, isNew ? t('at least 8 characters') : '', make('div', { class: 'with-toggle' }, control, toggle));
+  const element = field(
+    label,
+    control,
+    isNew ? t('at least 8 characters') : '',
+    make('div', { class: 'with-toggle' }, control, toggle),
+  );
   return { control, element };
 }
 
@@ -85,7 +116,8 @@ export function passwordField(id, label, autocomplete) {
  * Tells a password manager which of its entries a form is about.
  * @param {string} userId
  */
-export const usernameHint = (userId) => make('input', { name: 'username', autocomplete: 'username', value: userId, readonly: '', hidden: '' });
+export const usernameHint = (userId) =>
+  make('input', { name: 'username', autocomplete: 'username', value: userId, readonly: '', hidden: '' });
 
 /**
  * @param {string} id
@@ -124,7 +156,7 @@ export function form({ id, submit, action, look = 'primary' }, ...fields) {
     problem.hidden = true;
     result.replaceChildren();
     try {
-      result.replaceChildren(await action() ?? '');
+      result.replaceChildren((await action()) ?? '');
       result.querySelector('input')?.focus();
     } catch (error) {
       result.replaceChildren();
@@ -164,5 +196,9 @@ export function secret(id, label, value, note) {
   control.value = value;
   control.addEventListener('focus', () => control.select());
   const copy = copyButton(value, () => control.focus());
-  return make('div', { class: 'secret' }, field(label, control, note, make('div', { class: 'field-row' }, control, copy)));
+  return make(
+    'div',
+    { class: 'secret' },
+    field(label, control, note, make('div', { class: 'field-row' }, control, copy)),
+  );
 }

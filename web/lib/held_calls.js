@@ -27,41 +27,51 @@ export const MEMBERS_WARNING = t('People may have joined or left the channel mea
 const PROVEN_MS = 250; // a response that recent stands in for the probe
 const PAUSE_MS = 1000;
 const OF_BOTS = ['RunCommand', 'PressButton', 'UseElement', 'UseView', 'RunShortcut']; // their ids make them repeatable
-const IRREVERSIBLE = ['EraseUser', 'PurgeChannel', 'DeleteChannel', 'DeleteEmoji', 'MakeChannelPrivate', 'FinalizeUpgrade'];
+const IRREVERSIBLE = [
+  'EraseUser',
+  'PurgeChannel',
+  'DeleteChannel',
+  'DeleteEmoji',
+  'MakeChannelPrivate',
+  'FinalizeUpgrade',
+];
 const OF_MEMBERS = ['AddChannelMembers', 'RemoveChannelMember'];
 const ANONYMOUS = ['Login', 'Register', 'RequestPasswordReset', 'ConfirmEmail']; // not translated: methods
 
 /** By method. */
-export const LABELS = new Map(Object.entries({
-  'CreateChannel CreatePrivateChannel': t('Creating a channel'),
-  'UpdateChannel SetChannelPolicy SetChannelDefault SetChannelOwner ArchiveChannel': t('Changing a channel'),
-  MakeChannelPrivate: t('Making a channel private'),
-  PurgeChannel: t('Removing messages'),
-  'TrashChannel DeleteChannel': t('Deleting a channel'),
-  RestoreChannel: t('Restoring a channel'),
-  'SetRoles SetGuest SetAvatar LinkIdentity ConnectIdentity AddChannelMembers RemoveChannelMember': t('Changing an account'),
-  SetDisabled: t('Disabling or enabling an account'),
-  EraseUser: t('Erasing an account'),
-  'ChangePassword RequestPasswordReset': t('Changing your password'),
-  'SetEmail ConfirmEmail': t('Changing your email address'),
-  'BeginTotp ConfirmTotp RemoveTotp': t('Changing a second factor'),
-  'Login Register': t('Logging in'),
-  CreateInvite: t('Creating an invite'),
-  CreateToken: t('Creating a token'),
-  RevokeToken: t('Revoking access'),
-  'CreateIncomingHook CreateOutgoingHook AdoptHook DeleteHook': t('Changing a webhook'),
-  'CreateBot SetCommands SetAppFeatures': t('Setting up a bot'),
-  'SetGroup DeleteGroup': t('Changing a group'),
-  'SetEmoji DeleteEmoji': t('Changing an emoji'),
-  SetOrganization: t('Changing the organization'),
-  'ScheduleMessage CancelScheduled': t('Changing what is scheduled'),
-  TakeBackup: t('Taking a backup'),
-  FinalizeUpgrade: t('Finalizing the upgrade'),
-  'TestMail TestPush': t('Sending a test'),
-  RunCommand: t('Running a command'),
-  PressButton: t('Pressing a button'),
-  'UseElement UseView RunShortcut StartAssistantThread': t('Using an app'),
-}).flatMap(([methods, label]) => methods.split(' ').map((method) => [method, label])));
+export const LABELS = new Map(
+  Object.entries({
+    'CreateChannel CreatePrivateChannel': t('Creating a channel'),
+    'UpdateChannel SetChannelPolicy SetChannelDefault SetChannelOwner ArchiveChannel': t('Changing a channel'),
+    MakeChannelPrivate: t('Making a channel private'),
+    PurgeChannel: t('Removing messages'),
+    'TrashChannel DeleteChannel': t('Deleting a channel'),
+    RestoreChannel: t('Restoring a channel'),
+    'SetRoles SetGuest SetAvatar LinkIdentity ConnectIdentity AddChannelMembers RemoveChannelMember':
+      t('Changing an account'),
+    SetDisabled: t('Disabling or enabling an account'),
+    EraseUser: t('Erasing an account'),
+    'ChangePassword RequestPasswordReset': t('Changing your password'),
+    'SetEmail ConfirmEmail': t('Changing your email address'),
+    'BeginTotp ConfirmTotp RemoveTotp': t('Changing a second factor'),
+    'Login Register': t('Logging in'),
+    CreateInvite: t('Creating an invite'),
+    CreateToken: t('Creating a token'),
+    RevokeToken: t('Revoking access'),
+    'CreateIncomingHook CreateOutgoingHook AdoptHook DeleteHook': t('Changing a webhook'),
+    'CreateBot SetCommands SetAppFeatures': t('Setting up a bot'),
+    'SetGroup DeleteGroup': t('Changing a group'),
+    'SetEmoji DeleteEmoji': t('Changing an emoji'),
+    SetOrganization: t('Changing the organization'),
+    'ScheduleMessage CancelScheduled': t('Changing what is scheduled'),
+    TakeBackup: t('Taking a backup'),
+    FinalizeUpgrade: t('Finalizing the upgrade'),
+    'TestMail TestPush': t('Sending a test'),
+    RunCommand: t('Running a command'),
+    PressButton: t('Pressing a button'),
+    'UseElement UseView RunShortcut StartAssistantThread': t('Using an app'),
+  }).flatMap(([methods, label]) => methods.split(' ').map((method) => [method, label])),
+);
 
 /** @type {{client: Client, notify: Notify} | undefined} */
 let host;
@@ -79,31 +89,52 @@ let respondedAtMs = -Infinity;
 export async function held(method, attempt, warning) {
   if (!host) return attempt();
   const { client, notify } = host;
-  const [isOfBot, isAnonymous] = [OF_BOTS.includes(method), ANONYMOUS.includes(method) || tab.isLocked || !session.identity];
+  const [isOfBot, isAnonymous] = [
+    OF_BOTS.includes(method),
+    ANONYMOUS.includes(method) || tab.isLocked || !session.identity,
+  ];
   const controller = new AbortController();
-  const notice = notify({ method, label: LABELS.get(method) ?? '', isOfBot, isAnonymous, cancel: () => controller.abort() });
+  const notice = notify({
+    method,
+    label: LABELS.get(method) ?? '',
+    isOfBot,
+    isAnonymous,
+    cancel: () => controller.abort(),
+  });
   /** @type {any} */
   let doubt;
   const isDown = () => (isAnonymous ? tab.connection.shown === 'lost' : !tab.isConnected);
-  for (let mustProbe = isDown() || (!isAnonymous && performance.now() - respondedAtMs > PROVEN_MS); ; mustProbe = true) {
+  for (
+    let mustProbe = isDown() || (!isAnonymous && performance.now() - respondedAtMs > PROVEN_MS);
+    ;
+    mustProbe = true
+  ) {
     const timer = setTimeout(notice.show, isDown() ? 0 : DEFER_MS + client.slackMs);
     if (mustProbe) await probe(client, isAnonymous, controller.signal);
     clearTimeout(timer);
-    if (warning && !controller.signal.aborted && await notice.reconfirm(warning)) continue; // the connection may be gone again
+    if (warning && !controller.signal.aborted && (await notice.reconfirm(warning))) continue; // the connection may be gone again
     try {
       notice.begin();
-      if (controller.signal.aborted) throw doubt ?? Object.assign(new Error('cancelled'), { code: Status.CANCELLED, reason: 'CANCELLED' });
+      if (controller.signal.aborted)
+        throw doubt ?? Object.assign(new Error('cancelled'), { code: Status.CANCELLED, reason: 'CANCELLED' });
       const result = await attempt(isAnonymous ? undefined : controller.signal);
       notice.end();
       return result;
     } catch (/** @type {any} */ error) {
-      if (controller.signal.aborted || !isUnreachable(error) || isOfClocks(error) || (error.outcomeUnknown && !isOfBot)) {
+      if (
+        controller.signal.aborted ||
+        !isUnreachable(error) ||
+        isOfClocks(error) ||
+        (error.outcomeUnknown && !isOfBot)
+      ) {
         notice.end(error);
         throw error;
       }
       if (error.outcomeUnknown) doubt = error;
       notice.show();
-      await new Promise((done) => { setTimeout(done, PAUSE_MS); });
+      await new Promise((done) => {
+        setTimeout(done, PAUSE_MS);
+      });
     }
   }
 }
@@ -111,7 +142,8 @@ export async function held(method, attempt, warning) {
 /** @type {(client: Client, isAnonymous: boolean, signal: AbortSignal) => Promise<void>} In a tunnel, a connection still seems open. */
 async function probe(client, isAnonymous, signal) {
   const options = { ...CALL_OPTIONS, signal };
-  const read = () => (isAnonymous ? client.call('GetLoginOptions', {}, options) : client.call('ListChannels', { limit: 1 }, options));
+  const read = () =>
+    isAnonymous ? client.call('GetLoginOptions', {}, options) : client.call('ListChannels', { limit: 1 }, options);
   while (await read().then(() => false, isUnreachable));
 }
 
@@ -123,9 +155,13 @@ function warningOf(method) {
 
 /** @type {(client: Client, notify: Notify) => void} Makes `client.call` hold the methods of LABELS. */
 export function holdCalls(client, notify) {
-  const call = /** @type {(method: string, params?: object, options?: any) => Promise<any>} */ (client.call.bind(client));
+  const call = /** @type {(method: string, params?: object, options?: any) => Promise<any>} */ (
+    client.call.bind(client)
+  );
   host = { client, notify };
-  client.on(/** @type {any} */ ('received'), () => { respondedAtMs = performance.now(); });
+  client.on(/** @type {any} */ ('received'), () => {
+    respondedAtMs = performance.now();
+  });
   client.call = /** @type {typeof call} */ (method, params, options) => {
     if (!LABELS.has(method) || options?.isUnheld) return call(method, params, options);
     // Without the signal, a call could wait in the client until the next person logs in.

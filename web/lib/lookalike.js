@@ -2,8 +2,11 @@
 // invisible characters or confusable letters.
 import { CONFUSABLES } from './confusables.js';
 
-const PROTOTYPES = new Map(Object.entries(CONFUSABLES)
-  .flatMap(([prototype, characters]) => [...characters].map((character) => [character, prototype])));
+const PROTOTYPES = new Map(
+  Object.entries(CONFUSABLES).flatMap(([prototype, characters]) =>
+    [...characters].map((character) => [character, prototype]),
+  ),
+);
 
 /** @param {string} text */
 const visible = (text) => text.normalize('NFKD').replace(/[\p{M}\p{C}\p{Default_Ignorable_Code_Point}\u2800]/gu, '');
@@ -18,7 +21,15 @@ const prototypes = (text) => text.replace(/./gsu, (character) => PROTOTYPES.get(
  */
 export function skeletons(name) {
   const text = visible(name);
-  return [...new Set([text, prototypes(text)].map((form) => prototypes(form.toLowerCase()).toLowerCase().replace(/[\p{Z}\p{P}]/gu, '')))];
+  return [
+    ...new Set(
+      [text, prototypes(text)].map((form) =>
+        prototypes(form.toLowerCase())
+          .toLowerCase()
+          .replace(/[\p{Z}\p{P}]/gu, ''),
+      ),
+    ),
+  ];
 }
 
 /**

@@ -8,9 +8,13 @@ const EDGE_PX = 8;
 /** @param {HTMLDialogElement} dialog */
 export function makeMenu(dialog) {
   closeOnBackdrop(dialog);
-  dialog.addEventListener('click', ({ target }) => {
-    if (target instanceof Element && target.closest('button:not([data-stays])')) dialog.close();
-  }, { capture: true });
+  dialog.addEventListener(
+    'click',
+    ({ target }) => {
+      if (target instanceof Element && target.closest('button:not([data-stays])')) dialog.close();
+    },
+    { capture: true },
+  );
   dialog.addEventListener('keydown', (event) => {
     const step = { ArrowDown: 1, ArrowUp: -1 }[event.key];
     if (!step) return;
@@ -31,7 +35,8 @@ export function showMenu(dialog, opener) {
   const { offsetWidth: width, offsetHeight: height, style } = dialog;
   const isAbove = bottom + height + EDGE_PX > window.innerHeight;
   const start = isRightToLeft ? window.innerWidth - right : left;
-  style[isRightToLeft ? 'right' : 'left'] = `${Math.max(EDGE_PX, Math.min(start, window.innerWidth - width - EDGE_PX))}px`;
+  style[isRightToLeft ? 'right' : 'left'] =
+    `${Math.max(EDGE_PX, Math.min(start, window.innerWidth - width - EDGE_PX))}px`;
   style.top = isAbove ? 'auto' : `${bottom}px`;
   style.bottom = isAbove ? `${window.innerHeight - Math.max(top, height + EDGE_PX)}px` : 'auto';
 }

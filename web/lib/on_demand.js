@@ -13,16 +13,21 @@ const sheets = new Map();
 
 /** @param {string} href */
 export function loadSheet(href) {
-  const loading = sheets.get(href) ?? preload(href).then(() => new Promise((done, fail) => {
-    const link = make('link', { rel: 'stylesheet', href });
-    link.onload = done;
-    link.onerror = () => {
-      link.remove();
-      sheets.delete(href);
-      fail(new Error(`${href} was not loaded`)); // not translated: never shown
-    };
-    document.head.append(link);
-  }));
+  const loading =
+    sheets.get(href) ??
+    preload(href).then(
+      () =>
+        new Promise((done, fail) => {
+          const link = make('link', { rel: 'stylesheet', href });
+          link.onload = done;
+          link.onerror = () => {
+            link.remove();
+            sheets.delete(href);
+            fail(new Error(`${href} was not loaded`)); // not translated: never shown
+          };
+          document.head.append(link);
+        }),
+    );
   sheets.set(href, loading);
   return loading;
 }
@@ -31,7 +36,9 @@ let awaited = 0;
 
 /** @type {<Result>(loading: Promise<Result>) => Promise<Result>} Says so if it takes long. */
 export function withNote(loading) {
-  const timer = setTimeout(() => { part('load-wait').hidden = false; }, NOTE_AFTER_MS);
+  const timer = setTimeout(() => {
+    part('load-wait').hidden = false;
+  }, NOTE_AFTER_MS);
   awaited += 1;
   return loading.finally(() => {
     clearTimeout(timer);
@@ -52,8 +59,13 @@ export function onDemand(load, { sheet = [], isOptional = false } = {}) {
   /** @type {Module | undefined} */
   let module;
   let uses = 0;
-  const complete = () => Promise.all([imported(load), ...[sheet].flat().map(({ href }) => loadSheet(href))])
-    .then(([loaded]) => { module = loaded; }, () => {});
+  const complete = () =>
+    Promise.all([imported(load), ...[sheet].flat().map(({ href }) => loadSheet(href))]).then(
+      ([loaded]) => {
+        module = loaded;
+      },
+      () => {},
+    );
   loaders.push(complete);
   return async (use) => {
     uses += 1;
@@ -67,7 +79,9 @@ export function onDemand(load, { sheet = [], isOptional = false } = {}) {
 
 export function loadAll(loadsMax = loaders.length) {
   const waiting = [...loaders];
-  const next = () => { waiting.shift()?.().then(next); };
+  const next = () => {
+    waiting.shift()?.().then(next);
+  };
   for (let i = 0; i < loadsMax; i += 1) next();
 }
 
@@ -77,5 +91,6 @@ export function loadAllWhenActive() {
     done.abort();
     loadAll(pointerType === 'touch' ? TOUCH_LOADS_MAX : undefined);
   };
-  for (const event of ['pointermove', 'pointerdown', 'keydown']) document.addEventListener(event, begin, { capture: true, signal: done.signal });
+  for (const event of ['pointermove', 'pointerdown', 'keydown'])
+    document.addEventListener(event, begin, { capture: true, signal: done.signal });
 }

@@ -5,7 +5,9 @@ class Outage extends EventTarget {
   #next = new AbortController();
 
   /** Aborts when the next outage begins. */
-  get signal() { return this.#next.signal; }
+  get signal() {
+    return this.#next.signal;
+  }
 
   /** @param {boolean} isOn */
   set(isOn) {

@@ -29,7 +29,14 @@ const TYPING_PAUSE_MS = 150;
 export class PagedList {
   #options;
   /** @type {HTMLInputElement} */
-  #box = make('input', { type: 'search', dir: 'auto', autocomplete: 'off', autocapitalize: 'off', spellcheck: 'false', maxlength: '128' });
+  #box = make('input', {
+    type: 'search',
+    dir: 'auto',
+    autocomplete: 'off',
+    autocapitalize: 'off',
+    spellcheck: 'false',
+    maxlength: '128',
+  });
   /** @type {HTMLElement} */
   #list;
   #status = make('p', { class: 'part-note', role: 'status' }, t('Loading…'));
@@ -48,9 +55,22 @@ export class PagedList {
     this.#list = make('ul', { class: 'rows', id });
     this.#more.hidden = true;
     this.#box.placeholder = search?.placeholder ?? '';
-    this.element = make('div', { class: 'people-search', tabindex: '-1' },
-      search && make('label', { class: 'filter' }, icon('search'), make('span', { class: 'visually-hidden' }, search.label), this.#box),
-      filter, this.#list, this.#status, this.#more);
+    this.element = make(
+      'div',
+      { class: 'people-search', tabindex: '-1' },
+      search &&
+        make(
+          'label',
+          { class: 'filter' },
+          icon('search'),
+          make('span', { class: 'visually-hidden' }, search.label),
+          this.#box,
+        ),
+      filter,
+      this.#list,
+      this.#status,
+      this.#more,
+    );
     let timer = 0;
     this.#box.addEventListener('input', () => {
       clearTimeout(timer);
@@ -60,9 +80,13 @@ export class PagedList {
     this.reload();
   }
 
-  get text() { return this.#box.value.trim(); }
+  get text() {
+    return this.#box.value.trim();
+  }
 
-  async reload() { await this.#step(true); }
+  async reload() {
+    await this.#step(true);
+  }
 
   /**
    * Focuses a row, or else the search box.
@@ -71,7 +95,7 @@ export class PagedList {
    */
   focus(key, item) {
     let row = /** @type {HTMLElement[]} */ ([...this.#list.children]).find(({ dataset }) => dataset.key === key);
-    if (row && item) row.replaceWith(row = this.#options.rowOf(item));
+    if (row && item) row.replaceWith((row = this.#options.rowOf(item)));
     this.#focusOn(row);
   }
 
@@ -98,10 +122,15 @@ export class PagedList {
     let [items, next] = isFirst ? [[], ''] : [this.#waiting, this.#next];
     if (isFirst) this.#more.hidden = true; // its cursor is that of the previous search
     try {
-      for (let pages = 0; (next || (isFirst && pages === 0)) && pages < PAGES_PER_STEP_MAX && items.length < ROWS_PER_STEP; pages += 1) {
+      for (
+        let pages = 0;
+        (next || (isFirst && pages === 0)) && pages < PAGES_PER_STEP_MAX && items.length < ROWS_PER_STEP;
+        pages += 1
+      ) {
         const { load, known, rowOf } = this.#options;
         const loading = whenConnected(this.#status, () => load(next, this.text));
-        if (known && isFirst && !await promptly(() => loading) && round === this.#round) this.#list.replaceChildren(...known(this.text).slice(0, ROWS_PER_STEP).map(rowOf));
+        if (known && isFirst && !(await promptly(() => loading)) && round === this.#round)
+          this.#list.replaceChildren(...known(this.text).slice(0, ROWS_PER_STEP).map(rowOf));
         const page = await loading;
         if (round !== this.#round) return undefined;
         items = [...items, ...page.items];
@@ -127,7 +156,10 @@ export class PagedList {
     const count = this.#list.childElementCount;
     const { countText, emptyText } = this.#options;
     const isPartial = !this.#more.hidden;
-    setText(this.#status, count > 0 ? countText(count, isPartial) : isPartial ? t('None so far.') : emptyText(this.text));
+    setText(
+      this.#status,
+      count > 0 ? countText(count, isPartial) : isPartial ? t('None so far.') : emptyText(this.text),
+    );
   }
 }
 
@@ -139,9 +171,15 @@ export class PagedList {
  */
 export function filterChoice(name, choices) {
   /** @type {HTMLInputElement[]} */
-  const radios = Object.keys(choices).map((value, i) => make('input', { type: 'radio', name, value, checked: i === 0 ? '' : null }));
+  const radios = Object.keys(choices).map((value, i) =>
+    make('input', { type: 'radio', name, value, checked: i === 0 ? '' : null }),
+  );
   return {
-    element: make('div', { class: 'filter-choice', role: 'radiogroup', 'aria-label': t('Show|filter') }, ...radios.map((radio) => make('label', {}, radio, choices[radio.value]))),
+    element: make(
+      'div',
+      { class: 'filter-choice', role: 'radiogroup', 'aria-label': t('Show|filter') },
+      ...radios.map((radio) => make('label', {}, radio, choices[radio.value])),
+    ),
     read: () => radios.find(({ checked }) => checked)?.value ?? radios[0].value,
   };
 }

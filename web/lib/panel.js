@@ -29,7 +29,8 @@ const place = () => `${window.history.state?.panel} ${window.location.hash}`;
 const inView = () => opened.filter(({ isAside }) => !isAside);
 
 /** Whether a thread takes the place of the conversation, once it is open. */
-export const threadCovers = () => isPhone.matches || (!hasRoomForTwo.matches && opened.some(({ kind }) => kind === 'list'));
+export const threadCovers = () =>
+  isPhone.matches || (!hasRoomForTwo.matches && opened.some(({ kind }) => kind === 'list'));
 
 /**
  * Opening a panel adds nothing to the history, so Android's Back would leave what lies below it, or the app.
@@ -84,18 +85,41 @@ export class Panel {
     this.kind = kind;
     this.dismiss = onDismiss ?? (() => this.close());
     this.#onReturn = onReturn;
-    const close = make('button', { type: 'button', class: 'icon-button', id: `${name}-close`, 'aria-label': CLOSE_LABELS[name], title: t('Close (Esc)') }, icon('close'));
-    const heading = make('div', { class: 'conversation-title' }, make('h2', { id: `${name}-title` }, ...title), subtitle);
-    this.element = make('section', { class: `side-panel ${name}-panel`, id, 'aria-labelledby': `${name}-title`, hidden: '' },
-      make('header', { class: 'panel-head' }, heading, ...actions, close), ...content);
+    const close = make(
+      'button',
+      {
+        type: 'button',
+        class: 'icon-button',
+        id: `${name}-close`,
+        'aria-label': CLOSE_LABELS[name],
+        title: t('Close (Esc)'),
+      },
+      icon('close'),
+    );
+    const heading = make(
+      'div',
+      { class: 'conversation-title' },
+      make('h2', { id: `${name}-title` }, ...title),
+      subtitle,
+    );
+    this.element = make(
+      'section',
+      { class: `side-panel ${name}-panel`, id, 'aria-labelledby': `${name}-title`, hidden: '' },
+      make('header', { class: 'panel-head' }, heading, ...actions, close),
+      ...content,
+    );
     close.addEventListener('click', () => this.dismiss());
     this.element.addEventListener('click', (event) => this.#clicked(event));
     part('side-panels')[kind === 'thread' ? 'prepend' : 'append'](this.element);
   }
 
-  get isOpen() { return !this.element.hidden; }
+  get isOpen() {
+    return !this.element.hidden;
+  }
 
-  get isAside() { return isPhone.matches && this.element.classList.contains('is-aside'); }
+  get isAside() {
+    return isPhone.matches && this.element.classList.contains('is-aside');
+  }
 
   /** The owner then moves the focus into it. */
   open() {
@@ -121,13 +145,18 @@ export class Panel {
     opened = opened.filter((other) => other !== this);
     arrange();
     if (!hadFocus || this.kind === 'thread') return;
-    const heirs = /** @type {(HTMLElement | null)[]} */ ([this.#opener, part('search-button'), part('switcher-button')]);
+    const heirs = /** @type {(HTMLElement | null)[]} */ ([
+      this.#opener,
+      part('search-button'),
+      part('switcher-button'),
+    ]);
     heirs.find((heir) => heir?.offsetParent)?.focus({ preventScroll: true });
   }
 
   /** Focuses the card that was opened last, or else the list. */
   focus() {
-    const target = this.element.querySelector('.hit[aria-current]') ?? this.element.querySelector('[tabindex="-1"].panel-body');
+    const target =
+      this.element.querySelector('.hit[aria-current]') ?? this.element.querySelector('[tabindex="-1"].panel-body');
     if (target instanceof HTMLElement) target.focus({ preventScroll: true });
   }
 
@@ -149,7 +178,9 @@ export class Panel {
     window.dispatchEvent(new HashChangeEvent('hashchange'));
   }
 
-  static dismissAll() { for (const panel of opened) if (panel.kind !== 'thread') panel.dismiss(); }
+  static dismissAll() {
+    for (const panel of opened) if (panel.kind !== 'thread') panel.dismiss();
+  }
 
   /** For when the address may have changed. */
   static followAddress() {

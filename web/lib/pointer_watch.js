@@ -19,22 +19,30 @@ export function watchPointer(selector, onLeft) {
     isHovered = isInside(target);
     if (wasHovered && !isOver()) onLeft();
   };
-  document.addEventListener('pointerover', (event) => { if (event.pointerType !== 'touch') hover(event.target); });
-  document.addEventListener('pointerout', (event) => { if (event.pointerType !== 'touch') hover(event.relatedTarget); });
+  document.addEventListener('pointerover', (event) => {
+    if (event.pointerType !== 'touch') hover(event.target);
+  });
+  document.addEventListener('pointerout', (event) => {
+    if (event.pointerType !== 'touch') hover(event.relatedTarget);
+  });
   // A finger's pointer events end when it scrolls. Its touch ends at the first target, even if that has been removed.
-  document.addEventListener('touchstart', ({ target }) => {
-    if (!isInside(target)) return;
-    touches += 1;
-    const ended = new AbortController();
-    const end = () => {
-      ended.abort();
-      setTimeout(() => {
-        touches -= 1;
-        if (!isOver()) onLeft();
-      }, TAP_MS);
-    };
-    for (const type of ['touchend', 'touchcancel']) target?.addEventListener(type, end, { signal: ended.signal });
-  }, { passive: true });
+  document.addEventListener(
+    'touchstart',
+    ({ target }) => {
+      if (!isInside(target)) return;
+      touches += 1;
+      const ended = new AbortController();
+      const end = () => {
+        ended.abort();
+        setTimeout(() => {
+          touches -= 1;
+          if (!isOver()) onLeft();
+        }, TAP_MS);
+      };
+      for (const type of ['touchend', 'touchcancel']) target?.addEventListener(type, end, { signal: ended.signal });
+    },
+    { passive: true },
+  );
   return isOver;
 }
 

@@ -13,7 +13,14 @@ export function askAndDo({ id, title, text, submit, look, action }, ...fields) {
     await action();
     dialog.close();
   };
-  const dialog = openDialog(`${id}-dialog`, title, make('p', { class: 'part-note' }, text), form({ id: `${id}-form`, submit, look, action: run }, ...fields));
+  const dialog = openDialog(
+    `${id}-dialog`,
+    title,
+    make('p', { class: 'part-note' }, text),
+    form({ id: `${id}-form`, submit, look, action: run }, ...fields),
+  );
   /** @type {HTMLElement | null} */ (dialog.querySelector('input, select'))?.focus();
-  return new Promise((done) => { dialog.addEventListener('close', () => done()); });
+  return new Promise((done) => {
+    dialog.addEventListener('close', () => done());
+  });
 }

@@ -19,7 +19,8 @@ export function makeTabs({ id, titleId, tabs, first }) {
   const panel = make('div', { id: `${id}-panel`, class: 'tab-panel', role: 'tabpanel', tabindex: '0' });
   /** @type {HTMLButtonElement[]} */
   const buttons = tabs.map(({ label }, i) =>
-    make('button', { type: 'button', role: 'tab', id: `${id}-tab-${i}`, 'aria-controls': panel.id }, label));
+    make('button', { type: 'button', role: 'tab', id: `${id}-tab-${i}`, 'aria-controls': panel.id }, label),
+  );
   /** @param {Content} content */
   const show = (content) => {
     panel.replaceChildren(...content.filter(Boolean));
@@ -38,7 +39,11 @@ export function makeTabs({ id, titleId, tabs, first }) {
     buttons[index].focus();
     selections += 1;
     const own = selections;
-    show(tabs[index].render((content) => { if (own === selections) show(content); }));
+    show(
+      tabs[index].render((content) => {
+        if (own === selections) show(content);
+      }),
+    );
   };
   buttons.forEach((button, i) => {
     button.addEventListener('click', () => select(i));
@@ -46,17 +51,30 @@ export function makeTabs({ id, titleId, tabs, first }) {
       const offered = buttons.filter(({ hidden }) => !hidden);
       const at = offered.indexOf(button);
       const right = isRightToLeft ? -1 : 1;
-      const next = { ArrowRight: at + right, ArrowDown: at + 1, ArrowLeft: at - right, ArrowUp: at - 1, Home: 0, End: -1 }[event.key];
+      const next = {
+        ArrowRight: at + right,
+        ArrowDown: at + 1,
+        ArrowLeft: at - right,
+        ArrowUp: at - 1,
+        Home: 0,
+        End: -1,
+      }[event.key];
       if (next === undefined) return;
       event.preventDefault();
       select(buttons.indexOf(offered[(next + offered.length) % offered.length]));
     });
   });
   const offerTabs = () => {
-    buttons.forEach((button, i) => { button.hidden = tabs[i].isOffered?.() === false; });
-    if (buttons[selected]?.hidden !== false) select(buttons[first]?.hidden === false ? first : buttons.findIndex(({ hidden }) => !hidden));
+    buttons.forEach((button, i) => {
+      button.hidden = tabs[i].isOffered?.() === false;
+    });
+    if (buttons[selected]?.hidden !== false)
+      select(buttons[first]?.hidden === false ? first : buttons.findIndex(({ hidden }) => !hidden));
   };
-  return { content: [make('div', { class: 'tabs', role: 'tablist', 'aria-labelledby': titleId }, ...buttons), panel], offerTabs };
+  return {
+    content: [make('div', { class: 'tabs', role: 'tablist', 'aria-labelledby': titleId }, ...buttons), panel],
+    offerTabs,
+  };
 }
 
 /**
@@ -67,8 +85,12 @@ export function makeTabs({ id, titleId, tabs, first }) {
 export function openTabbedDialog({ id, title, tabs, first = 0, lead, action }) {
   const { content, offerTabs } = makeTabs({ id, titleId: `${id}-title`, tabs, first });
   const close = make('button', { type: 'button', class: 'icon-button', 'aria-label': t('Close') }, icon('close'));
-  const dialog = make('dialog', { id, class: 'tabbed', 'aria-labelledby': `${id}-title` },
-    make('div', { class: 'tabbed-head' }, lead, make('h2', { id: `${id}-title` }, title), action, close), ...content);
+  const dialog = make(
+    'dialog',
+    { id, class: 'tabbed', 'aria-labelledby': `${id}-title` },
+    make('div', { class: 'tabbed-head' }, lead, make('h2', { id: `${id}-title` }, title), action, close),
+    ...content,
+  );
   close.addEventListener('click', () => dialog.close());
   dialog.addEventListener('close', () => dialog.remove());
   document.body.append(dialog);
@@ -85,4 +107,10 @@ export function openTabbedDialog({ id, title, tabs, first = 0, lead, action }) {
  * @returns {HTMLElement}
  */
 export const section = (title, note, ...content) =>
-  make('section', { class: 'part' }, make('h3', {}, title), note ? make('p', { class: 'part-note' }, note) : null, ...content);
+  make(
+    'section',
+    { class: 'part' },
+    make('h3', {}, title),
+    note ? make('p', { class: 'part-note' }, note) : null,
+    ...content,
+  );

@@ -6,7 +6,9 @@ export class TaskQueue {
   #waiting = new Set();
 
   /** @param {number} runningMax */
-  constructor(runningMax) { this.#free = runningMax; }
+  constructor(runningMax) {
+    this.#free = runningMax;
+  }
 
   /**
    * @template Result
@@ -32,7 +34,9 @@ export class TaskQueue {
   #turn(signal) {
     return new Promise((start, reject) => {
       this.#waiting.add(start);
-      signal.addEventListener('abort', () => { if (this.#waiting.delete(start)) reject(signal.reason); });
+      signal.addEventListener('abort', () => {
+        if (this.#waiting.delete(start)) reject(signal.reason);
+      });
     });
   }
 }

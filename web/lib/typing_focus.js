@@ -51,22 +51,30 @@ export function directTypingTo(field, isCovered) {
     if (!isCovered()) field.focus();
     return document.activeElement === field;
   };
-  document.addEventListener('pointerdown', ({ target, button }) => {
-    isNavigating = false;
-    document.documentElement.classList.remove('has-keyboard');
-    isMiddleClick = button === MIDDLE_BUTTON;
-    if (target instanceof Element) placed = target.closest('dialog') ? opener : unitOf(target);
-  }, { capture: true });
+  document.addEventListener(
+    'pointerdown',
+    ({ target, button }) => {
+      isNavigating = false;
+      document.documentElement.classList.remove('has-keyboard');
+      isMiddleClick = button === MIDDLE_BUTTON;
+      if (target instanceof Element) placed = target.closest('dialog') ? opener : unitOf(target);
+    },
+    { capture: true },
+  );
   document.addEventListener('focusin', ({ target }) => {
     if (target === field) placed = null;
     else if (target instanceof Element && !target.closest('dialog')) opener = unitOf(target);
   });
-  document.addEventListener('keydown', ({ key, target, altKey, metaKey }) => {
-    isMiddleClick = false;
-    if (/^(Tab|Escape|Arrow)/.test(key)) document.documentElement.classList.add('has-keyboard'); // an on-screen one has none of these
-    if (!MOVING_KEYS.includes(key) || altKey || metaKey || document.querySelector('dialog:modal')) return;
-    if (target !== field || key === 'Tab') isNavigating = true;
-  }, { capture: true });
+  document.addEventListener(
+    'keydown',
+    ({ key, target, altKey, metaKey }) => {
+      isMiddleClick = false;
+      if (/^(Tab|Escape|Arrow)/.test(key)) document.documentElement.classList.add('has-keyboard'); // an on-screen one has none of these
+      if (!MOVING_KEYS.includes(key) || altKey || metaKey || document.querySelector('dialog:modal')) return;
+      if (target !== field || key === 'Tab') isNavigating = true;
+    },
+    { capture: true },
+  );
   // After the shortcuts. The browser then types the character where the focus is.
   window.addEventListener('keydown', (event) => {
     const { key, target } = event;

@@ -7,7 +7,9 @@ const CHECK_MS = 10 * 60000;
 const AFTER_FAILOVER_MS = 30000; // the page's node may be restarting while the client uses another
 
 /** @type {Promise<string>} how the node's document differs from the kept one that the service worker has served */
-const difference = new Promise((done) => { navigator.serviceWorker?.addEventListener('message', ({ data }) => data.document && done(data.document)); });
+const difference = new Promise((done) => {
+  navigator.serviceWorker?.addEventListener('message', ({ data }) => data.document && done(data.document));
+});
 
 /** @param {string} text */
 const versionIn = (text) => /static-\w+(?=\/)/.exec(text)?.[0];
@@ -48,7 +50,14 @@ export function watchVersion(client) {
 
   const wasAutomatic = noteReload(false);
   let isUsed = false;
-  for (const event of ['pointerdown', 'keydown']) document.addEventListener(event, () => { isUsed = true; }, { capture: true, once: true });
+  for (const event of ['pointerdown', 'keydown'])
+    document.addEventListener(
+      event,
+      () => {
+        isUsed = true;
+      },
+      { capture: true, once: true },
+    );
   difference.then((kind) => {
     const [visit] = /** @type {PerformanceNavigationTiming[]} */ (performance.getEntriesByType('navigation'));
     if (kind === 'foreign' && client.state !== 'open') window.location.reload(); // to a proxy's login
@@ -59,7 +68,9 @@ export function watchVersion(client) {
     else window.location.reload();
   });
 
-  const checkIfDue = () => { if (!document.hidden && client.hello && Date.now() >= dueAtMs) check(CHECK_MS); };
+  const checkIfDue = () => {
+    if (!document.hidden && client.hello && Date.now() >= dueAtMs) check(CHECK_MS);
+  };
   client.on('hello', () => {
     hellos += 1;
     if (hellos > 1) check(AFTER_FAILOVER_MS);

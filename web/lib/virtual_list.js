@@ -46,7 +46,8 @@ export class VirtualList {
   measure() {
     const view = this.#scroller.getBoundingClientRect();
     const { top, height } = this.#list.getBoundingClientRect();
-    this.#view = height === 0 ? HIDDEN_VIEW : { top: view.top - top, height: view.height, rowHeight: height / this.items.length };
+    this.#view =
+      height === 0 ? HIDDEN_VIEW : { top: view.top - top, height: view.height, rowHeight: height / this.items.length };
   }
 
   /**
@@ -56,11 +57,15 @@ export class VirtualList {
    */
   distanceTo(index, margin = 0) {
     const { top, height, rowHeight } = this.#view;
-    return Math.min(0, (index - margin) * rowHeight - top) || Math.max(0, (index + 1 + margin) * rowHeight - top - height);
+    return (
+      Math.min(0, (index - margin) * rowHeight - top) || Math.max(0, (index + 1 + margin) * rowHeight - top - height)
+    );
   }
 
   /** @param {Item} item */
-  rowOf(item) { return this.#rows.get(this.#keyOf(item))?.row; }
+  rowOf(item) {
+    return this.#rows.get(this.#keyOf(item))?.row;
+  }
 
   render() {
     const wanted = this.#wanted();

@@ -12,7 +12,8 @@ const lockName = () => `raftogram.registration ${scope()}`;
 export async function ownRegistration(waitMs = 0) {
   const find = () => navigator.serviceWorker?.getRegistration();
   const patience = waitMs ? { signal: AbortSignal.timeout(waitMs) } : { ifAvailable: true };
-  const found = navigator.locks?.request(lockName(), { mode: 'shared', ...patience }, (lock) => lock && find()) ?? find();
+  const found =
+    navigator.locks?.request(lockName(), { mode: 'shared', ...patience }, (lock) => lock && find()) ?? find();
   const registration = await found?.catch(() => undefined);
   // Under a path prefix, another application's worker may cover the page too.
   return registration?.scope === scope() ? registration : undefined;

@@ -51,8 +51,15 @@ function trimEnd(text, signs) {
 }
 
 /** @param {string} text */
-const tidy = (text) => trimEnd(text.replaceAll(HIDDEN_AT, '@').replace(/["“”„<>]|\(\s*\)|\[\s*\]/g, ' ').replace(/\s+/g, ' ')
-  .replace(/^[\s,;|'.]+/, ''), ' ,;|\'');
+const tidy = (text) =>
+  trimEnd(
+    text
+      .replaceAll(HIDDEN_AT, '@')
+      .replace(/["“”„<>]|\(\s*\)|\[\s*\]/g, ' ')
+      .replace(/\s+/g, ' ')
+      .replace(/^[\s,;|'.]+/, ''),
+    " ,;|'",
+  );
 
 /**
  * Cuts after each word with an @ but the last.
@@ -69,7 +76,7 @@ function splitAfterAddresses(text) {
  */
 function readEntry(text) {
   const [word = ''] = wordsWithAt(text);
-  const address = trimEnd(word.replace(/^['‘]+/, ''), '\'’.').replaceAll('’', '\'');
+  const address = trimEnd(word.replace(/^['‘]+/, ''), "'’.").replaceAll('’', "'");
   const isValid = encoder.encode(address).length <= ADDRESS_BYTES_MAX && ADDRESS.test(address);
   if (!isValid) return { address: '', text: tidy(text) };
   const beside = tidy(text.replace(word, ''));
@@ -113,7 +120,9 @@ function splitLine(line) {
  */
 function readPiece({ text, note, whyNot }) {
   if (whyNot) return [{ address: '', text: tidy(text), whyNot }];
-  return splitLine(text).map(readEntry).map((entry, at) => (at === 0 && note ? { ...entry, text: tidy(`${entry.text} ${note}`) } : entry));
+  return splitLine(text)
+    .map(readEntry)
+    .map((entry, at) => (at === 0 && note ? { ...entry, text: tidy(`${entry.text} ${note}`) } : entry));
 }
 
 /**
@@ -122,13 +131,19 @@ function readPiece({ text, note, whyNot }) {
  * @returns {Entry[]}
  */
 export function readAddresses(pasted) {
-  const lines = pasted.replace(INVISIBLE, '').replace(/[，；＠＜＞、\u00a0\u3000]/g, (sign) => (sign === '、' ? ',' : sign.normalize('NFKC')))
-    .replace(NAME, (name) => name.replaceAll('@', HIDDEN_AT)).replace(/mailto:[^\s<>"\])]+/gi, withoutMailto)
+  const lines = pasted
+    .replace(INVISIBLE, '')
+    .replace(/[，；＠＜＞、\u00a0\u3000]/g, (sign) => (sign === '、' ? ',' : sign.normalize('NFKC')))
+    .replace(NAME, (name) => name.replaceAll('@', HIDDEN_AT))
+    .replace(/mailto:[^\s<>"\])]+/gi, withoutMailto)
     .split(/[\r\n\u2028\u2029]+/);
   const seen = new Set();
-  return readTable(lines).flatMap(readPiece).filter(({ address, text }) => address || text).map((entry) => {
-    const isRepeated = entry.address !== '' && seen.has(addressKey(entry.address));
-    seen.add(addressKey(entry.address));
-    return { ...entry, isRepeated };
-  });
+  return readTable(lines)
+    .flatMap(readPiece)
+    .filter(({ address, text }) => address || text)
+    .map((entry) => {
+      const isRepeated = entry.address !== '' && seen.has(addressKey(entry.address));
+      seen.add(addressKey(entry.address));
+      return { ...entry, isRepeated };
+    });
 }

@@ -11,12 +11,17 @@ import { t } from '../languages/translate.js';
 const DELIMITERS = ['\t', ';', ','];
 const CELL_LINES_MAX = 10;
 const TITLE_LENGTH_MAX = 80;
-const OTHERS_TITLE = /recover|second|manager|supervisor|altern|proxy|alias|other|home|personal|privat|new |status|usage|verified|confirmed|nick|mailbox/i;
+const OTHERS_TITLE =
+  /recover|second|manager|supervisor|altern|proxy|alias|other|home|personal|privat|new |status|usage|verified|confirmed|nick|mailbox/i;
 const PRINCIPAL_TITLE = /principal ?name|prinzipalname|^upn$/i;
 const EXTERNAL_MARK = '#EXT#@'; // in the principal name of a guest of Microsoft 365
 // The best first: a principal name need not be a mailbox.
 const OWN_TITLES = [/primary.*(mail|smtp)/i, /\b(e-?)?mail|_e?mail|courriel|correo/i, PRINCIPAL_TITLE, /^user ?name/i];
-const INACTIVE_VALUES = [[/^status/i, /^(suspended|archived|deactivated|bot)$/i], [/^block ?credential/i, /^true$/i], [/^account ?enabled/i, /^false$/i]];
+const INACTIVE_VALUES = [
+  [/^status/i, /^(suspended|archived|deactivated|bot)$/i],
+  [/^block ?credential/i, /^true$/i],
+  [/^account ?enabled/i, /^false$/i],
+];
 
 /** @param {string} text */
 const hasAt = (text) => text.includes('@');
@@ -46,7 +51,8 @@ function joinQuoted(lines) {
   const isOdd = lines.map((line) => line.split('"').length % 2 === 0);
   const rows = [];
   for (let at = 0; at < lines.length; at++) {
-    const more = isOdd[at] && /(^|[,;\t])"/.test(lines[at]) ? isOdd.slice(at + 1, at + CELL_LINES_MAX).indexOf(true) + 1 : 0;
+    const more =
+      isOdd[at] && /(^|[,;\t])"/.test(lines[at]) ? isOdd.slice(at + 1, at + CELL_LINES_MAX).indexOf(true) + 1 : 0;
     rows.push(lines.slice(at, at + more + 1).join(' '));
     at += more;
   }
@@ -64,7 +70,9 @@ function readHeader(line) {
   const { delimiter, cells } = splitRow(line);
   if (hasAt(line) || cells.filter(Boolean).length < 2) return null;
   const titles = cells.map((cell) => cell.slice(0, TITLE_LENGTH_MAX));
-  const columns = OWN_TITLES.map((own) => titles.findIndex((title) => own.test(title) && !OTHERS_TITLE.test(title))).filter((at) => at >= 0);
+  const columns = OWN_TITLES.map((own) =>
+    titles.findIndex((title) => own.test(title) && !OTHERS_TITLE.test(title)),
+  ).filter((at) => at >= 0);
   return columns.length > 0 ? { delimiter, titles, columns } : null;
 }
 
@@ -94,10 +102,17 @@ const primaryOf = (cells) => cells.join(' ').match(/SMTP:([^\s+;,\]]+)/)?.[1];
  * @returns {Piece[]}
  */
 function piecesOf(cells, own) {
-  if (cells.some((cell) => cell.includes(EXTERNAL_MARK))) return [{ text: cells.filter(hasAt).join(', '), whyNot: t('external user') }];
+  if (cells.some((cell) => cell.includes(EXTERNAL_MARK)))
+    return [{ text: cells.filter(hasAt).join(', '), whyNot: t('external user') }];
   const others = cells.filter((cell) => hasAt(cell) && cell !== own);
-  const note = cells.filter((cell) => cell && !hasAt(cell)).slice(0, 3).join(' ');
-  return [own ? { text: own, note } : { text: note }, ...others.length > 0 ? [{ text: others.join(', '), whyNot: t('other column') }] : []];
+  const note = cells
+    .filter((cell) => cell && !hasAt(cell))
+    .slice(0, 3)
+    .join(' ');
+  return [
+    own ? { text: own, note } : { text: note },
+    ...(others.length > 0 ? [{ text: others.join(', '), whyNot: t('other column') }] : []),
+  ];
 }
 
 /**
@@ -113,7 +128,12 @@ export function readTable(lines) {
     // A row without an address may mention mail, but leaves that column empty.
     if (next && !(header?.titles.length === next.titles.length && next.titles[header.columns[0]] === '')) {
       header = next;
-      return [{ text: `${next.titles.slice(0, 3).join(', ')}${next.titles.length > 3 ? ', …' : ''}`, whyNot: t('header|of a table') }];
+      return [
+        {
+          text: `${next.titles.slice(0, 3).join(', ')}${next.titles.length > 3 ? ', …' : ''}`,
+          whyNot: t('header|of a table'),
+        },
+      ];
     }
     const cells = header ? cellsOf(line, header.delimiter) : [];
     const isList = cells.length !== header?.titles.length && cells.every((cell) => !cell || hasAt(cell));
@@ -122,9 +142,13 @@ export function readTable(lines) {
       return isRow(row) ? piecesOf(row.cells, primaryOf(row.cells) ?? row.cells.find(hasAt) ?? '') : [{ text: line }];
     }
     const { titles, columns } = header;
-    const candidates = columns.map((at) => (PRINCIPAL_TITLE.test(titles[at]) ? primaryOf(cells) : null) ?? cells[at] ?? '');
+    const candidates = columns.map(
+      (at) => (PRINCIPAL_TITLE.test(titles[at]) ? primaryOf(cells) : null) ?? cells[at] ?? '',
+    );
     const [own, ...others] = piecesOf(cells, candidates.find(hasAt) ?? '');
-    const isInactive = cells.some((cell, at) => INACTIVE_VALUES.some(([title, value]) => value.test(cell) && title.test(titles[at] ?? '')));
+    const isInactive = cells.some((cell, at) =>
+      INACTIVE_VALUES.some(([title, value]) => value.test(cell) && title.test(titles[at] ?? '')),
+    );
     return [isInactive ? { ...own, whyNot: t('not an active person') } : own, ...others];
   });
 }

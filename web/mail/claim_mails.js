@@ -20,9 +20,11 @@ async function findUnclaimed(text) {
     users.push(...items.filter(({ isDisabled }) => !isDisabled));
     cursor = next;
   } while (cursor);
-  return users.map(({ userId, displayName, email }) => (email
-    ? { label: email, note: `${displayName} · @${userId}`, invite: { userId } }
-    : { label: displayName, note: `@${userId}`, whyNot: t('no address'), isProblem: true }));
+  return users.map(({ userId, displayName, email }) =>
+    email
+      ? { label: email, note: `${displayName} · @${userId}`, invite: { userId } }
+      : { label: displayName, note: `@${userId}`, whyNot: t('no address'), isProblem: true },
+  );
 }
 
 /**
@@ -30,16 +32,32 @@ async function findUnclaimed(text) {
  * @param {string} text what the list was searched for
  */
 export async function openClaimMails(client, text) {
-  const lifetime = select('claim-lifetime', [[t('14 days'), 14 * DAY_MS], [t('7 days'), 7 * DAY_MS], [t('30 days'), 30 * DAY_MS]]);
+  const lifetime = select('claim-lifetime', [
+    [t('14 days'), 14 * DAY_MS],
+    [t('7 days'), 7 * DAY_MS],
+    [t('30 days'), 30 * DAY_MS],
+  ]);
   const mailing = new Mailing();
   const status = make('p', { class: 'part-note', role: 'status' }, t('Loading…'));
   const action = async () => {
     if (mailing.due.length === 0) throw new Error(t('Nobody in this list is waiting for a mail.'));
     await mailing.send(client, () => ({ ttlMs: lifetime.value }));
   };
-  openDialog('claim-mail-dialog', t('Mail claim links'),
-    make('p', { class: 'part-note' }, t('Whoever reads mail at an address gets that account and its private conversations, so check the list first.')),
-    form({ id: 'claim-mail-form', submit: t('Send invites'), action }, status, mailing.element, field(t('Expire after'), lifetime)));
+  openDialog(
+    'claim-mail-dialog',
+    t('Mail claim links'),
+    make(
+      'p',
+      { class: 'part-note' },
+      t('Whoever reads mail at an address gets that account and its private conversations, so check the list first.'),
+    ),
+    form(
+      { id: 'claim-mail-form', submit: t('Send invites'), action },
+      status,
+      mailing.element,
+      field(t('Expire after'), lifetime),
+    ),
+  );
   try {
     await whenConnected(status, () => mailing.load(client));
     mailing.show(await findUnclaimed(text));

@@ -14,10 +14,21 @@ const ADDRESS_BYTES_MAX = 254;
  * Not of the type `email`, which refuses addresses that are not ASCII.
  * @param {string} id
  */
-export const emailInput = (id) => input(id, {
-  name: 'email', inputmode: 'email', autocomplete: 'email', autocapitalize: 'none', dir: 'ltr', required: '',
-  pattern: String.raw`\s*[^\s@]+@[^\s@]+\s*`, title: t('One address, such as ann@example.com'),
-}, { bytesMax: ADDRESS_BYTES_MAX });
+export const emailInput = (id) =>
+  input(
+    id,
+    {
+      name: 'email',
+      inputmode: 'email',
+      autocomplete: 'email',
+      autocapitalize: 'none',
+      dir: 'ltr',
+      required: '',
+      pattern: String.raw`\s*[^\s@]+@[^\s@]+\s*`,
+      title: t('One address, such as ann@example.com'),
+    },
+    { bytesMax: ADDRESS_BYTES_MAX },
+  );
 
 /**
  * @param {Client} client
@@ -25,14 +36,21 @@ export const emailInput = (id) => input(id, {
  * @param {() => void} onDone
  */
 export function resetRequestForm(client, typed, onDone) {
-  const login = input('forgot-login', { name: 'username', autocomplete: 'username', required: '', autocapitalize: 'none', dir: 'ltr' }, { bytesMax: ADDRESS_BYTES_MAX });
+  const login = input(
+    'forgot-login',
+    { name: 'username', autocomplete: 'username', required: '', autocapitalize: 'none', dir: 'ltr' },
+    { bytesMax: ADDRESS_BYTES_MAX },
+  );
   login.value = typed;
   const action = async () => {
     const name = login.value.trim();
     await client.call('RequestPasswordReset', { login: name.includes('@') ? name : name.toLowerCase() }, CALL_OPTIONS);
     onDone();
   };
-  return form({ id: 'forgot-form', submit: t('Mail me a link'), action }, field(t('Username'), login, t('or your email address')));
+  return form(
+    { id: 'forgot-form', submit: t('Mail me a link'), action },
+    field(t('Username'), login, t('or your email address')),
+  );
 }
 
 /**
@@ -45,8 +63,14 @@ export function resetRequestForm(client, typed, onDone) {
 async function readOwner(client, code, session) {
   if (session?.userId !== code.slice(code.indexOf('.') + 1)) return undefined;
   const headers = { 'content-type': 'application/json', authorization: `Bearer ${session.token}` };
-  return fetch('raftogram.v1.Accounts/WhoAmI', { method: 'POST', headers, body: '{}', signal: AbortSignal.timeout(CALL_OPTIONS.timeoutMs + client.slackMs) })
-    .then(async (response) => (await response.json()).user).catch(() => undefined);
+  return fetch('raftogram.v1.Accounts/WhoAmI', {
+    method: 'POST',
+    headers,
+    body: '{}',
+    signal: AbortSignal.timeout(CALL_OPTIONS.timeoutMs + client.slackMs),
+  })
+    .then(async (response) => (await response.json()).user)
+    .catch(() => undefined);
 }
 
 /**
@@ -62,14 +86,25 @@ export function confirmationForm(client, code, session, onDone) {
   const action = async () => {
     before ??= await readOwner(client, code, session);
     const { user } = await client.call('ConfirmEmail', { code }, CALL_OPTIONS).catch(async (error) => {
-      if (error.reason === 'EMAIL_TAKEN') throw new Error(t('This address belongs to another account, or is reserved. Ask an admin.'));
+      if (error.reason === 'EMAIL_TAKEN')
+        throw new Error(t('This address belongs to another account, or is reserved. Ask an admin.'));
       const now = await readOwner(client, code, session);
-      if (before && now?.isEmailConfirmed && (!before.isEmailConfirmed || before.email !== now.email)) return { user: now };
+      if (before && now?.isEmailConfirmed && (!before.isEmailConfirmed || before.email !== now.email))
+        return { user: now };
       if (error.code !== 7 && error.code !== 5) throw error;
       const spent = t('This link has expired or was already used.');
-      if (now?.isEmailConfirmed) throw new Error(sentences(spent, t('Your confirmed address is {email}.', { email: now.email })));
-      throw new Error(sentences(spent, now ? t('Ask for a new one in your account, under “Login”.')
-        : t('If the connection dropped, it may have worked. Check that, or ask for a new one in your account, under “Login”.')));
+      if (now?.isEmailConfirmed)
+        throw new Error(sentences(spent, t('Your confirmed address is {email}.', { email: now.email })));
+      throw new Error(
+        sentences(
+          spent,
+          now
+            ? t('Ask for a new one in your account, under “Login”.')
+            : t(
+                'If the connection dropped, it may have worked. Check that, or ask for a new one in your account, under “Login”.',
+              ),
+        ),
+      );
     });
     onDone(user);
   };
@@ -93,7 +128,13 @@ async function setWithoutPassword(client, email, beforeLogin) {
     if (error.reason !== 'FORBIDDEN') throw error;
     const link = make('a', { href: 'login/oidc' }, t('Log in again'));
     link.addEventListener('click', () => beforeLogin(email));
-    return make('span', {}, t('Nothing was mailed, because this needs a recent login. You return to this form afterwards.'), ' ', link);
+    return make(
+      'span',
+      {},
+      t('Nothing was mailed, because this needs a recent login. You return to this form afterwards.'),
+      ' ',
+      link,
+    );
   }
 }
 
@@ -106,25 +147,47 @@ async function setWithoutPassword(client, email, beforeLogin) {
  * @param {string} [signOn.typed] before a new login
  * @param {(email: string) => void} signOn.beforeLogin keeps what was typed
  */
-export function emailSection(client, { userId, email = '', isEmailConfirmed, isExternal }, code, { offered = '', typed = '', beforeLogin }) {
+export function emailSection(
+  client,
+  { userId, email = '', isEmailConfirmed, isExternal },
+  code,
+  { offered = '', typed = '', beforeLogin },
+) {
   const address = emailInput('email-address');
   const password = passwordField('email-password', t('Your password'), 'current-password');
   address.value = typed || (isEmailConfirmed ? '' : offered || email);
   const action = async () => {
     const params = { email: address.value.trim(), password: password.control.value };
     if (isExternal) return setWithoutPassword(client, params.email, beforeLogin);
-    if (!await code.call(client, 'SetEmail', params, { wrong: t('The password is wrong.'), options: MAIL_OPTIONS })) return '';
+    if (!(await code.call(client, 'SetEmail', params, { wrong: t('The password is wrong.'), options: MAIL_OPTIONS })))
+      return '';
     password.control.value = '';
     return sentText(params.email);
   };
   const addressField = field(isEmailConfirmed ? t('New address') : t('Address'), address);
-  const fields = isExternal ? [addressField] : [usernameHint(userId), make('div', { class: 'field-pair' }, addressField, password.element), code.element];
-  const note = isExternal ? t('For mail about missed messages. Only you and admins see it.')
+  const fields = isExternal
+    ? [addressField]
+    : [usernameHint(userId), make('div', { class: 'field-pair' }, addressField, password.element), code.element];
+  const note = isExternal
+    ? t('For mail about missed messages. Only you and admins see it.')
     : t('For a forgotten password, and for mail about missed messages. Only you and admins see it.');
-  const element = section(t('Email address'), note,
-    email ? make('p', { class: 'part-state' }, make('bdi', {}, email),
-      make('span', { class: `tag ${isEmailConfirmed ? 'is-good' : 'is-bad'}` }, isEmailConfirmed ? t('confirmed|email address') : t('not confirmed|email address'))) : null,
-    form({ id: 'email-form', submit: t('Mail a confirmation link'), action, look: '' }, ...fields));
+  const element = section(
+    t('Email address'),
+    note,
+    email
+      ? make(
+          'p',
+          { class: 'part-state' },
+          make('bdi', {}, email),
+          make(
+            'span',
+            { class: `tag ${isEmailConfirmed ? 'is-good' : 'is-bad'}` },
+            isEmailConfirmed ? t('confirmed|email address') : t('not confirmed|email address'),
+          ),
+        )
+      : null,
+    form({ id: 'email-form', submit: t('Mail a confirmation link'), action, look: '' }, ...fields),
+  );
   element.id = 'email-section';
   return element;
 }

@@ -40,27 +40,59 @@ async function accountsByAddress(client) {
  */
 function recipientOf({ address, text, isRepeated, whyNot }, user) {
   if (whyNot) return { label: text, note: '', whyNot };
-  if (!address) return { label: text, note: '', whyNot: text.includes('@') ? t('invalid address') : t('no address'), isProblem: true };
+  if (!address)
+    return {
+      label: text,
+      note: '',
+      whyNot: text.includes('@') ? t('invalid address') : t('no address'),
+      isProblem: true,
+    };
   if (isRepeated) return { label: address, note: text, whyNot: t('listed twice') };
   if (!user) return { label: address, note: text, invite: { email: address } };
-  if (user.isDisabled) return { label: address, note: `@${user.userId}`, whyNot: t('account is disabled'), isProblem: true };
+  if (user.isDisabled)
+    return { label: address, note: `@${user.userId}`, whyNot: t('account is disabled'), isProblem: true };
   if (!user.isUnclaimed) return { label: address, note: `@${user.userId}`, whyNot: t('has an account') };
-  return { label: address, note: t('Gets the account {username}, with its roles and channels', { username: `@${user.userId}` }), invite: { userId: user.userId } };
+  return {
+    label: address,
+    note: t('Gets the account {username}, with its roles and channels', { username: `@${user.userId}` }),
+    invite: { userId: user.userId },
+  };
 }
 
 export class InviteAddresses {
   #client;
   #onChange;
   /** @type {HTMLTextAreaElement} */
-  #text = make('textarea', { id: 'invite-addresses', class: 'address-box', rows: '3', dir: 'ltr', spellcheck: 'false', autocapitalize: 'none', autocomplete: 'off' });
+  #text = make('textarea', {
+    id: 'invite-addresses',
+    class: 'address-box',
+    rows: '3',
+    dir: 'ltr',
+    spellcheck: 'false',
+    autocapitalize: 'none',
+    autocomplete: 'off',
+  });
   #mailing = new Mailing(() => this.#onChange());
   /** @type {Promise<Map<string, User>> | null} */
   #accounts = null;
-  #restored = make('p', { class: 'part-note', hidden: '' }, t('This list was interrupted. Choose its roles, channels and dates again, and send the rest.'));
+  #restored = make(
+    'p',
+    { class: 'part-note', hidden: '' },
+    t('This list was interrupted. Choose its roles, channels and dates again, and send the rest.'),
+  );
   #language = select('invite-language', [[t('The server’s default'), ''], ...languageNames()]);
   languageField = field(t('Language of the mail'), this.#language);
-  element = make('div', {}, this.#restored,
-    field(t('Email addresses'), this.#text, t('paste them from a mail program or a spreadsheet, or leave this empty for a link')), this.#mailing.element);
+  element = make(
+    'div',
+    {},
+    this.#restored,
+    field(
+      t('Email addresses'),
+      this.#text,
+      t('paste them from a mail program or a spreadsheet, or leave this empty for a link'),
+    ),
+    this.#mailing.element,
+  );
 
   /**
    * @param {Client} client
@@ -92,9 +124,13 @@ export class InviteAddresses {
     return list.isForGuests;
   }
 
-  get isUsed() { return this.#text.value.trim() !== ''; }
+  get isUsed() {
+    return this.#text.value.trim() !== '';
+  }
 
-  get count() { return this.#mailing.due.length; }
+  get count() {
+    return this.#mailing.due.length;
+  }
 
   /** @param {boolean} isForGuests */
   setKind(isForGuests) {
@@ -106,19 +142,33 @@ export class InviteAddresses {
   async #read() {
     this.languageField.hidden = !this.isUsed;
     this.#onChange();
-    this.#accounts ??= this.#mailing.load(this.#client).then(() => accountsByAddress(this.#client)).catch((error) => {
-      this.#accounts = null;
-      throw error;
-    });
+    this.#accounts ??= this.#mailing
+      .load(this.#client)
+      .then(() => accountsByAddress(this.#client))
+      .catch((error) => {
+        this.#accounts = null;
+        throw error;
+      });
     const accounts = await this.#accounts;
     const entries = readAddresses(this.#text.value);
     let count = 0;
-    const end = entries.findIndex(({ address, isRepeated }, index) => index === ROWS_MAX || (address && !isRepeated && ++count > ENTRIES_MAX));
-    const recipients = entries.slice(0, end < 0 ? undefined : end).map((entry) => recipientOf(entry, accounts.get(addressKey(entry.address))));
+    const end = entries.findIndex(
+      ({ address, isRepeated }, index) => index === ROWS_MAX || (address && !isRepeated && ++count > ENTRIES_MAX),
+    );
+    const recipients = entries
+      .slice(0, end < 0 ? undefined : end)
+      .map((entry) => recipientOf(entry, accounts.get(addressKey(entry.address))));
     if (end >= 0) {
       const { address, text } = entries[end];
-      const note = tn('A list has at most {count} address.', 'A list has at most {count} addresses.', ENTRIES_MAX, { count: ENTRIES_MAX });
-      recipients.push({ label: t('{email} and all after it', { email: address || text }), note, whyNot: t('too many|addresses'), isProblem: true });
+      const note = tn('A list has at most {count} address.', 'A list has at most {count} addresses.', ENTRIES_MAX, {
+        count: ENTRIES_MAX,
+      });
+      recipients.push({
+        label: t('{email} and all after it', { email: address || text }),
+        note,
+        whyNot: t('too many|addresses'),
+        isProblem: true,
+      });
     }
     this.#mailing.show(recipients);
     this.#onChange();
@@ -135,7 +185,10 @@ export class InviteAddresses {
     this.#remember({ addresses: this.#mailing.due.map(({ label }) => label), isForGuests: this.#mailing.isForGuests });
     const language = this.#language.value;
     try {
-      const isComplete = await this.#mailing.send(this.#client, ({ invite }) => ({ ...invite?.userId ? { ttlMs: settings.ttlMs } : settings, ...language && { language } }));
+      const isComplete = await this.#mailing.send(this.#client, ({ invite }) => ({
+        ...(invite?.userId ? { ttlMs: settings.ttlMs } : settings),
+        ...(language && { language }),
+      }));
       if (isComplete) this.#remember(null);
     } finally {
       this.#text.readOnly = false;

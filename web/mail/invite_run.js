@@ -35,7 +35,7 @@ export async function mailedInvites(client) {
   let pageToken = '';
   do {
     const page = await client.call('GetMailStatus', { withInvites: true, pageToken }, OPTIONS);
-    invites.push(...page.invites ?? []); // an earlier release has none
+    invites.push(...(page.invites ?? [])); // an earlier release has none
     pageToken = page.nextPageToken;
   } while (pageToken);
   return invites;
@@ -66,9 +66,13 @@ export class InviteRun {
   }
 
   /** @param {...State} states */
-  tasksIn(...states) { return this.#tasks.filter(({ state }) => states.includes(state)); }
+  tasksIn(...states) {
+    return this.#tasks.filter(({ state }) => states.includes(state));
+  }
 
-  stop() { this.#whyStopped ||= t('Stopped.'); }
+  stop() {
+    this.#whyStopped ||= t('Stopped.');
+  }
 
   /**
    * @param {(activity: string) => void} onProgress
@@ -76,18 +80,28 @@ export class InviteRun {
    */
   async run(onProgress) {
     while (!this.#whyStopped && this.tasksIn('waiting', 'sending').length > 0) {
-      if (this.#failures >= FAILURES_IN_A_ROW_MAX) return tn('Stopped after {count} failure in a row.', 'Stopped after {count} failures in a row.', FAILURES_IN_A_ROW_MAX);
+      if (this.#failures >= FAILURES_IN_A_ROW_MAX)
+        return tn(
+          'Stopped after {count} failure in a row.',
+          'Stopped after {count} failures in a row.',
+          FAILURES_IN_A_ROW_MAX,
+        );
       let waitMs = POLL_MS;
       try {
         waitMs = await this.#step();
-        const activity = this.tasksIn('sending').some(({ isResponseLost }) => isResponseLost) ? t('Waiting for a response.') : t('Waiting for the mail server.');
+        const activity = this.tasksIn('sending').some(({ isResponseLost }) => isResponseLost)
+          ? t('Waiting for a response.')
+          : t('Waiting for the mail server.');
         onProgress(waitMs > this.#paceMs ? activity : '');
       } catch (/** @type {any} */ error) {
         if (!UNANSWERED.includes(error.data?.status) || error.reason === 'CLOSED') throw error;
         this.#sentMs = Date.now();
         onProgress(t('Waiting for a connection.'));
       }
-      if (waitMs > 0) await new Promise((resolve) => { setTimeout(resolve, Math.min(waitMs, POLL_MS)); });
+      if (waitMs > 0)
+        await new Promise((resolve) => {
+          setTimeout(resolve, Math.min(waitMs, POLL_MS));
+        });
     }
     return this.#whyStopped;
   }
@@ -116,7 +130,7 @@ export class InviteRun {
     this.#failures = 0;
     this.#deferrals = 0;
     this.#sentMs = Date.now();
-    this.#paceMs = Math.floor(this.#paceMs * 7 / 8);
+    this.#paceMs = Math.floor((this.#paceMs * 7) / 8);
     this.#resumeMs = this.#sentMs + this.#paceMs;
   }
 
@@ -130,7 +144,8 @@ export class InviteRun {
       if (found?.isSent) this.#move(task, 'sent');
       else if (found?.isPending) this.#move(task, 'sending');
       else if (task.state === 'waiting') continue;
-      else if (found && task.isResponseLost === false) this.#move(task, 'unconfirmed', new Error(t('The mail may still arrive, and its link works.')));
+      else if (found && task.isResponseLost === false)
+        this.#move(task, 'unconfirmed', new Error(t('The mail may still arrive, and its link works.')));
       else if (task.losses >= LOSSES_MAX) this.#move(task, 'failed', new Error(t('Look under Mail for the cause.')));
       else this.#move(task, 'waiting');
     }
@@ -141,7 +156,9 @@ export class InviteRun {
   async #attempt(task) {
     const { userId } = task.invite;
     // A run may take hours, and the link would then reset a password.
-    const isClaimed = userId && (await this.#client.call('GetUsers', { userIds: [userId] }, OPTIONS)).users.some((user) => !user.isUnclaimed);
+    const isClaimed =
+      userId &&
+      (await this.#client.call('GetUsers', { userIds: [userId] }, OPTIONS)).users.some((user) => !user.isUnclaimed);
     if (this.#whyStopped) return;
     try {
       if (!isClaimed) await this.#client.call('CreateInvite', { ...task.invite, isMailed: true }, OPTIONS);
@@ -169,7 +186,9 @@ export class InviteRun {
       if (isLost) this.#resumeMs = this.#refreshedMs + POLL_MS;
       this.#move(task, 'sending');
     } else if (error.reason === 'TOO_MANY_TOKENS') {
-      this.#whyStopped = t('An admin can have 1,000 open invites. Go on when some are used, or let another admin go on.');
+      this.#whyStopped = t(
+        'An admin can have 1,000 open invites. Go on when some are used, or let another admin go on.',
+      );
     } else {
       this.#move(task, isUnknown ? 'unconfirmed' : 'failed', error);
     }

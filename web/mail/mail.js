@@ -4,7 +4,9 @@ import { session } from '../store/state.js';
 
 export const mail = {
   /** As of the last refresh() that a node has responded to. */
-  get isOn() { return session.hasMail; },
+  get isOn() {
+    return session.hasMail;
+  },
   isKnown: false,
 
   /** @param {import('../raftogram.js').Client} client */

@@ -15,10 +15,31 @@ export function mailTab({ client, ownUserId }) {
   const status = make('p', { class: 'part-note', id: 'mail-status', role: 'status' }, t('Loading…'));
   const load = async () => {
     try {
-      const { failures, lastSentUnixMs } = await whenConnected(status, () => client.call('GetMailStatus', {}, CALL_OPTIONS));
-      list.replaceChildren(...failures.map(({ unixMs, purpose, userId, error }) => make('li', {}, make('div', { class: 'row-text' },
-        make('bdi', {}, error), make('small', {}, [timeText(unixMs), purpose, userId && t('to {username}', { username: `@${userId}` })].filter(Boolean).join(' · '))))));
-      const last = Number(lastSentUnixMs) > 0 && t('The last mail was accepted {date}.', { date: timeText(lastSentUnixMs) });
+      const { failures, lastSentUnixMs } = await whenConnected(status, () =>
+        client.call('GetMailStatus', {}, CALL_OPTIONS),
+      );
+      list.replaceChildren(
+        ...failures.map(({ unixMs, purpose, userId, error }) =>
+          make(
+            'li',
+            {},
+            make(
+              'div',
+              { class: 'row-text' },
+              make('bdi', {}, error),
+              make(
+                'small',
+                {},
+                [timeText(unixMs), purpose, userId && t('to {username}', { username: `@${userId}` })]
+                  .filter(Boolean)
+                  .join(' · '),
+              ),
+            ),
+          ),
+        ),
+      );
+      const last =
+        Number(lastSentUnixMs) > 0 && t('The last mail was accepted {date}.', { date: timeText(lastSentUnixMs) });
       setText(status, sentences(failures.length === 0 ? t('None.|no failures') : t('Newest first.'), last));
     } catch (error) {
       setText(status, sentences(t('The list could not be loaded.'), describe(error)));
@@ -32,8 +53,11 @@ export function mailTab({ client, ownUserId }) {
   };
   load();
   return [
-    section(t('Send a test mail'), t('This server mails invites, password resets and missed messages.'),
-      form({ id: 'test-mail-form', submit: t('Send test mail'), action }, field(t('To|recipient'), address))),
+    section(
+      t('Send a test mail'),
+      t('This server mails invites, password resets and missed messages.'),
+      form({ id: 'test-mail-form', submit: t('Send test mail'), action }, field(t('To|recipient'), address)),
+    ),
     section(t('Recent failures'), '', status, make('div', { class: 'token-list' }, list)),
   ];
 }

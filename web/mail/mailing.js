@@ -23,8 +23,12 @@ export const MAIL_OPTIONS = { retry: true, timeoutMs: 60000 };
 /** @type {Record<string, string>} */
 const LOOKS = { sent: 'is-good', failed: 'is-bad', unconfirmed: 'is-bad' };
 const TAGS = {
-  waiting: t('waiting|invite'), sending: t('sending|invite'), sent: t('sent|invite'),
-  'has an account': t('has an account'), failed: t('failed|invite'), unconfirmed: t('unconfirmed|invite'),
+  waiting: t('waiting|invite'),
+  sending: t('sending|invite'),
+  sent: t('sent|invite'),
+  'has an account': t('has an account'),
+  failed: t('failed|invite'),
+  unconfirmed: t('unconfirmed|invite'),
 };
 
 /**
@@ -32,7 +36,7 @@ const TAGS = {
  * @param {Client} client
  */
 export async function requireMail(client) {
-  if (!await held('CreateInvite', () => mail.refresh(client))) throw new Error(t('This server sends no mail.'));
+  if (!(await held('CreateInvite', () => mail.refresh(client)))) throw new Error(t('This server sends no mail.'));
 }
 
 /** @type {(first: string, others: {failed?: number, unconfirmed?: number, leftOut: number}) => string} */
@@ -50,11 +54,21 @@ export class Mailing {
   #list = make('ul', { class: 'rows', tabindex: '0', 'aria-label': t('Recipients') });
   /** @type {HTMLInputElement} */
   #again = make('input', { type: 'checkbox' });
-  #againLabel = make('label', { class: 'mailing-again' }, this.#again, t('Also mail those who have an invite, and replace it'));
+  #againLabel = make(
+    'label',
+    { class: 'mailing-again' },
+    this.#again,
+    t('Also mail those who have an invite, and replace it'),
+  );
   #stop = button(t('Stop|verb'), () => this.#run?.stop());
   /** @type {HTMLElement} */
-  element = make('div', { class: 'mailing token-list', hidden: '' },
-    make('div', { class: 'mailing-head' }, this.#summary, this.#stop), this.#list, this.#againLabel);
+  element = make(
+    'div',
+    { class: 'mailing token-list', hidden: '' },
+    make('div', { class: 'mailing-head' }, this.#summary, this.#stop),
+    this.#list,
+    this.#againLabel,
+  );
   /** @type {Map<Recipient, HTMLElement>} */
   #rows = new Map();
   /** @type {import('./invite_run.js').MailedInvite[]} */
@@ -76,13 +90,19 @@ export class Mailing {
   }
 
   /** Those who are still to get a mail. */
-  get due() { return [...this.#rows.keys()].filter((recipient) => !this.#whyNot(recipient)); }
+  get due() {
+    return [...this.#rows.keys()].filter((recipient) => !this.#whyNot(recipient));
+  }
 
   /** @param {Recipient} recipient */
-  #isInvited({ invite }) { return invite !== undefined && this.#invited.get(recipientKey(invite)) === (this.isForGuests && !invite.userId); }
+  #isInvited({ invite }) {
+    return invite !== undefined && this.#invited.get(recipientKey(invite)) === (this.isForGuests && !invite.userId);
+  }
 
   /** @param {Recipient} recipient */
-  #whyNot(recipient) { return recipient.whyNot ?? (this.#isInvited(recipient) && !this.#again.checked ? t('sent already|invite') : ''); }
+  #whyNot(recipient) {
+    return recipient.whyNot ?? (this.#isInvited(recipient) && !this.#again.checked ? t('sent already|invite') : '');
+  }
 
   /**
    * Finds out who has a working mailed invite.
@@ -90,7 +110,9 @@ export class Mailing {
    */
   async load(client) {
     this.#earlier = await mailedInvites(client);
-    this.#invited = new Map(this.#earlier.filter(({ isSent }) => isSent).map((invite) => [recipientKey(invite), invite.isGuest]));
+    this.#invited = new Map(
+      this.#earlier.filter(({ isSent }) => isSent).map((invite) => [recipientKey(invite), invite.isGuest]),
+    );
   }
 
   /** @param {Recipient[]} recipients */
@@ -98,11 +120,17 @@ export class Mailing {
     if (this.#run) return;
     const rank = (/** @type {Recipient} */ recipient) => (recipient.isProblem ? 0 : this.#whyNot(recipient) ? 1 : 2);
     this.#rows = new Map([...recipients].sort((a, b) => rank(a) - rank(b)).map((recipient) => [recipient, make('li')]));
-    for (const recipient of recipients) this.#draw(recipient, this.#whyNot(recipient), recipient.isProblem ? 'is-bad' : '');
+    for (const recipient of recipients)
+      this.#draw(recipient, this.#whyNot(recipient), recipient.isProblem ? 'is-bad' : '');
     this.#list.replaceChildren(...this.#rows.values());
     this.element.hidden = recipients.length === 0;
     this.#againLabel.hidden = !recipients.some((recipient) => this.#isInvited(recipient));
-    setText(this.#summary, summaryOf(tn('{count} invite to send.', '{count} invites to send.', this.due.length), { leftOut: this.#rows.size - this.due.length }));
+    setText(
+      this.#summary,
+      summaryOf(tn('{count} invite to send.', '{count} invites to send.', this.due.length), {
+        leftOut: this.#rows.size - this.due.length,
+      }),
+    );
   }
 
   /**
@@ -111,9 +139,17 @@ export class Mailing {
    * @param {string} look
    */
   #draw(recipient, tag, look, note = recipient.note) {
-    this.#rows.get(recipient)?.replaceChildren(
-      make('div', { class: 'row-text' }, make('bdi', {}, recipient.label), note ? make('small', { dir: 'auto' }, note) : null),
-      tag ? make('span', { class: `tag ${look}` }, tag) : '');
+    this.#rows
+      .get(recipient)
+      ?.replaceChildren(
+        make(
+          'div',
+          { class: 'row-text' },
+          make('bdi', {}, recipient.label),
+          note ? make('small', { dir: 'auto' }, note) : null,
+        ),
+        tag ? make('span', { class: `tag ${look}` }, tag) : '',
+      );
   }
 
   /**
@@ -144,26 +180,43 @@ export class Mailing {
     await this.load(client);
     this.show();
     const jobs = this.due.map((recipient) => this.#jobOf(recipient, { ...settingsOf(recipient), ...recipient.invite }));
-    const ignored = this.#earlier.filter(({ isPending, isGuest, userId }) => !isPending || this.#again.checked || (!userId && isGuest !== this.isForGuests));
+    const ignored = this.#earlier.filter(
+      ({ isPending, isGuest, userId }) =>
+        !isPending || this.#again.checked || (!userId && isGuest !== this.isForGuests),
+    );
     const run = new InviteRun(client, jobs, ignored);
     const count = (/** @type {import('./invite_run.js').State[]} */ ...states) => run.tasksIn(...states).length;
     this.#run = run;
     this.#again.checked = false;
     this.#againLabel.hidden = true;
     this.#stop.hidden = false;
-    const whyStopped = await run.run((activity) => {
-      if (!dialog?.open) run.stop();
-      const progress = tn('{count} of {total} sent.|invites', '{count} of {total} sent.|invites', count('sent'), { count: count('sent'), total: jobs.length });
-      setText(this.#summary, sentences(progress, activity, t('Keep this dialog open.')));
-    }).catch(describe);
+    const whyStopped = await run
+      .run((activity) => {
+        if (!dialog?.open) run.stop();
+        const progress = tn('{count} of {total} sent.|invites', '{count} of {total} sent.|invites', count('sent'), {
+          count: count('sent'),
+          total: jobs.length,
+        });
+        setText(this.#summary, sentences(progress, activity, t('Keep this dialog open.')));
+      })
+      .catch(describe);
     this.#run = null;
     if (document.activeElement === this.#stop) this.#list.focus();
     this.#stop.hidden = true;
     const [sent, waiting] = [count('sent'), count('waiting')];
     const leftOut = this.#rows.size - jobs.length + count('has an account'); // not translated: a State
     const others = { failed: count('failed'), unconfirmed: count('unconfirmed', 'sending'), leftOut };
-    const rest = waiting > 0 ? sentences(whyStopped, tn('Send again for the other {count}.', 'Send again for the other {count}.', waiting, { count: waiting })) : '';
-    setText(this.#summary, sentences(summaryOf(tn('{count} sent.|invites', '{count} sent.|invites', sent), others), rest));
+    const rest =
+      waiting > 0
+        ? sentences(
+            whyStopped,
+            tn('Send again for the other {count}.', 'Send again for the other {count}.', waiting, { count: waiting }),
+          )
+        : '';
+    setText(
+      this.#summary,
+      sentences(summaryOf(tn('{count} sent.|invites', '{count} sent.|invites', sent), others), rest),
+    );
     this.#list.scrollTop = 0;
     return count('waiting', 'sending') === 0;
   }

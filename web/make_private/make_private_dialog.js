@@ -15,7 +15,9 @@ import { t, tn } from '../languages/translate.js';
 const MEMBERS_MAX = 1000; // beside the caller
 
 const CONSEQUENCES = [
-  t('You become its owner. The people below can read the whole history, even those who cannot read it now. Everybody else loses it.'),
+  t(
+    'You become its owner. The people below can read the whole history, even those who cannot read it now. Everybody else loses it.',
+  ),
   t('Incoming webhooks that members made become yours. All other webhooks end.'),
   t('Links keep working for members. Programs need its new id.'),
 ];
@@ -26,10 +28,13 @@ const CONSEQUENCES = [
  * @param {string} channelId
  */
 async function joinedIn(client, channelId) {
-  const { members, hasMore } = await held('MakeChannelPrivate', () => client.call('ListChannelMembers', { channelId, limit: MEMBERS_MAX }, CALL_OPTIONS));
+  const { members, hasMore } = await held('MakeChannelPrivate', () =>
+    client.call('ListChannelMembers', { channelId, limit: MEMBERS_MAX }, CALL_OPTIONS),
+  );
   if (hasMore) return null;
   const userIds = members.map(({ userId }) => userId).filter((userId) => userId !== directory.ownUserId);
-  if (userIds.length > 0 && client.hello?.hasAccounts) directory.learn((await client.call('GetUsers', { userIds }, CALL_OPTIONS)).users);
+  if (userIds.length > 0 && client.hello?.hasAccounts)
+    directory.learn((await client.call('GetUsers', { userIds }, CALL_OPTIONS)).users);
   return userIds.filter((userId) => !directory.account(userId)?.isDisabled);
 }
 
@@ -43,27 +48,59 @@ export async function openMakePrivate({ client, channel, onDone }) {
   const joined = await joinedIn(client, channelId);
   const picker = new PeoplePicker({ max: MEMBERS_MAX, chosen: joined ?? [], present: new Map([[me, t('You')]]) });
   const count = make('h3', { 'aria-live': 'polite' });
-  const showCount = () => setText(count, picker.userIds.length === 0 ? t('Only you will be in it')
-    : tn('You and {count} other will be in it', 'You and {count} others will be in it', picker.userIds.length));
+  const showCount = () =>
+    setText(
+      count,
+      picker.userIds.length === 0
+        ? t('Only you will be in it')
+        : tn('You and {count} other will be in it', 'You and {count} others will be in it', picker.userIds.length),
+    );
   new MutationObserver(showCount).observe(picker.element, { childList: true, subtree: true });
 
   async function action() {
     // An empty list would mean everybody who has joined.
     const memberIds = picker.userIds.length > 0 ? picker.userIds : [me];
-    const response = await client.call('MakeChannelPrivate', { channelId, memberIds }, CALL_OPTIONS).catch(throwForManager);
+    const response = await client
+      .call('MakeChannelPrivate', { channelId, memberIds }, CALL_OPTIONS)
+      .catch(throwForManager);
     dialog.close();
     onDone?.(response.channel);
   }
 
-  const warning = make('div', { class: 'part-news', id: 'make-private-warning' }, make('b', {}, t('This cannot be undone.')),
-    make('ul', { class: 'bullets' }, ...CONSEQUENCES.map((text) => make('li', {}, text))));
-  const tooMany = joined ? null : make('p', { class: 'part-note' },
-    tn('More than {count} person has joined. Choose up to that many now, and add the others afterwards.', 'More than {count} people have joined. Choose up to that many now, and add the others afterwards.', MEMBERS_MAX));
-  const element = form({ id: 'make-private-form', submit: t('Make private'), look: 'danger', action }, count, tooMany, picker.element);
+  const warning = make(
+    'div',
+    { class: 'part-news', id: 'make-private-warning' },
+    make('b', {}, t('This cannot be undone.')),
+    make('ul', { class: 'bullets' }, ...CONSEQUENCES.map((text) => make('li', {}, text))),
+  );
+  const tooMany = joined
+    ? null
+    : make(
+        'p',
+        { class: 'part-note' },
+        tn(
+          'More than {count} person has joined. Choose up to that many now, and add the others afterwards.',
+          'More than {count} people have joined. Choose up to that many now, and add the others afterwards.',
+          MEMBERS_MAX,
+        ),
+      );
+  const element = form(
+    { id: 'make-private-form', submit: t('Make private'), look: 'danger', action },
+    count,
+    tooMany,
+    picker.element,
+  );
   // Enter in the search box must not do what cannot be undone.
-  element.addEventListener('keydown', (event) => { if (event.key === 'Enter' && event.target instanceof HTMLInputElement) event.preventDefault(); });
+  element.addEventListener('keydown', (event) => {
+    if (event.key === 'Enter' && event.target instanceof HTMLInputElement) event.preventDefault();
+  });
   document.getElementById('make-private-dialog')?.remove(); // of a second click
-  const dialog = openDialog('make-private-dialog', t('Make {channel} private?', { channel: labelOf({ name: titleOf(channel, '') || channelId, isPrivate: false }) }), warning, element);
+  const dialog = openDialog(
+    'make-private-dialog',
+    t('Make {channel} private?', { channel: labelOf({ name: titleOf(channel, '') || channelId, isPrivate: false }) }),
+    warning,
+    element,
+  );
   dialog.setAttribute('aria-describedby', warning.id);
   showCount();
 }

@@ -5,4 +5,5 @@
  * @param {{reason?: string, data?: Record<string, any>} | undefined} error
  * @returns {string}
  */
-export const movedTo = (error) => (error?.reason === 'CHANNEL_MOVED' && (error.data?.channelId ?? error.data?.channel_id)) || '';
+export const movedTo = (error) =>
+  (error?.reason === 'CHANNEL_MOVED' && (error.data?.channelId ?? error.data?.channel_id)) || '';

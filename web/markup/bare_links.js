@@ -5,7 +5,8 @@ import { LENGTH_MAX, addressAt } from './links.js';
 /** @typedef {import('./parser.js').Token} Token */
 
 // A web address needs a path, since main.py and notes.md are hosts too. Node.js/React and git@example.com:a/b are none.
-const BARE = /(?<=[ \t\u00a0，。：（「][(["'“<]{0,3})(?!www\.)(?:(\w[\w.+'-]{0,63}@(?!www\.)(?:[A-Za-z\d-]{1,63}\.){1,8}(?!png|jpe?g|svg|gif|webp|service\b)[A-Za-z]{2,24})(?=[.,;:!?)\]"'”>،؟]{0,8}(?:[ \t\u00a0，。、）」]|$))|(?:[A-Za-z\d-]{1,63}\.){1,8}(?:com|org|net|edu|gov|info|biz|app(?!\/Contents)|dev|cloud|tech|xyz|example|(?![jtc]s|py|md|sh|[rd]b|go|gz)[a-z]{2})(?::\d+)?\/)/g;
+const BARE =
+  /(?<=[ \t\u00a0，。：（「][(["'“<]{0,3})(?!www\.)(?:(\w[\w.+'-]{0,63}@(?!www\.)(?:[A-Za-z\d-]{1,63}\.){1,8}(?!png|jpe?g|svg|gif|webp|service\b)[A-Za-z]{2,24})(?=[.,;:!?)\]"'”>،؟]{0,8}(?:[ \t\u00a0，。、）」]|$))|(?:[A-Za-z\d-]{1,63}\.){1,8}(?:com|org|net|edu|gov|info|biz|app(?!\/Contents)|dev|cloud|tech|xyz|example|(?![jtc]s|py|md|sh|[rd]b|go|gz)[a-z]{2})(?::\d+)?\/)/g;
 
 /** @param {string} text Whether it ends within the path of such an address. */
 export const endsInPath = (text) => /\w\.[a-z]{2,7}\/\S*$/.test(text.slice(-200));
@@ -24,11 +25,16 @@ export function withBareLinks(tokens, env) {
     while (matches[0]?.index < end) {
       const [{ index, 0: head, 1: mail }] = matches.splice(0, 1);
       if (token.type !== 'text' || index < at || index + head.length > end) continue;
-      const { text, href } = mail ? { text: mail, href: `mailto:${mail}` } : addressAt(`https://${shown.slice(index, Math.min(end, index + LENGTH_MAX))}`, 0);
+      const { text, href } = mail
+        ? { text: mail, href: `mailto:${mail}` }
+        : addressAt(`https://${shown.slice(index, Math.min(end, index + LENGTH_MAX))}`, 0);
       const content = text.replace('https://', '');
       if (!href || (env.isAtCut && !/\s/.test(shown.slice(index)))) continue;
       env.linksLeft -= 1;
-      pieces.push({ ...token, content: shown.slice(at, index) }, { ...token, type: 'address', content, meta: { href, shown: content } });
+      pieces.push(
+        { ...token, content: shown.slice(at, index) },
+        { ...token, type: 'address', content, meta: { href, shown: content } },
+      );
       at = index + content.length;
     }
     return pieces.length > 0 ? [...pieces, { ...token, content: shown.slice(at, end) }] : token;

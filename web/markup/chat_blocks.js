@@ -84,7 +84,10 @@ function endOfText(state, line, end) {
  */
 function isIndentedCode(state, line) {
   const { type, map, meta } = state.tokens.at(-1) ?? {};
-  const continuesText = type === 'heading_close' ? textOf(state, line - 1) !== '' : type !== 'code_block' && map?.[1] === line && !meta?.isQuiet;
+  const continuesText =
+    type === 'heading_close'
+      ? textOf(state, line - 1) !== ''
+      : type !== 'code_block' && map?.[1] === line && !meta?.isQuiet;
   return isIndented(state, line) && !continuesText;
 }
 
@@ -93,7 +96,10 @@ function text(state, line, end, isProbe) {
   if (isProbe) return true; // a line without ">" ends a quotation
   const isQuiet = line < state.env.quietUntil || textOf(state, line).startsWith('>') || isIndentedCode(state, line);
   const next = state.tokens.length > TOKENS_MAX ? end : isQuiet ? line + 1 : endOfText(state, line, end);
-  Object.assign(pushLeaf(state, 'text', line, next), { content: state.getLines(line, next, state.blkIndent, false), meta: { isQuiet } });
+  Object.assign(pushLeaf(state, 'text', line, next), {
+    content: state.getLines(line, next, state.blkIndent, false),
+    meta: { isQuiet },
+  });
   return true;
 }
 
@@ -103,8 +109,12 @@ function text(state, line, end, isProbe) {
  */
 function literal(state, line, end, isProbe) {
   const beginsItem = !isProbe && state.tokens.at(-1)?.type === 'list_item_open'; // "- > 90%" is no quotation
-  const isLiteral = beginsItem || state.level >= LEVEL_MAX || state.tokens.length > TOKENS_MAX ||
-    ONLY_LOOKS_LIKE_BLOCK.test(textOf(state, line)) || (line < state.env.quietUntil && textOf(state, line).startsWith('#'));
+  const isLiteral =
+    beginsItem ||
+    state.level >= LEVEL_MAX ||
+    state.tokens.length > TOKENS_MAX ||
+    ONLY_LOOKS_LIKE_BLOCK.test(textOf(state, line)) ||
+    (line < state.env.quietUntil && textOf(state, line).startsWith('#'));
   return isLiteral && text(state, line, end, isProbe);
 }
 
@@ -114,7 +124,8 @@ function literal(state, line, end, isProbe) {
  */
 function codeOf(state, line, closing) {
   let indent = state.sCount[line];
-  for (let at = line + 1; at < closing; at += 1) if (textOf(state, at) !== '') indent = Math.min(indent, state.sCount[at]);
+  for (let at = line + 1; at < closing; at += 1)
+    if (textOf(state, at) !== '') indent = Math.min(indent, state.sCount[at]);
   return state.getLines(line + 1, closing, indent, false);
 }
 
@@ -126,7 +137,8 @@ function fence(state, line, end) {
   const { env } = state;
   const [, ticks, tildes, info] = FENCE.exec(textOf(state, line)) ?? [];
   const isQuiet = line < env.quietUntil;
-  if (info === undefined || state.tokens.length > TOKENS_MAX || (isQuiet && tildes) || isIndentedCode(state, line)) return false;
+  if (info === undefined || state.tokens.length > TOKENS_MAX || (isQuiet && tildes) || isIndentedCode(state, line))
+    return false;
   const closing = closingLine(state, line, end, ticks ?? tildes);
   if (closing === end && isQuiet) return false;
   if (closing === end && ticks && endOfText(state, line, end) > line + 1) return text(state, line, end, false);
@@ -136,7 +148,10 @@ function fence(state, line, end) {
   }
   const isLanguage = LANGUAGE.test(info.trim());
   const content = (isLanguage ? '' : `${info}\n`) + codeOf(state, line, closing);
-  Object.assign(pushLeaf(state, 'code_block', line, Math.min(closing + 1, end)), { content, info: isLanguage ? info.trim() : '' });
+  Object.assign(pushLeaf(state, 'code_block', line, Math.min(closing + 1, end)), {
+    content,
+    info: isLanguage ? info.trim() : '',
+  });
   return true;
 }
 
@@ -146,10 +161,17 @@ function fence(state, line, end) {
  */
 function table(state, line, end) {
   if (isIndentedCode(state, line)) return false;
-  const found = tableAt((at) => (at < end && state.sCount[at] >= state.blkIndent ? textOf(state, at) : ''), line, state.env.cellsLeft);
+  const found = tableAt(
+    (at) => (at < end && state.sCount[at] >= state.blkIndent ? textOf(state, at) : ''),
+    line,
+    state.env.cellsLeft,
+  );
   if (!found) return false;
   state.env.cellsLeft -= found.rows.length * found.alignments.length;
-  pushLeaf(state, 'table', line, found.next).meta = { ...found, isQuiet: line < state.env.quietUntil || textOf(state, line).startsWith('>') };
+  pushLeaf(state, 'table', line, found.next).meta = {
+    ...found,
+    isQuiet: line < state.env.quietUntil || textOf(state, line).startsWith('>'),
+  };
   return true;
 }
 

@@ -19,7 +19,8 @@ import { addressAt, bracketedAt, labelledAt } from './links.js';
  */
 /** @typedef {(state: InlineState) => boolean} Rule */
 
-const SPECIAL = /[\\`*_~@＠#[\u2060]|:(?=[\w+-]{1,62}:(?!\/\/))|<(?=https?:|www\.)|https?:\/\/|(?<![\w@./\\-])www\.(?=[\p{L}\p{N}-]{1,63}\.[\p{L}\p{N}])/giu;
+const SPECIAL =
+  /[\\`*_~@＠#[\u2060]|:(?=[\w+-]{1,62}:(?!\/\/))|<(?=https?:|www\.)|https?:\/\/|(?<![\w@./\\-])www\.(?=[\p{L}\p{N}-]{1,63}\.[\p{L}\p{N}])/giu;
 const RUN = /`+|\*+|_+|~+/y;
 const MARKS = ['*', '**', '***', '_', '~~'];
 const BLOCK_ELEMENTS = 4; // that draw a block of code
@@ -75,7 +76,8 @@ export function flanksOf(text, at) {
   const [afterWord, beforeWord] = [before, after].map((character) => length === 1 && WORD.test(character));
   const isCode = length === 1 && match(STAR_OF_CODE, text, at) !== '';
   return {
-    can_open: isMark && !isCode && !/\s/u.test(after) && !afterWord && !(length === 1 && /^(?:\.\w|\/(?![a-z]))/.test(next)),
+    can_open:
+      isMark && !isCode && !/\s/u.test(after) && !afterWord && !(length === 1 && /^(?:\.\w|\/(?![a-z]))/.test(next)),
     can_close: isMark && !/\s/u.test(before) && !beforeWord && !(run === '_' && /^[./]\w/.test(next)),
     length,
   };
@@ -85,7 +87,7 @@ export function flanksOf(text, at) {
 function text(state) {
   const { src, pos, env } = state;
   SPECIAL.lastIndex = pos;
-  const end = env.signsLeft > 0 ? SPECIAL.exec(src)?.index ?? src.length : src.length;
+  const end = env.signsLeft > 0 ? (SPECIAL.exec(src)?.index ?? src.length) : src.length;
   if (end > pos) return takeText(state, end - pos);
   env.signsLeft -= 1;
   if (src[pos] === JOINER) return takeText(state, 1, '');
@@ -171,14 +173,21 @@ function link(state) {
  */
 function nameAt({ src, pos, delimiters }) {
   const found = referenceAt(src, pos);
-  return found?.text.endsWith('_') && isOpen(delimiters, '_') ? referenceAt(src.slice(0, pos + found.text.length - 1), pos) : found;
+  return found?.text.endsWith('_') && isOpen(delimiters, '_')
+    ? referenceAt(src.slice(0, pos + found.text.length - 1), pos)
+    : found;
 }
 
 /** @type {Rule} */
 function reference(state) {
-  const { src, pos, env: { linksLeft, mentioned } } = state;
+  const {
+    src,
+    pos,
+    env: { linksLeft, mentioned },
+  } = state;
   if (linksLeft <= 0 || !'@＠#'.includes(src[pos]) || (src[pos] === '#' && endsInPath(state.pending))) return false;
-  const found = mentioned && src[pos] !== '#' ? storedMentionAt(src, pos, mentioned) : src[pos] !== '＠' && nameAt(state);
+  const found =
+    mentioned && src[pos] !== '#' ? storedMentionAt(src, pos, mentioned) : src[pos] !== '＠' && nameAt(state);
   return found ? takeLink(state, 'reference', found.text.length, found) : false;
 }
 
@@ -208,6 +217,8 @@ export function chatInline({ inline }) {
   inline.ruler2.after('balance_pairs', 'put_back', toggleSingleMarks);
   inline.State = class extends inline.State {
     /** @param {number} at */
-    scanDelims(at) { return flanksOf(this.src, at); }
+    scanDelims(at) {
+      return flanksOf(this.src, at);
+    }
   };
 }

@@ -16,10 +16,17 @@ const CODE = /(?!(?<=\]):\d+:):([a-z0-9_+-]{1,62}):(?![\p{L}\p{N}])/uy; // not t
 const CODES_BEFORE = /(?:^|[^\w:])(?::[a-z0-9_+-]+:)+$/;
 const BEFORE_MAX = 200; // UTF-16 units
 const BEGUN = /(?<![\p{L}\p{N}:/\\]):([a-z0-9+][a-z0-9_+-]{1,61})$/iu;
-const CODE_OR_VERBATIM = /\\[\\`]|```[^]*?(?:```|(?![^]))|^~~~[^]*?^~~~|``.+?``|`[^`\n]+`|(?:https?:\/\/|www\.)\S+|:[a-z0-9_+-]{1,62}:/gmu;
+const CODE_OR_VERBATIM =
+  /\\[\\`]|```[^]*?(?:```|(?![^]))|^~~~[^]*?^~~~|``.+?``|`[^`\n]+`|(?:https?:\/\/|www\.)\S+|:[a-z0-9_+-]{1,62}:/gmu;
 
 /** @param {string} text */
-const wordsOf = (text) => ` ${text.toLowerCase().normalize('NFD').replace(/\p{M}/gu, '').replace(/[\s_:,-]+/gu, ' ').trim()}`;
+const wordsOf = (text) =>
+  ` ${text
+    .toLowerCase()
+    .normalize('NFD')
+    .replace(/\p{M}/gu, '')
+    .replace(/[\s_:,-]+/gu, ' ')
+    .trim()}`;
 
 class Catalog {
   /** @type {Map<string, Emoji[]>} by the name of the group; empty until it has loaded */
@@ -46,16 +53,28 @@ class Catalog {
   /** @param {Record<string, Row[]>} data */
   fill(data) {
     for (const [name, rows] of Object.entries(data)) {
-      this.groups.set(name, rows.map(([text, label, codes, tags, version, tones = []]) => {
-        const emoji = { text, label, codes: codes.split(' '), words: wordsOf(`${label} ${codes} ${tags}`), version, tones };
-        for (const key of [text, ...tones, ...emoji.codes]) if (!this.#index.has(key)) this.#index.set(key, emoji);
-        return emoji;
-      }));
+      this.groups.set(
+        name,
+        rows.map(([text, label, codes, tags, version, tones = []]) => {
+          const emoji = {
+            text,
+            label,
+            codes: codes.split(' '),
+            words: wordsOf(`${label} ${codes} ${tags}`),
+            version,
+            tones,
+          };
+          for (const key of [text, ...tones, ...emoji.codes]) if (!this.#index.has(key)) this.#index.set(key, emoji);
+          return emoji;
+        }),
+      );
     }
   }
 
   /** @param {string} key a short code, or the emoji itself */
-  get(key) { return this.#index.get(key); }
+  get(key) {
+    return this.#index.get(key);
+  }
 
   /**
    * The emoji that have a word beginning with each word of the query. Matches of a short code come first.
@@ -65,7 +84,9 @@ class Catalog {
     const code = query.trim().toLowerCase().replace(/^:|:$/g, '').replaceAll(' ', '_');
     const exact = this.get(code);
     const words = wordsOf(query).slice(1).split(' ');
-    const found = [...this.groups.values()].flat().filter((emoji) => words.every((word) => emoji.words.includes(` ${word}`)));
+    const found = [...this.groups.values()]
+      .flat()
+      .filter((emoji) => words.every((word) => emoji.words.includes(` ${word}`)));
     const begun = found.filter(({ codes }) => codes.some((other) => other.startsWith(code)));
     return [...new Set([...(exact ? [exact] : []), ...begun, ...found])];
   }
@@ -79,7 +100,10 @@ export const catalog = new Catalog();
  * @param {number} at
  */
 export function shortCodeAt(text, at) {
-  const isInside = text[at - 1] === ':' ? !CODES_BEFORE.test(text.slice(Math.max(0, at - BEFORE_MAX), at)) : /[\p{L}\p{N}/\\]/u.test(text[at - 1] ?? '');
+  const isInside =
+    text[at - 1] === ':'
+      ? !CODES_BEFORE.test(text.slice(Math.max(0, at - BEFORE_MAX), at))
+      : /[\p{L}\p{N}/\\]/u.test(text[at - 1] ?? '');
   if (isInside) return null;
   CODE.lastIndex = at;
   return CODE.exec(text)?.[1] ?? null;

@@ -16,7 +16,14 @@ const MORE = '…';
 const MARGIN_PX = 8;
 const USUAL = ['👍', '❤️', '😂', '🎉', '😮', '😢', '👀', '✅'];
 const TONES = ['✋', '✋🏻', '✋🏼', '✋🏽', '✋🏾', '✋🏿'];
-const TONE_NAMES = [t('Default|skin tone'), t('Light|skin tone'), t('Medium-light|skin tone'), t('Medium|skin tone'), t('Medium-dark|skin tone'), t('Dark|skin tone')];
+const TONE_NAMES = [
+  t('Default|skin tone'),
+  t('Light|skin tone'),
+  t('Medium-light|skin tone'),
+  t('Medium|skin tone'),
+  t('Medium-dark|skin tone'),
+  t('Dark|skin tone'),
+];
 /** @type {Record<string, string>} by their names in emoji.json */
 const GROUP_NAMES = {
   'Smileys & emotion': t('Smileys & emotion|emoji'),
@@ -72,21 +79,46 @@ const labelOf = (text) => (text === MORE ? t('Show more') : text[0] === ':' ? te
 
 export class Picker {
   #field = make('input', {
-    type: 'text', 'aria-label': t('Search emoji'), placeholder: t('Search emoji'),
-    'aria-controls': 'emoji-list', autocomplete: 'off', autocapitalize: 'none', spellcheck: 'false', maxlength: '64',
+    type: 'text',
+    'aria-label': t('Search emoji'),
+    placeholder: t('Search emoji'),
+    'aria-controls': 'emoji-list',
+    autocomplete: 'off',
+    autocapitalize: 'none',
+    spellcheck: 'false',
+    maxlength: '64',
   });
-  #tone = make('select', { 'aria-label': t('Skin tone'), title: t('Skin tone') },
-    ...TONES.map((text, i) => make('option', { 'aria-label': TONE_NAMES[i] }, text)));
+  #tone = make(
+    'select',
+    { 'aria-label': t('Skin tone'), title: t('Skin tone') },
+    ...TONES.map((text, i) => make('option', { 'aria-label': TONE_NAMES[i] }, text)),
+  );
   #close = make('button', { type: 'button', class: 'icon-button', 'aria-label': t('Close') }, icon('close'));
   #tabs = make('div', { class: 'emoji-tabs', role: 'group', 'aria-label': t('Categories') });
-  #list = make('div', { class: 'emoji-list', id: 'emoji-list', role: 'group', 'aria-label': t('Emoji'), tabindex: '0' });
+  #list = make('div', {
+    class: 'emoji-list',
+    id: 'emoji-list',
+    role: 'group',
+    'aria-label': t('Emoji'),
+    tabindex: '0',
+  });
   #note = make('p', { class: 'emoji-note', dir: 'auto' });
-  #manage = make('button', { type: 'button', class: 'text-button', title: t('Add or delete custom emoji'), hidden: '' }, t('Add or delete'));
+  #manage = make(
+    'button',
+    { type: 'button', class: 'text-button', title: t('Add or delete custom emoji'), hidden: '' },
+    t('Add or delete'),
+  );
   #status = make('p', { class: 'emoji-status', role: 'status' });
   /** @type {HTMLDialogElement} */
-  #dialog = make('dialog', { id: 'emoji-dialog', class: 'emoji-dialog', 'aria-label': t('Choose an emoji') },
-    make('div', { class: 'emoji-head' }, this.#field, this.#tone, this.#close), this.#tabs, this.#status, this.#list,
-    make('div', { class: 'emoji-foot' }, this.#note, this.#manage));
+  #dialog = make(
+    'dialog',
+    { id: 'emoji-dialog', class: 'emoji-dialog', 'aria-label': t('Choose an emoji') },
+    make('div', { class: 'emoji-head' }, this.#field, this.#tone, this.#close),
+    this.#tabs,
+    this.#status,
+    this.#list,
+    make('div', { class: 'emoji-foot' }, this.#note, this.#manage),
+  );
   /** @type {HTMLElement[][]} the options as they are laid out */
   #rows = [];
   /** @type {HTMLElement | undefined} */
@@ -108,15 +140,20 @@ export class Picker {
     this.#onDone = onDone;
     this.#tone.selectedIndex = readChoices().tone;
     this.#field.addEventListener('input', () => this.#render());
-    for (const part of [this.#field, this.#list]) part.addEventListener('keydown', (/** @type {KeyboardEvent} */ event) => this.#pressed(event));
+    for (const part of [this.#field, this.#list])
+      part.addEventListener('keydown', (/** @type {KeyboardEvent} */ event) => this.#pressed(event));
     this.#tone.addEventListener('change', () => {
       keepChoices({ tone: this.#tone.selectedIndex });
       this.#render();
     });
     this.#close.addEventListener('click', () => this.#end(null));
     this.#list.addEventListener('click', (/** @type {Event} */ event) => this.#take(optionOf(event)));
-    this.#list.addEventListener('pointermove', (/** @type {Event} */ event) => this.#choose(optionOf(event) ?? this.#chosen));
-    this.#dialog.addEventListener('click', ({ target }) => { if (target === this.#dialog) this.#end(null); });
+    this.#list.addEventListener('pointermove', (/** @type {Event} */ event) =>
+      this.#choose(optionOf(event) ?? this.#chosen),
+    );
+    this.#dialog.addEventListener('click', ({ target }) => {
+      if (target === this.#dialog) this.#end(null);
+    });
     this.#dialog.addEventListener('close', () => this.#end(null));
     this.#show(anchor.getBoundingClientRect());
     this.#manage.addEventListener('click', () => {
@@ -137,13 +174,17 @@ export class Picker {
     (window.matchMedia('(pointer: coarse)').matches ? this.#list : this.#field).autofocus = true;
     this.#dialog.showModal();
     const { offsetWidth: width, offsetHeight: height, style } = this.#dialog;
-    const within = (/** @type {number} */ at, /** @type {number} */ max) => `${Math.max(MARGIN_PX, Math.min(at, max - MARGIN_PX))}px`;
+    const within = (/** @type {number} */ at, /** @type {number} */ max) =>
+      `${Math.max(MARGIN_PX, Math.min(at, max - MARGIN_PX))}px`;
     style.setProperty('--left', within(isRightToLeft ? right - width : left, window.innerWidth - width));
-    style.setProperty('--top', within(top > height + MARGIN_PX ? top - height - MARGIN_PX : bottom + MARGIN_PX, window.innerHeight - height));
+    style.setProperty(
+      '--top',
+      within(top > height + MARGIN_PX ? top - height - MARGIN_PX : bottom + MARGIN_PX, window.innerHeight - height),
+    );
     this.#render();
     if (catalog.groups.size > 0) return;
     setText(this.#status, t('Loading…'));
-    if (!await catalog.load()) {
+    if (!(await catalog.load())) {
       setText(this.#status, t('The other emoji could not be loaded. Try again later.'));
       return;
     }
@@ -155,7 +196,8 @@ export class Picker {
   #refresh() {
     this.#manage.hidden = !this.#finder?.mayManage;
     if (!this.#dialog.open || String(this.#sections()) === this.#shown) return;
-    const keyOf = (/** @type {HTMLElement | undefined} */ option) => `${option?.parentElement?.getAttribute('aria-label')} ${option?.dataset.text}`;
+    const keyOf = (/** @type {HTMLElement | undefined} */ option) =>
+      `${option?.parentElement?.getAttribute('aria-label')} ${option?.dataset.text}`;
     const [key, { scrollTop }] = [keyOf(this.#chosen), this.#list];
     this.#render();
     this.#choose(this.#rows.flat().find((option) => keyOf(option) === key) ?? this.#chosen);
@@ -177,14 +219,33 @@ export class Picker {
 
   /** @returns {[name: string, texts: string[]][]} */
   #sections() {
-    const textsOf = (/** @type {Emoji[]} */ all) => all.map(({ text, tones }) => tones[this.#tone.selectedIndex - 1] ?? text);
+    const textsOf = (/** @type {Emoji[]} */ all) =>
+      all.map(({ text, tones }) => tones[this.#tone.selectedIndex - 1] ?? text);
     const query = this.#field.value.trim();
     const custom = this.#finder?.find(query, this.#customCount + 1) ?? [];
-    if (custom.length > this.#customCount) custom.splice(this.#customCount - 1, 2, ...this.#customCount < CUSTOM_MAX ? [MORE] : []);
-    if (query !== '') return [[t('Results'), [...new Set([...custom.filter((code) => code === `:${query}:`), ...textsOf(catalog.search(query)), ...custom])]]];
+    if (custom.length > this.#customCount)
+      custom.splice(this.#customCount - 1, 2, ...(this.#customCount < CUSTOM_MAX ? [MORE] : []));
+    if (query !== '')
+      return [
+        [
+          t('Results'),
+          [
+            ...new Set([
+              ...custom.filter((code) => code === `:${query}:`),
+              ...textsOf(catalog.search(query)),
+              ...custom,
+            ]),
+          ],
+        ],
+      ];
     /** @type {[string, string[]][]} */
-    const groups = [...catalog.groups].map(([name, all]) => [GROUP_NAMES[name] ?? name, textsOf(all.filter(this.#isDrawn))]);
-    const recent = readChoices().recent.filter((text) => text[0] !== ':' || this.#custom?.known(text.slice(1, -1)) !== null);
+    const groups = [...catalog.groups].map(([name, all]) => [
+      GROUP_NAMES[name] ?? name,
+      textsOf(all.filter(this.#isDrawn)),
+    ]);
+    const recent = readChoices().recent.filter(
+      (text) => text[0] !== ':' || this.#custom?.known(text.slice(1, -1)) !== null,
+    );
     return [[t('Recently used'), recent.length > 0 ? recent : USUAL], [t('Custom|emoji'), custom], ...groups];
   }
 
@@ -193,18 +254,36 @@ export class Picker {
     this.#shown = String(all);
     const sections = all.filter(([, texts]) => texts.length > 0);
     this.#rows = [];
-    this.#list.replaceChildren(...sections.map(([name, texts], section) => {
-      // The first section repeats emoji of the others, so its buttons have other names: the emoji themselves.
-      const naming = section === 0 ? 'title' : 'aria-label';
-      const options = texts.map((text, i) => make('button', {
-        type: 'button', tabindex: '-1', id: `emoji-${section}-${i}`, 'data-text': text, [text === MORE ? 'aria-label' : naming]: labelOf(text),
-      }, ...withCustomEmoji(text)));
-      for (let i = 0; i < options.length; i += COLUMNS) this.#rows.push(options.slice(i, i + COLUMNS));
-      const group = make('div', { role: 'group', 'aria-label': name }, ...options);
-      group.style.setProperty('--rows', String(Math.ceil(options.length / COLUMNS)));
-      return group;
-    }));
-    this.#tabs.replaceChildren(...sections.length < 2 ? [] : sections.map(([name, [first]], i) => this.#tab(name, i === 0 ? icon('clock') : first[0] === ':' ? icon('star') : first, i)));
+    this.#list.replaceChildren(
+      ...sections.map(([name, texts], section) => {
+        // The first section repeats emoji of the others, so its buttons have other names: the emoji themselves.
+        const naming = section === 0 ? 'title' : 'aria-label';
+        const options = texts.map((text, i) =>
+          make(
+            'button',
+            {
+              type: 'button',
+              tabindex: '-1',
+              id: `emoji-${section}-${i}`,
+              'data-text': text,
+              [text === MORE ? 'aria-label' : naming]: labelOf(text),
+            },
+            ...withCustomEmoji(text),
+          ),
+        );
+        for (let i = 0; i < options.length; i += COLUMNS) this.#rows.push(options.slice(i, i + COLUMNS));
+        const group = make('div', { role: 'group', 'aria-label': name }, ...options);
+        group.style.setProperty('--rows', String(Math.ceil(options.length / COLUMNS)));
+        return group;
+      }),
+    );
+    this.#tabs.replaceChildren(
+      ...(sections.length < 2
+        ? []
+        : sections.map(([name, [first]], i) =>
+            this.#tab(name, i === 0 ? icon('clock') : first[0] === ':' ? icon('star') : first, i),
+          )),
+    );
     this.#list.hidden = sections.length === 0;
     this.#list.scrollTop = 0;
     if (catalog.groups.size > 0) setText(this.#status, sections.length === 0 ? t('No emoji matches.') : '');
@@ -255,7 +334,9 @@ export class Picker {
       ArrowUp: inRow(-1),
       ArrowDown: inRow(1),
       [isRightToLeft ? 'ArrowRight' : 'ArrowLeft']: this.#rows[y][x - 1] ?? this.#rows[y - 1]?.at(-1),
-      [isRightToLeft ? 'ArrowLeft' : 'ArrowRight']: isInText ? undefined : this.#rows[y][x + 1] ?? this.#rows[y + 1]?.[0],
+      [isRightToLeft ? 'ArrowLeft' : 'ArrowRight']: isInText
+        ? undefined
+        : (this.#rows[y][x + 1] ?? this.#rows[y + 1]?.[0]),
     };
     const next = moves[event.key];
     if (event.key !== 'Enter' && !next) return;

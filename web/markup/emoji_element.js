@@ -9,12 +9,15 @@ import { catalog, shortCodeAt } from './emoji.js';
 export const PENDING_MS = 3000;
 
 /** app.js sets it. */
-export const customEmoji = { use: /** @type {((use: (module: CustomEmoji) => unknown) => unknown) | undefined} */ (undefined) };
+export const customEmoji = {
+  use: /** @type {((use: (module: CustomEmoji) => unknown) => unknown) | undefined} */ (undefined),
+};
 
 let isLoading = false;
 
 /** @param {string} name Returns what a message shows if there is no such emoji. ":_word_:" is in italics. */
-const markedCode = (name) => (/^_(?!_).*[^_]_$/.test(name) ? [':', make('em', {}, name.slice(1, -1)), ':'] : [`:${name}:`]);
+const markedCode = (name) =>
+  /^_(?!_).*[^_]_$/.test(name) ? [':', make('em', {}, name.slice(1, -1)), ':'] : [`:${name}:`];
 
 /** @type {(name: string, text?: (HTMLElement | string)[]) => HTMLElement} */
 function customElement(name, text = [`:${name}:`]) {
@@ -32,7 +35,9 @@ export function emojiElement(code) {
   const element = standard ? make('span', {}, standard.text) : customElement(code, markedCode(code));
   element.setAttribute('title', `:${code}:`);
   if (catalog.groups.size === 0 && !slices.emoji.get(code)) {
-    catalog.load().then(() => { if (catalog.get(code)) element.replaceWith(emojiElement(code)); });
+    catalog.load().then(() => {
+      if (catalog.get(code)) element.replaceWith(emojiElement(code));
+    });
   }
   return element;
 }

@@ -44,7 +44,7 @@ async function runsOf(code, language) {
     const url = new URL('./highlight_worker.js', import.meta.url);
     await preload(url.href);
     worker = new Worker(url, { type: 'module' });
-    if (!await response(worker)) return null;
+    if (!(await response(worker))) return null;
   }
   worker.postMessage({ code, language });
   return response(worker, DEADLINE_MS);

@@ -22,7 +22,11 @@ export const withoutOverrides = (text) => text.replace(/[\u202d\u202e]/g, '');
 // Such a link sends no referrer, and gives the other site no access to the page.
 /** @type {(link: {href: string, needsGap?: boolean}, ...children: Piece[]) => HTMLElement} */
 export const linkTo = ({ href, needsGap }, ...children) =>
-  make('a', { href, target: '_blank', rel: 'noopener noreferrer', ...needsGap && { class: 'link-apart' } }, ...children);
+  make(
+    'a',
+    { href, target: '_blank', rel: 'noopener noreferrer', ...(needsGap && { class: 'link-apart' }) },
+    ...children,
+  );
 
 /** @param {string} href */
 const isOfThisPage = (href) => href.split(/[?#]/, 1)[0] === globalThis.location?.href.split(/[?#]/, 1)[0];
@@ -30,17 +34,28 @@ const isOfThisPage = (href) => href.split(/[?#]/, 1)[0] === globalThis.location?
 /** @type {(link: {href: string, host: string, isMisleading: boolean}, label: Piece[]) => HTMLElement} */
 export function labelledLink(link, label) {
   if (link.isMisleading) return make('span', {}, make('bdi', {}, ...label), ' (', linkTo(link, link.href), ')');
-  return linkTo(link, make('bdi', {}, ...label), ...isOfThisPage(link.href) ? [] : [' ', make('span', { class: 'link-host' }, link.host)]);
+  return linkTo(
+    link,
+    make('bdi', {}, ...label),
+    ...(isOfThisPage(link.href) ? [] : [' ', make('span', { class: 'link-host' }, link.host)]),
+  );
 }
 
 /** @type {(token: {content: string, info?: string}) => HTMLElement} */
 export function codeBlock({ content, info: language }) {
   const code = make('code', {}, content);
-  if (language) imported(() => import('./highlight.js')).then(({ highlight }) => highlight(code, language), () => {}); // else it stays plain
-  return make('div', { class: 'code-block', ...isRightToLeft && { dir: 'ltr' } }, // or its button would decide the text's direction
+  if (language)
+    imported(() => import('./highlight.js')).then(
+      ({ highlight }) => highlight(code, language),
+      () => {},
+    ); // else it stays plain
+  return make(
+    'div',
+    { class: 'code-block', ...(isRightToLeft && { dir: 'ltr' }) }, // or its button would decide the text's direction
     language ? make('span', { class: 'code-language' }, language) : null,
     make('pre', { tabindex: '0', dir: 'ltr' }, code),
-    make('button', { type: 'button', class: 'text-button copy', 'data-copies': 'code' }, t('Copy|verb')));
+    make('button', { type: 'button', class: 'text-button copy', 'data-copies': 'code' }, t('Copy|verb')),
+  );
 }
 
 /** @param {string} code */
@@ -68,7 +83,9 @@ class Drawing {
   }
 
   /** @type {(text: string, place: Place) => Piece[]} */
-  inline(text, place) { return this.#marked(this.#parser.inline(text, place)); }
+  inline(text, place) {
+    return this.#marked(this.#parser.inline(text, place));
+  }
 
   /** @param {Token[]} tokens */
   #marked(tokens) {
@@ -79,7 +96,7 @@ class Drawing {
         open.push([]);
         continue;
       }
-      const inner = token.nesting < 0 ? open.pop() ?? [] : null;
+      const inner = token.nesting < 0 ? (open.pop() ?? []) : null;
       const outer = open[open.length - 1];
       if (!inner) outer.push(this.#piece(token));
       else if (open.length > EMPHASIS_DEPTH_MAX) outer.push(token.markup, ...inner, token.markup);
@@ -92,22 +109,46 @@ class Drawing {
   #piece(token) {
     const { type, content, meta } = token;
     switch (type) {
-      case 'code_inline': return make('code', {}, content);
-      case 'code_block': return codeBlock(token);
-      case 'emoji': return emojiElement(content);
-      case 'reference': return this.#refer(meta);
-      case 'address': return linkTo(meta, meta.shown);
-      case 'labelled': return labelledLink(meta, this.inline(meta.label, { isLabel: true }));
-      default: return withoutOverrides(content);
+      case 'code_inline':
+        return make('code', {}, content);
+      case 'code_block':
+        return codeBlock(token);
+      case 'emoji':
+        return emojiElement(content);
+      case 'reference':
+        return this.#refer(meta);
+      case 'address':
+        return linkTo(meta, meta.shown);
+      case 'labelled':
+        return labelledLink(meta, this.inline(meta.label, { isLabel: true }));
+      default:
+        return withoutOverrides(content);
     }
   }
 
   /** @type {(token: Token, place: Place) => HTMLElement} */
-  #table({ meta: { rows: [head, ...body], alignments } }, place) {
-    const row = (/** @type {string[]} */ cells) => make('tr', {}, ...cells.map((text, i) =>
-      make(cells === head && text !== '' ? 'th' : 'td', { class: alignments[i] }, ...this.inline(text, place))));
-    return make('div', { class: 'table-block', tabindex: '0' },
-      make('table', {}, make('thead', {}, row(head)), make('tbody', {}, ...body.map(row))));
+  #table(
+    {
+      meta: {
+        rows: [head, ...body],
+        alignments,
+      },
+    },
+    place,
+  ) {
+    const row = (/** @type {string[]} */ cells) =>
+      make(
+        'tr',
+        {},
+        ...cells.map((text, i) =>
+          make(cells === head && text !== '' ? 'th' : 'td', { class: alignments[i] }, ...this.inline(text, place)),
+        ),
+      );
+    return make(
+      'div',
+      { class: 'table-block', tabindex: '0' },
+      make('table', {}, make('thead', {}, row(head)), make('tbody', {}, ...body.map(row))),
+    );
   }
 
   /**
@@ -138,7 +179,12 @@ class Drawing {
         isAfterText = tokens.at(-1)?.type !== 'code_block';
       } else if (token.nesting > 0) {
         const isQuote = token.tag === 'blockquote';
-        nodes.push(make(...elementOf(token), ...this.blocks(isQuote ? next : 0, isQuoted || isQuote, token.type.endsWith('list_open'))));
+        nodes.push(
+          make(
+            ...elementOf(token),
+            ...this.blocks(isQuote ? next : 0, isQuoted || isQuote, token.type.endsWith('list_open')),
+          ),
+        );
       } else {
         nodes.push(token.type === 'table' ? this.#table(token, place) : codeBlock(token));
       }
@@ -170,12 +216,18 @@ export function lineNodes(text) {
   const parser = new Parser(text.replace(/\p{Bidi_Control}/gu, ''));
   const drawing = new Drawing(parser, (found) => found.text);
   /** @param {string} line */
-  const draw = (line) => drawing.inline(line, { isQuiet: true }).map((piece) =>
-    (typeof piece !== 'string' && piece.className === 'code-block' ? piece.querySelector('code') ?? '' : piece));
-  const lines = parser.blocks.filter(({ nesting }) => nesting === 0).map(({ type, content, meta }) => {
-    if (type === 'code_block') return [make('code', {}, content)];
-    return draw(type === 'table' ? meta.rows.flat().join(' ') : content);
-  });
+  const draw = (line) =>
+    drawing
+      .inline(line, { isQuiet: true })
+      .map((piece) =>
+        typeof piece !== 'string' && piece.className === 'code-block' ? (piece.querySelector('code') ?? '') : piece,
+      );
+  const lines = parser.blocks
+    .filter(({ nesting }) => nesting === 0)
+    .map(({ type, content, meta }) => {
+      if (type === 'code_block') return [make('code', {}, content)];
+      return draw(type === 'table' ? meta.rows.flat().join(' ') : content);
+    });
   return parser.action ? draw(parser.action) : lines.flatMap((pieces) => [' ', ...pieces]).slice(1);
 }
 
@@ -190,16 +242,21 @@ export function plainText(text, { refer = (found) => found.text, ...options } = 
   let quoteDepth = 0;
   let isQuiet = false;
   /** @type {(line: string, isLabel?: boolean) => string} */
-  const words = (line, isLabel = false) => parser.inline(line, { isLabel, isQuiet }).map(({ type, content, meta }) => {
-    if (type === 'labelled') return `${words(meta.label, true)} (${meta.host})`;
-    return type === 'emoji' ? emojiText(content) : type === 'reference' ? refer(meta) : content;
-  }).join('');
+  const words = (line, isLabel = false) =>
+    parser
+      .inline(line, { isLabel, isQuiet })
+      .map(({ type, content, meta }) => {
+        if (type === 'labelled') return `${words(meta.label, true)} (${meta.host})`;
+        return type === 'emoji' ? emojiText(content) : type === 'reference' ? refer(meta) : content;
+      })
+      .join('');
   const lines = parser.blocks.map(({ type, content, info, markup, meta, nesting }) => {
     if (type.startsWith('blockquote_')) quoteDepth += nesting;
     isQuiet = quoteDepth > 0 || meta?.isQuiet === true;
     if (type === 'list_item_open' && info === '') return '• ';
     if (type === 'list_item_open' || type === 'blockquote_open') return `${info}${markup} `;
-    if (type === 'table') return `${meta.rows.map((/** @type {string[]} */ cells) => words(cells.join(' | '))).join('\n')}\n`;
+    if (type === 'table')
+      return `${meta.rows.map((/** @type {string[]} */ cells) => words(cells.join(' | '))).join('\n')}\n`;
     return nesting !== 0 ? '' : `${type === 'code_block' ? content : words(content)}\n`;
   });
   return (words(parser.action) + lines.join('')).replace(/\p{Bidi_Control}|\n$/gu, '');

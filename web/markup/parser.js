@@ -57,7 +57,14 @@ export class Parser {
     const text = source.replace(IRC_FORMATTING, '').replaceAll('\r\n', '\n');
     /** @type {Env} */
     const env = {
-      isCut, isAtCut: false, mentioned, signsLeft: SIGNS_MAX, linksLeft: LINKS_MAX, cellsLeft: CELLS_MAX, quietUntil: 0, unclosedAt: new Set(),
+      isCut,
+      isAtCut: false,
+      mentioned,
+      signsLeft: SIGNS_MAX,
+      linksLeft: LINKS_MAX,
+      cellsLeft: CELLS_MAX,
+      quietUntil: 0,
+      unclosedAt: new Set(),
     };
     this.#env = env;
     this.#mentioned = mentioned;

@@ -3,7 +3,11 @@
 export const COLUMNS_MAX = 30;
 
 /** @param {string} line */
-const cellsOf = (line) => line.trim().replace(/^\||(?<!\\)\|$/g, '').split(/(?<!\\)\|/);
+const cellsOf = (line) =>
+  line
+    .trim()
+    .replace(/^\||(?<!\\)\|$/g, '')
+    .split(/(?<!\\)\|/);
 
 /** @param {string} rule */
 const alignmentOf = (rule) => (!rule.endsWith(':') ? null : rule.startsWith(':') ? 'is-centered' : 'is-right');
@@ -24,10 +28,13 @@ export function tableAt(lineAt, at, cellsMax) {
   // Surplus cells stay in the last column, so that no text is hidden.
   const rowOf = (/** @type {string} */ line) => {
     const cells = cellsOf(line);
-    return rules.map((_, i) => (i < length - 1 ? cells[i] ?? '' : cells.slice(i).join('|')).trim().replaceAll('\\|', '|'));
+    return rules.map((_, i) =>
+      (i < length - 1 ? (cells[i] ?? '') : cells.slice(i).join('|')).trim().replaceAll('\\|', '|'),
+    );
   };
   const rows = [rowOf(lineAt(at))];
   let next = at + 2;
-  for (; lineAt(next).includes('|') && (rows.length + 1) * length <= cellsMax; next += 1) rows.push(rowOf(lineAt(next)));
+  for (; lineAt(next).includes('|') && (rows.length + 1) * length <= cellsMax; next += 1)
+    rows.push(rowOf(lineAt(next)));
   return { rows, alignments: rules.map(alignmentOf), next };
 }

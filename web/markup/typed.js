@@ -6,7 +6,10 @@ const CODE = /\\[\\`*~]|(?<!`)(?:`{3,}(?!`)[^]*?`{3,}|(``?)(?!`).+?\1(?!`))/g;
 const ADDRESS = /(?:https?:\/\/|www\.|\w\.[a-z]{2,7}\/)[^\s)>]*[^\s*~.,;:!?)>]/gi;
 const MARKER = /^([ >]*)(?:# +(\S.*)|(\d{1,9})(?=[.)] +\S))/gm;
 const COUNT = /^[\p{Ll}=]|^Of |[:=] *\p{Nd}[\p{Nd}.,]* *$/u; // after a "#" that means "number"
-const SLACK_MARKS = [/\*\*.+?\*\*+|(\*)[^\s*][^*\n]*\*/g, /~~.+?~~+|(?<![\p{L}\p{N}/=])(~)[^\s~/][^~\n]*(?<![\s(])~(?![\p{L}\p{N}~/])/gu];
+const SLACK_MARKS = [
+  /\*\*.+?\*\*+|(\*)[^\s*][^*\n]*\*/g,
+  /~~.+?~~+|(?<![\p{L}\p{N}/=])(~)[^\s~/][^~\n]*(?<![\s(])~(?![\p{L}\p{N}~/])/gu,
+];
 
 /** @param {string} text */
 const masked = (text) => text.replace(/[^\n]/g, '\ufffc');
@@ -25,7 +28,10 @@ function doubtfulMarkers(text) {
   const found = [...withoutCode(text).matchAll(MARKER)];
   const numbers = new Set(found.map((marker) => Number(marker[3])));
   const isItem = (/** @type {number} */ n) => numbers.has(n - 1) || numbers.has(n + 1) || (n < 100 && numbers.has(1));
-  return found.filter(([, lead, title, digits]) => !lead.includes('    ') && (title ? COUNT.test(title) : !isItem(Number(digits))))
+  return found
+    .filter(
+      ([, lead, title, digits]) => !lead.includes('    ') && (title ? COUNT.test(title) : !isItem(Number(digits))),
+    )
     .map(({ index, 1: lead, 3: digits = '' }) => ({ kind: digits, at: index + lead.length + digits.length }));
 }
 
@@ -37,7 +43,15 @@ function withDoubled(text, pattern, stored) {
     const { index, 1: sign } = found;
     const end = pattern.lastIndex;
     const span = text.slice(index, end);
-    if (sign === '*' && !(flanksOf(prose, index).can_open && flanksOf(prose, end - 1).can_close && prose[index - 1] !== sign && prose[end] !== sign)) {
+    if (
+      sign === '*' &&
+      !(
+        flanksOf(prose, index).can_open &&
+        flanksOf(prose, end - 1).can_close &&
+        prose[index - 1] !== sign &&
+        prose[end] !== sign
+      )
+    ) {
       pattern.lastIndex = index + 1;
     } else if (sign && !stored.replaceAll(sign + sign, '').includes(span)) {
       done += text.slice(at, index) + sign + span + sign;
@@ -53,7 +67,9 @@ function withDoubled(text, pattern, stored) {
  */
 export function toStored(typed, { hasSlackMarks = false, stored = '' } = {}) {
   const meant = new Set(doubtfulMarkers(stored).map(({ kind }) => kind));
-  const cuts = doubtfulMarkers(typed).filter(({ kind }) => !meant.has(kind)).map(({ at }) => at);
+  const cuts = doubtfulMarkers(typed)
+    .filter(({ kind }) => !meant.has(kind))
+    .map(({ at }) => at);
   const text = [0, ...cuts].map((at, i) => typed.slice(at, cuts[i])).join('\\');
   return hasSlackMarks ? SLACK_MARKS.reduce((done, pattern) => withDoubled(done, pattern, stored), text) : text;
 }

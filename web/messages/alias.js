@@ -15,5 +15,10 @@ export function aliasElement({ layout }) {
   const name = typeof username === 'string' ? [...withoutControls(username)].slice(0, NAME_MAX).join('').trim() : '';
   const code = typeof emoji === 'string' && /^:?([a-z0-9_+-]{1,62}):?$/.exec(emoji)?.[1];
   if (!name && !code) return null;
-  return make('div', { class: 'alias' }, ...code ? markedNodes(`:${code}:`, {}) : [], ...name ? [' ', ...tParts('as {name}|the alias under which a bot writes', { name: make('bdi', {}, name) })] : []);
+  return make(
+    'div',
+    { class: 'alias' },
+    ...(code ? markedNodes(`:${code}:`, {}) : []),
+    ...(name ? [' ', ...tParts('as {name}|the alias under which a bot writes', { name: make('bdi', {}, name) })] : []),
+  );
 }

@@ -23,19 +23,27 @@ export class Asides {
   #known = new WeakSet();
 
   /** @param {HTMLElement} list */
-  constructor(list) { this.#list = list; }
+  constructor(list) {
+    this.#list = list;
+  }
 
-  get isEmpty() { return this.#shown.size === 0; }
+  get isEmpty() {
+    return this.#shown.size === 0;
+  }
 
   /** @param {Element | null} element */
-  has(element) { return this.#shown.has(/** @type {HTMLElement} */ (element)); }
+  has(element) {
+    return this.#shown.has(/** @type {HTMLElement} */ (element));
+  }
 
   /**
    * Those that have just arrived. Each is returned once.
    * @param {Aside[]} asides
    */
   takeNew(asides) {
-    const fresh = asides.filter(({ element, words, unixMs }) => words && !this.#known.has(element) && Date.now() - unixMs < FRESH_MS);
+    const fresh = asides.filter(
+      ({ element, words, unixMs }) => words && !this.#known.has(element) && Date.now() - unixMs < FRESH_MS,
+    );
     for (const { element } of fresh) this.#known.add(element);
     return fresh;
   }
@@ -54,20 +62,26 @@ export class Asides {
     for (const aside of [...asides].sort((a, b) => a.unixMs - b.unixMs).reverse()) {
       const index = rows.findLastIndex(({ message }) => Number(message.timestampUnixMs) <= aside.unixMs) + 1;
       if (thread > 0 && aside.thread === thread) places.push({ aside, list: this.threadList, row: null });
-      else if ((index > 0 || hasFirst) && (index < rows.length || hasLast)) places.push({ aside, list: this.#list, row: rows[index]?.element ?? null });
+      else if ((index > 0 || hasFirst) && (index < rows.length || hasLast))
+        places.push({ aside, list: this.#list, row: rows[index]?.element ?? null });
     }
     const before = this.#shown;
     this.#shown = new Set(places.map(({ aside }) => aside.element));
     const gone = [...before].filter((element) => !this.#shown.has(element));
     for (const element of gone) {
-      const neighbour = element.nextElementSibling ?? element.previousElementSibling ?? element.closest('[tabindex="0"]');
+      const neighbour =
+        element.nextElementSibling ?? element.previousElementSibling ?? element.closest('[tabindex="0"]');
       if (element.contains(document.activeElement) && neighbour instanceof HTMLElement) placeFocus(neighbour);
       element.remove();
     }
     let isChanged = gone.length > 0;
     /** @type {Map<HTMLElement, HTMLElement>} by a row, or by a list for its end: the aside that was put before it last */
     const later = new Map();
-    for (const { aside: { element }, list, row } of places) {
+    for (const {
+      aside: { element },
+      list,
+      row,
+    } of places) {
       const next = later.get(row ?? list) ?? row;
       later.set(row ?? list, element);
       if (element.parentElement === list && element.nextElementSibling === next) continue;

@@ -61,7 +61,9 @@ export class History {
     this.#channelId = channelId;
   }
 
-  close() { this.#isClosed = true; }
+  close() {
+    this.#isClosed = true;
+  }
 
   /**
    * The messages before a sequence, of which `rows` have a row and are not deleted. Long runs of others may make them fewer.
@@ -91,7 +93,9 @@ export class History {
    * @returns {Promise<StoredMessage | null>} null if the channel does not have it
    */
   async message(sequence) {
-    const { messages: [message] } = await this.#read({ beforeSequence: String(sequence + 1), limit: 1 });
+    const {
+      messages: [message],
+    } = await this.#read({ beforeSequence: String(sequence + 1), limit: 1 });
     return Number(message?.sequence) === sequence ? message : null;
   }
 
@@ -100,7 +104,9 @@ export class History {
    * @returns {Promise<number>} the sequence of the first message from then on; 0: none
    */
   async firstFrom(timeUnixMs) {
-    const { messages: [message] } = await this.#read({ fromTimeUnixMs: String(Math.max(1, timeUnixMs)), limit: 1 });
+    const {
+      messages: [message],
+    } = await this.#read({ fromTimeUnixMs: String(Math.max(1, timeUnixMs)), limit: 1 });
     return Number(message?.sequence ?? 0);
   }
 
@@ -108,10 +114,13 @@ export class History {
    * Yields the edits of these messages and the reactions to them, a response at a time.
    * @param {string[]} targets
    */
-  async* related(targets) {
+  async *related(targets) {
     let pageToken;
     for (let i = 0, calls = 0; i < targets.length && calls < RELATED_CALLS_MAX; calls += 1) {
-      const page = await this.#call('ReadRelated', { targetSequences: targets.slice(i, i + RELATED_TARGETS_MAX), pageToken });
+      const page = await this.#call('ReadRelated', {
+        targetSequences: targets.slice(i, i + RELATED_TARGETS_MAX),
+        pageToken,
+      });
       yield /** @type {StoredMessage[]} */ (page.messages).map(withText);
       pageToken = page.nextPageToken || undefined;
       if (!page.hasMore) i += RELATED_TARGETS_MAX;
@@ -127,7 +136,11 @@ export class History {
    * @returns {Promise<Page & {scanned: number}>}
    */
   async replies(targets, after, limit = PAGE_MAX) {
-    const page = await this.#call('ReadReplies', { targetSequences: targets.map(String), afterSequence: String(after), limit });
+    const page = await this.#call('ReadReplies', {
+      targetSequences: targets.map(String),
+      afterSequence: String(after),
+      limit,
+    });
     return { messages: page.messages.map(withText), hasMore: page.hasMore, scanned: Number(page.scannedSequence) };
   }
 
@@ -139,7 +152,11 @@ export class History {
    * @returns {Promise<Page>}
    */
   async thread(root, after, limit) {
-    const page = await this.#call('ReadThread', { rootSequence: String(root), afterSequence: String(after), limit }).catch(ifTooOld);
+    const page = await this.#call('ReadThread', {
+      rootSequence: String(root),
+      afterSequence: String(after),
+      limit,
+    }).catch(ifTooOld);
     return { messages: page?.messages.map(withText) ?? [], hasMore: page?.hasMore ?? false };
   }
 
@@ -150,8 +167,10 @@ export class History {
   async threads(roots) {
     const threads = [];
     for (let i = 0; i < roots.length; i += THREAD_ROOTS_MAX) {
-      const page = await this.#call('GetThreads', { rootSequences: roots.slice(i, i + THREAD_ROOTS_MAX).map(String) }).catch(ifTooOld);
-      threads.push(...page?.threads ?? []);
+      const page = await this.#call('GetThreads', {
+        rootSequences: roots.slice(i, i + THREAD_ROOTS_MAX).map(String),
+      }).catch(ifTooOld);
+      threads.push(...(page?.threads ?? []));
     }
     return threads.map((thread) => overrides.thread(this.#channelId, thread));
   }
@@ -235,11 +254,19 @@ export class History {
    */
   async #skipThreads(direction, from, limit) {
     const isBack = direction === 'beforeSequence';
-    const { messages: [edge] } = await this.#read({ [isBack ? 'afterSequence' : 'beforeSequence']: isBack ? '0' : String(Number.MAX_SAFE_INTEGER), limit: 1 });
+    const {
+      messages: [edge],
+    } = await this.#read({
+      [isBack ? 'afterSequence' : 'beforeSequence']: isBack ? '0' : String(Number.MAX_SAFE_INTEGER),
+      limit: 1,
+    });
     const page = await this.#read({ [direction]: from, limit, skipThreads: true });
     const sequence = page.hasMore ? page.scannedSequence : edge?.sequence;
     const beyond = Number(sequence) - Number(page.messages.at(isBack ? 0 : -1)?.sequence ?? from);
-    if (isBack ? beyond < 0 : beyond > 0) page.messages[isBack ? 'unshift' : 'push'](/** @type {any} */ ({ sequence, kind: 'SKIPPED', isThreadOnly: true }));
+    if (isBack ? beyond < 0 : beyond > 0)
+      page.messages[isBack ? 'unshift' : 'push'](
+        /** @type {any} */ ({ sequence, kind: 'SKIPPED', isThreadOnly: true }),
+      );
     return page;
   }
 
@@ -247,7 +274,9 @@ export class History {
    * @param {object} cursor
    * @returns {Promise<Page & {scannedSequence?: string}>}
    */
-  #read(cursor) { return this.#call('ReadHistory', { encoding: 'text', ...cursor }); }
+  #read(cursor) {
+    return this.#call('ReadHistory', { encoding: 'text', ...cursor });
+  }
 
   /**
    * @param {string} method
@@ -260,14 +289,18 @@ export class History {
       try {
         const kept = this.#visit?.respond(method, params);
         /** @type {any} */
-        const response = await (kept ?? this.#client.call(method, { channelId: this.#channelId, ...params }, { retry: true, signal }));
+        const response = await (kept ??
+          this.#client.call(method, { channelId: this.#channelId, ...params }, { retry: true, signal }));
         if (this.#isClosed) break;
         if (!kept && response.threads) this.#visit?.takeSummaries(response.threads);
         return response;
       } catch (/** @type {any} */ error) {
         if (this.#isClosed || error.reason === 'CLUSTER_CHANGED') break; // the page reloads
         if (!isPassing(error) || error.reason === 'MEMBER_TOO_OLD') throw error;
-        if (!signal?.aborted) await new Promise((done) => { setTimeout(done, RETRY_MS); });
+        if (!signal?.aborted)
+          await new Promise((done) => {
+            setTimeout(done, RETRY_MS);
+          });
       }
     }
     return never();

@@ -38,15 +38,25 @@ export async function scanHistory(client, channelId, after, last) {
   };
   let end = last;
   for (let pages = 0; end > after && pages < PAGES_MAX; pages += 1) {
-    const params = { channelId, encoding: /** @type {const} */ ('text'), beforeSequence: String(end + 1), limit: Math.min(PAGE, end - after) };
+    const params = {
+      channelId,
+      encoding: /** @type {const} */ ('text'),
+      beforeSequence: String(end + 1),
+      limit: Math.min(PAGE, end - after),
+    };
     const page = await client.call('ReadHistory', params, { retry: true });
     end = page.hasMore && page.messages.length > 0 ? Number(page.messages[0].sequence) - 1 : after;
     for (const message of page.messages.reverse()) {
       if (message.kind === 'EDIT' && !edits.has(message.targetSequence)) edits.set(message.targetSequence, message);
       if (message.kind === 'EDIT' || message.kind === 'DELETE') changed.add(Number(message.targetSequence));
-      if (message.isStreamEnd && Number(message.targetSequence) <= after) ends.push({ ...message, ...currentOf(message, message.targetSequence) });
+      if (message.isStreamEnd && Number(message.targetSequence) <= after)
+        ends.push({ ...message, ...currentOf(message, message.targetSequence) });
       if (!isPlain(message) || message.isDeleted || Number(message.sequence) <= after) continue;
-      messages.push({ ...message, ...currentOf(message, message.sequence), ...message.isStreaming && { isStreaming: !edits.has(message.sequence) } });
+      messages.push({
+        ...message,
+        ...currentOf(message, message.sequence),
+        ...(message.isStreaming && { isStreaming: !edits.has(message.sequence) }),
+      });
     }
   }
   return { messages, ends, changed, isWhole: end <= after };
@@ -58,5 +68,7 @@ export async function scanHistory(client, channelId, after, last) {
  */
 export function countText({ messages, isWhole }) {
   if (isWhole) return tn('{count} message', '{count} messages', messages.length);
-  return messages.length > 0 ? tn('at least {count} message', 'at least {count} messages', messages.length) : t('an unknown number of messages');
+  return messages.length > 0
+    ? tn('at least {count} message', 'at least {count} messages', messages.length)
+    : t('an unknown number of messages');
 }

@@ -13,7 +13,7 @@ export function showJumpDialog(timeline) {
   const field = make('input', { type: 'date', id: 'jump-date', required: '', max: today, value: today, autofocus: '' });
   /** @type {Record<string, {label: string, go: () => void}>} */
   const places = {
-    ...timeline.hasUnread && { unread: { label: t('First unread message'), go: () => timeline.toUnread() } },
+    ...(timeline.hasUnread && { unread: { label: t('First unread message'), go: () => timeline.toUnread() } }),
     oldest: { label: t('Oldest message'), go: () => timeline.toTime(0) },
     newest: { label: t('Newest message'), go: () => timeline.showLatest() },
   };
@@ -24,17 +24,30 @@ export function showJumpDialog(timeline) {
     button.addEventListener('click', () => dialog.close(value));
     return button;
   };
-  dialog.append(make('form', { method: 'dialog' },
-    make('h2', { id: 'jump-dialog-title' }, t('Jump to')),
-    make('div', { class: 'jump-places' }, ...Object.entries(places).map(([value, { label }]) => closer(label, value))),
-    make('div', { class: 'field' }, make('label', { for: 'jump-date' }, t('Date')), field),
-    make('menu', {},
-      make('li', {}, closer(t('Cancel'), '')),
-      make('li', {}, make('button', { type: 'submit', class: 'button primary', value: 'date' }, t('Go to the date'))))));
+  dialog.append(
+    make(
+      'form',
+      { method: 'dialog' },
+      make('h2', { id: 'jump-dialog-title' }, t('Jump to')),
+      make(
+        'div',
+        { class: 'jump-places' },
+        ...Object.entries(places).map(([value, { label }]) => closer(label, value)),
+      ),
+      make('div', { class: 'field' }, make('label', { for: 'jump-date' }, t('Date')), field),
+      make(
+        'menu',
+        {},
+        make('li', {}, closer(t('Cancel'), '')),
+        make('li', {}, make('button', { type: 'submit', class: 'button primary', value: 'date' }, t('Go to the date'))),
+      ),
+    ),
+  );
   dialog.addEventListener('close', () => {
     dialog.remove();
     if (timeline.channelId !== channelId) return;
-    if (dialog.returnValue === 'date') timeline.toTime(new Date(`${field.value}T00:00`).getTime()); // local midnight
+    if (dialog.returnValue === 'date')
+      timeline.toTime(new Date(`${field.value}T00:00`).getTime()); // local midnight
     else places[dialog.returnValue]?.go();
   });
   document.body.append(dialog);

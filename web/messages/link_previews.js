@@ -57,7 +57,8 @@ export async function readLinked(client, { channelId, sequence }) {
   const message = await history.message(sequence);
   if (!message || !isPlain(message) || message.isDeleted) return null;
   const story = new Story();
-  for await (const related of history.related([message.sequence])) for (const change of related) story.take(change, new Set());
+  for await (const related of history.related([message.sequence]))
+    for (const change of related) story.take(change, new Set());
   return story.of(message);
 }
 
@@ -108,10 +109,13 @@ export class LinkPreviews {
     this.#timeline = timeline;
     timeline.addEventListener('messages', (event) => this.#receive(/** @type {CustomEvent} */ (event).detail));
     timeline.addEventListener('change', () => this.#readDue()); // also after scrolling
-    afterChange(() => tab.isConnected, () => {
-      for (const linked of this.#linked.values()) linked.isDue = true;
-      this.#readDue();
-    });
+    afterChange(
+      () => tab.isConnected,
+      () => {
+        for (const linked of this.#linked.values()) linked.isDue = true;
+        this.#readDue();
+      },
+    );
     setInterval(() => this.#tick(), TICK_MS);
   }
 
@@ -123,9 +127,14 @@ export class LinkPreviews {
     const places = linkedPlaces(box.parentElement).slice(0, PREVIEWS_MAX);
     if (places.length === 0) return;
     for (const place of places) {
-      if (!this.#linked.has(keyOf(place))) this.#linked.set(keyOf(place), { ...place, card: null, isDue: true, state: '', readMs: 0 });
+      if (!this.#linked.has(keyOf(place)))
+        this.#linked.set(keyOf(place), { ...place, card: null, isDue: true, state: '', readMs: 0 });
     }
-    this.#boxes.set(box, { keys: places.map(keyOf), forwards: places.filter(({ isForward }) => isForward).map(keyOf), shown: '[]' });
+    this.#boxes.set(box, {
+      keys: places.map(keyOf),
+      forwards: places.filter(({ isForward }) => isForward).map(keyOf),
+      shown: '[]',
+    });
     this.#draw([box]);
     this.#timeline.scheduleSettle();
   }
@@ -146,7 +155,8 @@ export class LinkPreviews {
   #receive(messages) {
     for (const { kind, targetSequence } of messages) {
       if (kind !== 'EDIT' && kind !== 'DELETE') continue;
-      for (const linked of this.#linked.values()) linked.isDue ||= linked.channelId === this.#timeline.channelId && linked.sequence === Number(targetSequence);
+      for (const linked of this.#linked.values())
+        linked.isDue ||= linked.channelId === this.#timeline.channelId && linked.sequence === Number(targetSequence);
     }
   }
 
@@ -174,7 +184,8 @@ export class LinkPreviews {
     this.#sweep();
     if (document.hidden || this.#isReading) return;
     const isStale = (/** @type {Linked} */ { channelId, state, readMs }) =>
-      performance.now() - readMs > (state === this.#channels.stateOf([channelId]) ? UNCHANGED_PAUSE_MS : CHANGED_PAUSE_MS);
+      performance.now() - readMs >
+      (state === this.#channels.stateOf([channelId]) ? UNCHANGED_PAUSE_MS : CHANGED_PAUSE_MS);
     const [stalest] = this.#near(0, isStale).sort((a, b) => a.readMs - b.readMs);
     if (stalest) stalest.isDue = true;
     this.#readDue();
@@ -185,10 +196,14 @@ export class LinkPreviews {
     if (this.#isReading) return;
     this.#isReading = true;
     const isDue = (/** @type {Linked} */ linked) => linked.isDue;
-    const next = () => (document.hidden ? undefined : this.#near(0, isDue).at(-1) ?? this.#near(1, isDue).at(-1));
+    const next = () => (document.hidden ? undefined : (this.#near(0, isDue).at(-1) ?? this.#near(1, isDue).at(-1)));
     for (let linked = next(); linked; linked = next()) {
       const [key] = [...this.#linked].find(([, other]) => other === linked) ?? [''];
-      Object.assign(linked, { isDue: false, state: this.#channels.stateOf([linked.channelId]), readMs: performance.now() });
+      Object.assign(linked, {
+        isDue: false,
+        state: this.#channels.stateOf([linked.channelId]),
+        readMs: performance.now(),
+      });
       linked.card = await this.#read(linked);
       this.#draw([...this.#boxes].filter(([, { keys }]) => keys.includes(key)).map(([box]) => box));
     }
@@ -245,7 +260,9 @@ export class LinkPreviews {
       if (!known || known.shown === JSON.stringify(cards)) continue;
       known.shown = JSON.stringify(cards);
       const hadPhotos = box.querySelector('image-box') !== null;
-      const elements = cards.map((card) => (typeof card === 'object' ? cardElement(card) : make('p', { class: 'link-preview' }, NOTES[card])));
+      const elements = cards.map((card) =>
+        typeof card === 'object' ? cardElement(card) : make('p', { class: 'link-preview' }, NOTES[card]),
+      );
       this.#timeline.keepingPlace(() => box.replaceChildren(...elements));
       if (hadPhotos && !box.querySelector('image-box')) forgetHiddenFiles();
       this.#timeline.scheduleSettle();
@@ -255,9 +272,25 @@ export class LinkPreviews {
 
 /** @param {Card} card */
 function cardElement({ href, authorId, unixMs, label, words, isReply, photos }) {
-  return make('a', { class: 'link-preview', href },
-    make('span', { class: 'link-preview-head' }, avatar(authorId), nameElement(authorId, { className: 'quote-author' }), ' ',
-      make('span', { class: 'link-preview-place', title: fullTime(new Date(unixMs)) }, make('bdi', {}, label), ` · ${dayAndTime(unixMs)}`, isReply ? ` · ${t('In a thread')}` : null)), ' ',
+  return make(
+    'a',
+    { class: 'link-preview', href },
+    make(
+      'span',
+      { class: 'link-preview-head' },
+      avatar(authorId),
+      nameElement(authorId, { className: 'quote-author' }),
+      ' ',
+      make(
+        'span',
+        { class: 'link-preview-place', title: fullTime(new Date(unixMs)) },
+        make('bdi', {}, label),
+        ` · ${dayAndTime(unixMs)}`,
+        isReply ? ` · ${t('In a thread')}` : null,
+      ),
+    ),
+    ' ',
     make('span', { class: 'link-preview-words', dir: 'auto' }, ...withCustomEmoji(words)),
-    photos.length > 0 ? make('div', { inert: '' }, attachmentsElement(photos)) : null); // a click leads to the message
+    photos.length > 0 ? make('div', { inert: '' }, attachmentsElement(photos)) : null,
+  ); // a click leads to the message
 }

@@ -16,8 +16,11 @@ export const publicRoot = () => new URL('.', String(session.hello?.publicUrl || 
 /** @param {HTMLAnchorElement} link */
 export function leadsHere({ origin, host, pathname, search }) {
   const peers = /** @type {{httpAddr?: string}[]} */ (session.hello?.peers ?? []);
-  return [window.location.origin + window.location.pathname, publicRoot()].includes(origin + pathname) ||
-    search === forwardQuery() || (pathname === '/' && peers.some(({ httpAddr }) => httpAddr === host));
+  return (
+    [window.location.origin + window.location.pathname, publicRoot()].includes(origin + pathname) ||
+    search === forwardQuery() ||
+    (pathname === '/' && peers.some(({ httpAddr }) => httpAddr === host))
+  );
 }
 
 /** @param {LinkedPlace} place */
@@ -28,7 +31,13 @@ function placeOfLink(link) {
   const [, channel, root, reply] = MESSAGE.exec(link.hash) ?? [];
   if (!channel || !leadsHere(link)) return [];
   try {
-    return [{ channelId: decodeURIComponent(channel), sequence: Number(reply ?? root), isForward: link.search.startsWith('?forward=') }];
+    return [
+      {
+        channelId: decodeURIComponent(channel),
+        sequence: Number(reply ?? root),
+        isForward: link.search.startsWith('?forward='),
+      },
+    ];
   } catch {
     return [];
   }
@@ -39,6 +48,6 @@ function placeOfLink(link) {
  * @returns {LinkedPlace[]} each once
  */
 export function linkedPlaces(element) {
-  const links = /** @type {HTMLAnchorElement[]} */ ([...element?.querySelectorAll(PREVIEWED) ?? []]);
+  const links = /** @type {HTMLAnchorElement[]} */ ([...(element?.querySelectorAll(PREVIEWED) ?? [])]);
   return [...new Map(links.flatMap(placeOfLink).map((place) => [keyOf(place), place])).values()];
 }

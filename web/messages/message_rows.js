@@ -35,7 +35,9 @@ export const threadHash = (channelId, sequence) => `${messageHash(channelId, seq
  * @param {Row['message']} message
  */
 export const placeOf = (channelId, { sequence, threadSequence, isThreadOnly }) =>
-  (isThreadOnly ? `${threadHash(channelId, Number(threadSequence))}/${sequence}` : messageHash(channelId, Number(sequence)));
+  isThreadOnly
+    ? `${threadHash(channelId, Number(threadSequence))}/${sequence}`
+    : messageHash(channelId, Number(sequence));
 
 const THREAD = /^#[^/]+\/([1-9]\d{0,14})\/thread(?:\/(\d{1,15}))?$/;
 
@@ -46,7 +48,9 @@ export const threadInAddress = () => Number(THREAD.exec(window.location.hash)?.[
 export const messageBox = {
   isBesideThread: false,
   /** The thread in which it writes; 0: none. */
-  get thread() { return this.isBesideThread ? 0 : threadInAddress(); },
+  get thread() {
+    return this.isBesideThread ? 0 : threadInAddress();
+  },
 };
 
 /** The reply in that thread; 0: none. */
@@ -113,10 +117,14 @@ export class MessageRows {
   }
 
   /** @param {Element | null} element a row's, or one inside it */
-  rowOf(element) { return this.#byElement.get(element?.closest('.message') ?? document.body); }
+  rowOf(element) {
+    return this.#byElement.get(element?.closest('.message') ?? document.body);
+  }
 
   /** @param {Row} row */
-  isByUser({ message }) { return this.#person.name !== '' && authorOf(message) === this.#person.name; }
+  isByUser({ message }) {
+    return this.#person.name !== '' && authorOf(message) === this.#person.name;
+  }
 
   /**
    * A deleted message has no row, unless replies hang on it or its author can still have the text back.
@@ -125,7 +133,10 @@ export class MessageRows {
    */
   isShown(message, transcript) {
     if (!transcript.isDeleted(message)) return true;
-    return this.erasedText({ transcript, sequence: Number(message.sequence) }) !== '' || transcript.viewOf(message).replies.count > 0;
+    return (
+      this.erasedText({ transcript, sequence: Number(message.sequence) }) !== '' ||
+      transcript.viewOf(message).replies.count > 0
+    );
   }
 
   /** @param {Row} row */
@@ -139,17 +150,42 @@ export class MessageRows {
     const canDelete = (this.#allows('retract') && this.isByUser(row)) || this.#allows('moderate');
     const isQuoting = target > 0 && target !== thread && !view.isDeleted;
     const flags = this.flagsOf(sequence);
-    const keeping = { pin: flags && this.#allows('curate') && (flags.isPinned ? t('Unpin') : t('Pin|verb')), save: flags && (flags.isSaved ? t('Remove from saved') : t('Save for later')) };
+    const keeping = {
+      pin: flags && this.#allows('curate') && (flags.isPinned ? t('Unpin') : t('Pin|verb')),
+      save: flags && (flags.isSaved ? t('Remove from saved') : t('Save for later')),
+    };
     const root = thread ? 0 : Number(message.threadSequence ?? 0);
     if (view.isDeleted) this.discard(row);
     const previews = fillMessage(element, {
       view,
       place: { channelId: transcript.channelId },
       isOwn: this.#memory.isOwn(message),
-      may: { answer: canSend, post: this.#allows('post'), edit: canEdit, delete: canDelete, isInThread: thread > 0, hasThreads: threads.areApart(), shortcut: this.hasShortcuts, ...keeping },
-      flags: [this.titleOf(sequence) !== message.text && this.titleOf(sequence), this.#originOf(row), flags?.isPinned && t('Pinned|message'), flags?.isSaved && t('Saved for later|message')].filter(Boolean).join(' · '),
+      may: {
+        answer: canSend,
+        post: this.#allows('post'),
+        edit: canEdit,
+        delete: canDelete,
+        isInThread: thread > 0,
+        hasThreads: threads.areApart(),
+        shortcut: this.hasShortcuts,
+        ...keeping,
+      },
+      flags: [
+        this.titleOf(sequence) !== message.text && this.titleOf(sequence),
+        this.#originOf(row),
+        flags?.isPinned && t('Pinned|message'),
+        flags?.isSaved && t('Saved for later|message'),
+      ]
+        .filter(Boolean)
+        .join(' · '),
       me: this.#person.name,
-      quote: isQuoting ? { ...transcript.quoteOf(target), link: (root ? threadHash : messageHash)(transcript.channelId, root || target), isThread: root > 0 } : null,
+      quote: isQuoting
+        ? {
+            ...transcript.quoteOf(target),
+            link: (root ? threadHash : messageHash)(transcript.channelId, root || target),
+            isThread: root > 0,
+          }
+        : null,
       threadLink: sequence === thread || message.threadSequence ? '' : threadHash(transcript.channelId, sequence),
       isErased: this.erasedText(row) !== '',
     });
@@ -165,8 +201,10 @@ export class MessageRows {
     if (!channelId || channelId === transcript.channelId) return '';
     const { name, isPrivate = isPrivateId(channelId) } = this.#channelOf(channelId) ?? {};
     const channel = (name || !isPrivate) && labelOf({ name: name || channelId, isPrivate });
-    if (!interaction) return channel ? t('Private answer in {channel}', { channel }) : t('Private answer in a private conversation');
-    if (interaction.command) return channel ? t('Command in {channel}', { channel }) : t('Command in a private conversation');
+    if (!interaction)
+      return channel ? t('Private answer in {channel}', { channel }) : t('Private answer in a private conversation');
+    if (interaction.command)
+      return channel ? t('Command in {channel}', { channel }) : t('Command in a private conversation');
     return channel ? t('Button in {channel}', { channel }) : t('Button in a private conversation');
   }
 
@@ -176,7 +214,8 @@ export class MessageRows {
    * @param {Set<number>} changed
    */
   update(rows, changed) {
-    for (const row of rows) if (changed.has(row.sequence) || changed.has(Number(row.message.targetSequence))) this.fill(row);
+    for (const row of rows)
+      if (changed.has(row.sequence) || changed.has(Number(row.message.targetSequence))) this.fill(row);
   }
 
   /**
@@ -197,18 +236,26 @@ export class MessageRows {
    * Drops the cached files of a message that no longer exists.
    * @param {Row} row
    */
-  discard({ message: { files } }) { if (files?.length) forgetFiles(files); }
+  discard({ message: { files } }) {
+    if (files?.length) forgetFiles(files);
+  }
 
   /**
    * Keeps the text of a message that its author is deleting, so that they can have it back.
    * @param {Row} row
    * @param {string} text
    */
-  keepErased(row, text) { this.#erased = { hash: hashOf(row), channelId: row.transcript.channelId, text }; }
+  keepErased(row, text) {
+    this.#erased = { hash: hashOf(row), channelId: row.transcript.channelId, text };
+  }
 
   /** @param {Pick<Row, 'transcript' | 'sequence'>} row */
-  erasedText(row) { return this.#erased?.hash === hashOf(row) ? this.#erased.text : ''; }
+  erasedText(row) {
+    return this.#erased?.hash === hashOf(row) ? this.#erased.text : '';
+  }
 
   /** @param {(channelId: string) => boolean} isLost */
-  forgetErased(isLost) { if (this.#erased && isLost(this.#erased.channelId)) this.#erased = null; }
+  forgetErased(isLost) {
+    if (this.#erased && isLost(this.#erased.channelId)) this.#erased = null;
+  }
 }

@@ -27,10 +27,23 @@ export const pending = { changes: /** @type {Change[]} */ ([]) };
  * @param {Change} change
  */
 function withReaction(reactions, { kind, text, authorId, targetSequence, undoes }) {
-  if (kind === 'DELETE') return reactions.map((reaction) => ({ ...reaction, people: reaction.people.filter(({ sequence }) => sequence !== targetSequence) }));
+  if (kind === 'DELETE')
+    return reactions.map((reaction) => ({
+      ...reaction,
+      people: reaction.people.filter(({ sequence }) => sequence !== targetSequence),
+    }));
   const all = reactions.some((reaction) => reaction.text === text) ? reactions : [...reactions, { text, people: [] }];
-  return all.map((reaction) => (reaction.text !== text ? reaction
-    : { text, people: [...reaction.people.filter((one) => one.authorId !== authorId), ...undoes ? [] : [{ authorId, sequence: 0 }]] }));
+  return all.map((reaction) =>
+    reaction.text !== text
+      ? reaction
+      : {
+          text,
+          people: [
+            ...reaction.people.filter((one) => one.authorId !== authorId),
+            ...(undoes ? [] : [{ authorId, sequence: 0 }]),
+          ],
+        },
+  );
 }
 
 /**
@@ -42,17 +55,30 @@ export function withPending(view, channelId, { withNewest = false } = {}) {
   const changes = pending.changes.filter((change) => change.channelId === channelId && (withNewest || change.note));
   if (changes.length === 0 || view.isDeleted) return view;
   const isDirect = (/** @type {Change} */ { targetSequence }) => targetSequence === Number(view.message.sequence);
-  const ofReactions = changes.filter((change) => (change.kind === 'REACTION' ? isDirect(change)
-    : view.reactions.some(({ people }) => people.some(({ sequence }) => sequence === change.targetSequence))));
-  const [edit, deletion] = ['EDIT', 'DELETE'].map((kind) => changes.findLast((change) => change.kind === kind && isDirect(change)));
+  const ofReactions = changes.filter((change) =>
+    change.kind === 'REACTION'
+      ? isDirect(change)
+      : view.reactions.some(({ people }) => people.some(({ sequence }) => sequence === change.targetSequence)),
+  );
+  const [edit, deletion] = ['EDIT', 'DELETE'].map((kind) =>
+    changes.findLast((change) => change.kind === kind && isDirect(change)),
+  );
   const reactions = ofReactions.reduce(withReaction, view.reactions).filter(({ people }) => people.length > 0);
-  const counts = (/** @type {View['reactions']} */ all) => all.map(({ text, people }) => `${text} ${people.length}`).join();
+  const counts = (/** @type {View['reactions']} */ all) =>
+    all.map(({ text, people }) => `${text} ${people.length}`).join();
   const main = deletion ?? edit;
   const { note } = main ?? (counts(reactions) === counts(view.reactions) ? { note: '' } : ofReactions[0]);
   return {
     ...view,
     message: edit ? { ...view.message, text: edit.text, mentioned: undefined } : view.message,
     reactions,
-    pending: note ? { note: sentences(LEADS[main?.kind ?? 'REACTION'], note), editId: edit?.clientMessageId, isDeletion: Boolean(deletion), discard: main?.discard } : undefined,
+    pending: note
+      ? {
+          note: sentences(LEADS[main?.kind ?? 'REACTION'], note),
+          editId: edit?.clientMessageId,
+          isDeletion: Boolean(deletion),
+          discard: main?.discard,
+        }
+      : undefined,
   };
 }

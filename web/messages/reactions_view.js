@@ -20,16 +20,26 @@ function label(button) {
   const { text = '', people = [] } = reactionOf.get(button) ?? {};
   const names = commaList(people.slice(0, NAMED_MAX).map(speakerText));
   const count = people.length - NAMED_MAX;
-  const listed = count > 0 ? tn('{names} and {count} more', '{names} and {count} more', count, { names, count }) : names;
+  const listed =
+    count > 0 ? tn('{names} and {count} more', '{names} and {count} more', count, { names, count }) : names;
   button.setAttribute('aria-label', `${withVisibleControls(text)} ${people.length}: ${listed}`);
   button.setAttribute('title', listed);
 }
 
-afterChange(() => directory.version, perFrame(() => document.querySelectorAll('button.reaction').forEach(label)));
+afterChange(
+  () => directory.version,
+  perFrame(() => document.querySelectorAll('button.reaction').forEach(label)),
+);
 
 /** @param {string} text */
-const makeButton = (text) => make('button', { type: 'button', class: 'reaction', 'data-reaction': text },
-  make('bdi', {}, ...withCustomEmoji(withVisibleControls(text))), ' ', make('span'));
+const makeButton = (text) =>
+  make(
+    'button',
+    { type: 'button', class: 'reaction', 'data-reaction': text },
+    make('bdi', {}, ...withCustomEmoji(withVisibleControls(text))),
+    ' ',
+    make('span'),
+  );
 
 /**
  * Changes only the buttons that differ, so the others keep their place and the focus.
@@ -55,5 +65,8 @@ export function showReactions(list, reactions, { me, mayReact }) {
   }
   for (const button of unused.values()) button.remove();
   const more = reactions.length - BUTTONS_MAX;
-  if (more > 0) list.append(make('span', { class: 'reactions-more' }, tn('and {count} more|reactions', 'and {count} more|reactions', more)));
+  if (more > 0)
+    list.append(
+      make('span', { class: 'reactions-more' }, tn('and {count} more|reactions', 'and {count} more|reactions', more)),
+    );
 }

@@ -70,7 +70,10 @@ export class Reading {
     // This also replaces the browser's assumption that what it first listed was read.
     if (row) this.#memory.setRead(this.#channelId, row.read);
     this.#reported = this.#memory.markIn(this.#channelId);
-    this.#upTo = Math.max(this.#memory.readIn(this.#channelId) ?? latest, row?.unread === 0 && !this.#channel?.unreadInThreads ? row.last : 0);
+    this.#upTo = Math.max(
+      this.#memory.readIn(this.#channelId) ?? latest,
+      row?.unread === 0 && !this.#channel?.unreadInThreads ? row.last : 0,
+    );
     if (this.#mark) this.#upTo = Math.min(this.#upTo, this.#mark.sequence - 1);
     const from = this.divide(latest);
     return !this.#mark && this.#reported === 0 && row?.unread > BACKLOG_MAX ? 0 : from;
@@ -102,7 +105,8 @@ export class Reading {
    * @returns {number} from where the line applies; 0: there is none
    */
   divide(latest) {
-    if (this.#upTo < latest) this.#divider = { from: this.#upTo + 1, to: latest, isExact: this.#mark !== undefined && !this.#mark.last };
+    if (this.#upTo < latest)
+      this.#divider = { from: this.#upTo + 1, to: latest, isExact: this.#mark !== undefined && !this.#mark.last };
     return this.#divider.from;
   }
 
@@ -114,10 +118,14 @@ export class Reading {
    */
   async seek(transcript, latest) {
     // A count holds up to the end that the cluster knew then.
-    const marks = (this.#mark ? [{ last: this.#mark.last, unread: this.#mark.count }] : [this.#channel?.marks, this.#counted])
-      .find((row) => row?.unread > 0 && row.last > this.#upTo && !this.#channel?.unreadInThreads);
+    const marks = (
+      this.#mark ? [{ last: this.#mark.last, unread: this.#mark.count }] : [this.#channel?.marks, this.#counted]
+    ).find((row) => row?.unread > 0 && row.last > this.#upTo && !this.#channel?.unreadInThreads);
     const range = { after: this.#upTo, last: marks?.last ?? latest, count: marks?.unread ?? Infinity };
-    const first = await transcript.history.firstOf(range, (message) => hasRow(message) && this.#counts(message, transcript));
+    const first = await transcript.history.firstOf(
+      range,
+      (message) => hasRow(message) && this.#counts(message, transcript),
+    );
     if (first > 0) this.#passTo(first - 1);
     return first;
   }
@@ -129,7 +137,12 @@ export class Reading {
    */
   hasUnreadIn(messages, transcript) {
     const { from, isExact } = this.#divider;
-    return isExact || messages.some((message) => Number(message.sequence) >= from && hasRow(message) && this.#counts(message, transcript));
+    return (
+      isExact ||
+      messages.some(
+        (message) => Number(message.sequence) >= from && hasRow(message) && this.#counts(message, transcript),
+      )
+    );
   }
 
   /** @param {number} sequence nothing up to it is unread */
@@ -146,12 +159,16 @@ export class Reading {
   #areAllUnread(rows) {
     const marks = this.#channel?.marks;
     if (!marks || this.#mark || this.#channel.unreadInThreads) return false;
-    const counted = rows.filter(({ sequence, message, transcript }) =>
-      sequence > marks.read && sequence <= marks.last && !message.isThreadOnly && this.#counts(message, transcript));
+    const counted = rows.filter(
+      ({ sequence, message, transcript }) =>
+        sequence > marks.read && sequence <= marks.last && !message.isThreadOnly && this.#counts(message, transcript),
+    );
     return counted.length >= marks.unread - (this.#channel.seenReplies?.size ?? 0) && rows[0]?.sequence <= marks.last;
   }
 
-  get hasDivider() { return this.#divider.from > 0; }
+  get hasDivider() {
+    return this.#divider.from > 0;
+  }
 
   /**
    * The row that gets the line "New", if the window has it.
@@ -160,11 +177,15 @@ export class Reading {
   dividedRow({ rows, first, firstKept }) {
     const { from, to, isExact } = this.#divider;
     if (first > Math.max(from, firstKept)) return undefined;
-    return rows.find((row) => row.sequence >= from && row.sequence <= to && (isExact || this.#counts(row.message, row.transcript)));
+    return rows.find(
+      (row) => row.sequence >= from && row.sequence <= to && (isExact || this.#counts(row.message, row.transcript)),
+    );
   }
 
   /** Messages have arrived, or the timeline has jumped. */
-  mayMiss() { this.#mayHaveMissed = true; }
+  mayMiss() {
+    this.#mayHaveMissed = true;
+  }
 
   /** The user has chosen to skip what is unread. */
   skip() {
@@ -182,7 +203,8 @@ export class Reading {
     const markedFrom = this.#mark?.sequence ?? Infinity;
     if (markedFrom < this.#markedFrom) this.#pin(markedFrom, this.#channel?.lastSequence ?? seen); // on another device, or by an undo
     this.#markedFrom = markedFrom;
-    if (!this.#mark) { // another tab or device may have read further
+    if (!this.#mark) {
+      // another tab or device may have read further
       this.#isPinned = false;
       this.#upTo = Math.max(this.#upTo, this.#memory.markIn(this.#channelId), this.#channel?.marks?.read ?? 0);
     }
@@ -197,7 +219,11 @@ export class Reading {
     if (isWatched && !isHeld) this.readTo(seen, unread.length - below);
     // Without the cluster's count, the list of channels only knows sequences, which include reactions.
     const total = this.#channel?.marks ? this.#channel.unread : null;
-    return { isHeld, unread: reachesEnd && !isBeforeWindow ? unread.length : total, below: reachesEnd ? below : isHeld ? null : total };
+    return {
+      isHeld,
+      unread: reachesEnd && !isBeforeWindow ? unread.length : total,
+      below: reachesEnd ? below : isHeld ? null : total,
+    };
   }
 
   /**
@@ -228,7 +254,9 @@ export class Reading {
     this.#pin(sequence, latest);
     if (sequence >= readUpTo) return;
     const { messages } = await transcript.history.after(sequence, Math.min(MARKED_COUNT_MAX - 1, readUpTo - sequence));
-    const later = messages.filter((message) => Number(message.sequence) <= readUpTo && this.#counts(message, transcript));
+    const later = messages.filter(
+      (message) => Number(message.sequence) <= readUpTo && this.#counts(message, transcript),
+    );
     if (this.#mark?.sequence === sequence) this.#setMark({ sequence, count: 1 + later.length, sinceMs });
   }
 
@@ -241,10 +269,14 @@ export class Reading {
     this.divide(latest);
   }
 
-  get #channel() { return this.#channelOf(this.#channelId); }
+  get #channel() {
+    return this.#channelOf(this.#channelId);
+  }
 
   /** @returns {Mark | undefined} */
-  get #mark() { return this.#memory.unreadMarkIn(this.#channelId); }
+  get #mark() {
+    return this.#memory.unreadMarkIn(this.#channelId);
+  }
 
   /** @param {Mark | undefined} mark */
   #setMark(mark) {

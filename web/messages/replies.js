@@ -25,6 +25,9 @@ export async function readReplies(history, root, after, limit) {
   const cut = [thread.hasMore ? thread.messages : [], scan.hasMore && found.length >= limit ? found : []];
   const end = Math.min(...cut.map((page) => Number(page.at(-1)?.sequence ?? Infinity)));
   const bySequence = new Map([...thread.messages, ...found].map((message) => [Number(message.sequence), message]));
-  const messages = [...bySequence].filter(([sequence]) => sequence <= end).sort(([a], [b]) => a - b).map(([, message]) => message);
+  const messages = [...bySequence]
+    .filter(([sequence]) => sequence <= end)
+    .sort(([a], [b]) => a - b)
+    .map(([, message]) => message);
   return { messages, hasMore: end < Infinity, scanned: Number(messages.at(-1)?.sequence ?? end) };
 }

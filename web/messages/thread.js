@@ -56,26 +56,52 @@ export class Thread {
     this.sequence = sequence;
     this.#timeline = timeline;
     this.#onChange = perFrame(onChange);
-    this.#transcript = new Transcript({ client, channelId: timeline.channelId ?? '', visit: timeline.visit, shown: () => this.#rows, onChange: this.#onChange });
+    this.#transcript = new Transcript({
+      client,
+      channelId: timeline.channelId ?? '',
+      visit: timeline.visit,
+      shown: () => this.#rows,
+      onChange: this.#onChange,
+    });
     timeline.visit?.keepThread(sequence);
     this.readMore();
   }
 
-  close() { this.#transcript.close(); }
+  close() {
+    this.#transcript.close();
+  }
 
-  get rows() { return this.#rows; }
+  get rows() {
+    return this.#rows;
+  }
 
-  get summary() { return this.#transcript.threadOf(this.sequence); }
+  get summary() {
+    return this.#transcript.threadOf(this.sequence);
+  }
 
   /** @returns {boolean} */
-  get isFollowed() { return actions.get('follow', `${this.sequence}/${this.#transcript.channelId}`)?.args.isFollowed ?? this.summary?.isFollowed ?? false; }
+  get isFollowed() {
+    return (
+      actions.get('follow', `${this.sequence}/${this.#transcript.channelId}`)?.args.isFollowed ??
+      this.summary?.isFollowed ??
+      false
+    );
+  }
 
-  refresh() { return this.#transcript.refreshThreads([this.sequence]); }
+  refresh() {
+    return this.#transcript.refreshThreads([this.sequence]);
+  }
 
-  get hasFirst() { return this.#rows[0]?.sequence === this.sequence; }
+  get hasFirst() {
+    return this.#rows[0]?.sequence === this.sequence;
+  }
 
   /** The replies that are listed and not deleted. */
-  get count() { return this.#rows.filter(({ sequence, message }) => sequence !== this.sequence && !this.#transcript.isDeleted(message)).length; }
+  get count() {
+    return this.#rows.filter(
+      ({ sequence, message }) => sequence !== this.sequence && !this.#transcript.isDeleted(message),
+    ).length;
+  }
 
   async readMore() {
     this.state = 'loading';
@@ -83,7 +109,8 @@ export class Thread {
     try {
       if (this.#scanned === 0) {
         const first = await this.#transcript.message(this.sequence);
-        if (first?.threadSequence) redirect(`${threadHash(this.#transcript.channelId, Number(first.threadSequence))}/${this.sequence}`);
+        if (first?.threadSequence)
+          redirect(`${threadHash(this.#transcript.channelId, Number(first.threadSequence))}/${this.sequence}`);
         if (first && isPlain(first)) this.#append([first]);
         else await this.refresh();
         this.#scanned = this.sequence;
@@ -91,14 +118,20 @@ export class Thread {
       const wanted = this.#rows.length + PAGE / 2;
       let page;
       let pages = 0;
-      do { // a reply may arrive between the scan and its response
+      do {
+        // a reply may arrive between the scan and its response
         page = await (this.#seek ? this.#firstPage() : this.#page(this.#scanned));
         this.#seek = null;
         this.#append(page.messages);
         this.#scanned = Math.max(this.#scanned, page.scanned);
         pages += 1;
-      } while (page.hasMore ? page.messages.some(({ isDeleted }) => isDeleted) && this.#rows.length < Math.min(wanted, REPLIES_MAX) && pages < PAGES_MAX
-        : this.#newestReply > this.#scanned && this.#rows.length < REPLIES_MAX);
+      } while (
+        page.hasMore
+          ? page.messages.some(({ isDeleted }) => isDeleted) &&
+            this.#rows.length < Math.min(wanted, REPLIES_MAX) &&
+            pages < PAGES_MAX
+          : this.#newestReply > this.#scanned && this.#rows.length < REPLIES_MAX
+      );
       this.state = page.hasMore || this.#newestReply > this.#scanned ? 'partial' : 'live';
     } catch (error) {
       this.state = 'failed';
@@ -111,9 +144,10 @@ export class Thread {
   async #firstPage() {
     const [page, sought] = await Promise.all([this.#page(this.sequence), this.#seek?.(this)]);
     if (!sought || !page.hasMore) return page;
-    const matches = (/** @type {StoredMessage} */ message) => Number(message.sequence) > sought.after && (sought.matches?.(message) ?? true);
+    const matches = (/** @type {StoredMessage} */ message) =>
+      Number(message.sequence) > sought.after && (sought.matches?.(message) ?? true);
     if (page.messages.some(matches)) return page;
-    const after = await this.#transcript.history.leadUpTo(this.sequence, matches, CONTEXT) || sought.after;
+    const after = (await this.#transcript.history.leadUpTo(this.sequence, matches, CONTEXT)) || sought.after;
     if (after <= this.sequence) return page;
     this.listedAfter = after;
     return this.#page(after);
@@ -138,14 +172,18 @@ export class Thread {
   /** @param {StoredMessage[]} messages live ones */
   receive(messages) {
     this.#transcript.take(messages);
-    const replies = messages.filter((message) => isPlain(message) && Number(message.threadSequence ?? message.targetSequence) === this.sequence);
+    const replies = messages.filter(
+      (message) => isPlain(message) && Number(message.threadSequence ?? message.targetSequence) === this.sequence,
+    );
     if (replies.length > 0) this.refresh(); // a reply or a mention makes the user follow it
     this.#newestReply = Number(replies.at(-1)?.sequence ?? this.#newestReply);
     if (this.state === 'live') this.#append(replies);
   }
 
   /** @param {StoredMessage[]} messages that were read again as deleted */
-  erase(messages) { this.#transcript.erase(messages); }
+  erase(messages) {
+    this.#transcript.erase(messages);
+  }
 
   /** Draws the changes since the last call. */
   update() {
@@ -157,12 +195,15 @@ export class Thread {
     this.#timeline.rows.dropDeleted(this.#rows, (index) => this.#remove(index, 1));
   }
 
-  redraw() { for (const row of this.#rows) this.#timeline.rows.fill(row); }
+  redraw() {
+    for (const row of this.#rows) this.#timeline.rows.fill(row);
+  }
 
   /** @param {StoredMessage[]} messages */
   #append(messages) {
     const last = this.#rows.at(-1)?.sequence ?? 0;
-    const isShown = (/** @type {StoredMessage} */ message) => Number(message.sequence) === this.sequence || this.#timeline.rows.isShown(message, this.#transcript);
+    const isShown = (/** @type {StoredMessage} */ message) =>
+      Number(message.sequence) === this.sequence || this.#timeline.rows.isShown(message, this.#transcript);
     const fresh = messages.filter((message) => Number(message.sequence) > last && isShown(message));
     const start = this.hasFirst ? 1 : 0;
     const excess = this.#rows.length - start + fresh.length - REPLIES_MAX;
@@ -193,7 +234,10 @@ export class Thread {
     const row = this.#rows[index];
     const previous = this.#rows[index - 1];
     if (!row) return;
-    arrange(row.element, row.message, previous?.message, { isInThread: true, isUnreadStart: row.sequence === this.#unreadStart });
+    arrange(row.element, row.message, previous?.message, {
+      isInThread: true,
+      isUnreadStart: row.sequence === this.#unreadStart,
+    });
     row.element.classList.toggle('is-thread-first', row.sequence === this.sequence);
     if (previous?.sequence === this.sequence) row.element.classList.remove('is-continued');
   }

@@ -67,7 +67,12 @@ export class ThreadPanel {
   /** @type {HTMLInputElement} */
   #alsoInChannel = make('input', { type: 'checkbox', id: 'thread-also' });
   #alsoNote = make('small');
-  #also = make('label', { class: 'thread-also' }, this.#alsoInChannel, make('span', {}, `${t('Also send to the channel')} `, this.#alsoNote));
+  #also = make(
+    'label',
+    { class: 'thread-also' },
+    this.#alsoInChannel,
+    make('span', {}, `${t('Also send to the channel')} `, this.#alsoNote),
+  );
   #outbox = part('outbox');
   #count = make('span', { id: 'thread-count', role: 'status' });
   #channel = make('bdi', { id: 'thread-channel' }); // the panel may cover the channel's header
@@ -77,8 +82,14 @@ export class ThreadPanel {
   #note = make('p', { class: 'thread-note', role: 'status' });
   #more = button({ class: 'text-button thread-button' }, '', () => this.#readMore());
   #content = make('div', { class: 'thread-content' });
-  #scroller = make('div', { class: 'thread-scroller', id: 'thread', tabindex: '0', role: 'group', 'aria-label': t('Messages of the thread') }, this.#content);
-  #standIn = button({ class: 'compose-stand-in', id: 'thread-stand-in' }, t('Reply in this thread'), () => this.#write());
+  #scroller = make(
+    'div',
+    { class: 'thread-scroller', id: 'thread', tabindex: '0', role: 'group', 'aria-label': t('Messages of the thread') },
+    this.#content,
+  );
+  #standIn = button({ class: 'compose-stand-in', id: 'thread-stand-in' }, t('Reply in this thread'), () =>
+    this.#write(),
+  );
   #box = make('div', { class: 'thread-box' }, this.#also);
   #outage = make('div', { class: 'banner thread-outage', role: 'status' });
   #panel = new Panel({
@@ -92,7 +103,12 @@ export class ThreadPanel {
   });
 
   #notice = new TimelineBar('thread-notice', this.#scroller, [t('Close'), () => this.#notice.show('')]);
-  #unreadBar = new TimelineBar('thread-unread-bar', this.#scroller, [t('Go to the first|unread message'), () => this.#restart('new')], [t('Mark as read'), () => this.#readAll()]);
+  #unreadBar = new TimelineBar(
+    'thread-unread-bar',
+    this.#scroller,
+    [t('Go to the first|unread message'), () => this.#restart('new')],
+    [t('Mark as read'), () => this.#readAll()],
+  );
 
   /**
    * @param {object} options
@@ -110,7 +126,12 @@ export class ThreadPanel {
     onReturn(() => this.#markRead());
     showTopDay(this.#scroller);
     const copyBanner = () => setText(this.#outage, part('banner').hidden ? '' : part('banner-text').textContent);
-    new MutationObserver(copyBanner).observe(part('banner'), { attributeFilter: ['hidden'], childList: true, characterData: true, subtree: true });
+    new MutationObserver(copyBanner).observe(part('banner'), {
+      attributeFilter: ['hidden'],
+      childList: true,
+      characterData: true,
+      subtree: true,
+    });
     copyBanner();
     this.#client = client;
     this.#channels = channels;
@@ -119,17 +140,26 @@ export class ThreadPanel {
     timeline.addEventListener('change', () => this.follow());
     timeline.addEventListener('erased', (event) => this.#thread?.erase(/** @type {CustomEvent} */ (event).detail));
     timeline.addEventListener('redraw', () => this.#thread?.redraw());
-    timeline.addEventListener('marks', () => { if (Number(this.#thread?.summary?.unread) > 0) this.#thread?.refresh(); });
+    timeline.addEventListener('marks', () => {
+      if (Number(this.#thread?.summary?.unread) > 0) this.#thread?.refresh();
+    });
     timeline.addEventListener('messages', (event) => {
       const last = this.#thread?.rows.at(-1);
       this.#thread?.receive(/** @type {CustomEvent} */ (event).detail);
       if (this.#thread?.rows.at(-1) !== last) this.#reading?.mayMiss();
     });
-    afterChange(() => [tab.isConnected, directory.version], () => this.follow());
-    watch(() => actions.all('follow'), async (pending, before = []) => {
-      if (pending.length < before.length) await this.#thread?.refresh();
-      this.follow();
-    }, []);
+    afterChange(
+      () => [tab.isConnected, directory.version],
+      () => this.follow(),
+    );
+    watch(
+      () => actions.all('follow'),
+      async (pending, before = []) => {
+        if (pending.length < before.length) await this.#thread?.refresh();
+        this.follow();
+      },
+      [],
+    );
     // A link to the address that is open makes an event of its own, without URLs.
     window.addEventListener('hashchange', ({ newURL }) => {
       if (newURL || !threadInAddress()) return;
@@ -142,11 +172,15 @@ export class ThreadPanel {
       this.#stayAtBottom();
     });
     for (const element of [this.#content, this.#scroller]) observer.observe(element);
-    this.#scroller.addEventListener('scroll', () => {
-      // When the message box changes its height, the browser scrolls and not the user.
-      if (!this.#isAtBottom || this.#scroller.clientHeight === this.#height) this.#measure();
-      this.#markRead();
-    }, { passive: true });
+    this.#scroller.addEventListener(
+      'scroll',
+      () => {
+        // When the message box changes its height, the browser scrolls and not the user.
+        if (!this.#isAtBottom || this.#scroller.clientHeight === this.#height) this.#measure();
+        this.#markRead();
+      },
+      { passive: true },
+    );
     this.#scroller.addEventListener('keydown', (/** @type {KeyboardEvent} */ event) => this.#pressed(event));
     this.follow();
   }
@@ -170,7 +204,9 @@ export class ThreadPanel {
       return;
     }
     // The copy does not know where a thread's unread replies begin, so the address of a start waits for the cluster.
-    const isAskedOffline = (this.#client.state !== 'open' || isOverdue) && performance.getEntriesByType('navigation')[0]?.name !== window.location.href;
+    const isAskedOffline =
+      (this.#client.state !== 'open' || isOverdue) &&
+      performance.getEntriesByType('navigation')[0]?.name !== window.location.href;
     const sequence = isLive && (isCurrent || outage.isOn || isAskedOffline || this.#thread) ? threadInAddress() : 0;
     if (sequence === (this.#thread?.sequence ?? 0)) {
       if (sequence > 0) this.#followOutage(sequence);
@@ -200,7 +236,9 @@ export class ThreadPanel {
     thread.refresh();
   }
 
-  get #needsCopy() { return this.#timeline.visit !== null && (outage.isOn || !this.#timeline.isCurrent); }
+  get #needsCopy() {
+    return this.#timeline.visit !== null && (outage.isOn || !this.#timeline.isCurrent);
+  }
 
   /** @param {number} sequence */
   #begin(sequence) {
@@ -234,7 +272,14 @@ export class ThreadPanel {
     // Without an inbox nobody would learn of a reply that stays in its thread.
     const placing = () => (this.#attention.isOn ? { inThread: true, alsoInChannel: this.#alsoInChannel.checked } : {});
     const onLeave = () => (threadCovers() ? this.#leave() : this.#placeBox(true));
-    this.#composer.enterThread({ sequence: this.#thread?.sequence, host: this.#box, placing, onSent: () => this.#offerAlso(false), onLeave, onClose: () => this.#leave() });
+    this.#composer.enterThread({
+      sequence: this.#thread?.sequence,
+      host: this.#box,
+      placing,
+      onSent: () => this.#offerAlso(false),
+      onLeave,
+      onClose: () => this.#leave(),
+    });
     this.#placeBox(false);
   }
 
@@ -263,8 +308,12 @@ export class ThreadPanel {
   #readingOf(root) {
     const channelId = this.#timeline.channelId ?? '';
     return new ThreadReading({
-      mark: (sequence) => (sequence > 0 ? markRead({ channelId, rootSequence: root, sequence }).then(() => ({ sequence: String(sequence) }))
-        : this.#isKept ? Promise.resolve({ sequence: '0' }) : this.#client.call('MarkRead', { channelId, rootSequence: root, sequence }, { retry: true })),
+      mark: (sequence) =>
+        sequence > 0
+          ? markRead({ channelId, rootSequence: root, sequence }).then(() => ({ sequence: String(sequence) }))
+          : this.#isKept
+            ? Promise.resolve({ sequence: '0' })
+            : this.#client.call('MarkRead', { channelId, rootSequence: root, sequence }, { retry: true }),
       unreadFrom: overrides.markIn(channelId, root)?.sequence,
       me: this.#person.name,
       channelMark: () => this.#timeline.readUpTo,
@@ -284,10 +333,23 @@ export class ThreadPanel {
     this.#reply = replyInAddress();
     this.#start = start;
     const seek = (/** @type {Thread} */ thread) => this.#seek(thread);
-    this.#thread = new Thread({ client: this.#client, timeline: this.#timeline, sequence, seek, onChange: () => this.#draw() });
+    this.#thread = new Thread({
+      client: this.#client,
+      timeline: this.#timeline,
+      sequence,
+      seek,
+      onChange: () => this.#draw(),
+    });
     this.#isAtBottom = false;
     for (const bar of [this.#notice, this.#unreadBar]) bar.show('');
-    this.#content.replaceChildren(this.#gone, this.#earlier, this.#thread.list, this.#note, this.#more, this.#timeline.asides.threadList);
+    this.#content.replaceChildren(
+      this.#gone,
+      this.#earlier,
+      this.#thread.list,
+      this.#note,
+      this.#more,
+      this.#timeline.asides.threadList,
+    );
     if (!messageBox.isBesideThread) this.#content.append(this.#outbox);
     this.#timeline.scheduleSettle();
     this.#draw();
@@ -330,7 +392,10 @@ export class ThreadPanel {
     this.#start = null;
     reading?.mayMiss();
     const isTracked = reading && (thread.isFollowed || reading.upTo > 0);
-    const unread = isTracked && !(this.#isKept && start === 'end') ? thread.rows.find(({ message }) => reading.isUnread(message)) : undefined;
+    const unread =
+      isTracked && !(this.#isKept && start === 'end')
+        ? thread.rows.find(({ message }) => reading.isUnread(message))
+        : undefined;
     if (unread && start === 'new') reading?.passTo(unread.sequence - 1);
     if (unread && !this.#isKept && thread.listedAfter <= (reading?.upTo ?? 0)) thread.divideAt(unread);
     if (start === 'link') {
@@ -349,8 +414,12 @@ export class ThreadPanel {
   #toggleFollow() {
     const thread = this.#thread;
     if (!thread) return;
-    const failure = thread.isFollowed ? t('You are still following the thread.') : t('You are not following the thread yet.');
-    this.#attention.attempt(failure, () => followThread(this.#timeline.channelId ?? '', thread.sequence, !thread.isFollowed));
+    const failure = thread.isFollowed
+      ? t('You are still following the thread.')
+      : t('You are not following the thread yet.');
+    this.#attention.attempt(failure, () =>
+      followThread(this.#timeline.channelId ?? '', thread.sequence, !thread.isFollowed),
+    );
   }
 
   /** A reply is read once it was on the screen of an attended tab. */
@@ -366,18 +435,28 @@ export class ThreadPanel {
       listedAfter,
       top: rows.find(({ element }) => endOf(element) > scrollTop)?.sequence ?? Infinity,
       // Whoever leaves while an answer grows is notified of its end.
-      seen: rows.findLast(({ message, element }) => message.threadSequence && !(message.isStreaming && element.querySelector('.stream')) && endOf(element) <= scrollTop + clientHeight)?.sequence ?? 0,
+      seen:
+        rows.findLast(
+          ({ message, element }) =>
+            message.threadSequence &&
+            !(message.isStreaming && element.querySelector('.stream')) &&
+            endOf(element) <= scrollTop + clientHeight,
+        )?.sequence ?? 0,
       summary,
       isWatched: isAttended() && clientHeight > 0,
     });
     const seen = inChannel.map(({ sequence }) => sequence).filter((sequence) => sequence <= (this.#reading?.upTo ?? 0));
     if (seen.length > 0) this.#channels.sawReplies(this.#timeline.channelId, seen);
     const unread = Number(summary?.unread ?? 0);
-    this.#unreadBar.show(!isHeld ? '' : unread > 0 ? tn('{count} unread reply', '{count} unread replies', unread) : t('Unread replies'));
+    this.#unreadBar.show(
+      !isHeld ? '' : unread > 0 ? tn('{count} unread reply', '{count} unread replies', unread) : t('Unread replies'),
+    );
   }
 
   #readAll() {
-    this.#reading?.readTo(Math.max(Number(this.#thread?.summary?.lastSequence ?? 0), this.#thread?.rows.at(-1)?.sequence ?? 0));
+    this.#reading?.readTo(
+      Math.max(Number(this.#thread?.summary?.lastSequence ?? 0), this.#thread?.rows.at(-1)?.sequence ?? 0),
+    );
     this.#markRead();
   }
 
@@ -413,15 +492,36 @@ export class ThreadPanel {
     const hasEarlier = thread.listedAfter > 0;
     const isWhole = state === 'live' && !hasEarlier;
     const total = isWhole ? count : Math.max(count, Number(summary?.replyCount ?? 0));
-    const counted = isWhole || total > count ? tn('{count} reply', '{count} replies', total) : tn('{count}+ replies', '{count}+ replies', count);
+    const counted =
+      isWhole || total > count
+        ? tn('{count} reply', '{count} replies', total)
+        : tn('{count}+ replies', '{count}+ replies', count);
     setText(this.#count, count > 0 ? counted : isWhole ? t('No replies yet') : '');
     const { channelId } = this.#timeline;
-    setText(this.#channel, labelOf({ name: this.#channels.nameOf(channelId), isPrivate: this.#channels.isPrivate(channelId) }));
+    setText(
+      this.#channel,
+      labelOf({ name: this.#channels.nameOf(channelId), isPrivate: this.#channels.isPrivate(channelId) }),
+    );
     const [first] = thread.rows;
-    setExcerpt(this.#subject, thread.hasFirst ? this.#timeline.rows.titleOf(first.sequence) || attributedWords(first.transcript.viewOf(first.message)) : '');
+    setExcerpt(
+      this.#subject,
+      thread.hasFirst
+        ? this.#timeline.rows.titleOf(first.sequence) || attributedWords(first.transcript.viewOf(first.message))
+        : '',
+    );
     this.#lookForBots(thread);
-    setText(this.#note, state === 'loading' ? (tab.isConnected ? t('Loading…') : WAITING)
-      : state === 'failed' ? sentences(t('The replies could not be loaded.'), explain(/** @type {any} */ (thread.error))) : this.#isKept ? t('Not up to date') : '');
+    setText(
+      this.#note,
+      state === 'loading'
+        ? tab.isConnected
+          ? t('Loading…')
+          : WAITING
+        : state === 'failed'
+          ? sentences(t('The replies could not be loaded.'), explain(/** @type {any} */ (thread.error)))
+          : this.#isKept
+            ? t('Not up to date')
+            : '',
+    );
     setText(this.#more, state === 'failed' ? t('Retry') : t('Show later replies'));
     this.#gone.hidden = thread.hasFirst || state === 'loading' || state === 'failed';
     this.#earlier.hidden = !hasEarlier;
@@ -430,7 +530,9 @@ export class ThreadPanel {
     this.#follow.hidden = !this.#attention.isOn;
     this.#offerAlso();
     setText(this.#follow, thread.isFollowed ? t('Unfollow') : t('Follow'));
-    this.#follow.title = thread.isFollowed ? t('Stop getting new replies in your inbox') : t('Get new replies in your inbox');
+    this.#follow.title = thread.isFollowed
+      ? t('Stop getting new replies in your inbox')
+      : t('Get new replies in your inbox');
     if (this.#start && (state === 'live' || state === 'partial')) this.#place(thread);
     if (this.#isAtBottom) this.#stayAtBottom();
     else this.#measure();
@@ -440,8 +542,14 @@ export class ThreadPanel {
   /** @param {Thread} thread A bot may show its status above the message box. */
   #lookForBots({ rows, sequence }) {
     const { isDirect, memberIds } = this.#channels.get(this.#timeline.channelId) ?? {};
-    const ids = isDirect ? memberIds : rows.flatMap(({ message }) => [...message.isFromHook ? [] : [message.authorId], ...message.mentioned?.userIds ?? []]);
-    if ([...new Set(ids)].some((id) => directory.appearance(id).isBot)) this.#timeline.dispatchEvent(new CustomEvent('botthread', { detail: { root: sequence, box: this.#box } }));
+    const ids = isDirect
+      ? memberIds
+      : rows.flatMap(({ message }) => [
+          ...(message.isFromHook ? [] : [message.authorId]),
+          ...(message.mentioned?.userIds ?? []),
+        ]);
+    if ([...new Set(ids)].some((id) => directory.appearance(id).isBot))
+      this.#timeline.dispatchEvent(new CustomEvent('botthread', { detail: { root: sequence, box: this.#box } }));
   }
 
   #measure() {

@@ -41,13 +41,18 @@ export class ThreadReading {
     this.#channelMark = channelMark;
     this.#onStored = onStored;
     // No method reads a thread's mark. MarkRead returns it, and a mark only grows.
-    this.loaded = mark(0).then(({ sequence }) => {
-      this.#upTo = Math.min(Number(sequence), unreadFrom - 1);
-      this.#stored = this.#upTo;
-    }, () => {}); // then all replies count as unread
+    this.loaded = mark(0).then(
+      ({ sequence }) => {
+        this.#upTo = Math.min(Number(sequence), unreadFrom - 1);
+        this.#stored = this.#upTo;
+      },
+      () => {},
+    ); // then all replies count as unread
   }
 
-  get upTo() { return this.#upTo; }
+  get upTo() {
+    return this.#upTo;
+  }
 
   /**
    * By the cluster's rule for `unread`.
@@ -55,18 +60,28 @@ export class ThreadReading {
    */
   isUnread(message) {
     const sequence = Number(message.sequence);
-    return sequence > this.#upTo && Boolean(message.threadSequence) && !message.isImported && !message.isDeleted &&
-      authorOf(message) !== this.#me && (Boolean(message.isThreadOnly) || sequence > this.#channelMark());
+    return (
+      sequence > this.#upTo &&
+      Boolean(message.threadSequence) &&
+      !message.isImported &&
+      !message.isDeleted &&
+      authorOf(message) !== this.#me &&
+      (Boolean(message.isThreadOnly) || sequence > this.#channelMark())
+    );
   }
 
   /**
    * The caller has found that nothing up to here is unread.
    * @param {number} sequence
    */
-  passTo(sequence) { this.#upTo = Math.max(this.#upTo, sequence); }
+  passTo(sequence) {
+    this.#upTo = Math.max(this.#upTo, sequence);
+  }
 
   /** Replies have arrived, or the list has jumped. */
-  mayMiss() { this.#mayHaveMissed = true; }
+  mayMiss() {
+    this.#mayHaveMissed = true;
+  }
 
   /**
    * Marks what is on the screen as read, unless unread replies lie above it. Returns whether they do.
@@ -75,9 +90,13 @@ export class ThreadReading {
   look({ rows, listedAfter, top, seen, summary, isWatched }) {
     if (summary && Number(summary.unread) === 0) this.passTo(Number(summary.lastSequence)); // perhaps on another device
     const unread = rows.filter(({ message }) => this.isUnread(message));
-    const isBeforeList = listedAfter > this.#upTo && Number(summary?.unread) > unread.filter(({ sequence }) => sequence <= Number(summary?.lastSequence)).length;
+    const isBeforeList =
+      listedAfter > this.#upTo &&
+      Number(summary?.unread) > unread.filter(({ sequence }) => sequence <= Number(summary?.lastSequence)).length;
     // A thread that is not followed has no count, but may mention the user.
-    const missed = unread.filter(({ sequence, element }) => sequence < top && (summary?.isFollowed || element.classList.contains('is-mention')));
+    const missed = unread.filter(
+      ({ sequence, element }) => sequence < top && (summary?.isFollowed || element.classList.contains('is-mention')),
+    );
     const isAbove = isBeforeList || missed.length > 0;
     if (!isWatched || !isAbove) this.#mayHaveMissed = !isWatched;
     const isHeld = this.#mayHaveMissed && isAbove;

@@ -14,10 +14,16 @@ export function showTopDay(region) {
       if (rows[middle].getBoundingClientRect().bottom > top) high = middle;
       else low = middle + 1;
     }
-    const dateOf = (/** @type {Element | undefined} */ row) => new Date(row?.querySelector('time')?.dateTime ?? Date.now());
+    const dateOf = (/** @type {Element | undefined} */ row) =>
+      new Date(row?.querySelector('time')?.dateTime ?? Date.now());
     const date = dateOf(rows[low]);
-    const dated = rows.slice(low).find((row) => !row.classList.contains('is-continued') && row.getBoundingClientRect().top >= top);
-    const isSaid = dated && Number(dated.querySelector('time')?.getBoundingClientRect().bottom) < bottom && dayNumber(dateOf(dated)) === dayNumber(date);
+    const dated = rows
+      .slice(low)
+      .find((row) => !row.classList.contains('is-continued') && row.getBoundingClientRect().top >= top);
+    const isSaid =
+      dated &&
+      Number(dated.querySelector('time')?.getBoundingClientRect().bottom) < bottom &&
+      dayNumber(dateOf(dated)) === dayNumber(date);
     const day = isSaid || dayNumber(date) === dayNumber(new Date()) ? '' : dayName(date);
     if (day !== (label.dataset.day ?? '')) label.dataset.day = day;
   });

@@ -65,7 +65,9 @@ export class Transcript {
     this.#onChange = onChange;
   }
 
-  close() { this.history.close(); }
+  close() {
+    this.history.close();
+  }
 
   /** @param {StoredMessage[]} messages in any order, also repeated */
   take(messages) {
@@ -93,11 +95,15 @@ export class Transcript {
 
   /** After read marks have moved, perhaps on another device. */
   refreshUnread() {
-    this.refreshThreads([...this.#threads].filter(([, { isFollowed, unread }]) => isFollowed && Number(unread) > 0).map(([root]) => root));
+    this.refreshThreads(
+      [...this.#threads].filter(([, { isFollowed, unread }]) => isFollowed && Number(unread) > 0).map(([root]) => root),
+    );
   }
 
   /** @param {number} root */
-  threadOf(root) { return this.#threads.get(root); }
+  threadOf(root) {
+    return this.#threads.get(root);
+  }
 
   /**
    * One call at a time, however busy the threads are.
@@ -111,14 +117,16 @@ export class Transcript {
       const due = [...this.#dueThreads];
       this.#dueThreads.clear();
       await this.#readThreads(due);
-      await new Promise((done) => { setTimeout(done, COUNT_PAUSE_MS); });
+      await new Promise((done) => {
+        setTimeout(done, COUNT_PAUSE_MS);
+      });
     }
     this.#isSumming = false;
   }
 
   /** @param {number[]} roots */
   async #readThreads(roots) {
-    const threads = roots.length > 0 && await this.history.threads(roots).catch(() => null); // opening a thread shows the error
+    const threads = roots.length > 0 && (await this.history.threads(roots).catch(() => null)); // opening a thread shows the error
     if (threads) this.takeThreads(roots, threads);
   }
 
@@ -174,7 +182,9 @@ export class Transcript {
   }
 
   /** @param {StoredMessage} message */
-  isDeleted(message) { return this.#story.isDeleted(message); }
+  isDeleted(message) {
+    return this.#story.isDeleted(message);
+  }
 
   /**
    * Any message of the channel. One that is not known is loaded, and then reported as changed.
@@ -200,8 +210,10 @@ export class Transcript {
     this.#moves += 1;
     const move = this.#moves;
     return this.reading(async () => {
-      const [older, newer] = await Promise.all([this.#before(sequence, rows.before),
-        rows.after > 0 ? this.#after(sequence - 1, rows.after) : { messages: [], hasMore: false }]);
+      const [older, newer] = await Promise.all([
+        this.#before(sequence, rows.before),
+        rows.after > 0 ? this.#after(sequence - 1, rows.after) : { messages: [], hasMore: false },
+      ]);
       if (move === this.#moves) this.#isWhole = !newer.hasMore;
       return [...older.messages, ...newer.messages].filter((message) => Number(message.sequence) >= this.firstKept);
     });
@@ -211,17 +223,23 @@ export class Transcript {
    * @param {number} sequence
    * @param {number} rows
    */
-  before(sequence, rows) { return this.reading(async () => (await this.#before(sequence, rows)).messages); }
+  before(sequence, rows) {
+    return this.reading(async () => (await this.#before(sequence, rows)).messages);
+  }
 
   /**
    * @param {number} sequence
    * @param {number} rows
    */
-  after(sequence, rows) { return this.reading(async () => (await this.#after(sequence, rows)).messages); }
+  after(sequence, rows) {
+    return this.reading(async () => (await this.#after(sequence, rows)).messages);
+  }
 
   /** @param {number} sequence */
   async message(sequence) {
-    const [message] = await this.reading(async () => [await this.history.message(sequence)].filter((found) => found !== null));
+    const [message] = await this.reading(async () =>
+      [await this.history.message(sequence)].filter((found) => found !== null),
+    );
     return message ?? null;
   }
 
@@ -255,7 +273,9 @@ export class Transcript {
     try {
       const messages = await read();
       this.take(messages);
-      const roots = messages.filter((message) => isPlain(message) && !message.threadSequence).map(({ sequence }) => Number(sequence));
+      const roots = messages
+        .filter((message) => isPlain(message) && !message.threadSequence)
+        .map(({ sequence }) => Number(sequence));
       const isWhole = this.#isWhole;
       await Promise.all([this.#readThreads(roots), isWhole || this.#readRelated(messages)]);
       if (isWhole) return messages;
@@ -269,7 +289,9 @@ export class Transcript {
 
   /** @param {StoredMessage[]} messages */
   async #readRelated(messages) {
-    const targets = messages.filter((message) => isPlain(message) && !message.isDeleted).map(({ sequence }) => sequence);
+    const targets = messages
+      .filter((message) => isPlain(message) && !message.isDeleted)
+      .map(({ sequence }) => sequence);
     try {
       for await (const related of this.history.related(targets)) this.take(related);
     } catch (/** @type {any} */ error) {
@@ -330,7 +352,8 @@ export class Transcript {
     } catch {
       // The counts are shown as lower limits. Opening a thread shows the error.
     }
-    const isPartly = (/** @type {number} */ sequence) => (targets.includes(sequence) ? step.hasMore : this.#partlyCounted.has(sequence));
+    const isPartly = (/** @type {number} */ sequence) =>
+      targets.includes(sequence) ? step.hasMore : this.#partlyCounted.has(sequence);
     this.#partlyCounted = new Set(shown.filter(isPartly));
     for (const sequence of this.#partlyCounted) this.#changed.add(sequence);
     this.#isCounting = false;

@@ -13,11 +13,15 @@ import { editorOf } from '../lib/story.js';
  */
 function versionElement(version, original) {
   const editorId = editorOf(version, original);
-  return make('li', {},
-    make('time', {}, fullTime(new Date(Number(version.timestampUnixMs)))), ' ',
+  return make(
+    'li',
+    {},
+    make('time', {}, fullTime(new Date(Number(version.timestampUnixMs)))),
+    ' ',
     version === original ? senderNote(original) : null,
     editorId ? make('span', { class: 'edited' }, ' · ', ...editorNote(editorId)) : null,
-    make('div', { class: 'text', dir: 'auto' }, ...textNodes(version.text ?? '', '', { mentioned: version.mentioned })));
+    make('div', { class: 'text', dir: 'auto' }, ...textNodes(version.text ?? '', '', { mentioned: version.mentioned })),
+  );
 }
 
 export class VersionsDialog {
@@ -30,8 +34,12 @@ export class VersionsDialog {
   /** @param {import('./timeline.js').Timeline} timeline */
   constructor(timeline) {
     this.#timeline = timeline;
-    timeline.addEventListener('change', () => { if (this.#dialog.open) this.#draw(); });
-    this.#dialog.addEventListener('close', () => { if (!this.#dialog.open) this.#list.replaceChildren(); });
+    timeline.addEventListener('change', () => {
+      if (this.#dialog.open) this.#draw();
+    });
+    this.#dialog.addEventListener('close', () => {
+      if (!this.#dialog.open) this.#list.replaceChildren();
+    });
   }
 
   /** @param {number} sequence */

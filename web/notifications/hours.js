@@ -11,7 +11,7 @@ const WEEKDAYS = ['Mon', 'Tue', 'Wed', 'Thu', 'Fri', 'Sat', 'Sun']; // not trans
 const ASK_MS = 3000;
 
 /** @param {number} weekday */
-const dayAfter = (weekday) => weekday % 7 + 1;
+const dayAfter = (weekday) => (weekday % 7) + 1;
 
 /**
  * @param {Schedule} schedule
@@ -19,10 +19,19 @@ const dayAfter = (weekday) => weekday % 7 + 1;
  */
 export function isWithinHours({ timeZone, hours }, time) {
   if (hours.length === 0) return true;
-  const format = new Intl.DateTimeFormat('en-US', { timeZone: timeZone || 'UTC', weekday: 'short', hour: 'numeric', minute: 'numeric', hourCycle: 'h23' });
+  const format = new Intl.DateTimeFormat('en-US', {
+    timeZone: timeZone || 'UTC',
+    weekday: 'short',
+    hour: 'numeric',
+    minute: 'numeric',
+    hourCycle: 'h23',
+  });
   const parts = Object.fromEntries(format.formatToParts(time).map(({ type, value }) => [type, value]));
   const minute = Number(parts.hour) * 60 + Number(parts.minute);
-  return hours.some(({ weekday, fromMinute, toMinute }) => WEEKDAYS[weekday - 1] === parts.weekday && fromMinute <= minute && minute < toMinute);
+  return hours.some(
+    ({ weekday, fromMinute, toMinute }) =>
+      WEEKDAYS[weekday - 1] === parts.weekday && fromMinute <= minute && minute < toMinute,
+  );
 }
 
 /** @type {(client: import('../raftogram.js').Client, options: import('../raftogram.js').CallOptions) => Promise<Settings>} */
@@ -36,7 +45,9 @@ export async function loadSettings(client, options) {
 export function withChange(now, { before, after }) {
   /** @type {<Value>(read: (settings: Settings) => Value) => Value} */
   const merged = (read) => read(isEqual(read(before), read(after)) ? now : after);
-  const byDay = WEEKDAYS.flatMap((_, i) => merged(({ hours }) => joinAtMidnight(hours).filter(({ weekday }) => weekday === i + 1)));
+  const byDay = WEEKDAYS.flatMap((_, i) =>
+    merged(({ hours }) => joinAtMidnight(hours).filter(({ weekday }) => weekday === i + 1)),
+  );
   const isSwitched = [now.hours, before.hours, after.hours, byDay].some(({ length }) => length === 0); // no hours mean all hours
   return {
     isMailOff: merged(({ isMailOff }) => isMailOff),
@@ -64,9 +75,15 @@ export async function isOutsideHours(client) {
  * @param {Hours[]} spans
  * @returns {Hours[]}
  */
-export const splitAtMidnight = (spans) => spans.flatMap(({ weekday, fromMinute, toMinute }) => (toMinute > fromMinute
-  ? [{ weekday, fromMinute, toMinute }]
-  : [{ weekday, fromMinute, toMinute: DAY_MINUTES }, ...toMinute > 0 ? [{ weekday: dayAfter(weekday), fromMinute: 0, toMinute }] : []]));
+export const splitAtMidnight = (spans) =>
+  spans.flatMap(({ weekday, fromMinute, toMinute }) =>
+    toMinute > fromMinute
+      ? [{ weekday, fromMinute, toMinute }]
+      : [
+          { weekday, fromMinute, toMinute: DAY_MINUTES },
+          ...(toMinute > 0 ? [{ weekday: dayAfter(weekday), fromMinute: 0, toMinute }] : []),
+        ],
+  );
 
 /**
  * The reverse of splitAtMidnight().
@@ -77,8 +94,10 @@ export function joinAtMidnight(hours) {
   const spans = new Set(hours.map((span) => ({ ...span })));
   for (const span of spans) {
     if (span.toMinute !== DAY_MINUTES) continue;
-    const rest = [...spans].find(({ weekday, fromMinute, toMinute }) =>
-      weekday === dayAfter(span.weekday) && fromMinute === 0 && toMinute > 0 && toMinute <= span.fromMinute);
+    const rest = [...spans].find(
+      ({ weekday, fromMinute, toMinute }) =>
+        weekday === dayAfter(span.weekday) && fromMinute === 0 && toMinute > 0 && toMinute <= span.fromMinute,
+    );
     span.toMinute = rest?.toMinute ?? 0;
     if (rest) spans.delete(rest);
   }

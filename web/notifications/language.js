@@ -19,8 +19,20 @@ export async function followLanguage(client) {
     tag = 'und'; // it was cleared on purpose
   } else if (tag === '' || (tag && isUnsent)) {
     const language = stored.replace(ONLY_HERE, '') || browserTags.find(catalogFor) || browserTags[0];
-    tag = (await client.call('SetNotifications', { settings: { ...settings, language }, isLanguageSuggestion: !tag }, CALL_OPTIONS)).settings?.language;
+    tag = (
+      await client.call(
+        'SetNotifications',
+        { settings: { ...settings, language }, isLanguageSuggestion: !tag },
+        CALL_OPTIONS,
+      )
+    ).settings?.language;
   }
   isFollowed = true;
-  if (tag && storeTag(tag) && languageFor(tag) !== wantedLanguage && !document.querySelector('dialog:modal, textarea:focus:not(:placeholder-shown)')) window.location.reload();
+  if (
+    tag &&
+    storeTag(tag) &&
+    languageFor(tag) !== wantedLanguage &&
+    !document.querySelector('dialog:modal, textarea:focus:not(:placeholder-shown)')
+  )
+    window.location.reload();
 }

@@ -15,7 +15,7 @@ const CATALOG_PATIENCE_MS = 10000; // only the node that has served the page has
 /** @type {(client: import('../raftogram.js').Client, tag: string) => Promise<boolean>} False during an upgrade. */
 async function storeInAccount(client, tag) {
   try {
-    const settings = { ...await loadSettings(client, CALL_OPTIONS), language: tag };
+    const settings = { ...(await loadSettings(client, CALL_OPTIONS)), language: tag };
     return (await client.call('SetNotifications', { settings }, CALL_OPTIONS)).settings?.language !== undefined;
   } catch (/** @type {any} */ error) {
     if (isTooOld(error)) return false;
@@ -30,15 +30,35 @@ export function openLanguageDialog(client, hasAccount) {
   choice.value = language;
   async function action() {
     const tag = choice.value;
-    const isShared = hasAccount && await storeInAccount(client, tag);
-    if (!storeTag(isShared ? tag : tag + ONLY_HERE)) throw new Error(t('This browser does not let the site store the language. Allow site data and try again.'));
+    const isShared = hasAccount && (await storeInAccount(client, tag));
+    if (!storeTag(isShared ? tag : tag + ONLY_HERE))
+      throw new Error(t('This browser does not let the site store the language. Allow site data and try again.'));
     // A node that refuses the catalog has been upgraded, and the reload gets its new one.
-    const response = tag === 'en' ? '' : await Promise.race([download(catalogUrl(tag)), new Promise((done) => { setTimeout(done, CATALOG_PATIENCE_MS); })]);
-    if (response === undefined) return t('Your choice is saved, but the language cannot be loaded right now. It applies at a later start.');
+    const response =
+      tag === 'en'
+        ? ''
+        : await Promise.race([
+            download(catalogUrl(tag)),
+            new Promise((done) => {
+              setTimeout(done, CATALOG_PATIENCE_MS);
+            }),
+          ]);
+    if (response === undefined)
+      return t('Your choice is saved, but the language cannot be loaded right now. It applies at a later start.');
     if (dialog.open) window.location.reload();
     return '';
   }
-  const dialog = openDialog('language-dialog', t('Language'), form({ id: 'language-form', submit: t('Save and reload'), action },
-    field(t('Language'), choice, hasAccount ? t('for all your devices, notifications and mail') : t('for this browser')),
-    make('p', { class: 'part-note' }, t('All languages but English are model-translated, and may have mistakes.'))));
+  const dialog = openDialog(
+    'language-dialog',
+    t('Language'),
+    form(
+      { id: 'language-form', submit: t('Save and reload'), action },
+      field(
+        t('Language'),
+        choice,
+        hasAccount ? t('for all your devices, notifications and mail') : t('for this browser'),
+      ),
+      make('p', { class: 'part-note' }, t('All languages but English are model-translated, and may have mistakes.')),
+    ),
+  );
 }

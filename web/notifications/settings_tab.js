@@ -32,7 +32,12 @@ function checkbox(id, label, isChecked) {
  * @returns {HTMLInputElement}
  */
 const timeInput = (label, minute) =>
-  make('input', { type: 'time', required: '', 'aria-label': label, value: new Date(minute * 60000).toISOString().slice(11, 16) });
+  make('input', {
+    type: 'time',
+    required: '',
+    'aria-label': label,
+    value: new Date(minute * 60000).toISOString().slice(11, 16),
+  });
 
 /**
  * @param {Hours} span
@@ -41,13 +46,19 @@ const timeInput = (label, minute) =>
 function dayRow({ weekday, fromMinute, toMinute }, isOn) {
   const day = DAYS[weekday - 1];
   const { box, element: label } = checkbox(null, day, isOn);
-  const [from, to] = [timeInput(t('{weekday}, from', { weekday: day }), fromMinute), timeInput(t('{weekday}, until', { weekday: day }), toMinute)];
-  const follow = () => { for (const control of [from, to]) control.disabled = !box.checked; };
+  const [from, to] = [
+    timeInput(t('{weekday}, from', { weekday: day }), fromMinute),
+    timeInput(t('{weekday}, until', { weekday: day }), toMinute),
+  ];
+  const follow = () => {
+    for (const control of [from, to]) control.disabled = !box.checked;
+  };
   box.addEventListener('change', follow);
   follow();
   return {
     element: make('div', { class: 'day-row' }, label, from, make('span', { 'aria-hidden': 'true' }, '–'), to),
-    read: () => (box.checked ? [{ weekday, fromMinute: from.valueAsNumber / 60000, toMinute: to.valueAsNumber / 60000 }] : []),
+    read: () =>
+      box.checked ? [{ weekday, fromMinute: from.valueAsNumber / 60000, toMinute: to.valueAsNumber / 60000 }] : [],
   };
 }
 
@@ -56,17 +67,30 @@ function zoneChoice(saved) {
   const own = Intl.DateTimeFormat().resolvedOptions().timeZone;
   const names = [...new Set([...Intl.supportedValuesOf('timeZone'), own, saved || own])].sort();
   /** @type {HTMLSelectElement} */
-  const control = make('select', { id: 'hours-zone' }, ...names.map((name) => make('option', { value: name }, name.replaceAll('_', ' '))));
+  const control = make(
+    'select',
+    { id: 'hours-zone' },
+    ...names.map((name) => make('option', { value: name }, name.replaceAll('_', ' '))),
+  );
   control.value = saved || own;
-  const useOwn = button(t('Use this device’s time zone, {zone}', { zone: own.replaceAll('_', ' ') }), () => {
-    control.value = own;
-    useOwn.hidden = true;
-    control.focus();
-  }, 'text-button');
-  const follow = () => { useOwn.hidden = control.value === own; };
+  const useOwn = button(
+    t('Use this device’s time zone, {zone}', { zone: own.replaceAll('_', ' ') }),
+    () => {
+      control.value = own;
+      useOwn.hidden = true;
+      control.focus();
+    },
+    'text-button',
+  );
+  const follow = () => {
+    useOwn.hidden = control.value === own;
+  };
   control.addEventListener('change', follow);
   follow();
-  return { control, element: make('div', {}, field(t('Time zone'), control, t('Others see your local time on your card.')), useOwn) };
+  return {
+    control,
+    element: make('div', {}, field(t('Time zone'), control, t('Others see your local time on your card.')), useOwn),
+  };
 }
 
 /**
@@ -80,11 +104,17 @@ function settingsForm({ user, hasMail }, { isMailOff, timeZone, hours }) {
   // A program may have given a day several spans, and each has a row.
   const rows = DAYS.flatMap((_, i) => {
     const own = spans.filter(({ weekday }) => weekday === i + 1);
-    return own.length > 0 ? own.map((span) => dayRow(span, true)) : [dayRow({ weekday: i + 1, ...USUAL }, hours.length === 0 && i < 5)];
+    return own.length > 0
+      ? own.map((span) => dayRow(span, true))
+      : [dayRow({ weekday: i + 1, ...USUAL }, hours.length === 0 && i < 5)];
   });
   const zone = zoneChoice(timeZone);
   /** @type {HTMLFieldSetElement} */
-  const days = make('fieldset', { id: 'hours-days', 'aria-label': t('Hours|of notifications') }, ...rows.map(({ element }) => element));
+  const days = make(
+    'fieldset',
+    { id: 'hours-days', 'aria-label': t('Hours|of notifications') },
+    ...rows.map(({ element }) => element),
+  );
   const follow = () => {
     days.hidden = !hasHours.box.checked;
     days.disabled = days.hidden; // a hidden field must not fail the form's validation
@@ -92,21 +122,37 @@ function settingsForm({ user, hasMail }, { isMailOff, timeZone, hours }) {
   hasHours.box.addEventListener('change', follow);
   follow();
   const chosen = () => ({
-    isMailOff: !wantsMail.box.checked, timeZone: zone.control.value, hours: hasHours.box.checked ? splitAtMidnight(rows.flatMap(({ read }) => read())) : [],
+    isMailOff: !wantsMail.box.checked,
+    timeZone: zone.control.value,
+    hours: hasHours.box.checked ? splitAtMidnight(rows.flatMap(({ read }) => read())) : [],
   });
   let before = chosen();
   const action = async () => {
     const after = chosen();
-    if (hasHours.box.checked && after.hours.length === 0) throw new Error(t('Choose a day. For no notifications at all, set “Do not disturb” in your profile.'));
+    if (hasHours.box.checked && after.hours.length === 0)
+      throw new Error(t('Choose a day. For no notifications at all, set “Do not disturb” in your profile.'));
     const isStored = await actions.append('notifications', { before, after });
     before = after;
     return isStored ? t('Saved.') : queuedNote();
   };
-  const note = hasMail ? t('Outside them, none of your devices shows a notification or makes a sound, and mail waits. Hours may run past midnight.')
+  const note = hasMail
+    ? t(
+        'Outside them, none of your devices shows a notification or makes a sound, and mail waits. Hours may run past midnight.',
+      )
     : t('Outside them, none of your devices shows a notification or makes a sound. Hours may run past midnight.');
-  return form({ id: 'notifications-form', submit: t('Save'), action },
-    hasMail ? section(t('Mail|noun'), user.isEmailConfirmed ? t('Sent to {email} when messages stay unread.', { email: user.email }) : t('Confirm your address under “Login”. Until then, you get no such mail.'), wantsMail.element) : null,
-    section(t('Hours|of notifications'), note, hasHours.element, days, zone.element));
+  return form(
+    { id: 'notifications-form', submit: t('Save'), action },
+    hasMail
+      ? section(
+          t('Mail|noun'),
+          user.isEmailConfirmed
+            ? t('Sent to {email} when messages stay unread.', { email: user.email })
+            : t('Confirm your address under “Login”. Until then, you get no such mail.'),
+          wantsMail.element,
+        )
+      : null,
+    section(t('Hours|of notifications'), note, hasHours.element, days, zone.element),
+  );
 }
 
 /**
@@ -116,8 +162,24 @@ function settingsForm({ user, hasMail }, { isMailOff, timeZone, hours }) {
 export function notificationsTab(options, show) {
   const status = make('p', { class: 'part-note' }, t('Loading…'));
   const load = () => loadSettings(options.client, CALL_OPTIONS);
-  promptly(load).then(() => session.notifications ?? whenConnected(status, load)).then(
-    (settings) => show([settingsForm(options, actions.all('notifications').reduce((now, { args }) => withChange(now, args), settings))]),
-    (error) => show([make('p', { class: 'part-news', role: 'alert' }, sentences(t('Your settings could not be loaded.'), describe(error)))]));
+  promptly(load)
+    .then(() => session.notifications ?? whenConnected(status, load))
+    .then(
+      (settings) =>
+        show([
+          settingsForm(
+            options,
+            actions.all('notifications').reduce((now, { args }) => withChange(now, args), settings),
+          ),
+        ]),
+      (error) =>
+        show([
+          make(
+            'p',
+            { class: 'part-news', role: 'alert' },
+            sentences(t('Your settings could not be loaded.'), describe(error)),
+          ),
+        ]),
+    );
   return [status];
 }

@@ -12,9 +12,16 @@ const PREFETCHED_PER_TAIL_MAX = 12;
 const PREFETCH_AFTER_MS = 2000; // what is on the screen goes first
 
 /** @param {import('./tail.js').Tail} tail The newest first. */
-const imagesOf = (tail) => allOf(tail).flatMap(({ files }) => files ?? []).filter(({ contentType }) => /^image\//i.test(contentType)).reverse();
+const imagesOf = (tail) =>
+  allOf(tail)
+    .flatMap(({ files }) => files ?? [])
+    .filter(({ contentType }) => /^image\//i.test(contentType))
+    .reverse();
 
-const pictureUrls = () => [...slices.users.values().flatMap((user) => user?.avatarUrl || []), ...slices.emoji.values().flatMap((emoji) => emoji?.url || [])];
+const pictureUrls = () => [
+  ...slices.users.values().flatMap((user) => user?.avatarUrl || []),
+  ...slices.emoji.values().flatMap((emoji) => emoji?.url || []),
+];
 
 export class KeptImages {
   #tails;
@@ -63,21 +70,30 @@ export class KeptImages {
   }
 
   /** After a new connection, what has failed is worth another attempt. */
-  forgetAttempts() { this.#prefetched.clear(); }
+  forgetAttempts() {
+    this.#prefetched.clear();
+  }
 
   async prefetch() {
     if (this.#isPrefetching || /** @type {any} */ (navigator).connection?.saveData) return;
     this.#isPrefetching = true;
-    await new Promise((done) => { setTimeout(done, PREFETCH_AFTER_MS); });
-    for (let file = this.#next(); file && await this.#vault.hasSpace(); file = this.#next()) await prefetchPreview(file);
+    await new Promise((done) => {
+      setTimeout(done, PREFETCH_AFTER_MS);
+    });
+    for (let file = this.#next(); file && (await this.#vault.hasSpace()); file = this.#next())
+      await prefetchPreview(file);
     this.#isPrefetching = false;
   }
 
   #next() {
     if (!this.#vault.isOn || !tab.isListed || document.hidden) return undefined;
-    const wanted = this.#tails.all.flatMap((tail) => imagesOf(tail).slice(0, PREFETCHED_PER_TAIL_MAX)).slice(0, PREFETCHED_MAX);
+    const wanted = this.#tails.all
+      .flatMap((tail) => imagesOf(tail).slice(0, PREFETCHED_PER_TAIL_MAX))
+      .slice(0, PREFETCHED_MAX);
     const file = wanted.find(({ fileId }) => !this.#prefetched.has(fileId));
-    this.#prefetched = new Set(wanted.map(({ fileId }) => fileId).filter((fileId) => fileId === file?.fileId || this.#prefetched.has(fileId)));
+    this.#prefetched = new Set(
+      wanted.map(({ fileId }) => fileId).filter((fileId) => fileId === file?.fileId || this.#prefetched.has(fileId)),
+    );
     return file;
   }
 }

@@ -57,7 +57,8 @@ export function loadLease(userId, clusterId) {
  * A clock that was set back could extend the copy's life without end.
  * @param {Lease} lease
  */
-export const isCurrent = ({ connectedMs, seenMs }) => Date.now() - connectedMs < AWAY_MAX_MS && Date.now() > seenMs - CLOCK_SLACK_MS;
+export const isCurrent = ({ connectedMs, seenMs }) =>
+  Date.now() - connectedMs < AWAY_MAX_MS && Date.now() > seenMs - CLOCK_SLACK_MS;
 
 /**
  * Records the time. Only a connection creates or extends a lease.
@@ -69,7 +70,14 @@ export function touchLease(userId, clusterId, isConnected) {
   const [lease, now] = [loadLease(userId, clusterId), Date.now()];
   const age = isConnected ? Math.abs(now - (lease?.connectedMs || 0)) : now - (lease?.seenMs ?? now);
   if (age < WRITE_PAUSE_MS) return;
-  const next = { version: VERSION, key: newClientMessageId(), clusterId, ...lease, seenMs: now, ...(isConnected && { connectedMs: now }) };
+  const next = {
+    version: VERSION,
+    key: newClientMessageId(),
+    clusterId,
+    ...lease,
+    seenMs: now,
+    ...(isConnected && { connectedMs: now }),
+  };
   unlessDenied(() => localStorage.setItem(keyOf(userId), JSON.stringify(next)));
 }
 

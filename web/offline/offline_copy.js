@@ -53,12 +53,31 @@ export class OfflineCopy {
     this.restored = this.vault.get('state', '').then((kept) => Boolean(kept) && restore(parseState(kept.text)));
     this.tails.onChange = () => this.#changed();
     store.observe(() => this.#changed());
-    watch(() => tab.confirmations, () => this.#confirmed(), 0);
-    watch(() => tab.isListed && !tab.isLocked, (isListed) => isListed && this.#recheck());
-    watch(() => tab.isLocked, (isLocked) => isLocked && this.tails.unload());
-    watch(() => slices.users.values().filter((user) => user?.isErased).length, () => this.#recheck(), 0);
-    watch(() => JSON.stringify(session.identity?.grants), () => tab.isListed && this.#recheck()); // the sidebar lacks unjoined channels
-    follow(() => { part('sidebar-stale').hidden = !session.hasChannels || tab.isIdentified; });
+    watch(
+      () => tab.confirmations,
+      () => this.#confirmed(),
+      0,
+    );
+    watch(
+      () => tab.isListed && !tab.isLocked,
+      (isListed) => isListed && this.#recheck(),
+    );
+    watch(
+      () => tab.isLocked,
+      (isLocked) => isLocked && this.tails.unload(),
+    );
+    watch(
+      () => slices.users.values().filter((user) => user?.isErased).length,
+      () => this.#recheck(),
+      0,
+    );
+    watch(
+      () => JSON.stringify(session.identity?.grants),
+      () => tab.isListed && this.#recheck(),
+    ); // the sidebar lacks unjoined channels
+    follow(() => {
+      part('sidebar-stale').hidden = !session.hasChannels || tab.isIdentified;
+    });
     setInterval(() => this.#recheck(), RECHECK_MS);
     document.addEventListener('visibilitychange', () => (document.hidden ? this.#save() : this.#resumed()));
     client.on('clusterChanged', () => {
@@ -82,13 +101,17 @@ export class OfflineCopy {
     return new Visit(this.tails, { channelId, kept, listedLast, onRead });
   }
 
-  get #lease() { return this.#isEnded ? null : loadLease(this.#login.sessionUserId, this.#clusterId); }
+  get #lease() {
+    return this.#isEnded ? null : loadLease(this.#login.sessionUserId, this.#clusterId);
+  }
 
   // Of the browser's session, which a tab with a pasted token does not use.
   get #isValid() {
     const stored = this.#storedSession();
     const lease = stored && loadLease(stored.userId, this.#clusterId);
-    return Boolean(lease && isCurrent(lease) && !isSharedComputer() && (Number(stored.expiresUnixMs) || Infinity) > Date.now());
+    return Boolean(
+      lease && isCurrent(lease) && !isSharedComputer() && (Number(stored.expiresUnixMs) || Infinity) > Date.now(),
+    );
   }
 
   // A node has accepted the login, which happens about once a minute.
@@ -120,12 +143,21 @@ export class OfflineCopy {
   }
 
   #changed() {
-    if (memory.subject) this.#saveTimer ||= window.setTimeout(() => this.#save(), Math.max(SAVE_AFTER_MS, this.#savedMs + SAVE_PAUSE_MS - performance.now()));
+    if (memory.subject)
+      this.#saveTimer ||= window.setTimeout(
+        () => this.#save(),
+        Math.max(SAVE_AFTER_MS, this.#savedMs + SAVE_PAUSE_MS - performance.now()),
+      );
   }
 
   get #authorIds() {
     const messages = this.tails.all.flatMap((tail) => allOf(tail).reverse()).filter(({ isFromHook }) => !isFromHook);
-    return [...new Set([memory.subject, ...messages.flatMap(({ authorId, mentioned }) => [authorId, ...mentioned?.userIds ?? []])])].slice(0, AUTHORS_MAX);
+    return [
+      ...new Set([
+        memory.subject,
+        ...messages.flatMap(({ authorId, mentioned }) => [authorId, ...(mentioned?.userIds ?? [])]),
+      ]),
+    ].slice(0, AUTHORS_MAX);
   }
 
   #save() {
@@ -143,7 +175,10 @@ export class OfflineCopy {
     }
     this.vault.isEmptied = false;
     this.#secret = secret;
-    const text = stateText(this.tails.all.map(({ channelId }) => channelId), this.#authorIds);
+    const text = stateText(
+      this.tails.all.map(({ channelId }) => channelId),
+      this.#authorIds,
+    );
     if (text !== this.#savedText) this.vault.put('state', '', { text });
     this.#savedText = text;
   }

@@ -29,7 +29,12 @@ async function checkAlike(client, reads) {
     else each[name] = values;
   }
   /** @type {any} */
-  const { unchanged, tags } = await client.call(/** @type {any} */ ('CheckReads'), { method, shared, each, digest: await digestOf(reads) });
+  const { unchanged, tags } = await client.call(/** @type {any} */ ('CheckReads'), {
+    method,
+    shared,
+    each,
+    digest: await digestOf(reads),
+  });
   return reads.filter(({ tag }, i) => unchanged || tags[i] === tag);
 }
 

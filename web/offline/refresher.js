@@ -13,7 +13,9 @@ const listedLastOf = (channelId) => slices.counts.get(channelId)?.lastSequence ?
 
 /** The most urgent first. */
 function unreadIds() {
-  const unread = [...slices.counts].filter(([channelId, counts]) => counts.mentions > 0 || (counts.unread > 0 && !memory.isMuted(channelId)));
+  const unread = [...slices.counts].filter(
+    ([channelId, counts]) => counts.mentions > 0 || (counts.unread > 0 && !memory.isMuted(channelId)),
+  );
   return unread.sort(([, a], [, b]) => Math.sign(b.mentions) - Math.sign(a.mentions)).map(([channelId]) => channelId);
 }
 
@@ -24,8 +26,10 @@ function unreadIds() {
  */
 function lagOf(channelId, tail) {
   const { firstSequence, lastSequence } = { ...slices.channels.get(channelId), ...slices.counts.get(channelId) };
-  const roots = tail?.threads.filter(({ root, pages }) => root < firstOf(tail) && pages.length === 0).map(({ root }) => root) ?? [];
-  const isBehind = !tail || lastSequence > lastOf(tail) || firstSequence > Number(allOf(tail)[0]?.sequence) || roots.length > 0;
+  const roots =
+    tail?.threads.filter(({ root, pages }) => root < firstOf(tail) && pages.length === 0).map(({ root }) => root) ?? [];
+  const isBehind =
+    !tail || lastSequence > lastOf(tail) || firstSequence > Number(allOf(tail)[0]?.sequence) || roots.length > 0;
   return isBehind ? `${firstSequence} ${lastSequence} ${roots}` : '';
 }
 
@@ -65,7 +69,9 @@ export class Refresher {
       this.#isDue = !this.#hasPassed;
       await this.#pass();
       this.#hasPassed = true;
-      await new Promise((done) => { setTimeout(done, PAUSE_MS); });
+      await new Promise((done) => {
+        setTimeout(done, PAUSE_MS);
+      });
     }
     this.#isRunning = false;
   }
@@ -74,17 +80,29 @@ export class Refresher {
     const isComplete = await this.#tails.loadOthers();
     this.#isDue ||= !isComplete && this.#vault.isOn;
     const { all } = this.#tails;
-    const opened = all.filter(({ openedMs }) => openedMs > 0).slice(0, OPENED_MAX).map(({ channelId }) => channelId);
-    const unread = isComplete && this.#hasPassed ? unreadIds().filter((id) => !opened.includes(id)).slice(0, UNREAD_MAX) : [];
+    const opened = all
+      .filter(({ openedMs }) => openedMs > 0)
+      .slice(0, OPENED_MAX)
+      .map(({ channelId }) => channelId);
+    const unread =
+      isComplete && this.#hasPassed
+        ? unreadIds()
+            .filter((id) => !opened.includes(id))
+            .slice(0, UNREAD_MAX)
+        : [];
     const wanted = [...new Set([...opened, ...unread, ...all.map(({ channelId }) => channelId)])].slice(0, TAILS_MAX);
     this.#tails.drop((channelId) => !wanted.includes(channelId) && channelId !== this.#tails.shown?.channelId);
     for (const channelId of this.#reads.keys()) if (!wanted.includes(channelId)) this.#reads.delete(channelId);
     if (tab.isListed && !tab.isLocked) await this.#confirmUnchanged();
     // What the sidebar lacks is probably lost, and goes first.
-    const rank = (/** @type {string} */ channelId) => this.#reads.get(channelId)?.atMs ?? Number(slices.channels.has(channelId));
+    const rank = (/** @type {string} */ channelId) =>
+      this.#reads.get(channelId)?.atMs ?? Number(slices.channels.has(channelId));
     for (const channelId of wanted.sort((a, b) => rank(a) - rank(b))) {
       if (!tab.isListed || tab.isLocked) return;
-      if (unread.includes(channelId) || this.#tails.get(channelId)) await this.#refresh(channelId).catch(() => { this.#isDue = true; });
+      if (unread.includes(channelId) || this.#tails.get(channelId))
+        await this.#refresh(channelId).catch(() => {
+          this.#isDue = true;
+        });
     }
     if (isComplete) this.#onPass();
   }
@@ -92,7 +110,9 @@ export class Refresher {
   async #confirmUnchanged() {
     const reads = this.#reads;
     const unchecked = this.#tails.all.filter((tail) => !reads.has(tail.channelId) && !lagOf(tail.channelId, tail));
-    const confirmed = await this.#tails.confirm(unchecked.map((tail) => ({ tail, listedLast: listedLastOf(tail.channelId) })));
+    const confirmed = await this.#tails.confirm(
+      unchecked.map((tail) => ({ tail, listedLast: listedLastOf(tail.channelId) })),
+    );
     for (const channelId of confirmed) reads.set(channelId, { lag: '', atMs: performance.now() });
   }
 

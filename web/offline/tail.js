@@ -23,7 +23,14 @@ const TAIL_UNITS_MAX = 512 * 1024; // UTF-16 units of JSON
 export const NO_PAGE = { messages: [], hasMore: false, tag: '' };
 
 /** @type {(channelId: string) => Tail} */
-export const emptyTail = (channelId) => ({ channelId, openedMs: 0, base: NO_PAGE, rest: NO_PAGE, summaries: { threads: [], tag: '' }, threads: [] });
+export const emptyTail = (channelId) => ({
+  channelId,
+  openedMs: 0,
+  base: NO_PAGE,
+  rest: NO_PAGE,
+  summaries: { threads: [], tag: '' },
+  threads: [],
+});
 
 /** @param {Tail} tail */
 export const entriesOf = ({ base, rest }) => [...base.messages, ...rest.messages];
@@ -39,18 +46,27 @@ export const lastOf = ({ base, rest }) => Number((rest.messages.at(-1) ?? base.m
  * @param {Tail} tail
  */
 export function allOf(tail) {
-  const older = tail.threads.flatMap(({ pages }) => pages.flatMap(({ messages }) => messages)).filter(({ sequence }) => Number(sequence) < firstOf(tail));
+  const older = tail.threads
+    .flatMap(({ pages }) => pages.flatMap(({ messages }) => messages))
+    .filter(({ sequence }) => Number(sequence) < firstOf(tail));
   return [...older.sort((a, b) => Number(a.sequence) - Number(b.sequence)), ...entriesOf(tail)];
 }
 
 /** @param {Tail} tail */
-export const rootsOf = (tail) => [...new Set(allOf(tail).map(({ threadSequence }) => Number(threadSequence)).filter(Boolean))];
+export const rootsOf = (tail) => [
+  ...new Set(
+    allOf(tail)
+      .map(({ threadSequence }) => Number(threadSequence))
+      .filter(Boolean),
+  ),
+];
 
 /**
  * Whether the tail has what comes directly before a sequence.
  * @type {(tail: Tail, sequence: number) => boolean}
  */
-export const leadsTo = (tail, sequence) => (sequence > firstOf(tail) || !tail.base.hasMore) && sequence <= lastOf(tail) + 1;
+export const leadsTo = (tail, sequence) =>
+  (sequence > firstOf(tail) || !tail.base.hasMore) && sequence <= lastOf(tail) + 1;
 
 /**
  * Whether a fresh tail accounts for every message of a kept one, and follows it without a gap.
@@ -67,7 +83,11 @@ export function continues(fresh, kept) {
  */
 export function rebased(tail, count = ENTRIES) {
   const entries = entriesOf(tail);
-  return { ...tail, base: { messages: entries.slice(-count), hasMore: tail.base.hasMore || entries.length > count, tag: '' }, rest: NO_PAGE };
+  return {
+    ...tail,
+    base: { messages: entries.slice(-count), hasMore: tail.base.hasMore || entries.length > count, tag: '' },
+    rest: NO_PAGE,
+  };
 }
 
 /**
@@ -90,12 +110,32 @@ export function extended(tail, messages) {
   if (start < 0) return tail;
   const deleted = new Set(messages.filter(({ kind }) => kind === 'DELETE').map(({ targetSequence }) => targetSequence));
   /** @param {StoredMessage} message */
-  const isHit = ({ sequence, kind, targetSequence }) => deleted.has(sequence) || (kind === 'EDIT' && deleted.has(targetSequence));
-  const erased = { isDeleted: true, text: '', payload: undefined, files: [], buttons: undefined, interaction: undefined };
+  const isHit = ({ sequence, kind, targetSequence }) =>
+    deleted.has(sequence) || (kind === 'EDIT' && deleted.has(targetSequence));
+  const erased = {
+    isDeleted: true,
+    text: '',
+    payload: undefined,
+    files: [],
+    buttons: undefined,
+    interaction: undefined,
+  };
   /** @type {(page: Page) => Page} */
-  const scrubbed = (page) => (page.messages.some(isHit) ? { ...page, tag: '', messages: page.messages.map((message) => (isHit(message) ? { ...message, ...erased } : message)) } : page);
+  const scrubbed = (page) =>
+    page.messages.some(isHit)
+      ? {
+          ...page,
+          tag: '',
+          messages: page.messages.map((message) => (isHit(message) ? { ...message, ...erased } : message)),
+        }
+      : page;
   const rest = scrubbed({ ...NO_PAGE, messages: [...tail.rest.messages, ...messages.slice(start)] });
-  const next = { ...tail, base: scrubbed(tail.base), rest, threads: tail.threads.map(({ root, pages }) => ({ root, pages: pages.map(scrubbed) })) };
+  const next = {
+    ...tail,
+    base: scrubbed(tail.base),
+    rest,
+    threads: tail.threads.map(({ root, pages }) => ({ root, pages: pages.map(scrubbed) })),
+  };
   return rest.messages.length > ENTRIES ? rebased(next) : next;
 }
 
@@ -108,13 +148,25 @@ const pageOf = (messages, limit) => ({ messages: messages.slice(0, limit), hasMo
  */
 function readHistory(tail, { beforeSequence, afterSequence, limit }) {
   const [before, after, entries] = [Number(beforeSequence), Number(afterSequence), entriesOf(tail)];
-  if (after < lastOf(tail) && leadsTo(tail, after + 2)) return { ...pageOf(entries.filter(({ sequence }) => Number(sequence) > after), limit), isKept: true };
+  if (after < lastOf(tail) && leadsTo(tail, after + 2))
+    return {
+      ...pageOf(
+        entries.filter(({ sequence }) => Number(sequence) > after),
+        limit,
+      ),
+      isKept: true,
+    };
   if (!leadsTo(tail, before)) {
     const messages = limit === 1 ? allOf(tail).filter(({ sequence }) => Number(sequence) === before - 1) : [];
     return messages.length > 0 ? { messages, hasMore: true } : undefined;
   }
   const earlier = entries.filter(({ sequence }) => Number(sequence) < before);
-  return { messages: earlier.slice(-limit), hasMore: earlier.length > limit || tail.base.hasMore, isKept: true, isEdge: earlier.length <= limit };
+  return {
+    messages: earlier.slice(-limit),
+    hasMore: earlier.length > limit || tail.base.hasMore,
+    isKept: true,
+    isEdge: earlier.length <= limit,
+  };
 }
 
 /**
@@ -128,14 +180,23 @@ export function respond(tail, method, params) {
   /** @type {string[]} */
   const targets = params.targetSequences ?? params.rootSequences ?? [params.rootSequence];
   if (!targets.every((target) => kept.has(target))) return undefined;
-  if (method === 'GetThreads') return { threads: tail.summaries.threads.filter(({ rootSequence }) => targets.includes(rootSequence)) };
+  if (method === 'GetThreads')
+    return { threads: tail.summaries.threads.filter(({ rootSequence }) => targets.includes(rootSequence)) };
   const about = all.filter(({ targetSequence, isDeleted }) => targets.includes(targetSequence) && !isDeleted);
-  if (method === 'ReadRelated') return pageOf(about.filter((message) => !isPlain(message)), Infinity);
+  if (method === 'ReadRelated')
+    return pageOf(
+      about.filter((message) => !isPlain(message)),
+      Infinity,
+    );
   // Of a long thread, the middle may be missing.
   const cut = tail.threads.find(({ root, pages }) => targets.includes(String(root)) && pages[1]?.hasMore)?.pages[1];
   const [after, end] = [Number(params.afterSequence), Number(cut?.messages.at(-1)?.sequence ?? lastOf(tail))];
   if (cut && after >= end) return undefined;
-  const replies = method === 'ReadThread' ? all.filter(({ threadSequence }) => threadSequence === params.rootSequence) : about;
-  const { messages, hasMore } = pageOf(replies.filter((reply) => isPlain(reply) && Number(reply.sequence) > after && Number(reply.sequence) <= end), params.limit);
+  const replies =
+    method === 'ReadThread' ? all.filter(({ threadSequence }) => threadSequence === params.rootSequence) : about;
+  const { messages, hasMore } = pageOf(
+    replies.filter((reply) => isPlain(reply) && Number(reply.sequence) > after && Number(reply.sequence) <= end),
+    params.limit,
+  );
   return { messages, hasMore: hasMore || Boolean(cut), scannedSequence: hasMore ? messages.at(-1)?.sequence : end };
 }

@@ -30,16 +30,25 @@ export class TailReader {
   async read(listedLast, isAwaited) {
     const old = this.#old;
     const unknown = Math.min(ENTRIES, listedLast - lastOf(old)); // any of these may be a root
-    const guessed = isAwaited ? [...rootsOf(old), ...Array.from({ length: unknown }, (_, i) => listedLast - unknown + 1 + i)] : [];
+    const guessed = isAwaited
+      ? [...rootsOf(old), ...Array.from({ length: unknown }, (_, i) => listedLast - unknown + 1 + i)]
+      : [];
     const isOlder = (/** @type {number} */ root) => old.base.hasMore && root < firstOf(old);
     const [pages, summaries, threads] = await Promise.all([
       this.#pages(listedLast),
       this.#summaries(guessed),
-      Promise.all(old.threads.map((thread) => (!isAwaited && (isOlder(thread.root) || thread.pages.length > 0) ? this.#thread(thread) : thread))),
+      Promise.all(
+        old.threads.map((thread) =>
+          !isAwaited && (isOlder(thread.root) || thread.pages.length > 0) ? this.#thread(thread) : thread,
+        ),
+      ),
     ]);
     const tail = { ...old, ...pages, summaries, threads: threads.filter(({ root }) => root > 0) };
-    const isSummed = isAwaited ? rootsOf(tail).every((root) => guessed.includes(root) || root < firstOf(tail))
-      : tail.base === old.base && tail.rest === old.rest && threads.every(({ pages: [, replies] }, i) => replies === old.threads[i].pages[1]);
+    const isSummed = isAwaited
+      ? rootsOf(tail).every((root) => guessed.includes(root) || root < firstOf(tail))
+      : tail.base === old.base &&
+        tail.rest === old.rest &&
+        threads.every(({ pages: [, replies] }, i) => replies === old.threads[i].pages[1]);
     return isSummed ? tail : { ...tail, summaries: await this.#summaries(rootsOf(tail)) };
   }
 
@@ -49,17 +58,28 @@ export class TailReader {
     const end = Number(base.messages.at(-1)?.sequence ?? 0);
     /** @type {(params: object, page: Page) => Promise<Page>} */
     const read = (params, page) => this.#page('ReadHistory', { encoding: 'text', limit: ENTRIES, ...params }, page);
-    const pages = end > 0 && await Promise.all([
-      read({ beforeSequence: String(end + 1), limit: base.messages.length }, base),
-      listedLast === end && rest.messages.length === 0 ? rest : read({ afterSequence: String(end) }, rest),
-    ]).catch((error) => { if (error.reason !== 'CURSOR_TRIMMED') throw error; });
+    const pages =
+      end > 0 &&
+      (await Promise.all([
+        read({ beforeSequence: String(end + 1), limit: base.messages.length }, base),
+        listedLast === end && rest.messages.length === 0 ? rest : read({ afterSequence: String(end) }, rest),
+      ]).catch((error) => {
+        if (error.reason !== 'CURSOR_TRIMMED') throw error;
+      }));
     if (pages && pages[0].messages.length > 0 && !pages[1].hasMore) return { base: pages[0], rest: pages[1] };
-    return { base: await read({ beforeSequence: String(Number.MAX_SAFE_INTEGER) }, end > 0 ? NO_PAGE : base), rest: NO_PAGE };
+    return {
+      base: await read({ beforeSequence: String(Number.MAX_SAFE_INTEGER) }, end > 0 ? NO_PAGE : base),
+      rest: NO_PAGE,
+    };
   }
 
   /** @param {Tail['threads'][number]} thread */
   async #thread({ root, pages }) {
-    const first = await this.#page('ReadHistory', { encoding: 'text', beforeSequence: String(root + 1), limit: 1 }, pages[0]);
+    const first = await this.#page(
+      'ReadHistory',
+      { encoding: 'text', beforeSequence: String(root + 1), limit: 1 },
+      pages[0],
+    );
     if (first.messages.length === 0) return { root: 0, pages: [] }; // it was trimmed
     const replies = await this.#page('ReadThread', { rootSequence: String(root), limit: ENTRIES }, pages[1]);
     const targetSequences = [...first.messages, ...replies.messages].map(({ sequence }) => sequence);
@@ -69,7 +89,10 @@ export class TailReader {
   /** @param {number[]} roots */
   async #summaries(roots) {
     const { summaries } = this.#old;
-    const response = roots.length > 0 ? await this.#call('GetThreads', { rootSequences: [...roots].sort((a, b) => a - b) }, summaries.tag) : null;
+    const response =
+      roots.length > 0
+        ? await this.#call('GetThreads', { rootSequences: [...roots].sort((a, b) => a - b) }, summaries.tag)
+        : null;
     return response?.isChanged ? { threads: response.result.threads, tag: response.tag } : summaries;
   }
 
@@ -93,9 +116,11 @@ export class TailReader {
    * @returns {Promise<any>} null if the cluster lacks the method
    */
   #call(method, params, tag) {
-    return this.#client.readIfChanged(method, { channelId: this.#old.channelId, ...params }, tag, { retry: true }).catch((error) => {
-      if (!isTooOld(error)) throw error;
-      return null;
-    });
+    return this.#client
+      .readIfChanged(method, { channelId: this.#old.channelId, ...params }, tag, { retry: true })
+      .catch((error) => {
+        if (!isTooOld(error)) throw error;
+        return null;
+      });
   }
 }

@@ -55,15 +55,19 @@ export class Tails {
   }
 
   /** The most recently opened first. */
-  get all() { return [...this.#tails.values()].sort((a, b) => b.openedMs - a.openedMs); }
+  get all() {
+    return [...this.#tails.values()].sort((a, b) => b.openedMs - a.openedMs);
+  }
 
   /** @param {string} channelId */
-  get(channelId) { return this.#tails.get(channelId); }
+  get(channelId) {
+    return this.#tails.get(channelId);
+  }
 
   /** @param {string} channelId */
   async load(channelId) {
     const drops = this.#drops;
-    const stored = this.get(channelId) ?? await this.#vault.get('tail', channelId);
+    const stored = this.get(channelId) ?? (await this.#vault.get('tail', channelId));
     if (stored && drops === this.#drops && !this.get(channelId)) this.#tails.set(channelId, stored);
     return this.get(channelId);
   }
@@ -123,21 +127,25 @@ export class Tails {
       /** @type {Read[]} */
       const reads = [];
       await new TailReader(unchangedSource(reads), compacted(tail)).read(listedLast, false);
-      if (reads.every(({ tag }) => tag)) (allReads().length + reads.length <= READS_MAX ? checks : later).push({ tail, listedLast, reads });
+      if (reads.every(({ tag }) => tag))
+        (allReads().length + reads.length <= READS_MAX ? checks : later).push({ tail, listedLast, reads });
     }
     if (checks.length === 0) return [];
     const unchanged = await unchangedOf(this.#client, allReads());
     for (const { tail, listedLast, reads } of checks) {
       const { channelId } = tail;
-      if (this.get(channelId) !== tail || this.isReading(channelId) || !reads.every((read) => unchanged.has(read))) continue;
+      if (this.get(channelId) !== tail || this.isReading(channelId) || !reads.every((read) => unchanged.has(read)))
+        continue;
       await this.read(channelId, listedLast, false, unchangedSource([]));
       confirmed.push(channelId);
     }
-    return [...confirmed, ...await this.confirm(later)];
+    return [...confirmed, ...(await this.confirm(later))];
   }
 
   /** @param {string} channelId */
-  isReading(channelId) { return this.#readers.has(channelId); }
+  isReading(channelId) {
+    return this.#readers.has(channelId);
+  }
 
   /**
    * @param {string} channelId
@@ -156,7 +164,8 @@ export class Tails {
     const tail = this.get(channelId);
     const known = tail?.summaries.threads ?? [];
     const threads = [...new Map([...known, ...summaries].map((summary) => [summary.rootSequence, summary])).values()];
-    if (tail && JSON.stringify(threads) !== JSON.stringify(known)) this.#set({ ...tail, summaries: { threads, tag: '' } });
+    if (tail && JSON.stringify(threads) !== JSON.stringify(known))
+      this.#set({ ...tail, summaries: { threads, tag: '' } });
   }
 
   /**
@@ -165,7 +174,8 @@ export class Tails {
    */
   keepThread(channelId, root) {
     const tail = this.get(channelId);
-    if (tail && !tail.threads.some((thread) => thread.root === root)) this.#set({ ...tail, threads: [...tail.threads, { root, pages: [] }].slice(-THREADS_MAX) });
+    if (tail && !tail.threads.some((thread) => thread.root === root))
+      this.#set({ ...tail, threads: [...tail.threads, { root, pages: [] }].slice(-THREADS_MAX) });
   }
 
   /** @param {(channelId: string) => boolean} isMeant */

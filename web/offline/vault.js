@@ -16,18 +16,20 @@ const FREE_BYTES_MIN = 128 * 1024 * 1024; // images leave this to the outbox
 const encoder = new TextEncoder();
 
 /** @type {(request: IDBRequest) => Promise<any>} */
-const resultOf = (request) => new Promise((done, fail) => {
-  request.onsuccess = () => done(request.result);
-  request.onerror = () => fail(request.error);
-});
+const resultOf = (request) =>
+  new Promise((done, fail) => {
+    request.onsuccess = () => done(request.result);
+    request.onerror = () => fail(request.error);
+  });
 
 /** @type {(opened: Opened, change: (rows: IDBObjectStore) => unknown) => Promise<unknown>} */
-const write = ({ database }, change) => new Promise((done, fail) => {
-  const transaction = database.transaction(ROWS, 'readwrite');
-  transaction.oncomplete = done;
-  transaction.onabort = () => fail(transaction.error);
-  change(transaction.objectStore(ROWS));
-});
+const write = ({ database }, change) =>
+  new Promise((done, fail) => {
+    const transaction = database.transaction(ROWS, 'readwrite');
+    transaction.oncomplete = done;
+    transaction.onabort = () => fail(transaction.error);
+    change(transaction.objectStore(ROWS));
+  });
 
 /** @param {Opened} opened */
 const rowsOf = ({ database }) => database.transaction(ROWS).objectStore(ROWS);
@@ -41,7 +43,11 @@ async function readRow(opened, id) {
   /** @type {Row | undefined} */
   const row = await resultOf(rowsOf(opened).get(id));
   if (!row) return undefined;
-  const bytes = await crypto.subtle.decrypt({ name: 'AES-GCM', iv: row.iv, additionalData: encoder.encode(id) }, opened.key, row.data);
+  const bytes = await crypto.subtle.decrypt(
+    { name: 'AES-GCM', iv: row.iv, additionalData: encoder.encode(id) },
+    opened.key,
+    row.data,
+  );
   return row.type === 'json' ? JSON.parse(new TextDecoder().decode(bytes)) : new Blob([bytes], { type: row.type });
 }
 
@@ -49,16 +55,17 @@ async function readRow(opened, id) {
 const idsOf = (opened, kind) => resultOf(rowsOf(opened).getAllKeys(IDBKeyRange.bound(`${kind}/`, `${kind}0`)));
 
 /** @type {(opened: Opened) => Promise<Map<IDBValidKey, number>>} */
-const sizesOf = (opened) => new Promise((done, fail) => {
-  const sizes = new Map();
-  const request = rowsOf(opened).index('size').openKeyCursor();
-  request.onerror = () => fail(request.error);
-  request.onsuccess = () => {
-    if (!request.result) return done(sizes);
-    sizes.set(request.result.primaryKey, request.result.key);
-    return request.result.continue();
-  };
-});
+const sizesOf = (opened) =>
+  new Promise((done, fail) => {
+    const sizes = new Map();
+    const request = rowsOf(opened).index('size').openKeyCursor();
+    request.onerror = () => fail(request.error);
+    request.onsuccess = () => {
+      if (!request.result) return done(sizes);
+      sizes.set(request.result.primaryKey, request.result.key);
+      return request.result.continue();
+    };
+  });
 
 /** The copy is unreadable as soon as this is called, even if the storage hangs or a frozen tab blocks the deletion. */
 export function eraseCopy() {
@@ -88,13 +95,17 @@ export class Vault {
     this.#secretOf = secretOf;
   }
 
-  get isOn() { return !this.isBroken && this.#secretOf() !== ''; }
+  get isOn() {
+    return !this.isBroken && this.#secretOf() !== '';
+  }
 
   /**
    * @param {Kind} kind
    * @param {string} name
    */
-  get(kind, name) { return this.#read(async (opened) => readRow(opened, await idOf(opened, kind, name))); }
+  get(kind, name) {
+    return this.#read(async (opened) => readRow(opened, await idOf(opened, kind, name)));
+  }
 
   /**
    * The values of a kind, except those with these names. Damaged ones are deleted.
@@ -107,7 +118,9 @@ export class Vault {
       await this.#lastWrite;
       const known = await Promise.all(names.map((name) => idOf(opened, kind, name)));
       const ids = (await idsOf(opened, kind)).filter((id) => !known.includes(id));
-      const discard = async (/** @type {string} */ id) => { await write(opened, (rows) => rows.delete(id)); };
+      const discard = async (/** @type {string} */ id) => {
+        await write(opened, (rows) => rows.delete(id));
+      };
       return (await Promise.all(ids.map((id) => readRow(opened, id).catch(() => discard(id))))).filter(Boolean);
     }, 10 * PATIENCE_MS);
   }
@@ -122,17 +135,23 @@ export class Vault {
     return this.#change(async (opened) => {
       const id = await idOf(opened, kind, name);
       if (!value) return write(opened, (rows) => rows.delete(id));
-      if (isImage && !await this.hasSpace()) return undefined;
+      if (isImage && !(await this.hasSpace())) return undefined;
       const iv = crypto.getRandomValues(new Uint8Array(12));
       const bytes = isImage ? await value.arrayBuffer() : encoder.encode(JSON.stringify(value));
-      const data = await crypto.subtle.encrypt({ name: 'AES-GCM', iv, additionalData: encoder.encode(id) }, opened.key, bytes);
-      return write(opened, (rows) => rows.put({ iv, data, size: data.byteLength, type: isImage ? value.type : 'json' }, id));
+      const data = await crypto.subtle.encrypt(
+        { name: 'AES-GCM', iv, additionalData: encoder.encode(id) },
+        opened.key,
+        bytes,
+      );
+      return write(opened, (rows) =>
+        rows.put({ iv, data, size: data.byteLength, type: isImage ? value.type : 'json' }, id),
+      );
     }, isImage);
   }
 
   /** For images. */
   async hasSpace() {
-    const { quota = Infinity, usage = 0 } = await navigator.storage?.estimate?.().catch(() => null) ?? {};
+    const { quota = Infinity, usage = 0 } = (await navigator.storage?.estimate?.().catch(() => null)) ?? {};
     return quota - usage >= FREE_BYTES_MIN;
   }
 
@@ -167,7 +186,9 @@ export class Vault {
       const reading = this.#use(read).catch(() => undefined);
       const timer = setTimeout(() => {
         this.#lateReads += 1;
-        reading.then(() => { this.#lateReads -= 1; });
+        reading.then(() => {
+          this.#lateReads -= 1;
+        });
         done(undefined);
       }, patienceMs);
       reading.then((value) => {
@@ -204,7 +225,10 @@ export class Vault {
       const secret = this.isBroken ? '' : this.#secretOf();
       if (!secret) return undefined;
       this.#database ??= this.#open();
-      const [database, key] = await Promise.all([this.#database, crypto.subtle.importKey('raw', encoder.encode(secret), 'AES-GCM', false, ['encrypt', 'decrypt'])]);
+      const [database, key] = await Promise.all([
+        this.#database,
+        crypto.subtle.importKey('raw', encoder.encode(secret), 'AES-GCM', false, ['encrypt', 'decrypt']),
+      ]);
       return action({ database, key, secret });
     };
     return attempt().catch(() => {

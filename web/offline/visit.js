@@ -8,7 +8,10 @@ const RETRY_MS = 500;
 const STORAGE_MS = 1000; // a slower storage does not hold up the read
 
 /** @param {number} ms */
-const pause = (ms) => new Promise((done) => { setTimeout(done, ms); });
+const pause = (ms) =>
+  new Promise((done) => {
+    setTimeout(done, ms);
+  });
 
 export class Visit {
   /** @type {Tail | null} responds to the timeline's reads while it opens */
@@ -35,7 +38,9 @@ export class Visit {
     this.#reading = Promise.race([this.kept, pause(STORAGE_MS)]).then(() => this.#read(listedLast));
   }
 
-  close() { this.#tails.shown = null; }
+  close() {
+    this.#tails.shown = null;
+  }
 
   /**
    * Resolves to a confirmed tail that reaches the subscription, or to null.
@@ -59,13 +64,19 @@ export class Visit {
   }
 
   /** @param {import('./tail.js').StoredMessage[]} messages live ones */
-  receive(messages) { this.#tails.receive(this.channelId, messages); }
+  receive(messages) {
+    this.#tails.receive(this.channelId, messages);
+  }
 
   /** @param {import('./tail.js').Summary[]} summaries */
   takeSummaries(summaries) {
     const tail = this.#tails.get(this.channelId);
     const roots = tail && summaries.length > 0 ? rootsOf(tail) : [];
-    if (roots.length > 0) this.#tails.takeSummaries(this.channelId, summaries.filter(({ rootSequence }) => roots.includes(Number(rootSequence))));
+    if (roots.length > 0)
+      this.#tails.takeSummaries(
+        this.channelId,
+        summaries.filter(({ rootSequence }) => roots.includes(Number(rootSequence))),
+      );
   }
 
   /** @param {number} sequence Whether the tail has this message and all later ones. */
@@ -75,7 +86,9 @@ export class Visit {
   }
 
   /** @param {number} root */
-  keepThread(root) { this.#tails.keepThread(this.channelId, root); }
+  keepThread(root) {
+    this.#tails.keepThread(this.channelId, root);
+  }
 
   /** @param {number} listedLast */
   async #read(listedLast) {

@@ -16,15 +16,24 @@ class Organization {
   #productLogo = document.querySelector('link[rel=icon]')?.getAttribute('href') ?? '';
 
   /** @returns {Identity} */
-  get #current() { return session.organization ?? { name: '', logoUrl: '', ...memory.organization }; }
+  get #current() {
+    return session.organization ?? { name: '', logoUrl: '', ...memory.organization };
+  }
 
-  get name() { return withoutControls(this.#current.name).trim() || PRODUCT; }
+  get name() {
+    return withoutControls(this.#current.name).trim() || PRODUCT;
+  }
 
   /** @param {import('../raftogram.js').Client} client */
   start(client) {
     client.on('hello', () => this.load(client));
-    document.addEventListener('visibilitychange', () => { if (!document.hidden && client.state === 'open') this.load(client); });
-    watch(() => this.#current, () => this.#render());
+    document.addEventListener('visibilitychange', () => {
+      if (!document.hidden && client.state === 'open') this.load(client);
+    });
+    watch(
+      () => this.#current,
+      () => this.#render(),
+    );
   }
 
   /**
@@ -33,7 +42,11 @@ class Organization {
    */
   async load(client) {
     try {
-      this.learn(client.hello?.hasAccounts ? await client.call('GetOrganization', {}, { timeoutMs: LOAD_MS }) : { name: '', logoUrl: '' });
+      this.learn(
+        client.hello?.hasAccounts
+          ? await client.call('GetOrganization', {}, { timeoutMs: LOAD_MS })
+          : { name: '', logoUrl: '' },
+      );
     } catch {
       // The node is of an earlier release, or the next connection asks again.
     }
@@ -46,13 +59,17 @@ class Organization {
   }
 
   /** The name, in an element that follows it. */
-  nameElement() { return make('bdi', { 'data-organization': '' }, this.name); }
+  nameElement() {
+    return make('bdi', { 'data-organization': '' }, this.name);
+  }
 
   /**
    * The logo, in an element that follows it.
    * @param {number} sidePixels
    */
-  logoElement(sidePixels) { return this.#fill(make('img', { 'data-organization': '', alt: '', width: sidePixels, height: sidePixels })); }
+  logoElement(sidePixels) {
+    return this.#fill(make('img', { 'data-organization': '', alt: '', width: sidePixels, height: sidePixels }));
+  }
 
   /** @param {HTMLImageElement} image */
   #fill(image) {

@@ -82,25 +82,38 @@ function logoSection(client, hasLogo) {
     chooser.value = ''; // the same file can be chosen again
     if (file) change(file);
   });
-  return section(t('Logo'), t('A square image works best.'),
-    make('div', { class: 'picture-row logo-row' }, organization.logoElement(64), chooser, choose, remove, result), problem);
+  return section(
+    t('Logo'),
+    t('A square image works best.'),
+    make('div', { class: 'picture-row logo-row' }, organization.logoElement(64), chooser, choose, remove, result),
+    problem,
+  );
 }
 
 /** @param {{client: Client}} admin */
 export function organizationTab({ client }) {
   const status = make('p', { class: 'part-note', role: 'status' }, t('Loading…'));
   const element = make('div', {}, status);
-  whenConnected(status, () => client.call('GetOrganization', {}, CALL_OPTIONS)).then((current) => {
-    organization.learn(current);
-    const name = input('organization-name', { autocomplete: 'organization', dir: 'auto', value: current.name });
-    const action = async () => {
-      await save(client, { name: name.value.trim() });
-      return t('Saved.');
-    };
-    element.replaceChildren(
-      section(t('Your organization'), t('Its name and logo show in the sidebar and on the login screen. Anybody who can reach this server sees them, also without a login.'),
-        form({ id: 'organization-form', submit: t('Save name'), action }, field(t('Name'), name))),
-      logoSection(client, current.logoUrl !== ''));
-  }, (error) => setText(status, sentences(t('The name and logo could not be loaded.'), describe(error))));
+  whenConnected(status, () => client.call('GetOrganization', {}, CALL_OPTIONS)).then(
+    (current) => {
+      organization.learn(current);
+      const name = input('organization-name', { autocomplete: 'organization', dir: 'auto', value: current.name });
+      const action = async () => {
+        await save(client, { name: name.value.trim() });
+        return t('Saved.');
+      };
+      element.replaceChildren(
+        section(
+          t('Your organization'),
+          t(
+            'Its name and logo show in the sidebar and on the login screen. Anybody who can reach this server sees them, also without a login.',
+          ),
+          form({ id: 'organization-form', submit: t('Save name'), action }, field(t('Name'), name)),
+        ),
+        logoSection(client, current.logoUrl !== ''),
+      );
+    },
+    (error) => setText(status, sentences(t('The name and logo could not be loaded.'), describe(error))),
+  );
   return [element];
 }

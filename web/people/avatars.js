@@ -22,7 +22,8 @@ const userIdOf = (element) => element.dataset.avatar ?? '';
  * The sign is about now, and so not for the authors of messages.
  * @param {HTMLElement} element
  */
-const mayHaveSign = (element) => directory.account(userIdOf(element))?.isDisabled === false && !element.closest('.message');
+const mayHaveSign = (element) =>
+  directory.account(userIdOf(element))?.isDisabled === false && !element.closest('.message');
 
 /** @param {HTMLElement} element */
 function drawPicture(element) {
@@ -36,7 +37,13 @@ function drawPicture(element) {
 /** @param {HTMLElement} element */
 function drawSign(element) {
   const userId = userIdOf(element);
-  const sign = !mayHaveSign(element) ? undefined : statusOf(userId)?.isQuiet ? 'quiet' : isOnline(userId) && userId !== directory.ownUserId ? 'online' : undefined;
+  const sign = !mayHaveSign(element)
+    ? undefined
+    : statusOf(userId)?.isQuiet
+      ? 'quiet'
+      : isOnline(userId) && userId !== directory.ownUserId
+        ? 'online'
+        : undefined;
   if (sign === element.dataset.sign) return;
   element.title = sign ? TITLES[sign] : '';
   if (sign) element.dataset.sign = sign;
@@ -55,7 +62,12 @@ export const redraw = perFrame(() => {
 /** @param {number} freshMs */
 async function ask(freshMs) {
   askTimer = 0;
-  const userIds = document.hidden ? [] : [...onScreen].filter(mayHaveSign).map(userIdOf).filter((userId) => userId !== directory.ownUserId);
+  const userIds = document.hidden
+    ? []
+    : [...onScreen]
+        .filter(mayHaveSign)
+        .map(userIdOf)
+        .filter((userId) => userId !== directory.ownUserId);
   if (await askOnline(userIds, freshMs)) redraw();
 }
 

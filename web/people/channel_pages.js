@@ -9,7 +9,12 @@ const PAGE = 200;
 const WORD = /[\p{L}\p{M}\p{N}]+/gu;
 
 /** @param {string} text */
-const wordsOf = (text) => text.normalize('NFKD').replace(/[\u0300-\u036f]/g, '').toLowerCase().match(WORD) ?? [];
+const wordsOf = (text) =>
+  text
+    .normalize('NFKD')
+    .replace(/[\u0300-\u036f]/g, '')
+    .toLowerCase()
+    .match(WORD) ?? [];
 
 /**
  * Whether each word of a search begins a word of `text`, regardless of case and accents.
@@ -33,12 +38,20 @@ export const nameOfChannel = (channel) => titleOf(channel, '') || channel.channe
  * @returns {Promise<import('../lib/paged_list.js').Page<Channel>>}
  */
 export async function channelPage(client, afterChannelId, text, isWanted) {
-  const [query = '', ...others] = [...text.match(WORD) ?? []].sort((a, b) => b.length - a.length);
-  const { channels, hasMore } = await client.call('ListChannels', { query, afterChannelId, limit: PAGE, withPermissions: true }, CALL_OPTIONS);
+  const [query = '', ...others] = [...(text.match(WORD) ?? [])].sort((a, b) => b.length - a.length);
+  const { channels, hasMore } = await client.call(
+    'ListChannels',
+    { query, afterChannelId, limit: PAGE, withPermissions: true },
+    CALL_OPTIONS,
+  );
   return {
-    items: channels.filter((channel) =>
-      !channel.isDirect && isWanted(channel) && hasWords(`${channel.channelId} ${channel.formerId ?? ''} ${channel.name} ${channel.topic}`, others.join(' '))),
-    next: hasMore ? channels.at(-1)?.channelId ?? '' : '',
+    items: channels.filter(
+      (channel) =>
+        !channel.isDirect &&
+        isWanted(channel) &&
+        hasWords(`${channel.channelId} ${channel.formerId ?? ''} ${channel.name} ${channel.topic}`, others.join(' ')),
+    ),
+    next: hasMore ? (channels.at(-1)?.channelId ?? '') : '',
   };
 }
 
@@ -48,6 +61,8 @@ export async function channelPage(client, afterChannelId, text, isWanted) {
  * @returns {Promise<Channel | undefined>}
  */
 export async function findChannel(client, channelId) {
-  const { channels: [channel] } = await client.call('ListChannels', { prefix: channelId, limit: 1, withPermissions: true }, CALL_OPTIONS);
+  const {
+    channels: [channel],
+  } = await client.call('ListChannels', { prefix: channelId, limit: 1, withPermissions: true }, CALL_OPTIONS);
   return channel?.channelId === channelId ? channel : undefined;
 }

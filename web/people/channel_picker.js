@@ -18,8 +18,13 @@ import { spokenAround } from '../lib/spoken.js';
 export function channelRowContent(channel, ...facts) {
   const name = nameOfChannel(channel);
   const hasId = !channel.isPrivate && name.toLowerCase().replaceAll(' ', '-') !== channel.channelId;
-  const note = [hasId ? `#${nameOfChannel({ ...channel, name: channel.channelId })}` : '', ...facts].filter(Boolean).join(' · ');
-  return [signOf(channel, ''), make('span', { class: 'row-text' }, make('b', { dir: 'auto' }, name), ' ', note ? make('small', {}, note) : null)];
+  const note = [hasId ? `#${nameOfChannel({ ...channel, name: channel.channelId })}` : '', ...facts]
+    .filter(Boolean)
+    .join(' · ');
+  return [
+    signOf(channel, ''),
+    make('span', { class: 'row-text' }, make('b', { dir: 'auto' }, name), ' ', note ? make('small', {}, note) : null),
+  ];
 }
 
 export class ChannelPicker {
@@ -38,7 +43,10 @@ export class ChannelPicker {
     this.#list = new PagedList({
       load: (cursor, text) => channelPage(client, cursor, text, (channel) => !channel.isArchived && isOffered(channel)),
       rowOf: (channel) => this.#rowOf(channel),
-      countText: (count, isPartial) => (isPartial ? tn('The first {count} channel', 'The first {count} channels', count) : tn('{count} channel', '{count} channels', count)),
+      countText: (count, isPartial) =>
+        isPartial
+          ? tn('The first {count} channel', 'The first {count} channels', count)
+          : tn('{count} channel', '{count} channels', count),
       emptyText: () => t('No channel found.'),
       search: { label: t('Search channels'), placeholder: t('Search by name or topic') },
     });
@@ -48,7 +56,9 @@ export class ChannelPicker {
     });
   }
 
-  get channelIds() { return [...this.#chosen.keys()]; }
+  get channelIds() {
+    return [...this.#chosen.keys()];
+  }
 
   /** @param {Channel} channel */
   #rowOf(channel) {
@@ -62,15 +72,31 @@ export class ChannelPicker {
   #toggle(channel) {
     const { channelId } = channel;
     const isFull = !this.#chosen.has(channelId) && this.#chosen.size >= this.#max;
-    setText(this.#note, isFull ? tn('You can choose at most {count} channels.', 'You can choose at most {count} channels.', this.#max, { count: this.#max }) : '');
+    setText(
+      this.#note,
+      isFull
+        ? tn('You can choose at most {count} channels.', 'You can choose at most {count} channels.', this.#max, {
+            count: this.#max,
+          })
+        : '',
+    );
     this.#note.hidden = !isFull;
     if (!this.#chosen.delete(channelId) && !isFull) this.#chosen.set(channelId, channel);
     this.#chips.hidden = this.#chosen.size === 0;
-    this.#chips.replaceChildren(...[...this.#chosen.values()].map((chosen) => {
-      const chip = button('', () => this.#toggle(chosen), 'chip');
-      chip.append(...spokenAround((name) => tParts('Remove {name}', { name }), signOf(chosen, ''), make('bdi', {}, nameOfChannel(chosen))), icon('close'));
-      return make('li', {}, chip);
-    }));
+    this.#chips.replaceChildren(
+      ...[...this.#chosen.values()].map((chosen) => {
+        const chip = button('', () => this.#toggle(chosen), 'chip');
+        chip.append(
+          ...spokenAround(
+            (name) => tParts('Remove {name}', { name }),
+            signOf(chosen, ''),
+            make('bdi', {}, nameOfChannel(chosen)),
+          ),
+          icon('close'),
+        );
+        return make('li', {}, chip);
+      }),
+    );
     this.#list.focus(channelId, channel);
   }
 }

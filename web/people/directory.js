@@ -28,19 +28,37 @@ const LOAD_MS = 3000;
 const BATCH_PAUSE_MS = 100; // between two calls, however busy a channel is
 const ACCOUNT_ID = /^[a-z][a-z0-9_-]{0,31}$/;
 // What the web UI itself writes where a name could stand.
-const OWN_WORDS = new Set([
-  'channel', 'here', 'all', 'everyone', 'Somebody', 'You', 'Notes to self', 'Reminder', // not translated: reserved in every language
-  t('Somebody'), t('You'), t('Notes to self'), t('Reminder'),
-].flatMap(skeletons));
+const OWN_WORDS = new Set(
+  [
+    'channel',
+    'here',
+    'all',
+    'everyone',
+    'Somebody',
+    'You',
+    'Notes to self',
+    'Reminder', // not translated: reserved in every language
+    t('Somebody'),
+    t('You'),
+    t('Notes to self'),
+    t('Reminder'),
+  ].flatMap(skeletons),
+);
 
 /** @param {string} name */
-const isDeceptive = (name) => isMisleading(name) || /["“”]/.test(name.normalize('NFKD')) || skeletons(name).some((skeleton) => OWN_WORDS.has(skeleton));
+const isDeceptive = (name) =>
+  isMisleading(name) ||
+  /["“”]/.test(name.normalize('NFKD')) ||
+  skeletons(name).some((skeleton) => OWN_WORDS.has(skeleton));
 
 // Controls and direction overrides could reorder the text around a name, stacked marks could cover it, and blanks could
 // push it out of sight.
 /** @param {string} name */
-const printable = (name) => withoutControls(name).replace(/(\p{M}{4})\p{M}+/gu, '$1')
-  .replace(/[\s\u115f\u1160\u2800\u3164\uffa0]+/gu, ' ').trim();
+const printable = (name) =>
+  withoutControls(name)
+    .replace(/(\p{M}{4})\p{M}+/gu, '$1')
+    .replace(/[\s\u115f\u1160\u2800\u3164\uffa0]+/gu, ' ')
+    .trim();
 
 /** @param {Entry} entry */
 const isRestored = ({ user, askedAtMs }) => user !== null && askedAtMs === -Infinity;
@@ -57,23 +75,37 @@ class Directory {
   /** @type {Promise<void> | null} */
   #loading = null;
 
-  constructor() { slices.users.observe((userId, user) => this.#stored(userId, user)); }
+  constructor() {
+    slices.users.observe((userId, user) => this.#stored(userId, user));
+  }
 
-  get ownUserId() { return session.identity?.subject ?? ''; }
+  get ownUserId() {
+    return session.identity?.subject ?? '';
+  }
 
-  get #isGuest() { return session.identity?.isGuest === true; }
+  get #isGuest() {
+    return session.identity?.isGuest === true;
+  }
 
   /** Changes with any account or appearance. */
-  get version() { return `${slices.users.version} ${session.appIds}`; }
+  get version() {
+    return `${slices.users.version} ${session.appIds}`;
+  }
 
-  get client() { return this.#client; }
+  get client() {
+    return this.#client;
+  }
 
   /** @param {Client} client */
   start(client) {
     this.#client = client;
-    const poll = () => { if (!document.hidden) this.#pollRecent(); };
+    const poll = () => {
+      if (!document.hidden) this.#pollRecent();
+    };
     client.on('hello', () => this.#pollRecent());
-    client.on('received', ({ channelId, result }) => { if (this.#isGuest) this.#noteAuthors(result, channelId); });
+    client.on('received', ({ channelId, result }) => {
+      if (this.#isGuest) this.#noteAuthors(result, channelId);
+    });
     client.on('identity', ({ subject }) => this.refresh(subject, 0)); // the user may have become a guest, or a member
     afterChange(() => tab.imports, poll);
     document.addEventListener('visibilitychange', poll);
@@ -92,7 +124,14 @@ class Directory {
     const showsId = user === null ? withoutControls(userId) !== userId : this.#needsId(user, entry);
     const lacksAccount = this.lacksAccount(userId) && userId !== this.ownUserId;
     const state = user?.isErased ? 'erased' : user?.isDisabled ? 'disabled' : '';
-    return { name, showsId, isBot: user?.isBot || session.appIds.includes(userId), isGuest: user?.isGuest ?? false, state, lacksAccount };
+    return {
+      name,
+      showsId,
+      isBot: user?.isBot || session.appIds.includes(userId),
+      isGuest: user?.isGuest ?? false,
+      state,
+      lacksAccount,
+    };
   }
 
   /**
@@ -106,7 +145,8 @@ class Directory {
     if (isOfOlderNode && entry.name !== userId) return true;
     // This tab may have loaded a namesake since it asked. One without an account has a label instead.
     for (const skeleton of entry.skeletons) {
-      for (const other of this.#owners.get(skeleton) ?? []) if (other !== userId && (isOfOlderNode || this.account(other))) return true;
+      for (const other of this.#owners.get(skeleton) ?? [])
+        if (other !== userId && (isOfOlderNode || this.account(other))) return true;
     }
     return false;
   }
@@ -116,15 +156,21 @@ class Directory {
    * @param {string} userId
    */
   namesakesBefore(userId) {
-    const ids = new Set(this.#entries.get(userId)?.skeletons.flatMap((skeleton) => [...this.#owners.get(skeleton) ?? []]));
+    const ids = new Set(
+      this.#entries.get(userId)?.skeletons.flatMap((skeleton) => [...(this.#owners.get(skeleton) ?? [])]),
+    );
     return [...ids].filter((id) => id < userId).sort();
   }
 
   /** @param {string} userId */
-  account(userId) { return slices.users.get(userId) ?? null; }
+  account(userId) {
+    return slices.users.get(userId) ?? null;
+  }
 
   /** The accounts that this tab has loaded. */
-  get accounts() { return [...this.#entries.values()].flatMap(({ user }) => user ?? []); }
+  get accounts() {
+    return [...this.#entries.values()].flatMap(({ user }) => user ?? []);
+  }
 
   /**
    * False until the cluster has said so, unless no account can have that id: such a name would pass for a display name.
@@ -142,7 +188,9 @@ class Directory {
    * @param {string} readerId
    * @returns {Message}
    */
-  asReadBy(message, readerId) { return this.lacksAccount(readerId) ? { ...message, mentioned: undefined } : message; }
+  asReadBy(message, readerId) {
+    return this.lacksAccount(readerId) ? { ...message, mentioned: undefined } : message;
+  }
 
   /**
    * Looks somebody up again, for example when they write.
@@ -158,7 +206,12 @@ class Directory {
    */
   async load(userId, freshMs = FRESH_MS) {
     this.refresh(userId, freshMs);
-    await Promise.race([this.#loading, new Promise((done) => { setTimeout(done, LOAD_MS); })]);
+    await Promise.race([
+      this.#loading,
+      new Promise((done) => {
+        setTimeout(done, LOAD_MS);
+      }),
+    ]);
   }
 
   /**
@@ -167,7 +220,11 @@ class Directory {
    */
   async search({ prefix, ...range }) {
     /** @param {{prefix?: string, query?: string}} filter */
-    const list = async (filter) => await this.#client?.call('ListUsers', { ...filter, ...range }, { retry: true }) ?? { users: [], hasMore: false };
+    const list = async (filter) =>
+      (await this.#client?.call('ListUsers', { ...filter, ...range }, { retry: true })) ?? {
+        users: [],
+        hasMore: false,
+      };
     let page = await list({ query: prefix });
     if (prefix && page.users.some(({ isErased }) => isErased === undefined)) page = await list({ prefix }); // an earlier release ignores `query`
     this.learn(page.users);
@@ -176,10 +233,12 @@ class Directory {
 
   /** @param {User[]} users from any response */
   learn(users) {
-    batch(() => users.forEach((user) => {
-      (this.#entries.get(user.userId) ?? this.#add(user.userId)).askedAtMs = performance.now();
-      slices.users.set(user.userId, user);
-    }));
+    batch(() =>
+      users.forEach((user) => {
+        (this.#entries.get(user.userId) ?? this.#add(user.userId)).askedAtMs = performance.now();
+        slices.users.set(user.userId, user);
+      }),
+    );
   }
 
   /** @type {(userId: string, user: User | null | undefined) => void} */
@@ -197,7 +256,11 @@ class Directory {
    * @param {import('../raftogram.js').StoredMessage[]} messages
    */
   noteMessages(channelId, messages) {
-    if (this.#isGuest) this.#noteAuthors(messages.filter(({ authorId }) => !this.#entries.get(authorId)?.wrote), channelId);
+    if (this.#isGuest)
+      this.#noteAuthors(
+        messages.filter(({ authorId }) => !this.#entries.get(authorId)?.wrote),
+        channelId,
+      );
   }
 
   /**
@@ -214,7 +277,8 @@ class Directory {
     }
     for (const userId of isFromHook ? [] : [authorId, senderId].filter(Boolean)) {
       const entry = this.#entries.get(userId) ?? this.#add(userId);
-      if (entry.isShown && (!entry.user || isRestored(entry)) && entry.wrote?.channelId !== channelId) this.#request(userId);
+      if (entry.isShown && (!entry.user || isRestored(entry)) && entry.wrote?.channelId !== channelId)
+        this.#request(userId);
       entry.wrote = { channelId, sequence };
     }
   }
@@ -239,7 +303,14 @@ class Directory {
       this.#due.delete(oldestId);
     }
     /** @type {Entry} */
-    const entry = { user: null, name: printable(userId), skeletons: [], isDeceptive: false, isShown: false, askedAtMs: -Infinity };
+    const entry = {
+      user: null,
+      name: printable(userId),
+      skeletons: [],
+      isDeceptive: false,
+      isShown: false,
+      askedAtMs: -Infinity,
+    };
     this.#entries.set(userId, entry);
     return entry;
   }
@@ -290,7 +361,10 @@ class Directory {
         break; // the next poll or connection asks again
       }
       batch(() => this.#loaded(userIds));
-      if (this.#due.size > 0) await new Promise((done) => { setTimeout(done, BATCH_PAUSE_MS); });
+      if (this.#due.size > 0)
+        await new Promise((done) => {
+          setTimeout(done, BATCH_PAUSE_MS);
+        });
     }
     this.#loading = null;
   }
@@ -307,7 +381,11 @@ class Directory {
       const messages = left.flatMap((userId) => wroteOf(userId) ?? []);
       const channelId = messages[0]?.channelId;
       const sequences = messages.filter((message) => message.channelId === channelId).map(({ sequence }) => sequence);
-      const { users } = await client.call('GetUsers', { userIds: left, ...(channelId && { channelId, sequences }) }, { timeoutMs: LOAD_MS });
+      const { users } = await client.call(
+        'GetUsers',
+        { userIds: left, ...(channelId && { channelId, sequences }) },
+        { timeoutMs: LOAD_MS },
+      );
       this.learn(users);
       const found = new Set(users.map(({ userId }) => userId));
       left = left.filter((userId) => !found.has(userId) && (wroteOf(userId)?.channelId ?? channelId) !== channelId);

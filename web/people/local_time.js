@@ -10,8 +10,11 @@ import { locale, t } from '../languages/translate.js';
 /** @type {(timeZone: string, now: Date) => string} Names the day if it is not the reader's. Empty for an unknown zone. */
 export function localTimeText(timeZone, now) {
   try {
-    const weekday = now.toLocaleDateString(locale, { timeZone }) === now.toLocaleDateString(locale) ? undefined : 'long';
-    return t('Local time: {time}', { time: now.toLocaleString(locale, { timeZone, weekday, hour: 'numeric', minute: '2-digit' }) });
+    const weekday =
+      now.toLocaleDateString(locale, { timeZone }) === now.toLocaleDateString(locale) ? undefined : 'long';
+    return t('Local time: {time}', {
+      time: now.toLocaleString(locale, { timeZone, weekday, hour: 'numeric', minute: '2-digit' }),
+    });
   } catch {
     return '';
   }
@@ -25,22 +28,33 @@ export function localTime(userId, isMe) {
   let zone;
   const time = make('p', { class: 'person-note', id: 'person-time' });
   const problem = make('div', { role: 'alert' });
-  const offer = button(t('Show others my local time, in {timeZone}', { timeZone: own.replaceAll('_', ' ') }), async () => {
-    const before = { isMailOff: false, hours: [], timeZone: zone }; // only what differs is changed
-    await actions.append('notifications', { before, after: { ...before, timeZone: own } })
-      .then(() => { zone = own; }, (error) => setText(problem, explain(error)));
-    render();
-  }, 'text-button');
+  const offer = button(
+    t('Show others my local time, in {timeZone}', { timeZone: own.replaceAll('_', ' ') }),
+    async () => {
+      const before = { isMailOff: false, hours: [], timeZone: zone }; // only what differs is changed
+      await actions.append('notifications', { before, after: { ...before, timeZone: own } }).then(
+        () => {
+          zone = own;
+        },
+        (error) => setText(problem, explain(error)),
+      );
+      render();
+    },
+    'text-button',
+  );
   const render = () => {
     setText(time, zone ? localTimeText(zone, new Date()) : '');
     time.hidden = !time.textContent;
     offer.hidden = !isMe || zone !== '';
   };
   if (client?.hello?.hasAccounts) {
-    whenConnected(null, () => client.call('GetUsers', { userIds: [userId], withTimeZones: true }, CALL_OPTIONS)).then(({ users: [user] }) => {
-      zone = user && (user.timeZone ?? '');
-      render();
-    }, () => {}); // a node before 0.3.0 refuses the field
+    whenConnected(null, () => client.call('GetUsers', { userIds: [userId], withTimeZones: true }, CALL_OPTIONS)).then(
+      ({ users: [user] }) => {
+        zone = user && (user.timeZone ?? '');
+        render();
+      },
+      () => {},
+    ); // a node before 0.3.0 refuses the field
   }
   return { element: make('div', {}, time, offer, problem), render };
 }

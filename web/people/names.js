@@ -10,7 +10,10 @@ import { HOOK_MARK, authorOf, isReminder } from '../lib/story.js';
 import { afterChange } from '../store/effects.js';
 import { t, tParts } from '../languages/translate.js';
 
-const withAvatars = onDemand(() => import('./avatars.js'), { sheet: new URL('./people.css', import.meta.url), isOptional: true });
+const withAvatars = onDemand(() => import('./avatars.js'), {
+  sheet: new URL('./people.css', import.meta.url),
+  isOptional: true,
+});
 let isDecorating = false; // from the first avatar that may need more than initials
 
 const NOBODY = t('Somebody'); // the author of a message without one
@@ -40,7 +43,8 @@ const hookNameOf = (userId = '') => (userId.startsWith(HOOK_MARK) ? withVisibleC
  * Plain text and speech have only words for a label, so a person whose name has that word gets a label too.
  * @param {string} name
  */
-const resemblesHook = (name = '') => skeletons(name).some((skeleton) => HOOK_SKELETONS.some((label) => skeleton.includes(label)));
+const resemblesHook = (name = '') =>
+  skeletons(name).some((skeleton) => HOOK_SKELETONS.some((label) => skeleton.includes(label)));
 
 /**
  * Whether a name could be read as a name with its id. An id without an account can be any text, but an email address
@@ -48,7 +52,8 @@ const resemblesHook = (name = '') => skeletons(name).some((skeleton) => HOOK_SKE
  * @param {string} userId
  * @param {string} name
  */
-const isImitation = (userId, name) => name !== '' && isMisleading(name) && (name !== userId || !/^[\w.+-]+@[\w.-]+$/.test(name));
+const isImitation = (userId, name) =>
+  name !== '' && isMisleading(name) && (name !== userId || !/^[\w.+-]+@[\w.-]+$/.test(name));
 
 /**
  * A person as plain text, for tooltips, notifications and screen readers. If the id is needed, it goes before a name
@@ -60,8 +65,14 @@ export function nameText(userId) {
   const { name, showsId, isBot, isGuest, state, lacksAccount } = directory.appearance(userId);
   if (lacksAccount && !ORDINARY_NAME.test(name)) return `(${LABELS.noAccount}) “${name}”`;
   const id = `@${withVisibleControls(userId)}`;
-  const labels = [isBot ? LABELS.bot : lacksAccount && LABELS.noAccount, isGuest && LABELS.guest, state && LABELS[state]]
-    .filter(Boolean).map((label) => ` (${label})`).join('');
+  const labels = [
+    isBot ? LABELS.bot : lacksAccount && LABELS.noAccount,
+    isGuest && LABELS.guest,
+    state && LABELS[state],
+  ]
+    .filter(Boolean)
+    .map((label) => ` (${label})`)
+    .join('');
   if (showsId && !ORDINARY_NAME.test(name)) return `${id}${labels} “${name}”`;
   const plain = directory.account(userId) ? delimited(name) : name || NOBODY;
   return `${resemblesHook(name) || isImitation(userId, name) ? `${t('User')} “${name}”` : plain}${showsId ? ` (${id})` : ''}${labels}`;
@@ -71,7 +82,10 @@ export function nameText(userId) {
  * The author of a message as plain text, with whoever wrote it under that id.
  * @param {{authorId?: string, isFromHook?: boolean, senderId?: string}} message
  */
-export const speakerText = (message) => (isReminder(message) ? t('Reminder') : `${nameText(authorOf(message))}${message.senderId ? ` (${t('sent by {name}', { name: nameText(message.senderId) })})` : ''}`);
+export const speakerText = (message) =>
+  isReminder(message)
+    ? t('Reminder')
+    : `${nameText(authorOf(message))}${message.senderId ? ` (${t('sent by {name}', { name: nameText(message.senderId) })})` : ''}`;
 
 /**
  * A mention as plain text. It has the id too if the name is another's, or a word such as "channel".
@@ -92,8 +106,12 @@ function fillName(element) {
   setText(label, isImitation(userId, name) ? `“${name}”` : name || NOBODY);
   if (name !== userId && element.title === '') element.title = `@${withVisibleControls(userId)}`;
   const kind = isBot ? t('Bot') : lacksAccount ? t('No account') : resemblesHook(name) ? t('User') : '';
-  const wanted = [['name-id', hasId ? `@${withVisibleControls(userId)}` : ''], ['name-bot', kind],
-    ['name-bot name-guest', isGuest ? t('Guest') : ''], ['name-bot', state && STATE_TAGS[state]]].filter(([, text]) => text);
+  const wanted = [
+    ['name-id', hasId ? `@${withVisibleControls(userId)}` : ''],
+    ['name-bot', kind],
+    ['name-bot name-guest', isGuest ? t('Guest') : ''],
+    ['name-bot', state && STATE_TAGS[state]],
+  ].filter(([, text]) => text);
   if (wanted.join() === tags.map((tag) => [tag.className, tag.textContent]).join()) return;
   element.replaceChildren(label, ...wanted.flatMap(([tag, text]) => [' ', make('bdi', { class: tag }, text)]));
 }
@@ -105,11 +123,19 @@ function fillName(element) {
  */
 export function nameElement(userId, { className, withId = false } = {}) {
   if (hookNameOf(userId)) {
-    return make('span', { class: 'name' },
-      make('bdi', { class: className }, hookNameOf(userId)), ' ', make('bdi', { class: 'name-bot name-hook' }, t('Webhook')));
+    return make(
+      'span',
+      { class: 'name' },
+      make('bdi', { class: className }, hookNameOf(userId)),
+      ' ',
+      make('bdi', { class: 'name-bot name-hook' }, t('Webhook')),
+    );
   }
-  const element = make('span', { class: 'name', 'data-user': userId, 'data-with-id': withId ? '' : null },
-    make('bdi', { class: className, dir: 'auto' }));
+  const element = make(
+    'span',
+    { class: 'name', 'data-user': userId, 'data-with-id': withId ? '' : null },
+    make('bdi', { class: className, dir: 'auto' }),
+  );
   fillName(element);
   return element;
 }
@@ -120,7 +146,15 @@ export function nameElement(userId, { className, withId = false } = {}) {
  * @returns {HTMLElement | null}
  */
 export const senderNote = (message) =>
-  (message.senderId ? make('span', { class: 'sent-by' }, ...isReminder(message) ? [make('b', {}, t('Reminder'))] : tParts('sent by {name}', { name: nameElement(message.senderId) })) : null);
+  message.senderId
+    ? make(
+        'span',
+        { class: 'sent-by' },
+        ...(isReminder(message)
+          ? [make('b', {}, t('Reminder'))]
+          : tParts('sent by {name}', { name: nameElement(message.senderId) })),
+      )
+    : null;
 
 /**
  * The colour of the id, or the next one that no namesake has, while there is one.
@@ -165,9 +199,13 @@ export function avatar(userId, element = make('span', { 'aria-hidden': 'true' })
   return element;
 }
 
-afterChange(() => directory.version, perFrame(() => {
-  for (const element of document.querySelectorAll('[data-user], [data-avatar]')) {
-    if (element instanceof HTMLElement) ('user' in element.dataset ? fillName : fillAvatar)(element);
-  }
-  for (const element of document.querySelectorAll('[data-mention]')) setText(element, mentionText(element.getAttribute('data-mention') ?? ''));
-}));
+afterChange(
+  () => directory.version,
+  perFrame(() => {
+    for (const element of document.querySelectorAll('[data-user], [data-avatar]')) {
+      if (element instanceof HTMLElement) ('user' in element.dataset ? fillName : fillAvatar)(element);
+    }
+    for (const element of document.querySelectorAll('[data-mention]'))
+      setText(element, mentionText(element.getAttribute('data-mention') ?? ''));
+  }),
+);

@@ -23,16 +23,26 @@ export const isOfOtherUser = (channelId, userId) => isProvisional(channelId) && 
 /** @param {string} channelId */
 export function provisionalChannel(channelId) {
   const memberIds = [tab.name, ...peopleOf(channelId)].sort();
-  const channel = { channelId, name: '', topic: '', isPrivate: true, isDirect: true, memberIds, memberCount: memberIds.length };
+  const channel = {
+    channelId,
+    name: '',
+    topic: '',
+    isPrivate: true,
+    isDirect: true,
+    memberIds,
+    memberCount: memberIds.length,
+  };
   return { ...channel, name: titleOf(channel, tab.name), firstSequence: 1, lastSequence: 0, unread: 0, mentions: 0 };
 }
 
 /** @type {(client: import('../raftogram.js').Client, channelId: string) => Promise<import('../raftogram.js').Channel>} */
-export const realChannel = async (client, channelId) => (await client.call('OpenDirect', { userIds: peopleOf(channelId) }, CALL_OPTIONS)).channel;
+export const realChannel = async (client, channelId) =>
+  (await client.call('OpenDirect', { userIds: peopleOf(channelId) }, CALL_OPTIONS)).channel;
 
 /** @type {(channels: import('../channels/channels.js').Channels, userIds: string[]) => string} The listed id, or a provisional one. */
 export const directIdOf = (channels, userIds) =>
-  channels.directWith(userIds)?.channelId ?? PREFIX + [tab.name, ...userIds.filter((userId) => userId !== tab.name).sort()].join(SEPARATOR);
+  channels.directWith(userIds)?.channelId ??
+  PREFIX + [tab.name, ...userIds.filter((userId) => userId !== tab.name).sort()].join(SEPARATOR);
 
 /**
  * Resolves to the id under which to write to these people.

@@ -22,7 +22,8 @@ export const isOnline = (userId) => known.get(userId)?.isOnline;
 export async function askOnline(wanted, freshMs) {
   const askedAtMs = performance.now();
   const userIds = [...new Set(wanted)]
-    .filter((userId) => askedAtMs - (known.get(userId)?.askedAtMs ?? -Infinity) >= freshMs).slice(0, ASKED_MAX);
+    .filter((userId) => askedAtMs - (known.get(userId)?.askedAtMs ?? -Infinity) >= freshMs)
+    .slice(0, ASKED_MAX);
   if (userIds.length === 0) return false;
   for (const userId of userIds) {
     const entry = { isOnline: isOnline(userId), askedAtMs };

@@ -30,7 +30,9 @@ export class PeoplePicker {
     this.#max = max;
     if (session.hello?.hasAccounts) {
       this.#search = new PeopleSearch({
-        onChoose: ({ userId }) => { if (!present.has(userId)) this.#toggle(userId); },
+        onChoose: ({ userId }) => {
+          if (!present.has(userId)) this.#toggle(userId);
+        },
         tagsOf: ({ userId }) => {
           const label = present.get(userId);
           if (this.#chosen.has(userId)) return [icon('check', t('Chosen|person'))];
@@ -39,7 +41,11 @@ export class PeoplePicker {
       });
       this.element.append(this.#search.element);
     } else {
-      this.#typed = input('picker-ids', { dir: 'auto', autocomplete: 'off', autocapitalize: 'none' }, { bytesMax: 65536 });
+      this.#typed = input(
+        'picker-ids',
+        { dir: 'auto', autocomplete: 'off', autocapitalize: 'none' },
+        { bytesMax: 65536 },
+      );
       this.element.append(field(t('User id'), this.#typed, t('exactly as the person logs in; Enter adds another')));
     }
     this.element.addEventListener('keydown', (event) => this.#pressed(event));
@@ -51,7 +57,9 @@ export class PeoplePicker {
     return [...new Set([...this.#chosen, ...(typed ? [typed] : [])])];
   }
 
-  focus() { this.element.querySelector('input')?.focus(); }
+  focus() {
+    this.element.querySelector('input')?.focus();
+  }
 
   /**
    * Enter chooses what was typed. In an empty box it submits the form, once somebody is chosen.
@@ -63,7 +71,7 @@ export class PeoplePicker {
     const text = box.value.trim();
     if (text !== '' || this.#chosen.size === 0) event.preventDefault();
     if (text === '') return;
-    if (this.#search && !await this.#search.chooseBest()) return;
+    if (this.#search && !(await this.#search.chooseBest())) return;
     if (!this.#search && !this.#chosen.has(text)) this.#toggle(text);
     box.value = '';
     box.dispatchEvent(new Event('input'));
@@ -73,7 +81,10 @@ export class PeoplePicker {
   /** @param {string} userId */
   #toggle(userId) {
     const isFull = !this.#chosen.has(userId) && this.#chosen.size >= this.#max;
-    setText(this.#note, isFull ? tn('You can choose at most {count} people.', 'You can choose at most {count} people.', this.#max) : '');
+    setText(
+      this.#note,
+      isFull ? tn('You can choose at most {count} people.', 'You can choose at most {count} people.', this.#max) : '',
+    );
     this.#note.hidden = !isFull;
     if (!this.#chosen.delete(userId) && !isFull) this.#chosen.add(userId);
     this.#render();
@@ -83,10 +94,12 @@ export class PeoplePicker {
 
   #render() {
     this.#chips.hidden = this.#chosen.size === 0;
-    this.#chips.replaceChildren(...[...this.#chosen].map((userId) => {
-      const chip = button('', () => this.#toggle(userId), 'chip');
-      chip.append(...spokenAround((name) => tParts('Remove {name}', { name }), nameElement(userId)), icon('close'));
-      return make('li', {}, chip);
-    }));
+    this.#chips.replaceChildren(
+      ...[...this.#chosen].map((userId) => {
+        const chip = button('', () => this.#toggle(userId), 'chip');
+        chip.append(...spokenAround((name) => tParts('Remove {name}', { name }), nameElement(userId)), icon('close'));
+        return make('li', {}, chip);
+      }),
+    );
   }
 }

@@ -32,7 +32,7 @@ const withoutAt = (text) => text.replace(/^@/, '');
 export async function peoplePage(afterUserId, text, filter) {
   const range = filter === 'EVERYBODY' ? { limit: ROWS_PER_STEP } : { limit: FILTERED_PAGE, filter };
   const { users, hasMore } = await directory.search({ prefix: withoutAt(text), afterUserId, ...range });
-  return { items: users.filter(FILTERS[filter]), next: hasMore ? users.at(-1)?.userId ?? '' : '' };
+  return { items: users.filter(FILTERS[filter]), next: hasMore ? (users.at(-1)?.userId ?? '') : '' };
 }
 
 export class PeopleSearch {
@@ -53,22 +53,31 @@ export class PeopleSearch {
         choice.append(avatar(user.userId), nameElement(user.userId), make('span', { class: 'tags' }, ...tagsOf(user)));
         return make('li', { 'data-key': user.userId }, choice);
       },
-      countText: (count, isPartial) => (isPartial ? tn('The first {count} account', 'The first {count} accounts', count) : tn('{count} account', '{count} accounts', count)),
+      countText: (count, isPartial) =>
+        isPartial
+          ? tn('The first {count} account', 'The first {count} accounts', count)
+          : tn('{count} account', '{count} accounts', count),
       emptyText: () => t('Nobody matches.'),
       search: { label: t('Search people'), placeholder: t('Search by name or username') },
       filter: filter?.element,
     });
   }
 
-  get element() { return this.#list.element; }
+  get element() {
+    return this.#list.element;
+  }
 
-  get text() { return this.#list.text; }
+  get text() {
+    return this.#list.text;
+  }
 
   /**
    * Redraws a person's row and focuses it, or the search box if there is no such row.
    * @param {string} [userId]
    */
-  focus(userId = '') { this.#list.focus(userId, directory.account(userId) ?? undefined); }
+  focus(userId = '') {
+    this.#list.focus(userId, directory.account(userId) ?? undefined);
+  }
 
   /** Chooses the account whose id was typed, or the only match. Resolves to whether there was one. */
   async chooseBest() {

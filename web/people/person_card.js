@@ -22,8 +22,13 @@ const POLL_MS = 5000; // while a card is open
 function statusLine(userId) {
   const status = statusOf(userId);
   if (!status) return null;
-  const text = withoutControls(status.text.replace(/\s+/g, ' ')).replace(/(\p{M}{4})\p{M}+/gu, '$1').trim();
-  const parts = [status.isQuiet && make('b', {}, t('Do not disturb')), text && make('q', {}, make('bdi', {}, text))].filter(Boolean);
+  const text = withoutControls(status.text.replace(/\s+/g, ' '))
+    .replace(/(\p{M}{4})\p{M}+/gu, '$1')
+    .trim();
+  const parts = [
+    status.isQuiet && make('b', {}, t('Do not disturb')),
+    text && make('q', {}, make('bdi', {}, text)),
+  ].filter(Boolean);
   if (parts.length === 0) return null;
   if (untilText(status)) parts.push(make('span', {}, untilText(status)));
   return make('span', { class: 'status-line' }, ...parts.flatMap((part) => [' · ', part]).slice(1));
@@ -60,20 +65,55 @@ function whereabouts(userId, { isMe, isHere }) {
  */
 export function openCard(userId, { isMe, isHere, onMention, onDirect }) {
   /** @type {(label: string, action: Action, look: string) => HTMLElement | null} */
-  const offer = (label, action, look) => (action ? make('li', {}, button(label, () => {
-    for (const open of [...document.querySelectorAll('dialog')].reverse()) if (open.matches(':modal')) open.close();
-    action();
-  }, `button ${look}`)) : null);
-  const actions = [offer(t('Mention|verb'), onMention, onDirect ? '' : 'primary'), offer(t('Message|verb'), onDirect, 'primary')];
+  const offer = (label, action, look) =>
+    action
+      ? make(
+          'li',
+          {},
+          button(
+            label,
+            () => {
+              for (const open of [...document.querySelectorAll('dialog')].reverse())
+                if (open.matches(':modal')) open.close();
+              action();
+            },
+            `button ${look}`,
+          ),
+        )
+      : null;
+  const actions = [
+    offer(t('Mention|verb'), onMention, onDirect ? '' : 'primary'),
+    offer(t('Message|verb'), onDirect, 'primary'),
+  ];
   const note = make('p', { class: 'person-note', id: 'person-note' });
   const guest = make('p', { class: 'person-note' }, t('A guest sees only the channels that they were added to.'));
   const status = make('p', { id: 'person-status' });
   const time = localTime(userId, isMe);
   /** @type {HTMLDialogElement} */
-  const dialog = make('dialog', { id: 'person-dialog', 'aria-labelledby': 'person-title', 'aria-describedby': 'person-note person-status' },
-    make('div', { class: 'person' }, avatar(userId, undefined, 'is-large'),
-      make('h2', { id: 'person-title', dir: 'auto' }, nameElement(userId, { withId: true })), note, time.element, guest, status),
-    make('menu', {}, make('li', {}, button(t('Close'), () => dialog.close())), ...actions));
+  const dialog = make(
+    'dialog',
+    { id: 'person-dialog', 'aria-labelledby': 'person-title', 'aria-describedby': 'person-note person-status' },
+    make(
+      'div',
+      { class: 'person' },
+      avatar(userId, undefined, 'is-large'),
+      make('h2', { id: 'person-title', dir: 'auto' }, nameElement(userId, { withId: true })),
+      note,
+      time.element,
+      guest,
+      status,
+    ),
+    make(
+      'menu',
+      {},
+      make(
+        'li',
+        {},
+        button(t('Close'), () => dialog.close()),
+      ),
+      ...actions,
+    ),
+  );
   const render = () => {
     setText(note, whereabouts(userId, { isMe, isHere: isHere() }));
     guest.hidden = !directory.account(userId)?.isGuest;
@@ -109,14 +149,22 @@ export function openCard(userId, { isMe, isHere, onMention, onDirect }) {
  * @param {string[]} userIds
  */
 export function fillDirectNote(element, userIds) {
-  update(element, userIds.map((userId) => {
-    const user = directory.account(userId);
-    if (user?.isDisabled) {
-      const name = nameElement(userId);
-      return make('p', { class: 'is-gone' },
-        ...user.isErased ? tParts('{name} will never read this.', { name }) : tParts('{name} cannot log in, and does not see what you write.', { name }));
-    }
-    const status = statusLine(userId);
-    return status && make('p', {}, nameElement(userId), ' ', status);
-  }));
+  update(
+    element,
+    userIds.map((userId) => {
+      const user = directory.account(userId);
+      if (user?.isDisabled) {
+        const name = nameElement(userId);
+        return make(
+          'p',
+          { class: 'is-gone' },
+          ...(user.isErased
+            ? tParts('{name} will never read this.', { name })
+            : tParts('{name} cannot log in, and does not see what you write.', { name })),
+        );
+      }
+      const status = statusLine(userId);
+      return status && make('p', {}, nameElement(userId), ' ', status);
+    }),
+  );
 }

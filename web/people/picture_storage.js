@@ -5,6 +5,8 @@
 let storage;
 
 /** @param {PictureStorage} given of the offline copy */
-export function keepPicturesIn(given) { storage = given; }
+export function keepPicturesIn(given) {
+  storage = given;
+}
 
 export const pictureStorage = () => storage;

@@ -46,9 +46,11 @@ async function download(avatarUrl) {
   const kept = await pictureStorage()?.get(avatarUrl);
   if (kept) return kept;
   const response = await directory.client?.call('GetAvatar', { userId: avatarUrl.split('/').at(-2) });
-  const image = response && await loadImage(`data:${response.contentType};base64,${response.image}`);
+  const image = response && (await loadImage(`data:${response.contentType};base64,${response.image}`));
   if (!image) return null;
-  const blob = await new Promise((done) => { drawSquare(image, MIDDLE).toBlob(done, 'image/jpeg', 0.92); });
+  const blob = await new Promise((done) => {
+    drawSquare(image, MIDDLE).toBlob(done, 'image/jpeg', 0.92);
+  });
   if (blob) pictureStorage()?.put(avatarUrl, blob);
   return blob;
 }
@@ -67,12 +69,18 @@ export function loadPictures(userIds, onLoaded) {
     const entry = { avatarUrl, url: '', retryAtMs: Infinity };
     entries.set(userId, entry);
     loadCount += 1;
-    download(avatarUrl).then(
-      (blob) => { if (blob && entries.get(userId) === entry) entry.url = URL.createObjectURL(blob); },
-      () => { entry.retryAtMs = performance.now() + RETRY_MS; },
-    ).finally(() => {
-      loadCount -= 1;
-      onLoaded();
-    });
+    download(avatarUrl)
+      .then(
+        (blob) => {
+          if (blob && entries.get(userId) === entry) entry.url = URL.createObjectURL(blob);
+        },
+        () => {
+          entry.retryAtMs = performance.now() + RETRY_MS;
+        },
+      )
+      .finally(() => {
+        loadCount -= 1;
+        onLoaded();
+      });
   }
 }

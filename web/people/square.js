@@ -39,6 +39,16 @@ export function drawSquare(image, crop, canvas = document.createElement('canvas'
   context.fillStyle = '#fff';
   context.fillRect(0, 0, SIDE_PIXELS, SIDE_PIXELS);
   context.imageSmoothingQuality = 'high';
-  context.drawImage(image, (image.naturalWidth - side) * crop.x, (image.naturalHeight - side) * crop.y, side, side, 0, 0, SIDE_PIXELS, SIDE_PIXELS);
+  context.drawImage(
+    image,
+    (image.naturalWidth - side) * crop.x,
+    (image.naturalHeight - side) * crop.y,
+    side,
+    side,
+    0,
+    0,
+    SIDE_PIXELS,
+    SIDE_PIXELS,
+  );
   return canvas;
 }

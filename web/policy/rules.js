@@ -8,15 +8,34 @@ import { sentences, t } from '../languages/translate.js';
 /** @type {Record<string, string[]>} By rules: without exempt people, and with them. Other combinations take a sentence for each rule. */
 const SENTENCES = {
   posting: [t('Only this channel’s managers can post.'), t('Only this channel’s managers and chosen people can post.')],
-  replying: [t('Only this channel’s managers can reply in threads.'), t('Only this channel’s managers and chosen people can reply in threads.')],
-  mentioningEveryone: [t('Only this channel’s managers can notify everybody.'), t('Only this channel’s managers and chosen people can notify everybody.')],
-  curating: [t('Only this channel’s managers can change the topic and pins.'), t('Only this channel’s managers and chosen people can change the topic and pins.')],
-  'posting,replying': [t('Only this channel’s managers can post and reply in threads.'), t('Only this channel’s managers and chosen people can post and reply in threads.')],
-  'posting,mentioningEveryone,curating': [t('Only this channel’s managers can post, notify everybody, and change the topic and pins.'),
-    t('Only this channel’s managers and chosen people can post, notify everybody, and change the topic and pins.')],
+  replying: [
+    t('Only this channel’s managers can reply in threads.'),
+    t('Only this channel’s managers and chosen people can reply in threads.'),
+  ],
+  mentioningEveryone: [
+    t('Only this channel’s managers can notify everybody.'),
+    t('Only this channel’s managers and chosen people can notify everybody.'),
+  ],
+  curating: [
+    t('Only this channel’s managers can change the topic and pins.'),
+    t('Only this channel’s managers and chosen people can change the topic and pins.'),
+  ],
+  'posting,replying': [
+    t('Only this channel’s managers can post and reply in threads.'),
+    t('Only this channel’s managers and chosen people can post and reply in threads.'),
+  ],
+  'posting,mentioningEveryone,curating': [
+    t('Only this channel’s managers can post, notify everybody, and change the topic and pins.'),
+    t('Only this channel’s managers and chosen people can post, notify everybody, and change the topic and pins.'),
+  ],
 };
 
-const PERMISSIONS = /** @type {const} */ ({ posting: 'post', replying: 'reply', mentioningEveryone: 'mention_everyone', curating: 'curate' });
+const PERMISSIONS = /** @type {const} */ ({
+  posting: 'post',
+  replying: 'reply',
+  mentioningEveryone: 'mention_everyone',
+  curating: 'curate',
+});
 
 export const RULES = /** @type {Rule[]} */ (Object.keys(PERMISSIONS));
 
@@ -39,6 +58,7 @@ export function policyText(channel, rules = restrictedRules(channel)) {
  * @param {Rule} rule
  */
 export function refusalOf(channel, rule) {
-  const isRefused = channel?.policy?.[rule] === 'RESTRICTED' && !channel.isArchived && !permits(channel, PERMISSIONS[rule]);
+  const isRefused =
+    channel?.policy?.[rule] === 'RESTRICTED' && !channel.isArchived && !permits(channel, PERMISSIONS[rule]);
   return isRefused ? policyText(channel, [rule]) : '';
 }

@@ -8,7 +8,9 @@ import { tab } from '../store/state.js';
 import { overrides } from '../store/overrides.js';
 import { sentences, t } from '../languages/translate.js';
 
-export const HOME_SCREEN = t('For notifications on this device, tap Share, then "Add to Home Screen", and open the chat from there.');
+export const HOME_SCREEN = t(
+  'For notifications on this device, tap Share, then "Add to Home Screen", and open the chat from there.',
+);
 const NOTES = {
   on: t('Also when no tab is open.'),
   noAccount: t('Only while a tab is open: push needs a login with an account.'),
@@ -17,21 +19,30 @@ const NOTES = {
 /** @type {Record<string, string>} */
 const PROBLEMS = {
   PUSH_DISABLED: t('Push is off on this server.'),
-  HOST_NOT_ALLOWED: t('This server does not allow this browser\'s push service.'),
+  HOST_NOT_ALLOWED: t("This server does not allow this browser's push service."),
 };
 
 /** Safari on iOS has notifications only for an app on the Home Screen. An iPad calls itself a Mac. */
-export const needsHomeScreen = () => window.isSecureContext && !window.Notification &&
-  /iPhone|iPad|Macintosh/.test(navigator.userAgent) && navigator.maxTouchPoints > 0;
+export const needsHomeScreen = () =>
+  window.isSecureContext &&
+  !window.Notification &&
+  /iPhone|iPad|Macintosh/.test(navigator.userAgent) &&
+  navigator.maxTouchPoints > 0;
 
 /** @param {ArrayBuffer | null} bytes */
-const base64url = (bytes) => btoa(String.fromCharCode(...new Uint8Array(bytes ?? []))).replaceAll('+', '-').replaceAll('/', '_').replaceAll('=', '');
+const base64url = (bytes) =>
+  btoa(String.fromCharCode(...new Uint8Array(bytes ?? [])))
+    .replaceAll('+', '-')
+    .replaceAll('/', '_')
+    .replaceAll('=', '');
 
 /** Has what worker.js needs to renew a subscription: a service worker cannot read the session in localStorage. */
 const registrationCache = () => `raftogram.push ${new URL('.', window.location.href).href}`;
 
 /** Erases that copy of the session's token. */
-export const forgetRegistration = async () => { await window.caches?.delete(registrationCache()).catch(() => {}); };
+export const forgetRegistration = async () => {
+  await window.caches?.delete(registrationCache()).catch(() => {});
+};
 
 /** Ends this browser's subscription, and returns its endpoint; '': there was none. */
 export async function unsubscribe() {
@@ -43,7 +54,9 @@ export async function unsubscribe() {
 }
 
 /** @param {number} count */
-export function showBadge(count) { navigator.setAppBadge?.(count).catch(() => {}); }
+export function showBadge(count) {
+  navigator.setAppBadge?.(count).catch(() => {});
+}
 
 /**
  * @typedef {object} Badge
@@ -57,9 +70,12 @@ export function showBadge(count) { navigator.setAppBadge?.(count).catch(() => {}
 export function keepBadge(badge) {
   showBadge(badge.count);
   if (!memory.pushUserId) return;
-  navigator.locks.request('raftogram.badge', async () => {
-    if (await caches.has(registrationCache()) && memory.pushUserId) await (await caches.open(registrationCache())).put('push/badge', new Response(JSON.stringify(badge)));
-  }).catch(() => {});
+  navigator.locks
+    .request('raftogram.badge', async () => {
+      if ((await caches.has(registrationCache())) && memory.pushUserId)
+        await (await caches.open(registrationCache())).put('push/badge', new Response(JSON.stringify(badge)));
+    })
+    .catch(() => {});
 }
 
 export class Push {
@@ -73,8 +89,12 @@ export class Push {
   constructor(client) {
     this.#client = client;
     part('push-test').addEventListener('click', () => this.#test());
-    client.on('hello', () => { if (this.#hasFailed) this.#wanted = ''; }); // push may be on by now
-    navigator.serviceWorker?.addEventListener('message', ({ data }) => { if (this.#endpoint && data.pushEndpoint) this.#endpoint = data.pushEndpoint; });
+    client.on('hello', () => {
+      if (this.#hasFailed) this.#wanted = '';
+    }); // push may be on by now
+    navigator.serviceWorker?.addEventListener('message', ({ data }) => {
+      if (this.#endpoint && data.pushEndpoint) this.#endpoint = data.pushEndpoint;
+    });
     if (needsHomeScreen()) this.#say(HOME_SCREEN);
   }
 
@@ -93,18 +113,23 @@ export class Push {
     else if (!('PushManager' in window && navigator.serviceWorker)) this.#say(NOTES.noSupport);
     if (!('PushManager' in window && navigator.serviceWorker) || (isOn && !session)) return;
     // The tabs share one subscription.
-    navigator.locks.request('raftogram.push', async () => {
-      if (wanted !== this.#wanted) return;
-      const endpoint = isOn && session ? await this.#subscribe(session) : await this.#end();
-      if (wanted !== this.#wanted || !endpoint) return;
-      this.#endpoint = endpoint;
-      this.#say(NOTES.on);
-    }).catch((error) => {
-      if (wanted !== this.#wanted) return;
-      this.#hasFailed = true;
-      const problem = error instanceof DOMException ? t('This browser could not reach its push service.') : PROBLEMS[error.reason] ?? explain(error);
-      if (isOn) this.#say(sentences(t('Notifications come only while a tab is open.'), problem));
-    });
+    navigator.locks
+      .request('raftogram.push', async () => {
+        if (wanted !== this.#wanted) return;
+        const endpoint = isOn && session ? await this.#subscribe(session) : await this.#end();
+        if (wanted !== this.#wanted || !endpoint) return;
+        this.#endpoint = endpoint;
+        this.#say(NOTES.on);
+      })
+      .catch((error) => {
+        if (wanted !== this.#wanted) return;
+        this.#hasFailed = true;
+        const problem =
+          error instanceof DOMException
+            ? t('This browser could not reach its push service.')
+            : (PROBLEMS[error.reason] ?? explain(error));
+        if (isOn) this.#say(sentences(t('Notifications come only while a tab is open.'), problem));
+      });
   }
 
   /**
@@ -114,7 +139,7 @@ export class Push {
    */
   async review(channels) {
     if (!memory.pushUserId) return;
-    for (const notice of await (await ownRegistration())?.getNotifications?.() ?? []) {
+    for (const notice of (await (await ownRegistration())?.getNotifications?.()) ?? []) {
       const { channelId, sequence, isThreadOnly } = notice.data ?? {};
       const marks = isThreadOnly ? null : channels.get(channelId)?.marks;
       const isDone = marks ? sequence <= (marks.unread === 0 ? marks.last : marks.read) : channels.inbox.unread === 0;
@@ -134,18 +159,20 @@ export class Push {
     const { pushManager } = await registerWorker();
     const earlier = await pushManager.getSubscription();
     // One that outlives another person's expired session would go on bringing their notifications.
-    if (earlier && (memory.pushUserId !== userId || base64url(earlier.options.applicationServerKey) !== publicKey)) await unsubscribe();
+    if (earlier && (memory.pushUserId !== userId || base64url(earlier.options.applicationServerKey) !== publicKey))
+      await unsubscribe();
     const subscription = await pushManager.subscribe({ userVisibleOnly: true, applicationServerKey: publicKey });
     const { endpoint } = subscription;
     memory.pushUserId = userId;
     // If a logout deletes the cache meanwhile, what is put into it is gone too.
     const cache = await caches.open(registrationCache()).catch(() => null);
-    await this.#client.call('RegisterPush', { endpoint, ...subscription.toJSON().keys }, { retry: true }).catch(async (error) => {
-      if (error.reason === 'HOST_NOT_ALLOWED') await unsubscribe();
-      throw error;
-    });
-    await cache?.put('push/registration', new Response(JSON.stringify({ token, publicKey, endpoint })))
-      .catch(() => {}); // then only the next visit renews the subscription
+    await this.#client
+      .call('RegisterPush', { endpoint, ...subscription.toJSON().keys }, { retry: true })
+      .catch(async (error) => {
+        if (error.reason === 'HOST_NOT_ALLOWED') await unsubscribe();
+        throw error;
+      });
+    await cache?.put('push/registration', new Response(JSON.stringify({ token, publicKey, endpoint }))).catch(() => {}); // then only the next visit renews the subscription
     return endpoint;
   }
 
@@ -159,10 +186,16 @@ export class Push {
   async #test() {
     this.#tests += 1;
     const number = this.#tests;
-    const text = await this.#client.call('TestPush', { endpoint: this.#endpoint }).then(() => t('A test is on its way.'), (error) => {
-      if (error.reason === 'PUSH_NOT_REGISTERED') return t('The push service has ended this subscription. Turn notifications off and on again.');
-      return error.reason === 'RATE_LIMITED' ? t('Wait 10 seconds before the next test.') : explainWrite(t('No test was sent.'), error, PROBLEMS[error.reason]);
-    });
+    const text = await this.#client.call('TestPush', { endpoint: this.#endpoint }).then(
+      () => t('A test is on its way.'),
+      (error) => {
+        if (error.reason === 'PUSH_NOT_REGISTERED')
+          return t('The push service has ended this subscription. Turn notifications off and on again.');
+        return error.reason === 'RATE_LIMITED'
+          ? t('Wait 10 seconds before the next test.')
+          : explainWrite(t('No test was sent.'), error, PROBLEMS[error.reason]);
+      },
+    );
     if (this.#endpoint && number === this.#tests) this.#say(text);
   }
 

@@ -15,16 +15,26 @@ async function claimSound(sound) {
   const KEY = 'push/sounded';
   const KEPT_MS = 24 * 3600000; // nothing older is pushed
   const SOUNDS_MAX = 200;
-  return navigator.locks.request('raftogram.sounded', async () => {
-    const cache = await caches.open('raftogram'); // which a logout erases
-    /** @type {(Sound & {atMs: number})[]} */
-    const stored = await (await cache.match(KEY))?.json() ?? [];
-    const sounds = stored.filter(({ atMs }) => atMs > Date.now() - KEPT_MS);
-    const earlier = sounds.find(({ channelId, sequence, range }) => channelId === sound.channelId &&
-      (sequence === sound.sequence || (range && !sound.isThreadOnly && range.first <= sound.sequence && sound.sequence <= range.last)));
-    if (!earlier) await cache.put(KEY, new Response(JSON.stringify([{ ...sound, atMs: Date.now() }, ...sounds].slice(0, SOUNDS_MAX))));
-    return earlier?.tag ?? '';
-  }).catch(() => ''); // without storage, twice is better than never
+  return navigator.locks
+    .request('raftogram.sounded', async () => {
+      const cache = await caches.open('raftogram'); // which a logout erases
+      /** @type {(Sound & {atMs: number})[]} */
+      const stored = (await (await cache.match(KEY))?.json()) ?? [];
+      const sounds = stored.filter(({ atMs }) => atMs > Date.now() - KEPT_MS);
+      const earlier = sounds.find(
+        ({ channelId, sequence, range }) =>
+          channelId === sound.channelId &&
+          (sequence === sound.sequence ||
+            (range && !sound.isThreadOnly && range.first <= sound.sequence && sound.sequence <= range.last)),
+      );
+      if (!earlier)
+        await cache.put(
+          KEY,
+          new Response(JSON.stringify([{ ...sound, atMs: Date.now() }, ...sounds].slice(0, SOUNDS_MAX))),
+        );
+      return earlier?.tag ?? '';
+    })
+    .catch(() => ''); // without storage, twice is better than never
 }
 
 Object.assign(globalThis, { claimSound });

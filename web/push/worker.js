@@ -22,7 +22,7 @@ function contentOf(data) {
 // If a logout deletes the cache meanwhile, what is put into it is gone too.
 async function registrationCache() {
   const name = `raftogram.push ${worker.registration.scope}`;
-  return await caches.has(name) ? caches.open(name) : undefined;
+  return (await caches.has(name)) ? caches.open(name) : undefined;
 }
 
 /**
@@ -33,14 +33,22 @@ async function countBadge(channelId, sequence, inboxUnread) {
   const DIRECTS_MAX = 200;
   const cache = await registrationCache();
   /** @type {import('./push.js').Badge} */
-  const last = await (await cache?.match('push/badge'))?.json() ?? { count: 0, inboxUnread: 0, directs: {}, privateIds: [] };
+  const last = (await (await cache?.match('push/badge'))?.json()) ?? {
+    count: 0,
+    inboxUnread: 0,
+    directs: {},
+    privateIds: [],
+  };
   const isDirect = /^pv[0-9a-f]{32}$/.test(channelId) && !last.privateIds.includes(channelId);
   const isNew = isDirect && sequence > (last.directs[channelId] ?? 0);
   const isInInbox = inboxUnread > last.inboxUnread;
   // The cluster also counts the items that were opened ahead of a mark. They stay subtracted unless a mark may have moved.
   const hasOnlyGrown = isInInbox || (isDirect && inboxUnread === last.inboxUnread);
-  const count = Math.max(hasOnlyGrown ? -Infinity : 0, last.count - last.inboxUnread) + inboxUnread + Number(isNew && !isInInbox);
-  const directs = Object.fromEntries(Object.entries({ ...last.directs, ...(isNew && { [channelId]: sequence }) }).slice(-DIRECTS_MAX));
+  const count =
+    Math.max(hasOnlyGrown ? -Infinity : 0, last.count - last.inboxUnread) + inboxUnread + Number(isNew && !isInInbox);
+  const directs = Object.fromEntries(
+    Object.entries({ ...last.directs, ...(isNew && { [channelId]: sequence }) }).slice(-DIRECTS_MAX),
+  );
   await cache?.put('push/badge', new Response(JSON.stringify({ ...last, count, inboxUnread, directs })));
   return count;
 }
@@ -50,7 +58,7 @@ async function showPush({ channelId = '', sequence: digits, title = 'raftogram',
   const sequence = Number(digits);
   const isThreadOnly = url.includes('/thread/');
   // @ts-expect-error: sounded.js defines it
-  const earlierTag = channelId && await claimSound({ channelId, sequence, isThreadOnly, tag: channelId });
+  const earlierTag = channelId && (await claimSound({ channelId, sequence, isThreadOnly, tag: channelId }));
   /** @type {{focused: boolean}[]} */
   const tabs = await worker.clients.matchAll({ type: 'window' });
   // A tab that has the focus decides by itself what is worth a sound.
@@ -65,7 +73,9 @@ async function showPush({ channelId = '', sequence: digits, title = 'raftogram',
     data: { place: url, channelId, sequence, isThreadOnly },
   });
   if (inboxUnread === undefined || channelId === '') return;
-  const count = await navigator.locks.request('raftogram.badge', () => countBadge(channelId, sequence, inboxUnread)).catch(() => inboxUnread);
+  const count = await navigator.locks
+    .request('raftogram.badge', () => countBadge(channelId, sequence, inboxUnread))
+    .catch(() => inboxUnread);
   await navigator.setAppBadge?.(count).catch(() => {});
 }
 
@@ -79,11 +89,17 @@ const RETRY_WAITS_MS = [1000, 4000, 12000]; // browsers stop a worker after abou
 async function callPush(method, request, token) {
   const headers = { 'content-type': 'application/json', authorization: `Bearer ${token}` };
   for (let tries = 0; ; tries += 1) {
-    const response = await fetch(`raftogram.v1.Push/${method}`, { method: 'POST', headers, body: JSON.stringify(request) }).catch(() => null);
+    const response = await fetch(`raftogram.v1.Push/${method}`, {
+      method: 'POST',
+      headers,
+      body: JSON.stringify(request),
+    }).catch(() => null);
     if (response?.ok) return;
     const isFinal = response !== null && response.status < 500 && response.status !== 429;
     if (isFinal || tries === RETRY_WAITS_MS.length) throw new Error(`${method} failed`); // not translated: never shown
-    await new Promise((done) => { setTimeout(done, RETRY_WAITS_MS[tries]); });
+    await new Promise((done) => {
+      setTimeout(done, RETRY_WAITS_MS[tries]);
+    });
   }
 }
 
@@ -94,13 +110,17 @@ async function renewSubscription() {
   const stored = await (await cache?.match(KEY))?.json();
   if (!stored) return; // notifications are off
   const { token, publicKey } = stored;
-  const subscription = await worker.registration.pushManager.subscribe({ userVisibleOnly: true, applicationServerKey: publicKey });
+  const subscription = await worker.registration.pushManager.subscribe({
+    userVisibleOnly: true,
+    applicationServerKey: publicKey,
+  });
   const { endpoint } = subscription;
   await callPush('RegisterPush', { endpoint, ...subscription.toJSON().keys }, token);
   await cache?.put(KEY, new Response(JSON.stringify({ token, publicKey, endpoint })));
   for (const tab of await worker.clients.matchAll({ type: 'window' })) tab.postMessage({ pushEndpoint: endpoint });
   // If the cluster misses this, the push service tells it at the next message.
-  if (endpoint !== stored.endpoint) await callPush('UnregisterPush', { endpoint: stored.endpoint }, token).catch(() => {});
+  if (endpoint !== stored.endpoint)
+    await callPush('UnregisterPush', { endpoint: stored.endpoint }, token).catch(() => {});
 }
 
 async function showStopped() {
@@ -110,7 +130,9 @@ async function showStopped() {
 }
 
 // Without the permission to notify, neither works.
-worker.addEventListener('pushsubscriptionchange', (/** @type {any} */ event) => event.waitUntil(
-  navigator.locks.request('raftogram.push', renewSubscription)
-    .catch(() => showStopped().catch(() => {}))));
+worker.addEventListener('pushsubscriptionchange', (/** @type {any} */ event) =>
+  event.waitUntil(
+    navigator.locks.request('raftogram.push', renewSubscription).catch(() => showStopped().catch(() => {})),
+  ),
+);
 worker.addEventListener('push', (/** @type {any} */ event) => event.waitUntil(showPush(contentOf(event.data))));

@@ -42,7 +42,7 @@ export class Renewal {
 
   /** @param {string} userId whose session this tab uses */
   async check(userId) {
-    const pauseMs = await navigator.locks?.request('raftogram.renewal', () => this.#renewIfDue(userId)) ?? Infinity;
+    const pauseMs = (await navigator.locks?.request('raftogram.renewal', () => this.#renewIfDue(userId))) ?? Infinity;
     clearTimeout(this.#timer);
     this.#timer = window.setTimeout(() => this.check(userId), Math.min(pauseMs, PAUSE_MS_MAX));
   }
@@ -54,7 +54,8 @@ export class Renewal {
   fallBack(rejectedToken) {
     const session = this.#storage.load();
     if (!session?.previous || session.token !== rejectedToken || session.previous.untilUnixMs < Date.now()) return;
-    if (this.#storage.save({ ...session, token: session.previous.token, previous: undefined, renewAtUnixMs: 0 })) this.#inDoubtSince = Date.now();
+    if (this.#storage.save({ ...session, token: session.previous.token, previous: undefined, renewAtUnixMs: 0 }))
+      this.#inDoubtSince = Date.now();
   }
 
   /**
@@ -73,7 +74,13 @@ export class Renewal {
     let next = session;
     try {
       const { token, expiresUnixMs } = await this.#client.call('RenewSession', {}, CALL_OPTIONS);
-      next = { ...session, token, expiresUnixMs, isRenewed: true, previous: { token: session.token, untilUnixMs: Date.now() + OVERLAP_MS } };
+      next = {
+        ...session,
+        token,
+        expiresUnixMs,
+        isRenewed: true,
+        previous: { token: session.token, untilUnixMs: Date.now() + OVERLAP_MS },
+      };
     } catch (/** @type {any} */ error) {
       if (error.reason !== 'NOT_RENEWABLE' && !isTooOld(error)) {
         if (!isInDoubt && !document.hidden) this.#inDoubtSince = Date.now();
@@ -84,9 +91,12 @@ export class Renewal {
     if (this.#storage.load()?.token !== session.token) return 0; // logged out meanwhile
     // At auth.accounts.session_max there is nothing more to gain.
     const isAtLimit = next !== session && Number(next.expiresUnixMs) <= Number(session.expiresUnixMs);
-    if (!this.#storage.save(isAtLimit ? { ...next, renewAtUnixMs: Number.MAX_SAFE_INTEGER } : planned(next))) return Infinity;
+    if (!this.#storage.save(isAtLimit ? { ...next, renewAtUnixMs: Number.MAX_SAFE_INTEGER } : planned(next)))
+      return Infinity;
     if (next !== session) this.#onRenewed();
-    await new Promise((done) => { setTimeout(done, STORAGE_LAG_MS); });
+    await new Promise((done) => {
+      setTimeout(done, STORAGE_LAG_MS);
+    });
     return 0;
   }
 }

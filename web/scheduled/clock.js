@@ -7,13 +7,16 @@ import { AHEAD_MAX_MS, deviceZone, wallOf } from './zoned_time.js';
 const WEEKS = 52;
 
 /** The monotonic clock ignores a correction of the device's, but stops during sleep, which also ends the connection. */
-export const nowMs = () => Math.round(tab.isConnected && tab.timeOriginMs ? tab.timeOriginMs + performance.now() : Date.now() + session.clockOffsetMs);
+export const nowMs = () =>
+  Math.round(
+    tab.isConnected && tab.timeOriginMs ? tab.timeOriginMs + performance.now() : Date.now() + session.clockOffsetMs,
+  );
 
 /** The device's zone, and the account's if its clocks differ within the next year. */
 export function knownZones() {
   const [own, saved, now] = [deviceZone(), session.notifications?.timeZone, nowMs()];
   if (!saved || saved === own) return [own];
-  const samples = Array.from({ length: WEEKS }, (_, week) => now + week * AHEAD_MAX_MS / WEEKS);
+  const samples = Array.from({ length: WEEKS }, (_, week) => now + (week * AHEAD_MAX_MS) / WEEKS);
   try {
     return samples.some((unixMs) => wallOf(unixMs, saved) !== wallOf(unixMs, own)) ? [own, saved] : [own];
   } catch {

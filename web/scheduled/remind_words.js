@@ -1,6 +1,15 @@
 // Reads what follows /remind. Whatever has two readings is only a guess, which the dialog shows.
 import { DAY_MS } from '../lib/times.js';
-import { AHEAD_MAX_MS, HOUR_MS, MINUTE_MS, MORNING_MS, daysUntil, instantsOf, midnightOf, wallOf } from './zoned_time.js';
+import {
+  AHEAD_MAX_MS,
+  HOUR_MS,
+  MINUTE_MS,
+  MORNING_MS,
+  daysUntil,
+  instantsOf,
+  midnightOf,
+  wallOf,
+} from './zoned_time.js';
 
 /** @typedef {{unixMs?: number, isSure: boolean}} Reading */
 
@@ -14,7 +23,10 @@ const TIME = `(?:${SPAN}|(?:on )?(?<day>${DAY})(?: (?:at )?(?<clock>${CLOCK}))?|
 const LEADING = new RegExp(String.raw`^${TIME}(?=[,:]?(?:\s|$))`, 'i');
 const TRAILING = new RegExp(String.raw`\s${TIME}[.!]?$`, 'i');
 const JOINT = /^(?:[,:]?\s*(?:to|that|about)\s+|:\s+)/i;
-const MORE_TIME = new RegExp(String.raw`\b(?:${DAY}|${WEEKDAYS.join('|')}|${CLOCK}|in (?:\d+|an?)|\d+(?:st|nd|rd|th|[./-]\d+)|on (?:\w+ )?\d+|every|daily|next|(?:to|mid)?night|morning|afternoon|evening|week(?:end)?|month)\b`, 'i');
+const MORE_TIME = new RegExp(
+  String.raw`\b(?:${DAY}|${WEEKDAYS.join('|')}|${CLOCK}|in (?:\d+|an?)|\d+(?:st|nd|rd|th|[./-]\d+)|on (?:\w+ )?\d+|every|daily|next|(?:to|mid)?night|morning|afternoon|evening|week(?:end)?|month)\b`,
+  'i',
+);
 const OPEN_END = /(?:\d|\b(?:before|after|by|until|for|from|of|than|last|this|is|or|and)|\b(?:on|in) \S+(?: \S+)?),?$/i;
 
 /** @type {(clock?: string) => {sinceMs: number, isSure: boolean}} Since midnight; NaN if no clock shows that. */
@@ -45,7 +57,8 @@ function readTime({ count, unit, dayLast, clockFirst, day = dayLast, clock = clo
   }
   const { sinceMs, isSure } = readClock(clock);
   const today = midnightOf(now) + sinceMs;
-  if (!day || day === 'today') return readingOf(today > now ? today : today + DAY_MS, zone, isSure && today > now && Boolean(clock));
+  if (!day || day === 'today')
+    return readingOf(today > now ? today : today + DAY_MS, zone, isSure && today > now && Boolean(clock));
   const days = day === 'tomorrow' ? 1 : daysUntil(now, WEEKDAYS.indexOf(day.slice(0, 3)));
   const mayBeToday = today > now && (day === 'tomorrow' ? now % DAY_MS < NIGHT_END_MS : days === 7);
   return readingOf(mayBeToday ? today : today + days * DAY_MS, zone, isSure && !mayBeToday);
@@ -61,11 +74,16 @@ export function readReminder(rest, nowMs, zones) {
   const leading = LEADING.exec(words);
   const found = leading ?? TRAILING.exec(words.slice(-TIME_UNITS_MAX));
   if (!found) return { text: words.replace(JOINT, ''), isSure: false };
-  const groups = Object.fromEntries(Object.entries(found.groups ?? {}).map(([name, value]) => [name, value?.toLowerCase()]));
+  const groups = Object.fromEntries(
+    Object.entries(found.groups ?? {}).map(([name, value]) => [name, value?.toLowerCase()]),
+  );
   const left = leading ? words.slice(found[0].length) : words.slice(0, -found[0].length);
   const text = left.replace(JOINT, '').trim();
   const isComplete = leading && (groups.unit || (groups.day && groups.clock) || groups.dayLast);
-  const isApart = JOINT.test(left) && !(leading ? /^\d/ : OPEN_END).test(text.slice(leading ? 0 : -TIME_UNITS_MAX)) && (isComplete || !MORE_TIME.test(text));
+  const isApart =
+    JOINT.test(left) &&
+    !(leading ? /^\d/ : OPEN_END).test(text.slice(leading ? 0 : -TIME_UNITS_MAX)) &&
+    (isComplete || !MORE_TIME.test(text));
   const [{ unixMs = 0, isSure }, ...others] = zones.map((zone) => readTime(groups, nowMs, zone));
   if (unixMs <= nowMs || unixMs > nowMs + AHEAD_MAX_MS) return { text: words, isSure: false };
   if (!isApart) return { text: left && words.replace(JOINT, ''), unixMs, isSure: false };

@@ -26,13 +26,26 @@ function clientIdOf({ id, copies }, change) {
 /** @type {(scheduler: Scheduler, item: Item, unixMs: number, changes?: {content?: object, files?: Item['files']}) => Promise<true>} */
 export async function reschedule({ parts: { client }, list }, item, unixMs, { content, files = item.files } = {}) {
   const { id, isReminder, copies } = item;
-  const fileIds = await Promise.all(files.map(async (file) => {
-    if (!copies) return file.fileId;
-    const channelId = item.message.channelId || (await client.call('OpenDirect', { userIds: [] })).channel.channelId;
-    const upload = { channelId, name: file.name, contentType: file.contentType, data: copies[item.files.indexOf(file)], retryKey: file.fileId };
-    return (await client.upload(upload)).fileId;
-  }));
-  const message = { ...item.message, ...content, fileIds, clientMessageId: clientIdOf(item, JSON.stringify([unixMs, content, fileIds])) };
+  const fileIds = await Promise.all(
+    files.map(async (file) => {
+      if (!copies) return file.fileId;
+      const channelId = item.message.channelId || (await client.call('OpenDirect', { userIds: [] })).channel.channelId;
+      const upload = {
+        channelId,
+        name: file.name,
+        contentType: file.contentType,
+        data: copies[item.files.indexOf(file)],
+        retryKey: file.fileId,
+      };
+      return (await client.upload(upload)).fileId;
+    }),
+  );
+  const message = {
+    ...item.message,
+    ...content,
+    fileIds,
+    clientMessageId: clientIdOf(item, JSON.stringify([unixMs, content, fileIds])),
+  };
   if (message.text !== undefined) delete message.payload;
   await list.store({ message, isReminder, replacesScheduledId: copies ? '' : id }, unixMs);
   return true;
@@ -41,7 +54,12 @@ export async function reschedule({ parts: { client }, list }, item, unixMs, { co
 /** @type {(scheduler: Scheduler, item: Item) => Promise<boolean>} Resolves to whether it was stored. */
 export function edit(scheduler, item) {
   const { client, attention, channels } = scheduler.parts;
-  const { id, isReminder, text: stored, message: { channelId } } = item;
+  const {
+    id,
+    isReminder,
+    text: stored,
+    message: { channelId },
+  } = item;
   const channel = isReminder ? undefined : channels.get(channelId);
   const box = textBox(id, toTyped(stored));
   const warnings = new MentionWarnings(attention, box, 'schedule');
@@ -49,15 +67,23 @@ export function edit(scheduler, item) {
   box.addEventListener('input', check);
   check();
   const keeps = item.files.map(() => make('input', { type: 'checkbox', checked: '' }));
-  const notes = [...warnings.elements, ...item.files.map(({ name }, i) => make('label', { class: 'check' }, keeps[i], make('bdi', {}, plainName(name))))];
+  const notes = [
+    ...warnings.elements,
+    ...item.files.map(({ name }, i) => make('label', { class: 'check' }, keeps[i], make('bdi', {}, plainName(name)))),
+  ];
   const title = isReminder ? t('Edit the reminder') : t('Edit the scheduled message');
-  return askTime(client, { title, submit: t('Save'), unixMs: item.unixMs, label: t('Text'), box, notes }, async (unixMs) => {
-    const files = item.files.filter((_, i) => keeps[i].checked);
-    if (box.value.trim() === '' && files.length === 0) throw new Error(t('Enter a text.'));
-    if (box.value === toTyped(stored)) return reschedule(scheduler, item, unixMs, { files });
-    const text = outgoing(withEmoji(box.value.trimEnd()), stored);
-    if (attention.asksAboutEveryone(channel) && !await isEveryoneAgreed(text, channel?.joinedCount ?? 0, stored)) return false;
-    const { content } = isReminder ? { content: { text } } : await held('ScheduleMessage', () => addressed(text));
-    return reschedule(scheduler, item, unixMs, { content: { mentioned: undefined, ...content }, files });
-  }).finally(() => warnings.clear());
+  return askTime(
+    client,
+    { title, submit: t('Save'), unixMs: item.unixMs, label: t('Text'), box, notes },
+    async (unixMs) => {
+      const files = item.files.filter((_, i) => keeps[i].checked);
+      if (box.value.trim() === '' && files.length === 0) throw new Error(t('Enter a text.'));
+      if (box.value === toTyped(stored)) return reschedule(scheduler, item, unixMs, { files });
+      const text = outgoing(withEmoji(box.value.trimEnd()), stored);
+      if (attention.asksAboutEveryone(channel) && !(await isEveryoneAgreed(text, channel?.joinedCount ?? 0, stored)))
+        return false;
+      const { content } = isReminder ? { content: { text } } : await held('ScheduleMessage', () => addressed(text));
+      return reschedule(scheduler, item, unixMs, { content: { mentioned: undefined, ...content }, files });
+    },
+  ).finally(() => warnings.clear());
 }

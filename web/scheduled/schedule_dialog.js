@@ -34,17 +34,26 @@ export async function askTime(client, { title, submit, unixMs, label = '', box, 
   let saving = Promise.resolve(false);
   const action = async () => {
     saving = save(picker.read());
-    if (await saving === false) return;
+    if ((await saving) === false) return;
     kept.delete(box?.dataset.key ?? '');
     dialog.close();
   };
-  const fields = form({ id: 'schedule-form', submit, action }, box ? field(label, box) : null, ...notes, ...picker.elements);
-  fields.append(make('div', { class: 'schedule-foot' }, picker.result, ...fields.querySelectorAll('.form-error, [type="submit"]')));
+  const fields = form(
+    { id: 'schedule-form', submit, action },
+    box ? field(label, box) : null,
+    ...notes,
+    ...picker.elements,
+  );
+  fields.append(
+    make('div', { class: 'schedule-foot' }, picker.result, ...fields.querySelectorAll('.form-error, [type="submit"]')),
+  );
   const dialog = openDialog('schedule-dialog', title, fields);
   picker.offer(knownZones());
   loadZones(client).then((zones) => picker.offer(zones));
   (box && !window.matchMedia('(pointer: coarse)').matches ? box : picker).focus();
   box?.setSelectionRange(box.value.length, box.value.length);
-  await new Promise((done) => { dialog.addEventListener('close', done); });
+  await new Promise((done) => {
+    dialog.addEventListener('close', done);
+  });
   return saving.catch(() => false);
 }

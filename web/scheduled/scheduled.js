@@ -8,8 +8,12 @@ import { session, tab } from '../store/state.js';
 /** @typedef {import('../app.js').Parts} Parts */
 /** @typedef {import('./scheduler.js').Scheduler} Scheduler */
 
-const sheet = ['../lib/dialogs.css', '../search/search_panel.css', '../drafts/drafts.css', './scheduled.css'].map((path) => new URL(path, import.meta.url));
-const [withPart, withPartQuietly] = [false, true].map((isOptional) => onDemand(() => import('./scheduler.js'), { sheet, isOptional }));
+const sheet = ['../lib/dialogs.css', '../search/search_panel.css', '../drafts/drafts.css', './scheduled.css'].map(
+  (path) => new URL(path, import.meta.url),
+);
+const [withPart, withPartQuietly] = [false, true].map((isOptional) =>
+  onDemand(() => import('./scheduler.js'), { sheet, isOptional }),
+);
 
 /** @type {Parts} */
 let parts;
@@ -20,7 +24,9 @@ let scheduler;
 export async function withScheduler(use, isQuiet = false) {
   /** @type {any} */
   let result = false;
-  await (isQuiet ? withPartQuietly : withPart)((module) => { result = use(scheduler ??= new module.Scheduler(parts)); });
+  await (isQuiet ? withPartQuietly : withPart)((module) => {
+    result = use((scheduler ??= new module.Scheduler(parts)));
+  });
   return result;
 }
 
@@ -35,13 +41,23 @@ export function startScheduled(all) {
     session.clockOffsetMs = Number(unixMs) - Date.now();
     tab.timeOriginMs = Number(unixMs) - performance.now();
   });
-  part('later-button').addEventListener('click', () => composer.submit((/** @type {number} */ unixMs) => withScheduler((loaded) => loaded.askSendTime(unixMs))));
+  part('later-button').addEventListener('click', () =>
+    composer.submit((/** @type {number} */ unixMs) => withScheduler((loaded) => loaded.askSendTime(unixMs))),
+  );
   follow(() => {
     part('later-button').hidden = !attention.isOn;
     if (!tab.isLocked && (session.hasScheduled || actions.all('remind').length > 0)) withScheduler(() => {}, true);
   });
-  afterChange(() => tab.accountPolls, () => {
-    if (session.hasScheduled || scheduler || !client.hello?.unixMs) return;
-    client.call('ListScheduled', { limit: 1 }).then(({ scheduled }) => { session.hasScheduled ||= scheduled.length > 0; }, () => {});
-  });
+  afterChange(
+    () => tab.accountPolls,
+    () => {
+      if (session.hasScheduled || scheduler || !client.hello?.unixMs) return;
+      client.call('ListScheduled', { limit: 1 }).then(
+        ({ scheduled }) => {
+          session.hasScheduled ||= scheduled.length > 0;
+        },
+        () => {},
+      );
+    },
+  );
 }

@@ -37,19 +37,38 @@ export class ScheduledList {
   /** @param {import('../app.js').Parts} parts */
   constructor(parts) {
     this.#parts = parts;
-    afterChange(() => [tab.accountPolls, tab.isLocked, tab.isConnected], () => this.load());
-    afterChange(() => parts.channels.sorted.filter(({ isPrivate }) => isPrivate).length, () => session.hasScheduled && this.load()); // one may have moved
+    afterChange(
+      () => [tab.accountPolls, tab.isLocked, tab.isConnected],
+      () => this.load(),
+    );
+    afterChange(
+      () => parts.channels.sorted.filter(({ isPrivate }) => isPrivate).length,
+      () => session.hasScheduled && this.load(),
+    ); // one may have moved
     this.load();
   }
 
-  get isLoaded() { return this.#stored.value !== null; }
+  get isLoaded() {
+    return this.#stored.value !== null;
+  }
 
   /** @returns {Item[]} */
   get items() {
     /** @type {Item[]} */
     const stored = this.#stored.value?.items ?? [];
-    const queued = actions.all('remind').filter(({ key, isDeferred }) => isDeferred && !stored.some(({ message }) => message.clientMessageId === key))
-      .map(({ key, args: { text, unixMs } }) => ({ id: key, message: {}, text, unixMs, isReminder: true, failure: '', files: [], isQueued: true }));
+    const queued = actions
+      .all('remind')
+      .filter(({ key, isDeferred }) => isDeferred && !stored.some(({ message }) => message.clientMessageId === key))
+      .map(({ key, args: { text, unixMs } }) => ({
+        id: key,
+        message: {},
+        text,
+        unixMs,
+        isReminder: true,
+        failure: '',
+        files: [],
+        isQueued: true,
+      }));
     return tab.isLocked ? [] : [...stored, ...queued].sort((a, b) => a.unixMs - b.unixMs);
   }
 
@@ -58,7 +77,10 @@ export class ScheduledList {
     if (tab.isLocked || !tab.isConnected) return;
     this.#reads += 1;
     const number = this.#reads;
-    const { stored, error } = await this.#read().then((found) => ({ stored: found, error: null }), (problem) => ({ stored: null, error: problem }));
+    const { stored, error } = await this.#read().then(
+      (found) => ({ stored: found, error: null }),
+      (problem) => ({ stored: null, error: problem }),
+    );
     if (number !== this.#reads) return;
     this.error.value = error;
     if (!stored) return;
@@ -83,7 +105,11 @@ export class ScheduledList {
   async store(request, unixMs, options = CALL_OPTIONS) {
     for (let leadMs = LEAD_MS; ; leadMs *= 2) {
       try {
-        await this.#parts.client.call('ScheduleMessage', { ...request, sendUnixMs: Math.max(unixMs, nowMs() + leadMs) }, options);
+        await this.#parts.client.call(
+          'ScheduleMessage',
+          { ...request, sendUnixMs: Math.max(unixMs, nowMs() + leadMs) },
+          options,
+        );
         await this.changed();
         return;
       } catch (/** @type {any} */ error) {
@@ -95,10 +121,13 @@ export class ScheduledList {
 
   /** @param {Item} item Resolves to whether it was still there. */
   cancel({ id }) {
-    return this.#parts.client.call('CancelScheduled', { scheduledId: id }, CALL_OPTIONS).then(() => true, (error) => {
-      if (error.reason !== 'SCHEDULED_NOT_FOUND') throw error;
-      return false;
-    });
+    return this.#parts.client.call('CancelScheduled', { scheduledId: id }, CALL_OPTIONS).then(
+      () => true,
+      (error) => {
+        if (error.reason !== 'SCHEDULED_NOT_FOUND') throw error;
+        return false;
+      },
+    );
   }
 
   /** @returns {Promise<{items: Item[], tag: string}>} Only a list of one page has a tag. */
@@ -108,13 +137,25 @@ export class ScheduledList {
     const items = [];
     for (let page = 0; page < PAGES_MAX; page += 1) {
       const params = { afterScheduledId: items.at(-1)?.id, withFiles: true };
-      const { result, tag } = await this.#parts.client.readIfChanged('ListScheduled', params, page === 0 ? known?.tag ?? '' : '', CALL_OPTIONS);
+      const { result, tag } = await this.#parts.client.readIfChanged(
+        'ListScheduled',
+        params,
+        page === 0 ? (known?.tag ?? '') : '',
+        CALL_OPTIONS,
+      );
       if (!result) return { items: known?.items ?? [], tag };
       const { scheduled, files = [], hasMore } = result;
-      items.push(...scheduled.map(({ scheduledId, message, sendUnixMs, isReminder, failure }) => ({
-        id: scheduledId, message, text: new TextDecoder().decode(payloadBytes(message)), unixMs: Number(sendUnixMs), isReminder, failure,
-        files: files.filter(({ fileId }) => message.fileIds?.includes(fileId)),
-      })));
+      items.push(
+        ...scheduled.map(({ scheduledId, message, sendUnixMs, isReminder, failure }) => ({
+          id: scheduledId,
+          message,
+          text: new TextDecoder().decode(payloadBytes(message)),
+          unixMs: Number(sendUnixMs),
+          isReminder,
+          failure,
+          files: files.filter(({ fileId }) => message.fileIds?.includes(fileId)),
+        })),
+      );
       if (!hasMore) return { items, tag: page === 0 ? tag : '' };
     }
     return { items, tag: '' };

@@ -42,9 +42,12 @@ const FAILURES = {
 
 /** @param {Item} item */
 function noteOf({ failure, isQueued, copies, mayBeSent }) {
-  if (copies) return mayBeSent ? t('It is no longer scheduled, but may have been sent. Check the conversation.') : t('It is cancelled.');
+  if (copies)
+    return mayBeSent
+      ? t('It is no longer scheduled, but may have been sent. Check the conversation.')
+      : t('It is cancelled.');
   if (isQueued) return t('It is set once you are connected.');
-  return failure ? FAILURES[failure] ?? t('It was not sent.') : '';
+  return failure ? (FAILURES[failure] ?? t('It was not sent.')) : '';
 }
 
 /** @param {Element} row */
@@ -67,7 +70,10 @@ export class ScheduledPanel {
     id: 'scheduled-panel',
     kind: 'list',
     title: [t('Scheduled|list of messages')],
-    content: [make('div', { class: 'panel-body', tabindex: '-1' }, this.#state, this.#list), make('p', { class: 'drafts-note' }, this.#outcome)],
+    content: [
+      make('div', { class: 'panel-body', tabindex: '-1' }, this.#state, this.#list),
+      make('p', { class: 'drafts-note' }, this.#outcome),
+    ],
     onDismiss: () => this.#close(),
   });
 
@@ -75,12 +81,21 @@ export class ScheduledPanel {
   constructor(scheduler) {
     this.#scheduler = scheduler;
     // The second click of a double click would hit Undo, or “Send now” of the row that has moved there.
-    this.#list.addEventListener('click', (/** @type {MouseEvent} */ event) => { if (event.detail > 1) event.stopPropagation(); }, { capture: true });
+    this.#list.addEventListener(
+      'click',
+      (/** @type {MouseEvent} */ event) => {
+        if (event.detail > 1) event.stopPropagation();
+      },
+      { capture: true },
+    );
     follow(() => this.#draw());
-    afterChange(() => tab.isLocked, () => {
-      this.cancelled.value = [];
-      this.#close();
-    });
+    afterChange(
+      () => tab.isLocked,
+      () => {
+        this.cancelled.value = [];
+        this.#close();
+      },
+    );
   }
 
   toggle() {
@@ -104,21 +119,39 @@ export class ScheduledPanel {
   }
 
   #draw() {
-    const { list, parts: { channels } } = this.#scheduler;
+    const {
+      list,
+      parts: { channels },
+    } = this.#scheduler;
     /** @type {Item[]} */
     const all = this.isOpen.value ? [...list.items, ...this.cancelled.value] : [];
-    const items = [...new Map(all.map((item) => [item.id, item])).values()].sort((a, b) => a.unixMs - b.unixMs || a.id.localeCompare(b.id));
+    const items = [...new Map(all.map((item) => [item.id, item])).values()].sort(
+      (a, b) => a.unixMs - b.unixMs || a.id.localeCompare(b.id),
+    );
     const edges = new Map([...this.#rows.values()].map((row) => [row, edgeOf(row)]));
-    this.#rows = new Map(items.map((item) => {
-      const name = item.isReminder ? t('Reminder') : channels.nameOf(item.message.channelId);
-      const look = JSON.stringify([item.id, item.message.channelId, name, noteOf(item), withNames(excerptOf(item.text, EXCERPT_MAX))]);
-      return [look, this.#rows.get(look) ?? this.#rowOf(item, name)];
-    }));
+    this.#rows = new Map(
+      items.map((item) => {
+        const name = item.isReminder ? t('Reminder') : channels.nameOf(item.message.channelId);
+        const look = JSON.stringify([
+          item.id,
+          item.message.channelId,
+          name,
+          noteOf(item),
+          withNames(excerptOf(item.text, EXCERPT_MAX)),
+        ]);
+        return [look, this.#rows.get(look) ?? this.#rowOf(item, name)];
+      }),
+    );
     const [rows, hadFocus] = [[...this.#rows.values()], this.#list.contains(document.activeElement)];
     for (const row of [...this.#list.children]) if (!rows.includes(row)) row.remove();
-    rows.forEach((row, i) => { if (this.#list.children[i] !== row) this.#list.insertBefore(row, this.#list.children[i] ?? null); });
+    rows.forEach((row, i) => {
+      if (this.#list.children[i] !== row) this.#list.insertBefore(row, this.#list.children[i] ?? null);
+    });
     if (hadFocus && !this.#list.contains(document.activeElement)) this.#panel.focus();
-    const empty = list.isLoaded && rows.length === 0 ? t('Nothing is scheduled. Choose “Schedule for later” beside Send, or type /remind.') : '';
+    const empty =
+      list.isLoaded && rows.length === 0
+        ? t('Nothing is scheduled. Choose “Schedule for later” beside Send, or type /remind.')
+        : '';
     const problem = tab.isConnected ? list.error.value && describe(list.error.value) : WAITING;
     setText(this.#state, this.isOpen.value ? problem || empty : '');
     if (edges.size > 0) this.#settle(rows.filter((row) => edges.get(row) !== edgeOf(row)));
@@ -129,26 +162,63 @@ export class ScheduledPanel {
     if (moved.length === 0) return;
     for (const row of moved) row.classList.add('has-moved');
     clearTimeout(this.#settleTimer);
-    this.#settleTimer = window.setTimeout(() => { for (const row of this.#rows.values()) row.classList.remove('has-moved'); }, SETTLE_MS);
+    this.#settleTimer = window.setTimeout(() => {
+      for (const row of this.#rows.values()) row.classList.remove('has-moved');
+    }, SETTLE_MS);
   }
 
   /** @type {(item: Item, name: string) => HTMLElement} */
   #rowOf(item, name) {
     const { channels } = this.#scheduler.parts;
-    const { isReminder, failure, copies, text, message: { channelId, inThread, targetSequence } } = item;
-    const signOf = () => (channels.about(channelId)?.isDirect ? icon('people', t('Direct messages')) : channels.isPrivate(channelId) ? icon('lock', t('Private|channel')) : '#');
+    const {
+      isReminder,
+      failure,
+      copies,
+      text,
+      message: { channelId, inThread, targetSequence },
+    } = item;
+    const signOf = () =>
+      channels.about(channelId)?.isDirect
+        ? icon('people', t('Direct messages'))
+        : channels.isPrivate(channelId)
+          ? icon('lock', t('Private|channel'))
+          : '#';
     const hasPlace = !isReminder && failure !== 'CHANNEL_NOT_FOUND';
     const href = inThread ? threadHash(channelId, Number(targetSequence)) : `#${encodeURIComponent(channelId)}`;
-    const card = make(hasPlace ? 'a' : 'div', { class: 'hit', href: hasPlace ? href : null, draggable: 'false' },
-      make('span', { class: 'hit-place' }, make('span', { class: 'hit-channel' }, isReminder ? icon('clock') : signOf(), make('bdi', {}, name)), ' ', inThread ? t('In a thread') : ''), ' ',
-      make('time', { datetime: new Date(item.unixMs).toISOString() }, fullText(item.unixMs)), ' ',
+    const card = make(
+      hasPlace ? 'a' : 'div',
+      { class: 'hit', href: hasPlace ? href : null, draggable: 'false' },
+      make(
+        'span',
+        { class: 'hit-place' },
+        make('span', { class: 'hit-channel' }, isReminder ? icon('clock') : signOf(), make('bdi', {}, name)),
+        ' ',
+        inThread ? t('In a thread') : '',
+      ),
+      ' ',
+      make('time', { datetime: new Date(item.unixMs).toISOString() }, fullText(item.unixMs)),
+      ' ',
       make('span', { class: 'hit-text', dir: 'auto' }, ...withCustomEmoji(withNames(excerptOf(text, EXCERPT_MAX)))),
-      ...item.files.map((file) => make('span', { class: 'hit-file' }, icon('attach', t('File')), make('bdi', {}, plainName(file.name)))), ' ',
-      noteOf(item) && make('span', { class: 'draft-context' }, noteOf(item)));
+      ...item.files.map((file) =>
+        make('span', { class: 'hit-file' }, icon('attach', t('File')), make('bdi', {}, plainName(file.name))),
+      ),
+      ' ',
+      noteOf(item) && make('span', { class: 'draft-context' }, noteOf(item)),
+    );
     const copy = button(t('Copy text'), () => copyBy(copy, toTyped(text)), 'text-button');
-    return make('li', { class: copies ? 'is-cancelled' : failure ? 'is-failed' : null, 'data-id': item.id }, card,
-      make('div', { class: 'draft-actions', role: 'group', 'aria-label': commaList([name, fullText(item.unixMs)]) }, text && noteOf(item) ? copy : null,
-        ...this.#actionsOf(item).map(([label, action]) => button(label, () => this.#attempt(item, action), 'text-button'))));
+    return make(
+      'li',
+      { class: copies ? 'is-cancelled' : failure ? 'is-failed' : null, 'data-id': item.id },
+      card,
+      make(
+        'div',
+        { class: 'draft-actions', role: 'group', 'aria-label': commaList([name, fullText(item.unixMs)]) },
+        text && noteOf(item) ? copy : null,
+        ...this.#actionsOf(item).map(([label, action]) =>
+          button(label, () => this.#attempt(item, action), 'text-button'),
+        ),
+      ),
+    );
   }
 
   /** @type {(item: Item) => [label: string, action: () => Promise<string | false>][]} Each resolves to what to tell. */
@@ -156,8 +226,8 @@ export class ScheduledPanel {
     if (item.isQueued) return [];
     if (item.copies) return [[item.mayBeSent ? t('Schedule again') : t('Undo'), () => this.#restore(item)]];
     return [
-      [t('Edit or reschedule'), async () => await edit(this.#scheduler, item) && t('The change is saved.')],
-      [t('Send now'), async () => await reschedule(this.#scheduler, item, 0) && t('It is on its way.')],
+      [t('Edit or reschedule'), async () => (await edit(this.#scheduler, item)) && t('The change is saved.')],
+      [t('Send now'), async () => (await reschedule(this.#scheduler, item, 0)) && t('It is on its way.')],
       [t('Cancel|a scheduled message'), () => this.#cancel(item)],
     ];
   }
@@ -167,7 +237,11 @@ export class ScheduledPanel {
     if (this.#busyIds.has(id)) return;
     this.#busyIds.add(id);
     setText(this.#outcome, '');
-    setText(this.#outcome, await action().catch((error) => (error.reason === 'CANCELLED' ? t('Nothing was changed.') : describe(error))) || '');
+    setText(
+      this.#outcome,
+      (await action().catch((error) => (error.reason === 'CANCELLED' ? t('Nothing was changed.') : describe(error)))) ||
+        '',
+    );
     this.#busyIds.delete(id);
     if (document.activeElement === document.body) this.#panel.focus();
   }
@@ -176,8 +250,12 @@ export class ScheduledPanel {
   async #copyFiles({ files, failure, unixMs }) {
     if (files.length === 0) return [];
     return held('CancelScheduled', () => {
-      const options = { signal: AbortSignal.timeout(failure ? COPY_MS : Math.max(0, Math.min(COPY_MS, unixMs - nowMs() - COPY_MS))) };
-      return Promise.all(files.map(({ fileId }) => this.#scheduler.parts.client.download(fileId, options))).catch(() => null);
+      const options = {
+        signal: AbortSignal.timeout(failure ? COPY_MS : Math.max(0, Math.min(COPY_MS, unixMs - nowMs() - COPY_MS))),
+      };
+      return Promise.all(files.map(({ fileId }) => this.#scheduler.parts.client.download(fileId, options))).catch(
+        () => null,
+      );
     });
   }
 
@@ -185,9 +263,18 @@ export class ScheduledPanel {
   async #cancel(item) {
     const { list } = this.#scheduler;
     const copies = await this.#copyFiles(item);
-    const question = { title: t('Delete the message and its files?'), text: t('The files could not be copied in time, so Undo will bring back only the text.'), action: t('Delete') };
-    if (!copies && !await confirmed(question)) return false;
-    const cancelled = { ...item, files: copies ? item.files : [], copies: copies ?? [], mayBeSent: !await list.cancel(item) };
+    const question = {
+      title: t('Delete the message and its files?'),
+      text: t('The files could not be copied in time, so Undo will bring back only the text.'),
+      action: t('Delete'),
+    };
+    if (!copies && !(await confirmed(question))) return false;
+    const cancelled = {
+      ...item,
+      files: copies ? item.files : [],
+      copies: copies ?? [],
+      mayBeSent: !(await list.cancel(item)),
+    };
     this.cancelled.value = [...this.cancelled.value, cancelled].slice(-CANCELLED_MAX);
     list.changed();
     flush();
@@ -198,7 +285,7 @@ export class ScheduledPanel {
   /** @param {Item} item */
   async #restore(item) {
     const mustAsk = item.mayBeSent || item.failure || item.unixMs <= nowMs();
-    if (!await (mustAsk ? edit(this.#scheduler, item) : reschedule(this.#scheduler, item, item.unixMs))) return false;
+    if (!(await (mustAsk ? edit(this.#scheduler, item) : reschedule(this.#scheduler, item, item.unixMs)))) return false;
     this.cancelled.value = this.cancelled.value.filter((/** @type {Item} */ other) => other !== item);
     return t('It is scheduled again.');
   }

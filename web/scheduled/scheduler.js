@@ -25,8 +25,14 @@ function hintOf(items) {
   if (items.some(({ failure }) => failure)) return t('A scheduled message was not sent.');
   if (items.length === 0) return '';
   const time = shortText(items[0].unixMs);
-  return items.length === 1 ? t('A message is scheduled for {time}.', { time })
-    : tn('{count} message is scheduled, the first for {time}.', '{count} messages are scheduled, the first for {time}.', items.length, { time });
+  return items.length === 1
+    ? t('A message is scheduled for {time}.', { time })
+    : tn(
+        '{count} message is scheduled, the first for {time}.',
+        '{count} messages are scheduled, the first for {time}.',
+        items.length,
+        { time },
+      );
 }
 
 export class Scheduler {
@@ -34,9 +40,20 @@ export class Scheduler {
   list;
   #panel;
   #count = make('span');
-  #button = make('button', { type: 'button', class: 'place-row', id: 'scheduled-button', hidden: '' }, icon('clock'), t('Scheduled|list of messages'), this.#count);
+  #button = make(
+    'button',
+    { type: 'button', class: 'place-row', id: 'scheduled-button', hidden: '' },
+    icon('clock'),
+    t('Scheduled|list of messages'),
+    this.#count,
+  );
   #hintText = make('span');
-  #hint = make('button', { type: 'button', class: 'draft-hint', id: 'scheduled-hint', hidden: '' }, icon('clock'), this.#hintText);
+  #hint = make(
+    'button',
+    { type: 'button', class: 'draft-hint', id: 'scheduled-hint', hidden: '' },
+    icon('clock'),
+    this.#hintText,
+  );
 
   /** @param {import('../app.js').Parts} parts */
   constructor(parts) {
@@ -52,7 +69,13 @@ export class Scheduler {
   }
 
   /** @param {number} [unixMs] is suggested */
-  askSendTime(unixMs) { return askTime(this.parts.client, { title: t('Schedule for later'), submit: t('Schedule|verb'), unixMs }, async (chosenMs) => chosenMs); }
+  askSendTime(unixMs) {
+    return askTime(
+      this.parts.client,
+      { title: t('Schedule for later'), submit: t('Schedule|verb'), unixMs },
+      async (chosenMs) => chosenMs,
+    );
+  }
 
   /** @param {string} rest what follows /remind. Resolves to what to tell, or to false if the user has cancelled. */
   async remind(rest) {
@@ -61,32 +84,48 @@ export class Scheduler {
     const { text, unixMs = 0, isSure } = readReminder(rest, nowMs(), zones);
     if (isSure) return this.#setReminder(text, unixMs);
     const box = textBox(`/${rest}`, text);
-    return askTime(client, { title: t('Remind me'), submit: t('Set reminder'), unixMs, label: t('About|what a reminder is about'), box }, (chosenMs) => this.#setReminder(box.value, chosenMs));
+    return askTime(
+      client,
+      { title: t('Remind me'), submit: t('Set reminder'), unixMs, label: t('About|what a reminder is about'), box },
+      (chosenMs) => this.#setReminder(box.value, chosenMs),
+    );
   }
 
   /** @param {string} address of a message. The reminder has none of its text, which may be deleted meanwhile. */
   async remindOf(address) {
     const box = textBox(address, '');
     const link = (publicRoot() + address).replaceAll('(', '%28').replaceAll(')', '%29');
-    const outcome = await askTime(this.parts.client, { title: t('Remind me about this message'), submit: t('Set reminder'), label: t('Note (optional)'), box },
-      (unixMs) => this.#setReminder(box.value, unixMs, link));
+    const outcome = await askTime(
+      this.parts.client,
+      { title: t('Remind me about this message'), submit: t('Set reminder'), label: t('Note (optional)'), box },
+      (unixMs) => this.#setReminder(box.value, unixMs, link),
+    );
     if (!outcome) return;
     const note = alertWith(outcome);
     note.classList.add('is-scheduled');
     if (outcome === QUEUED) queuedNote(note);
-    else setTimeout(() => { if (!note.matches(':hover, :focus-within')) note.remove(); }, NOTE_MS);
+    else
+      setTimeout(() => {
+        if (!note.matches(':hover, :focus-within')) note.remove();
+      }, NOTE_MS);
   }
 
   /** @param {import('../store/actions.js').Action} action */
   sendReminder({ key, args: { text, unixMs } }) {
-    return this.list.store({ message: { authorId: tab.name, text, clientMessageId: key }, isReminder: true }, unixMs, UNHELD);
+    return this.list.store(
+      { message: { authorId: tab.name, text, clientMessageId: key }, isReminder: true },
+      unixMs,
+      UNHELD,
+    );
   }
 
   /** @type {(typed: string, unixMs: number, link?: string) => Promise<string>} */
   async #setReminder(typed, unixMs, link = '') {
     const text = wellFormed([outgoing(withEmoji(typed.trim())), link].filter(Boolean).join('\n\n'));
     if (!text) throw new Error(t('Enter what to remind you of.'));
-    return await actions.append('remind', { text, unixMs }) ? t('You will be reminded on {date}.', { date: fullText(unixMs) }) : QUEUED;
+    return (await actions.append('remind', { text, unixMs }))
+      ? t('You will be reminded on {date}.', { date: fullText(unixMs) })
+      : QUEUED;
   }
 
   #draw() {
@@ -97,7 +136,9 @@ export class Scheduler {
     this.#button.setAttribute('aria-expanded', String(isOpen.value));
     this.#count.className = items.some(({ failure }) => failure) ? 'count is-urgent' : 'scheduled-count';
     setText(this.#count, String(items.length || ''));
-    const here = items.filter(({ message }) => message.channelId === channelId && (!thread || Number(message.targetSequence) === thread));
+    const here = items.filter(
+      ({ message }) => message.channelId === channelId && (!thread || Number(message.targetSequence) === thread),
+    );
     this.#hint.hidden = here.length === 0;
     setText(this.#hintText, hintOf(here));
   }

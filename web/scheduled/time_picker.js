@@ -3,7 +3,16 @@ import { sentences, t } from '../languages/translate.js';
 import { make, setText } from '../lib/dom.js';
 import { field } from '../lib/forms.js';
 import { nowMs } from './clock.js';
-import { AHEAD_MAX_MS, MINUTE_MS, deviceZone, fullText, instantsOf, presetsAt, shortText, wallOf } from './zoned_time.js';
+import {
+  AHEAD_MAX_MS,
+  MINUTE_MS,
+  deviceZone,
+  fullText,
+  instantsOf,
+  presetsAt,
+  shortText,
+  wallOf,
+} from './zoned_time.js';
 
 const WRONG_CLOCK_MS = 2 * MINUTE_MS;
 const DEFAULT_PRESET = 2;
@@ -21,19 +30,39 @@ export class TimePicker {
   #custom = choice(t('Custom time'));
   #date = make('input', { type: 'date', id: 'schedule-date' });
   #time = make('input', { type: 'time', id: 'schedule-time' });
-  #fields = make('div', { class: 'schedule-custom' }, field(t('Date'), this.#date), field(t('Time|of day'), this.#time));
-  #zone = make('select', { id: 'schedule-zone' }, make('option', { value: deviceZone() }, t('{zone} (this device)', { zone: nameOf(deviceZone()) })));
+  #fields = make(
+    'div',
+    { class: 'schedule-custom' },
+    field(t('Date'), this.#date),
+    field(t('Time|of day'), this.#time),
+  );
+  #zone = make(
+    'select',
+    { id: 'schedule-zone' },
+    make('option', { value: deviceZone() }, t('{zone} (this device)', { zone: nameOf(deviceZone()) })),
+  );
   #zoneField = field(t('Time zone'), this.#zone);
   #second = make('input', { type: 'checkbox' });
-  #repeat = make('label', { class: 'check' }, this.#second, t('This time occurs twice, as the clocks go back. Use the second.'));
+  #repeat = make(
+    'label',
+    { class: 'check' },
+    this.#second,
+    t('This time occurs twice, as the clocks go back. Use the second.'),
+  );
   #note = make('span', { class: 'part-note', 'aria-live': 'polite' });
   #text = make('b', { role: 'status' });
   #givenMs;
   #unixMs = NaN;
   /** @type {HTMLElement[]} */
   elements = [
-    make('fieldset', { class: 'choices', 'aria-label': t('When') }, ...[...this.#presets, this.#custom].map(({ element }) => element)),
-    this.#fields, this.#repeat, this.#zoneField,
+    make(
+      'fieldset',
+      { class: 'choices', 'aria-label': t('When') },
+      ...[...this.#presets, this.#custom].map(({ element }) => element),
+    ),
+    this.#fields,
+    this.#repeat,
+    this.#zoneField,
   ];
 
   /** @type {HTMLElement} */
@@ -56,7 +85,9 @@ export class TimePicker {
     this.#draw();
   }
 
-  focus() { [...this.#presets, this.#custom].find(({ radio }) => radio.checked)?.radio.focus(); }
+  focus() {
+    [...this.#presets, this.#custom].find(({ radio }) => radio.checked)?.radio.focus();
+  }
 
   /** Returns the time that is shown, or throws why it cannot be used. */
   read() {
@@ -91,16 +122,20 @@ export class TimePicker {
     const wall = Date.parse(`${this.#date.value}T${this.#time.value.slice(0, 5)}Z`);
     const { instants, isSkipped } = wall > 0 ? instantsOf(wall, zone) : { instants: [NaN], isSkipped: false };
     const typedMs = instants[this.#second.checked ? instants.length - 1 : 0];
-    const isUnchanged = typedMs === this.#givenMs - this.#givenMs % MINUTE_MS; // it keeps its seconds
+    const isUnchanged = typedMs === this.#givenMs - (this.#givenMs % MINUTE_MS); // it keeps its seconds
     this.#unixMs = preset?.unixMs ?? (isUnchanged ? this.#givenMs : typedMs);
     this.#fields.hidden = Boolean(preset);
     this.#repeat.hidden = Boolean(preset) || instants.length < 2;
     this.#zoneField.hidden = this.#zone.length < 2;
     setText(this.#text, this.#unixMs ? fullText(this.#unixMs, zone) : '');
-    setText(this.#note, sentences(
-      this.#problem || t('The time zone is {zone}.', { zone: nameOf(zone) }),
-      isSkipped && t('The clocks skip the time that you entered, so it has moved forward.'),
-      Math.abs(nowMs() - Date.now()) > WRONG_CLOCK_MS && t('This device’s clock differs from the server’s, which says {time}.', { time: shortText(nowMs(), zone) }),
-    ));
+    setText(
+      this.#note,
+      sentences(
+        this.#problem || t('The time zone is {zone}.', { zone: nameOf(zone) }),
+        isSkipped && t('The clocks skip the time that you entered, so it has moved forward.'),
+        Math.abs(nowMs() - Date.now()) > WRONG_CLOCK_MS &&
+          t('This device’s clock differs from the server’s, which says {time}.', { time: shortText(nowMs(), zone) }),
+      ),
+    );
   }
 }

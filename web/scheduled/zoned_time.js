@@ -12,13 +12,23 @@ export const deviceZone = () => Intl.DateTimeFormat().resolvedOptions().timeZone
 
 /** @type {(unixMs: number, timeZone: string) => number} To the minute. Throws for an unknown zone. */
 export function wallOf(unixMs, timeZone) {
-  const format = new Intl.DateTimeFormat('en-US', { timeZone, hourCycle: 'h23', year: 'numeric', month: 'numeric', day: 'numeric', hour: 'numeric', minute: 'numeric' });
-  const { year, month, day, hour, minute } = Object.fromEntries(format.formatToParts(unixMs).map(({ type, value }) => [type, Number(value)]));
+  const format = new Intl.DateTimeFormat('en-US', {
+    timeZone,
+    hourCycle: 'h23',
+    year: 'numeric',
+    month: 'numeric',
+    day: 'numeric',
+    hour: 'numeric',
+    minute: 'numeric',
+  });
+  const { year, month, day, hour, minute } = Object.fromEntries(
+    format.formatToParts(unixMs).map(({ type, value }) => [type, Number(value)]),
+  );
   return Date.UTC(year, month - 1, day, hour, minute);
 }
 
 /** @param {number} wall */
-export const midnightOf = (wall) => wall - wall % DAY_MS;
+export const midnightOf = (wall) => wall - (wall % DAY_MS);
 
 /** @type {(wall: number, weekday: number) => number} From 1 to 7. Sunday is weekday 0. */
 export const daysUntil = (wall, weekday) => (weekday - new Date(wall).getUTCDay() + 7) % 7 || 7;
@@ -36,7 +46,8 @@ export function instantsOf(wall, zone) {
 /** @type {(nowMs: number, zone: string) => [label: string, unixMs: number][]} */
 export function presetsAt(nowMs, zone) {
   const wall = wallOf(nowMs, zone);
-  const morning = (/** @type {number} */ days) => instantsOf(midnightOf(wall) + days * DAY_MS + MORNING_MS, zone).instants[0];
+  const morning = (/** @type {number} */ days) =>
+    instantsOf(midnightOf(wall) + days * DAY_MS + MORNING_MS, zone).instants[0];
   const toMonday = daysUntil(wall, 1);
   return [
     [t('In 20 minutes'), nowMs + 20 * MINUTE_MS],
@@ -47,9 +58,25 @@ export function presetsAt(nowMs, zone) {
 }
 
 /** @type {(unixMs: number, timeZone?: string) => string} */
-export const fullText = (unixMs, timeZone) => new Date(unixMs)
-  .toLocaleString(locale, { timeZone, weekday: 'long', year: 'numeric', month: 'long', day: 'numeric', hour: 'numeric', minute: '2-digit', timeZoneName: 'short' });
+export const fullText = (unixMs, timeZone) =>
+  new Date(unixMs).toLocaleString(locale, {
+    timeZone,
+    weekday: 'long',
+    year: 'numeric',
+    month: 'long',
+    day: 'numeric',
+    hour: 'numeric',
+    minute: '2-digit',
+    timeZoneName: 'short',
+  });
 
 /** @type {(unixMs: number, timeZone?: string) => string} */
-export const shortText = (unixMs, timeZone) => new Date(unixMs)
-  .toLocaleString(locale, { timeZone, weekday: 'short', month: 'short', day: 'numeric', hour: 'numeric', minute: '2-digit' });
+export const shortText = (unixMs, timeZone) =>
+  new Date(unixMs).toLocaleString(locale, {
+    timeZone,
+    weekday: 'short',
+    month: 'short',
+    day: 'numeric',
+    hour: 'numeric',
+    minute: '2-digit',
+  });

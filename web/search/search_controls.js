@@ -12,7 +12,9 @@ import { t } from '../languages/translate.js';
  * @property {(words: string) => unknown} ask opens the search box for messages, with these words in it
  */
 
-const withPanel = onDemand(() => import('./search_panel.js'), { sheet: new URL('./search_panel.css', import.meta.url) });
+const withPanel = onDemand(() => import('./search_panel.js'), {
+  sheet: new URL('./search_panel.css', import.meta.url),
+});
 
 export class SearchControls {
   #parts;
@@ -31,9 +33,13 @@ export class SearchControls {
   }
 
   /** Those of the last search. */
-  get words() { return this.panel?.words ?? ''; }
+  get words() {
+    return this.panel?.words ?? '';
+  }
 
-  ask() { this.#parts.ask(this.words); }
+  ask() {
+    this.#parts.ask(this.words);
+  }
 
   /** @param {string} words empty: shows the last results again */
   open(words) {

@@ -23,7 +23,12 @@ export async function authorIdOf(typed, { person }) {
   const candidates = exact.length > 0 ? exact : users;
   if (users.length === 0) return name;
   if (candidates.length === 1) return candidates[0].userId;
-  throw new QueryError(t('Several people match “{name}”. Use one of {ids}.', { name, ids: commaList(candidates.map(({ userId }) => `@${userId}`)) }));
+  throw new QueryError(
+    t('Several people match “{name}”. Use one of {ids}.', {
+      name,
+      ids: commaList(candidates.map(({ userId }) => `@${userId}`)),
+    }),
+  );
 }
 
 /**
@@ -38,7 +43,9 @@ export async function channelIdOf(typed, parts) {
   const all = channels.sorted;
   if (typed.startsWith('@')) {
     const pair = new Set([await authorIdOf(typed, parts), person.name]);
-    const direct = all.find(({ isDirect, memberIds }) => isDirect && memberIds.length === pair.size && memberIds.every((id) => pair.has(id)));
+    const direct = all.find(
+      ({ isDirect, memberIds }) => isDirect && memberIds.length === pair.size && memberIds.every((id) => pair.has(id)),
+    );
     if (!direct) throw new QueryError(t('You have no direct messages with “{name}”.', { name: typed }));
     return direct.channelId;
   }
@@ -48,9 +55,15 @@ export async function channelIdOf(typed, parts) {
   const isMeant = ({ channelId, name: own }) => isSame(own || channelId, name) || isSame(channelId, name);
   let named = all.filter(isMeant);
   if (named.length === 0 && channels.hasOthers) {
-    named = (await channels.find(name.split(/[\s._-]/)[0], 1000).catch(() => ({ channels: [] }))).channels.filter(isMeant);
+    named = (await channels.find(name.split(/[\s._-]/)[0], 1000).catch(() => ({ channels: [] }))).channels.filter(
+      isMeant,
+    );
   }
-  if (named.length > 1) throw new QueryError(t('Several channels are named “{name}”. Open the one that you mean, and choose it under “Filters”.', { name }));
-  if (named.length === 0 && !channels.isPartial) throw new QueryError(t('You can read no channel named “{name}”.', { name }));
+  if (named.length > 1)
+    throw new QueryError(
+      t('Several channels are named “{name}”. Open the one that you mean, and choose it under “Filters”.', { name }),
+    );
+  if (named.length === 0 && !channels.isPartial)
+    throw new QueryError(t('You can read no channel named “{name}”.', { name }));
   return named[0]?.channelId ?? name;
 }

@@ -27,16 +27,43 @@ function hasButtons(message) {
 export function hitElement({ channelId, message, text, editorId }, phrases, channels) {
   const date = new Date(Number(message.timestampUnixMs));
   const line = lineOf(text);
-  const sign = channels.get(channelId)?.isDirect ? icon('people', t('Direct messages')) : channels.isPrivate(channelId) ? icon('lock', t('Private|channel')) : '#';
+  const sign = channels.get(channelId)?.isDirect
+    ? icon('people', t('Direct messages'))
+    : channels.isPrivate(channelId)
+      ? icon('lock', t('Private|channel'))
+      : '#';
   const names = (message.files ?? []).map(({ name }) => plainName(name));
   const marked = phrasesToMark([line, ...names], phrases);
   const files = names.map((name) =>
-    make('span', { class: 'hit-file' }, icon('attach', t('File')), make('span', { dir: 'ltr' }, ...snippetNodes(name, marked))));
-  return make('li', {}, make('a', { class: 'hit', href: placeOf(channelId, message) },
-    make('span', { class: 'hit-place' }, make('span', { class: 'hit-channel' }, sign, make('bdi', {}, channels.nameOf(channelId))), ' ',
-      make('time', { datetime: date.toISOString(), title: fullTime(date) }, dayAndTime(date.getTime()))), ' ',
-    nameElement(authorOf(message), { className: 'hit-author' }), ' ', senderNote(message), ' ',
-    editorId ? make('span', { class: 'edited' }, ...editorNote(editorId)) : null,
-    line ? make('span', { class: 'hit-text', dir: 'auto' }, ...snippetNodes(line, marked, message.mentioned)) : null, ...files),
-  hasButtons(message) ? botButtons.elementOf({ channelId, isCard: true }, message) : null);
+    make(
+      'span',
+      { class: 'hit-file' },
+      icon('attach', t('File')),
+      make('span', { dir: 'ltr' }, ...snippetNodes(name, marked)),
+    ),
+  );
+  return make(
+    'li',
+    {},
+    make(
+      'a',
+      { class: 'hit', href: placeOf(channelId, message) },
+      make(
+        'span',
+        { class: 'hit-place' },
+        make('span', { class: 'hit-channel' }, sign, make('bdi', {}, channels.nameOf(channelId))),
+        ' ',
+        make('time', { datetime: date.toISOString(), title: fullTime(date) }, dayAndTime(date.getTime())),
+      ),
+      ' ',
+      nameElement(authorOf(message), { className: 'hit-author' }),
+      ' ',
+      senderNote(message),
+      ' ',
+      editorId ? make('span', { class: 'edited' }, ...editorNote(editorId)) : null,
+      line ? make('span', { class: 'hit-text', dir: 'auto' }, ...snippetNodes(line, marked, message.mentioned)) : null,
+      ...files,
+    ),
+    hasButtons(message) ? botButtons.elementOf({ channelId, isCard: true }, message) : null,
+  );
 }

@@ -7,7 +7,8 @@ import { foldCharacter } from '../lib/fold.js';
 
 const LETTER = /[\p{L}\p{N}\p{M}]/u;
 // Scripts without spaces match by any run of characters, so each character counts as a word.
-const UNSPACED = /[\p{sc=Han}\p{sc=Hiragana}\p{sc=Katakana}\p{sc=Bopomofo}\p{sc=Hangul}\p{sc=Thai}\p{sc=Lao}\p{sc=Khmer}\p{sc=Myanmar}\u3099\u309a\u30fc]/u;
+const UNSPACED =
+  /[\p{sc=Han}\p{sc=Hiragana}\p{sc=Katakana}\p{sc=Bopomofo}\p{sc=Hangul}\p{sc=Thai}\p{sc=Lao}\p{sc=Khmer}\p{sc=Myanmar}\u3099\u309a\u30fc]/u;
 const SYMBOL = /\p{So}/u;
 
 /**
@@ -19,7 +20,9 @@ const SYMBOL = /\p{So}/u;
 function withSign(word, text) {
   const sign = /^(?:\+\+|＋＋|[#＃](?![a-z]))/i.exec(text.slice(word.end, word.end + 2))?.[0].normalize('NFKC');
   if (sign && /^[a-z]$/.test(word.text)) return { ...word, text: word.text + sign, end: word.end + sign.length };
-  return sign === '++' && LETTER.test(word.text) && !UNSPACED.test(word.text) ? { ...word, signed: word.text + sign } : word;
+  return sign === '++' && LETTER.test(word.text) && !UNSPACED.test(word.text)
+    ? { ...word, signed: word.text + sign }
+    : word;
 }
 
 /** @param {string} text */
@@ -39,7 +42,8 @@ function wordsOf(text) {
       const isSingle = isLetter ? UNSPACED.test(part) : SYMBOL.test(part);
       if (isInWord && /[0-9]/.test(part) && words.at(-1)?.text === 'v') isInWord = false; // 1.2.3 finds v1.2.3
       if (isSingle || (isLetter && !isInWord)) words.push({ text: '', start, end });
-      if (isSingle || isLetter) Object.assign(words[words.length - 1], { text: words[words.length - 1].text + part, end });
+      if (isSingle || isLetter)
+        Object.assign(words[words.length - 1], { text: words[words.length - 1].text + part, end });
       isInWord = isLetter && !isSingle;
     }
   }
@@ -77,8 +81,14 @@ export function phrasesOf(query) {
 export function phrasesToMark(texts, phrases) {
   /** @param {Phrase} phrase */
   const isPlain = ({ words }) => words.length === 1 && !/[+#]$/.test(words[0]);
-  return phrases.flatMap((phrase) => (isPlain(phrase) || texts.some((text) => matchesIn(text, [phrase]).length > 0) ? [phrase]
-    : phrase.words.map((word, i, all) => ({ words: [word.replace(/[+#]+$/, '')], isPrefix: phrase.isPrefix && i === all.length - 1 }))));
+  return phrases.flatMap((phrase) =>
+    isPlain(phrase) || texts.some((text) => matchesIn(text, [phrase]).length > 0)
+      ? [phrase]
+      : phrase.words.map((word, i, all) => ({
+          words: [word.replace(/[+#]+$/, '')],
+          isPrefix: phrase.isPrefix && i === all.length - 1,
+        })),
+  );
 }
 
 /**
@@ -93,7 +103,10 @@ export function matchesIn(text, phrases) {
   words.forEach(({ start }, at) => {
     for (const { words: wanted, isPrefix } of phrases) {
       const isHere = wanted.every((word, i) =>
-        (isPrefix && i === wanted.length - 1 ? words[at + i]?.text.startsWith(word) : words[at + i]?.text === word || words[at + i]?.signed === word));
+        isPrefix && i === wanted.length - 1
+          ? words[at + i]?.text.startsWith(word)
+          : words[at + i]?.text === word || words[at + i]?.signed === word,
+      );
       if (!isHere) continue;
       const final = words[at + wanted.length - 1];
       const end = final.end + (final.signed === wanted.at(-1) ? 2 : 0);

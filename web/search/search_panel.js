@@ -14,8 +14,11 @@ import { spokenAround } from '../lib/spoken.js';
 const QUERY_BYTES_MAX = 1024;
 const EXAMPLE = t('release notes|two words to search for');
 const TIPS = [
-  [EXAMPLE, t('both words, in any form')], [`"${EXAMPLE}"`, t('exactly this')], [`${t('deploy|the start of a word to search for')}*`, t('words that begin so')],
-  [`${t('plan|a word to search for')} -${t('draft|a word to leave out of a search')}`, t('without this word')], ['has:file', t('with a file or picture')],
+  [EXAMPLE, t('both words, in any form')],
+  [`"${EXAMPLE}"`, t('exactly this')],
+  [`${t('deploy|the start of a word to search for')}*`, t('words that begin so')],
+  [`${t('plan|a word to search for')} -${t('draft|a word to leave out of a search')}`, t('without this word')],
+  ['has:file', t('with a file or picture')],
   ['from:ann', t('by a person, or {filter}', { filter: 'from:me' })],
   ['in:general', t('in a channel, or {filter}', { filter: 'in:@ann' })],
   ['on:2025-12-31', t('also {before} and {after}|search filters', { before: 'before:', after: 'after:' })],
@@ -35,11 +38,26 @@ export class SearchPanel {
   #since = make('input', { type: 'date', id: 'search-since', max: '9999-12-31' });
   #until = make('input', { type: 'date', id: 'search-until', max: '9999-12-31' });
   #filters = [this.#scope, this.#since, this.#until];
-  #form = make('div', { class: 'search-form', id: 'search-filters', hidden: '' },
-    labelled(t('Where'), this.#scope), labelled(t('Since'), this.#since), labelled(t('Until'), this.#until),
-    make('dl', { class: 'search-tips' }, ...TIPS.flatMap(([typed, meaning]) => [make('dt', { dir: 'auto' }, typed), make('dd', {}, meaning)])));
+  #form = make(
+    'div',
+    { class: 'search-form', id: 'search-filters', hidden: '' },
+    labelled(t('Where'), this.#scope),
+    labelled(t('Since'), this.#since),
+    labelled(t('Until'), this.#until),
+    make(
+      'dl',
+      { class: 'search-tips' },
+      ...TIPS.flatMap(([typed, meaning]) => [make('dt', { dir: 'auto' }, typed), make('dd', {}, meaning)]),
+    ),
+  );
 
-  #fold = make('button', { type: 'button', class: 'text-button', id: 'search-fold', 'aria-controls': 'search-filters', 'aria-expanded': 'false' });
+  #fold = make('button', {
+    type: 'button',
+    class: 'text-button',
+    id: 'search-fold',
+    'aria-controls': 'search-filters',
+    'aria-expanded': 'false',
+  });
   #status = make('p', { class: 'panel-status', id: 'search-status', role: 'status' });
   #body = make('div', { class: 'panel-body', tabindex: '-1' }, this.#form, this.#status);
   #panel;
@@ -47,11 +65,25 @@ export class SearchPanel {
   /** @param {import('./search_controls.js').Parts} parts */
   constructor(parts) {
     this.#parts = parts;
-    const change = make('button', { type: 'button', class: 'icon-button', id: 'search-change', 'aria-haspopup': 'dialog', 'aria-label': t('Change the search'), title: t('Change the search') }, icon('search'));
+    const change = make(
+      'button',
+      {
+        type: 'button',
+        class: 'icon-button',
+        id: 'search-change',
+        'aria-haspopup': 'dialog',
+        'aria-label': t('Change the search'),
+        title: t('Change the search'),
+      },
+      icon('search'),
+    );
     this.#panel = new Panel({
       name: 'search',
       kind: 'list',
-      title: spokenAround((text) => tParts('Search for {text}', { text }), ...tParts('“{text}”', { text: this.#title })),
+      title: spokenAround(
+        (text) => tParts('Search for {text}', { text }),
+        ...tParts('“{text}”', { text: this.#title }),
+      ),
       actions: [this.#fold, change],
       content: [this.#body],
       onReturn: () => this.#results?.recheckNow(),
@@ -60,7 +92,12 @@ export class SearchPanel {
     this.#fold.addEventListener('click', () => this.#showFilters(this.#form.hidden));
     this.#form.addEventListener('change', () => this.#search());
     this.#body.addEventListener('keydown', (/** @type {KeyboardEvent} */ event) => this.#keyed(event));
-    afterChange(() => parts.channels.statesVersion, () => { if (this.#panel.isOpen) this.#results?.recheckSoon(); });
+    afterChange(
+      () => parts.channels.statesVersion,
+      () => {
+        if (this.#panel.isOpen) this.#results?.recheckSoon();
+      },
+    );
   }
 
   /** @param {(channelId: string) => boolean} isLost */
@@ -106,8 +143,12 @@ export class SearchPanel {
     const { channels, timeline } = this.#parts;
     const chosen = this.#scope.value;
     const channelIds = [...new Set([chosen, timeline.channelId])].filter((id) => id && channels.get(id) && !isLost(id));
-    this.#scope.replaceChildren(make('option', { value: '' }, t('All channels')), ...channelIds.map((id) =>
-      make('option', { value: id }, labelOf({ name: channels.nameOf(id), isPrivate: channels.isPrivate(id) }))));
+    this.#scope.replaceChildren(
+      make('option', { value: '' }, t('All channels')),
+      ...channelIds.map((id) =>
+        make('option', { value: id }, labelOf({ name: channels.nameOf(id), isPrivate: channels.isPrivate(id) })),
+      ),
+    );
     this.#scope.value = channelIds.includes(chosen) ? chosen : '';
   }
 

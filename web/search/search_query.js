@@ -3,7 +3,8 @@ import { t } from '../languages/translate.js';
 
 /** @typedef {{query: string, excluded?: string, has?: string, from?: string, in?: string, before?: string, after?: string, on?: string}} Typed */
 
-const FILTER_OR_PHRASE = /(?<=^|\s)(-?)(from|in|has|before|after|on):(?:"([^"]*)"|(\S+))|(?<=^|\s)-("[^"]*"|[^\s"-][^\s"]*)|"[^"]*"/giu;
+const FILTER_OR_PHRASE =
+  /(?<=^|\s)(-?)(from|in|has|before|after|on):(?:"([^"]*)"|(\S+))|(?<=^|\s)-("[^"]*"|[^\s"-][^\s"]*)|"[^"]*"/giu;
 
 /** What the user has to change. Its message is for them. */
 export class QueryError extends Error {}
@@ -15,16 +16,22 @@ export class QueryError extends Error {}
 export function parseQuery(typed) {
   /** @type {Record<string, string>} */
   const filters = {};
-  const query = typed.replace(/[“”„]/gu, '"') // what phones type
+  const query = typed
+    .replace(/[“”„]/gu, '"') // what phones type
     .replace(FILTER_OR_PHRASE, (whole, minus, key, quoted, bare, excluded) => {
       if (excluded) filters.excluded = `${filters.excluded ?? ''} ${excluded}`.trim();
       if (!key) return excluded ? '' : whole;
-      if (minus) throw new QueryError(t('A minus leaves out words, but does not work with {filter}.', { filter: `${key.toLowerCase()}:` }));
-      if (key.toLowerCase() in filters) throw new QueryError(t('Use {filter} only once.', { filter: `${key.toLowerCase()}:` }));
+      if (minus)
+        throw new QueryError(
+          t('A minus leaves out words, but does not work with {filter}.', { filter: `${key.toLowerCase()}:` }),
+        );
+      if (key.toLowerCase() in filters)
+        throw new QueryError(t('Use {filter} only once.', { filter: `${key.toLowerCase()}:` }));
       filters[key.toLowerCase()] = quoted ?? bare;
       return '';
     });
-  if (filters.has !== undefined && !/^files?$/i.test(filters.has)) throw new QueryError(t('Search knows has:file, but not {filter}.', { filter: `has:${filters.has}` }));
+  if (filters.has !== undefined && !/^files?$/i.test(filters.has))
+    throw new QueryError(t('Search knows has:file, but not {filter}.', { filter: `has:${filters.has}` }));
   return { ...filters, query: query.trim() };
 }
 
@@ -35,11 +42,18 @@ export function parseQuery(typed) {
  */
 function dayOf(text, now) {
   const daysAgo = ['today', 'yesterday'].indexOf(text.toLowerCase());
-  const [year, month, day] = daysAgo >= 0 ? [now.getFullYear(), now.getMonth() + 1, now.getDate() - daysAgo]
-    : /^(\d{4})-(\d\d?)-(\d\d?)$/.exec(text)?.slice(1).map(Number) ?? [];
+  const [year, month, day] =
+    daysAgo >= 0
+      ? [now.getFullYear(), now.getMonth() + 1, now.getDate() - daysAgo]
+      : (/^(\d{4})-(\d\d?)-(\d\d?)$/.exec(text)?.slice(1).map(Number) ?? []);
   const first = new Date(year, month - 1, day);
   if (daysAgo < 0 && (first.getMonth() !== month - 1 || first.getFullYear() !== year)) {
-    throw new QueryError(t('“{text}” is not a date. Write it as {date}, today or yesterday.|"today" and "yesterday" are typed in English', { text, date: '2025-12-31' }));
+    throw new QueryError(
+      t(
+        '“{text}” is not a date. Write it as {date}, today or yesterday.|"today" and "yesterday" are typed in English',
+        { text, date: '2025-12-31' },
+      ),
+    );
   }
   return { start: first.getTime(), end: new Date(year, month - 1, day + 1).getTime() };
 }

@@ -31,8 +31,12 @@ const timeOf = ({ message }) => Number(message.timestampUnixMs);
  */
 function narrowed(hits, { excluded = '', hasFile }) {
   const phrases = phrasesOf(excluded);
-  return hits.filter(({ text, message: { files = [] } }) => (!hasFile || files.length > 0) &&
-    (phrases.length === 0 || [text, ...files.map(({ name }) => name)].every((words) => matchesIn(words, phrases).length === 0)));
+  return hits.filter(
+    ({ text, message: { files = [] } }) =>
+      (!hasFile || files.length > 0) &&
+      (phrases.length === 0 ||
+        [text, ...files.map(({ name }) => name)].every((words) => matchesIn(words, phrases).length === 0)),
+  );
 }
 
 /**
@@ -43,7 +47,9 @@ function problemOf(error, query) {
   if (error.reason === 'INVALID_FIELD' && query === '') return t('Add a word to search for.'); // a node of an older release
   if (error.reason === 'SEARCH_DISABLED') return t('Search is switched off on this server. An admin can switch it on.');
   if (error.code === -32601) return t('This server is too old to search.');
-  return ['TIMEOUT', 'CONNECTION_LOST'].includes(error.reason) ? t('The search failed: no answer came.') : sentences(t('The search failed.'), explain(error));
+  return ['TIMEOUT', 'CONNECTION_LOST'].includes(error.reason)
+    ? t('The search failed: no answer came.')
+    : sentences(t('The search failed.'), explain(error));
 }
 
 export class SearchResults {
@@ -85,7 +91,9 @@ export class SearchResults {
   }
 
   /** @param {(channelId: string) => boolean} isLost */
-  forget(isLost) { this.#remove(({ channelId }) => isLost(channelId)); }
+  forget(isLost) {
+    this.#remove(({ channelId }) => isLost(channelId));
+  }
 
   /** Hits may have been edited, deleted or purged if their channels have changed. */
   recheckSoon() {
@@ -108,9 +116,13 @@ export class SearchResults {
     this.recheckSoon();
   }
 
-  get #channelIds() { return [...new Set([...this.#rows.values()].map(({ hit }) => hit.channelId))]; }
+  get #channelIds() {
+    return [...new Set([...this.#rows.values()].map(({ hit }) => hit.channelId))];
+  }
 
-  get #channelsState() { return this.#channels.stateOf(this.#channelIds); }
+  get #channelsState() {
+    return this.#channels.stateOf(this.#channelIds);
+  }
 
   /**
    * @param {object} params
@@ -119,13 +131,16 @@ export class SearchResults {
   async #search(params) {
     const { signal } = this.#closing;
     const found = await this.#client.call('SearchMessages', { ...this.#params, ...params }, { retry: true, signal });
-    if (found.hits.some((/** @type {SearchHit} */ { text }) => EMOJI_CODE.test(text))) await promptly(() => catalog.load());
+    if (found.hits.some((/** @type {SearchHit} */ { text }) => EMOJI_CODE.test(text)))
+      await promptly(() => catalog.load());
     signal.throwIfAborted();
     return { ...found, hits: narrowed(found.hits, this.#params) };
   }
 
   /** @param {SearchPage} found */
-  #phrasesIn({ matchedForms = '' }) { return [...phrasesOf(this.#params.query), ...phrasesOf(matchedForms)]; }
+  #phrasesIn({ matchedForms = '' }) {
+    return [...phrasesOf(this.#params.query), ...phrasesOf(matchedForms)];
+  }
 
   async #load() {
     if (this.#isLoading) return;
@@ -133,18 +148,26 @@ export class SearchResults {
     setText(this.#status, t('Searching…'));
     const count = this.#rows.size;
     // A message may change while its hit is on the way.
-    const before = new Map(this.#channels.sorted.map(({ channelId }) => [channelId, this.#channels.stateOf([channelId])]));
+    const before = new Map(
+      this.#channels.sorted.map(({ channelId }) => [channelId, this.#channels.stateOf([channelId])]),
+    );
     try {
       for (let pages = 1; pages <= EMPTY_PAGES_MAX; pages += 1) {
-        const found = await whenConnected(this.#status, () => this.#search({ limit: PAGE, pageToken: this.#pageToken }));
-        const [hits] = await Promise.all([withEditors(this.#client, found.hits), this.#channels.learn(found.hits.map(({ channelId }) => channelId))]);
+        const found = await whenConnected(this.#status, () =>
+          this.#search({ limit: PAGE, pageToken: this.#pageToken }),
+        );
+        const [hits] = await Promise.all([
+          withEditors(this.#client, found.hits),
+          this.#channels.learn(found.hits.map(({ channelId }) => channelId)),
+        ]);
         this.#closing.signal.throwIfAborted();
         this.#append(found, hits);
         if (this.#rows.size > count || !this.#pageToken) break;
       }
       if (count === 0) this.#checked = this.#channelIds.map((channelId) => before.get(channelId)).join();
       this.recheckSoon();
-      if (document.activeElement === this.#more) (this.#list.children[count] ?? this.#list.lastChild)?.firstChild.focus();
+      if (document.activeElement === this.#more)
+        (this.#list.children[count] ?? this.#list.lastChild)?.firstChild.focus();
       this.#describe();
     } catch (/** @type {any} */ error) {
       if (this.#closing.signal.aborted) return;
@@ -174,12 +197,20 @@ export class SearchResults {
   #describe() {
     const count = this.#rows.size;
     const hasMore = this.#pageToken !== '';
-    setText(this.#status, sentences(
-      count === 0 ? (hasMore || this.#isPartial ? t('No messages found so far.') : t('No messages found.'))
-        : hasMore ? tn('The newest {count} message.', 'The newest {count} messages.', count) : tn('{count} message.', '{count} messages.', count),
-      this.#isPartial ? t('Some may be missing: the server is still indexing, or the search took too long.') : '',
-      hasMore && count >= HITS_MAX ? t('To see older ones, add a word or a date.') : '',
-    ));
+    setText(
+      this.#status,
+      sentences(
+        count === 0
+          ? hasMore || this.#isPartial
+            ? t('No messages found so far.')
+            : t('No messages found.')
+          : hasMore
+            ? tn('The newest {count} message.', 'The newest {count} messages.', count)
+            : tn('{count} message.', '{count} messages.', count),
+        this.#isPartial ? t('Some may be missing: the server is still indexing, or the search took too long.') : '',
+        hasMore && count >= HITS_MAX ? t('To see older ones, add a word or a date.') : '',
+      ),
+    );
     setText(this.#more, t('Show more'));
     this.#more.hidden = !hasMore || count >= HITS_MAX;
   }
@@ -199,8 +230,12 @@ export class SearchResults {
     this.#remove((hit) => shown.has(hit) && !current.has(keyOf(hit)) && timeOf(hit) > coveredMs);
     const reworded = found.hits.filter((hit) => {
       const before = this.#rows.get(keyOf(hit))?.hit;
-      return before && (hit.text !== before.text || (hit.editorId ?? '') !== before.editorId ||
-        JSON.stringify(hit.message.buttons) !== JSON.stringify(before.message.buttons));
+      return (
+        before &&
+        (hit.text !== before.text ||
+          (hit.editorId ?? '') !== before.editorId ||
+          JSON.stringify(hit.message.buttons) !== JSON.stringify(before.message.buttons))
+      );
     });
     const hits = await withEditors(this.#client, reworded).catch(() => null);
     if (hits) this.#checked = state;

@@ -15,7 +15,11 @@ const SNIPPET_MAX = 260;
  * A message in one line, without its Markdown. plainText() keeps the signs of quotations.
  * @param {string} text
  */
-export const lineOf = (text) => plainText(text).replace(/^(?:> )+/gm, '').replace(/\s+/gu, ' ').trim();
+export const lineOf = (text) =>
+  plainText(text)
+    .replace(/^(?:> )+/gm, '')
+    .replace(/\s+/gu, ' ')
+    .trim();
 
 /**
  * The nearest place at or after `index` where a text may be cut: a space if one is near.
@@ -47,7 +51,11 @@ function spansOf(text, ranges, mentioned) {
   });
   const marks = ranges.flatMap(([start, end]) => {
     const inner = mentions.filter(({ from, to }) => start < to && end > from);
-    return [start, ...inner.map(({ to }) => to)].map((from, i) => ({ from, to: inner[i]?.from ?? end, isMarked: true }));
+    return [start, ...inner.map(({ to }) => to)].map((from, i) => ({
+      from,
+      to: inner[i]?.from ?? end,
+      isMarked: true,
+    }));
   });
   return [...mentions, ...marks.filter(({ from, to }) => from < to)].sort((a, b) => a.from - b.from);
 }
@@ -65,7 +73,9 @@ export function snippetNodes(text, phrases, mentioned) {
   const nodes = at > 0 ? ['…'] : [];
   for (const { from, to, isMarked, userId } of spansOf(text, ranges, mentioned)) {
     if (from < at || from >= end) continue;
-    const node = userId ? make('bdi', { class: 'hit-mention', 'data-mention': userId }, mentionText(userId)) : text.slice(from, Math.min(to, end));
+    const node = userId
+      ? make('bdi', { class: 'hit-mention', 'data-mention': userId }, mentionText(userId))
+      : text.slice(from, Math.min(to, end));
     nodes.push(...withCustomEmoji(text, at, from), isMarked ? make('mark', {}, node) : node);
     at = Math.min(to, end);
   }

@@ -19,15 +19,22 @@ export async function showNextShare(composer) {
   if (!key) return;
   const share = await readShare(key);
   if (key !== shownKey) return;
-  const finish = (/** @type {() => unknown} */ use = () => {}) => finishShare(key, use).then(() => showNextShare(composer));
+  const finish = (/** @type {() => unknown} */ use = () => {}) =>
+    finishShare(key, use).then(() => showNextShare(composer));
   if (!share) {
     await finish();
     return;
   }
   const excerpt = [filesExcerpt(share.files), share.text.slice(0, EXCERPT_MAX)].filter(Boolean).join(' · ');
   /** @type {(prompt: HTMLElement, ...buttons: HTMLElement[]) => HTMLElement} */
-  const bar = (prompt, ...buttons) => make('div', { class: 'banner share-bar', role: 'alert' },
-    make('div', { class: 'file-text' }, prompt, make('bdi', {}, excerpt)), button(t('Discard'), () => finish(), 'text-button'), ...buttons);
+  const bar = (prompt, ...buttons) =>
+    make(
+      'div',
+      { class: 'banner share-bar', role: 'alert' },
+      make('div', { class: 'file-text' }, prompt, make('bdi', {}, excerpt)),
+      button(t('Discard'), () => finish(), 'text-button'),
+      ...buttons,
+    );
   const prompt = make('b', {}, t('Share in this conversation?'));
   const add = async () => {
     const { channelId } = composer.place;

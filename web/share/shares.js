@@ -19,7 +19,7 @@ const withBar = onDemand(() => import('./share_bar.js'), { sheet: new URL('./sha
 export async function listShares(sinceUnixMs = Date.now() - KEPT_MS) {
   const { subject } = memory;
   try {
-    if (!await caches.has(CACHE)) return [];
+    if (!(await caches.has(CACHE))) return [];
     const [cache, owners] = await Promise.all([caches.open(CACHE), caches.open(OWNERS)]);
     for (const key of await cache.keys()) {
       const owner = await (await owners.match(key))?.text();
@@ -27,7 +27,7 @@ export async function listShares(sinceUnixMs = Date.now() - KEPT_MS) {
       if (isForeign || Number(new URL(key.url).searchParams.get('at')) < sinceUnixMs) await cache.delete(key);
       else if (subject && !owner) await owners.put(key, new Response(subject)).catch(() => {}); // the storage may be full
     }
-    for (const key of await owners.keys()) if (!await cache.match(key)) await owners.delete(key);
+    for (const key of await owners.keys()) if (!(await cache.match(key))) await owners.delete(key);
     return (await cache.keys()).map(({ url }) => url);
   } catch {
     return []; // there is no such storage over plain HTTP
@@ -36,8 +36,16 @@ export async function listShares(sinceUnixMs = Date.now() - KEPT_MS) {
 
 /** @param {string} key */
 export async function readShare(key) {
-  const form = await caches.match(key, { cacheName: CACHE }).then((response) => response?.formData()).catch(() => undefined);
-  return form && { text: String(form.get('text')).replaceAll('\r\n', '\n'), files: /** @type {File[]} */ (form.getAll('files')) };
+  const form = await caches
+    .match(key, { cacheName: CACHE })
+    .then((response) => response?.formData())
+    .catch(() => undefined);
+  return (
+    form && {
+      text: String(form.get('text')).replaceAll('\r\n', '\n'),
+      files: /** @type {File[]} */ (form.getAll('files')),
+    }
+  );
 }
 
 /**
@@ -47,7 +55,7 @@ export async function readShare(key) {
  */
 export function finishShare(key, use) {
   return navigator.locks.request(key, async () => {
-    if (!await caches.match(key, { cacheName: CACHE })) return;
+    if (!(await caches.match(key, { cacheName: CACHE }))) return;
     await use?.();
     await (await caches.open(CACHE)).delete(key);
   });

@@ -14,11 +14,16 @@ const SHARE_KEPT_MS = 24 * 3600000; // also in shares.js
 async function refuseShare(problemOf) {
   // @ts-expect-error: languages/worker.js defines it
   const { t, language } = await loadTranslation();
-  const [title, problem, link] = [t('Nothing was shared'), problemOf(t), t('Open the chat')].map((text) => text.replaceAll('&', '&amp;').replaceAll('<', '&lt;'));
-  return new Response(`<!doctype html><html lang="${language}"><meta name="viewport" content="width=device-width, initial-scale=1">
+  const [title, problem, link] = [t('Nothing was shared'), problemOf(t), t('Open the chat')].map((text) =>
+    text.replaceAll('&', '&amp;').replaceAll('<', '&lt;'),
+  );
+  return new Response(
+    `<!doctype html><html lang="${language}"><meta name="viewport" content="width=device-width, initial-scale=1">
 <meta name="color-scheme" content="light dark"><title>${title}</title>
 <main dir="auto" style="font: 1rem/1.5 system-ui, sans-serif; max-width: 28rem; margin: 15vh auto; padding: 0 1rem">
-<h1>${title}</h1><p>${problem}</p><p><a href="./">${link}</a></p></main></html>`, { headers: { 'content-type': 'text/html; charset=utf-8' } });
+<h1>${title}</h1><p>${problem}</p><p><a href="./">${link}</a></p></main></html>`,
+    { headers: { 'content-type': 'text/html; charset=utf-8' } },
+  );
 }
 
 /**
@@ -26,27 +31,38 @@ async function refuseShare(problemOf) {
  * @param {FormData} form
  */
 function sharedText(form) {
-  const parts = [...new Set(['title', 'text', 'url'].map((name) => form.get(name)).map((value) => (typeof value === 'string' ? value.trim() : '')))];
+  const parts = [
+    ...new Set(
+      ['title', 'text', 'url']
+        .map((name) => form.get(name))
+        .map((value) => (typeof value === 'string' ? value.trim() : '')),
+    ),
+  ];
   return parts.filter((part) => !parts.some((other) => other !== part && other.includes(part))).join('\n');
 }
 
 /** @param {Request} request */
 async function takeShare(request) {
   const body = await request.blob(); // which the browser can leave on disk
-  if (body.size > SHARE_MIB_MAX * 1024 * 1024) return refuseShare((t) => t('You can share up to {limit} MiB at once.', { limit: SHARE_MIB_MAX }));
+  if (body.size > SHARE_MIB_MAX * 1024 * 1024)
+    return refuseShare((t) => t('You can share up to {limit} MiB at once.', { limit: SHARE_MIB_MAX }));
   const form = await new Response(body, { headers: request.headers }).formData();
   const text = sharedText(form);
   const files = form.getAll('files').filter((file) => file instanceof File && (file.size > 0 || file.name !== ''));
-  if (files.length > SHARE_FILES_MAX) return refuseShare((t) => t('You can share up to {limit} files at once.', { limit: SHARE_FILES_MAX }));
+  if (files.length > SHARE_FILES_MAX)
+    return refuseShare((t) => t('You can share up to {limit} files at once.', { limit: SHARE_FILES_MAX }));
   if (text.length > SHARE_TEXT_MAX) return refuseShare((t) => t('The text is too long. Share it as a file.'));
-  if (text === '' && files.length === 0) return refuseShare((t) => t('The other app sent no text and no file. Attach the file in the chat instead.'));
+  if (text === '' && files.length === 0)
+    return refuseShare((t) => t('The other app sent no text and no file. Attach the file in the chat instead.'));
   const share = new FormData();
   share.append('text', text);
   for (const file of files) share.append('files', file);
   return navigator.locks.request('raftogram.shares', async () => {
     const cache = await caches.open(`raftogram-shares${new URL(SHARE_ROOT).pathname}`);
-    for (const key of await cache.keys()) if (Number(new URL(key.url).searchParams.get('at')) < Date.now() - SHARE_KEPT_MS) await cache.delete(key);
-    if ((await cache.keys()).length >= SHARES_MAX) return refuseShare((t) => t('Earlier shares are waiting in the chat. Add or discard them, then share again.'));
+    for (const key of await cache.keys())
+      if (Number(new URL(key.url).searchParams.get('at')) < Date.now() - SHARE_KEPT_MS) await cache.delete(key);
+    if ((await cache.keys()).length >= SHARES_MAX)
+      return refuseShare((t) => t('Earlier shares are waiting in the chat. Add or discard them, then share again.'));
     await cache.put(`${SHARE_TARGET}?at=${Date.now()}&id=${crypto.randomUUID()}`, new Response(share));
     return Response.redirect(SHARE_ROOT, 303);
   });
@@ -55,5 +71,9 @@ async function takeShare(request) {
 self.addEventListener('fetch', (/** @type {any} */ event) => {
   const { request } = event;
   if (request.method !== 'POST' || request.url !== SHARE_TARGET || request.destination !== 'document') return; // a frame could post unseen
-  event.respondWith(takeShare(request).catch(() => refuseShare((t) => t('This browser could not read or store it. Its storage may be full.'))));
+  event.respondWith(
+    takeShare(request).catch(() =>
+      refuseShare((t) => t('This browser could not read or store it. Its storage may be full.')),
+    ),
+  );
 });

@@ -26,12 +26,18 @@ import { sentences, t } from '../languages/translate.js';
 /** @typedef {(parts: Parts, args: any, action: Action) => Promise<unknown>} Send also puts the result into the store */
 
 /** @type {Send} Joins, leaves, or closes a direct conversation. */
-async function setListed({ client, channels, attention }, { channelId, isListed, isDirect, lastSequence }, { isDeferred }) {
+async function setListed(
+  { client, channels, attention },
+  { channelId, isListed, isDirect, lastSequence },
+  { isDeferred },
+) {
   if (isListed) return channels.add((await client.call('JoinChannel', { channelId }, CALL_OPTIONS)).channel, true);
   if (!isDirect) {
     await client.call('LeaveChannel', { channelId }, CALL_OPTIONS);
   } else if (isDeferred) {
-    const { rows: [row] } = await client.call('ListUnread', { afterChannelId: textBefore(channelId), limit: 1 }, CALL_OPTIONS);
+    const {
+      rows: [row],
+    } = await client.call('ListUnread', { afterChannelId: textBefore(channelId), limit: 1 }, CALL_OPTIONS);
     const isReopened = Number(row?.lastSequence) > lastSequence && Number(row?.unread) > 0; // as a later message would have done
     if (row?.channelId !== channelId || isReopened) return undefined;
     await attention.keepSettings(channelId, { level: row.notify, isHidden: true });
@@ -49,35 +55,66 @@ function readKnownInbox({ client, attention }, { untilMs, ends, newestMs }, { id
     const action = actions.get('readInbox', '');
     if (action?.id !== id) return false;
     if (newestMs !== undefined) return unixMs <= newestMs;
-    return !action.isDeferred || (lastSequences.has(channelId) ? sequence <= lastSequences.get(channelId) : unixMs <= untilMs);
+    return (
+      !action.isDeferred ||
+      (lastSequences.has(channelId) ? sequence <= lastSequences.get(channelId) : unixMs <= untilMs)
+    );
   }
-  return readInbox(client, CALL_OPTIONS, (mark) => {
-    if (mark.rootSequence) attention.threadChanged(mark.channelId, mark.rootSequence);
-  }, (items) => {
-    const meant = items.filter((item) => isMeant(itemOf(item)));
-    meant.map(itemOf).forEach(attention.onCleared);
-    return meant;
-  });
+  return readInbox(
+    client,
+    CALL_OPTIONS,
+    (mark) => {
+      if (mark.rootSequence) attention.threadChanged(mark.channelId, mark.rootSequence);
+    },
+    (items) => {
+      const meant = items.filter((item) => isMeant(itemOf(item)));
+      meant.map(itemOf).forEach(attention.onCleared);
+      return meant;
+    },
+  );
 }
 
 /** @type {(method: 'SetProfile' | 'SetAvatar') => Send} */
-const changeProfile = (method) => async ({ client, people }, params) => {
-  directory.learn([(await client.call(method, params, UNHELD)).user]);
-  people.renamed();
-};
+const changeProfile =
+  (method) =>
+  async ({ client, people }, params) => {
+    directory.learn([(await client.call(method, params, UNHELD)).user]);
+    people.renamed();
+  };
 
 /** @type {Record<string, {failure: (args: any) => string, send: Send, rescue?: (parts: Parts, args: any) => unknown}>} An empty failure is not reported. */
 const KINDS = {
-  save: { failure: () => t('Your saved messages were not changed.'), send: ({ attention }, { value }, { key }) => attention.prefer(key, value) },
-  theme: { failure: () => t('The theme was not stored.'), send: ({ attention }, { theme }) => attention.prefer('web.theme', theme) },
-  marks: { failure: () => t('The setting for Slack’s marks was not stored.'), send: ({ attention }, { marks }) => attention.prefer('web.marks', marks) },
-  arrange: { failure: () => t('Your sidebar was not changed.'), send: ({ sidebar }, steps) => sidebar.arranger.store(steps) },
+  save: {
+    failure: () => t('Your saved messages were not changed.'),
+    send: ({ attention }, { value }, { key }) => attention.prefer(key, value),
+  },
+  theme: {
+    failure: () => t('The theme was not stored.'),
+    send: ({ attention }, { theme }) => attention.prefer('web.theme', theme),
+  },
+  marks: {
+    failure: () => t('The setting for Slack’s marks was not stored.'),
+    send: ({ attention }, { marks }) => attention.prefer('web.marks', marks),
+  },
+  arrange: {
+    failure: () => t('Your sidebar was not changed.'),
+    send: ({ sidebar }, steps) => sidebar.arranger.store(steps),
+  },
   listed: {
-    failure: ({ isListed }) => (isListed ? t('You have not joined the channel.') : t('You have not left the conversation.')),
+    failure: ({ isListed }) =>
+      isListed ? t('You have not joined the channel.') : t('You have not left the conversation.'),
     send: (parts, args, action) => (args.isForGood ? leaveForGood : setListed)(parts, args, action),
   },
-  topic: { failure: ({ topic }) => (topic ? t('The topic “{topic}” was not set.', { topic }) : t('The topic was not removed.')), send: setTopic },
-  members: { failure: ({ userIds, isAdded }) => (isAdded ? t('Nobody was added to the channel.') : t('{name} was not removed.', { name: nameText(userIds[0]) })), send: changeMembers },
+  topic: {
+    failure: ({ topic }) =>
+      topic ? t('The topic “{topic}” was not set.', { topic }) : t('The topic was not removed.'),
+    send: setTopic,
+  },
+  members: {
+    failure: ({ userIds, isAdded }) =>
+      isAdded ? t('Nobody was added to the channel.') : t('{name} was not removed.', { name: nameText(userIds[0]) }),
+    send: changeMembers,
+  },
   name: { failure: () => t('Your name was not changed.'), send: changeProfile('SetProfile') },
   picture: { failure: () => t('Your picture was not changed.'), send: changeProfile('SetAvatar') },
   notifications: {
@@ -90,7 +127,8 @@ const KINDS = {
   },
   level: {
     failure: () => t('A conversation’s notifications were not changed.'),
-    send: ({ attention }, { channelId, level }) => attention.keepSettings(channelId, { level }).then(() => slices.levels.set(channelId, level)),
+    send: ({ attention }, { channelId, level }) =>
+      attention.keepSettings(channelId, { level }).then(() => slices.levels.set(channelId, level)),
   },
   pin: {
     failure: ({ isPinned }) => (isPinned ? t('The message was not pinned.') : t('The message was not unpinned.')),
@@ -100,8 +138,12 @@ const KINDS = {
     },
   },
   follow: {
-    failure: ({ isFollowed }) => (isFollowed ? t('You are not following the thread.') : t('You are still following the thread.')),
-    send: ({ client, attention }, args) => client.call('FollowThread', args, CALL_OPTIONS).then(() => attention.threadChanged(args.channelId, args.rootSequence)),
+    failure: ({ isFollowed }) =>
+      isFollowed ? t('You are not following the thread.') : t('You are still following the thread.'),
+    send: ({ client, attention }, args) =>
+      client
+        .call('FollowThread', args, CALL_OPTIONS)
+        .then(() => attention.threadChanged(args.channelId, args.rootSequence)),
   },
   read: {
     failure: () => '', // what is gone is not unread either
@@ -113,9 +155,11 @@ const KINDS = {
   overrides: { failure: () => t('What you marked as read or unread was not stored.'), send: storeOverrides },
   remind: {
     failure: () => t('A reminder was not set, and is now among your drafts.'),
-    rescue: ({ composer, channels }, { text }) => composer.receive({ channelId: directIdOf(channels, []), text: `/remind ${text}` }), // not translated: typed syntax
+    rescue: ({ composer, channels }, { text }) =>
+      composer.receive({ channelId: directIdOf(channels, []), text: `/remind ${text}` }), // not translated: typed syntax
     async send(_, __, action) {
-      if (await withScheduler((scheduler) => scheduler.sendReminder(action), true) === false) throw new Error(t('The app needs a reload.'));
+      if ((await withScheduler((scheduler) => scheduler.sendReminder(action), true)) === false)
+        throw new Error(t('The app needs a reload.'));
     },
   },
   readInbox: { failure: () => t('The inbox was not marked as read.'), send: readKnownInbox },
@@ -151,7 +195,9 @@ async function sendInTurn(parts, action) {
   try {
     return await send(parts, action);
   } catch (/** @type {any} */ error) {
-    throw error.message?.includes('channels_per_day') ? Object.assign(new Error(explain(error)), { outcomeUnknown: error.outcomeUnknown }) : error; // waiting would hold up the queue
+    throw error.message?.includes('channels_per_day')
+      ? Object.assign(new Error(explain(error)), { outcomeUnknown: error.outcomeUnknown })
+      : error; // waiting would hold up the queue
   } finally {
     lease.release(leased);
   }
@@ -163,7 +209,9 @@ export function startActions(parts) {
   const refusals = new Set(); // since the last connection
   const canSend = () => tab.isConnected && tab.isIdentified && !tab.isLocked;
   tab.isConnected = false;
-  client.on('hello', () => { tab.isConnected = true; });
+  client.on('hello', () => {
+    tab.isConnected = true;
+  });
   client.on('state', ({ state }) => {
     if (state === 'open') return;
     if (tab.isConnected) tab.disconnectedAtMs = Date.now();
@@ -178,8 +226,12 @@ export function startActions(parts) {
     onRefused({ kind, args }, error) {
       KINDS[kind]?.rescue?.(parts, args);
       const failure = KINDS[kind]?.failure(args);
-      if (failure) sidebar.tell(sentences(...refusals.add(explainRefusal(failure, explain(error), error.outcomeUnknown))));
+      if (failure)
+        sidebar.tell(sentences(...refusals.add(explainRefusal(failure, explain(error), error.outcomeUnknown))));
     },
   });
-  watch(() => [canSend(), memory.subject], () => actions.resume());
+  watch(
+    () => [canSend(), memory.subject],
+    () => actions.resume(),
+  );
 }

@@ -43,9 +43,20 @@ class Alerts {
       Panel.dismissAll();
       showList();
     });
-    watch(() => [tab.isListed, tab.connection.shown, slices.counts.version, session.inboxUnread], () => this.#compare());
-    watch(() => [place.address, tab.isLocked], () => this.#show());
-    watch(() => parts.channels.size, (size, before = 0) => { if (size < before) this.#show(); }); // it may name the lost one
+    watch(
+      () => [tab.isListed, tab.connection.shown, slices.counts.version, session.inboxUnread],
+      () => this.#compare(),
+    );
+    watch(
+      () => [place.address, tab.isLocked],
+      () => this.#show(),
+    );
+    watch(
+      () => parts.channels.size,
+      (size, before = 0) => {
+        if (size < before) this.#show();
+      },
+    ); // it may name the lost one
   }
 
   /** What the first list brings is not new, unless the user has been reading offline. Nor is what they mark as unread. */
@@ -53,7 +64,14 @@ class Alerts {
     const isOffline = tab.connection.shown === 'lost' && session.hasChannels && !tab.isIdentified;
     if (!tab.isListed && !isOffline) return;
     const before = isOffline ? undefined : this.#seen;
-    this.#seen = new Map(slices.counts.values().map(({ channelId, marks, lastSequence, mentions }) => [channelId, { last: marks?.last ?? lastSequence, mentions }]));
+    this.#seen = new Map(
+      slices.counts
+        .values()
+        .map(({ channelId, marks, lastSequence, mentions }) => [
+          channelId,
+          { last: marks?.last ?? lastSequence, mentions },
+        ]),
+    );
     if (before) this.#newItems += Math.max(0, session.inboxUnread - this.#inboxUnread);
     this.#inboxUnread = session.inboxUnread;
     for (const [channelId, { last, mentions }] of before ? this.#seen : []) {
@@ -66,11 +84,26 @@ class Alerts {
   async #tell() {
     if (this.#isBusy || this.#channelIds.size + this.#newItems === 0) return;
     this.#isBusy = true;
-    await new Promise((done) => { setTimeout(done, GATHER_MS); });
+    await new Promise((done) => {
+      setTimeout(done, GATHER_MS);
+    });
     const alerts = await this.#collect();
     if (alerts.length > 0) {
-      this.#show(alerts.length === 1 ? alerts[0] : { address: '#', text: tn('New messages for you in {count} conversation', 'New messages for you in {count} conversations', alerts.length) });
-      await new Promise((done) => { setTimeout(done, SHOWN_MS); });
+      this.#show(
+        alerts.length === 1
+          ? alerts[0]
+          : {
+              address: '#',
+              text: tn(
+                'New messages for you in {count} conversation',
+                'New messages for you in {count} conversations',
+                alerts.length,
+              ),
+            },
+      );
+      await new Promise((done) => {
+        setTimeout(done, SHOWN_MS);
+      });
       this.#show();
     }
     this.#isBusy = false;
@@ -86,24 +119,43 @@ class Alerts {
     if (document.hidden) return [];
     const page = limit > 0 ? await client.call('ListInbox', { unreadOnly: true, limit }).catch(() => null) : null;
     const found = [
-      ...(page?.items ?? []).map(({ channelId, message, reason }) =>
-        ({ channelId, address: placeOf(channelId, message), thread: message.isThreadOnly ? Number(message.threadSequence) : 0, isReply: reason === 'REPLY' })),
-      ...counted.filter((channelId) => channels.get(channelId)?.mentions > 0)
+      ...(page?.items ?? []).map(({ channelId, message, reason }) => ({
+        channelId,
+        address: placeOf(channelId, message),
+        thread: message.isThreadOnly ? Number(message.threadSequence) : 0,
+        isReply: reason === 'REPLY',
+      })),
+      ...counted
+        .filter((channelId) => channels.get(channelId)?.mentions > 0)
         .map((channelId) => ({ channelId, address: `#${encodeURIComponent(channelId)}`, thread: 0, isReply: false })),
     ];
-    const due = () => found.filter(({ channelId, thread }) => !memory.isMuted(channelId) && !(channelId === place.channelId && [0, threadInAddress()].includes(thread)));
+    const due = () =>
+      found.filter(
+        ({ channelId, thread }) =>
+          !memory.isMuted(channelId) && !(channelId === place.channelId && [0, threadInAddress()].includes(thread)),
+      );
     if (due().length === 0) return [];
-    const [isBusy, isOff] = await Promise.all([isQuiet(tab.name), isOutsideHours(client), channels.learn(due().map(({ channelId }) => channelId))]);
+    const [isBusy, isOff] = await Promise.all([
+      isQuiet(tab.name),
+      isOutsideHours(client),
+      channels.learn(due().map(({ channelId }) => channelId)),
+    ]);
     if (isBusy || isOff || tab.isLocked) return [];
-    return [...new Map(due().map((item) => [item.channelId, item])).values()].flatMap(({ channelId, address, isReply }) => {
-      const channel = channels.about(channelId);
-      if (!channel) return [];
-      if (channel.isDirect && channel.memberIds?.join() === tab.name) return [{ channelId, address, text: t('You have a reminder') }];
-      const label = labelOf({ ...channel, name: channels.nameOf(channelId) });
-      const text = channel.isDirect ? t('New direct message: {name}', { name: channel.name })
-        : isReply ? t('New reply in {channel}', { channel: label }) : t('New mention in {channel}', { channel: label });
-      return [{ channelId, address, text }];
-    });
+    return [...new Map(due().map((item) => [item.channelId, item])).values()].flatMap(
+      ({ channelId, address, isReply }) => {
+        const channel = channels.about(channelId);
+        if (!channel) return [];
+        if (channel.isDirect && channel.memberIds?.join() === tab.name)
+          return [{ channelId, address, text: t('You have a reminder') }];
+        const label = labelOf({ ...channel, name: channels.nameOf(channelId) });
+        const text = channel.isDirect
+          ? t('New direct message: {name}', { name: channel.name })
+          : isReply
+            ? t('New reply in {channel}', { channel: label })
+            : t('New mention in {channel}', { channel: label });
+        return [{ channelId, address, text }];
+      },
+    );
   }
 
   /** A sidebar that is in view shows it already. */
@@ -122,22 +174,39 @@ export function startAlerts(parts) {
   /** @param {{channelId: string, isDirect: boolean}} counts */
   const isSilent = ({ channelId, isDirect }) => isDirect && memory.isMuted(channelId);
   /** @param {(counts: any) => boolean} isLeftOut */
-  const countWithout = (isLeftOut) => channels.unread.filter(isLeftOut).reduce((left, { mentions }) => left - mentions, channels.totals.mentions);
+  const countWithout = (isLeftOut) =>
+    channels.unread.filter(isLeftOut).reduce((left, { mentions }) => left - mentions, channels.totals.mentions);
   follow(() => {
     const count = countWithout((counts) => isSilent(counts) || counts.channelId === place.channelId);
     part('back-count').hidden = count === 0;
     setText(part('back-count'), count > 99 ? '99+' : String(count));
-    part('back-button').setAttribute('aria-label',
-      count > 0 ? tn('Back to the channels, {count} new for you', 'Back to the channels, {count} new for you', count, { count }) : t('Back to the channels'));
+    part('back-button').setAttribute(
+      'aria-label',
+      count > 0
+        ? tn('Back to the channels, {count} new for you', 'Back to the channels, {count} new for you', count, { count })
+        : t('Back to the channels'),
+    );
   });
-  const badge = derive(() => tab.isSwept && !tab.isLocked && {
-    count: countWithout(isSilent),
-    inboxUnread: session.inboxUnread,
-    directs: Object.fromEntries(channels.unread.filter(({ isDirect }) => isDirect).map(({ channelId, lastSequence }) => [channelId, lastSequence])),
-    privateIds: channels.sorted.filter(({ isPrivate, isDirect }) => isPrivate && !isDirect).map(({ channelId }) => channelId),
-  });
+  const badge = derive(
+    () =>
+      tab.isSwept &&
+      !tab.isLocked && {
+        count: countWithout(isSilent),
+        inboxUnread: session.inboxUnread,
+        directs: Object.fromEntries(
+          channels.unread
+            .filter(({ isDirect }) => isDirect)
+            .map(({ channelId, lastSequence }) => [channelId, lastSequence]),
+        ),
+        privateIds: channels.sorted
+          .filter(({ isPrivate, isDirect }) => isPrivate && !isDirect)
+          .map(({ channelId }) => channelId),
+      },
+  );
   // Without a connection, the service worker knows better.
-  const keep = () => { if (badge.value && tab.isConnected) keepBadge(badge.value); };
+  const keep = () => {
+    if (badge.value && tab.isConnected) keepBadge(badge.value);
+  };
   watch(() => [badge.value, tab.isConnected], keep);
   document.addEventListener('visibilitychange', keep);
 }

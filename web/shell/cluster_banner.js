@@ -17,7 +17,10 @@ let isReloading = false;
 /** @param {import('../app.js').Parts} parts */
 function showSign({ health, login }) {
   const known = tab.connection.shown === 'good' ? tab.health : null;
-  const { level, sign, line, detail } = { ...tab.connection, ...(known && health.sign && { level: 'warn', sign: health.sign }) };
+  const { level, sign, line, detail } = {
+    ...tab.connection,
+    ...(known && health.sign && { level: 'warn', sign: health.sign }),
+  };
   for (const id of ['cluster-health', 'cluster-meaning']) setText(part(id), known?.text ?? '');
   for (const id of ['cluster-dot', 'cluster-chip-dot']) part(id).dataset.level = level;
   for (const id of ['cluster-sign', 'cluster-chip-line']) setText(part(id), sign);
@@ -48,14 +51,16 @@ export function showClusterNews({ outbox }) {
   memory.hasClusterChanged = false;
   const links = [...outbox.failed].flatMap(([channelId, count], i) => [
     i === 0 ? '' : t(', |between the items of a list'),
-    ...tnParts('{count} message in {channel}', '{count} messages in {channel}', count,
-      { channel: make('a', { href: `#${encodeURIComponent(channelId)}` }, '#', make('bdi', {}, channelId)) }),
+    ...tnParts('{count} message in {channel}', '{count} messages in {channel}', count, {
+      channel: make('a', { href: `#${encodeURIComponent(channelId)}` }, '#', make('bdi', {}, channelId)),
+    }),
   ]);
   if (links.length === 0) return;
   const list = document.createDocumentFragment();
   list.append(...links);
   part('news-text').replaceChildren(
-    ...tParts('The chat was restored from a backup, or set up anew. These were not sent: {list}.', { list }));
+    ...tParts('The chat was restored from a backup, or set up anew. These were not sent: {list}.', { list }),
+  );
   part('news').hidden = false;
 }
 
@@ -77,9 +82,13 @@ export function startClusterBanner(parts) {
     await outbox.failOthers(current);
     window.location.reload();
   });
-  part('news-button').addEventListener('click', () => { part('news').hidden = true; });
+  part('news-button').addEventListener('click', () => {
+    part('news').hidden = true;
+  });
   window.addEventListener('online', () => client.wake());
-  document.addEventListener('visibilitychange', () => { if (!document.hidden) client.wake(); });
+  document.addEventListener('visibilitychange', () => {
+    if (!document.hidden) client.wake();
+  });
   part('banner-button').addEventListener('click', () => client.wake());
   for (const id of BUTTONS) part(id).addEventListener('click', () => panel.open());
 }

@@ -7,7 +7,9 @@ const COMPLETE_AFTER_MS = 5000; // files that are loaded on demand must not comp
 
 /** @param {ServiceWorker | null} worker */
 function nameFiles(worker) {
-  const files = performance.getEntriesByType('resource').map(({ name }) => name)
+  const files = performance
+    .getEntriesByType('resource')
+    .map(({ name }) => name)
     .filter((name) => name.startsWith(window.location.origin));
   worker?.postMessage(['./', ...files]);
   setTimeout(() => worker?.postMessage({ namedBy: files }), COMPLETE_AFTER_MS);
@@ -20,7 +22,8 @@ async function keepFiles(firstHello) {
   try {
     const { serviceWorker } = navigator;
     // After an upgrade the previous release's worker is still active, and may not keep this release's files.
-    if (serviceWorker.controller) serviceWorker.addEventListener('controllerchange', () => nameFiles(serviceWorker.controller));
+    if (serviceWorker.controller)
+      serviceWorker.addEventListener('controllerchange', () => nameFiles(serviceWorker.controller));
     nameFiles((await registerWorker()).active);
   } catch {
     setTimeout(loadAll, COMPLETE_AFTER_MS); // there is no service worker over plain http, or it is forbidden
@@ -29,8 +32,11 @@ async function keepFiles(firstHello) {
 
 /** @param {import('../app.js').Parts} parts */
 export function startFileCache({ client }) {
-  const firstHello = new Promise((done) => { client.on('hello', done); });
-  if (document.readyState === 'complete') setTimeout(() => keepFiles(firstHello)); // `load` does not wait for the catalog
+  const firstHello = new Promise((done) => {
+    client.on('hello', done);
+  });
+  if (document.readyState === 'complete')
+    setTimeout(() => keepFiles(firstHello)); // `load` does not wait for the catalog
   else window.addEventListener('load', () => keepFiles(firstHello));
   firstHello.then(loadAllWhenActive);
 }

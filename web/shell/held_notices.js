@@ -33,9 +33,23 @@ const about = (label, sentence) => `${label} – ${sentence}`;
  */
 function showDialog(label, cancel) {
   /** @type {HTMLDialogElement} */
-  const dialog = document.querySelector('#held-dialog[open]') ?? make('dialog', { id: 'held-dialog', 'aria-labelledby': 'held-title', 'aria-describedby': 'held-text' },
-    make('h2', { id: 'held-title' }, WAITING), make('p', { id: 'held-text' }, about(label, t('This continues once the connection is back. Keep the app open.'))),
-    make('menu', {}, make('li', {}, button(t('Cancel'), () => dialog.close()))));
+  const dialog =
+    document.querySelector('#held-dialog[open]') ??
+    make(
+      'dialog',
+      { id: 'held-dialog', 'aria-labelledby': 'held-title', 'aria-describedby': 'held-text' },
+      make('h2', { id: 'held-title' }, WAITING),
+      make('p', { id: 'held-text' }, about(label, t('This continues once the connection is back. Keep the app open.'))),
+      make(
+        'menu',
+        {},
+        make(
+          'li',
+          {},
+          button(t('Cancel'), () => dialog.close()),
+        ),
+      ),
+    );
   dialog.addEventListener('close', () => {
     dialog.remove();
     if (!dialog.returnValue) cancel();
@@ -51,7 +65,9 @@ function notify({ method, label, isOfBot, isAnonymous, cancel }) {
   /** @type {HTMLElement | undefined} */
   let element;
   /** @param {Note[]} note */
-  const store = (...note) => { if (!isAnonymous) memory.heldCalls = [...notes().filter((other) => other.id !== id), ...note].slice(-NOTES_MAX); };
+  const store = (...note) => {
+    if (!isAnonymous) memory.heldCalls = [...notes().filter((other) => other.id !== id), ...note].slice(-NOTES_MAX);
+  };
   const hide = () => {
     if (element instanceof HTMLDialogElement) element.close('begun');
     element?.remove();
@@ -66,9 +82,17 @@ function notify({ method, label, isOfBot, isAnonymous, cancel }) {
       if (isOfBot) element.lastChild?.remove(); // “Dismiss” would be taken for cancelling
     },
     async reconfirm(warning) {
-      if (Date.now() - agreed.atMs < EXPECTED_MS && agreed.dialogs.every((dialog) => dialog.matches(':modal'))) return false;
+      if (Date.now() - agreed.atMs < EXPECTED_MS && agreed.dialogs.every((dialog) => dialog.matches(':modal')))
+        return false;
       hide();
-      if (!await confirmed({ title: t('Do you still want this?'), text: sentences(about(label, t('It had to wait for the connection.')), warning), action: t('Continue') })) cancel();
+      if (
+        !(await confirmed({
+          title: t('Do you still want this?'),
+          text: sentences(about(label, t('It had to wait for the connection.')), warning),
+          action: t('Continue'),
+        }))
+      )
+        cancel();
       agreed = { atMs: Date.now(), dialogs: [] };
       return true;
     },
@@ -80,22 +104,36 @@ function notify({ method, label, isOfBot, isAnonymous, cancel }) {
     end(error) {
       own.delete(id);
       store();
-      if (isOfBot && element && error && error.reason !== 'CANCELLED') alertWith(about(label, explainWrite(t('That did not work.'), error))); // the user may be elsewhere by now
+      if (isOfBot && element && error && error.reason !== 'CANCELLED')
+        alertWith(about(label, explainWrite(t('That did not work.'), error))); // the user may be elsewhere by now
     },
   };
 }
 
 async function reportEnded() {
-  const suspects = new Set(notes().map(({ id }) => id).filter((id) => !own.has(id)));
+  const suspects = new Set(
+    notes()
+      .map(({ id }) => id)
+      .filter((id) => !own.has(id)),
+  );
   if (suspects.size === 0) return;
   claimed.clear();
   tabs.postMessage(null);
-  await new Promise((done) => { setTimeout(done, REPLY_MS); });
+  await new Promise((done) => {
+    setTimeout(done, REPLY_MS);
+  });
   if (tab.isLocked) return;
   const isEnded = (/** @type {Note} */ { id }) => suspects.has(id) && !claimed.has(id);
-  const texts = notes().filter(isEnded).map(({ method = '', label, isSent }) => about(LABELS.get(method) ?? label,
-    isSent ? t('This may not have happened: the app was closed before a server responded.')
-      : t('This did not happen: the app was closed before a server responded.')));
+  const texts = notes()
+    .filter(isEnded)
+    .map(({ method = '', label, isSent }) =>
+      about(
+        LABELS.get(method) ?? label,
+        isSent
+          ? t('This may not have happened: the app was closed before a server responded.')
+          : t('This did not happen: the app was closed before a server responded.'),
+      ),
+    );
   memory.heldCalls = notes().filter((note) => !isEnded(note));
   for (const text of new Set(texts)) alertWith(text);
 }
@@ -107,6 +145,11 @@ export function startHeldCalls({ client }) {
     if (data) claimed.add(data);
     else for (const id of own.keys()) tabs.postMessage(id);
   };
-  watch(() => tab.isLocked, (isLocked) => { if (isLocked) own.forEach((cancel) => cancel()); });
+  watch(
+    () => tab.isLocked,
+    (isLocked) => {
+      if (isLocked) own.forEach((cancel) => cancel());
+    },
+  );
   watch(() => [memory.subject, tab.isLocked, tab.isConnected], reportEnded);
 }

@@ -4,7 +4,9 @@ import { part } from '../lib/dom.js';
 import { onDemand } from '../lib/on_demand.js';
 import { t } from '../languages/translate.js';
 
-const withKeys = onDemand(() => import('../lib/keys_dialog.js'), { sheet: new URL('../lib/dialogs.css', import.meta.url) });
+const withKeys = onDemand(() => import('../lib/keys_dialog.js'), {
+  sheet: new URL('../lib/dialogs.css', import.meta.url),
+});
 const showKeys = () => withKeys(({ openKeys }) => openKeys());
 
 /** @param {KeyboardEvent} event On a layout without Latin letters, the key's position counts. */
@@ -17,7 +19,8 @@ export function startKeys({ sidebar, timeline, composer, goTo, openSearchBox }) 
     const step = { ArrowDown: 1, ArrowUp: -1 }[event.key];
     if (event.altKey && step && !document.querySelector('dialog[open]')) {
       const channelId = sidebar.neighbour(step, event.shiftKey);
-      if (event.shiftKey && [null, timeline.channelId].includes(channelId)) sidebar.tell(t('No other conversation is unread.'));
+      if (event.shiftKey && [null, timeline.channelId].includes(channelId))
+        sidebar.tell(t('No other conversation is unread.'));
       else if (channelId !== null) goTo(channelId);
       event.preventDefault();
     } else if ((event.ctrlKey || event.metaKey) && !event.shiftKey && !event.altKey && isKeyK(event)) {

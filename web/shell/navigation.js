@@ -10,7 +10,9 @@ import { flush, watch } from '../store/effects.js';
 import { place, tab } from '../store/state.js';
 import { dropRepeat, pushAddress, replaceAddress, returnTo } from '../lib/trail.js';
 
-const withThreadPanel = onDemand(() => import('../messages/thread_panel.js'), { sheet: new URL('../messages/thread_panel.css', import.meta.url) });
+const withThreadPanel = onDemand(() => import('../messages/thread_panel.js'), {
+  sheet: new URL('../messages/thread_panel.css', import.meta.url),
+});
 export const isNarrow = window.matchMedia('(max-width: 760px)');
 
 /** @type {import('../app.js').Parts} */
@@ -20,7 +22,8 @@ let threadPanel;
 
 // #channel, or #channel/123 for one of its messages, or #/@name for a person, or #file=ID.
 export function placeInAddress() {
-  if (window.location.hash.startsWith('#file=')) return { channelId: '', sequence: 0, name: '', fileId: window.location.hash.slice(6) };
+  if (window.location.hash.startsWith('#file='))
+    return { channelId: '', sequence: 0, name: '', fileId: window.location.hash.slice(6) };
   const [channelId, rest = ''] = window.location.hash.slice(1).split('/');
   try {
     const name = rest.startsWith('@') ? decodeURIComponent(rest.slice(1)) : '';
@@ -55,7 +58,10 @@ export function showChannel() {
   if (channelId !== '' && sequence > 0) timeline.goTo(sequence);
   flush(); // enables the message box, and may choose a channel
   if (threadPanel) threadPanel.follow();
-  else if (threadInAddress()) withThreadPanel(({ ThreadPanel }) => { threadPanel ??= new ThreadPanel(parts); });
+  else if (threadInAddress())
+    withThreadPanel(({ ThreadPanel }) => {
+      threadPanel ??= new ThreadPanel(parts);
+    });
   timeline.scheduleSettle();
   if (!isOther) return;
   composer.show(place.channelId);
@@ -86,7 +92,9 @@ export function goTo(channelId, { replace = false } = {}) {
 }
 
 /** The list takes the visit's first entry in the history, so that Back leaves from there. */
-export function showList() { if (isNarrow.matches) returnTo(0, '#'); }
+export function showList() {
+  if (isNarrow.matches) returnTo(0, '#');
+}
 
 // Without a channel in the address, the last open channel is opened, or a default one, or the first
 // of the list. A phone shows the list instead.
@@ -111,5 +119,8 @@ export function startNavigation(all) {
   window.addEventListener('popstate', showChannel);
   window.addEventListener('hashchange', showChannel);
   isNarrow.addEventListener('change', chooseChannel);
-  watch(() => place.channelId ?? [place.address, tab.isLocked, parts.channels.isLoaded, parts.channels.size], chooseChannel);
+  watch(
+    () => place.channelId ?? [place.address, tab.isLocked, parts.channels.isLoaded, parts.channels.size],
+    chooseChannel,
+  );
 }

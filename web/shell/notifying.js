@@ -15,15 +15,28 @@ export let notices;
 export function startNotifying({ client, login, channels, person }) {
   const push = new Push(client);
   /** @type {(select: () => unknown, act: () => unknown) => unknown} */
-  const whenLoaded = (select, act) => watch(() => channels.isSwept && !tab.isLocked && select(), (isDue) => isDue && act());
-  whenLoaded(() => [areNoticesOn(), tab.confirmations], () => push.follow(areNoticesOn(), login.session));
-  whenLoaded(() => [channels.inbox.unread, channels.totals.unread, channels.totals.inbox], () => push.review(channels));
-  whenLoaded(() => [areNoticesOn(), channels.statesVersion, tab.inboxChanges, place.channelId, tab.name], () => {
-    if (!notices && !areNoticesOn()) return;
-    withNotices(({ Notices }) => {
-      notices ??= new Notices({ client, memory, person });
-      notices.look(channels, place.channelId);
-      notices.lookInbox(channels);
-    });
-  });
+  const whenLoaded = (select, act) =>
+    watch(
+      () => channels.isSwept && !tab.isLocked && select(),
+      (isDue) => isDue && act(),
+    );
+  whenLoaded(
+    () => [areNoticesOn(), tab.confirmations],
+    () => push.follow(areNoticesOn(), login.session),
+  );
+  whenLoaded(
+    () => [channels.inbox.unread, channels.totals.unread, channels.totals.inbox],
+    () => push.review(channels),
+  );
+  whenLoaded(
+    () => [areNoticesOn(), channels.statesVersion, tab.inboxChanges, place.channelId, tab.name],
+    () => {
+      if (!notices && !areNoticesOn()) return;
+      withNotices(({ Notices }) => {
+        notices ??= new Notices({ client, memory, person });
+        notices.look(channels, place.channelId);
+        notices.lookInbox(channels);
+      });
+    },
+  );
 }

@@ -15,13 +15,18 @@ const POLLS_IF_ALLOWED = 12; // only every twelfth is made then
 function followPermissions({ client, conversations, timeline }) {
   /** @param {typeof PERMISSIONS[number]} permission */
   const allows = (permission) => place.channelId !== null && conversations.allows(permission, place.channelId);
-  watch(() => ({ channelId: place.channelId, granted: PERMISSIONS.filter(allows) }), ({ channelId }, before) => {
-    if (before?.channelId !== channelId) return;
-    if (allows('read') && !before.granted.includes('read')) timeline.retry();
-    timeline.redraw();
-  });
+  watch(
+    () => ({ channelId: place.channelId, granted: PERMISSIONS.filter(allows) }),
+    ({ channelId }, before) => {
+      if (before?.channelId !== channelId) return;
+      if (allows('read') && !before.granted.includes('read')) timeline.retry();
+      timeline.redraw();
+    },
+  );
   // A reloaded configuration is not announced. Somebody who may not write here would never find out by trying.
-  const refresh = () => { if (!document.hidden && !tab.isLocked) client.refreshIdentity(); };
+  const refresh = () => {
+    if (!document.hidden && !tab.isLocked) client.refreshIdentity();
+  };
   let polls = 0;
   setInterval(() => {
     polls += 1;
@@ -33,21 +38,39 @@ function followPermissions({ client, conversations, timeline }) {
 /** @param {import('../app.js').Parts} parts */
 export function startOpenChannel(parts) {
   const { channels, conversations, timeline, composer, attention } = parts;
-  watch(() => place.isMissing && channels.get(place.channelId), (created) => { if (created) timeline.retry(); });
+  watch(
+    () => place.isMissing && channels.get(place.channelId),
+    (created) => {
+      if (created) timeline.retry();
+    },
+  );
   followPermissions(parts);
   follow(() => {
     const isOpen = place.channelId !== null;
     for (const id of ['composer', 'timeline', 'conversation-head']) part(id).hidden = !isOpen;
     setText(part('skip-link'), isOpen ? t('Skip to the message box') : t('Skip to the channels'));
   });
-  watch(() => {
-    const { channelId, isMissing } = place;
-    const reason = isMissing ? '' : channels.open?.isArchived ? t('This channel is archived.') : t('You do not have permission to write in this channel.');
-    const isAllowed = !isMissing && (channelId === null || conversations.allows('send', channelId));
-    return { isAllowed, label: conversations.label, reason, ...conversations.termsOf(channelId, attention.isOn) };
-  }, (terms) => composer.allow(terms));
+  watch(
+    () => {
+      const { channelId, isMissing } = place;
+      const reason = isMissing
+        ? ''
+        : channels.open?.isArchived
+          ? t('This channel is archived.')
+          : t('You do not have permission to write in this channel.');
+      const isAllowed = !isMissing && (channelId === null || conversations.allows('send', channelId));
+      return { isAllowed, label: conversations.label, reason, ...conversations.termsOf(channelId, attention.isOn) };
+    },
+    (terms) => composer.allow(terms),
+  );
   // Whether the user has an account decides what mentions them.
-  afterChange(() => [conversations.visibleFrom, directory.lacksAccount(tab.name)], () => timeline.redraw());
-  afterChange(() => groups.version, perFrame(() => timeline.redraw()));
+  afterChange(
+    () => [conversations.visibleFrom, directory.lacksAccount(tab.name)],
+    () => timeline.redraw(),
+  );
+  afterChange(
+    () => groups.version,
+    perFrame(() => timeline.redraw()),
+  );
   afterChange(() => [channels.namesVersion, tab.isListed], linkChannels);
 }

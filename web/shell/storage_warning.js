@@ -7,12 +7,24 @@ import { sentences, t, tn } from '../languages/translate.js';
 /** @param {import('../app.js').Parts} parts */
 export function showStorageWarning({ outbox }) {
   const count = outbox.unstoredCount;
-  const warning = count > 0
-    ? tn('This browser\'s storage is full: {count} message waits in this tab only and would be lost with it. Keep it open.', 'This browser\'s storage is full: {count} messages wait in this tab only and would be lost with it. Keep it open.', count)
-    : memory.hasUnstoredDrafts ? t('This browser\'s storage is full: what you are writing is in this tab only and would be lost with it. Keep it open.') : '';
+  const warning =
+    count > 0
+      ? tn(
+          "This browser's storage is full: {count} message waits in this tab only and would be lost with it. Keep it open.",
+          "This browser's storage is full: {count} messages wait in this tab only and would be lost with it. Keep it open.",
+          count,
+        )
+      : memory.hasUnstoredDrafts
+        ? t(
+            "This browser's storage is full: what you are writing is in this tab only and would be lost with it. Keep it open.",
+          )
+        : '';
   const notes = [];
   if (warning) notes.push(warning);
-  if (outbox.isFull) notes.push(t('More messages wait to be sent than can be kept: no other is taken until some are sent or discarded.'));
+  if (outbox.isFull)
+    notes.push(
+      t('More messages wait to be sent than can be kept: no other is taken until some are sent or discarded.'),
+    );
   part('keeping').hidden = notes.length === 0;
   setText(part('keeping'), sentences(...notes));
   if (warning) window.addEventListener('beforeunload', askBeforeLeaving);
@@ -20,4 +32,6 @@ export function showStorageWarning({ outbox }) {
 }
 
 /** @param {Event} event */
-function askBeforeLeaving(event) { event.preventDefault(); }
+function askBeforeLeaving(event) {
+  event.preventDefault();
+}

@@ -5,10 +5,15 @@ import { place, tab } from '../store/state.js';
 
 /** @param {import('../app.js').Parts} parts */
 export function startTitle({ channels, conversations }) {
-  watch(() => {
-    if (tab.isLocked) return organization.name;
-    const { unread, mentions } = channels.totals;
-    const counts = `${unread > 0 ? `(${unread > 99 ? '99+' : unread}) ` : ''}${mentions > 0 ? `@${mentions} ` : ''}`;
-    return `${counts}${place.channelId === null ? '' : `${conversations.label} · `}${organization.name}`;
-  }, (title) => { document.title = title; });
+  watch(
+    () => {
+      if (tab.isLocked) return organization.name;
+      const { unread, mentions } = channels.totals;
+      const counts = `${unread > 0 ? `(${unread > 99 ? '99+' : unread}) ` : ''}${mentions > 0 ? `@${mentions} ` : ''}`;
+      return `${counts}${place.channelId === null ? '' : `${conversations.label} · `}${organization.name}`;
+    },
+    (title) => {
+      document.title = title;
+    },
+  );
 }

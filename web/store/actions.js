@@ -22,12 +22,17 @@ const RETRY_MS = 2000;
 
 /** @param {any} error A quota that is used up, or a pending upgrade, would hold up the whole queue. */
 export function isTransient(error) {
-  if (['OVERLOADED', 'QUEUE_FULL', 'RATE_LIMITED', 'CLOSED'].includes(error.reason) || error.code === Status.UNAUTHENTICATED) return true;
+  if (
+    ['OVERLOADED', 'QUEUE_FULL', 'RATE_LIMITED', 'CLOSED'].includes(error.reason) ||
+    error.code === Status.UNAUTHENTICATED
+  )
+    return true;
   return isPassing(error) && error.code !== Status.RESOURCE_EXHAUSTED && error.reason !== 'MEMBER_TOO_OLD';
 }
 
 /** @param {any} error Whether no node, or no quorum, has responded. */
-export const isUnreachable = (error) => ['NOT_CONNECTED', 'CONNECTION_LOST', 'TIMEOUT', 'NO_QUORUM', 'COMMIT_UNKNOWN'].includes(error.reason);
+export const isUnreachable = (error) =>
+  ['NOT_CONNECTED', 'CONNECTION_LOST', 'TIMEOUT', 'NO_QUORUM', 'COMMIT_UNKNOWN'].includes(error.reason);
 
 /** @param {any} error A copy, since the client may give one error to several calls. */
 const withDoubt = (error) => Object.assign(new Error(error.message), error, { outcomeUnknown: true });
@@ -44,18 +49,28 @@ export class Actions {
   #isSending = false;
 
   /** @param {Host} host */
-  start(host) { this.#host = host; }
+  start(host) {
+    this.#host = host;
+  }
 
-  get size() { return this.#pending.size; }
+  get size() {
+    return this.#pending.size;
+  }
 
   /** Those that the user would miss after a logout. */
-  get deferredCount() { return this.#pending.values().filter(({ kind, isDeferred }) => isDeferred && kind !== 'read').length; }
+  get deferredCount() {
+    return this.#pending.values().filter(({ kind, isDeferred }) => isDeferred && kind !== 'read').length;
+  }
 
   /** @type {(kind: string, key: string) => Action | undefined} */
-  get(kind, key) { return this.#pending.get(slotOf({ kind, key })); }
+  get(kind, key) {
+    return this.#pending.get(slotOf({ kind, key }));
+  }
 
   /** @param {string} kind */
-  all(kind) { return this.#pending.values().filter((action) => action.kind === kind); }
+  all(kind) {
+    return this.#pending.values().filter((action) => action.kind === kind);
+  }
 
   /**
    * Resolves to true once it is stored, or to false once it is deferred. Rejects if it is refused before that.
@@ -63,7 +78,15 @@ export class Actions {
    */
   async submit(kind, key, args) {
     const { storage, canSend } = this.#host;
-    const action = { id: newClientMessageId(), kind, key, args, clusterId: storage.clusterId, atMs: Date.now(), isDeferred: !canSend() };
+    const action = {
+      id: newClientMessageId(),
+      kind,
+      key,
+      args,
+      clusterId: storage.clusterId,
+      atMs: Date.now(),
+      isDeferred: !canSend(),
+    };
     const slot = slotOf(action);
     const others = storage.actions.filter((other) => slotOf(other) !== slot);
     if (others.length >= ACTIONS_MAX) throw new Error(t('Too many changes are waiting for a connection.'));
@@ -85,7 +108,9 @@ export class Actions {
   }
 
   /** @type {(kind: string, args: object) => Promise<boolean>} As submit(), for a change that builds on the earlier ones. */
-  append(kind, args) { return this.submit(kind, newClientMessageId(), args); }
+  append(kind, args) {
+    return this.submit(kind, newClientMessageId(), args);
+  }
 
   /** Takes over what is stored, also by tabs that have closed, and sends it if that is possible. */
   resume() {
@@ -103,9 +128,15 @@ export class Actions {
     while (this.size > 0 && this.#host.canSend()) {
       const [action] = this.#pending.values();
       const endAttempt = beginAttempt(this.#host.storage, action.id);
-      const error = await this.#send(action).then(() => null, (problem) => problem);
+      const error = await this.#send(action).then(
+        () => null,
+        (problem) => problem,
+      );
       const isInDoubt = error && endAttempt(error);
-      if (error && isTransient(error)) await new Promise((done) => { setTimeout(done, RETRY_MS); });
+      if (error && isTransient(error))
+        await new Promise((done) => {
+          setTimeout(done, RETRY_MS);
+        });
       else this.#finish(action, isInDoubt ? withDoubt(error) : error);
     }
     this.#isSending = false;
@@ -115,7 +146,8 @@ export class Actions {
   async #send(action) {
     const { storage, send, onTaken } = this.#host;
     if (action.isDeferred && !storage.actions.some(({ id }) => id === action.id)) return onTaken();
-    if (action.clusterId !== storage.clusterId) throw Object.assign(new Error('another cluster'), { reason: 'CLUSTER_CHANGED' }); // not translated: shown by its reason
+    if (action.clusterId !== storage.clusterId)
+      throw Object.assign(new Error('another cluster'), { reason: 'CLUSTER_CHANGED' }); // not translated: shown by its reason
     if (Date.now() - action.atMs > AGE_MAX_MS) throw new Error(t('It has waited for more than 30 days.'));
     return send(action);
   }

@@ -33,7 +33,9 @@ export function flush() {
       try {
         if (due.delete(number)) untracked(run);
       } catch (error) {
-        queueMicrotask(() => { throw error; });
+        queueMicrotask(() => {
+          throw error;
+        });
       }
     }
   }
@@ -62,7 +64,9 @@ export function watch(select, act, value) {
       try {
         value = select(previous);
       } catch (error) {
-        queueMicrotask(() => { throw error; }); // a throwing effect would never run again
+        queueMicrotask(() => {
+          throw error;
+        }); // a throwing effect would never run again
       }
     };
     dispose();
@@ -82,7 +86,13 @@ export function watch(select, act, value) {
 export const afterChange = (select, act) => watch(select, () => act(), untracked(select));
 
 /** @param {() => unknown} draw runs once, and again whenever something that it has read changes */
-export const follow = (draw) => watch(() => { draw(); }, () => {});
+export const follow = (draw) =>
+  watch(
+    () => {
+      draw();
+    },
+    () => {},
+  );
 
 /** @type {<Value>(compute: () => Value) => {value: Value}} A computed value whose readers ignore an equal result. */
 export function derive(compute) {

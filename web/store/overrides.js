@@ -21,9 +21,14 @@ export const PREFIX = 'web.unread/';
 /** @type {(text: string) => Entry[]} Any client can write a preference, so what is malformed is left out. */
 export function entriesOf(text) {
   try {
-    return JSON.parse(text).flatMap((/** @type {any} */ [channelId, fields]) => Object.entries(fields)
-      .filter(([field, value]) => /^[uo]\d+$/.test(field) && value.length > Number(field[0] === 'u') && value.every(Number.isSafeInteger))
-      .map((pair) => [String(channelId), ...pair]));
+    return JSON.parse(text).flatMap((/** @type {any} */ [channelId, fields]) =>
+      Object.entries(fields)
+        .filter(
+          ([field, value]) =>
+            /^[uo]\d+$/.test(field) && value.length > Number(field[0] === 'u') && value.every(Number.isSafeInteger),
+        )
+        .map((pair) => [String(channelId), ...pair]),
+    );
   } catch {
     return [];
   }
@@ -41,31 +46,46 @@ export function merged(entries) {
   return all;
 }
 
-const current = derive(() => merged([
-  ...[...slices.preferences].flatMap(([key, text]) => (key.startsWith(PREFIX) ? entriesOf(text) : [])),
-  ...actions.get('overrides', '')?.args.entries ?? [],
-]));
+const current = derive(() =>
+  merged([
+    ...[...slices.preferences].flatMap(([key, text]) => (key.startsWith(PREFIX) ? entriesOf(text) : [])),
+    ...(actions.get('overrides', '')?.args.entries ?? []),
+  ]),
+);
 
 /** @type {(value: number[]) => Mark} */
 export const toMark = ([sequence, count, sinceMs, last, mentions]) => ({ sequence, count, sinceMs, last, mentions });
 
 /** @type {(channelId: string, root: number, mark?: Mark) => Entry} `root` is 0 for the channel itself. */
-export const markEntry = (channelId, root, mark) =>
-  [channelId, `u${root}`, mark ? [mark.sequence, mark.count, mark.sinceMs ?? 0, mark.last ?? 0, mark.mentions ?? 0] : null];
+export const markEntry = (channelId, root, mark) => [
+  channelId,
+  `u${root}`,
+  mark ? [mark.sequence, mark.count, mark.sinceMs ?? 0, mark.last ?? 0, mark.mentions ?? 0] : null,
+];
 
 /** @type {(item: import('../attention/inbox_cards.js').InboxItem) => Item} */
 export const itemOf = ({ channelId, message, reason, isRead }) => ({
-  channelId, sequence: Number(message.sequence), root: message.isThreadOnly ? Number(message.threadSequence) : 0,
-  unixMs: Number(message.timestampUnixMs), isMention: reason !== 'REPLY', isRead,
+  channelId,
+  sequence: Number(message.sequence),
+  root: message.isThreadOnly ? Number(message.threadSequence) : 0,
+  unixMs: Number(message.timestampUnixMs),
+  isMention: reason !== 'REPLY',
+  isRead,
 });
 
 export const overrides = {
   /** @type {(entries: Entry[]) => void} unread/unread.js stores them */
   change: () => {},
 
-  get all() { return current.value; },
+  get all() {
+    return current.value;
+  },
 
-  get entries() { return [...this.all].flatMap(([channelId, fields]) => Object.entries(fields).map((pair) => /** @type {[string, string, number[]]} */ ([channelId, ...pair]))); },
+  get entries() {
+    return [...this.all].flatMap(([channelId, fields]) =>
+      Object.entries(fields).map((pair) => /** @type {[string, string, number[]]} */ ([channelId, ...pair])),
+    );
+  },
 
   /** @type {(channelId: string, root?: number | string) => Mark | undefined} */
   markIn(channelId, root = 0) {
@@ -77,15 +97,30 @@ export const overrides = {
   readThread(channelId, root, sequence) {
     const mark = this.markIn(channelId, root);
     if (!mark || sequence < mark.sequence) return;
-    const count = session.overridden.filter((item) => item.channelId === channelId && item.root === root && item.isRead && item.sequence > sequence).length;
-    this.change([markEntry(channelId, root, sequence < Number(mark.last) ? { ...mark, sequence: sequence + 1, count: count || mark.count } : undefined)]);
+    const count = session.overridden.filter(
+      (item) => item.channelId === channelId && item.root === root && item.isRead && item.sequence > sequence,
+    ).length;
+    this.change([
+      markEntry(
+        channelId,
+        root,
+        sequence < Number(mark.last) ? { ...mark, sequence: sequence + 1, count: count || mark.count } : undefined,
+      ),
+    ]);
   },
 
   /** @type {<Summary extends {rootSequence: string, unread: string}>(channelId: string, thread: Summary) => Summary} */
-  thread(channelId, thread) { return { ...thread, unread: String(Number(thread.unread) + (this.markIn(channelId, thread.rootSequence)?.count ?? 0)) }; },
+  thread(channelId, thread) {
+    return {
+      ...thread,
+      unread: String(Number(thread.unread) + (this.markIn(channelId, thread.rootSequence)?.count ?? 0)),
+    };
+  },
 
   /** @param {Item} item */
-  isOpened({ channelId, sequence }) { return Boolean(this.all.get(channelId)?.[`o${sequence}`]); },
+  isOpened({ channelId, sequence }) {
+    return Boolean(this.all.get(channelId)?.[`o${sequence}`]);
+  },
 
   /** @param {Item} item */
   isMarked({ channelId, root, sequence, unixMs }) {
@@ -94,7 +129,9 @@ export const overrides = {
   },
 
   /** @param {Item} item */
-  isNew(item) { return !this.isOpened(item) && (!item.isRead || this.isMarked(item)); },
+  isNew(item) {
+    return !this.isOpened(item) && (!item.isRead || this.isMarked(item));
+  },
 
   /** @type {(item: Item, read?: number) => number} What it adds to the cluster's counts, if its channel is read up to `read`. */
   correction(item, read = 0) {
@@ -104,7 +141,12 @@ export const overrides = {
 
   /** @param {Item} item It is no longer new, and no mark moves. */
   open(item) {
-    session.overridden = [item, ...session.overridden.filter(({ channelId, sequence }) => channelId !== item.channelId || sequence !== item.sequence)];
+    session.overridden = [
+      item,
+      ...session.overridden.filter(
+        ({ channelId, sequence }) => channelId !== item.channelId || sequence !== item.sequence,
+      ),
+    ];
     this.change([[item.channelId, `o${item.sequence}`, [item.unixMs]]]);
   },
 };

@@ -7,25 +7,28 @@ import { t } from '../languages/translate.js';
 export const store = new Store();
 
 /** What the cluster has said about itself and the user. */
-export const session = store.record({ name: 'session', isPersisted: true }, {
-  identity: /** @type {import('../raftogram.js').Events['identity'] | null} */ (null),
-  hello: /** @type {Record<string, unknown> | null} */ (null),
-  organization: /** @type {{name: string, logoUrl: string} | null} */ (null),
-  appIds: /** @type {string[]} */ ([]), // for a guest, whom GetUsers does not tell who is a bot
-  apps: /** @type {import('../apps/bot_commands.js').App[] | null} */ (null),
-  notifications: /** @type {import('../notifications/hours.js').Settings | null} */ (null),
-  hasMail: false,
-  hasScheduled: false,
-  scheduled: /** @type {{items: import('../scheduled/scheduled_list.js').Item[], tag: string} | null} */ (null),
-  clockOffsetMs: 0, // by which a node's clock is ahead of this device's
-  inboxUnread: 0,
-  inboxBesideDirects: 0, // the unread items that no direct conversation counts
-  threadsUnread: 0,
-  overridden: /** @type {import('./overrides.js').Item[]} */ ([]), // the inbox items that overrides concern
-  hasChannels: false, // the first page of the list has arrived
-  hasWatch: false, // otherwise the list is polled
-  isJoinedOnly: false, // of the list
-});
+export const session = store.record(
+  { name: 'session', isPersisted: true },
+  {
+    identity: /** @type {import('../raftogram.js').Events['identity'] | null} */ (null),
+    hello: /** @type {Record<string, unknown> | null} */ (null),
+    organization: /** @type {{name: string, logoUrl: string} | null} */ (null),
+    appIds: /** @type {string[]} */ ([]), // for a guest, whom GetUsers does not tell who is a bot
+    apps: /** @type {import('../apps/bot_commands.js').App[] | null} */ (null),
+    notifications: /** @type {import('../notifications/hours.js').Settings | null} */ (null),
+    hasMail: false,
+    hasScheduled: false,
+    scheduled: /** @type {{items: import('../scheduled/scheduled_list.js').Item[], tag: string} | null} */ (null),
+    clockOffsetMs: 0, // by which a node's clock is ahead of this device's
+    inboxUnread: 0,
+    inboxBesideDirects: 0, // the unread items that no direct conversation counts
+    threadsUnread: 0,
+    overridden: /** @type {import('./overrides.js').Item[]} */ ([]), // the inbox items that overrides concern
+    hasChannels: false, // the first page of the list has arrived
+    hasWatch: false, // otherwise the list is polled
+    isJoinedOnly: false, // of the list
+  },
+);
 
 export const slices = {
   /** @type {Slice<any>} The sidebar's channels, without what a message changes. */
@@ -51,41 +54,57 @@ export const slices = {
 };
 
 /** The open conversation. */
-export const place = store.record({ name: 'place', isPersisted: false }, {
-  address: '',
-  channelId: /** @type {string | null} */ (null),
-  isMissing: false, // it does not exist for the user
-  membership: /** @type {import('../raftogram.js').ChannelMember | null} */ (null),
-  memberChecks: 0, // grows whenever its members may have changed
-  pins: /** @type {Set<number>} */ (new Set()),
-  present: { userIds: /** @type {Set<string>} */ (new Set()), count: 0 }, // a large channel names only some
-});
+export const place = store.record(
+  { name: 'place', isPersisted: false },
+  {
+    address: '',
+    channelId: /** @type {string | null} */ (null),
+    isMissing: false, // it does not exist for the user
+    membership: /** @type {import('../raftogram.js').ChannelMember | null} */ (null),
+    memberChecks: 0, // grows whenever its members may have changed
+    pins: /** @type {Set<number>} */ (new Set()),
+    present: { userIds: /** @type {Set<string>} */ (new Set()), count: 0 }, // a large channel names only some
+  },
+);
 
 /** This tab and its connection. */
-export const tab = store.record({ name: 'tab', isPersisted: false }, {
-  name: '', // under which messages are sent
-  isLocked: false, // the chat is off the screen until a node accepts a login
-  isIdentified: false, // a node has confirmed `session.identity`
-  isConnected: true, // and logged in; unlike `connection`, it has no delay
-  disconnectedAtMs: 0,
-  confirmations: 0, // how often
-  isSwept: false, // every page of the channel list has arrived
-  isListed: false, // the same, since the watch last connected
-  provisionalIds: /** @type {string[]} */ ([]), // see people/new_directs.js
-  pushNote: '', // whether notifications arrive with the tab closed
-  hasPreferences: false, // from a node
-  connection: { shown: 'starting', level: 'wait', sign: t('Connecting…'), line: t('Connecting…'), detail: '', refusal: '' },
-  health: /** @type {import('../cluster/cluster_health.js').Health | null} */ (null),
-  backups: /** @type {{status?: import('../backups/backup_health.js').BackupsStatus | null, atMs: number} | undefined} */ (undefined),
-  inboxChanges: 0, // grows when the inbox is worth reading again
-  inboxExcess: Infinity, // unread items beyond those that the cluster counts, if a scan has told
-  threadChanges: 0, // that the inbox may not know of
-  repeatedRows: 0, // grows when the watch repeats a channel, as after a change of the overrides
-  accountPolls: 0, // grows when another device may have changed what the cluster does not announce
-  timeOriginMs: 0, // of performance.now(), by the node's clock
-  polls: 0, // grows when channels outside the list may have changed
-  imports: 0, // grows after signs of an import, which also changes what the cluster does not announce
-});
+export const tab = store.record(
+  { name: 'tab', isPersisted: false },
+  {
+    name: '', // under which messages are sent
+    isLocked: false, // the chat is off the screen until a node accepts a login
+    isIdentified: false, // a node has confirmed `session.identity`
+    isConnected: true, // and logged in; unlike `connection`, it has no delay
+    disconnectedAtMs: 0,
+    confirmations: 0, // how often
+    isSwept: false, // every page of the channel list has arrived
+    isListed: false, // the same, since the watch last connected
+    provisionalIds: /** @type {string[]} */ ([]), // see people/new_directs.js
+    pushNote: '', // whether notifications arrive with the tab closed
+    hasPreferences: false, // from a node
+    connection: {
+      shown: 'starting',
+      level: 'wait',
+      sign: t('Connecting…'),
+      line: t('Connecting…'),
+      detail: '',
+      refusal: '',
+    },
+    health: /** @type {import('../cluster/cluster_health.js').Health | null} */ (null),
+    backups:
+      /** @type {{status?: import('../backups/backup_health.js').BackupsStatus | null, atMs: number} | undefined} */ (
+        undefined
+      ),
+    inboxChanges: 0, // grows when the inbox is worth reading again
+    inboxExcess: Infinity, // unread items beyond those that the cluster counts, if a scan has told
+    threadChanges: 0, // that the inbox may not know of
+    repeatedRows: 0, // grows when the watch repeats a channel, as after a change of the overrides
+    accountPolls: 0, // grows when another device may have changed what the cluster does not announce
+    timeOriginMs: 0, // of performance.now(), by the node's clock
+    polls: 0, // grows when channels outside the list may have changed
+    imports: 0, // grows after signs of an import, which also changes what the cluster does not announce
+  },
+);
 
 /** @param {import('./store.js').Snapshot} snapshot Returns false if it comes too late, because a node has responded. */
 export function restore(snapshot) {

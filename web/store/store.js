@@ -18,19 +18,33 @@ export class Slice {
   #observers = new Set();
 
   /** @returns {number} Grows with every change. */
-  get version() { return this.#version.value; }
+  get version() {
+    return this.#version.value;
+  }
 
-  get size() { return this.#read(this.#keysVersion).size; }
+  get size() {
+    return this.#read(this.#keysVersion).size;
+  }
 
-  get(/** @type {string} */ key) { return this.#read(this.#cells.get(key) ?? this.#keysVersion).get(key); }
+  get(/** @type {string} */ key) {
+    return this.#read(this.#cells.get(key) ?? this.#keysVersion).get(key);
+  }
 
-  has(/** @type {string} */ key) { return this.#read(this.#keysVersion).has(key); }
+  has(/** @type {string} */ key) {
+    return this.#read(this.#keysVersion).has(key);
+  }
 
-  keys() { return [...this.#read(this.#keysVersion).keys()]; }
+  keys() {
+    return [...this.#read(this.#keysVersion).keys()];
+  }
 
-  values() { return [...this.#read(this.#version).values()]; }
+  values() {
+    return [...this.#read(this.#version).values()];
+  }
 
-  [Symbol.iterator]() { return this.#read(this.#version).entries(); }
+  [Symbol.iterator]() {
+    return this.#read(this.#version).entries();
+  }
 
   /**
    * @param {string} key
@@ -51,7 +65,9 @@ export class Slice {
     });
   }
 
-  delete(/** @type {string} */ key) { this.set(key, undefined); }
+  delete(/** @type {string} */ key) {
+    this.set(key, undefined);
+  }
 
   /**
    * @param {Iterable<[string, Value]>} entries A complete response: other entries are deleted.
@@ -95,7 +111,12 @@ export class Store {
     const fields = { ...defaults };
     for (const [key, fallback] of Object.entries(defaults)) {
       slice.set(key, fallback);
-      Object.defineProperty(fields, key, { get: () => slice.get(key) ?? fallback, set: (value) => { slice.set(key, value); } });
+      Object.defineProperty(fields, key, {
+        get: () => slice.get(key) ?? fallback,
+        set: (value) => {
+          slice.set(key, value);
+        },
+      });
     }
     return Object.seal(fields);
   }
@@ -107,8 +128,12 @@ export class Store {
   }
 
   /** @returns {Snapshot} The persisted slices. */
-  snapshot() { return Object.fromEntries(this.#persisted.map(([name, slice]) => [name, new Map(slice)])); }
+  snapshot() {
+    return Object.fromEntries(this.#persisted.map(([name, slice]) => [name, new Map(slice)]));
+  }
 
   /** @param {Snapshot} snapshot Replaces the persisted slices. */
-  restore(snapshot) { batch(() => this.#persisted.forEach(([name, slice]) => slice.replace(snapshot[name] ?? []))); }
+  restore(snapshot) {
+    batch(() => this.#persisted.forEach(([name, slice]) => slice.replace(snapshot[name] ?? [])));
+  }
 }

@@ -27,7 +27,10 @@ function draw(box, { text, plan, isMarkdown }) {
   const budget = { left: ELEMENTS_MAX };
   if (plan !== box.plan) box.planBox.replaceChildren(planElement(JSON.parse(plan), { budget }));
   box.plan = plan;
-  patch(box.textBox, isMarkdown ? markdownElement(text.replace(OPEN_REFERENCE, ''), budget) : paragraph(textNodes(text, tab.name)));
+  patch(
+    box.textBox,
+    isMarkdown ? markdownElement(text.replace(OPEN_REFERENCE, ''), budget) : paragraph(textNodes(text, tab.name)),
+  );
 }
 
 export class Streams {
@@ -46,7 +49,10 @@ export class Streams {
     this.#read = new WaitingRead({
       client,
       method: 'ReadStreams',
-      request: () => ({ channelId: this.#channelId, cursors: this.#open.map((sequence) => ({ sequence, offset: this.#answers.get(sequence)?.offset })) }),
+      request: () => ({
+        channelId: this.#channelId,
+        cursors: this.#open.map((sequence) => ({ sequence, offset: this.#answers.get(sequence)?.offset })),
+      }),
       take: ({ updates }) => this.#take(updates),
     });
     timeline.addEventListener('change', this.#followSoon);
@@ -72,7 +78,8 @@ export class Streams {
 
   #follow() {
     this.#channelId = this.#timeline.channelId ?? '';
-    for (const [element, { channelId }] of this.#boxes) if (!element.isConnected || channelId !== this.#channelId) this.#boxes.delete(element);
+    for (const [element, { channelId }] of this.#boxes)
+      if (!element.isConnected || channelId !== this.#channelId) this.#boxes.delete(element);
     const shown = new Set([...this.#boxes.values()].map(({ sequence }) => sequence));
     for (const sequence of this.#answers.keys()) if (!shown.has(sequence)) this.#answers.delete(sequence);
     this.#read.follow(document.hidden ? '' : this.#open.join());
@@ -83,7 +90,13 @@ export class Streams {
     this.#timeline.keepingPlace(() => {
       for (const { sequence, offset, text, replacesText, isMarkdown, plan, hasEnded } of updates) {
         const known = this.#answers.get(sequence) ?? { text: '', plan: '', isMarkdown };
-        const answer = { offset, hasEnded, text: replacesText ? text : known.text + text, plan: plan || known.plan, isMarkdown: isMarkdown || known.isMarkdown };
+        const answer = {
+          offset,
+          hasEnded,
+          text: replacesText ? text : known.text + text,
+          plan: plan || known.plan,
+          isMarkdown: isMarkdown || known.isMarkdown,
+        };
         this.#answers.set(sequence, answer);
         for (const [element, box] of this.#boxes) {
           if (box.sequence !== sequence) continue;

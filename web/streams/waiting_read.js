@@ -24,7 +24,9 @@ export class WaitingRead {
    * @param {() => import('../raftogram.js').Methods[Method][0]} options.request
    * @param {(response: import('../raftogram.js').Methods[Method][1]) => void} options.take
    */
-  constructor(options) { this.#options = options; }
+  constructor(options) {
+    this.#options = options;
+  }
 
   /** @param {string} subject empty: nothing is read */
   follow(subject) {
@@ -38,7 +40,11 @@ export class WaitingRead {
   /** @param {AbortSignal} signal */
   async #repeat(signal) {
     const { client, method, request, take } = this.#options;
-    const read = () => client.call(method, /** @type {any} */ ({ ...request(), waitMs: WAIT_MS }), { timeoutMs: WAIT_MS + CALL_OPTIONS.timeoutMs, signal });
+    const read = () =>
+      client.call(method, /** @type {any} */ ({ ...request(), waitMs: WAIT_MS }), {
+        timeoutMs: WAIT_MS + CALL_OPTIONS.timeoutMs,
+        signal,
+      });
     for (let failures = 0; !signal.aborted;) {
       let pauseMs = PACE_MS;
       try {
@@ -52,7 +58,9 @@ export class WaitingRead {
         failures += 1;
         pauseMs = Math.min(failures * PAUSE_MS, PAUSE_MAX_MS);
       }
-      await new Promise((done) => { setTimeout(done, pauseMs); });
+      await new Promise((done) => {
+        setTimeout(done, pauseMs);
+      });
     }
   }
 }

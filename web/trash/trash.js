@@ -13,10 +13,14 @@ import { sentences, t } from '../languages/translate.js';
  * @param {'TrashChannel' | 'DeleteChannel'} method
  * @param {{channelId: string, onlyFromTrash?: boolean}} request
  */
-const remove = (client, method, request) => client.call(method, request, CALL_OPTIONS).then(() => true, (error) => {
-  if (error.reason !== 'CHANNEL_NOT_FOUND') throw error;
-  return false;
-});
+const remove = (client, method, request) =>
+  client.call(method, request, CALL_OPTIONS).then(
+    () => true,
+    (error) => {
+      if (error.reason !== 'CHANNEL_NOT_FOUND') throw error;
+      return false;
+    },
+  );
 
 /**
  * Asks, and deletes at once, also from the trash.
@@ -26,9 +30,19 @@ const remove = (client, method, request) => client.call(method, request, CALL_OP
  * @returns {Promise<'deleted' | 'missing' | ''>} empty if the user declines
  */
 export async function deleteForGood(client, { channelId, label }, { why = '', onlyFromTrash } = {}) {
-  const text = sentences(why, t('It goes with all its messages, files and webhooks, for everybody. Nothing of it comes back.'));
-  if (!await confirmed({ title: t('Delete {channel} permanently?', { channel: label }), text, action: t('Delete permanently') })) return '';
-  return await remove(client, 'DeleteChannel', { channelId, onlyFromTrash }) ? 'deleted' : 'missing';
+  const text = sentences(
+    why,
+    t('It goes with all its messages, files and webhooks, for everybody. Nothing of it comes back.'),
+  );
+  if (
+    !(await confirmed({
+      title: t('Delete {channel} permanently?', { channel: label }),
+      text,
+      action: t('Delete permanently'),
+    }))
+  )
+    return '';
+  return (await remove(client, 'DeleteChannel', { channelId, onlyFromTrash })) ? 'deleted' : 'missing';
 }
 
 /**
@@ -38,14 +52,19 @@ export async function deleteForGood(client, { channelId, label }, { why = '', on
  * @returns {Promise<'trashed' | 'deleted' | ''>} empty if the user declines
  */
 export async function trashChannel(client, channel) {
-  const text = t('It moves to the trash: it disappears for everybody, and its webhooks pause. You can restore it until its time there runs out.');
-  if (!await confirmed({ title: t('Delete {channel}?', { channel: channel.label }), text, action: t('Delete') })) return '';
+  const text = t(
+    'It moves to the trash: it disappears for everybody, and its webhooks pause. You can restore it until its time there runs out.',
+  );
+  if (!(await confirmed({ title: t('Delete {channel}?', { channel: channel.label }), text, action: t('Delete') })))
+    return '';
   try {
     await remove(client, 'TrashChannel', { channelId: channel.channelId });
     return 'trashed';
   } catch (/** @type {any} */ error) {
     if (!isTooOld(error)) throwForManager(error);
-    return await deleteForGood(client, channel, { why: t('There is no trash until all servers are upgraded.') }) ? 'deleted' : '';
+    return (await deleteForGood(client, channel, { why: t('There is no trash until all servers are upgraded.') }))
+      ? 'deleted'
+      : '';
   }
 }
 
@@ -53,4 +72,5 @@ export async function trashChannel(client, channel) {
  * @param {Client} client
  * @param {string} channelId
  */
-export const restoreChannel = async (client, channelId) => (await client.call('RestoreChannel', { channelId }, CALL_OPTIONS)).channel;
+export const restoreChannel = async (client, channelId) =>
+  (await client.call('RestoreChannel', { channelId }, CALL_OPTIONS)).channel;

@@ -21,13 +21,19 @@ export class TrashControls {
   #parts;
 
   /** @param {Parts} parts */
-  constructor(parts) { this.#parts = parts; }
+  constructor(parts) {
+    this.#parts = parts;
+  }
 
   open() {
     const { client, conversations } = this.#parts;
-    withList(({ openTrash }) => openTrash({
-      client, mayDelete: ({ channelId }) => conversations.allows('delete', channelId), onRestored: (channel) => this.#restored(channel),
-    }));
+    withList(({ openTrash }) =>
+      openTrash({
+        client,
+        mayDelete: ({ channelId }) => conversations.allows('delete', channelId),
+        onRestored: (channel) => this.#restored(channel),
+      }),
+    );
   }
 
   /**
@@ -38,15 +44,22 @@ export class TrashControls {
     const { client, channels, conversations, tell } = this.#parts;
     const isPrivate = channels.isPrivate(channelId);
     const channel = { channelId, label: labelOf({ name: channels.nameOf(channelId), isPrivate }) };
-    if (!conversations.allows('trash', channelId)) return await deleteForGood(client, channel) !== '';
+    if (!conversations.allows('trash', channelId)) return (await deleteForGood(client, channel)) !== '';
     const outcome = await trashChannel(client, channel);
-    const undo = () => this.restore(channelId).catch((error) => tell(explainWrite(t('The channel was not restored.'), error), undo));
-    if (outcome === 'trashed') tell(isPrivate ? t('The channel is in the trash.') : t('{channel} is in the trash.', { channel: channel.label }), undo);
+    const undo = () =>
+      this.restore(channelId).catch((error) => tell(explainWrite(t('The channel was not restored.'), error), undo));
+    if (outcome === 'trashed')
+      tell(
+        isPrivate ? t('The channel is in the trash.') : t('{channel} is in the trash.', { channel: channel.label }),
+        undo,
+      );
     return outcome !== '';
   }
 
   /** @param {string} channelId */
-  async restore(channelId) { this.#restored(await restoreChannel(this.#parts.client, channelId)); }
+  async restore(channelId) {
+    this.#restored(await restoreChannel(this.#parts.client, channelId));
+  }
 
   /** @param {Channel} channel */
   #restored(channel) {

@@ -24,7 +24,12 @@ const deadline = new Intl.DateTimeFormat(locale, { dateStyle: 'medium', timeStyl
  * @returns {HTMLElement} loads its own rows
  */
 export function trashList({ client, onRestored, mayDelete }) {
-  const list = make('ul', { class: 'rows token-list', id: 'trash-list', tabindex: '-1', 'aria-label': t('Channels in the trash') });
+  const list = make('ul', {
+    class: 'rows token-list',
+    id: 'trash-list',
+    tabindex: '-1',
+    'aria-label': t('Channels in the trash'),
+  });
   const status = make('p', { class: 'part-note', role: 'status' }, t('Loading…'));
   const problem = make('p', { class: 'form-error', role: 'alert', hidden: '' });
   const more = button(t('Show more'), () => attempt(load));
@@ -69,20 +74,38 @@ export function trashList({ client, onRestored, mayDelete }) {
     const erase = async () => {
       // Somebody may have restored the channel since this list was loaded.
       const outcome = await deleteForGood(client, { channelId, label }, { onlyFromTrash: true });
-      if (outcome) done(outcome === 'deleted' ? t('{channel} was deleted permanently.', { channel: label }) : t('{channel} was restored or deleted meanwhile.', { channel: label }));
+      if (outcome)
+        done(
+          outcome === 'deleted'
+            ? t('{channel} was deleted permanently.', { channel: label })
+            : t('{channel} was restored or deleted meanwhile.', { channel: label }),
+        );
     };
-    const row = make('li', {}, signOf(channel, ''),
-      make('span', { class: 'row-text' }, make('b', { dir: 'auto' }, name), ' ',
-        trashedBy ? make('small', {}, ...tParts('Deleted by {name}', { name: nameElement(trashedBy) })) : null, ' ',
-        make('small', {}, t('Kept until {date}', { date: deadline.format(Number(deleteUnixMs)) }))),
-      mayDelete?.(channel) ? action(t('Delete now'), 'text-button', erase) : null, action(t('Restore'), 'button', restore));
+    const row = make(
+      'li',
+      {},
+      signOf(channel, ''),
+      make(
+        'span',
+        { class: 'row-text' },
+        make('b', { dir: 'auto' }, name),
+        ' ',
+        trashedBy ? make('small', {}, ...tParts('Deleted by {name}', { name: nameElement(trashedBy) })) : null,
+        ' ',
+        make('small', {}, t('Kept until {date}', { date: deadline.format(Number(deleteUnixMs)) })),
+      ),
+      mayDelete?.(channel) ? action(t('Delete now'), 'text-button', erase) : null,
+      action(t('Restore'), 'button', restore),
+    );
     return row;
   }
 
   async function load() {
     if (document.activeElement === more) list.focus();
     more.hidden = true;
-    const { channels, hasMore } = await whenConnected(status, () => client.call('ListTrash', { afterChannelId, limit: PAGE }, CALL_OPTIONS));
+    const { channels, hasMore } = await whenConnected(status, () =>
+      client.call('ListTrash', { afterChannelId, limit: PAGE }, CALL_OPTIONS),
+    );
     list.append(...channels.map(rowOf));
     afterChannelId = channels.at(-1)?.channel.channelId ?? afterChannelId;
     more.hidden = !hasMore;
@@ -100,7 +123,14 @@ export function openTrash({ onRestored, ...options }) {
     dialog.close();
     onRestored?.(channel);
   };
-  const dialog = openDialog('trash-dialog', t('Trash'),
-    make('p', { class: 'part-note' }, t('Deleted channels that you manage. Restoring one brings back its messages, files, members and webhooks.')),
-    trashList({ ...options, onRestored: restored }));
+  const dialog = openDialog(
+    'trash-dialog',
+    t('Trash'),
+    make(
+      'p',
+      { class: 'part-note' },
+      t('Deleted channels that you manage. Restoring one brings back its messages, files, members and webhooks.'),
+    ),
+    trashList({ ...options, onRestored: restored }),
+  );
 }

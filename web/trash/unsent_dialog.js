@@ -11,7 +11,13 @@ import { t } from '../languages/translate.js';
 /** @param {UnsentFile} file */
 function fileLine({ name, copy }) {
   const line = make('p', {});
-  copy.then((file) => line.append(file ? button(t('Save {file}', { file: plainName(name) }), () => saveCopy(file, name), 'text-button') : t('{file} was not kept.', { file: plainName(name) })));
+  copy.then((file) =>
+    line.append(
+      file
+        ? button(t('Save {file}', { file: plainName(name) }), () => saveCopy(file, name), 'text-button')
+        : t('{file} was not kept.', { file: plainName(name) }),
+    ),
+  );
   return line;
 }
 
@@ -19,14 +25,34 @@ function fileLine({ name, copy }) {
  * @param {{texts: string[], files: UnsentFile[], isStored: boolean, discard: () => void}} unsent `isStored`: the browser keeps it over a reload
  */
 export function openUnsent({ texts, files, isStored, discard }) {
-  const field = make('textarea', { id: 'unsent-text', readonly: '', dir: 'auto', rows: '8', 'aria-label': t('Unsent text') }, texts.join('\n\n'));
+  const field = make(
+    'textarea',
+    { id: 'unsent-text', readonly: '', dir: 'auto', rows: '8', 'aria-label': t('Unsent text') },
+    texts.join('\n\n'),
+  );
   field.hidden = texts.length === 0;
-  const note = isStored ? t('This browser keeps it until you discard it, in case the channel comes back.') : t('Copy or save what you need. It is gone once you reload or close this tab.');
-  const dialog = openDialog('unsent-dialog', t('What you had not sent'), make('p', { class: 'part-note' }, note), field, ...files.map(fileLine),
-    make('menu', {}, make('li', {}, button(t('Discard it'), () => {
-      dialog.close();
-      discard();
-    }))));
+  const note = isStored
+    ? t('This browser keeps it until you discard it, in case the channel comes back.')
+    : t('Copy or save what you need. It is gone once you reload or close this tab.');
+  const dialog = openDialog(
+    'unsent-dialog',
+    t('What you had not sent'),
+    make('p', { class: 'part-note' }, note),
+    field,
+    ...files.map(fileLine),
+    make(
+      'menu',
+      {},
+      make(
+        'li',
+        {},
+        button(t('Discard it'), () => {
+          dialog.close();
+          discard();
+        }),
+      ),
+    ),
+  );
   field.focus();
   field.select();
 }

@@ -24,7 +24,15 @@ function endOfRun(unread, opened) {
 /** @type {(parts: Parts, channelId: string, read: number) => Promise<number[]>} */
 async function unreadMessages({ client, person }, channelId, read) {
   const { messages } = await new History(client, channelId).after(read, ROWS);
-  return messages.filter((message) => isPlain(message) && hasRow(message) && !message.isImported && !message.isDeleted && !isKnownTo(message, person.name))
+  return messages
+    .filter(
+      (message) =>
+        isPlain(message) &&
+        hasRow(message) &&
+        !message.isImported &&
+        !message.isDeleted &&
+        !isKnownTo(message, person.name),
+    )
     .map(({ sequence }) => Number(sequence));
 }
 
@@ -37,16 +45,26 @@ export async function markOpened(parts) {
   /** @param {string} channelId */
   async function unreadItems(channelId) {
     const { items, isWhole } = await (scan ??= scanInbox(client, true));
-    return isWhole ? items.filter((item) => item.channelId === channelId && !item.root).map(({ sequence }) => sequence).sort((a, b) => a - b) : [];
+    return isWhole
+      ? items
+          .filter((item) => item.channelId === channelId && !item.root)
+          .map(({ sequence }) => sequence)
+          .sort((a, b) => a - b)
+      : [];
   }
-  for (const opened of byPlace(session.overridden.filter((item) => !item.root && !item.isRead && overrides.isOpened(item))).slice(0, CHANNELS_MAX)) {
+  for (const opened of byPlace(
+    session.overridden.filter((item) => !item.root && !item.isRead && overrides.isOpened(item)),
+  ).slice(0, CHANNELS_MAX)) {
     const [{ channelId }] = opened;
-    const marks = channels.isListed(channelId) ? channels.get(channelId).marks ?? { read: 0 } : null;
+    const marks = channels.isListed(channelId) ? (channels.get(channelId).marks ?? { read: 0 }) : null;
     const state = `${marks?.read} ${opened.map(({ sequence }) => sequence)} ${channelId}`;
     states.add(state);
     if (checked.has(state)) continue;
     const unread = await (marks ? unreadMessages(parts, channelId, marks.read) : unreadItems(channelId));
-    const end = endOfRun(unread, opened.filter((item) => overrides.isOpened(item)));
+    const end = endOfRun(
+      unread,
+      opened.filter((item) => overrides.isOpened(item)),
+    );
     if (end) channels.readTo(channelId, end);
   }
   checked = states;

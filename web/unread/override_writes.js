@@ -43,7 +43,11 @@ export async function takeLost(client) {
     const text = texts.get(keyOf(entry)) ?? '';
     return stampsOf(text).includes(stamp) && (!entry[2] || text.includes(JSON.stringify(entry[0])));
   };
-  const doubted = new Set(writes().filter((write) => !stands(write, slices.preferences)).map(({ stamp }) => stamp));
+  const doubted = new Set(
+    writes()
+      .filter((write) => !stands(write, slices.preferences))
+      .map(({ stamp }) => stamp),
+  );
   if (doubted.size === 0) return [];
   // This tab's copy may be older than another tab's write.
   const { preferences } = await client.call('ListPreferences', {}, CALL_OPTIONS);
@@ -51,10 +55,12 @@ export async function takeLost(client) {
   const all = writes();
   const ended = all.filter((write) => doubted.has(write.stamp) && !stands(write, texts));
   keep(all.filter((write) => !ended.includes(write)));
-  return ended.filter(({ entry, stamp }) => {
-    const stamps = stampsOf(texts.get(keyOf(entry)));
-    return stamps.length > 0 && !stamps.includes(stamp) && (stamps.length < STAMPS_MAX || stamps[0] < stamp);
-  }).map(({ entry }) => entry);
+  return ended
+    .filter(({ entry, stamp }) => {
+      const stamps = stampsOf(texts.get(keyOf(entry)));
+      return stamps.length > 0 && !stamps.includes(stamp) && (stamps.length < STAMPS_MAX || stamps[0] < stamp);
+    })
+    .map(({ entry }) => entry);
 }
 
 /** @type {(parts: import('../app.js').Parts, args: {entries: Entry[]}) => Promise<void>} Writes them on top of what the cluster has now. */
@@ -73,7 +79,11 @@ export async function storeOverrides({ client, channels, attention, sidebar }, {
       keep([...writes().filter(({ entry }) => !slots.has(slotOf(entry))), ...own.map((entry) => ({ entry, stamp }))]);
     } catch (error) {
       if (isTransient(error)) throw error;
-      memory.keepUnreadMarks(own.filter(([, field]) => field === 'u0').map(([channelId, , value]) => [channelId, value ? toMark(value) : undefined]));
+      memory.keepUnreadMarks(
+        own
+          .filter(([, field]) => field === 'u0')
+          .map(([channelId, , value]) => [channelId, value ? toMark(value) : undefined]),
+      );
       sidebar.tell(t('Your account cannot store more unread marks. Conversations stay unread in this browser only.'));
     }
   }

@@ -16,8 +16,13 @@ const ENDS_MAX = 2000; // conversations whose last sequence the action stores
 
 /** @type {(counts: any) => Mark} The mark that would bring back what is unread in a channel now. */
 export function unreadPart({ channelId, marks, lastSequence, unread, mentions }) {
-  const read = marks ? Math.max(marks.read, memory.markIn(channelId)) : memory.readIn(channelId) ?? 0;
-  return { sequence: Math.min(memory.unreadMarkIn(channelId)?.sequence ?? Infinity, read + 1), count: unread, last: lastSequence, mentions };
+  const read = marks ? Math.max(marks.read, memory.markIn(channelId)) : (memory.readIn(channelId) ?? 0);
+  return {
+    sequence: Math.min(memory.unreadMarkIn(channelId)?.sequence ?? Infinity, read + 1),
+    count: unread,
+    last: lastSequence,
+    mentions,
+  };
 }
 
 /** @type {(items: Item[]) => Item[][]} By channel and thread, each in ascending order and without repeats. */
@@ -32,7 +37,12 @@ export function byPlace(items) {
 }
 
 /** @type {(place: Item[]) => Mark} */
-export const markOf = (place) => ({ sequence: place[0].sequence, count: place.length, sinceMs: place[0].unixMs, last: place.at(-1)?.sequence });
+export const markOf = (place) => ({
+  sequence: place[0].sequence,
+  count: place.length,
+  sinceMs: place[0].unixMs,
+  last: place.at(-1)?.sequence,
+});
 
 /** @param {Parts['channels']} channels */
 function question({ unread, totals }) {
@@ -40,8 +50,14 @@ function question({ unread, totals }) {
   return sentences(
     unread.length > 0 && tn('This clears {count} unread message.', 'This clears {count} unread messages.', count),
     unread.length > 0 && tn('It affects {count} conversation.', 'It affects {count} conversations.', unread.length),
-    totals.inbox > 99 ? t('Over 99 messages in your inbox will no longer be new.')
-      : totals.inbox > 0 && tn('{count} message in your inbox will no longer be new.', '{count} messages in your inbox will no longer be new.', totals.inbox),
+    totals.inbox > 99
+      ? t('Over 99 messages in your inbox will no longer be new.')
+      : totals.inbox > 0 &&
+          tn(
+            '{count} message in your inbox will no longer be new.',
+            '{count} messages in your inbox will no longer be new.',
+            totals.inbox,
+          ),
     t('You can undo it afterwards.'),
   );
 }
@@ -61,11 +77,14 @@ function restore({ channels, attention }, marks, items, quietSinceMs, entries) {
   }
   const places = byPlace(items);
   session.overridden = places.flat().map((item) => ({ ...item, isRead: item.isRead || !actions.get('readInbox', '') })); // until the next check
-  const sinceIn = (/** @type {string} */ channelId) => places.find(([item]) => item.channelId === channelId && !item.root)?.[0].unixMs ?? quietSinceMs;
+  const sinceIn = (/** @type {string} */ channelId) =>
+    places.find(([item]) => item.channelId === channelId && !item.root)?.[0].unixMs ?? quietSinceMs;
   overrides.change([
     ...entries,
     ...places.map((place) => markEntry(place[0].channelId, place[0].root, markOf(place))),
-    ...[...marks].map(([channelId, mark]) => markEntry(channelId, 0, { ...mark, sinceMs: quietSinceMs && sinceIn(channelId) })),
+    ...[...marks].map(([channelId, mark]) =>
+      markEntry(channelId, 0, { ...mark, sinceMs: quietSinceMs && sinceIn(channelId) }),
+    ),
   ]);
 }
 
@@ -75,25 +94,43 @@ export async function askToReadAll(parts) {
   if (document.getElementById('confirm-dialog')) return false;
   const [{ unread }, { entries }, { overridden }] = [channels, overrides, session];
   const marks = new Map(unread.map((counts) => [counts.channelId, unreadPart(counts)]));
-  const ends = slices.counts.values().slice(0, ENDS_MAX).map(({ channelId, lastSequence }) => [channelId, lastSequence]);
+  const ends = slices.counts
+    .values()
+    .slice(0, ENDS_MAX)
+    .map(({ channelId, lastSequence }) => [channelId, lastSequence]);
   const untilMs = tab.isConnected ? Date.now() : tab.disconnectedAtMs; // the user knows of no later item
   const hasInbox = session.inboxUnread > 0;
   /** @type {{items: Item[], isWhole: boolean} | undefined} */
   let found = hasInbox ? undefined : { items: [], isWhole: true };
-  if (hasInbox && tab.isConnected) scanInbox(client, true).then((scan) => { found = scan; }, () => {});
-  if (!await confirmed({ title: t('Mark all as read?'), text: question(channels), action: t('Mark as read') })) return false;
+  if (hasInbox && tab.isConnected)
+    scanInbox(client, true).then(
+      (scan) => {
+        found = scan;
+      },
+      () => {},
+    );
+  if (!(await confirmed({ title: t('Mark all as read?'), text: question(channels), action: t('Mark as read') })))
+    return false;
 
   const known = found; // a later response may lack what is marked now
-  const cleared = [...overridden, ...known?.items ?? []];
+  const cleared = [...overridden, ...(known?.items ?? [])];
   attention.onCleared = (item) => cleared.push(item);
-  overrides.change(entries.filter(([, field]) => field[0] === 'u').map(([channelId, field]) => [channelId, field, null]));
+  overrides.change(
+    entries.filter(([, field]) => field[0] === 'u').map(([channelId, field]) => [channelId, field, null]),
+  );
   channels.readAll(unread);
   const newestMs = known && (known.items[0]?.unixMs ?? 0);
-  if (hasInbox) attention.attempt(t('The inbox was not marked as read.'), () => actions.submit('readInbox', '', { untilMs, ends, newestMs }));
+  if (hasInbox)
+    attention.attempt(t('The inbox was not marked as read.'), () =>
+      actions.submit('readInbox', '', { untilMs, ends, newestMs }),
+    );
   sidebar.tell(t('Everything is marked as read.'), () => {
     sidebar.tell('');
     const isWaiting = actions.get('readInbox', '') && cleared.length === overridden.length;
-    if (isWaiting) attention.attempt(t('That was not undone.'), () => actions.submit('readInbox', '', { untilMs: 0, ends: [], newestMs: 0 }));
+    if (isWaiting)
+      attention.attempt(t('That was not undone.'), () =>
+        actions.submit('readInbox', '', { untilMs: 0, ends: [], newestMs: 0 }),
+      );
     restore(parts, marks, cleared, known?.isWhole ? untilMs : 0, entries);
   });
   part('sidebar-undo').focus();

@@ -41,29 +41,58 @@ export function paced(task) {
 /** @param {Parts} parts */
 export function startUnread(parts) {
   const { channels, attention, sidebar, timeline } = parts;
-  const waiting = () => memory.actions.find((/** @type {{kind: string}} */ { kind }) => kind === 'overrides')?.args.entries ?? []; // also another tab's
+  const waiting = () =>
+    memory.actions.find((/** @type {{kind: string}} */ { kind }) => kind === 'overrides')?.args.entries ?? []; // also another tab's
   overrides.change = (news) => {
     const entries = [...new Map([...waiting(), ...news].map((entry) => [slotOf(entry), entry])).values()];
-    if (news.length > 0) actions.submit('overrides', '', { entries }).catch((error) => sidebar.tell(explainRefusal(t('That was not stored.'), explain(error), error.outcomeUnknown)));
+    if (news.length > 0)
+      actions
+        .submit('overrides', '', { entries })
+        .catch((error) =>
+          sidebar.tell(explainRefusal(t('That was not stored.'), explain(error), error.outcomeUnknown)),
+        );
   };
-  afterChange(() => [slices.preferences.version, tab.hasPreferences, tab.accountPolls], async () => {
-    const lost = tab.hasPreferences ? await takeLost(parts.client).catch(() => []) : []; // the next poll tries again
-    if (lost.length > 0) overrides.change([...lost, ...waiting()]);
+  afterChange(
+    () => [slices.preferences.version, tab.hasPreferences, tab.accountPolls],
+    async () => {
+      const lost = tab.hasPreferences ? await takeLost(parts.client).catch(() => []) : []; // the next poll tries again
+      if (lost.length > 0) overrides.change([...lost, ...waiting()]);
+    },
+  );
+  afterChange(
+    () => tab.repeatedRows,
+    paced(() => attention.loadPreferences().catch(() => {})),
+  );
+  window.addEventListener('storage', ({ key }) => {
+    if (!tab.isConnected && key?.endsWith('/actions')) actions.resume();
   });
-  afterChange(() => tab.repeatedRows, paced(() => attention.loadPreferences().catch(() => {})));
-  window.addEventListener('storage', ({ key }) => { if (!tab.isConnected && key?.endsWith('/actions')) actions.resume(); });
-  watch(() => ({ all: overrides.all, also: [session.overridden, tab.isConnected] }), ({ all }, before) => {
-    for (const channelId of new Set([...all.keys(), ...before?.all.keys() ?? []])) channels.recount(channelId);
-  });
-  watch(() => overrides.entries.filter(([, field]) => /^u[^0]/.test(field)), (threads, before = []) => {
-    for (const [channelId, field] of [...threads, ...before]) timeline.refreshThread(Number(field.slice(1)), channelId);
-  }, []);
+  watch(
+    () => ({ all: overrides.all, also: [session.overridden, tab.isConnected] }),
+    ({ all }, before) => {
+      for (const channelId of new Set([...all.keys(), ...(before?.all.keys() ?? [])])) channels.recount(channelId);
+    },
+  );
+  watch(
+    () => overrides.entries.filter(([, field]) => /^u[^0]/.test(field)),
+    (threads, before = []) => {
+      for (const [channelId, field] of [...threads, ...before])
+        timeline.refreshThread(Number(field.slice(1)), channelId);
+    },
+    [],
+  );
   // A deletion or an edit changes this, and an ordinary message does not.
-  const uncounted = () => [...overrides.all.keys()].map((id) => channels.get(id)?.marks).map((marks) => marks && [marks.read, marks.last - marks.unread]);
-  watch(() => overrides.all.size > 0 && attention.isCurrent && [overrides.all, tab.inboxChanges, uncounted()], (isDue) => {
-    if (overrides.all.size === 0) session.overridden = [];
-    if (isDue) withCheck(({ checkSoon }) => checkSoon(parts));
-  }, false);
+  const uncounted = () =>
+    [...overrides.all.keys()]
+      .map((id) => channels.get(id)?.marks)
+      .map((marks) => marks && [marks.read, marks.last - marks.unread]);
+  watch(
+    () => overrides.all.size > 0 && attention.isCurrent && [overrides.all, tab.inboxChanges, uncounted()],
+    (isDue) => {
+      if (overrides.all.size === 0) session.overridden = [];
+      if (isDue) withCheck(({ checkSoon }) => checkSoon(parts));
+    },
+    false,
+  );
   follow(() => {
     const count = tab.isLocked ? 0 : sidebar.unreadIds.length;
     part('unread-count').hidden = count === 0;
@@ -71,5 +100,7 @@ export function startUnread(parts) {
     part('read-all-button').hidden = channels.unread.length + channels.totals.inbox === 0;
   });
   part('read-all-button').addEventListener('click', () => withPanel(({ askToReadAll }) => askToReadAll(parts)));
-  part('unread-button').addEventListener('click', () => withPanel(({ UnreadPanel }) => (panel ??= new UnreadPanel(parts)).toggle()));
+  part('unread-button').addEventListener('click', () =>
+    withPanel(({ UnreadPanel }) => (panel ??= new UnreadPanel(parts)).toggle()),
+  );
 }

@@ -56,12 +56,28 @@ export class UnreadGroup {
     this.source = source;
     this.#after = mark.sequence - 1;
     const name = labelOf({ ...parts.channels.about(channelId), name: parts.channels.nameOf(channelId) });
-    const href = root ? threadHash(channelId, root) : item ? messageHash(channelId, item.sequence) : `#${encodeURIComponent(channelId)}`;
+    const href = root
+      ? threadHash(channelId, root)
+      : item
+        ? messageHash(channelId, item.sequence)
+        : `#${encodeURIComponent(channelId)}`;
     this.#more.hidden = true;
     this.#mark.hidden = true;
-    this.element = make('div', { class: 'unread-group is-loading', role: 'group', 'aria-label': root ? t('Thread in {channel}', { channel: name }) : name },
-      make('h3', {}, make('a', { class: 'hit', href }, root ? icon('thread', t('Thread:')) : null, make('bdi', {}, name))),
-      this.#list, make('div', { class: 'unread-foot' }, this.#note, this.#more, this.#mark));
+    this.element = make(
+      'div',
+      {
+        class: 'unread-group is-loading',
+        role: 'group',
+        'aria-label': root ? t('Thread in {channel}', { channel: name }) : name,
+      },
+      make(
+        'h3',
+        {},
+        make('a', { class: 'hit', href }, root ? icon('thread', t('Thread:')) : null, make('bdi', {}, name)),
+      ),
+      this.#list,
+      make('div', { class: 'unread-foot' }, this.#note, this.#more, this.#mark),
+    );
   }
 
   close() {
@@ -72,28 +88,41 @@ export class UnreadGroup {
   /** Reads the shown messages again, for their edits and deletions, and `more` after them. */
   load(more = FIRST) {
     this.state = this.#parts.channels.stateOf([this.source.channelId]);
-    this.#queue = this.#queue.then(() => whenConnected(this.#note, () => this.#load(more)))
-      .catch((error) => setText(this.#note, describe(error))).finally(() => this.element.classList.remove('is-loading'));
+    this.#queue = this.#queue
+      .then(() => whenConnected(this.#note, () => this.#load(more)))
+      .catch((error) => setText(this.#note, describe(error)))
+      .finally(() => this.element.classList.remove('is-loading'));
     return this.#queue;
   }
 
   /** @param {Message} message */
-  #isShown = (message) => isPlain(message) && (this.source.root > 0 || hasRow(message)) && !message.isImported && !message.isDeleted;
+  #isShown = (message) =>
+    isPlain(message) && (this.source.root > 0 || hasRow(message)) && !message.isImported && !message.isDeleted;
 
   /** @param {Message} message */
   #counts = (message) => this.#isShown(message) && !isKnownTo(message, this.#parts.person.name);
 
-  get #counted() { return [...this.#rows.values()].filter(({ message }) => this.#counts(message)); }
+  get #counted() {
+    return [...this.#rows.values()].filter(({ message }) => this.#counts(message));
+  }
 
   /** @type {(history: Transcript['history'], limit: number) => Promise<{messages: Message[], hasMore: boolean}>} */
   async #read(history, limit) {
-    const { root, item, mark: { last = 0, count } } = this.source;
-    if (item) return { messages: [await history.message(item.sequence)].filter((message) => message !== null), hasMore: false };
+    const {
+      root,
+      item,
+      mark: { last = 0, count },
+    } = this.source;
+    if (item)
+      return { messages: [await history.message(item.sequence)].filter((message) => message !== null), hasMore: false };
     if (root) return history.thread(root, this.#after, limit);
     const page = await history.after(this.#after, limit);
     if (this.#rows.size > 0 || !page.hasMore || page.messages.slice(0, 1).some(this.#counts)) return page;
     // Imported history lies behind the mark too.
-    const first = Number(page.messages.find(this.#counts)?.sequence ?? await history.firstOf({ after: this.#after, last, count }, this.#counts));
+    const first = Number(
+      page.messages.find(this.#counts)?.sequence ??
+        (await history.firstOf({ after: this.#after, last, count }, this.#counts)),
+    );
     this.#after = first > 0 ? first - 1 : Number(page.messages.at(-1)?.sequence ?? this.#after);
     return history.after(this.#after, limit);
   }
@@ -109,7 +138,14 @@ export class UnreadGroup {
     if (isTurned) [this.#after, this.#limit, this.#dropped] = [this.#end, 0, this.#dropped + this.#counted.length];
     this.#transcript?.close();
     let isLoaded = false;
-    const transcript = new Transcript({ client: this.#parts.client, channelId: this.source.channelId, shown: () => [], onChange: () => { if (isLoaded) this.#fill(transcript); } });
+    const transcript = new Transcript({
+      client: this.#parts.client,
+      channelId: this.source.channelId,
+      shown: () => [],
+      onChange: () => {
+        if (isLoaded) this.#fill(transcript);
+      },
+    });
     this.#transcript = transcript;
     const page = await this.#read(transcript.history, this.#limit + more || FIRST);
     const messages = page.messages.filter(({ sequence }) => more > 0 || Number(sequence) <= this.#end);
@@ -127,10 +163,19 @@ export class UnreadGroup {
   /** @param {Message[]} messages */
   #place(messages) {
     const before = this.#rows;
-    this.#rows = new Map(messages.map((message) => {
-      const sequence = Number(message.sequence);
-      return [sequence, before.get(sequence) ?? { sequence, message, element: this.#list.appendChild(messageElement({ ...message, sequence: undefined })) }];
-    }));
+    this.#rows = new Map(
+      messages.map((message) => {
+        const sequence = Number(message.sequence);
+        return [
+          sequence,
+          before.get(sequence) ?? {
+            sequence,
+            message,
+            element: this.#list.appendChild(messageElement({ ...message, sequence: undefined })),
+          },
+        ];
+      }),
+    );
     for (const [sequence, { element }] of before) if (!this.#rows.has(sequence)) element.remove();
   }
 
@@ -139,10 +184,26 @@ export class UnreadGroup {
     const { channelId, root } = this.source;
     [...this.#rows.values()].forEach(({ sequence, message, element }, i) => {
       const target = root ? i === 0 && root : Number(message.targetSequence ?? 0);
-      const quote = target ? { ...transcript.quoteOf(target), link: placeOf(channelId, message), isThread: Boolean(message.threadSequence) } : null;
+      const quote = target
+        ? {
+            ...transcript.quoteOf(target),
+            link: placeOf(channelId, message),
+            isThread: Boolean(message.threadSequence),
+          }
+        : null;
       const view = { ...transcript.viewOf(message), reactions: [] };
       const threadLink = message.threadSequence ? '' : threadHash(channelId, sequence);
-      const previews = fillMessage(element, { view, place: { channelId, isCard: true }, isOwn: false, may: null, me: this.#parts.person.name, quote, threadLink, isErased: false, flags: '' });
+      const previews = fillMessage(element, {
+        view,
+        place: { channelId, isCard: true },
+        isOwn: false,
+        may: null,
+        me: this.#parts.person.name,
+        quote,
+        threadLink,
+        isErased: false,
+        flags: '',
+      });
       if (previews) this.#parts.timeline.rows.preview(previews);
     });
   }
@@ -155,7 +216,14 @@ export class UnreadGroup {
     if (!this.#hasMore && document.activeElement === this.#more) this.#mark.focus({ preventScroll: true });
     this.#more.hidden = !this.#hasMore;
     setText(this.#mark, isRead ? t('Mark as unread') : this.#hasMore ? t('Mark these as read') : t('Mark as read'));
-    setText(this.#note, this.#hasMore && left > 0 ? tn('{count} more message', '{count} more messages', left) : isRead ? t('Read|these messages have been read') : '');
+    setText(
+      this.#note,
+      this.#hasMore && left > 0
+        ? tn('{count} more message', '{count} more messages', left)
+        : isRead
+          ? t('Read|these messages have been read')
+          : '',
+    );
   }
 
   #toggle() {
@@ -174,12 +242,18 @@ export class UnreadGroup {
       overrides.open(item);
     } else if (root) {
       overrides.readThread(channelId, root, sequence);
-      markRead({ channelId, rootSequence: root, sequence }).then(() => attention.threadChanged(channelId, String(root)), (error) => setText(this.#note, describe(error)));
+      markRead({ channelId, rootSequence: root, sequence }).then(
+        () => attention.threadChanged(channelId, String(root)),
+        (error) => setText(this.#note, describe(error)),
+      );
     } else {
       const mark = memory.unreadMarkIn(channelId);
       if (mark && mark.sequence <= sequence) {
         const count = mark.count - this.#counted.filter((row) => row.sequence >= mark.sequence).length;
-        memory.setUnreadMarkIn(channelId, count > 0 && this.#hasMore ? { ...mark, sequence: sequence + 1, count } : undefined);
+        memory.setUnreadMarkIn(
+          channelId,
+          count > 0 && this.#hasMore ? { ...mark, sequence: sequence + 1, count } : undefined,
+        );
       }
       channels.readTo(channelId, sequence);
     }
@@ -190,10 +264,19 @@ export class UnreadGroup {
     const rest = root ? overrides.markIn(channelId, root) : memory.unreadMarkIn(channelId);
     const counted = this.#counted.filter(({ sequence }) => !(sequence >= Number(rest?.sequence)));
     // The cluster's mark may have passed the item since.
-    if (item) overrides.change([[channelId, `o${item.sequence}`, null], markEntry(channelId, 0, rest && rest.sequence < item.sequence ? rest : this.source.mark)]);
+    if (item)
+      overrides.change([
+        [channelId, `o${item.sequence}`, null],
+        markEntry(channelId, 0, rest && rest.sequence < item.sequence ? rest : this.source.mark),
+      ]);
     if (item || counted.length === 0) return;
     const [{ sequence, message }] = counted;
-    const mark = { sequence, count: counted.length + (rest?.count ?? 0), sinceMs: Number(message.timestampUnixMs), last: rest?.last ?? this.#end };
+    const mark = {
+      sequence,
+      count: counted.length + (rest?.count ?? 0),
+      sinceMs: Number(message.timestampUnixMs),
+      last: rest?.last ?? this.#end,
+    };
     if (root) overrides.change([markEntry(channelId, root, mark)]);
     else memory.setUnreadMarkIn(channelId, mark);
     this.#parts.channels.recount(channelId);

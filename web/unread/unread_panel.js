@@ -35,15 +35,27 @@ async function check(parts) {
   const { client, channels, timeline } = parts;
   const unlisted = [...overrides.all.keys()].filter((id) => !channels.isListed(id));
   for (const channelId of unlisted.slice(0, MOVES_MAX)) {
-    const error = await client.call('ReadHistory', { channelId, limit: 1 }).then(() => undefined, (problem) => problem);
+    const error = await client.call('ReadHistory', { channelId, limit: 1 }).then(
+      () => undefined,
+      (problem) => problem,
+    );
     if (error && isPassing(error)) return;
     const newId = movedTo(error);
     const own = overrides.entries.filter(([id]) => id === channelId);
-    if (newId) overrides.change(own.flatMap(([id, field, value]) => [[id, field, null], [newId, field, value]]));
+    if (newId)
+      overrides.change(
+        own.flatMap(([id, field, value]) => [
+          [id, field, null],
+          [newId, field, value],
+        ]),
+      );
     else if (error?.reason === 'CHANNEL_NOT_FOUND') overrides.change(own.map(([id, field]) => [id, field, null]));
   }
-  await checkOverrides(client, (channelId) => !channels.hasListedJoined || channels.isListed(channelId) || channelId === timeline.channelId,
-    (channelId) => !channels.isListed(channelId) && !unlisted.includes(channelId)); // the next check looks it up
+  await checkOverrides(
+    client,
+    (channelId) => !channels.hasListedJoined || channels.isListed(channelId) || channelId === timeline.channelId,
+    (channelId) => !channels.isListed(channelId) && !unlisted.includes(channelId),
+  ); // the next check looks it up
   if (channels.hasListedJoined) await markOpened(parts);
 }
 
@@ -66,16 +78,32 @@ export class UnreadPanel {
   #list = make('div', { id: 'unread-groups' });
   #kept = make('div', { id: 'unread-kept' }); // links to the offline copy
   #more = button('', () => this.#extend()[0]?.element.querySelector('a')?.focus());
-  #readAll = button(t('Mark all as read'), async () => { if (await askToReadAll(this.#parts)) this.#close(); }, 'text-button');
+  #readAll = button(
+    t('Mark all as read'),
+    async () => {
+      if (await askToReadAll(this.#parts)) this.#close();
+    },
+    'text-button',
+  );
   #body = make('div', { class: 'panel-body', tabindex: '-1' }, this.#list, this.#status, this.#kept, this.#more);
-  #panel = new Panel({ name: 'unread', kind: 'list', title: [t('Unread')], actions: [this.#readAll], content: [this.#body], onDismiss: () => this.#close() });
+  #panel = new Panel({
+    name: 'unread',
+    kind: 'list',
+    title: [t('Unread')],
+    actions: [this.#readAll],
+    content: [this.#body],
+    onDismiss: () => this.#close(),
+  });
   #followSoon = paced(() => this.#follow());
 
   /** @param {Parts} parts */
   constructor(parts) {
     this.#parts = parts;
     afterChange(() => [parts.channels.statesVersion, tab.inboxChanges, session.overridden], this.#followSoon);
-    afterChange(() => [tab.isLocked, tab.name], () => this.#close());
+    afterChange(
+      () => [tab.isLocked, tab.name],
+      () => this.#close(),
+    );
   }
 
   toggle() {
@@ -109,15 +137,26 @@ export class UnreadPanel {
   /** @returns {Source[]} those not shown yet: direct messages, mentions, threads, and then the other channels */
   get #waiting() {
     const { channels, sidebar } = this.#parts;
-    const listed = sidebar.unreadIds.map((channelId) => ({ channelId, root: 0, mark: unreadPart(channels.get(channelId)) }));
-    const items = [...session.overridden, ...this.#inbox?.items ?? []].filter((item) => overrides.isNew(item));
+    const listed = sidebar.unreadIds.map((channelId) => ({
+      channelId,
+      root: 0,
+      mark: unreadPart(channels.get(channelId)),
+    }));
+    const items = [...session.overridden, ...(this.#inbox?.items ?? [])].filter((item) => overrides.isNew(item));
     const others = byPlace(items).flatMap((place) => {
       const [{ channelId, root }] = place;
       // After a scan that was cut short, earlier replies may be unread too.
-      if (root) return [{ channelId, root, mark: { ...markOf(place), ...!this.#inbox?.isWhole && { sequence: root + 1 } } }];
-      return listed.some((source) => source.channelId === channelId) ? [] : place.map((item) => ({ channelId, root, item, mark: markOf([item]) }));
+      if (root)
+        return [{ channelId, root, mark: { ...markOf(place), ...(!this.#inbox?.isWhole && { sequence: root + 1 }) } }];
+      return listed.some((source) => source.channelId === channelId)
+        ? []
+        : place.map((item) => ({ channelId, root, item, mark: markOf([item]) }));
     });
-    return [...listed.filter(({ mark }) => mark.mentions), ...others, ...listed.filter(({ mark }) => !mark.mentions)].filter((source) => !this.#keys.has(keyOf(source)));
+    return [
+      ...listed.filter(({ mark }) => mark.mentions),
+      ...others,
+      ...listed.filter(({ mark }) => !mark.mentions),
+    ].filter((source) => !this.#keys.has(keyOf(source)));
   }
 
   async #loadInbox() {
@@ -125,14 +164,25 @@ export class UnreadPanel {
     const changes = tab.inboxChanges;
     if (this.#inbox?.changes === changes) return;
     const scan = session.inboxUnread > 0 ? await scanInbox(client, true) : { items: [], isWhole: true };
-    await channels.learn([...new Set([...scan.items, ...session.overridden].map(({ channelId }) => channelId))].slice(0, GROUPS_MAX));
+    await channels.learn(
+      [...new Set([...scan.items, ...session.overridden].map(({ channelId }) => channelId))].slice(0, GROUPS_MAX),
+    );
     this.#inbox = { ...scan, changes };
   }
 
   #showKept() {
     const { channels, sidebar } = this.#parts;
-    this.#kept.replaceChildren(...sidebar.unreadIds.slice(0, GROUPS_MAX).map((channelId) =>
-      make('a', { class: 'hit', href: `#${encodeURIComponent(channelId)}` }, make('bdi', {}, labelOf({ ...channels.about(channelId), name: channels.nameOf(channelId) })))));
+    this.#kept.replaceChildren(
+      ...sidebar.unreadIds
+        .slice(0, GROUPS_MAX)
+        .map((channelId) =>
+          make(
+            'a',
+            { class: 'hit', href: `#${encodeURIComponent(channelId)}` },
+            make('bdi', {}, labelOf({ ...channels.about(channelId), name: channels.nameOf(channelId) })),
+          ),
+        ),
+    );
   }
 
   async #follow() {
@@ -144,7 +194,9 @@ export class UnreadPanel {
     if (this.#groups.length === 0) this.#extend();
     this.#showRest();
     if (failure) setText(this.#status, failure);
-    const stale = this.#groups.filter(({ state, source }) => state !== this.#parts.channels.stateOf([source.channelId]));
+    const stale = this.#groups.filter(
+      ({ state, source }) => state !== this.#parts.channels.stateOf([source.channelId]),
+    );
     for (let i = 0; i < Math.min(RELOADS_MAX, stale.length); i += 1) stale[(this.#turn += 1) % stale.length].load(0);
     if (stale.length > RELOADS_MAX) this.#followSoon();
   }
@@ -167,7 +219,17 @@ export class UnreadPanel {
     const { length } = this.#waiting;
     this.#more.hidden = length === 0;
     this.#readAll.hidden = part('read-all-button').hidden;
-    setText(this.#more, tn('Show {count} more conversation', 'Show {count} more conversations', Math.min(length, STEP)));
-    setText(this.#status, length > 0 ? '' : this.#groups.length > 0 ? t('There are no other unread conversations.') : t('You have read everything.'));
+    setText(
+      this.#more,
+      tn('Show {count} more conversation', 'Show {count} more conversations', Math.min(length, STEP)),
+    );
+    setText(
+      this.#status,
+      length > 0
+        ? ''
+        : this.#groups.length > 0
+          ? t('There are no other unread conversations.')
+          : t('You have read everything.'),
+    );
   }
 }

@@ -11,15 +11,30 @@ import { choiceRow } from './shortcuts.js';
 /** @type {(parts: import('../app.js').Parts, views: import('./views.js').Views) => void} */
 export function openAppList({ apps }, { home, shortcuts }) {
   /** @param {import('../apps/bot_commands.js').App} app */
-  const rowsOf = ({ botId, features }) => [choiceRow(avatar(botId), nameElement(botId), [lineOf(features.description)], () => home.open(botId)),
-    ...features.shortcuts.filter(({ isForMessage }) => !isForMessage).map((shortcut) =>
-      choiceRow(icon('shortcut'), lineOf(shortcut.name), [lineOf(shortcut.description)], () => shortcuts.run(botId, shortcut)))];
+  const rowsOf = ({ botId, features }) => [
+    choiceRow(avatar(botId), nameElement(botId), [lineOf(features.description)], () => home.open(botId)),
+    ...features.shortcuts
+      .filter(({ isForMessage }) => !isForMessage)
+      .map((shortcut) =>
+        choiceRow(icon('shortcut'), lineOf(shortcut.name), [lineOf(shortcut.description)], () =>
+          shortcuts.run(botId, shortcut),
+        ),
+      ),
+  ];
   const list = make('ul', { class: 'app-rows' });
-  const dialog = openDialog('apps-dialog', t('Apps'), make('p', { class: 'part-note' }, t('Open an app, or run one of its shortcuts.')), list);
+  const dialog = openDialog(
+    'apps-dialog',
+    t('Apps'),
+    make('p', { class: 'part-note' }, t('Open an app, or run one of its shortcuts.')),
+    list,
+  );
   closeOnBackdrop(dialog);
-  dialog.addEventListener('close', follow(() => {
-    const listed = session.apps ?? [];
-    list.replaceChildren(...untracked(() => listed.flatMap(rowsOf)));
-  }));
+  dialog.addEventListener(
+    'close',
+    follow(() => {
+      const listed = session.apps ?? [];
+      list.replaceChildren(...untracked(() => listed.flatMap(rowsOf)));
+    }),
+  );
   apps.commands.loadApps();
 }

@@ -16,9 +16,30 @@ export class Home {
   #parts;
   #botId = signal(''); // of the open conversation
   #chosenId = signal(''); // the app whose Home is asked for
-  #panel = make('section', { id: 'app-home', role: 'tabpanel', tabindex: '0', 'aria-label': t('Home|of an app'), hidden: '' });
-  #tabs = [t('Home|of an app'), t('Messages')].map((label, i) => Object.assign(button(label, () => { this.#chosenId.value = i === 0 ? this.#botId.value : ''; }, ''), { role: 'tab' }));
-  #strip = make('div', { class: 'tabs', id: 'app-tabs', role: 'tablist', 'aria-label': t('App'), hidden: '' }, ...this.#tabs);
+  #panel = make('section', {
+    id: 'app-home',
+    role: 'tabpanel',
+    tabindex: '0',
+    'aria-label': t('Home|of an app'),
+    hidden: '',
+  });
+  #tabs = [t('Home|of an app'), t('Messages')].map((label, i) =>
+    Object.assign(
+      button(
+        label,
+        () => {
+          this.#chosenId.value = i === 0 ? this.#botId.value : '';
+        },
+        '',
+      ),
+      { role: 'tab' },
+    ),
+  );
+  #strip = make(
+    'div',
+    { class: 'tabs', id: 'app-tabs', role: 'tablist', 'aria-label': t('App'), hidden: '' },
+    ...this.#tabs,
+  );
   #visit = new AbortController();
   /** @type {{botId: string, viewId: string, hash: string, live: LiveBlocks} | undefined} it keeps its inputs while the messages show */
   #drawn;
@@ -40,12 +61,21 @@ export class Home {
       setText(count, unread ? String(unread) : '');
       this.#tabs[1].title = unread ? t('There are new messages.') : '';
     });
-    watch(() => place.address, (address) => { if (address.includes('/')) this.#chosenId.value = ''; }, place.address); // a link to a message
-    watch(() => {
-      const botId = this.#botId.value;
-      const hasHome = session.apps?.some((app) => app.botId === botId && app.features.hasHome);
-      return hasHome ? { botId, isHome: this.#chosenId.value === botId } : { botId: '', isHome: false };
-    }, (state) => this.#select(state));
+    watch(
+      () => place.address,
+      (address) => {
+        if (address.includes('/')) this.#chosenId.value = '';
+      },
+      place.address,
+    ); // a link to a message
+    watch(
+      () => {
+        const botId = this.#botId.value;
+        const hasHome = session.apps?.some((app) => app.botId === botId && app.features.hasHome);
+        return hasHome ? { botId, isHome: this.#chosenId.value === botId } : { botId: '', isHome: false };
+      },
+      (state) => this.#select(state),
+    );
   }
 
   /** @param {string} botId empty: the open conversation is not with a bot */
@@ -62,7 +92,9 @@ export class Home {
     if (!this.#panel.hidden) this.#panel.focus();
   }
 
-  refresh() { this.#drawn?.live.refresh(); }
+  refresh() {
+    this.#drawn?.live.refresh();
+  }
 
   /** @param {{botId: string, isHome: boolean}} state */
   #select({ botId, isHome }) {
@@ -72,7 +104,12 @@ export class Home {
     const { signal: left } = this.#visit;
     if (this.#drawn?.botId !== botId) this.#drawn = undefined;
     this.#strip.hidden = !botId;
-    this.#tabs.forEach((tab, i) => Object.assign(tab, (i === 0) === isHome ? { ariaSelected: 'true', tabIndex: 0 } : { ariaSelected: 'false', tabIndex: -1 }));
+    this.#tabs.forEach((tab, i) =>
+      Object.assign(
+        tab,
+        (i === 0) === isHome ? { ariaSelected: 'true', tabIndex: 0 } : { ariaSelected: 'false', tabIndex: -1 },
+      ),
+    );
     this.#panel.hidden = !isHome;
     this.#panel.replaceChildren();
     part('conversation').classList.toggle('has-home', isHome);
@@ -82,8 +119,14 @@ export class Home {
     const note = make('p', { class: 'panel-status', role: 'status' }, t('Loading…'));
     const request = { botId, isMessages: !isHome, clientMessageId: newClientMessageId() };
     const fail = (/** @type {unknown} */ error) => setText(note, describe(error));
-    whenConnected(note, () => client.call('OpenHome', request, { ...CALL_OPTIONS, signal: left }))
-      .then(() => setTimeout(() => setText(note, t('{app} has not shown its Home yet. It may not be running.', { app: nameText(botId) })), SILENCE_MS), fail);
+    whenConnected(note, () => client.call('OpenHome', request, { ...CALL_OPTIONS, signal: left })).then(
+      () =>
+        setTimeout(
+          () => setText(note, t('{app} has not shown its Home yet. It may not be running.', { app: nameText(botId) })),
+          SILENCE_MS,
+        ),
+      fail,
+    );
     if (!isHome) return;
     this.#follow(botId, note, left).catch((error) => {
       fail(error);
@@ -98,7 +141,9 @@ export class Home {
       if (!nodes[0].isConnected) this.#panel.replaceChildren(...nodes);
     };
     fill();
-    for await (const { views: [view] } of viewFeed(this.#parts.client, { botId }, left)) {
+    for await (const {
+      views: [view],
+    } of viewFeed(this.#parts.client, { botId }, left)) {
       if (!view) this.#drawn = undefined;
       else if (view.hash !== this.#drawn?.hash) this.#draw(view);
       fill();
@@ -109,8 +154,15 @@ export class Home {
   #draw({ botId, viewId, hash, content }) {
     const { apps, client } = this.#parts;
     const key = JSON.stringify(['home', botId]);
-    const live = this.#drawn?.live ?? new LiveBlocks(apps, { key, botId, place: { channelId: place.channelId ?? '' } },
-      (request) => client.call('UseView', { viewId: this.#drawn?.botId === botId ? this.#drawn.viewId : viewId, ...request }, CALL_OPTIONS));
+    const live =
+      this.#drawn?.live ??
+      new LiveBlocks(apps, { key, botId, place: { channelId: place.channelId ?? '' } }, (request) =>
+        client.call(
+          'UseView',
+          { viewId: this.#drawn?.botId === botId ? this.#drawn.viewId : viewId, ...request },
+          CALL_OPTIONS,
+        ),
+      );
     this.#drawn = { botId, viewId, hash, live };
     live.surface.show({ blocks: parseObject(content).blocks });
     apps.interactions.answer((interaction) => interaction.key.startsWith(key));

@@ -12,7 +12,9 @@ export class Layouts {
   #late = [];
 
   /** @param {import('../app.js').Parts} parts */
-  constructor(parts) { this.#parts = parts; }
+  constructor(parts) {
+    this.#parts = parts;
+  }
 
   /** @type {import('../messages/message_view.js').ShowBlocks} */
   show(box, place, { sequence, authorId, layout }, plain) {
@@ -24,11 +26,17 @@ export class Layouts {
       box.replaceChildren(plain() ?? '');
       return;
     }
-    const live = this.#shown.get(box) ?? new LiveBlocks(apps, { key: messageKey(channelId, sequence), botId: authorId, place },
-      (request) => client.call('UseElement', { channelId, sequence, ...request }, CALL_OPTIONS));
+    const live =
+      this.#shown.get(box) ??
+      new LiveBlocks(apps, { key: messageKey(channelId, sequence), botId: authorId, place }, (request) =>
+        client.call('UseElement', { channelId, sequence, ...request }, CALL_OPTIONS),
+      );
     this.#shown.set(box, live);
     // Beside blocks, the text is only for notifications.
-    live.surface.show({ blocks: hasBlocks || !stringOf(text) ? blocks : [{ type: 'section', text: { type: 'mrkdwn', text } }], attachments });
+    live.surface.show({
+      blocks: hasBlocks || !stringOf(text) ? blocks : [{ type: 'section', text: { type: 'mrkdwn', text } }],
+      attachments,
+    });
     if (!box.contains(live.status)) box.replaceChildren(live.surface.element, live.status);
     live.refresh();
   }
@@ -43,5 +51,7 @@ export class Layouts {
     });
   }
 
-  refresh() { for (const box of document.querySelectorAll('.bot-layout')) this.#shown.get(box)?.refresh(); }
+  refresh() {
+    for (const box of document.querySelectorAll('.bot-layout')) this.#shown.get(box)?.refresh();
+  }
 }

@@ -19,7 +19,10 @@ export class LiveBlocks {
       botId,
       channelId,
       // With other values it is no repeat of a failed call.
-      send: (use, entry) => interactions.act({ key: key + entry.key + use.values, botId, channelId }, (clientMessageId) => call({ ...use, clientMessageId })),
+      send: (use, entry) =>
+        interactions.act({ key: key + entry.key + use.values, botId, channelId }, (clientMessageId) =>
+          call({ ...use, clientMessageId }),
+        ),
       isPending: (entry) => isPending(interactions.lastOf(key + entry.key)),
     });
     this.refresh = () => {

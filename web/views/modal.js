@@ -47,7 +47,9 @@ const newCallId = () => `${memory.browserId}-${newClientMessageId()}`;
 
 /** The next keys may be those of a password or a message, which the app must not get. */
 function isBusyElsewhere() {
-  const field = /** @type {HTMLInputElement | null} */ (document.querySelector(':is(input, textarea):focus:not(.blocks *)'));
+  const field = /** @type {HTMLInputElement | null} */ (
+    document.querySelector(':is(input, textarea):focus:not(.blocks *)')
+  );
   return Boolean(field?.value || document.querySelector('dialog:modal:not(.app-dialog)'));
 }
 
@@ -77,20 +79,34 @@ export class Modal {
   /** @param {{client: import('../raftogram.js').Client, trigger: Trigger, botId: string, channelId: string, controller: AbortController, onStored: (trigger: Trigger) => void}} options */
   constructor(options) {
     this.#options = options;
-    const corner = Object.assign(button('', () => this.#dialog.close(), 'icon-button'), { ariaLabel: t('Close') });
+    const corner = Object.assign(
+      button('', () => this.#dialog.close(), 'icon-button'),
+      { ariaLabel: t('Close') },
+    );
     corner.append(icon('close'));
-    const form = make('form', { class: 'app-form', novalidate: '' }, this.#body, make('div', { class: 'app-foot' }, this.#problem, this.#status, this.#cancel, this.#submit));
+    const form = make(
+      'form',
+      { class: 'app-form', novalidate: '' },
+      this.#body,
+      make('div', { class: 'app-foot' }, this.#problem, this.#status, this.#cancel, this.#submit),
+    );
     form.addEventListener('submit', (/** @type {Event} */ event) => {
       event.preventDefault();
       const page = this.#top;
       if (this.#submit.hidden || this.#submit.ariaDisabled || !page.surface.validate()) return;
       this.#send(page, { operation: 'SUBMIT', values: page.surface.values() });
     });
-    form.addEventListener('input', () => { this.#isSent = false; });
+    form.addEventListener('input', () => {
+      this.#isSent = false;
+    });
     this.#dialog = openAppDialog(options.botId, this.#title, form, corner);
     // A browser lets a page refuse only every other `cancel`.
-    this.#dialog.addEventListener('keydown', (event) => { if (event.key === 'Escape' && !isOfInputMethod(event)) this.#escape(event); });
-    this.#dialog.addEventListener('cancel', (event) => { if (event.cancelable) this.#escape(event); });
+    this.#dialog.addEventListener('keydown', (event) => {
+      if (event.key === 'Escape' && !isOfInputMethod(event)) this.#escape(event);
+    });
+    this.#dialog.addEventListener('cancel', (event) => {
+      if (event.cancelable) this.#escape(event);
+    });
     const timer = setInterval(() => this.#keep().catch(() => {}), KEEP_CHECK_MS);
     this.#dialog.addEventListener('close', () => {
       clearInterval(timer);
@@ -99,10 +115,14 @@ export class Modal {
     });
   }
 
-  get #top() { return this.#pages[this.#pages.length - 1]; }
+  get #top() {
+    return this.#pages[this.#pages.length - 1];
+  }
 
   /** @type {(views: View[], version: number) => void} */
-  show(views, version) { if (version !== this.#version) this.#update(views, version); }
+  show(views, version) {
+    if (version !== this.#version) this.#update(views, version);
+  }
 
   /** @type {(views: View[], version: number) => void} */
   #update(views, version) {
@@ -116,10 +136,12 @@ export class Modal {
     // A change that has crossed a submission is no response to it.
     const isUnstored = isSubmission && (state === 'sending' || state === 'failed');
     const isAnswer = isSubmission && !isUnstored && !view.isSubmitted;
-    if (isAnswer || view.viewId !== before?.viewId || (view.hash !== before.hash && !view.isSubmitted && !isUnstored)) this.#attempt = undefined;
+    if (isAnswer || view.viewId !== before?.viewId || (view.hash !== before.hash && !view.isSubmitted && !isUnstored))
+      this.#attempt = undefined;
     if (isAnswer && view.errors) this.#isSent = false;
     this.#draw();
-    if (isAnswer || view.errors !== (before?.errors ?? '')) this.#complain(surface.reject(view.isSubmitted ? {} : parseObject(view.errors)).join(' '));
+    if (isAnswer || view.errors !== (before?.errors ?? ''))
+      this.#complain(surface.reject(view.isSubmitted ? {} : parseObject(view.errors)).join(' '));
   }
 
   /** @param {boolean} isByApp The stack is gone. What was typed and not sent stays, so that it can be copied. */
@@ -139,7 +161,12 @@ export class Modal {
     const { botId, channelId } = this.#options;
     const known = this.#pages.find((other) => other.view.viewId === view.viewId);
     /** @type {Page} */
-    const page = known ?? { view, content: {}, closing: new AbortController(), surface: new Surface({ botId, channelId, send: (use) => this.#send(page, use) }) };
+    const page = known ?? {
+      view,
+      content: {},
+      closing: new AbortController(),
+      surface: new Surface({ botId, channelId, send: (use) => this.#send(page, use) }),
+    };
     if (known?.view.content !== view.content) {
       page.content = parseObject(view.content);
       page.surface.show({ blocks: page.content.blocks });
@@ -148,7 +175,10 @@ export class Modal {
   }
 
   #draw() {
-    const { content: { title, submit, close }, surface } = this.#top;
+    const {
+      content: { title, submit, close },
+      surface,
+    } = this.#top;
     const isStacked = this.#pages.length > 1;
     setWords(this.#title, textOf(title) || t('Form'));
     setWords(this.#submit, textOf(submit));
@@ -175,7 +205,11 @@ export class Modal {
   #showProgress() {
     const { state = 'answered', error, isSubmission } = this.#attempt ?? {};
     this.#status.dataset.state = state;
-    setText(this.#status, progressOf({ state, error, botId: this.#options.botId }) + (isSubmission && state === 'silent' ? ` ${STILL_SENT}` : ''));
+    setText(
+      this.#status,
+      progressOf({ state, error, botId: this.#options.botId }) +
+        (isSubmission && state === 'silent' ? ` ${STILL_SENT}` : ''),
+    );
     this.#submit.ariaDisabled = isSubmission && (state === 'sending' || state === 'waiting') ? 'true' : null;
   }
 
@@ -218,7 +252,9 @@ export class Modal {
   /** @type {(attempt: Attempt, trigger: Trigger, ms: number) => Promise<void>} An app may acknowledge an element, and change nothing. */
   async #check(attempt, trigger, ms) {
     if (attempt !== this.#attempt || attempt.state !== 'waiting' || !this.#dialog.open) return;
-    const asked = attempt.isSubmission ? null : await this.#options.client.call('GetInteraction', trigger, { timeoutMs: SILENCE_MS }).catch(() => null);
+    const asked = attempt.isSubmission
+      ? null
+      : await this.#options.client.call('GetInteraction', trigger, { timeoutMs: SILENCE_MS }).catch(() => null);
     if (asked?.isAcknowledged) attempt.state = 'answered';
     else if (ms === SILENCE_MS) attempt.state = 'silent';
     this.#showProgress();
@@ -228,7 +264,13 @@ export class Modal {
   async #escape(event) {
     event.preventDefault();
     const page = this.#top;
-    const isAgreed = !page.surface.isDirty || await confirmed({ title: t('Leave this form?'), text: t('What you have entered will be lost.'), action: t('Leave|a form') });
+    const isAgreed =
+      !page.surface.isDirty ||
+      (await confirmed({
+        title: t('Leave this form?'),
+        text: t('What you have entered will be lost.'),
+        action: t('Leave|a form'),
+      }));
     if (isAgreed && page === this.#top) this.#back();
   }
 
@@ -264,5 +306,7 @@ export class Modal {
   }
 
   /** @type {(viewId: string, operation: 'CLOSE' | 'CLEAR' | 'KEEP') => Promise<unknown>} */
-  #report(viewId, operation) { return this.#options.client.call('UseView', { viewId, operation, clientMessageId: newCallId() }, UNHELD); }
+  #report(viewId, operation) {
+    return this.#options.client.call('UseView', { viewId, operation, clientMessageId: newCallId() }, UNHELD);
+  }
 }

@@ -33,10 +33,19 @@ export class Triggers {
         isByApp = version > 0; // an expired stack has no version
         if (!modal && root && !this.#rootIds.has(root.viewId) && !tab.isLocked) {
           this.#expected.delete(controller);
-          this.#interactions.answer(({ stored }) => stored?.channelId === trigger.channelId && stored.sequence === Number(trigger.sequence));
+          this.#interactions.answer(
+            ({ stored }) => stored?.channelId === trigger.channelId && stored.sequence === Number(trigger.sequence),
+          );
           this.#rootIds.add(root.viewId);
           controller.signal.addEventListener('abort', () => this.#rootIds.delete(root.viewId));
-          modal = new Modal({ client, trigger, botId: root.botId, channelId, controller, onStored: (next) => this.expect(next, channelId) });
+          modal = new Modal({
+            client,
+            trigger,
+            botId: root.botId,
+            channelId,
+            controller,
+            onStored: (next) => this.expect(next, channelId),
+          });
         }
         if (modal && root) modal.show(views, version);
         else if (modal || version > 0 || performance.now() > endMs) break;

@@ -23,7 +23,9 @@ export async function* viewFeed(client, subject, signal) {
   for (let failures = 0; !signal.aborted;) {
     try {
       const request = { ...subject, ...cursor };
-      const { views, version } = await whenConnected(null, () => client.call('GetViews', request, { timeoutMs: WAIT_MS + CALL_OPTIONS.timeoutMs, signal }));
+      const { views, version } = await whenConnected(null, () =>
+        client.call('GetViews', request, { timeoutMs: WAIT_MS + CALL_OPTIONS.timeoutMs, signal }),
+      );
       cursor = { afterVersion: version, waitMs: WAIT_MS };
       failures = 0;
       if (!signal.aborted) yield { views, version: Number(version) };
@@ -32,7 +34,9 @@ export async function* viewFeed(client, subject, signal) {
       if (isTooOld(error) || FINAL.includes(error.code)) throw error;
       failures += 1;
       const pauseMs = Math.min(failures * PAUSE_MS, PAUSE_MAX_MS);
-      await new Promise((done) => { setTimeout(done, pauseMs); });
+      await new Promise((done) => {
+        setTimeout(done, pauseMs);
+      });
     }
   }
 }

@@ -22,11 +22,17 @@ export class Views {
     this.shortcuts = new Shortcuts(parts);
     this.streams = new Streams(parts);
     this.assistants = new Assistants(parts, visited);
-    parts.apps.onRefresh = () => { for (const follower of [this.layouts, this.home, this.shortcuts]) follower.refresh(); };
+    parts.apps.onRefresh = () => {
+      for (const follower of [this.layouts, this.home, this.shortcuts]) follower.refresh();
+    };
   }
 
   /** @param {string} botId with whom the open conversation is; empty: with none */
-  enter(botId) { for (const follower of [this.home, this.assistants]) follower.enter(botId); }
+  enter(botId) {
+    for (const follower of [this.home, this.assistants]) follower.enter(botId);
+  }
 
-  browse() { openAppList(this.#parts, this); }
+  browse() {
+    openAppList(this.#parts, this);
+  }
 }

@@ -6,8 +6,12 @@ import { directory } from '../people/directory.js';
 import { afterChange, follow, watch } from '../store/effects.js';
 import { place as openPlace, session, tab } from '../store/state.js';
 
-const sheet = ['../lib/dialogs.css', './views.css', '../assistants/assistants.css'].map((path) => new URL(path, import.meta.url));
-const [withPart, withPartQuietly] = [false, true].map((isOptional) => onDemand(() => import('./views.js'), { sheet, isOptional }));
+const sheet = ['../lib/dialogs.css', './views.css', '../assistants/assistants.css'].map(
+  (path) => new URL(path, import.meta.url),
+);
+const [withPart, withPartQuietly] = [false, true].map((isOptional) =>
+  onDemand(() => import('./views.js'), { sheet, isOptional }),
+);
 
 /** @type {import('../app.js').Parts} */
 let parts;
@@ -18,34 +22,64 @@ let views;
 const visited = { openId: '', previousId: '' };
 
 /** @type {(use: (views: import('./views.js').Views) => unknown, isQuiet?: boolean) => unknown} */
-export const withViews = (use, isQuiet = false) => (isQuiet ? withPartQuietly : withPart)(({ Views }) => use(views ??= new Views(parts, visited)));
+export const withViews = (use, isQuiet = false) =>
+  (isQuiet ? withPartQuietly : withPart)(({ Views }) => use((views ??= new Views(parts, visited))));
 
 /** @param {import('../app.js').Parts} all */
 export function startViews(all) {
   parts = all;
-  const { apps: { commands, interactions }, channels, timeline } = parts;
-  watch(() => openPlace.channelId, (openId) => {
-    if (openId && openId !== visited.openId) Object.assign(visited, { openId, previousId: visited.openId });
-  });
+  const {
+    apps: { commands, interactions },
+    channels,
+    timeline,
+  } = parts;
+  watch(
+    () => openPlace.channelId,
+    (openId) => {
+      if (openId && openId !== visited.openId) Object.assign(visited, { openId, previousId: visited.openId });
+    },
+  );
   let listedAt = 0;
   const list = () => {
     if (listedAt !== tab.accountPolls) commands.loadApps();
     listedAt = tab.accountPolls;
   };
   // Only for a user who does something, so that neither a warm start nor an idle tab makes the call.
-  for (const type of ['pointermove', 'pointerdown', 'keydown']) document.addEventListener(type, list, { capture: true });
-  afterChange(() => tab.accountPolls, () => session.apps || list());
-  follow(() => { part('apps-button').hidden = !session.apps?.length; });
+  for (const type of ['pointermove', 'pointerdown', 'keydown'])
+    document.addEventListener(type, list, { capture: true });
+  afterChange(
+    () => tab.accountPolls,
+    () => session.apps || list(),
+  );
+  follow(() => {
+    part('apps-button').hidden = !session.apps?.length;
+  });
   part('apps-button').addEventListener('click', () => withViews((loaded) => loaded.browse()));
-  watch(() => Boolean(session.apps?.some(({ features }) => features.shortcuts.some(({ isForMessage }) => isForMessage))), (hasShortcuts) => {
-    timeline.rows.hasShortcuts = hasShortcuts;
-    timeline.redraw();
-  }, false);
-  watch(() => {
-    const { isDirect, memberIds } = channels.open ?? {};
-    return (!tab.isLocked && isDirect && memberIds.length === 2 && memberIds.find((/** @type {string} */ id) => id !== tab.name && directory.appearance(id).isBot)) || '';
-  }, (botId) => (views ? views.enter(botId) : withViews((loaded) => loaded.enter(botId), true)), '');
-  timeline.addEventListener('botthread', (event) => withViews(({ assistants }) => assistants.enterThread(/** @type {CustomEvent} */ (event).detail), true));
+  watch(
+    () => Boolean(session.apps?.some(({ features }) => features.shortcuts.some(({ isForMessage }) => isForMessage))),
+    (hasShortcuts) => {
+      timeline.rows.hasShortcuts = hasShortcuts;
+      timeline.redraw();
+    },
+    false,
+  );
+  watch(
+    () => {
+      const { isDirect, memberIds } = channels.open ?? {};
+      return (
+        (!tab.isLocked &&
+          isDirect &&
+          memberIds.length === 2 &&
+          memberIds.find((/** @type {string} */ id) => id !== tab.name && directory.appearance(id).isBot)) ||
+        ''
+      );
+    },
+    (botId) => (views ? views.enter(botId) : withViews((loaded) => loaded.enter(botId), true)),
+    '',
+  );
+  timeline.addEventListener('botthread', (event) =>
+    withViews(({ assistants }) => assistants.enterThread(/** @type {CustomEvent} */ (event).detail), true),
+  );
   botButtons.showStream = (...box) => withViews(({ streams }) => streams.show(...box), true);
   botButtons.showBlocks = (box, place, message, plain) => {
     if (views) return views.layouts.show(box, place, message, plain);
@@ -53,5 +87,6 @@ export function startViews(all) {
     return withViews(({ layouts }) => layouts.showLate(() => layouts.show(box, place, message, plain)), true);
   };
   commands.runShortcut = (botId, shortcut) => withViews(({ shortcuts }) => shortcuts.run(botId, shortcut));
-  interactions.onStored = (trigger, channelId) => withViews(({ triggers }) => triggers.expect(trigger, channelId), true);
+  interactions.onStored = (trigger, channelId) =>
+    withViews(({ triggers }) => triggers.expect(trigger, channelId), true);
 }

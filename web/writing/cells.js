@@ -10,7 +10,12 @@ const PADDING_MAX = 60;
 const CELL = /(?:"((?:[^"\t\n]|"")*[\t\n](?:[^"]|"")*)"|([^\t\n]*))([\t\n])/gy;
 
 /** @param {string} text A table's cell has one line. */
-const oneLine = (text) => text.split('\n').map((line) => line.replace(/\s+/g, ' ').trim()).filter(Boolean).join(' / ');
+const oneLine = (text) =>
+  text
+    .split('\n')
+    .map((line) => line.replace(/\s+/g, ' ').trim())
+    .filter(Boolean)
+    .join(' / ');
 
 /** @param {string[][]} grid of markup. More cells than a message's table can have are aligned in a code block. */
 export function tableOf(grid) {
@@ -19,11 +24,22 @@ export function tableOf(grid) {
   if (width < 2) return grid.map(([cell]) => cell?.trim()).join('\n');
   const rows = grid.map((row) => Array.from({ length: width }, (_, i) => oneLine(row[i] ?? '')));
   if (width <= COLUMNS_MAX && width * rows.length <= CELLS_MAX) {
-    return [rows[0], rows[0].map(() => '---'), ...rows.slice(1)].map((row) => `| ${row.map((cell) => cell.replaceAll('|', '\\|')).join(' | ')} |`).join('\n');
+    return [rows[0], rows[0].map(() => '---'), ...rows.slice(1)]
+      .map((row) => `| ${row.map((cell) => cell.replaceAll('|', '\\|')).join(' | ')} |`)
+      .join('\n');
   }
   const texts = rows.map((row) => row.map((cell) => (cell.includes('](') ? cell : plainText(`. ${cell}`).slice(2))));
   const widths = texts[0].map((_, i) => Math.min(PADDING_MAX, Math.max(...texts.map((row) => row[i].length))));
-  return fenced(texts.map((row) => row.map((cell, i) => cell.padEnd(widths[i])).join(' | ').trimEnd()).join('\n'));
+  return fenced(
+    texts
+      .map((row) =>
+        row
+          .map((cell, i) => cell.padEnd(widths[i]))
+          .join(' | ')
+          .trimEnd(),
+      )
+      .join('\n'),
+  );
 }
 
 /**

@@ -24,23 +24,41 @@ const MARKS = /** @type {const} */ (['strong', 'em', 's', 'a', 'code']);
 const UNSEEN = 'script, noframes, noscript, template, title, xml, iframe, object, svg, annotation, comment, [hidden]'; // not translated: a selector
 const OWN_CONTROLS = '.link-host, .code-language, [data-copies], .message > .avatar, .message > .actions';
 const KEPT_BLOCK = /^(?:h[1-6]|p|blockquote|[uo]l|li|table|caption|t[rdh]|thead|tbody|tfoot|br|hr)$/;
-const OTHER_BLOCK = /^(?:div|section|article|header|footer|main|aside|nav|address|center|figure|figcaption|d[ltd]|details|summary|form|option)$/;
+const OTHER_BLOCK =
+  /^(?:div|section|article|header|footer|main|aside|nav|address|center|figure|figcaption|d[ltd]|details|summary|form|option)$/;
 // The parser reopens each unclosed one of these in every later block, so 10 kB could make 400,000 elements.
 const REOPENED = /<(\/?)(?=(?:[abisu]|big|code|em|font|nobr|small|strike|strong|tt)[\s/>])/gi;
 const MONOSPACE = /\bmono\b|monospace|courier|consolas|menlo|monaco/;
 
 /** @param {string} html Excel has bold and italics in its style sheet. Returns them by class. */
-const classStylesOf = (html) => new Map([...html.matchAll(/\.((?:xl|font)\d+)\s*\{([^{}]*)\}/g)]
-  .map(([, name, rules]) => [name, rules.match(/\bfont-(?:weight|style): ?\w{1,9}/g)?.slice(0, 2).join(';')]));
+const classStylesOf = (html) =>
+  new Map(
+    [...html.matchAll(/\.((?:xl|font)\d+)\s*\{([^{}]*)\}/g)].map(([, name, rules]) => [
+      name,
+      rules
+        .match(/\bfont-(?:weight|style): ?\w{1,9}/g)
+        ?.slice(0, 2)
+        .join(';'),
+    ]),
+  );
 
 /** @param {Element} element */
-const stylesOf = (element, ofClass = '') => new Map(`${ofClass};${element.getAttribute('data-style') ?? ''}`.toLowerCase().split(';')
-  .map((rule) => /** @type {[string, string]} */ (rule.split(':', 2).map((word) => word.trim()))));
+const stylesOf = (element, ofClass = '') =>
+  new Map(
+    `${ofClass};${element.getAttribute('data-style') ?? ''}`
+      .toLowerCase()
+      .split(';')
+      .map((rule) => /** @type {[string, string]} */ (rule.split(':', 2).map((word) => word.trim()))),
+  );
 
 /** @param {string} html Styles and handlers are renamed, because the Content-Security-Policy would drop and report each. */
 function parsed(html) {
   const quiet = html.replace(REOPENED, '<$1x-').replace(/<\/?[a-z][^<>]*>/gi, (tag) =>
-    tag.replace(/\s(style|on[a-z]+)(?=\s*=)/gi, ' data-$1').replace(/^(<\/?)style\b/i, '$1noframes').replace(/^<(?:base|link|meta)\b/i, '<wbr'));
+    tag
+      .replace(/\s(style|on[a-z]+)(?=\s*=)/gi, ' data-$1')
+      .replace(/^(<\/?)style\b/i, '$1noframes')
+      .replace(/^<(?:base|link|meta)\b/i, '<wbr'),
+  );
   const lacksTable = /<tr\b/i.test(html) && !/<table\b/i.test(html); // Excel's fragment begins inside it
   return new DOMParser().parseFromString(lacksTable ? `<table>${quiet}` : quiet, 'text/html');
 }
@@ -49,16 +67,25 @@ function parsed(html) {
 function lookOf(element, styles, outer) {
   /** @type {(style: string, pattern: RegExp, tags: string, inherited?: boolean) => boolean} */
   const has = (style, pattern, tags, inherited = false) =>
-    ((styles.get(style) ?? 'inherit') === 'inherit' ? inherited || element.matches(tags) : pattern.test(styles.get(style) ?? ''));
+    (styles.get(style) ?? 'inherit') === 'inherit'
+      ? inherited || element.matches(tags)
+      : pattern.test(styles.get(style) ?? '');
   const isHeading = outer.isHeading || element.matches('h1, h2, h3, h4, h5, h6, th');
-  const href = element.matches('x-a:not(.reference)') ? element.getAttribute('href')?.trim() ?? '' : '';
+  const href = element.matches('x-a:not(.reference)') ? (element.getAttribute('href')?.trim() ?? '') : '';
   return {
     a: /^(?:https?:\/\/|mailto:)/i.test(href) ? href : outer.a,
     strong: !isHeading && has('font-weight', /bold|[6-9]\d\d/, 'x-b, x-strong', outer.strong),
     em: has('font-style', /italic|oblique/, 'x-i, x-em', outer.em),
-    s: outer.s || ['text-decoration', 'text-decoration-line'].some((style) => has(style, /line-through/, 'x-s, del, x-strike')),
+    s:
+      outer.s ||
+      ['text-decoration', 'text-decoration-line'].some((style) => has(style, /line-through/, 'x-s, del, x-strike')),
     code: has('font-family', MONOSPACE, 'x-code, x-tt, kbd, samp', outer.code), // not translated: a selector
-    keepsSpace: has(styles.has('white-space') ? 'white-space' : 'white-space-collapse', /pre|break-spaces/, '.message .text', outer.keepsSpace),
+    keepsSpace: has(
+      styles.has('white-space') ? 'white-space' : 'white-space-collapse',
+      /pre|break-spaces/,
+      '.message .text',
+      outer.keepsSpace,
+    ),
     isHeading,
     depth: outer.depth + 1,
   };
@@ -82,15 +109,20 @@ export class ClipboardHtml {
    * @param {string} plain the clipboard's text
    */
   constructor(html, plain) {
-    if ((html.match(/<(?:[a-z]|\/(?:p|br)\b)/gi) ?? []).length > ELEMENTS_MAX) throw new RangeError('too many elements');
+    if ((html.match(/<(?:[a-z]|\/(?:p|br)\b)/gi) ?? []).length > ELEMENTS_MAX)
+      throw new RangeError('too many elements');
     this.#document = parsed(html);
     this.#plain = plain;
     this.#classStyles = classStylesOf(html);
-    this.#layouts = new Set([...this.#document.querySelectorAll('table')]
-      .flatMap((table) => [table.parentElement?.closest('table'), table.matches('[role=presentation]') && table]).filter(Boolean));
+    this.#layouts = new Set(
+      [...this.#document.querySelectorAll('table')]
+        .flatMap((table) => [table.parentElement?.closest('table'), table.matches('[role=presentation]') && table])
+        .filter(Boolean),
+    );
     this.root = this.#make('div', this.#nested(this.#children(this.#document.body, { depth: 0 })));
     // Turndown's patterns take quadratic time on white space.
-    if (this.root.textContent?.match(/\s+/g)?.some(({ length }) => length > SPACE_MAX)) throw new RangeError('too much space');
+    if (this.root.textContent?.match(/\s+/g)?.some(({ length }) => length > SPACE_MAX))
+      throw new RangeError('too much space');
   }
 
   /** @type {(name: string, children?: (Node | string)[]) => HTMLElement} */
@@ -110,7 +142,9 @@ export class ClipboardHtml {
   /** @type {(parent: Element, look: Look) => (Run | HTMLElement)[]} */
   #children(parent, look) {
     if (look.depth > DEPTH_MAX) throw new RangeError('too many levels');
-    return [...parent.childNodes].flatMap((node) => (node instanceof Element ? this.#element(node, look) : node instanceof Text ? this.#text(node.data, look) : []));
+    return [...parent.childNodes].flatMap((node) =>
+      node instanceof Element ? this.#element(node, look) : node instanceof Text ? this.#text(node.data, look) : [],
+    );
   }
 
   /** @type {(text: string, look: Look) => (Run | HTMLElement)[]} */
@@ -120,8 +154,12 @@ export class ClipboardHtml {
     this.hasProse ||= hasWords && !look.code;
     // Firefox copies no styles, but the plain text shows which line breaks count.
     if (!look.keepsSpace && !(text.trim().includes('\n') && this.#plain.includes(text))) return [{ ...look, text }];
-    return text.split('\n').flatMap((line, i) => [...i > 0 ? [this.#make('br')] : [],
-      { ...look, text: line.replaceAll('\t', '    ').replace(/ {2,}/g, ({ length }) => '\u00a0'.repeat(length)) }]);
+    return text
+      .split('\n')
+      .flatMap((line, i) => [
+        ...(i > 0 ? [this.#make('br')] : []),
+        { ...look, text: line.replaceAll('\t', '    ').replace(/ {2,}/g, ({ length }) => '\u00a0'.repeat(length)) },
+      ]);
   }
 
   /** @type {(element: Element, outer: Look) => (Run | HTMLElement)[]} */
@@ -134,18 +172,23 @@ export class ClipboardHtml {
       return mention ? this.#text(`@${mention}`, outer) : [];
     }
     if (element.matches(UNSEEN) || styles.get('display') === 'none') return [];
-    if (element.matches('li[aria-checked]:has(> img + p)')) { // Google Docs draws the box as a picture before the line
+    if (element.matches('li[aria-checked]:has(> img + p)')) {
+      // Google Docs draws the box as a picture before the line
       element.querySelector('img')?.remove();
       element.querySelector('p')?.prepend(element.getAttribute('aria-checked') === 'true' ? '☑ ' : '☐ ');
     }
     if (name === 'img') return this.#text(element.getAttribute('alt') ?? '', outer);
-    if (element.matches('input[type=checkbox]')) return this.#text(element.hasAttribute('checked') ? '☑ ' : '☐ ', outer);
+    if (element.matches('input[type=checkbox]'))
+      return this.#text(element.hasAttribute('checked') ? '☑ ' : '☐ ', outer);
     if (name === 'pre') return [this.#code(element)];
     if (element.matches('x-a:has(> .link-host)')) element.querySelector('bdi')?.nextSibling?.remove(); // the space before the host
     if (name === 'time' && element.closest('.message-head')) element.prepend(' ');
-    if ((name === 'sup' || styles.get('vertical-align') === 'super') && /^-?\d+$/.test(element.textContent ?? '')) element.prepend('^');
+    if ((name === 'sup' || styles.get('vertical-align') === 'super') && /^-?\d+$/.test(element.textContent ?? ''))
+      element.prepend('^');
     const items = this.#children(element, lookOf(element, styles, outer));
-    return KEPT_BLOCK.test(name) || OTHER_BLOCK.test(name) ? [this.#block(element, styles, this.#nested(items))] : items;
+    return KEPT_BLOCK.test(name) || OTHER_BLOCK.test(name)
+      ? [this.#block(element, styles, this.#nested(items))]
+      : items;
   }
 
   /** @param {Element} element */
@@ -153,8 +196,10 @@ export class ClipboardHtml {
     for (const line of element.querySelectorAll('br, div:not(:has(br, div))')) line.after('\n');
     this.#count(element.textContent ?? '');
     const pre = this.#make('pre', [element.textContent ?? '']);
-    pre.lang = element.closest('.code-block')?.querySelector('.code-language')?.textContent ??
-      /language-(\S+)/.exec(element.querySelector('x-code')?.className ?? '')?.[1] ?? '';
+    pre.lang =
+      element.closest('.code-block')?.querySelector('.code-language')?.textContent ??
+      /language-(\S+)/.exec(element.querySelector('x-code')?.className ?? '')?.[1] ??
+      '';
     return pre;
   }
 
@@ -162,8 +207,11 @@ export class ClipboardHtml {
   #block(element, styles, children) {
     const name = element.localName;
     const level = name === 'p' && /level(\d)/.exec(styles.get('mso-list') ?? '')?.[1];
-    const isLine = name === 'p' && (/^0[a-z]*$/.test(styles.get('margin-bottom') ?? '') || element.matches('[class^=Mso], li > p'));
-    const isLayout = /^t/.test(name) ? this.#layouts.has(element.closest('table')) : element.matches('.message, :has(> .message)');
+    const isLine =
+      name === 'p' && (/^0[a-z]*$/.test(styles.get('margin-bottom') ?? '') || element.matches('[class^=Mso], li > p'));
+    const isLayout = /^t/.test(name)
+      ? this.#layouts.has(element.closest('table'))
+      : element.matches('.message, :has(> .message)');
     const block = this.#make(level ? 'li' : isLine || isLayout || !KEPT_BLOCK.test(name) ? 'div' : name, children);
     for (const attribute of ['colspan', 'rowspan', 'start', 'value']) {
       const value = element.getAttribute(attribute);
@@ -171,7 +219,9 @@ export class ClipboardHtml {
     }
     if (level) {
       const marker = element.querySelector('[data-style*="Ignore"]')?.textContent?.trim() ?? '';
-      block.dataset.marker = '   '.repeat(Math.max(0, Number(level) - 1)) + (/^\d+[.)]$/.test(marker) ? marker : marker.length > 1 ? `- ${marker}` : '-');
+      block.dataset.marker =
+        '   '.repeat(Math.max(0, Number(level) - 1)) +
+        (/^\d+[.)]$/.test(marker) ? marker : marker.length > 1 ? `- ${marker}` : '-');
     }
     return block;
   }

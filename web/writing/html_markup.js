@@ -13,7 +13,11 @@ const onOwnLines = (content) => (content.startsWith('\n') ? '' : '\n') + content
 
 /** @type {(mark: string) => (content: string) => string} */
 const marked = (mark) => (content) =>
-  mark + (content.startsWith(mark[0]) ? JOINER : '') + content + (content.endsWith(mark[0]) || content.endsWith('\\') ? JOINER : '') + mark;
+  mark +
+  (content.startsWith(mark[0]) ? JOINER : '') +
+  content +
+  (content.endsWith(mark[0]) || content.endsWith('\\') ? JOINER : '') +
+  mark;
 
 /** @type {(content: string, node: HTMLElement) => string} */
 function link(content, node) {
@@ -46,27 +50,46 @@ const RULES = [
   ['s', marked('~~')],
   ['a', link],
   ['div', onOwnLines],
-  ['br', (_, { previousSibling: before }) => (!before || before.isBlock || before.localName === 'br' ? `${BLANK_LINE}\n` : '\n')],
+  [
+    'br',
+    (_, { previousSibling: before }) =>
+      !before || before.isBlock || before.localName === 'br' ? `${BLANK_LINE}\n` : '\n',
+  ],
   ['pre', (_, node) => `\n${fenced(node.textContent, node.lang)}\n`],
-  ['h1 h2 h3 h4 h5 h6', (content, node) => `\n\n${'#'.repeat(Math.max(2, node.localName[1]))} ${content.trim().replace(/\n+/g, ' ')}\n`],
+  [
+    'h1 h2 h3 h4 h5 h6',
+    (content, node) => `\n\n${'#'.repeat(Math.max(2, node.localName[1]))} ${content.trim().replace(/\n+/g, ' ')}\n`,
+  ],
   // Google Docs puts a nested list beside its item.
-  ['ul ol', (content, node) => onOwnLines(node.parentElement.matches('ul, ol') ? content.replace(/^(?=.)/gm, '    ') : content)], // not translated: tags
+  [
+    'ul ol',
+    (content, node) => onOwnLines(node.parentElement.matches('ul, ol') ? content.replace(/^(?=.)/gm, '    ') : content),
+  ], // not translated: tags
   ['li', item],
-  ['td th caption', (content, node) => { // not translated: tags
-    cellMarkup.set(node, content.replaceAll(BLANK_LINE, ''));
-    return '';
-  }],
-  ['table', (_, node) => `\n\n${cellMarkup.get(node.caption) ?? ''}\n${tableOf(gridOf(node, (cell) => cellMarkup.get(cell) ?? ''))}\n\n`],
+  [
+    'td th caption',
+    (content, node) => {
+      // not translated: tags
+      cellMarkup.set(node, content.replaceAll(BLANK_LINE, ''));
+      return '';
+    },
+  ],
+  [
+    'table',
+    (_, node) =>
+      `\n\n${cellMarkup.get(node.caption) ?? ''}\n${tableOf(gridOf(node, (cell) => cellMarkup.get(cell) ?? ''))}\n\n`,
+  ],
 ];
 
-const turndown = new (/** @type {any} */ (Turndown))({ hr: '---' });
+const turndown = new /** @type {any} */ (Turndown)({ hr: '---' });
 turndown.escape = (/** @type {string} */ text) => literal(text).replace(/^(?=>|#+ )/, BLOCK_SIGN);
 for (const [tags, replacement] of RULES) turndown.addRule(tags, { filter: tags.split(' '), replacement });
 
 /** @type {(root: HTMLElement) => string} Takes the root of a ClipboardHtml. */
 export function markupOf(root) {
   root.normalize();
-  return turndown.turndown(root)
+  return turndown
+    .turndown(root)
     .replace(/^((?:> )*)\ufdd0/gm, '$1\\')
     .replace(/(?<=[\p{L}\p{N}])\ufdd1(?=_)|\ufdd1(?=[\p{L}\p{N}])|(?<=!)\ufdd1(?=\[)/gu, JOINER)
     .replace(/\ufdd2\n(?=\n)|(?<=\n\n)\ufdd2\n|[\ufdd0-\ufdd2]/g, '')

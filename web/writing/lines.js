@@ -6,7 +6,8 @@ import { withoutCode } from '../markup/typed.js';
 const ITEM = /^([ >]*)(?:[-*+•]|(\d{1,2})[.)]) /;
 
 /** @param {Field} field Whether the cursor is in a block of code. Backticks within a sentence open none. */
-export const isInFence = ({ value, selectionStart }) => /^[ >]*(?:```|~~~\w*$)|```\w*$/m.test(withoutCode(value.slice(0, selectionStart)));
+export const isInFence = ({ value, selectionStart }) =>
+  /^[ >]*(?:```|~~~\w*$)|```\w*$/m.test(withoutCode(value.slice(0, selectionStart)));
 
 /**
  * @param {Field} field

@@ -6,14 +6,20 @@ export const JOINER = '\u2060'; // see chat_inline.js
 const SIGN = /(?:https?:\/\/|www\.)\S+|([*~`]|(?<![\p{L}\p{N}])_|_(?![\p{L}\p{N}])|\[(?=[^[\]]*\]\(https?:))/giu;
 
 /** @param {string} markup */
-const shownOf = (markup) => new Parser('').inline(toStored(`. ${markup}`, { hasSlackMarks: true }))
-  .map(({ type, content }) => (type === 'emoji' ? `:${content}:` : type === 'labelled' ? '' : content)).join('').slice(2);
+const shownOf = (markup) =>
+  new Parser('')
+    .inline(toStored(`. ${markup}`, { hasSlackMarks: true }))
+    .map(({ type, content }) => (type === 'emoji' ? `:${content}:` : type === 'labelled' ? '' : content))
+    .join('')
+    .slice(2);
 
 /** @param {string} text a part of one line. The parser keeps a backslash that it does not need, so each way is tried. */
 export function literal(text) {
   if (!/[*_~`[\\]/.test(text)) return text;
   const apart = text.replace(/\\(?=[*_~`[@#:])/g, `\\${JOINER}`);
-  const escaped = ['\\', `${JOINER}\\`].map((escape) => apart.replace(SIGN, (found, sign) => (sign ? escape + sign : found)));
+  const escaped = ['\\', `${JOINER}\\`].map((escape) =>
+    apart.replace(SIGN, (found, sign) => (sign ? escape + sign : found)),
+  );
   return [text, ...escaped].find((markup) => shownOf(markup) === text) ?? text;
 }
 
@@ -24,4 +30,5 @@ export function fenced(code, language = '') {
 }
 
 /** @type {(label: string, href: string) => string} */
-export const linked = (label, href) => `[${label.replace(/(?<!\\)[[\]]/g, '\\$&')}](${/[()`"]/.test(href) ? `<${href}>` : href})`;
+export const linked = (label, href) =>
+  `[${label.replace(/(?<!\\)[[\]]/g, '\\$&')}](${/[()`"]/.test(href) ? `<${href}>` : href})`;

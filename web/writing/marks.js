@@ -21,11 +21,15 @@ export function startMarks({ attention }) {
   follow(() => button.setAttribute('aria-pressed', String(hasSlackMarks())));
   button.addEventListener('click', () => {
     const marks = hasSlackMarks() ? 'markdown' : 'slack';
-    if (attention.isOn) attention.attempt(t('The setting was not stored.'), () => actions.submit('marks', '', { marks }));
+    if (attention.isOn)
+      attention.attempt(t('The setting was not stored.'), () => actions.submit('marks', '', { marks }));
     else memory.marks = marks;
   });
   // See askForMarks() in first_visit.js.
-  watch(() => tab.hasPreferences && chosen()?.split('auto:')[1], (marks) => {
-    if (marks) attention.prefer('web.marks', marks).catch(() => {});
-  });
+  watch(
+    () => tab.hasPreferences && chosen()?.split('auto:')[1],
+    (marks) => {
+      if (marks) attention.prefer('web.marks', marks).catch(() => {});
+    },
+  );
 }

@@ -23,7 +23,9 @@ const charactersOf = (text) => text.toUpperCase().match(/[\p{L}\p{N}]/gu) ?? [];
 function hasAllOf(markup, plain) {
   const counts = new Map();
   for (const character of charactersOf(markup)) counts.set(character, (counts.get(character) ?? 0) + 1);
-  return charactersOf(plain.replace(/^[ \t]*\w{1,4}[.)]\s/gm, '')).every((character) => counts.set(character, counts.get(character) - 1).get(character) >= 0);
+  return charactersOf(plain.replace(/^[ \t]*\w{1,4}[.)]\s/gm, '')).every(
+    (character) => counts.set(character, counts.get(character) - 1).get(character) >= 0,
+  );
 }
 
 /** @type {(clipboard: Clipboard) => string | null} */
@@ -36,7 +38,7 @@ function markupOfClipboard({ plain, html, editor }) {
   const hasCells = root.querySelector('td + td') && /\S\t/.test(plain);
   if (!hasProse && !hasCells && plain.trim() && !root.querySelector('a')) {
     const blocks = root.querySelectorAll('pre');
-    const code = dropped && blocks.length === 1 ? blocks[0].textContent ?? '' : plain;
+    const code = dropped && blocks.length === 1 ? (blocks[0].textContent ?? '') : plain;
     return isOneLine || plain.includes('```') ? null : fenced(code, language || blocks[0]?.lang);
   }
   // Some words of a heading or of an item are just words.
@@ -48,7 +50,8 @@ function markupOfClipboard({ plain, html, editor }) {
 /** @type {(before: string, selected: string, address: string) => string | null} */
 function linkOver(before, selected, address) {
   const words = selected.trim();
-  if (!words || /\n|:\/\/|www\.|\]\(/.test(words) || /\[[^\]\n]*$|(?:\]\(|:\/\/)[^\s)]*$/.test(before.slice(-2000))) return null;
+  if (!words || /\n|:\/\/|www\.|\]\(/.test(words) || /\[[^\]\n]*$|(?:\]\(|:\/\/)[^\s)]*$/.test(before.slice(-2000)))
+    return null;
   const link = linked(words, address);
   const found = labelledAt(link, 0);
   return found?.length === link.length && !found.isMisleading ? selected.replace(words, () => link) : null;

@@ -11,9 +11,13 @@ export function assistWriting(box) {
   /** @type {import('./writing_aids.js').WritingAids | undefined} */
   let aids;
   /** @param {(ready: import('./writing_aids.js').WritingAids) => void} use */
-  const aided = (use) => (aids ? use(aids) : withAids(({ WritingAids }) => signal?.aborted || use(aids ??= new WritingAids(box))));
+  const aided = (use) =>
+    aids ? use(aids) : withAids(({ WritingAids }) => signal?.aborted || use((aids ??= new WritingAids(box))));
   let wantsPlain = false;
-  for (const type of ['input', 'replace']) field.addEventListener(type, () => { if (aids || field.value) aided((ready) => ready.changed(type)); });
+  for (const type of ['input', 'replace'])
+    field.addEventListener(type, () => {
+      if (aids || field.value) aided((ready) => ready.changed(type));
+    });
   // Android's keyboards do not say which key was pressed.
   field.addEventListener('beforeinput', (event) => {
     const key = /^insert(LineBreak|Paragraph)/.test(event.inputType) ? '\n' : event.data;
@@ -23,12 +27,32 @@ export function assistWriting(box) {
     replaceIn(field, step);
     if (field.selectionEnd === field.value.length) field.scrollTop = field.scrollHeight;
   });
-  window.addEventListener('keydown', ({ shiftKey, ctrlKey, metaKey }) => { wantsPlain = shiftKey && (ctrlKey || metaKey); }, { signal });
-  window.addEventListener('keyup', () => { wantsPlain = false; }, { signal });
+  window.addEventListener(
+    'keydown',
+    ({ shiftKey, ctrlKey, metaKey }) => {
+      wantsPlain = shiftKey && (ctrlKey || metaKey);
+    },
+    { signal },
+  );
+  window.addEventListener(
+    'keyup',
+    () => {
+      wantsPlain = false;
+    },
+    { signal },
+  );
   field.addEventListener('paste', (event) => {
     if (event.defaultPrevented || wantsPlain) return;
     const { value, selectionStart, selectionEnd } = field;
-    const [plain, html, editor] = ['text/plain', 'text/html', 'vscode-editor-data'].map((type) => event.clipboardData?.getData(type) ?? '');
-    aided((ready) => ready.paste(event, { value, selectionStart, selectionEnd }, { plain: plain.replace(/\r\n?/g, '\n'), html, editor }));
+    const [plain, html, editor] = ['text/plain', 'text/html', 'vscode-editor-data'].map(
+      (type) => event.clipboardData?.getData(type) ?? '',
+    );
+    aided((ready) =>
+      ready.paste(
+        event,
+        { value, selectionStart, selectionEnd },
+        { plain: plain.replace(/\r\n?/g, '\n'), html, editor },
+      ),
+    );
   });
 }

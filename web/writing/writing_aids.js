@@ -46,10 +46,22 @@ function replaceAtOnce(field, replacement) {
 
 export class WritingAids {
   #box;
-  #text = make('div', { class: 'text', dir: 'auto', role: 'region', 'aria-label': t('Preview|noun'), tabindex: '0', hidden: '' });
+  #text = make('div', {
+    class: 'text',
+    dir: 'auto',
+    role: 'region',
+    'aria-label': t('Preview|noun'),
+    tabindex: '0',
+    hidden: '',
+  });
   #title = make('span', { role: 'status' });
   #plainButton = button(t('Paste as plain text'), () => this.#pastePlain(), 'text-button');
-  #element = make('div', { class: 'compose-preview', hidden: '' }, make('p', {}, this.#title, this.#plainButton), this.#text);
+  #element = make(
+    'div',
+    { class: 'compose-preview', hidden: '' },
+    make('p', {}, this.#title, this.#plainButton),
+    this.#text,
+  );
   /** @type {{value: string, undo: import('../lib/replacement.js').Replacement} | null} */
   #pasted = null;
   /** @type {Mention[]} those that were last looked up */
@@ -66,7 +78,12 @@ export class WritingAids {
     this.#text.id = box.previewId ?? 'composer-preview';
     box.host.prepend(this.#element);
     this.#element.addEventListener('mousedown', (/** @type {Event} */ event) => event.preventDefault()); // the keyboard stays
-    const { stop } = scope(() => ({ preview: afterChange(() => [hasSlackMarks(), directory.version, [...slices.emoji].filter(([, emoji]) => emoji).length], () => this.#drawSoon()) }));
+    const { stop } = scope(() => ({
+      preview: afterChange(
+        () => [hasSlackMarks(), directory.version, [...slices.emoji].filter(([, emoji]) => emoji).length],
+        () => this.#drawSoon(),
+      ),
+    }));
     box.signal?.addEventListener('abort', stop);
   }
 
@@ -101,7 +118,12 @@ export class WritingAids {
       replaceAtOnce(field, { start, end: selectionEnd, text: plain });
     }
     const end = start + plain.length;
-    if (document.activeElement !== field || field.selectionStart < end || !field.value.startsWith(value.slice(0, start) + plain)) return;
+    if (
+      document.activeElement !== field ||
+      field.selectionStart < end ||
+      !field.value.startsWith(value.slice(0, start) + plain)
+    )
+      return;
     const [from, to] = [field.selectionStart, field.selectionEnd].map((at) => at - end + text.length);
     replaceAtOnce(field, { start, end, text, from, to });
     this.#pasted = plain ? { value: field.value, undo: { start, end: start + text.length, text: plain } } : null;
@@ -129,15 +151,26 @@ export class WritingAids {
   /** @param {string} typed Where no look-up applies, as without a connection, the loaded accounts decide. */
   #addressed(typed) {
     const mentions = this.#mentions.filter((mention) => typed.startsWith(mention.typed, mention.at));
-    const known = [...typed.matchAll(/[@＠]([\w-]*[a-z\d])/gi)].filter(({ index }) => !mentions.some(({ at }) => at === index))
-      .map(([, id]) => id.toLowerCase()).filter((id) => directory.account(id));
-    const text = mentions.filter(({ isName }) => isName)
-      .reduceRight((done, { at, typed: name, userId }) => `${done.slice(0, at)}@${userId}${done.slice(at + name.length)}`, typed);
+    const known = [...typed.matchAll(/[@＠]([\w-]*[a-z\d])/gi)]
+      .filter(({ index }) => !mentions.some(({ at }) => at === index))
+      .map(([, id]) => id.toLowerCase())
+      .filter((id) => directory.account(id));
+    const text = mentions
+      .filter(({ isName }) => isName)
+      .reduceRight(
+        (done, { at, typed: name, userId }) => `${done.slice(0, at)}@${userId}${done.slice(at + name.length)}`,
+        typed,
+      );
     const userIds = [...known, ...mentions.flatMap(({ userId }) => userId ?? [])];
-    return { text, mentioned: { userIds, groupIds: mentions.flatMap(({ groupId }) => groupId ?? []), isEveryone: true } };
+    return {
+      text,
+      mentioned: { userIds, groupIds: mentions.flatMap(({ groupId }) => groupId ?? []), isEveryone: true },
+    };
   }
 
-  #drawSoon() { this.#drawTimer ||= window.setTimeout(() => this.#draw(), DRAW_EVERY_MS); }
+  #drawSoon() {
+    this.#drawTimer ||= window.setTimeout(() => this.#draw(), DRAW_EVERY_MS);
+  }
 
   #draw() {
     clearTimeout(this.#drawTimer);
@@ -146,19 +179,28 @@ export class WritingAids {
     const message = this.#box.message();
     const { text, mentioned } = this.#addressed(message.text);
     const isCut = text.length > SHOWN_MAX;
-    const drawn = make('div', {}, ...textNodes(isCut ? cut(text, { unitsMax: SHOWN_MAX }) : text, tab.name, { mentioned, isCut }));
+    const drawn = make(
+      'div',
+      {},
+      ...textNodes(isCut ? cut(text, { unitsMax: SHOWN_MAX }) : text, tab.name, { mentioned, isCut }),
+    );
     const codes = [...drawn.querySelectorAll('short-code')];
     if (catalog.groups.size === 0 && codes.length > 0) catalog.load().then((isLoaded) => isLoaded && this.#drawSoon());
     const [shown, typed] = [drawn.textContent, message.typed].map((words) => words.replace(/[\s\p{Cf}]/gu, ''));
-    const differs = (isCut ? !typed.startsWith(shown) : shown !== typed) || codes.some(({ dataset }) => slices.emoji.get(dataset.emoji));
+    const differs =
+      (isCut ? !typed.startsWith(shown) : shown !== typed) ||
+      codes.some(({ dataset }) => slices.emoji.get(dataset.emoji));
     for (const copy of drawn.querySelectorAll('button')) copy.remove();
     for (const link of drawn.querySelectorAll('a')) link.tabIndex = -1;
-    this.#text.replaceChildren(...differs ? [...drawn.childNodes, isCut ? '…' : ''] : codes); // they look their names up
+    this.#text.replaceChildren(...(differs ? [...drawn.childNodes, isCut ? '…' : ''] : codes)); // they look their names up
     this.#text.hidden = !differs;
     this.#plainButton.hidden = this.#pasted?.value !== field.value;
     const isOpen = isInFence({ value: field.value, selectionStart: Infinity, selectionEnd: Infinity });
     this.#element.hidden = !differs && !isOpen && this.#plainButton.hidden;
-    setText(this.#title, isOpen ? t('Enter starts a new line until you close the code block.') : differs ? t('Preview|noun') : '');
+    setText(
+      this.#title,
+      isOpen ? t('Enter starts a new line until you close the code block.') : differs ? t('Preview|noun') : '',
+    );
     if (field.selectionEnd < field.value.length || text === this.#drawn) return;
     this.#drawn = text;
     field.scrollTop = field.scrollHeight; // the preview has taken some of its height

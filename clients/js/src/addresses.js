@@ -33,7 +33,8 @@ export function isAddressOf(url, httpAddr) {
   const given = new URL(url);
   try {
     const own = new URL(`${given.protocol}//${httpAddr}/ws`);
-    const isLocal = [given, own].some(({ hostname }) => hostname === 'localhost') &&
+    const isLocal =
+      [given, own].some(({ hostname }) => hostname === 'localhost') &&
       [given, own].every(({ hostname }) => LOOPBACK.test(hostname));
     return given.port === own.port && given.pathname === own.pathname && (isLocal || given.hostname === own.hostname);
   } catch {
@@ -66,7 +67,8 @@ export class AddressPolicy {
     if (this.#allowsPlaintext) return;
     this.#hasSecret = true;
     const exposed = urls.find((url) => !keepsSecrets(url));
-    if (exposed) throw new TypeError(`${exposed} would get credentials without TLS: use https, or set allowPlaintextToken`);
+    if (exposed)
+      throw new TypeError(`${exposed} would get credentials without TLS: use https, or set allowPlaintextToken`);
   }
 
   /** @param {{url: string, httpAddr: string, peers: import('./client.js').Peer[]}} member */

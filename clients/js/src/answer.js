@@ -23,7 +23,9 @@ async function appendAll(pieces, append) {
       if (typeof piece !== 'string') throw new TypeError(`a piece must be a string, not of type ${typeof piece}`);
       if (piece && !waiting) {
         sent = sent.then(flush);
-        sent.catch(() => { hasFailed = true; });
+        sent.catch(() => {
+          hasFailed = true;
+        });
       }
       waiting += piece;
       if (hasFailed || waiting.length >= WAITING_UNITS_MAX) await sent;
@@ -42,7 +44,9 @@ async function appendAll(pieces, append) {
 export async function streamAnswer(client, answer, pieces, { layout, mentioned, ...options }) {
   const request = () => ({ ...answer, clientMessageId: newClientMessageId() });
   try {
-    await appendAll(pieces, (text, replacesText) => client.call('AppendStream', { ...request(), text, replacesText }, options));
+    await appendAll(pieces, (text, replacesText) =>
+      client.call('AppendStream', { ...request(), text, replacesText }, options),
+    );
     await client.call('StopStream', { ...request(), mentioned, layout: jsonOf(layout) }, options);
     return true;
   } catch (error) {

@@ -32,12 +32,17 @@ const isOutage = (error) => isPassing(error) && error.code !== Status.RESOURCE_E
  */
 async function originOf(reader, directId, { channelId, sequence, threadSequence }) {
   if (channelId !== directId || !Number(sequence)) return [channelId || directId, threadSequence];
-  const { messages: [pressed] } = await persist(() => reader.call('ReadHistory', { channelId, beforeSequence: String(BigInt(sequence) + 1n), limit: 1 }))
-    .catch((error) => {
-      if (!isLost(error)) throw error;
-      return { messages: [] };
-    });
-  return pressed?.sequence === sequence && pressed.aboutChannelId ? [pressed.aboutChannelId, pressed.aboutThreadSequence] : [channelId, threadSequence];
+  const {
+    messages: [pressed],
+  } = await persist(() =>
+    reader.call('ReadHistory', { channelId, beforeSequence: String(BigInt(sequence) + 1n), limit: 1 }),
+  ).catch((error) => {
+    if (!isLost(error)) throw error;
+    return { messages: [] };
+  });
+  return pressed?.sequence === sequence && pressed.aboutChannelId
+    ? [pressed.aboutChannelId, pressed.aboutThreadSequence]
+    : [channelId, threadSequence];
 }
 
 /**
@@ -72,10 +77,16 @@ async function invocationOf(reader, directId, message, interaction) {
   const { type = '', command } = interaction;
   const details = JSON.parse(interaction.details || '{}');
   const isPress = type ? type === 'element' : !command;
-  const steps = { answer: new Steps(), say: new Steps(), update: new Steps({ replaces: true }), view: new Steps({ replaces: true }) };
+  const steps = {
+    answer: new Steps(),
+    say: new Steps(),
+    update: new Steps({ replaces: true }),
+    view: new Steps({ replaces: true }),
+  };
   let previous = Promise.resolve('');
   /** @param {string} step */
-  const idOf = (step) => { // Digests may complete in any order, and messages must keep theirs.
+  const idOf = (step) => {
+    // Digests may complete in any order, and messages must keep theirs.
     previous = previous.then(() => reader.replyId([reader.name, directId, message.sequence, step].join('\n')));
     return previous;
   };
@@ -88,7 +99,8 @@ async function invocationOf(reader, directId, message, interaction) {
   /** @param {string} step @param {any} content @param {import('./index.js').CallOptions} [options] */
   const answer = (step, content, options) => {
     const fields = { ...fieldsOf(content), channelId: directId };
-    const place = channelId === directId ? inThread : { aboutChannelId: channelId, aboutThreadSequence: threadSequence };
+    const place =
+      channelId === directId ? inThread : { aboutChannelId: channelId, aboutThreadSequence: threadSequence };
     if (!place) return send(step, fields, options);
     return send(step, { ...fields, ...place }, options).catch((error) => {
       if (error.code !== Status.PERMISSION_DENIED && error.code !== Status.NOT_FOUND) throw error;
@@ -96,12 +108,17 @@ async function invocationOf(reader, directId, message, interaction) {
     });
   };
   /** @param {any} operation @param {import('./index.js').Json} [content] @param {import('./index.js').CallOptions} [options] */
-  const setView = (operation, content, options) => steps.view.take({ operation, content }, async (number, fields) => {
-    const given = { [operation === 'REJECT' ? 'errors' : 'content']: jsonOf(fields.content) };
-    const request = { operation, trigger: { channelId: directId, sequence: message.sequence }, requestId: await idOf(`view ${number}`) };
-    reader.clusterId();
-    return (await reader.client.call('SetView', { ...request, ...given }, options)).view;
-  });
+  const setView = (operation, content, options) =>
+    steps.view.take({ operation, content }, async (number, fields) => {
+      const given = { [operation === 'REJECT' ? 'errors' : 'content']: jsonOf(fields.content) };
+      const request = {
+        operation,
+        trigger: { channelId: directId, sequence: message.sequence },
+        requestId: await idOf(`view ${number}`),
+      };
+      reader.clusterId();
+      return (await reader.client.call('SetView', { ...request, ...given }, options)).view;
+    });
   /** @type {Invocation} */
   const invocation = {
     ...interaction,
@@ -115,12 +132,18 @@ async function invocationOf(reader, directId, message, interaction) {
     pressedChannelId: isPress ? interaction.channelId : '',
     openModal: (view, options) => setView('OPEN', view, options),
     respond: setView,
-    answer: (content, options) => steps.answer.take(fieldsOf(content), (number, fields) => answer(`answer ${number}`, fields, options)),
-    say: (content, options) => steps.say.take(fieldsOf(content), (number, fields) => send(`say ${number}`, { ...inThread, ...fields, channelId }, options)),
+    answer: (content, options) =>
+      steps.answer.take(fieldsOf(content), (number, fields) => answer(`answer ${number}`, fields, options)),
+    say: (content, options) =>
+      steps.say.take(fieldsOf(content), (number, fields) =>
+        send(`say ${number}`, { ...inThread, ...fields, channelId }, options),
+      ),
     async update(content, options) {
       if (!isPress) throw new TypeError('update() is for presses and elements: nothing else has a message of the app');
       const target = { channelId: interaction.channelId, kind: 'EDIT', targetSequence: interaction.sequence };
-      return steps.update.take(fieldsOf(content), (number, fields) => send(`update ${number}`, { ...fields, ...target }, options));
+      return steps.update.take(fieldsOf(content), (number, fields) =>
+        send(`update ${number}`, { ...fields, ...target }, options),
+      );
     },
   };
   return [invocation, () => answer('failure', FAILURE_NOTICE, { signal: reader.signal })];
@@ -130,9 +153,13 @@ async function invocationOf(reader, directId, message, interaction) {
  * @param {import('./consumer.js').Host} host
  * @param {import('./index.js').App} app
  */
-export async function serve(host, { commands, on = {}, onPress, onMessage, onError = (error) => console.error(error), timeoutMs, signal }) {
+export async function serve(
+  host,
+  { commands, on = {}, onPress, onMessage, onError = (error) => console.error(error), timeoutMs, signal },
+) {
   const runs = new Map(Object.entries(commands ?? {}).map(([name, { run }]) => [name, run]));
-  for (const [name, run] of runs) if (typeof run !== 'function') throw new TypeError(`the command ${name} needs a function in run`);
+  for (const [name, run] of runs)
+    if (typeof run !== 'function') throw new TypeError(`the command ${name} needs a function in run`);
   /** @type {Reader} */
   let reader;
 
@@ -161,10 +188,12 @@ export async function serve(host, { commands, on = {}, onPress, onMessage, onErr
       await report(error, subject);
     }
     if (notify) {
-      await persist(() => notify().catch((error) => {
-        if (isOutage(error)) throw error;
-        return report(error, subject);
-      }));
+      await persist(() =>
+        notify().catch((error) => {
+          if (isOutage(error)) throw error;
+          return report(error, subject);
+        }),
+      );
     }
     return !reader.signal.aborted;
   }
@@ -174,14 +203,23 @@ export async function serve(host, { commands, on = {}, onPress, onMessage, onErr
     const { interaction } = message;
     if (!interaction) return !onMessage || attempt(onMessage, reader.delivery({ channelId: directId }, message));
     const { command, actionId, type = '' } = interaction;
-    const [handler, what] = type ? [on[type], type] : command ? [runs.get(command), `/${command}`] : [onPress, `the button ${actionId}`];
+    const [handler, what] = type
+      ? [on[type], type]
+      : command
+        ? [runs.get(command), `/${command}`]
+        : [onPress, `the button ${actionId}`];
     const isAwaited = AWAITED_TYPES.includes(type);
     if (!handler && !isAwaited) return true;
     const [invocation, notify] = await invocationOf(reader, directId, message, interaction);
-    return attempt(async () => {
-      if (!handler) throw new Error(`the app has no handler for ${what}`);
-      if (await load(reader, { channelId: directId, sequence: message.sequence }, invocation)) await handler(invocation);
-    }, invocation, isAwaited ? notify : undefined);
+    return attempt(
+      async () => {
+        if (!handler) throw new Error(`the app has no handler for ${what}`);
+        if (await load(reader, { channelId: directId, sequence: message.sequence }, invocation))
+          await handler(invocation);
+      },
+      invocation,
+      isAwaited ? notify : undefined,
+    );
   }
 
   const consumer = new Consumer(host, { inbox: true, direct: true, timeoutMs, signal }, async (opened) => {
@@ -192,6 +230,6 @@ export async function serve(host, { commands, on = {}, onPress, onMessage, onErr
     }
     return { lanes: new Lanes(reader, handle), readsInbox: Boolean(onMessage) };
   });
-  for await (const delivery of consumer) if (onMessage && !await attempt(onMessage, delivery)) break;
+  for await (const delivery of consumer) if (onMessage && !(await attempt(onMessage, delivery))) break;
   consumer.throwIfEnded();
 }

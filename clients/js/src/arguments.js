@@ -8,7 +8,13 @@
  * @param {string} usage
  */
 export function checked(options, usage) {
-  if (options === undefined || options === null || options === false || (typeof options === 'object' && !Array.isArray(options))) return options;
+  if (
+    options === undefined ||
+    options === null ||
+    options === false ||
+    (typeof options === 'object' && !Array.isArray(options))
+  )
+    return options;
   throw new TypeError(`expected an object, as in ${usage}`);
 }
 

@@ -51,7 +51,9 @@ const DEFAULTS = Object.freeze({
 });
 
 /** @param {unknown} error @returns {never} */
-const throwTyped = (error) => { throw typed(error); };
+const throwTyped = (error) => {
+  throw typed(error);
+};
 
 /** @param {AsyncIterable<import('./index.js').CurrentMessage>} messages */
 async function* standing(messages) {
@@ -103,7 +105,9 @@ export class Client extends Core {
     this.#seeker = settings.preferLeader ? new LeaderSeeker(this, link, greet) : null;
     /** @type {import('./index.js').KeyValue} */
     this.kv = new KeyValue(this, settings.callTimeoutMs);
-    this.on('identity', ({ subject }) => { this.#subject = subject; });
+    this.on('identity', ({ subject }) => {
+      this.#subject = subject;
+    });
   }
 
   /** @param {string} method @param {any} [params] @param {CallOptions} [options] @returns {Promise<any>} */
@@ -126,15 +130,21 @@ export class Client extends Core {
   }
 
   /** @type {Core['upload']} */
-  upload(file, options) { return this.#transfer(super.upload(file, options)); }
+  upload(file, options) {
+    return this.#transfer(super.upload(file, options));
+  }
 
   /** @type {Core['download']} */
-  download(fileId, options) { return this.#transfer(super.download(fileId, options)); }
+  download(fileId, options) {
+    return this.#transfer(super.download(fileId, options));
+  }
 
   /** @template T @param {Promise<T>} transfer */
   #transfer(transfer) {
     this.#transfers += 1;
-    return transfer.catch(throwTyped).finally(() => { this.#transfers -= 1; });
+    return transfer.catch(throwTyped).finally(() => {
+      this.#transfers -= 1;
+    });
   }
 
   /**
@@ -146,64 +156,128 @@ export class Client extends Core {
   subscribe(channelId, options = {}, handlers = undefined) {
     if (handlers) return super.subscribe(channelId, options, handlers);
     checked(options, 'subscribe(channelId, {afterSequence})');
-    return new MessageStream(this, channelId, options, (fail) => this.#link.afterTimeout(options.timeoutMs ?? this.#timeoutMs, fail));
+    return new MessageStream(this, channelId, options, (fail) =>
+      this.#link.afterTimeout(options.timeoutMs ?? this.#timeoutMs, fail),
+    );
   }
 
   /** @param {import('./index.js').ConsumeOptions} [options] @returns {import('./index.js').Consumer} */
   consume(options = {}) {
     checked(options, 'consume({name, channelId})');
     // Without a channel it reads all, so a misspelt option would mark messages as read that it was never meant to see.
-    const unknown = options.channelId === undefined && Object.keys(options).find((key) => /^channel/i.test(key) && key !== 'channelId');
+    const unknown =
+      options.channelId === undefined &&
+      Object.keys(options).find((key) => /^channel/i.test(key) && key !== 'channelId');
     if (unknown) throw new TypeError(`consume() has no option ${unknown}: it is called channelId`);
     return new Consumer(this.#host, options);
   }
 
   /** @returns {import('./consumer.js').Host} */
-  get #host() { return { client: this, subject: () => this.#subject, sha256: this.#platform.sha256, consumers: this.#consumers }; }
+  get #host() {
+    return { client: this, subject: () => this.#subject, sha256: this.#platform.sha256, consumers: this.#consumers };
+  }
 
   /** @type {import('./index.js').Client['serve']} */
-  async serve(app) { await serve(this.#host, checked(app, 'serve({commands, onPress})')); }
+  async serve(app) {
+    await serve(this.#host, checked(app, 'serve({commands, onPress})'));
+  }
 
   /** @type {import('./index.js').Client['runCommand']} */
   async runCommand(channelId, name, text = '', given = {}) {
     const { clientMessageId, ...options } = checked(given, 'runCommand(channelId, name, text, {timeoutMs})');
-    return this.call('RunCommand', { channelId, name, text, clientMessageId: clientMessageId || newClientMessageId() }, options);
+    return this.call(
+      'RunCommand',
+      { channelId, name, text, clientMessageId: clientMessageId || newClientMessageId() },
+      options,
+    );
   }
 
   /** @type {import('./index.js').Client['pressButton']} */
   async pressButton(channelId, sequence, actionId, given = {}) {
     const { clientMessageId, ...options } = checked(given, 'pressButton(channelId, sequence, actionId, {timeoutMs})');
-    return this.call('PressButton', { channelId, sequence: String(sequence), actionId, clientMessageId: clientMessageId || newClientMessageId() }, options);
+    return this.call(
+      'PressButton',
+      { channelId, sequence: String(sequence), actionId, clientMessageId: clientMessageId || newClientMessageId() },
+      options,
+    );
   }
 
   /** @type {import('./index.js').Client['streamAnswer']} */
   async streamAnswer(channelId, sequence, pieces, options = {}) {
-    return streamAnswer(this, { channelId, sequence: String(sequence) }, pieces, checked(options, 'streamAnswer(channelId, sequence, pieces, {layout})'));
+    return streamAnswer(
+      this,
+      { channelId, sequence: String(sequence) },
+      pieces,
+      checked(options, 'streamAnswer(channelId, sequence, pieces, {layout})'),
+    );
   }
 
   /** @type {import('./index.js').Client['publishHome']} */
   async publishHome(userId, view, options) {
-    return (await this.call('SetView', { operation: 'PUBLISH', userId, content: jsonOf(view), requestId: newClientMessageId() }, options)).view;
+    return (
+      await this.call(
+        'SetView',
+        { operation: 'PUBLISH', userId, content: jsonOf(view), requestId: newClientMessageId() },
+        options,
+      )
+    ).view;
   }
 
   /** @type {import('./index.js').Client['history']} */
   history(channelId, given = {}) {
-    const { afterSequence, fromTimeUnixMs, encoding = 'text', current, ...options } = checked(given, 'history(channelId, {afterSequence})');
+    const {
+      afterSequence,
+      fromTimeUnixMs,
+      encoding = 'text',
+      current,
+      ...options
+    } = checked(given, 'history(channelId, {afterSequence})');
     const start = { afterSequence: afterSequence?.toString(), fromTimeUnixMs };
     const after = (/** @type {any} */ { sequence }) => ({ afterSequence: sequence, fromTimeUnixMs: undefined });
-    if (!current) return paged(this, 'ReadHistory', (page) => page.messages, { channelId, encoding, ...start }, after, options);
-    return standing(paged(this, 'ReadHistory', (page) => this.#withEdits(channelId, page.messages, encoding, options), { channelId, ...start }, after, options));
+    if (!current)
+      return paged(this, 'ReadHistory', (page) => page.messages, { channelId, encoding, ...start }, after, options);
+    return standing(
+      paged(
+        this,
+        'ReadHistory',
+        (page) => this.#withEdits(channelId, page.messages, encoding, options),
+        { channelId, ...start },
+        after,
+        options,
+      ),
+    );
   }
 
   /** @type {import('./index.js').Client['historyBefore']} */
   historyBefore(channelId, given = {}) {
-    const { beforeSequence = SEQUENCE_MAX, encoding = 'text', current, ...options } = checked(given, 'historyBefore(channelId, {beforeSequence})');
+    const {
+      beforeSequence = SEQUENCE_MAX,
+      encoding = 'text',
+      current,
+      ...options
+    } = checked(given, 'historyBefore(channelId, {beforeSequence})');
     // To the server, 0 means that there is no such limit, and it would start at the oldest message.
     const start = String(BigInt(beforeSequence) || 1n);
     const after = (/** @type {any} */ { sequence }) => ({ beforeSequence: sequence });
-    if (!current) return paged(this, 'ReadHistory', (page) => page.messages.reverse(), { channelId, encoding, beforeSequence: start }, after, options);
-    return standing(paged(this, 'ReadHistory', (page) => this.#withEdits(channelId, page.messages.reverse(), encoding, options),
-      { channelId, beforeSequence: start }, after, options));
+    if (!current)
+      return paged(
+        this,
+        'ReadHistory',
+        (page) => page.messages.reverse(),
+        { channelId, encoding, beforeSequence: start },
+        after,
+        options,
+      );
+    return standing(
+      paged(
+        this,
+        'ReadHistory',
+        (page) => this.#withEdits(channelId, page.messages.reverse(), encoding, options),
+        { channelId, beforeSequence: start },
+        after,
+        options,
+      ),
+    );
   }
 
   /** @param {string} channelId @param {import('./index.js').StoredMessage[]} messages @param {string} encoding @param {CallOptions} options */
@@ -214,51 +288,90 @@ export class Client extends Core {
   /** @type {import('./index.js').Client['thread']} */
   thread(channelId, rootSequence, given = {}) {
     const { encoding = 'text', ...options } = checked(given, 'thread(channelId, rootSequence, {encoding})');
-    return paged(this, 'ReadThread', (page) => this.#withEdits(channelId, page.messages, encoding, options),
-      { channelId, rootSequence: String(rootSequence) }, ({ sequence }) => ({ afterSequence: sequence }), options);
+    return paged(
+      this,
+      'ReadThread',
+      (page) => this.#withEdits(channelId, page.messages, encoding, options),
+      { channelId, rootSequence: String(rootSequence) },
+      ({ sequence }) => ({ afterSequence: sequence }),
+      options,
+    );
   }
 
   /** @type {import('./index.js').Client['channels']} */
   channels(given = {}) {
     const { prefix, query, joinedOnly, withPermissions, ...options } = checked(given, 'channels({prefix})');
-    return paged(this, 'ListChannels', (page) => page.channels, { prefix, query, joinedOnly, withPermissions },
-      ({ channelId }) => ({ afterChannelId: channelId }), options);
+    return paged(
+      this,
+      'ListChannels',
+      (page) => page.channels,
+      { prefix, query, joinedOnly, withPermissions },
+      ({ channelId }) => ({ afterChannelId: channelId }),
+      options,
+    );
   }
 
   /** @type {import('./index.js').Client['members']} */
   members(channelId, options = {}) {
-    return paged(this, 'ListChannelMembers', (page) => page.members, { channelId }, ({ userId }) => ({ afterUserId: userId }), options);
+    return paged(
+      this,
+      'ListChannelMembers',
+      (page) => page.members,
+      { channelId },
+      ({ userId }) => ({ afterUserId: userId }),
+      options,
+    );
   }
 
   /** @type {import('./index.js').Client['createChannel']} */
   async createChannel(channelId, given = {}, mapped = undefined) {
-    const { name = channelId, retention, ...options } = checked(Array.isArray(mapped) ? {} : given, 'createChannel(channelId, {name})');
+    const {
+      name = channelId,
+      retention,
+      ...options
+    } = checked(Array.isArray(mapped) ? {} : given, 'createChannel(channelId, {name})');
     return this.call('CreateChannel', { channelId, name, retention }, options);
   }
 
   /** @type {import('./index.js').Client['deleteChannel']} */
-  async deleteChannel(channelId, options) { await this.call('DeleteChannel', { channelId }, options); }
+  async deleteChannel(channelId, options) {
+    await this.call('DeleteChannel', { channelId }, options);
+  }
 
   /** @type {import('./index.js').Client['setArchived']} */
-  async setArchived(channelId, isArchived = true, options = undefined) { await this.call('ArchiveChannel', { channelId, isArchived }, options); }
+  async setArchived(channelId, isArchived = true, options = undefined) {
+    await this.call('ArchiveChannel', { channelId, isArchived }, options);
+  }
 
   /** @type {import('./index.js').Client['joinChannel']} */
-  async joinChannel(channelId, options) { await this.call('JoinChannel', { channelId }, options); }
+  async joinChannel(channelId, options) {
+    await this.call('JoinChannel', { channelId }, options);
+  }
 
   /** @type {import('./index.js').Client['leaveChannel']} */
-  async leaveChannel(channelId, options) { await this.call('LeaveChannel', { channelId }, options); }
+  async leaveChannel(channelId, options) {
+    await this.call('LeaveChannel', { channelId }, options);
+  }
 
   /** @type {import('./index.js').Client['createPrivateChannel']} */
-  async createPrivateChannel(params, options) { return (await this.call('CreatePrivateChannel', params, options)).channel; }
+  async createPrivateChannel(params, options) {
+    return (await this.call('CreatePrivateChannel', params, options)).channel;
+  }
 
   /** @type {import('./index.js').Client['openDirect']} */
-  async openDirect(userIds, options) { return (await this.call('OpenDirect', { userIds: listOf(userIds) }, options)).channel; }
+  async openDirect(userIds, options) {
+    return (await this.call('OpenDirect', { userIds: listOf(userIds) }, options)).channel;
+  }
 
   /** @type {import('./index.js').Client['addMembers']} */
-  async addMembers(channelId, userIds, options) { await this.call('AddChannelMembers', { channelId, userIds: listOf(userIds) }, options); }
+  async addMembers(channelId, userIds, options) {
+    await this.call('AddChannelMembers', { channelId, userIds: listOf(userIds) }, options);
+  }
 
   /** @type {import('./index.js').Client['removeMember']} */
-  async removeMember(channelId, userId, options) { await this.call('RemoveChannelMember', { channelId, userId }, options); }
+  async removeMember(channelId, userId, options) {
+    await this.call('RemoveChannelMember', { channelId, userId }, options);
+  }
 
   async close() {
     if (this.#consumers.size > 0) await Promise.allSettled([...this.#consumers].map((consumer) => consumer.close()));

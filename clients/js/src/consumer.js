@@ -27,7 +27,13 @@ const PRIVATE_ID = /^pv[0-9a-f]{32}$/;
 const SERVED_KEY = 'raftogram.serve'; // a preference, whose value is the bot's id
 const FIRST_IDS_MAX = 1024;
 // What GetUsers responds where there are no accounts, or none for this caller. The last is JSON-RPC's unknown method.
-const NO_ACCOUNTS = [Status.FAILED_PRECONDITION, Status.INVALID_ARGUMENT, Status.PERMISSION_DENIED, Status.UNIMPLEMENTED, -32601];
+const NO_ACCOUNTS = [
+  Status.FAILED_PRECONDITION,
+  Status.INVALID_ARGUMENT,
+  Status.PERMISSION_DENIED,
+  Status.UNIMPLEMENTED,
+  -32601,
+];
 
 /** @param {string} message */
 const invalidError = (message) => new ConnectionError(message, Status.INVALID_ARGUMENT, 'INVALID_FIELD');
@@ -65,7 +71,9 @@ export class Consumer {
     this.#marks = new Marks((mark, signal) => this.#call('MarkRead', { ...mark, readerId }, signal));
   }
 
-  [Symbol.asyncIterator]() { return this.#iterator; }
+  [Symbol.asyncIterator]() {
+    return this.#iterator;
+  }
 
   close() {
     this.#controller.abort();
@@ -78,7 +86,9 @@ export class Consumer {
     if (this.#options.signal?.aborted) throw cancelledError();
   }
 
-  get #name() { return this.#options.name || this.#host.subject(); }
+  get #name() {
+    return this.#options.name || this.#host.subject();
+  }
 
   // The sequences of one cluster must not become marks or reply ids in another.
   #checkCluster() {
@@ -109,13 +119,22 @@ export class Consumer {
   // An app keeps its position in the bot's read marks. It may run in another process, or be down.
   async #refuseIfServed() {
     if (this.#openApp || !this.#hasAccount) return;
-    const { preferences = [] } = await persist(() => this.#call('ListPreferences', {}, this.#controller.signal)).catch((error) => {
-      if (!(error instanceof RpcError && NO_ACCOUNTS.includes(error.code))) throw error;
-      return { preferences: [] };
-    });
-    if (preferences.some((/** @type {{key: string, value: string}} */ { key, value }) => key === SERVED_KEY && value === this.#name)) {
-      throw new ConnectionError(`"${this.#name}" is run by serve, and this consumer would mark its commands as read: give the app a handler of messages instead`,
-        Status.FAILED_PRECONDITION, 'SERVED_BY_APP');
+    const { preferences = [] } = await persist(() => this.#call('ListPreferences', {}, this.#controller.signal)).catch(
+      (error) => {
+        if (!(error instanceof RpcError && NO_ACCOUNTS.includes(error.code))) throw error;
+        return { preferences: [] };
+      },
+    );
+    if (
+      preferences.some(
+        (/** @type {{key: string, value: string}} */ { key, value }) => key === SERVED_KEY && value === this.#name,
+      )
+    ) {
+      throw new ConnectionError(
+        `"${this.#name}" is run by serve, and this consumer would mark its commands as read: give the app a handler of messages instead`,
+        Status.FAILED_PRECONDITION,
+        'SERVED_BY_APP',
+      );
     }
   }
 
@@ -127,7 +146,9 @@ export class Consumer {
     /** @type {import('./index.js').Methods['ListChannels'][1]['channels']} */
     let channels = [];
     try {
-      ({ channels } = await persist(() => this.#call('ListChannels', { prefix: channelId, limit: 1 }, this.#controller.signal)));
+      ({ channels } = await persist(() =>
+        this.#call('ListChannels', { prefix: channelId, limit: 1 }, this.#controller.signal),
+      ));
     } catch (error) {
       if (!(error instanceof RpcError && error.code === Status.PERMISSION_DENIED)) throw error;
     }
@@ -149,7 +170,9 @@ export class Consumer {
       signal,
       call: (method, params) => this.#call(method, params, signal),
       clusterId: () => this.#checkCluster(),
-      drop: async (error) => { await onGap?.(error); },
+      drop: async (error) => {
+        await onGap?.(error);
+      },
       delivery: (place, message) => this.#delivery(place, message),
       finish: (place, sequence) => this.#marks.advance(place, sequence),
       fail: (error) => {
@@ -171,12 +194,13 @@ export class Consumer {
     return channelId === undefined ? allChannels(reader) : oneChannel(reader, channelId);
   }
 
-  async* #iterate() {
+  async *#iterate() {
     const { signal, timeoutMs } = this.#options;
     const stop = () => this.#controller.abort();
     const isStopped = () => this.#controller.signal.aborted;
     if (signal?.aborted) throw cancelledError();
-    if (this.#options.inbox && this.#options.channelId !== undefined) throw invalidError('a consumer reads the inbox or a channel, not both');
+    if (this.#options.inbox && this.#options.channelId !== undefined)
+      throw invalidError('a consumer reads the inbox or a channel, not both');
     if (this.#options.direct && !this.#options.inbox) throw invalidError('direct is an option of the inbox');
     signal?.addEventListener('abort', stop);
     this.#host.consumers.add(this);
@@ -187,8 +211,10 @@ export class Consumer {
       await this.#findAccount();
       if (this.#options.channelId === undefined) await this.#refuseIfServed();
       for await (const [place, message] of await this.#source()) {
-        if (PRIVATE_ID.test(place.channelId) && !this.#firstIds.has(place.channelId)) await this.#findFirstId(place.channelId);
-        if (message.interaction || (this.#options.inbox && PRIVATE_ID.test(place.channelId))) await this.#refuseIfServed();
+        if (PRIVATE_ID.test(place.channelId) && !this.#firstIds.has(place.channelId))
+          await this.#findFirstId(place.channelId);
+        if (message.interaction || (this.#options.inbox && PRIVATE_ID.test(place.channelId)))
+          await this.#refuseIfServed();
         if (isStopped()) break;
         // A loop that ends with break or an exception does not return here, so its message comes again.
         yield this.#delivery(place, message);
@@ -201,7 +227,11 @@ export class Consumer {
       signal?.removeEventListener('abort', stop);
       // A lost mark must not hide the error that has ended the loop, and the caller of close() learns of it there.
       const isQuiet = hasFailed || isStopped();
-      await this.close().catch((error) => { if (!isQuiet) throw error; }).finally(() => this.#host.consumers.delete(this));
+      await this.close()
+        .catch((error) => {
+          if (!isQuiet) throw error;
+        })
+        .finally(() => this.#host.consumers.delete(this));
     }
     this.throwIfEnded();
   }
@@ -216,8 +246,15 @@ export class Consumer {
     const firstId = this.#firstIds.get(channelId) ?? channelId;
     const name = this.#name;
     const { kind, isDeleted, isImported, authorId, sequence, mentioned } = message;
-    const mentions = kind === 'MESSAGE' && !isDeleted && !isImported && !message.interaction && authorId !== name && (mentioned && this.#hasAccount
-      ? mentioned.userIds.includes(name) : isMentioned(message.text ?? new TextDecoder().decode(payloadBytes(message)), name));
+    const mentions =
+      kind === 'MESSAGE' &&
+      !isDeleted &&
+      !isImported &&
+      !message.interaction &&
+      authorId !== name &&
+      (mentioned && this.#hasAccount
+        ? mentioned.userIds.includes(name)
+        : isMentioned(message.text ?? new TextDecoder().decode(payloadBytes(message)), name));
     const replies = new Steps();
     let previous = Promise.resolve('');
     return {
@@ -225,25 +262,32 @@ export class Consumer {
       channelId,
       mentions,
       ack: () => this.#marks.advance(place, sequence),
-      reply: (content, options) => replies.take(fieldsOf(content), async (number, fields) => {
-        const text = [name, firstId, sequence, number].join('\n');
-        // Digests may complete in any order, and replies must keep theirs.
-        previous = previous.then(() => this.#replyId(text));
-        const clientMessageId = await previous;
-        this.#checkCluster();
-        return this.#host.client.send({
-          authorId: this.#options.name,
-          targetSequence: kind === 'MESSAGE' ? sequence : undefined,
-          ...fields,
-          channelId,
-          clientMessageId,
-        }, options).catch((error) => {
-          // Such a message would otherwise come first again, and stop the bot at every start.
-          const isClosed = error.reason === 'CHANNEL_ARCHIVED' || error.reason === 'CHANNEL_RESTRICTED';
-          if (isClosed || (error.reason === 'FORBIDDEN' && this.#options.inbox)) this.#marks.advance(place, sequence);
-          throw error;
-        });
-      }),
+      reply: (content, options) =>
+        replies.take(fieldsOf(content), async (number, fields) => {
+          const text = [name, firstId, sequence, number].join('\n');
+          // Digests may complete in any order, and replies must keep theirs.
+          previous = previous.then(() => this.#replyId(text));
+          const clientMessageId = await previous;
+          this.#checkCluster();
+          return this.#host.client
+            .send(
+              {
+                authorId: this.#options.name,
+                targetSequence: kind === 'MESSAGE' ? sequence : undefined,
+                ...fields,
+                channelId,
+                clientMessageId,
+              },
+              options,
+            )
+            .catch((error) => {
+              // Such a message would otherwise come first again, and stop the bot at every start.
+              const isClosed = error.reason === 'CHANNEL_ARCHIVED' || error.reason === 'CHANNEL_RESTRICTED';
+              if (isClosed || (error.reason === 'FORBIDDEN' && this.#options.inbox))
+                this.#marks.advance(place, sequence);
+              throw error;
+            });
+        }),
     };
   }
 

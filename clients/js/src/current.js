@@ -15,10 +15,15 @@ export const stands = ({ kind, isDeleted }) => kind === 'MESSAGE' && !isDeleted;
  * @returns {Promise<CurrentMessage[]>}
  */
 export async function withEdits(call, channelId, messages, encoding) {
-  const targetSequences = messages.filter((message) => stands(message) && !message.interaction).map(({ sequence }) => sequence);
+  const targetSequences = messages
+    .filter((message) => stands(message) && !message.interaction)
+    .map(({ sequence }) => sequence);
   /** @type {Map<string, CurrentMessage>} */
   const edits = new Map();
-  for (let page = { hasMore: targetSequences.length > 0, nextPageToken: '', messages: messages.slice(0, 0) }; page.hasMore;) {
+  for (
+    let page = { hasMore: targetSequences.length > 0, nextPageToken: '', messages: messages.slice(0, 0) };
+    page.hasMore;
+  ) {
     page = await call('ReadRelated', { channelId, targetSequences, pageToken: page.nextPageToken });
     for (const related of page.messages) if (related.kind === 'EDIT') edits.set(related.targetSequence, related);
   }

@@ -24,16 +24,24 @@ export class Directs {
   }
 
   /** @param {import('./index.js').UnreadRow | null | undefined} row */
-  isBehind(row) { return row?.unread !== '0'; }
+  isBehind(row) {
+    return row?.unread !== '0';
+  }
 
   /** Commands and presses are not chat. @param {import('./index.js').StoredMessage} message */
-  wants(message) { return !message.interaction; }
+  wants(message) {
+    return !message.interaction;
+  }
 
   /** @param {string} channelId */
-  schedule(channelId) { this.due.add(channelId); }
+  schedule(channelId) {
+    this.due.add(channelId);
+  }
 
   /** @param {string} channelId */
-  cursorOf(channelId) { return this.#cursors.get(channelId); }
+  cursorOf(channelId) {
+    return this.#cursors.get(channelId);
+  }
 
   /** @type {import('./sources.js').Reader['call']} */
   #call = (method, params) => persist(() => this.#reader.call(method, params));
@@ -43,8 +51,12 @@ export class Directs {
     for (let afterChannelId = ''; ;) {
       /** @type {{channels: Channel[], hasMore: boolean}} */
       const { channels, hasMore } = await this.#call('ListChannels', { afterChannelId, limit: 1000 });
-      await storeMarks(this.#reader, channels.filter(({ isDirect }) => isDirect)
-        .map(({ channelId, lastSequence }) => ({ channelId, sequence: lastSequence })));
+      await storeMarks(
+        this.#reader,
+        channels
+          .filter(({ isDirect }) => isDirect)
+          .map(({ channelId, lastSequence }) => ({ channelId, sequence: lastSequence })),
+      );
       if (!hasMore) return;
       afterChannelId = channels[channels.length - 1].channelId;
     }
@@ -64,7 +76,9 @@ export class Directs {
   async among(channelIds) {
     const found = new Set();
     for (const prefix of new Set(channelIds)) {
-      const { channels: [channel] } = await this.#call('ListChannels', { prefix, limit: 1 });
+      const {
+        channels: [channel],
+      } = await this.#call('ListChannels', { prefix, limit: 1 });
       if (channel?.isDirect && channel.channelId === prefix) found.add(prefix);
     }
     return found;
@@ -74,7 +88,7 @@ export class Directs {
    * Yields what is new in a page of the next channel that is due.
    * @returns {import('./sources.js').Source}
    */
-  async* next() {
+  async *next() {
     const [channelId] = this.due;
     if (!this.due.delete(channelId)) return;
     for (const message of await this.read(channelId)) yield [{ channelId }, message];
@@ -102,14 +116,19 @@ export class Directs {
   /** @param {string} channelId */
   async #read(channelId) {
     const { name, encoding } = this.#reader;
-    const afterSequence = this.#cursors.get(channelId) ?? await readMark(this.#reader, channelId);
+    const afterSequence = this.#cursors.get(channelId) ?? (await readMark(this.#reader, channelId));
     /** @type {{messages: import('./index.js').StoredMessage[], hasMore: boolean}} */
     const page = await this.#call('ReadHistory', { channelId, afterSequence, limit: this.#pageMessages });
-    const news = page.messages.filter((each) => each.authorId !== name && !each.isThreadOnly && !each.isImported && this.wants(each));
+    const news = page.messages.filter(
+      (each) => each.authorId !== name && !each.isThreadOnly && !each.isImported && this.wants(each),
+    );
     const messages = await withEdits(this.#call, channelId, news, encoding);
     this.#cursors.set(channelId, page.messages.at(-1)?.sequence ?? afterSequence);
     if (page.hasMore) this.schedule(channelId);
-    return messages.filter(stands)
-      .map((message) => ({ ...message, isDirect: true, reason: message.mentioned?.userIds.includes(name) ? 'MENTION' : undefined }));
+    return messages.filter(stands).map((message) => ({
+      ...message,
+      isDirect: true,
+      reason: message.mentioned?.userIds.includes(name) ? 'MENTION' : undefined,
+    }));
   }
 }

@@ -4,8 +4,10 @@ import { ConnectionError, RaftogramError, Status } from '../../../web/raftogram.
 export class CursorTrimmedError extends RaftogramError {
   /** @param {string} channelId @param {string} firstSequence @param {string} lastSequence */
   constructor(channelId, firstSequence, lastSequence) {
-    super(`messages of ${channelId} were trimmed before they were read: the oldest is now ${firstSequence}`,
-      { code: Status.OUT_OF_RANGE, data: { reason: 'CURSOR_TRIMMED', firstSequence, lastSequence } });
+    super(`messages of ${channelId} were trimmed before they were read: the oldest is now ${firstSequence}`, {
+      code: Status.OUT_OF_RANGE,
+      data: { reason: 'CURSOR_TRIMMED', firstSequence, lastSequence },
+    });
     this.channelId = channelId;
     this.firstSequence = firstSequence;
     this.lastSequence = lastSequence;
@@ -21,7 +23,10 @@ export class ClusterChangedError extends RaftogramError {
 export class AccessLostError extends RaftogramError {
   /** @param {string} channelId @param {{code: number, reason: string, data?: Record<string, unknown>}} cause */
   constructor(channelId, { code, reason, data }) {
-    super(`${channelId || 'the list of channels'} can no longer be read: ${reason}`, { code, data: { ...data, reason } });
+    super(`${channelId || 'the list of channels'} can no longer be read: ${reason}`, {
+      code,
+      data: { ...data, reason },
+    });
     this.channelId = channelId;
     this.movedTo = reason === 'CHANNEL_MOVED' ? String(data?.channelId ?? '') : '';
   }
@@ -38,10 +43,13 @@ export const cancelledError = () => new ConnectionError('the call was given up',
 export function typed(error, channelId = '', hadAccess = false) {
   if (!(error instanceof RaftogramError)) return error;
   const { reason, data, outcomeUnknown, clientMessageId } = error;
-  if (reason === 'CLUSTER_CHANGED') return Object.assign(new ClusterChangedError(error.message), { outcomeUnknown, clientMessageId });
-  if (reason === 'CURSOR_TRIMMED') return new CursorTrimmedError(channelId, String(data.firstSequence), String(data.lastSequence));
+  if (reason === 'CLUSTER_CHANGED')
+    return Object.assign(new ClusterChangedError(error.message), { outcomeUnknown, clientMessageId });
+  if (reason === 'CURSOR_TRIMMED')
+    return new CursorTrimmedError(channelId, String(data.firstSequence), String(data.lastSequence));
   const isDenied = reason === 'FORBIDDEN' || reason === 'CHANNEL_NOT_FOUND' || error.code === Status.UNAUTHENTICATED;
-  const isLost = ['REMOVED_FROM_CHANNEL', 'CHANNEL_DELETED', 'CHANNEL_MOVED'].includes(reason) || (hadAccess && isDenied);
+  const isLost =
+    ['REMOVED_FROM_CHANNEL', 'CHANNEL_DELETED', 'CHANNEL_MOVED'].includes(reason) || (hadAccess && isDenied);
   return isLost ? new AccessLostError(channelId, error) : error;
 }
 

@@ -14,10 +14,14 @@ import { Wakeup, persist } from './waiting.js';
  */
 
 /** @param {Item} item */
-const placeOf = ({ channelId, message }) => ({ channelId, rootSequence: message.isThreadOnly ? message.threadSequence : undefined });
+const placeOf = ({ channelId, message }) => ({
+  channelId,
+  rootSequence: message.isThreadOnly ? message.threadSequence : undefined,
+});
 
 /** @param {Reader} reader @param {string} pageToken @returns {Promise<Page>} */
-const list = ({ call, readerId }, pageToken) => persist(() => call('ListInbox', { readerId, unreadOnly: true, pageToken }));
+const list = ({ call, readerId }, pageToken) =>
+  persist(() => call('ListInbox', { readerId, unreadOnly: true, pageToken }));
 
 /** Returns the message with its current text. @param {Item} item @param {Reader['encoding']} encoding */
 function messageOf({ message, text, reason, editorId }, encoding) {
@@ -30,7 +34,9 @@ async function skipInbox(reader) {
   let token = '';
   do {
     const { items, nextPageToken } = await list(reader, token);
-    const newest = new Map(items.reverse().map((item) => [keyOf(placeOf(item)), { ...placeOf(item), sequence: item.message.sequence }]));
+    const newest = new Map(
+      items.reverse().map((item) => [keyOf(placeOf(item)), { ...placeOf(item), sequence: item.message.sequence }]),
+    );
     await storeMarks(reader, [...newest.values()]);
     token = nextPageToken;
   } while (token);
@@ -68,12 +74,15 @@ class Backlog {
     } while (token);
     if (oldest.length > 0) this.tokens.pop();
     if (isWhole) this.#handled = new Map([...this.#handled].filter(([key]) => listed.has(key)));
-    for (const item of oldest) if (!this.#isHandled(item)) this.#handled.set(keyOf(placeOf(item)), BigInt(item.message.sequence));
+    for (const item of oldest)
+      if (!this.#isHandled(item)) this.#handled.set(keyOf(placeOf(item)), BigInt(item.message.sequence));
     return oldest.reverse();
   }
 
   /** @param {Item} item */
-  #isHandled(item) { return BigInt(item.message.sequence) <= (this.#handled.get(keyOf(placeOf(item))) ?? 0n); }
+  #isHandled(item) {
+    return BigInt(item.message.sequence) <= (this.#handled.get(keyOf(placeOf(item))) ?? 0n);
+  }
 }
 
 /**
@@ -92,16 +101,21 @@ export async function* inbox(reader, app) {
   let failure = null;
   let wasOpen = false;
   let isDue = false;
-  const watch = client.watchChannels({ readerId, joinedOnly: true }, {
-    onChanges(changes, { inboxUnread }) {
-      directs?.note(changes);
-      if (app?.readsInbox ?? true) isDue ||= inboxUnread > 0 || !wasOpen;
-      wasOpen = true;
-      wake();
+  const watch = client.watchChannels(
+    { readerId, joinedOnly: true },
+    {
+      onChanges(changes, { inboxUnread }) {
+        directs?.note(changes);
+        if (app?.readsInbox ?? true) isDue ||= inboxUnread > 0 || !wasOpen;
+        wasOpen = true;
+        wake();
+      },
+      onEnd(error) {
+        failure = typed(error, '', wasOpen);
+      },
+      onState: wake,
     },
-    onEnd(error) { failure = typed(error, '', wasOpen); },
-    onState: wake,
-  });
+  );
   signal.addEventListener('abort', wake);
   try {
     while (!signal.aborted && watch.state !== 'ended') {
@@ -112,14 +126,18 @@ export async function* inbox(reader, app) {
       if (directs) yield* directs.next();
       if (!isDue) continue;
       isDue = backlog.tokens.length > 0; // only a whole listing shows that nothing is left
-      const items = await backlog.take(reader).catch((error) => { throw typed(error, '', true); });
+      const items = await backlog.take(reader).catch((error) => {
+        throw typed(error, '', true);
+      });
       isDue ||= items.length > 0;
-      const directIds = await directs?.among(items.map(({ channelId }) => channelId)).catch((error) => { throw typed(error, '', true); });
+      const directIds = await directs?.among(items.map(({ channelId }) => channelId)).catch((error) => {
+        throw typed(error, '', true);
+      });
       for (const item of items) {
         const isDirect = directIds?.has(item.channelId);
         // The mark of such an item would pass the direct messages before it.
         if (isDirect && !item.message.isThreadOnly) directs?.schedule(item.channelId);
-        else yield [placeOf(item), { ...messageOf(item, encoding), ...isDirect ? { isDirect } : {} }];
+        else yield [placeOf(item), { ...messageOf(item, encoding), ...(isDirect ? { isDirect } : {}) }];
       }
     }
     if (failure) throw failure;

@@ -3,7 +3,15 @@ import { checked } from './arguments.js';
 import { Client } from './client.js';
 
 export {
-  ConnectionError, RaftogramError, RpcError, Status, base64FromBytes, isPassing, newClientMessageId, payloadBytes, socketUrl,
+  ConnectionError,
+  RaftogramError,
+  RpcError,
+  Status,
+  base64FromBytes,
+  isPassing,
+  newClientMessageId,
+  payloadBytes,
+  socketUrl,
 } from '../../../web/raftogram.js';
 export { AccessLostError, ClusterChangedError, CursorTrimmedError } from './errors.js';
 
@@ -20,7 +28,8 @@ const BROWSER = {
 
 /** @type {typeof import('./index.js').connect} */
 export function connect(addresses = /** @type {any} */ (globalThis).location, options = {}) {
-  if (checked(options, 'connect(addresses, {token})').tls) throw new TypeError('the option tls needs Node.js: a browser uses its own certificates');
+  if (checked(options, 'connect(addresses, {token})').tls)
+    throw new TypeError('the option tls needs Node.js: a browser uses its own certificates');
   // The pages of many users are better spread over all nodes.
   return new Client(addresses, { preferLeader: false, ...options }, BROWSER);
 }

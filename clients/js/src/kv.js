@@ -10,9 +10,12 @@ const RETRY_PAUSE_MS = 100;
 /** @param {string} message */
 function errorOf(message) {
   if (message.startsWith('outcome unknown')) {
-    return Object.assign(new RpcError(message, { code: Status.ABORTED, data: { reason: 'COMMIT_UNKNOWN' } }), { outcomeUnknown: true });
+    return Object.assign(new RpcError(message, { code: Status.ABORTED, data: { reason: 'COMMIT_UNKNOWN' } }), {
+      outcomeUnknown: true,
+    });
   }
-  if (/^(bad command|key must)/.test(message)) return new RpcError(message, { code: Status.INVALID_ARGUMENT, data: { reason: 'INVALID_FIELD' } });
+  if (/^(bad command|key must)/.test(message))
+    return new RpcError(message, { code: Status.INVALID_ARGUMENT, data: { reason: 'INVALID_FIELD' } });
   return new RpcError(message, { code: Status.UNAVAILABLE, data: { reason: 'NO_QUORUM' } });
 }
 
@@ -29,7 +32,7 @@ export class KeyValue {
   /** @param {string} key @param {CallOptions} [options] @returns {Promise<string | undefined>} */
   async get(key, options) {
     const { found, value } = await this.#call('Read', { key }, options);
-    return found ? value ?? '' : undefined;
+    return found ? (value ?? '') : undefined;
   }
 
   /** @param {string} key @param {string} value @param {CallOptions} [options] */
@@ -39,12 +42,21 @@ export class KeyValue {
   }
 
   /** @param {string} key @param {CallOptions} [options] */
-  async delete(key, options) { await this.#propose({ op: 'DELETE', key }, options); }
+  async delete(key, options) {
+    await this.#propose({ op: 'DELETE', key }, options);
+  }
 
   /** @param {{prefix?: string} & CallOptions} [given] @returns {AsyncGenerator<string, void>} */
   keys(given = {}) {
     const { prefix, ...options } = checked(given, 'kv.keys({prefix})');
-    return paged(this.#client, 'ListKeys', (page) => page.keys, { prefix }, (afterKey) => ({ afterKey }), options);
+    return paged(
+      this.#client,
+      'ListKeys',
+      (page) => page.keys,
+      { prefix },
+      (afterKey) => ({ afterKey }),
+      options,
+    );
   }
 
   /** @param {object} command @param {CallOptions} [options] */
@@ -61,11 +73,17 @@ export class KeyValue {
   async #call(method, params, { timeoutMs = this.#timeoutMs, retry = true, signal } = {}) {
     const deadline = performance.now() + timeoutMs;
     for (;;) {
-      const response = await this.#client.call(method, params, { timeoutMs: deadline - performance.now(), retry, signal });
+      const response = await this.#client.call(method, params, {
+        timeoutMs: deadline - performance.now(),
+        retry,
+        signal,
+      });
       if (!response.error) return response;
       const error = errorOf(response.error);
       if (!retry || error.code !== Status.UNAVAILABLE || performance.now() + RETRY_PAUSE_MS >= deadline) throw error;
-      await new Promise((resolve) => { setTimeout(resolve, RETRY_PAUSE_MS); });
+      await new Promise((resolve) => {
+        setTimeout(resolve, RETRY_PAUSE_MS);
+      });
     }
   }
 }

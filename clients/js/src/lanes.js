@@ -24,10 +24,14 @@ export class Lanes extends Directs {
   }
 
   /** @type {Directs['isBehind']} */
-  isBehind(row) { return !row || row.readSequence !== row.lastSequence; }
+  isBehind(row) {
+    return !row || row.readSequence !== row.lastSequence;
+  }
 
   /** @type {Directs['wants']} */
-  wants() { return true; }
+  wants() {
+    return true;
+  }
 
   /** @type {Directs['schedule']} */
   schedule(channelId) {
@@ -41,17 +45,24 @@ export class Lanes extends Directs {
     await Promise.all(this.#running.values());
   }
 
-  get #isOver() { return this.#isStopped || this.#reader.signal.aborted; }
+  get #isOver() {
+    return this.#isStopped || this.#reader.signal.aborted;
+  }
 
   #start() {
     for (const channelId of this.#waiting) {
       if (this.#isOver || this.#running.size === LANES_MAX) return;
       if (this.#running.has(channelId)) continue;
       this.#waiting.delete(channelId);
-      this.#running.set(channelId, this.#turn(channelId).catch(this.#reader.fail).finally(() => {
-        this.#running.delete(channelId);
-        this.#start();
-      }));
+      this.#running.set(
+        channelId,
+        this.#turn(channelId)
+          .catch(this.#reader.fail)
+          .finally(() => {
+            this.#running.delete(channelId);
+            this.#start();
+          }),
+      );
     }
   }
 
@@ -59,7 +70,7 @@ export class Lanes extends Directs {
   async #turn(channelId) {
     await null; // #start() must first note that it runs.
     for (const message of await this.read(channelId)) {
-      if (this.#isOver || !await this.#handle(channelId, message)) return;
+      if (this.#isOver || !(await this.#handle(channelId, message))) return;
       this.#reader.finish({ channelId }, message.sequence);
     }
     const cursor = this.cursorOf(channelId);

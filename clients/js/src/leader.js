@@ -20,7 +20,9 @@ export class LeaderSeeker {
     this.#client = client;
     this.#link = link;
     this.#greet = greet;
-    client.on('leader', () => { if (this.#dueAt < Infinity) this.#dueAt = 0; });
+    client.on('leader', () => {
+      if (this.#dueAt < Infinity) this.#dueAt = 0;
+    });
   }
 
   // Cheap enough for every send.
@@ -39,7 +41,7 @@ export class LeaderSeeker {
     const peers = /** @type {import('./client.js').Peer[]} */ (this.#client.hello?.peers ?? []);
     const httpAddr = peers.find(({ nodeId }) => nodeId === leaderId)?.httpAddr;
     const node = this.#client.nodes.find(({ url, nodeId }) => nodeId === leaderId || isAddressOf(url, httpAddr));
-    const hello = node && await this.#greet(node.url);
+    const hello = node && (await this.#greet(node.url));
     const isLeader = hello?.role === 'leader' && hello.clusterId === this.#client.clusterId;
     if (node && isLeader) this.#link.moveTo(node.url);
     this.#dueAt = performance.now() + (isLeader ? AFTER_MOVE_MS : AFTER_FAILURE_MS);

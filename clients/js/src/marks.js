@@ -23,19 +23,26 @@ export class Marks {
   #error = null;
 
   /** @param {(mark: Place & {sequence: string}, signal: AbortSignal) => Promise<unknown>} write */
-  constructor(write) { this.#write = write; }
+  constructor(write) {
+    this.#write = write;
+  }
 
   /** @param {Place} place @param {string} sequence */
   advance(place, sequence) {
     const key = keyOf(place);
-    if (BigInt(sequence) > BigInt(this.#waiting.get(key)?.sequence ?? -1)) this.#waiting.set(key, { ...place, sequence });
+    if (BigInt(sequence) > BigInt(this.#waiting.get(key)?.sequence ?? -1))
+      this.#waiting.set(key, { ...place, sequence });
     this.#writing ??= this.#writeAll();
   }
 
   // Rejects if a mark could not be stored.
   async flush() {
     const timer = setTimeout(() => {
-      this.#error = new ConnectionError('the read marks could not be stored in time', Status.DEADLINE_EXCEEDED, 'TIMEOUT');
+      this.#error = new ConnectionError(
+        'the read marks could not be stored in time',
+        Status.DEADLINE_EXCEEDED,
+        'TIMEOUT',
+      );
       this.#controller.abort();
     }, FLUSH_WAIT_MS);
     await this.#writing;

@@ -13,16 +13,20 @@ const CONNECT_TIMEOUT_MS = 3000; // the kernel still accepts the connections of 
 export function connect(addresses = [], given = {}) {
   const { tls, ...options } = checked(given, 'connect(addresses, {token})');
   const remotes = new Map();
-  return new Client(addresses, {
-    ...options,
-    tls,
-    connectTimeoutMs: options.connectTimeoutMs ?? CONNECT_TIMEOUT_MS,
-    WebSocket: options.WebSocket ?? socketClassWith(tls, remotes),
-    fetch: options.fetch ?? (tls && fetchWith(tls)),
-  }, {
-    seesProgress: !options.WebSocket,
-    probeAfterMs: 1000,
-    remotes,
-    sha256: async (bytes) => createHash('sha256').update(bytes).digest(),
-  });
+  return new Client(
+    addresses,
+    {
+      ...options,
+      tls,
+      connectTimeoutMs: options.connectTimeoutMs ?? CONNECT_TIMEOUT_MS,
+      WebSocket: options.WebSocket ?? socketClassWith(tls, remotes),
+      fetch: options.fetch ?? (tls && fetchWith(tls)),
+    },
+    {
+      seesProgress: !options.WebSocket,
+      probeAfterMs: 1000,
+      remotes,
+      sha256: async (bytes) => createHash('sha256').update(bytes).digest(),
+    },
+  );
 }

@@ -7,17 +7,23 @@ import { Readable, pipeline } from 'node:stream';
  * @returns {typeof fetch}
  */
 export function fetchWith(tls) {
-  return (url, { method, headers, body, signal } = {}) => new Promise((resolve, reject) => {
-    const outgoing = request(String(url), /** @type {object} */ ({ ...tls, method, headers, signal }), (response) => {
-      try {
-        resolve(new Response(/** @type {any} */ (response), { status: response.statusCode, headers: /** @type {any} */ (response.headers) }));
-      } catch (error) {
-        response.destroy(); // a status that may have no body
-        reject(error);
-      }
+  return (url, { method, headers, body, signal } = {}) =>
+    new Promise((resolve, reject) => {
+      const outgoing = request(String(url), /** @type {object} */ ({ ...tls, method, headers, signal }), (response) => {
+        try {
+          resolve(
+            new Response(/** @type {any} */ (response), {
+              status: response.statusCode,
+              headers: /** @type {any} */ (response.headers),
+            }),
+          );
+        } catch (error) {
+          response.destroy(); // a status that may have no body
+          reject(error);
+        }
+      });
+      outgoing.on('error', reject);
+      if (body) pipeline(Readable.fromWeb(/** @type {any} */ (body)), outgoing, (error) => error && reject(error));
+      else outgoing.end();
     });
-    outgoing.on('error', reject);
-    if (body) pipeline(Readable.fromWeb(/** @type {any} */ (body)), outgoing, (error) => error && reject(error));
-    else outgoing.end();
-  });
 }

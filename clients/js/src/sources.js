@@ -44,18 +44,28 @@ export async function readMark({ call, readerId }, channelId, sequence = '0') {
  * @param {Array<import('./marks.js').Place & {sequence: string}>} marks
  */
 export function storeMarks({ call, readerId }, marks) {
-  return Promise.all(marks.map((mark) => persist(() => call('MarkRead', { ...mark, readerId })).catch((error) => {
-    if (!isLost(error)) throw error;
-  })));
+  return Promise.all(
+    marks.map((mark) =>
+      persist(() => call('MarkRead', { ...mark, readerId })).catch((error) => {
+        if (!isLost(error)) throw error;
+      }),
+    ),
+  );
 }
 
 /** @param {Reader} reader */
 async function skipChannels(reader) {
   for (let afterChannelId = ''; ;) {
     /** @type {import('./index.js').Methods['ListUnread'][1]} */
-    const { rows, hasMore } = await persist(() => reader.call('ListUnread', { readerId: reader.readerId, afterChannelId }));
-    await storeMarks(reader, rows.filter((row) => row.readSequence !== row.lastSequence)
-      .map(({ channelId, lastSequence }) => ({ channelId, sequence: lastSequence })));
+    const { rows, hasMore } = await persist(() =>
+      reader.call('ListUnread', { readerId: reader.readerId, afterChannelId }),
+    );
+    await storeMarks(
+      reader,
+      rows
+        .filter((row) => row.readSequence !== row.lastSequence)
+        .map(({ channelId, lastSequence }) => ({ channelId, sequence: lastSequence })),
+    );
     if (!hasMore) return;
     afterChannelId = rows[rows.length - 1].channelId;
   }
@@ -70,7 +80,12 @@ export async function* oneChannel(reader, channelId) {
   const { client, encoding, signal } = reader;
   for (let afterSequence = await readMark(reader, channelId, reader.fromNow ? SEQUENCE_MAX : '0'); ;) {
     try {
-      const stream = new MessageStream(client, channelId, { afterSequence, clusterId: reader.clusterId(), encoding, signal });
+      const stream = new MessageStream(client, channelId, {
+        afterSequence,
+        clusterId: reader.clusterId(),
+        encoding,
+        signal,
+      });
       for await (const message of stream) yield [{ channelId }, message];
       return;
     } catch (error) {
@@ -104,27 +119,32 @@ export async function* allChannels(reader) {
   const wake = () => wakeup.wake();
   let failure = null;
   let wasOpen = false;
-  const watch = client.watchChannels({ readerId }, {
-    onChanges(changes) {
-      wasOpen = true;
-      reader.clusterId();
-      for (const change of changes) {
-        const { channelId } = change.channel;
-        if (!change.isGone) {
-          const end = change.channel.lastSequence;
-          const known = positions.get(channelId) ?? { cursor: change.unread?.readSequence, endAtStart: end };
-          positions.set(channelId, Object.assign(known, { end }));
+  const watch = client.watchChannels(
+    { readerId },
+    {
+      onChanges(changes) {
+        wasOpen = true;
+        reader.clusterId();
+        for (const change of changes) {
+          const { channelId } = change.channel;
+          if (!change.isGone) {
+            const end = change.channel.lastSequence;
+            const known = positions.get(channelId) ?? { cursor: change.unread?.readSequence, endAtStart: end };
+            positions.set(channelId, Object.assign(known, { end }));
+          }
+          const position = positions.get(channelId);
+          if (!position) continue;
+          if (change.isGone) position.movedTo = change.movedTo;
+          due.add(channelId);
         }
-        const position = positions.get(channelId);
-        if (!position) continue;
-        if (change.isGone) position.movedTo = change.movedTo;
-        due.add(channelId);
-      }
-      wake();
+        wake();
+      },
+      onEnd(error) {
+        failure = typed(error, '', wasOpen);
+      },
+      onState: wake,
     },
-    onEnd(error) { failure = typed(error, '', wasOpen); },
-    onState: wake,
-  });
+  );
   signal.addEventListener('abort', wake);
   try {
     while (!signal.aborted && watch.state !== 'ended') {
@@ -138,7 +158,11 @@ export async function* allChannels(reader) {
       try {
         if (!watch.channels.has(channelId)) {
           const reason = position.movedTo ? 'CHANNEL_MOVED' : 'CHANNEL_NOT_FOUND';
-          throw new AccessLostError(channelId, { code: Status.NOT_FOUND, reason, data: { channelId: position.movedTo } });
+          throw new AccessLostError(channelId, {
+            code: Status.NOT_FOUND,
+            reason,
+            data: { channelId: position.movedTo },
+          });
         }
         const { messages, hasMore } = await readPage(reader, channelId, position);
         if (hasMore) due.add(channelId);
@@ -174,9 +198,11 @@ export async function* allChannels(reader) {
  * @returns {Promise<{messages: import('./index.js').StoredMessage[], hasMore: boolean}>}
  */
 async function readPage(reader, channelId, position) {
-  const afterSequence = position.cursor ??= await readMark(reader, channelId);
+  const afterSequence = (position.cursor ??= await readMark(reader, channelId));
   if (BigInt(afterSequence) >= BigInt(position.end)) return { messages: [], hasMore: false };
-  const page = await persist(() => reader.call('ReadHistory', { channelId, afterSequence, limit: PAGE_MESSAGES, encoding: reader.encoding }));
+  const page = await persist(() =>
+    reader.call('ReadHistory', { channelId, afterSequence, limit: PAGE_MESSAGES, encoding: reader.encoding }),
+  );
   const gap = afterSequence === '0' && gapAfterZero(channelId, page.messages, position.endAtStart, position.end);
   if (gap) throw gap;
   return page;

@@ -50,7 +50,8 @@ export class Steps {
     try {
       return await call(number, fields);
     } catch (error) {
-      if (!this.#replaces || number === this.#count) this.#failed = [...this.#failed, { text, number }].slice(-FAILED_MAX);
+      if (!this.#replaces || number === this.#count)
+        this.#failed = [...this.#failed, { text, number }].slice(-FAILED_MAX);
       throw error;
     }
   }

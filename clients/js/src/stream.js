@@ -46,7 +46,12 @@ export class MessageStream {
    * @param {import('./index.js').StreamOptions} options
    * @param {(fail: (error: Error) => void) => any} [limitOpening] starts a timer, and returns it
    */
-  constructor(client, channelId, { afterSequence = 0, liveOnly = false, clusterId = '', encoding = 'text', signal }, limitOpening) {
+  constructor(
+    client,
+    channelId,
+    { afterSequence = 0, liveOnly = false, clusterId = '', encoding = 'text', signal },
+    limitOpening,
+  ) {
     this.#client = client;
     this.#encoding = encoding;
     this.#signal = signal;
@@ -54,7 +59,9 @@ export class MessageStream {
     this.clusterId = clusterId;
     this.lastSequence = this.#received = liveOnly ? null : String(BigInt(afterSequence));
     /** @type {Promise<void>} */
-    this.opened = new Promise((resolve, reject) => { this.#settleOpened = (error) => (error ? reject(error) : resolve()); });
+    this.opened = new Promise((resolve, reject) => {
+      this.#settleOpened = (error) => (error ? reject(error) : resolve());
+    });
     this.#open();
     const timer = limitOpening?.((error) => this.#fail(error));
     this.opened.catch(() => {}).then(() => clearTimeout(timer)); // the iterator reports the error too
@@ -62,7 +69,9 @@ export class MessageStream {
     else signal?.addEventListener('abort', this.#abort);
   }
 
-  [Symbol.asyncIterator]() { return this.#iterator; }
+  [Symbol.asyncIterator]() {
+    return this.#iterator;
+  }
 
   close() {
     this.#isClosed = true;
@@ -71,9 +80,11 @@ export class MessageStream {
     this.#fail(cancelledError());
   }
 
-  get #isOver() { return this.#isClosed || this.#client.state === 'closed'; }
+  get #isOver() {
+    return this.#isClosed || this.#client.state === 'closed';
+  }
 
-  async* #iterate() {
+  async *#iterate() {
     try {
       while (!this.#isOver) {
         const page = this.#pages.shift();
@@ -95,18 +106,27 @@ export class MessageStream {
 
   #open() {
     const start = this.#received === null ? { liveOnly: true } : { afterSequence: this.#received };
-    this.#subscription = Core.prototype.subscribe.call(this.#client, this.channelId, { ...start, encoding: this.#encoding }, {
-      onState: (state, { endSequence = '0' }) => {
-        if (state === 'live') this.#opened(endSequence);
-        else if (this.#client.state === 'closed') this.close();
+    this.#subscription = Core.prototype.subscribe.call(
+      this.#client,
+      this.channelId,
+      { ...start, encoding: this.#encoding },
+      {
+        onState: (state, { endSequence = '0' }) => {
+          if (state === 'live') this.#opened(endSequence);
+          else if (this.#client.state === 'closed') this.close();
+        },
+        onMessages: (page, { endSequence = '0' }) => this.#buffer(page, endSequence),
+        onEnd: (error) =>
+          this.#fail(
+            this.#isOtherCluster ? new ClusterChangedError() : typed(error, this.channelId, this.#endAtStart !== null),
+          ),
       },
-      onMessages: (page, { endSequence = '0' }) => this.#buffer(page, endSequence),
-      onEnd: (error) => this.#fail(
-        this.#isOtherCluster ? new ClusterChangedError() : typed(error, this.channelId, this.#endAtStart !== null)),
-    });
+    );
   }
 
-  get #isOtherCluster() { return Boolean(this.clusterId && this.#client.clusterId) && this.clusterId !== this.#client.clusterId; }
+  get #isOtherCluster() {
+    return Boolean(this.clusterId && this.#client.clusterId) && this.clusterId !== this.#client.clusterId;
+  }
 
   /** @param {string} endSequence */
   #opened(endSequence) {

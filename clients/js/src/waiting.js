@@ -8,7 +8,11 @@ export class Wakeup {
   wake = () => {};
 
   /** @returns {Promise<void>} */
-  wait() { return new Promise((resolve) => { this.wake = resolve; }); }
+  wait() {
+    return new Promise((resolve) => {
+      this.wake = resolve;
+    });
+  }
 }
 
 /**
@@ -22,7 +26,9 @@ export async function persist(call) {
       return await call();
     } catch (/** @type {any} */ error) {
       if (error.code === Status.CANCELLED || !isPassing(error)) throw error;
-      await new Promise((resolve) => { setTimeout(resolve, RETRY_PAUSE_MS); });
+      await new Promise((resolve) => {
+        setTimeout(resolve, RETRY_PAUSE_MS);
+      });
     }
   }
 }

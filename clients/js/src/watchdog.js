@@ -36,10 +36,14 @@ export class Watchdog {
     this.#platform = platform;
     this.#greet = greet;
     this.#timer = setInterval(() => this.#tick(), TICK_MS);
-    client.on('hello', () => { this.#openedAt = this.#discoveredAt = performance.now(); });
+    client.on('hello', () => {
+      this.#openedAt = this.#discoveredAt = performance.now();
+    });
   }
 
-  close() { clearInterval(this.#timer); }
+  close() {
+    clearInterval(this.#timer);
+  }
 
   #tick() {
     if (this.#client.state !== 'open') return;
@@ -64,7 +68,10 @@ export class Watchdog {
   #isProbeDue() {
     if (/** @type {any} */ (globalThis).document?.hidden && this.#link.pendingUnits() === 0) return false;
     const now = performance.now();
-    return now - this.#discoveredAt >= DISCOVER_EVERY_MS || (this.#link.isBusy() && now - this.#heard >= this.#platform.probeAfterMs);
+    return (
+      now - this.#discoveredAt >= DISCOVER_EVERY_MS ||
+      (this.#link.isBusy() && now - this.#heard >= this.#platform.probeAfterMs)
+    );
   }
 
   async #probe() {

@@ -31,7 +31,10 @@ test('members are used if one of them was given, also after it has been replaced
 });
 
 test('a token goes to other hosts without TLS only if that is allowed', () => {
-  for (const [allowPlaintextToken, members] of [[false, ['127.0.0.2:1']], [true, ['127.0.0.2:1', 'b:1']]]) {
+  for (const [allowPlaintextToken, members] of [
+    [false, ['127.0.0.2:1']],
+    [true, ['127.0.0.2:1', 'b:1']],
+  ]) {
     const policy = new AddressPolicy(['ws://127.0.0.1:1/ws'], { allowPlaintextToken });
     policy.requireSecrecy(['ws://127.0.0.1:1/ws']);
     assert.deepEqual(accepted(policy, '127.0.0.1:1', '127.0.0.2:1', 'b:1'), members);

@@ -8,7 +8,8 @@ import { AddressPolicy } from '../src/addresses.js';
 import { socketClassWith } from '../src/node_socket.js';
 import { BUFFER_MESSAGES_MAX } from '../src/stream.js';
 
-const page = (first, count) => Array.from({ length: count }, (_, i) => ({ sequence: String(first + i), kind: 'MESSAGE', text: '' }));
+const page = (first, count) =>
+  Array.from({ length: count }, (_, i) => ({ sequence: String(first + i), kind: 'MESSAGE', text: '' }));
 
 async function listen(t, onConnection) {
   const server = new WebSocketServer({ host: '127.0.0.1', port: 0 }).on('connection', onConnection);
@@ -30,13 +31,17 @@ async function scripted(t, { end = 3, burst = end, hello = {}, results = {}, oth
       const { id, method, params } = JSON.parse(data);
       requests.push({ method, ...params });
       if (method !== 'Subscribe') {
-        const result = results[method]?.shift() ?? (method === 'GetUsers' ? { users: [] } : { sequence: params.sequence });
+        const result =
+          results[method]?.shift() ?? (method === 'GetUsers' ? { users: [] } : { sequence: params.sequence });
         if (id) write(result instanceof Error ? { id, error: { code: 9, message: result.message } } : { id, result });
         return;
       }
       const after = Number(params.afterSequence);
       write({ id, result: { subscription: String(id), lastSequence: String(end) } });
-      write({ method: 'messages', params: { subscription: String(id), messages: page(after + 1, Math.min(burst, end - after)) } });
+      write({
+        method: 'messages',
+        params: { subscription: String(id), messages: page(after + 1, Math.min(burst, end - after)) },
+      });
     });
   });
   const client = connect([address, ...others]);
@@ -54,27 +59,44 @@ test('a call that is refused until its deadline ends with that refusal, not with
       attempts += 1;
       clockMs += 400;
       if (attempts * 400 > 1500) return; // too late
-      socket.send(JSON.stringify({ id: JSON.parse(data).id, error: { code: 14, message: 'try again', data: { reason: 'NO_QUORUM' } } }));
+      socket.send(
+        JSON.stringify({
+          id: JSON.parse(data).id,
+          error: { code: 14, message: 'try again', data: { reason: 'NO_QUORUM' } },
+        }),
+      );
     });
   });
   const client = connect(address, { backoffMinMs: 1 });
   t.after(() => client.close());
-  await assert.rejects(client.call('JoinChannel', {}, { retry: true, timeoutMs: 1500 }), { reason: 'NO_QUORUM', outcomeUnknown: false });
+  await assert.rejects(client.call('JoinChannel', {}, { retry: true, timeoutMs: 1500 }), {
+    reason: 'NO_QUORUM',
+    outcomeUnknown: false,
+  });
   assert.ok(attempts > 1);
 });
 
 test('a node that is down does not hide why another one refuses the login', async (t) => {
   const refusing = await listen(t, (socket) => {
-    socket.send(JSON.stringify({ method: 'hello', params: { nodeId: 'a', clusterId: 'c1', hasQuorum: true, wantsToken: true } }));
-    socket.on('message', (data) => socket.send(JSON.stringify({ id: JSON.parse(data).id, error: { code: 14, message: 'the clocks differ' } })));
+    socket.send(
+      JSON.stringify({ method: 'hello', params: { nodeId: 'a', clusterId: 'c1', hasQuorum: true, wantsToken: true } }),
+    );
+    socket.on('message', (data) =>
+      socket.send(JSON.stringify({ id: JSON.parse(data).id, error: { code: 14, message: 'the clocks differ' } })),
+    );
   });
   const down = await listen(t, (socket) => socket.terminate());
   const client = connect([refusing, down], { token: 't', backoffMinMs: 1 });
   t.after(() => client.close());
   const failures = [];
-  await new Promise((done) => { client.on('state', ({ state, error }) => state === 'waiting' && failures.push(error?.message) === 2 && done()); });
+  await new Promise((done) => {
+    client.on('state', ({ state, error }) => state === 'waiting' && failures.push(error?.message) === 2 && done());
+  });
   assert.deepEqual(failures, ['the clocks differ', undefined]);
-  await assert.rejects(client.call('Status', {}, { timeoutMs: 1 }), { reason: 'NOT_CONNECTED', message: /earlier, one refused the login: the clocks differ/ });
+  await assert.rejects(client.call('Status', {}, { timeoutMs: 1 }), {
+    reason: 'NOT_CONNECTED',
+    message: /earlier, one refused the login: the clocks differ/,
+  });
 });
 
 test('a full buffer closes the subscription until the caller has caught up', async (t) => {
@@ -90,7 +112,10 @@ test('a full buffer closes the subscription until the caller has caught up', asy
     }
     if (count === end) break;
   }
-  assert.deepEqual(of('Subscribe').map(({ afterSequence }) => afterSequence), ['0', String(BUFFER_MESSAGES_MAX)]);
+  assert.deepEqual(
+    of('Subscribe').map(({ afterSequence }) => afterSequence),
+    ['0', String(BUFFER_MESSAGES_MAX)],
+  );
 });
 
 for (const [name, open] of [
@@ -110,13 +135,19 @@ for (const [name, open] of [
         return seen;
       };
       const controller = new AbortController();
-      await assert.rejects(read(controller.signal, () => controller.abort()), { reason: 'CANCELLED' });
+      await assert.rejects(
+        read(controller.signal, () => controller.abort()),
+        { reason: 'CANCELLED' },
+      );
       assert.equal(await read(undefined, () => client.close()), last);
     });
   }
 }
 
-for (const [isFinished, mark] of [[false, '1'], [true, '2']]) {
+for (const [isFinished, mark] of [
+  [false, '1'],
+  [true, '2'],
+]) {
   test(`a loop that is left at message 2 ${isFinished ? 'after' : 'without'} ack() marks ${mark}`, async (t) => {
     const { client, of } = await scripted(t);
     for await (const message of client.consume({ name: 'bot', channelId: 'c' })) {
@@ -149,20 +180,31 @@ test('a loop that is left reports a mark that was not stored', async (t) => {
 test('a timeout may be longer than a timer can be', async (t) => {
   const { client } = await scripted(t);
   const options = { timeoutMs: Infinity };
-  await Promise.all([client.send({ channelId: 'c' }, options), client.deleteChannel('c', options), client.subscribe('c', options).opened]);
+  await Promise.all([
+    client.send({ channelId: 'c' }, options),
+    client.deleteChannel('c', options),
+    client.subscribe('c', options).opened,
+  ]);
 });
 
 test('a key is written again only if nothing was stored', async (t) => {
-  const { client, of } = await scripted(t, { results: { Propose: [{ error: 'not leader' }, { error: 'outcome unknown: …' }] } });
+  const { client, of } = await scripted(t, {
+    results: { Propose: [{ error: 'not leader' }, { error: 'outcome unknown: …' }] },
+  });
   await assert.rejects(client.kv.set('k', 'v'), { reason: 'COMMIT_UNKNOWN', outcomeUnknown: true });
   assert.equal(of('Propose').length, 2);
 });
 
 test('a sender stays with its follower if the leader does not greet it', async (t) => {
   let onTry;
-  const tried = new Promise((resolve) => { onTry = resolve; });
+  const tried = new Promise((resolve) => {
+    onTry = resolve;
+  });
   const httpAddr = await listen(t, (socket) => socket.on('close', onTry).close());
-  const { client } = await scripted(t, { hello: { role: 'follower', leaderId: 'b', peers: [{ nodeId: 'b', httpAddr }] }, others: [httpAddr] });
+  const { client } = await scripted(t, {
+    hello: { role: 'follower', leaderId: 'b', peers: [{ nodeId: 'b', httpAddr }] },
+    others: [httpAddr],
+  });
   await client.call('Status');
   const states = [];
   client.on('state', ({ state }) => states.push(state));
@@ -176,15 +218,20 @@ test('a name that has led to the address of a member counts as that member', asy
   const httpAddr = await listen(t, () => {});
   const url = `ws://chat.invalid:${httpAddr.split(':')[1]}/ws`;
   const remotes = new Map();
-  const lookup = (_name, { all }, done) => (all ? done(null, [{ address: '127.0.0.1', family: 4 }]) : done(null, '127.0.0.1', 4));
+  const lookup = (_name, { all }, done) =>
+    all ? done(null, [{ address: '127.0.0.1', family: 4 }]) : done(null, '127.0.0.1', 4);
   await once(new (socketClassWith({ lookup }, remotes))(url, []), 'open');
   const peers = [{ httpAddr }, { httpAddr: '127.0.0.2:1' }];
-  assert.ok(new AddressPolicy([url], {}, remotes).accepts({ url: 'ws://127.0.0.2:1/ws', httpAddr: '127.0.0.2:1', peers }));
+  assert.ok(
+    new AddressPolicy([url], {}, remotes).accepts({ url: 'ws://127.0.0.2:1/ws', httpAddr: '127.0.0.2:1', peers }),
+  );
 });
 
 test('the WebSocket reports the bytes of an unfinished message', async (t) => {
   const address = await listen(t, (socket) => socket.once('message', () => socket.send('part', { fin: false })));
   const socket = new (socketClassWith())(`ws://${address}`, []);
   socket.onopen = () => socket.send('go');
-  await new Promise((resolve) => { socket.onprogress = resolve; });
+  await new Promise((resolve) => {
+    socket.onprogress = resolve;
+  });
 });

@@ -6,8 +6,10 @@ import { connect } from '../../../web/raftogram.js';
 
 const ROOT = new URL('../../../', import.meta.url);
 const read = (path) => readFileSync(new URL(path, ROOT), 'utf8');
-const filesBelow = (path) => readdirSync(new URL(path, ROOT), { withFileTypes: true })
-  .flatMap((entry) => (entry.isDirectory() ? filesBelow(`${path}${entry.name}/`) : [path + entry.name]));
+const filesBelow = (path) =>
+  readdirSync(new URL(path, ROOT), { withFileTypes: true }).flatMap((entry) =>
+    entry.isDirectory() ? filesBelow(`${path}${entry.name}/`) : [path + entry.name],
+  );
 const captures = (text, pattern) => [...text.matchAll(pattern)].map((match) => match[1]).sort();
 
 const protos = [...filesBelow('proto/raftogram/'), 'proto/phalanx/kv.proto'].map(read).join('\n');
@@ -33,13 +35,25 @@ const CONDITIONAL = {
 
 test('docs/reference/api.md allows a repeat with an id for exactly the writes that carry one', () => {
   const conditional = captures(read('docs/reference/api.md'), /^### (\w+)\n(?:(?!###).*\n)*?.*\| safe only if /gm);
-  assert.deepEqual(conditional.filter((name) => UNARY.includes(name)), Object.keys(CONDITIONAL));
+  assert.deepEqual(
+    conditional.filter((name) => UNARY.includes(name)),
+    Object.keys(CONDITIONAL),
+  );
 });
 
 test('the server proposes a command again only for these writes', () => {
   // A node repeats its own command, with the random id or token that it has drawn. A client's repeat would draw another.
-  const ONLY_BY_A_NODE = ['CreateIncomingHook', 'CreateOutgoingHook', 'CreatePrivateChannel', 'EraseUser', 'MakeChannelPrivate', 'Register',
-    'RenewSession', 'SetView', 'StopMail'];
+  const ONLY_BY_A_NODE = [
+    'CreateIncomingHook',
+    'CreateOutgoingHook',
+    'CreatePrivateChannel',
+    'EraseUser',
+    'MakeChannelPrivate',
+    'Register',
+    'RenewSession',
+    'SetView',
+    'StopMail',
+  ];
   const ONLY_BY_A_CLIENT = ['FinalizeUpgrade']; // it is not forwarded, so a node that stops leading cannot repeat it
   const METHODS = {
     'handlers_erasure.c erase_prepare': ['EraseUser'],
@@ -49,7 +63,13 @@ test('the server proposes a command again only for these writes', () => {
     'handlers_import.c import_prepare': ['ImportUser'],
     'handlers_import_channel.c prepare_command': ['ImportChannel'],
     'handlers_import_messages.c messages_prepare': ['ImportMessages'],
-    'handlers_interactions.c interactions_prepare': ['OpenHome', 'PressButton', 'RunCommand', 'RunShortcut', 'UseElement'],
+    'handlers_interactions.c interactions_prepare': [
+      'OpenHome',
+      'PressButton',
+      'RunCommand',
+      'RunShortcut',
+      'UseElement',
+    ],
     'handlers_set.c plan': ['SetView'],
     'handlers_use.c plan': ['UseView'],
     'handlers_joins.c join_prepare': ['JoinChannel'],
@@ -68,13 +88,22 @@ test('the server proposes a command again only for these writes', () => {
     'handlers_write.c check_fields': ['AppendStream', 'StopStream'],
     'handlers_write.c start_prepare': ['StartAssistantThread'],
   };
-  const repeated = filesBelow('node/').filter((path) => /\/handlers_\w+\.c$/.test(path)).flatMap((path) => read(path).split('\n}\n')
-    .filter((body) => /request\.may_repeat &?=/.test(body))
-    .flatMap((body) => {
-      const place = `${path.split('/').at(-1)} ${captures(body, /^\w[\w ]* \**(\w+)\([^;{]*\)\n\{/gm)}`;
-      return METHODS[place] ?? [place];
-    }));
-  const expected = [...IDEMPOTENT, ...ONLY_BY_A_NODE, ...Object.keys(CONDITIONAL).filter((name) => name !== 'CreateChannel')];
+  const repeated = filesBelow('node/')
+    .filter((path) => /\/handlers_\w+\.c$/.test(path))
+    .flatMap((path) =>
+      read(path)
+        .split('\n}\n')
+        .filter((body) => /request\.may_repeat &?=/.test(body))
+        .flatMap((body) => {
+          const place = `${path.split('/').at(-1)} ${captures(body, /^\w[\w ]* \**(\w+)\([^;{]*\)\n\{/gm)}`;
+          return METHODS[place] ?? [place];
+        }),
+    );
+  const expected = [
+    ...IDEMPOTENT,
+    ...ONLY_BY_A_NODE,
+    ...Object.keys(CONDITIONAL).filter((name) => name !== 'CreateChannel'),
+  ];
   assert.deepEqual([...new Set(repeated)].sort(), expected.filter((name) => !ONLY_BY_A_CLIENT.includes(name)).sort());
 });
 
@@ -82,24 +111,38 @@ test('the server proposes a command again only for these writes', () => {
 async function isRepeated(method, params) {
   let hasLost = false;
   class Socket {
-    constructor() { setImmediate(() => this.#write({ method: 'hello', params: { hasQuorum: true } })); }
-    #write(frame) { this.onmessage?.({ data: JSON.stringify(frame) }); }
+    constructor() {
+      setImmediate(() => this.#write({ method: 'hello', params: { hasQuorum: true } }));
+    }
+    #write(frame) {
+      this.onmessage?.({ data: JSON.stringify(frame) });
+    }
     send(frame) {
-      setImmediate(hasLost ? () => this.#write({ id: JSON.parse(frame).id, result: {} }) : () => this.onclose({ code: 1006 }));
+      setImmediate(
+        hasLost ? () => this.#write({ id: JSON.parse(frame).id, result: {} }) : () => this.onclose({ code: 1006 }),
+      );
       hasLost = true;
     }
     close() {}
   }
   const client = connect('node.invalid', { WebSocket: Socket, backoffMinMs: 1 });
-  const error = await client.call(method, params, { retry: true }).then(() => null, (caught) => caught);
+  const error = await client.call(method, params, { retry: true }).then(
+    () => null,
+    (caught) => caught,
+  );
   client.close();
   if (error) assert.deepEqual([error.reason, error.outcomeUnknown], ['CONNECTION_LOST', true]);
   return !error;
 }
 
 test('after a lost response, raftogram.js repeats only these, UpdateChannel and PurgeChannel', async () => {
-  const results = await Promise.all(UNARY.map((method) => isRepeated(method, method === 'SendMessages' ? { messages: [{}] } : {})));
-  assert.deepEqual(UNARY.filter((_, i) => results[i]), [...READS, ...IDEMPOTENT, 'PurgeChannel', 'UpdateChannel'].sort());
+  const results = await Promise.all(
+    UNARY.map((method) => isRepeated(method, method === 'SendMessages' ? { messages: [{}] } : {})),
+  );
+  assert.deepEqual(
+    UNARY.filter((_, i) => results[i]),
+    [...READS, ...IDEMPOTENT, 'PurgeChannel', 'UpdateChannel'].sort(),
+  );
   for (const [method, params] of Object.entries(CONDITIONAL)) assert.ok(await isRepeated(method, params), method);
   assert.ok(await isRepeated('SetView', { requestId: 'i' }));
 });
@@ -111,28 +154,48 @@ test('a Login with a code is never repeated', async () => {
 test('a failed mail is not repeated, unlike other calls that are unavailable', async () => {
   const reasons = ['NO_QUORUM', 'MAIL_FAILED', 'NO_QUORUM'];
   class Socket {
-    constructor() { this.#write({ method: 'hello', params: { hasQuorum: true } }); }
-    #write(frame) { setImmediate(() => this.onmessage?.({ data: JSON.stringify(frame) })); }
+    constructor() {
+      this.#write({ method: 'hello', params: { hasQuorum: true } });
+    }
+    #write(frame) {
+      setImmediate(() => this.onmessage?.({ data: JSON.stringify(frame) }));
+    }
     send(frame) {
       const reason = reasons.shift();
-      this.#write({ id: JSON.parse(frame).id, ...reason ? { error: { code: 14, message: 'no', data: { reason } } } : { result: {} } });
+      this.#write({
+        id: JSON.parse(frame).id,
+        ...(reason ? { error: { code: 14, message: 'no', data: { reason } } } : { result: {} }),
+      });
     }
     close() {}
   }
   const client = connect('node.invalid', { WebSocket: Socket, backoffMinMs: 1 });
-  await assert.rejects(client.call('TestMail', {}, { retry: true }).finally(() => client.close()), { reason: 'MAIL_FAILED' });
+  await assert.rejects(
+    client.call('TestMail', {}, { retry: true }).finally(() => client.close()),
+    { reason: 'MAIL_FAILED' },
+  );
   assert.equal(reasons.length, 1);
 });
 
 test('a read is not repeated while it may still wait', async () => {
   let count = 0;
   class Socket {
-    constructor() { setImmediate(() => this.onmessage({ data: JSON.stringify({ method: 'hello', params: { hasQuorum: true } }) })); }
-    send() { count += 1; }
+    constructor() {
+      setImmediate(() => this.onmessage({ data: JSON.stringify({ method: 'hello', params: { hasQuorum: true } }) }));
+    }
+    send() {
+      count += 1;
+    }
     close() {}
   }
   const client = connect('node.invalid', { WebSocket: Socket, backoffMinMs: 1, attemptTimeoutMs: 10 });
-  await new Promise((resolve) => { client.on('hello', resolve); });
-  await assert.rejects(client.call('GetViews', { waitMs: 20000 }, { retry: true, signal: AbortSignal.timeout(200) }).finally(() => client.close()));
+  await new Promise((resolve) => {
+    client.on('hello', resolve);
+  });
+  await assert.rejects(
+    client
+      .call('GetViews', { waitMs: 20000 }, { retry: true, signal: AbortSignal.timeout(200) })
+      .finally(() => client.close()),
+  );
   assert.equal(count, 1);
 });

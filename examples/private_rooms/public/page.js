@@ -13,7 +13,9 @@ const element = (tag, textContent) => Object.assign(document.createElement(tag),
 /** @param {string} subject */
 const nameOf = (subject) => subject.replace(/^user:/, '');
 /** @param {Error} error */
-const report = (error) => { $('#problem').textContent = error.message; };
+const report = (error) => {
+  $('#problem').textContent = error.message;
+};
 
 /** @param {string} path @param {Record<string, string>} [fields] */
 async function post(path, fields) {
@@ -54,11 +56,18 @@ async function open({ channelId, name }) {
 onSubmit('#login', async (fields) => {
   const { cluster } = await post('/login', fields);
   client = connect(cluster, { token: async () => (await post('/token')).token });
-  client.watchChannels({}, {
-    onChanges: (_, { channels }) => $('nav').replaceChildren(...[...channels.values()].map(({ channel }) =>
-      Object.assign(element('button', channel.name), { onclick: () => open(channel).catch(report) }))),
-    onEnd: report,
-  });
+  client.watchChannels(
+    {},
+    {
+      onChanges: (_, { channels }) =>
+        $('nav').replaceChildren(
+          ...[...channels.values()].map(({ channel }) =>
+            Object.assign(element('button', channel.name), { onclick: () => open(channel).catch(report) }),
+          ),
+        ),
+      onEnd: report,
+    },
+  );
   $('#login').hidden = true;
   $('main').hidden = false;
 });

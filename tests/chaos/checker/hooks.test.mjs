@@ -4,7 +4,13 @@ import { test } from 'node:test';
 import { judgeAttempts } from './hooks.mjs';
 
 const TEXTS = ['a', 'b'];
-const of = (sequence, more) => ({ sequence, webhookId: `id${sequence}`, text: TEXTS[sequence - 1], isAccepted: true, ...more });
+const of = (sequence, more) => ({
+  sequence,
+  webhookId: `id${sequence}`,
+  text: TEXTS[sequence - 1],
+  isAccepted: true,
+  ...more,
+});
 const CASES = [
   ['repeats', [of(1, { isAccepted: false }), of(1), of(2), of(1), of(2)], undefined],
   ['a missing end', [of(1)], 'lost'],

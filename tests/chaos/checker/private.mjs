@@ -14,9 +14,10 @@ function replay(channel, history, report) {
   for (const { sequence, kind, author, text } of history) {
     if (!isMember(author)) report('written by an outsider', `${author} wrote ${sequence}`);
     if (kind !== 'JOINED' && kind !== 'LEFT') continue;
-    if (isMember(text) !== (kind === 'LEFT')) report('members', `${sequence} is a ${kind} of ${text} that changes nothing`);
+    if (isMember(text) !== (kind === 'LEFT'))
+      report('members', `${sequence} is a ${kind} of ${text} that changes nothing`);
     else if (kind === 'LEFT') spans.get(text).at(-1).left = sequence;
-    else spans.set(text, [...spans.get(text) ?? [], { joined: sequence, left: Infinity }]);
+    else spans.set(text, [...(spans.get(text) ?? []), { joined: sequence, left: Infinity }]);
   }
   return spans;
 }
@@ -37,7 +38,8 @@ function checkSends(channel, history, report) {
 function checkRun(channel, run, spans, history, report) {
   const [first, last] = [run.messages[0].sequence, run.messages.at(-1).sequence];
   const begun = channel.adds.filter(({ person, call }) => person === run.person && call < run.at).length;
-  const covers = ({ joined, left }) => last <= left && (run.known ?? 0) < left && (!channel.isSinceJoin || first >= joined);
+  const covers = ({ joined, left }) =>
+    last <= left && (run.known ?? 0) < left && (!channel.isSinceJoin || first >= joined);
   if (!spans.slice(0, begun).some(covers)) {
     report('received by an outsider', `${run.person} got ${first} to ${last} from ${run.where}`);
   }

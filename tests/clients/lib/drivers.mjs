@@ -14,14 +14,16 @@ const DIR = join(ROOT, 'tests/clients/drivers');
 let goDriver;
 // `port` is the one of a node's addresses that the library connects to.
 const LIBRARIES = {
-  go: { port: 'grpc', command: () => [goDriver ??= buildGo(join(DIR, 'go'))] },
+  go: { port: 'grpc', command: () => [(goDriver ??= buildGo(join(DIR, 'go')))] },
   python: { port: 'grpc', command: () => ['python3', join(DIR, 'python/driver.py'), 'sync'] },
   asyncio: { port: 'grpc', command: () => ['python3', join(DIR, 'python/driver.py'), 'asyncio'] },
   js: { port: 'http', command: () => [oldestNode(), join(DIR, 'js/driver.mjs')] },
 };
 
 const children = new Set();
-process.on('exit', () => { for (const child of children) child.kill('SIGKILL'); });
+process.on('exit', () => {
+  for (const child of children) child.kill('SIGKILL');
+});
 
 // Drivers may leave out empty fields, or write them.
 const withoutEmpty = (key, value) => (value || /^\d*$/.test(key) ? value : undefined);
@@ -32,28 +34,47 @@ class Call {
 
   constructor(client, id, op) {
     Object.assign(this, { client, id, op });
-    this.responded = new Promise((done) => { this.respond = (response) => done(this.response = response); });
+    this.responded = new Promise((done) => {
+      this.respond = (response) => done((this.response = response));
+    });
   }
 
-  get messages() { return this.events.flatMap(({ message }) => message ?? []); }
+  get messages() {
+    return this.events.flatMap(({ message }) => message ?? []);
+  }
 
-  get texts() { return this.messages.map(({ text }) => text); }
+  get texts() {
+    return this.messages.map(({ text }) => text);
+  }
 
-  get gaps() { return this.events.flatMap(({ gap }) => gap ?? []); }
+  get gaps() {
+    return this.events.flatMap(({ gap }) => gap ?? []);
+  }
 
   until(what, probe) {
-    return until(what, async () => {
-      const value = await probe();
-      if (!value && this.response) throw new Hopeless(`${this.op} ended before ${what}: ${JSON.stringify(this.response)}`);
-      return value;
-    }, { every: 50 });
+    return until(
+      what,
+      async () => {
+        const value = await probe();
+        if (!value && this.response)
+          throw new Hopeless(`${this.op} ended before ${what}: ${JSON.stringify(this.response)}`);
+        return value;
+      },
+      { every: 50 },
+    );
   }
 
-  received(text) { return this.until(`the message "${text}"`, () => this.events.some(({ message }) => message?.text === text)); }
+  received(text) {
+    return this.until(`the message "${text}"`, () => this.events.some(({ message }) => message?.text === text));
+  }
 
-  position() { return this.client.call('position', { target: this.id }); }
+  position() {
+    return this.client.call('position', { target: this.id });
+  }
 
-  opened() { return this.until('an open stream', async () => (await this.position()).clusterId); }
+  opened() {
+    return this.until('an open stream', async () => (await this.position()).clusterId);
+  }
 
   /** Lets a call with `step` go on, after the event that it waits at and after all later ones. */
   release() {
@@ -89,14 +110,22 @@ class Call {
 
 /** One of a library's clients. */
 class Client {
-  constructor(driver, name) { Object.assign(this, { driver, name }); }
+  constructor(driver, name) {
+    Object.assign(this, { driver, name });
+  }
 
-  start(op, fields) { return this.driver.start(this, op, fields); }
+  start(op, fields) {
+    return this.driver.start(this, op, fields);
+  }
 
-  call(op, fields) { return this.start(op, fields).result(); }
+  call(op, fields) {
+    return this.start(op, fields).result();
+  }
 
   /** Sends all texts at once. Resolves to a `{sequence}` or an `{error}` for each. */
-  sendAll(channel, texts, options) { return this.call('send', { messages: texts.map((text) => ({ channel, text })), ...options }); }
+  sendAll(channel, texts, options) {
+    return this.call('send', { messages: texts.map((text) => ({ channel, text })), ...options });
+  }
 
   /** Resolves to the sequence. */
   async send(message) {
@@ -124,10 +153,14 @@ export class Driver {
     this.port = LIBRARIES[name].port;
     const [program, ...args] = LIBRARIES[name].command();
     // gRPC would use the HTTP proxy of the developer's shell.
-    this.child = spawn(program, args, { env: { ...process.env, ...PYTHON_ENV, no_proxy: '*', NO_PROXY: '*', http_proxy: '', https_proxy: '' } });
+    this.child = spawn(program, args, {
+      env: { ...process.env, ...PYTHON_ENV, no_proxy: '*', NO_PROXY: '*', http_proxy: '', https_proxy: '' },
+    });
     children.add(this.child);
     this.child.stdin.on('error', () => {});
-    this.child.stderr.on('data', (data) => { this.#stderr = (this.#stderr + data).slice(-4000); });
+    this.child.stderr.on('data', (data) => {
+      this.#stderr = (this.#stderr + data).slice(-4000);
+    });
     createInterface({ input: this.child.stdout }).on('line', (line) => this.#take(JSON.parse(line, withoutEmpty)));
     this.exited = once(this.child, 'close').then(([code, signal]) => {
       children.delete(this.child);
@@ -168,12 +201,15 @@ export class Driver {
   }
 }
 
-export const startDrivers = () => (process.env.RAFTOGRAM_DRIVERS?.split(',') ?? Object.keys(LIBRARIES)).map((name) => new Driver(name));
+export const startDrivers = () =>
+  (process.env.RAFTOGRAM_DRIVERS?.split(',') ?? Object.keys(LIBRARIES)).map((name) => new Driver(name));
 
 /** Runs `body` for all items at once. Resolves to the results, or rejects with every failure under its item's `name`. */
 export async function forAll(items, body) {
   const outcomes = await Promise.allSettled(items.map(async (item, i) => body(item, i)));
-  const failures = outcomes.flatMap(({ status, reason }, i) => (status === 'rejected' ? `[${items[i].name}] ${reason.stack}` : []));
+  const failures = outcomes.flatMap(({ status, reason }, i) =>
+    status === 'rejected' ? `[${items[i].name}] ${reason.stack}` : [],
+  );
   if (failures.length > 0) throw new Error(failures.join('\n\n'));
   return outcomes.map(({ value }) => value);
 }

@@ -18,16 +18,25 @@ export function buildGo(dir) {
 /** Runs a program to its end. Resolves to its stdout, or rejects with all its output. */
 export function run([program, ...args], { env, ...options } = {}) {
   return new Promise((done, fail) => {
-    execFile(program, args, { timeout: 300000, ...options, env: { ...process.env, ...env } },
-      (error, stdout) => (error ? fail(new Error(`${error.message}\n${stdout}`)) : done(stdout)));
+    execFile(program, args, { timeout: 300000, ...options, env: { ...process.env, ...env } }, (error, stdout) =>
+      error ? fail(new Error(`${error.message}\n${stdout}`)) : done(stdout),
+    );
   });
 }
 
 /** Makes `dir` a git repository with one commit: the checkout's tracked files, as they are now. Resolves to its hash. */
 export async function copyCheckout(dir) {
   mkdirSync(dir, { recursive: true });
-  await run(['bash', '-o', 'pipefail', '-c', 'git ls-files -z | tar --null -T - -c | tar -x -C "$0"', dir], { cwd: ROOT });
-  const settings = ['user.name=test', 'user.email=test@example.com', 'commit.gpgsign=false', 'core.compression=0', 'gc.auto=0'];
+  await run(['bash', '-o', 'pipefail', '-c', 'git ls-files -z | tar --null -T - -c | tar -x -C "$0"', dir], {
+    cwd: ROOT,
+  });
+  const settings = [
+    'user.name=test',
+    'user.email=test@example.com',
+    'commit.gpgsign=false',
+    'core.compression=0',
+    'gc.auto=0',
+  ];
   const git = (...args) => run(['git', ...settings.flatMap((setting) => ['-c', setting]), ...args], { cwd: dir });
   await git('init', '--quiet');
   await git('add', '--force', '.');

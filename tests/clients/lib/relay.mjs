@@ -22,8 +22,14 @@ export class Relay {
     const link = { client, node: connect(Number(port), host), isMuted: false };
     this.accepted += 1;
     this.#links.add(link);
-    for (const [from, to] of [[client, link.node], [link.node, client]]) {
-      from.setNoDelay().unref().on('error', () => {});
+    for (const [from, to] of [
+      [client, link.node],
+      [link.node, client],
+    ]) {
+      from
+        .setNoDelay()
+        .unref()
+        .on('error', () => {});
       from.on('close', () => {
         if (from === client || !link.isMuted) to.end();
         if (from === client) this.#links.delete(link);
@@ -33,13 +39,15 @@ export class Relay {
         if (from === client || !link.isMuted) to.write(data);
         if (!bytesPerSecond) return;
         from.pause();
-        setTimeout(() => from.resume(), 1000 * data.length / bytesPerSecond);
+        setTimeout(() => from.resume(), (1000 * data.length) / bytesPerSecond);
       });
     }
   }
 
   /** The connections that are open now still pass requests, but no more responses. */
-  mute() { for (const link of this.#links) link.isMuted = true; }
+  mute() {
+    for (const link of this.#links) link.isMuted = true;
+  }
 
   /** Breaks the open connections. */
   cut() {
@@ -50,12 +58,16 @@ export class Relay {
   }
 
   /** New connections are refused, until `up()`. */
-  refuse() { this.server.close(); }
+  refuse() {
+    this.server.close();
+  }
 
   down() {
     this.refuse();
     this.cut();
   }
 
-  up() { return once(this.server.listen(this.port, '127.0.0.1'), 'listening'); }
+  up() {
+    return once(this.server.listen(this.port, '127.0.0.1'), 'listening');
+  }
 }

@@ -59,7 +59,10 @@ export class Scene {
     }
     this.operatorToken = this.issuer.token('operator', ['operator']);
     this.cluster = await Cluster.start({
-      size, dir: this.dir, extra: config, metadata: { ...bearer(this.operatorToken), 'raftogram-forward': '1' },
+      size,
+      dir: this.dir,
+      extra: config,
+      metadata: { ...bearer(this.operatorToken), 'raftogram-forward': '1' },
       credentials: hasTls ? grpc.credentials.createSsl(readFileSync(this.caFile)) : undefined,
     });
     await Promise.all(this.cluster.nodes.map((node) => this.cluster.ready(node)));
@@ -69,22 +72,33 @@ export class Scene {
   }
 
   /** A test that runs `body(driver)` for all libraries at once. */
-  test(name, body) { test(name, () => this.each(body)); }
+  test(name, body) {
+    test(name, () => this.each(body));
+  }
 
-  each(body) { return forAll(this.drivers, body); }
+  each(body) {
+    return forAll(this.drivers, body);
+  }
 
   /** A name for a channel or a subject that nothing else has. */
-  name(prefix) { return `${prefix}-${++this.#lastNumber}`; }
+  name(prefix) {
+    return `${prefix}-${++this.#lastNumber}`;
+  }
 
   /** By default: to all nodes, as a new subject who may only read and send. */
-  async connect(driver, { nodes = this.cluster.running, subject = this.name(driver.name), role = 'member', ...options } = {}) {
+  async connect(
+    driver,
+    { nodes = this.cluster.running, subject = this.name(driver.name), role = 'member', ...options } = {},
+  ) {
     const token = options.tokenFile ? undefined : this.issuer.token(subject, [role]);
     const client = await driver.connect(nodes, { caFile: this.caFile, token, ...options });
     this.#clients.push(client);
     return Object.assign(client, { subject });
   }
 
-  closeClients() { return Promise.all(this.#clients.splice(0).map((client) => client.call('close'))); }
+  closeClients() {
+    return Promise.all(this.#clients.splice(0).map((client) => client.call('close')));
+  }
 
   /** A client whose only address is `client.relay`. */
   async connectByRelay(driver, { bytesPerSecond, ...options } = {}) {
@@ -92,10 +106,18 @@ export class Scene {
     return Object.assign(await this.connect(driver, { nodes: [relay], ...options }), { relay });
   }
 
-  get stock() { return this.cluster.client(this.cluster.knownLeader); }
+  get stock() {
+    return this.cluster.client(this.cluster.knownLeader);
+  }
 
   /** Calls any method as the operator. */
-  call(method, request = {}) { return this.stock.call(this.stock.stubs.find((stub) => stub[method]), method, request); }
+  call(method, request = {}) {
+    return this.stock.call(
+      this.stock.stubs.find((stub) => stub[method]),
+      method,
+      request,
+    );
+  }
 
   /** Creates a channel with these messages. */
   async channel(texts = [], prefix = 'channel') {
@@ -105,7 +127,9 @@ export class Scene {
     return channelId;
   }
 
-  async privateChannel(...memberIds) { return (await this.call('CreatePrivateChannel', { memberIds })).channel.channelId; }
+  async privateChannel(...memberIds) {
+    return (await this.call('CreatePrivateChannel', { memberIds })).channel.channelId;
+  }
 
   async say(channelId, ...texts) {
     while (texts.length > 0) {
@@ -113,9 +137,13 @@ export class Scene {
     }
   }
 
-  purge(channelId, upToSequence) { return this.call('PurgeChannel', { channelId, upToSequence }); }
+  purge(channelId, upToSequence) {
+    return this.call('PurgeChannel', { channelId, upToSequence });
+  }
 
-  async stored(channel) { return (await this.stock.all(channel)).map(({ payload }) => payload.toString()); }
+  async stored(channel) {
+    return (await this.stock.all(channel)).map(({ payload }) => payload.toString());
+  }
 
   /** The reader's row of `ListUnread`. */
   async unread(channel, readerId) {
@@ -123,5 +151,7 @@ export class Scene {
     return rows.find(({ channelId }) => channelId === channel);
   }
 
-  async mark(channel, readerId) { return Number((await this.unread(channel, readerId)).readSequence); }
+  async mark(channel, readerId) {
+    return Number((await this.unread(channel, readerId)).readSequence);
+  }
 }

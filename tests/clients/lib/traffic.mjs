@@ -20,7 +20,9 @@ export class Traffic {
     Object.assign(traffic, { scene, client, channel, name: `${driver.name}, ${route}` });
     traffic.subscription = client.start('subscribe', { channel, after: 0 });
     traffic.readers = [traffic.subscription, client.start('consume', { channel }), other.start('consume')];
-    traffic.sending = traffic.#send().catch((error) => { traffic.failure = error; });
+    traffic.sending = traffic.#send().catch((error) => {
+      traffic.failure = error;
+    });
     await traffic.progress();
     return traffic;
   }
@@ -28,7 +30,10 @@ export class Traffic {
   async #send() {
     while (!this.#isStopping) {
       const results = await this.client.sendAll(this.channel, numbered(SENDS_AT_ONCE, this.results.length + 1));
-      assert.deepEqual(results.filter(({ error }) => error), []);
+      assert.deepEqual(
+        results.filter(({ error }) => error),
+        [],
+      );
       this.results.push(...results);
       await this.#read(this.subscription, this.results.length);
     }
@@ -61,7 +66,11 @@ export class Traffic {
     for (const reader of this.readers) await this.#read(reader, count);
     const stored = await this.scene.stored(this.channel);
     always(() => {
-      assert.deepEqual(this.results.map(({ sequence }) => sequence), sequences(count), `${this.name}: acknowledged`);
+      assert.deepEqual(
+        this.results.map(({ sequence }) => sequence),
+        sequences(count),
+        `${this.name}: acknowledged`,
+      );
       assert.deepEqual(stored, numbered(count), `${this.name}: stored`);
       for (const reader of this.readers) assert.deepEqual(reader.texts, stored, `${this.name}: ${reader.op}`);
     });

@@ -17,7 +17,8 @@ export const pathOf = (url) => url.replace(/^\w+:\/\/[^/]+/, '');
  */
 async function useSlack(team, token) {
   const node = await team.client.cluster.leader();
-  const post = (path, body, headers) => exchange(node, path, { method: 'POST', body, headers: { 'content-type': 'application/json', ...headers } });
+  const post = (path, body, headers) =>
+    exchange(node, path, { method: 'POST', body, headers: { 'content-type': 'application/json', ...headers } });
   const call = async (method, request) => {
     const { json } = await post(`/slack/api/${method}`, JSON.stringify(request), bearer(`xoxb-${token}`));
     assert.ok(json.ok, `${method}: ${json.error}`);
@@ -38,7 +39,9 @@ async function useSlack(team, token) {
 
     const { sequence } = await team.say('amy', CHANNEL, '👍', { kind: 'REACTION', targetSequence: 1 });
     await team.say('amy', CHANNEL, '', { kind: 'DELETE', targetSequence: sequence });
-    await until('the removed reaction', () => frames.some((frame) => frame.payload?.event?.type === 'reaction_removed'));
+    await until('the removed reaction', () =>
+      frames.some((frame) => frame.payload?.event?.type === 'reaction_removed'),
+    );
 
     const upload = await call('files.getUploadURLExternal', { filename: 'log.txt', length: 3 });
     assert.equal((await post(pathOf(upload.upload_url), 'log', { 'content-type': 'text/plain' })).status, 200);

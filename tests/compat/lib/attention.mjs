@@ -23,12 +23,19 @@ export async function writeAttention(team) {
   const { sequence: rootSequence } = await team.say('amy', THREADS, 'a question for @ben');
   const inThread = { targetSequence: rootSequence, inThread: true };
   await call('cat', 'FollowThread', { rootSequence, isFollowed: true });
-  await call('cat', 'MarkRead', { rootSequence, ...await team.say('ben', THREADS, 'a reply', inThread) });
+  await call('cat', 'MarkRead', { rootSequence, ...(await team.say('ben', THREADS, 'a reply', inThread)) });
   await call('amy', 'FollowThread', { rootSequence, isFollowed: false });
   await team.say('dan', THREADS, 'a reply for @all', { ...inThread, alsoInChannel: true });
   const { sequence: deleted } = await team.say('dan', THREADS, 'a mistake, @cat', inThread);
-  const { sequence: edited } = await team.say('amy', THREADS, 'no name', { mentioned: { userIds: ['ben'], isEveryone: true } });
-  for (const [sequence, isPinned] of [[rootSequence, true], [deleted, true], [edited, true], [rootSequence, false]]) {
+  const { sequence: edited } = await team.say('amy', THREADS, 'no name', {
+    mentioned: { userIds: ['ben'], isEveryone: true },
+  });
+  for (const [sequence, isPinned] of [
+    [rootSequence, true],
+    [deleted, true],
+    [edited, true],
+    [rootSequence, false],
+  ]) {
     await call('amy', 'SetPinned', { sequence, isPinned });
   }
   await team.say('dan', THREADS, '', { kind: 'DELETE', targetSequence: deleted });
@@ -36,14 +43,19 @@ export async function writeAttention(team) {
   await team.say('root', THREADS, 'in her name', { authorId: 'amy' });
   await team.say('ben', THREADS, '👍', { kind: 'REACTION', targetSequence: rootSequence });
   await team.call('amy', 'SendMessages', {
-    messages: [inThread, {}].map((place) => ({ channelId: THREADS, payload: Buffer.from('in a batch, @ben'), ...place })),
+    messages: [inThread, {}].map((place) => ({
+      channelId: THREADS,
+      payload: Buffer.from('in a batch, @ben'),
+      ...place,
+    })),
   });
 
   // Dan may not manage channels, apart from those that he has created.
   team.channels.archived = ARCHIVED;
   await team.call('dan', 'CreateChannel', { channelId: ARCHIVED });
   await team.call('dan', 'UpdateChannel', { channelId: ARCHIVED, name: 'Old plans' });
-  for (const isArchived of [true, false, true]) await team.call('dan', 'ArchiveChannel', { channelId: ARCHIVED, isArchived });
+  for (const isArchived of [true, false, true])
+    await team.call('dan', 'ArchiveChannel', { channelId: ARCHIVED, isArchived });
   await team.attempt('dan', 'SendMessage', { channelId: ARCHIVED });
   await team.attempt('dan', 'ArchiveChannel', { channelId: THREADS, isArchived: true });
 }

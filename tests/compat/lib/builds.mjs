@@ -19,16 +19,20 @@ class Build {
     this.ctl = join(programs, 'raftogramctl');
     this.protoFiles = this.files('proto', /\.proto$/);
     this.protos = new protobuf.Root();
-    this.protos.resolvePath = (_, file) => join(file.startsWith('google/protobuf') ? '/usr/include' : join(source, 'proto'), file);
+    this.protos.resolvePath = (_, file) =>
+      join(file.startsWith('google/protobuf') ? '/usr/include' : join(source, 'proto'), file);
     this.protos.loadSync(this.protoFiles, { keepCase: true }).resolveAll();
   }
 
-  read(path) { return readFileSync(join(this.source, path), 'utf8'); }
+  read(path) {
+    return readFileSync(join(this.source, path), 'utf8');
+  }
 
   // The source files below `folder` whose names match, relative to it.
   files(folder, pattern) {
     return readdirSync(join(this.source, folder), { withFileTypes: true }).flatMap((entry) => {
-      if (entry.isDirectory()) return this.files(join(folder, entry.name), pattern).map((file) => join(entry.name, file));
+      if (entry.isDirectory())
+        return this.files(join(folder, entry.name), pattern).map((file) => join(entry.name, file));
       return pattern.test(entry.name) ? [entry.name] : [];
     });
   }
@@ -38,23 +42,33 @@ class Build {
     return this.protos.lookup('raftogram.v1').nestedArray.some(({ methods }) => methods && method in methods);
   }
 
-  get hasLogins() { return /^auth:/m.test(this.read('conf/config.yaml.dist')); }
+  get hasLogins() {
+    return /^auth:/m.test(this.read('conf/config.yaml.dist'));
+  }
 
-  get hasMcp() { return /^mcp:/m.test(this.read('conf/config.yaml.dist')); }
+  get hasMcp() {
+    return /^mcp:/m.test(this.read('conf/config.yaml.dist'));
+  }
 
-  get version() { return /^project\(raftogram VERSION (\S+)/m.exec(this.read('CMakeLists.txt'))[1]; }
+  get version() {
+    return /^project\(raftogram VERSION (\S+)/m.exec(this.read('CMakeLists.txt'))[1];
+  }
 
   // The newest command format that it understands.
-  get format() { return Number(/#define COMMAND_FORMAT_VERSION (\d+)/.exec(this.read('node/chat/command.h'))[1]); }
+  get format() {
+    return Number(/#define COMMAND_FORMAT_VERSION (\d+)/.exec(this.read('node/chat/command.h'))[1]);
+  }
 }
 
 export const TODAY = new Build('today', BUILD, ROOT);
 
-export const RELEASES = TODAY.read('tests/compat/releases').match(/^[0-9a-f]{40}.*/gm).map((line) => {
-  const [commit, version] = line.split(' ');
-  const dir = join(ROOT, 'build-compat', commit.slice(0, 7));
-  return new Build(version ?? commit.slice(0, 7), dir, join(dir, 'source'));
-});
+export const RELEASES = TODAY.read('tests/compat/releases')
+  .match(/^[0-9a-f]{40}.*/gm)
+  .map((line) => {
+    const [commit, version] = line.split(' ');
+    const dir = join(ROOT, 'build-compat', commit.slice(0, 7));
+    return new Build(version ?? commit.slice(0, 7), dir, join(dir, 'source'));
+  });
 
 // The releases to which an upgraded cluster can return until it is finalized.
 export const ROLLBACK_RELEASES = RELEASES.filter(({ format }) => format >= 10);
@@ -82,15 +96,24 @@ export async function stop(cluster) {
 
 // A node that cannot read its data may replace it with that of its peers, which would hide the failure.
 export function assertNothingQuarantined(node) {
-  assert.deepEqual(readdirSync(node.dataDir).filter((name) => name.startsWith('damaged-')), [], node.process.stderr);
+  assert.deepEqual(
+    readdirSync(node.dataDir).filter((name) => name.startsWith('damaged-')),
+    [],
+    node.process.stderr,
+  );
 }
 
 // Runs a program to its end. `isEnough(stdout)` ends one that would go on, with SIGINT.
 export function execute(program, args, { input = '', env = {}, cwd, isEnough, timeoutMs = 60000 } = {}) {
   const child = spawn(program, args, { env: { PATH: process.env.PATH, ...env }, cwd, timeout: timeoutMs });
   const output = { stdout: '', stderr: '' };
-  for (const name of Object.keys(output)) child[name].setEncoding('utf8').on('data', (text) => { output[name] += text; });
-  child.stdout.on('data', () => { if (!child.killed && isEnough?.(output.stdout)) child.kill('SIGINT'); });
+  for (const name of Object.keys(output))
+    child[name].setEncoding('utf8').on('data', (text) => {
+      output[name] += text;
+    });
+  child.stdout.on('data', () => {
+    if (!child.killed && isEnough?.(output.stdout)) child.kill('SIGINT');
+  });
   child.stdin.on('error', () => {}).end(input); // it may end without reading
   return new Promise((done, fail) => {
     child.on('error', fail);

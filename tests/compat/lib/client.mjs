@@ -10,24 +10,40 @@ const TRANSIENT = ['NO_QUORUM', 'NOT_LEADER', 'COMMIT_UNKNOWN', 'OVERLOADED'];
 
 export class ReleaseClient {
   constructor(release, cluster) {
-    const { raftogram, phalanx } = grpc.loadPackageDefinition(loader.loadSync(release.protoFiles, {
-      includeDirs: [join(release.source, 'proto'), '/usr/include'], longs: String, enums: String, bytes: String, defaults: true,
-    }));
+    const { raftogram, phalanx } = grpc.loadPackageDefinition(
+      loader.loadSync(release.protoFiles, {
+        includeDirs: [join(release.source, 'proto'), '/usr/include'],
+        longs: String,
+        enums: String,
+        bytes: String,
+        defaults: true,
+      }),
+    );
     this.release = release;
     this.cluster = cluster;
     this.services = [...Object.values(raftogram.v1).filter(({ service }) => service), phalanx.KV];
   }
 
   // The same client with another credential than the cluster's.
-  as(metadata) { return Object.assign(Object.create(this), { metadata }); }
+  as(metadata) {
+    return Object.assign(Object.create(this), { metadata });
+  }
 
   callOnce(node, method, request) {
-    const { path, requestSerialize, responseDeserialize } = this.services.find(({ service }) => method in service).service[method];
-    const metadata = grpc.Metadata.fromHttp2Headers({ ...this.metadata ?? this.cluster.metadata });
+    const { path, requestSerialize, responseDeserialize } = this.services.find(({ service }) => method in service)
+      .service[method];
+    const metadata = grpc.Metadata.fromHttp2Headers({ ...(this.metadata ?? this.cluster.metadata) });
     const connection = this.cluster.client(node).messenger;
     return new Promise((done, fail) => {
-      connection.makeUnaryRequest(path, requestSerialize, responseDeserialize, request, metadata,
-        { deadline: Date.now() + PATIENCE_MS }, (error, response) => (error ? fail(error) : done(response)));
+      connection.makeUnaryRequest(
+        path,
+        requestSerialize,
+        responseDeserialize,
+        request,
+        metadata,
+        { deadline: Date.now() + PATIENCE_MS },
+        (error, response) => (error ? fail(error) : done(response)),
+      );
     });
   }
 
@@ -60,7 +76,11 @@ export class ReleaseClient {
   async history(channelId) {
     const messages = [];
     for (let hasMore = true; hasMore;) {
-      const page = await this.call('ReadHistory', { channelId, afterSequence: messages.at(-1)?.sequence ?? 0, limit: 1000 });
+      const page = await this.call('ReadHistory', {
+        channelId,
+        afterSequence: messages.at(-1)?.sequence ?? 0,
+        limit: 1000,
+      });
       messages.push(...page.messages);
       hasMore = page.hasMore;
     }

@@ -12,7 +12,8 @@ export class Facts extends Map {
       this.set(name, value);
       return;
     }
-    for (const [key, member] of Object.entries(value)) this.addValue(`${name}.${key}`, VOLATILE.test(key) ? typeof member : member);
+    for (const [key, member] of Object.entries(value))
+      this.addValue(`${name}.${key}`, VOLATILE.test(key) ? typeof member : member);
   }
 
   // Adds the members of a JSON value and their types. Keys that are node ids count as one.
@@ -29,6 +30,8 @@ export class Facts extends Map {
   // The facts that `later` lacks or contradicts: { name: 'old value -> later value' }.
   brokenBy(later) {
     const broken = [...this].filter(([name, value]) => later.get(name) !== value);
-    return Object.fromEntries(broken.map(([name, value]) => [name, `${JSON.stringify(value)} -> ${JSON.stringify(later.get(name))}`]));
+    return Object.fromEntries(
+      broken.map(([name, value]) => [name, `${JSON.stringify(value)} -> ${JSON.stringify(later.get(name))}`]),
+    );
   }
 }

@@ -13,10 +13,16 @@ async function missMessage(team, relay) {
   const hours = [1, 2, 3, 4, 5, 6, 7].map((weekday) => ({ weekday, fromMinute: 0, toMinute: 1440 }));
   await team.call('amy', 'SetStatus', { text: 'back' });
   await team.call('amy', 'SetNotifications', { settings: { timeZone: 'Europe/Berlin', hours } });
-  await team.call('cat', 'SetNotifications', { settings: { isMailOff: true, timeZone: 'Asia/Tokyo', hours: hours.slice(0, 2) } });
+  await team.call('cat', 'SetNotifications', {
+    settings: { isMailOff: true, timeZone: 'Asia/Tokyo', hours: hours.slice(0, 2) },
+  });
   await team.say('ben', team.channels.direct, 'a missed message');
-  const { headers } = await until('the mail about it', () => relay.to(ADDRESS).find(({ text }) => text.includes('a missed message')));
-  await team.call('nobody', 'StopMail', { code: new URL(headers['list-unsubscribe'].slice(1, -1)).searchParams.get('code') });
+  const { headers } = await until('the mail about it', () =>
+    relay.to(ADDRESS).find(({ text }) => text.includes('a missed message')),
+  );
+  await team.call('nobody', 'StopMail', {
+    code: new URL(headers['list-unsubscribe'].slice(1, -1)).searchParams.get('code'),
+  });
 }
 
 /** @param {import('./team.mjs').TeamWorkload} team */

@@ -20,18 +20,24 @@ export async function beginTrashExpiry(team) {
  * @param {TeamWorkload} team
  */
 export async function endTrashExpiry(team) {
-  await until('the leader to empty the trash', async () => (await team.people.root.call('ListTrash')).channels.length === 0, { every: 100 });
+  await until(
+    'the leader to empty the trash',
+    async () => (await team.people.root.call('ListTrash')).channels.length === 0,
+    { every: 100 },
+  );
   delete team.settings.defaults;
 }
 
 /** @param {TeamWorkload} team */
 async function writePolicy(team) {
-  const channelId = team.channels.restricted = RESTRICTED;
+  const channelId = (team.channels.restricted = RESTRICTED);
   const call = (who, method, request) => team.call(who, method, { channelId, ...request });
   await call('root', 'CreateChannel');
   await call('root', 'AddChannelMembers', { userIds: ['amy', 'ben', 'cat'] });
   await call('root', 'RemoveChannelMember', { userId: 'amy' });
-  const rules = Object.fromEntries(['posting', 'replying', 'mentioningEveryone', 'curating'].map((rule) => [rule, 'RESTRICTED']));
+  const rules = Object.fromEntries(
+    ['posting', 'replying', 'mentioningEveryone', 'curating'].map((rule) => [rule, 'RESTRICTED']),
+  );
   await call('root', 'SetChannelPolicy', { policy: { ...rules, posterIds: ['amy'] } });
   const { sequence } = await team.say('amy', channelId, 'news for @here');
   await team.attempt('ben', 'SendMessage', { channelId });
@@ -44,8 +50,12 @@ async function writePolicy(team) {
 
 /** @param {TeamWorkload} team */
 async function writeTrash(team) {
-  for (const [name, last] of Object.entries({ restored: 'RestoreChannel', emptied: 'DeleteChannel', trashed: undefined })) {
-    const channelId = team.channels[name] = `team-${name}`;
+  for (const [name, last] of Object.entries({
+    restored: 'RestoreChannel',
+    emptied: 'DeleteChannel',
+    trashed: undefined,
+  })) {
+    const channelId = (team.channels[name] = `team-${name}`);
     await team.call('root', 'CreateChannel', { channelId });
     await team.say('amy', channelId, 'before the trash, @ben');
     await team.call('root', 'TrashChannel', { channelId });

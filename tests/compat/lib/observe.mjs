@@ -19,12 +19,21 @@ export function observeProtos(facts, build) {
     if (item.fields || item.values || item.methods) facts.set(name, item.constructor.className);
     for (const field of item.fieldsArray ?? []) {
       const { id, repeated, keyType, partOf } = field;
-      facts.set(`${name}.${field.name}`, JSON.stringify({ id, type: typeOf(field), repeated, keyType, oneof: partOf?.name }));
+      facts.set(
+        `${name}.${field.name}`,
+        JSON.stringify({ id, type: typeOf(field), repeated, keyType, oneof: partOf?.name }),
+      );
     }
     for (const [value, number] of Object.entries(item.values ?? {})) facts.set(`${name}.${value}`, number);
     for (const method of item.methodsArray ?? []) {
-      facts.set(`${name}/${method.name} request`, `${method.requestStream ? 'stream ' : ''}${method.resolvedRequestType.fullName}`);
-      facts.set(`${name}/${method.name} response`, `${method.responseStream ? 'stream ' : ''}${method.resolvedResponseType.fullName}`);
+      facts.set(
+        `${name}/${method.name} request`,
+        `${method.requestStream ? 'stream ' : ''}${method.resolvedRequestType.fullName}`,
+      );
+      facts.set(
+        `${name}/${method.name} response`,
+        `${method.responseStream ? 'stream ' : ''}${method.resolvedResponseType.fullName}`,
+      );
     }
     item.nestedArray?.forEach(visit);
   };
@@ -57,13 +66,16 @@ export async function observeFlags(facts, release, build) {
     assert.equal(unknown.code, 2);
     for (const flag of flags) {
       const { stderr } = await run(flag);
-      if (stderr !== unknown.stderr.replace('-no-such-flag', flag)) facts.set(`flag of ${[program, ...subcommand].join(' ')}: ${flag}`, true);
+      if (stderr !== unknown.stderr.replace('-no-such-flag', flag))
+        facts.set(`flag of ${[program, ...subcommand].join(' ')}: ${flag}`, true);
     }
   }
   await observe('daemon', [], flagsIn(await ask(succeed, release.daemon, ['-help'])));
   const common = flagsIn(await ask(succeed, release.ctl, ['get', '-help']));
   for (const name of await subcommandsOf(release)) {
-    const flags = flagsIn(await ask(succeed, release.ctl, [name, '-help'])).filter((flag) => name === 'get' || !common.includes(flag));
+    const flags = flagsIn(await ask(succeed, release.ctl, [name, '-help'])).filter(
+      (flag) => name === 'get' || !common.includes(flag),
+    );
     if (flags.length > 0) await observe('ctl', [name], flags);
   }
 }
@@ -71,7 +83,8 @@ export async function observeFlags(facts, release, build) {
 // The daemon's exit codes, and the release's configuration files.
 export async function observeDaemon(facts, release, build, cluster) {
   const [node] = cluster.nodes;
-  const run = async (name, args, env) => facts.set(`raftogram ${name}: exit code`, (await execute(build.daemon, args, { env, cwd: cluster.dir })).code);
+  const run = async (name, args, env) =>
+    facts.set(`raftogram ${name}: exit code`, (await execute(build.daemon, args, { env, cwd: cluster.dir })).code);
   for (const file of release.files('conf', /^(node\d+\.yaml|config\.yaml\.dist)$/)) {
     await run(`-check-config ${file}`, ['-check-config', '-config', join(release.source, 'conf', file)]);
   }
@@ -79,8 +92,12 @@ export async function observeDaemon(facts, release, build, cluster) {
   await run('-version', ['-version']);
   await run('without its file', ['-config=absent.yaml']);
   await run('while it already runs', ['-config', node.configPath]);
-  const lines = node.process.stderr.split('\n').slice(0, -1).map((line) => JSON.parse(line));
-  for (const key of Object.keys(lines[0]).filter((name) => lines.every((line) => name in line))) facts.set(`log key ${key}`, true);
+  const lines = node.process.stderr
+    .split('\n')
+    .slice(0, -1)
+    .map((line) => JSON.parse(line));
+  for (const key of Object.keys(lines[0]).filter((name) => lines.every((line) => name in line)))
+    facts.set(`log key ${key}`, true);
 }
 
 // [arguments, options]. `varies`: only the shape of the output is a fact. `text`: without -o json.
@@ -165,7 +182,12 @@ export async function runCtl(facts, tools, cluster, line, { name = line, varies,
   const { code, stdout } = await execute(tools.ctl, args, { cwd: cluster.dir, ...options, env });
   if (savesAs) writeFileSync(join(cluster.dir, savesAs), stdout, { mode: 0o600 });
   facts.set(`raftogramctl ${name}: exit code`, code);
-  const output = text ? stdout : stdout.split('\n').filter(Boolean).map((json) => JSON.parse(json));
+  const output = text
+    ? stdout
+    : stdout
+        .split('\n')
+        .filter(Boolean)
+        .map((json) => JSON.parse(json));
   facts[varies ? 'addShape' : 'addValue'](`raftogramctl ${name}: ${text ? 'text' : 'json'}`, output);
   return output;
 }
@@ -175,7 +197,9 @@ export async function observeCtl(facts, release, tools, cluster) {
   const { privateKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' });
   writeFileSync(join(cluster.dir, 'issuer.pem'), privateKey.export({ type: 'pkcs8', format: 'pem' }), { mode: 0o600 });
   const subcommands = await subcommandsOf(release);
-  const steps = ctlSteps(`127.0.0.1:${await freePorts(1)}`).filter(([line, options]) => subcommands.includes(options?.needs ?? line.split(' ')[0]));
+  const steps = ctlSteps(`127.0.0.1:${await freePorts(1)}`).filter(([line, options]) =>
+    subcommands.includes(options?.needs ?? line.split(' ')[0]),
+  );
   for (const [line, options] of steps) await runCtl(facts, tools, cluster, line, options);
 }
 
@@ -186,7 +210,8 @@ export async function observeLostQuorum(facts, tools, cluster) {
   await until('the quorum to be lost', async () => !(await cluster.status(left)).hasQuorum);
   await runCtl(facts, tools, cluster, 'status -timeout 3s', { name: 'status without a quorum', varies: true });
   await runCtl(facts, tools, cluster, 'put colour red -timeout 300ms', { name: 'put without a quorum' });
-  for (const path of ['/livez', '/readyz', '/health']) facts.set(`GET ${path} without a quorum`, (await request(left, path)).status);
+  for (const path of ['/livez', '/readyz', '/health'])
+    facts.set(`GET ${path} without a quorum`, (await request(left, path)).status);
 }
 
 // ---- HTTP ----
@@ -195,7 +220,9 @@ function request(node, path, headers) {
   return new Promise((done, fail) => {
     get(`http://${node.http}${path}`, { headers, agent: false }, (response) => {
       let body = '';
-      response.setEncoding('utf8').on('data', (text) => { body += text; });
+      response.setEncoding('utf8').on('data', (text) => {
+        body += text;
+      });
       response.on('end', () => done({ status: response.statusCode, type: response.headers['content-type'], body }));
     }).on('error', fail);
   });
@@ -208,7 +235,8 @@ export function observeMetrics(facts, text) {
     for (const { labels } of samples) {
       facts.set(`metric ${name}: labels ${Object.keys(labels).sort()}`, true);
       // The values of the other labels depend on the run.
-      for (const key of ['le', 'method', 'reason', 'state'].filter((label) => label in labels)) facts.set(`metric ${name}: ${key}=${labels[key]}`, true);
+      for (const key of ['le', 'method', 'reason', 'state'].filter((label) => label in labels))
+        facts.set(`metric ${name}: ${key}=${labels[key]}`, true);
     }
   }
 }
@@ -218,7 +246,15 @@ export async function observeHttp(facts, release, cluster) {
   const routes = [...release.read('frontends/http/routes.c').matchAll(/"(\/[^"]+)"/g)].map(([, path]) => path);
   assert.ok(routes.includes('/metrics'), 'the source is understood');
   const files = release.files('web', /^raftogram\./).map((file) => `/${file}`);
-  for (const path of [...routes, ...files, '/', '/absent', '/readyz?verbose', '/status?kv_limit=1', '/status?kv_limit=x']) {
+  for (const path of [
+    ...routes,
+    ...files,
+    '/',
+    '/absent',
+    '/readyz?verbose',
+    '/status?kv_limit=1',
+    '/status?kv_limit=x',
+  ]) {
     const { status, type, body } = await request(leader, path);
     facts.addValue(`GET ${path}`, { status, type });
     if (path === '/openapi.json') {
@@ -235,8 +271,11 @@ export async function observeHttp(facts, release, cluster) {
   facts.set('GET / by an unlisted name', (await request(leader, '/', { host: 'chat.example' })).status);
   if (!routes.includes('/openapi.json')) return;
   const call = async (method, body) => {
-    const response = await fetch(`http://${leader.http}/raftogram.v1.Messenger/${method}`,
-      { method: 'POST', headers: { 'content-type': 'application/json' }, body: JSON.stringify(body) });
+    const response = await fetch(`http://${leader.http}/raftogram.v1.Messenger/${method}`, {
+      method: 'POST',
+      headers: { 'content-type': 'application/json' },
+      body: JSON.stringify(body),
+    });
     const { message, details, ...json } = await response.json();
     facts.addValue(`POST ${method} ${body.channelId}`, { status: response.status, json });
     facts.addShape(`POST ${method} ${body.channelId}`, { message, details });
@@ -255,29 +294,54 @@ export async function observeScript(facts, tools, cluster) {
   copyFileSync(join(tools.source, 'web/raftogram.js'), copy);
   const script = await import(pathToFileURL(copy));
   for (const [name, value] of Object.entries(script)) facts.set(`raftogram.js exports ${name}`, typeof value);
-  for (const name of Object.getOwnPropertyNames(script.Client.prototype).filter((key) => !key.startsWith('_'))) facts.set(`raftogram.js Client.${name}`, true);
+  for (const name of Object.getOwnPropertyNames(script.Client.prototype).filter((key) => !key.startsWith('_')))
+    facts.set(`raftogram.js Client.${name}`, true);
   facts.addValue('raftogram.js Status', script.Status);
 
   const [follower] = cluster.followersOf(await cluster.leader());
   const client = script.connect([`http://${follower.http}`], { WebSocket: require('ws') });
-  const note = (name, promise) => promise.then((value) => value, (error) => ({ code: error.code, status: error.status, reason: error.reason }))
-    .then((outcome) => facts.addValue(`raftogram.js ${name}`, outcome));
+  const note = (name, promise) =>
+    promise
+      .then(
+        (value) => value,
+        (error) => ({ code: error.code, status: error.status, reason: error.reason }),
+      )
+      .then((outcome) => facts.addValue(`raftogram.js ${name}`, outcome));
   try {
-    facts.addShape('raftogram.js hello', await new Promise((done) => { client.on('hello', done); }));
+    facts.addShape(
+      'raftogram.js hello',
+      await new Promise((done) => {
+        client.on('hello', done);
+      }),
+    );
     const channelId = 'script';
     await note('CreateChannel', client.call('CreateChannel', { channelId, name: 'Script' }, { retry: true }));
     await note('send text', client.send({ channelId, authorId: 'ann', text: 'héllo', clientMessageId: 'text' }));
     const messages = [];
-    const subscription = client.subscribe(channelId, { afterSequence: 0, encoding: 'text' }, { onMessages: (page) => messages.push(...page) });
+    const subscription = client.subscribe(
+      channelId,
+      { afterSequence: 0, encoding: 'text' },
+      { onMessages: (page) => messages.push(...page) },
+    );
     await note('send again', client.send({ channelId, authorId: 'ann', text: 'again', clientMessageId: 'text' }));
-    await note('send bytes', client.send({ channelId, authorId: 'bob', payload: script.base64FromBytes(Uint8Array.of(0, 255)), clientMessageId: 'bytes' }));
+    await note(
+      'send bytes',
+      client.send({
+        channelId,
+        authorId: 'bob',
+        payload: script.base64FromBytes(Uint8Array.of(0, 255)),
+        clientMessageId: 'bytes',
+      }),
+    );
     await note('send to no channel', client.send({ channelId: 'missing', text: 'hello' }));
     await note('ReadHistory', client.call('ReadHistory', { channelId, afterSequence: '1' }, { retry: true }));
     await note('ListChannels', client.call('ListChannels', { prefix: channelId }, { retry: true }));
     await note('unknown method', client.call('Absent', {}));
     await until('the subscription to deliver', () => messages.length >= 2);
     facts.addValue('raftogram.js subscription', { messages, lastSequence: subscription.lastSequence });
-    const { reason } = await new Promise((onEnd) => { client.subscribe('missing', {}, { onMessages() {}, onEnd }); });
+    const { reason } = await new Promise((onEnd) => {
+      client.subscribe('missing', {}, { onMessages() {}, onEnd });
+    });
     facts.set('raftogram.js subscription to no channel', reason);
   } finally {
     client.close();

@@ -8,17 +8,32 @@ import { pathOf } from './apps.mjs';
 
 // 0.2.0 returns all blocks in this form, and later versions return them as they were given.
 const SECTION = { type: 'section', block_id: 'text', text: { type: 'mrkdwn', text: '_choose_', verbatim: true } };
-const BUTTON = { type: 'actions', block_id: 'buttons', elements: [{ type: 'button', action_id: 'go', value: 'v', text: { type: 'plain_text', text: 'Go', emoji: true } }] };
+const BUTTON = {
+  type: 'actions',
+  block_id: 'buttons',
+  elements: [{ type: 'button', action_id: 'go', value: 'v', text: { type: 'plain_text', text: 'Go', emoji: true } }],
+};
 
 // Members that are random, or depend on the time: only their types are facts.
-const VOLATILE = /^(ts|\w+_ts|latest\w*|last_read|last_set|created|updated|timestamp|event_time|envelope_id|event_id|event_context|trigger_id|\w*url\w*|permalink\w*|file_id|image_\d+|\w*team(_id)?)$/;
+const VOLATILE =
+  /^(ts|\w+_ts|latest\w*|last_read|last_set|created|updated|timestamp|event_time|envelope_id|event_id|event_context|trigger_id|\w*url\w*|permalink\w*|file_id|image_\d+|\w*team(_id)?)$/;
 const RANDOM_ID = /^[A-Z][A-Z0-9]{24,}$/;
 
-const steady = (value) => JSON.parse(JSON.stringify(value, (key, member) =>
-  (member !== null && typeof member !== 'object' && (VOLATILE.test(key) || RANDOM_ID.test(member)) ? typeof member : member)));
+const steady = (value) =>
+  JSON.parse(
+    JSON.stringify(value, (key, member) =>
+      member !== null && typeof member !== 'object' && (VOLATILE.test(key) || RANDOM_ID.test(member))
+        ? typeof member
+        : member,
+    ),
+  );
 
-const methodsOf = (release) => release.files('frontends/slack/methods', /\.c$/)
-  .flatMap((file) => [...release.read(`frontends/slack/methods/${file}`).matchAll(/"(\w+(?:\.\w{2,})+)"/g)].map(([, name]) => name));
+const methodsOf = (release) =>
+  release
+    .files('frontends/slack/methods', /\.c$/)
+    .flatMap((file) =>
+      [...release.read(`frontends/slack/methods/${file}`).matchAll(/"(\w+(?:\.\w{2,})+)"/g)].map(([, name]) => name),
+    );
 
 /** @param {import('./team.mjs').TeamWorkload} team */
 export async function observeSlack(facts, team) {
@@ -45,18 +60,33 @@ export async function observeSlack(facts, team) {
   await call('users.info', { user });
   await call('users.lookupByEmail', { email: 'ivy@example.com' });
 
-  const { channel: { id: channel } } = await call('conversations.create', { name: 'from-slack' });
+  const {
+    channel: { id: channel },
+  } = await call('conversations.create', { name: 'from-slack' });
   for (const action of ['leave', 'join']) await call(`conversations.${action}`, { channel });
   await call('conversations.invite', { channel, users: user });
   await call('conversations.setTopic', { channel, topic: 'A topic' });
   const { ts } = await call('chat.postMessage', { channel, text: `*hello* <@${user}>` });
   await call('chat.update', { channel, ts, text: '_choose_', blocks: [SECTION, BUTTON] });
-  for (const method of ['reactions.add', 'reactions.get', 'reactions.remove', 'pins.add', 'pins.remove']) await call(method, { channel, timestamp: ts, name: 'tada' });
+  for (const method of ['reactions.add', 'reactions.get', 'reactions.remove', 'pins.add', 'pins.remove'])
+    await call(method, { channel, timestamp: ts, name: 'tada' });
   await call('chat.getPermalink', { channel, message_ts: ts });
   await call('chat.postEphemeral', { channel, user, text: 'only for you' });
-  await call('chat.delete', { channel, ts: (await callSlack(node, token, 'chat.postMessage', { channel, text: 'a mistake' })).ts });
+  await call('chat.delete', {
+    channel,
+    ts: (await callSlack(node, token, 'chat.postMessage', { channel, text: 'a mistake' })).ts,
+  });
   const upload = await call('files.getUploadURLExternal', { filename: 'log.txt', length: 3 });
-  assert.equal((await exchange(node, pathOf(upload.upload_url), { method: 'POST', body: 'log', headers: { 'content-type': 'text/plain' } })).status, 200);
+  assert.equal(
+    (
+      await exchange(node, pathOf(upload.upload_url), {
+        method: 'POST',
+        body: 'log',
+        headers: { 'content-type': 'text/plain' },
+      })
+    ).status,
+    200,
+  );
   await call('files.completeUploadExternal', { files: [{ id: upload.file_id }], channel_id: channel, thread_ts: ts });
   await call('files.info', { file: upload.file_id });
 
@@ -65,12 +95,23 @@ export async function observeSlack(facts, team) {
     const ask = (method, request) => team.people.ben.call(method, { channelId: 'from-slack', ...request });
     const { sequence } = (await ask('ReadHistory')).messages.find(({ kind }) => kind === 'MESSAGE');
     await ask('SendMessage', { payload: Buffer.from('**hello** @slack-app') });
-    const reaction = await ask('SendMessage', { kind: 'REACTION', targetSequence: sequence, payload: Buffer.from('👍') });
+    const reaction = await ask('SendMessage', {
+      kind: 'REACTION',
+      targetSequence: sequence,
+      payload: Buffer.from('👍'),
+    });
     await socket.next('reaction_added');
     await ask('SendMessage', { kind: 'DELETE', targetSequence: reaction.sequence });
     await ask('RunCommand', { name: 'ship', text: 'it' });
     await ask('PressButton', { sequence, actionId: 'go' });
-    for (const kind of ['message', 'app_mention', 'reaction_added', 'reaction_removed', 'slash_commands', 'interactive']) {
+    for (const kind of [
+      'message',
+      'app_mention',
+      'reaction_added',
+      'reaction_removed',
+      'slash_commands',
+      'interactive',
+    ]) {
       facts.addValue(`Slack envelope ${kind}`, steady(await socket.next(kind)));
     }
     facts.addShape('Slack hello', await until('the hello', () => socket.hello));
@@ -78,7 +119,8 @@ export async function observeSlack(facts, team) {
     await socket.close();
   }
 
-  for (const action of ['info', 'history', 'replies', 'members']) await call(`conversations.${action}`, { channel, ts });
+  for (const action of ['info', 'history', 'replies', 'members'])
+    await call(`conversations.${action}`, { channel, ts });
   await call('conversations.open', { users: user });
   await call('conversations.list', { limit: 2 });
   await call('users.conversations');
@@ -89,6 +131,11 @@ export async function observeSlack(facts, team) {
     ['an unknown method', token, 'absent.method'],
     ['a wrong token', 'wrong', 'auth.test'],
     ['a missing channel', token, 'chat.postMessage', { channel: slackId('C', 'missing'), text: 'lost' }],
-  ]) facts.set(`Slack error for ${name}`, (await callSlack(node, ...request)).error);
-  assert.deepEqual(methodsOf(release).filter((method) => !called.has(method)), [], "methods of Slack's API without a call");
+  ])
+    facts.set(`Slack error for ${name}`, (await callSlack(node, ...request)).error);
+  assert.deepEqual(
+    methodsOf(release).filter((method) => !called.has(method)),
+    [],
+    "methods of Slack's API without a call",
+  );
 }

@@ -18,14 +18,17 @@ import { observeSlack } from './observe_slack.mjs';
 import { PIXEL, TeamWorkload } from './team.mjs';
 
 // Members that are random, or depend on the time or on a port: only their types are facts.
-const VOLATILE = /^(token|tokenId|code|url|path|secret|uri|recoveryCodes|slackApiUrl|hookId|fileId|grpcAddrs|ticket|publicKey|time|lastReplyTime|timestamp|unixMs|\w+UnixMs)$/;
+const VOLATILE =
+  /^(token|tokenId|code|url|path|secret|uri|recoveryCodes|slackApiUrl|hookId|fileId|grpcAddrs|ticket|publicKey|time|lastReplyTime|timestamp|unixMs|\w+UnixMs)$/;
 const RANDOM_ID = /^(pv)?[0-9a-z]{32}$/;
 
 function steady(value) {
-  return JSON.parse(JSON.stringify(value, (key, member) => {
-    if (VOLATILE.test(key)) return typeof member;
-    return typeof member === 'string' ? member.replace(RANDOM_ID, '$1') : member;
-  }));
+  return JSON.parse(
+    JSON.stringify(value, (key, member) => {
+      if (VOLATILE.test(key)) return typeof member;
+      return typeof member === 'string' ? member.replace(RANDOM_ID, '$1') : member;
+    }),
+  );
 }
 
 const TOOL_CALLS = {
@@ -36,7 +39,13 @@ const TOOL_CALLS = {
   list_inbox: { unreadOnly: true },
   find_people: { query: 'ivy' },
   wait_for_messages: { channelId: THREADS, afterSequence: 1, limit: 2 },
-  send_message: { channelId: THREADS, text: 'from an agent, @root', targetSequence: 1, inThread: true, clientMessageId: 'agent' },
+  send_message: {
+    channelId: THREADS,
+    text: 'from an agent, @root',
+    targetSequence: 1,
+    inThread: true,
+    clientMessageId: 'agent',
+  },
   react: { channelId: THREADS, targetSequence: 1, text: '🎉' },
   mark_read: { channelId: THREADS, sequence: 1 },
   remove_reaction: { channelId: THREADS, targetSequence: 1, text: '🎉' },
@@ -50,9 +59,15 @@ const TOOL_CALLS = {
 
 // Zeros that have a meaning, and queries that the web UI reads in another way.
 const LITERAL_CALLS = [
-  ...[{ limit: 1 }, { limit: 1, beforeSequence: null }].map((args) => ['read_messages', { channelId: THREADS, afterSequence: 0, ...args }]),
+  ...[{ limit: 1 }, { limit: 1, beforeSequence: null }].map((args) => [
+    'read_messages',
+    { channelId: THREADS, afterSequence: 0, ...args },
+  ]),
   ['wait_for_messages', { channelId: THREADS, afterSequence: 0, timeoutMs: 1, limit: 1, readerId: '' }],
-  ...['-question', 'questions', 'question from:nobody has:link'].map((query) => ['search_messages', { query, channelId: THREADS }]),
+  ...['-question', 'questions', 'question from:nobody has:link'].map((query) => [
+    'search_messages',
+    { query, channelId: THREADS },
+  ]),
 ];
 
 /**
@@ -63,7 +78,11 @@ async function observeMcp(facts, team) {
   const { release } = team.client;
   const caller = [team.client.cluster.knownLeader, team.people.ben.metadata];
   const { tools } = (await request(...caller, 'tools/list')).json.result;
-  for (const { name, inputSchema: { properties, required = [] }, annotations } of tools) {
+  for (const {
+    name,
+    inputSchema: { properties, required = [] },
+    annotations,
+  } of tools) {
     facts.addValue(`MCP tool ${name}`, { required: required.toSorted(), isReadOnly: annotations.readOnlyHint });
     for (const [argument, { type }] of Object.entries(properties)) {
       const types = [type].flat(); // an argument may come to take null
@@ -79,8 +98,11 @@ async function observeMcp(facts, team) {
     });
     facts.addValue(`MCP call ${name}`, steady(result));
   }
-  for (const [name, args] of LITERAL_CALLS) facts.addValue(`MCP call ${name} ${JSON.stringify(args)}`, steady(await callTool(...caller, name, args)));
-  const { status, reason } = await callTool(...caller, 'read_messages', { channelId: 'missing' }).catch((refusal) => refusal);
+  for (const [name, args] of LITERAL_CALLS)
+    facts.addValue(`MCP call ${name} ${JSON.stringify(args)}`, steady(await callTool(...caller, name, args)));
+  const { status, reason } = await callTool(...caller, 'read_messages', { channelId: 'missing' }).catch(
+    (refusal) => refusal,
+  );
   facts.addValue('MCP refusal', { status, reason });
   return tools.map(({ name }) => name);
 }
@@ -101,13 +123,30 @@ async function runFormat10Steps(run, team) {
   const { cluster } = team.client;
   const succeed = succeeding(run);
   for (const line of [
-    'inbox -unread', 'inbox read', `pin add ${THREADS} 1`, `pin list ${THREADS}`, `pin remove ${THREADS} 1`,
-    `send ${THREADS} reply -thread 1`, `history ${THREADS} -thread 1`, 'channels -joined -query threads',
-    ...['leave', 'join', 'undefault', 'archive', 'unarchive', 'default'].map((action) => `channel ${action} ${THREADS}`),
-    `search questions -match-forms -channel ${THREADS}`, 'hook list -creator dan',
-    'user list -query søren', 'user create fay fay@example.com -name Fay -roles member', 'invite -unclaimed -prefix fay', 'user link fay subject-4',
-    'user disable dan', 'file usage', 'file own', 'file move s3', 'file purge ben',
-  ]) await succeed(line);
+    'inbox -unread',
+    'inbox read',
+    `pin add ${THREADS} 1`,
+    `pin list ${THREADS}`,
+    `pin remove ${THREADS} 1`,
+    `send ${THREADS} reply -thread 1`,
+    `history ${THREADS} -thread 1`,
+    'channels -joined -query threads',
+    ...['leave', 'join', 'undefault', 'archive', 'unarchive', 'default'].map(
+      (action) => `channel ${action} ${THREADS}`,
+    ),
+    `search questions -match-forms -channel ${THREADS}`,
+    'hook list -creator dan',
+    'user list -query søren',
+    'user create fay fay@example.com -name Fay -roles member',
+    'invite -unclaimed -prefix fay',
+    'user link fay subject-4',
+    'user disable dan',
+    'file usage',
+    'file own',
+    'file move s3',
+    'file purge ben',
+  ])
+    await succeed(line);
   const { hookId } = await team.call('amy', 'CreateIncomingHook', { channelId: team.channels.late, name: 'paused' });
   await team.call('amy', 'AddChannelMembers', { channelId: team.channels.late, userIds: ['root'] });
   await team.call('amy', 'SetChannelOwner', { channelId: team.channels.late, userId: 'root' });
@@ -115,18 +154,30 @@ async function runFormat10Steps(run, team) {
   await succeed(`hook adopt ${hookId}`, { name: 'hook adopt' });
   await succeed('user erase gone -messages');
 
-  const slack = writeSlack(cluster.dir, { users: ['sam'], channels: { slack: { members: ['sam'], messages: [said('sam', 1, 'hello')] } } });
+  const slack = writeSlack(cluster.dir, {
+    users: ['sam'],
+    channels: { slack: { members: ['sam'], messages: [said('sam', 1, 'hello')] } },
+  });
   const mattermost = writeFolder(cluster.dir, {
-    'import.jsonl': Buffer.from(Object.entries({
-      version: 1,
-      team: { name: 'firm', display_name: 'Firm', type: 'O' },
-      channel: { team: 'firm', name: 'mattermost', display_name: 'Mattermost', type: 'O' },
-      user: { username: 'max', email: 'max@example.com', teams: [{ name: 'firm', channels: [{ name: 'mattermost' }] }] },
-      post: { team: 'firm', channel: 'mattermost', user: 'max', message: 'hello', create_at: 1600000000000 },
-    }).map(([type, record]) => `${JSON.stringify({ type, [type]: record })}\n`).join('')),
+    'import.jsonl': Buffer.from(
+      Object.entries({
+        version: 1,
+        team: { name: 'firm', display_name: 'Firm', type: 'O' },
+        channel: { team: 'firm', name: 'mattermost', display_name: 'Mattermost', type: 'O' },
+        user: {
+          username: 'max',
+          email: 'max@example.com',
+          teams: [{ name: 'firm', channels: [{ name: 'mattermost' }] }],
+        },
+        post: { team: 'firm', channel: 'mattermost', user: 'max', message: 'hello', create_at: 1600000000000 },
+      })
+        .map(([type, record]) => `${JSON.stringify({ type, [type]: record })}\n`)
+        .join(''),
+    ),
   });
   for (const [source, folder] of Object.entries({ slack, mattermost })) {
-    for (const flag of [' -dry-run', '']) await succeed(`import ${source} ${folder}${flag}`, { name: `import ${source}${flag}` });
+    for (const flag of [' -dry-run', ''])
+      await succeed(`import ${source} ${folder}${flag}`, { name: `import ${source}${flag}` });
     await succeed(`history ${source}`);
   }
 
@@ -148,25 +199,57 @@ async function runFormat11Steps(run, team) {
   writeFileSync(join(cluster.dir, 'logo.png'), Buffer.from(PIXEL, 'base64'));
   const relay = await Relay.start();
   try {
-    Object.assign(team.settings, { mail: { url: relay.url, from: 'chat@example.com' }, backups: { dir: join(cluster.dir, 'backups') } });
+    Object.assign(team.settings, {
+      mail: { url: relay.url, from: 'chat@example.com' },
+      backups: { dir: join(cluster.dir, 'backups') },
+    });
     await team.restart();
-    for (const line of ['mail test root@example.com', 'mail status', 'invite -email new@example.com -mail']) await succeed(line);
+    for (const line of ['mail test root@example.com', 'mail status', 'invite -email new@example.com -mail'])
+      await succeed(line);
   } finally {
     await relay.stop();
   }
   for (const line of [
-    'create managed', 'channel add managed ben,cat', 'channel remove managed cat', 'channel members managed',
-    'channel policy managed posting=restricted posters=ben', 'channel policy managed', 'channel policy managed none',
-    'channel trash managed', 'channel trashed', 'channel restore managed', 'channel private managed -members ben -yes',
-    'invite -guest -channels team-public', 'user guest ivy', 'user list -filter guests', 'user unguest ivy',
-    'group set staff ben,cat -name Staff', 'group list', 'group delete staff', 'events -limit 1',
-    'organization name Firm', 'organization logo logo.png', 'organization show', 'organization remove-logo',
-    'notifications mail off', 'notifications hours Europe/Berlin mon-fri=9-17:30', 'notifications show', 'notifications always',
-    'app add shipper ship-it:WHAT:Ships -name Shipper -roles member', 'app set shipper undo', 'app list', 'app token shipper -ttl 1h',
-    'search attached -without draft -has-file', 'file verify -quick', 'backup now', 'backup own',
-  ]) await succeed(line);
+    'create managed',
+    'channel add managed ben,cat',
+    'channel remove managed cat',
+    'channel members managed',
+    'channel policy managed posting=restricted posters=ben',
+    'channel policy managed',
+    'channel policy managed none',
+    'channel trash managed',
+    'channel trashed',
+    'channel restore managed',
+    'channel private managed -members ben -yes',
+    'invite -guest -channels team-public',
+    'user guest ivy',
+    'user list -filter guests',
+    'user unguest ivy',
+    'group set staff ben,cat -name Staff',
+    'group list',
+    'group delete staff',
+    'events -limit 1',
+    'organization name Firm',
+    'organization logo logo.png',
+    'organization show',
+    'organization remove-logo',
+    'notifications mail off',
+    'notifications hours Europe/Berlin mon-fri=9-17:30',
+    'notifications show',
+    'notifications always',
+    'app add shipper ship-it:WHAT:Ships -name Shipper -roles member',
+    'app set shipper undo',
+    'app list',
+    'app token shipper -ttl 1h',
+    'search attached -without draft -has-file',
+    'file verify -quick',
+    'backup now',
+    'backup own',
+  ])
+    await succeed(line);
   const config = `-config ${cluster.nodes[0].configPath}`;
-  for (const line of ['list', 'verify', 'prune', 'fetch latest fetched.backup']) await succeed(`backup ${line} ${config}`, { name: `backup ${line} -config` });
+  for (const line of ['list', 'verify', 'prune', 'fetch latest fetched.backup'])
+    await succeed(`backup ${line} ${config}`, { name: `backup ${line} -config` });
   await succeed('import backup fetched.backup -channel team-shared -rename team-shared=returned');
 }
 
@@ -197,7 +280,16 @@ async function observeCtl(facts, tools, team) {
   await run(`login root -password-file ${saveSecret(cluster.dir, 'password', PASSWORD)}`, { name: 'login' });
   await run('whoami', exact);
   await run('invite -roles member -uses 2 -ttl 1h');
-  for (const line of ['bot helper', 'roles helper member', 'disable helper', 'enable helper', 'name Root', 'show helper', 'list -prefix a', 'show absent']) {
+  for (const line of [
+    'bot helper',
+    'roles helper member',
+    'disable helper',
+    'enable helper',
+    'name Root',
+    'show helper',
+    'list -prefix a',
+    'show absent',
+  ]) {
     await run(`user ${line}`, exact);
   }
   await run('user reset cat');
@@ -205,12 +297,24 @@ async function observeCtl(facts, tools, team) {
   await run('token list helper');
 
   const [{ channelId }] = await run('channel create -private Staff -members amy -topic Plans -history since-join');
-  for (const line of ['add ID ben', 'remove ID amy', 'topic ID News', 'members ID', 'owner ID ben', 'leave ID', 'info ID']) {
+  for (const line of [
+    'add ID ben',
+    'remove ID amy',
+    'topic ID News',
+    'members ID',
+    'owner ID ben',
+    'leave ID',
+    'info ID',
+  ]) {
     await run(`channel ${line.replace('ID', channelId)}`, { name: `channel ${line}` });
   }
   await run('dm amy hello -id one');
   await run('send team-public attached -file notes.txt -id two');
-  const [{ files: [{ fileId }] }] = await run('history team-public -last 1');
+  const [
+    {
+      files: [{ fileId }],
+    },
+  ] = await run('history team-public -last 1');
   await run(`file info ${fileId}`, { name: 'file info' });
   await run(`file get ${fileId} -`, { name: 'file get', text: true, ...exact });
   await run('search hello -channel team-public');
@@ -235,17 +339,28 @@ export async function observeTeam(t, facts, release, tools, build) {
   await start(client.cluster);
   // Bots' tokens name their creator once format 10 is in use, and in a new cluster of today's build it is from the start.
   if (release.has('ArchiveChannel')) {
-    for (const method of ['CreateChannel', 'ArchiveChannel']) await client.call(method, { channelId: 'unused', isArchived: true });
+    for (const method of ['CreateChannel', 'ArchiveChannel'])
+      await client.call(method, { channelId: 'unused', isArchived: true });
   }
-  facts.addValue('team', steady({ ...await team.run(), ...await team.readContents(), ...await team.useCredentials() }));
+  facts.addValue(
+    'team',
+    steady({ ...(await team.run()), ...(await team.readContents()), ...(await team.useCredentials()) }),
+  );
   if (release.hasMcp) {
     const names = await observeMcp(facts, team);
     if (build === release) {
       const isCalled = (name) => [...facts.keys()].some((fact) => fact.startsWith(`MCP call ${name}.`));
-      assert.deepEqual(names.filter((name) => !isCalled(name)), [], 'tools without a call');
+      assert.deepEqual(
+        names.filter((name) => !isCalled(name)),
+        [],
+        'tools without a call',
+      );
     }
   }
   if (release.has('SetCommands')) await observeSlack(facts, team);
-  observeMetrics(facts, (await exchange(client.cluster.knownLeader, '/metrics', { headers: client.cluster.metadata })).text);
+  observeMetrics(
+    facts,
+    (await exchange(client.cluster.knownLeader, '/metrics', { headers: client.cluster.metadata })).text,
+  );
   await observeCtl(facts, tools, team);
 }

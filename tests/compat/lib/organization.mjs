@@ -6,11 +6,19 @@ import { PASSWORD } from '../../integration/lib/logins.mjs';
 
 const SHARED = 'team-shared';
 // A later release may write events for other methods too.
-const EVENT_METHODS = ['SetGuest', 'SetGroup', 'DeleteGroup', 'SetChannelPolicy', 'TrashChannel', 'RestoreChannel', 'MakeChannelPrivate'];
+const EVENT_METHODS = [
+  'SetGuest',
+  'SetGroup',
+  'DeleteGroup',
+  'SetChannelPolicy',
+  'TrashChannel',
+  'RestoreChannel',
+  'MakeChannelPrivate',
+];
 
 /** @param {TeamWorkload} team */
 async function writeGuests(team) {
-  const channelId = team.channels.shared = SHARED;
+  const channelId = (team.channels.shared = SHARED);
   await team.call('root', 'CreateChannel', { channelId });
   const { channel } = await team.call('root', 'CreatePrivateChannel', { name: 'with guests', memberIds: ['ben'] });
   team.channels.withGuests = channel.channelId;
@@ -26,7 +34,9 @@ async function writeGuests(team) {
   await join('hal', { roles: ['member'] });
   for (const isGuest of [true, false]) await team.call('root', 'SetGuest', { userId: 'hal', isGuest });
   // A busy machine may deliver the call after its date.
-  await until('an end date', () => team.client.call('SetGuest', { userId: 'hal', isGuest: true, untilUnixMs: Date.now() + 500 }));
+  await until('an end date', () =>
+    team.client.call('SetGuest', { userId: 'hal', isGuest: true, untilUnixMs: Date.now() + 500 }),
+  );
 }
 
 /**
@@ -36,7 +46,8 @@ async function writeGuests(team) {
  */
 export async function writeOrganization(team, logo) {
   await writeGuests(team);
-  for (const groupId of ['oncall', 'dissolved']) await team.call('root', 'SetGroup', { groupId, name: 'A group', memberIds: ['ben', 'cat'] });
+  for (const groupId of ['oncall', 'dissolved'])
+    await team.call('root', 'SetGroup', { groupId, name: 'A group', memberIds: ['ben', 'cat'] });
   await team.call('root', 'DeleteGroup', { groupId: 'dissolved' });
   await team.say('amy', SHARED, 'for @oncall');
   await team.call('root', 'SetOrganization', { name: 'Müller & Söhne', logo });
@@ -44,7 +55,11 @@ export async function writeOrganization(team, logo) {
 
 /** @param {TeamWorkload} team */
 export const awaitGuestEnd = (team) =>
-  until('the leader to disable a guest', async () => (await team.client.call('GetUsers', { userIds: ['hal'] })).users[0].isDisabled, { every: 100 });
+  until(
+    'the leader to disable a guest',
+    async () => (await team.client.call('GetUsers', { userIds: ['hal'] })).users[0].isDisabled,
+    { every: 100 },
+  );
 
 /** @param {import('./client.mjs').ReleaseClient} admin */
 export async function readOrganization(admin) {

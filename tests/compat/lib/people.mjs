@@ -14,18 +14,40 @@ const EPOCH_MS = 1600000000000;
 export async function writeImport(team) {
   const { cluster } = team.client;
   for (const user of [
-    { userId: 'ivy', displayName: 'Ivy Søren', email: 'ivy@example.com', roles: ['member'] }, { userId: 'ivy' }, { userId: 'amy' },
-    { userId: 'old-bot', isBot: true }, { userId: 'gone', isDisabled: true }, { userId: 'ben', useExisting: true },
-  ]) await team.call('root', 'ImportUser', { sourceKey: user.userId, ...user });
+    { userId: 'ivy', displayName: 'Ivy Søren', email: 'ivy@example.com', roles: ['member'] },
+    { userId: 'ivy' },
+    { userId: 'amy' },
+    { userId: 'old-bot', isBot: true },
+    { userId: 'gone', isDisabled: true },
+    { userId: 'ben', useExisting: true },
+  ])
+    await team.call('root', 'ImportUser', { sourceKey: user.userId, ...user });
 
-  const message = (second, more) =>
-    ({ sourceKey: `m${second}`, authorId: 'ivy', timestampUnixMs: EPOCH_MS + 1000 * second, payload: Buffer.from(`imported ${second}`), ...more });
+  const message = (second, more) => ({
+    sourceKey: `m${second}`,
+    authorId: 'ivy',
+    timestampUnixMs: EPOCH_MS + 1000 * second,
+    payload: Buffer.from(`imported ${second}`),
+    ...more,
+  });
   for (const kind of ['PUBLIC', 'PRIVATE', 'DIRECT']) {
-    const channel = { sourceKey: kind, kind, channelId: IMPORTED, name: 'History', topic: 'From elsewhere', memberIds: ['ivy', 'ben'], oldestUnixMs: EPOCH_MS };
+    const channel = {
+      sourceKey: kind,
+      kind,
+      channelId: IMPORTED,
+      name: 'History',
+      topic: 'From elsewhere',
+      memberIds: ['ivy', 'ben'],
+      oldestUnixMs: EPOCH_MS,
+    };
     const { channelId } = await team.call('root', 'ImportChannel', channel);
     team.channels[`imported ${kind}`] = channelId;
-    const { fileId } = await grpcUpload(cluster.client(cluster.knownLeader), { channelId, name: 'old.txt', isImport: true },
-      Buffer.from('an old file'), team.people.root.metadata);
+    const { fileId } = await grpcUpload(
+      cluster.client(cluster.knownLeader),
+      { channelId, name: 'old.txt', isImport: true },
+      Buffer.from('an old file'),
+      team.people.root.metadata,
+    );
     team.files.push(fileId);
     const { results } = await team.call('root', 'ImportMessages', {
       channelId,
@@ -55,7 +77,9 @@ export async function writeLeaver(team) {
   await team.call('lee', 'CreateToken', { userId: 'lees-bot', name: 'handed over' });
   await team.attach('lee', LEFT, 'of a leaver');
   await team.upload('lee', LEFT, 'never sent');
-  const { channelId } = (await team.call('lee', 'CreatePrivateChannel', { name: 'inherited', memberIds: ['ben', 'cat'] })).channel;
+  const { channelId } = (
+    await team.call('lee', 'CreatePrivateChannel', { name: 'inherited', memberIds: ['ben', 'cat'] })
+  ).channel;
   team.channels.inherited = channelId;
   await team.say('lee', channelId, 'erased, @ben');
 
@@ -71,7 +95,10 @@ export async function writeLeaver(team) {
   await team.call('lee', 'CreateIncomingHook', { channelId: LEFT, name: 'erased' });
   await team.call('root', 'SetDisabled', { userId: 'lee', isDisabled: true });
   await team.client.call('EraseUser', { userId: 'lee', eraseMessages: true });
-  await until('the erasure to end', async () => !(await team.client.call('GetUsers', { userIds: ['lee'] })).users[0].isErasing);
+  await until(
+    'the erasure to end',
+    async () => !(await team.client.call('GetUsers', { userIds: ['lee'] })).users[0].isErasing,
+  );
 }
 
 /** @param {import('./client.mjs').ReleaseClient} admin */

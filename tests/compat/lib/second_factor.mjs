@@ -9,7 +9,8 @@ import { enableTotp } from '../../integration/lib/totp.mjs';
 export async function writeSecondFactor(team) {
   const { code } = await team.call('root', 'CreateInvite', { roles: ['member'] });
   await team.acquire('tess', 'nobody', 'Register', { code, userId: 'tess', password: PASSWORD });
-  const enable = async () => (await enableTotp((method, request) => team.call('tess', method, request))).recoveryCodes[0];
+  const enable = async () =>
+    (await enableTotp((method, request) => team.call('tess', method, request))).recoveryCodes[0];
   await team.call('tess', 'RemoveTotp', { password: PASSWORD, code: await enable() });
   await enable();
   await team.call('root', 'RemoveTotp', { userId: 'tess' });

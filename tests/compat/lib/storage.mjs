@@ -10,7 +10,9 @@ const POPULAR_REACTIONS = 2000; // from here on, each person has a share
 /** @param {import('./team.mjs').TeamWorkload} team */
 async function exceedShares(team) {
   await team.attach('dan', CHANNEL, 'purged');
-  const refusal = await post(team.client.cluster.knownLeader, CHANNEL, Buffer.alloc(1), { headers: team.people.amy.metadata });
+  const refusal = await post(team.client.cluster.knownLeader, CHANNEL, Buffer.alloc(1), {
+    headers: team.people.amy.metadata,
+  });
   assert.equal(verdictOf(refusal), '429 FILE_QUOTA');
   await team.call('root', 'DeleteUserFiles', { userId: 'dan' });
 
@@ -32,7 +34,13 @@ async function exceedShares(team) {
  */
 export async function writeStorage(team) {
   const { client, bucket, settings } = team;
-  const s3 = { endpoint: bucket.endpoint, bucket: bucket.bucket, credentials_file: bucket.credentialsFile, prefix: 'chat/', keep_deleted: 0 };
+  const s3 = {
+    endpoint: bucket.endpoint,
+    bucket: bucket.bucket,
+    credentials_file: bucket.credentialsFile,
+    prefix: 'chat/',
+    keep_deleted: 0,
+  };
   Object.assign(settings.files, { quota_per_user: SHARE_BYTES, s3 });
   Object.assign(settings.webhooks, { max_incoming_per_user: 1, max_outgoing_per_user: 1 });
   await team.restart();
@@ -42,7 +50,8 @@ export async function writeStorage(team) {
   await team.call('root', 'OwnFiles');
   for (const to of ['s3', 'store']) {
     let pageToken = '';
-    do ({ nextPageToken: pageToken } = await client.call('MoveFiles', { to, pageToken })); while (pageToken);
+    do ({ nextPageToken: pageToken } = await client.call('MoveFiles', { to, pageToken }));
+    while (pageToken);
   }
   await until('the leader to delete the objects', () => bucket.objects.size === 0, { timeout: 60000, every: 100 });
   await team.attach('ben', CHANNEL, 'in the bucket');

@@ -32,7 +32,9 @@ const LARGE = createHash('shake256', { outputLength: 600000 }).digest(); // seve
 /** @typedef {import('./client.mjs').ReleaseClient} ReleaseClient */
 
 class ProxiedBrowser extends Browser {
-  fetch(path, options) { return super.fetch(path, { ...options, headers: { ...PROXIED, ...options?.headers } }); }
+  fetch(path, options) {
+    return super.fetch(path, { ...options, headers: { ...PROXIED, ...options?.headers } });
+  }
 }
 
 export class TeamWorkload {
@@ -53,7 +55,9 @@ export class TeamWorkload {
    */
   static async configure(t, client) {
     const { cluster, release } = client;
-    const [receiver, provider, pushService, bucket] = await Promise.all([HookReceiver, MockProvider, PushService, MockS3].map((kind) => kind.start()));
+    const [receiver, provider, pushService, bucket] = await Promise.all(
+      [HookReceiver, MockProvider, PushService, MockS3].map((kind) => kind.start()),
+    );
     t.after(() => {
       receiver.close();
       pushService.close();
@@ -65,12 +69,16 @@ export class TeamWorkload {
     const settings = {
       files: { quota: '16MiB' },
       webhooks: { allowed_hosts: [receiver.host] },
-      ...release.has('RegisterPush') && { push: pushService.settings() },
-      ...release.hasMcp && { mcp: { enabled: true } },
-      ...release.has('SetCommands') && { slack: { enabled: true } },
-      ...release.has('TrashChannel') && { defaults: { trash: '1s' } },
+      ...(release.has('RegisterPush') && { push: pushService.settings() }),
+      ...(release.hasMcp && { mcp: { enabled: true } }),
+      ...(release.has('SetCommands') && { slack: { enabled: true } }),
+      ...(release.has('TrashChannel') && { defaults: { trash: '1s' } }),
     };
-    const oidc = { issuer: provider.url, client_id: 'chat', ...release.has('LinkIdentity') && { link_verified_email: true, token_lifetime: '1h' } };
+    const oidc = {
+      issuer: provider.url,
+      client_id: 'chat',
+      ...(release.has('LinkIdentity') && { link_verified_email: true, token_lifetime: '1h' }),
+    };
     const fixed = `${cluster.extra}
 http: {public_url: "https://${PROXIED.host}/", trusted_proxies: [127.0.0.1]}
 search: {enabled: true}
@@ -86,7 +94,11 @@ auth:
     admin: {channels: {"*": [read, send, create, send_as, moderate, manage]}, kv: {"*": [read, write]},
             cluster: [status, operate, backup, users], conversations: [create, manage]}
 `;
-    cluster.extra = () => fixed + Object.entries(settings).map(([name, section]) => `${name}: ${JSON.stringify(section)}\n`).join('');
+    cluster.extra = () =>
+      fixed +
+      Object.entries(settings)
+        .map(([name, section]) => `${name}: ${JSON.stringify(section)}\n`)
+        .join('');
     cluster.writeConfigs();
     return Object.assign(new TeamWorkload(), { client, receiver, provider, pushService, bucket, settings });
   }
@@ -130,10 +142,14 @@ auth:
     return outcome;
   }
 
-  async call(who, method, request) { return this.record(`${method} by ${who}`, await this.people[who].call(method, request)); }
+  async call(who, method, request) {
+    return this.record(`${method} by ${who}`, await this.people[who].call(method, request));
+  }
 
   /** A call that is expected to be refused. */
-  async attempt(who, method, request) { return this.record(`${method} by ${who}`, await this.people[who].attempt(method, request)); }
+  async attempt(who, method, request) {
+    return this.record(`${method} by ${who}`, await this.people[who].attempt(method, request));
+  }
 
   /** Keeps the token that a call returns, as the credential of `name`. */
   async acquire(name, who, method, request) {
@@ -142,11 +158,16 @@ auth:
     return response;
   }
 
-  say(who, channelId, text, more) { return this.call(who, 'SendMessage', { channelId, payload: Buffer.from(text), ...more }); }
+  say(who, channelId, text, more) {
+    return this.call(who, 'SendMessage', { channelId, payload: Buffer.from(text), ...more });
+  }
 
   /** Returns the file's id. */
   async upload(who, channelId, name, bytes = LARGE) {
-    return this.record(`upload ${name}`, await upload(this.client.cluster.knownLeader, channelId, bytes, { name, headers: this.people[who].metadata })).fileId;
+    return this.record(
+      `upload ${name}`,
+      await upload(this.client.cluster.knownLeader, channelId, bytes, { name, headers: this.people[who].metadata }),
+    ).fileId;
   }
 
   async attach(who, channelId, name) {
@@ -156,7 +177,8 @@ auth:
 
   async accounts() {
     this.people = { nobody: this.client.as({}), admin: this.client };
-    const register = (userId, code) => this.acquire(userId, 'nobody', 'Register', { code, userId, password: PASSWORD, displayName: `${userId} Ü` });
+    const register = (userId, code) =>
+      this.acquire(userId, 'nobody', 'Register', { code, userId, password: PASSWORD, displayName: `${userId} Ü` });
     await register('root', SETUP_CODE);
     const { code } = await this.call('root', 'CreateInvite', { roles: ['member'], maxUses: 3 });
     for (const userId of ['amy', 'ben', 'cat']) await register(userId, code);
@@ -174,19 +196,25 @@ auth:
     const { tokenId } = await this.acquire('revoked', 'amy', 'CreateToken', { name: 'revoked', ttlMs: 3600000 });
     await this.call('root', 'RevokeToken', { tokenId });
     await this.call('root', 'SetRoles', { userId: 'bot', roles: ['reader'] });
-    for (const userId of ['disabled', 'no-account']) await this.call('root', 'SetDisabled', { userId, isDisabled: true });
+    for (const userId of ['disabled', 'no-account'])
+      await this.call('root', 'SetDisabled', { userId, isDisabled: true });
     await this.attempt('amy', 'SetRoles', { userId: 'amy', roles: ['admin'] });
   }
 
   // The first login through the provider creates the account.
   async signOn() {
-    const get = (path, headers) => exchange(this.client.cluster.knownLeader, path, { headers: { ...PROXIED, ...headers } });
+    const get = (path, headers) =>
+      exchange(this.client.cluster.knownLeader, path, { headers: { ...PROXIED, ...headers } });
     const { headers } = await until('the provider to be known', async () => {
       const response = await get('/login/oidc');
       return response.status === 302 && response;
     });
-    const query = this.provider.authorize(headers.location, { claims: { sub: 'subject-1', preferred_username: 'olga', roles: ['member'] } });
-    const { status, text } = await get(`/login/callback?${new URLSearchParams(query)}`, { cookie: headers['set-cookie'][0].split(';')[0] });
+    const query = this.provider.authorize(headers.location, {
+      claims: { sub: 'subject-1', preferred_username: 'olga', roles: ['member'] },
+    });
+    const { status, text } = await get(`/login/callback?${new URLSearchParams(query)}`, {
+      cookie: headers['set-cookie'][0].split(';')[0],
+    });
     assert.equal(status, 200, text);
   }
 
@@ -199,7 +227,12 @@ auth:
 
     const tab = new ProxiedBrowser(this.client.cluster.knownLeader, this.provider);
     await this.call('root', 'CreateUser', { userId: 'claimed', email: 'claimed@example.com' });
-    const session = await tab.logIn({ sub: 'subject-2', email: 'claimed@example.com', email_verified: true, roles: ['member'] });
+    const session = await tab.logIn({
+      sub: 'subject-2',
+      email: 'claimed@example.com',
+      email_verified: true,
+      roles: ['member'],
+    });
     assert.equal(session.userId, 'claimed', session.error);
     this.people.claimed = this.client.as(bearer(session.token));
     await this.call('claimed', 'CreateToken', { name: 'for IRC' });
@@ -218,7 +251,13 @@ auth:
   }
 
   async preferences() {
-    for (const [key, value] of [['theme', 'light'], ['draft', 'x'], ['theme', 'dark'], ['draft', '']]) await this.call('ben', 'SetPreference', { key, value });
+    for (const [key, value] of [
+      ['theme', 'light'],
+      ['draft', 'x'],
+      ['theme', 'dark'],
+      ['draft', ''],
+    ])
+      await this.call('ben', 'SetPreference', { key, value });
   }
 
   async privateChannels() {
@@ -257,7 +296,10 @@ auth:
   async attachments() {
     const store = (channelId, name, bytes) => this.upload('amy', channelId, name, bytes);
     for (const channelId of [PUBLIC, this.channels.open]) {
-      const fileIds = [await store(channelId, 'large.bin', LARGE), await store(channelId, 'заметка.txt', Buffer.from('a note'))];
+      const fileIds = [
+        await store(channelId, 'large.bin', LARGE),
+        await store(channelId, 'заметка.txt', Buffer.from('a note')),
+      ];
       await this.say('amy', channelId, 'two files', { fileIds });
       this.files.push(...fileIds);
     }
@@ -275,17 +317,31 @@ auth:
     const removed = await this.call('root', 'CreateIncomingHook', { channelId: HOOKED, name: 'removed' });
     await this.call('root', 'DeleteHook', { hookId: removed.hookId });
     for (const format of ['JSON', 'SLACK']) {
-      await this.call('root', 'CreateOutgoingHook', { channelId: HOOKED, name: format, url: `${this.receiver.origin}/${format}`, format });
+      await this.call('root', 'CreateOutgoingHook', {
+        channelId: HOOKED,
+        name: format,
+        url: `${this.receiver.origin}/${format}`,
+        format,
+      });
     }
-    this.hookPosts = [incoming, removed].map(({ path }) => ({ secret: path.split('/').at(-1), content: 'from a hook', idempotencyKey: 'once' }));
+    this.hookPosts = [incoming, removed].map(({ path }) => ({
+      secret: path.split('/').at(-1),
+      content: 'from a hook',
+      idempotencyKey: 'once',
+    }));
     for (const post of this.hookPosts) await this.attempt('nobody', 'PostToHook', post);
     await this.say('amy', HOOKED, 'to the hooks');
-    for (const path of ['/JSON', '/SLACK']) this.record(`delivery to ${path}`, (await this.delivery(path, 'to the hooks')).json);
+    for (const path of ['/JSON', '/SLACK'])
+      this.record(`delivery to ${path}`, (await this.delivery(path, 'to the hooks')).json);
   }
 
-  delivery(path, text) { return until(`"${text}" at ${path}`, () => this.receiver.at(path).find(({ body }) => body.includes(text))); }
+  delivery(path, text) {
+    return until(`"${text}" at ${path}`, () => this.receiver.at(path).find(({ body }) => body.includes(text)));
+  }
 
-  notification(text) { return until(`a push with "${text}"`, () => this.device.pushes.some((push) => push.text.includes(text))); }
+  notification(text) {
+    return until(`a push with "${text}"`, () => this.device.pushes.some((push) => push.text.includes(text)));
+  }
 
   /** What people can read with their passwords. */
   async readContents() {
@@ -296,23 +352,30 @@ auth:
     if (client.release.has('ListCommands')) contents.commands = await client.call('ListCommands', { withApps: true });
     if (client.release.has('ListTrash')) contents.trash = await client.call('ListTrash');
     if (client.release.has('SetGuest')) contents.organization = await readOrganization(client);
-    if (client.release.has('BeginTotp')) contents.secondFactor = await people.nobody.attempt('Login', { userId: 'tess', password: PASSWORD });
+    if (client.release.has('BeginTotp'))
+      contents.secondFactor = await people.nobody.attempt('Login', { userId: 'tess', password: PASSWORD });
     for (const [userId, password] of Object.entries({ ben: NEW_PASSWORD, cat: PASSWORD })) {
       const reader = client.as(bearer((await people.nobody.call('Login', { userId, password })).token));
       for (const [name, channelId] of Object.entries(this.channels)) {
         const listed = await reader.call('ListChannels', { prefix: channelId });
         // Releases up to 85894dbe refuse to list the members of a public channel.
-        const isPublic = listed.channels.some((channel) => channel.channelId === channelId && !channel.isPrivate && !channel.isDirect);
-        for (const method of isPublic && client.release.format <= 10 ? ['ReadHistory'] : ['ReadHistory', 'ListChannelMembers']) {
+        const isPublic = listed.channels.some(
+          (channel) => channel.channelId === channelId && !channel.isPrivate && !channel.isDirect,
+        );
+        for (const method of isPublic && client.release.format <= 10
+          ? ['ReadHistory']
+          : ['ReadHistory', 'ListChannelMembers']) {
           contents[`${method} ${name} by ${userId}`] = await reader.attempt(method, { channelId });
         }
         contents[`ListChannels ${name} by ${userId}`] = listed;
       }
       if (client.release.has('JoinChannel')) contents[`attention of ${userId}`] = await readAttention(reader);
       if (client.release.has('ListThreads')) contents[`threads of ${userId}`] = await reader.call('ListThreads');
-      if (client.release.has('GetNotifications')) contents[`notifications of ${userId}`] = await reader.call('GetNotifications');
+      if (client.release.has('GetNotifications'))
+        contents[`notifications of ${userId}`] = await reader.call('GetNotifications');
       const { rows } = await reader.call('ListUnread', { limit: 1000 });
-      for (const [name, channelId] of Object.entries(this.channels)) contents[`unread ${name} by ${userId}`] = rows.find((row) => row.channelId === channelId) ?? null;
+      for (const [name, channelId] of Object.entries(this.channels))
+        contents[`unread ${name} by ${userId}`] = rows.find((row) => row.channelId === channelId) ?? null;
       const { hits } = await until('the search index', async () => {
         const response = await reader.call('SearchMessages', { query: 'secret' });
         return !response.isPartial && response;
@@ -329,12 +392,15 @@ auth:
   /** What the tokens and hooks do. A restore keeps them only with -keep-credentials. */
   async useCredentials() {
     const outcomes = {};
-    for (const name of ['amy', 'bot', 'loggedOut', 'revoked', 'disabled']) outcomes[name] = await this.people[name].attempt('WhoAmI');
+    for (const name of ['amy', 'bot', 'loggedOut', 'revoked', 'disabled'])
+      outcomes[name] = await this.people[name].attempt('WhoAmI');
     outcomes.tokens = await this.client.call('ListTokens', { userId: 'bot' });
     if (this.device) outcomes.pushKey = await this.people.dan.call('GetPushKey');
     outcomes.posts = await Promise.all(this.hookPosts.map((post) => this.people.nobody.attempt('PostToHook', post)));
     const { hooks } = await this.client.call('ListHooks', { channelId: HOOKED });
-    outcomes.hooks = hooks.map((hook) => ({ ...hook, deliveredSequence: 'any', lastError: 'any' })).sort((a, b) => a.name.localeCompare(b.name));
+    outcomes.hooks = hooks
+      .map((hook) => ({ ...hook, deliveredSequence: 'any', lastError: 'any' }))
+      .sort((a, b) => a.name.localeCompare(b.name));
     return outcomes;
   }
 

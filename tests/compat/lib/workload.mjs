@@ -23,7 +23,9 @@ class Workload {
     this.count = 0;
   }
 
-  id(name) { return `${this.round}-${name}`; }
+  id(name) {
+    return `${this.round}-${name}`;
+  }
 
   record(method, name, outcome) {
     this.count += 1;
@@ -40,11 +42,17 @@ class Workload {
     return this.record(method, channel, await this.client.attempt(method, { channelId: this.id(channel), ...request }));
   }
 
-  message(channel, text, more) { return { channelId: this.id(channel), authorId: 'ann', payload: Buffer.from(text), ...more }; }
+  message(channel, text, more) {
+    return { channelId: this.id(channel), authorId: 'ann', payload: Buffer.from(text), ...more };
+  }
 
-  async send(channel, text, more) { return (await this.call('SendMessage', channel, this.message(channel, text, more))).sequence; }
+  async send(channel, text, more) {
+    return (await this.call('SendMessage', channel, this.message(channel, text, more))).sequence;
+  }
 
-  trySend(channel, text, more) { return this.attempt('SendMessage', channel, this.message(channel, text, more)); }
+  trySend(channel, text, more) {
+    return this.attempt('SendMessage', channel, this.message(channel, text, more));
+  }
 
   async sendNumbered(channel, count) {
     for (let i = 1; i <= count; i += 1) await this.send(channel, `message ${i}`, { clientMessageId: `id-${i}` });
@@ -52,8 +60,14 @@ class Workload {
 
   async keys() {
     const commands = [
-      ['SET', 'kept', 'a value'], ['SET', 'replaced', 'old'], ['SET', 'replaced', 'new'], ['SET', 'deleted', 'gone'],
-      ['DELETE', 'deleted'], ['DELETE', 'absent'], ['SET', 'empty', ''], ['SET', 'ключ', 'значение '.repeat(1000)],
+      ['SET', 'kept', 'a value'],
+      ['SET', 'replaced', 'old'],
+      ['SET', 'replaced', 'new'],
+      ['SET', 'deleted', 'gone'],
+      ['DELETE', 'deleted'],
+      ['DELETE', 'absent'],
+      ['SET', 'empty', ''],
+      ['SET', 'ключ', 'значение '.repeat(1000)],
     ];
     for (const [op, key, value] of commands) {
       const data = Buffer.from(JSON.stringify({ op, key: this.id(key), value }));
@@ -74,13 +88,17 @@ class Workload {
     await this.send('plain', 'no id');
     await this.send('plain', 'no id');
     await this.send('plain', '', { authorId: '' });
-    await this.send('plain', times(256, (i) => i));
+    await this.send(
+      'plain',
+      times(256, (i) => i),
+    );
     await this.send('plain', 'x'.repeat(64 << 10));
     await this.trySend('missing', 'no such channel');
   }
 
   async batches() {
-    const batch = (name, messages) => this.client.attempt('SendMessages', { messages }).then((outcome) => this.record('SendMessages', name, outcome));
+    const batch = (name, messages) =>
+      this.client.attempt('SendMessages', { messages }).then((outcome) => this.record('SendMessages', name, outcome));
     await this.call('CreateChannel', 'long');
     await batch('mixed', [
       this.message('plain', 'new', { clientMessageId: 'batch-1' }),
@@ -89,17 +107,29 @@ class Workload {
       this.message('plain', 'no id'),
     ]);
     await batch('no channel', [this.message('plain', 'not stored'), this.message('missing', 'no such channel')]);
-    await batch('no target', [this.message('plain', 'not stored'), this.message('plain', 'edit', { kind: 'EDIT', targetSequence: 999 })]);
+    await batch('no target', [
+      this.message('plain', 'not stored'),
+      this.message('plain', 'edit', { kind: 'EDIT', targetSequence: 999 }),
+    ]);
     for (const part of [0, 1]) {
-      await batch('long', times(1000, (i) => this.message('long', `line ${i}`, { clientMessageId: `line-${part}-${i}` })));
+      await batch(
+        'long',
+        times(1000, (i) => this.message('long', `line ${i}`, { clientMessageId: `line-${part}-${i}` })),
+      );
     }
     // One more than a message can have.
     await this.call('CreateChannel', 'limits');
     const targetSequence = await this.send('limits', 'popular');
-    await batch('edits', times(1000, (i) => this.message('limits', `edit ${i}`, { kind: 'EDIT', targetSequence })));
+    await batch(
+      'edits',
+      times(1000, (i) => this.message('limits', `edit ${i}`, { kind: 'EDIT', targetSequence })),
+    );
     await this.trySend('limits', 'too many edits', { kind: 'EDIT', targetSequence });
     for (const part of [0, 1, 2, 3]) {
-      await batch('reactions', times(1000, (i) => this.message('limits', `${part}-${i}`, { kind: 'REACTION', targetSequence })));
+      await batch(
+        'reactions',
+        times(1000, (i) => this.message('limits', `${part}-${i}`, { kind: 'REACTION', targetSequence })),
+      );
     }
     await this.trySend('limits', 'too many', { kind: 'REACTION', targetSequence });
     await this.call('PurgeChannel', 'limits', { upToSequence: 4990 });
@@ -145,7 +175,7 @@ class Workload {
       tiny: { maxBytes: 1 },
       young: { maxAgeMs: HOUR_MS },
       window: { maxMessages: 2, dedupeWindowMs: HOUR_MS },
-      ...this.client.release.format >= TIME_FORMAT && { expiring: { maxAgeMs: HOUR_MS, expireNewest: true } },
+      ...(this.client.release.format >= TIME_FORMAT && { expiring: { maxAgeMs: HOUR_MS, expireNewest: true } }),
     };
     for (const [channel, retention] of Object.entries(limits)) {
       await this.call('CreateChannel', channel, { retention });
@@ -181,18 +211,30 @@ class Workload {
   async expiry() {
     const { client } = this;
     await client.call('CreateChannel', { channelId: this.id('aged'), retention: { maxAgeMs: 400 } });
-    await client.call('CreateChannel', { channelId: this.id('forgetful'), retention: { maxMessages: 1, dedupeWindowMs: 600 } });
+    await client.call('CreateChannel', {
+      channelId: this.id('forgetful'),
+      retention: { maxMessages: 1, dedupeWindowMs: 600 },
+    });
     let count = 0;
-    await until('a client message id to be forgotten', async () => {
-      count += 1;
-      await client.call('SendMessage', this.message('aged', `${count}`));
-      const again = await client.call('SendMessage', this.message('forgetful', 'again', { clientMessageId: 'repeated' }));
-      await client.call('SendMessage', this.message('forgetful', 'next', { clientMessageId: `id-${count}` }));
-      return count > 2 && !again.deduplicated;
-    }, { every: 40 });
+    await until(
+      'a client message id to be forgotten',
+      async () => {
+        count += 1;
+        await client.call('SendMessage', this.message('aged', `${count}`));
+        const again = await client.call(
+          'SendMessage',
+          this.message('forgetful', 'again', { clientMessageId: 'repeated' }),
+        );
+        await client.call('SendMessage', this.message('forgetful', 'next', { clientMessageId: `id-${count}` }));
+        return count > 2 && !again.deduplicated;
+      },
+      { every: 40 },
+    );
     // A send trims too. Of two messages with the same time, only the leader can trim the first.
     await client.call('SendMessages', { messages: [this.message('aged', 'first'), this.message('aged', 'second')] });
-    await until('the leader to trim by age', async () => (await client.history(this.id('aged'))).length === 1, { every: 100 });
+    await until('the leader to trim by age', async () => (await client.history(this.id('aged'))).length === 1, {
+      every: 100,
+    });
   }
 }
 
@@ -218,7 +260,8 @@ async function startAfterWrongClock(client) {
   await start(cluster);
   // Only as the first command of format 11 does a join have the option is_indexed.
   if (client.release.format >= 11) {
-    for (const method of ['CreateChannel', 'JoinChannel']) await client.call(method, { channelId: 'joined', readerId: 'ann' });
+    for (const method of ['CreateChannel', 'JoinChannel'])
+      await client.call(method, { channelId: 'joined', readerId: 'ann' });
   }
   for (const method of ['CreateChannel', 'SendMessage', 'DeleteChannel']) await client.call(method, { channelId });
   await stop(cluster);
@@ -273,6 +316,11 @@ export async function readContents(client) {
 
 // Repeats a message of each round, and sends a new one: the outcomes show the client ids and the next sequence.
 export async function sendAgain(client) {
-  const send = (round, clientMessageId) => client.call('SendMessage', { channelId: `${round}-plain`, authorId: 'ann', clientMessageId });
-  return { repeated: await send(ROUNDS[1], 'id-7'), older: await send(ROUNDS[0], 'id-7'), added: await send(ROUNDS[1], 'added') };
+  const send = (round, clientMessageId) =>
+    client.call('SendMessage', { channelId: `${round}-plain`, authorId: 'ann', clientMessageId });
+  return {
+    repeated: await send(ROUNDS[1], 'id-7'),
+    older: await send(ROUNDS[0], 'id-7'),
+    added: await send(ROUNDS[1], 'added'),
+  };
 }

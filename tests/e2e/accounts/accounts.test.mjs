@@ -16,7 +16,9 @@ let admin; // a client
 let code; // an invite for members
 let pages = [];
 
-before(async () => { [browser, team] = await Promise.all([launch(), Team.start(3)]); });
+before(async () => {
+  [browser, team] = await Promise.all([launch(), Team.start(3)]);
+});
 afterEach(async () => {
   const visited = pages;
   pages = [];
@@ -36,7 +38,9 @@ async function open(address, beside) {
 // Opens a browser that has the session of a client.
 async function openAs({ session: { token, expiresUnixMs, user } }, address = '#general') {
   const value = JSON.stringify({ token, expiresUnixMs, userId: user.userId });
-  const storageState = { origins: [{ origin: new URL(team.url).origin, localStorage: [{ name: 'raftogram.session', value }] }] };
+  const storageState = {
+    origins: [{ origin: new URL(team.url).origin, localStorage: [{ name: 'raftogram.session', value }] }],
+  };
   pages.push(await visit(browser, team.url + address, { storageState }));
   await pages.at(-1).locator('#people-button').waitFor();
   return pages.at(-1);
@@ -46,7 +50,10 @@ const click = (page, name, role = 'button') => page.getByRole(role, { name, exac
 const fill = (page, label, value) => page.getByLabel(label, { exact: true }).fill(value);
 const seeName = (page, name) => page.locator('#my-name', { hasText: name }).waitFor();
 const seeLogin = (page, text) => page.locator('#login-dialog:has(#login-form)', { hasText: text }).waitFor();
-const tokenOf = (page) => page.evaluate(() => JSON.parse(Object.entries(localStorage).find(([key]) => key.startsWith('raftogram.session'))[1]).token);
+const tokenOf = (page) =>
+  page.evaluate(
+    () => JSON.parse(Object.entries(localStorage).find(([key]) => key.startsWith('raftogram.session'))[1]).token,
+  );
 
 async function logIn(page, userId, password = PASSWORD) {
   await fill(page, 'Username', userId);
@@ -55,17 +62,27 @@ async function logIn(page, userId, password = PASSWORD) {
 }
 
 // Everything that the tab has stored or still shows, as one text.
-const traces = (page) => page.evaluate(async () => {
-  const { OutboxStore } = await import('./compose/outbox_store.js');
-  const rows = await new OutboxStore({ onPut() {}, onRemove() {}, onCleared() {} }).load();
-  return JSON.stringify([{ ...localStorage }, { ...sessionStorage }, rows, location.href, document.title, document.body.textContent]);
-});
+const traces = (page) =>
+  page.evaluate(async () => {
+    const { OutboxStore } = await import('./compose/outbox_store.js');
+    const rows = await new OutboxStore({ onPut() {}, onRemove() {}, onCleared() {} }).load();
+    return JSON.stringify([
+      { ...localStorage },
+      { ...sessionStorage },
+      rows,
+      location.href,
+      document.title,
+      document.body.textContent,
+    ]);
+  });
 
 // Leaves a message in the outbox and a draft in the message box.
 async function leaveUnsent(page) {
   await page.evaluate(() => {
     const { send } = WebSocket.prototype;
-    WebSocket.prototype.send = function lossy(frame) { if (!frame.includes('"SendMessage"')) send.call(this, frame); };
+    WebSocket.prototype.send = function lossy(frame) {
+      if (!frame.includes('"SendMessage"')) send.call(this, frame);
+    };
   });
   await say(page, 'unsent words');
   await page.fill('#composer-text', 'drafted words');
@@ -76,7 +93,7 @@ test('the setup link makes the first admin, who invites a person and creates a b
   const page = await open(`#invite=${encodeURIComponent(SETUP_CODE)}`);
   await fill(page, 'Display name', 'Ann Lee');
   assert.equal(page.url(), team.url);
-  await until('a suggested id', async () => await page.inputValue('[autocomplete=username]') === 'ann-lee');
+  await until('a suggested id', async () => (await page.inputValue('[autocomplete=username]')) === 'ann-lee');
   await fill(page, 'Username', 'ann');
   await page.fill('form [autocomplete=new-password]', PASSWORD);
   assert.deepEqual(await findings(page), []);
@@ -141,8 +158,11 @@ test('under a path, a login reaches every tab, and a logout ends it there and er
   await click(first, 'Log out');
   await click(first, 'Discard and log out');
   for (const page of [first, second]) await seeLogin(page, 'You have logged out');
-  for (const page of [first, second]) assert.doesNotMatch(await traces(page), /words|cleo|general|rgt_|connection is lost/);
-  await until('no kept files', () => first.evaluate(async () => !await caches.match('./') && !await navigator.serviceWorker.getRegistration()));
+  for (const page of [first, second])
+    assert.doesNotMatch(await traces(page), /words|cleo|general|rgt_|connection is lost/);
+  await until('no kept files', () =>
+    first.evaluate(async () => !(await caches.match('./')) && !(await navigator.serviceWorker.getRegistration())),
+  );
   assert.equal(await team.subjectOf(token), 'unauthenticated');
   assert.deepEqual(strays, []);
 });
@@ -159,7 +179,7 @@ test('a logout removes the service worker also while another tab holds its lock'
   await fromAccountMenu(page, '#name-button');
   await click(page, 'Log out');
   await seeLogin(page, 'You have logged out');
-  await until('no service worker', () => page.evaluate(async () => !await navigator.serviceWorker.getRegistration()));
+  await until('no service worker', () => page.evaluate(async () => !(await navigator.serviceWorker.getRegistration())));
 });
 
 test('a logout is repeated if its connection is lost', async () => {
@@ -263,8 +283,11 @@ test('display names are text, appear everywhere, follow a change, and have the i
   await admin.send({ channelId: 'names', text: 'reply', targetSequence: sequence });
   await gus.send({ channelId: 'names', kind: 'REACTION', text: '👍', targetSequence: sequence });
   const page = await openAs(admin, '#names');
-  const shown = (...names) => until(`the names ${names}`,
-    async () => (await page.locator('#messages .name').allTextContents()).join() === names.join());
+  const shown = (...names) =>
+    until(
+      `the names ${names}`,
+      async () => (await page.locator('#messages .name').allTextContents()).join() === names.join(),
+    );
   await shown('<b>Gustav</b>', 'Ann Lee', '<b>Gustav</b>');
   await page.locator('.reaction[title="“<b>Gustav</b>”"]').waitFor();
   await page.fill('#composer-text', '@<b');
@@ -293,11 +316,13 @@ test('after a lost response has used the invite, the same form logs in', async (
   const invite = await admin.call('CreateInvite', { roles: ['member'] });
   const context = await browser.newContext(WITHOUT_WORKER);
   let isLost = false;
-  await context.routeWebSocket(/\/ws$/, (socket) => socket.connectToServer().onMessage((frame) => {
-    if (isLost || !frame.includes('rgt_')) return socket.send(frame);
-    isLost = true;
-    return socket.close();
-  }));
+  await context.routeWebSocket(/\/ws$/, (socket) =>
+    socket.connectToServer().onMessage((frame) => {
+      if (isLost || !frame.includes('rgt_')) return socket.send(frame);
+      isLost = true;
+      return socket.close();
+    }),
+  );
   const page = await open(`#invite=${invite.code}`, { context: () => context });
   await logIn(page, 'tunnel');
   await page.getByText('may or may not have worked').waitFor();

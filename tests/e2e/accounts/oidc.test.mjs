@@ -86,7 +86,8 @@ async function logIn(t, url, sub) {
   return page;
 }
 
-const sessionOf = (page, key = 'raftogram.session') => page.evaluate((name) => JSON.parse(localStorage.getItem(name)), key);
+const sessionOf = (page, key = 'raftogram.session') =>
+  page.evaluate((name) => JSON.parse(localStorage.getItem(name)), key);
 const failureOf = (page) => page.locator('#login-dialog [role=alert]', { hasText: /\S/ }).textContent();
 
 function whoAmI(node, token) {
@@ -112,8 +113,14 @@ test('a person logs in and chats, and the token is in no URL', OPTIONS, async ()
   await waitForText(page, 'signed on');
   const { token, userId } = await sessionOf(page);
   assert.equal(userId, 'ann-lee');
-  assert.deepEqual(page.urls.filter((url) => url.includes(token)), []);
-  assert.deepEqual((await page.context().cookies()).filter(({ domain }) => domain === '127.0.0.1'), []);
+  assert.deepEqual(
+    page.urls.filter((url) => url.includes(token)),
+    [],
+  );
+  assert.deepEqual(
+    (await page.context().cookies()).filter(({ domain }) => domain === '127.0.0.1'),
+    [],
+  );
   for (const node of cluster.nodes) assert.deepEqual((await whoAmI(node, token)).json.user.roles, ['member']);
   assertNoComplaints(page);
 });
@@ -160,27 +167,33 @@ test('a login from another host works across a key rotation, and sets the roles 
   assert.equal((await whoAmI(cluster.nodes[2], await provider.accessToken('id-1', CLIENT.id))).status, 200);
 });
 
-test('with the provider down, sessions and access tokens outlive a restart, and a login says why it fails', OPTIONS, async (t) => {
-  const [node] = cluster.nodes;
-  const accessToken = await provider.accessToken('id-1', CLIENT.id);
-  assert.equal((await whoAmI(node, accessToken)).status, 200);
-  const late = await openForm(t, publicUrl);
-  provider.oidc.once('authorization.success', () => { provider.handle = (request) => request.destroy(); });
-  await submit(late, 'id-2');
-  assert.match(await failureOf(late), /cannot be reached/);
+test(
+  'with the provider down, sessions and access tokens outlive a restart, and a login says why it fails',
+  OPTIONS,
+  async (t) => {
+    const [node] = cluster.nodes;
+    const accessToken = await provider.accessToken('id-1', CLIENT.id);
+    assert.equal((await whoAmI(node, accessToken)).status, 200);
+    const late = await openForm(t, publicUrl);
+    provider.oidc.once('authorization.success', () => {
+      provider.handle = (request) => request.destroy();
+    });
+    await submit(late, 'id-2');
+    assert.match(await failureOf(late), /cannot be reached/);
 
-  await provider.down();
-  t.after(() => {
-    provider.configure();
-    return provider.up();
-  });
-  await cluster.stopNode(0);
-  await cluster.startNode(0).process.event('provider_fetch_failed');
-  await cluster.ready(node);
-  assert.equal((await whoAmI(node, accessToken)).status, 200);
-  await say(annPage, 'without the provider');
-  await waitForText(annPage, 'without the provider');
-});
+    await provider.down();
+    t.after(() => {
+      provider.configure();
+      return provider.up();
+    });
+    await cluster.stopNode(0);
+    await cluster.startNode(0).process.event('provider_fetch_failed');
+    await cluster.ready(node);
+    assert.equal((await whoAmI(node, accessToken)).status, 200);
+    await say(annPage, 'without the provider');
+    await waitForText(annPage, 'without the provider');
+  },
+);
 
 const recipe = RECIPES.find(({ file }) => file === 'nginx-path.conf');
 test('a person logs in behind nginx under a path', { ...OPTIONS, ...recipe.options }, async (t) => {
@@ -194,7 +207,10 @@ test('a person logs in behind nginx under a path', { ...OPTIONS, ...recipe.optio
     assert.equal((await sessionOf(page, `raftogram.session${url.pathname}`)).userId, 'ann-lee');
     await say(page, 'through nginx');
     await waitForText(page, 'through nginx');
-    assert.deepEqual(page.urls.filter((to) => !to.startsWith(url.href) && !to.startsWith(provider.issuer)), []);
+    assert.deepEqual(
+      page.urls.filter((to) => !to.startsWith(url.href) && !to.startsWith(provider.issuer)),
+      [],
+    );
     assertNoComplaints(page);
     await page.close();
   } finally {

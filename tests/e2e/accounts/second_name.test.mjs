@@ -12,7 +12,9 @@ import { fromAccountMenu } from '../lib/sidebar.mjs';
 let browser;
 let cluster;
 
-before(async () => { [browser, cluster] = await Promise.all([launch(), Shipped.start({ size: 1 })]); });
+before(async () => {
+  [browser, cluster] = await Promise.all([launch(), Shipped.start({ size: 1 })]);
+});
 after(async () => {
   await browser?.close();
   await cluster?.destroy();
@@ -33,21 +35,29 @@ async function go(page, channelId) {
 test('a second name inherits nothing from the first, which finds its own again', async () => {
   const [node] = cluster.nodes;
   const url = cluster.urlOf(node);
-  const call = async (method, params) => (await fetch(`${url}raftogram.v1.Messenger/${method}`,
-    { method: 'POST', headers: { 'content-type': 'application/json' }, body: JSON.stringify(params) })).json();
-  const markOf = async (readerId) => Number((await call('ListUnread', { readerId })).rows.find((row) => row.channelId === 'news').readSequence ?? 0);
+  const call = async (method, params) =>
+    (
+      await fetch(`${url}raftogram.v1.Messenger/${method}`, {
+        method: 'POST',
+        headers: { 'content-type': 'application/json' },
+        body: JSON.stringify(params),
+      })
+    ).json();
+  const markOf = async (readerId) =>
+    Number((await call('ListUnread', { readerId })).rows.find((row) => row.channelId === 'news').readSequence ?? 0);
   for (const channelId of ['general', 'news']) await call('CreateChannel', { channelId });
   const post = () => call('SendMessage', { channelId: 'news', authorId: 'cy', payload: btoa('for all') });
   await post();
 
   const page = await visit(browser, `${url}#news`, WITHOUT_WORKER);
-  const unread = (count) => page.locator('.channel[href="#news"] .unread', { hasText: new RegExp(`^${count}$`) }).waitFor();
+  const unread = (count) =>
+    page.locator('.channel[href="#news"] .unread', { hasText: new RegExp(`^${count}$`) }).waitFor();
   await waitForText(page, 'for all');
   await page.fill('#composer-text', 'before any name');
   await rename(page, 'ann');
   assert.equal(await page.inputValue('#composer-text'), 'before any name');
   await say(page, 'from ann');
-  await until("ann's mark", async () => await markOf('ann') === 2);
+  await until("ann's mark", async () => (await markOf('ann')) === 2);
   await go(page, 'general');
   await toggleMute(page);
   await page.fill('#composer-text', 'a draft of ann');
@@ -63,7 +73,7 @@ test('a second name inherits nothing from the first, which finds its own again',
   }
   assert.equal(await markOf('bo'), 0);
   await go(page, 'news');
-  await until("bo's mark", async () => await markOf('bo') === 3);
+  await until("bo's mark", async () => (await markOf('bo')) === 3);
   assert.equal(await page.locator('#messages .is-own').count(), 0);
   await go(page, 'general');
 

@@ -27,10 +27,15 @@ before(async () => {
   root = await team.register(SETUP_CODE, 'root', 'Ruth Root');
   ({ code: invite } = await root.call('CreateInvite', { roles: ['member'], maxUses: 25 }, RETRY));
   bob = await team.register(invite, 'bob', 'Bob Baker');
-  for (const channelId of ['general', 'payroll', 'website', ...numbered('old', 60)]) await root.call('CreateChannel', { channelId }, RETRY);
-  for (const userId of IMPORTED) await root.call('CreateUser', { userId, roles: ['member'], email: `${userId}@example.com` }, RETRY);
+  for (const channelId of ['general', 'payroll', 'website', ...numbered('old', 60)])
+    await root.call('CreateChannel', { channelId }, RETRY);
+  for (const userId of IMPORTED)
+    await root.call('CreateUser', { userId, roles: ['member'], email: `${userId}@example.com` }, RETRY);
   await join([root, bob], 'general');
-  page = await team.open(browser, root, '#general', { ...WITHOUT_WORKER, permissions: ['clipboard-read', 'clipboard-write'] });
+  page = await team.open(browser, root, '#general', {
+    ...WITHOUT_WORKER,
+    permissions: ['clipboard-read', 'clipboard-write'],
+  });
   await fromAccountMenu(page, '#admin-button');
 });
 after(async () => {
@@ -40,11 +45,13 @@ after(async () => {
 
 const click = (name, on = page) => on.getByRole('button', { name, exact: true }).last().click();
 const see = (selector, hasText, on = page) => on.locator(selector, { hasText }).first().waitFor();
-const choose = (hasText, within = '#admin-dialog') => page.locator(`${within} .row-button`, { hasText }).first().click();
+const choose = (hasText, within = '#admin-dialog') =>
+  page.locator(`${within} .row-button`, { hasText }).first().click();
 const open = (name, on = page) => on.locator('#admin-dialog').getByRole('tab', { name }).click();
 const filter = (name, on = page) => on.getByRole('radio', { name, exact: true }).check();
 const assertAccessible = async (selector = '#admin-dialog') => assert.deepEqual(await findings(page, selector), []);
-const channelsOf = async (client) => (await client.call('ListChannels', { limit: 1000 }, RETRY)).channels.map(({ channelId }) => channelId);
+const channelsOf = async (client) =>
+  (await client.call('ListChannels', { limit: 1000 }, RETRY)).channels.map(({ channelId }) => channelId);
 const codeOf = (link) => new URLSearchParams(new URL(link).hash.slice(1)).get('invite');
 
 test('the events say that none are recorded until the upgrade is finalized', async () => {
@@ -70,13 +77,21 @@ test('all unclaimed people get their links at once, also those beyond the first 
   await click('Copy the table');
   await see('#claim-dialog button', 'Copied');
   await assertAccessible('#claim-dialog');
-  const [, ...rows] = (await page.evaluate(() => navigator.clipboard.readText())).split('\n').map((line) => line.split('\t'));
-  assert.deepEqual(rows.map(([userId]) => userId), IMPORTED.toSpliced(1, 1));
+  const [, ...rows] = (await page.evaluate(() => navigator.clipboard.readText()))
+    .split('\n')
+    .map((line) => line.split('\t'));
+  assert.deepEqual(
+    rows.map(([userId]) => userId),
+    IMPORTED.toSpliced(1, 1),
+  );
   assert.equal((await team.register(codeOf(rows.at(-1)[3]), '')).session.user.userId, IMPORTED.at(-1));
   await page.keyboard.press('Escape');
   await choose(IMPORTED[0]);
   await click('Create claim link');
-  assert.equal((await team.register(codeOf(await page.inputValue('#reset-link')), '')).session.user.userId, IMPORTED[0]);
+  assert.equal(
+    (await team.register(codeOf(await page.inputValue('#reset-link')), '')).session.user.userId,
+    IMPORTED[0],
+  );
 });
 
 test('the name and the logo show without a login, and saving one keeps the other', async () => {
@@ -96,7 +111,10 @@ test('the name and the logo show without a login, and saving one keeps the other
   await visitor.waitForFunction(() => document.querySelector('#login-dialog img.is-logo')?.naturalWidth === 256);
   assert.equal(await visitor.title(), '<b>Fernwick');
   await visitor.fill('#invite-password', PASSWORD);
-  for (const [userId, answer] of [['bob', 'Choose another one'], [IMPORTED[2], 'ask an admin for your own link']]) {
+  for (const [userId, answer] of [
+    ['bob', 'Choose another one'],
+    [IMPORTED[2], 'ask an admin for your own link'],
+  ]) {
     await visitor.fill('#invite-username', userId);
     await click('Create account', visitor);
     await see('#invite-form .form-error', answer, visitor);
@@ -219,7 +237,10 @@ test('a group is created, is not replaced by a new one with its handle, and come
   await click('Create group');
   await see('#group-list', '@oncall · 1 member');
   await click('New group');
-  for (const [groupId, answer] of [['oncall', 'There is a group @oncall already'], ['bob', 'somebody’s username']]) {
+  for (const [groupId, answer] of [
+    ['oncall', 'There is a group @oncall already'],
+    ['bob', 'somebody’s username'],
+  ]) {
     await page.fill('#group-id', groupId);
     await click('Create group');
     await see('#group-form .form-error', answer);
@@ -254,8 +275,18 @@ test('on a node of an earlier release the filters work, and nothing pretends to 
   const old = await team.open(browser, root, 'favicon.svg', WITHOUT_WORKER);
   await old.routeWebSocket(/\/ws$/, (socket) => {
     const server = socket.connectToServer();
-    socket.onMessage((text) => server.send(text.replace(/"(ListGroups|ListTrash|ListAdminEvents|GetOrganization)"/, '"No$1"').replace(/,"filter":"\w+"/, '')));
-    server.onMessage((text) => socket.send(JSON.stringify(JSON.parse(textOfFrame(text), (key, value) => (key === 'isGuest' ? undefined : value)))));
+    socket.onMessage((text) =>
+      server.send(
+        text
+          .replace(/"(ListGroups|ListTrash|ListAdminEvents|GetOrganization)"/, '"No$1"')
+          .replace(/,"filter":"\w+"/, ''),
+      ),
+    );
+    server.onMessage((text) =>
+      socket.send(
+        JSON.stringify(JSON.parse(textOfFrame(text), (key, value) => (key === 'isGuest' ? undefined : value))),
+      ),
+    );
   });
   await old.goto(`${team.url}#general`);
   await fromAccountMenu(old, '#admin-button');
@@ -268,5 +299,8 @@ test('on a node of an earlier release the filters work, and nothing pretends to 
     await see('#admin-dialog', 'works once the server is upgraded', old);
   }
   assert.match(await old.title(), /raftogram$/);
-  assert.deepEqual(old.complaints.filter((text) => !text.includes('favicon.ico') && !text.includes('404')), []);
+  assert.deepEqual(
+    old.complaints.filter((text) => !text.includes('favicon.ico') && !text.includes('404')),
+    [],
+  );
 });

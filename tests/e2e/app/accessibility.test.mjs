@@ -24,7 +24,11 @@ after(async () => {
 });
 
 async function open(channelId, options = {}) {
-  const page = await visit(browser, `${cluster.urlOf(cluster.nodes[0])}#${channelId}`, { name: 'Ann', ...WITHOUT_WORKER, ...options });
+  const page = await visit(browser, `${cluster.urlOf(cluster.nodes[0])}#${channelId}`, {
+    name: 'Ann',
+    ...WITHOUT_WORKER,
+    ...options,
+  });
   await page.getByRole('heading', { name: `# ${channelId}` }).waitFor();
   return page;
 }
@@ -39,7 +43,11 @@ const item = (page, text) => page.locator('#messages').getByRole('listitem').fil
 test('axe finds nothing, and nothing is too wide, on every screen and in both themes', async () => {
   await fillScene(client, 'looks');
   for (const colorScheme of ['light', 'dark']) {
-    for (const [width, height] of [[1280, 800], [390, 844], [320, 640]]) {
+    for (const [width, height] of [
+      [1280, 800],
+      [390, 844],
+      [320, 640],
+    ]) {
       const page = await open('looks', { colorScheme, viewport: { width, height } });
       await item(page, 'the old figures').waitFor();
       await item(page, 'half an hour').first().getByRole('button', { name: 'Reply' }).click();
@@ -82,11 +90,27 @@ test('a screen reader is told who said what, what can be done, and what each thi
   const page = await open('spoken');
   await item(page, 'the old figures').waitFor();
   const tree = await page.locator('#messages').ariaSnapshot();
-  for (const part of ['button "React"', 'button "Reply"', 'button "Edit"', 'button "Delete"', 'link "https://example.org/notes"', '"👍 2: Bo, Ann"', 'blockquote', 'link "@Ann"']) {
+  for (const part of [
+    'button "React"',
+    'button "Reply"',
+    'button "Edit"',
+    'button "Delete"',
+    'link "https://example.org/notes"',
+    '"👍 2: Bo, Ann"',
+    'blockquote',
+    'link "@Ann"',
+  ]) {
     assert.ok(tree.includes(part), `${part} is not in\n${tree}`);
   }
   const frame = await page.locator('#app').ariaSnapshot();
-  for (const part of ['region "Channels"', 'heading "# spoken"', 'textbox "Message"', 'button "Send"', 'navigation "Conversations"', 'list "Channels"']) {
+  for (const part of [
+    'region "Channels"',
+    'heading "# spoken"',
+    'textbox "Message"',
+    'button "Send"',
+    'navigation "Conversations"',
+    'list "Channels"',
+  ]) {
     assert.ok(frame.includes(part), `${part} is not in\n${frame}`);
   }
   await close(page);

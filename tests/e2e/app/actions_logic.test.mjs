@@ -26,7 +26,12 @@ function tabOf(storage = { actions: [], attempts: [], clusterId: 'one' }) {
 test('the last action for a key is sent once, whichever tab has made it', async () => {
   const first = tabOf();
   const second = tabOf(first.storage);
-  for (const [tab, key, args] of [[first, 'a', 1], [first, 'b', 2], [second, 'a', 3]]) await tab.queue.submit('save', key, args);
+  for (const [tab, key, args] of [
+    [first, 'a', 1],
+    [first, 'b', 2],
+    [second, 'a', 3],
+  ])
+    await tab.queue.submit('save', key, args);
   await second.connect();
   await first.connect();
   assert.deepEqual([second.sent, first.sent, first.storage.actions, first.queue.size], [[2, 3], [], [], 0]);
@@ -46,11 +51,16 @@ test('another cluster, old age and a quota are reported, and hold up nothing', a
   tab.storage.actions[1].atMs = 0;
   tab.errors.push({ code: 8, reason: 'TOO_MANY_PINS' });
   await tab.connect();
-  assert.deepEqual([tab.refused, tab.sent], [['CLUSTER_CHANGED', 'It has waited for more than 30 days.', 'TOO_MANY_PINS'], ['d']]);
+  assert.deepEqual(
+    [tab.refused, tab.sent],
+    [['CLUSTER_CHANGED', 'It has waited for more than 30 days.', 'TOO_MANY_PINS'], ['d']],
+  );
 });
 
 test('a refusal keeps the doubt of an earlier attempt, and passes it to no other action', async (t) => {
-  t.mock.method(globalThis, 'setTimeout', (run) => { queueMicrotask(run); });
+  t.mock.method(globalThis, 'setTimeout', (run) => {
+    queueMicrotask(run);
+  });
   const tab = tabOf();
   const refusal = { code: 7 };
   for (const key of 'ab') await tab.queue.submit('pin', key, key);
@@ -86,7 +96,9 @@ test('a refusal does not clear the doubt of another tab', () => {
 });
 
 test('an action that times out is deferred and repeated', async (t) => {
-  t.mock.method(globalThis, 'setTimeout', (run) => { queueMicrotask(run); });
+  t.mock.method(globalThis, 'setTimeout', (run) => {
+    queueMicrotask(run);
+  });
   const tab = Object.assign(tabOf(), { isUp: true, errors: [{ code: 4 }, { code: 14 }] });
   assert.equal(await tab.queue.submit('save', 'a', 1), false);
   await new Promise(setImmediate);
@@ -96,11 +108,16 @@ test('an action that times out is deferred and repeated', async (t) => {
 test('every write of the web UI is queued, held, or made in the background', () => {
   const read = (path) => readFileSync(new URL(`../../../web/${path}`, import.meta.url), 'utf8');
   const reads = /const READS = .*?\]/s.exec(read('raftogram.js'))[0];
-  const methods = readdirSync(new URL('../../../web', import.meta.url), { recursive: true }).filter((path) => path.endsWith('.js'))
+  const methods = readdirSync(new URL('../../../web', import.meta.url), { recursive: true })
+    .filter((path) => path.endsWith('.js'))
     .flatMap((path) => [...read(path).matchAll(/(?:call\(|\(client, )'([A-Z][a-z]\w+)'/g)].map(([, method]) => method));
-  const queued = 'FollowThread JoinChannel LeaveChannel MarkRead OpenDirect SetChannelSettings SetNotifications SetPinned SetPreference SetStatus SetTopic';
+  const queued =
+    'FollowThread JoinChannel LeaveChannel MarkRead OpenDirect SetChannelSettings SetNotifications SetPinned SetPreference SetStatus SetTopic';
   const background = 'DiscardUpload GetPushKey Logout OpenHome RegisterPush RenewSession SendSignal UnregisterPush';
-  assert.deepEqual(new Set(methods.filter((method) => !reads.includes(`'${method}'`) && !LABELS.has(method))), new Set(`${queued} ${background}`.split(' ')));
+  assert.deepEqual(
+    new Set(methods.filter((method) => !reads.includes(`'${method}'`) && !LABELS.has(method))),
+    new Set(`${queued} ${background}`.split(' ')),
+  );
 });
 
 test('a held call whose response is lost is repeated only if it has an id', async () => {
@@ -117,9 +134,20 @@ test('a held call whose response is lost is repeated only if it has an id', asyn
 });
 
 test('late notification settings replace only the fields and days that were changed', () => {
-  const settings = (ends, more) => ({ isMailOff: false, timeZone: 'UTC', hours: ends.map((toMinute, i) => ({ weekday: i + 1, fromMinute: 60, toMinute })), ...more });
+  const settings = (ends, more) => ({
+    isMailOff: false,
+    timeZone: 'UTC',
+    hours: ends.map((toMinute, i) => ({ weekday: i + 1, fromMinute: 60, toMinute })),
+    ...more,
+  });
   const [before, elsewhere] = [settings([600, 600]), { isMailOff: true, timeZone: 'Asia/Tokyo' }];
-  assert.deepEqual(withChange(settings([600, 900], elsewhere), { before, after: settings([700, 600]) }), settings([700, 900], elsewhere));
-  assert.deepEqual(withChange(settings([]), { before, after: settings([600, 600], elsewhere) }), settings([], elsewhere));
+  assert.deepEqual(
+    withChange(settings([600, 900], elsewhere), { before, after: settings([700, 600]) }),
+    settings([700, 900], elsewhere),
+  );
+  assert.deepEqual(
+    withChange(settings([]), { before, after: settings([600, 600], elsewhere) }),
+    settings([], elsewhere),
+  );
   assert.deepEqual(withChange(settings([600, 600, 600]), { before, after: settings([]) }), settings([]));
 });

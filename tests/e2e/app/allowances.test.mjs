@@ -12,7 +12,10 @@ let ann;
 let page;
 
 before(async () => {
-  [browser, team] = await Promise.all([launch(), Team.start(1, { extra: 'limits:\n  per_client: {channels_per_day: 1, bytes_per_day: 1MiB}' })]);
+  [browser, team] = await Promise.all([
+    launch(),
+    Team.start(1, { extra: 'limits:\n  per_client: {channels_per_day: 1, bytes_per_day: 1MiB}' }),
+  ]);
   const root = await team.register(SETUP_CODE, 'root');
   ann = await team.register((await root.call('CreateInvite', { roles: ['member'] }, RETRY)).code, 'ann');
   for (const channelId of ['general', 'bulk']) await root.call('CreateChannel', { channelId }, RETRY);
@@ -40,12 +43,18 @@ test('a channel beyond the allowance is refused in plain words, with the time of
 
 test('a message beyond the allowance waits, and says why in plain words', async () => {
   const text = 'word '.repeat(3000);
-  await assert.rejects(async () => {
-    for (;;) await ann.call('SendMessage', { channelId: 'bulk', text });
-  }, { reason: 'RATE_LIMITED' });
+  await assert.rejects(
+    async () => {
+      for (;;) await ann.call('SendMessage', { channelId: 'bulk', text });
+    },
+    { reason: 'RATE_LIMITED' },
+  );
   await say(page, text);
   const waiting = page.locator('#outbox').getByText('Trying again');
   await waiting.scrollIntoViewIfNeeded();
   await shot(page, 'allowance-bytes');
-  assert.match(await waiting.innerText(), /^You have reached your daily limit for messages and changes\. You can continue after .*\d:\d\d/);
+  assert.match(
+    await waiting.innerText(),
+    /^You have reached your daily limit for messages and changes\. You can continue after .*\d:\d\d/,
+  );
 });

@@ -18,7 +18,9 @@ let thread; // the address of one with new replies
 
 before(async () => {
   [browser, demo] = await Promise.all([launch(), Demo.start()]);
-  const { pins: [{ message }] } = await demo.maya.call('ListPins', { channelId: 'engineering' });
+  const {
+    pins: [{ message }],
+  } = await demo.maya.call('ListPins', { channelId: 'engineering' });
   thread = `#engineering/${message.sequence}/thread`;
   page = await demo.visit(browser, '#general');
 });
@@ -28,7 +30,10 @@ after(async () => {
   await demo?.stop();
 });
 
-const go = (address) => page.evaluate((hash) => { window.location.hash = hash; }, address);
+const go = (address) =>
+  page.evaluate((hash) => {
+    window.location.hash = hash;
+  }, address);
 
 async function open(channelId, title = channelId) {
   await go(`#${channelId}`);
@@ -42,28 +47,41 @@ async function openThread() {
 }
 
 // The texts of the elements that are on screen from top to bottom, and that nothing covers.
-const textsInView = (selector) => page.locator(selector).evaluateAll((elements) => elements.filter((element) => {
-  const { left, top, bottom, width } = element.getBoundingClientRect();
-  return [top + 2, bottom - 2].every((y) => element.contains(document.elementFromPoint(left + width / 2, y)));
-}).map((element) => element.innerText));
+const textsInView = (selector) =>
+  page.locator(selector).evaluateAll((elements) =>
+    elements
+      .filter((element) => {
+        const { left, top, bottom, width } = element.getBoundingClientRect();
+        return [top + 2, bottom - 2].every((y) => element.contains(document.elementFromPoint(left + width / 2, y)));
+      })
+      .map((element) => element.innerText),
+  );
 
-const inView = (selector, text) => until(`"${text}" on screen`, async () => `${await textsInView(selector)}`.includes(text));
+const inView = (selector, text) =>
+  until(`"${text}" on screen`, async () => `${await textsInView(selector)}`.includes(text));
 
 // Whatever scrolls sideways or crosses the edge of the screen. Code, tables and tabs may scroll, text may be cut short,
 // and a button may be folded away.
-const overflowing = () => page.evaluate(() => {
-  const mayScroll = 'pre, table, [role=tablist]';
-  const cutsShort = ({ textOverflow, overflowX, width }) => textOverflow === 'ellipsis' || (overflowX === 'hidden' && width === '0px');
-  const isClipped = (element) => element !== null &&
-    (element.matches(mayScroll) || cutsShort(getComputedStyle(element)) || isClipped(element.parentElement));
-  return [...document.querySelectorAll('html, body *')].filter((element) => {
-    if (!element.checkVisibility({ visibilityProperty: true }) || isClipped(element.parentElement)) return false;
-    const { left, right } = element.getBoundingClientRect();
-    const scrolls = element.matches('html') || /auto|scroll/.test(getComputedStyle(element).overflowX);
-    return (left < window.innerWidth && right > window.innerWidth + 1) ||
-      (scrolls && !element.matches(mayScroll) && element.scrollWidth > element.clientWidth + 1);
-  }).map((element) => element.cloneNode().outerHTML);
-});
+const overflowing = () =>
+  page.evaluate(() => {
+    const mayScroll = 'pre, table, [role=tablist]';
+    const cutsShort = ({ textOverflow, overflowX, width }) =>
+      textOverflow === 'ellipsis' || (overflowX === 'hidden' && width === '0px');
+    const isClipped = (element) =>
+      element !== null &&
+      (element.matches(mayScroll) || cutsShort(getComputedStyle(element)) || isClipped(element.parentElement));
+    return [...document.querySelectorAll('html, body *')]
+      .filter((element) => {
+        if (!element.checkVisibility({ visibilityProperty: true }) || isClipped(element.parentElement)) return false;
+        const { left, right } = element.getBoundingClientRect();
+        const scrolls = element.matches('html') || /auto|scroll/.test(getComputedStyle(element).overflowX);
+        return (
+          (left < window.innerWidth && right > window.innerWidth + 1) ||
+          (scrolls && !element.matches(mayScroll) && element.scrollWidth > element.clientWidth + 1)
+        );
+      })
+      .map((element) => element.cloneNode().outerHTML);
+  });
 
 async function assertAccessible(what) {
   for (const colorScheme of ['dark', 'light']) {
@@ -77,13 +95,19 @@ test('a laptop shows at least 12 conversations, each once, and the account', asy
   await page.locator('#channels li', { hasText: 'Carla Duarte' }).first().waitFor();
   const rows = await textsInView('#channels li[data-channel-id]');
   assert.ok(rows.length >= 12, `only ${rows}`);
-  const ids = await page.locator('#channels li[data-channel-id]').evaluateAll((all) => all.map(({ dataset }) => dataset.channelId));
+  const ids = await page
+    .locator('#channels li[data-channel-id]')
+    .evaluateAll((all) => all.map(({ dataset }) => dataset.channelId));
   assert.deepEqual(ids, [...new Set(ids)]);
   assert.match(`${await textsInView('#account-button')}`, /Maya Okafor/);
 });
 
 test('topics show no raw Markdown', async () => {
-  for (const [channelId, words] of [['general', 'with the handbook'], ['announcements', 'go to #general'], ['deploys', 'with fw rollback']]) {
+  for (const [channelId, words] of [
+    ['general', 'with the handbook'],
+    ['announcements', 'go to #general'],
+    ['deploys', 'with fw rollback'],
+  ]) {
     await open(channelId);
     const topic = await page.textContent('#channel-subtitle');
     assert.ok(topic.includes(words), topic);
@@ -107,7 +131,10 @@ test('nothing overflows on a phone, and axe finds nothing there', async () => {
   await page.setViewportSize(PHONE);
   await openThread();
   assert.deepEqual(await overflowing(), [], 'a thread');
-  await page.locator('#thread-panel').getByRole('button', { name: /^(Close|Back)/ }).click();
+  await page
+    .locator('#thread-panel')
+    .getByRole('button', { name: /^(Close|Back)/ })
+    .click();
   const { channel } = await demo.maya.call('OpenDirect', { userIds: ['alexandra-montgomery'] }, { retry: true });
   for (const [channelId, title] of [['general'], ['engineering'], [channel.channelId, 'Alexandra'], [LONG_NAME]]) {
     await open(channelId, title);

@@ -13,7 +13,10 @@ const FORBIDDEN = { code: 7, data: { reason: 'FORBIDDEN' } };
 
 /** The first send gets the error `first`, or else no response. The others are refused. */
 async function openRefusing(userId, first) {
-  const person = await scene.team.register((await scene.root.call('CreateInvite', { roles: ['member'] }, RETRY)).code, userId);
+  const person = await scene.team.register(
+    (await scene.root.call('CreateInvite', { roles: ['member'] }, RETRY)).code,
+    userId,
+  );
   await person.call('JoinChannel', { channelId: 'general' }, RETRY);
   await person.call('SendMessage', { channelId: 'general', text: `${userId} is here` }, RETRY);
   const page = await scene.open(person, '#general');
@@ -34,14 +37,18 @@ async function write(page) {
   await page.press('#composer-text', 'Enter');
 }
 
-const keptCount = (page) => page.evaluate(() => new Promise((done) => {
-  indexedDB.open('raftogram').onsuccess = ({ target: { result: database } }) => {
-    database.transaction('outbox').objectStore('outbox').count().onsuccess = ({ target }) => {
-      database.close();
-      done(target.result);
-    };
-  };
-}));
+const keptCount = (page) =>
+  page.evaluate(
+    () =>
+      new Promise((done) => {
+        indexedDB.open('raftogram').onsuccess = ({ target: { result: database } }) => {
+          database.transaction('outbox').objectStore('outbox').count().onsuccess = ({ target }) => {
+            database.close();
+            done(target.result);
+          };
+        };
+      }),
+  );
 
 test('a message stays in doubt after a retry', async () => {
   const page = await openRefusing('cy', UNKNOWN);
@@ -55,7 +62,7 @@ test('a message stays in doubt after a retry', async () => {
 test('an attempt of the last page is in doubt', async () => {
   const page = await openRefusing('di');
   await write(page);
-  await until('the attempt and its row', async () => page.attempts === 1 && await keptCount(page) === 1);
+  await until('the attempt and its row', async () => page.attempts === 1 && (await keptCount(page)) === 1);
   await page.reload();
   await see(page, '#outbox', IN_DOUBT);
 });
@@ -72,7 +79,7 @@ test('a message that has only waited behind a refused one is not in doubt after 
   await write(page);
   await see(page, '#outbox', REFUSED);
   await write(page);
-  await until('both rows', async () => await keptCount(page) === 2);
+  await until('both rows', async () => (await keptCount(page)) === 2);
   await page.reload();
   await page.getByRole('button', { name: 'Discard' }).first().click();
   await until('its attempt', () => page.attempts === 2);
@@ -82,7 +89,9 @@ test('a message that has only waited behind a refused one is not in doubt after 
 
 test('whoever loses a channel during an attempt is told that the text may have arrived', async () => {
   const page = await openRefusing('hal');
-  const { channel: { channelId } } = await scene.root.call('CreatePrivateChannel', { name: 'Plans', memberIds: ['hal'] }, RETRY);
+  const {
+    channel: { channelId },
+  } = await scene.root.call('CreatePrivateChannel', { name: 'Plans', memberIds: ['hal'] }, RETRY);
   await page.getByRole('link', { name: 'Plans' }).click();
   await write(page);
   await until('the attempt', () => page.attempts === 1);

@@ -11,7 +11,10 @@ test('a webhook to a host that is not listed is not blamed on the permissions of
 test('a write that may have been stored is not said to have failed', () => {
   const lost = { reason: 'CONNECTION_LOST', code: Status.UNAVAILABLE, outcomeUnknown: true };
   assert.equal(explainWrite('Not made.', lost), 'The server did not respond, so it may or may not have worked.');
-  assert.equal(explainWrite('Not made.', { ...lost, reason: 'FORBIDDEN' }), 'It may or may not have worked. You do not have permission.');
+  assert.equal(
+    explainWrite('Not made.', { ...lost, reason: 'FORBIDDEN' }),
+    'It may or may not have worked. You do not have permission.',
+  );
   assert.equal(explainWrite('Not made.', { reason: 'CHANNEL_ARCHIVED' }), 'Not made. The channel is archived.');
 });
 

@@ -25,7 +25,9 @@ const NEW = 'static-0123456789abcdef';
 let browser;
 let cluster;
 
-before(async () => { [browser, cluster] = await Promise.all([launchFull(), Shipped.start({ size: 1 })]); });
+before(async () => {
+  [browser, cluster] = await Promise.all([launchFull(), Shipped.start({ size: 1 })]);
+});
 after(async () => {
   await browser?.close();
   await cluster?.destroy();
@@ -48,10 +50,16 @@ async function startBalancer(t) {
         body = gzipSync(gunzipSync(body).toString().replaceAll(OLD, NEW));
         Object.assign(reply.headers, { etag: '"new"', 'content-length': body.length });
       }
-      if (balancer.source) reply.headers['content-security-policy'] &&= reply.headers['content-security-policy'].replace('connect-src', `$& ${balancer.source}`);
+      if (balancer.source)
+        reply.headers['content-security-policy'] &&= reply.headers['content-security-policy'].replace(
+          'connect-src',
+          `$& ${balancer.source}`,
+        );
       balancer.served.push({ path: incoming.url, status: reply.statusCode, bytes: body.length });
       response.writeHead(reply.statusCode, reply.headers).end(body);
-    }).on('error', () => response.destroy()).end();
+    })
+      .on('error', () => response.destroy())
+      .end();
   });
   server.on('upgrade', (incoming, socket) => {
     if (balancer.gate) return void socket.destroy();
@@ -60,7 +68,11 @@ async function startBalancer(t) {
     const upstream = connect(port, host);
     const fields = Object.entries(incoming.headers).map(([name, value]) => `${name}: ${value}\r\n`);
     upstream.write(`GET ${incoming.url} HTTP/1.1\r\n${fields.join('')}\r\n`);
-    for (const [from, to] of [[socket, upstream], [upstream, socket]]) from.on('error', () => to.destroy()).pipe(to);
+    for (const [from, to] of [
+      [socket, upstream],
+      [upstream, socket],
+    ])
+      from.on('error', () => to.destroy()).pipe(to);
   });
   await once(server.listen(0, host), 'listening');
   t.after(() => {
@@ -82,7 +94,9 @@ const versionOf = async (page) => (await page.getAttribute('script[type=module]'
 // Each round has the paths that one round trip can bring. Whatever else the page requests is held back until it has
 // dialed, so it never dials if it needs more round trips. Returns the responses before the WebSocket.
 async function visitWithin(rounds, balancer, context) {
-  const dialed = new Promise((done) => { balancer.onDial = () => done([...balancer.served]); });
+  const dialed = new Promise((done) => {
+    balancer.onDial = () => done([...balancer.served]);
+  });
   balancer.served = [];
   balancer.admit = (path) => rounds.flat().includes(path) || dialed;
   const page = await visit(browser, balancer.url, { context, name: 'Ann' });
@@ -90,7 +104,10 @@ async function visitWithin(rounds, balancer, context) {
   return { page, served: await dialed };
 }
 
-for (const [kind, options] of [['with', {}], ['without', WITHOUT_WORKER]]) {
+for (const [kind, options] of [
+  ['with', {}],
+  ['without', WITHOUT_WORKER],
+]) {
   test(`the WebSocket is dialed after 2 round trips, and after ${kind === 'with' ? 0 : 1} on a later visit, ${kind} a service worker`, async (t) => {
     const [balancer, context] = await Promise.all([startBalancer(t), newContext(t, options)]);
     const html = await (await fetch(cluster.urlOf(cluster.nodes[0]))).text();
@@ -98,20 +115,30 @@ for (const [kind, options] of [['with', {}], ['without', WITHOUT_WORKER]]) {
     assert.equal(named.length, 3);
     const first = await visitWithin([['/'], named], balancer, context);
     await first.page.locator('#welcome-title').waitFor();
-    const bytes = await first.page.evaluate(() => ['navigation', 'resource'].flatMap((type) => performance.getEntriesByType(type))
-      .reduce((sum, { encodedBodySize }) => sum + encodedBodySize, 0));
+    const bytes = await first.page.evaluate(() =>
+      ['navigation', 'resource']
+        .flatMap((type) => performance.getEntriesByType(type))
+        .reduce((sum, { encodedBodySize }) => sum + encodedBodySize, 0),
+    );
     t.diagnostic(`${first.served.length} requests before the WebSocket, and ${bytes} bytes for the first screen`);
     assert.ok(bytes > 50000 && bytes <= FIRST_LOAD_BYTES_MAX, `${bytes} bytes`);
-    if (kind === 'with') await until('the kept page', () => first.page.evaluate(() => caches.match('./').then(Boolean)));
+    if (kind === 'with')
+      await until('the kept page', () => first.page.evaluate(() => caches.match('./').then(Boolean)));
     assertNoComplaints(first.page);
     await first.page.close();
 
     const later = await visitWithin(kind === 'with' ? [] : [['/']], balancer, context);
-    assert.deepEqual(later.served.filter(({ path }) => path === '/' || named.includes(path)), kind === 'with' ? [] : [{ path: '/', status: 304, bytes: 0 }]);
+    assert.deepEqual(
+      later.served.filter(({ path }) => path === '/' || named.includes(path)),
+      kind === 'with' ? [] : [{ path: '/', status: 304, bytes: 0 }],
+    );
   });
 }
 
-for (const [kind, options] of [['with', {}], ['without', WITHOUT_WORKER]]) {
+for (const [kind, options] of [
+  ['with', {}],
+  ['without', WITHOUT_WORKER],
+]) {
   test(`a part opens although each of its downloads breaks off midway, ${kind} a service worker`, async (t) => {
     const [balancer, context] = await Promise.all([startBalancer(t), newContext(t, options)]);
     const page = await visit(browser, balancer.url, { context, name: 'Ann' });
@@ -121,7 +148,12 @@ for (const [kind, options] of [['with', {}], ['without', WITHOUT_WORKER]]) {
     balancer.gate = ({ url }, response) => {
       requests.set(url, (requests.get(url) ?? 0) + 1);
       if (requests.get(url) === 2) return false; // so the import itself must find it in a cache
-      response.writeHead(200, { 'content-type': url.endsWith('.css') ? 'text/css' : 'text/javascript', 'content-length': 1000 }).write('/* half', () => response.destroy());
+      response
+        .writeHead(200, {
+          'content-type': url.endsWith('.css') ? 'text/css' : 'text/javascript',
+          'content-length': 1000,
+        })
+        .write('/* half', () => response.destroy());
       return true;
     };
     await page.dispatchEvent('#new-channel-button', 'click');
@@ -141,10 +173,18 @@ test('no tab looks the service worker up during its first registration, or waits
       window.lookups += 1;
       return getRegistration();
     };
-    locks.request = (name, ...rest) => request(name, ...rest).finally(() => { window.isPushChecked ||= name === 'raftogram.push'; });
+    locks.request = (name, ...rest) =>
+      request(name, ...rest).finally(() => {
+        window.isPushChecked ||= name === 'raftogram.push';
+      });
   });
   let release;
-  balancer.admit = (path) => path !== '/service_worker.js' || release || new Promise((done) => { release = done; });
+  balancer.admit = (path) =>
+    path !== '/service_worker.js' ||
+    release ||
+    new Promise((done) => {
+      release = done;
+    });
   const first = await visit(browser, balancer.url, { context, name: 'Ann' });
   await until('the request for the worker', () => release);
   const second = await visit(browser, balancer.url, { context });
@@ -158,15 +198,28 @@ test('no tab looks the service worker up during its first registration, or waits
 
 test('a catalog loads beside the script, and only that one is kept, also over an upgrade', async (t) => {
   const [balancer, context] = await Promise.all([startBalancer(t), newContext(t, { locale: 'ja' })]);
-  balancer.admit = (path) => !path.includes('chunk') || until('the catalog', () => balancer.served.some((each) => each.path.endsWith('/ja.json')));
+  balancer.admit = (path) =>
+    !path.includes('chunk') ||
+    until('the catalog', () => balancer.served.some((each) => each.path.endsWith('/ja.json')));
   const page = await visit(browser, balancer.url, { context, name: 'Ann' });
-  const kept = (version) => until('the kept page', () => page.evaluate(async () => (await caches.match('./'))?.text()).then((text) => text?.includes(version), () => false));
+  const kept = (version) =>
+    until('the kept page', () =>
+      page
+        .evaluate(async () => (await caches.match('./'))?.text())
+        .then(
+          (text) => text?.includes(version),
+          () => false,
+        ),
+    );
   await kept(OLD);
   balancer.releaseFor = () => NEW;
   await page.evaluate(() => fetch('./')); // has the worker fetch the new version, which no tab has shown
   await kept(NEW);
   await page.close();
-  assert.deepEqual(balancer.served.map(({ path }) => path).filter((path) => CATALOG.test(path)), [`/${OLD}/ja.json`, `/${NEW}/ja.json`]);
+  assert.deepEqual(
+    balancer.served.map(({ path }) => path).filter((path) => CATALOG.test(path)),
+    [`/${OLD}/ja.json`, `/${NEW}/ja.json`],
+  );
   balancer.admit = () => new Promise(() => {});
   const later = await visit(browser, balancer.url, { context });
   await later.locator('[lang=ja][dir] #welcome-button').waitFor();
@@ -176,21 +229,32 @@ test('a catalog loads beside the script, and only that one is kept, also over an
 test('an open tab keeps its parts over an upgrade, and offers the new version', async (t) => {
   const [balancer, context] = await Promise.all([startBalancer(t), newContext(t)]);
   const page = await visit(browser, balancer.url, { context, name: 'Ann' });
-  const keep = () => page.evaluate(async () => { // what file_cache.js does after a pause
-    (await navigator.serviceWorker.ready).active.postMessage({ namedBy: [document.querySelector('script[type=module]').src] });
-  });
-  const kept = () => page.evaluate(async () => (await (await caches.open('raftogram')).keys()).map(({ url }) => new URL(url).pathname));
+  const keep = () =>
+    page.evaluate(async () => {
+      // what file_cache.js does after a pause
+      (await navigator.serviceWorker.ready).active.postMessage({
+        namedBy: [document.querySelector('script[type=module]').src],
+      });
+    });
+  const kept = () =>
+    page.evaluate(async () => (await (await caches.open('raftogram')).keys()).map(({ url }) => new URL(url).pathname));
   await page.waitForFunction(() => navigator.serviceWorker.controller);
   const stale = ['/static-1/a.js', '/lib/dom.js'];
-  await page.evaluate(async (paths) => {
-    for (const path of paths) await (await caches.open('raftogram')).put(path, new Response(''));
-  }, [...stale, '/static-2/a.js', '/static-3/a.js']);
+  await page.evaluate(
+    async (paths) => {
+      for (const path of paths) await (await caches.open('raftogram')).put(path, new Response(''));
+    },
+    [...stale, '/static-2/a.js', '/static-3/a.js'],
+  );
   await keep();
   await until('all parts', async () => {
     const paths = await kept();
     return bundledFiles().every((path) => paths.includes(path) || path.endsWith('/app.js'));
   });
-  assert.deepEqual((await kept()).filter((path) => stale.includes(path)), []);
+  assert.deepEqual(
+    (await kept()).filter((path) => stale.includes(path)),
+    [],
+  );
 
   balancer.releaseFor = () => NEW;
   assert.ok(await page.isHidden('#upgrade'));
@@ -213,7 +277,10 @@ test('a kept document gives way to an upgrade, a rollback, another policy and th
     await page.goto('about:blank');
     await page.goto(balancer.url, { waitUntil: 'commit' });
   };
-  const reloaded = () => until('a reload', () => page.evaluate(() => performance.getEntriesByType('navigation')[0].type === 'reload').catch(() => false));
+  const reloaded = () =>
+    until('a reload', () =>
+      page.evaluate(() => performance.getEntriesByType('navigation')[0].type === 'reload').catch(() => false),
+    );
   await until('the kept page', kept);
   for (const [version, source] of [[NEW], [OLD], [OLD, 'https://tokens.example']]) {
     Object.assign(balancer, { releaseFor: () => version, source });
@@ -224,7 +291,8 @@ test('a kept document gives way to an upgrade, a rollback, another policy and th
   }
   const form = (response) => response.writeHead(200, { 'content-type': 'text/html' }).end('<p id="gate">Log in');
   for (const redirects of [true, false]) {
-    balancer.gate = ({ url }, response) => (redirects && url !== '/gate' ? response.writeHead(302, { location: '/gate' }).end() : form(response));
+    balancer.gate = ({ url }, response) =>
+      redirects && url !== '/gate' ? response.writeHead(302, { location: '/gate' }).end() : form(response);
     await start();
     await page.locator('#gate').waitFor();
     assert.ok((await kept()).includes(OLD));
@@ -239,12 +307,14 @@ test('a reload does not wait for a silent node, and still ends at its version', 
   const page = await visit(browser, balancer.url, { context, name: 'Ann' });
   await until('the kept page', () => page.evaluate(() => caches.match('./').then(Boolean)));
   let release;
-  const held = new Promise((done) => { release = done; });
+  const held = new Promise((done) => {
+    release = done;
+  });
   Object.assign(balancer, { admit: () => held, releaseFor: () => NEW });
   await page.reload({ waitUntil: 'domcontentloaded' });
-  assert.ok(await page.evaluate(() => performance.getEntriesByType('navigation')[0].responseEnd) < 3000);
+  assert.ok((await page.evaluate(() => performance.getEntriesByType('navigation')[0].responseEnd)) < 3000);
   release();
-  await until('the new version', async () => await versionOf(page).catch(() => '') === NEW);
+  await until('the new version', async () => (await versionOf(page).catch(() => '')) === NEW);
 });
 
 test('in a mixed cluster the page starts, although its files are first requested from a node that lacks them', async (t) => {
@@ -271,7 +341,10 @@ test('a page whose files no node has stops reloading, and says so', async (t) =>
 test('the same sources give the same files in another folder, and a changed part gives another version', async () => {
   const [web, out, script] = ['web', 'bundle', 'run.cmake'].map((name) => join(cluster.dir, name));
   cpSync(join(ROOT, 'web'), web, { recursive: true });
-  writeFileSync(script, `cmake_minimum_required(VERSION 3.22)\ninclude("${ROOT}/frontends/http/bundle.cmake")\nbundle("${web}" "${out}" hash)\n`);
+  writeFileSync(
+    script,
+    `cmake_minimum_required(VERSION 3.22)\ninclude("${ROOT}/frontends/http/bundle.cmake")\nbundle("${web}" "${out}" hash)\n`,
+  );
   const bundle = () => promisify(execFile)('cmake', ['-D', 'ESBUILD=esbuild', '-P', script]);
   await bundle();
   assert.deepEqual(bundledFiles(out), bundledFiles());

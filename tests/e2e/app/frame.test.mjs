@@ -16,8 +16,10 @@ import { SETUP_CODE, Team, join } from '../lib/team.mjs';
 const RETRY = { retry: true };
 const WEB = new URL('../../../web/', import.meta.url);
 
-const filesBelow = (folder) => readdirSync(new URL(`.${folder}`, WEB), { withFileTypes: true })
-  .flatMap((entry) => (entry.isDirectory() ? filesBelow(`${folder}${entry.name}/`) : [folder + entry.name]));
+const filesBelow = (folder) =>
+  readdirSync(new URL(`.${folder}`, WEB), { withFileTypes: true }).flatMap((entry) =>
+    entry.isDirectory() ? filesBelow(`${folder}${entry.name}/`) : [folder + entry.name],
+  );
 
 let browser;
 let team;
@@ -35,9 +37,13 @@ function instrument() {
 
     static requestPermission = async () => 'granted';
 
-    constructor(title, { body }) { window.told.push(`${title} | ${body}`); }
+    constructor(title, { body }) {
+      window.told.push(`${title} | ${body}`);
+    }
 
-    close() { window.closedCount = (window.closedCount ?? 0) + 1; }
+    close() {
+      window.closedCount = (window.closedCount ?? 0) + 1;
+    }
   };
   window.hide = () => {
     Object.defineProperty(document, 'hidden', { value: true });
@@ -48,7 +54,10 @@ function instrument() {
 async function openAs({ session: { token, expiresUnixMs, user } }, address = '') {
   const value = JSON.stringify({ token, expiresUnixMs, userId: user.userId });
   const context = await browser.newContext({
-    storageState: { cookies: [], origins: [{ origin: new URL(team.url).origin, localStorage: [{ name: 'raftogram.session', value }] }] },
+    storageState: {
+      cookies: [],
+      origins: [{ origin: new URL(team.url).origin, localStorage: [{ name: 'raftogram.session', value }] }],
+    },
   });
   await context.addInitScript(instrument);
   return visit(browser, team.url + address, { context });
@@ -67,7 +76,8 @@ after(async () => {
 const see = (tab, selector, hasText) => tab.locator(selector, { hasText }).waitFor();
 const click = (tab, name) => tab.getByRole('button', { name, exact: true }).click();
 const toldBy = async (...tabs) => (await Promise.all(tabs.map((tab) => tab.evaluate(() => window.told)))).flat();
-const toldOf = (words, ...tabs) => until(`a notification of ${words}`, async () => (await toldBy(...tabs)).some((text) => text.includes(words)));
+const toldOf = (words, ...tabs) =>
+  until(`a notification of ${words}`, async () => (await toldBy(...tabs)).some((text) => text.includes(words)));
 
 test('a new admin is shown how to invite people, also once there is a channel', async () => {
   await see(admin, '#welcome-invite', 'invite link');
@@ -96,7 +106,11 @@ test('the frame speaks of neither nodes nor ids', async () => {
 });
 
 test('Ctrl+K leads to a person and to a channel, however few there are', async () => {
-  for (const [words, title] of [['bob b', 'Bob Baker'], ['ops', '# ops'], ['#gen', 'General']]) {
+  for (const [words, title] of [
+    ['bob b', 'Bob Baker'],
+    ['ops', '# ops'],
+    ['#gen', 'General'],
+  ]) {
     await page.keyboard.press('Control+k');
     await page.keyboard.type(words);
     if (words === 'ops') assert.deepEqual(await findings(page, '#switcher-dialog'), []);
@@ -143,7 +157,9 @@ test('a mention elsewhere notifies a user at the page, is marked in the sidebar,
 });
 
 test('hidden tabs notify once, of the new message, as each channel is set', async () => {
-  await page.evaluate(() => { window.location.hash = 'ops'; });
+  await page.evaluate(() => {
+    window.location.hash = 'ops';
+  });
   await waitForText(page, 'ordinary');
   await openDetails(page, 'Notifications');
   assert.ok(await page.getByRole('radio', { name: 'All messages' }).isChecked());
@@ -161,7 +177,11 @@ test('hidden tabs notify once, of the new message, as each channel is set', asyn
   await see(tabs[1], '#direct-list', 'Bob Baker');
   await tabs[1].locator('.channel.is-muted').waitFor();
   await waitForText(tabs[1], 'ordinary');
-  for (const tab of tabs) await tab.evaluate(() => { window.told = []; window.hide(); });
+  for (const tab of tabs)
+    await tab.evaluate(() => {
+      window.told = [];
+      window.hide();
+    });
 
   await bob.send({ channelId: 'general', text: '@ann muted' });
   await bob.send({ channelId: 'ops', text: 'no mention' });
@@ -177,14 +197,21 @@ test('hidden tabs notify once, of the new message, as each channel is set', asyn
   const { channel } = await bob.call('OpenDirect', { userIds: ['ann'] }, RETRY);
   await bob.send({ channelId: channel.channelId, text: 'lunch?' });
   await toldOf('lunch?', ...tabs);
-  assert.deepEqual((await toldBy(...tabs)).map((text) => text.split('| Bob Baker: ')[1]).sort(),
-    ['@Ann Archer first', '@Ann Archer unread mention', 'after it', 'fresh', 'lunch?']);
+  assert.deepEqual((await toldBy(...tabs)).map((text) => text.split('| Bob Baker: ')[1]).sort(), [
+    '@Ann Archer first',
+    '@Ann Archer unread mention',
+    'after it',
+    'fresh',
+    'lunch?',
+  ]);
   await tabs[1].close();
   await page.reload();
 });
 
 test('the settings count messages, not reactions', async () => {
-  await admin.evaluate(() => { window.location.hash = 'random'; });
+  await admin.evaluate(() => {
+    window.location.hash = 'random';
+  });
   await waitForText(admin, 'after it');
   await openDetails(admin, 'Settings');
   await see(admin, '#details-dialog', /(?<!\d)4 messages/);
@@ -206,14 +233,23 @@ test('an admin is asked before giving up a role', async () => {
 
 test('on a phone the targets have 44 px, and the message box stays above a keyboard', async () => {
   await admin.setViewportSize({ width: 320, height: 640 });
-  const small = (selector) => admin.locator(selector).evaluateAll((elements) => elements
-    .filter(({ offsetWidth, offsetHeight }) => offsetWidth > 0 && Math.min(offsetWidth, offsetHeight) < 44).map(({ outerHTML }) => outerHTML));
+  const small = (selector) =>
+    admin
+      .locator(selector)
+      .evaluateAll((elements) =>
+        elements
+          .filter(({ offsetWidth, offsetHeight }) => offsetWidth > 0 && Math.min(offsetWidth, offsetHeight) < 44)
+          .map(({ outerHTML }) => outerHTML),
+      );
   assert.deepEqual(await small('#conversation-head :is(a, button)'), []);
-  await admin.evaluate(() => { // as Safari reports its keyboard
+  await admin.evaluate(() => {
+    // as Safari reports its keyboard
     Object.defineProperties(window.visualViewport, { height: { value: 300 }, offsetTop: { value: 40 } });
     window.visualViewport.dispatchEvent(new Event('resize'));
   });
-  const [head, box] = await Promise.all(['#conversation-head', '#composer'].map((selector) => admin.locator(selector).boundingBox()));
+  const [head, box] = await Promise.all(
+    ['#conversation-head', '#composer'].map((selector) => admin.locator(selector).boundingBox()),
+  );
   assert.ok(head.y === 40 && box.y + box.height <= 340, JSON.stringify([head, box]));
   await admin.click('#back-button');
   await admin.locator('#sidebar').waitFor();
@@ -235,7 +271,12 @@ test('the list of channels on a phone says that a dialog could not be loaded', a
 
 test('one style sheet draws the frame of text fields', () => {
   const frame = /\b(input|select)\b[^{}]*\{[^}]*border: 1px solid var\(--line-strong\)/;
-  assert.deepEqual(filesBelow('/').filter((file) => file.endsWith('.css') && frame.test(readFileSync(new URL(`.${file}`, WEB), 'utf8'))), ['/style.css']);
+  assert.deepEqual(
+    filesBelow('/').filter(
+      (file) => file.endsWith('.css') && frame.test(readFileSync(new URL(`.${file}`, WEB), 'utf8')),
+    ),
+    ['/style.css'],
+  );
 });
 
 test('withdrawn permissions disable the box and are told in words, and the channel returns with them', async () => {
@@ -250,7 +291,11 @@ test('withdrawn permissions disable the box and are told in words, and the chann
 });
 
 test('a login screen has nothing private behind it, and tells a refused token from an outage', async () => {
-  const { channel } = await bob.call('CreatePrivateChannel', { name: 'secret name', topic: 'secret topic', memberIds: ['ann'] }, RETRY);
+  const { channel } = await bob.call(
+    'CreatePrivateChannel',
+    { name: 'secret name', topic: 'secret topic', memberIds: ['ann'] },
+    RETRY,
+  );
   await bob.send({ channelId: channel.channelId, text: 'secret text' });
   const { token, tokenId } = await ann.call('CreateToken', { name: 'pasted' }, RETRY);
   const tab = await visit(browser, `${team.url}#${channel.channelId}`);
@@ -273,19 +318,25 @@ test('a login screen has nothing private behind it, and tells a refused token fr
 
 test('without a service worker, a page that nobody touches loads its dialogs while its node is up', async () => {
   const context = await browser.newContext({ storageState: await page.context().storageState() });
-  await context.addInitScript(() => { delete Navigator.prototype.serviceWorker; }); // as over plain http
+  await context.addInitScript(() => {
+    delete Navigator.prototype.serviceWorker;
+  }); // as over plain http
   const loaded = [];
   context.on('response', (response) => loaded.push(response.url()));
   await context.clock.install();
   const tab = await visit(browser, `${team.url}#general`, { context });
   await waitForText(tab, 'muted');
   await context.clock.fastForward('00:10');
-  await until('the parts', () => ['js', 'css'].every((ending) => loaded.some((url) => url.endsWith(`/parts.${ending}`))));
+  await until('the parts', () =>
+    ['js', 'css'].every((ending) => loaded.some((url) => url.endsWith(`/parts.${ending}`))),
+  );
   await context.close();
 });
 
 test('the page starts while a proxy answers for its node with an error', async () => {
-  await until('the page is kept', () => page.evaluate(async () => navigator.serviceWorker.controller !== null && Boolean(await caches.match('./'))));
+  await until('the page is kept', () =>
+    page.evaluate(async () => navigator.serviceWorker.controller !== null && Boolean(await caches.match('./'))),
+  );
   const [worker] = page.context().serviceWorkers();
   await worker.evaluate(() => {
     self.realFetch = fetch;
@@ -293,14 +344,20 @@ test('the page starts while a proxy answers for its node with an error', async (
   });
   await page.reload();
   await waitForText(page, 'muted');
-  await worker.evaluate(() => { self.fetch = self.realFetch; });
+  await worker.evaluate(() => {
+    self.fetch = self.realFetch;
+  });
 });
 
 test('while its node is down the page starts, and has the files that it loads on demand', async () => {
-  const kept = () => page.evaluate(async () => (await (await caches.open('raftogram')).keys()).map(({ url }) => new URL(url).pathname));
-  await page.evaluate(async () => { // what file_cache.js does after a pause
+  const kept = () =>
+    page.evaluate(async () => (await (await caches.open('raftogram')).keys()).map(({ url }) => new URL(url).pathname));
+  await page.evaluate(async () => {
+    // what file_cache.js does after a pause
     const { active } = await navigator.serviceWorker.ready;
-    active.postMessage({ namedBy: [...[...document.querySelectorAll('[data-needed]')].map(({ src, href }) => src ?? href), 'readyz'] });
+    active.postMessage({
+      namedBy: [...[...document.querySelectorAll('[data-needed]')].map(({ src, href }) => src ?? href), 'readyz'],
+    });
     await fetch('v1/files/private.js');
   });
   let missing = bundledFiles().filter((path) => !path.endsWith('/app.js')); // which only the console needs
@@ -309,7 +366,10 @@ test('while its node is down the page starts, and has the files that it loads on
     missing = missing.filter((path) => !paths.includes(path));
     return missing.length === 0;
   }).catch(() => assert.deepEqual(missing, []));
-  assert.deepEqual((await kept()).filter((path) => /readyz|private/.test(path)), []);
+  assert.deepEqual(
+    (await kept()).filter((path) => /readyz|private/.test(path)),
+    [],
+  );
   await team.cluster.kill(0);
   await page.reload();
   await see(page, '#banner', 'The connection is lost');

@@ -10,7 +10,11 @@ import { ranked } from '../../../web/channels/switcher_rank.js';
 import { until } from '../../integration/lib/cluster.mjs';
 
 test('no documented error is explained by a code', () => {
-  const rows = [...readFileSync(new URL('../../../docs/reference/errors.md', import.meta.url), 'utf8').matchAll(/^\| `([A-Z_]+)` \| ([A-Z_]+) /gm)];
+  const rows = [
+    ...readFileSync(new URL('../../../docs/reference/errors.md', import.meta.url), 'utf8').matchAll(
+      /^\| `([A-Z_]+)` \| ([A-Z_]+) /gm,
+    ),
+  ];
   assert.ok(rows.length > 50);
   for (const [, reason, status] of rows) {
     for (const message of [reason, `the subscription ended: ${status}`]) {
@@ -40,20 +44,35 @@ test('a scan finds a message behind many reactions, with its newest text', async
 });
 
 test('a scan of a long channel says that it is not whole', async () => {
-  assert.match(countText(await scanHistory(clientWith(Array(9000).fill({ text: 'x' })), 'a', 0, 9000)), /^at least 5.?000 /);
+  assert.match(
+    countText(await scanHistory(clientWith(Array(9000).fill({ text: 'x' })), 'a', 0, 9000)),
+    /^at least 5.?000 /,
+  );
 });
 
 test('without counts from the cluster, only the messages of others are unread', async () => {
   let changes = 0;
   const client = clientWith([{ text: 'a' }, REACTION, { text: 'own' }, { text: 'b' }, REACTION]);
-  const counts = new MessageCounts({ client, isOwn: ({ text }) => text === 'own', onChange: () => { changes += 1; } });
+  const counts = new MessageCounts({
+    client,
+    isOwn: ({ text }) => text === 'own',
+    onChange: () => {
+      changes += 1;
+    },
+  });
   counts.count('a', 0, 5);
   await until('the look-up', () => changes > 0);
-  assert.deepEqual([0, 1, 4].map((after) => counts.count('a', after, 5)), [2, 1, 0]);
+  assert.deepEqual(
+    [0, 1, 4].map((after) => counts.count('a', after, 5)),
+    [2, 1, 0],
+  );
 });
 
 test('the switcher prefers whole names, then beginnings, then words, and ignores accents', () => {
-  const candidates = ['develops', 'team-ops', 'ops-log', 'Öps', 'other'].map((name) => ({ names: [name], weight: Number(name === 'other') }));
+  const candidates = ['develops', 'team-ops', 'ops-log', 'Öps', 'other'].map((name) => ({
+    names: [name],
+    weight: Number(name === 'other'),
+  }));
   const order = (text) => ranked(candidates, text).map(({ names }) => names[0]);
   assert.deepEqual(order('ops'), ['Öps', 'ops-log', 'team-ops', 'develops']);
   assert.deepEqual(order('ops team'), ['team-ops']);

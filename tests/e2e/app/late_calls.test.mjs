@@ -38,14 +38,19 @@ async function startDirect(userId, text = '') {
 
 test('the next person neither sees nor starts an unstarted conversation', async () => {
   const page = await startDirect('cat', 'in confidence');
-  await page.evaluate(() => localStorage.setItem('raftogram.session', JSON.stringify({ token: 'expired', userId: 'ann', expiresUnixMs: 1 })));
+  await page.evaluate(() =>
+    localStorage.setItem('raftogram.session', JSON.stringify({ token: 'expired', userId: 'ann', expiresUnixMs: 1 })),
+  );
   await page.reload();
   await page.reconnect();
   await page.fill('[autocomplete=username]', 'bob');
   await page.fill('[type=password]', PASSWORD);
   await page.keyboard.press('Enter');
   await until('another address', () => !page.url().includes('cat'));
-  assert.deepEqual((await channelsOf(scene.bob)).filter(({ isDirect }) => isDirect), []);
+  assert.deepEqual(
+    (await channelsOf(scene.bob)).filter(({ isDirect }) => isDirect),
+    [],
+  );
   await see(page, '#sidebar a', 'general');
   assert.doesNotMatch(await page.textContent('#app'), /Dr cat|in confidence/);
 });
@@ -95,7 +100,9 @@ test('the login screen cancels a held call', async () => {
   await page.cut();
   await page.evaluate(async () => {
     const { client, lock } = await window.importApp();
-    window.ended = Promise.all(['PressButton', 'CreateToken'].map((method) => client.call(method).catch(({ reason }) => reason)));
+    window.ended = Promise.all(
+      ['PressButton', 'CreateToken'].map((method) => client.call(method).catch(({ reason }) => reason)),
+    );
     lock();
   });
   await page.reconnect();
@@ -109,9 +116,14 @@ test('the login screen also cancels a call that has lost its connection after th
     const { client, lock } = await window.importApp();
     const { call } = client;
     client.call = async () => ({}); // the probe
-    window.ended = call('CreateChannel', { channelId: 'slipped' }, { retry: true }).then(() => 'sent', ({ reason }) => reason);
+    window.ended = call('CreateChannel', { channelId: 'slipped' }, { retry: true }).then(
+      () => 'sent',
+      ({ reason }) => reason,
+    );
     client.call = call;
-    await new Promise((done) => { setTimeout(done); });
+    await new Promise((done) => {
+      setTimeout(done);
+    });
     lock();
   });
   await page.reconnect();
@@ -134,14 +146,21 @@ test('what waits at a logout is never sent, by any tab', async () => {
     tab.on('websocket', (socket) => socket.on('framesent', ({ payload }) => sent.push(payload)));
     await tab.cut();
   }
-  await other.evaluate(() => { window.client.call('CreateChannel', { channelId: 'held-back' }, { retry: true }).catch(() => {}); });
+  await other.evaluate(() => {
+    window.client.call('CreateChannel', { channelId: 'held-back' }, { retry: true }).catch(() => {});
+  });
   await see(other, '#held-dialog');
-  await page.evaluate(() => { window.client.call('PressButton', { actionId: 'held-back' }, { retry: true }).catch(() => {}); });
+  await page.evaluate(() => {
+    window.client.call('PressButton', { actionId: 'held-back' }, { retry: true }).catch(() => {});
+  });
   await say(page, '/topic held-back');
   await page.$eval('#name-button', (button) => button.click());
   await press(page, 'Log out');
   await Promise.all([page.waitForEvent('load'), other.waitForEvent('load'), press(page, 'Discard and log out')]);
-  assert.deepEqual(await page.evaluate(() => Object.entries(localStorage).filter((entry) => /leo|held/.test(entry))), []);
+  assert.deepEqual(
+    await page.evaluate(() => Object.entries(localStorage).filter((entry) => /leo|held/.test(entry))),
+    [],
+  );
   await Promise.all([page.reconnect(), other.reconnect()]);
   await page.fill('[autocomplete=username]', 'bob');
   await page.fill('[type=password]', PASSWORD);
@@ -155,18 +174,22 @@ test('a late invitation to a public channel asks again, in a tab that is seen', 
   const channelId = 'lobby';
   await scene.channel(channelId, scene.ann);
   await scene.bob.call('LeaveChannel', { channelId }, RETRY);
-  const isIn = async () => (await scene.bob.call('ListChannels', { prefix: channelId, joinedOnly: true }, RETRY)).channels.length > 0;
+  const isIn = async () =>
+    (await scene.bob.call('ListChannels', { prefix: channelId, joinedOnly: true }, RETRY)).channels.length > 0;
   const page = await open(scene.ann, '#lobby');
-  const setHidden = (isHidden) => page.evaluate((value) => {
-    Object.defineProperty(document, 'hidden', { value, configurable: true }).dispatchEvent(new Event('visibilitychange'));
-  }, isHidden);
+  const setHidden = (isHidden) =>
+    page.evaluate((value) => {
+      Object.defineProperty(document, 'hidden', { value, configurable: true }).dispatchEvent(
+        new Event('visibilitychange'),
+      );
+    }, isHidden);
   const late = async (begin) => {
     await page.cut();
     await begin();
     for (const method of ['JoinChannel', 'LeaveChannel']) await scene.bob.call(method, { channelId }, RETRY);
     await page.clock.fastForward('01:01');
     await page.reconnect();
-    await until('a question or the change', async () => await page.isVisible('#confirm-dialog') || isIn());
+    await until('a question or the change', async () => (await page.isVisible('#confirm-dialog')) || isIn());
     assert.equal(await isIn(), false);
   };
   const invite = async () => {
@@ -179,7 +202,11 @@ test('a late invitation to a public channel asks again, in a tab that is seen', 
   await shot(page, 'tunnel-invite');
   await press(page, 'Cancel', '#confirm-dialog');
   await page.locator('#sidebar-note', { hasText: 'Nobody was added' }).waitFor({ state: 'attached' });
-  await late(() => page.evaluate(() => { window.client.call('AddChannelMembers', { channelId: 'lobby', userIds: ['bob'] }).catch(() => {}); }));
+  await late(() =>
+    page.evaluate(() => {
+      window.client.call('AddChannelMembers', { channelId: 'lobby', userIds: ['bob'] }).catch(() => {});
+    }),
+  );
   await press(page, 'Cancel', '#confirm-dialog');
   await late(invite);
   await setHidden(true);
@@ -211,10 +238,17 @@ test('a slower tab does not undo the later of two queued changes', async () => {
   }
   await page.evaluate(() => {
     const { call } = window.client;
-    const delay = (method) => method === 'SetTopic' && !window.release && new Promise((done) => { window.release = done; });
+    const delay = (method) =>
+      method === 'SetTopic' &&
+      !window.release &&
+      new Promise((done) => {
+        window.release = done;
+      });
     window.client.call = async (...args) => {
       await delay(args[0]);
-      return call(...args).finally(() => { window.isSet ||= args[0] === 'SetTopic'; });
+      return call(...args).finally(() => {
+        window.isSet ||= args[0] === 'SetTopic';
+      });
     };
   });
   await page.reconnect();
@@ -229,7 +263,11 @@ test('a slower tab does not undo the later of two queued changes', async () => {
 });
 
 test('a daily limit refuses a change, and does not hold up the queue', async () => {
-  await Promise.allSettled(Array.from({ length: 200 }, () => scene.bob.call('AddChannelMembers', { channelId: 'general', userIds: ['ann'] }, RETRY)));
+  await Promise.allSettled(
+    Array.from({ length: 200 }, () =>
+      scene.bob.call('AddChannelMembers', { channelId: 'general', userIds: ['ann'] }, RETRY),
+    ),
+  );
   const page = await open(scene.bob, '#general');
   await say(page, '/invite @root');
   await see(page, '#conversation', /did not work.*daily limit/);

@@ -7,7 +7,13 @@ import { loadAllWhenActive, onDemand } from '../../../web/lib/on_demand.js';
 test('the first tap loads a few parts at a time, so the one that it asks for does not wait for all', async () => {
   globalThis.document = new EventTarget();
   const finishes = [];
-  for (let i = 0; i < 10; i += 1) onDemand(() => new Promise((done) => { finishes.push(done); }));
+  for (let i = 0; i < 10; i += 1)
+    onDemand(
+      () =>
+        new Promise((done) => {
+          finishes.push(done);
+        }),
+    );
   loadAllWhenActive();
   document.dispatchEvent(Object.assign(new Event('pointerdown'), { pointerType: 'touch' }));
   assert.equal(finishes.length, 3);

@@ -68,7 +68,9 @@ test('Escape closes each, also from the message box', async () => {
 });
 
 test('a hit opens its thread beside the results, and shows only the time if it is of today', async () => {
-  const { hits: [{ message }] } = await ann.call('SearchMessages', { query: 'plan' }, RETRY);
+  const {
+    hits: [{ message }],
+  } = await ann.call('SearchMessages', { query: 'plan' }, RETRY);
   await page.clock.setFixedTime(Number(message.timestampUnixMs));
   await searchMessages(page, 'plan');
   assert.match(await page.textContent('.hit time'), /^\d+:\d\d\s[AP]M$/);
@@ -83,7 +85,12 @@ test('a hit opens its thread beside the results, and shows only the time if it i
 });
 
 test('on a phone a panel fills the screen, steps aside for its message, and returns with Back', async () => {
-  const phone = await team.open(browser, ann, '#general', { ...WITHOUT_WORKER, viewport: PHONE, hasTouch: true, isMobile: true });
+  const phone = await team.open(browser, ann, '#general', {
+    ...WITHOUT_WORKER,
+    viewport: PHONE,
+    hasTouch: true,
+    isMobile: true,
+  });
   const ring = () => phone.evaluate(() => getComputedStyle(document.activeElement).outlineStyle);
   for (const open of [() => searchMessages(phone, 'plan'), () => openDetails(phone, 'Pins')]) {
     await open();
@@ -103,7 +110,12 @@ test('on a phone a panel fills the screen, steps aside for its message, and retu
 });
 
 test("on a phone the system's Back closes a panel, but not one that has stepped aside", async () => {
-  const phone = await team.open(browser, ann, '#general', { ...WITHOUT_WORKER, viewport: PHONE, hasTouch: true, isMobile: true });
+  const phone = await team.open(browser, ann, '#general', {
+    ...WITHOUT_WORKER,
+    viewport: PHONE,
+    hasTouch: true,
+    isMobile: true,
+  });
   await phone.locator('.thread-link').waitFor();
   // A desktop browser takes Escape for that gesture. The page must not see the key.
   await phone.evaluate(() => window.addEventListener('keydown', (event) => event.stopPropagation(), { capture: true }));

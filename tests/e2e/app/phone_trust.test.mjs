@@ -16,10 +16,14 @@ const PHOTO = fileURLToPath(new URL('../../../web/push/icon-192.png', import.met
 const scene = office();
 const ask = (method, params = {}) => scene.ann.call(method, params, RETRY);
 const rowOf = async (id) => (await ask('ListUnread')).rows.find(({ channelId }) => channelId === id);
-const preference = async (wanted) => (await ask('ListPreferences')).preferences.find(({ key }) => key === wanted)?.value;
+const preference = async (wanted) =>
+  (await ask('ListPreferences')).preferences.find(({ key }) => key === wanted)?.value;
 const directOf = async (client) => (await client.call('OpenDirect', { userIds: ['ann'] }, RETRY)).channel.channelId;
 const gone = (page, selector) => page.locator(selector).waitFor({ state: 'hidden' });
-const go = (page, address) => page.evaluate((hash) => { window.location.hash = hash; }, address);
+const go = (page, address) =>
+  page.evaluate((hash) => {
+    window.location.hash = hash;
+  }, address);
 const link = (channelId) => `#sidebar a[href="#${channelId}"]`;
 
 // Ann's page, whose connection can be cut.
@@ -28,8 +32,15 @@ async function open(address, viewport) {
   if (viewport) await page.setViewportSize(viewport);
   await page.clock.install();
   await page.addInitScript(() => {
-    navigator.setAppBadge = async (count) => { window.badge = count; };
-    window.Notification = { permission: 'default', async requestPermission() { return Object.assign(this, { permission: 'granted' }).permission; } };
+    navigator.setAppBadge = async (count) => {
+      window.badge = count;
+    };
+    window.Notification = {
+      permission: 'default',
+      async requestPermission() {
+        return Object.assign(this, { permission: 'granted' }).permission;
+      },
+    };
   });
   await makeCuttable(page);
   await page.goto(scene.team.url + address);
@@ -45,9 +56,19 @@ test('after the arrow one Back leaves, wherever the visit began and went', async
   const isAt = (index) => page.waitForFunction((wanted) => window.navigation.currentEntry.index === wanted, index);
   const ways = [
     () => page.click('#thread-close'),
-    () => page.click('.thread-link').then(() => page.click('#thread-close')).then(() => isAt(2)),
-    () => searchMessages(page, 'plan').then(() => page.click('.hit')).then(() => page.reload()),
-    () => go(page, '/@bob').then(() => press(page, 'Close', '#person-dialog')).then(() => isAt(2)),
+    () =>
+      page
+        .click('.thread-link')
+        .then(() => page.click('#thread-close'))
+        .then(() => isAt(2)),
+    () =>
+      searchMessages(page, 'plan')
+        .then(() => page.click('.hit'))
+        .then(() => page.reload()),
+    () =>
+      go(page, '/@bob')
+        .then(() => press(page, 'Close', '#person-dialog'))
+        .then(() => isAt(2)),
   ];
   for (const way of ways) {
     if (way !== ways[0]) await page.click(link('general'));
@@ -65,7 +86,11 @@ test('what is meant for the user shows on the arrow, on the icon and in one noti
   const [bob, muted] = await Promise.all([scene.bob, scene.root].map(directOf));
   await ask('SetChannelSettings', { channelId: muted, notify: 'NONE' });
   const page = await open('#general', PHONE);
-  const counts = (count) => page.waitForFunction((n) => window.badge === n && document.getElementById('back-count').textContent === String(n), count);
+  const counts = (count) =>
+    page.waitForFunction(
+      (n) => window.badge === n && document.getElementById('back-count').textContent === String(n),
+      count,
+    );
   await counts(0);
   await scene.root.send({ channelId: muted, text: 'psst' });
   await scene.bob.send({ channelId: bob, text: 'lunch?' });
@@ -81,7 +106,8 @@ test('what is meant for the user shows on the arrow, on the icon and in one noti
 
   await page.cut();
   await page.clock.fastForward(6000);
-  for (const channelId of [bob, 'ops', bob, 'ops']) await scene.bob.send({ channelId, text: channelId === bob ? 'well?' : '@ann look' });
+  for (const channelId of [bob, 'ops', bob, 'ops'])
+    await scene.bob.send({ channelId, text: channelId === bob ? 'well?' : '@ann look' });
   await page.reconnect();
   await see(page, '#alert-notice', 'in 2 conversations');
   await counts(4);
@@ -89,7 +115,9 @@ test('what is meant for the user shows on the arrow, on the icon and in one noti
   await scene.bob.send({ channelId: bob, text: 'later' });
   await counts(5);
   for (const ms of [6000, 500]) await page.clock.fastForward(ms);
-  await page.evaluate(async () => { for (let i = 0; i < 3; i += 1) await window.client.call('WhoAmI'); }); // behind the notice's calls
+  await page.evaluate(async () => {
+    for (let i = 0; i < 3; i += 1) await window.client.call('WhoAmI');
+  }); // behind the notice's calls
   assert.equal(await page.textContent('#alert-announcer'), '');
   await go(page, bob);
   await counts(2);
@@ -98,7 +126,9 @@ test('what is meant for the user shows on the arrow, on the icon and in one noti
 
 test('"Notify me" says if notifications need an open tab', async () => {
   const page = await open('#general', PHONE);
-  await page.evaluate(() => { delete window.PushManager; });
+  await page.evaluate(() => {
+    delete window.PushManager;
+  });
   await go(page, await directOf(scene.bob));
   await press(page, 'Notify me', '#notice-invitation');
   await see(page, '#sidebar-note', 'Notifications are on. Only while a tab is open');
@@ -113,23 +143,74 @@ test('what is done or opened without a connection ends as it would have with one
   await see(page, '#join-button');
   await go(page, 'general/1/thread');
   await see(page, '#thread-messages', 'agreed');
-  const onMessage = (action) => page.locator('#messages .message').first().hover().then(() => page.click(`#messages [data-action=${action}]`));
+  const onMessage = (action) =>
+    page
+      .locator('#messages .message')
+      .first()
+      .hover()
+      .then(() => page.click(`#messages [data-action=${action}]`));
   const command = (channelId, text) => page.click(link(channelId)).then(() => say(page, text));
   const star = () => openDetails(page).then(() => press(page, 'Star', '#details-dialog'));
-  const ACTIONS = { // what the user does, what shows at once, what the cluster has later
-    follow: [() => page.click('#thread-follow'), () => see(page, '#thread-follow', 'Unfollow'), async () => (await ask('ListThreads')).threads.some(({ channelId }) => channelId === 'general')],
-    save: [() => page.click('#thread-close').then(() => onMessage('save')), () => see(page, '#messages', 'Saved for later'), () => preference('web.saved/1/general')],
-    pin: [() => onMessage('pin'), () => see(page, '#messages', 'Pinned'), async () => (await ask('ListPins', { channelId: 'general' })).pins.length],
+  const ACTIONS = {
+    // what the user does, what shows at once, what the cluster has later
+    follow: [
+      () => page.click('#thread-follow'),
+      () => see(page, '#thread-follow', 'Unfollow'),
+      async () => (await ask('ListThreads')).threads.some(({ channelId }) => channelId === 'general'),
+    ],
+    save: [
+      () => page.click('#thread-close').then(() => onMessage('save')),
+      () => see(page, '#messages', 'Saved for later'),
+      () => preference('web.saved/1/general'),
+    ],
+    pin: [
+      () => onMessage('pin'),
+      () => see(page, '#messages', 'Pinned'),
+      async () => (await ask('ListPins', { channelId: 'general' })).pins.length,
+    ],
     star: [star, () => see(page, '#sidebar', 'Starred'), () => preference('web.sidebar/starred')],
-    mute: [() => say(page, '/mute'), () => see(page, '#channel-muted'), async () => (await rowOf('general')).notify === 'NONE'],
-    status: [() => say(page, '/status away'), () => see(page, 'body', 'Your status is set'), async () => (await ask('GetUsers', { userIds: ['ann'] })).users[0].status?.text === 'away'],
-    theme: [() => fromAccountMenu(page, '#theme-button'), () => see(page, '[data-theme=dark]'), () => preference('web.theme')],
-    read: [() => readAll(page).then(() => page.click('#sidebar-note-close')), () => gone(page, '#inbox-count'), async () => (await ask('ListInbox', { unreadOnly: true })).items.map(({ text }) => text).join() === '@ann unseen'],
-    join: [() => go(page, 'new').then(() => page.click('#join-button')), () => see(page, link('new')), async () => (await rowOf('new')).isJoined],
+    mute: [
+      () => say(page, '/mute'),
+      () => see(page, '#channel-muted'),
+      async () => (await rowOf('general')).notify === 'NONE',
+    ],
+    status: [
+      () => say(page, '/status away'),
+      () => see(page, 'body', 'Your status is set'),
+      async () => (await ask('GetUsers', { userIds: ['ann'] })).users[0].status?.text === 'away',
+    ],
+    theme: [
+      () => fromAccountMenu(page, '#theme-button'),
+      () => see(page, '[data-theme=dark]'),
+      () => preference('web.theme'),
+    ],
+    read: [
+      () => readAll(page).then(() => page.click('#sidebar-note-close')),
+      () => gone(page, '#inbox-count'),
+      async () => (await ask('ListInbox', { unreadOnly: true })).items.map(({ text }) => text).join() === '@ann unseen',
+    ],
+    join: [
+      () => go(page, 'new').then(() => page.click('#join-button')),
+      () => see(page, link('new')),
+      async () => (await rowOf('new')).isJoined,
+    ],
     leave: [() => command('old', '/leave'), () => gone(page, link('old')), async () => !(await rowOf('old')).isJoined],
-    'close, then a message': [() => command(bob, '/leave'), () => gone(page, link(bob)), () => page.isVisible(link(bob))],
-    close: [() => command(root, '/leave'), () => gone(page, link(root)), async () => (await ask('ListChannels', { joinedOnly: true })).channels.every(({ channelId }) => channelId !== root)],
-    refused: [() => command('doomed', '/mute'), () => see(page, '#channel-muted'), () => page.isVisible('#sidebar-note:has-text("notifications were not changed")')],
+    'close, then a message': [
+      () => command(bob, '/leave'),
+      () => gone(page, link(bob)),
+      () => page.isVisible(link(bob)),
+    ],
+    close: [
+      () => command(root, '/leave'),
+      () => gone(page, link(root)),
+      async () =>
+        (await ask('ListChannels', { joinedOnly: true })).channels.every(({ channelId }) => channelId !== root),
+    ],
+    refused: [
+      () => command('doomed', '/mute'),
+      () => see(page, '#channel-muted'),
+      () => page.isVisible('#sidebar-note:has-text("notifications were not changed")'),
+    ],
   };
   await page.cut();
   for (const [act, shows] of Object.values(ACTIONS)) await act().then(shows);
@@ -141,7 +222,8 @@ test('what is done or opened without a connection ends as it would have with one
   await page.reconnect();
   for (const [name, [, , isStored]] of Object.entries(ACTIONS)) await until(name, isStored);
 
-  const VIEWS = [ // how it opens, where it is, what it has later
+  const VIEWS = [
+    // how it opens, where it is, what it has later
     [() => page.click('#inbox-button'), '#list-panel', 'unseen'],
     [() => page.click('#saved-button'), '#list-panel', 'the plan'],
     [() => openDetails(page, 'Members'), '#details-dialog', 'root'],
@@ -159,15 +241,23 @@ test('what is done or opened without a connection ends as it would have with one
   }
 });
 
-const channelOf = async (channelId, client = scene.ann) => (await client.call('ListChannels', { prefix: channelId }, RETRY)).channels[0];
-const historyOf = async (channelId, client = scene.ann) => (await client.call('ReadHistory', { channelId, encoding: 'text' }, RETRY)).messages;
-const openAccount = (page, name) => go(page, '').then(() => fromAccountMenu(page, '#name-button')).then(() => page.getByRole('tab', { name }).click());
+const channelOf = async (channelId, client = scene.ann) =>
+  (await client.call('ListChannels', { prefix: channelId }, RETRY)).channels[0];
+const historyOf = async (channelId, client = scene.ann) =>
+  (await client.call('ReadHistory', { channelId, encoding: 'text' }, RETRY)).messages;
+const openAccount = (page, name) =>
+  go(page, '')
+    .then(() => fromAccountMenu(page, '#name-button'))
+    .then(() => page.getByRole('tab', { name }).click());
 
 test('a conversation that is started without a connection gets its first message once, or keeps it and says why not', async () => {
   const { code } = await scene.root.call('CreateInvite', { roles: ['member'], maxUses: 2 }, RETRY);
-  for (const userId of ['cat', 'dan']) await (await scene.team.register(code, userId)).send({ channelId: 'general', text: `I am ${userId}` });
+  for (const userId of ['cat', 'dan'])
+    await (await scene.team.register(code, userId)).send({ channelId: 'general', text: `I am ${userId}` });
   const page = await open('#general', PHONE);
-  await until('the accounts', () => page.evaluate(async () => new Map((await window.importApp()).store.snapshot().users).get('dan')));
+  await until('the accounts', () =>
+    page.evaluate(async () => new Map((await window.importApp()).store.snapshot().users).get('dan')),
+  );
   await page.cut();
   await say(page, '/dm @dan are you there');
   await see(page, '#outbox', 'are you there');
@@ -190,7 +280,10 @@ test('a conversation that is started without a connection gets its first message
   await see(page, '#messages', 'from the tunnel');
   assert.equal(await page.inputValue('#composer-text'), 'and a draft');
   const { channelId } = (await ask('OpenDirect', { userIds: ['bob', 'cat'] })).channel;
-  assert.deepEqual((await historyOf(channelId)).map(({ text, files }) => [text, files.length]), [['from the tunnel', 1]]);
+  assert.deepEqual(
+    (await historyOf(channelId)).map(({ text, files }) => [text, files.length]),
+    [['from the tunnel', 1]],
+  );
   await go(page, '');
   await see(page, '#sidebar a', 'bob, cat');
   assert.equal(await page.locator('#sidebar a', { hasText: 'bob, cat' }).count(), 1);
@@ -206,7 +299,8 @@ test('a conversation that is started without a connection gets its first message
 test('settings and shared changes outlast the app, and spare what was changed meanwhile', async () => {
   const create = async (name) => (await ask('CreatePrivateChannel', { name, memberIds: ['bob'] })).channel.channelId;
   const [team, contested, left, deserted] = await Promise.all(['team', 'contested', 'left', 'deserted'].map(create));
-  const membersOf = async (channelId, client = scene.ann) => (await client.call('ListChannelMembers', { channelId }, RETRY)).members.map(({ userId }) => userId).join();
+  const membersOf = async (channelId, client = scene.ann) =>
+    (await client.call('ListChannelMembers', { channelId }, RETRY)).members.map(({ userId }) => userId).join();
   const page = await open(`#${team}`, PHONE);
   const command = async (channelId, text, confirmation) => {
     await go(page, channelId);
@@ -249,9 +343,15 @@ test('settings and shared changes outlast the app, and spare what was changed me
   await page.reconnect();
   await until('the last change', async () => (await ask('GetNotifications')).settings.hours.length === 5);
   const { user } = await ask('WhoAmI');
-  assert.deepEqual([user.displayName, user.avatarUrl !== '', (await ask('GetNotifications')).settings.isMailOff], ['Ann Lee', true, true]);
+  assert.deepEqual(
+    [user.displayName, user.avatarUrl !== '', (await ask('GetNotifications')).settings.isMailOff],
+    ['Ann Lee', true, true],
+  );
   assert.deepEqual([(await channelOf(team)).topic, (await channelOf(contested)).topic], ['my second', 'newer']);
-  assert.deepEqual(await Promise.all([membersOf(team), membersOf(contested), membersOf(left, scene.bob), membersOf(deserted)]), ['ann,cat', 'ann,bob', 'bob', 'ann']);
+  assert.deepEqual(
+    await Promise.all([membersOf(team), membersOf(contested), membersOf(left, scene.bob), membersOf(deserted)]),
+    ['ann,cat', 'ann,bob', 'bob', 'ann'],
+  );
   assert.ok((await historyOf(left, scene.bob)).some(({ text }) => text === 'goodbye'));
   await see(page, '#sidebar-note', /“mine” was not set.*cat has left or been removed.*last member/);
   await shot(page, 'tunnel-conflicts');
@@ -287,8 +387,16 @@ test('any other call waits visibly, can be cancelled, runs once, and is reported
   assert.equal((await historyOf((await ask('OpenDirect', { userIds: ['robot'] })).channel.channelId)).length, 1);
 
   const { token } = await scene.root.call('CreateToken', { userId: 'robot', name: 'test' }, RETRY);
-  const body = JSON.stringify({ channelId: 'bridge', text: 'Deploy?', buttons: [{ actionId: 'yes', label: 'Approve' }] });
-  await fetch(`${scene.team.url}raftogram.v1.Messenger/SendMessage`, { method: 'POST', body, headers: { 'content-type': 'application/json', authorization: `Bearer ${token}` } });
+  const body = JSON.stringify({
+    channelId: 'bridge',
+    text: 'Deploy?',
+    buttons: [{ actionId: 'yes', label: 'Approve' }],
+  });
+  await fetch(`${scene.team.url}raftogram.v1.Messenger/SendMessage`, {
+    method: 'POST',
+    body,
+    headers: { 'content-type': 'application/json', authorization: `Bearer ${token}` },
+  });
   await see(page, '.bot-buttons');
   await page.cut();
   await press(page, 'Approve');

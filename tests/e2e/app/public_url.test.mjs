@@ -20,7 +20,10 @@ test('at the public URL the page dials no other node; at a node it does', { time
   });
   await cluster.leader();
 
-  for (const [host, expected] of [[publicHost, [publicHost]], [first.http, cluster.nodes.map(({ http }) => http)]]) {
+  for (const [host, expected] of [
+    [publicHost, [publicHost]],
+    [first.http, cluster.nodes.map(({ http }) => http)],
+  ]) {
     const context = await browser.newContext();
     const dialled = new Set();
     context.on('page', (opened) => opened.on('websocket', (socket) => dialled.add(new URL(socket.url()).host)));

@@ -23,8 +23,14 @@ test('views run in order once a change is whole, and not after their scope has e
   const sum = derive(() => [state.a + state.b]);
   const seen = [];
   const { stop } = scope(() => {
-    watch(() => sum.value, ([value]) => seen.push(value));
-    afterChange(() => state.a, () => seen.push('a'));
+    watch(
+      () => sum.value,
+      ([value]) => seen.push(value),
+    );
+    afterChange(
+      () => state.a,
+      () => seen.push('a'),
+    );
   });
   for (const change of [{}, { a: 1, b: -1 }, { a: 2, b: 2 }]) await Object.assign(state, change);
   state.a = 9;
@@ -48,14 +54,23 @@ test('a view that throws is reported, stops no other, and runs again', (t) => {
 });
 
 test('only persisted slices are restored, and a complete response removes stale entries', () => {
-  const [before, after] = [new Store(), new Store()].map((store) =>
-    ({ store, channels: store.map({ name: 'channels', isPersisted: true }), tab: store.record({ name: 'tab', isPersisted: false }, { isOpen: false }) }));
+  const [before, after] = [new Store(), new Store()].map((store) => ({
+    store,
+    channels: store.map({ name: 'channels', isPersisted: true }),
+    tab: store.record({ name: 'tab', isPersisted: false }, { isOpen: false }),
+  }));
   const changes = [];
   before.channels.set('old', 1);
   before.tab.isOpen = true;
-  after.store.observe((...change) => { changes.push(change); });
+  after.store.observe((...change) => {
+    changes.push(change);
+  });
   after.store.restore(structuredClone(before.store.snapshot()));
   after.channels.replace([['new', 2]]);
   assert.equal(after.tab.isOpen, false);
-  assert.deepEqual(changes, [['channels', 'old', 1], ['channels', 'old', undefined], ['channels', 'new', 2]]);
+  assert.deepEqual(changes, [
+    ['channels', 'old', 1],
+    ['channels', 'old', undefined],
+    ['channels', 'new', 2],
+  ]);
 });

@@ -8,10 +8,23 @@ import { join } from '../lib/team.mjs';
 
 const scene = office();
 
-const snapshotOf = (page) => page.evaluate(async () => Object.fromEntries(Object.entries(structuredClone((await window.importApp()).store.snapshot()))
-  .map(([name, entries]) => [name, Object.fromEntries(entries)])));
-const restore = (page, copy) => page.evaluate(async (slices) => (await window.importApp())
-  .restore(Object.fromEntries(Object.entries(slices).map(([name, entries]) => [name, new Map(Object.entries(entries))]))), copy);
+const snapshotOf = (page) =>
+  page.evaluate(async () =>
+    Object.fromEntries(
+      Object.entries(structuredClone((await window.importApp()).store.snapshot())).map(([name, entries]) => [
+        name,
+        Object.fromEntries(entries),
+      ]),
+    ),
+  );
+const restore = (page, copy) =>
+  page.evaluate(
+    async (slices) =>
+      (await window.importApp()).restore(
+        Object.fromEntries(Object.entries(slices).map(([name, entries]) => [name, new Map(Object.entries(entries))])),
+      ),
+    copy,
+  );
 
 test('a message redraws only its row; a restored copy is drawn without a connection, and then replaced', async () => {
   const { root, ann, bob } = scene;
@@ -20,7 +33,9 @@ test('a message redraws only its row; a restored copy is drawn without a connect
   await root.call('SetTopic', { channelId: 'general', topic: 'Old topic' }, RETRY);
   await bob.call('SetProfile', { displayName: 'Bob Before' }, RETRY);
   await ann.call('OpenDirect', { userIds: ['bob'] }, RETRY);
-  const { channel: { channelId: secret } } = await root.call('CreatePrivateChannel', { name: 'Secret' });
+  const {
+    channel: { channelId: secret },
+  } = await root.call('CreatePrivateChannel', { name: 'Secret' });
   await root.call('AddChannelMembers', { channelId: secret, userIds: ['ann'] });
   await ann.call('SetPreference', { key: 'web.sidebar/starred', value: '["busy"]' }, RETRY);
   await bob.send({ channelId: 'busy', text: 'one' });
@@ -31,8 +46,11 @@ test('a message redraws only its row; a restored copy is drawn without a connect
 
   const touched = await page.evaluateHandle(() => {
     const places = new Set();
-    const observer = new MutationObserver((changes) => changes.forEach(({ target }) => places.add(target.closest('li')?.dataset.channelId ?? target.id)));
-    for (const id of ['sections', 'channel-title', 'composer']) observer.observe(document.getElementById(id), { subtree: true, childList: true, attributes: true });
+    const observer = new MutationObserver((changes) =>
+      changes.forEach(({ target }) => places.add(target.closest('li')?.dataset.channelId ?? target.id)),
+    );
+    for (const id of ['sections', 'channel-title', 'composer'])
+      observer.observe(document.getElementById(id), { subtree: true, childList: true, attributes: true });
     return places;
   });
   await bob.send({ channelId: 'busy', text: 'two' });

@@ -48,17 +48,25 @@ test('each path prefix has its own unsent text and notifications', { timeout: 24
     await context.addInitScript(() => {
       for (const name of ['raftogram', 'raftogram/other/']) localStorage.setItem(`${name}.notices`, 'true');
       window.told = [];
-      window.Notification = class { static permission = 'granted'; constructor(_, { body }) { window.told.push(body); } };
+      window.Notification = class {
+        static permission = 'granted';
+        constructor(_, { body }) {
+          window.told.push(body);
+        }
+      };
     });
     const open = async (url) => logIn(await visit(browser, `${url}#general`, { context }));
     const [read, away] = [await open(urls[0]), await open(urls[1])];
-    const sendUntilSeen = ({ bob }, least) => until('a message that a tab has claimed', async () => {
-      await bob.send({ channelId: 'general', text: 'seen' });
-      const { held } = await read.evaluate(() => navigator.locks.query());
-      return held.map(({ name }) => Number(/"all"\] (\d+)$/.exec(name)?.[1])).find((sequence) => sequence >= least);
-    });
+    const sendUntilSeen = ({ bob }, least) =>
+      until('a message that a tab has claimed', async () => {
+        await bob.send({ channelId: 'general', text: 'seen' });
+        const { held } = await read.evaluate(() => navigator.locks.query());
+        return held.map(({ name }) => Number(/"all"\] (\d+)$/.exec(name)?.[1])).find((sequence) => sequence >= least);
+      });
     await sendUntilSeen(teams[1], 1);
-    await away.evaluate(() => { document.hasFocus = () => false; });
+    await away.evaluate(() => {
+      document.hasFocus = () => false;
+    });
     const { sequence } = await teams[1].bob.send({ channelId: 'general', text: 'the last before the mention' });
     await sendUntilSeen(teams[0], Number(sequence) + 1);
     await teams[1].bob.send({ channelId: 'general', text: '@ann over here' });
@@ -67,35 +75,38 @@ test('each path prefix has its own unsent text and notifications', { timeout: 24
   });
 
   for (const [index, which] of ['first', 'second'].entries()) {
-    await t.test(`the text of the prefix opened ${which} is not shown by the other one, and outlasts its logout`, async () => {
-      const context = await browser.newContext({ viewport: PHONE, ...WITHOUT_WORKER });
-      const open = (url) => visit(browser, `${url}#general`, { context });
-      const pages = [await logIn(await open(urls[0])), await logIn(await open(urls[1]))];
-      const [own, other] = [pages[index], pages[1 - index]];
-      await clusters[index].kill(0);
-      await say(own, `unsent ${which}`);
-      await own.locator('#outbox', { hasText: 'unsent' }).waitFor();
-      await box(own).fill('a draft');
-      await own.waitForFunction(() => Object.values(localStorage).includes('"a draft"'));
+    await t.test(
+      `the text of the prefix opened ${which} is not shown by the other one, and outlasts its logout`,
+      async () => {
+        const context = await browser.newContext({ viewport: PHONE, ...WITHOUT_WORKER });
+        const open = (url) => visit(browser, `${url}#general`, { context });
+        const pages = [await logIn(await open(urls[0])), await logIn(await open(urls[1]))];
+        const [own, other] = [pages[index], pages[1 - index]];
+        await clusters[index].kill(0);
+        await say(own, `unsent ${which}`);
+        await own.locator('#outbox', { hasText: 'unsent' }).waitFor();
+        await box(own).fill('a draft');
+        await own.waitForFunction(() => Object.values(localStorage).includes('"a draft"'));
 
-      await other.reload();
-      await say(other, `sent ${which}`);
-      await waitForText(other, `sent ${which}`);
-      await other.locator('#outbox li').waitFor({ state: 'detached' });
-      assert.ok(!(await texts(other)).includes(`unsent ${which}`));
-      await own.close();
-      await logOut(other);
+        await other.reload();
+        await say(other, `sent ${which}`);
+        await waitForText(other, `sent ${which}`);
+        await other.locator('#outbox li').waitFor({ state: 'detached' });
+        assert.ok(!(await texts(other)).includes(`unsent ${which}`));
+        await own.close();
+        await logOut(other);
 
-      clusters[index].startNode(0);
-      await until('a ready node', async () => (await fetch(`${urls[index]}readyz`)).ok);
-      const again = await open(urls[index]);
-      await waitForText(again, `unsent ${which}`);
-      assert.equal(await box(again).inputValue(), 'a draft');
-      await again.locator('#outbox li').waitFor({ state: 'detached' });
-      await logOut(again);
-      assert.doesNotMatch(await stored(again), /a draft|@ann/);
-      await context.close();
-    });
+        clusters[index].startNode(0);
+        await until('a ready node', async () => (await fetch(`${urls[index]}readyz`)).ok);
+        const again = await open(urls[index]);
+        await waitForText(again, `unsent ${which}`);
+        assert.equal(await box(again).inputValue(), 'a draft');
+        await again.locator('#outbox li').waitFor({ state: 'detached' });
+        await logOut(again);
+        assert.doesNotMatch(await stored(again), /a draft|@ann/);
+        await context.close();
+      },
+    );
   }
 
   await t.test('the prefix opened first has the draft of an earlier release, and the other one does not', async () => {

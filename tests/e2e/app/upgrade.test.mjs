@@ -16,7 +16,10 @@ let cluster;
 let served; // the node's http.web_root
 let page;
 
-const kept = () => page.evaluate(async () => (await (await caches.open('raftogram')).keys()).map(({ url }) => new URL(url).pathname.slice(1)));
+const kept = () =>
+  page.evaluate(async () =>
+    (await (await caches.open('raftogram')).keys()).map(({ url }) => new URL(url).pathname.slice(1)),
+  );
 
 // The previous release has a dialog at the top, and its worker keeps no folder but vendor/.
 function installPrevious() {
@@ -26,9 +29,9 @@ function installPrevious() {
     writeFileSync(join(served, file), text.replace(from, to));
   };
   cpSync(WEB, served, { recursive: true });
-  writeFileSync(join(served, RETIRED), 'export * from \'./channels/channel_dialog.js\';\n');
+  writeFileSync(join(served, RETIRED), "export * from './channels/channel_dialog.js';\n");
   change('app.js', /channels\/channel_dialog\.js/, RETIRED);
-  change('service_worker.js', /FOLDERS = '.*'/, 'FOLDERS = \'vendor\'');
+  change('service_worker.js', /FOLDERS = '.*'/, "FOLDERS = 'vendor'");
 }
 
 before(async () => {
@@ -42,7 +45,10 @@ before(async () => {
   page = await visit(browser, cluster.urlOf(cluster.nodes[0]), { name: 'Ann' });
   await page.waitForFunction(() => navigator.serviceWorker.controller);
   await page.evaluate((file) => fetch(file).then(() => {}), RETIRED);
-  await until('the previous release\'s files', async () => (await kept()).includes(RETIRED) && (await kept()).includes('app.js'));
+  await until(
+    "the previous release's files",
+    async () => (await kept()).includes(RETIRED) && (await kept()).includes('app.js'),
+  );
   rmSync(join(served, RETIRED));
   cpSync(WEB, served, { recursive: true });
 });
@@ -51,18 +57,24 @@ after(async () => {
   await cluster?.destroy();
 });
 
-test('a tab from before the upgrade asks for a reload when a dialog\'s file is gone', async () => {
+test("a tab from before the upgrade asks for a reload when a dialog's file is gone", async () => {
   await page.click('#new-channel-button');
   await page.locator('#load-error', { hasText: 'Reload the page' }).waitFor();
 });
 
-test('one reload replaces the previous release\'s files, and the page then starts while its node is down', async () => {
+test("one reload replaces the previous release's files, and the page then starts while its node is down", async () => {
   await page.reload();
-  const wanted = readdirSync(WEB, { recursive: true }).filter((file) => /\/.*\.(js|css)$/.test(file) && !/\/(worker|preload)\.js$/.test(file)); // parts of the worker and of the bundle
-  await until('the new files only', async () => {
-    const files = await kept();
-    return !files.includes(RETIRED) && wanted.every((file) => files.includes(file));
-  }, { every: 250, timeout: 120000 });
+  const wanted = readdirSync(WEB, { recursive: true }).filter(
+    (file) => /\/.*\.(js|css)$/.test(file) && !/\/(worker|preload)\.js$/.test(file),
+  ); // parts of the worker and of the bundle
+  await until(
+    'the new files only',
+    async () => {
+      const files = await kept();
+      return !files.includes(RETIRED) && wanted.every((file) => files.includes(file));
+    },
+    { every: 250, timeout: 120000 },
+  );
   await cluster.kill(0);
   await page.reload();
   await page.locator('#banner', { hasText: 'The connection is lost' }).waitFor();

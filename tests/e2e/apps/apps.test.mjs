@@ -11,15 +11,20 @@ import { checkScreen } from '../lib/screens.mjs';
 import { searchMessages } from '../lib/sidebar.mjs';
 
 const scene = office();
-const APPROVAL = [{ actionId: 'yes', label: 'Approve', value: 'v7', style: 'PRIMARY' },
-  { actionId: 'no', label: 'Reject', style: 'DANGER' }, { actionId: 'log', label: '<b>Log</b> *now*' }];
+const APPROVAL = [
+  { actionId: 'yes', label: 'Approve', value: 'v7', style: 'PRIMARY' },
+  { actionId: 'no', label: 'Reject', style: 'DANGER' },
+  { actionId: 'log', label: '<b>Log</b> *now*' },
+];
 let bot;
 
 const gone = (page, selector, hasText) => page.locator(selector, { hasText }).waitFor({ state: 'detached' });
 const labels = (page, within) => page.locator(`${within} .bot-buttons button`).allTextContents();
 
 async function interactionsOf(userId) {
-  const { channel: { channelId } } = await bot.call('OpenDirect', { userIds: [userId] }, RETRY);
+  const {
+    channel: { channelId },
+  } = await bot.call('OpenDirect', { userIds: [userId] }, RETRY);
   const { messages } = await bot.call('ReadHistory', { channelId }, RETRY);
   return { channelId, all: messages.flatMap(({ interaction }) => interaction ?? []) };
 }
@@ -28,10 +33,17 @@ async function interactionsOf(userId) {
 async function failing(page) {
   const plan = { method: '', isDone: false };
   const pass = await interceptCalls(page, (request, socket) => {
-    if (!plan.method || !request.method?.endsWith(plan.method) || request.params?.botId?.startsWith('trial-')) return false;
+    if (!plan.method || !request.method?.endsWith(plan.method) || request.params?.botId?.startsWith('trial-'))
+      return false;
     plan.method = '';
     if (plan.isDone) queueMicrotask(() => pass({ ...request, id: 999999 }));
-    socket.send(JSON.stringify({ jsonrpc: '2.0', id: request.id, error: { code: 13, message: 'INTERNAL', data: { status: 'INTERNAL' } } }));
+    socket.send(
+      JSON.stringify({
+        jsonrpc: '2.0',
+        id: request.id,
+        error: { code: 13, message: 'INTERNAL', data: { status: 'INTERNAL' } },
+      }),
+    );
     return true;
   });
   return (method, isDone = false) => Object.assign(plan, { method, isDone });
@@ -86,7 +98,10 @@ test('an admin adds an app in spite of a failed step, gets its variables once, a
   await press(page, 'Save commands');
   await see(page, '#commands-form', 'Saved.');
   await checkScreen(page, 'apps-commands', '#admin-dialog');
-  assert.deepEqual((await scene.ann.call('ListCommands', {}, RETRY)).commands.map(({ name }) => name), ['8ball', 'deploy']);
+  assert.deepEqual(
+    (await scene.ann.call('ListCommands', {}, RETRY)).commands.map(({ name }) => name),
+    ['8ball', 'deploy'],
+  );
 });
 
 test('a command is completed and runs once through a retry, and its private answer shows in place', async () => {
@@ -108,15 +123,27 @@ test('a command is completed and runs once through a retry, and its private answ
   await checkScreen(page, 'apps-silent', '#timeline');
   assert.equal(await page.inputValue('#composer-text'), '');
   const { channelId, all } = await interactionsOf('ann');
-  assert.deepEqual(all.map(({ command, text }) => [command, text]), [['deploy', 'api 7']]);
+  assert.deepEqual(
+    all.map(({ command, text }) => [command, text]),
+    [['deploy', 'api 7']],
+  );
 
   await scene.bob.send({ channelId: 'general', text: 'Lunch?' });
-  const { sequence } = await bot.send({ channelId, text: 'Deploy **api 7**?', aboutChannelId: 'general', buttons: APPROVAL });
+  const { sequence } = await bot.send({
+    channelId,
+    text: 'Deploy **api 7**?',
+    aboutChannelId: 'general',
+    buttons: APPROVAL,
+  });
   await see(page, '#messages .is-private', /Deploy api 7\?.*Only visible to you/);
   await gone(page, '.is-command');
   await scene.bob.send({ channelId: 'general', text: 'Anybody?' });
   await see(page, '#messages .message:last-child', 'Anybody?');
-  assert.equal(await page.locator('.is-private + .is-continued').count(), 0, "it would pass for a part of the bot's answer");
+  assert.equal(
+    await page.locator('.is-private + .is-continued').count(),
+    0,
+    "it would pass for a part of the bot's answer",
+  );
   await page.reload();
   await see(page, '#messages .is-private + .message:not(.is-continued)', 'Anybody?');
   await checkScreen(page, 'apps-answer', '#timeline');
@@ -124,7 +151,13 @@ test('a command is completed and runs once through a retry, and its private answ
   await press(page, 'Approve');
   await see(page, '.is-private [aria-disabled]', 'Approve');
   await until('the press', async () => (await interactionsOf('ann')).all.at(-1).value === 'v7');
-  await bot.send({ channelId, kind: 'EDIT', targetSequence: sequence, text: 'Deployed', buttons: [{ actionId: 'undo', label: 'Roll back' }] });
+  await bot.send({
+    channelId,
+    kind: 'EDIT',
+    targetSequence: sequence,
+    text: 'Deployed',
+    buttons: [{ actionId: 'undo', label: 'Roll back' }],
+  });
   await see(page, '.is-private', 'Deployed');
   assert.deepEqual(await labels(page, '.is-private'), ['Roll back']);
   await gone(page, '.bot-progress', 'Deploy bot');
@@ -150,14 +183,27 @@ test('a command is completed and runs once through a retry, and its private answ
 
 test('buttons follow the latest edit in the channel, a thread and the pins, and an archived channel disables them', async () => {
   await scene.channel('ops');
-  const { sequence } = await bot.send({ channelId: 'ops', text: 'Ready', buttons: [{ actionId: 'old', label: 'Old' }] });
-  await bot.send({ channelId: 'ops', kind: 'EDIT', targetSequence: sequence, text: 'Ready for production', buttons: APPROVAL });
+  const { sequence } = await bot.send({
+    channelId: 'ops',
+    text: 'Ready',
+    buttons: [{ actionId: 'old', label: 'Old' }],
+  });
+  await bot.send({
+    channelId: 'ops',
+    kind: 'EDIT',
+    targetSequence: sequence,
+    text: 'Ready for production',
+    buttons: APPROVAL,
+  });
   await scene.root.call('SetPinned', { channelId: 'ops', sequence, isPinned: true }, RETRY);
   const page = await scene.open(scene.bob, `#ops/${sequence}/thread`);
   for (const list of ['#messages', '#thread-messages']) {
     await see(page, `${list} .button.primary`, 'Approve');
     await see(page, `${list} .button.danger`, 'Reject');
-    assert.deepEqual(await labels(page, list), APPROVAL.map(({ label }) => label));
+    assert.deepEqual(
+      await labels(page, list),
+      APPROVAL.map(({ label }) => label),
+    );
   }
   await press(page, 'Reject', '#thread-messages');
   await see(page, '#messages .bot-progress', 'Waiting for Deploy bot');
@@ -168,11 +214,16 @@ test('buttons follow the latest edit in the channel, a thread and the pins, and 
   await say(page, '/8ball will it work?');
   await see(page, '#thread .is-command', '/8ball will it work?');
   const { channelId, all } = await interactionsOf('bob');
-  assert.deepEqual(all.map(({ actionId, command }) => actionId || command), ['no', '8ball']);
+  assert.deepEqual(
+    all.map(({ actionId, command }) => actionId || command),
+    ['no', '8ball'],
+  );
   await bot.send({ channelId, text: 'Signs point to yes', aboutChannelId: 'ops' });
   await see(page, '#thread .is-private', 'Signs point to yes');
   await checkScreen(page, 'apps-thread', '#thread');
-  await page.evaluate(() => { window.location.hash = '#ops'; });
+  await page.evaluate(() => {
+    window.location.hash = '#ops';
+  });
   await see(page, '#messages .is-private', 'Signs point to yes');
 
   await openDetails(page, 'Pins');
@@ -185,7 +236,9 @@ test('buttons follow the latest edit in the channel, a thread and the pins, and 
 test('a private answer that arrives out of view is pointed out, and leaves the place alone', async () => {
   await scene.channel('long');
   await bot.send({ channelId: 'long', text: 'Ready', buttons: APPROVAL });
-  await scene.bob.call('SendMessages', { messages: Array.from({ length: 80 }, (_, i) => ({ channelId: 'long', text: `line ${i}` })) });
+  await scene.bob.call('SendMessages', {
+    messages: Array.from({ length: 80 }, (_, i) => ({ channelId: 'long', text: `line ${i}` })),
+  });
   const page = await scene.open(scene.ann, '#long/1');
   await press(page, 'Approve');
   await until('the press', async () => (await interactionsOf('ann')).all.at(-1).channelId === 'long');
@@ -198,8 +251,15 @@ test('a private answer that arrives out of view is pointed out, and leaves the p
 
 test("a search result's buttons follow an edit, and point to a private answer", async () => {
   await scene.channel('found');
-  const { sequence } = await bot.send({ channelId: 'found', text: 'zebrafish', buttons: [{ actionId: 'old', label: 'Old' }] });
-  await until('the index', async () => (await scene.ann.call('SearchMessages', { query: 'zebrafish' }, RETRY)).hits.length === 1);
+  const { sequence } = await bot.send({
+    channelId: 'found',
+    text: 'zebrafish',
+    buttons: [{ actionId: 'old', label: 'Old' }],
+  });
+  await until(
+    'the index',
+    async () => (await scene.ann.call('SearchMessages', { query: 'zebrafish' }, RETRY)).hits.length === 1,
+  );
   const page = await scene.open(scene.ann, '#general');
   await searchMessages(page, 'zebrafish');
   await see(page, '#search-hits .bot-buttons', 'Old');
@@ -213,7 +273,9 @@ test("a search result's buttons follow an edit, and point to a private answer", 
 });
 
 test('a guest sees a private answer, and an acknowledgement is a response', async () => {
-  const { channel: { channelId } } = await scene.root.call('CreatePrivateChannel', { name: 'vendors', memberIds: ['deploy'] });
+  const {
+    channel: { channelId },
+  } = await scene.root.call('CreatePrivateChannel', { name: 'vendors', memberIds: ['deploy'] });
   const { code } = await scene.root.call('CreateInvite', { isGuest: true, channelIds: [channelId] });
   const page = await scene.open(await scene.team.register(code, 'gia'), `#${channelId}`);
   await say(page, '/deploy api');
@@ -227,7 +289,11 @@ test('a guest sees a private answer, and an acknowledgement is a response', asyn
 });
 
 test('a button whose blocks were stored as text still asks first', async () => {
-  await bot.send({ channelId: 'general', text: 'Old tables', buttons: [{ actionId: 'button-1?It is final.', label: 'Drop', value: 'drop' }] });
+  await bot.send({
+    channelId: 'general',
+    text: 'Old tables',
+    buttons: [{ actionId: 'button-1?It is final.', label: 'Drop', value: 'drop' }],
+  });
   const page = await scene.open(scene.bob, '#general');
   const drops = async () => (await interactionsOf('bob')).all.filter(({ value }) => value === 'drop').length;
   await see(page, '#messages .author', 'Deploy bot');
@@ -238,18 +304,27 @@ test('a button whose blocks were stored as text still asks first', async () => {
     await press(page, choice, '#confirm-dialog');
     await gone(page, '#confirm-dialog');
   }
-  await until('the press', async () => await drops() === 1);
+  await until('the press', async () => (await drops()) === 1);
 });
 
 test('a name that a bot chooses for a message is text below its own', async () => {
   await scene.channel('logs');
-  await bot.send({ channelId: 'logs', text: 'Disk full', layout: JSON.stringify({ username: '<b>@ann</b>\u202e', icon_emoji: ':ghost:' }) });
+  await bot.send({
+    channelId: 'logs',
+    text: 'Disk full',
+    layout: JSON.stringify({ username: '<b>@ann</b>\u202e', icon_emoji: ':ghost:' }),
+  });
   await see(await scene.open(scene.bob, '#logs'), '#messages .message', /Deploy bot.*👻 as <b>@ann<\/b>Disk full/);
 });
 
 test('a command is chosen and sent by touch', async () => {
   const browser = (await scene.open(scene.bob, '#general')).context().browser();
-  const page = await scene.team.open(browser, scene.bob, '#general', { ...WITHOUT_WORKER, viewport: PHONE, hasTouch: true, isMobile: true });
+  const page = await scene.team.open(browser, scene.bob, '#general', {
+    ...WITHOUT_WORKER,
+    viewport: PHONE,
+    hasTouch: true,
+    isMobile: true,
+  });
   await page.tap('#composer-text');
   await page.keyboard.type('/dep');
   await page.locator('#suggestions li', { hasText: 'Deploy bot' }).tap();

@@ -7,14 +7,36 @@ import { RETRY, office, press, see } from '../lib/office.mjs';
 import { checkScreen } from '../lib/screens.mjs';
 
 const scene = office();
-const confirm = { title: plain('Really?'), text: plain('It is gone then.'), confirm: plain('Do it'), deny: plain('Stop'), style: 'danger' };
+const confirm = {
+  title: plain('Really?'),
+  text: plain('It is gone then.'),
+  confirm: plain('Do it'),
+  deny: plain('Stop'),
+  style: 'danger',
+};
 const CONTROLS = [
   ...['Pizza', 'Soup'].map((dish) => section(`*${dish}*\nNo votes`, button('Vote', { value: dish }))),
-  actions(button('Drop', { style: 'danger', confirm }), button('Docs', { url: 'https://docs.example/' }), { type: 'slider' },
-    { type: 'static_select', action_id: 'size', placeholder: plain('Size'), options: ['S', 'L :fire:'].map(option), confirm },
-    { type: 'datepicker', action_id: 'day' }, { type: 'overflow', action_id: 'more', options: [option('Archive')] }),
+  actions(
+    button('Drop', { style: 'danger', confirm }),
+    button('Docs', { url: 'https://docs.example/' }),
+    { type: 'slider' },
+    {
+      type: 'static_select',
+      action_id: 'size',
+      placeholder: plain('Size'),
+      options: ['S', 'L :fire:'].map(option),
+      confirm,
+    },
+    { type: 'datepicker', action_id: 'day' },
+    { type: 'overflow', action_id: 'more', options: [option('Archive')] },
+  ),
   input('Note', 'plain_text_input', {}, { dispatch_action: true }),
-  { type: 'context_actions', elements: [{ type: 'feedback_buttons', action_id: 'rate', positive_button: option('Good'), negative_button: option('Bad') }] },
+  {
+    type: 'context_actions',
+    elements: [
+      { type: 'feedback_buttons', action_id: 'rate', positive_button: option('Good'), negative_button: option('Bad') },
+    ],
+  },
 ];
 let app;
 
@@ -24,8 +46,16 @@ test('blocks and attachments are drawn, and a moderator replaces them', async ()
   const page = await scene.open(scene.ann, '#general', { timezoneId: 'UTC' });
   await see(page, '.blocks h3', 'Checkout is slow 🔥');
   await see(page, '.block-section', 'Since 2023-11-14, in #general: a_b <i> snake_case_name');
-  for (const [selector, text] of [['blockquote em', 'quoted'], ['.block-fields', '*plain*'], ['ol li', 'Owner: @bob *as typed* Runbook wiki.example'], ['td.is-right', '840'],
-    ['a[href="https://status.example/?a=1&b=2"]', 'the monitor'], ['a[href$=".png"]', 'Latency'], ['.block-attachment', /Build 7.*Branchmain.*Inside/]]) await see(page, `.blocks ${selector}`, text);
+  for (const [selector, text] of [
+    ['blockquote em', 'quoted'],
+    ['.block-fields', '*plain*'],
+    ['ol li', 'Owner: @bob *as typed* Runbook wiki.example'],
+    ['td.is-right', '840'],
+    ['a[href="https://status.example/?a=1&b=2"]', 'the monitor'],
+    ['a[href$=".png"]', 'Latency'],
+    ['.block-attachment', /Build 7.*Branchmain.*Inside/],
+  ])
+    await see(page, `.blocks ${selector}`, text);
   assert.equal(await page.locator('.blocks [data-mention=bob]').count(), 2);
   assert.doesNotMatch(await page.textContent('#messages'), /notifications/);
   await checkScreen(page, 'blocks-report', '#timeline');
@@ -34,7 +64,11 @@ test('blocks and attachments are drawn, and a moderator replaces them', async ()
   assert.equal(await page.locator('.blocks').count(), 0);
 
   const greeting = await app.post('general', { text: 'Greetings' });
-  await app.post('general', { text: 'Greetings', metadata: { event_type: 'context' } }, { kind: 'EDIT', targetSequence: greeting.sequence });
+  await app.post(
+    'general',
+    { text: 'Greetings', metadata: { event_type: 'context' } },
+    { kind: 'EDIT', targetSequence: greeting.sequence },
+  );
   await app.post('general', { text: 'Afterwards' });
   await see(page, '#messages', 'Afterwards');
   assert.equal(await page.locator('.message:has-text("Greetings") .edited').count(), 0);
@@ -44,7 +78,9 @@ test('elements stand in their rows, ask their confirm, and keep what is typed th
   await scene.channel('lunch');
   const page = await scene.open(scene.ann, '#lunch');
   let release;
-  const released = new Promise((done) => { release = done; });
+  const released = new Promise((done) => {
+    release = done;
+  });
   await page.route('**/views.js', (route) => released.then(() => route.continue()));
   await page.reload();
   const { sequence } = await app.post('lunch', { blocks: CONTROLS });
@@ -76,7 +112,11 @@ test('elements stand in their rows, ask their confirm, and keep what is typed th
   await page.getByRole('textbox', { name: 'Note' }).pressSequentially('just tea');
   await page.keyboard.press('ArrowUp');
   await page.keyboard.press('Home');
-  await app.post('lunch', { blocks: [section('Closing soon'), { ...CONTROLS[3], hint: plain('New') }] }, { kind: 'EDIT', targetSequence: sequence });
+  await app.post(
+    'lunch',
+    { blocks: [section('Closing soon'), { ...CONTROLS[3], hint: plain('New') }] },
+    { kind: 'EDIT', targetSequence: sequence },
+  );
   await see(page, '.blocks', 'Closing soon');
   await page.keyboard.type('Oh, \n');
   assert.match((await app.next('element')).details, /Oh, just tea/);
@@ -85,9 +125,13 @@ test('elements stand in their rows, ask their confirm, and keep what is typed th
 });
 
 test('keys choose one option, a long list is searched, and a guest chooses among those they know', async () => {
-  const { channel: { channelId } } = await scene.root.call('CreatePrivateChannel', { name: 'vendors', memberIds: ['desk', 'ann'] });
+  const {
+    channel: { channelId },
+  } = await scene.root.call('CreatePrivateChannel', { name: 'vendors', memberIds: ['desk', 'ann'] });
   for (let i = 0; i < 105; i += 1) await scene.root.call('CreateChannel', { channelId: `room-${i}` });
-  await app.post(channelId, { blocks: [input('Room', 'channels_select'), input('Who', 'users_select', {}, { dispatch_action: true })] });
+  await app.post(channelId, {
+    blocks: [input('Room', 'channels_select'), input('Who', 'users_select', {}, { dispatch_action: true })],
+  });
   const page = await scene.open(scene.ann, `#${channelId}`);
   await page.getByLabel('Search conversations').fill('room-99');
   await page.getByLabel('Room', { exact: true }).selectOption('room-99');
@@ -102,9 +146,54 @@ test('keys choose one option, a long list is searched, and a guest chooses among
   assert.equal(await guest.locator('option[value=bob]').count(), 0);
 });
 
-const PIECES = ['*', '_', '~', '`', '```', '\n', '&gt; ', ' ', '<', '>', '|', '[', '](', ')', '\\', '\u202e', '\ud800', 'مرحبا', ':tada:', 'w'.repeat(200), '<@', '<#', '<!date^1^{constructor}^',
-  '<img src=/loaded>', '<script>1</script>', '![a](https://a.example/b.png)', 'https://a.example/', 'https://a.example@b.example', 'javascript://a', 'data:text/html,a', 'red;top:0'];
-const ODD = [null, true, -1, 1e300, '', [], [null], [[]], {}, { toString: 1, valueOf: 1 }, '__proto__', 'constructor', 'composer-text'];
+const PIECES = [
+  '*',
+  '_',
+  '~',
+  '`',
+  '```',
+  '\n',
+  '&gt; ',
+  ' ',
+  '<',
+  '>',
+  '|',
+  '[',
+  '](',
+  ')',
+  '\\',
+  '\u202e',
+  '\ud800',
+  'مرحبا',
+  ':tada:',
+  'w'.repeat(200),
+  '<@',
+  '<#',
+  '<!date^1^{constructor}^',
+  '<img src=/loaded>',
+  '<script>1</script>',
+  '![a](https://a.example/b.png)',
+  'https://a.example/',
+  'https://a.example@b.example',
+  'javascript://a',
+  'data:text/html,a',
+  'red;top:0',
+];
+const ODD = [
+  null,
+  true,
+  -1,
+  1e300,
+  '',
+  [],
+  [null],
+  [[]],
+  {},
+  { toString: 1, valueOf: 1 },
+  '__proto__',
+  'constructor',
+  'composer-text',
+];
 
 // Valid layouts in which some members are replaced by other texts, other types, or other parts.
 function generate(count) {
@@ -114,11 +203,17 @@ function generate(count) {
   const blocks = [...REPORT.blocks, ...CONTROLS, ...FIELDS];
   const mutate = (value, key) => {
     if (below(14) === 0) return pick(below(4) ? ODD : blocks);
-    if (typeof value === 'string' && key !== 'type' && below(2)) return Array.from({ length: below(12) }, () => pick(PIECES)).join('');
+    if (typeof value === 'string' && key !== 'type' && below(2))
+      return Array.from({ length: below(12) }, () => pick(PIECES)).join('');
     if (Array.isArray(value)) return value.map(mutate);
-    return value && typeof value === 'object' ? Object.fromEntries(Object.entries(value).map(([name, member]) => [name, mutate(member, name)])) : value;
+    return value && typeof value === 'object'
+      ? Object.fromEntries(Object.entries(value).map(([name, member]) => [name, mutate(member, name)]))
+      : value;
   };
-  return Array.from({ length: count }, () => ({ blocks: [section('first'), ...Array.from({ length: 6 }, () => mutate(pick(blocks))), section('last')], attachments: mutate(REPORT.attachments) }));
+  return Array.from({ length: count }, () => ({
+    blocks: [section('first'), ...Array.from({ length: 6 }, () => mutate(pick(blocks))), section('last')],
+    attachments: mutate(REPORT.attachments),
+  }));
 }
 
 test('any layout stays text within its row, loads nothing, and has only safe links', async () => {
@@ -126,24 +221,44 @@ test('any layout stays text within its row, loads nothing, and has only safe lin
   await app.post('any', { blocks: [section('first')] });
   const page = await scene.open(scene.ann, '#any', { viewport: { width: 390, height: 664 } });
   await see(page, '.blocks', 'first');
-  const huge = ['*a* ', ' _a', 'a_', '<@', '>\n', ':a: '].map((piece) => ({ blocks: [section('first last'), section(piece.repeat(25000))] }));
+  const huge = ['*a* ', ' _a', 'a_', '<@', '>\n', ':a: '].map((piece) => ({
+    blocks: [section('first last'), section(piece.repeat(25000))],
+  }));
   // Straight into the row, because a node refuses many of them.
-  const faults = await page.evaluate(async (layouts) => {
-    const { timeline: { rows } } = await window.importApp();
-    const row = rows.rowOf(document.querySelector('.blocks'));
-    const TAGS = /^(a|bdi|blockquote|button|code|div|em|h[3-6]|hr|input|label|li|[ou]l|optgroup|option|p|pre|s|select|short-code|small|span|strong|svg|table|t[dhr]|tbody|thead|textarea|u|use)$/;
-    const isSafe = (node) => TAGS.test(node.localName) && /^(block-\d+)?$/.test(node.id) && !node.getAttributeNames().some((name) => /^(on|src)/.test(name)) &&
-      /^((border-color|margin-inline-start): [^;]+;)?$/.test(node.style.cssText) &&
-      ((node.getAttribute('href') ?? '#')[0] === '#' || (/^https?:$/.test(node.protocol) && !node.username && node.rel === 'noopener noreferrer' && node.textContent.includes(node.hostname)));
-    return layouts.flatMap((layout, i) => {
-      row.transcript.take([{ ...row.message, kind: 'EDIT', sequence: String(i + 2), targetSequence: row.message.sequence, layout }]);
-      rows.fill(row);
-      const box = row.element.querySelector('.blocks');
-      const nodes = [...box.querySelectorAll('*')];
-      const fault = nodes.find((node) => !isSafe(node))?.outerHTML || (!/^first.*last/s.test(box.textContent) && 'a block is lost') ||
-        (nodes.length > 10000 && 'too many elements') || (layout.length < 50000 && box.scrollWidth > box.clientWidth + 1 && 'too wide');
-      return fault ? [`${fault}: ${layout.slice(0, 3000)}`] : [];
-    });
-  }, [...huge, ...generate(Number(process.env.RAFTOGRAM_ROUNDS ?? 120))].map((layout) => JSON.stringify(layout)));
+  const faults = await page.evaluate(
+    async (layouts) => {
+      const {
+        timeline: { rows },
+      } = await window.importApp();
+      const row = rows.rowOf(document.querySelector('.blocks'));
+      const TAGS =
+        /^(a|bdi|blockquote|button|code|div|em|h[3-6]|hr|input|label|li|[ou]l|optgroup|option|p|pre|s|select|short-code|small|span|strong|svg|table|t[dhr]|tbody|thead|textarea|u|use)$/;
+      const isSafe = (node) =>
+        TAGS.test(node.localName) &&
+        /^(block-\d+)?$/.test(node.id) &&
+        !node.getAttributeNames().some((name) => /^(on|src)/.test(name)) &&
+        /^((border-color|margin-inline-start): [^;]+;)?$/.test(node.style.cssText) &&
+        ((node.getAttribute('href') ?? '#')[0] === '#' ||
+          (/^https?:$/.test(node.protocol) &&
+            !node.username &&
+            node.rel === 'noopener noreferrer' &&
+            node.textContent.includes(node.hostname)));
+      return layouts.flatMap((layout, i) => {
+        row.transcript.take([
+          { ...row.message, kind: 'EDIT', sequence: String(i + 2), targetSequence: row.message.sequence, layout },
+        ]);
+        rows.fill(row);
+        const box = row.element.querySelector('.blocks');
+        const nodes = [...box.querySelectorAll('*')];
+        const fault =
+          nodes.find((node) => !isSafe(node))?.outerHTML ||
+          (!/^first.*last/s.test(box.textContent) && 'a block is lost') ||
+          (nodes.length > 10000 && 'too many elements') ||
+          (layout.length < 50000 && box.scrollWidth > box.clientWidth + 1 && 'too wide');
+        return fault ? [`${fault}: ${layout.slice(0, 3000)}`] : [];
+      });
+    },
+    [...huge, ...generate(Number(process.env.RAFTOGRAM_ROUNDS ?? 120))].map((layout) => JSON.stringify(layout)),
+  );
   assert.deepEqual(faults.slice(0, 2), []);
 });

@@ -12,7 +12,8 @@ const YAML = readFileSync(new URL('../../fuzz/corpus/manifest/whole.yaml', impor
 
 test('a manifest adds a whole app or none, names what is not supported, and updates the app', async () => {
   const { root } = scene;
-  const features = async () => (await root.call('ListApps', {}, RETRY)).apps.find(({ botId }) => botId === 'shipper').features;
+  const features = async () =>
+    (await root.call('ListApps', {}, RETRY)).apps.find(({ botId }) => botId === 'shipper').features;
   await root.call('CreateBot', { userId: 'former', roles: ['bot'] });
   await root.call('SetCommands', { botId: 'former', commands: [{ name: 'ship' }] });
   const page = await scene.open(root, '#general');
@@ -24,7 +25,11 @@ test('a manifest adds a whole app or none, names what is not supported, and upda
   await press(page, 'Add app');
   await see(page, '#app-form .form-error', 'line 2');
 
-  await page.setInputFiles('#app-form [type=file]', { name: 'manifest.yaml', mimeType: 'text/yaml', buffer: Buffer.from(`\ufeff${YAML}`, 'utf16le') });
+  await page.setInputFiles('#app-form [type=file]', {
+    name: 'manifest.yaml',
+    mimeType: 'text/yaml',
+    buffer: Buffer.from(`\ufeff${YAML}`, 'utf16le'),
+  });
   await see(page, '.app-notes', /unfurl_domains.*dnd:read.*link_shared/);
   assert.equal(await page.inputValue('#app-name'), "Søren's Shipper");
   await page.locator('#app-manifest').scrollIntoViewIfNeeded();
@@ -43,7 +48,10 @@ test('a manifest adds a whole app or none, names what is not supported, and upda
 
   await press(page, 'Back', '#admin-dialog');
   await page.locator('#app-list button', { hasText: '/ship' }).click();
-  await page.fill('#app-manifest', JSON.stringify({ display_information: { name: 'x' }, features: { slash_commands: [{ command: '/undo' }] } }));
+  await page.fill(
+    '#app-manifest',
+    JSON.stringify({ display_information: { name: 'x' }, features: { slash_commands: [{ command: '/undo' }] } }),
+  );
   await press(page, 'Apply manifest');
   await see(page, '#manifest-form', 'The app is updated.');
   assert.equal(await page.inputValue('#command-name-1'), 'undo');

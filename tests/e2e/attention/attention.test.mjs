@@ -36,12 +36,22 @@ after(async () => {
 
 const see = (selector, hasText, tab = page) => tab.locator(selector, { hasText }).first().waitFor();
 const gone = (selector, hasText, tab = page) => tab.locator(selector, { hasText }).waitFor({ state: 'hidden' });
-const click = (name, tab = page) => tab.getByRole('button', { name, exact: typeof name === 'string' }).last().click();
-const go = (address, tab = page) => tab.evaluate((hash) => { window.location.hash = hash; }, address);
+const click = (name, tab = page) =>
+  tab
+    .getByRole('button', { name, exact: typeof name === 'string' })
+    .last()
+    .click();
+const go = (address, tab = page) =>
+  tab.evaluate((hash) => {
+    window.location.hash = hash;
+  }, address);
 const row = ({ sequence }, list = '#messages') => page.locator(`${list} [data-sequence="${sequence}"]`);
 const newest = async (channelId) => (await root.call('ReadHistory', { channelId })).messages.at(-1);
 const listed = (expected, tab = page) =>
-  until(`the channels ${expected}`, async () => (await tab.locator('#channel-list .channel-name').allTextContents()).join() === expected);
+  until(
+    `the channels ${expected}`,
+    async () => (await tab.locator('#channel-list .channel-name').allTextContents()).join() === expected,
+  );
 
 async function choose(name, tab = page) {
   await openDetails(tab);
@@ -95,9 +105,18 @@ test('exactly the stored mentions are drawn, by name, and follow an edit', async
   const sent = await bob.send({ channelId: 'general', text: '請＠ANN看 @bo `@channel`\n> @all' });
   await row(sent).locator('.is-me', { hasText: '@Ann Archer' }).waitFor();
   assert.equal(await row(sent).locator('.reference').count(), 1);
-  await bob.send({ channelId: 'general', kind: 'EDIT', targetSequence: sent.sequence, text: 'not @ann', mentioned: {} });
+  await bob.send({
+    channelId: 'general',
+    kind: 'EDIT',
+    targetSequence: sent.sequence,
+    text: 'not @ann',
+    mentioned: {},
+  });
   await waitForText(page, 'not @ann');
-  assert.deepEqual([await row(sent).locator('.reference').count(), await row(sent).and(page.locator('.is-mention')).count()], [0, 0]);
+  assert.deepEqual(
+    [await row(sent).locator('.reference').count(), await row(sent).and(page.locator('.is-mention')).count()],
+    [0, 0],
+  );
   await page.locator('#composer-text').pressSequentially('@bo');
   await see('#suggestions [aria-selected="true"]', 'Bob Baker');
   await page.keyboard.press('Enter');
@@ -113,15 +132,24 @@ test('a reply stays in its thread unless it is also sent to the channel, and rea
 
       static requestPermission = async () => 'granted';
 
-      constructor(title) { window.told.push(title); }
+      constructor(title) {
+        window.told.push(title);
+      }
     };
   });
   await toggleNotices(page);
   await say(page, 'who takes Friday?');
   await waitForText(page, 'Friday');
   const question = await newest('general');
-  const first = await bob.send({ channelId: 'general', text: 'I do', targetSequence: question.sequence, inThread: true });
-  await row(question).getByRole('link', { name: /^1 reply 1 new/ }).waitFor();
+  const first = await bob.send({
+    channelId: 'general',
+    text: 'I do',
+    targetSequence: question.sequence,
+    inThread: true,
+  });
+  await row(question)
+    .getByRole('link', { name: /^1 reply 1 new/ })
+    .waitFor();
   await page.waitForFunction(() => window.told.includes('Bob Baker replies in #General'));
   await root.send({ channelId: 'ops', text: '@ann the disk' });
   await see('#inbox-count', '2');
@@ -143,14 +171,18 @@ test('a reply stays in its thread unless it is also sent to the channel, and rea
   await waitForText(page, 'Bob has it');
   await bob.send({ channelId: 'general', text: 'a reply to a reply', targetSequence: first.sequence, inThread: true });
   await see('#thread-messages .text', 'a reply to a reply');
-  await row(question).getByRole('link', { name: /^4 replies Last/ }).waitFor();
+  await row(question)
+    .getByRole('link', { name: /^4 replies Last/ })
+    .waitFor();
   assert.deepEqual((await texts(page)).slice(-2), ['who takes Friday?', 'Bob has it']);
   assert.equal(await page.isChecked('#thread-also'), false);
   await shot(page, 'thread-of-account');
   await click('Unfollow');
   await see('#thread-follow', /^Follow/);
   await bob.send({ channelId: 'general', kind: 'DELETE', targetSequence: first.sequence });
-  await row(question).getByRole('link', { name: /^3 replies/ }).waitFor();
+  await row(question)
+    .getByRole('link', { name: /^3 replies/ })
+    .waitFor();
   await page.click('#thread-close');
 });
 
@@ -158,7 +190,9 @@ test('a plain reply notifies, unless "do not disturb" is on; "Mark all as read" 
   const own = await ann.send({ channelId: 'general', text: 'any news?' });
   await go('ops');
   await see('#preview');
-  await page.evaluate(() => { window.told = []; });
+  await page.evaluate(() => {
+    window.told = [];
+  });
   await ann.call('SetStatus', { isQuiet: true }, RETRY);
   await bob.send({ channelId: 'general', text: 'hush', targetSequence: own.sequence, inThread: true });
   await see('#my-avatar[data-sign="quiet"]');
@@ -174,10 +208,17 @@ test('a plain reply notifies, unless "do not disturb" is on; "Mark all as read" 
 test('a channel opens across a long thread, and a link to a late reply opens that thread there', async () => {
   await root.call('CreateChannel', { channelId: 'saga' }, RETRY);
   await root.send({ channelId: 'saga', text: 'once' });
-  const replies = Array.from({ length: 700 }, (_, i) => ({ channelId: 'saga', text: `r${i + 2}`, targetSequence: 1, inThread: true }));
+  const replies = Array.from({ length: 700 }, (_, i) => ({
+    channelId: 'saga',
+    text: `r${i + 2}`,
+    targetSequence: 1,
+    inThread: true,
+  }));
   await root.call('SendMessages', { messages: replies }, RETRY);
   await go('saga/1');
-  await row({ sequence: 1 }).getByRole('link', { name: /^700 replies/ }).waitFor();
+  await row({ sequence: 1 })
+    .getByRole('link', { name: /^700 replies/ })
+    .waitFor();
   await root.send({ channelId: 'saga', text: 'the end' });
   await waitForText(page, 'the end');
   await go('saga/690');
@@ -200,7 +241,10 @@ test('pins are for everybody; saved messages, levels and the theme follow the ac
   await admin.keyboard.press('Escape');
 
   const state = await page.context().storageState();
-  state.origins[0].localStorage.push({ name: 'raftogram.theme', value: 'dark' }, { name: 'raftogram.@ann/muted', value: '{"#general":true}' });
+  state.origins[0].localStorage.push(
+    { name: 'raftogram.theme', value: 'dark' },
+    { name: 'raftogram.@ann/muted', value: '{"#general":true}' },
+  );
   const phone = await visit(browser, team.url, { storageState: state, viewport: PHONE, ...WITHOUT_WORKER });
   await see('#channel-muted');
   await page.click('#saved-button');
@@ -226,7 +270,9 @@ test('pins are for everybody; saved messages, levels and the theme follow the ac
 });
 
 test('a closed conversation keeps its draft, and returns with its next message', async () => {
-  const { channel: { channelId } } = await bob.call('OpenDirect', { userIds: ['ann'] }, RETRY);
+  const {
+    channel: { channelId },
+  } = await bob.call('OpenDirect', { userIds: ['ann'] }, RETRY);
   await bob.send({ channelId, text: 'lunch?' });
   await page.click('#direct-list a');
   await page.fill('#composer-text', 'with @root ');
@@ -242,7 +288,9 @@ test('a closed conversation keeps its draft, and returns with its next message',
 });
 
 test('a mention of an outsider offers to add them; an archived channel stays open, and is found in the browser', async () => {
-  const { channel: { channelId } } = await ann.call('CreatePrivateChannel', { name: 'Plans' }, RETRY);
+  const {
+    channel: { channelId },
+  } = await ann.call('CreatePrivateChannel', { name: 'Plans' }, RETRY);
   await go(channelId);
   await see('#composer-text[placeholder*="Plans"]');
   await say(page, 'ask @bob first');
@@ -287,8 +335,13 @@ test('#name links to a renamed channel that is not joined, and a second one of t
 });
 
 test('@channel to many needs a confirmation, unless it is code', async () => {
-  await Promise.all(Array.from({ length: 7 }, (_, i) => root.call('CreateBot', { userId: `bot${i}`, roles: ['bot'] }, RETRY)
-    .then(() => root.call('JoinChannel', { channelId: 'general', readerId: `bot${i}` }, RETRY))));
+  await Promise.all(
+    Array.from({ length: 7 }, (_, i) =>
+      root
+        .call('CreateBot', { userId: `bot${i}`, roles: ['bot'] }, RETRY)
+        .then(() => root.call('JoinChannel', { channelId: 'general', readerId: `bot${i}` }, RETRY)),
+    ),
+  );
   await go('general');
   await page.reload();
   await listed('General,on Call,Plans');
@@ -310,9 +363,20 @@ test('@channel to many needs a confirmation, unless it is code', async () => {
 test('until all nodes are upgraded the web UI lists every channel, and has replies in the channel', async () => {
   const cat = await team.register(code, 'cat');
   await cat.call('SetChannelSettings', { channelId: 'saga', notify: 'NONE' }, RETRY);
-  const context = await browser.newContext({ storageState: { origins: [{ origin: new URL(team.url).origin, localStorage: [
-    { name: 'raftogram.@cat/muted', value: '{"#saga":"all"}' },
-    { name: 'raftogram.session', value: JSON.stringify({ ...cat.session, userId: 'cat' }) }] }] }, ...WITHOUT_WORKER });
+  const context = await browser.newContext({
+    storageState: {
+      origins: [
+        {
+          origin: new URL(team.url).origin,
+          localStorage: [
+            { name: 'raftogram.@cat/muted', value: '{"#saga":"all"}' },
+            { name: 'raftogram.session', value: JSON.stringify({ ...cat.session, userId: 'cat' }) },
+          ],
+        },
+      ],
+    },
+    ...WITHOUT_WORKER,
+  });
   let isMixed = true;
   let isHolding = false; // writes of preferences get no response
   await context.routeWebSocket(/\/ws$/, (socket) => {
@@ -320,7 +384,8 @@ test('until all nodes are upgraded the web UI lists every channel, and has repli
     socket.onMessage((frame) => {
       const { id, method } = JSON.parse(frame);
       const error = { code: 14, message: 'too old', data: { reason: 'MEMBER_TOO_OLD' } };
-      if (isMixed && ['SetPreference', 'GetThreads', 'ReadThread'].includes(method)) socket.send(JSON.stringify({ jsonrpc: '2.0', id, error }));
+      if (isMixed && ['SetPreference', 'GetThreads', 'ReadThread'].includes(method))
+        socket.send(JSON.stringify({ jsonrpc: '2.0', id, error }));
       else if (!isHolding || method !== 'SetPreference') server.send(frame);
     });
   });
@@ -336,7 +401,9 @@ test('until all nodes are upgraded the web UI lists every channel, and has repli
 
       static requestPermission = async () => 'granted';
 
-      constructor(title) { window.told = title; }
+      constructor(title) {
+        window.told = title;
+      }
     };
   });
   await toggleNotices(tab);
@@ -373,9 +440,15 @@ test('the browser shows the ids of two channels of one name', async () => {
 test('a phone keeps the account in view below eight conversations', async () => {
   for (let i = 0; i < 8; i += 1) {
     await root.call('CreateBot', { userId: `pal${i}`, roles: ['member'] }, RETRY);
-    await root.send({ channelId: (await root.call('OpenDirect', { userIds: [`pal${i}`] }, RETRY)).channel.channelId, text: 'hi' });
+    await root.send({
+      channelId: (await root.call('OpenDirect', { userIds: [`pal${i}`] }, RETRY)).channel.channelId,
+      text: 'hi',
+    });
   }
-  const phone = await team.open(browser, root, '#general', { ...WITHOUT_WORKER, viewport: { width: 375, height: 700 } });
+  const phone = await team.open(browser, root, '#general', {
+    ...WITHOUT_WORKER,
+    viewport: { width: 375, height: 700 },
+  });
   await phone.click('.conversation-head .back');
   await phone.locator('#direct-list li').nth(7).waitFor({ state: 'attached' });
   const { y, height } = await phone.locator('.sidebar > .me').boundingBox();

@@ -27,7 +27,10 @@ test('the mentions that the cluster finds are drawn', () => {
   };
   for (const [text, drawn] of Object.entries(expected)) {
     const found = [];
-    markedNodes(text, { mentioned: { userIds: ['ann', 'bob'], isEveryone: true }, refer: (mention) => String(found.push(mention.text)) });
+    markedNodes(text, {
+      mentioned: { userIds: ['ann', 'bob'], isEveryone: true },
+      refer: (mention) => String(found.push(mention.text)),
+    });
     assert.equal(found.join(' '), drawn, text);
   }
 });
@@ -35,17 +38,30 @@ test('the mentions that the cluster finds are drawn', () => {
 test('the text decides for a reader without an account', async (t) => {
   mockTime(t);
   document.addEventListener = () => {};
-  directory.start({ state: 'open', hello: { hasAccounts: true }, on() {}, call: async () => ({ users: [{ userId: 'ann', displayName: '' }] }) });
+  directory.start({
+    state: 'open',
+    hello: { hasAccounts: true },
+    on() {},
+    call: async () => ({ users: [{ userId: 'ann', displayName: '' }] }),
+  });
   await Promise.all([directory.load('ann'), directory.load('guest')]);
   const message = { text: '@ann @guest', mentioned: { userIds: [], isEveryone: false } };
-  assert.deepEqual(['ann', 'guest'].map((name) => isAddressed(directory.asReadBy(message, name), name)), [false, true]);
+  assert.deepEqual(
+    ['ann', 'guest'].map((name) => isAddressed(directory.asReadBy(message, name), name)),
+    [false, true],
+  );
 });
 
 test('the inbox is read again, after a pause, when its count may hide a change', (t) => {
   mockTime(t);
   const marks = { read: 1, last: 5, unread: 4, mentions: 0 };
   const ordinary = { last: 6, unread: 5 };
-  for (const [unread, change, pauseMs] of [[100, ordinary, 2000], [1, { last: 6 }, 2000], [1, { read: 5, unread: 0 }, 2000], [1, ordinary, 60000]]) {
+  for (const [unread, change, pauseMs] of [
+    [100, ordinary, 2000],
+    [1, { last: 6 }, 2000],
+    [1, { read: 5, unread: 0 }, 2000],
+    [1, ordinary, 60000],
+  ]) {
     session.inboxUnread = 0;
     tab.inboxChanges = 0;
     const inbox = new InboxCount();
@@ -62,10 +78,20 @@ test('without an inbox, thread-only messages have a row and count', async (t) =>
   assert.equal(hasRow(reply('2')), false);
   t.mock.method(threads, 'areApart', () => false);
   assert.equal(hasRow(reply('2')), true);
-  const client = { call: async () => ({ messages: [{ sequence: '1', text: '@ann' }, reply('2', '@ann'), reply('3', 'hi')], hasMore: false }) };
+  const client = {
+    call: async () => ({
+      messages: [{ sequence: '1', text: '@ann' }, reply('2', '@ann'), reply('3', 'hi')],
+      hasMore: false,
+    }),
+  };
   let counts;
   await new Promise((onChange) => {
-    counts = new MessageCounts({ client, isOwn: () => false, isMention: (message) => isAddressed(message, 'ann'), onChange });
+    counts = new MessageCounts({
+      client,
+      isOwn: () => false,
+      isMention: (message) => isAddressed(message, 'ann'),
+      onChange,
+    });
     counts.inThreads('a', 0, 3);
   });
   assert.deepEqual([counts.count('a', 0, 3), counts.inThreads('a', 0, 3)], [3, { unread: 2, mentions: 1 }]);
@@ -75,22 +101,52 @@ test('only a changed channel is loaded again, and a busy one rarely', (t) => {
   mockTime(t);
   const cache = new ChannelCache();
   let loads = 0;
-  const get = (channelId, state) => Object.values(cache.get(channelId, state, 'key', () => { loads += 1; return loads; }));
-  assert.deepEqual([get('a', '1'), get('b', '1'), get('a', '2'), get('a', '3')], [[1, false], [2, false], [3, false], [3, true]]);
+  const get = (channelId, state) =>
+    Object.values(
+      cache.get(channelId, state, 'key', () => {
+        loads += 1;
+        return loads;
+      }),
+    );
+  assert.deepEqual(
+    [get('a', '1'), get('b', '1'), get('a', '2'), get('a', '3')],
+    [
+      [1, false],
+      [2, false],
+      [3, false],
+      [3, true],
+    ],
+  );
   t.mock.timers.tick(15000);
-  assert.deepEqual([get('a', '3'), get('b', '1')], [[4, false], [2, false]]);
+  assert.deepEqual(
+    [get('a', '3'), get('b', '1')],
+    [
+      [4, false],
+      [2, false],
+    ],
+  );
   cache.forget((channelId) => channelId === 'b');
   assert.deepEqual(get('b', '1'), [5, false]);
 });
 
 test('reading the inbox marks each channel and thread once, on every page', async () => {
-  const item = (channelId, sequence, threadSequence, isThreadOnly) => ({ channelId, message: { sequence, threadSequence, isThreadOnly } });
+  const item = (channelId, sequence, threadSequence, isThreadOnly) => ({
+    channelId,
+    message: { sequence, threadSequence, isThreadOnly },
+  });
   const pages = {
     '': { items: [item('a', '9', '1', true), item('a', '8', '1'), item('a', '7')], nextPageToken: 'next' },
     next: { items: [item('a', '6', '1', true), item('b', '5')], nextPageToken: '' },
   };
   const marks = [];
-  await readInbox({ call: async (method, params) => (method === 'MarkRead' ? marks.push(Object.values(params).join()) : pages[params.pageToken]) }, {}, () => {});
+  await readInbox(
+    {
+      call: async (method, params) =>
+        method === 'MarkRead' ? marks.push(Object.values(params).join()) : pages[params.pageToken],
+    },
+    {},
+    () => {},
+  );
   assert.deepEqual(marks, ['a,9,1', 'a,8,', 'b,5,']);
 });
 
@@ -102,7 +158,11 @@ function historyOf(channel, afterCall = () => {}) {
     return page;
   };
   return {
-    thread: async (_, after) => respond({ messages: between(after, channel.last).filter(({ threadSequence }) => threadSequence), hasMore: false }),
+    thread: async (_, after) =>
+      respond({
+        messages: between(after, channel.last).filter(({ threadSequence }) => threadSequence),
+        hasMore: false,
+      }),
     async replies(_, after) {
       const scanned = Math.min(channel.last, after + 50000);
       return respond({ messages: between(after, scanned), hasMore: scanned < channel.last, scanned });
@@ -113,27 +173,66 @@ function historyOf(channel, afterCall = () => {}) {
 test('a page of replies is complete as far as it says, whatever is stored between its calls', async () => {
   const channel = { last: 2, replies: [{ sequence: 2, threadSequence: 1 }] };
   const store = () => {
-    channel.replies.push({ sequence: channel.last + 1, threadSequence: 1 }, { sequence: channel.last + 2 }, { sequence: channel.last + 3, threadSequence: 1 });
+    channel.replies.push(
+      { sequence: channel.last + 1, threadSequence: 1 },
+      { sequence: channel.last + 2 },
+      { sequence: channel.last + 3, threadSequence: 1 },
+    );
     channel.last += 3;
   };
   const { messages, scanned } = await readReplies(historyOf(channel, store), 1, 1, 100);
   assert.ok(scanned >= 2);
-  assert.deepEqual(messages, channel.replies.filter(({ sequence }) => sequence <= scanned));
+  assert.deepEqual(
+    messages,
+    channel.replies.filter(({ sequence }) => sequence <= scanned),
+  );
 });
 
 test('a thread is read from its index, however much has come since', async () => {
   const replies = [{ sequence: 2, threadSequence: 1 }, { sequence: 9 }, { sequence: 2e6, threadSequence: 1 }];
   let calls = 0;
-  assert.deepEqual(await readReplies(historyOf({ last: 5e6, replies }, () => { calls += 1; }), 1, 1, 100), { messages: replies, hasMore: false, scanned: 2e6 });
+  assert.deepEqual(
+    await readReplies(
+      historyOf({ last: 5e6, replies }, () => {
+        calls += 1;
+      }),
+      1,
+      1,
+      100,
+    ),
+    { messages: replies, hasMore: false, scanned: 2e6 },
+  );
   assert.equal(calls, 2);
 });
 
 test('a thread and its first message have one card, which shows the oldest unread mention', () => {
-  const item = (channelId, sequence, threadSequence, reason, isRead = false) => ({ channelId, message: { sequence, threadSequence }, reason, isRead });
-  const cards = cardsOf([item('a', '9', '1', 'REPLY'), item('b', '8', '1', 'REPLY', true), item('a', '7', undefined, 'EVERYONE'),
-    item('a', '6', '1', 'MENTION'), item('a', '1', undefined, 'MENTION')]);
-  assert.deepEqual(cards.map(({ channelId, sequence, shown, isThread }) => [channelId, sequence, shown.message.sequence, isThread]),
-    [['a', '1', '1', true], ['b', '1', '8', true], ['a', '7', '7', false]]);
+  const item = (channelId, sequence, threadSequence, reason, isRead = false) => ({
+    channelId,
+    message: { sequence, threadSequence },
+    reason,
+    isRead,
+  });
+  const cards = cardsOf([
+    item('a', '9', '1', 'REPLY'),
+    item('b', '8', '1', 'REPLY', true),
+    item('a', '7', undefined, 'EVERYONE'),
+    item('a', '6', '1', 'MENTION'),
+    item('a', '1', undefined, 'MENTION'),
+  ]);
+  assert.deepEqual(
+    cards.map(({ channelId, sequence, shown, isThread }) => [channelId, sequence, shown.message.sequence, isThread]),
+    [
+      ['a', '1', '1', true],
+      ['b', '1', '8', true],
+      ['a', '7', '7', false],
+    ],
+  );
   assert.deepEqual(cards.map(marksOf), [
-    [{ channelId: 'a', sequence: '9', rootSequence: '1' }, { channelId: 'a', sequence: '1' }], [], [{ channelId: 'a', sequence: '7' }]]);
+    [
+      { channelId: 'a', sequence: '9', rootSequence: '1' },
+      { channelId: 'a', sequence: '1' },
+    ],
+    [],
+    [{ channelId: 'a', sequence: '7' }],
+  ]);
 });

@@ -20,7 +20,11 @@ const see = (selector, hasText) => page.locator(selector, { hasText }).first().w
 const gone = (selector, hasText) => page.locator(selector, { hasText }).waitFor({ state: 'hidden' });
 const card = (hasText) => page.locator('#list-items > li', { hasText });
 const reply = ({ sequence }, ...texts) =>
-  root.call('SendMessages', { messages: texts.map((text) => ({ channelId: 'ops', text, targetSequence: sequence, inThread: true })) }, RETRY);
+  root.call(
+    'SendMessages',
+    { messages: texts.map((text) => ({ channelId: 'ops', text, targetSequence: sequence, inThread: true })) },
+    RETRY,
+  );
 const filler = (count) => Array.from({ length: count }, (_, i) => `filler ${i}`);
 
 before(async () => {
@@ -32,7 +36,12 @@ before(async () => {
     await root.call('CreateChannel', { channelId }, RETRY);
     await ann.call('JoinChannel', { channelId }, RETRY);
   }
-  await reply(await ann.send({ channelId: 'ops', text: 'Is the **disk** in `db1` full?' }), '@ann _yes_, [see](https://example.com/disk)', ...filler(40), '@ann the last one');
+  await reply(
+    await ann.send({ channelId: 'ops', text: 'Is the **disk** in `db1` full?' }),
+    '@ann _yes_, [see](https://example.com/disk)',
+    ...filler(40),
+    '@ann the last one',
+  );
   await reply(await ann.send({ channelId: 'ops', text: 'Lunch?' }), 'at noon');
   page = await team.open(browser, ann, '#general', { ...WITHOUT_WORKER, viewport: LAPTOP });
 });
@@ -42,7 +51,9 @@ after(async () => {
 });
 
 test('the title counts direct messages as well as the inbox', async () => {
-  const { channel: { channelId } } = await root.call('OpenDirect', { userIds: ['ann'] }, RETRY);
+  const {
+    channel: { channelId },
+  } = await root.call('OpenDirect', { userIds: ['ann'] }, RETRY);
   const { sequence } = await root.send({ channelId, text: 'psst' });
   await page.waitForFunction(() => document.title.startsWith('(1) @44 '));
   await ann.call('MarkRead', { channelId, sequence }, RETRY);
@@ -59,10 +70,15 @@ test('a thread has one card, which names it, and opens beside the inbox at what 
   await see('#thread-messages .text', 'yes');
   await see('#thread-title', '#ops');
   await card(/disk.*[123]\d new replies/).waitFor();
-  const [list, thread] = await Promise.all(['#list-panel', '#thread-panel'].map((selector) => page.locator(selector).boundingBox()));
+  const [list, thread] = await Promise.all(
+    ['#list-panel', '#thread-panel'].map((selector) => page.locator(selector).boundingBox()),
+  );
   assert.ok(thread.x + thread.width <= list.x && thread.width > 600, 'the thread stands beside the list');
   const { items } = await ann.call('ListInbox', { unreadOnly: true }, RETRY);
-  assert.ok(items.some(({ text }) => text === '@ann the last one'), 'what was not on the screen is unread');
+  assert.ok(
+    items.some(({ text }) => text === '@ann the last one'),
+    'what was not on the screen is unread',
+  );
   assert.deepEqual(await findings(page), []);
 
   await card('disk').getByRole('button', { name: 'Mark as read' }).click();
@@ -105,7 +121,9 @@ test('on a phone, Back returns to the list and to its card', async () => {
 test('during an upgrade the list says what it lacks, and the inbox still names threads', async () => {
   await page.routeWebSocket(/\/ws$/, (socket) => {
     const server = socket.connectToServer();
-    server.onMessage((frame) => socket.send(/"threads":.*"isPartial"/.test(frame) ? JSON.stringify(changeResponse(JSON.parse(frame))) : frame));
+    server.onMessage((frame) =>
+      socket.send(/"threads":.*"isPartial"/.test(frame) ? JSON.stringify(changeResponse(JSON.parse(frame))) : frame),
+    );
   });
   changeResponse = (response) => ({ ...response, result: { ...response.result, isPartial: true } });
   await page.reload();
@@ -131,7 +149,8 @@ test('the inbox goes on after empty pages, and says so when it gives up', async 
       const { id, method, params } = JSON.parse(frame);
       if (!method?.endsWith('ListInbox') || params.unreadOnly) return server.send(frame);
       const page = Number(params.pageToken || 0);
-      return page < emptyPages ? socket.send(JSON.stringify({ jsonrpc: '2.0', id, result: { items: [], nextPageToken: String(page + 1) } }))
+      return page < emptyPages
+        ? socket.send(JSON.stringify({ jsonrpc: '2.0', id, result: { items: [], nextPageToken: String(page + 1) } }))
         : server.send(JSON.stringify({ jsonrpc: '2.0', id, method, params: { ...params, pageToken: '' } }));
     });
   });

@@ -13,19 +13,44 @@ import { SETUP_CODE, Team } from '../lib/team.mjs';
 
 test('the words give the age, and say when there are no backups', () => {
   const status = { destination: 's3://b/', lastSuccessUnixMs: '60000', everyMs: '3600000', error: '' };
-  assert.deepEqual(backupHealthOf(status, 360000),
-    { sign: '', isFailing: false, text: 'The last good backup was 5\u00a0min ago. They run every 1\u00a0h.', verification: '',
-      destination: 'Backups are kept in the storage bucket “b”. They are not encrypted.', warnings: [] });
-  assert.match(backupHealthOf({ ...status, lastSuccessUnixMs: '0', isRunning: true }, 0).text, /no backup yet. One is running/);
-  assert.match(backupHealthOf({ ...status, lastSuccessUnixMs: '86400000' }, 0).text, /^The last backup is dated in the future/);
+  assert.deepEqual(backupHealthOf(status, 360000), {
+    sign: '',
+    isFailing: false,
+    text: 'The last good backup was 5\u00a0min ago. They run every 1\u00a0h.',
+    verification: '',
+    destination: 'Backups are kept in the storage bucket “b”. They are not encrypted.',
+    warnings: [],
+  });
+  assert.match(
+    backupHealthOf({ ...status, lastSuccessUnixMs: '0', isRunning: true }, 0).text,
+    /no backup yet. One is running/,
+  );
+  assert.match(
+    backupHealthOf({ ...status, lastSuccessUnixMs: '86400000' }, 0).text,
+    /^The last backup is dated in the future/,
+  );
   assert.match(backupHealthOf(undefined, 0).text, /^No automatic backups/);
 });
 
 test('the words give the verification and the encryption, and damage or a second history raise the sign', () => {
-  const of = (more) => backupHealthOf({ destination: 's3://b/chat/', lastSuccessUnixMs: '1', everyMs: '1000', error: '',
-    verifyEveryMs: '604800000', lastVerifiedUnixMs: '60000', ...more }, 360000);
+  const of = (more) =>
+    backupHealthOf(
+      {
+        destination: 's3://b/chat/',
+        lastSuccessUnixMs: '1',
+        everyMs: '1000',
+        error: '',
+        verifyEveryMs: '604800000',
+        lastVerifiedUnixMs: '60000',
+        ...more,
+      },
+      360000,
+    );
   assert.match(of({}).verification, /verification was 5\smin ago.* every 7\sd\./);
-  assert.match(of({ verifyEveryMs: '0', lastVerifiedUnixMs: '0' }).verification, /no complete verification yet.*turned off/);
+  assert.match(
+    of({ verifyEveryMs: '0', lastVerifiedUnixMs: '0' }).verification,
+    /no complete verification yet.*turned off/,
+  );
   assert.match(of({ isEncrypted: true }).destination, /bucket “b”, under “chat\/”\. They are encrypted/);
   const damaged = of({ damagedCount: 2, isOnDataDisk: true });
   assert.equal(damaged.sign, 'Backups damaged');

@@ -25,7 +25,10 @@ async function openAs(userId, address = '#general', awaited = '#new-direct-butto
   const { token, expiresUnixMs } = clients[userId].session;
   const value = JSON.stringify({ token, expiresUnixMs, userId });
   const context = await browser.newContext({
-    storageState: { cookies: [], origins: [{ origin: new URL(team.url).origin, localStorage: [{ name: 'raftogram.session', value }] }] },
+    storageState: {
+      cookies: [],
+      origins: [{ origin: new URL(team.url).origin, localStorage: [{ name: 'raftogram.session', value }] }],
+    },
   });
   await context.addInitScript(() => {
     Object.assign(window, { called: [], told: [], lost: '' });
@@ -40,7 +43,9 @@ async function openAs(userId, address = '#general', awaited = '#new-direct-butto
     window.Notification = class {
       static permission = 'granted';
 
-      constructor(title, { body }) { window.told.push(`${title} | ${body}`); }
+      constructor(title, { body }) {
+        window.told.push(`${title} | ${body}`);
+      }
 
       close() {}
     };
@@ -56,7 +61,11 @@ before(async () => {
   const { code } = await clients.root.call('CreateInvite', { roles: ['member'], maxUses: 3 }, RETRY);
   await clients.root.call('CreateChannel', { channelId: 'general' }, RETRY);
   await clients.root.call('SetChannelDefault', { channelId: 'general', isDefault: true }, RETRY);
-  for (const [userId, name] of [['ann', 'Ann Archer'], ['bob', 'Bob Baker'], ['cat', 'Cat Cole']]) {
+  for (const [userId, name] of [
+    ['ann', 'Ann Archer'],
+    ['bob', 'Bob Baker'],
+    ['cat', 'Cat Cole'],
+  ]) {
     clients[userId] = await team.register(code, userId, name);
   }
   [ann, bob] = await Promise.all([openAs('ann'), openAs('bob')]);
@@ -71,12 +80,19 @@ const row = (page, name) => page.locator('.sidebar .channel', { hasText: name })
 const see = (page, selector, hasText) => page.locator(selector, { hasText }).waitFor();
 
 // Everything that the tab has stored or still shows, as one text.
-const traces = (page) => page.evaluate(async () => {
-  const { OutboxStore } = await import('./compose/outbox_store.js');
-  const rows = await new OutboxStore({ onPut() {}, onRemove() {}, onCleared() {} }).load();
-  const values = [...document.querySelectorAll('input, textarea')].map(({ value }) => value);
-  return JSON.stringify([{ ...localStorage }, { ...sessionStorage }, rows, values, document.documentElement.outerHTML]);
-});
+const traces = (page) =>
+  page.evaluate(async () => {
+    const { OutboxStore } = await import('./compose/outbox_store.js');
+    const rows = await new OutboxStore({ onPut() {}, onRemove() {}, onCleared() {} }).load();
+    const values = [...document.querySelectorAll('input, textarea')].map(({ value }) => value);
+    return JSON.stringify([
+      { ...localStorage },
+      { ...sessionStorage },
+      rows,
+      values,
+      document.documentElement.outerHTML,
+    ]);
+  });
 
 test('a direct message starts from a search, is named after the other person, and notifies like a mention', async () => {
   await bob.evaluate(() => {
@@ -115,11 +131,13 @@ test('a private channel appears for its members by name, and not for an admin', 
   await say(ann, 'the date is secret, @here');
   await row(bob, NAME).click();
   await see(bob, '.is-mention .is-everyone', '@here');
-  assert.doesNotMatch(await bob.locator('body').innerText() + await bob.title(), /pv[0-9a-f]{32}/);
+  assert.doesNotMatch((await bob.locator('body').innerText()) + (await bob.title()), /pv[0-9a-f]{32}/);
 
   const root = await openAs('root');
   await row(root, 'general').waitFor();
-  await root.evaluate((id) => { window.location.hash = id; }, channelId);
+  await root.evaluate((id) => {
+    window.location.hash = id;
+  }, channelId);
   await see(root, '#timeline-edge', 'not a member');
   assert.deepEqual(await root.locator('.sidebar .channel-name').allTextContents(), ['general']);
   await root.context().close();
@@ -170,7 +188,9 @@ test('a member adds people, which is a quiet line and not unread; only the owner
 });
 
 test('a removed member keeps no text of the channel, and gets it back when added again', async () => {
-  await ann.evaluate(() => { window.lost = 'SendMessage'; });
+  await ann.evaluate(() => {
+    window.lost = 'SendMessage';
+  });
   await say(ann, 'unsent words');
   await ann.fill('#composer-text', 'drafted words');
   await until('the stored outbox', async () => /"text":"unsent words"/.test(await traces(ann)));
@@ -178,7 +198,10 @@ test('a removed member keeps no text of the channel, and gets it back when added
   await click(bob, 'Remove');
   await see(ann, '#timeline-edge', 'not a member');
   assert.equal(await ann.locator('#composer-text').isDisabled(), true);
-  await until('no traces', async () => !new RegExp(`Launch|secret|in May|unsent words|drafted words|${channelId}`).test(await traces(ann)));
+  await until(
+    'no traces',
+    async () => !new RegExp(`Launch|secret|in May|unsent words|drafted words|${channelId}`).test(await traces(ann)),
+  );
 
   await clients.cat.call('AddChannelMembers', { channelId, userIds: ['ann'] }, RETRY);
   await waitForText(ann, 'hello');
@@ -196,7 +219,15 @@ test('a member leaves', async () => {
 
 test('a subscription of a removed member ends for good', async () => {
   let reason = '';
-  const subscription = clients.cat.subscribe(channelId, {}, { onEnd: (error) => { ({ reason } = error); } });
+  const subscription = clients.cat.subscribe(
+    channelId,
+    {},
+    {
+      onEnd: (error) => {
+        ({ reason } = error);
+      },
+    },
+  );
   await until('the subscription', () => subscription.state === 'live');
   await clients.cat.call('RemoveChannelMember', { channelId }, RETRY);
   await until('its end', () => reason !== '');
@@ -205,16 +236,32 @@ test('a subscription of a removed member ends for good', async () => {
 
 test('the page polls no list', async () => {
   const called = await bob.evaluate(() => window.called);
-  assert.ok(called.filter((method) => method === 'WatchChannels').length <= 2, 'the list, and whether the channel that was left is gone');
-  assert.ok(called.filter((method) => method === 'ListChannels').length <= 1, 'only the look-up of the channel in the address');
+  assert.ok(
+    called.filter((method) => method === 'WatchChannels').length <= 2,
+    'the list, and whether the channel that was left is gone',
+  );
+  assert.ok(
+    called.filter((method) => method === 'ListChannels').length <= 1,
+    'only the look-up of the channel in the address',
+  );
   const changes = called.filter((method) => ['SetTopic', 'AddChannelMembers', 'RemoveChannelMember'].includes(method));
-  assert.ok(called.filter((method) => method === 'check').length <= changes.length, 'one look-up before each shared change');
+  assert.ok(
+    called.filter((method) => method === 'check').length <= changes.length,
+    'one look-up before each shared change',
+  );
   const seconds = await bob.evaluate(() => performance.now() / 1000);
-  assert.ok(called.filter((method) => method === 'count').length <= 5 + seconds / 2, 'a count of members for each visit, or every 2 s');
+  assert.ok(
+    called.filter((method) => method === 'count').length <= 5 + seconds / 2,
+    'a count of members for each visit, or every 2 s',
+  );
 });
 
 test('a late member is told that earlier messages are hidden, and can complete @here and a silent member', async () => {
-  const { channel } = await clients.cat.call('CreatePrivateChannel', { name: 'Late', memberIds: ['root'], history: 'SINCE_JOIN' }, RETRY);
+  const { channel } = await clients.cat.call(
+    'CreatePrivateChannel',
+    { name: 'Late', memberIds: ['root'], history: 'SINCE_JOIN' },
+    RETRY,
+  );
   const late = { channelId: channel.channelId };
   await clients.cat.send({ ...late, text: 'before bob' });
   await clients.cat.call('AddChannelMembers', { ...late, userIds: ['bob'] }, RETRY);
@@ -243,14 +290,20 @@ test('after a failover a watch replaces its list, and reports what it lost meanw
   const { token: shortLived, tokenId } = await clients.ann.call('CreateToken', { name: 'watcher' }, RETRY);
   const watcher = team.connect({ getToken: ({ reason }) => (reason === 'TOKEN_MISSING' ? shortLived : token) });
   const gone = [];
-  const watch = watcher.watchChannels({}, {
-    onChanges: (changes) => gone.push(...changes.filter(({ isGone }) => isGone).map(({ channel }) => channel.channelId)),
-  });
+  const watch = watcher.watchChannels(
+    {},
+    {
+      onChanges: (changes) =>
+        gone.push(...changes.filter(({ isGone }) => isGone).map(({ channel }) => channel.channelId)),
+    },
+  );
   await until('the list', () => watch.isComplete);
   assert.equal(watch.channels.get(channelId).channel.name, NAME);
 
   let reconnect; // the watcher stays away until it has another token
-  token = new Promise((done) => { reconnect = done; });
+  token = new Promise((done) => {
+    reconnect = done;
+  });
   await clients.ann.call('RevokeToken', { tokenId }, RETRY);
   await until('the interruption', () => watcher.state === 'login');
   await clients.ann.call('RemoveChannelMember', { channelId }, RETRY);

@@ -28,10 +28,16 @@ after(async () => {
   if (page) assertNoComplaints(page);
 });
 
-const go = (address) => page.evaluate((hash) => { window.location.hash = hash; }, address);
-const countsAre = (counts) => page.waitForFunction((expected) => /^(\(\d+\) )?(@\d+ )?/.exec(document.title)[0].trim() === expected, counts);
-const unreadIn = async (channelId) => Number((await ann.call('ListUnread', {})).rows.find((row) => row.channelId === channelId).unread);
-const reply = (channelId, text) => root.send({ channelId, text, targetSequence: 1, inThread: true, alsoInChannel: true });
+const go = (address) =>
+  page.evaluate((hash) => {
+    window.location.hash = hash;
+  }, address);
+const countsAre = (counts) =>
+  page.waitForFunction((expected) => /^(\(\d+\) )?(@\d+ )?/.exec(document.title)[0].trim() === expected, counts);
+const unreadIn = async (channelId) =>
+  Number((await ann.call('ListUnread', {})).rows.find((row) => row.channelId === channelId).unread);
+const reply = (channelId, text) =>
+  root.send({ channelId, text, targetSequence: 1, inThread: true, alsoInChannel: true });
 
 // A channel of ann's with one message, which she has read.
 async function create(channelId, author) {
@@ -42,7 +48,9 @@ async function create(channelId, author) {
 }
 
 test('a direct message that mentions the user counts once', async () => {
-  const { channel: { channelId } } = await root.call('OpenDirect', { userIds: ['ann'] }, RETRY);
+  const {
+    channel: { channelId },
+  } = await root.call('OpenDirect', { userIds: ['ann'] }, RETRY);
   await root.send({ channelId, text: '@ann look' });
   await root.send({ channelId, text: 'please' });
   await root.send({ channelId, text: 'in its thread', targetSequence: 1, inThread: true });
@@ -79,7 +87,7 @@ test('nor does one of a thread that is not followed, and the channel is read onc
   await countsAre('(1)');
   assert.equal(await unreadIn('other'), 2, 'the mark stays before the message that was not seen');
   await root.send({ channelId: 'other', kind: 'DELETE', targetSequence: 2 });
-  await until('the mark of the channel', async () => await unreadIn('other') === 0);
+  await until('the mark of the channel', async () => (await unreadIn('other')) === 0);
   await countsAre('');
 });
 
@@ -96,13 +104,17 @@ test('a reply that was read in the channel counts neither in its thread nor in t
 
 test('a new browser finds the latest direct messages without reading any', async () => {
   const writeTo = async (userIds) => {
-    const { channel: { channelId } } = await ann.call('OpenDirect', { userIds }, RETRY);
+    const {
+      channel: { channelId },
+    } = await ann.call('OpenDirect', { userIds }, RETRY);
     await ann.send({ channelId, text: 'hello' });
     return channelId;
   };
   const oldest = await writeTo([]);
   await Promise.all(['bo', 'cy', 'di'].map((userId) => team.register(code, userId)));
-  await Promise.all(Array.from({ length: 15 }, (_, set) => writeTo(['root', 'bo', 'cy', 'di'].filter((__, i) => (set + 1) & (1 << i)))));
+  await Promise.all(
+    Array.from({ length: 15 }, (_, set) => writeTo(['root', 'bo', 'cy', 'di'].filter((__, i) => (set + 1) & (1 << i)))),
+  );
   const fresh = await team.open(browser, ann, 'favicon.svg', { ...WITHOUT_WORKER, viewport: PHONE });
   const frames = [];
   fresh.on('websocket', (socket) => socket.on('framesent', ({ payload }) => frames.push(payload)));
@@ -110,5 +122,8 @@ test('a new browser finds the latest direct messages without reading any', async
   await fresh.goto(team.url);
   await fresh.locator('#directs-part li').nth(14).waitFor();
   assert.equal(await fresh.locator(`#directs-part li[data-channel-id="${oldest}"]`).count(), 0);
-  assert.deepEqual(['WatchChannels', 'ReadHistory'].map((method) => frames.some((frame) => frame.includes(method))), [true, false]);
+  assert.deepEqual(
+    ['WatchChannels', 'ReadHistory'].map((method) => frames.some((frame) => frame.includes(method))),
+    [true, false],
+  );
 });

@@ -36,7 +36,10 @@ const see = (selector, hasText, tab = page) => tab.locator(selector, { hasText }
 test('the header counts members, and the panel lists them and who else is here', async () => {
   await page.getByRole('button', { name: '2 members' }).click();
   await see('.members li', /root.*Here now/);
-  assert.deepEqual(await page.locator('.members li').evaluateAll((rows) => rows.map((row) => row.dataset.userId)), ['ann', 'root']);
+  assert.deepEqual(await page.locator('.members li').evaluateAll((rows) => rows.map((row) => row.dataset.userId)), [
+    'ann',
+    'root',
+  ]);
   const his = await team.open(browser, bob, '#general', WITHOUT_WORKER);
   await see('#people-list', 'bob');
   await join([bob], channelId);
@@ -49,7 +52,10 @@ test('the header counts members, and the panel lists them and who else is here',
 });
 
 test('the narrowest panel shows all five tabs', async () => {
-  const narrow = await team.open(browser, root, '#general', { ...WITHOUT_WORKER, viewport: { width: 1200, height: 740 } });
+  const narrow = await team.open(browser, root, '#general', {
+    ...WITHOUT_WORKER,
+    viewport: { width: 1200, height: 740 },
+  });
   await openDetails(narrow);
   const tabs = narrow.locator('#details-dialog').getByRole('tablist');
   await tabs.getByRole('tab', { name: 'Settings' }).waitFor();
@@ -59,7 +65,12 @@ test('the narrowest panel shows all five tabs', async () => {
 
 test('people are added to a public channel and removed, and their open page follows', async () => {
   await root.call('CreateChannel', { channelId: 'lunch' }, RETRY);
-  const [mine, his] = await Promise.all([[root, '#lunch'], [bob, '#general']].map(([who, hash]) => team.open(browser, who, hash, WITHOUT_WORKER)));
+  const [mine, his] = await Promise.all(
+    [
+      [root, '#lunch'],
+      [bob, '#general'],
+    ].map(([who, hash]) => team.open(browser, who, hash, WITHOUT_WORKER)),
+  );
   const row = his.locator('#channels li[data-channel-id="lunch"]');
   await his.locator('#channels li[data-channel-id="general"]').waitFor();
   await mine.getByRole('button', { name: '1 member' }).waitFor();
@@ -75,7 +86,13 @@ test('people are added to a public channel and removed, and their open page foll
   await see('#details-dialog h3', /^1 member$/, mine);
   await openDetails(his, 'Members');
   await see('.members li', 'ann', his);
-  assert.deepEqual([await his.getByRole('button', { name: 'Add people' }).count(), await his.getByRole('button', { name: /^Remove/ }).count()], [1, 0]);
+  assert.deepEqual(
+    [
+      await his.getByRole('button', { name: 'Add people' }).count(),
+      await his.getByRole('button', { name: /^Remove/ }).count(),
+    ],
+    [1, 0],
+  );
   await Promise.all([mine.close(), his.close()]);
   await root.call('DeleteChannel', { channelId: 'lunch' }, RETRY);
 });
@@ -84,8 +101,16 @@ test('while a server is not upgraded, /invite says what is missing', async () =>
   const mine = await team.open(browser, root, '#general', WITHOUT_WORKER);
   await mine.routeWebSocket(/\/ws$/, (socket) => {
     const server = socket.connectToServer();
-    const error = { code: 14, message: 'node2 lacks format 11', data: { status: 'UNAVAILABLE', reason: 'MEMBER_TOO_OLD' } };
-    socket.onMessage((frame) => (frame.includes('AddChannelMembers') ? socket.send(JSON.stringify({ jsonrpc: '2.0', id: JSON.parse(frame).id, error })) : server.send(frame)));
+    const error = {
+      code: 14,
+      message: 'node2 lacks format 11',
+      data: { status: 'UNAVAILABLE', reason: 'MEMBER_TOO_OLD' },
+    };
+    socket.onMessage((frame) =>
+      frame.includes('AddChannelMembers')
+        ? socket.send(JSON.stringify({ jsonrpc: '2.0', id: JSON.parse(frame).id, error }))
+        : server.send(frame),
+    );
   });
   await mine.reload();
   await mine.getByRole('button', { name: /^\d members$/ }).waitFor();
@@ -96,7 +121,11 @@ test('while a server is not upgraded, /invite says what is missing', async () =>
 });
 
 test('a topic is one line without its marks, its links work, and HTML stays text', async () => {
-  await ann.call('SetTopic', { channelId, topic: '# **Ship** <i>it</i> [plan](https://example.org/p) ```make```' }, RETRY);
+  await ann.call(
+    'SetTopic',
+    { channelId, topic: '# **Ship** <i>it</i> [plan](https://example.org/p) ```make```' },
+    RETRY,
+  );
   await see('#channel-subtitle', 'Ship');
   assert.equal(await page.textContent('#channel-subtitle'), 'Ship <i>it</i> plan example.org make');
   assert.equal(await page.getAttribute('#channel-subtitle a', 'href'), 'https://example.org/p');

@@ -21,10 +21,16 @@ test('users of the application talk in a room that nobody else sees', async (t) 
   const cwd = mkdtempSync(join(tmpdir(), 'raftogram-rooms-'));
   const [raft, grpc, http, own] = await freePorts(4);
   const ports = { 7010: raft, 9010: grpc, 8090: http, 3000: own };
-  const config = readFileSync(join(EXAMPLE, 'raftogram.yaml'), 'utf8').replaceAll(/(?<=127\.0\.0\.1:)\d+/g, (port) => ports[port]);
+  const config = readFileSync(join(EXAMPLE, 'raftogram.yaml'), 'utf8').replaceAll(
+    /(?<=127\.0\.0\.1:)\d+/g,
+    (port) => ports[port],
+  );
   writeFileSync(join(cwd, 'raftogram.yaml'), config);
-  const server = new Process('server', [join(EXAMPLE, 'server.mjs')],
-    { cwd, program: process.execPath, env: { PORT: String(own), RAFTOGRAM_URL: `http://127.0.0.1:${http}` } });
+  const server = new Process('server', [join(EXAMPLE, 'server.mjs')], {
+    cwd,
+    program: process.execPath,
+    env: { PORT: String(own), RAFTOGRAM_URL: `http://127.0.0.1:${http}` },
+  });
   const processes = [server];
   const browser = await launch();
   t.after(async () => {
@@ -60,5 +66,9 @@ test('users of the application talk in a room that nobody else sees', async (t) 
   await submit(bob, 'Leave', {});
   await bob.locator('section').waitFor({ state: 'hidden' });
   await see(ann, 'bob has left');
-  assert.deepEqual(await ann.locator('ol li').allTextContents(), ['ann: <b>hello</b>', 'bob: still there?', 'bob has left']);
+  assert.deepEqual(await ann.locator('ol li').allTextContents(), [
+    'ann: <b>hello</b>',
+    'bob: still there?',
+    'bob has left',
+  ]);
 });

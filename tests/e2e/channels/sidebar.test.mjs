@@ -31,10 +31,16 @@ after(async () => {
 
 const row = (channelId, tab = page) => tab.locator(`#channels [data-channel-id="${channelId}"]`);
 const button = (name, tab = page) => tab.getByRole('button', { name, exact: true });
-const shows = (name, expected, tab = page) => until(`${expected} under ${name}`, async () =>
-  (await tab.locator(`#channels ul[aria-label="${name}"] .channel-name`).allTextContents()).join() === expected);
-const isStored = (pattern) => until(`a preference like ${pattern}`, async () =>
-  (await ann.call('ListPreferences', {})).preferences.some(({ key, value }) => pattern.test(`${key} ${value}`)));
+const shows = (name, expected, tab = page) =>
+  until(
+    `${expected} under ${name}`,
+    async () =>
+      (await tab.locator(`#channels ul[aria-label="${name}"] .channel-name`).allTextContents()).join() === expected,
+  );
+const isStored = (pattern) =>
+  until(`a preference like ${pattern}`, async () =>
+    (await ann.call('ListPreferences', {})).preferences.some(({ key, value }) => pattern.test(`${key} ${value}`)),
+  );
 
 test('a hint leads to an unread conversation out of view, and first to a mention', async () => {
   await row('c00').hover(); // or the unread rows would go to the top
@@ -100,7 +106,12 @@ test('a folded section keeps the open and the unread conversations, and moves no
 
 test('a phone has the same sidebar, arranges it by touch, and has the search box in a conversation too', async (t) => {
   await isStored(/folded.*channels/);
-  const phone = await team.open(browser, ann, '', { viewport: { width: 390, height: 664 }, hasTouch: true, isMobile: true, ...WITHOUT_WORKER });
+  const phone = await team.open(browser, ann, '', {
+    viewport: { width: 390, height: 664 },
+    hasTouch: true,
+    isMobile: true,
+    ...WITHOUT_WORKER,
+  });
   t.after(() => phone.context().close());
   await shows('Projects', 'c05', phone);
   assert.equal(await button('Channels', phone).getAttribute('aria-expanded'), 'false');
@@ -120,7 +131,9 @@ test('a phone has the same sidebar, arranges it by touch, and has the search box
 });
 
 test('the menu of a private channel closes when the user is removed from it', async () => {
-  const { channel: { channelId } } = await bob.call('CreatePrivateChannel', { name: 'Acquisition', memberIds: ['ann'] }, RETRY);
+  const {
+    channel: { channelId },
+  } = await bob.call('CreatePrivateChannel', { name: 'Acquisition', memberIds: ['ann'] }, RETRY);
   await bob.send({ channelId, text: 'unread, so that the folded section shows it' });
   await page.mouse.move(700, 300);
   await page.locator('#channels li', { hasText: 'Acquisition' }).click({ button: 'right' });

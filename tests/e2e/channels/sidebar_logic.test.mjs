@@ -1,30 +1,55 @@
 // The parts of the sidebar that need no browser: its arrangement in preferences, and which direct messages are recent.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { addSection, applied, arrangementOf, deleteSection, group, move, renameSection, star } from '../../../web/channels/arrangement.js';
+import {
+  addSection,
+  applied,
+  arrangementOf,
+  deleteSection,
+  group,
+  move,
+  renameSection,
+  star,
+} from '../../../web/channels/arrangement.js';
 import { Arranger } from '../../../web/channels/arranger.js';
 import { RecentDirects } from '../../../web/channels/recent_directs.js';
 import { Actions } from '../../../web/store/actions.js';
 import { Slice } from '../../../web/store/store.js';
 
 const always = () => true;
-const CHANNELS = [{ channelId: 'dm', isDirect: true }, ...['a', 'b', 'c'].map((channelId) => ({ channelId, isDirect: false }))];
+const CHANNELS = [
+  { channelId: 'dm', isDirect: true },
+  ...['a', 'b', 'c'].map((channelId) => ({ channelId, isDirect: false })),
+];
 const section = (id, ...channelIds) => ({ id, name: id.toUpperCase(), channelIds });
-const layout = (preferences) => [...group(CHANNELS, arrangementOf(preferences))]
-  .map(([id, channels]) => `${id}:${channels.map(({ channelId }) => channelId)}`).join(' ');
+const layout = (preferences) =>
+  [...group(CHANNELS, arrangementOf(preferences))]
+    .map(([id, channels]) => `${id}:${channels.map(({ channelId }) => channelId)}`)
+    .join(' ');
 
 test('each conversation stands once, and returns to its section when it loses its star', () => {
-  const starred = applied(new Map(), addSection(section('y', 'a')), addSection(section('x', 'dm')), star('a', true, always));
+  const starred = applied(
+    new Map(),
+    addSection(section('y', 'a')),
+    addSection(section('x', 'dm')),
+    star('a', true, always),
+  );
   assert.equal(layout(starred), 'starred:a x:dm y: channels:b,c directs:');
   assert.equal(layout(applied(starred, star('a', false, always))), 'starred: x:dm y:a channels:b,c directs:');
-  assert.equal(layout(applied(starred, move('a', 'x', always), move('dm', '', always))), 'starred: x:a y: channels:b,c directs:dm');
+  assert.equal(
+    layout(applied(starred, move('a', 'x', always), move('dm', '', always))),
+    'starred: x:a y: channels:b,c directs:dm',
+  );
 });
 
 test('a deleted section comes back without what was moved meanwhile', () => {
   const deleted = applied(new Map(), addSection(section('x', 'a', 'b')), addSection(section('y')), deleteSection('x'));
   assert.equal(layout(deleted), 'starred: y: channels:a,b,c directs:dm');
   assert.throws(() => applied(deleted, renameSection('x', 'New', always)), /deleted on another device/);
-  assert.equal(layout(applied(deleted, move('a', 'y', always), addSection(section('x', 'a', 'b')))), 'starred: x:b y:a channels:c directs:dm');
+  assert.equal(
+    layout(applied(deleted, move('a', 'y', always), addSection(section('x', 'a', 'b')))),
+    'starred: x:b y:a channels:c directs:dm',
+  );
 });
 
 test('values that are not ours count as none', () => {
@@ -40,7 +65,17 @@ test('the limits of preferences are kept, and told', () => {
   const ids = Array.from({ length: 16 }, (_, i) => String(i).padEnd(256, 'x'));
   const full = applied(new Map(), ...ids.slice(0, 15).map((id) => star(id, true, always)));
   assert.throws(() => applied(full, star(ids[15], true, always)), /full/);
-  assert.deepEqual([...arrangementOf(applied(full, star(ids[15], true, (id) => id !== ids[0]))).starred], ids.slice(1));
+  assert.deepEqual(
+    [
+      ...arrangementOf(
+        applied(
+          full,
+          star(ids[15], true, (id) => id !== ids[0]),
+        ),
+      ).starred,
+    ],
+    ids.slice(1),
+  );
   const twenty = applied(new Map(), ...Array.from({ length: 20 }, (_, i) => addSection(section(`s${i}`))));
   assert.throws(() => applied(twenty, addSection(section('more'))), /20 sections/);
 });
@@ -68,7 +103,11 @@ test('a device that is behind keeps the changes of another', async () => {
   const [laptop, phone] = [device(stored), device(stored)];
   await laptop.change(['star', 'a', true], ['fold', 'directs', true]);
   await Promise.all([phone.change(['star', 'b', true]), phone.change(['fold', 'channels', true])]);
-  assert.deepEqual(arrangementOf(stored), { starred: new Set(['a', 'b']), folded: new Set(['directs', 'channels']), sections: [] });
+  assert.deepEqual(arrangementOf(stored), {
+    starred: new Set(['a', 'b']),
+    folded: new Set(['directs', 'channels']),
+    sections: [],
+  });
   assert.deepEqual(phone.arrangement, arrangementOf(stored));
 });
 
@@ -84,7 +123,8 @@ const memory = { draftIn: (id) => (id === '300' ? 'a draft' : ''), workIn: () =>
 const idsOf = (directs) => directs.map(({ channelId }) => Number(channelId));
 
 test('old direct messages are left out unless they are unread, or become active again', () => {
-  const directsAged = (...days) => days.map((age) => ({ channelId: String(age), lastSequence: 3, lastUnixMs: Date.now() - age * 86_400_000 }));
+  const directsAged = (...days) =>
+    days.map((age) => ({ channelId: String(age), lastSequence: 3, lastUnixMs: Date.now() - age * 86_400_000 }));
   const isUnread = ({ channelId }) => channelId === '400';
   const directs = directsAged(400, 365, 300, 31, 29, 5, 4, 3, 2, 1);
   const recent = new RecentDirects(memory);
@@ -92,10 +132,16 @@ test('old direct messages are left out unless they are unread, or become active 
   assert.deepEqual(idsOf(recent.choose(directs, () => false)), [400, 300, 29, 5, 4, 3, 2, 1]);
   directs[1].lastUnixMs = Date.now();
   assert.deepEqual(idsOf(recent.choose(directs, () => false)), [400, 365, 300, 29, 5, 4, 3, 2, 1]);
-  assert.deepEqual(idsOf(new RecentDirects(memory).choose(directsAged(400, 365, 31, 29, 3, 2, 1), isUnread)), [400, 31, 29, 3, 2, 1]);
+  assert.deepEqual(
+    idsOf(new RecentDirects(memory).choose(directsAged(400, 365, 31, 29, 3, 2, 1), isUnread)),
+    [400, 31, 29, 3, 2, 1],
+  );
 });
 
 test('without times from the node, 15 direct messages that are not empty are shown', () => {
   const directs = Array.from({ length: 20 }, (_, i) => ({ channelId: String(i), lastSequence: i, lastUnixMs: 0 }));
-  assert.deepEqual(new RecentDirects(memory).choose(directs, () => false), directs.slice(1, 16));
+  assert.deepEqual(
+    new RecentDirects(memory).choose(directs, () => false),
+    directs.slice(1, 16),
+  );
 });

@@ -26,15 +26,27 @@ test('the link creates the first admin, and the page fails over to nodes at othe
   await page.locator('#my-name', { hasText: 'ann' }).waitFor();
 
   const [first, second] = cluster.nodes;
-  const { json: { token } } = await cluster.call(second, 'Accounts/Login', { userId: 'ann', password: 'long enough' });
+  const {
+    json: { token },
+  } = await cluster.call(second, 'Accounts/Login', { userId: 'ann', password: 'long enough' });
   await cluster.call(second, 'Messenger/CreateChannel', { channelId: 'general' }, token);
-  await page.evaluate(() => { location.hash = '#general'; });
+  await page.evaluate(() => {
+    location.hash = '#general';
+  });
   await say(page, 'before');
   await waitForText(page, 'before');
   await first.process.stop('SIGKILL');
   await say(page, 'after');
   await waitForText(page, 'after');
-  const { json } = await cluster.call(second, 'Messenger/ReadHistory', { channelId: 'general', encoding: 'text' }, token);
-  assert.deepEqual(json.messages.map(({ authorId, text }) => `${authorId} ${text}`), ['ann before', 'ann after']);
+  const { json } = await cluster.call(
+    second,
+    'Messenger/ReadHistory',
+    { channelId: 'general', encoding: 'text' },
+    token,
+  );
+  assert.deepEqual(
+    json.messages.map(({ authorId, text }) => `${authorId} ${text}`),
+    ['ann before', 'ann after'],
+  );
   assertNoComplaints(page);
 });

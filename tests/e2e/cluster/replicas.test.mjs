@@ -24,7 +24,13 @@ test('the page moves from a dead replica to another, and does not count replicas
   await say(page, 'two');
   await waitForText(page, 'two');
   await page.locator('#cluster-button').click();
-  await page.locator('#cluster-summary', { hasText: '1 of 1 server responding; chat needs 1. 1 of 2 read replicas responding' }).waitFor();
-  assert.deepEqual(await page.locator('#cluster-nodes .role').allTextContents(), ['leader', 'unreachable replica', 'replica']);
+  await page
+    .locator('#cluster-summary', { hasText: '1 of 1 server responding; chat needs 1. 1 of 2 read replicas responding' })
+    .waitFor();
+  assert.deepEqual(await page.locator('#cluster-nodes .role').allTextContents(), [
+    'leader',
+    'unreachable replica',
+    'replica',
+  ]);
   assert.equal(await page.locator('#cluster-nodes th', { hasText: 'this page' }).textContent(), 'node3 this page');
 });

@@ -8,7 +8,8 @@ import { RETRY, office, press, see } from '../lib/office.mjs';
 import { checkScreen } from '../lib/screens.mjs';
 
 const scene = office();
-const boxIs = (page, text) => page.waitForFunction((wanted) => document.getElementById('composer-text').value === wanted, text);
+const boxIs = (page, text) =>
+  page.waitForFunction((wanted) => document.getElementById('composer-text').value === wanted, text);
 
 async function go(page, channelId) {
   await page.click(`#channels a[href="#${channelId}"] .channel-name`);
@@ -32,7 +33,10 @@ test('a click in the box of the channel keeps the thread open, and each text goe
     await see(page, '#thread .message[data-sequence]', `reply ${width}!`);
   }
   const { messages } = await scene.bob.call('ReadHistory', { channelId: 'general' });
-  assert.deepEqual(messages.map(({ isThreadOnly }) => Boolean(isThreadOnly)), [false, false, true, false, true]);
+  assert.deepEqual(
+    messages.map(({ isThreadOnly }) => Boolean(isThreadOnly)),
+    [false, false, true, false, true],
+  );
 });
 
 test('the list leads to each draft, discards in all tabs, undoes that, and keeps those whose place is gone', async () => {
@@ -58,7 +62,9 @@ test('the list leads to each draft, discards in all tabs, undoes that, and keeps
   await go(page, 'general');
   const [chooser] = await Promise.all([page.waitForEvent('filechooser'), page.press('#composer-text', 'Control+u')]);
   await chooser.setFiles({ name: 'notes.txt', mimeType: 'text/plain', buffer: Buffer.from('notes') });
-  await page.evaluate(() => { window.location.hash = encodeURIComponent('\x1fto\x1fann\x1fnobody'); }); // it cannot be started
+  await page.evaluate(() => {
+    window.location.hash = encodeURIComponent('\x1fto\x1fann\x1fnobody');
+  }); // it cannot be started
   await see(page, '#composer-text[placeholder*="nobody"]');
   await page.fill('#composer-text', 'unstarted');
   await see(page, '#drafts-count', '5');
@@ -87,7 +93,9 @@ test('the list leads to each draft, discards in all tabs, undoes that, and keeps
   await press(page, 'Dismiss', '#send-alerts p:has-text("no longer available")');
   await page.click('#drafts-button');
   await row(/began this thread is no longer available.*Tuesday/).waitFor();
-  await row(/conversation is no longer available.*last words/).getByRole('button', { name: 'Copy text' }).click();
+  await row(/conversation is no longer available.*last words/)
+    .getByRole('button', { name: 'Copy text' })
+    .click();
   await row('Copied').waitFor();
   assert.deepEqual([await row('').count(), await page.textContent('#drafts-count')], [5, '5']);
   await checkScreen(page, 'drafts', '#drafts-panel');
@@ -101,8 +109,16 @@ test('what two tabs wrote in one conversation outlives both, and is listed with 
   const [two, three] = [await one.context().newPage(), await one.context().newPage()];
   await two.goto(one.url());
   for (const page of [one, two]) await see(page, '#thread-panel #composer-text');
-  const isStored = (text) => Promise.all([one, two].map((page) => page.waitForFunction((wanted) => Object.values(localStorage).join().includes(wanted), text)));
-  for (const [page, text] of [[one, 'ask @bob'], [two, 'not `@bob`']]) {
+  const isStored = (text) =>
+    Promise.all(
+      [one, two].map((page) =>
+        page.waitForFunction((wanted) => Object.values(localStorage).join().includes(wanted), text),
+      ),
+    );
+  for (const [page, text] of [
+    [one, 'ask @bob'],
+    [two, 'not `@bob`'],
+  ]) {
     await page.fill('#composer-text', `reply: ${text}`);
     await page.click('#conversation .compose-stand-in');
     await page.fill('#composer-text', `${text}!`);
@@ -112,5 +128,8 @@ test('what two tabs wrote in one conversation outlives both, and is listed with 
   await three.goto(`${scene.team.url}#general`);
   await three.click('#drafts-button');
   await see(three, '#drafts-list', 'Søren');
-  assert.deepEqual(await three.locator('#drafts-list .hit-text').allTextContents(), ['not `@bob`!\nask @Søren Ray!', 'reply: not `@bob`\nreply: ask @Søren Ray']);
+  assert.deepEqual(await three.locator('#drafts-list .hit-text').allTextContents(), [
+    'not `@bob`!\nask @Søren Ray!',
+    'reply: not `@bob`\nreply: ask @Søren Ray',
+  ]);
 });

@@ -9,7 +9,12 @@ import { findings } from '../lib/axe.mjs';
 import { RETRY, interceptCalls, office, press, see } from '../lib/office.mjs';
 
 const scene = office();
-const add = (name, content) => scene.root.call('SetEmoji', { name, ...typeof content === 'string' ? { aliasOf: content } : { image: content.toString('base64') } }, RETRY);
+const add = (name, content) =>
+  scene.root.call(
+    'SetEmoji',
+    { name, ...(typeof content === 'string' ? { aliasOf: content } : { image: content.toString('base64') }) },
+    RETRY,
+  );
 const image = (page, within, name) => page.locator(`${within} img[alt=":${name}:"]`).first();
 const returnTo = (page) => page.evaluate(() => document.dispatchEvent(new Event('visibilitychange')));
 
@@ -21,16 +26,25 @@ test('a page loads only what it shows, in its final place, and follows changes a
   const page = await scene.open(scene.ann, '#general');
   await page.emulateMedia({ reducedMotion: 'no-preference' });
   const calls = [];
-  const release = await interceptCalls(page, (request) => request.method.endsWith('Emoji') && calls.push(request) === 2);
+  const release = await interceptCalls(
+    page,
+    (request) => request.method.endsWith('Emoji') && calls.push(request) === 2,
+  );
   await see(page, '#messages', 'hello');
   await see(page, '#cluster-sign', /Connected/);
   assert.deepEqual(calls, []);
 
-  const { sequence } = await scene.root.send({ channelId: 'general', text: ':partyparrot: **go** `:partyparrot:` :later: :hi:' });
+  const { sequence } = await scene.root.send({
+    channelId: 'general',
+    text: ':partyparrot: **go** `:partyparrot:` :later: :hi:',
+  });
   await see(page, '#messages', '👋🏾');
   const place = await page.locator('#messages strong').boundingBox();
   await until('the download', () => calls.length >= 2);
-  assert.deepEqual(calls.slice(0, 2).map(({ params }) => params), [{ names: ['partyparrot', 'later', 'hi'] }, { name: 'partyparrot' }]);
+  assert.deepEqual(
+    calls.slice(0, 2).map(({ params }) => params),
+    [{ names: ['partyparrot', 'later', 'hi'] }, { name: 'partyparrot' }],
+  );
   release(calls[1]);
   const moving = await image(page, '#messages', 'partyparrot').getAttribute('src');
   assert.deepEqual(await page.locator('#messages strong').boundingBox(), place);
@@ -47,11 +61,16 @@ test('a page loads only what it shows, in its final place, and follows changes a
   await page.locator('.reaction', { hasText: `:${long}:` }).click();
   await page.locator('.reaction').waitFor({ state: 'detached' });
 
-  await until('the offline copy', () => page.evaluate(async () => {
-    const { vault } = (await window.importApp()).copy;
-    const [state, tail] = await Promise.all([vault.get('state', ''), vault.get('tail', 'general')]);
-    return /emoji\/later/.test(JSON.stringify(state)) && /:later:/.test(JSON.stringify(tail));
-  }), { every: 250 });
+  await until(
+    'the offline copy',
+    () =>
+      page.evaluate(async () => {
+        const { vault } = (await window.importApp()).copy;
+        const [state, tail] = await Promise.all([vault.get('state', ''), vault.get('tail', 'general')]);
+        return /emoji\/later/.test(JSON.stringify(state)) && /:later:/.test(JSON.stringify(tail));
+      }),
+    { every: 250 },
+  );
   await page.routeWebSocket(/\/ws$/, (socket) => socket.close());
   await page.reload();
   await image(page, '#messages', 'partyparrot').waitFor();
@@ -68,7 +87,10 @@ test('a member adds a large picture, finds it among many, and deletes it after a
   const choose = (name, buffer) => page.setInputFiles('#emoji-file', { name, mimeType: 'image/png', buffer });
   await choose('big.gif', Buffer.concat([blinkingGif()], 300000));
   await see(page, '#emoji-form', 'This animation is too large');
-  await choose('Logó.PNG', png(600, 300, () => randomBytes(2400)));
+  await choose(
+    'Logó.PNG',
+    png(600, 300, () => randomBytes(2400)),
+  );
   await press(page, 'Add emoji');
   await see(page, '#emoji-form', ':logo: was added');
   await page.getByLabel('Search custom emoji').fill('a-logo9');
@@ -87,9 +109,16 @@ test('a member adds a large picture, finds it among many, and deletes it after a
   assert.equal(await page.inputValue('#composer-text'), ':logo: and :logo: ');
   await image(page, '#composer-preview', 'logo').waitFor();
   await page.press('#composer-text', 'Enter');
-  assert.equal(await image(page, '#messages', 'logo').evaluate((element) => element.decode().then(() => element.naturalWidth)), 128);
+  assert.equal(
+    await image(page, '#messages', 'logo').evaluate((element) => element.decode().then(() => element.naturalWidth)),
+    128,
+  );
   await scene.root.send({ channelId: 'general', text: '@bob nice :logo:' });
-  await page.locator('a, button').filter({ hasText: /^\s*Inbox/ }).first().click();
+  await page
+    .locator('a, button')
+    .filter({ hasText: /^\s*Inbox/ })
+    .first()
+    .click();
   await image(page, '.hit-text', 'logo').waitFor();
 
   await page.click('#emoji-button');
@@ -109,7 +138,8 @@ test("the longest name shows in a text and a thread's subject, a port is none, a
   await Promise.all([add(long, blackPng(8, 8)), scene.channel('idle')]);
   const { sequence } = await scene.root.send({ channelId: 'idle', text: `a :${long}: [::1]:443: a:b_c_:d 12:30:45` });
   const page = await scene.open(scene.ann, `#idle/${sequence}/thread`);
-  await page.addInitScript(() => { // only the polling is sped up, so that the connection stays
+  await page.addInitScript(() => {
+    // only the polling is sped up, so that the connection stays
     const [every, now] = [window.setInterval, performance.now.bind(performance)];
     const polls = [];
     let aheadMs = 0;

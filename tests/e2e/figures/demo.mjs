@@ -13,9 +13,15 @@ import { perform } from '../lib/steps.mjs';
 
 const PHONE_WIDTH_MAX = 600;
 
-const { values, positionals: [folder, ...screens] } = parseArgs({
+const {
+  values,
+  positionals: [folder, ...screens],
+} = parseArgs({
   allowPositionals: true,
-  options: { sizes: { type: 'string', default: '1366x680,390x664' }, themes: { type: 'string', default: 'light,dark' } },
+  options: {
+    sizes: { type: 'string', default: '1366x680,390x664' },
+    themes: { type: 'string', default: 'light,dark' },
+  },
 });
 if (folder === undefined) {
   console.error('usage: node tests/e2e/figures/demo.mjs FOLDER [--sizes WxH,...] [--themes light,dark] [SCREEN...]');

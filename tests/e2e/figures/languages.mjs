@@ -12,7 +12,10 @@ import { SMALL_PHONE, walkScreens } from '../languages/screens.mjs';
 import { launch } from '../lib/browser.mjs';
 import { LAPTOP } from '../lib/demo.mjs';
 
-const { positionals: [dir, tag], values: { laptop } } = parseArgs({ allowPositionals: true, options: { laptop: { type: 'boolean' } } });
+const {
+  positionals: [dir, tag],
+  values: { laptop },
+} = parseArgs({ allowPositionals: true, options: { laptop: { type: 'boolean' } } });
 if (!tag) {
   console.error('usage: node tests/e2e/figures/languages.mjs DIR TAG [--laptop]');
   process.exit(2);
@@ -20,7 +23,10 @@ if (!tag) {
 
 function foremostText() {
   const last = (selector) => [...document.querySelectorAll(selector)].at(-1);
-  return (last('dialog:modal') ?? last('.side-panel:not([hidden], .is-aside)') ?? document.body).innerText.replace(/\n\s*\n/g, '\n');
+  return (last('dialog:modal') ?? last('.side-panel:not([hidden], .is-aside)') ?? document.body).innerText.replace(
+    /\n\s*\n/g,
+    '\n',
+  );
 }
 
 const language = tag === 'pseudo' ? { tag: 'de', catalog: pseudoCatalog() } : { tag, catalog: catalogOf(tag) };
@@ -28,10 +34,14 @@ const texts = [];
 mkdirSync(dir, { recursive: true });
 const browser = await launch();
 try {
-  const failures = await walkScreens(browser, { ...language, device: laptop ? { viewport: LAPTOP } : SMALL_PHONE }, async (name, page) => {
-    await page.screenshot({ path: join(dir, `${name}.png`) });
-    texts.push(`== ${name}\n${await page.evaluate(foremostText)}\n`);
-  });
+  const failures = await walkScreens(
+    browser,
+    { ...language, device: laptop ? { viewport: LAPTOP } : SMALL_PHONE },
+    async (name, page) => {
+      await page.screenshot({ path: join(dir, `${name}.png`) });
+      texts.push(`== ${name}\n${await page.evaluate(foremostText)}\n`);
+    },
+  );
   writeFileSync(join(dir, 'texts.txt'), texts.join('\n'));
   for (const failure of failures) console.error(failure);
   process.exitCode = failures.length > 0 ? 1 : 0;

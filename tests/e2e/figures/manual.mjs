@@ -14,10 +14,11 @@ const WINDOW = { width: 1200, height: 740 };
 const NARROW = { width: 1000, height: 740 };
 const MARGIN = 8;
 // The company's last messages are from the last hours, so the pictures are taken where it is 15:00 now.
-const HOURS_WEST = (new Date().getUTCHours() + 21) % 24 - 12;
+const HOURS_WEST = ((new Date().getUTCHours() + 21) % 24) - 12;
 const AFTERNOON = `Etc/GMT${HOURS_WEST < 0 ? '' : '+'}${HOURS_WEST}`;
 // A dialog's corners would show the page behind it. The policy of the page forbids this style, hence bypassCSP.
-const OUTLINED_DIALOG = 'dialog::backdrop { background: white !important; } dialog { outline: 1px solid silver !important; outline-offset: -1px; }';
+const OUTLINED_DIALOG =
+  'dialog::backdrop { background: white !important; } dialog { outline: 1px solid silver !important; outline-offset: -1px; }';
 const PROFILE = ['#account-button', '#name-button'];
 const ADMINISTRATION = ['#account-button', '#admin-button'];
 const tab = (label) => `role=tab[name="${label}"]`;
@@ -25,30 +26,80 @@ const tab = (label) => `role=tab[name="${label}"]`;
 // `steps` are those of perform(). The picture is the rectangle around the elements of `crop`, or else the window.
 const PICTURES = [
   { name: 'use/overview', at: '#general', steps: ['#inbox-button'], viewport: { width: 1366, height: 740 } },
-  { name: 'use/actions', at: '#general', steps: ['hover=.message:has-text("There is cake")'],
-    viewport: NARROW, crop: ['.message:has-text("There is cake")', '.message:has-text("There is cake") .actions'] },
-  { name: 'use/mention', at: '#general', steps: ['#composer-text', 'type=Thanks, @sa'], viewport: NARROW,
-    crop: ['#suggestions', '#composer'] },
-  { name: 'use/thread', at: '#engineering', steps: ['text=/^2 replies/'], viewport: { width: 1366, height: 600 },
-    crop: ['#side-panels > :visible'] },
-  { name: 'use/browse', at: '#general', steps: ['#browse-button'], viewport: { width: 1200, height: 600 }, crop: ['#browse-dialog'] },
-  { name: 'use/details', at: '#design', steps: ['#details-button'], viewport: { width: 1366, height: 740 }, crop: ['#details-dialog'] },
-  { name: 'use/files', at: '#general', steps: ['#composer-text', 'type=The new checkout', 'attach=scripts/demo/files/checkout.png'],
-    viewport: NARROW, crop: ['[aria-label="Files of this message"]', '#composer'] },
-  { name: 'use/search', at: '#general', steps: ['key=Control+Shift+F', 'type=launch from:me', 'key=Enter'],
-    viewport: { width: 1200, height: 520 }, crop: ['#side-panels > :visible'] },
-  { name: 'use/hours', at: '#general', steps: [...PROFILE, tab('Notifications'), 'text=Notify me only during these hours'],
-    crop: ['#account-dialog'], timezoneId: 'Europe/Berlin' },
+  {
+    name: 'use/actions',
+    at: '#general',
+    steps: ['hover=.message:has-text("There is cake")'],
+    viewport: NARROW,
+    crop: ['.message:has-text("There is cake")', '.message:has-text("There is cake") .actions'],
+  },
+  {
+    name: 'use/mention',
+    at: '#general',
+    steps: ['#composer-text', 'type=Thanks, @sa'],
+    viewport: NARROW,
+    crop: ['#suggestions', '#composer'],
+  },
+  {
+    name: 'use/thread',
+    at: '#engineering',
+    steps: ['text=/^2 replies/'],
+    viewport: { width: 1366, height: 600 },
+    crop: ['#side-panels > :visible'],
+  },
+  {
+    name: 'use/browse',
+    at: '#general',
+    steps: ['#browse-button'],
+    viewport: { width: 1200, height: 600 },
+    crop: ['#browse-dialog'],
+  },
+  {
+    name: 'use/details',
+    at: '#design',
+    steps: ['#details-button'],
+    viewport: { width: 1366, height: 740 },
+    crop: ['#details-dialog'],
+  },
+  {
+    name: 'use/files',
+    at: '#general',
+    steps: ['#composer-text', 'type=The new checkout', 'attach=scripts/demo/files/checkout.png'],
+    viewport: NARROW,
+    crop: ['[aria-label="Files of this message"]', '#composer'],
+  },
+  {
+    name: 'use/search',
+    at: '#general',
+    steps: ['key=Control+Shift+F', 'type=launch from:me', 'key=Enter'],
+    viewport: { width: 1200, height: 520 },
+    crop: ['#side-panels > :visible'],
+  },
+  {
+    name: 'use/hours',
+    at: '#general',
+    steps: [...PROFILE, tab('Notifications'), 'text=Notify me only during these hours'],
+    crop: ['#account-dialog'],
+    timezoneId: 'Europe/Berlin',
+  },
   { name: 'use/profile', at: '#general', steps: PROFILE, crop: ['#account-dialog'] },
   { name: 'use/phone-channel', at: '#design', steps: [], viewport: PHONE, hasTouch: true },
-  { name: 'use/phone', at: '#general', steps: ['hold=.message:has-text("There is cake")'], viewport: PHONE, hasTouch: true },
+  {
+    name: 'use/phone',
+    at: '#general',
+    steps: ['hold=.message:has-text("There is cake")'],
+    viewport: PHONE,
+    hasTouch: true,
+  },
   { name: 'admin/people', at: '#general', steps: ADMINISTRATION, crop: ['#admin-dialog'] },
   { name: 'admin/invite', at: '#general', steps: [...ADMINISTRATION, tab('Invite')], crop: ['#admin-dialog'] },
   { name: 'admin/channels', at: '#general', steps: [...ADMINISTRATION, tab('Channels')], crop: ['#admin-dialog'] },
 ];
 
 async function rectangleAround(page, selectors) {
-  const boxes = await Promise.all(selectors.map((selector) => page.locator(selector).filter({ visible: true }).last().boundingBox()));
+  const boxes = await Promise.all(
+    selectors.map((selector) => page.locator(selector).filter({ visible: true }).last().boundingBox()),
+  );
   const margin = boxes.length > 1 ? MARGIN : 0;
   const x = Math.min(...boxes.map((box) => box.x));
   const y = Math.min(...boxes.map((box) => box.y)) - margin;
@@ -77,7 +128,9 @@ async function take({ name, at, steps, crop, viewport = WINDOW, hasTouch = false
 const names = process.argv.slice(2);
 const unknown = names.filter((name) => !PICTURES.some((picture) => picture.name === name));
 if (unknown.length > 0) {
-  console.error(`no picture is named ${unknown.join(', ')}; choose from ${PICTURES.map(({ name }) => name).join(', ')}`);
+  console.error(
+    `no picture is named ${unknown.join(', ')}; choose from ${PICTURES.map(({ name }) => name).join(', ')}`,
+  );
   process.exit(2);
 }
 

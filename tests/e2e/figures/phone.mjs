@@ -16,7 +16,10 @@ const PHOTOS = 12;
 const KEPT_MAX = 40; // conversations
 const [HOME, OTHER] = ['general', 'incidents'];
 
-const { values: { trace }, positionals } = parseArgs({ options: { trace: { type: 'boolean' } }, allowPositionals: true });
+const {
+  values: { trace },
+  positionals,
+} = parseArgs({ options: { trace: { type: 'boolean' } }, allowPositionals: true });
 const wants = (...rows) => positionals.length === 0 || rows.some((row) => positionals.includes(row));
 
 const statOf = (path) => readFileSync(`/proc/${path}/stat`, 'latin1').split(') ').at(-1).split(' ');
@@ -30,10 +33,14 @@ const unlessEnded = (read) => {
 
 // The threads of the node and the browser.
 function ownThreads() {
-  const parents = readdirSync('/proc').filter(Number).map((pid) => [pid, unlessEnded(() => statOf(pid))[1]]);
+  const parents = readdirSync('/proc')
+    .filter(Number)
+    .map((pid) => [pid, unlessEnded(() => statOf(pid))[1]]);
   const own = new Set([String(process.pid)]);
   for (const known of own) for (const [pid, parent] of parents) if (parent === known) own.add(pid);
-  return [...own].slice(1).flatMap((pid) => unlessEnded(() => readdirSync(`/proc/${pid}/task`)).map((id) => `${pid}/task/${id}`));
+  return [...own]
+    .slice(1)
+    .flatMap((pid) => unlessEnded(() => readdirSync(`/proc/${pid}/task`)).map((id) => `${pid}/task/${id}`));
 }
 
 const [browser, demo] = await Promise.all([launchFull(), Demo.start()]);
@@ -68,7 +75,7 @@ function reportMessages() {
   let last = '';
   new MutationObserver(() => {
     const text = document.querySelector('#messages .text') ? document.getElementById('messages').textContent : '';
-    if (text !== last) window.onShown(last = text);
+    if (text !== last) window.onShown((last = text));
   }).observe(document, { childList: true, characterData: true, subtree: true });
 }
 
@@ -102,17 +109,21 @@ async function measure(row, act, expected = '') {
 }
 
 const start = (channelId) => page.goto(`${link.url}#${channelId}`, { waitUntil: 'commit' });
-const switchTo = (channelId) => page.evaluate((id) => { window.location.hash = id; }, channelId);
+const switchTo = (channelId) =>
+  page.evaluate((id) => {
+    window.location.hash = id;
+  }, channelId);
 
 async function leave() {
   await page.goto('about:blank');
   await idle();
 }
 
-const keptIds = () => page.evaluate(async () => {
-  const { copy } = await import(new URL('app.js', document.querySelector('script[type=module]').src));
-  return copy?.tails.all.map(({ channelId }) => channelId);
-});
+const keptIds = () =>
+  page.evaluate(async () => {
+    const { copy } = await import(new URL('app.js', document.querySelector('script[type=module]').src));
+    return copy?.tails.all.map(({ channelId }) => channelId);
+  });
 
 // Opens the demo's conversations, and then new ones, until the offline copy is full.
 async function fillCopy() {
@@ -135,10 +146,15 @@ async function viewPhotos() {
   await start('photos');
   for (let i = PHOTOS; i > 0; i -= 1) {
     const row = page.locator('#messages > li', { hasText: `Photo ${i}.` });
-    await until(`photo ${i}`, () => row.evaluate((element) => {
-      element.scrollIntoView({ block: 'center' });
-      return [...element.querySelectorAll('img')].some(({ naturalWidth }) => naturalWidth >= 300);
-    }), { timeout: 120000 });
+    await until(
+      `photo ${i}`,
+      () =>
+        row.evaluate((element) => {
+          element.scrollIntoView({ block: 'center' });
+          return [...element.querySelectorAll('img')].some(({ naturalWidth }) => naturalWidth >= 300);
+        }),
+      { timeout: 120000 },
+    );
   }
   await idle();
   return link.bytes.files - before;
@@ -148,11 +164,17 @@ try {
   const { token, expiresUnixMs } = demo.maya.session;
   const localStorage = [{ name: 'raftogram.session', value: JSON.stringify({ token, expiresUnixMs, userId: 'maya' }) }];
   const context = await browser.newContext({
-    viewport: PHONE, deviceScaleFactor: wants('photos') ? 2 : 1, isMobile: true, hasTouch: true, reducedMotion: 'reduce',
+    viewport: PHONE,
+    deviceScaleFactor: wants('photos') ? 2 : 1,
+    isMobile: true,
+    hasTouch: true,
+    reducedMotion: 'reduce',
     storageState: { origins: [{ origin: new URL(link.url).origin, localStorage }] },
   });
   page = await context.newPage();
-  await page.exposeFunction('onShown', (text) => { shown = text; });
+  await page.exposeFunction('onShown', (text) => {
+    shown = text;
+  });
   await page.addInitScript(reportMessages);
   if (trace) page.on('websocket', traceSocket);
   const rows = {};
@@ -160,13 +182,24 @@ try {
   else await start(HOME);
   if (wants('warm', 'unchanged', 'channel', 'back', 'full')) {
     await until('the kept page', () => page.evaluate(() => caches.match('./').then(Boolean)));
-    await page.evaluate(async () => { // what app.js does after a pause
-      (await navigator.serviceWorker.ready).active.postMessage({ namedBy: [document.querySelector('script[type=module]').src] });
+    await page.evaluate(async () => {
+      // what app.js does after a pause
+      (await navigator.serviceWorker.ready).active.postMessage({
+        namedBy: [document.querySelector('script[type=module]').src],
+      });
     });
-    await until('the unread conversations', () => page.evaluate(async () => {
-      const { copy, store } = await import(new URL('app.js', document.querySelector('script[type=module]').src));
-      return !copy || [...store.snapshot().counts].every(([channelId, { unread }]) => unread === 0 || copy.tails.get(channelId));
-    }), { every: 500, timeout: 60000 });
+    await until(
+      'the unread conversations',
+      () =>
+        page.evaluate(async () => {
+          const { copy, store } = await import(new URL('app.js', document.querySelector('script[type=module]').src));
+          return (
+            !copy ||
+            [...store.snapshot().counts].every(([channelId, { unread }]) => unread === 0 || copy.tails.get(channelId))
+          );
+        }),
+      { every: 500, timeout: 60000 },
+    );
     await delay(PREFETCH_MS);
     await idle();
   }
@@ -193,7 +226,12 @@ try {
     await demo.maya.call('CreateChannel', { channelId: 'photos' });
     await demo.maya.call('JoinChannel', { channelId: 'photos' });
     for (const [i, data] of (await makePhotos(page, PHOTOS)).entries()) {
-      const { fileId } = await author.upload({ channelId: 'photos', data, name: `IMG_${i}.jpg`, contentType: 'image/jpeg' });
+      const { fileId } = await author.upload({
+        channelId: 'photos',
+        data,
+        name: `IMG_${i}.jpg`,
+        contentType: 'image/jpeg',
+      });
       await author.send({ channelId: 'photos', text: `Photo ${i + 1}.`, fileIds: [fileId] });
     }
     rows.photos = { firstBytes: await viewPhotos(), secondBytes: await viewPhotos() };

@@ -15,7 +15,9 @@ const YEAR_MS = 365 * 86400000;
 
 const [rounds, ...sizes] = process.argv.slice(2).map(Number);
 if (sizes.length !== 2 || !(rounds > 0) || !sizes.every((size) => size >= VISITED.length)) {
-  console.error(`usage: node tests/e2e/figures/switching.mjs ROUNDS FEW MANY, with at least ${VISITED.length} conversations`);
+  console.error(
+    `usage: node tests/e2e/figures/switching.mjs ROUNDS FEW MANY, with at least ${VISITED.length} conversations`,
+  );
   process.exit(2);
 }
 
@@ -23,13 +25,21 @@ const lastTexts = new Map();
 
 async function importChannel(request, texts, authorId, unixMs) {
   const { channelId } = await admin.call('ImportChannel', request, RETRY);
-  const messages = texts.map((text, i) => ({ sourceKey: `m${i}`, authorId, timestampUnixMs: unixMs + i * 600000, payload: btoa(text) }));
+  const messages = texts.map((text, i) => ({
+    sourceKey: `m${i}`,
+    authorId,
+    timestampUnixMs: unixMs + i * 600000,
+    payload: btoa(text),
+  }));
   await admin.call('ImportMessages', { channelId, messages }, RETRY);
   return channelId;
 }
 
 async function addVisited(channelId, memberIds) {
-  const texts = Array.from({ length: HISTORY }, (_, i) => `Message ${i} of ${channelId}, with **bold** text and https://example.org/${i}`);
+  const texts = Array.from(
+    { length: HISTORY },
+    (_, i) => `Message ${i} of ${channelId}, with **bold** text and https://example.org/${i}`,
+  );
   await importChannel({ sourceKey: channelId, channelId, memberIds }, texts, 'admin', Date.now() - YEAR_MS);
   lastTexts.set(channelId, `Message ${HISTORY - 1} of ${channelId}`);
 }
@@ -38,10 +48,20 @@ async function addVisited(channelId, memberIds) {
 async function addOther(userId, number, count) {
   const name = `other-${userId}-${number}`;
   const kind = ['PRIVATE', 'DIRECT', 'DIRECT', 'DIRECT'][number % 10] ?? 'PUBLIC';
-  if (kind === 'DIRECT') await admin.call('CreateUser', { userId: name, displayName: `Colleague ${number} of ${userId}`, roles: ['member'] }, RETRY);
+  if (kind === 'DIRECT')
+    await admin.call(
+      'CreateUser',
+      { userId: name, displayName: `Colleague ${number} of ${userId}`, roles: ['member'] },
+      RETRY,
+    );
   const authorId = kind === 'DIRECT' ? name : 'admin';
   const request = { sourceKey: name, kind, channelId: name, name, memberIds: [userId, authorId] };
-  const channelId = await importChannel(request, ['Hello'], authorId, Date.now() - Math.round(YEAR_MS * (number + 1) / count));
+  const channelId = await importChannel(
+    request,
+    ['Hello'],
+    authorId,
+    Date.now() - Math.round((YEAR_MS * (number + 1)) / count),
+  );
   if (kind !== 'DIRECT' && number % UNREAD_EVERY === 0) await admin.send({ channelId, text: 'Still unread' });
 }
 
@@ -54,7 +74,9 @@ async function openTab(client) {
 
 async function cpuMs({ devtools }) {
   const { metrics } = await devtools.send('Performance.getMetrics');
-  const [mainThreadMs, processMs] = ['ThreadTime', 'ProcessTime'].map((wanted) => metrics.find(({ name }) => name === wanted).value * 1000);
+  const [mainThreadMs, processMs] = ['ThreadTime', 'ProcessTime'].map(
+    (wanted) => metrics.find(({ name }) => name === wanted).value * 1000,
+  );
   return { mainThreadMs, processMs };
 }
 
@@ -80,13 +102,21 @@ async function tour(tab) {
   for (const channelId of VISITED) {
     shownMs += await tab.page.evaluate(show, [channelId, lastTexts.get(channelId)]);
     await until(`the read mark of ${channelId}`, async () => {
-      const { rows } = await tab.client.call('ListUnread', { joinedOnly: true, afterChannelId: channelId.slice(0, -1), limit: VISITED.length }, RETRY);
+      const { rows } = await tab.client.call(
+        'ListUnread',
+        { joinedOnly: true, afterChannelId: channelId.slice(0, -1), limit: VISITED.length },
+        RETRY,
+      );
       return Number(rows.find((row) => row.channelId === channelId).unread) === 0;
     });
   }
   await settled(tab.page);
   const after = await cpuMs(tab);
-  const totals = { shownMs, mainThreadMs: after.mainThreadMs - before.mainThreadMs, processMs: after.processMs - before.processMs };
+  const totals = {
+    shownMs,
+    mainThreadMs: after.mainThreadMs - before.mainThreadMs,
+    processMs: after.processMs - before.processMs,
+  };
   return Object.fromEntries(Object.entries(totals).map(([name, total]) => [name, total / VISITED.length]));
 }
 

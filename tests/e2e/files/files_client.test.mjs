@@ -16,7 +16,12 @@ let stored;
 const clients = [];
 
 function open(options = {}) {
-  clients.push(connect(cluster.nodes.map(({ http }) => http), { WebSocket, backoffMinMs: 1, ...options }));
+  clients.push(
+    connect(
+      cluster.nodes.map(({ http }) => http),
+      { WebSocket, backoffMinMs: 1, ...options },
+    ),
+  );
   return clients.at(-1);
 }
 
@@ -27,7 +32,10 @@ function failing(faults, options = {}) {
   return Object.assign(open({ fetch: faulty, ...options }), { requests });
 }
 
-const hang = (url, { signal }) => new Promise((_, reject) => { signal.addEventListener('abort', () => reject(signal.reason)); });
+const hang = (url, { signal }) =>
+  new Promise((_, reject) => {
+    signal.addEventListener('abort', () => reject(signal.reason));
+  });
 const respond = (status, body) => async () => new Response(body, { status });
 const bytesOf = async (blob) => Buffer.from(await blob.arrayBuffer());
 
@@ -63,7 +71,11 @@ test('a file is uploaded, attached and downloaded, with progress and without its
 test('a rejection has its reason and is not repeated', async () => {
   const counted = failing([respond(413, '<h1>Too large for the proxy</h1>')]);
   await assert.rejects(counted.upload(FILE), { reason: 'FILE_TOO_LARGE' });
-  await assert.rejects(counted.upload({ ...FILE, channelId: 'nowhere' }), { name: 'RpcError', status: 'NOT_FOUND', reason: 'CHANNEL_NOT_FOUND' });
+  await assert.rejects(counted.upload({ ...FILE, channelId: 'nowhere' }), {
+    name: 'RpcError',
+    status: 'NOT_FOUND',
+    reason: 'CHANNEL_NOT_FOUND',
+  });
   await assert.rejects(counted.download('0'.repeat(32)), { reason: 'FILE_NOT_FOUND' });
   await assert.rejects(counted.upload({ ...FILE, data: Buffer.alloc(1024 * 1024 + 1) }), { reason: 'FILE_TOO_LARGE' });
   await assert.rejects(counted.upload({ channelId, data: 'no name' }), TypeError);
@@ -75,8 +87,10 @@ test('a transfer is repeated after a stall or an error of a proxy, and a downloa
   assert.equal((await uploader.upload({ ...FILE, data: 'small' })).size, '5');
 
   const pieces = [DATA.subarray(0, 1000)];
-  const broken = new ReadableStream({ pull: (stream) => (pieces.length > 0 ? stream.enqueue(pieces.pop()) : stream.error(new Error('reset'))) },
-    { highWaterMark: 0 });
+  const broken = new ReadableStream(
+    { pull: (stream) => (pieces.length > 0 ? stream.enqueue(pieces.pop()) : stream.error(new Error('reset'))) },
+    { highWaterMark: 0 },
+  );
   const reader = failing([respond(200, broken)]);
   assert.deepEqual(await bytesOf(await reader.download(stored.fileId)), DATA);
   assert.equal(reader.requests[1].headers.range, 'bytes=1000-');
@@ -85,17 +99,26 @@ test('a transfer is repeated after a stall or an error of a proxy, and a downloa
 test('a damaged file is asked of each node once', async () => {
   const reader = failing(Array(9).fill(respond(500, '{"code":"data_loss"}')));
   await assert.rejects(reader.download(stored.fileId), { status: 'DATA_LOSS' });
-  assert.deepEqual(reader.requests.map(({ url }) => new URL(url).host), cluster.nodes.map(({ http }) => http));
+  assert.deepEqual(
+    reader.requests.map(({ url }) => new URL(url).host),
+    cluster.nodes.map(({ http }) => http),
+  );
 });
 
 test('a transfer ends with its signal, its time or its client', async () => {
   const controller = new AbortController();
-  await assert.rejects(client.upload(FILE, { signal: controller.signal, onProgress: () => controller.abort() }), { reason: 'CANCELLED' });
-  await assert.rejects(failing(Array(1000).fill(respond(503, ''))).upload(FILE, { timeoutMs: 200 }), { status: 'UNAVAILABLE' });
-  const closed = failing([(url, init) => {
-    queueMicrotask(() => closed.close());
-    return hang(url, init);
-  }]);
+  await assert.rejects(client.upload(FILE, { signal: controller.signal, onProgress: () => controller.abort() }), {
+    reason: 'CANCELLED',
+  });
+  await assert.rejects(failing(Array(1000).fill(respond(503, ''))).upload(FILE, { timeoutMs: 200 }), {
+    status: 'UNAVAILABLE',
+  });
+  const closed = failing([
+    (url, init) => {
+      queueMicrotask(() => closed.close());
+      return hang(url, init);
+    },
+  ]);
   await assert.rejects(closed.download(stored.fileId), { reason: 'CLOSED' });
 });
 

@@ -32,17 +32,25 @@ before(async () => {
   tunnel = await Tunnel.start(team.cluster.nodes[0]);
   team.url = tunnel.url;
   const session = await team.connect().login({ userId: 'ann', password: PASSWORD });
-  page = await team.open(browser, { session: { ...session, expiresUnixMs: '1' } }, '', { ...WITHOUT_WORKER, viewport: { width: 390, height: 664 } });
+  page = await team.open(browser, { session: { ...session, expiresUnixMs: '1' } }, '', {
+    ...WITHOUT_WORKER,
+    viewport: { width: 390, height: 664 },
+  });
 });
 beforeEach(async () => {
   Object.assign(tunnel, { uploads: 0, downloads: 0, faults: [] });
   await leave();
-  channelId = `c${channels += 1}`;
+  channelId = `c${(channels += 1)}`;
   await root.call('CreateChannel', { channelId }, RETRY);
   await join([root, ann], channelId);
   await open();
 });
-afterEach(() => assert.deepEqual(page.complaints.splice(0).filter((text) => !/WebSocket connection|Failed to load resource/.test(text)), []));
+afterEach(() =>
+  assert.deepEqual(
+    page.complaints.splice(0).filter((text) => !/WebSocket connection|Failed to load resource/.test(text)),
+    [],
+  ),
+);
 after(async () => {
   await browser?.close();
   tunnel?.close();
@@ -51,7 +59,9 @@ after(async () => {
 
 async function open() {
   await root.send({ channelId, text: `this is ${channelId}` });
-  await page.evaluate((hash) => { window.location.hash = hash; }, channelId);
+  await page.evaluate((hash) => {
+    window.location.hash = hash;
+  }, channelId);
   await see(page, '#messages', `this is ${channelId}`);
 }
 
@@ -61,36 +71,48 @@ async function leave() {
 }
 
 // A picture, filled up to `size`.
-const attach = (size = PIXEL.length) => page.evaluate(([start, length]) => {
-  const bytes = new Uint8Array(length).fill(7);
-  bytes.set(start);
-  const dataTransfer = new DataTransfer();
-  dataTransfer.items.add(new File([bytes], 'dot.gif', { type: 'image/gif' }));
-  window.dispatchEvent(new DragEvent('drop', { dataTransfer }));
-}, [[...PIXEL], size]);
+const attach = (size = PIXEL.length) =>
+  page.evaluate(
+    ([start, length]) => {
+      const bytes = new Uint8Array(length).fill(7);
+      bytes.set(start);
+      const dataTransfer = new DataTransfer();
+      dataTransfer.items.add(new File([bytes], 'dot.gif', { type: 'image/gif' }));
+      window.dispatchEvent(new DragEvent('drop', { dataTransfer }));
+    },
+    [[...PIXEL], size],
+  );
 
 async function sendPhoto(size) {
   await attach(size);
   await say(page, 'look');
 }
 
-const rows = () => page.evaluate(() => new Promise((done) => {
-  indexedDB.open('raftogram').onsuccess = ({ target: { result: database } }) => {
-    database.transaction('outbox').objectStore('outbox').getAll().onsuccess = ({ target: { result } }) => {
-      database.close();
-      done(result.map((row) => ({ ...row, bytes: row.bytes?.constructor.name })));
-    };
-  };
-}));
+const rows = () =>
+  page.evaluate(
+    () =>
+      new Promise((done) => {
+        indexedDB.open('raftogram').onsuccess = ({ target: { result: database } }) => {
+          database.transaction('outbox').objectStore('outbox').getAll().onsuccess = ({ target: { result } }) => {
+            database.close();
+            done(result.map((row) => ({ ...row, bytes: row.bytes?.constructor.name })));
+          };
+        };
+      }),
+  );
 const kept = () => until('the file to be kept', async () => (await rows()).some(({ file }) => file?.isKept));
 const nothingKept = () => until('an empty store', async () => (await rows()).length === 0);
-const sent = async () => (await root.call('ReadHistory', { channelId }, RETRY)).messages.filter(({ authorId }) => authorId === 'ann');
+const sent = async () =>
+  (await root.call('ReadHistory', { channelId }, RETRY)).messages.filter(({ authorId }) => authorId === 'ann');
 
 async function assertArrived(expected = ['look dot.gif']) {
   await until('the messages', async () => (await sent()).length >= expected.length);
   await nothingKept();
   await page.locator('#outbox > li, .upload').first().waitFor({ state: 'detached' });
-  assert.deepEqual((await sent()).map(({ payload, files = [] }) => [atob(payload), ...files.map(({ name }) => name)].join(' ')), expected);
+  assert.deepEqual(
+    (await sent()).map(({ payload, files = [] }) => [atob(payload), ...files.map(({ name }) => name)].join(' ')),
+    expected,
+  );
 }
 
 async function assertSaves() {
@@ -135,9 +157,15 @@ test('a photo from a tunnel frees the box, outlives its tab, stays before later 
   const bytes = Buffer.from(await (await root.download((await sent())[0].files[0].fileId)).arrayBuffer());
   assert.ok(bytes.equals(Buffer.concat([PIXEL, Buffer.alloc(4 * MIB + 1 - PIXEL.length, 7)])));
   // Dexie 1227: iOS fails to store Blobs.
-  assert.deepEqual(stored.flatMap((row) => row.bytes ?? []), ['ArrayBuffer', 'ArrayBuffer']);
+  assert.deepEqual(
+    stored.flatMap((row) => row.bytes ?? []),
+    ['ArrayBuffer', 'ArrayBuffer'],
+  );
   // A tab of 0.2.0 sends each row that has one of these.
-  assert.deepEqual(stored.filter((row) => 'text' in row || 'change' in row), []);
+  assert.deepEqual(
+    stored.filter((row) => 'text' in row || 'change' in row),
+    [],
+  );
 });
 
 test('an upload whose packets were dropped starts again when the connection is back, not after its timeout', async () => {
@@ -170,7 +198,9 @@ test('a message arrives once if the responses to its upload and to itself are lo
   Object.assign(tunnel, { faults: ['unanswered'], isDeaf: true });
   await sendPhoto();
   await until('the message', async () => (await sent()).length === 1);
-  await page.evaluate(() => { window.location.hash = ''; }); // so that no subscription confirms it
+  await page.evaluate(() => {
+    window.location.hash = '';
+  }); // so that no subscription confirms it
   tunnel.enter();
   await leave();
   await assertArrived();
@@ -178,18 +208,29 @@ test('a message arrives once if the responses to its upload and to itself are lo
 });
 
 test('an upload that is cut again and again leaves one file', async () => {
-  const usage = () => metric(team.cluster.nodes[0], 'raftogram_files_bytes', { authorization: `Bearer ${root.session.token}` });
+  const usage = () =>
+    metric(team.cluster.nodes[0], 'raftogram_files_bytes', { authorization: `Bearer ${root.session.token}` });
   const earlier = await usage();
   tunnel.faults = Array(2).fill(['unanswered', 'cut']).flat();
   await sendPhoto(4e6);
-  await until('the message', () => leave().then(sent).then(({ length }) => length > 0), { every: 200, timeout: 60000 });
+  await until(
+    'the message',
+    () =>
+      leave()
+        .then(sent)
+        .then(({ length }) => length > 0),
+    { every: 200, timeout: 60000 },
+  );
   await assertArrived();
-  assert.deepEqual([tunnel.faults, await usage() - earlier], [[], 4e6]);
+  assert.deepEqual([tunnel.faults, (await usage()) - earlier], [[], 4e6]);
 });
 
 test('an attached file outlives a reload, and is uploaded again if the cluster has dropped it', async () => {
   await attach();
-  const fileId = await until('the upload', async () => (await rows()).find(({ file }) => file?.isKept)?.file.stored?.fileId);
+  const fileId = await until(
+    'the upload',
+    async () => (await rows()).find(({ file }) => file?.isKept)?.file.stored?.fileId,
+  );
   await page.reload();
   await see(page, '#upload-tray .upload img');
   await ann.call('DiscardUpload', { channelId, fileId }, RETRY);
@@ -221,7 +262,11 @@ test('a photo that an archived channel or the quota refuses can be saved and ret
   await see(page, '#outbox .is-failed', 'archived');
   await assertSaves();
   await root.call('ArchiveChannel', { channelId, isArchived: false }, RETRY);
-  const others = await Promise.all(Array.from({ length: 20 }, () => ann.upload({ channelId, name: 'x', data: 'x' }, { timeoutMs: 3000 }).catch(() => [])));
+  const others = await Promise.all(
+    Array.from({ length: 20 }, () =>
+      ann.upload({ channelId, name: 'x', data: 'x' }, { timeoutMs: 3000 }).catch(() => []),
+    ),
+  );
   await press(page, 'Retry', '#outbox');
   await see(page, '#outbox .is-failed', 'no space for more of your files');
   await Promise.all(others.flat().map(({ fileId }) => ann.call('DiscardUpload', { channelId, fileId }, RETRY)));
@@ -249,9 +294,17 @@ test('files follow a channel that is made private, and can be saved when its acc
   await see(page, '.upload[data-state=stored]');
   tunnel.isDeaf = true; // only the upload learns of the move
   let held;
-  await page.route(UPLOADS, (route) => { held = route; }, { times: 1 });
+  await page.route(
+    UPLOADS,
+    (route) => {
+      held = route;
+    },
+    { times: 1 },
+  );
   await sendPhoto();
-  ({ channel: { channelId } } = await root.call('MakeChannelPrivate', { channelId }, RETRY));
+  ({
+    channel: { channelId },
+  } = await root.call('MakeChannelPrivate', { channelId }, RETRY));
   await (await until('the upload', () => held)).continue();
   await page.waitForURL(`**/#${channelId}`);
   tunnel.enter();
@@ -278,7 +331,9 @@ test('with full or denied storage the tab says so, and still sends', async () =>
         if (refusesAll || row.bytes) this.transaction.abort();
         return request;
       };
-      return () => { IDBObjectStore.prototype.put = put; };
+      return () => {
+        IDBObjectStore.prototype.put = put;
+      };
     }, isDenied);
     tunnel.enter();
     await sendPhoto();
@@ -307,7 +362,9 @@ test('a reaction in a tunnel shows on its message, and can be taken back there',
 test('a logout asks before it erases an attached file', async () => {
   await attach();
   await kept();
-  await page.evaluate(() => { window.location.hash = ''; });
+  await page.evaluate(() => {
+    window.location.hash = '';
+  });
   await fromAccountMenu(page, '#name-button');
   await page.getByRole('button', { name: 'Log out', exact: true }).last().click();
   await press(page, 'Discard and log out');

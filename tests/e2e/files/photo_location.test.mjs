@@ -15,7 +15,8 @@ const cleaned = async (bytes) => Buffer.from(await (await withoutLocation(new Bl
 for (const name of NAMES) {
   test(`${name} loses its location and keeps its orientation`, async () => {
     const [before, after] = [sample(name), await cleaned(sample(name))];
-    for (const secret of [LATITUDE, 'Secretville']) assert.deepEqual([before.includes(secret), after.includes(secret)], [true, false]);
+    for (const secret of [LATITUDE, 'Secretville'])
+      assert.deepEqual([before.includes(secret), after.includes(secret)], [true, false]);
     assert.ok(after.includes(ORIENTATION));
     const again = new Blob([after]);
     assert.equal(await withoutLocation(again), again);
@@ -23,7 +24,11 @@ for (const name of NAMES) {
 }
 
 test('what follows the picture goes too', async () => {
-  for (const name of NAMES) assert.ok(!(await cleaned(Buffer.concat([sample(name), Buffer.from('\0\0\0\x13mpvdSecretville')]))).includes('Secretville'), name);
+  for (const name of NAMES)
+    assert.ok(
+      !(await cleaned(Buffer.concat([sample(name), Buffer.from('\0\0\0\x13mpvdSecretville')]))).includes('Secretville'),
+      name,
+    );
 });
 
 test('a photo that is cut off loses its location, or is refused', async () => {
@@ -41,5 +46,6 @@ test('other files are not touched, and photos in other formats are refused', asy
     const file = new Blob([text], { type: 'image/jpeg' });
     assert.equal(await withoutLocation(file), file);
   }
-  for (const text of ['II*\0\x08\0\0\0', 'MM\0*\0\0\0\x08', '\0\0\0\x18ftypcrx ']) await assert.rejects(cleaned(text), { reason: 'LOCATION_KEPT' });
+  for (const text of ['II*\0\x08\0\0\0', 'MM\0*\0\0\0\x08', '\0\0\0\x18ftypcrx '])
+    await assert.rejects(cleaned(text), { reason: 'LOCATION_KEPT' });
 });

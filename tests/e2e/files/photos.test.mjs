@@ -30,17 +30,22 @@ before(async () => {
   await page.route(/\/v1\/files\//, (route) => {
     const url = new URL(route.request().url());
     const size = url.searchParams.get('preview');
-    requests.push(`${names.get(url.pathname.split('/').at(-1))} ${size ?? (route.request().headers().range ? 'head' : 'whole')}`);
+    requests.push(
+      `${names.get(url.pathname.split('/').at(-1))} ${size ?? (route.request().headers().range ? 'head' : 'whole')}`,
+    );
     return ((size && intercept?.(route)) || route.continue()).catch(() => {}); // it may have been cancelled
   });
-  photo = Buffer.from(await page.evaluate(() => {
-    const pen = Object.assign(document.createElement('canvas'), { width: 2000, height: 1500 }).getContext('2d');
-    for (let i = 0; i < 300; i += 1) {
-      pen.fillStyle = `hsl(${i * 7} 60% 50%)`;
-      pen.fillRect(i * 137 % 2000, i * 71 % 1500, 201, 151);
-    }
-    return pen.canvas.toDataURL('image/jpeg', 1).split(',')[1];
-  }), 'base64');
+  photo = Buffer.from(
+    await page.evaluate(() => {
+      const pen = Object.assign(document.createElement('canvas'), { width: 2000, height: 1500 }).getContext('2d');
+      for (let i = 0; i < 300; i += 1) {
+        pen.fillStyle = `hsl(${i * 7} 60% 50%)`;
+        pen.fillRect((i * 137) % 2000, (i * 71) % 1500, 201, 151);
+      }
+      return pen.canvas.toDataURL('image/jpeg', 1).split(',')[1];
+    }),
+    'base64',
+  );
   huge = Buffer.concat([photo, Buffer.alloc(10 << 20)]);
 });
 after(async () => {
@@ -51,27 +56,40 @@ after(async () => {
 const button = (name) => page.getByRole('button', { name, exact: true });
 const box = (name) => page.locator('#messages image-box', { hasText: name });
 const viewed = (name) => page.locator('#image-dialog').getByAltText(name);
-const hasWidth = (image, width) => until(`a width of ${width}`, async () => await image.evaluate((own) => own.naturalWidth) === width);
-const refusal = (status, code, reason) => ({ status, json: { code, details: [{ type: 'google.rpc.ErrorInfo', debug: { reason } }] } });
-const touch = (type, ...points) => cdp.send('Input.dispatchTouchEvent', { type, touchPoints: points.map(([x, y], id) => ({ x, y, id })) });
+const hasWidth = (image, width) =>
+  until(`a width of ${width}`, async () => (await image.evaluate((own) => own.naturalWidth)) === width);
+const refusal = (status, code, reason) => ({
+  status,
+  json: { code, details: [{ type: 'google.rpc.ErrorInfo', debug: { reason } }] },
+});
+const touch = (type, ...points) =>
+  cdp.send('Input.dispatchTouchEvent', { type, touchPoints: points.map(([x, y], id) => ({ x, y, id })) });
 
 // Each finger is [from, to].
 async function drag(...fingers) {
-  for (let i = 0; i <= 4; i += 1) await touch(i ? 'touchMove' : 'touchStart', ...fingers.map(([from, to]) => [from + (to - from) * i / 4, 330]));
+  for (let i = 0; i <= 4; i += 1)
+    await touch(i ? 'touchMove' : 'touchStart', ...fingers.map(([from, to]) => [from + ((to - from) * i) / 4, 330]));
   await touch('touchEnd');
 }
 
 async function post(channelId, name, data = photo) {
-  const file = await client.upload({ channelId, name, data, contentType: name.endsWith('png') ? 'image/png' : 'image/jpeg' });
+  const file = await client.upload({
+    channelId,
+    name,
+    data,
+    contentType: name.endsWith('png') ? 'image/png' : 'image/jpeg',
+  });
   names.set(file.fileId, name);
-  return { file, ...await client.send({ channelId, fileIds: [file.fileId] }) };
+  return { file, ...(await client.send({ channelId, fileIds: [file.fileId] })) };
 }
 
 async function enter(channelId, fill) {
   await client.call('CreateChannel', { channelId }, { retry: true });
-  const place = await fill?.() ?? channelId;
+  const place = (await fill?.()) ?? channelId;
   [requests, intercept] = [[], undefined];
-  await page.evaluate((hash) => { window.location.hash = hash; }, place);
+  await page.evaluate((hash) => {
+    window.location.hash = hash;
+  }, place);
 }
 
 async function viewerClosed() {
@@ -84,7 +102,9 @@ test('a large photo loads small, then at 1600 in the same place, and whole only 
   await post('sizes', 'a.jpg', huge);
   await hasWidth(box('a.jpg').locator('img'), 400);
   let release;
-  const released = new Promise((done) => { release = done; });
+  const released = new Promise((done) => {
+    release = done;
+  });
   intercept = (route) => released.then(() => route.continue());
   await box('a.jpg').tap();
   await hasWidth(viewed('a.jpg'), 400);
@@ -102,25 +122,45 @@ test('a large photo loads small, then at 1600 in the same place, and whole only 
 test('an animation is loaded whole, and a still image of its format is not', async () => {
   await enter('moving');
   const frame = [chunk('acTL', u32(1), u32(0)), chunk('fcTL', u32(0), u32(500), u32(40), Buffer.alloc(14))];
-  for (const [name, chunks, width] of [['moves.png', frame, 500], ['still.png', [], 400]]) {
-    await post('moving', name, png(500, 40, () => randomBytes(2000), { before: chunks }));
+  for (const [name, chunks, width] of [
+    ['moves.png', frame, 500],
+    ['still.png', [], 400],
+  ]) {
+    await post(
+      'moving',
+      name,
+      png(500, 40, () => randomBytes(2000), { before: chunks }),
+    );
     await hasWidth(box(name).locator('img'), width);
   }
-  assert.deepEqual(requests.filter((line) => line.endsWith('whole')), ['moves.png whole']);
-  for (const flags of [2, 16]) assert.equal(await isAnimated(new Blob(['RIFF....WEBPVP8X....', Buffer.of(flags)])), flags === 2);
+  assert.deepEqual(
+    requests.filter((line) => line.endsWith('whole')),
+    ['moves.png whole'],
+  );
+  for (const flags of [2, 16])
+    assert.equal(await isAnimated(new Blob(['RIFF....WEBPVP8X....', Buffer.of(flags)])), flags === 2);
 });
 
 test('a wide photo fills its box, and moves nothing', async () => {
   await enter('wide');
   let release;
-  const released = new Promise((done) => { release = done; });
+  const released = new Promise((done) => {
+    release = done;
+  });
   intercept = (route) => released.then(() => route.continue());
-  await post('wide', 'wide.png', png(800, 160, () => randomBytes(2400), { type: 2 }));
+  await post(
+    'wide',
+    'wide.png',
+    png(800, 160, () => randomBytes(2400), { type: 2 }),
+  );
   const { height } = await box('wide.png').boundingBox();
   release();
   const card = await box('wide.png').and(page.locator('.is-measured')).locator('button').boundingBox();
   const image = await box('wide.png').locator('img').boundingBox();
-  assert.deepEqual([card.height, (await box('wide.png').boundingBox()).height, Math.round(image.width / image.height)], [height, height, 5]);
+  assert.deepEqual(
+    [card.height, (await box('wide.png').boundingBox()).height, Math.round(image.width / image.height)],
+    [height, height, 5],
+  );
 });
 
 // Both are from cjpeg of libjpeg-turbo 3, with -arithmetic and -precision 12.
@@ -160,7 +200,10 @@ for (const [channelId, respond] of Object.entries({
     await box('c.jpg').tap();
     await button('Previous image').tap();
     await button(/^Load this image/).waitFor();
-    assert.deepEqual(requests.filter((line) => /huge.jpg whole|1600/.test(line)), []);
+    assert.deepEqual(
+      requests.filter((line) => /huge.jpg whole|1600/.test(line)),
+      [],
+    );
     await button(/^Load this image/).tap();
     await hasWidth(viewed('huge.jpg'), 2000);
     await button('Close').tap();
@@ -168,7 +211,7 @@ for (const [channelId, respond] of Object.entries({
   });
 }
 
-test('one\'s own photo is not downloaded, and a long press saves and shares it', async () => {
+test("one's own photo is not downloaded, and a long press saves and shares it", async () => {
   await enter('own');
   await page.getByPlaceholder('Message #own').waitFor();
   await page.locator('#attach-input').setInputFiles({ name: 'own.jpg', mimeType: 'image/jpeg', buffer: photo });
@@ -178,7 +221,8 @@ test('one\'s own photo is not downloaded, and a long press saves and shares it',
     window.shared = [];
     navigator.canShare = () => true;
     navigator.share = async ({ files: [{ name, size, type }] }) => {
-      if (window.shared.push([name, size, type]) === 1) throw new DOMException('the tap was too long ago', 'NotAllowedError');
+      if (window.shared.push([name, size, type]) === 1)
+        throw new DOMException('the tap was too long ago', 'NotAllowedError');
     };
   });
   const press = async () => {
@@ -224,7 +268,9 @@ test('a kept preview is not downloaded again, unless it is damaged or the storag
     const seen = [downloads, await show()];
     kept.set(stored.fileId, new Blob(['damaged']));
     seen.push(await show(), await show());
-    const deny = () => { throw new Error('denied'); };
+    const deny = () => {
+      throw new Error('denied');
+    };
     previews.keepPreviewsIn({ get: deny, put: deny });
     return [...seen, await show()];
   }, file);
@@ -243,13 +289,21 @@ test('swipes lead beyond the loaded messages, and the viewer closes with the mes
   });
   await box('last.jpg').tap();
   await viewed('last.jpg').waitFor();
-  for (const [finger, name] of [[[100, 300], 'near.jpg'], [[100, 300], 'far.jpg'], [[300, 100], 'near.jpg'], [[100, 300], 'far.jpg']]) {
+  for (const [finger, name] of [
+    [[100, 300], 'near.jpg'],
+    [[100, 300], 'far.jpg'],
+    [[300, 100], 'near.jpg'],
+    [[100, 300], 'far.jpg'],
+  ]) {
     await drag(finger);
     await viewed(name).waitFor();
   }
   assert.equal(await box('far.jpg').count(), 0);
   await client.call('CreateChannel', { channelId: 'aside' }); // leaving it erases the files that no row shows, as a reconnection does
-  for (const [method, state] of [['JoinChannel', 'attached'], ['LeaveChannel', 'detached']]) {
+  for (const [method, state] of [
+    ['JoinChannel', 'attached'],
+    ['LeaveChannel', 'detached'],
+  ]) {
     await client.call(method, { channelId: 'aside' });
     await page.locator('#sections a[href="#aside"]').waitFor({ state });
   }
@@ -261,7 +315,9 @@ test('swipes lead beyond the loaded messages, and the viewer closes with the mes
 
 test('the viewer closes with a private channel that is gone', async () => {
   const address = page.url();
-  const { channel: { channelId } } = await client.call('CreatePrivateChannel', { name: 'Secret' });
+  const {
+    channel: { channelId },
+  } = await client.call('CreatePrivateChannel', { name: 'Secret' });
   await post(channelId, 'secret.jpg');
   await page.goto(`${team.url}#${encodeURIComponent(channelId)}`);
   await box('secret.jpg').tap();
@@ -279,9 +335,16 @@ test('a pinch zooms and turns no page, and going back only closes the viewer', a
   await hasWidth(viewed('last.jpg'), 2000);
   await drag([100, 300]);
   assert.equal(await page.locator('#image-title').textContent(), 'last.jpg');
-  await page.evaluate(() => window.addEventListener('popstate', () => { window.hasNavigated = true; }));
+  await page.evaluate(() =>
+    window.addEventListener('popstate', () => {
+      window.hasNavigated = true;
+    }),
+  );
   await page.goBack();
   await viewerClosed();
   assert.deepEqual([page.url(), await page.evaluate(() => window.hasNavigated)], [address, undefined]);
-  assert.deepEqual(page.complaints.filter((text) => !/status of (415|429)/.test(text)), []);
+  assert.deepEqual(
+    page.complaints.filter((text) => !/status of (415|429)/.test(text)),
+    [],
+  );
 });

@@ -10,14 +10,28 @@ import { perform } from '../lib/steps.mjs';
 import { Tunnel } from '../lib/tunnel.mjs';
 
 const scene = office();
-const textsIn = async (channelId) => (await scene.ann.call('ReadHistory', { channelId, encoding: 'text' })).messages.map(({ text }) => text);
+const textsIn = async (channelId) =>
+  (await scene.ann.call('ReadHistory', { channelId, encoding: 'text' })).messages.map(({ text }) => text);
 
 test('a forward copies nothing, and its preview follows access, edits and deletion under another host name', async (t) => {
   const { root, ann, bob } = scene;
-  const { channel: { channelId } } = await root.call('CreatePrivateChannel', { name: 'Merger', memberIds: ['ann'] }, RETRY);
+  const {
+    channel: { channelId },
+  } = await root.call('CreatePrivateChannel', { name: 'Merger', memberIds: ['ann'] }, RETRY);
   const first = await root.send({ channelId, text: 'terms' });
-  const { fileId } = await root.upload({ channelId, name: 'plan.png', contentType: 'image/png', data: readFileSync(new URL('../files/samples/located.png', import.meta.url)) });
-  const { sequence } = await root.send({ channelId, text: 'nine million', fileIds: [fileId], targetSequence: first.sequence, inThread: true });
+  const { fileId } = await root.upload({
+    channelId,
+    name: 'plan.png',
+    contentType: 'image/png',
+    data: readFileSync(new URL('../files/samples/located.png', import.meta.url)),
+  });
+  const { sequence } = await root.send({
+    channelId,
+    text: 'nine million',
+    fileIds: [fileId],
+    targetSequence: first.sequence,
+    inThread: true,
+  });
   const tunnel = await Tunnel.start(scene.team.cluster.nodes[0]);
   t.after(() => tunnel.close());
   const page = await scene.open(ann, `#${channelId}/${first.sequence}/thread`, { url: tunnel.url });
@@ -76,12 +90,16 @@ test('a phone forwards to a new conversation without a connection, and an open c
   await press(page, 'Show', '#send-alerts');
   tunnel.leave();
   await see(page, '.link-preview', 'we move on Monday');
-  const { channel: { channelId } } = await scene.root.call('MakeChannelPrivate', { channelId: 'news' }, RETRY);
+  const {
+    channel: { channelId },
+  } = await scene.root.call('MakeChannelPrivate', { channelId: 'news' }, RETRY);
   await see(page, `.link-preview[href^="#${channelId}"]`);
 });
 
 test('the warning of a message that was sent at once outlasts the next one, with its remedy', async () => {
-  const { channel: { channelId } } = await scene.ann.call('CreatePrivateChannel', { name: 'Hasty' }, RETRY);
+  const {
+    channel: { channelId },
+  } = await scene.ann.call('CreatePrivateChannel', { name: 'Hasty' }, RETRY);
   const page = await scene.open(scene.ann, `#${channelId}`);
   await page.fill('#composer-text[placeholder*=Hasty]', '@');
   await page.locator('#mention-sent').waitFor({ state: 'attached' });

@@ -12,7 +12,9 @@ test('a group is completed, sent, highlighted for its members only, and shows wh
   await scene.root.send({ channelId: 'general', text: 'hello' });
   const [writer, member] = await Promise.all([scene.open(scene.ann, '#general'), scene.open(scene.bob, '#general')]);
   const calls = [];
-  await interceptCalls(member, ({ method, params }) => { if (method.endsWith('ListGroups')) calls.push(params); });
+  await interceptCalls(member, ({ method, params }) => {
+    if (method.endsWith('ListGroups')) calls.push(params);
+  });
   await see(member, '#messages', 'hello');
   await see(member, '#cluster-sign', /Connected/);
   assert.deepEqual(calls, []);
@@ -22,7 +24,10 @@ test('a group is completed, sent, highlighted for its members only, and shows wh
   await writer.press('#composer-text', 'Enter');
   await writer.press('#composer-text', 'Enter');
   await see(member, '.is-mention a.is-me', '@oncall');
-  assert.deepEqual(calls.map(({ limit }) => limit), [1]);
+  assert.deepEqual(
+    calls.map(({ limit }) => limit),
+    [1],
+  );
   const { messages } = await scene.root.call('ReadHistory', { channelId: 'general' }, RETRY);
   assert.deepEqual(messages.at(-1).mentioned.groupIds, ['oncall']);
 

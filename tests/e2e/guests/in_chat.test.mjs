@@ -28,10 +28,21 @@ test('a guest is added after a warning, is labelled, is offered only what works,
   assert.equal(await admin.locator('#messages .name-guest').count(), 1);
   assert.deepEqual(await findings(admin, '#conversation'), []);
 
-  assert.equal(await guest.locator('#new-channel-button:visible, #browse-button:visible, #trash-button:not([hidden]), [role=alert]:visible').count(), 0);
+  assert.equal(
+    await guest
+      .locator('#new-channel-button:visible, #browse-button:visible, #trash-button:not([hidden]), [role=alert]:visible')
+      .count(),
+    0,
+  );
   await openDetails(guest, 'Members');
   await see(guest, '.members', 'Gus Guest');
-  assert.deepEqual(await guest.locator('#details-dialog').getByRole('button', { name: /Add people|Remove/ }).count(), 0);
+  assert.deepEqual(
+    await guest
+      .locator('#details-dialog')
+      .getByRole('button', { name: /Add people|Remove/ })
+      .count(),
+    0,
+  );
   await guest.getByRole('tab', { name: 'About' }).click();
   await guest.getByRole('button', { name: 'Leave the channel' }).click();
   await see(guest, '#confirm-dialog', 'cannot return');
@@ -60,7 +71,8 @@ test('a guest who is removed loses the message box, and one whose time has ended
   await guest.getByText('Your account was disabled').waitFor();
   const admin = await scene.open(scene.root, '#general');
   await fromAccountMenu(admin, '#admin-button');
-  for (const name of [/^Gia/, /hand over/i, 'Enable account']) await admin.locator('dialog[open]').getByRole('button', { name }).click();
+  for (const name of [/^Gia/, /hand over/i, 'Enable account'])
+    await admin.locator('dialog[open]').getByRole('button', { name }).click();
   await see(admin, '#access-form .form-error', 'last day as a guest has passed');
 });
 

@@ -33,7 +33,10 @@ after(async () => {
 async function grantMembers(permissions) {
   const [{ configPath, process }] = team.cluster.nodes;
   const count = process.events('reloaded').length;
-  writeFileSync(configPath, readFileSync(configPath, 'utf8').replace(/(member: \{channels: \{"\*": )\[.*?\]/, `$1[${permissions}]`));
+  writeFileSync(
+    configPath,
+    readFileSync(configPath, 'utf8').replace(/(member: \{channels: \{"\*": )\[.*?\]/, `$1[${permissions}]`),
+  );
   process.signal('SIGHUP');
   await until('the reload', () => process.events('reloaded').length > count);
 }
@@ -55,7 +58,9 @@ test('permissions that a reload grants reach an open page', async () => {
 });
 
 test("an admin finds and removes a person's webhook in a private channel", async () => {
-  const { channel: { channelId } } = await ann.call('CreatePrivateChannel', { name: 'Secret plans' }, RETRY);
+  const {
+    channel: { channelId },
+  } = await ann.call('CreatePrivateChannel', { name: 'Secret plans' }, RETRY);
   await ann.call('CreateIncomingHook', { channelId, name: 'Feed' }, RETRY);
   const page = await team.open(browser, root, '#general', WITHOUT_WORKER);
   await fromAccountMenu(page, '#admin-button');

@@ -52,9 +52,12 @@ test('webhooks are created, followed and removed, and only their messages have t
   await client.createChannel({ channelId: 'hooked' });
   await client.sendAll([{ channelId: 'hooked', payload: Buffer.from('word 1') }]);
   const context = await browser.newContext({ viewport: { width: 1280, height: 800 }, ...WITHOUT_WORKER });
-  await context.addInitScript((token) => {
-    if (window.location.origin !== 'null') sessionStorage.setItem('raftogram.token', token);
-  }, issuer.token('ann', ['admin']));
+  await context.addInitScript(
+    (token) => {
+      if (window.location.origin !== 'null') sessionStorage.setItem('raftogram.token', token);
+    },
+    issuer.token('ann', ['admin']),
+  );
   const page = await visit(browser, `${cluster.urlOf(cluster.nodes[0])}#hooked`, { context });
   await waitForText(page, 'word 1');
   const create = async (name) => {
@@ -80,7 +83,10 @@ test('webhooks are created, followed and removed, and only their messages have t
   await page.setViewportSize({ width: 320, height: 640 });
   await archive.scrollIntoViewIfNeeded();
   await shot(page, 'hooks-outgoing');
-  assert.ok(await page.locator('#details-dialog-panel').evaluate((element) => element.scrollWidth <= element.clientWidth), 'the dialog is too wide');
+  assert.ok(
+    await page.locator('#details-dialog-panel').evaluate((element) => element.scrollWidth <= element.clientWidth),
+    'the dialog is too wide',
+  );
   await page.setViewportSize({ width: 1280, height: 800 });
   assert.deepEqual(await findings(page, '#details-dialog'), []);
   await archive.getByText('Delivered').waitFor();
@@ -96,7 +102,9 @@ test('webhooks are created, followed and removed, and only their messages have t
   assert.equal(await page.locator('#messages .message-head .name-hook').count(), 1);
   const spoken = await page.evaluate(async () => {
     const [{ nameText }, { authorOf }] = await Promise.all([import('./people/names.js'), import('./lib/story.js')]);
-    return [{ authorId: 'hook:CI', isFromHook: true }, { authorId: 'Webhook “CI”' }].map((message) => nameText(authorOf(message)));
+    return [{ authorId: 'hook:CI', isFromHook: true }, { authorId: 'Webhook “CI”' }].map((message) =>
+      nameText(authorOf(message)),
+    );
   });
   assert.deepEqual(spoken, ['Webhook “CI”', 'User “Webhook “CI””']);
   assert.deepEqual(await findings(page, '#messages'), []);
@@ -105,6 +113,10 @@ test('webhooks are created, followed and removed, and only their messages have t
   await shot(page, 'hooks-label');
   await searchMessages(page, 'Hello');
   await page.locator('.hit-author').nth(2).waitFor();
-  assert.deepEqual(await page.locator('.name:has(.hit-author)').allTextContents(), ['CI Webh\u043eok User', 'hook:CI', 'CI Webhook']);
+  assert.deepEqual(await page.locator('.name:has(.hit-author)').allTextContents(), [
+    'CI Webh\u043eok User',
+    'hook:CI',
+    'CI Webhook',
+  ]);
   assertNoComplaints(page);
 });

@@ -9,19 +9,48 @@ import { searchMessages } from '../lib/sidebar.mjs';
 import { SETUP_CODE, Team, join } from '../lib/team.mjs';
 
 const messages = [
-  said('bob', 0, `*Release* today, <@${idOf('ann')}>? See <https://example.com/plan?a=1&amp;b=2|the plan>, and run \`make &amp;&amp; ship\``,
-    { thread_ts: ts(0), reactions: [{ name: 'tada', users: [idOf('ann'), idOf('bob')], count: 2 }] }),
+  said(
+    'bob',
+    0,
+    `*Release* today, <@${idOf('ann')}>? See <https://example.com/plan?a=1&amp;b=2|the plan>, and run \`make &amp;&amp; ship\``,
+    { thread_ts: ts(0), reactions: [{ name: 'tada', users: [idOf('ann'), idOf('bob')], count: 2 }] },
+  ),
   said('ann', 60, 'Only after the marmalade test', { thread_ts: ts(0) }),
-  said('ann', 120, '```if (a &lt; b) {\n  *p = 1;\n}```', { files: [{ id: 'F1', name: 'my_old_notes.txt', mode: 'hidden_by_limit' }] }),
-  { type: 'message', subtype: 'bot_message', bot_id: 'B1', username: 'Builds', ts: ts(90000), text: '',
-    attachments: [{ title: 'Build 7', title_link: 'https://example.com/7', text: 'All green', fields: [{ title: 'Branch', value: 'main' }] }] },
+  said('ann', 120, '```if (a &lt; b) {\n  *p = 1;\n}```', {
+    files: [{ id: 'F1', name: 'my_old_notes.txt', mode: 'hidden_by_limit' }],
+  }),
+  {
+    type: 'message',
+    subtype: 'bot_message',
+    bot_id: 'B1',
+    username: 'Builds',
+    ts: ts(90000),
+    text: '',
+    attachments: [
+      {
+        title: 'Build 7',
+        title_link: 'https://example.com/7',
+        text: 'All green',
+        fields: [{ title: 'Branch', value: 'main' }],
+      },
+    ],
+  },
 ];
 
 let browser;
 let team;
 let root;
 
-const run = (...args) => ctl([...args, '-addr', team.cluster.nodes[0].grpc, '-timeout', '40s', '-token-file', saveSecret(team.cluster.dir, 'token', root.session.token)]);
+const run = (...args) =>
+  ctl([
+    ...args,
+    '-addr',
+    team.cluster.nodes[0].grpc,
+    '-timeout',
+    '40s',
+    '-token-file',
+    saveSecret(team.cluster.dir, 'token', root.session.token),
+  ]);
 
 before(async () => {
   [browser, team] = await Promise.all([launch(), Team.start(1)]);
@@ -33,7 +62,14 @@ after(async () => {
 });
 
 test('an imported person finds the history as it was, and nothing unread', async () => {
-  await run('import', 'slack', writeSlack(team.cluster.dir, { users: ['ann', 'bob'], channels: { alerts: { members: ['ann'] }, general: { members: ['ann', 'bob'], messages } } }));
+  await run(
+    'import',
+    'slack',
+    writeSlack(team.cluster.dir, {
+      users: ['ann', 'bob'],
+      channels: { alerts: { members: ['ann'] }, general: { members: ['ann', 'bob'], messages } },
+    }),
+  );
   await run('channel', 'default', 'general');
   const { code } = JSON.parse((await run('invite', '-unclaimed', '-prefix', 'ann', '-o', 'json')).stdout);
   const ann = await team.register(code, 'ann');
@@ -66,10 +102,19 @@ test('a tab that stays open during an import ends up right, without its polls', 
   await join([root], 'notes', 'plans');
   await root.send({ channelId: 'notes', authorId: 'cy', text: 'see #archive' });
   const page = await team.open(browser, root, '#notes', WITHOUT_WORKER);
-  await page.addInitScript(() => { window.setInterval = () => 0; });
+  await page.addInitScript(() => {
+    window.setInterval = () => 0;
+  });
   await page.reload();
   const see = (selector, hasText) => page.locator(selector, { hasText }).first().waitFor();
-  const importing = (lists) => run('import', 'slack', writeSlack(team.cluster.dir, { users: ['cy', 'di', 'root'], ...lists }), '-user', 'root=root');
+  const importing = (lists) =>
+    run(
+      'import',
+      'slack',
+      writeSlack(team.cluster.dir, { users: ['cy', 'di', 'root'], ...lists }),
+      '-user',
+      'root=root',
+    );
   await see('#messages .name', 'No account');
   await importing({
     channels: { archive: { members: ['cy'] }, ours: { members: ['cy', 'root'], messages: [said('cy', 0, 'old')] } },
@@ -83,7 +128,10 @@ test('a tab that stays open during an import ends up right, without its polls', 
   await page.click('#sections a[href="#plans"]');
   await page.click('#people-button');
   await see('#timeline-edge', 'No message yet');
-  const thread = [said('cy', 0, 'The plan', { thread_ts: ts(0), pinned_to: ['CPLANS'] }), said('di', 1, 'Agreed', { thread_ts: ts(0) })];
+  const thread = [
+    said('cy', 0, 'The plan', { thread_ts: ts(0), pinned_to: ['CPLANS'] }),
+    said('di', 1, 'Agreed', { thread_ts: ts(0) }),
+  ];
   await importing({ channels: { plans: { members: ['cy', 'di', 'root'], messages: thread } } });
   await see('#messages .message', /The plan.*Pinned.*1 reply/s);
   await see('#people-count', '3');

@@ -21,7 +21,7 @@ test("the browser's language is stored once, the menu's choice follows the accou
   await scene.root.call('SendMessage', { channelId: 'general', text: 'Hello!' }, RETRY);
   const page = await scene.open(scene.ann, '#general', { locale: 'de-AT' });
   await speaks(page, 'de');
-  await until('the stored language', async () => await languageOf(scene.ann) === 'de-AT');
+  await until('the stored language', async () => (await languageOf(scene.ann)) === 'de-AT');
   await choose(page, 'العربية');
   await speaks(page, 'ar');
   assert.ok((await page.locator('#sidebar').boundingBox()).x > (await page.locator('#conversation').boundingBox()).x);
@@ -39,7 +39,10 @@ test("the browser's language is stored once, the menu's choice follows the accou
 
 test('a draft and an unsent message outlast a change of language, and the message arrives once', async () => {
   await scene.root.call('CreateChannel', { channelId: 'drafts' }, RETRY);
-  const dee = await scene.team.register((await scene.root.call('CreateInvite', { roles: ['member'] }, RETRY)).code, 'dee');
+  const dee = await scene.team.register(
+    (await scene.root.call('CreateInvite', { roles: ['member'] }, RETRY)).code,
+    'dee',
+  );
   const page = await scene.open(dee, '#drafts', { locale: 'en-US' });
   await dee.call('JoinChannel', { channelId: 'drafts' }, RETRY);
   let isStalled = true;
@@ -59,7 +62,10 @@ test('a draft and an unsent message outlast a change of language, and the messag
 });
 
 test('a language whose catalog cannot be loaded is saved, and the dialog says so', async () => {
-  const eve = await scene.team.register((await scene.root.call('CreateInvite', { roles: ['member'] }, RETRY)).code, 'eve');
+  const eve = await scene.team.register(
+    (await scene.root.call('CreateInvite', { roles: ['member'] }, RETRY)).code,
+    'eve',
+  );
   const page = await scene.open(eve, '', { locale: 'en-US' });
   await page.clock.install();
   await page.route('**/ja.json', () => page.clock.fastForward(10000));
@@ -69,7 +75,10 @@ test('a language whose catalog cannot be loaded is saved, and the dialog says so
 });
 
 test('a page from before an upgrade reloads to get the chosen language', async () => {
-  const fay = await scene.team.register((await scene.root.call('CreateInvite', { roles: ['member'] }, RETRY)).code, 'fay');
+  const fay = await scene.team.register(
+    (await scene.root.call('CreateInvite', { roles: ['member'] }, RETRY)).code,
+    'fay',
+  );
   const page = await scene.open(fay, '', { locale: 'en-US' });
   await page.route('**/ja.json', (route) => route.fulfill({ status: 404 }), { times: 1 });
   await choose(page, '日本語');
@@ -80,7 +89,9 @@ test('a page from before an upgrade reloads to get the chosen language', async (
 test('a translation is text, a missing one is English, and a name cannot pass for a translated label', async () => {
   await scene.root.call('SetProfile', { displayName: 'Netzhаken' }, RETRY); // with a Cyrillic а
   const page = await scene.open(scene.bob, '#general', { locale: 'de' });
-  await page.route('**/de.json', (route) => route.fulfill({ json: { Threads: '<b>x</b> $& y', Webhook: 'Netzhaken', Saved: '' } }));
+  await page.route('**/de.json', (route) =>
+    route.fulfill({ json: { Threads: '<b>x</b> $& y', Webhook: 'Netzhaken', Saved: '' } }),
+  );
   await page.reload();
   await see(page, '#threads-button', '<b>x</b> $& y');
   await see(page, '#saved-button', 'Saved');
@@ -92,7 +103,10 @@ test('a translation is text, a missing one is English, and a name cannot pass fo
 
 test('a topic or a status that is too long is refused in the language of the page', async () => {
   const page = await scene.open(scene.bob, '#general', { locale: 'de' });
-  for (const [command, count] of [['topic', /1\.?024/], ['status', /256/]]) {
+  for (const [command, count] of [
+    ['topic', /1\.?024/],
+    ['status', /256/],
+  ]) {
     await page.fill('#composer-text', `/${command} ${'ü'.repeat(600)}`);
     await page.press('#composer-text', 'Enter');
     await page.getByText(new RegExp(`/${command}.*Zu lang.*${count.source}`)).waitFor();
@@ -102,17 +116,30 @@ test('a topic or a status that is too long is refused in the language of the pag
 test('a browser of another language gets English with English dates, and loads no catalog', async () => {
   const page = await scene.open(scene.root, '#general', { locale: 'fi-FI' });
   assert.match(await page.locator('#messages time').first().getAttribute('title'), /day,? \d+ [A-Z]\w+ \d{4}/);
-  assert.deepEqual(await page.evaluate(() => performance.getEntriesByType('resource').filter(({ name }) => /\/..\.json/.test(name))), []);
+  assert.deepEqual(
+    await page.evaluate(() => performance.getEntriesByType('resource').filter(({ name }) => /\/..\.json/.test(name))),
+    [],
+  );
 });
 
 test("a choice that the cluster is too old for holds in this browser, and later replaces another browser's language", async () => {
-  const cyd = await scene.team.register((await scene.root.call('CreateInvite', { roles: ['member'] }, RETRY)).code, 'cyd');
+  const cyd = await scene.team.register(
+    (await scene.root.call('CreateInvite', { roles: ['member'] }, RETRY)).code,
+    'cyd',
+  );
   const page = await scene.open(cyd, '', { locale: 'de' });
   await page.waitForFunction(() => localStorage.getItem('raftogram.language'));
   await cyd.call('SetNotifications', { settings: { language: 'und' } }, RETRY);
   let isOld = true;
-  await interceptCalls(page, ({ id, method }, socket) => isOld && method === 'SetNotifications' &&
-    !socket.send(JSON.stringify({ jsonrpc: '2.0', id, error: { code: 14, message: 'old', data: { reason: 'MEMBER_TOO_OLD' } } })));
+  await interceptCalls(
+    page,
+    ({ id, method }, socket) =>
+      isOld &&
+      method === 'SetNotifications' &&
+      !socket.send(
+        JSON.stringify({ jsonrpc: '2.0', id, error: { code: 14, message: 'old', data: { reason: 'MEMBER_TOO_OLD' } } }),
+      ),
+  );
   await speaks(page, 'de');
   await choose(page, 'Français');
   await speaks(page, 'fr');
@@ -120,7 +147,7 @@ test("a choice that the cluster is too old for holds in this browser, and later 
   isOld = false;
   await cyd.call('SetNotifications', { settings: { language: 'es' }, isLanguageSuggestion: true }, RETRY);
   await page.reload();
-  await until('the stored language', async () => await languageOf(cyd) === 'fr');
+  await until('the stored language', async () => (await languageOf(cyd)) === 'fr');
   await page.waitForFunction(() => localStorage.getItem('raftogram.language') === 'fr');
   await cyd.call('SetNotifications', { settings: { language: 'ja' } }, RETRY);
   await page.reload();

@@ -12,13 +12,21 @@ const DAY_MS = 86400000;
 export const PICTURE = blackPng(120, 60);
 
 const options = ['Да', 'Нет'].map(option);
-const HOME = { type: 'home', blocks: [section('Заявки'), actions(button('Ещё'), { type: 'overflow', action_id: 'more', options })] };
+const HOME = {
+  type: 'home',
+  blocks: [section('Заявки'), actions(button('Ещё'), { type: 'overflow', action_id: 'more', options })],
+};
 const MODAL = {
   type: 'modal',
   title: plain('Заявка'),
   submit: plain('Подать'),
-  blocks: [input('Тема', 'plain_text_input'), input('Срочно', 'static_select', { options }, { optional: true }), input('Кому', 'multi_users_select'),
-    input('Где', 'conversations_select'), input('Когда', 'datetimepicker')],
+  blocks: [
+    input('Тема', 'plain_text_input'),
+    input('Срочно', 'static_select', { options }, { optional: true }),
+    input('Кому', 'multi_users_select'),
+    input('Где', 'conversations_select'),
+    input('Когда', 'datetimepicker'),
+  ],
 };
 
 export class Company extends Team {
@@ -29,7 +37,9 @@ export class Company extends Team {
     const relay = await Relay.start();
     let company;
     try {
-      company = await super.start(1, { extra: (node) => `${relay.section({ from: 'chat@x1.test' })}http: {public_url: "http://${node.http}/"}\n` });
+      company = await super.start(1, {
+        extra: (node) => `${relay.section({ from: 'chat@x1.test' })}http: {public_url: "http://${node.http}/"}\n`,
+      });
       return Object.assign(company, { relay, ann: await company.register(SETUP_CODE, 'ann', 'Анна Орлова') });
     } catch (error) {
       await Promise.all([company?.stop(), relay.stop()]);
@@ -37,22 +47,38 @@ export class Company extends Team {
     }
   }
 
-  call(method, request) { return this.ann.call(method, request, RETRY); }
+  call(method, request) {
+    return this.ann.call(method, request, RETRY);
+  }
 
   async fill() {
     await this.#addPeople();
     await this.#addChannels();
     await this.#addMessages();
-    const shortcuts = [{ callbackId: 'new', name: 'Новая заявка' }, { callbackId: 'file', name: 'В заявку', isForMessage: true }];
-    this.app = await addApp({ root: this.ann, team: this }, { hasHome: true, shortcuts, description: 'Помощь' }, { displayName: 'Робот', tokenName: 'Ключ' });
+    const shortcuts = [
+      { callbackId: 'new', name: 'Новая заявка' },
+      { callbackId: 'file', name: 'В заявку', isForMessage: true },
+    ];
+    this.app = await addApp(
+      { root: this.ann, team: this },
+      { hasHome: true, shortcuts, description: 'Помощь' },
+      { displayName: 'Робот', tokenName: 'Ключ' },
+    );
     await this.app.call('SetView', { operation: 'PUBLISH', userId: 'ann', content: JSON.stringify(HOME) }, RETRY);
   }
 
   async #addPeople() {
     ({ code: this.inviteCode } = await this.call('CreateInvite', { roles: ['member'], maxUses: 5 }));
     this.boris = await this.register(this.inviteCode, 'u2', 'Борис Лебедев');
-    await this.boris.call('SetStatus', { text: 'В отпуске', untilUnixMs: Date.now() + 3 * DAY_MS, isQuiet: true }, RETRY);
-    for (const [userId, displayName] of [['u3', 'Вера'], ['u4', 'Глеб']]) {
+    await this.boris.call(
+      'SetStatus',
+      { text: 'В отпуске', untilUnixMs: Date.now() + 3 * DAY_MS, isQuiet: true },
+      RETRY,
+    );
+    for (const [userId, displayName] of [
+      ['u3', 'Вера'],
+      ['u4', 'Глеб'],
+    ]) {
       await this.call('CreateUser', { userId, displayName, roles: ['member'], email: `${userId}@x1.test` });
     }
     await this.call('SetGuest', { userId: 'u4', isGuest: true, untilUnixMs: Date.now() + 30 * DAY_MS });
@@ -63,13 +89,16 @@ export class Company extends Team {
 
   async #addChannels() {
     // A laptop opens the first by name, which must not be the unread c2.
-    for (const [i, name] of ['Общий', 'Сводки', 'Старый', 'Обед'].entries()) await this.boris.call('CreateChannel', { channelId: `c${i + 1}`, name }, RETRY);
+    for (const [i, name] of ['Общий', 'Сводки', 'Старый', 'Обед'].entries())
+      await this.boris.call('CreateChannel', { channelId: `c${i + 1}`, name }, RETRY);
     await join([this.ann, this.boris], 'c1', 'c2');
     await this.call('TrashChannel', { channelId: 'c3' });
     await this.call('CreateIncomingHook', { channelId: 'c1', name: 'Сборка' });
     this.privateId = (await this.call('CreatePrivateChannel', { name: 'Планы' })).channel.channelId;
     await this.call('AddChannelMembers', { channelId: this.privateId, userIds: ['u2'] });
-    const { channel: { channelId } } = await this.boris.call('CreatePrivateChannel', { name: 'Бюджет', memberIds: ['u3'] }, RETRY);
+    const {
+      channel: { channelId },
+    } = await this.boris.call('CreatePrivateChannel', { name: 'Бюджет', memberIds: ['u3'] }, RETRY);
     await this.boris.call('CreateIncomingHook', { channelId, name: 'Счета' }, RETRY);
     await this.call('SetEmoji', { name: 'e1', image: blackPng(32, 32).toString('base64') });
   }
@@ -82,8 +111,12 @@ export class Company extends Team {
     await boris.send({ channelId, kind: 'REACTION', targetSequence: sequence, text: '👍' });
     await boris.send({ channelId, inThread: true, targetSequence: sequence, text: 'Успеем' });
     await this.call('SetPinned', { channelId, sequence, isPinned: true });
-    const files = await Promise.all([['Схема', 'image/png', PICTURE], ['Отчёт', 'text/plain', 'Итоги']]
-      .map(([name, contentType, data]) => boris.upload({ channelId, name, contentType, data })));
+    const files = await Promise.all(
+      [
+        ['Схема', 'image/png', PICTURE],
+        ['Отчёт', 'text/plain', 'Итоги'],
+      ].map(([name, contentType, data]) => boris.upload({ channelId, name, contentType, data })),
+    );
     this.fileId = files[1].fileId;
     await boris.send({ channelId, text: 'Для @g1', fileIds: files.map(({ fileId }) => fileId) });
     await boris.send({ channelId: 'c2', text: '@ann, привет' });
@@ -91,7 +124,11 @@ export class Company extends Team {
   }
 
   async answerShortcut() {
-    await this.app.call('SetView', { operation: 'OPEN', trigger: (await this.app.next('shortcut')).trigger, content: JSON.stringify(MODAL) }, RETRY);
+    await this.app.call(
+      'SetView',
+      { operation: 'OPEN', trigger: (await this.app.next('shortcut')).trigger, content: JSON.stringify(MODAL) },
+      RETRY,
+    );
   }
 
   // Starts a further node, by default without logins, and resolves to its address.
@@ -110,5 +147,7 @@ export class Company extends Team {
     });
   }
 
-  async stop() { await Promise.all([super.stop(), this.relay?.stop(), ...this.#others.map((cluster) => cluster.destroy())]); }
+  async stop() {
+    await Promise.all([super.stop(), this.relay?.stop(), ...this.#others.map((cluster) => cluster.destroy())]);
+  }
 }

@@ -10,16 +10,24 @@ import { inspect, pseudoCatalog, pseudoText } from './pseudo.mjs';
 import { SMALL_PHONE, walkScreens } from './screens.mjs';
 
 const WEB = new URL('../../../web/', import.meta.url);
-const DECLARATION = /(?:<dialog id="|openDialog\('|(?:make\('dialog', |(?:openTabbedDialog|askAndDo|openForm)\()\{\s*id: '|new Panel\(\{\s*name: ')([\w-]+)/g;
+const DECLARATION =
+  /(?:<dialog id="|openDialog\('|(?:make\('dialog', |(?:openTabbedDialog|askAndDo|openForm)\()\{\s*id: '|new Panel\(\{\s*name: ')([\w-]+)/g;
 // Debian's fallback, DejaVu Sans, is far wider than any phone's font.
-const needsFont = () => needs(existsSync('/usr/share/fonts/truetype/noto/NotoSans-Regular.ttf'), 'fonts-noto-core is missing');
+const needsFont = () =>
+  needs(existsSync('/usr/share/fonts/truetype/noto/NotoSans-Regular.ttf'), 'fonts-noto-core is missing');
 
 const shortName = (id) => id.replace(/-(dialog|panel)$/, '').replace('scheduled', 'schedule');
-const declaredScreens = () => readdirSync(WEB, { recursive: true }).filter((file) => /\.(js|html)$/.test(file))
-  .flatMap((file) => [...readFileSync(new URL(file, WEB), 'utf8').matchAll(DECLARATION)].map(([, id]) => shortName(id)));
+const declaredScreens = () =>
+  readdirSync(WEB, { recursive: true })
+    .filter((file) => /\.(js|html)$/.test(file))
+    .flatMap((file) =>
+      [...readFileSync(new URL(file, WEB), 'utf8').matchAll(DECLARATION)].map(([, id]) => shortName(id)),
+    );
 
 let browser;
-before(async () => { browser = await launch(); });
+before(async () => {
+  browser = await launch();
+});
 after(() => browser?.close());
 
 test('the pseudo-language is 40 % longer, and keeps placeholders', () => {
@@ -52,15 +60,24 @@ test('no screen has English or a text that is cut off', { ...needsRelay(), ...ne
   const firstScreenOf = new Map();
   const known = new Set(declaredScreens());
   const visited = new Set();
-  const failures = await walkScreens(browser, { tag: 'de', catalog: pseudoCatalog(), device: SMALL_PHONE }, async (name, page) => {
-    await page.evaluate(() => document.documentElement.style.setProperty('--font', '"Noto Sans"'));
-    for (const finding of await inspect(page)) if (!firstScreenOf.has(finding)) firstScreenOf.set(finding, name);
-    const [tabs, open] = await page.evaluate((selectors) => selectors.map((selector) => [...document.querySelectorAll(selector)].map(({ id }) => id)),
-      ['[role=tab]', 'dialog[open], .side-panel:not([hidden]), [role=tab][aria-selected=true]']);
-    for (const id of tabs) known.add(id);
-    for (const id of open) visited.add(shortName(id));
-  });
-  const problems = [...failures, ...[...firstScreenOf].map(([finding, name]) => `${name}: ${finding}`),
-    ...[...known].filter((id) => !visited.has(id)).map((id) => `${id}: never visited; add it to screens.mjs`)];
+  const failures = await walkScreens(
+    browser,
+    { tag: 'de', catalog: pseudoCatalog(), device: SMALL_PHONE },
+    async (name, page) => {
+      await page.evaluate(() => document.documentElement.style.setProperty('--font', '"Noto Sans"'));
+      for (const finding of await inspect(page)) if (!firstScreenOf.has(finding)) firstScreenOf.set(finding, name);
+      const [tabs, open] = await page.evaluate(
+        (selectors) => selectors.map((selector) => [...document.querySelectorAll(selector)].map(({ id }) => id)),
+        ['[role=tab]', 'dialog[open], .side-panel:not([hidden]), [role=tab][aria-selected=true]'],
+      );
+      for (const id of tabs) known.add(id);
+      for (const id of open) visited.add(shortName(id));
+    },
+  );
+  const problems = [
+    ...failures,
+    ...[...firstScreenOf].map(([finding, name]) => `${name}: ${finding}`),
+    ...[...known].filter((id) => !visited.has(id)).map((id) => `${id}: never visited; add it to screens.mjs`),
+  ];
   assert.ok(problems.length === 0, problems.join('\n'));
 });

@@ -8,4 +8,7 @@ export const BUNDLE = join(BUILD, 'frontends/http/bundle');
 export const CATALOG = /\/\w\w(-\w+)?\.json$/;
 
 // The paths of the versioned files that a reader of English needs.
-export const bundledFiles = (folder = BUNDLE) => readdirSync(folder, { recursive: true }).filter((path) => path.includes('/') && !CATALOG.test(path)).map((path) => `/${path}`);
+export const bundledFiles = (folder = BUNDLE) =>
+  readdirSync(folder, { recursive: true })
+    .filter((path) => path.includes('/') && !CATALOG.test(path))
+    .map((path) => `/${path}`);

@@ -17,7 +17,9 @@ export async function makeCuttable(page) {
   page.cut = async () => {
     isCut = true;
     await Promise.all(sockets.splice(0).map((socket) => socket.close()));
-    await page.evaluate(async () => { window.client = (await window.importApp()).client; });
+    await page.evaluate(async () => {
+      window.client = (await window.importApp()).client;
+    });
     await page.waitForFunction(() => window.client.state !== 'open');
   };
   page.reconnect = () => {

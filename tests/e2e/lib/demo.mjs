@@ -13,7 +13,10 @@ export class Demo extends Team {
   static async start(options = {}) {
     const demo = await super.start(1, { kind: 'demo', ...options });
     try {
-      const { dir, nodes: [node] } = demo.cluster;
+      const {
+        dir,
+        nodes: [node],
+      } = demo.cluster;
       writeFileSync(join(dir, 'data/demo/password'), PASSWORD);
       await runScript('demo', dir, 'fill_demo', node.http, node.grpc);
       demo.maya = await demo.login('maya');
@@ -40,11 +43,15 @@ export class Demo extends Team {
 // For screenshots: resolves once the page lists conversations and has not changed for a moment.
 export async function settled(page) {
   await page.locator('a[href="#general"]').first().waitFor({ state: 'attached' });
-  await page.evaluate((quietMs) => new Promise((resolve) => {
-    let timer = setTimeout(resolve, quietMs);
-    new MutationObserver(() => {
-      clearTimeout(timer);
-      timer = setTimeout(resolve, quietMs);
-    }).observe(document.body, { childList: true, subtree: true });
-  }), 700);
+  await page.evaluate(
+    (quietMs) =>
+      new Promise((resolve) => {
+        let timer = setTimeout(resolve, quietMs);
+        new MutationObserver(() => {
+          clearTimeout(timer);
+          timer = setTimeout(resolve, quietMs);
+        }).observe(document.body, { childList: true, subtree: true });
+      }),
+    700,
+  );
 }

@@ -46,10 +46,17 @@ export class Firefox {
     const proxy = createServer((socket) => socket.destroy());
     await once(proxy.listen(0, '127.0.0.1'), 'listening');
     mkdirSync(folder);
-    writeFileSync(join(folder, 'user.js'), Object.entries(offline(proxy.address().port))
-      .map(([name, value]) => `user_pref("${name}", ${JSON.stringify(value)});\n`).join(''));
-    const child = spawn(FIREFOX, ['--headless', '--no-remote', '--profile', folder, '--remote-debugging-port', '0'],
-      { env: { PATH: process.env.PATH, HOME: folder }, stdio: ['ignore', 'ignore', 'pipe'], detached: true });
+    writeFileSync(
+      join(folder, 'user.js'),
+      Object.entries(offline(proxy.address().port))
+        .map(([name, value]) => `user_pref("${name}", ${JSON.stringify(value)});\n`)
+        .join(''),
+    );
+    const child = spawn(FIREFOX, ['--headless', '--no-remote', '--profile', folder, '--remote-debugging-port', '0'], {
+      env: { PATH: process.env.PATH, HOME: folder },
+      stdio: ['ignore', 'ignore', 'pipe'],
+      detached: true,
+    });
     const exited = once(child, 'exit');
     t.after(async () => {
       proxy.close();
@@ -57,20 +64,28 @@ export class Firefox {
       await exited;
     });
     let output = '';
-    child.stderr.on('data', (text) => { output += text; });
-    const [, url] = await until('Firefox\'s port', () => /BiDi listening on (ws:\S+)\n/.exec(output), { timeout: 120000 });
+    child.stderr.on('data', (text) => {
+      output += text;
+    });
+    const [, url] = await until("Firefox's port", () => /BiDi listening on (ws:\S+)\n/.exec(output), {
+      timeout: 120000,
+    });
     await firefox.#connect(`${url}/session`);
     return firefox;
   }
 
   async #connect(url) {
-    this.socket = new WebSocket(url).on('error', () => {}).on('message', (text) => {
-      const { id, type, method, params, result, message } = JSON.parse(text);
-      if (method === 'log.entryAdded' && params.level === 'error') this.complaints.push(params.text);
-      if (type === 'success') this.#calls[id].done(result);
-      else if (type === 'error') this.#calls[id].fail(new Error(message));
+    this.socket = new WebSocket(url)
+      .on('error', () => {})
+      .on('message', (text) => {
+        const { id, type, method, params, result, message } = JSON.parse(text);
+        if (method === 'log.entryAdded' && params.level === 'error') this.complaints.push(params.text);
+        if (type === 'success') this.#calls[id].done(result);
+        else if (type === 'error') this.#calls[id].fail(new Error(message));
+      });
+    this.socket.on('close', () => {
+      for (const { fail } of this.#calls) fail(new Error('Firefox has ended'));
     });
-    this.socket.on('close', () => { for (const { fail } of this.#calls) fail(new Error('Firefox has ended')); });
     await once(this.socket, 'open');
     await this.call('session.new', { capabilities: {} });
     await this.call('session.subscribe', { events: ['log.entryAdded'] });
@@ -78,23 +93,36 @@ export class Firefox {
   }
 
   call(method, params) {
-    return new Promise((done, fail) => { this.socket.send(JSON.stringify({ id: this.#calls.push({ done, fail }) - 1, method, params })); });
+    return new Promise((done, fail) => {
+      this.socket.send(JSON.stringify({ id: this.#calls.push({ done, fail }) - 1, method, params }));
+    });
   }
 
-  goTo(url) { return this.call('browsingContext.navigate', { context: this.context, url, wait: 'complete' }); }
+  goTo(url) {
+    return this.call('browsingContext.navigate', { context: this.context, url, wait: 'complete' });
+  }
 
-  reload() { return this.call('browsingContext.reload', { context: this.context, wait: 'complete' }); }
+  reload() {
+    return this.call('browsingContext.reload', { context: this.context, wait: 'complete' });
+  }
 
   // Resolves to a primitive value.
   async evaluate(action, ...values) {
     const expression = `(${action})(...${JSON.stringify(values)})`;
-    const { result, exceptionDetails } = await this.call('script.evaluate', { expression, target: { context: this.context }, awaitPromise: true });
+    const { result, exceptionDetails } = await this.call('script.evaluate', {
+      expression,
+      target: { context: this.context },
+      awaitPromise: true,
+    });
     if (exceptionDetails) throw new Error(exceptionDetails.text);
     return result.value;
   }
 
   see(selector, words = '') {
-    const isShown = (wanted, text) => [...document.querySelectorAll(wanted)].some((found) => found.checkVisibility() && found.textContent.includes(text));
+    const isShown = (wanted, text) =>
+      [...document.querySelectorAll(wanted)].some(
+        (found) => found.checkVisibility() && found.textContent.includes(text),
+      );
     return until(`${selector} ${words}`, () => this.evaluate(isShown, selector, words), { timeout: 60000, every: 100 });
   }
 
@@ -102,7 +130,10 @@ export class Firefox {
   async type(selector, text) {
     await this.see(selector);
     await this.evaluate((wanted) => document.querySelector(wanted).focus(), selector);
-    const actions = [...text.replace('\n', '\uE007')].flatMap((value) => [{ type: 'keyDown', value }, { type: 'keyUp', value }]);
+    const actions = [...text.replace('\n', '\uE007')].flatMap((value) => [
+      { type: 'keyDown', value },
+      { type: 'keyUp', value },
+    ]);
     await this.call('input.performActions', { context: this.context, actions: [{ type: 'key', id: 'keys', actions }] });
   }
 }

@@ -6,7 +6,8 @@ import { SETUP_CODE, Team, join } from './team.mjs';
 export const RETRY = { retry: true };
 
 export const see = (page, selector, hasText) => page.locator(selector, { hasText }).first().waitFor();
-export const press = (page, name, within = 'body') => page.locator(within).getByRole('button', { name, exact: true }).click();
+export const press = (page, name, within = 'body') =>
+  page.locator(within).getByRole('button', { name, exact: true }).click();
 
 // Registers the hooks. The object has a client for each person, and `team`.
 export function office() {

@@ -28,7 +28,9 @@ export class OpenIdProvider {
   idTokens = [];
   scope = 'openid profile email'; // that the client may request
 
-  up() { return once(this.server.listen(this.port, '127.0.0.1'), 'listening'); }
+  up() {
+    return once(this.server.listen(this.port, '127.0.0.1'), 'listening');
+  }
 
   down() {
     const closed = new Promise((done) => this.server.close(done));
@@ -50,7 +52,9 @@ export class OpenIdProvider {
 
   configure() {
     this.oidc = new Provider(this.issuer, {
-      clients: [{ client_id: CLIENT.id, client_secret: CLIENT.secret, redirect_uris: this.redirectUris, scope: this.scope }],
+      clients: [
+        { client_id: CLIENT.id, client_secret: CLIENT.secret, redirect_uris: this.redirectUris, scope: this.scope },
+      ],
       jwks: { keys: [this.key] },
       cookies: { keys: ['for tests only'] },
       claims: { openid: ['sub'], profile: ['name', 'preferred_username', 'groups'], email: ['email'] },
@@ -69,7 +73,12 @@ export class OpenIdProvider {
   async accessToken(sub, audience) {
     const { AccessToken, Client, ResourceServer } = this.oidc;
     const resourceServer = new ResourceServer('urn:raftogram', { audience, scope: 'chat', accessTokenFormat: 'jwt' });
-    return new AccessToken({ accountId: sub, client: await Client.find(CLIENT.id), scope: 'chat', resourceServer }).save();
+    return new AccessToken({
+      accountId: sub,
+      client: await Client.find(CLIENT.id),
+      scope: 'chat',
+      resourceServer,
+    }).save();
   }
 
   async serve(request, response) {
@@ -77,11 +86,17 @@ export class OpenIdProvider {
     if (!pathname.startsWith('/interaction/')) return this.handle(request, response);
     if (!searchParams.has('account')) return response.writeHead(200, { 'content-type': 'text/html' }).end(FORM);
     if (searchParams.has('deny')) {
-      return this.oidc.interactionFinished(request, response, { error: 'access_denied', error_description: '<b>Not today</b>' });
+      return this.oidc.interactionFinished(request, response, {
+        error: 'access_denied',
+        error_description: '<b>Not today</b>',
+      });
     }
     const accountId = searchParams.get('account');
     const grant = new this.oidc.Grant({ accountId, clientId: CLIENT.id });
     grant.addOIDCScope(this.scope);
-    return this.oidc.interactionFinished(request, response, { login: { accountId }, consent: { grantId: await grant.save() } });
+    return this.oidc.interactionFinished(request, response, {
+      login: { accountId },
+      consent: { grantId: await grant.save() },
+    });
   }
 }

@@ -4,7 +4,7 @@
 async function drawLandscape() {
   const [width, height] = [4032, 3024];
   let seed = 1;
-  const random = () => (seed = seed * 48271 % 2147483647) / 2147483647;
+  const random = () => (seed = (seed * 48271) % 2147483647) / 2147483647;
   const canvas = new OffscreenCanvas(width, height);
   const pen = canvas.getContext('2d', { willReadFrequently: true });
   const sky = pen.createLinearGradient(0, 0, 0, height);
@@ -25,7 +25,9 @@ async function drawLandscape() {
   pen.putImageData(image, 0, 0);
   const reader = new FileReader();
   reader.readAsDataURL(await canvas.convertToBlob({ type: 'image/jpeg', quality: 0.92 }));
-  await new Promise((done) => { reader.onload = done; });
+  await new Promise((done) => {
+    reader.onload = done;
+  });
   return reader.result.split(',')[1];
 }
 
@@ -38,5 +40,7 @@ async function drawLandscape() {
 export async function makePhotos(page, count) {
   const photo = Buffer.from(await page.evaluate(drawLandscape), 'base64');
   const at = 4 + photo.readUInt16BE(4); // after the first segment
-  return Array.from({ length: count }, (_, i) => Buffer.concat([photo.subarray(0, at), Buffer.from([0xff, 0xfe, 0, 4, i >> 8, i]), photo.subarray(at)]));
+  return Array.from({ length: count }, (_, i) =>
+    Buffer.concat([photo.subarray(0, at), Buffer.from([0xff, 0xfe, 0, 4, i >> 8, i]), photo.subarray(at)]),
+  );
 }

@@ -23,7 +23,8 @@ export async function startProxy(t, node, others = {}) {
     const target = inner(incoming);
     if (!target) return;
     const upstream = request({ ...target, method: incoming.method, headers: incoming.headers }, (reply) =>
-      reply.pipe(response.writeHead(reply.statusCode, reply.headers)));
+      reply.pipe(response.writeHead(reply.statusCode, reply.headers)),
+    );
     incoming.pipe(upstream.on('error', () => response.destroy()));
   });
   server.on('upgrade', (incoming, socket) => {
@@ -32,7 +33,11 @@ export async function startProxy(t, node, others = {}) {
     const upstream = connect(target.port, target.host);
     const fields = Object.entries(incoming.headers).map(([name, value]) => `${name}: ${value}\r\n`);
     upstream.write(`GET ${target.path} HTTP/1.1\r\n${fields.join('')}\r\n`);
-    for (const [from, to] of [[socket, upstream], [upstream, socket]]) from.on('error', () => to.destroy()).pipe(to);
+    for (const [from, to] of [
+      [socket, upstream],
+      [upstream, socket],
+    ])
+      from.on('error', () => to.destroy()).pipe(to);
   });
   const [host] = node.http.split(':');
   await once(server.listen(0, host), 'listening');

@@ -8,7 +8,10 @@ export async function checkScreen(page, name, selector) {
   assert.deepEqual(await findings(page, selector), [], name);
   if (!process.env.RAFTOGRAM_SCREENS) return;
   const size = page.viewportSize();
-  for (const [suffix, viewport, colorScheme] of [['phone', PHONE, 'dark'], ['laptop', LAPTOP, 'light']]) {
+  for (const [suffix, viewport, colorScheme] of [
+    ['phone', PHONE, 'dark'],
+    ['laptop', LAPTOP, 'light'],
+  ]) {
     await page.setViewportSize(viewport);
     await page.emulateMedia({ colorScheme });
     await shot(page, `${name}-${suffix}`);

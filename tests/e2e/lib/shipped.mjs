@@ -16,11 +16,18 @@ const FIRST_PORTS = { raft: 7000, grpc: 9000, http: 8080, irc: 6667 };
 export function runScript(kind, dir, ...command) {
   const script = `say() { :; }; ensure_packages() { :; }; fail() { echo "$*" >&2; exit 1; }
     source "$1/run.sh"; source "$1/run_team.sh"; source "$1/run_$2.sh"; "\${@:3}"`;
-  return promisify(execFile)('bash', ['-c', script, 'bash', join(ROOT, 'scripts'), kind, ...command], { cwd: dir, env: { ...process.env, BUILD } });
+  return promisify(execFile)('bash', ['-c', script, 'bash', join(ROOT, 'scripts'), kind, ...command], {
+    cwd: dir,
+    env: { ...process.env, BUILD },
+  });
 }
 
 // The top-level sections of a YAML text, as [key, text].
-const sections = (yaml) => yaml.split(/^(?=\w+:)/m).map((text) => [/^\w*/.exec(text)[0], text.trimEnd()]).filter(([key]) => key);
+const sections = (yaml) =>
+  yaml
+    .split(/^(?=\w+:)/m)
+    .map((text) => [/^\w*/.exec(text)[0], text.trimEnd()])
+    .filter(([key]) => key);
 
 function configOf(cluster, folder, node) {
   let text = readFileSync(join(cluster.dir, folder, `${node.id}.yaml`), 'utf8')
@@ -28,7 +35,8 @@ function configOf(cluster, folder, node) {
     .replace(/(data_dir:) .*/, `$1 ${node.dataDir}`)
     .replaceAll(' ./data/', ` ${cluster.dir}/data/`);
   for (const [kind, first] of Object.entries(FIRST_PORTS)) {
-    for (const peer of cluster.nodes) text = text.replace(new RegExp(`127\\.0\\.0\\.1:${first + peer.index}\\b`, 'g'), peer[kind]);
+    for (const peer of cluster.nodes)
+      text = text.replace(new RegExp(`127\\.0\\.0\\.1:${first + peer.index}\\b`, 'g'), peer[kind]);
   }
   const extra = typeof cluster.extra === 'function' ? cluster.extra(node) : cluster.extra;
   return `${[...new Map([...sections(text), ...sections(extra)]).values()].join('\n')}\n`;
@@ -40,7 +48,8 @@ export const Shipped = {
   async create({ kind = 'local', ...options } = {}) {
     const cluster = await Cluster.create({ irc: true, ...options });
     const folder = join(cluster.dir, FOLDERS[kind]);
-    for (const name of ['conf/local', 'conf/roles.yaml']) cpSync(join(ROOT, name), join(cluster.dir, name), { recursive: true });
+    for (const name of ['conf/local', 'conf/roles.yaml'])
+      cpSync(join(ROOT, name), join(cluster.dir, name), { recursive: true });
     if (kind === 'team') {
       mkdirSync(folder, { recursive: true });
       writeFileSync(join(folder, 'setup-code'), SETUP_CODE, { mode: 0o600 });
@@ -62,8 +71,13 @@ export const Shipped = {
     const cluster = await Shipped.create(options);
     cluster.startAll();
     if (!['team', 'demo'].includes(options.kind)) await cluster.leader();
-    else { // nobody may call Status yet
-      await Promise.all(cluster.nodes.map((node) => until('a ready node', async () => (await fetch(`${cluster.urlOf(node)}readyz`)).ok)));
+    else {
+      // nobody may call Status yet
+      await Promise.all(
+        cluster.nodes.map((node) =>
+          until('a ready node', async () => (await fetch(`${cluster.urlOf(node)}readyz`)).ok),
+        ),
+      );
     }
     return cluster;
   },

@@ -2,7 +2,7 @@
 
 // Clicks a row of the menu behind the account.
 export async function fromAccountMenu(page, selector) {
-  if (!await page.isVisible('#account-menu')) await page.click('#account-button');
+  if (!(await page.isVisible('#account-menu'))) await page.click('#account-button');
   await page.click(selector);
 }
 
@@ -14,7 +14,8 @@ export async function toggleNotices(page) {
 
 // Opens the search box, also from a conversation on a phone, and types into it.
 export async function find(page, text) {
-  if (!await page.isVisible('#switcher-text')) await page.locator('#switcher-button:visible, #search-button:visible').click();
+  if (!(await page.isVisible('#switcher-text')))
+    await page.locator('#switcher-button:visible, #search-button:visible').click();
   await page.fill('#switcher-text', text);
 }
 

@@ -22,19 +22,27 @@ export class SlowLink {
   static async start(address, settings = {}) {
     const link = Object.assign(new SlowLink(), settings);
     const [host, port] = address.split(':');
-    link.#server = createServer({ noDelay: true, allowHalfOpen: true }, (near) => link.#join(near, connect({ host, port, noDelay: true })));
+    link.#server = createServer({ noDelay: true, allowHalfOpen: true }, (near) =>
+      link.#join(near, connect({ host, port, noDelay: true })),
+    );
     await once(link.#server.listen(0, host), 'listening');
     link.url = `http://${host}:${link.#server.address().port}/`;
     return link;
   }
 
-  get isHolding() { return this.#held.length > 0; }
+  get isHolding() {
+    return this.#held.length > 0;
+  }
 
   /** Completes one round trip. */
-  step() { for (const deliver of this.#held.splice(0)) deliver(); }
+  step() {
+    for (const deliver of this.#held.splice(0)) deliver();
+  }
 
   /** From now on nothing passes, not even the end of a connection. */
-  enterTunnel() { this.#tunnel ??= []; }
+  enterTunnel() {
+    this.#tunnel ??= [];
+  }
 
   /** What was sent meanwhile is lost and the connections are reset, unless they `survive`, as by retransmission. */
   leaveTunnel({ survive = false } = {}) {
@@ -55,18 +63,24 @@ export class SlowLink {
     near.on('data', (data) => {
       this.bytes.up += data.length;
       const line = /^[A-Z]+ \S+(?= HTTP\/1)/.exec(data.toString('latin1', 0, 2048))?.[0];
-      if (line) this.requests.push(request = line);
+      if (line) this.requests.push((request = line));
     });
     far.on('data', (data) => {
       this.bytes.down += data.length;
       if (request.includes('/v1/files')) this.bytes.files += data.length;
     });
-    for (const [from, to] of [[near, far], [far, near]]) {
+    for (const [from, to] of [
+      [near, far],
+      [far, near],
+    ]) {
       let last = Promise.resolve();
       const pass = (deliver) => {
         const dueAt = Math.max(readyAt, performance.now()) + this.roundTripMs / 2;
         last = last.then(async () => {
-          if (dueAt > performance.now()) await new Promise((done) => { setTimeout(done, dueAt - performance.now()); });
+          if (dueAt > performance.now())
+            await new Promise((done) => {
+              setTimeout(done, dueAt - performance.now());
+            });
           if (this.#tunnel) this.#tunnel.push(deliver);
           else if (this.isLockStep && from === far) this.#held.push(deliver);
           else deliver();

@@ -9,13 +9,19 @@ const visible = (page, selector) => page.locator(selector).filter({ visible: tru
 async function hold(page, selector) {
   const { x, y, width, height } = await visible(page, selector).last().boundingBox({ timeout });
   const session = await page.context().newCDPSession(page);
-  await session.send('Input.dispatchTouchEvent', { type: 'touchStart', touchPoints: [{ x: x + width / 2, y: y + height / 2 }] });
+  await session.send('Input.dispatchTouchEvent', {
+    type: 'touchStart',
+    touchPoints: [{ x: x + width / 2, y: y + height / 2 }],
+  });
   await page.locator('dialog[open]').waitFor({ timeout });
   await session.send('Input.dispatchTouchEvent', { type: 'touchCancel', touchPoints: [] });
 }
 
 async function attach(page, path) {
-  const [chooser] = await Promise.all([page.waitForEvent('filechooser', { timeout }), page.keyboard.press('Control+u')]);
+  const [chooser] = await Promise.all([
+    page.waitForEvent('filechooser', { timeout }),
+    page.keyboard.press('Control+u'),
+  ]);
   await chooser.setFiles(path);
 }
 

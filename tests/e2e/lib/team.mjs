@@ -9,7 +9,11 @@ export const PASSWORD = 'correct horse battery';
 
 // Puts public channels into the sidebars of these clients' accounts.
 export function join(clients, ...channelIds) {
-  return Promise.all(clients.flatMap((client) => channelIds.map((channelId) => client.call('JoinChannel', { channelId }, { retry: true }))));
+  return Promise.all(
+    clients.flatMap((client) =>
+      channelIds.map((channelId) => client.call('JoinChannel', { channelId }, { retry: true })),
+    ),
+  );
 }
 
 export class Team {
@@ -23,7 +27,12 @@ export class Team {
   }
 
   connect(options = {}) {
-    this.clients.push(connect(this.cluster.nodes.map(({ http }) => http), { WebSocket, ...options }));
+    this.clients.push(
+      connect(
+        this.cluster.nodes.map(({ http }) => http),
+        { WebSocket, ...options },
+      ),
+    );
     return this.clients.at(-1);
   }
 
@@ -36,14 +45,21 @@ export class Team {
 
   // Opens the web UI with the session of a client from register(). `options` are those of a browser context.
   open(browser, client, address = '', { url = this.url, ...options } = {}) {
-    const { token, expiresUnixMs, user: { userId } } = client.session;
+    const {
+      token,
+      expiresUnixMs,
+      user: { userId },
+    } = client.session;
     return visit(browser, url + address, { session: { token, expiresUnixMs, userId }, ...options });
   }
 
   // Resolves to the subject of a token, or to the reason why a node rejects it.
   async subjectOf(token) {
-    const response = await fetch(`http://${this.cluster.running.at(-1).http}/raftogram.v1.Accounts/WhoAmI`,
-      { method: 'POST', headers: { 'content-type': 'application/json', authorization: `Bearer ${token}` }, body: '{}' });
+    const response = await fetch(`http://${this.cluster.running.at(-1).http}/raftogram.v1.Accounts/WhoAmI`, {
+      method: 'POST',
+      headers: { 'content-type': 'application/json', authorization: `Bearer ${token}` },
+      body: '{}',
+    });
     const body = await response.json();
     return body.user?.userId ?? body.code;
   }

@@ -31,7 +31,9 @@ export class Tunnel {
     for (const link of this.#links) if (link.isWebSocket) link.end();
   }
 
-  leave() { Object.assign(this, { isDown: false, isDeaf: false }); }
+  leave() {
+    Object.assign(this, { isDown: false, isDeaf: false });
+  }
 
   close() {
     this.#server.close();
@@ -47,23 +49,29 @@ export class Tunnel {
     const link = { isWebSocket: false, fault: '', bytes: 0, end };
     this.#links.add(link);
     const left = () => link.fault === 'cut' || end();
-    phone.on('error', left).on('close', left).on('data', (bytes) => {
-      const line = bytes.toString('latin1', 0, 40);
-      const isUpload = line.startsWith('POST /v1/files');
-      link.isWebSocket ||= /^GET \S*\/ws\b/.test(line);
-      if (this.isDown && (isUpload || link.isWebSocket)) return end();
-      if (line.startsWith('GET /v1/files')) this.downloads += 1;
-      if (isUpload) {
-        this.uploads += 1;
-        link.fault = this.faults.shift();
-      }
-      if (link.fault === 'cut' && (link.bytes += bytes.length) > CUT_BYTES) return phone.destroy();
-      return link.fault === 'silent' ? phone.pause() : node.write(bytes);
-    });
-    node.on('error', end).on('close', () => link.fault === 'silent' || phone.end()).on('data', (bytes) => {
-      // After a first byte the browser does not repeat the request by itself.
-      if (link.fault === 'unanswered') phone.end('HTTP/1.1 200 OK\r\ncontent-length: 9\r\n\r\n');
-      else if (!(link.isWebSocket && this.isDeaf)) phone.write(bytes);
-    });
+    phone
+      .on('error', left)
+      .on('close', left)
+      .on('data', (bytes) => {
+        const line = bytes.toString('latin1', 0, 40);
+        const isUpload = line.startsWith('POST /v1/files');
+        link.isWebSocket ||= /^GET \S*\/ws\b/.test(line);
+        if (this.isDown && (isUpload || link.isWebSocket)) return end();
+        if (line.startsWith('GET /v1/files')) this.downloads += 1;
+        if (isUpload) {
+          this.uploads += 1;
+          link.fault = this.faults.shift();
+        }
+        if (link.fault === 'cut' && (link.bytes += bytes.length) > CUT_BYTES) return phone.destroy();
+        return link.fault === 'silent' ? phone.pause() : node.write(bytes);
+      });
+    node
+      .on('error', end)
+      .on('close', () => link.fault === 'silent' || phone.end())
+      .on('data', (bytes) => {
+        // After a first byte the browser does not repeat the request by itself.
+        if (link.fault === 'unanswered') phone.end('HTTP/1.1 200 OK\r\ncontent-length: 9\r\n\r\n');
+        else if (!(link.isWebSocket && this.isDeaf)) phone.write(bytes);
+      });
   }
 }

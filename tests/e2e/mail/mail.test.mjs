@@ -30,8 +30,14 @@ describe('mail', needsRelay(), () => {
   });
 
   const own = async () => (await demo.maya.call('WhoAmI')).user;
-  const rows = () => page.locator('.mailing li').evaluateAll((items) =>
-    items.map((item) => `${item.querySelector('bdi').textContent}: ${item.querySelector('.tag')?.textContent ?? ''}`).sort());
+  const rows = () =>
+    page
+      .locator('.mailing li')
+      .evaluateAll((items) =>
+        items
+          .map((item) => `${item.querySelector('bdi').textContent}: ${item.querySelector('.tag')?.textContent ?? ''}`)
+          .sort(),
+      );
 
   test('a person is asked for their address, and its link counts only after a click', async () => {
     await page.locator('#address-prompt').waitFor();
@@ -43,7 +49,9 @@ describe('mail', needsRelay(), () => {
     await page.getByText('Open the link that was mailed to Maya@x.test').waitFor();
     await checkScreen(page, 'address-form', '#account-dialog');
     const first = page;
-    await first.evaluate(async () => { (await window.importApp()).client.refreshIdentity = () => {}; });
+    await first.evaluate(async () => {
+      (await window.importApp()).client.refreshIdentity = () => {};
+    });
     page = await visit(browser, linkIn(await relay.next('Maya@x.test')), { context: first.context() });
     await page.locator('#confirm-email-form').waitFor();
     assert.deepEqual([(await own()).isEmailConfirmed, page.url().includes('confirm')], [false, false]);
@@ -62,20 +70,40 @@ describe('mail', needsRelay(), () => {
   });
 
   test('a pasted list is shown as it was understood, and each address has its result', async () => {
-    await demo.maya.call('CreateUser', { userId: 'uma', displayName: 'Uma Unclaimed', roles: ['member'], email: 'uma@x.test' });
+    await demo.maya.call('CreateUser', {
+      userId: 'uma',
+      displayName: 'Uma Unclaimed',
+      roles: ['member'],
+      email: 'uma@x.test',
+    });
     await demo.maya.call('CreateUser', { userId: 'leaver', email: 'Leaver@x.test' });
     await demo.maya.call('SetDisabled', { userId: 'leaver', isDisabled: true });
     await relay.rule({ at: 'RCPT', to: 'gone@', reply: '550 5.1.1 <b>no such user</b>' });
     await fromAccountMenu(page, '#invite-button');
-    await page.fill('#invite-addresses', 'Müller, Søren <sm@x.test>; gone@x.test; Doe, Jane; SM@x.test; maya@x.test; UMA@x.test; Leaver@x.test');
+    await page.fill(
+      '#invite-addresses',
+      'Müller, Søren <sm@x.test>; gone@x.test; Doe, Jane; SM@x.test; maya@x.test; UMA@x.test; Leaver@x.test',
+    );
     const send = page.getByRole('button', { name: 'Send 3 invites' });
     await send.waitFor();
     const leftOut = ['Doe, Jane: no address', 'Leaver@x.test: account is disabled', 'SM@x.test: listed twice'];
-    assert.deepEqual(await rows(), [...leftOut, 'UMA@x.test: ', 'gone@x.test: ', 'maya@x.test: has an account', 'sm@x.test: ']);
+    assert.deepEqual(await rows(), [
+      ...leftOut,
+      'UMA@x.test: ',
+      'gone@x.test: ',
+      'maya@x.test: has an account',
+      'sm@x.test: ',
+    ]);
     await checkScreen(page, 'invite-list', '#admin-dialog');
     await send.click();
     await page.getByText('2 sent. 1 failed. 4 left out.').waitFor();
-    assert.deepEqual(await rows(), [...leftOut, 'UMA@x.test: sent', 'gone@x.test: failed', 'maya@x.test: has an account', 'sm@x.test: sent']);
+    assert.deepEqual(await rows(), [
+      ...leftOut,
+      'UMA@x.test: sent',
+      'gone@x.test: failed',
+      'maya@x.test: has an account',
+      'sm@x.test: sent',
+    ]);
     assert.match(await page.textContent('.mailing li'), /<b>no such user<\/b>/);
     assert.match(linkIn(await relay.next('uma@x.test')), /&user=uma$/);
     await checkScreen(page, 'invite-results', '#admin-dialog');
@@ -129,11 +157,15 @@ describe('mail', needsRelay(), () => {
     await page.keyboard.press('Escape');
   });
 
-  test('hours are saved in the browser\'s zone, and outside them the page does not notify', async () => {
+  test("hours are saved in the browser's zone, and outside them the page does not notify", async () => {
     await page.addInitScript(() => {
       window.notices = [];
-      window.Notification = Object.assign(function notify(title, { body }) { window.notices.push(body); },
-        { permission: 'granted', requestPermission: async () => 'granted' });
+      window.Notification = Object.assign(
+        function notify(title, { body }) {
+          window.notices.push(body);
+        },
+        { permission: 'granted', requestPermission: async () => 'granted' },
+      );
     });
     const sockets = [];
     page.on('websocket', (socket) => socket.once('framesent', () => sockets.push(socket)));
@@ -151,21 +183,40 @@ describe('mail', needsRelay(), () => {
     await page.getByRole('button', { name: 'Save', exact: true }).click();
     await page.getByText('Saved.').waitFor();
     const { settings } = await demo.maya.call('GetNotifications');
-    assert.deepEqual([settings.isMailOff, settings.timeZone, settings.hours.slice(4)],
-      [true, 'Asia/Tokyo', [{ weekday: 5, fromMinute: 1320, toMinute: 1440 }, { weekday: 6, fromMinute: 0, toMinute: 390 }]]);
+    assert.deepEqual(
+      [settings.isMailOff, settings.timeZone, settings.hours.slice(4)],
+      [
+        true,
+        'Asia/Tokyo',
+        [
+          { weekday: 5, fromMinute: 1320, toMinute: 1440 },
+          { weekday: 6, fromMinute: 0, toMinute: 390 },
+        ],
+      ],
+    );
     await page.keyboard.press('Escape');
 
     await page.evaluate(async () => {
       const { client } = await window.importApp();
       const call = client.call.bind(client);
-      client.call = (method, ...rest) => call(method, ...rest).finally(() => { window.hasAskedHours ||= method === 'GetNotifications'; });
+      client.call = (method, ...rest) =>
+        call(method, ...rest).finally(() => {
+          window.hasAskedHours ||= method === 'GetNotifications';
+        });
     });
     await fromAccountMenu(page, '#notify-button');
     await page.keyboard.press('Escape');
-    const colleague = await demo.register((await demo.maya.call('CreateInvite', { roles: ['member'] })).code, 'colleague');
-    const { channel: { channelId } } = await colleague.call('OpenDirect', { userIds: ['maya'] });
-    const weekday = (new Date().getUTCDay() + 2) % 7 + 1;
-    await demo.maya.call('SetNotifications', { settings: { timeZone: 'UTC', hours: [{ weekday, fromMinute: 0, toMinute: 1440 }] } });
+    const colleague = await demo.register(
+      (await demo.maya.call('CreateInvite', { roles: ['member'] })).code,
+      'colleague',
+    );
+    const {
+      channel: { channelId },
+    } = await colleague.call('OpenDirect', { userIds: ['maya'] });
+    const weekday = ((new Date().getUTCDay() + 2) % 7) + 1;
+    await demo.maya.call('SetNotifications', {
+      settings: { timeZone: 'UTC', hours: [{ weekday, fromMinute: 0, toMinute: 1440 }] },
+    });
     await colleague.send({ channelId, text: 'at night' });
     await page.waitForFunction(() => window.hasAskedHours);
     await demo.maya.call('SetNotifications', { settings: {} });
@@ -195,7 +246,10 @@ describe('mail', needsRelay(), () => {
     await page.goto(link);
     await page.fill('#invite-password', 'another password');
     await page.keyboard.press('Enter');
-    await page.getByRole('alert').filter({ hasText: /already used.*Forgot your password/ }).waitFor();
+    await page
+      .getByRole('alert')
+      .filter({ hasText: /already used.*Forgot your password/ })
+      .waitFor();
     await page.getByRole('button', { name: 'I already have a login' }).click();
     await page.fill('#login-username', 'MAYA@x.test');
     await page.fill('#login-password', 'a new password');

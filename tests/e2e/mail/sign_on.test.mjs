@@ -29,8 +29,14 @@ describe('mail and single sign-on', needsRelay(), () => {
     writeFileSync(secretFile, CLIENT.secret, { mode: 0o600 });
     team.cluster.extra = `${relay.section()}http: {public_url: "${team.url}"}`;
     team.cluster.writeConfigs();
-    writeFileSync(node.configPath, readFileSync(node.configPath, 'utf8').replace(/^auth:\n/m, `$&  default_roles: [member]
-  oidc: {issuer: "${provider.issuer}", client_id: ${CLIENT.id}, client_secret_file: ${secretFile}}\n`));
+    writeFileSync(
+      node.configPath,
+      readFileSync(node.configPath, 'utf8').replace(
+        /^auth:\n/m,
+        `$&  default_roles: [member]
+  oidc: {issuer: "${provider.issuer}", client_id: ${CLIENT.id}, client_secret_file: ${secretFile}}\n`,
+      ),
+    );
     team.cluster.startAll();
     root = await team.register(SETUP_CODE, 'root');
     await root.call('CreateUser', { userId: 'ann' }, { retry: true });
@@ -83,7 +89,13 @@ describe('mail and single sign-on', needsRelay(), () => {
     intercept = (frame, socket) => {
       if (!frame.includes('SetEmail')) return false;
       intercept = () => false;
-      socket.send(JSON.stringify({ jsonrpc: '2.0', id: JSON.parse(frame).id, error: { code: 7, data: { reason: 'FORBIDDEN' }, message: 'log in again' } }));
+      socket.send(
+        JSON.stringify({
+          jsonrpc: '2.0',
+          id: JSON.parse(frame).id,
+          error: { code: 7, data: { reason: 'FORBIDDEN' }, message: 'log in again' },
+        }),
+      );
       return true;
     };
     await page.locator('#email-section .is-good').waitFor();

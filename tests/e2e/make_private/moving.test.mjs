@@ -14,9 +14,14 @@ const preferencesOf = async (client) => JSON.stringify((await client.call('ListP
 test('a member’s open page follows with its draft and queued message, and whoever is left out loses the channel', async () => {
   await scene.channel('deal');
   await scene.root.send({ channelId: 'deal', text: 'the offer' });
-  const [admin, member, other] = await Promise.all([scene.root, scene.ann, scene.bob].map((client) => scene.open(client, '#deal')));
+  const [admin, member, other] = await Promise.all(
+    [scene.root, scene.ann, scene.bob].map((client) => scene.open(client, '#deal')),
+  );
   let held;
-  const release = await interceptCalls(member, (request) => !held && /SendMessage/.test(request.method) && (held = request));
+  const release = await interceptCalls(
+    member,
+    (request) => !held && /SendMessage/.test(request.method) && (held = request),
+  );
   await say(member, 'on its way');
   await until('the call', () => held);
   await member.fill('#composer-text', 'half a thought');
@@ -48,7 +53,9 @@ test('a later visit finds the draft, star and saved message again, and an old li
   const page = await scene.open(scene.ann, '#hiring');
   await page.fill('#composer-text', 'my opinion');
   await page.goto('about:blank');
-  const { channel: { channelId } } = await scene.root.call('MakeChannelPrivate', { channelId: 'hiring' }, RETRY);
+  const {
+    channel: { channelId },
+  } = await scene.root.call('MakeChannelPrivate', { channelId: 'hiring' }, RETRY);
 
   await scene.root.send({ channelId: 'general', text: 'see #hiring' });
   await page.goto(`${scene.team.url}#general`);

@@ -20,7 +20,14 @@ before(async () => {
   [browser, team] = await Promise.all([launch(), Team.start(1)]);
   ann = await team.register(SETUP_CODE, 'ann');
   const { code } = await ann.call('CreateInvite', { roles: ['member'], maxUses: 4 }, RETRY);
-  [bob] = await Promise.all([['bs', 'Bob Smith'], ['bob', 'Bob Baker'], ['st1', 'Sam Taylor'], ['st2', 'Sam Taylor']].map((user) => team.register(code, ...user)));
+  [bob] = await Promise.all(
+    [
+      ['bs', 'Bob Smith'],
+      ['bob', 'Bob Baker'],
+      ['st1', 'Sam Taylor'],
+      ['st2', 'Sam Taylor'],
+    ].map((user) => team.register(code, ...user)),
+  );
   for (const channelId of ['general', 'names', 'files', 'other']) {
     await ann.call('CreateChannel', { channelId }, RETRY);
     await join([ann, bob], channelId);
@@ -34,9 +41,13 @@ after(async () => {
 });
 
 const see = (selector, hasText) => page.locator(selector, { hasText }).waitFor();
-const boxIs = (text) => page.waitForFunction((expected) => document.getElementById('composer-text').value === expected, text);
-const stored = async (channelId) => (await ann.call('ReadHistory', { channelId }, RETRY)).messages
-  .map((message) => ({ ...message, text: Buffer.from(message.payload ?? '', 'base64').toString() }));
+const boxIs = (text) =>
+  page.waitForFunction((expected) => document.getElementById('composer-text').value === expected, text);
+const stored = async (channelId) =>
+  (await ann.call('ReadHistory', { channelId }, RETRY)).messages.map((message) => ({
+    ...message,
+    text: Buffer.from(message.payload ?? '', 'base64').toString(),
+  }));
 const texts = async (channelId) => (await stored(channelId)).map(({ text }) => text);
 const arrived = async (channelId, count) => {
   await until(`message ${count}`, async () => (await stored(channelId)).length >= count);
@@ -44,14 +55,18 @@ const arrived = async (channelId, count) => {
 };
 
 async function open(address, placeholder = address) {
-  await page.evaluate((hash) => { window.location.hash = hash; }, address);
+  await page.evaluate((hash) => {
+    window.location.hash = hash;
+  }, address);
   await see(`#composer-text[placeholder*="${placeholder}"]`);
 }
 
 // Resolves to the request, which waits.
 async function attach(name) {
   let onRequest;
-  const request = new Promise((done) => { onRequest = done; });
+  const request = new Promise((done) => {
+    onRequest = done;
+  });
   await page.route(/\/v1\/files/, onRequest, { times: 1 });
   await page.setInputFiles('#attach-input', { name, mimeType: 'text/plain', buffer: Buffer.from('x') });
   return request;
@@ -114,7 +129,9 @@ test('the channel is not told that somebody types a command', async () => {
 });
 
 test('commands are completed, and do what they say', async () => {
-  const { channel: { channelId } } = await ann.call('CreatePrivateChannel', { name: 'Plans' }, RETRY);
+  const {
+    channel: { channelId },
+  } = await ann.call('CreatePrivateChannel', { name: 'Plans' }, RETRY);
   await open(channelId, 'Plans');
   await page.fill('#composer-text', '/to');
   await see('#suggestions', 'Set the topic');
@@ -136,7 +153,10 @@ test('commands are completed, and do what they say', async () => {
   await say(page, '/leave');
   await page.getByRole('button', { name: 'Leave', exact: true }).click();
   await see('#composer-text[placeholder^="Message #"]');
-  assert.deepEqual((await bob.call('ListChannelMembers', { channelId }, RETRY)).members.map(({ userId }) => userId), ['bs']);
+  assert.deepEqual(
+    (await bob.call('ListChannelMembers', { channelId }, RETRY)).members.map(({ userId }) => userId),
+    ['bs'],
+  );
   await say(page, '/search hello');
   await see('#search-status', /4 messages/);
   await boxIs('');
@@ -160,7 +180,12 @@ test('@here is sent as such', async () => {
   await ann.call('FinalizeUpgrade', {}, RETRY);
   await open('other');
   await say(page, '@here and @bs, lunch');
-  assert.deepEqual((await arrived('other', 2)).mentioned, { userIds: ['bs'], isEveryone: true, isHere: true, groupIds: [] });
+  assert.deepEqual((await arrived('other', 2)).mentioned, {
+    userIds: ['bs'],
+    isEveryone: true,
+    isHere: true,
+    groupIds: [],
+  });
 });
 
 test('a message that waits for its file is sent where it was written, or its failure shows elsewhere', async () => {

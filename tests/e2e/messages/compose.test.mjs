@@ -11,7 +11,11 @@ import { SETUP_CODE, Team } from '../lib/team.mjs';
 const scene = people();
 const box = (page) => page.locator('#composer-text');
 const message = (page, sequence) => page.locator(`#messages [data-sequence="${sequence}"]`);
-const sent = (after) => scene.cluster.channels.get('general').messages.slice(after).map(({ kind, targetSequence, text }) => [kind, targetSequence, text]);
+const sent = (after) =>
+  scene.cluster.channels
+    .get('general')
+    .messages.slice(after)
+    .map(({ kind, targetSequence, text }) => [kind, targetSequence, text]);
 const stored = (count) => until(`${count} messages`, () => scene.stored('general').length === count);
 
 async function ann(options) {
@@ -23,7 +27,9 @@ async function ann(options) {
 }
 
 async function leaveAndReturn(page) {
-  await page.evaluate(() => { window.location.hash = '#other'; });
+  await page.evaluate(() => {
+    window.location.hash = '#other';
+  });
   await waitForText(page, 'elsewhere');
   assert.deepEqual([await box(page).inputValue(), await page.isVisible('#about')], ['', false]);
   await page.goBack();
@@ -52,7 +58,14 @@ test('edits and the target of a reply survive each other, another channel and a 
   await page.getByRole('button', { name: 'Resume' }).click();
   await box(page).press('Enter');
   await stored(7);
-  assert.deepEqual(sent(3).filter(([, , text]) => text !== 'reworded'), [['EDIT', 2, 'second edit'], [undefined, 3, 'a reply'], ['EDIT', 1, 'first edit']]);
+  assert.deepEqual(
+    sent(3).filter(([, , text]) => text !== 'reworded'),
+    [
+      ['EDIT', 2, 'second edit'],
+      [undefined, 3, 'a reply'],
+      ['EDIT', 1, 'first edit'],
+    ],
+  );
 });
 
 test('a refused reaction or edit holds back no message, and a refused reply keeps its text', async () => {
@@ -81,12 +94,19 @@ test('a refused reaction or edit holds back no message, and a refused reply keep
   await page.locator('#outbox').getByRole('button', { name: 'Edit' }).click();
   await box(page).press('Enter');
   await stored(6);
-  assert.deepEqual(sent(3), [[undefined, undefined, 'later'], ['REACTION', 1, '👍'], [undefined, undefined, 'too late']]);
+  assert.deepEqual(sent(3), [
+    [undefined, undefined, 'later'],
+    ['REACTION', 1, '👍'],
+    [undefined, undefined, 'too late'],
+  ]);
 });
 
 test('emoji and formats are written by keyboard, and code is coloured', async () => {
   const page = await ann();
-  const loaded = () => page.evaluate(() => performance.getEntriesByType('resource').filter(({ name }) => /emoji\.json|highlight/.test(name)).length);
+  const loaded = () =>
+    page.evaluate(
+      () => performance.getEntriesByType('resource').filter(({ name }) => /emoji\.json|highlight/.test(name)).length,
+    );
   assert.equal(await loaded(), 0);
   await box(page).pressSequentially(':tad');
   await page.getByRole('option', { name: ':tada:' }).waitFor();
@@ -122,11 +142,19 @@ test('emoji and formats are written by keyboard, and code is coloured', async ()
 test('a message waits for its files, and keeps them and its text if the cluster loses them again and again', async () => {
   for (const node of scene.cluster.nodes) {
     const write = node.write.bind(node);
-    node.write = (socket, frame) => write(socket, frame.method === 'hello' ? { ...frame, params: { ...frame.params, maxFileBytes: 1000 } } : frame);
+    node.write = (socket, frame) =>
+      write(socket, frame.method === 'hello' ? { ...frame, params: { ...frame.params, maxFileBytes: 1000 } } : frame);
   }
-  const page = await ann({ viewport: { width: 360, height: 700 }, hasTouch: true, isMobile: true, serviceWorkers: 'block' });
+  const page = await ann({
+    viewport: { width: 360, height: 700 },
+    hasTouch: true,
+    isMobile: true,
+    serviceWorkers: 'block',
+  });
   await page.click('#format-button');
-  const sizes = await page.locator('#composer button:visible').evaluateAll((all) => all.map((button) => Math.min(button.offsetWidth, button.offsetHeight)));
+  const sizes = await page
+    .locator('#composer button:visible')
+    .evaluateAll((all) => all.map((button) => Math.min(button.offsetWidth, button.offsetHeight)));
   assert.deepEqual(sizes, Array(11).fill(44));
 
   const uploads = [];
@@ -134,13 +162,19 @@ test('a message waits for its files, and keeps them and its text if the cluster 
   const store = scene.cluster.store.bind(scene.cluster);
   scene.cluster.store = (request) => sends.push(request) && store(request);
   const file = { fileId: 'ab'.repeat(16), name: 'notes.txt', contentType: 'text/plain', size: '2' };
-  await page.route('**/v1/files?*', (route) => { uploads.push(route); });
+  await page.route('**/v1/files?*', (route) => {
+    uploads.push(route);
+  });
   const acceptUpload = async () => {
     await until('the upload', () => uploads.length > 0);
     await uploads.pop().fulfill({ json: file });
   };
   const sendWithFile = async (text) => {
-    await page.setInputFiles('#attach-input', { name: file.name, mimeType: file.contentType, buffer: Buffer.from('hi') });
+    await page.setInputFiles('#attach-input', {
+      name: file.name,
+      mimeType: file.contentType,
+      buffer: Buffer.from('hi'),
+    });
     await box(page).fill(text);
     await page.click('#send-button');
     await page.locator('#outbox .is-sending progress').waitFor();
@@ -150,7 +184,9 @@ test('a message waits for its files, and keeps them and its text if the cluster 
   await sendWithFile('');
   await page.locator('#outbox', { hasText: 'notes.txt' }).waitFor();
   await until('an attempt', () => scene.cluster.sends > 0);
-  await page.evaluate(async () => new (await import('./compose/outbox_store.js')).OutboxStore({ onPut() {}, onFile() {} }).load()); // waits for the writes
+  await page.evaluate(async () =>
+    new (await import('./compose/outbox_store.js')).OutboxStore({ onPut() {}, onFile() {} }).load(),
+  ); // waits for the writes
   await page.reload();
   await page.locator('#outbox', { hasText: 'notes.txt' }).waitFor();
   scene.cluster.refuseSends = null;
@@ -178,16 +214,25 @@ test('on a real node, mentions offer those who can read them, and the libraries 
   const { channel } = await call('CreatePrivateChannel', { name: 'Plans', memberIds: ['bob'] });
   const value = JSON.stringify({ ...root.session, userId: 'root' });
   const page = await visit(scene.browser, `${team.url}#general`, {
-    storageState: { cookies: [], origins: [{ origin: new URL(team.url).origin, localStorage: [{ name: 'raftogram.session', value }] }] },
+    storageState: {
+      cookies: [],
+      origins: [{ origin: new URL(team.url).origin, localStorage: [{ name: 'raftogram.session', value }] }],
+    },
   });
   scene.pages.push(page);
   await waitForText(page, 'done 🎉');
   await page.locator('#messages .hljs-keyword').waitFor();
-  const offered = (expected) => until(`the offer of ${expected}`, async () =>
-    (await page.locator('#suggestions .name > :first-child').allTextContents()).sort().join() === expected);
+  const offered = (expected) =>
+    until(
+      `the offer of ${expected}`,
+      async () =>
+        (await page.locator('#suggestions .name > :first-child').allTextContents()).sort().join() === expected,
+    );
   await box(page).fill('@sil');
   await offered('Silent Bob,Silent Cat');
-  await page.evaluate((id) => { window.location.hash = encodeURIComponent(id); }, channel.channelId);
+  await page.evaluate((id) => {
+    window.location.hash = encodeURIComponent(id);
+  }, channel.channelId);
   await page.locator('#composer-text[placeholder*="Plans"]').fill('@sil');
   await offered('Silent Bob');
 });
@@ -197,7 +242,9 @@ test('keys pressed while the emoji picker loads are its own, and its emoji are b
   const page = await scene.person(0, { name: 'ann', hash: '#general' });
   await waitForText(page, 'message 2');
   let release;
-  const released = new Promise((done) => { release = done; });
+  const released = new Promise((done) => {
+    release = done;
+  });
   await page.route('**/parts.js', (route) => released.then(() => route.continue()));
   await message(page, 1).press('+');
   await page.keyboard.press('ArrowRight');
@@ -208,5 +255,8 @@ test('keys pressed while the emoji picker loads are its own, and its emoji are b
   await page.getByRole('button', { name: 'grinning face', exact: true }).waitFor();
   await page.getByRole('button', { name: '👍' }).click();
   await stored(4);
-  assert.deepEqual(sent(2).map(([, target, text]) => `${target} ${text}`), ['1 ❤️', '2 👍']);
+  assert.deepEqual(
+    sent(2).map(([, target, text]) => `${target} ${text}`),
+    ['1 ❤️', '2 👍'],
+  );
 });

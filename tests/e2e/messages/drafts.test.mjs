@@ -70,15 +70,25 @@ test('a format marks the selection, and removes its own marks', () => {
   // ‹ and › enclose the selection.
   const apply = (format, written) => {
     const value = written.replace(/[‹›]/g, '');
-    const { start, end, text, from = text.length, to = text.length } =
-      format({ value, selectionStart: written.indexOf('‹'), selectionEnd: written.indexOf('›') - 1 });
+    const {
+      start,
+      end,
+      text,
+      from = text.length,
+      to = text.length,
+    } = format({ value, selectionStart: written.indexOf('‹'), selectionEnd: written.indexOf('›') - 1 });
     return `${value.slice(0, start)}${text.slice(0, from)}‹${text.slice(from, to)}›${text.slice(to)}${value.slice(end)}`;
   };
   const bold = (field) => wrap(field, '**');
   const list = (field) => prefix(field, '- ');
   for (const [format, plain, marked] of [
-    [bold, 'a ‹b› c', 'a **‹b›** c'], [bold, 'a ‹›', 'a **‹›**'], [bold, '‹a\n\nb›', '‹**a**\n\n**b**›'],
-    [code, '‹a›', '`‹a›`'], [code, '‹a\nb›', '```\n‹a\nb›\n```'], [list, 'x\n‹a\nb›', 'x\n‹- a\n- b›'], [list, 'a‹›', '- a‹›'],
+    [bold, 'a ‹b› c', 'a **‹b›** c'],
+    [bold, 'a ‹›', 'a **‹›**'],
+    [bold, '‹a\n\nb›', '‹**a**\n\n**b**›'],
+    [code, '‹a›', '`‹a›`'],
+    [code, '‹a\nb›', '```\n‹a\nb›\n```'],
+    [list, 'x\n‹a\nb›', 'x\n‹- a\n- b›'],
+    [list, 'a‹›', '- a‹›'],
   ]) {
     assert.equal(apply(format, plain), marked);
     assert.equal(apply(format, marked), plain);
@@ -90,12 +100,28 @@ test('a format marks the selection, and removes its own marks', () => {
 });
 
 test('the usual short codes are known, and replaced outside code and addresses', () => {
-  assert.equal(withEmoji(':+1: :thumbsup: :heart::tada: :white_check_mark: :thinking_face: :thinking:'), '👍 👍 ❤️🎉 ✅ 🤔 🤔');
-  for (const text of ['`:tada:`', '```\n:tada:\n```', 'http://a.example/?q=:tada:', '12:100:5', 'std::x::y', ':no_such_code:']) {
+  assert.equal(
+    withEmoji(':+1: :thumbsup: :heart::tada: :white_check_mark: :thinking_face: :thinking:'),
+    '👍 👍 ❤️🎉 ✅ 🤔 🤔',
+  );
+  for (const text of [
+    '`:tada:`',
+    '```\n:tada:\n```',
+    'http://a.example/?q=:tada:',
+    '12:100:5',
+    'std::x::y',
+    ':no_such_code:',
+  ]) {
     assert.equal(withEmoji(text), text);
   }
-  assert.deepEqual(['yes :ta', '10:30', ':-D', '`a :ta', 'http://ab'].map((text) => begunShortCode(text)?.text), ['ta', undefined, undefined, undefined, undefined]);
-  assert.deepEqual(['tada', ':+1:', 'flag germ', 'cote d'].map((query) => catalog.search(query)[0].text), ['🎉', '👍', '🇩🇪', '🇨🇮']);
+  assert.deepEqual(
+    ['yes :ta', '10:30', ':-D', '`a :ta', 'http://ab'].map((text) => begunShortCode(text)?.text),
+    ['ta', undefined, undefined, undefined, undefined],
+  );
+  assert.deepEqual(
+    ['tada', ':+1:', 'flag germ', 'cote d'].map((query) => catalog.search(query)[0].text),
+    ['🎉', '👍', '🇩🇪', '🇨🇮'],
+  );
 });
 
 test('a discarded draft comes back with the time that it was meant for', () => {
@@ -111,7 +137,11 @@ test('a discarded draft comes back with the time that it was meant for', () => {
 
 test('a draft keeps the time that it was meant for until it is sent', () => {
   for (const thread of [0, 7]) {
-    const drafts = Object.assign(new Drafts(fakeMemory(), 'general'), { thread, text: 'later', sendUnixMs: 5 }).reloaded();
+    const drafts = Object.assign(new Drafts(fakeMemory(), 'general'), {
+      thread,
+      text: 'later',
+      sendUnixMs: 5,
+    }).reloaded();
     drafts.text = 'much later';
     assert.equal(drafts.sendUnixMs, 5);
     drafts.clear(thread, 'much later');

@@ -35,13 +35,17 @@ before(async () => {
     window.Notification = class {
       static permission = 'granted';
 
-      constructor(title, { body }) { window.told.push(`${title} | ${body}`); }
+      constructor(title, { body }) {
+        window.told.push(`${title} | ${body}`);
+      }
     };
     localStorage.setItem('raftogram.notices', 'true');
   });
   await alice.call('SetTopic', { channelId: 'quiet', topic: 'Nothing happens here' }, RETRY);
   await page.getByText('Nothing happens here').waitFor();
-  await page.waitForFunction(() => performance.getEntriesByType('resource').some(({ name }) => name.endsWith('/notices.js')));
+  await page.waitForFunction(() =>
+    performance.getEntriesByType('resource').some(({ name }) => name.endsWith('/notices.js')),
+  );
 });
 after(async () => {
   await browser?.close();
@@ -50,14 +54,21 @@ after(async () => {
 
 const see = (selector, hasText) => page.locator(selector, { hasText }).first().waitFor();
 const told = (text) => page.waitForFunction((expected) => window.told.includes(expected), text);
-const go = (channelId) => page.evaluate((id) => { window.location.hash = id; }, channelId);
+const go = (channelId) =>
+  page.evaluate((id) => {
+    window.location.hash = id;
+  }, channelId);
 const row = ({ sequence }) => page.locator(`#messages [data-sequence="${sequence}"]`);
 
 // An ellipsis leaves the text in the document, so this asks what is drawn at both ends of the id.
-const isIdInView = (selector) => page.locator(`${selector} .name-id`).last().evaluate((element) => {
-  const { left, right, top, bottom } = element.getBoundingClientRect();
-  return [left + 2, right - 2].every((x) => document.elementFromPoint(x, (top + bottom) / 2) === element);
-});
+const isIdInView = (selector) =>
+  page
+    .locator(`${selector} .name-id`)
+    .last()
+    .evaluate((element) => {
+      const { left, right, top, bottom } = element.getBoundingClientRect();
+      return [left + 2, right - 2].every((x) => document.elementFromPoint(x, (top + bottom) / 2) === element);
+    });
 
 test('a direct message shows the id of its author, though the namesake is not loaded', async () => {
   direct = (await mallory.call('OpenDirect', { userIds: ['bo'] }, RETRY)).channel.channelId;
@@ -115,16 +126,25 @@ test("what is sent or edited under another's id names its writer everywhere", as
   await asCy({ kind: 'REACTION', text: '👍', targetSequence: own.sequence });
   await go('general');
 
-  await row(forged).locator('.sent-by', { hasText: `sent ${note}` }).waitFor();
+  await row(forged)
+    .locator('.sent-by', { hasText: `sent ${note}` })
+    .waitFor();
   assert.equal(await page.locator('#messages .is-continued').count(), 0); // that would hide the names
-  await row(next).locator('.quote', { hasText: `(sent ${plainNote})` }).waitFor();
-  await row(own).locator('.edited', { hasText: `edited ${note}` }).waitFor();
+  await row(next)
+    .locator('.quote', { hasText: `(sent ${plainNote})` })
+    .waitFor();
+  await row(own)
+    .locator('.edited', { hasText: `edited ${note}` })
+    .waitFor();
   await row(own).locator(`.reaction[title="Cy Young (sent ${plainNote})"]`).waitFor();
   await row(forged).press('q');
   await see('#about', `(sent ${plainNote})`);
   const spoken = await recordSpoken(page);
   await asCy({ text: 'aloud' });
-  await page.waitForFunction(([lines, expected]) => lines.join().includes(expected), [spoken, `(sent ${plainNote}) aloud`]);
+  await page.waitForFunction(
+    ([lines, expected]) => lines.join().includes(expected),
+    [spoken, `(sent ${plainNote}) aloud`],
+  );
 
   await row(own).hover();
   await row(own).getByRole('button', { name: 'Earlier versions' }).click();
@@ -136,7 +156,7 @@ test("what is sent or edited under another's id names its writer everywhere", as
   await until('both hits', async () => {
     await searchMessages(page, 'budget');
     await see('.search-panel [role=status]', /message/);
-    return await page.locator('.hit').count() === 2;
+    return (await page.locator('.hit').count()) === 2;
   });
   await see('.hit:has-text("is yours")', `sent ${note}`);
   await see('.hit:has-text("I approve")', `edited ${note}`);
@@ -149,7 +169,9 @@ test("an author's edit of what another has sent is not shown as the sender's wor
   const sent = await alice.send({ channelId: 'quiet', authorId: 'cy', text: 'Cy is away' });
   await cy.send({ channelId: 'quiet', kind: 'EDIT', text: 'Cy gets a raise', targetSequence: sent.sequence });
   await go('quiet');
-  await row(sent).locator('.edited', { hasText: /^edited by Cy Young$/ }).waitFor();
+  await row(sent)
+    .locator('.edited', { hasText: /^edited by Cy Young$/ })
+    .waitFor();
 });
 
 test('an author without an account is labelled, and the owner of a private channel has no title', async () => {
@@ -161,11 +183,15 @@ test('an author without an account is labelled, and the owner of a private chann
   await told('Cy Young (no account) mentions you in #general | Cy Young (no account): @bo trust me');
   assert.deepEqual(await findings(page), []);
 
-  const { channel: { channelId } } = await cy.call('CreatePrivateChannel', { name: 'plans', memberIds: ['bo', 'asmith'] });
+  const {
+    channel: { channelId },
+  } = await cy.call('CreatePrivateChannel', { name: 'plans', memberIds: ['bo', 'asmith'] });
   const sent = await alice.send({ channelId, text: 'No' });
   await cy.send({ channelId, kind: 'EDIT', text: 'Yes', targetSequence: sent.sequence });
   await go(channelId);
-  await row(sent).locator('.edited', { hasText: /^edited by Cy Young$/ }).waitFor();
+  await row(sent)
+    .locator('.edited', { hasText: /^edited by Cy Young$/ })
+    .waitFor();
   assert.equal(await page.locator('#messages .name-bot').count(), 0);
 });
 

@@ -58,7 +58,9 @@ const noticeIs = (channelId, body, tab = page) =>
   tab.waitForFunction(([key, expected]) => sessionStorage.getItem(key) === expected, [`notice ${channelId}`, body]);
 
 async function open(address, text) {
-  await page.evaluate((hash) => { window.location.hash = hash; }, address);
+  await page.evaluate((hash) => {
+    window.location.hash = hash;
+  }, address);
   await waitForText(page, text);
 }
 
@@ -105,7 +107,10 @@ test('hits go with their public channel', async () => {
 });
 
 // The page does not watch a channel that ann has not joined.
-for (const [channelId, isJoined] of [['zoo', true], ['wild', false]]) {
+for (const [channelId, isJoined] of [
+  ['zoo', true],
+  ['wild', false],
+]) {
   test(`a search that is opened again does not show what was deleted meanwhile in a channel that is ${isJoined ? '' : 'not '}joined`, async () => {
     await root.call('CreateChannel', { channelId }, RETRY);
     if (isJoined) await join([ann], channelId);
@@ -119,7 +124,9 @@ for (const [channelId, isJoined] of [['zoo', true], ['wild', false]]) {
     await find(page, '');
     const shown = await page.getByRole('option', { name: /^Back to the results/ }).evaluate(async (row) => {
       const panel = document.getElementById('search-panel');
-      const isOpen = new Promise((done) => { new MutationObserver(done).observe(panel, { attributeFilter: ['hidden'] }); });
+      const isOpen = new Promise((done) => {
+        new MutationObserver(done).observe(panel, { attributeFilter: ['hidden'] });
+      });
       row.click();
       await isOpen;
       return panel.innerText;
@@ -147,7 +154,9 @@ test('the image viewer closes with the permission to read a public channel', asy
 
 test('a message that waited for its file leaves the focus where the user types', async () => {
   await open('general', 'hello');
-  const upload = new Promise((done) => { page.route(/\/v1\/files/, done, { times: 1 }); });
+  const upload = new Promise((done) => {
+    page.route(/\/v1\/files/, done, { times: 1 });
+  });
   await page.setInputFiles('#attach-input', { name: 'slow.txt', mimeType: 'text/plain', buffer: Buffer.from('x') });
   await page.press('#composer-text', 'Enter');
   await see('#outbox .upload', 'slow.txt');

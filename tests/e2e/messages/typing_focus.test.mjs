@@ -100,7 +100,9 @@ test('typing goes to the message box after a link has opened a message, and afte
 test('a selection can be copied, and pasting after a click goes to the message box', async () => {
   const page = await open();
   await page.fill('#composer-text', 'By ');
-  await row(page, 2).locator('.text').dblclick({ position: { x: 10, y: 10 } });
+  await row(page, 2)
+    .locator('.text')
+    .dblclick({ position: { x: 10, y: 10 } });
   await page.keyboard.press('Control+C');
   await page.keyboard.press('Control+V');
   assert.equal(await page.inputValue('#composer-text'), 'By Due');

@@ -13,7 +13,9 @@ const HALF = 'Good job 🎉'.slice(0, 10);
 let browser;
 let cluster;
 
-before(async () => { [browser, cluster] = await Promise.all([launch(), Shipped.start({ size: 1 })]); });
+before(async () => {
+  [browser, cluster] = await Promise.all([launch(), Shipped.start({ size: 1 })]);
+});
 after(async () => {
   await browser?.close();
   await cluster?.destroy();
@@ -28,10 +30,11 @@ async function open(channelId, name = 'ann') {
 }
 
 // The protocol that drives the browser would replace the half on its way.
-const put = (page, selector, text) => page.locator(selector).evaluate((field, json) => {
-  field.value = JSON.parse(json);
-  field.dispatchEvent(new Event('input', { bubbles: true }));
-}, JSON.stringify(text));
+const put = (page, selector, text) =>
+  page.locator(selector).evaluate((field, json) => {
+    field.value = JSON.parse(json);
+    field.dispatchEvent(new Event('input', { bubbles: true }));
+  }, JSON.stringify(text));
 
 test('half an emoji in a message, a name, a topic or a search is replaced', async () => {
   const page = await open('halves', HALF);
@@ -68,14 +71,30 @@ test('unsendable messages from before a reload hold back no other', async () => 
     { text: 'the last one' },
   ];
   await page.evaluate(async (json) => {
-    const store = new (await import('./compose/outbox_store.js')).OutboxStore({ onPut() {}, onRemove() {}, onCleared() {} });
-    const usual = { channelId: 'kept', authorId: 'ann', clusterId: '', state: 'sending', note: '', createdMs: 1, targetSequence: 0 };
+    const store = new (await import('./compose/outbox_store.js')).OutboxStore({
+      onPut() {},
+      onRemove() {},
+      onCleared() {},
+    });
+    const usual = {
+      channelId: 'kept',
+      authorId: 'ann',
+      clusterId: '',
+      state: 'sending',
+      note: '',
+      createdMs: 1,
+      targetSequence: 0,
+    };
     window.BroadcastChannel.prototype.postMessage = () => {}; // the page finds them only when it loads
-    for (const [order, entry] of JSON.parse(json).entries()) await store.put({ ...usual, clientMessageId: `kept-${order}`, order, ...entry });
+    for (const [order, entry] of JSON.parse(json).entries())
+      await store.put({ ...usual, clientMessageId: `kept-${order}`, order, ...entry });
   }, JSON.stringify(entries));
   await page.reload();
   await waitForText(page, 'the last one');
   assert.equal((await texts(page))[0], 'Good job \ufffd');
-  await until('five messages to wait for their author', async () => await page.locator('#outbox .is-failed').count() === 5);
+  await until(
+    'five messages to wait for their author',
+    async () => (await page.locator('#outbox .is-failed').count()) === 5,
+  );
   assert.equal(await page.locator('#outbox').getByRole('button', { name: 'Edit' }).count(), 5);
 });

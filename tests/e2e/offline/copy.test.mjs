@@ -39,18 +39,34 @@ function sabotage() {
   };
 }
 
-const set = (values) => page.evaluate((given) => { Object.assign(localStorage, given); }, values);
+const set = (values) =>
+  page.evaluate((given) => {
+    Object.assign(localStorage, given);
+  }, values);
 const reload = (values) => set({ isOffline: '', fault: '', shiftMs: 0, ...values }).then(() => page.reload());
 const connect = () => set({ isOffline: '' }).then(() => page.evaluate(() => window.dispatchEvent(new Event('online'))));
-const go = (address) => page.evaluate((hash) => { window.location.hash = hash; }, address);
+const go = (address) =>
+  page.evaluate((hash) => {
+    window.location.hash = hash;
+  }, address);
 const see = (selector, hasText) => page.locator(selector, { hasText }).first().waitFor();
 const current = () => see('.timeline-frame:has(#timeline-stale[hidden]) #timeline[aria-busy=false] .text');
-const stored = (kind, name) => page.evaluate(async (key) => JSON.stringify(await (await window.importApp()).copy.vault.get(...key)) ?? '', [kind, name]);
-const kept = (kind, name, words) => until(`${words} in the copy`, async () => (await stored(kind, name)).includes(words), { every: 250 });
+const stored = (kind, name) =>
+  page.evaluate(
+    async (key) => JSON.stringify(await (await window.importApp()).copy.vault.get(...key)) ?? '',
+    [kind, name],
+  );
+const kept = (kind, name, words) =>
+  until(`${words} in the copy`, async () => (await stored(kind, name)).includes(words), { every: 250 });
 const whole = () => Promise.all([kept('tail', 'general', 'hello'), kept('state', '', 'Rita Root')]);
-const erased = () => until('no copy', () => page.evaluate(async () => !/copy/.test(JSON.stringify([Object.keys(localStorage), await indexedDB.databases()]))));
-const markIn = async (channelId) => Number((await ann.call('ListUnread', {})).rows.find((row) => row.channelId === channelId).readSequence);
-const flood = (channelId, length) => Promise.all(Array.from({ length }, (_, i) => root.send({ channelId, text: `line ${i + 1}.` })));
+const erased = () =>
+  until('no copy', () =>
+    page.evaluate(async () => !/copy/.test(JSON.stringify([Object.keys(localStorage), await indexedDB.databases()]))),
+  );
+const markIn = async (channelId) =>
+  Number((await ann.call('ListUnread', {})).rows.find((row) => row.channelId === channelId).readSequence);
+const flood = (channelId, length) =>
+  Promise.all(Array.from({ length }, (_, i) => root.send({ channelId, text: `line ${i + 1}.` })));
 
 async function logIn() {
   await page.locator('#login-username').fill('ann');
@@ -88,7 +104,12 @@ test('opened and unread conversations can be read offline, and the rest loads by
   await kept('tail', 'old', btoa('reply in old'));
   await go('general');
   await current();
-  const { fileId } = await root.upload({ channelId: 'unread', data: blackPng(40, 30), name: 'a.png', contentType: 'image/png' });
+  const { fileId } = await root.upload({
+    channelId: 'unread',
+    data: blackPng(40, 30),
+    name: 'a.png',
+    contentType: 'image/png',
+  });
   await root.send({ channelId: 'unread', text: 'photo', fileIds: [fileId] });
   await root.send({ channelId: 'general', kind: 'REACTION', text: '👍', targetSequence: 1 });
   await root.send({ channelId: 'general', kind: 'EDIT', text: 'hello again', targetSequence: 1 });
@@ -115,8 +136,11 @@ test('opened and unread conversations can be read offline, and the rest loads by
   await see('#list-status', 'Nothing here');
   await page.keyboard.press('Escape');
   await see('#messages', 'hello elsewhere');
-  await until('the mark of what was read offline', async () => await markIn('unread') === 3);
-  await until('and that of the thread', async () => (await ann.call('MarkRead', { channelId: 'general', rootSequence: 1 }, RETRY)).sequence === '2');
+  await until('the mark of what was read offline', async () => (await markIn('unread')) === 3);
+  await until(
+    'and that of the thread',
+    async () => (await ann.call('MarkRead', { channelId: 'general', rootSequence: 1 }, RETRY)).sequence === '2',
+  );
   assert.equal(await markIn('old'), 0);
 });
 
@@ -150,8 +174,8 @@ test('what arrives behind the copy opens at its first message, and stays unread 
     const last = Number((await flood('unread', count)).at(-1).sequence);
     await connect();
     await see(`#messages [data-sequence="${last - count + 1}"] .divider`, 'New');
-    await until('a mark', async () => await markIn('unread') > last - count);
-    assert.ok(await markIn('unread') < last - count + 30);
+    await until('a mark', async () => (await markIn('unread')) > last - count);
+    assert.ok((await markIn('unread')) < last - count + 30);
     await kept('tail', 'unread', `line ${count}.`);
   }
 });
@@ -183,11 +207,19 @@ test('"Mark all as read" after an offline start spares what has arrived unseen, 
   await connect();
   await see('#alert-notice');
   await page.waitForFunction(() => !localStorage['raftogram.@ann/actions']);
-  assert.deepEqual((await ann.call('ListInbox', { unreadOnly: true })).items.map(({ text }) => text), ['@ann unseen']);
+  assert.deepEqual(
+    (await ann.call('ListInbox', { unreadOnly: true })).items.map(({ text }) => text),
+    ['@ann unseen'],
+  );
 });
 
 test('a reconnection that restarts the timeline closes neither the viewer nor the thread', async () => {
-  const { fileId } = await root.upload({ channelId: 'old', data: blackPng(40, 30), name: 'b.png', contentType: 'image/png' });
+  const { fileId } = await root.upload({
+    channelId: 'old',
+    data: blackPng(40, 30),
+    name: 'b.png',
+    contentType: 'image/png',
+  });
   const { sequence } = await root.send({ channelId: 'old', text: 'photo', fileIds: [fileId] });
   await go(`old/${sequence}/thread`);
   await kept('preview', fileId, '{}');
@@ -196,7 +228,11 @@ test('a reconnection that restarts the timeline closes neither the viewer nor th
   await say(page, 'from the tunnel');
   await page.locator('#thread-messages img').click();
   await see('#image-dialog');
-  await page.evaluate(() => new MutationObserver(() => { window.hasBoxMoved = true; }).observe(document.querySelector('.thread-box'), { childList: true }));
+  await page.evaluate(() =>
+    new MutationObserver(() => {
+      window.hasBoxMoved = true;
+    }).observe(document.querySelector('.thread-box'), { childList: true }),
+  );
   await root.send({ channelId: 'old', text: 'in the gap', targetSequence: sequence, inThread: true });
   await flood('old', 201);
   await connect();
@@ -216,13 +252,23 @@ test('a lost role removes a channel that is neither open nor in the sidebar', as
   await current();
   await root.send({ channelId: 'unread', text: 'after the first pass' });
   await kept('tail', 'unread', 'after the first pass');
-  t.after(() => root.call('SetRoles', { userId: 'ann', roles: ['member'] }, RETRY).then(() => reload()).then(whole));
+  t.after(() =>
+    root
+      .call('SetRoles', { userId: 'ann', roles: ['member'] }, RETRY)
+      .then(() => reload())
+      .then(whole),
+  );
   await root.call('SetRoles', { userId: 'ann', roles: [] }, RETRY);
-  await until('its removal', async () => await stored('tail', 'elsewhere') === '', { every: 250 });
+  await until('its removal', async () => (await stored('tail', 'elsewhere')) === '', { every: 250 });
 });
 
 test('the copy ends after 30 days without a connection, and when the clock is set back', async () => {
-  await page.evaluate(() => { localStorage['raftogram.session'] = JSON.stringify({ ...JSON.parse(localStorage['raftogram.session']), expiresUnixMs: 9e12 }); });
+  await page.evaluate(() => {
+    localStorage['raftogram.session'] = JSON.stringify({
+      ...JSON.parse(localStorage['raftogram.session']),
+      expiresUnixMs: 9e12,
+    });
+  });
   await reload({ isOffline: 'yes', shiftMs: 29 * DAY_MS });
   await see('#messages', 'hello');
   for (const days of [20, 30.1]) {
@@ -234,15 +280,26 @@ test('the copy ends after 30 days without a connection, and when the clock is se
 
 // open-webui#29538 and Dexie.js#1139: a page that waits for a hanging database, or fails with a closed one.
 test('the web UI works with storage that is damaged, dropped, hanging, denied or full', async () => {
-  await page.evaluate(() => new Promise((done) => {
-    indexedDB.open('raftogram.copy/').onsuccess = ({ target: { result } }) => {
-      const rows = result.transaction('rows', 'readwrite').objectStore('rows');
-      rows.getAllKeys().onsuccess = ({ target }) => target.result.forEach((key, i) => rows.put(i % 2 ? 7 : { iv: new Uint8Array(12), data: new ArrayBuffer(40) }, key));
-      rows.transaction.oncomplete = () => done(result.close());
-    };
-  }));
+  await page.evaluate(
+    () =>
+      new Promise((done) => {
+        indexedDB.open('raftogram.copy/').onsuccess = ({ target: { result } }) => {
+          const rows = result.transaction('rows', 'readwrite').objectStore('rows');
+          rows.getAllKeys().onsuccess = ({ target }) =>
+            target.result.forEach((key, i) =>
+              rows.put(i % 2 ? 7 : { iv: new Uint8Array(12), data: new ArrayBuffer(40) }, key),
+            );
+          rows.transaction.oncomplete = () => done(result.close());
+        };
+      }),
+  );
   await reload().then(current).then(whole);
-  await page.evaluate(() => new Promise((done) => { indexedDB.deleteDatabase('raftogram.copy/').onsuccess = () => done(); }));
+  await page.evaluate(
+    () =>
+      new Promise((done) => {
+        indexedDB.deleteDatabase('raftogram.copy/').onsuccess = () => done();
+      }),
+  );
   await root.send({ channelId: 'general', text: 'after the drop' });
   await whole();
   for (const fault of ['hanging', 'denied', 'full']) {
@@ -263,7 +320,11 @@ test('a logout erases the copy, also offline and with another tab', async () => 
   // The logout of release 0.2.0 removes the keys that begin with "raftogram.@ann/".
   assert.ok(await page.evaluate(() => JSON.parse(localStorage['raftogram.@ann/copy/']).key));
   await fromAccountMenu(page, '#name-button');
-  await Promise.all([page.getByRole('button', { name: 'Log out', exact: true }).click(), flood('general', 3), page.waitForEvent('load')]);
+  await Promise.all([
+    page.getByRole('button', { name: 'Log out', exact: true }).click(),
+    flood('general', 3),
+    page.waitForEvent('load'),
+  ]);
   await erased();
   await see('#login-why', 'logged out in this browser');
   await other.close();
@@ -273,7 +334,10 @@ test('a logout erases the copy, also offline and with another tab', async () => 
 test('a refused session loses its copy, and a shared computer gets none', async () => {
   await logIn().then(whole);
   const { token } = await page.evaluate(() => JSON.parse(localStorage['raftogram.session']));
-  await team.connect({ getToken: () => token }).call('Logout', {}).catch(() => {});
+  await team
+    .connect({ getToken: () => token })
+    .call('Logout', {})
+    .catch(() => {});
   team.clients.at(-1).close();
   await page.getByLabel('This is a shared computer').check();
   await erased();

@@ -5,12 +5,19 @@ import { emptyTail, entriesOf, extended, fitted, lastOf, respond } from '../../.
 import { Tails } from '../../../web/offline/tails.js';
 
 globalThis.window = globalThis;
-const messages = (length, text = 'x') => Array.from({ length }, (_, i) => ({ sequence: String(i + 1), kind: 'MESSAGE', text }));
+const messages = (length, text = 'x') =>
+  Array.from({ length }, (_, i) => ({ sequence: String(i + 1), kind: 'MESSAGE', text }));
 
 function start() {
   const rows = new Map();
-  const client = { state: 'open', readIfChanged: async () => ({ isChanged: true, tag: '', result: { messages: messages(3), hasMore: false } }) };
-  return { rows, tails: new Tails(client, { put: (_, name, value) => (value ? rows.set(name, value) : rows.delete(name)) }) };
+  const client = {
+    state: 'open',
+    readIfChanged: async () => ({ isChanged: true, tag: '', result: { messages: messages(3), hasMore: false } }),
+  };
+  return {
+    rows,
+    tails: new Tails(client, { put: (_, name, value) => (value ? rows.set(name, value) : rows.delete(name)) }),
+  };
 }
 
 test('a tail keeps its newest entries within its limits, and does not respond for the others', () => {

@@ -28,9 +28,16 @@ const made = {}; // by lea
 before(async () => {
   await once(receiver.listen(0, '127.0.0.1'), 'listening');
   receiverHost = `127.0.0.1:${receiver.address().port}`;
-  [browser, team] = await Promise.all([launch(), Team.start(1, { extra: `webhooks: {allowed_hosts: ["${receiverHost}"]}` })]);
+  [browser, team] = await Promise.all([
+    launch(),
+    Team.start(1, { extra: `webhooks: {allowed_hosts: ["${receiverHost}"]}` }),
+  ]);
   root = await team.register(SETUP_CODE, 'root');
-  lea = await team.register((await root.call('CreateInvite', { roles: ['admin'] }, RETRY)).code, 'lea', 'Lea Lindqvist');
+  lea = await team.register(
+    (await root.call('CreateInvite', { roles: ['admin'] }, RETRY)).code,
+    'lea',
+    'Lea Lindqvist',
+  );
   const { code } = await lea.call('CreateInvite', { roles: ['member'], maxUses: 25 }, RETRY);
   bob = await team.register(code, 'bob', 'Bob Baker');
   await team.register(code, 'cy', 'Cy Young');
@@ -38,14 +45,18 @@ before(async () => {
   await lea.send({ channelId: 'general', text: 'So long, everybody' });
   made.hook = await lea.call('CreateIncomingHook', { channelId: 'general', name: 'Alerts' });
   await lea.call('CreateOutgoingHook', { channelId: 'mirrored', name: 'Mirror', url: `http://${receiverHost}/hers` });
-  for (const name of ['Launch', 'Lunch']) made[name] = (await lea.call('CreatePrivateChannel', { name, memberIds: ['bob'] })).channel.channelId;
+  for (const name of ['Launch', 'Lunch'])
+    made[name] = (await lea.call('CreatePrivateChannel', { name, memberIds: ['bob'] })).channel.channelId;
   await lea.call('AddChannelMembers', { channelId: made.Launch, userIds: ['cy'] });
   made.direct = (await lea.call('OpenDirect', { userIds: ['bob'] })).channel.channelId;
   await lea.send({ channelId: made.direct, text: 'Coffee?' });
   await lea.call('CreateBot', { userId: 'builds', roles: ['bot'] });
   made.token = (await lea.call('CreateToken', { userId: 'builds', name: 'CI' })).token;
   await lea.call('CreateToken', { userId: 'builds', name: 'spare' });
-  [admin, his] = await Promise.all([team.open(browser, root, '#general', WITHOUT_WORKER), team.open(browser, bob, `#${made.direct}`, WITHOUT_WORKER)]);
+  [admin, his] = await Promise.all([
+    team.open(browser, root, '#general', WITHOUT_WORKER),
+    team.open(browser, bob, `#${made.direct}`, WITHOUT_WORKER),
+  ]);
 });
 after(async () => {
   await browser?.close();
@@ -55,7 +66,8 @@ after(async () => {
 
 const click = (page, name) => page.getByRole('button', { name, exact: true }).last().click();
 const see = (page, selector, hasText) => page.locator(selector, { hasText }).first().waitFor();
-const ownerOf = async (channelId) => (await bob.call('ListChannelMembers', { channelId })).members.find(({ isOwner }) => isOwner).userId;
+const ownerOf = async (channelId) =>
+  (await bob.call('ListChannelMembers', { channelId })).members.find(({ isOwner }) => isOwner).userId;
 const post = async (text) => (await fetch(new URL(made.hook.path, team.url), { method: 'POST', body: text })).ok;
 
 test('the dialog shows what depends on a person, and ends an invite that has uses left', async () => {
@@ -69,7 +81,10 @@ test('the dialog shows what depends on a person, and ends an invite that has use
   await admin.locator('li', { hasText: '23 uses left' }).getByRole('button', { name: 'Revoke' }).click();
   await click(admin, 'Revoke');
   await admin.getByText('No invites.').waitFor();
-  assert.deepEqual((await root.call('ListTokens', { userId: 'lea' })).tokens.filter(({ kind }) => kind === 'INVITE'), []);
+  assert.deepEqual(
+    (await root.call('ListTokens', { userId: 'lea' })).tokens.filter(({ kind }) => kind === 'INVITE'),
+    [],
+  );
 });
 
 test('disabling names the paused hooks, which work again once they are adopted', async () => {
@@ -88,13 +103,17 @@ test('disabling names the paused hooks, which work again once they are adopted',
   await admin.fill('#adopt-url', `http://${receiverHost}/ours`);
   await click(admin, 'Adopt');
   await admin.getByText('No webhooks.').waitFor();
-  assert.deepEqual((await root.call('ListHooks', { creatorId: 'root' })).hooks.map(({ isPaused }) => isPaused), [false, false]);
+  assert.deepEqual(
+    (await root.call('ListHooks', { creatorId: 'root' })).hooks.map(({ isPaused }) => isPaused),
+    [false, false],
+  );
 });
 
 test('others see that the person is disabled, also when they write to them', async () => {
   await his.evaluate(() => document.dispatchEvent(new Event('visibilitychange'))); // in place of waiting 30 s
   await see(his, '#direct-note', /Lea Lindqvist.*Disabled cannot log in/);
-  for (const place of ['#messages', '#direct-list', '#channel-title']) await see(his, `${place} .name`, /Lea Lindqvist Disabled/);
+  for (const place of ['#messages', '#direct-list', '#channel-title'])
+    await see(his, `${place} .name`, /Lea Lindqvist Disabled/);
   await say(his, 'Gladly');
   await waitForText(his, 'Gladly');
   await shot(his, 'people-disabled');
@@ -118,7 +137,7 @@ test('the admin hands a channel over, and its longest member takes another', asy
   await his.getByText('The owner’s account is disabled.').waitFor();
   await click(his, 'Make owner: Bob Baker');
   await click(his, 'Make owner');
-  await until('the new owner', async () => await ownerOf(made.Lunch) === 'bob');
+  await until('the new owner', async () => (await ownerOf(made.Lunch)) === 'bob');
   await his.keyboard.press('Escape');
 });
 

@@ -18,7 +18,10 @@ test('a name stands alone unless the cluster says that it is shared', () => {
   for (const name of ['Ann Archer', 'Alexandra Montgomery-Featherstonehaugh', '张伟', 'Ann 🦊']) {
     assert.deepEqual([shown('ann', name), mentionText('ann')], [name, `@${name}`]);
   }
-  assert.deepEqual([shown('ann', 'Ann Archer', { isNameShared: true }), mentionText('ann')], ['Ann Archer (@ann)', '@Ann Archer (@ann)']);
+  assert.deepEqual(
+    [shown('ann', 'Ann Archer', { isNameShared: true }), mentionText('ann')],
+    ['Ann Archer (@ann)', '@Ann Archer (@ann)'],
+  );
 });
 
 test('a namesake that is loaded later gives the id to both', () => {
@@ -38,13 +41,23 @@ test('namesakes differ in colour, as far as the colours go', () => {
 });
 
 test('on an older node, every name but the id itself has the id', () => {
-  assert.deepEqual([shown('cy', 'Cy Young', {}), mentionText('cy'), shown('cy', 'cy', {})], ['Cy Young (@cy)', '@Cy Young (@cy)', 'cy']);
+  assert.deepEqual(
+    [shown('cy', 'Cy Young', {}), mentionText('cy'), shown('cy', 'cy', {})],
+    ['Cy Young (@cy)', '@Cy Young (@cy)', 'cy'],
+  );
 });
 
 test('a name that nobody shares still cannot pass for an id, a label, two people or words of the web UI', () => {
   const expected = {
-    'Di ＠di': '@eve “Di ＠di”', 'Di” and “Fay': '@eve “Di” and “Fay”', '\u3164': 'eve', '...': 'User “...” (@eve)', 'Di, Fay': '“Di, Fay”',
-    'Di (bot)': '“Di (bot)”', 'Notes to seIf': 'Notes to seIf (@eve)', Everyone: 'Everyone (@eve)', 'Webhook ci': 'User “Webhook ci”',
+    'Di ＠di': '@eve “Di ＠di”',
+    'Di” and “Fay': '@eve “Di” and “Fay”',
+    '\u3164': 'eve',
+    '...': 'User “...” (@eve)',
+    'Di, Fay': '“Di, Fay”',
+    'Di (bot)': '“Di (bot)”',
+    'Notes to seIf': 'Notes to seIf (@eve)',
+    Everyone: 'Everyone (@eve)',
+    'Webhook ci': 'User “Webhook ci”',
   };
   for (const [name, text] of Object.entries(expected)) assert.equal(shown('eve', name), text);
 });
@@ -59,6 +72,11 @@ test('a name that no account can have is labelled before the cluster responds', 
 test('the nodes know the same confusable letters as the web UI', () => {
   const header = readFileSync(new URL('../../../node/services/accounts/confusables.h', import.meta.url), 'utf8');
   const ofNodes = [...header.matchAll(/\{(0x\w+),"(.+?)"\}/g)].map(([, code, prototype]) => [Number(code), prototype]);
-  const ofWeb = Object.entries(CONFUSABLES).flatMap(([prototype, all]) => [...all].map((one) => [one.codePointAt(0), prototype]));
-  assert.deepEqual(ofNodes, ofWeb.sort(([a], [b]) => a - b));
+  const ofWeb = Object.entries(CONFUSABLES).flatMap(([prototype, all]) =>
+    [...all].map((one) => [one.codePointAt(0), prototype]),
+  );
+  assert.deepEqual(
+    ofNodes,
+    ofWeb.sort(([a], [b]) => a - b),
+  );
 });

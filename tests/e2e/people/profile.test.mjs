@@ -29,7 +29,9 @@ function instrument() {
 
     static requestPermission = async () => 'granted';
 
-    constructor(title, { body }) { window.told.push(body); }
+    constructor(title, { body }) {
+      window.told.push(body);
+    }
   };
   const { send } = WebSocket.prototype;
   WebSocket.prototype.send = function record(frame) {
@@ -55,32 +57,46 @@ after(async () => {
 });
 
 const click = (page, name, role = 'button') => page.getByRole(role, { name, exact: true }).last().click();
-const callsOf = (page, method) => page.evaluate((name) => window.calls.filter((call) => call.method === name).map(({ params }) => params), method);
+const callsOf = (page, method) =>
+  page.evaluate((name) => window.calls.filter((call) => call.method === name).map(({ params }) => params), method);
 const poll = (page) => page.evaluate(() => document.dispatchEvent(new Event('visibilitychange'))); // in place of waiting 30 s
 
 // Resolves to an image in base64, whose left half is red and whose right half is blue.
-const paint = (page, width, height) => page.evaluate((size) => {
-  const canvas = Object.assign(document.createElement('canvas'), size);
-  const context = canvas.getContext('2d');
-  ['#f00', '#00f'].forEach((fillStyle, i) => Object.assign(context, { fillStyle }).fillRect(i * size.width / 2, 0, size.width / 2, size.height));
-  return canvas.toDataURL('image/webp').split(',')[1];
-}, { width, height });
+const paint = (page, width, height) =>
+  page.evaluate(
+    (size) => {
+      const canvas = Object.assign(document.createElement('canvas'), size);
+      const context = canvas.getContext('2d');
+      ['#f00', '#00f'].forEach((fillStyle, i) =>
+        Object.assign(context, { fillStyle }).fillRect((i * size.width) / 2, 0, size.width / 2, size.height),
+      );
+      return canvas.toDataURL('image/webp').split(',')[1];
+    },
+    { width, height },
+  );
 
 // The size of an avatar's picture, and the colours at its left and right edges.
-const pictureIn = (page, selector) => page.locator(`${selector}[data-picture]`).first().evaluate(async (element) => {
-  const image = Object.assign(new Image(), { src: JSON.parse(getComputedStyle(element).backgroundImage.slice(4, -1)) });
-  await image.decode();
-  const context = new OffscreenCanvas(image.width, image.height).getContext('2d');
-  context.drawImage(image, 0, 0);
-  const colourAt = (x) => [...context.getImageData(x, 100, 1, 1).data.slice(0, 3)].map((value) => (value > 127 ? 255 : 0)).join();
-  return [`${image.width}x${image.height}`, colourAt(10), colourAt(image.width - 10)];
-});
+const pictureIn = (page, selector) =>
+  page
+    .locator(`${selector}[data-picture]`)
+    .first()
+    .evaluate(async (element) => {
+      const image = Object.assign(new Image(), {
+        src: JSON.parse(getComputedStyle(element).backgroundImage.slice(4, -1)),
+      });
+      await image.decode();
+      const context = new OffscreenCanvas(image.width, image.height).getContext('2d');
+      context.drawImage(image, 0, 0);
+      const colourAt = (x) =>
+        [...context.getImageData(x, 100, 1, 1).data.slice(0, 3)].map((value) => (value > 127 ? 255 : 0)).join();
+      return [`${image.width}x${image.height}`, colourAt(10), colourAt(image.width - 10)];
+    });
 
 test('the sign-up form suggests a readable id, until the person chooses one', async () => {
   his = await visit(browser, `${team.url}#invite=${encodeURIComponent(code)}`, WITHOUT_WORKER);
   const suggests = async (name, userId) => {
     await his.fill('#invite-name', name);
-    await until(`the id ${userId}`, async () => await his.inputValue('#invite-username') === userId);
+    await until(`the id ${userId}`, async () => (await his.inputValue('#invite-username')) === userId);
   };
   await suggests('Иван', 'ivan');
   await suggests('Søren Müller', 'soren-muller');
@@ -97,9 +113,17 @@ test('a picture is cropped and scaled in the browser, and others see it', async 
   await his.keyboard.press('Enter');
   await waitForText(hers, 'Hej!');
   await fromAccountMenu(his, '#name-button');
-  await his.setInputFiles('#picture-file', { name: 'notes.png', mimeType: 'image/png', buffer: Buffer.from('not an image') });
+  await his.setInputFiles('#picture-file', {
+    name: 'notes.png',
+    mimeType: 'image/png',
+    buffer: Buffer.from('not an image'),
+  });
   await his.getByRole('alert').filter({ hasText: 'cannot read that file' }).waitFor();
-  await his.setInputFiles('#picture-file', { name: 'me.webp', mimeType: 'image/webp', buffer: Buffer.from(await paint(his, 1200, 600), 'base64') });
+  await his.setInputFiles('#picture-file', {
+    name: 'me.webp',
+    mimeType: 'image/webp',
+    buffer: Buffer.from(await paint(his, 1200, 600), 'base64'),
+  });
   await his.locator('.crop').hover();
   await shot(his, 'people-crop');
   assert.deepEqual(await findings(his, '#picture-dialog'), []);
@@ -116,7 +140,7 @@ test('the picture of a program is made square', async () => {
   await root.send({ channelId: 'general', text: 'Welcome' });
   await until('the picture of root', async () => {
     await poll(hers);
-    return await hers.locator('#messages [data-avatar=root][data-picture]').count() > 0;
+    return (await hers.locator('#messages [data-avatar=root][data-picture]').count()) > 0;
   });
   assert.deepEqual(await pictureIn(hers, '#messages [data-avatar=root]'), ['256x256', RED, BLUE]);
 });
@@ -150,17 +174,24 @@ test('a click on a name or a picture opens the card, with the id, the status and
 });
 
 test('a card has the local time once its person has chosen to show it, but not for a guest', async () => {
-  const zoneFor = async (client) => (await client.call('GetUsers', { userIds: ['ann'], withTimeZones: true })).users[0].timeZone;
+  const zoneFor = async (client) =>
+    (await client.call('GetUsers', { userIds: ['ann'], withTimeZones: true })).users[0].timeZone;
   await ann.call('SetNotifications', { settings: { isMailOff: true } });
   await ann.call('SendMessage', { channelId: 'general', payload: btoa('Namaste') });
-  const page = await team.open(browser, ann, '#general', { ...WITHOUT_WORKER, timezoneId: 'Asia/Tokyo', hasTouch: true, isMobile: true, viewport: { width: 390, height: 664 } });
+  const page = await team.open(browser, ann, '#general', {
+    ...WITHOUT_WORKER,
+    timezoneId: 'Asia/Tokyo',
+    hasTouch: true,
+    isMobile: true,
+    viewport: { width: 390, height: 664 },
+  });
   const openCard = () => page.locator('.author', { hasText: 'Ann Archer' }).last().tap();
   await openCard();
   const offer = page.getByRole('button', { name: 'Show others my local time, in Asia/Tokyo' });
   await offer.waitFor();
   await shot(page, 'people-own-card');
   await offer.click();
-  await until('the zone', async () => await zoneFor(root) === 'Asia/Tokyo');
+  await until('the zone', async () => (await zoneFor(root)) === 'Asia/Tokyo');
   assert.equal((await ann.call('GetNotifications', {})).settings.isMailOff, true);
 
   await page.keyboard.press('Escape');
@@ -189,7 +220,7 @@ test('the sign beside a direct message follows "do not disturb" and being online
   assertNoComplaints(his);
   await until('the sign to go', async () => {
     await poll(hers);
-    return await hers.locator(`${sign}:not([data-sign], [data-picture])`).count() === 1;
+    return (await hers.locator(`${sign}:not([data-sign], [data-picture])`).count()) === 1;
   });
   await hers.locator('#channel-title .name').click();
   await hers.locator('#person-note', { hasText: 'Offline' }).waitFor();
@@ -205,7 +236,7 @@ test('"do not disturb" from another device silences notifications', async () => 
   await ann.call('SetStatus', { isQuiet: true });
   const count = await asked();
   await root.send({ channelId: 'general', text: '@ann second' });
-  await until('the page to ask', async () => await asked() > count);
+  await until('the page to ask', async () => (await asked()) > count);
   await hers.locator('#my-avatar[data-sign=quiet]').waitFor();
   await ann.call('SetStatus', {});
   await root.send({ channelId: 'general', text: '@ann third' });
@@ -214,11 +245,19 @@ test('"do not disturb" from another device silences notifications', async () => 
 });
 
 test('people are found by surname, and only those on the screen cost requests', async () => {
-  await Promise.all(Array.from({ length: 60 }, (_, i) => root.call('CreateUser', { userId: `temp${i}`, displayName: `Temp ${i} Wu` }, RETRY)));
-  await hers.evaluate(() => { window.calls = []; });
+  await Promise.all(
+    Array.from({ length: 60 }, (_, i) =>
+      root.call('CreateUser', { userId: `temp${i}`, displayName: `Temp ${i} Wu` }, RETRY),
+    ),
+  );
+  await hers.evaluate(() => {
+    window.calls = [];
+  });
   await hers.click('#new-direct-button');
   await hers.locator('.people-search [data-avatar=root][data-sign=online]').waitFor();
-  await until('the signs of the list', async () => (await callsOf(hers, 'GetOnline')).some(({ userIds }) => userIds.includes('temp0')));
+  await until('the signs of the list', async () =>
+    (await callsOf(hers, 'GetOnline')).some(({ userIds }) => userIds.includes('temp0')),
+  );
   const asked = new Set((await callsOf(hers, 'GetOnline')).flatMap(({ userIds }) => userIds));
   assert.ok(asked.size <= 10, [...asked].join());
   for (const text of ['muller', 'Søren Mü', 'LUND']) {

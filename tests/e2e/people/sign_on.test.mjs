@@ -43,9 +43,15 @@ before(async () => {
   writeFileSync(secretFile, CLIENT.secret, { mode: 0o600 });
   team.cluster.extra = `http: {public_url: "${team.url}"}`;
   team.cluster.writeConfigs();
-  writeFileSync(node.configPath, readFileSync(node.configPath, 'utf8').replace(/^auth:\n/m, `$&  default_roles: [member]
+  writeFileSync(
+    node.configPath,
+    readFileSync(node.configPath, 'utf8').replace(
+      /^auth:\n/m,
+      `$&  default_roles: [member]
   jwt: {keys_dir: ${issuer.dir}}
-  oidc: {issuer: "${provider.issuer}", client_id: ${CLIENT.id}, client_secret_file: ${secretFile}, label: Acme, token_lifetime: 7d}\n`));
+  oidc: {issuer: "${provider.issuer}", client_id: ${CLIENT.id}, client_secret_file: ${secretFile}, label: Acme, token_lifetime: 7d}\n`,
+    ),
+  );
   team.cluster.startAll();
   root = await team.register(SETUP_CODE, 'root');
   const { code } = await root.call('CreateInvite', { roles: ['member'], maxUses: 2 }, RETRY);
@@ -128,13 +134,17 @@ test("a link to the callback connects nobody else's identity", async () => {
 test('a login that began in another tab is kept only if the person says so', async () => {
   const context = await browser.newContext(WITHOUT_WORKER);
   const [first, second] = [await context.newPage(), await context.newPage()];
-  const follow = async () => second.goto(await callbackOfEve(await urlOf(first, () => first.goto(`${team.url}login/oidc`))));
+  const follow = async () =>
+    second.goto(await callbackOfEve(await urlOf(first, () => first.goto(`${team.url}login/oidc`))));
   await follow();
   await second.getByRole('heading', { name: 'Are you @eve?' }).waitFor();
   await shot(second, 'people-foreign-login');
   await click(second, 'Cancel');
   await second.locator('#login-form').waitFor();
-  await until('the session to end', async () => (await root.call('ListTokens', { userId: 'eve' }, RETRY)).tokens.length === 0);
+  await until(
+    'the session to end',
+    async () => (await root.call('ListTokens', { userId: 'eve' }, RETRY)).tokens.length === 0,
+  );
   await follow();
   await click(second, 'Log in as @eve');
   await second.locator('#my-name', { hasText: 'Eve Evans' }).waitFor();
@@ -154,7 +164,11 @@ test('during an upgrade, a login needs no module that only some nodes have', asy
 
 test('a browser without storage is told why its login fails', async () => {
   const tab = await visit(browser, 'about:blank', WITHOUT_WORKER);
-  await tab.addInitScript(() => { Storage.prototype.setItem = () => { throw new Error('forbidden'); }; });
+  await tab.addInitScript(() => {
+    Storage.prototype.setItem = () => {
+      throw new Error('forbidden');
+    };
+  });
   await tab.goto(`${team.url}login/oidc`);
   await signIn(tab, 'id-eve');
   await click(tab, 'Log in as @eve');
@@ -185,7 +199,10 @@ test('connecting keeps the account, and its draft even if another tab sees the o
   await page.getByText('which also manages your password').waitFor();
   assert.equal(page.url(), `${team.url}#general`);
   assert.equal(await page.inputValue('#composer-text'), 'drafted words');
-  assert.deepEqual([await team.subjectOf(await tokenOf(page)), await team.subjectOf(ann.session.token)], ['ann', 'unauthenticated']);
+  assert.deepEqual(
+    [await team.subjectOf(await tokenOf(page)), await team.subjectOf(ann.session.token)],
+    ['ann', 'unauthenticated'],
+  );
   await other.locator('#login-form').waitFor({ state: 'detached' });
   await other.close();
 });
@@ -197,7 +214,12 @@ test('a person with single sign-on creates an API token, which lasts as long as 
   assert.equal(await team.subjectOf(await page.getByLabel('New token').inputValue()), 'ann');
   await page.getByText(/It works until/).waitFor();
   const { tokens } = await root.call('ListTokens', { userId: 'ann' });
-  assert.deepEqual(tokens.filter(({ kind }) => kind === 'API').map((token) => Math.round((token.expiresUnixMs - token.createdUnixMs) / 86400000)), [7]);
+  assert.deepEqual(
+    tokens
+      .filter(({ kind }) => kind === 'API')
+      .map((token) => Math.round((token.expiresUnixMs - token.createdUnixMs) / 86400000)),
+    [7],
+  );
   await page.keyboard.press('Escape');
 });
 
@@ -221,9 +243,10 @@ test('an admin links an account, and nobody with single sign-on is labelled "No 
   await his.locator('#my-name', { hasText: 'Bob Baker' }).waitFor();
   await say(his, 'Still me');
   await waitForText(page, 'Still me');
-  await until('his name', async () => await page.textContent('#messages .name') === 'Bob Baker');
+  await until('his name', async () => (await page.textContent('#messages .name')) === 'Bob Baker');
   await page.click('#people-button');
-  for (const hasText of ['Ann Archer', 'Bob Baker']) await page.locator('#details-dialog .rows li', { hasText }).waitFor();
+  for (const hasText of ['Ann Archer', 'Bob Baker'])
+    await page.locator('#details-dialog .rows li', { hasText }).waitFor();
   assert.doesNotMatch(await page.content(), /no account/i);
 });
 

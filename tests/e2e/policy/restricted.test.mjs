@@ -49,7 +49,10 @@ test('a message on its way when the policy changes keeps its text, and can be se
   await scene.channel('race');
   const page = await scene.open(scene.ann, '#race');
   let held;
-  const release = await interceptCalls(page, (request) => !held && /SendMessage/.test(request.method) && (held = request));
+  const release = await interceptCalls(
+    page,
+    (request) => !held && /SendMessage/.test(request.method) && (held = request),
+  );
   await say(page, 'too late');
   await until('the call', () => held);
   await setPolicy('race', { posting: 'RESTRICTED' });

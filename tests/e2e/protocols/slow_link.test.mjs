@@ -27,7 +27,9 @@ async function dial(t, options = {}, settings = {}) {
   class Recording extends WebSocket {
     constructor(...values) {
       super(...values);
-      seen.socket = this.on('message', (_, isBinary) => { seen.compressed += isBinary; });
+      seen.socket = this.on('message', (_, isBinary) => {
+        seen.compressed += isBinary;
+      });
     }
 
     send(frame) {
@@ -35,7 +37,12 @@ async function dial(t, options = {}, settings = {}) {
       super.send(frame);
     }
   }
-  const client = connect(link.url, { WebSocket: Recording, followPeers: false, getToken: () => root.session.token, ...options });
+  const client = connect(link.url, {
+    WebSocket: Recording,
+    followPeers: false,
+    getToken: () => root.session.token,
+    ...options,
+  });
   t.after(() => {
     client.close();
     link.close();
@@ -51,9 +58,14 @@ test('results and large pages are compressed on request, but no live page, crede
     await until('the first page', () => subscription.cursor >= 100n);
     const { sequence } = await root.send({ ...GENERAL, text: 'live '.repeat(2000) });
     await until('the live message', () => subscription.lastSequence === sequence);
-    for (const [method, params] of [['CreateToken', { name: 'a' }], ['SearchMessages', { query: 'Grüße' }]]) {
+    for (const [method, params] of [
+      ['CreateToken', { name: 'a' }],
+      ['SearchMessages', { query: 'Grüße' }],
+    ]) {
       const id = method.repeat(100); // which makes any response large enough
-      const answered = new Promise((done) => { seen.socket.on('message', (data, isBinary) => (isBinary || data.includes(id)) && done()); });
+      const answered = new Promise((done) => {
+        seen.socket.on('message', (data, isBinary) => (isBinary || data.includes(id)) && done());
+      });
       seen.socket.send(JSON.stringify({ jsonrpc: '2.0', id, method, params, compress: true }));
       await answered;
     }
@@ -68,7 +80,8 @@ test('frames keep their order, and a damaged or huge one ends the connection', a
   for (const invalid of [Buffer.from('damaged'), deflateSync(`{"method":"huge"}${' '.repeat(1 << 20)}`)]) {
     await client.call('WhoAmI');
     const { socket } = seen;
-    for (const data of [deflateSync('{"method":"a"}'), '{"method":"b"}', invalid, '{"method":"c"}']) socket.onmessage({ data });
+    for (const data of [deflateSync('{"method":"a"}'), '{"method":"b"}', invalid, '{"method":"c"}'])
+      socket.onmessage({ data });
     await until('another connection', () => seen.socket !== socket);
     assert.deepEqual(methods.splice(0), ['a', 'b']);
   }
@@ -97,12 +110,16 @@ test('a conditional read sends only a changed result, after all checks', async (
 
 test('unchanged tails are confirmed together, and no changed or lost one is', async (t) => {
   globalThis.window = globalThis;
-  t.after(() => { delete globalThis.window; });
+  t.after(() => {
+    delete globalThis.window;
+  });
   const { client, link, seen } = await dial(t);
   const tails = new Tails(client, { put() {} });
   const ids = Array.from({ length: 40 }, (_, i) => `kept-${i}`);
   await Promise.all(ids.map((channelId) => root.call('CreateChannel', { channelId })));
-  await Promise.all(ids.map((channelId) => root.send({ channelId, text: 'x' }).then(() => tails.read(channelId, 1, true))));
+  await Promise.all(
+    ids.map((channelId) => root.send({ channelId, text: 'x' }).then(() => tails.read(channelId, 1, true))),
+  );
   const confirm = () => tails.confirm(ids.map((id) => ({ tail: tails.get(id), listedLast: 1 })));
   seen.sent.length = link.bytes.up = link.bytes.down = 0;
   assert.deepEqual([await confirm(), seen.sent], [ids, ['CheckReads']]);
@@ -114,30 +131,51 @@ test('unchanged tails are confirmed together, and no changed or lost one is', as
 });
 
 test('CheckReads refuses writes and invalid lists', async () => {
-  const check = (more) => root.call('CheckReads', { method: 'ReadHistory', shared: {}, each: { channelId: ['none', 7] }, ...more });
+  const check = (more) =>
+    root.call('CheckReads', { method: 'ReadHistory', shared: {}, each: { channelId: ['none', 7] }, ...more });
   assert.deepEqual(await check(), { tags: ['', ''] });
-  for (const more of [{ method: 'DeleteChannel' }, { method: 1 }, { shared: null }, { shared: { x: 'x'.repeat(300) } }, { each: [] },
-    { each: { channelId: ['a'], limit: [] } }, { each: { channelId: Array(101).fill('a') } }]) await assert.rejects(check(more), { code: -32602 });
+  for (const more of [
+    { method: 'DeleteChannel' },
+    { method: 1 },
+    { shared: null },
+    { shared: { x: 'x'.repeat(300) } },
+    { each: [] },
+    { each: { channelId: ['a'], limit: [] } },
+    { each: { channelId: Array(101).fill('a') } },
+  ])
+    await assert.rejects(check(more), { code: -32602 });
 });
 
 test('a start takes one connection, and only reads go out with Authenticate', async (t) => {
   const { client, link, seen } = await dial(t, { readsEarly: true });
   let early;
-  client.on('identity', () => { early = [...seen.sent]; });
-  await Promise.all([client.send({ ...GENERAL, text: 'a' }), ...['ReadHistory', 'JoinChannel', 'ListPins'].map((method) => client.call(method, GENERAL))]);
+  client.on('identity', () => {
+    early = [...seen.sent];
+  });
+  await Promise.all([
+    client.send({ ...GENERAL, text: 'a' }),
+    ...['ReadHistory', 'JoinChannel', 'ListPins'].map((method) => client.call(method, GENERAL)),
+  ]);
   assert.deepEqual(early, ['Authenticate', 'ReadHistory']);
   assert.deepEqual(link.requests, ['GET /ws']);
 });
 
 test('early reads outlast a refused token', async (t) => {
-  const { client } = await dial(t, { readsEarly: true, getToken: (_, rejected) => (rejected ? root.session.token : 'wrong') });
+  const { client } = await dial(t, {
+    readsEarly: true,
+    getToken: (_, rejected) => (rejected ? root.session.token : 'wrong'),
+  });
   const subscription = client.subscribe('general');
   assert.equal((await client.call('WhoAmI')).user.userId, 'root');
   await until('the messages', () => subscription.cursor >= 100n);
 });
 
 test('timeouts grow on a link that is slower than they are, and a call outlasts a tunnel', async (t) => {
-  const { client, link } = await dial(t, { connectTimeoutMs: 350, adaptsTimeouts: true }, { roundTripMs: 250, setupRoundTrips: 2 });
+  const { client, link } = await dial(
+    t,
+    { connectTimeoutMs: 350, adaptsTimeouts: true },
+    { roundTripMs: 250, setupRoundTrips: 2 },
+  );
   await until('a connection', () => client.state === 'open');
   await client.call('WhoAmI', {}, { timeoutMs: 100 });
   link.roundTripMs = 0;
@@ -172,9 +210,25 @@ test('invalid options of a request are ignored, and a batch has tags but no comp
   const { client, seen } = await dial(t);
   const { tag } = await client.readIfChanged('ReadHistory', GENERAL, '');
   const values = [tag, true, null, 1e30, [], {}, '\0'.repeat(24)];
-  const answered = new Promise((done) => { seen.socket.on('message', (data) => String(data).startsWith('[') && done(JSON.parse(data))); });
-  seen.socket.send(JSON.stringify(values.map((value, i) => ({ jsonrpc: '2.0', id: `b${i}`, method: 'ReadHistory', params: GENERAL, compress: value, ifNoneMatch: value }))));
-  assert.deepEqual((await answered).filter(({ result }) => !result).map(({ id, unchanged }) => [id, unchanged]), [['b0', true]]);
+  const answered = new Promise((done) => {
+    seen.socket.on('message', (data) => String(data).startsWith('[') && done(JSON.parse(data)));
+  });
+  seen.socket.send(
+    JSON.stringify(
+      values.map((value, i) => ({
+        jsonrpc: '2.0',
+        id: `b${i}`,
+        method: 'ReadHistory',
+        params: GENERAL,
+        compress: value,
+        ifNoneMatch: value,
+      })),
+    ),
+  );
+  assert.deepEqual(
+    (await answered).filter(({ result }) => !result).map(({ id, unchanged }) => [id, unchanged]),
+    [['b0', true]],
+  );
 });
 
 test('an election between hello and Authenticate is reported', async (t) => {

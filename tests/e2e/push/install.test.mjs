@@ -27,7 +27,10 @@ test('the web UI can be installed, and each icon has the size that it claims', a
   const { errors, data } = await session.send('Page.getAppManifest');
   assert.deepEqual(errors, []);
   const { installabilityErrors } = await session.send('Page.getInstallabilityErrors');
-  assert.deepEqual(installabilityErrors.filter(({ errorId }) => errorId !== 'in-incognito'), []);
+  assert.deepEqual(
+    installabilityErrors.filter(({ errorId }) => errorId !== 'in-incognito'),
+    [],
+  );
   const apple = { src: await page.getAttribute('link[rel=apple-touch-icon]', 'href'), sizes: '180x180' };
   for (const { src, sizes } of [apple, ...JSON.parse(data).icons.filter(({ type }) => type === 'image/png')]) {
     const png = Buffer.from(await (await fetch(team.url + src)).arrayBuffer());
@@ -36,8 +39,14 @@ test('the web UI can be installed, and each icon has the size that it claims', a
 });
 
 test('Safari on an iPhone is told about the Home Screen', async () => {
-  const context = await browser.newContext({ userAgent: 'Mozilla/5.0 (iPhone; CPU iPhone OS 18_0 like Mac OS X)', hasTouch: true, ...WITHOUT_WORKER });
-  await context.addInitScript(() => { delete window.Notification; });
+  const context = await browser.newContext({
+    userAgent: 'Mozilla/5.0 (iPhone; CPU iPhone OS 18_0 like Mac OS X)',
+    hasTouch: true,
+    ...WITHOUT_WORKER,
+  });
+  await context.addInitScript(() => {
+    delete window.Notification;
+  });
   const page = await visit(browser, team.url, { context });
   await page.fill('input[autocomplete=username]', 'ann');
   await page.fill('input[autocomplete=current-password]', PASSWORD);

@@ -29,7 +29,9 @@ function instrument() {
   Object.assign(window, { told: [], asked: 0 });
   document.hasFocus = () => false;
   window.Notification = class {
-    static get permission() { return localStorage.getItem('permission') ?? 'default'; }
+    static get permission() {
+      return localStorage.getItem('permission') ?? 'default';
+    }
 
     static async requestPermission() {
       window.asked += 1;
@@ -37,17 +39,23 @@ function instrument() {
       return 'granted';
     }
 
-    constructor(title, { body }) { window.told.push(body); }
+    constructor(title, { body }) {
+      window.told.push(body);
+    }
   };
-  navigator.setAppBadge = async (count) => { window.badge = count; };
-  const wrap = (found) => found && {
-    endpoint: found.endpoint,
-    options: { applicationServerKey: new Uint8Array(found.key).buffer },
-    toJSON: () => ({ keys: { p256dh: found.p256dh, auth: found.auth } }),
-    unsubscribe: () => window.pushService('unsubscribe'),
+  navigator.setAppBadge = async (count) => {
+    window.badge = count;
   };
+  const wrap = (found) =>
+    found && {
+      endpoint: found.endpoint,
+      options: { applicationServerKey: new Uint8Array(found.key).buffer },
+      toJSON: () => ({ keys: { p256dh: found.p256dh, auth: found.auth } }),
+      unsubscribe: () => window.pushService('unsubscribe'),
+    };
   PushManager.prototype.getSubscription = async () => wrap(await window.pushService('get'));
-  PushManager.prototype.subscribe = async ({ applicationServerKey }) => wrap(await window.pushService('subscribe', applicationServerKey));
+  PushManager.prototype.subscribe = async ({ applicationServerKey }) =>
+    wrap(await window.pushService('subscribe', applicationServerKey));
 }
 
 function pushService(action, key) {
@@ -68,7 +76,8 @@ async function newContext() {
 
 const see = (selector, hasText) => page.locator(selector, { hasText }).first().waitFor();
 const told = () => page.evaluate(() => window.told);
-const isSubscribed = () => page.locator('#push-note', { hasText: 'Also when no tab is open' }).waitFor({ state: 'attached' });
+const isSubscribed = () =>
+  page.locator('#push-note', { hasText: 'Also when no tab is open' }).waitFor({ state: 'attached' });
 
 async function logIn(userId) {
   await page.fill('input[autocomplete=username]', userId);
@@ -84,21 +93,25 @@ async function pushed(words) {
 }
 
 async function show(text) {
-  await worker.evaluate(() => { self.shown = null; });
+  await worker.evaluate(() => {
+    self.shown = null;
+  });
   await deliver(text);
   return until('a notification', () => worker.evaluate(() => self.shown));
 }
 
 // The DevTools session belongs to a blank tab, so it outlives the tabs of the web UI.
 async function attachToWorker() {
-  worker = context.serviceWorkers()[0] ?? await context.waitForEvent('serviceworker');
+  worker = context.serviceWorkers()[0] ?? (await context.waitForEvent('serviceworker'));
   await worker.evaluate(() => {
     const real = self.registration.showNotification.bind(self.registration);
     self.registration.showNotification = async (title, options) => {
       await real(title, options);
       self.shown = { title, ...options };
     };
-    navigator.setAppBadge = async (count) => { self.badge = count; };
+    navigator.setAppBadge = async (count) => {
+      self.badge = count;
+    };
   });
   const session = await context.newCDPSession(await context.newPage());
   const updated = new Promise((done) => {
@@ -106,20 +119,24 @@ async function attachToWorker() {
   });
   await session.send('ServiceWorker.enable');
   const { registrationId } = await updated;
-  deliver = (data) => session.send('ServiceWorker.deliverPushMessage', { origin: new URL(team.url).origin, registrationId, data });
+  deliver = (data) =>
+    session.send('ServiceWorker.deliverPushMessage', { origin: new URL(team.url).origin, registrationId, data });
 }
 
 // Only the browser can make a trusted event, so this one has neither waitUntil() nor the permission to open a window.
-const tap = (tag) => worker.evaluate(async (wanted) => {
-  const [notification] = await self.registration.getNotifications({ tag: wanted });
-  self.clients.openWindow = async (url) => { self.opened = url; };
-  const event = new self.NotificationEvent('notificationclick', { notification });
-  await new Promise((done) => {
-    event.waitUntil = done;
-    self.dispatchEvent(event);
-  });
-  return self.opened;
-}, tag);
+const tap = (tag) =>
+  worker.evaluate(async (wanted) => {
+    const [notification] = await self.registration.getNotifications({ tag: wanted });
+    self.clients.openWindow = async (url) => {
+      self.opened = url;
+    };
+    const event = new self.NotificationEvent('notificationclick', { notification });
+    await new Promise((done) => {
+      event.waitUntil = done;
+      self.dispatchEvent(event);
+    });
+    return self.opened;
+  }, tag);
 
 before(async () => {
   [browser, service] = await Promise.all([launchFull(), PushService.start()]);
@@ -143,7 +160,10 @@ after(async () => {
 
 test('only a tap asks for permission and subscribes, and the test button then brings a notification', async () => {
   await page.click('#account-button');
-  assert.deepEqual([await page.evaluate(() => window.asked), subscription, await page.isHidden('#push-test')], [0, null, true]);
+  assert.deepEqual(
+    [await page.evaluate(() => window.asked), subscription, await page.isHidden('#push-test')],
+    [0, null, true],
+  );
   await fromAccountMenu(page, '#notify-button');
   await isSubscribed();
   assert.equal(await page.evaluate(() => window.asked), 1);
@@ -158,14 +178,20 @@ test('only a tap asks for permission and subscribes, and the test button then br
 
 test('push is silent about what a tab has sounded for, also in a thread and once that tab is closed', async () => {
   const { sequence } = await bob.send({ channelId: 'ops', text: '@ann first' });
-  await until('the tab\'s notification', async () => (await told()).length === 1);
+  await until("the tab's notification", async () => (await told()).length === 1);
   await until('its push', () => device.pushes.some(({ text }) => text.includes('first')));
   await bob.send({ channelId: 'ops', text: '@ann threaded', targetSequence: sequence, inThread: true });
-  await until('the tab\'s notification', async () => (await told()).length === 2);
+  await until("the tab's notification", async () => (await told()).length === 2);
   await page.waitForFunction(() => window.badge === 2);
   await page.close();
   const notices = [await pushed('first'), await pushed('threaded')];
-  assert.deepEqual(notices.map(({ tag, silent }) => [tag, silent]), [['ops', true], ['#ops/1/thread/2', true]]);
+  assert.deepEqual(
+    notices.map(({ tag, silent }) => [tag, silent]),
+    [
+      ['ops', true],
+      ['#ops/1/thread/2', true],
+    ],
+  );
 });
 
 test('with no tab open a mention sounds and counts on the icon, and a tap opens that message', async () => {
@@ -186,8 +212,15 @@ test('with no tab open a mention sounds and counts on the icon, and a tap opens 
 test('the icon also counts a pushed direct message, once', async () => {
   const channelId = `pv${'0'.repeat(32)}`;
   await page.goto('about:blank');
-  for (const [sequence, inboxUnread, badge] of [['1', 0, 1], ['1', 0, 1], ['2', 0, 2], ['3', 1, 3]]) {
-    await worker.evaluate(() => { self.badge = null; });
+  for (const [sequence, inboxUnread, badge] of [
+    ['1', 0, 1],
+    ['1', 0, 1],
+    ['2', 0, 2],
+    ['3', 1, 3],
+  ]) {
+    await worker.evaluate(() => {
+      self.badge = null;
+    });
     await show(JSON.stringify({ channelId, sequence, inboxUnread }));
     assert.equal(await until('the badge', () => worker.evaluate(() => self.badge)), badge);
   }
@@ -206,17 +239,25 @@ test('the icon also counts a pushed direct message, once', async () => {
 
 test('a tab stays silent about what push was first with, and a pushed notification closes when it is read', async () => {
   const tags = () => worker.evaluate(async () => (await self.registration.getNotifications()).map(({ tag }) => tag));
-  await page.evaluate(() => new Promise((held) => { // as if the tab slept
-    navigator.locks.request('raftogram.noticed turn', () => new Promise((wake) => {
-      window.wake = wake;
-      held();
-    }));
-  }));
+  await page.evaluate(
+    () =>
+      new Promise((held) => {
+        // as if the tab slept
+        navigator.locks.request(
+          'raftogram.noticed turn',
+          () =>
+            new Promise((wake) => {
+              window.wake = wake;
+              held();
+            }),
+        );
+      }),
+  );
   const { sequence } = await bob.send({ channelId: 'ops', text: '@ann asleep' });
   await pushed('asleep');
   await page.evaluate(() => window.wake());
   await bob.send({ channelId: 'general', text: '@ann awake' });
-  await until('the tab\'s notification', async () => (await told()).length > 0);
+  await until("the tab's notification", async () => (await told()).length > 0);
   assert.deepEqual(await told(), ['Bob: @ann awake']);
   assert.ok((await tags()).includes('ops'));
   await ann.call('MarkRead', { channelId: 'ops', sequence }, RETRY);
@@ -241,10 +282,12 @@ test('a tab closes the pushed notification of a message that was deleted before 
 });
 
 test('the tab obeys the settings as push does: a name passes a muted channel, and nothing passes "do not disturb"', async () => {
-  await page.evaluate(() => { window.told = []; });
+  await page.evaluate(() => {
+    window.told = [];
+  });
   await bob.send({ channelId: 'muted', text: '@channel everybody' });
   await bob.send({ channelId: 'muted', text: '@ann by name' });
-  await until('the tab\'s notification', async () => (await told()).length > 0);
+  await until("the tab's notification", async () => (await told()).length > 0);
   assert.equal((await pushed('by name')).silent, true);
 
   await ann.call('SetStatus', { isQuiet: true }, RETRY);
@@ -255,15 +298,19 @@ test('the tab obeys the settings as push does: a name passes a muted channel, an
     client.call = async (method, ...rest) => {
       const { held } = await navigator.locks.query();
       const response = await client.constructor.prototype.call.call(client, method, ...rest);
-      if (response.users?.some(({ status }) => status?.isQuiet)) window.claimsWhileQuiet.push(...held.map(({ name }) => name));
+      if (response.users?.some(({ status }) => status?.isQuiet))
+        window.claimsWhileQuiet.push(...held.map(({ name }) => name));
       return response;
     };
   });
   const { sequence } = await bob.send({ channelId: 'ops', text: '@ann hush', targetSequence: '1', inThread: true });
-  await page.waitForFunction((end) => window.claimsWhileQuiet.some((name) => name.includes('"#ops/') && name.endsWith(end)), ` ${sequence}`);
+  await page.waitForFunction(
+    (end) => window.claimsWhileQuiet.some((name) => name.includes('"#ops/') && name.endsWith(end)),
+    ` ${sequence}`,
+  );
   await ann.call('SetStatus', {}, RETRY);
   await bob.send({ channelId: 'ops', text: '@ann loud', targetSequence: '1', inThread: true });
-  await until('the tab\'s notification', async () => (await told()).length > 1);
+  await until("the tab's notification", async () => (await told()).length > 1);
   assert.deepEqual(await told(), ['Bob: @ann by name', 'Bob: @ann loud']);
 });
 
@@ -283,7 +330,9 @@ async function changeSubscription() {
       asked = applicationServerKey;
       return { endpoint, toJSON: () => ({ keys: { p256dh, auth } }) };
     };
-    await new Promise((waitUntil) => { self.dispatchEvent(Object.assign(new Event('pushsubscriptionchange'), { waitUntil })); });
+    await new Promise((waitUntil) => {
+      self.dispatchEvent(Object.assign(new Event('pushsubscriptionchange'), { waitUntil }));
+    });
     return { asked, title: self.shown?.title };
   }, next);
 }
@@ -306,15 +355,19 @@ test('a subscription that the browser replaces is registered without a tab, or a
 });
 
 test('a tab and push show the visible text, also of marks that end far beyond it', async () => {
-  await page.evaluate(() => { window.told = []; });
+  await page.evaluate(() => {
+    window.told = [];
+  });
   const url = `https://example.com/${'x'.repeat(1500)}`;
   await bob.send({ channelId: 'ops', text: `@ann **:tada: @bob [plan](${url}) ${'word '.repeat(500)}end**` });
-  await until('the tab\'s notification', async () => (await told()).length > 0);
-  for (const body of [...await told(), (await pushed('plan')).body]) assert.match(body, /^Bob: @ann 🎉 @Bob plan \(example\.com\) [word ]+…$/);
+  await until("the tab's notification", async () => (await told()).length > 0);
+  for (const body of [...(await told()), (await pushed('plan')).body])
+    assert.match(body, /^Bob: @ann 🎉 @Bob plan \(example\.com\) [word ]+…$/);
 });
 
 test('a new login takes over the subscription, and another person gets a new one', async () => {
-  const expire = async () => { // the browser's part of an expiry
+  const expire = async () => {
+    // the browser's part of an expiry
     await page.evaluate(() => localStorage.removeItem('raftogram.session'));
     await page.reload();
   };
@@ -340,7 +393,12 @@ test('the switch and a logout each end the subscription, in the browser and in t
   const hasEnded = async () => {
     await until('no subscription', () => subscription === null);
     assert.equal(await hasToken(), false);
-    await until('none in the cluster', () => bob.call('TestPush', {}).then(() => false, ({ reason }) => reason === 'PUSH_NOT_REGISTERED'));
+    await until('none in the cluster', () =>
+      bob.call('TestPush', {}).then(
+        () => false,
+        ({ reason }) => reason === 'PUSH_NOT_REGISTERED',
+      ),
+    );
   };
   await fromAccountMenu(page, '#notify-button');
   await hasEnded();
@@ -350,11 +408,13 @@ test('the switch and a logout each end the subscription, in the browser and in t
   assert.equal(await hasToken(), true);
   await fromAccountMenu(page, '#name-button');
   // The token is gone even if the tab is closed before it reloads.
-  await page.evaluate(() => window.navigation.addEventListener('navigate', (event) => {
-    if (event.navigationType !== 'reload' || window.wouldReload) return;
-    event.preventDefault();
-    window.wouldReload = true;
-  }));
+  await page.evaluate(() =>
+    window.navigation.addEventListener('navigate', (event) => {
+      if (event.navigationType !== 'reload' || window.wouldReload) return;
+      event.preventDefault();
+      window.wouldReload = true;
+    }),
+  );
   await page.getByRole('button', { name: 'Log out', exact: true }).click();
   await page.waitForFunction(() => window.wouldReload);
   assert.equal(await hasToken(), false);
@@ -374,7 +434,7 @@ test('the web UI says when the server refuses the push service, and when push is
   await restart(`push: ${JSON.stringify(service.settings({ allowed_hosts: ['push.invalid'] }))}`);
   await logIn('ann');
   await fromAccountMenu(page, '#notify-button');
-  await see('#push-note', 'does not allow this browser\'s push service');
+  await see('#push-note', "does not allow this browser's push service");
   assert.equal(subscription, null);
   await restart('');
   await see('#push-note', 'only while a tab is open. Push is off on this server');

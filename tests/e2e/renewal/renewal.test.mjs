@@ -51,26 +51,43 @@ test('two tabs outlive their first token without a reload, though a response is 
   const stored = () => first.evaluate(() => JSON.parse(localStorage.getItem('raftogram.session')));
   const { token } = await stored();
   const second = await visit(browser, `${team.url}#general`, { context });
-  for (const page of [first, second]) await page.evaluate(() => { window.isOriginal = true; });
+  for (const page of [first, second])
+    await page.evaluate(() => {
+      window.isOriginal = true;
+    });
 
   // As if the first call had reached the node only after its repeat.
-  const replaced = await until('a renewal', async () => {
-    const session = await stored();
-    return session.token !== token && session;
-  }, { timeout: 45000 });
+  const replaced = await until(
+    'a renewal',
+    async () => {
+      const session = await stored();
+      return session.token !== token && session;
+    },
+    { timeout: 45000 },
+  );
   const late = team.connect({ getToken: () => replaced.previous.token });
   await late.call('RenewSession');
   late.close();
   assert.equal(await team.subjectOf(replaced.token), 'unauthenticated');
-  await until('another renewal', async () => ![replaced.token, replaced.previous.token].includes((await stored()).token), { timeout: 45000 });
+  await until(
+    'another renewal',
+    async () => ![replaced.token, replaced.previous.token].includes((await stored()).token),
+    { timeout: 45000 },
+  );
 
-  await until('the end of the first token', async () => await team.subjectOf(token) === 'unauthenticated', { timeout: 45000, every: 250 });
+  await until('the end of the first token', async () => (await team.subjectOf(token)) === 'unauthenticated', {
+    timeout: 45000,
+    every: 250,
+  });
   assert.match(lostToken, /^rgt_/);
   assert.equal(await team.subjectOf(lostToken), 'unauthenticated');
   assert.equal(await team.subjectOf((await stored()).token), 'ann');
   await say(second, 'still here');
   await waitForText(first, 'still here');
-  assert.equal((await first.evaluate(async () => (await window.importApp()).client.call('ListTokens'))).tokens.length, 2);
+  assert.equal(
+    (await first.evaluate(async () => (await window.importApp()).client.call('ListTokens'))).tokens.length,
+    2,
+  );
   for (const page of [first, second]) {
     assert.equal(await page.evaluate(() => window.isOriginal), true);
     assertNoComplaints(page);

@@ -10,7 +10,9 @@ const scene = office();
 const FILE = { name: 'q3.txt', mimeType: 'text/plain', buffer: Buffer.from('numbers') };
 const listed = async () => (await scene.ann.call('ListScheduled', {}, RETRY)).scheduled;
 const gone = (page, selector, hasText) => page.locator(selector, { hasText }).waitFor({ state: 'hidden' });
-afterEach(async () => { for (const { scheduledId } of await listed()) await scene.ann.call('CancelScheduled', { scheduledId }, RETRY); });
+afterEach(async () => {
+  for (const { scheduledId } of await listed()) await scene.ann.call('CancelScheduled', { scheduledId }, RETRY);
+});
 
 async function enter(page, text, ...buttons) {
   await page.fill('#composer-text', text);
@@ -43,11 +45,19 @@ test('a reply with a file is scheduled, and another device edits, cancels, resto
   assert.equal(await laptop.textContent('#scheduled-outcome'), 'It is cancelled.');
   await press(laptop, 'Undo');
   await see(laptop, '#scheduled-outcome', 'scheduled again');
-  assert.deepEqual((await listed()).map(({ sendUnixMs }) => sendUnixMs), [first.sendUnixMs]);
+  assert.deepEqual(
+    (await listed()).map(({ sendUnixMs }) => sendUnixMs),
+    [first.sendUnixMs],
+  );
   await press(laptop, 'Send now');
   await see(laptop, '#scheduled-panel', 'Nothing is scheduled');
-  const { messages: [, sent, ...more] } = await scene.bob.call('ReadHistory', { channelId: 'general' });
-  assert.deepEqual([sent.isThreadOnly, sent.mentioned.userIds, Boolean(sent.mentioned.isEveryone), more], [true, ['bob'], false, []]);
+  const {
+    messages: [, sent, ...more],
+  } = await scene.bob.call('ReadHistory', { channelId: 'general' });
+  assert.deepEqual(
+    [sent.isThreadOnly, sent.mentioned.userIds, Boolean(sent.mentioned.isEveryone), more],
+    [true, ['bob'], false, []],
+  );
   assert.equal(await (await scene.bob.download(sent.files[0].fileId)).text(), 'numbers');
   const touch = await phone.context().newCDPSession(phone);
   const { x, y } = await phone.locator('#thread .text').first().boundingBox();
@@ -85,7 +95,10 @@ test('reminders go by the clock of the server and the chosen zone, and alert; a 
   await press(page, 'Set reminder');
   await see(page, '#scheduled-list', 'اتصل بأمي');
   assert.equal((await listed())[1].sendUnixMs % 86400000, 0);
-  await scene.ann.call('ScheduleMessage', { message: { channelId: 'plans', text: 'Tuesday' }, sendUnixMs: Date.now() + 6000 });
+  await scene.ann.call('ScheduleMessage', {
+    message: { channelId: 'plans', text: 'Tuesday' },
+    sendUnixMs: Date.now() + 6000,
+  });
   await scene.root.call('ArchiveChannel', { channelId: 'plans', isArchived: true }, RETRY);
   await page.reload();
   await see(page, '#scheduled-hint', 'was not sent');
@@ -105,7 +118,8 @@ test('nothing is lost or doubled by an outage, a lost response or an old node', 
     link.sockets.push(socket);
     return socket.onMessage((frame) => {
       const call = [JSON.parse(frame)].flat().find(({ method }) => method === 'ScheduleMessage');
-      if (call && link.refusal) return socket.send(JSON.stringify({ jsonrpc: '2.0', id: call.id, error: link.refusal }));
+      if (call && link.refusal)
+        return socket.send(JSON.stringify({ jsonrpc: '2.0', id: call.id, error: link.refusal }));
       if (call && !link.seen.has(call.params.message.text)) server.onMessage(() => socket.close());
       link.seen.add(call?.params.message.text);
       return server.send(frame);
@@ -152,7 +166,8 @@ test('files without a text keep their time through a reload and an undo', async 
   await scene.channel('aside');
   const page = await scene.open(scene.ann, '#general', { viewport: LAPTOP });
   await interceptCalls(page, ({ id, method }, socket) => {
-    if (method === 'ScheduleMessage') socket.send(JSON.stringify({ jsonrpc: '2.0', id, error: { code: -32601, message: 'no such method' } }));
+    if (method === 'ScheduleMessage')
+      socket.send(JSON.stringify({ jsonrpc: '2.0', id, error: { code: -32601, message: 'no such method' } }));
     return method === 'ScheduleMessage';
   });
   await see(page, '#later-button');
@@ -171,15 +186,29 @@ test('files without a text keep their time through a reload and an undo', async 
 });
 
 test('a row that has just moved takes no tap', async () => {
-  for (const hours of [1, 2]) await scene.ann.call('ScheduleMessage', { message: { channelId: 'general', text: `in ${hours}` }, sendUnixMs: Date.now() + hours * 3600000 }, RETRY);
+  for (const hours of [1, 2])
+    await scene.ann.call(
+      'ScheduleMessage',
+      { message: { channelId: 'general', text: `in ${hours}` }, sendUnixMs: Date.now() + hours * 3600000 },
+      RETRY,
+    );
   const page = await scene.open(scene.ann, '#general', { viewport: PHONE, hasTouch: true });
   await page.click('#scheduled-hint');
-  const hit = await page.getByRole('button', { name: 'Send now' }).first().evaluate((button) => new Promise((done) => {
-    const { x, y, width, height } = button.getBoundingClientRect();
-    const list = button.closest('ul');
-    new MutationObserver(() => list.children.length === 1 && done(document.elementFromPoint(x + width / 2, y + height / 2).className)).observe(list, { childList: true });
-    button.click();
-  }));
+  const hit = await page
+    .getByRole('button', { name: 'Send now' })
+    .first()
+    .evaluate(
+      (button) =>
+        new Promise((done) => {
+          const { x, y, width, height } = button.getBoundingClientRect();
+          const list = button.closest('ul');
+          new MutationObserver(
+            () =>
+              list.children.length === 1 && done(document.elementFromPoint(x + width / 2, y + height / 2).className),
+          ).observe(list, { childList: true });
+          button.click();
+        }),
+    );
   assert.equal(hit, 'draft-actions');
   await press(page, 'Cancel', '#scheduled-list');
   await see(page, '#scheduled-outcome', 'It is cancelled.');
@@ -190,25 +219,26 @@ test('the messages stay at their end when the box shrinks and a note appears in 
   const page = await scene.open(scene.bob, '#general', { viewport: { ...PHONE, height: 400 } });
   await enter(page, 'the end', 'Send');
   await see(page, '#messages', 'the end');
-  const gapIn = (scrollerId) => page.evaluate(async (own) => {
-    const [{ style }, timeline] = ['compose', own].map((id) => document.getElementById(id));
-    const measure = () => timeline.scrollHeight - timeline.scrollTop - timeline.clientHeight;
-    for (const heights of [[30], [0, 120]]) {
-      for (const height of heights) {
-        style.marginTop = `${height}px`;
-        measure();
+  const gapIn = (scrollerId) =>
+    page.evaluate(async (own) => {
+      const [{ style }, timeline] = ['compose', own].map((id) => document.getElementById(id));
+      const measure = () => timeline.scrollHeight - timeline.scrollTop - timeline.clientHeight;
+      for (const heights of [[30], [0, 120]]) {
+        for (const height of heights) {
+          style.marginTop = `${height}px`;
+          measure();
+        }
+        for (let frames = 0; frames < 4; frames += 1) await new Promise(requestAnimationFrame);
       }
-      for (let frames = 0; frames < 4; frames += 1) await new Promise(requestAnimationFrame);
-    }
-    const gap = measure();
-    style.marginTop = '';
-    return gap;
-  }, scrollerId);
-  assert.ok(await gapIn('timeline') < 2);
+      const gap = measure();
+      style.marginTop = '';
+      return gap;
+    }, scrollerId);
+  assert.ok((await gapIn('timeline')) < 2);
   await page.goto(`${scene.team.url}#general/${sequence}/thread`);
   await see(page, '#thread-panel #composer-text');
   await enter(page, 'a reply', 'Send');
   await see(page, '#thread', 'a reply');
   await gone(page, '#outbox .message');
-  assert.ok(await gapIn('thread') < 2);
+  assert.ok((await gapIn('thread')) < 2);
 });

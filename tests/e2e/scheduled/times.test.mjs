@@ -16,16 +16,30 @@ test('tomorrow morning is at 9 across a change of the clocks, and at 1 a.m. it i
 test('a skipped time moves forward, and a repeated one has two instants', () => {
   assert.deepEqual(instantsOf(at('03-28T02:30'), BERLIN), { instants: [at('03-28T01:30')], isSkipped: true });
   assert.deepEqual(instantsOf(at('10-31T02:30'), BERLIN).instants, [at('10-31T00:30'), at('10-31T01:30')]);
-  assert.deepEqual(instantsOf(at('04-04T01:45'), 'Australia/Lord_Howe').instants, [at('04-03T14:45'), at('04-03T15:15')]);
+  assert.deepEqual(instantsOf(at('04-04T01:45'), 'Australia/Lord_Howe').instants, [
+    at('04-03T14:45'),
+    at('04-03T15:15'),
+  ]);
 });
 
 test('/remind reads a time before or after its text', () => {
   for (const [words, utc] of Object.entries({
-    'in 20 minutes': '03-27T11:20', 'in an hour': '03-27T12:00', 'in 2d': '03-29T10:00', 'Tomorrow at 9': '03-28T07:00', tomorrow: '03-28T07:00',
-    'friday 3pm': '04-02T13:00', 'at 15:30': '03-27T14:30', 'at 12pm on Monday': '03-29T10:00', 'monday at noon': '03-29T10:00',
+    'in 20 minutes': '03-27T11:20',
+    'in an hour': '03-27T12:00',
+    'in 2d': '03-29T10:00',
+    'Tomorrow at 9': '03-28T07:00',
+    tomorrow: '03-28T07:00',
+    'friday 3pm': '04-02T13:00',
+    'at 15:30': '03-27T14:30',
+    'at 12pm on Monday': '03-29T10:00',
+    'monday at noon': '03-29T10:00',
   })) {
     for (const rest of [`me ${words} to call Ann`, `me to call Ann ${words}`, `${words}: call Ann`]) {
-      assert.deepEqual(readReminder(rest, SATURDAY, [BERLIN]), { text: 'call Ann', unixMs: at(utc), isSure: true }, rest);
+      assert.deepEqual(
+        readReminder(rest, SATURDAY, [BERLIN]),
+        { text: 'call Ann', unixMs: at(utc), isSure: true },
+        rest,
+      );
     }
   }
 });
@@ -35,12 +49,38 @@ test('/remind is not sure of what has two readings, and keeps the text', () => {
     const { isSure, text } = readReminder(rest, nowMs, zones);
     assert.deepEqual([isSure, text.includes('call')], [false, true], rest);
   };
-  for (const words of ['', 'at 3', 'at 9', 'at 25:00', 'saturday 3pm', 'next friday', 'every monday', 'tomorrow at 2:30am', 'tomorrow at 9 EST', 'friday 12am',
-    'tomorrow evening', 'in 1 hour 30 minutes', 'in 0 minutes', 'in 99 weeks', 'in 2 months', 'on 3/4 at 3pm', 'on Christmas at 3pm', 'fri at 3pm', 'the day after tomorrow', 'غدا']) {
+  for (const words of [
+    '',
+    'at 3',
+    'at 9',
+    'at 25:00',
+    'saturday 3pm',
+    'next friday',
+    'every monday',
+    'tomorrow at 2:30am',
+    'tomorrow at 9 EST',
+    'friday 12am',
+    'tomorrow evening',
+    'in 1 hour 30 minutes',
+    'in 0 minutes',
+    'in 99 weeks',
+    'in 2 months',
+    'on 3/4 at 3pm',
+    'on Christmas at 3pm',
+    'fri at 3pm',
+    'the day after tomorrow',
+    'غدا',
+  ]) {
     check(`me ${words} to call`);
     check(`me to call ${words}`);
   }
-  for (const rest of ['@bob to call tomorrow', 'me tomorrow to call at 3pm', 'me at 3pm to call on Monday', 'me at 3pm to call on March 30']) check(rest);
+  for (const rest of [
+    '@bob to call tomorrow',
+    'me tomorrow to call at 3pm',
+    'me at 3pm to call on Monday',
+    'me at 3pm to call on March 30',
+  ])
+    check(rest);
   check('me tomorrow at 9 to call', at('03-27T00:00'));
   check('me tomorrow at 9 to call', SATURDAY, [BERLIN, 'Asia/Tokyo']);
 });

@@ -22,9 +22,15 @@ before(async () => {
   ann = await team.register(SETUP_CODE, 'ann', 'Ann Archer');
   bob = await team.register((await ann.call('CreateInvite', { roles: ['member'] }, RETRY)).code, 'bob');
   for (const channelId of ['general', 'ops']) await ann.call('CreateChannel', { channelId }, RETRY);
-  secretId = (await ann.call('CreatePrivateChannel', { name: 'Big launch', memberIds: ['bob'] }, RETRY)).channel.channelId;
-  await ann.send({ channelId: 'ops', text: `${'Before. '.repeat(100)}The <i>Café</i> opens. ${'After. '.repeat(100)}` });
-  await ann.call('SendMessages', { messages: Array.from({ length: 150 }, (_, i) => ({ channelId: 'ops', text: i < 25 ? `deploy ${i}` : 'chatter' })) });
+  secretId = (await ann.call('CreatePrivateChannel', { name: 'Big launch', memberIds: ['bob'] }, RETRY)).channel
+    .channelId;
+  await ann.send({
+    channelId: 'ops',
+    text: `${'Before. '.repeat(100)}The <i>Café</i> opens. ${'After. '.repeat(100)}`,
+  });
+  await ann.call('SendMessages', {
+    messages: Array.from({ length: 150 }, (_, i) => ({ channelId: 'ops', text: i < 25 ? `deploy ${i}` : 'chatter' })),
+  });
   const { fileId } = await bob.upload({ channelId: 'general', name: 'cafe-menu.pdf', data: 'x' });
   await bob.send({ channelId: 'general', fileIds: [fileId] });
   await ann.send({ channelId: secretId, text: 'a secret cafe' });
@@ -106,7 +112,8 @@ test('-word and has:file narrow a search, also on a node that ignores them', asy
   await search('-cafe', 'Add a word');
   await page.evaluate(async () => {
     const { client } = await window.importApp();
-    client.call = (method, { excluded, hasFile, ...known } = {}, ...rest) => client.constructor.prototype.call.call(client, method, known, ...rest);
+    client.call = (method, { excluded, hasFile, ...known } = {}, ...rest) =>
+      client.constructor.prototype.call.call(client, method, known, ...rest);
   });
   await narrow();
   await page.evaluate(async () => delete (await window.importApp()).client.call);
@@ -122,7 +129,10 @@ test('more hits come on request, and a partial result says so', async () => {
   assert.equal((await search('depl*', 'The newest 20 messages.')).length, 20);
   await page.evaluate(async () => {
     const { client } = await window.importApp();
-    client.call = async (method, ...rest) => ({ ...await client.constructor.prototype.call.call(client, method, ...rest), isPartial: true });
+    client.call = async (method, ...rest) => ({
+      ...(await client.constructor.prototype.call.call(client, method, ...rest)),
+      isPartial: true,
+    });
     window.restore = () => delete client.call;
   });
   await page.getByRole('button', { name: 'Show more', exact: true }).press('Enter');
@@ -147,8 +157,13 @@ test('hits follow edits and deletions, and go with a membership', async () => {
 test('on a phone the targets are large, and a hit takes the place of the panel', async () => {
   await page.setViewportSize({ width: 360, height: 700 });
   await search('deploy');
-  const small = await page.locator('#search-panel :is(a, button, input, select)').evaluateAll((all) =>
-    all.filter((one) => Math.min(one.offsetWidth, one.offsetHeight) < 44 || one.getBoundingClientRect().right > 360).map((one) => one.outerHTML));
+  const small = await page
+    .locator('#search-panel :is(a, button, input, select)')
+    .evaluateAll((all) =>
+      all
+        .filter((one) => Math.min(one.offsetWidth, one.offsetHeight) < 44 || one.getBoundingClientRect().right > 360)
+        .map((one) => one.outerHTML),
+    );
   assert.deepEqual(small, []);
   await hits().first().click();
   await page.locator('#messages .message:focus', { hasText: 'deploy 24' }).waitFor();
@@ -165,7 +180,9 @@ test('keys that are typed while the box loads reach the search, not the message 
   const slow = await team.open(browser, bob, '#ops', WITHOUT_WORKER);
   t.after(() => slow.context().close());
   let release;
-  const held = new Promise((done) => { release = done; });
+  const held = new Promise((done) => {
+    release = done;
+  });
   await slow.route('**/parts.css', (route) => held.then(() => route.continue()));
   await slow.reload();
   const box = slow.getByLabel('Message', { exact: true });

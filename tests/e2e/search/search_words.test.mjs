@@ -58,14 +58,18 @@ const unmarked = (text) => text.replace(/[[\]]/g, '');
 
 test('the words of a query are marked', () => {
   for (const [query, expected] of MARKED) {
-    const marked = matchesIn(unmarked(expected), phrasesOf(query))
-      .reduceRight((text, [start, end]) => `${text.slice(0, start)}[${text.slice(start, end)}]${text.slice(end)}`, unmarked(expected));
+    const marked = matchesIn(unmarked(expected), phrasesOf(query)).reduceRight(
+      (text, [start, end]) => `${text.slice(0, start)}[${text.slice(start, end)}]${text.slice(end)}`,
+      unmarked(expected),
+    );
     assert.equal(marked, expected);
   }
 });
 
 test('a text has marks for all parts of a query exactly if a node finds it', async () => {
-  const texts = [...new Set(MARKED.flatMap(([, text]) => [unmarked(text), ...text.split(/[[\]]/)]))].filter((text) => text.trim());
+  const texts = [...new Set(MARKED.flatMap(([, text]) => [unmarked(text), ...text.split(/[[\]]/)]))].filter((text) =>
+    text.trim(),
+  );
   await Promise.all(texts.map((text) => client.send({ channelId: 'words', text })));
   for (const [query] of MARKED) {
     const { hits } = await client.call('SearchMessages', { query });
@@ -75,7 +79,8 @@ test('a text has marks for all parts of a query exactly if a node finds it', asy
 });
 
 test('a hit of an older node, which finds the parts of a term anywhere, has marks', () => {
-  const marks = (text) => matchesIn(text, phrasesToMark([text], phrasesOf('PROJ-12 C++'))).map((range) => text.slice(...range));
+  const marks = (text) =>
+    matchesIn(text, phrasesToMark([text], phrasesOf('PROJ-12 C++'))).map((range) => text.slice(...range));
   assert.deepEqual(marks('PROJ-7 has 12 parts in C'), ['PROJ', '12', 'C']);
   assert.deepEqual(marks('PROJ-12 has 12 parts in C++, not C'), ['PROJ-12', 'C++']);
 });
@@ -93,7 +98,10 @@ test('a minus before a word or a phrase excludes it, and has: knows files', () =
 });
 
 test('dates are local days, also when the clocks change', () => {
-  const day = { afterUnixMs: Date.parse('2025-03-30T00:00+01:00') - 1, beforeUnixMs: Date.parse('2025-03-31T00:00+02:00') };
+  const day = {
+    afterUnixMs: Date.parse('2025-03-30T00:00+01:00') - 1,
+    beforeUnixMs: Date.parse('2025-03-31T00:00+02:00'),
+  };
   assert.deepEqual(timeBounds({ on: '2025-03-30' }), day);
   assert.deepEqual(timeBounds({ after: '2025-03-29', before: '2025-03-31' }), day);
   assert.deepEqual(timeBounds({ since: '2025-03-30', until: '2025-03-30', after: '2020-01-01' }), day);

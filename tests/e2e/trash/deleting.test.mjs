@@ -58,14 +58,18 @@ test('whoever was writing in a trashed channel is offered their text, also in a 
     assert.equal(await page.inputValue('#unsent-text'), `draft for ${channelId}`);
     await press(page, 'Discard it');
   }
-  assert.doesNotMatch(await page.evaluate(() => JSON.stringify([{ ...localStorage }, { ...sessionStorage }])), /draft for/);
+  assert.doesNotMatch(
+    await page.evaluate(() => JSON.stringify([{ ...localStorage }, { ...sessionStorage }])),
+    /draft for/,
+  );
 });
 
 test('on a node without a trash, nothing is deleted before a second question', async () => {
   await scene.channel('old');
   const page = await scene.open(scene.root, '#old');
   await interceptCalls(page, ({ id, method }, socket) => {
-    if (method.endsWith('TrashChannel')) socket.send(JSON.stringify({ jsonrpc: '2.0', id, error: { code: -32601, message: 'no such method' } }));
+    if (method.endsWith('TrashChannel'))
+      socket.send(JSON.stringify({ jsonrpc: '2.0', id, error: { code: -32601, message: 'no such method' } }));
     return method.endsWith('TrashChannel');
   });
   await remove(page);
@@ -74,5 +78,5 @@ test('on a node without a trash, nothing is deleted before a second question', a
   assert.ok(await exists());
   await press(page, 'Delete permanently');
   await see(page, '#channel-title', 'general');
-  assert.ok(!await exists());
+  assert.ok(!(await exists()));
 });

@@ -21,17 +21,32 @@ let laptop;
 let phone;
 
 const fill = (channelId, count, rest = {}) =>
-  bob.call('SendMessages', { messages: Array.from({ length: count }, (_, i) => ({ channelId, text: `filler ${i}`, ...rest })) }, RETRY);
-const unreadIn = async (id) => Number((await ann.call('ListUnread', {})).rows.find(({ channelId }) => channelId === id).unread);
-const go = (page, address) => page.evaluate((hash) => { window.location.hash = hash; }, address);
+  bob.call(
+    'SendMessages',
+    { messages: Array.from({ length: count }, (_, i) => ({ channelId, text: `filler ${i}`, ...rest })) },
+    RETRY,
+  );
+const unreadIn = async (id) =>
+  Number((await ann.call('ListUnread', {})).rows.find(({ channelId }) => channelId === id).unread);
+const go = (page, address) =>
+  page.evaluate((hash) => {
+    window.location.hash = hash;
+  }, address);
 const group = (name) => laptop.getByRole('group', { name, exact: true });
 
 // The counts of Inbox and Threads, and the rows under "Catch up".
 async function shows(expected, pages = [laptop, phone]) {
   for (const page of pages) {
-    const read = () => page.$$eval('#inbox-count, #threads-count, [data-section=unread] :is(.channel-name, .mentions, .unread)',
-      (all) => all.map(({ textContent }) => textContent).filter(Boolean).join(' '));
-    await until(expected, async () => await read() === expected).catch(async () => assert.equal(await read(), expected));
+    const read = () =>
+      page.$$eval('#inbox-count, #threads-count, [data-section=unread] :is(.channel-name, .mentions, .unread)', (all) =>
+        all
+          .map(({ textContent }) => textContent)
+          .filter(Boolean)
+          .join(' '),
+      );
+    await until(expected, async () => (await read()) === expected).catch(async () =>
+      assert.equal(await read(), expected),
+    );
   }
 }
 
@@ -46,7 +61,10 @@ before(async () => {
   await fill('c27', 12);
   await ann.send({ channelId: 'c05', text: 'a question' });
   await fill('c05', 2, { targetSequence: 1, inThread: true });
-  await bob.send({ channelId: (await bob.call('OpenDirect', { userIds: ['ann'] }, RETRY)).channel.channelId, text: 'psst' });
+  await bob.send({
+    channelId: (await bob.call('OpenDirect', { userIds: ['ann'] }, RETRY)).channel.channelId,
+    text: 'psst',
+  });
   laptop = await team.open(browser, ann, '#c25', { viewport: LAPTOP, ...WITHOUT_WORKER });
   phone = await team.open(browser, ann, '', { viewport: PHONE, hasTouch: true, isMobile: true, ...WITHOUT_WORKER });
 });
@@ -81,7 +99,10 @@ test('what an undo has brought back is read as before', async () => {
   await laptop.getByLabel('Only unread').check();
   await laptop.locator('#list-items li', { hasText: '2 new replies' }).locator('a').click();
   await shows('2 0 bob 1 c29 @1 99+ c27 12');
-  await laptop.locator('#list-items li', { hasText: /psst.*1 new direct message/ }).locator('a').click();
+  await laptop
+    .locator('#list-items li', { hasText: /psst.*1 new direct message/ })
+    .locator('a')
+    .click();
   await shows('1 0 c29 @1 99+ c27 12', [phone]);
   await laptop.locator('#list-items a', { hasText: 'needle' }).click();
   await shows('0 0 c27 12 c29 99+');
@@ -103,7 +124,9 @@ test('a mention that is opened from the inbox is no longer new, and what precede
 });
 
 test('the view marks only what it shows, and follows edits and the loss of access', async () => {
-  const { channel: { channelId } } = await bob.call('CreatePrivateChannel', { name: 'Merger', memberIds: ['ann'] }, RETRY);
+  const {
+    channel: { channelId },
+  } = await bob.call('CreatePrivateChannel', { name: 'Merger', memberIds: ['ann'] }, RETRY);
   await bob.send({ channelId, text: 'secret' });
   await bob.send({ channelId: 'c05', text: 'late reply', targetSequence: 1, inThread: true });
   await shows('2 1 c28 @1 61 c27 12 c29 99+ Merger 1');
@@ -115,7 +138,10 @@ test('the view marks only what it shows, and follows edits and the loss of acces
   await see(laptop, '.unread-group', 'reworded');
   await bob.call('RemoveChannelMember', { channelId, userId: 'ann' }, RETRY);
   await group('Merger').waitFor({ state: 'detached' });
-  for (const name of ['#c28', '#c27', 'Thread in #c05']) await group(name).getByRole('button', { name: /as read/ }).click();
+  for (const name of ['#c28', '#c27', 'Thread in #c05'])
+    await group(name)
+      .getByRole('button', { name: /as read/ })
+      .click();
   await shows('1 0 c28 @1 51 c27 2 c29 99+');
   await group('#c28').getByRole('button', { name: 'Mark as unread' }).click();
   for (const name of ['Show more', 'Mark as read']) await group('#c27').getByRole('button', { name }).click();
@@ -129,7 +155,13 @@ test('what arrives during the question stays unread', async () => {
   await shows('2 0 c28 @2 62 c29 99+');
   await press(laptop, 'Mark as read', '#confirm-dialog');
   await shows('1 0 c28 @1 1');
-  await until('no overrides', async () => !(await ann.call('ListPreferences', {})).preferences.some(({ key, value }) => key.startsWith('web.unread/') && value.includes('{')));
+  await until(
+    'no overrides',
+    async () =>
+      !(await ann.call('ListPreferences', {})).preferences.some(
+        ({ key, value }) => key.startsWith('web.unread/') && value.includes('{'),
+      ),
+  );
 });
 
 test('no row moves under the pointer or a finger, and the key skips no unread conversation', async () => {
@@ -168,7 +200,9 @@ test('an undo without a connection loses nothing', async () => {
     if (isCut) return socket.close();
     const server = (link = socket).connectToServer();
     // The phone misses the first announcement, as it does if its watch merges that with the mark before it.
-    return socket.onMessage((frame) => (/"MarkRead".*"sequence":0\b/.test(frame) && (announcements += 1) === 1) || server.send(frame));
+    return socket.onMessage(
+      (frame) => (/"MarkRead".*"sequence":0\b/.test(frame) && (announcements += 1) === 1) || server.send(frame),
+    );
   });
   await laptop.reload();
   await see(laptop, '#cluster-sign', 'Connected');
@@ -186,7 +220,7 @@ test('an undo without a connection loses nothing', async () => {
   isCut = false;
   await laptop.dispatchEvent('#banner-button', 'click');
   await laptop.waitForFunction(() => !localStorage['raftogram.@ann/actions']);
-  await until('the mark', async () => await unreadIn('c06') === 0);
+  await until('the mark', async () => (await unreadIn('c06')) === 0);
   await until('the second announcement', () => announcements >= 2);
   await shows('2 1 c06 @1 1');
 });
@@ -196,7 +230,10 @@ test('an old message has a date on the screen, also within a long run of one aut
   await phone.clock.setFixedTime(Date.now() + 3 * 86400000);
   await go(phone, 'c02');
   await see(phone, '#messages time', /^\w{3} \d+, /);
-  for (const [address, frame] of [['c29/60', '.timeline-frame'], ['c29/1/thread/160', '#thread-panel']]) {
+  for (const [address, frame] of [
+    ['c29/60', '.timeline-frame'],
+    ['c29/1/thread/160', '#thread-panel'],
+  ]) {
     await go(phone, address);
     await phone.locator(`${frame} .top-day[data-day*=" "]`).waitFor({ state: 'attached' });
   }
@@ -207,9 +244,16 @@ test('the newest line stays in view when an earlier row grows', async () => {
   await ann.call('MarkRead', { channelId: 'c09', sequence: 40 });
   await go(laptop, 'c09');
   await see(laptop, '#messages', 'filler 39');
-  const isAtEnd = () => document.querySelector('#messages > :last-child').getBoundingClientRect().bottom <= document.getElementById('timeline').getBoundingClientRect().bottom;
+  const isAtEnd = () =>
+    document.querySelector('#messages > :last-child').getBoundingClientRect().bottom <=
+    document.getElementById('timeline').getBoundingClientRect().bottom;
   for (const height of [60, 120, 180]) {
-    await laptop.locator('#messages .text').nth(-2).evaluate((text, px) => { text.style.height = `${px}px`; }, height);
+    await laptop
+      .locator('#messages .text')
+      .nth(-2)
+      .evaluate((text, px) => {
+        text.style.height = `${px}px`;
+      }, height);
     await laptop.waitForFunction(isAtEnd);
   }
 });
@@ -218,7 +262,8 @@ test('an account without room for preferences keeps the mark in the browser, and
   await go(laptop, 'c01');
   await ann.call('SetPreference', { key: `web.unread/${tintOf('c01')}`, value: '' }, RETRY);
   const { preferences } = await ann.call('ListPreferences', {});
-  for (let i = preferences.length; i < 256; i += 1) await ann.call('SetPreference', { key: `other/${i}`, value: 'x' }, RETRY);
+  for (let i = preferences.length; i < 256; i += 1)
+    await ann.call('SetPreference', { key: `other/${i}`, value: 'x' }, RETRY);
   await laptop.locator('#messages .message').press('u');
   await see(laptop, '#sidebar-note', 'in this browser only');
   await see(laptop, '.has-unread', 'c01');

@@ -14,16 +14,28 @@ let ann;
 let bob;
 let page;
 
-const go = (address) => page.evaluate((hash) => { window.location.hash = hash; }, address);
-const say = (channelId, ...texts) => ann.call('SendMessages', { messages: texts.map((text) => ({ channelId, text })) }, RETRY);
-const preferenceOf = async (channelId) => (await bob.call('ListPreferences', {})).preferences.find(({ value }) => value.includes(`"${channelId}"`));
-const inboxHas = (count) => until(`${count} unread items`, async () => (await bob.call('ListInbox', { unreadOnly: true })).items.length === count);
-const readCard = (hasText) => page.locator('#list-items li', { hasText }).getByRole('button', { name: 'Mark as read' }).click();
+const go = (address) =>
+  page.evaluate((hash) => {
+    window.location.hash = hash;
+  }, address);
+const say = (channelId, ...texts) =>
+  ann.call('SendMessages', { messages: texts.map((text) => ({ channelId, text })) }, RETRY);
+const preferenceOf = async (channelId) =>
+  (await bob.call('ListPreferences', {})).preferences.find(({ value }) => value.includes(`"${channelId}"`));
+const inboxHas = (count) =>
+  until(
+    `${count} unread items`,
+    async () => (await bob.call('ListInbox', { unreadOnly: true })).items.length === count,
+  );
+const readCard = (hasText) =>
+  page.locator('#list-items li', { hasText }).getByRole('button', { name: 'Mark as read' }).click();
 
 async function markUnread(channelId) {
   await say(channelId, `in ${channelId}`);
   await go(channelId);
-  await until('the mark', async () => (await bob.call('ListUnread', {})).rows.some((row) => row.channelId === channelId && row.unread === '0'));
+  await until('the mark', async () =>
+    (await bob.call('ListUnread', {})).rows.some((row) => row.channelId === channelId && row.unread === '0'),
+  );
   await page.locator('#messages .message', { hasText: `in ${channelId}` }).press('u');
   await go('home');
   return until('the override', () => preferenceOf(channelId));
@@ -68,20 +80,22 @@ test('a mark that is written over after its tab has closed comes back with the n
   await page.goto(`${team.url}#home`);
   await until('the repeated write', () => preferenceOf('closed'));
   await go('closed');
-  await until('its removal', async () => !await preferenceOf('closed'));
+  await until('its removal', async () => !(await preferenceOf('closed')));
 });
 
 test('a mark follows a channel that is made private, and goes with the access, even while the channel is open', async () => {
   await markUnread('plans');
-  const { channel: { channelId } } = await ann.call('MakeChannelPrivate', { channelId: 'plans' }, RETRY);
-  await until('the move', async () => await preferenceOf(channelId) && !await preferenceOf('plans'));
+  const {
+    channel: { channelId },
+  } = await ann.call('MakeChannelPrivate', { channelId: 'plans' }, RETRY);
+  await until('the move', async () => (await preferenceOf(channelId)) && !(await preferenceOf('plans')));
   await see(page, '.has-unread', 'plans');
   await go(channelId);
-  await until('its removal', async () => !await preferenceOf(channelId));
+  await until('its removal', async () => !(await preferenceOf(channelId)));
   await page.locator('#messages .message', { hasText: 'in plans' }).press('u');
   await until('the override', () => preferenceOf(channelId));
   await ann.call('RemoveChannelMember', { channelId, userId: 'bob' }, RETRY);
-  await until('no trace', async () => !await preferenceOf(channelId));
+  await until('no trace', async () => !(await preferenceOf(channelId)));
   await go('home');
 });
 
@@ -95,7 +109,7 @@ test('a mention in a channel that was not joined is read in the cluster, and can
   await group.getByRole('button', { name: 'Mark as unread' }).click();
   await see(page, '#inbox-count', '1');
   await group.getByRole('button', { name: 'Mark as read' }).click();
-  await until('no override', async () => !await preferenceOf('far'));
+  await until('no override', async () => !(await preferenceOf('far')));
 });
 
 test("the cluster's mark passes the opened mentions that nothing unseen precedes", async () => {
@@ -108,7 +122,7 @@ test("the cluster's mark passes the opened mentions that nothing unseen precedes
 
 test('an undo of "Mark all as read" stores the opened mentions with the marks, or another device would remove them', async () => {
   await readAll(page);
-  await until('no override', async () => !await preferenceOf('busy'));
+  await until('no override', async () => !(await preferenceOf('busy')));
   await page.evaluate(() => {
     const { send } = WebSocket.prototype;
     WebSocket.prototype.send = function record(frame) {
@@ -124,18 +138,26 @@ test('an undo of "Mark all as read" stores the opened mentions with the marks, o
 test('reading a card that the sidebar has not counted yet leaves the earlier ones unread', async () => {
   const other = await team.open(browser, ann, '#home', WITHOUT_WORKER);
   let isHeld = false;
-  await other.routeWebSocket(/\/ws$/, (socket) => socket.connectToServer().onMessage((frame) => {
-    if (!isHeld || JSON.parse(textOfFrame(frame)).method !== 'channels') socket.send(frame);
-  }));
+  await other.routeWebSocket(/\/ws$/, (socket) =>
+    socket.connectToServer().onMessage((frame) => {
+      if (!isHeld || JSON.parse(textOfFrame(frame)).method !== 'channels') socket.send(frame);
+    }),
+  );
   await other.reload();
   // The offline copy fills the sidebar before the page has connected.
   await bob.send({ channelId: 'closed', text: 'live' });
   await see(other, '.has-unread', 'closed');
   isHeld = true;
-  await bob.call('SendMessages', { messages: ['@ann early', '@ann late'].map((text) => ({ channelId: 'raced', text })) }, RETRY);
+  await bob.call(
+    'SendMessages',
+    { messages: ['@ann early', '@ann late'].map((text) => ({ channelId: 'raced', text })) },
+    RETRY,
+  );
   await other.click('#inbox-button');
   await other.locator('#list-items li', { hasText: 'late' }).getByRole('button', { name: 'Mark as read' }).click();
-  await until('the override', async () => (await ann.call('ListPreferences', {})).preferences.some(({ value }) => value.includes('"raced"')));
+  await until('the override', async () =>
+    (await ann.call('ListPreferences', {})).preferences.some(({ value }) => value.includes('"raced"')),
+  );
   assert.equal((await ann.call('ListInbox', { unreadOnly: true })).items.length, 2);
   await other.context().close();
 });
@@ -152,17 +174,24 @@ test('a mark follows a channel that is made private while the inbox is being che
   await join([ann, bob], 'midway');
   // Or the check that is held could be one of an earlier override.
   await readAll(page);
-  await until('no override', async () => !await preferenceOf('busy'));
+  await until('no override', async () => !(await preferenceOf('busy')));
   let isHeld = false;
   const held = [];
-  const release = await interceptCalls(page, (request) => isHeld && request.method === 'ListInbox' && !request.params.unreadOnly && held.push(request));
+  const release = await interceptCalls(
+    page,
+    (request) => isHeld && request.method === 'ListInbox' && !request.params.unreadOnly && held.push(request),
+  );
   await see(page, '#channel-list', 'midway');
   isHeld = true;
   await markUnread('midway');
   await until('the check', () => held.length > 0);
-  const { channel: { channelId } } = await ann.call('MakeChannelPrivate', { channelId: 'midway' }, RETRY);
+  const {
+    channel: { channelId },
+  } = await ann.call('MakeChannelPrivate', { channelId: 'midway' }, RETRY);
   await page.locator('#channel-list a[href="#midway"]').waitFor({ state: 'detached' });
   isHeld = false;
   held.forEach(release);
-  await until('the move', async () => await preferenceOf(channelId) && !await preferenceOf('midway'), { timeout: 20000 });
+  await until('the move', async () => (await preferenceOf(channelId)) && !(await preferenceOf('midway')), {
+    timeout: 20000,
+  });
 });

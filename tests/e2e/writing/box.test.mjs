@@ -20,21 +20,42 @@ let root;
 let ann;
 let page;
 
-const run = (...args) => ctl([...args, '-addr', team.cluster.nodes[0].grpc, '-timeout', '40s', '-token-file', saveSecret(team.cluster.dir, 'token', root.session.token)]);
+const run = (...args) =>
+  ctl([
+    ...args,
+    '-addr',
+    team.cluster.nodes[0].grpc,
+    '-timeout',
+    '40s',
+    '-token-file',
+    saveSecret(team.cluster.dir, 'token', root.session.token),
+  ]);
 const claim = async (userId) => team.register((await root.call('CreateInvite', { userId })).code, userId);
 const see = (selector, hasText, tab = page) => tab.locator(selector, { hasText }).first().waitFor();
-const boxHas = (value, tab = page) => tab.waitForFunction((wanted) => document.getElementById('composer-text').value === wanted, value);
-const lastStored = async () => String(Buffer.from((await ann.call('ReadHistory', { channelId: 'general' })).messages.at(-1).payload, 'base64'));
+const boxHas = (value, tab = page) =>
+  tab.waitForFunction((wanted) => document.getElementById('composer-text').value === wanted, value);
+const lastStored = async () =>
+  String(Buffer.from((await ann.call('ReadHistory', { channelId: 'general' })).messages.at(-1).payload, 'base64'));
 
 async function paste({ plain, html }, { tab = page, keys = 'Control+V' } = {}) {
-  await tab.evaluate((texts) => navigator.clipboard.write([new ClipboardItem(texts)]), { 'text/plain': plain, ...html && { 'text/html': html } });
+  await tab.evaluate((texts) => navigator.clipboard.write([new ClipboardItem(texts)]), {
+    'text/plain': plain,
+    ...(html && { 'text/html': html }),
+  });
   await tab.press(BOX, keys);
 }
 
 before(async () => {
   [browser, team] = await Promise.all([launch(), Team.start(1)]);
   root = await team.register(SETUP_CODE, 'root');
-  await run('import', 'slack', writeSlack(team.cluster.dir, { users: ['ann', 'bob', 'cy'], channels: { general: { members: ['ann', 'bob'], messages: [said('bob', 0, 'hello')] } } }));
+  await run(
+    'import',
+    'slack',
+    writeSlack(team.cluster.dir, {
+      users: ['ann', 'bob', 'cy'],
+      channels: { general: { members: ['ann', 'bob'], messages: [said('bob', 0, 'hello')] } },
+    }),
+  );
   ann = await claim('ann');
   page = await team.open(browser, ann, '#general', OPTIONS);
   await see('#messages', 'hello');
@@ -54,8 +75,17 @@ test('Slack’s marks are the default only for people from Slack, and programs s
     return (await client.call('ListPreferences')).preferences[0].value.replace('auto:', '');
   };
   assert.deepEqual([await defaultOf(root), await defaultOf(await claim('cy'))], ['markdown', 'slack']);
-  await run('import', 'mattermost', writeMattermost(team.cluster.dir, 'crew', { mo: 'mo@example.com', 'jo.ray': 'jo@example.com' }, [{ name: 'town', type: 'O', members: ['mo'], posts: [['mo', 1, 'hi']] }]));
-  assert.deepEqual([await defaultOf(await claim('mo')), await defaultOf(await claim('jo-ray')), await defaultOf(await claim('bob'))], ['markdown', 'markdown', 'slack']);
+  await run(
+    'import',
+    'mattermost',
+    writeMattermost(team.cluster.dir, 'crew', { mo: 'mo@example.com', 'jo.ray': 'jo@example.com' }, [
+      { name: 'town', type: 'O', members: ['mo'], posts: [['mo', 1, 'hi']] },
+    ]),
+  );
+  assert.deepEqual(
+    [await defaultOf(await claim('mo')), await defaultOf(await claim('jo-ray')), await defaultOf(await claim('bob'))],
+    ['markdown', 'markdown', 'slack'],
+  );
 });
 
 test('the preview shows what differs, and an edit gets back what was typed', async () => {
@@ -89,16 +119,38 @@ test('a custom emoji is previewed, and an unknown name is not', async () => {
 
 test('each program’s clipboard keeps its links, cells and words, and runs and fetches nothing', async () => {
   const requests = [];
-  page.on('request', (request) => { if (request.url().includes('pasted')) requests.push(request.url()); });
-  const boxes = await page.locator(BOX).evaluate((field, all) => Object.entries(all).map(([name, { plain, html, editor, hasImage }]) => {
-    const clipboardData = new DataTransfer();
-    for (const [type, text] of [['text/plain', plain], ['text/html', html], ['vscode-editor-data', editor]]) if (text) clipboardData.setData(type, text);
-    if (hasImage) clipboardData.items.add(new File(['x'], 'image.png', { type: 'image/png' }));
-    field.value = '';
-    return [name, field.dispatchEvent(new ClipboardEvent('paste', { clipboardData, cancelable: true })) ? undefined : field.value];
-  }), CLIPBOARDS);
-  assert.deepEqual(boxes, Object.entries(CLIPBOARDS).map(([name, { box }]) => [name, box]));
-  assert.deepEqual([await page.evaluate(() => window.ran), await page.locator('.upload').count(), requests], [undefined, 0, []]);
+  page.on('request', (request) => {
+    if (request.url().includes('pasted')) requests.push(request.url());
+  });
+  const boxes = await page.locator(BOX).evaluate(
+    (field, all) =>
+      Object.entries(all).map(([name, { plain, html, editor, hasImage }]) => {
+        const clipboardData = new DataTransfer();
+        for (const [type, text] of [
+          ['text/plain', plain],
+          ['text/html', html],
+          ['vscode-editor-data', editor],
+        ])
+          if (text) clipboardData.setData(type, text);
+        if (hasImage) clipboardData.items.add(new File(['x'], 'image.png', { type: 'image/png' }));
+        field.value = '';
+        return [
+          name,
+          field.dispatchEvent(new ClipboardEvent('paste', { clipboardData, cancelable: true }))
+            ? undefined
+            : field.value,
+        ];
+      }),
+    CLIPBOARDS,
+  );
+  assert.deepEqual(
+    boxes,
+    Object.entries(CLIPBOARDS).map(([name, { box }]) => [name, box]),
+  );
+  assert.deepEqual(
+    [await page.evaluate(() => window.ran), await page.locator('.upload').count(), requests],
+    [undefined, 0, []],
+  );
   assertNoComplaints(page);
 });
 
@@ -113,7 +165,8 @@ test('Undo and Ctrl+Shift+V give the plain text, and a copied message keeps its 
   }
   await paste(sheets, { keys: 'Control+Shift+V' });
   await boxHas(sheets.plain);
-  const text = '**Hi** @bob, see [the plan](https://a.example/b).\n\nin #general `x`\n- one\n- two\n```js\nlet a;\n```\nthe end';
+  const text =
+    '**Hi** @bob, see [the plan](https://a.example/b).\n\nin #general `x`\n- one\n- two\n```js\nlet a;\n```\nthe end';
   await say(page, text);
   await page.locator('#messages .text', { hasText: 'the end' }).evaluate((element) => {
     document.activeElement.blur();
@@ -155,9 +208,16 @@ test('in a thread, lists continue and Enter stays in open code', async () => {
 
 test('on a phone, a paste that comes before its part is converted, and a button makes it plain', async () => {
   const { docs } = CLIPBOARDS;
-  const tab = await team.open(browser, ann, '#general', { ...OPTIONS, viewport: PHONE, isMobile: true, hasTouch: true });
+  const tab = await team.open(browser, ann, '#general', {
+    ...OPTIONS,
+    viewport: PHONE,
+    isMobile: true,
+    hasTouch: true,
+  });
   let release;
-  const released = new Promise((done) => { release = done; });
+  const released = new Promise((done) => {
+    release = done;
+  });
   await tab.route('**/writing_aids.js', (route) => released.then(() => route.continue()));
   await tab.reload();
   await see('#messages', 'hello', tab);

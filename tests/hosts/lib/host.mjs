@@ -11,8 +11,17 @@ assert.ok(SCRATCH, 'run this through tests/hosts/run');
 const CGROUPS = process.env.RAFTOGRAM_HOSTS_CGROUPS.split('\n');
 const COMMAND_MS_MAX = 150_000;
 // They would only use CPU time.
-const MASKED = ['apt-daily.timer', 'apt-daily-upgrade.timer', 'dpkg-db-backup.timer', 'e2scrub_all.timer', 'e2scrub_reap.service',
-  'console-getty.service', 'systemd-logind.service', 'ldconfig.service', 'systemd-journal-catalog-update.service'];
+const MASKED = [
+  'apt-daily.timer',
+  'apt-daily-upgrade.timer',
+  'dpkg-db-backup.timer',
+  'e2scrub_all.timer',
+  'e2scrub_reap.service',
+  'console-getty.service',
+  'systemd-logind.service',
+  'ldconfig.service',
+  'systemd-journal-catalog-update.service',
+];
 
 export const OPERATOR = 'ops';
 export const CONFIG = '/etc/raftogram/raftogram.yaml';
@@ -32,19 +41,32 @@ class Shell {
     if (edited !== undefined) this.host.write('/srv/edited', `${edited}`);
     const script = `exec 2>&1; umask 077; cd ${this.directory}; export SUDO_EDITOR='cp /srv/edited'; set -eo pipefail\n${commands}\nprintf '\\0%q' "$PWD"`;
     const { error, stdout, stderr } = await new Promise((done) => {
-      const { stdin } = execFile('nsenter', ['-t', this.host.pid, '-a', '-r', '-w', 'runuser', '-l', this.user, '-c', script],
-        { env: { PATH: '/usr/sbin:/usr/bin:/sbin:/bin' }, timeout: COMMAND_MS_MAX, killSignal: 'SIGKILL', maxBuffer: 1 << 26 },
-        (...results) => done({ error: results[0], stdout: results[1], stderr: results[2] }));
+      const { stdin } = execFile(
+        'nsenter',
+        ['-t', this.host.pid, '-a', '-r', '-w', 'runuser', '-l', this.user, '-c', script],
+        {
+          env: { PATH: '/usr/sbin:/usr/bin:/sbin:/bin' },
+          timeout: COMMAND_MS_MAX,
+          killSignal: 'SIGKILL',
+          maxBuffer: 1 << 26,
+        },
+        (...results) => done({ error: results[0], stdout: results[1], stderr: results[2] }),
+      );
       stdin.on('error', () => {}).end(input);
     });
     const [text, directory = this.directory] = stdout.split('\0');
     this.directory = directory;
-    const actual = error ? error.code ?? 'a timeout' : 0;
-    assert.ok(code === null || actual === code, `${this.user}@${this.host.name} got ${actual}, not ${code}, from:\n${commands}\n${text}${stderr}`);
+    const actual = error ? (error.code ?? 'a timeout') : 0;
+    assert.ok(
+      code === null || actual === code,
+      `${this.user}@${this.host.name} got ${actual}, not ${code}, from:\n${commands}\n${text}${stderr}`,
+    );
     return text;
   }
 
-  async json(command) { return JSON.parse(await this.type(`${command} -o json 2>/dev/null`)); }
+  async json(command) {
+    return JSON.parse(await this.type(`${command} -o json 2>/dev/null`));
+  }
 }
 
 export class Host {
@@ -54,7 +76,15 @@ export class Host {
     const folder = join(network.dir, this.id);
     this.root = join(folder, 'root');
     for (const part of ['root', 'upper', 'work']) mkdirSync(join(folder, part), { recursive: true });
-    tool('mount', '-t', 'overlay', 'overlay', '-o', `lowerdir=${SCRATCH}/system,upperdir=${folder}/upper,workdir=${folder}/work`, this.root);
+    tool(
+      'mount',
+      '-t',
+      'overlay',
+      'overlay',
+      '-o',
+      `lowerdir=${SCRATCH}/system,upperdir=${folder}/upper,workdir=${folder}/work`,
+      this.root,
+    );
     tool('chroot', this.root, 'useradd', '--create-home', '--key', 'HOME_MODE=0700', '--shell', '/bin/bash', OPERATOR);
     this.write('/etc/sudoers.d/operator', `Defaults umask=0077\n${OPERATOR} ALL=(ALL:ALL) NOPASSWD: ALL\n`, 0o440);
     const [hostname] = name.split('.');
@@ -72,21 +102,46 @@ export class Host {
 
     tool('ip', 'netns', 'add', this.id);
     this.ip('link', 'set', 'lo', 'up');
-    tool('ip', 'link', 'add', this.id, 'master', 'bridge0', 'up', 'type', 'veth', 'peer', 'name', 'eth0', 'netns', this.id);
+    tool(
+      'ip',
+      'link',
+      'add',
+      this.id,
+      'master',
+      'bridge0',
+      'up',
+      'type',
+      'veth',
+      'peer',
+      'name',
+      'eth0',
+      'netns',
+      this.id,
+    );
     this.ip('link', 'set', 'eth0', 'up');
     this.connect();
     for (const cgroup of CGROUPS) mkdirSync(join(cgroup, this.id));
   }
 
-  ip(...words) { tool('ip', '-n', this.id, ...words); }
+  ip(...words) {
+    tool('ip', '-n', this.id, ...words);
+  }
 
-  connect() { this.ip('address', 'add', `${this.address}/24`, 'dev', 'eth0'); }
+  connect() {
+    this.ip('address', 'add', `${this.address}/24`, 'dev', 'eth0');
+  }
 
-  disconnect() { this.ip('address', 'flush', 'dev', 'eth0'); }
+  disconnect() {
+    this.ip('address', 'flush', 'dev', 'eth0');
+  }
 
-  path(inside) { return join(this.root, inside); }
+  path(inside) {
+    return join(this.root, inside);
+  }
 
-  read(inside) { return readFileSync(this.path(inside), 'utf8'); }
+  read(inside) {
+    return readFileSync(this.path(inside), 'utf8');
+  }
 
   write(inside, content, mode = 0o644) {
     mkdirSync(dirname(this.path(inside)), { recursive: true });
@@ -99,25 +154,58 @@ export class Host {
     await this.asRoot(`chown ${OPERATOR}: /home/${OPERATOR}/${name}`);
   }
 
-  fileOfOperator(name) { return readFileSync(this.path(`/home/${OPERATOR}/${name}`)); }
+  fileOfOperator(name) {
+    return readFileSync(this.path(`/home/${OPERATOR}/${name}`));
+  }
 
-  login(user = OPERATOR) { return new Shell(this, user); }
+  login(user = OPERATOR) {
+    return new Shell(this, user);
+  }
 
-  asRoot(commands, options) { return this.login('root').type(commands, options); }
+  asRoot(commands, options) {
+    return this.login('root').type(commands, options);
+  }
 
   async boot() {
     this.boots = (this.boots ?? 0) + 1;
     const cgroups = CGROUPS.map((cgroup) => join(cgroup, this.id, `${this.boots}`));
     const enter = cgroups.map((cgroup) => `mkdir '${cgroup}'; echo $$ >'${cgroup}/cgroup.procs'; `).join('');
-    this.nspawn = Object.assign(new Process(this.name, ['-ec', `${enter}exec "$@"`, 'sh', 'unshare', '--mount', 'systemd-nspawn',
-      '--quiet', '--boot', `--directory=${this.root}`, `--machine=${this.id}`, '--register=no', '--keep-unit', `--network-namespace-path=/run/netns/${this.id}`,
-      '--resolv-conf=off', '--timezone=off', '--link-journal=no', '--console=passive'], { program: 'sh' }), { mayCrash: true });
-    await until(`${this.name} to boot`, async () => {
-      if (!this.nspawn.isRunning) throw new Hopeless(`systemd-nspawn has ended: ${this.nspawn.stderr}`);
-      const { pid } = this.nspawn.child;
-      this.pid = tool('pgrep', '-x', '-P', `${pid}`, 'systemd').trim();
-      return /^(running|degraded)$/m.test(await this.asRoot('systemctl is-system-running --wait', { code: null }));
-    }, { timeout: 120_000, every: 250 });
+    this.nspawn = Object.assign(
+      new Process(
+        this.name,
+        [
+          '-ec',
+          `${enter}exec "$@"`,
+          'sh',
+          'unshare',
+          '--mount',
+          'systemd-nspawn',
+          '--quiet',
+          '--boot',
+          `--directory=${this.root}`,
+          `--machine=${this.id}`,
+          '--register=no',
+          '--keep-unit',
+          `--network-namespace-path=/run/netns/${this.id}`,
+          '--resolv-conf=off',
+          '--timezone=off',
+          '--link-journal=no',
+          '--console=passive',
+        ],
+        { program: 'sh' },
+      ),
+      { mayCrash: true },
+    );
+    await until(
+      `${this.name} to boot`,
+      async () => {
+        if (!this.nspawn.isRunning) throw new Hopeless(`systemd-nspawn has ended: ${this.nspawn.stderr}`);
+        const { pid } = this.nspawn.child;
+        this.pid = tool('pgrep', '-x', '-P', `${pid}`, 'systemd').trim();
+        return /^(running|degraded)$/m.test(await this.asRoot('systemctl is-system-running --wait', { code: null }));
+      },
+      { timeout: 120_000, every: 250 },
+    );
     return this;
   }
 
@@ -138,14 +226,23 @@ export class Host {
     await this.nspawn.exited;
   }
 
-  async property(name) { return (await this.asRoot(`systemctl show --value -p ${name} raftogram`)).trim(); }
+  async property(name) {
+    return (await this.asRoot(`systemctl show --value -p ${name} raftogram`)).trim();
+  }
 
-  journal() { return this.asRoot('journalctl --boot -u raftogram -o cat'); }
+  journal() {
+    return this.asRoot('journalctl --boot -u raftogram -o cat');
+  }
 
   // The node's log since the boot.
-  async log() { return entries(await this.journal()); }
+  async log() {
+    return entries(await this.journal());
+  }
 
   event(name) {
-    return until(`${this.name} to log ${name}`, async () => (await this.log()).find(({ event }) => event === name), { timeout: 120_000, every: 500 });
+    return until(`${this.name} to log ${name}`, async () => (await this.log()).find(({ event }) => event === name), {
+      timeout: 120_000,
+      every: 500,
+    });
   }
 }

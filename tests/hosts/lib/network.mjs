@@ -15,7 +15,11 @@ export const PASSWORD = 'a long password\n';
 export const MAIL_LOGIN = 'chat:relay-secret';
 
 function splice(one, other) {
-  for (const [from, to] of [[one, other], [other, one]]) from.on('error', () => to.destroy()).pipe(to);
+  for (const [from, to] of [
+    [one, other],
+    [other, one],
+  ])
+    from.on('error', () => to.destroy()).pipe(to);
 }
 
 export class Network {
@@ -52,7 +56,10 @@ export class Network {
     network.#stops.push(() => network.dns.process.stop('SIGKILL'));
     for (const server of ['acme', 's3', 'smtp']) await network.dns.point(`${server}.example.com`, network.address);
     const { keyPem: key, certPem: cert } = network.identity;
-    await network.#listen(443, createTlsServer({ key, cert }, (socket) => splice(socket, network.#https[socket.servername]())));
+    await network.#listen(
+      443,
+      createTlsServer({ key, cert }, (socket) => splice(socket, network.#https[socket.servername]())),
+    );
     return network;
   }
 
@@ -72,11 +79,18 @@ export class Network {
     });
   }
 
-  #listen(port, server) { return once(server.listen(port, this.address).unref(), 'listening'); }
+  #listen(port, server) {
+    return once(server.listen(port, this.address).unref(), 'listening');
+  }
 
   // Only the hosts that come later trust its certificates. Resolves to the flag for `init`.
   async startAcme() {
-    const pebble = await Pebble.start({ authority: this.authority, dns: this.dns, httpPort: 80, lifetimeS: 90 * 86400 });
+    const pebble = await Pebble.start({
+      authority: this.authority,
+      dns: this.dns,
+      httpPort: 80,
+      lifetimeS: 90 * 86400,
+    });
     this.#stops.push(() => pebble.process.stop('SIGKILL'));
     this.#https['acme.example.com'] = () => connectTls({ host: '127.0.0.1', port: pebble.port, ca: pebble.ca });
     this.trusted += pebble.root;
@@ -93,13 +107,21 @@ export class Network {
   }
 
   async startMail() {
-    const relay = await Relay.start({ tls: 'starttls', cert: this.identity.cert, key: this.identity.key, login: MAIL_LOGIN });
+    const relay = await Relay.start({
+      tls: 'starttls',
+      cert: this.identity.cert,
+      key: this.identity.key,
+      login: MAIL_LOGIN,
+    });
     this.#stops.push(() => relay.stop());
     this.mailers = [];
-    await this.#listen(587, createServer((socket) => {
-      this.mailers.push(socket.remoteAddress);
-      splice(socket, connect(relay.port, '127.0.0.1'));
-    }));
+    await this.#listen(
+      587,
+      createServer((socket) => {
+        this.mailers.push(socket.remoteAddress);
+        splice(socket, connect(relay.port, '127.0.0.1'));
+      }),
+    );
     return relay;
   }
 

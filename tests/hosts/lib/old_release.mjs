@@ -8,13 +8,19 @@ import { tool } from './host.mjs';
 export const OLD_COMMIT = '85894dbe';
 const BUILT = join(ROOT, 'build-compat', OLD_COMMIT.slice(0, 7)); // by tests/compat/run --build
 const PROGRAMS = ['raftogram', 'raftogramctl'];
-const SOURCES = { 'conf/raftogram.service': 'lib/systemd/system/raftogram.service', 'docs': 'share/doc/raftogram/docs', 'web': 'share/raftogram/web' };
+const SOURCES = {
+  'conf/raftogram.service': 'lib/systemd/system/raftogram.service',
+  docs: 'share/doc/raftogram/docs',
+  web: 'share/raftogram/web',
+};
 
-export const hasHistory = spawnSync('git', ['-c', 'safe.directory=*', '-C', ROOT, 'cat-file', '-e', OLD_COMMIT]).status === 0;
+export const hasHistory =
+  spawnSync('git', ['-c', 'safe.directory=*', '-C', ROOT, 'cat-file', '-e', OLD_COMMIT]).status === 0;
 
 export async function installOldRelease(host) {
   const prefix = host.path('/usr/local');
-  for (const [from, to] of Object.entries(SOURCES)) cpSync(join(BUILT, 'source', from), join(prefix, to), { recursive: true });
+  for (const [from, to] of Object.entries(SOURCES))
+    cpSync(join(BUILT, 'source', from), join(prefix, to), { recursive: true });
   mkdirSync(join(prefix, 'bin'), { recursive: true });
   for (const program of PROGRAMS) {
     copyFileSync(join(BUILT, program), join(prefix, 'bin', program));

@@ -35,10 +35,15 @@ export function waitUntilReady(host, options) {
 // The texts of a channel's messages.
 export async function texts(shell, channel) {
   const lines = (await shell.type(`raftogramctl history ${channel} -o json 2>/dev/null`)).trim().split('\n');
-  return lines.map((line) => JSON.parse(line)).flatMap((each) => each.messages ?? each).map(({ payload }) => Buffer.from(payload, 'base64').toString());
+  return lines
+    .map((line) => JSON.parse(line))
+    .flatMap((each) => each.messages ?? each)
+    .map(({ payload }) => Buffer.from(payload, 'base64').toString());
 }
 
 // The program that the service runs.
 export async function runningProgram(host) {
-  return (await host.asRoot("grep -m 1 -o '/.*/raftogram\\b[^/]*$' /proc/$(systemctl show --value -p MainPID raftogram)/maps")).trim();
+  return (
+    await host.asRoot("grep -m 1 -o '/.*/raftogram\\b[^/]*$' /proc/$(systemctl show --value -p MainPID raftogram)/maps")
+  ).trim();
 }

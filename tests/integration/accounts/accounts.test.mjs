@@ -26,9 +26,24 @@ const LOCKED_OUT = 'RESOURCE_EXHAUSTED TOO_MANY_ATTEMPTS';
 
 const range = (count, make) => Array.from({ length: count }, (_, i) => make(i));
 const user = (userId, more) => ({
-  userId, displayName: userId, isBot: false, isDisabled: false, roles: [], isExternal: false, email: '', avatarUrl: '',
-  status: null, isErased: false, isErasing: false, isNameShared: false, isGuest: false, guestUntilUnixMs: '0',
-  hasSecondFactor: false, needsSecondFactor: false, isEmailConfirmed: false, ...more,
+  userId,
+  displayName: userId,
+  isBot: false,
+  isDisabled: false,
+  roles: [],
+  isExternal: false,
+  email: '',
+  avatarUrl: '',
+  status: null,
+  isErased: false,
+  isErasing: false,
+  isNameShared: false,
+  isGuest: false,
+  guestUntilUnixMs: '0',
+  hasSecondFactor: false,
+  needsSecondFactor: false,
+  isEmailConfirmed: false,
+  ...more,
 });
 const tokenOf = ({ authorization }) => authorization.replace('Bearer ', '');
 const from = (address, protocol = 'https') => ({ 'x-forwarded-for': address, 'x-forwarded-proto': protocol });
@@ -42,9 +57,16 @@ describe('accounts', () => {
   const outcome = (...args) => outcomeOf(call(...args));
   const register = (code, userId, more) => outcome({}, 'Register', { code, userId, password: PASSWORD, ...more });
   // A write may be acknowledged before Status shows it, but not before a read that follows it has ended.
-  const lastIndex = () => call(root, 'ListChannels').then(() => team.cluster.status(node)).then(({ commitIndex }) => commitIndex);
+  const lastIndex = () =>
+    call(root, 'ListChannels')
+      .then(() => team.cluster.status(node))
+      .then(({ commitIndex }) => commitIndex);
   const auditFile = () => join(team.cluster.dir, 'audit');
-  const audited = () => readFileSync(auditFile(), 'utf8').split('\n').slice(0, -1).map((line) => JSON.parse(line));
+  const audited = () =>
+    readFileSync(auditFile(), 'utf8')
+      .split('\n')
+      .slice(0, -1)
+      .map((line) => JSON.parse(line));
 
   async function reload() {
     const count = node.process.events('reloaded').length;
@@ -78,11 +100,21 @@ describe('accounts', () => {
       assert.deepEqual((await over(session, 'WhoAmI')).user, first.user);
       assert.equal((await over(session, 'SetProfile', { displayName: '' })).user.displayName, userId);
       const { sequence } = await over(session, 'SendMessage', { channelId: 'a' });
-      assert.equal((await over(session, 'ReadHistory', { channelId: 'a', afterSequence: sequence - 1 })).messages[0].authorId, userId);
+      assert.equal(
+        (await over(session, 'ReadHistory', { channelId: 'a', afterSequence: sequence - 1 })).messages[0].authorId,
+        userId,
+      );
 
       const api = await over(session, 'CreateToken', { name: 'script' });
       const { tokens } = await over(session, 'ListTokens');
-      assert.deepEqual(tokens.map(({ kind, isCurrent }) => [kind, isCurrent]), [['SESSION', false], ['SESSION', true], ['API', false]]);
+      assert.deepEqual(
+        tokens.map(({ kind, isCurrent }) => [kind, isCurrent]),
+        [
+          ['SESSION', false],
+          ['SESSION', true],
+          ['API', false],
+        ],
+      );
       assert.deepEqual(tokens[2], { ...tokens[2], tokenId: api.tokenId, name: 'script', expiresUnixMs: '0' });
       await over(session, 'RevokeToken', { tokenId: api.tokenId });
       assert.equal(await outcomeOf(over(bearer(api.token), 'WhoAmI')), TOKEN_INVALID);
@@ -91,10 +123,14 @@ describe('accounts', () => {
       assert.deepEqual((await over(root, 'CreateBot', { userId: botId, roles: ['reader'] })).user, bot);
       assert.deepEqual((await over(root, 'SetRoles', { userId: botId, roles: ['member'] })).user.roles, ['member']);
       await over(root, 'SetDisabled', { userId: botId, isDisabled: true });
-      assert.deepEqual((await over(session, 'GetUsers', { userIds: [botId, 'unknown', userId] })).users,
-        [{ ...bot, isDisabled: true, roles: [] }, user(userId, { roles: ['member'] })]);
-      assert.deepEqual(await over(root, 'ListUsers', { prefix: `${protocol}-`, limit: 1 }),
-        { users: [{ ...bot, isDisabled: true, roles: ['member'] }], hasMore: true });
+      assert.deepEqual((await over(session, 'GetUsers', { userIds: [botId, 'unknown', userId] })).users, [
+        { ...bot, isDisabled: true, roles: [] },
+        user(userId, { roles: ['member'] }),
+      ]);
+      assert.deepEqual(await over(root, 'ListUsers', { prefix: `${protocol}-`, limit: 1 }), {
+        users: [{ ...bot, isDisabled: true, roles: ['member'] }],
+        hasMore: true,
+      });
 
       await over(session, 'ChangePassword', { oldPassword: PASSWORD, newPassword: 'another password' });
       assert.equal(await outcomeOf(over(bearer(first.token), 'WhoAmI')), TOKEN_INVALID);
@@ -108,7 +144,8 @@ describe('accounts', () => {
   test("Basic takes an account's password on every protocol, until it changes", async (t) => {
     const session = await team.join('basil');
     const headers = basic('basil', PASSWORD);
-    for (const protocol of ['grpc', 'connect']) assert.equal((await team[protocol](node, headers, 'WhoAmI')).user.userId, 'basil');
+    for (const protocol of ['grpc', 'connect'])
+      assert.equal((await team[protocol](node, headers, 'WhoAmI')).user.userId, 'basil');
     const ws = await WsClient.open(node.http, { headers });
     const events = new EventReader(node, { channel: 'a' }, { headers });
     t.after(() => events.close());
@@ -156,9 +193,16 @@ describe('accounts', () => {
   test('Register checks the code first, and a refusal spends no use', async () => {
     const code = await team.invite({ maxUses: 2 });
     const index = await lastIndex();
-    for (const wrong of ['', 'rgi_unknown', tokenOf(root), SETUP_CODE]) assert.equal(await register(wrong, 'root', { password: '' }), INVITE_INVALID);
-    for (const id of ['', 'Upper', '1st', 'a.b', 'hook:a', 'é', 'x'.repeat(33)]) assert.equal(await register(code, id), INVALID_FIELD, id);
-    for (const more of [{ password: '7 bytes' }, { password: 'x'.repeat(1025) }, { displayName: 'x'.repeat(129) }, { displayName: 'a\nb' }]) {
+    for (const wrong of ['', 'rgi_unknown', tokenOf(root), SETUP_CODE])
+      assert.equal(await register(wrong, 'root', { password: '' }), INVITE_INVALID);
+    for (const id of ['', 'Upper', '1st', 'a.b', 'hook:a', 'é', 'x'.repeat(33)])
+      assert.equal(await register(code, id), INVALID_FIELD, id);
+    for (const more of [
+      { password: '7 bytes' },
+      { password: 'x'.repeat(1025) },
+      { displayName: 'x'.repeat(129) },
+      { displayName: 'a\nb' },
+    ]) {
       assert.equal(await register(code, 'valid', more), INVALID_FIELD);
     }
     assert.equal(await register(code, 'ops'), USER_EXISTS, 'the users file has this name');
@@ -174,10 +218,13 @@ describe('accounts', () => {
     const maker = await team.join('maker', ['admin']);
     const ends = [
       ({ tokenId }) => call(maker, 'RevokeToken', { tokenId }),
-      async () => { for (const isDisabled of [true, false]) await call(root, 'SetDisabled', { userId: 'maker', isDisabled }); },
+      async () => {
+        for (const isDisabled of [true, false]) await call(root, 'SetDisabled', { userId: 'maker', isDisabled });
+      },
       () => call(root, 'SetRoles', { userId: 'maker', roles: ['member'] }),
     ];
-    const invitesOf = async () => (await call(maker, 'ListTokens')).tokens.filter(({ kind }) => kind === 'INVITE').map(({ tokenId }) => tokenId);
+    const invitesOf = async () =>
+      (await call(maker, 'ListTokens')).tokens.filter(({ kind }) => kind === 'INVITE').map(({ tokenId }) => tokenId);
     for (const end of ends) {
       const invite = await call(maker, 'CreateInvite');
       assert.deepEqual(await invitesOf(), [invite.tokenId]);
@@ -195,15 +242,25 @@ describe('accounts', () => {
     const { code, url } = await call(root, 'CreateInvite', { userId: 'rita', roles: ['admin'] });
     assert.ok(url.endsWith(`#invite=${code}&user=rita`));
     assert.equal(await register(code, 'root'), INVITE_INVALID);
-    assert.deepEqual((await call({}, 'Register', { code, password: 'another password' })).user, user('rita', { roles: ['member'] }));
-    for (const headers of [session, api, basic('rita', PASSWORD)]) assert.equal(await outcome(headers, 'WhoAmI'), TOKEN_INVALID);
+    assert.deepEqual(
+      (await call({}, 'Register', { code, password: 'another password' })).user,
+      user('rita', { roles: ['member'] }),
+    );
+    for (const headers of [session, api, basic('rita', PASSWORD)])
+      assert.equal(await outcome(headers, 'WhoAmI'), TOKEN_INVALID);
     await team.login('rita', 'another password');
     assert.equal(await outcome(root, 'CreateInvite', { userId: 'unknown' }), 'NOT_FOUND USER_NOT_FOUND');
   });
 
   test('the last admin stays, and each new setup code makes one more', async () => {
-    for (const [method, request] of [['SetRoles', { roles: ['member'] }], ['SetDisabled', { isDisabled: true }]]) {
-      assert.equal(await outcome(team.operator, method, { userId: 'root', ...request }), 'FAILED_PRECONDITION LAST_ADMIN');
+    for (const [method, request] of [
+      ['SetRoles', { roles: ['member'] }],
+      ['SetDisabled', { isDisabled: true }],
+    ]) {
+      assert.equal(
+        await outcome(team.operator, method, { userId: 'root', ...request }),
+        'FAILED_PRECONDITION LAST_ADMIN',
+      );
     }
     const code = 'a second setup code, long enough';
     writeFileSync(team.setupFile, code);
@@ -211,7 +268,11 @@ describe('accounts', () => {
     assert.deepEqual((await call({}, 'Register', { code, userId: 'heir', password: PASSWORD })).user.roles, ['admin']);
     assert.equal(await register(code, 'heir2'), INVITE_INVALID);
     await call(root, 'SetDisabled', { userId: 'heir', isDisabled: true });
-    assert.equal(await outcome(root, 'SetRoles', { userId: 'root' }), 'FAILED_PRECONDITION LAST_ADMIN', 'a disabled admin does not count');
+    assert.equal(
+      await outcome(root, 'SetRoles', { userId: 'root' }),
+      'FAILED_PRECONDITION LAST_ADMIN',
+      'a disabled admin does not count',
+    );
     writeFileSync(team.setupFile, SETUP_CODE);
     await reload();
     assert.equal(await register(SETUP_CODE, 'heir2'), INVITE_INVALID);
@@ -243,15 +304,19 @@ describe('accounts', () => {
       [root, 'SetRoles', { userId: 'unknown' }, 'NOT_FOUND USER_NOT_FOUND'],
       [root, 'RevokeToken', { tokenId: own.tokenId }, 'OK'],
     ];
-    for (const [headers, method, request, expected] of cases) assert.equal(await outcome(headers, method, request), expected, `${method} ${JSON.stringify(request)}`);
+    for (const [headers, method, request, expected] of cases)
+      assert.equal(await outcome(headers, method, request), expected, `${method} ${JSON.stringify(request)}`);
     const brief = bearer((await call(session, 'CreateToken', { ttlMs: 1 })).token);
-    await until('the expiry', async () => await outcome(brief, 'WhoAmI') === 'UNAUTHENTICATED TOKEN_EXPIRED');
+    await until('the expiry', async () => (await outcome(brief, 'WhoAmI')) === 'UNAUTHENTICATED TOKEN_EXPIRED');
   });
 
   test('an account has at most 100 API tokens', async () => {
     await call(root, 'CreateBot', { userId: 'hoarder' });
     const outcomes = await Promise.all(range(101, () => outcome(root, 'CreateToken', { userId: 'hoarder' })));
-    assert.deepEqual(outcomes.filter((item) => item !== 'OK'), ['RESOURCE_EXHAUSTED TOO_MANY_TOKENS']);
+    assert.deepEqual(
+      outcomes.filter((item) => item !== 'OK'),
+      ['RESOURCE_EXHAUSTED TOO_MANY_TOKENS'],
+    );
   });
 
   test('ListUsers finds ids and display names in any case, page by page', async () => {
@@ -267,7 +332,11 @@ describe('accounts', () => {
   });
 
   test('a disabled subject is refused until it is enabled, also one without an account', async () => {
-    const credentials = { dora: await team.join('dora'), 'Jay@example.com': bearer(team.issuer.token('Jay@example.com', ['member'])), ops: { authorization: OPS } };
+    const credentials = {
+      dora: await team.join('dora'),
+      'Jay@example.com': bearer(team.issuer.token('Jay@example.com', ['member'])),
+      ops: { authorization: OPS },
+    };
     for (const [userId, headers] of Object.entries(credentials)) {
       assert.equal((await call(headers, 'WhoAmI')).user.userId, userId);
       await call(root, 'SetDisabled', { userId, isDisabled: true });
@@ -289,7 +358,12 @@ describe('accounts', () => {
     const session = await team.join('tina');
     assert.equal(await outcome(jwt, 'WhoAmI'), TOKEN_INVALID);
     assert.equal((await ws.closed).code, 4401);
-    await call(session, 'SendMessage', { channelId: 'a', kind: 'EDIT', targetSequence: sequence, payload: Buffer.from('mine') });
+    await call(session, 'SendMessage', {
+      channelId: 'a',
+      kind: 'EDIT',
+      targetSequence: sequence,
+      payload: Buffer.from('mine'),
+    });
 
     const users = join(team.cluster.dir, 'users');
     const line = readFileSync(users, 'utf8');
@@ -302,8 +376,11 @@ describe('accounts', () => {
 
   test('a wrong password and an unknown user get the same error, and write no log entry', async () => {
     const index = await lastIndex();
-    const errors = await Promise.all(['root', 'unknown', 'ops', 'No Such Id'].map((userId) =>
-      call({}, 'Login', { userId, password: 'open sesame' }).catch(({ message }) => message)));
+    const errors = await Promise.all(
+      ['root', 'unknown', 'ops', 'No Such Id'].map((userId) =>
+        call({}, 'Login', { userId, password: 'open sesame' }).catch(({ message }) => message),
+      ),
+    );
     assert.match(errors[0], /LOGIN_FAILED/);
     assert.equal(new Set(errors).size, 1);
     assert.equal(await lastIndex(), index);
@@ -311,25 +388,31 @@ describe('accounts', () => {
 
   test('ten wrong passwords lock out one user at one address, or its /64', async () => {
     await team.join('lola');
-    const login = (address, userId, password) => outcomeOf(team.connect(node, from(address), 'Login', { userId, password }));
+    const login = (address, userId, password) =>
+      outcomeOf(team.connect(node, from(address), 'Login', { userId, password }));
     // They are queued together, since the lock lasts only a second.
     const outcomes = await Promise.all(range(14, (i) => login(`2001:db8:0:1::${i + 1}`, 'lola', 'wrong')));
     assert.deepEqual(outcomes.sort(), [...range(4, () => LOCKED_OUT), ...range(10, () => LOGIN_FAILED)]);
     const locked = '2001:db8:0:1::ff';
-    assert.deepEqual(await Promise.all([
-      login(locked, 'lola', PASSWORD),
-      outcomeOf(team.connect(node, { ...from(locked), ...basic('lola', PASSWORD) }, 'WhoAmI')),
-      login(locked, 'root', PASSWORD),
-      login('2001:db8:0:2::1', 'lola', PASSWORD),
-    ]), [LOCKED_OUT, LOCKED_OUT, 'OK', 'OK']);
-    await until('the lock to end', async () => await login(locked, 'lola', PASSWORD) === 'OK', { every: 100 });
+    assert.deepEqual(
+      await Promise.all([
+        login(locked, 'lola', PASSWORD),
+        outcomeOf(team.connect(node, { ...from(locked), ...basic('lola', PASSWORD) }, 'WhoAmI')),
+        login(locked, 'root', PASSWORD),
+        login('2001:db8:0:2::1', 'lola', PASSWORD),
+      ]),
+      [LOCKED_OUT, LOCKED_OUT, 'OK', 'OK'],
+    );
+    await until('the lock to end', async () => (await login(locked, 'lola', PASSWORD)) === 'OK', { every: 100 });
     const { text } = await exchange(node, '/metrics', { headers: root });
-    for (const reason of ['LOGIN_FAILED', 'TOO_MANY_ATTEMPTS']) assert.match(text, new RegExp(`auth_failures_total\\{.*reason="${reason}"\\} [1-9]`));
+    for (const reason of ['LOGIN_FAILED', 'TOO_MANY_ATTEMPTS'])
+      assert.match(text, new RegExp(`auth_failures_total\\{.*reason="${reason}"\\} [1-9]`));
   });
 
   test('a password that a full queue turns away counts as a wrong one', async () => {
     await team.join('quinn');
-    const ask = (name, password) => outcomeOf(team.connect(node, { ...from('192.0.2.77'), ...basic(name, password) }, 'WhoAmI'));
+    const ask = (name, password) =>
+      outcomeOf(team.connect(node, { ...from('192.0.2.77'), ...basic(name, password) }, 'WhoAmI'));
     assert.equal(await ask('quinn', PASSWORD), 'OK'); // it is remembered now
     const fill = range(48, (i) => ask(`nobody${i}`, 'wrong'));
     await Promise.race(fill);
@@ -352,7 +435,13 @@ describe('accounts', () => {
     await secure.join('carl');
     await cluster.stopNode(0);
     const [{ configPath, grpc: address }] = cluster.nodes;
-    writeFileSync(configPath, readFileSync(configPath, 'utf8').replace('  roles:', '  certificate_roles: {carl: [admin], service: [member]}\n  roles:'));
+    writeFileSync(
+      configPath,
+      readFileSync(configPath, 'utf8').replace(
+        '  roles:',
+        '  certificate_roles: {carl: [admin], service: [member]}\n  roles:',
+      ),
+    );
     cluster.startAll();
     await cluster.leader();
     const client = new Client(address, grpc.credentials.createSsl(authority.pem, key, cert));
@@ -363,8 +452,12 @@ describe('accounts', () => {
 
   test('passwords and codes need TLS or loopback', async () => {
     const code = await team.invite();
-    for (const [method, request] of [['Login', { userId: 'root' }], ['Register', { userId: 'remote', code }]]) {
-      const send = (protocol) => team.connect(node, from('192.0.2.1', protocol), method, { ...request, password: PASSWORD });
+    for (const [method, request] of [
+      ['Login', { userId: 'root' }],
+      ['Register', { userId: 'remote', code }],
+    ]) {
+      const send = (protocol) =>
+        team.connect(node, from('192.0.2.1', protocol), method, { ...request, password: PASSWORD });
       await assert.rejects(send('http'), { outcome: TOKEN_INVALID, message: /TLS/ });
       await send('https');
     }
@@ -372,7 +465,9 @@ describe('accounts', () => {
 
   test('a login request has at most 16 KiB', async () => {
     for (const protocol of ['grpc', 'connect', 'ws']) {
-      const result = await outcomeOf(team[protocol](node, {}, 'Login', { userId: 'x'.repeat(17000), password: PASSWORD }));
+      const result = await outcomeOf(
+        team[protocol](node, {}, 'Login', { userId: 'x'.repeat(17000), password: PASSWORD }),
+      );
       assert.match(result, /^(INVALID_ARGUMENT|RESOURCE_EXHAUSTED) /, protocol);
     }
   });
@@ -391,15 +486,44 @@ describe('accounts', () => {
     await call(bearer(token), 'Logout');
     await outcome(bearer(token), 'WhoAmI');
     await call(root, 'SetDisabled', { userId: 'sam', isDisabled: true });
-    await until('the last audit line', () => audited().some(({ method, target }) => method === 'SetDisabled' && target === 'sam'));
-    assert.deepEqual(audited().filter(({ subject }) => subject === 'sam').map(({ method, result }) => `${method} ${result}`),
-      ['Register OK', 'ChangePassword OK', 'CreateToken OK', 'Login LOGIN_FAILED', 'RevokeToken INVALID_FIELD', 'Logout OK']);
+    await until('the last audit line', () =>
+      audited().some(({ method, target }) => method === 'SetDisabled' && target === 'sam'),
+    );
+    assert.deepEqual(
+      audited()
+        .filter(({ subject }) => subject === 'sam')
+        .map(({ method, result }) => `${method} ${result}`),
+      [
+        'Register OK',
+        'ChangePassword OK',
+        'CreateToken OK',
+        'Login LOGIN_FAILED',
+        'RevokeToken INVALID_FIELD',
+        'Logout OK',
+      ],
+    );
 
     const { dir } = team.cluster;
-    await ctl(['backup', 'save', join(dir, 'backup'), '-addr', node.grpc, '-token-file', saveSecret(dir, 'jwt', tokenOf(team.operator))]);
+    await ctl([
+      'backup',
+      'save',
+      join(dir, 'backup'),
+      '-addr',
+      node.grpc,
+      '-token-file',
+      saveSecret(dir, 'jwt', tokenOf(team.operator)),
+    ]);
     const stored = filesWith(dir, 'Visible Name');
-    assert.ok(stored.includes(join(dir, 'backup')) && stored.length >= 3, `the search reads the log, the store and the backup: ${stored}`);
-    for (const secret of [password, newPassword, mistyped, ...[code, token, api.token].flatMap((text) => [text.slice(4), Buffer.from(text.slice(4), 'base64url')])]) {
+    assert.ok(
+      stored.includes(join(dir, 'backup')) && stored.length >= 3,
+      `the search reads the log, the store and the backup: ${stored}`,
+    );
+    for (const secret of [
+      password,
+      newPassword,
+      mistyped,
+      ...[code, token, api.token].flatMap((text) => [text.slice(4), Buffer.from(text.slice(4), 'base64url')]),
+    ]) {
       assert.deepEqual(filesWith(dir, secret), [], String(secret));
     }
     assert.deepEqual(filesWith(dir, SETUP_CODE), [team.setupFile]);
@@ -412,10 +536,14 @@ test('with a full store, an admin can log in, revoke and free space', async (t) 
   const { root, cluster } = await team.start();
   const [node] = cluster.nodes;
   const send = () => outcomeOf(team.call(root, 'SendMessage', { channelId: 'a', payload: Buffer.alloc(60000) }));
-  await until('a full store', async () => {
-    await Promise.all(range(8, send));
-    return (await exchange(node, '/status', { headers: root })).json.is_store_full;
-  }, { every: 0 });
+  await until(
+    'a full store',
+    async () => {
+      await Promise.all(range(8, send));
+      return (await exchange(node, '/status', { headers: root })).json.is_store_full;
+    },
+    { every: 0 },
+  );
   assert.equal(await outcomeOf(team.call(root, 'CreateBot', { userId: 'robot' })), 'RESOURCE_EXHAUSTED DISK_FULL');
   const session = await team.login('root');
   await team.call(root, 'Logout');
@@ -430,6 +558,10 @@ test('without auth.accounts.enabled only WhoAmI works', async (t) => {
   const client = cluster.client(cluster.nodes[0]);
   assert.equal((await client.call(client.accounts, 'WhoAmI', {})).user.userId, '');
   for (const method of Object.keys(client.accounts.constructor.service).filter((name) => name !== 'WhoAmI')) {
-    assert.deepEqual(await refusal(client.call(client.accounts, method, {})), { code: 'FAILED_PRECONDITION', reason: 'ACCOUNTS_DISABLED' }, method);
+    assert.deepEqual(
+      await refusal(client.call(client.accounts, method, {})),
+      { code: 'FAILED_PRECONDITION', reason: 'ACCOUNTS_DISABLED' },
+      method,
+    );
   }
 });

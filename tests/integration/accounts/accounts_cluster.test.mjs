@@ -20,8 +20,10 @@ const CHANNEL = { channelId: 'a' };
 const LIVE = { ...CHANNEL, liveOnly: true };
 
 const tokenOf = ({ authorization }) => authorization.replace('Bearer ', '');
-const mapValues = (object, change) => Object.fromEntries(Object.entries(object).map(([key, value]) => [key, change(value, key)]));
-const allValues = async (object) => Object.fromEntries(await Promise.all(Object.entries(object).map(async ([key, value]) => [key, await value])));
+const mapValues = (object, change) =>
+  Object.fromEntries(Object.entries(object).map(([key, value]) => [key, change(value, key)]));
+const allValues = async (object) =>
+  Object.fromEntries(await Promise.all(Object.entries(object).map(async ([key, value]) => [key, await value])));
 
 describe('accounts on three nodes', () => {
   let team;
@@ -36,11 +38,13 @@ describe('accounts on three nodes', () => {
     // The follower keeps its leader while its entries are held back.
     team = await Team.create({ extra: 'raft: {election_timeout: 1500ms}' });
     ({ cluster } = team);
-    closeProxies = await putProxiesBetween(cluster, (left, right, to) => left.on('data', (data) => {
-      if (isCut && to === follower) left.destroy();
-      else if (held !== null && to === follower) held.push(() => right.write(data));
-      else right.write(data);
-    }));
+    closeProxies = await putProxiesBetween(cluster, (left, right, to) =>
+      left.on('data', (data) => {
+        if (isCut && to === follower) left.destroy();
+        else if (held !== null && to === follower) held.push(() => right.write(data));
+        else right.write(data);
+      }),
+    );
     await team.start();
   });
   beforeEach(async () => {
@@ -64,7 +68,9 @@ describe('accounts on three nodes', () => {
       calls = start(changed);
       calls.catch(() => {});
       await exchange(follower, '/livez');
-      const [behind, ahead] = await Promise.all([follower, leader].map((node) => team.grpc(node, team.operator, 'Status')));
+      const [behind, ahead] = await Promise.all(
+        [follower, leader].map((node) => team.grpc(node, team.operator, 'Status')),
+      );
       assert.ok(Number(behind.commitIndex) < Number(ahead.commitIndex), 'the follower lags');
     } finally {
       for (const write of held.splice(0)) write();
@@ -74,8 +80,12 @@ describe('accounts on three nodes', () => {
   }
 
   function openPublish(headers) {
-    const stream = team.client(follower).messenger.Publish(grpc.Metadata.fromHttp2Headers({ ...headers, 'raftogram-forward': '1' }));
-    const ended = new Promise((done, fail) => stream.on('end', done).on('error', (error) => fail(Refusal.ofGrpc(error))));
+    const stream = team
+      .client(follower)
+      .messenger.Publish(grpc.Metadata.fromHttp2Headers({ ...headers, 'raftogram-forward': '1' }));
+    const ended = new Promise((done, fail) =>
+      stream.on('end', done).on('error', (error) => fail(Refusal.ofGrpc(error))),
+    );
     return { stream: stream.resume(), ended };
   }
 
@@ -97,51 +107,80 @@ describe('accounts on three nodes', () => {
     const reader = new EventReader(follower, { channel: 'a' }, { headers });
     await until('the event stream', () => reader.lastEventId || reader.isEnded);
     const ended = reader.events.find(({ event }) => event === 'ended');
-    if (ended) throw new Refusal(ended.data.code, ended.data.reason ?? ended.data.details[0].debug.reason, ended.data.message);
+    if (ended)
+      throw new Refusal(ended.data.code, ended.data.reason ?? ended.data.details[0].debug.reason, ended.data.message);
     if (reader.response.statusCode !== 200) throw new Refusal('http', reader.response.statusCode, '');
     return reader;
   }
 
   // Starts every kind of call on the follower. Resolves to their outcomes.
   function useFollower(headers) {
-    return allValues(mapValues({
-      grpcWrite: team.grpc(follower, headers, 'SendMessage', CHANNEL),
-      grpcBatch: team.grpc(follower, headers, 'SendMessages', { messages: [CHANNEL] }),
-      grpcRead: team.grpc(follower, headers, 'ReadHistory', CHANNEL),
-      connectWrite: team.connect(follower, headers, 'SendMessage', CHANNEL),
-      connectRead: team.connect(follower, headers, 'ReadHistory', CHANNEL),
-      publish: publish(headers),
-      subscribe: subscribe(headers).then((stream) => stream.cancel()),
-      events: follow(headers).then((reader) => reader.close()),
-    }, outcomeOf));
+    return allValues(
+      mapValues(
+        {
+          grpcWrite: team.grpc(follower, headers, 'SendMessage', CHANNEL),
+          grpcBatch: team.grpc(follower, headers, 'SendMessages', { messages: [CHANNEL] }),
+          grpcRead: team.grpc(follower, headers, 'ReadHistory', CHANNEL),
+          connectWrite: team.connect(follower, headers, 'SendMessage', CHANNEL),
+          connectRead: team.connect(follower, headers, 'ReadHistory', CHANNEL),
+          publish: publish(headers),
+          subscribe: subscribe(headers).then((stream) => stream.cancel()),
+          events: follow(headers).then((reader) => reader.close()),
+        },
+        outcomeOf,
+      ),
+    );
   }
 
   // The same on an open WebSocket. A connection that closes instead counts as `whenClosed`.
   function useSocket(ws, whenClosed) {
     const closed = ws.closed.then(({ code }) => (code === 4401 ? whenClosed : `closed with ${code}`));
-    return allValues(mapValues({ SendMessage: CHANNEL, ReadHistory: CHANNEL, Subscribe: LIVE },
-      (request, method) => Promise.race([outcomeOf(callOn(ws, method, request)), closed])));
+    return allValues(
+      mapValues({ SendMessage: CHANNEL, ReadHistory: CHANNEL, Subscribe: LIVE }, (request, method) =>
+        Promise.race([outcomeOf(callOn(ws, method, request)), closed]),
+      ),
+    );
   }
 
-  const useBoth = async (headers, ws, whenClosed) => Object.assign(...await Promise.all([useFollower(headers), useSocket(ws, whenClosed)]));
+  const useBoth = async (headers, ws, whenClosed) =>
+    Object.assign(...(await Promise.all([useFollower(headers), useSocket(ws, whenClosed)])));
 
   // An event stream has no reason in its 401.
   function assertAll(outcomes, expected) {
     const isRefusedEarly = (key) => outcomes[key] === 'HTTP 401' && expected.startsWith('UNAUTHENTICATED');
-    assert.deepEqual(outcomes, mapValues(outcomes, (outcome, key) => (isRefusedEarly(key) ? outcome : expected)));
+    assert.deepEqual(
+      outcomes,
+      mapValues(outcomes, (outcome, key) => (isRefusedEarly(key) ? outcome : expected)),
+    );
   }
 
-  const lastSequence = async () => (await team.call(team.root, 'ListChannels', { prefix: 'a' })).channels[0].lastSequence;
+  const lastSequence = async () =>
+    (await team.call(team.root, 'ListChannels', { prefix: 'a' })).channels[0].lastSequence;
 
   test('a new token or password works on a follower that has not seen it', async () => {
     assertAll(await whileLagging(() => team.join('fresh'), useFollower), 'OK');
-    assertAll(await whileLagging(() => team.join('fresher'), () => useFollower(basic('fresher', PASSWORD))), 'OK');
-    await whileLagging(() => team.join('freshest'), () => team.connect(follower, {}, 'Login', { userId: 'freshest', password: PASSWORD }));
-    await whileLagging(() => team.invite(), (code) => team.connect(follower, {}, 'Register', { code, userId: 'invited', password: PASSWORD }));
+    assertAll(
+      await whileLagging(
+        () => team.join('fresher'),
+        () => useFollower(basic('fresher', PASSWORD)),
+      ),
+      'OK',
+    );
+    await whileLagging(
+      () => team.join('freshest'),
+      () => team.connect(follower, {}, 'Login', { userId: 'freshest', password: PASSWORD }),
+    );
+    await whileLagging(
+      () => team.invite(),
+      (code) => team.connect(follower, {}, 'Register', { code, userId: 'invited', password: PASSWORD }),
+    );
   });
 
   test('a handshake waits for a token that the follower has not seen', async () => {
-    const ws = await whileLagging(() => team.login('root'), (headers) => WsClient.open(follower.http, { headers }));
+    const ws = await whileLagging(
+      () => team.login('root'),
+      (headers) => WsClient.open(follower.http, { headers }),
+    );
     assert.equal((await ws.call('WhoAmI')).user.userId, 'root');
     await ws.close();
     await assert.rejects(WsClient.open(follower.http, { headers: bearer(`rgt_${'A'.repeat(43)}`) }), { status: 401 });
@@ -154,19 +193,25 @@ describe('accounts on three nodes', () => {
     test(`requests ${isBatch ? 'in a batch with' : 'pipelined after'} Authenticate wait for it, in order`, async () => {
       const ids = ['first', 'second'].map((name) => `${name}-${isBatch}`);
       const ws = await WsClient.open(follower.http);
-      const results = await whileLagging(() => Promise.all(ids.map((id) => team.join(id))), (sessions) => {
-        const requests = sessions.flatMap((session) => [
-          ws.request('Authenticate', { token: tokenOf(session) }),
-          ...[1, 2, 3].map(() => ws.request('SendMessage', CHANNEL)),
-        ]);
-        if (isBatch) ws.send(requests.map(({ text }) => text));
-        else requests.forEach(({ text }) => ws.send(text));
-        return Promise.all(requests.map(({ answer }) => answer));
-      });
+      const results = await whileLagging(
+        () => Promise.all(ids.map((id) => team.join(id))),
+        (sessions) => {
+          const requests = sessions.flatMap((session) => [
+            ws.request('Authenticate', { token: tokenOf(session) }),
+            ...[1, 2, 3].map(() => ws.request('SendMessage', CHANNEL)),
+          ]);
+          if (isBatch) ws.send(requests.map(({ text }) => text));
+          else requests.forEach(({ text }) => ws.send(text));
+          return Promise.all(requests.map(({ answer }) => answer));
+        },
+      );
       assert.deepEqual([results[0].subject, results[4].subject], ids);
       const sequences = results.flatMap(({ sequence }) => sequence ?? []);
       const { messages } = await ws.call('ReadHistory', { ...CHANNEL, afterSequence: sequences[0] - 1 });
-      assert.deepEqual(messages.map(({ sequence, authorId }) => [sequence, authorId]), sequences.map((sequence, i) => [sequence, ids[i < 3 ? 0 : 1]]));
+      assert.deepEqual(
+        messages.map(({ sequence, authorId }) => [sequence, authorId]),
+        sequences.map((sequence, i) => [sequence, ids[i < 3 ? 0 : 1]]),
+      );
       await ws.close();
     });
   }
@@ -183,11 +228,16 @@ describe('accounts on three nodes', () => {
   const RESTRICTIONS = {
     Logout: { change: (session) => team.call(session, 'Logout'), outcome: TOKEN_INVALID },
     RevokeToken: {
-      change: async (session) => team.call(team.root, 'RevokeToken', (await team.call(session, 'ListTokens')).tokens[0]),
+      change: async (session) =>
+        team.call(team.root, 'RevokeToken', (await team.call(session, 'ListTokens')).tokens[0]),
       outcome: TOKEN_INVALID,
     },
     ChangePassword: {
-      change: (_, userId) => team.call(basic(userId, PASSWORD), 'ChangePassword', { oldPassword: PASSWORD, newPassword: 'another password' }),
+      change: (_, userId) =>
+        team.call(basic(userId, PASSWORD), 'ChangePassword', {
+          oldPassword: PASSWORD,
+          newPassword: 'another password',
+        }),
       outcome: TOKEN_INVALID,
     },
     SetDisabled: {
@@ -211,32 +261,40 @@ describe('accounts on three nodes', () => {
     },
   };
 
-  Object.entries(RESTRICTIONS).forEach(([name, { credential = (id) => team.join(id), change, outcome, ends = outcome }], i) => {
-    test(`a follower that lags obeys ${name}, and ends what is open`, async (t) => {
-      const userId = `restricted${i}`;
-      const headers = await credential(userId);
-      const [busy, idle] = await Promise.all([1, 2].map(() => WsClient.open(follower.http, { headers })));
-      t.after(() => [busy, idle].forEach(({ socket }) => socket.terminate()));
-      assertAll(await useBoth(headers, busy), 'OK');
-      const [stream, events] = await Promise.all([subscribe(headers), follow(headers), idle.call('Subscribe', LIVE)]);
-      const publisher = openPublish(headers);
-      const published = outcomeOf(publisher.ended);
-      publisher.stream.write({ frame: 1, messages: [CHANNEL] });
-      await once(publisher.stream, 'data');
-      const sequence = await lastSequence();
+  Object.entries(RESTRICTIONS).forEach(
+    ([name, { credential = (id) => team.join(id), change, outcome, ends = outcome }], i) => {
+      test(`a follower that lags obeys ${name}, and ends what is open`, async (t) => {
+        const userId = `restricted${i}`;
+        const headers = await credential(userId);
+        const [busy, idle] = await Promise.all([1, 2].map(() => WsClient.open(follower.http, { headers })));
+        t.after(() => [busy, idle].forEach(({ socket }) => socket.terminate()));
+        assertAll(await useBoth(headers, busy), 'OK');
+        const [stream, events] = await Promise.all([subscribe(headers), follow(headers), idle.call('Subscribe', LIVE)]);
+        const publisher = openPublish(headers);
+        const published = outcomeOf(publisher.ended);
+        publisher.stream.write({ frame: 1, messages: [CHANNEL] });
+        await once(publisher.stream, 'data');
+        const sequence = await lastSequence();
 
-      assertAll(await whileLagging(() => change(headers, userId), async () => {
-        publisher.stream.write({ frame: 2, messages: [CHANNEL] });
-        return { ...await useBoth(headers, busy, outcome), openPublish: await published };
-      }), outcome);
-      assert.equal(await lastSequence(), sequence);
+        assertAll(
+          await whileLagging(
+            () => change(headers, userId),
+            async () => {
+              publisher.stream.write({ frame: 2, messages: [CHANNEL] });
+              return { ...(await useBoth(headers, busy, outcome)), openPublish: await published };
+            },
+          ),
+          outcome,
+        );
+        assert.equal(await lastSequence(), sequence);
 
-      await until('the streams to end', () => stream.isEnded && events.isEnded);
-      assert.equal(Refusal.ofGrpc(stream.error).outcome, ends);
-      if (ends === outcome) assert.equal((await idle.closed).code, 4401);
-      else assert.equal(Refusal.ofJsonRpc(await idle.notification('ended')).outcome, ends);
-    });
-  });
+        await until('the streams to end', () => stream.isEnded && events.isEnded);
+        assert.equal(Refusal.ofGrpc(stream.error).outcome, ends);
+        if (ends === outcome) assert.equal((await idle.closed).code, 4401);
+        else assert.equal(Refusal.ofJsonRpc(await idle.notification('ended')).outcome, ends);
+      });
+    },
+  );
 
   test('a follower that lags obeys a granted role', async () => {
     const headers = await team.join('promoted', []);
@@ -246,11 +304,13 @@ describe('accounts on three nodes', () => {
     assertAll(await whileLagging(grant(['member']), () => useBoth(headers, ws)), 'OK');
 
     const { sequence } = await team.call(team.root, 'SendMessage', CHANNEL);
-    await whileLagging(grant(['member', 'admin']), () => Promise.all([
-      team.grpc(follower, headers, 'SendMessage', { ...CHANNEL, kind: 'DELETE', targetSequence: sequence }),
-      team.grpc(follower, headers, 'CreateInvite'),
-      team.grpc(follower, headers, 'ListUsers'),
-    ]));
+    await whileLagging(grant(['member', 'admin']), () =>
+      Promise.all([
+        team.grpc(follower, headers, 'SendMessage', { ...CHANNEL, kind: 'DELETE', targetSequence: sequence }),
+        team.grpc(follower, headers, 'CreateInvite'),
+        team.grpc(follower, headers, 'ListUsers'),
+      ]),
+    );
     await ws.close();
   });
 
@@ -258,27 +318,53 @@ describe('accounts on three nodes', () => {
     const headers = await team.join('pardoned');
     const set = (isDisabled) => team.call(team.root, 'SetDisabled', { userId: 'pardoned', isDisabled });
     await set(true);
-    assertAll(await whileLagging(() => set(false), () => useFollower(headers)), 'OK');
+    assertAll(
+      await whileLagging(
+        () => set(false),
+        () => useFollower(headers),
+      ),
+      'OK',
+    );
   });
 
   test('a write that is still allowed after a role was taken away is stored once', async () => {
     const headers = await team.join('demoted', ['member', 'admin']);
     const sequence = Number((await team.grpc(follower, headers, 'SendMessage', CHANNEL)).sequence);
-    const sent = await whileLagging(() => team.call(team.root, 'SetRoles', { userId: 'demoted', roles: ['member'] }), () => Promise.all([
-      team.grpc(follower, headers, 'SendMessage', CHANNEL),
-      outcomeOf(team.grpc(follower, headers, 'CreateInvite', { roles: ['admin'] })),
-      outcomeOf(publish(headers)),
-    ]));
-    assert.deepEqual([Number(sent[0].sequence), ...sent.slice(1)], [sequence + 1, 'PERMISSION_DENIED FORBIDDEN', 'ABORTED ACCOUNT_CHANGED']);
+    const sent = await whileLagging(
+      () => team.call(team.root, 'SetRoles', { userId: 'demoted', roles: ['member'] }),
+      () =>
+        Promise.all([
+          team.grpc(follower, headers, 'SendMessage', CHANNEL),
+          outcomeOf(team.grpc(follower, headers, 'CreateInvite', { roles: ['admin'] })),
+          outcomeOf(publish(headers)),
+        ]),
+    );
+    assert.deepEqual(
+      [Number(sent[0].sequence), ...sent.slice(1)],
+      [sequence + 1, 'PERMISSION_DENIED FORBIDDEN', 'ABORTED ACCOUNT_CHANGED'],
+    );
     assert.equal(Number(await lastSequence()), sequence + 1);
   });
 
   test('concurrent Registers on all nodes get no more uses than an invite has, and an id only once', async () => {
-    const race = async (code, idOf) => (await Promise.all([...cluster.nodes, ...cluster.nodes].map((node, i) =>
-      outcomeOf(team.connect(node, {}, 'Register', { code, userId: idOf(i), password: PASSWORD }))))).sort();
-    assert.deepEqual(await race(await team.invite({ maxUses: 2 }), (i) => `racer${i}`), ['OK', 'OK', ...Array(4).fill('PERMISSION_DENIED INVITE_INVALID')]);
+    const race = async (code, idOf) =>
+      (
+        await Promise.all(
+          [...cluster.nodes, ...cluster.nodes].map((node, i) =>
+            outcomeOf(team.connect(node, {}, 'Register', { code, userId: idOf(i), password: PASSWORD })),
+          ),
+        )
+      ).sort();
+    assert.deepEqual(await race(await team.invite({ maxUses: 2 }), (i) => `racer${i}`), [
+      'OK',
+      'OK',
+      ...Array(4).fill('PERMISSION_DENIED INVITE_INVALID'),
+    ]);
     assert.equal((await team.call(team.root, 'ListUsers', { prefix: 'racer' })).users.length, 2);
-    assert.deepEqual(await race(await team.invite({ maxUses: 2 }), () => 'twin'), [...Array(5).fill('ALREADY_EXISTS USER_EXISTS'), 'OK']);
+    assert.deepEqual(await race(await team.invite({ maxUses: 2 }), () => 'twin'), [
+      ...Array(5).fill('ALREADY_EXISTS USER_EXISTS'),
+      'OK',
+    ]);
   });
 
   test('a snapshot and a restart keep accounts, tokens, invites and revocations', async () => {
@@ -291,15 +377,24 @@ describe('accounts on three nodes', () => {
     const code = await team.invite({ maxUses: 2 });
     await team.call(revoked, 'Logout');
     await team.call(team.root, 'SetDisabled', { userId: 'banned', isDisabled: true });
-    const state = (node) => Promise.all([
-      team.grpc(node, team.root, 'ListUsers'),
-      team.grpc(node, kept, 'ListTokens'),
-      ...[revoked, disabled, basic('keeper', PASSWORD)].map((headers) => outcomeOf(team.grpc(node, headers, 'SendMessage', CHANNEL))),
-      outcomeOf(team.grpc(node, {}, 'Register', { code: SETUP_CODE, userId: 'usurper', password: PASSWORD })),
-      outcomeOf(team.grpc(node, {}, 'Register', { code, userId: 'keeper', password: PASSWORD })),
-    ]);
+    const state = (node) =>
+      Promise.all([
+        team.grpc(node, team.root, 'ListUsers'),
+        team.grpc(node, kept, 'ListTokens'),
+        ...[revoked, disabled, basic('keeper', PASSWORD)].map((headers) =>
+          outcomeOf(team.grpc(node, headers, 'SendMessage', CHANNEL)),
+        ),
+        outcomeOf(team.grpc(node, {}, 'Register', { code: SETUP_CODE, userId: 'usurper', password: PASSWORD })),
+        outcomeOf(team.grpc(node, {}, 'Register', { code, userId: 'keeper', password: PASSWORD })),
+      ]);
     const expected = await state(leader);
-    assert.deepEqual(expected.slice(2), [TOKEN_INVALID, 'UNAUTHENTICATED USER_DISABLED', 'OK', 'PERMISSION_DENIED INVITE_INVALID', 'ALREADY_EXISTS USER_EXISTS']);
+    assert.deepEqual(expected.slice(2), [
+      TOKEN_INVALID,
+      'UNAUTHENTICATED USER_DISABLED',
+      'OK',
+      'PERMISSION_DENIED INVITE_INVALID',
+      'ALREADY_EXISTS USER_EXISTS',
+    ]);
     await team.call(team.root, 'Compact');
     isCut = false;
     assert.equal((await ws.closed).code, 4401);
@@ -307,7 +402,8 @@ describe('accounts on three nodes', () => {
     assert.deepEqual(await state(follower), expected);
 
     await Promise.all(cluster.nodes.map((node) => cluster.kill(node.index)));
-    for (const { configPath } of cluster.nodes) writeFileSync(configPath, readFileSync(configPath, 'utf8').replace(/^raft:.*/m, ''));
+    for (const { configPath } of cluster.nodes)
+      writeFileSync(configPath, readFileSync(configPath, 'utf8').replace(/^raft:.*/m, ''));
     cluster.startAll();
     await cluster.leader();
     for (const node of cluster.nodes) {
@@ -323,15 +419,23 @@ describe('accounts on three nodes', () => {
     const ws = await WsClient.open(follower.http);
     const handshake = new WsClient(follower.http, { headers: unknown }).opened;
     const stream = exchange(follower, '/v1/events?channel=a', { headers: unknown });
-    assertAll(await allValues(mapValues({
-      grpc: team.grpc(follower, unknown, 'WhoAmI'),
-      connect: team.connect(follower, unknown, 'WhoAmI'),
-      authenticate: callOn(ws, 'Authenticate', { token: tokenOf(unknown) }),
-      basic: team.connect(follower, basic('unknown', PASSWORD), 'WhoAmI'),
-      known: team.connect(follower, team.root, 'WhoAmI'),
-      login: team.connect(follower, {}, 'Login', { userId: 'root', password: PASSWORD }),
-      register: team.connect(follower, {}, 'Register', { code: 'unknown' }),
-    }, outcomeOf)), NO_QUORUM);
+    assertAll(
+      await allValues(
+        mapValues(
+          {
+            grpc: team.grpc(follower, unknown, 'WhoAmI'),
+            connect: team.connect(follower, unknown, 'WhoAmI'),
+            authenticate: callOn(ws, 'Authenticate', { token: tokenOf(unknown) }),
+            basic: team.connect(follower, basic('unknown', PASSWORD), 'WhoAmI'),
+            known: team.connect(follower, team.root, 'WhoAmI'),
+            login: team.connect(follower, {}, 'Login', { userId: 'root', password: PASSWORD }),
+            register: team.connect(follower, {}, 'Register', { code: 'unknown' }),
+          },
+          outcomeOf,
+        ),
+      ),
+      NO_QUORUM,
+    );
     assert.equal((await ws.closed).code, 1013);
     await assert.rejects(handshake, { status: 503 });
     const events = await stream;

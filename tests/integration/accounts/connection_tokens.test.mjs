@@ -28,7 +28,9 @@ describe('tokens on one gRPC connection', () => {
 
   test('a header that differs from the last one in any byte is refused', async () => {
     const good = team.root.authorization;
-    const changed = [...good].map((letter, at) => good.slice(0, at) + (letter === 'x' ? 'y' : 'x') + good.slice(at + 1));
+    const changed = [...good].map(
+      (letter, at) => good.slice(0, at) + (letter === 'x' ? 'y' : 'x') + good.slice(at + 1),
+    );
     for (const authorization of [...changed, good.slice(0, -1), `${good}x`, good.padEnd(65, 'x')]) {
       assert.equal(await subjectOf(team.root), 'root');
       assert.equal(await send({ authorization }), TOKEN_INVALID, authorization);

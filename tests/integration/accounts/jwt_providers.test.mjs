@@ -45,8 +45,11 @@ function block(heading) {
   return /```yaml\nauth:\n(.*?)```/s.exec(MANUAL.slice(start))[1];
 }
 
-const configuration = (settings) => `auth:\n${block('# Identity providers')}${settings}`
-  .replace(/jwks_url: discover|jwks_file: \/etc\S+/, `jwks_file: ${jwksFile}`);
+const configuration = (settings) =>
+  `auth:\n${block('# Identity providers')}${settings}`.replace(
+    /jwks_url: discover|jwks_file: \/etc\S+/,
+    `jwks_file: ${jwksFile}`,
+  );
 
 const RELOADS = ['reloaded', 'reload_refused'];
 
@@ -62,8 +65,12 @@ async function reload(keys, settings) {
 
 const configure = async (keys, settings) => assert.equal((await reload(keys, settings)).event, 'reloaded');
 
-const post = (token, method, body) => exchange(node, `/raftogram.v1.Messenger/${method}`,
-  { method: 'POST', headers: { ...bearer(token), 'content-type': 'application/json' }, body: JSON.stringify(body) });
+const post = (token, method, body) =>
+  exchange(node, `/raftogram.v1.Messenger/${method}`, {
+    method: 'POST',
+    headers: { ...bearer(token), 'content-type': 'application/json' },
+    body: JSON.stringify(body),
+  });
 
 // Finds out what a token may do. Whatever it sends must have `subject` as author.
 async function access(token, subject) {
@@ -80,7 +87,12 @@ const own = (more) => ({ sub: 'ann', aud: 'raftogram', roles: 'admin', ...times(
 
 before(async () => {
   writeFileSync(jwksFile, JSON.stringify({ keys: [jwk(rsa)] }), { mode: 0o644 });
-  cluster = await Cluster.start({ size: 1, dir, extra: configuration(OWN), metadata: bearer(issue({ alg: 'RS256' }, own())) });
+  cluster = await Cluster.start({
+    size: 1,
+    dir,
+    extra: configuration(OWN),
+    metadata: bearer(issue({ alg: 'RS256' }, own())),
+  });
   [node] = cluster.nodes;
   await cluster.client(node).createChannel({ channelId: 'a' });
   client = new Client(node.grpc);
@@ -101,10 +113,19 @@ const PROVIDERS = {
     key: { alg: 'RS256', use: 'sig', ...CERTIFICATE },
     otherKeys: [jwk(rsa, { kid: 'encryption', alg: 'RSA-OAEP', use: 'enc' })],
     claims: {
-      ...times(300), iss: 'https://sso.example.com/realms/acme', aud: ['raftogram', 'account'], sub: randomUUID(),
-      typ: 'Bearer', azp: 'chat-cli', sid: randomUUID(), acr: '1', 'allowed-origins': ['/*'], scope: 'openid email profile',
+      ...times(300),
+      iss: 'https://sso.example.com/realms/acme',
+      aud: ['raftogram', 'account'],
+      sub: randomUUID(),
+      typ: 'Bearer',
+      azp: 'chat-cli',
+      sid: randomUUID(),
+      acr: '1',
+      'allowed-origins': ['/*'],
+      scope: 'openid email profile',
       realm_access: { roles: ['default-roles-acme', 'offline_access', 'chat-user'] },
-      resource_access: { account: { roles: ['manage-account'] } }, preferred_username: 'ann',
+      resource_access: { account: { roles: ['manage-account'] } },
+      preferred_username: 'ann',
     },
     cases: [
       ['admin', { realm_access: { roles: ['chat-admin'] } }],
@@ -119,13 +140,20 @@ const PROVIDERS = {
     header: { typ: 'JWT', kid: 'NkJCQzIyQzRBMEU4NjhGNUU4MzU4RkY0M0ZD' },
     key: { alg: 'RS256', use: 'sig', ...CERTIFICATE },
     claims: {
-      ...times(86400), iss: 'https://acme.eu.auth0.com/', sub: 'auth0|6553da60a54af58e29493993', azp: 'K1AUPhZq8mRi',
-      aud: ['https://chat.example.com/api', 'https://acme.eu.auth0.com/userinfo'], scope: 'openid profile',
+      ...times(86400),
+      iss: 'https://acme.eu.auth0.com/',
+      sub: 'auth0|6553da60a54af58e29493993',
+      azp: 'K1AUPhZq8mRi',
+      aud: ['https://chat.example.com/api', 'https://acme.eu.auth0.com/userinfo'],
+      scope: 'openid profile',
       'https://chat.example.com/roles': ['member'],
     },
     cases: [
       ['member', { azp: undefined, client_id: 'K1AUPhZq8mRi', jti: '73WakrfVbNJBaAmh' }, { typ: 'at+jwt' }],
-      ['admin', { sub: 'awZfdIir8YFd@clients', gty: 'client-credentials', 'https://chat.example.com/roles': ['admin'] }],
+      [
+        'admin',
+        { sub: 'awZfdIir8YFd@clients', gty: 'client-credentials', 'https://chat.example.com/roles': ['admin'] },
+      ],
       ['rejected', { iss: 'https://acme.eu.auth0.com' }],
     ],
   },
@@ -133,9 +161,18 @@ const PROVIDERS = {
     header: { typ: 'JWT', kid: CERTIFICATE.x5t },
     key: { use: 'sig', ...CERTIFICATE, issuer: 'https://login.microsoftonline.com/{tenantid}/v2.0' },
     claims: {
-      ...times(5100), nbf: inSeconds(0), aud: 'aaaaaaaa-bbbb-cccc-dddd-eeeeeeeeeeee', ver: '2.0', tid: TENANT,
-      iss: `https://login.microsoftonline.com/${TENANT}/v2.0`, azp: randomUUID(), azpacr: '0', oid: randomUUID(),
-      sub: 'HKZpfaHyWadeOouYlitjrI-KffTm222X5rrV3xDqfKQ', scp: 'access_as_user', roles: ['Chat.User'],
+      ...times(5100),
+      nbf: inSeconds(0),
+      aud: 'aaaaaaaa-bbbb-cccc-dddd-eeeeeeeeeeee',
+      ver: '2.0',
+      tid: TENANT,
+      iss: `https://login.microsoftonline.com/${TENANT}/v2.0`,
+      azp: randomUUID(),
+      azpacr: '0',
+      oid: randomUUID(),
+      sub: 'HKZpfaHyWadeOouYlitjrI-KffTm222X5rrV3xDqfKQ',
+      scp: 'access_as_user',
+      roles: ['Chat.User'],
       groups: Array.from({ length: 200 }, () => randomUUID()), // the most that it lists: over 10 KB
     },
     cases: [
@@ -147,8 +184,16 @@ const PROVIDERS = {
     header: { kid: 'ZkvelLN_seik7w4pc_prCcfUf-h2hFfiwkDeCrs0iUc' },
     key: { alg: 'RS256', use: 'sig' },
     claims: {
-      ...times(3600), ver: 1, jti: 'AT.MNAoEQ_jbKqo', iss: 'https://acme.okta.com/oauth2/default', aud: 'api://default',
-      cid: '0oa1abcd', uid: '00u1abcd', scp: ['openid'], sub: 'ann@example.com', groups: ['Everyone', 'Chat Users'],
+      ...times(3600),
+      ver: 1,
+      jti: 'AT.MNAoEQ_jbKqo',
+      iss: 'https://acme.okta.com/oauth2/default',
+      aud: 'api://default',
+      cid: '0oa1abcd',
+      uid: '00u1abcd',
+      scp: ['openid'],
+      sub: 'ann@example.com',
+      groups: ['Everyone', 'Chat Users'],
     },
     cases: [
       ['admin', { groups: 'Chat Admins' }],
@@ -159,8 +204,14 @@ const PROVIDERS = {
     header: { kid: '9d7447a1b8c3e5f60718293a4b5c6d7e8f901234' },
     key: { alg: 'RS256', use: 'sig' },
     claims: {
-      ...times(86400), iss: 'https://dex.example.com', sub: 'CgcyMzQyNzQ5EgZnaXRodWI', aud: 'raftogram-api',
-      at_hash: 'bi96gOXZShvlWYtal9Eqiw', email: 'ann@example.com', email_verified: true, name: 'Ann',
+      ...times(86400),
+      iss: 'https://dex.example.com',
+      sub: 'CgcyMzQyNzQ5EgZnaXRodWI',
+      aud: 'raftogram-api',
+      at_hash: 'bi96gOXZShvlWYtal9Eqiw',
+      email: 'ann@example.com',
+      email_verified: true,
+      name: 'Ann',
     },
     cases: [
       ['admin', { groups: ['acme:platform'], aud: ['raftogram-api', 'cli'], azp: 'cli' }],
@@ -171,8 +222,14 @@ const PROVIDERS = {
     header: { kid: 'ab/cD+1234example=' },
     key: { alg: 'RS256', use: 'sig' },
     claims: {
-      ...times(3600), sub: randomUUID(), 'cognito:groups': ['member'], version: 2, token_use: 'access', username: 'ann',
-      iss: 'https://cognito-idp.eu-west-1.amazonaws.com/eu-west-1_AbCdEfGhI', client_id: '1example23456789abcdefghij',
+      ...times(3600),
+      sub: randomUUID(),
+      'cognito:groups': ['member'],
+      version: 2,
+      token_use: 'access',
+      username: 'ann',
+      iss: 'https://cognito-idp.eu-west-1.amazonaws.com/eu-west-1_AbCdEfGhI',
+      client_id: '1example23456789abcdefghij',
       scope: 'aws.cognito.signin.user.admin',
     },
     cases: [
@@ -185,7 +242,10 @@ const PROVIDERS = {
     header: { kid: 'OAjVVaejWFc0Yt9ykr0_8lMMuRNs67OXTWHsN02Pkyw' },
     key: { alg: 'RS256', use: 'sig' },
     claims: {
-      ...times(3600), nbf: inSeconds(0), aud: ['raftogram'], iss: 'https://kubernetes.default.svc.cluster.local',
+      ...times(3600),
+      nbf: inSeconds(0),
+      aud: ['raftogram'],
+      iss: 'https://kubernetes.default.svc.cluster.local',
       'kubernetes.io': { namespace: 'shop', serviceaccount: { name: 'notifier', uid: randomUUID() } },
       sub: 'system:serviceaccount:shop:notifier',
     },
@@ -199,7 +259,11 @@ const PROVIDERS = {
 for (const [name, { header, key, otherKeys = [], claims, cases }] of Object.entries(PROVIDERS)) {
   test(`the manual's settings work for ${name}`, async () => {
     await configure([...otherKeys, jwk(rsa, { kid: header.kid, ...key })], block(`### ${name}`));
-    for (const [expected, moreClaims, moreHeader] of [['member'], ['rejected', { iss: 'https://other.example' }], ...cases]) {
+    for (const [expected, moreClaims, moreHeader] of [
+      ['member'],
+      ['rejected', { iss: 'https://other.example' }],
+      ...cases,
+    ]) {
       const all = { ...claims, ...moreClaims };
       const token = issue({ alg: 'RS256', ...header, ...moreHeader }, all);
       assert.equal(await access(token, all.sub), expected, JSON.stringify([moreClaims, moreHeader]));
@@ -210,25 +274,44 @@ for (const [name, { header, key, otherKeys = [], claims, cases }] of Object.entr
 test('every algorithm verifies, with its own key only', async () => {
   const ec = (namedCurve) => generateKeyPairSync('ec', { namedCurve });
   const pairs = {
-    RS256: rsa, RS384: rsa, RS512: rsa, PS256: rsa, PS384: rsa, PS512: rsa,
-    ES256: ec('P-256'), ES384: ec('P-384'), ES512: ec('P-521'), EdDSA: generateKeyPairSync('ed25519'),
+    RS256: rsa,
+    RS384: rsa,
+    RS512: rsa,
+    PS256: rsa,
+    PS384: rsa,
+    PS512: rsa,
+    ES256: ec('P-256'),
+    ES384: ec('P-384'),
+    ES512: ec('P-521'),
+    EdDSA: generateKeyPairSync('ed25519'),
   };
-  await configure(Object.entries(pairs).map(([alg, pair]) => jwk(pair, { kid: alg, alg })), OWN);
+  await configure(
+    Object.entries(pairs).map(([alg, pair]) => jwk(pair, { kid: alg, alg })),
+    OWN,
+  );
   for (const [alg, pair] of Object.entries(pairs)) {
     assert.equal(await access(issue({ alg }, own(), pair), 'ann'), 'admin', `${alg} without a kid`);
     for (const kid of Object.keys(pairs)) {
-      assert.equal((await post(issue({ alg, kid }, own(), pair), 'ListChannels', {})).status, kid === alg ? 200 : 401, `${alg}, ${kid}`);
+      assert.equal(
+        (await post(issue({ alg, kid }, own(), pair), 'ListChannels', {})).status,
+        kid === alg ? 200 : 401,
+        `${alg}, ${kid}`,
+      );
     }
   }
   await configure([jwk(pairs.ES384)], OWN);
-  assert.equal(await access(issue({ alg: 'ES256' }, own(), pairs.ES384), 'ann'), 'rejected', 'the digest of another curve');
+  assert.equal(
+    await access(issue({ alg: 'ES256' }, own(), pairs.ES384), 'ann'),
+    'rejected',
+    'the digest of another curve',
+  );
 });
 
 // Base64 skips every fourth length, so the header is padded too.
 function tokenOfSize(size) {
   for (const pad of ['', 'x']) {
     const make = (count) => issue({ alg: 'RS256', pad }, own({ pad: 'x'.repeat(count) }));
-    const estimate = Math.floor((size - make(0).length) * 3 / 4);
+    const estimate = Math.floor(((size - make(0).length) * 3) / 4);
     const token = [-1, 0, 1].map((more) => make(estimate + more)).find(({ length }) => length === size);
     if (token) return token;
   }
@@ -250,7 +333,8 @@ test('a token of 16 KiB works on every transport, and a longer one on none', asy
   try {
     assert.equal((await withCall.refused('Authenticate', { token: tooLarge })).data.reason, 'TOKEN_INVALID');
     await withCall.call('Authenticate', { token: largest });
-    for (const socket of [withHeader, withCall]) assert.equal((await socket.call('ListChannels', {})).channels.length, 1);
+    for (const socket of [withHeader, withCall])
+      assert.equal((await socket.call('ListChannels', {})).channels.length, 1);
   } finally {
     await Promise.all([withHeader.close(), withCall.close()]);
   }

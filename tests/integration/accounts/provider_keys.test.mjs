@@ -50,14 +50,19 @@ describe('fetched keys', { concurrency: true, timeout: 120000 }, () => {
     const began = Date.now();
     assert.equal(await statusOf(provider.token()), 200);
     assert.equal(await statusOf(old), 401);
-    for (let i = 0; i < 20; i++) assert.equal(await statusOf(provider.token({}, { kid: `k${i}`, jku: `${provider.url}/jku` })), 401);
+    for (let i = 0; i < 20; i++)
+      assert.equal(await statusOf(provider.token({}, { kid: `k${i}`, jku: `${provider.url}/jku` })), 401);
     assert.ok(provider.requests.length <= 2 + (Date.now() - began) / 10000);
     assert.deepEqual(provider.requestsTo('/jku'), []);
   });
 
   test('a token that arrives during the first fetch waits for it', async (t) => {
     let held;
-    const prepare = (provider) => { provider.overrides['/keys'] = (response) => { held = response; }; };
+    const prepare = (provider) => {
+      provider.overrides['/keys'] = (response) => {
+        held = response;
+      };
+    };
     const { provider, node, statusOf } = await start(t, { prepare });
     await until('the request for the keys', () => held);
     const status = statusOf(provider.token());
@@ -110,8 +115,11 @@ describe('fetched keys', { concurrency: true, timeout: 120000 }, () => {
       assert.equal(await statusOf(token), 200);
     }
     assert.deepEqual(provider.requestsTo('/moved'), []);
-    await until('the failures to be counted', async () =>
-      valueOf(parseMetrics((await get(token)).text), 'raftogram_provider_fetches_failed_total') >= responses.length);
+    await until(
+      'the failures to be counted',
+      async () =>
+        valueOf(parseMetrics((await get(token)).text), 'raftogram_provider_fetches_failed_total') >= responses.length,
+    );
     const metrics = parseMetrics((await get(token)).text);
     assert.ok(valueOf(metrics, 'raftogram_provider_fetched_timestamp_seconds') > Date.now() / 1000 - 3600);
     await restart();
@@ -137,7 +145,9 @@ describe('fetched keys', { concurrency: true, timeout: 120000 }, () => {
   });
 
   test('a discovery document of another issuer is not used', async (t) => {
-    const prepare = (provider) => { provider.metadata.issuer = `${provider.url}/`; };
+    const prepare = (provider) => {
+      provider.metadata.issuer = `${provider.url}/`;
+    };
     const { provider, node, statusOf } = await start(t, { url: () => 'discover', prepare });
     const { url, reason } = await node.process.event(FAILED);
     assert.equal(url, provider.url + DISCOVERY);
@@ -150,7 +160,9 @@ describe('fetched keys', { concurrency: true, timeout: 120000 }, () => {
     const dir = mkdtempSync(join(tmpdir(), 'raftogram-'));
     t.after(() => rmSync(dir, { recursive: true }));
     const authority = new Authority(dir);
-    const { provider, node, configure, statusOf } = await start(t, { tls: authority.issue('provider', 'IP:127.0.0.1') });
+    const { provider, node, configure, statusOf } = await start(t, {
+      tls: authority.issue('provider', 'IP:127.0.0.1'),
+    });
     const url = `${provider.url}/keys`;
     assert.match((await node.process.event(FAILED)).reason, /auth\.ca_file/);
     configure(url, `  ca_file: ${new Authority(dir, 'other').cert}`);
@@ -175,6 +187,9 @@ describe('fetched keys', { concurrency: true, timeout: 120000 }, () => {
     const tasks = `/proc/${cluster.nodes[0].process.child.pid}/task`;
     const names = readdirSync(tasks).map((task) => readFileSync(join(tasks, task, 'comm'), 'utf8').trim());
     assert.ok(names.includes('reload'));
-    assert.deepEqual(names.filter((name) => /fetch|keys/.test(name)), []);
+    assert.deepEqual(
+      names.filter((name) => /fetch|keys/.test(name)),
+      [],
+    );
   });
 });

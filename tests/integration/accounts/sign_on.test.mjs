@@ -37,14 +37,16 @@ before(async () => {
   await node.process.event(FETCHED);
   await until('the node to be ready', async () => (await exchange(node, '/readyz')).status === 200);
 });
-afterEach(() => { provider.overrides = {}; });
+afterEach(() => {
+  provider.overrides = {};
+});
 after(() => Promise.all([cluster?.destroy(), provider?.down()]));
 
 const get = (path, headers) => exchange(node, path, { headers: { ...PROXIED, ...headers } });
 
 function resultOf(response) {
   const [, content] = /<meta name="raftogram-login" content="([^"<>]*)">/.exec(response.text);
-  const entities = { quot: '"', amp: '&', lt: '<', gt: '>', '#39': '\'' };
+  const entities = { quot: '"', amp: '&', lt: '<', gt: '>', '#39': "'" };
   return JSON.parse(content.replace(/&([^;]+);/g, (_, name) => entities[name]));
 }
 
@@ -54,7 +56,10 @@ async function begin(grant) {
 }
 
 async function finish({ cookie, query }, headers) {
-  const response = await get(`/login/callback?${new URLSearchParams(query)}`, { cookie: `a=b; ${cookie}; c=d`, ...headers });
+  const response = await get(`/login/callback?${new URLSearchParams(query)}`, {
+    cookie: `a=b; ${cookie}; c=d`,
+    ...headers,
+  });
   return { status: response.status, headers: response.headers, ...resultOf(response) };
 }
 
@@ -96,8 +101,10 @@ test('a login at another host moves to public_url once, and needs TLS', async ()
 
 test('a callback yields a session once, in a document that is neither stored nor referred to', async () => {
   const login = await begin({ claims: { sub: 'u1', preferred_username: 'Ann.B', name: 'Ann', roles: ['member'] } });
-  const head = await exchange(node, `/login/callback?${new URLSearchParams(login.query)}`,
-    { method: 'HEAD', headers: { ...PROXIED, cookie: login.cookie } });
+  const head = await exchange(node, `/login/callback?${new URLSearchParams(login.query)}`, {
+    method: 'HEAD',
+    headers: { ...PROXIED, cookie: login.cookie },
+  });
   assert.equal(head.status, 405);
   const { status, headers, token, userId, expiresUnixMs } = await finish(login);
   assert.deepEqual([status, userId], [200, 'ann-b']);
@@ -112,7 +119,11 @@ test('a callback yields a session once, in a document that is neither stored nor
 });
 
 test('a reserved id gets a number', async () => {
-  for (const [name, userId] of [['NickServ', 'nickserv2'], ['all', 'all2'], ['allan', 'allan']]) {
+  for (const [name, userId] of [
+    ['NickServ', 'nickserv2'],
+    ['all', 'all2'],
+    ['allan', 'allan'],
+  ]) {
     assert.equal((await logIn({ claims: { sub: name, preferred_username: name, name, roles: [] } })).userId, userId);
   }
 });
@@ -127,12 +138,21 @@ test('missing claims come from userinfo, if it is about the same person', async 
 });
 
 test("an admin's invite ends with the permission, and a disabled sub gets no account", async () => {
-  const call = async (token, method, request) => (await exchange(node, `/raftogram.v1.Accounts/${method}`, {
-    method: 'POST', headers: { ...PROXIED, 'content-type': 'application/json', authorization: `Bearer ${token}` }, body: JSON.stringify(request),
-  })).json;
+  const call = async (token, method, request) =>
+    (
+      await exchange(node, `/raftogram.v1.Accounts/${method}`, {
+        method: 'POST',
+        headers: { ...PROXIED, 'content-type': 'application/json', authorization: `Bearer ${token}` },
+        body: JSON.stringify(request),
+      })
+    ).json;
   const { token } = await logIn({ claims: { sub: 'u7', preferred_username: 'boss', name: 'Boss', roles: ['admin'] } });
   await call(token, 'SetDisabled', { userId: 'u8', isDisabled: true });
-  assertRefused(await logIn({ claims: { sub: 'u8', preferred_username: 'eve', name: 'Eve', roles: [] } }), 403, /disabled/);
+  assertRefused(
+    await logIn({ claims: { sub: 'u8', preferred_username: 'eve', name: 'Eve', roles: [] } }),
+    403,
+    /disabled/,
+  );
   const { code } = await call(token, 'CreateInvite', { roles: ['admin'] });
   const allowed = cluster.extra;
   const reload = (extra) => {
@@ -167,18 +187,31 @@ test('a callback that this browser did not start reaches no provider, and spoils
 });
 
 test('an ID token for another login, client or issuer is refused', async () => {
-  for (const claims of [{ nonce: 'other' }, { nonce: undefined }, { aud: 'other' }, { iss: 'https://other.example' }, { exp: 1 }]) {
+  for (const claims of [
+    { nonce: 'other' },
+    { nonce: undefined },
+    { aud: 'other' },
+    { iss: 'https://other.example' },
+    { exp: 1 },
+  ]) {
     assertRefused(await logIn({ claims }), 403, /not valid/);
   }
 });
 
 test('the errors of the provider stay text', async () => {
-  const description = '"><script>alert(\'&amp;\')</script>';
+  const description = "\"><script>alert('&amp;')</script>";
   const login = await begin();
-  const result = await finish({ ...login, query: { state: login.query.state, error: 'access_denied', error_description: description } });
+  const result = await finish({
+    ...login,
+    query: { state: login.query.state, error: 'access_denied', error_description: description },
+  });
   assertRefused(result, 403);
   assert.ok(result.error.endsWith(`access_denied: ${description}`));
-  for (const respond of [(response) => response.end('<html>'), (response) => response.end(' '.repeat(1 << 20)), (response) => response.destroy()]) {
+  for (const respond of [
+    (response) => response.end('<html>'),
+    (response) => response.end(' '.repeat(1 << 20)),
+    (response) => response.destroy(),
+  ]) {
     provider.overrides['/token'] = respond;
     assertRefused(await logIn(), 503, /Try again/);
   }
@@ -214,7 +247,10 @@ test('the client authenticates as discovery says, and a promised iss is required
   };
   assert.deepEqual(await lastRequest(), [`Basic ${btoa(`chat:${encodeURIComponent(SECRET)}`)}`, undefined, undefined]);
 
-  provider.metadata = { token_endpoint_auth_methods_supported: ['client_secret_post'], authorization_response_iss_parameter_supported: true };
+  provider.metadata = {
+    token_endpoint_auth_methods_supported: ['client_secret_post'],
+    authorization_response_iss_parameter_supported: true,
+  };
   writeFileSync(secretFile, 'new secret');
   await reloadUntil(node, FETCHED);
   assert.deepEqual(await lastRequest(), [undefined, 'chat', 'new secret']);
@@ -248,7 +284,9 @@ test('a node that started while the provider was down serves a callback once it 
 
 test('a node stops cleanly while callbacks wait for the provider', async () => {
   let isAsked = false;
-  provider.overrides['/token'] = () => { isAsked = true; };
+  provider.overrides['/token'] = () => {
+    isAsked = true;
+  };
   const result = logIn();
   await until('the token request', () => isAsked);
   assert.equal((await cluster.stopNode(0)).code, 0);

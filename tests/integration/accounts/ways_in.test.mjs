@@ -32,11 +32,21 @@ const logIn = async (userId) => bearer((await open('Login', { userId, password: 
 const disable = ({ userId }) => admin('SetDisabled', { userId, isDisabled: true });
 const erase = (person) => disable(person).then(() => admin('EraseUser', { userId: person.userId }));
 const somebody = () => ({ userId: `p${++count}`, email: `p${count}@example.com` });
-const claimsOf = ({ userId, email }) => ({ sub: `sub-${userId}`, email: email.toUpperCase(), email_verified: true, roles });
-const sessionOf = ({ status, token }) => { assert.ok(status < 500); return token && bearer(token); };
+const claimsOf = ({ userId, email }) => ({
+  sub: `sub-${userId}`,
+  email: email.toUpperCase(),
+  email_verified: true,
+  roles,
+});
+const sessionOf = ({ status, token }) => {
+  assert.ok(status < 500);
+  return token && bearer(token);
+};
 const signOn = async (person) => sessionOf(await new Browser(node, provider).logIn(claimsOf(person)));
 const unclaimed = ({ userId, email }) => admin('CreateUser', { userId, email, roles });
-const enter = async (person, isMailed = false) => { person.session = await register(await invite({ email: person.email, isMailed }), person.userId); };
+const enter = async (person, isMailed = false) => {
+  person.session = await register(await invite({ email: person.email, isMailed }), person.userId);
+};
 
 const withoutEmail = (url) => url.replace('%20email', '');
 
@@ -55,7 +65,10 @@ async function accessOf(attempt) {
     return 'member';
   } catch (error) {
     if (error.outcome === 'NOT_FOUND CHANNEL_NOT_FOUND') return 'guest';
-    assert.match(error.outcome ?? error.stack, /^(UNAUTHENTICATED|PERMISSION_DENIED|FAILED_PRECONDITION|ALREADY_EXISTS|NOT_FOUND) /);
+    assert.match(
+      error.outcome ?? error.stack,
+      /^(UNAUTHENTICATED|PERMISSION_DENIED|FAILED_PRECONDITION|ALREADY_EXISTS|NOT_FOUND) /,
+    );
     return 'out';
   }
 }
@@ -63,7 +76,11 @@ async function accessOf(attempt) {
 const RESTRICTIONS = {
   guest: ({ userId }) => admin('SetGuest', { userId, isGuest: true }),
   'ended guest': async ({ userId }) => {
-    await until('a date that is still ahead', async () => await outcomeOf(admin('SetGuest', { userId, isGuest: true, untilUnixMs: Date.now() + 300 })) === 'OK');
+    await until(
+      'a date that is still ahead',
+      async () =>
+        (await outcomeOf(admin('SetGuest', { userId, isGuest: true, untilUnixMs: Date.now() + 300 }))) === 'OK',
+    );
     await until('the end', async () => (await admin('GetUsers', { userIds: [userId] })).users[0].isDisabled);
   },
   disabled: disable,
@@ -95,11 +112,19 @@ const link = (makeAccount, results) => ({
 // not apply. A second factor guards its account, so "member" there is another account, or an admin's explicit step.
 // `uses` names the operations on accounts, the open methods and the routes that the row covers.
 const WAYS = {
-  password: { uses: 'LOGIN Login', prepare: enter, attempt: ({ email }) => logIn(email), results: 'guest out out out out' },
+  password: {
+    uses: 'LOGIN Login',
+    prepare: enter,
+    attempt: ({ email }) => logIn(email),
+    results: 'guest out out out out',
+  },
   'HTTP Basic': { prepare: enter, attempt: ({ userId }) => basic(userId, PASSWORD), results: 'guest out out out out' },
   'API token': {
     uses: 'CREATE_TOKEN',
-    prepare: async (person) => { await enter(person); person.token = (await own(person, 'CreateToken')).token; },
+    prepare: async (person) => {
+      await enter(person);
+      person.token = (await own(person, 'CreateToken')).token;
+    },
     attempt: ({ token }) => bearer(token),
     results: 'guest out out out out',
   },
@@ -110,7 +135,11 @@ const WAYS = {
     attempt: async ({ userId, email }) => register(await invite({ email }), `${userId}b`),
     results: 'out out out member out',
   },
-  'general invite': { prepare: enter, attempt: async ({ userId }) => register(await invite(), userId), results: 'out out out out out' },
+  'general invite': {
+    prepare: enter,
+    attempt: async ({ userId }) => register(await invite(), userId),
+    results: 'out out out out out',
+  },
   'claim link': link(unclaimed, 'guest out out out -'),
   'reset link': link(enter, 'guest out out out out'),
   'requested reset': {
@@ -124,7 +153,12 @@ const WAYS = {
     attempt: ({ code }) => register(code),
     results: 'out out out out out', // a new guest loses the invites that they own
   },
-  'single sign-on with a new identity': { uses: 'ENROL /login/oidc /login/callback', prepare: enter, attempt: signOn, results: 'out out out out member' },
+  'single sign-on with a new identity': {
+    uses: 'ENROL /login/oidc /login/callback',
+    prepare: enter,
+    attempt: signOn,
+    results: 'out out out out member',
+  },
   'single sign-on that claims': { prepare: unclaimed, attempt: signOn, results: 'guest out out out -' },
   'single sign-on that claims a duplicate': {
     prepare: (person) => enter(person).then(() => unclaimed({ ...person, userId: `${person.userId}b` })),
@@ -138,23 +172,29 @@ const WAYS = {
   },
   'single sign-on with an unverified address': {
     prepare: unclaimed,
-    attempt: async (person) => sessionOf(await new Browser(node, provider).logIn({ ...claimsOf(person), email_verified: undefined })),
+    attempt: async (person) =>
+      sessionOf(await new Browser(node, provider).logIn({ ...claimsOf(person), email_verified: undefined })),
     results: 'out out out out -',
   },
   'an access token with an unverified address': {
     prepare: unclaimed,
-    attempt: (person) => bearer(team.issuer.token(claimsOf(person).sub, roles, { iss: provider.url, email: person.email })),
+    attempt: (person) =>
+      bearer(team.issuer.token(claimsOf(person).sub, roles, { iss: provider.url, email: person.email })),
     results: 'out out out out -',
   },
   'single sign-on with a linked identity': {
     uses: 'LINK',
-    prepare: (person) => unclaimed(person).then(() => admin('LinkIdentity', { userId: person.userId, subject: claimsOf(person).sub })),
+    prepare: (person) =>
+      unclaimed(person).then(() => admin('LinkIdentity', { userId: person.userId, subject: claimsOf(person).sub })),
     attempt: (person) => signOn({ ...person, email: `other-${person.email}` }),
     results: 'guest out out out -',
   },
   'connecting single sign-on': {
     uses: 'CREATE_TICKET CONNECT /login/connect',
-    prepare: async (person) => { await enter(person); person.ticket = (await own(person, 'ConnectIdentity', { password: PASSWORD })).ticket; },
+    prepare: async (person) => {
+      await enter(person);
+      person.ticket = (await own(person, 'ConnectIdentity', { password: PASSWORD })).ticket;
+    },
     attempt: async (person) => {
       const browser = new Browser(node, provider);
       const { identity } = await browser.identify(person.ticket, claimsOf(person));
@@ -164,7 +204,8 @@ const WAYS = {
   },
   "the provider's access token": {
     prepare: unclaimed,
-    attempt: (person) => bearer(team.issuer.token(claimsOf(person).sub, roles, { iss: provider.url, ...claimsOf(person) })),
+    attempt: (person) =>
+      bearer(team.issuer.token(claimsOf(person).sub, roles, { iss: provider.url, ...claimsOf(person) })),
     results: 'out out out out -',
   },
   import: {
@@ -176,8 +217,18 @@ const WAYS = {
     },
     results: 'guest out out out member',
   },
-  'restore, then the password': { prepare: enter, restores: true, attempt: ({ userId }) => logIn(userId), results: 'guest out out out out' },
-  'restore, then single sign-on': { prepare: unclaimed, restores: true, attempt: signOn, results: 'guest out out out -' },
+  'restore, then the password': {
+    prepare: enter,
+    restores: true,
+    attempt: ({ userId }) => logIn(userId),
+    results: 'guest out out out out',
+  },
+  'restore, then single sign-on': {
+    prepare: unclaimed,
+    restores: true,
+    attempt: signOn,
+    results: 'guest out out out -',
+  },
 };
 
 const NO_WAY_IN = `SET_NAME SET_PASSWORD CREATE_BOT SET_ROLES SET_DISABLED REVOKE SET_STATUS SET_AVATAR SET_GUEST END_GUEST MARK_GUEST
@@ -185,23 +236,30 @@ const NO_WAY_IN = `SET_NAME SET_PASSWORD CREATE_BOT SET_ROLES SET_DISABLED REVOK
 
 test('every operation on accounts, open method and login route has a row, or is no way in', () => {
   const root = new URL('../../../', import.meta.url);
-  const find = (path, pattern) => [...readFileSync(new URL(path, root), 'utf8').matchAll(pattern)].map(([, name]) => name);
+  const find = (path, pattern) =>
+    [...readFileSync(new URL(path, root), 'utf8').matchAll(pattern)].map(([, name]) => name);
   const found = [
     ...find('node/chat/accounts/account.c', /\[ACCOUNT_(\w+)\] =/g),
     ...find('frontends/http/routes.c', /"(\/login[^"]*)"/g),
-    ...readdirSync(new URL('node/services', root), { recursive: true }).filter((path) => path.endsWith('.c'))
+    ...readdirSync(new URL('node/services', root), { recursive: true })
+      .filter((path) => path.endsWith('.c'))
       .flatMap((path) => find(`node/services/${path}`, /METHOD\(\s*\w+,\s*"(\w+)",[^)]*METHOD_OPEN\b/g)),
   ];
-  assert.deepEqual(new Set(found), new Set([NO_WAY_IN, ...Object.values(WAYS).map(({ uses }) => uses)].join(' ').match(/\S+/g)));
+  assert.deepEqual(
+    new Set(found),
+    new Set([NO_WAY_IN, ...Object.values(WAYS).map(({ uses }) => uses)].join(' ').match(/\S+/g)),
+  );
 });
 
 describe('ways in', needsRelay(), () => {
   let oidc = 'link_verified_email: true';
-  const run = (args, options) => ctl([...operatorFlags({ cluster: team.cluster, root: team.operator }, node), ...args], options);
+  const run = (args, options) =>
+    ctl([...operatorFlags({ cluster: team.cluster, root: team.operator }, node), ...args], options);
 
   before(async () => {
     [relay, provider] = await Promise.all([Relay.start(), MockProvider.start()]);
-    const extra = () => `  oidc: {issuer: "${provider.url}", client_id: chat, ${oidc}}\nhttp: {public_url: "${PUBLIC_URL}"}\n${relay.section()}`;
+    const extra = () =>
+      `  oidc: {issuer: "${provider.url}", client_id: chat, ${oidc}}\nhttp: {public_url: "${PUBLIC_URL}"}\n${relay.section()}`;
     team = await Team.create({ size: 1, extra });
     [node] = (await team.start()).cluster.nodes;
   });
@@ -223,12 +281,14 @@ describe('ways in', needsRelay(), () => {
 
   for (const [name, { prepare, restores, attempt, results }] of Object.entries(WAYS)) {
     test(`a restriction holds: ${name}`, async () => {
-      const cells = Object.keys(RESTRICTIONS).map((restriction, i) => ({ restriction, expected: results.split(' ')[i], person: somebody() }))
+      const cells = Object.keys(RESTRICTIONS)
+        .map((restriction, i) => ({ restriction, expected: results.split(' ')[i], person: somebody() }))
         .filter(({ expected }) => expected !== '-');
       for (const { person } of cells) await prepare(person);
       await Promise.all(cells.map(({ restriction, person }) => RESTRICTIONS[restriction](person)));
       if (restores) await restore();
-      for (const { restriction, expected, person } of cells) assert.equal(await accessOf(attempt(person)), expected, restriction);
+      for (const { restriction, expected, person } of cells)
+        assert.equal(await accessOf(attempt(person)), expected, restriction);
     });
   }
 
@@ -241,7 +301,9 @@ describe('ways in', needsRelay(), () => {
     await own(guest, 'ReadHistory', { channelId: 'project' });
     assert.equal(await outcomeOf(register(code, guest.userId)), INVALID);
 
-    await admin('RevokeToken', { tokenId: (await admin('CreateInvite', { email: late.email, isGuest: true })).tokenId });
+    await admin('RevokeToken', {
+      tokenId: (await admin('CreateInvite', { email: late.email, isGuest: true })).tokenId,
+    });
     assert.equal(await accessOf(signOn(late)), 'out');
     await invite({ email: late.email });
     assert.equal(await accessOf(signOn(late)), 'member');
@@ -272,7 +334,8 @@ describe('ways in', needsRelay(), () => {
   test("a leaver's address gets no invite, and after an erasure it is stored nowhere", async () => {
     const leaver = somebody();
     const { userId, email } = leaver;
-    const isShown = async () => JSON.stringify([await admin('GetMailStatus'), await admin('ListTokens')]).includes(email);
+    const isShown = async () =>
+      JSON.stringify([await admin('GetMailStatus'), await admin('ListTokens')]).includes(email);
     await relay.rule({ at: 'RCPT', reply: `550 <${email}> is full`, times: 1 });
     await outcomeOf(invite({ email, isMailed: true }));
     await until('the failure', isShown);
@@ -282,7 +345,10 @@ describe('ways in', needsRelay(), () => {
     for (const request of [{ email }, { userId, isMailed: true }]) {
       assert.equal(await outcomeOf(invite(request)), 'FAILED_PRECONDITION EMAIL_OF_DISABLED_USER');
     }
-    assert.match((await run(['invite', '-roles', 'member', '-email', email], { code: 1 })).stderr, new RegExp(`EMAIL_OF_DISABLED_USER[^]*${email}`));
+    assert.match(
+      (await run(['invite', '-roles', 'member', '-email', email], { code: 1 })).stderr,
+      new RegExp(`EMAIL_OF_DISABLED_USER[^]*${email}`),
+    );
     assert.notDeepEqual(filesWith(node.dataDir, email), []);
     await erase(leaver);
     await run(['compact']);
@@ -305,7 +371,7 @@ describe('ways in', needsRelay(), () => {
     const earlier = await failures();
     await relay.rule({ at: 'DATA', reply: `550 <${email}> has left`, times: 1 });
     assert.equal(await late, 'UNAVAILABLE MAIL_FAILED');
-    await until('the late failure', async () => await failures() !== earlier);
+    await until('the late failure', async () => (await failures()) !== earlier);
     assert.deepEqual((await failures()).match(new RegExp(`\\w*${email}`, 'g')), [`jo${email}`]);
   });
 
@@ -332,13 +398,18 @@ describe('ways in', needsRelay(), () => {
   });
 
   test("with the manual's configuration, a guest's address is refused, also if only userinfo has it", async () => {
-    [oidc] = readFileSync(new URL('../../../docs/admin/single-sign-on.md', import.meta.url), 'utf8').match(/scopes: \[.*?\]/);
+    [oidc] = readFileSync(new URL('../../../docs/admin/single-sign-on.md', import.meta.url), 'utf8').match(
+      /scopes: \[.*?\]/,
+    );
     team.cluster.writeConfigs();
     await reloadUntil(node, 'provider_keys_fetched');
     const { userId, email } = somebody();
     const code = await invite({ email, isGuest: true });
     const claims = { sub: `sub-${userId}`, name: 'Guest', preferred_username: 'guest', roles };
-    assert.equal(sessionOf(await new Browser(node, provider).logIn(claims, { email, email_verified: true })), undefined);
+    assert.equal(
+      sessionOf(await new Browser(node, provider).logIn(claims, { email, email_verified: true })),
+      undefined,
+    );
     assert.equal(await accessOf(register(code, userId)), 'guest');
     const known = { ...claims, sub: 'known', preferred_username: 'known' };
     await new Browser(node, provider).logIn(known, { email: 'known@example.com', email_verified: true });
@@ -350,7 +421,10 @@ describe('ways in', needsRelay(), () => {
     }
     // This provider will never say more, so its people still log in.
     provider.overrides['/userinfo'] = (response) => sendJson(response, {}, 401);
-    assert.equal(await accessOf(sessionOf(await new Browser(node, provider).logIn({ ...claims, sub: 'other' }))), 'member');
+    assert.equal(
+      await accessOf(sessionOf(await new Browser(node, provider).logIn({ ...claims, sub: 'other' }))),
+      'member',
+    );
   });
 
   test('the scope email is also added at a provider that lists no scopes', async () => {
@@ -366,7 +440,10 @@ describe('ways in', needsRelay(), () => {
     assert.match((await browser.logIn(claims, { email, email_verified: true })).error, /belongs to a guest/);
     for (const omitsScope of [true, false]) {
       provider.omitsScope = omitsScope;
-      assert.match((await browser.finish(withoutEmail(await browser.begin()), claims)).error, /needs your mail address/);
+      assert.match(
+        (await browser.finish(withoutEmail(await browser.begin()), claims)).error,
+        /needs your mail address/,
+      );
     }
   });
 
@@ -390,7 +467,8 @@ describe('ways in', needsRelay(), () => {
     await invite({ email, isGuest: true });
     const browser = new Browser(node, provider);
     const named = (sub) => ({ sub, name: sub, preferred_username: sub, roles });
-    const refuse = (url, error = 'invalid_scope') => browser.fetch(`/login/callback?error=${error}&state=${new URL(url).searchParams.get('state')}`);
+    const refuse = (url, error = 'invalid_scope') =>
+      browser.fetch(`/login/callback?error=${error}&state=${new URL(url).searchParams.get('state')}`);
     const restart = async (error) => (await refuse(await browser.begin(), error)).headers.location;
     assert.match(await browser.begin(), /scope=openid%20profile%20email&/);
     assert.match((await browser.logIn(named('gia'), { email })).error, /belongs to a guest/);
@@ -403,8 +481,11 @@ describe('ways in', needsRelay(), () => {
     }
     assert.equal((await refuse(await restart())).status, 403);
     const evasions = [
-      async () => withoutEmail(await browser.begin()), async () => (await browser.begin()).replace('%20profile', ''),
-      restart, () => restart('access_denied'), () => restart('invalid_request'),
+      async () => withoutEmail(await browser.begin()),
+      async () => (await browser.begin()).replace('%20profile', ''),
+      restart,
+      () => restart('access_denied'),
+      () => restart('invalid_request'),
     ];
     for (const omitsScope of [true, false]) {
       provider.omitsScope = omitsScope;
@@ -419,7 +500,8 @@ describe('ways in', needsRelay(), () => {
     await reloadUntil(node, 'provider_keys_fetched');
     assert.match(await browser.begin(), /&scope=openid%20profile%20email&/);
     assert.match((await browser.logIn(named('gia'), { email })).error, /belongs to a guest/);
-    for (const [i, evade] of evasions.entries()) assert.equal((await browser.finish(await evade(), named(`ned${i}`))).userId, `ned${i}`);
+    for (const [i, evade] of evasions.entries())
+      assert.equal((await browser.finish(await evade(), named(`ned${i}`))).userId, `ned${i}`);
   });
 
   test('an added scope gives an existing account no address', async () => {
@@ -442,8 +524,11 @@ describe('ways in', needsRelay(), () => {
 
   test("Entra ID's xms_edov and Cognito's string verify an address", async () => {
     for (const [claims, isVerified] of [
-      [{ xms_edov: true }, true], [{ email_verified: 'true' }, true],
-      [{}, false], [{ xms_edov: false }, false], [{ xms_edov: true, email_verified: false }, false],
+      [{ xms_edov: true }, true],
+      [{ email_verified: 'true' }, true],
+      [{}, false],
+      [{ xms_edov: false }, false],
+      [{ xms_edov: true, email_verified: false }, false],
     ]) {
       const { userId, email } = somebody();
       const { user, offeredEmail } = await signOnAs(userId, { email, ...claims });
@@ -463,7 +548,11 @@ describe('ways in', needsRelay(), () => {
     assert.equal(await accessOf(logIn(email)), 'out');
     await open('RequestPasswordReset', { login: email });
 
-    for (const hold of [unclaimed, (other) => invite({ email: other.email, isGuest: true }), (other) => unclaimed(other).then(() => disable(other))]) {
+    for (const hold of [
+      unclaimed,
+      (other) => invite({ email: other.email, isGuest: true }),
+      (other) => unclaimed(other).then(() => disable(other)),
+    ]) {
       const other = somebody();
       await hold(other);
       assert.equal(await outcomeOf(confirm('taker', other.email)), 'ALREADY_EXISTS EMAIL_TAKEN');
@@ -502,7 +591,7 @@ describe('ways in', needsRelay(), () => {
     const commits = async () => Number((await admin('Status', {})).commitIndex);
     const earlier = await commits();
     for (let i = 0; i < 20; i++) await assert.rejects(open('ConfirmEmail', request));
-    const count = await commits() - earlier;
+    const count = (await commits()) - earlier;
     assert.ok(count < 10, `${count} entries`);
   });
 
@@ -510,7 +599,10 @@ describe('ways in', needsRelay(), () => {
     const { userId, email } = somebody();
     const code = await invite({ email, isMailed: true });
     await relay.next(email);
-    assert.equal((await open('ConfirmEmail', await askFor(await signOnAs(userId, { email }), email))).user.email, email);
+    assert.equal(
+      (await open('ConfirmEmail', await askFor(await signOnAs(userId, { email }), email))).user.email,
+      email,
+    );
     assert.equal(await accessOf(register(code, `${userId}b`)), 'out');
   });
 
@@ -540,7 +632,10 @@ describe('ways in', needsRelay(), () => {
 test('after an erasure, a provider that states no scopes admits newcomers while the team has no addresses', async (t) => {
   provider = await MockProvider.start();
   provider.omitsScope = true;
-  team = await Team.create({ size: 1, extra: `  oidc: {issuer: "${provider.url}", client_id: chat}\nhttp: {public_url: "${PUBLIC_URL}"}\n` });
+  team = await Team.create({
+    size: 1,
+    extra: `  oidc: {issuer: "${provider.url}", client_id: chat}\nhttp: {public_url: "${PUBLIC_URL}"}\n`,
+  });
   t.after(() => Promise.all([team.destroy(), provider.down()]));
   [node] = (await team.start()).cluster.nodes;
   await admin('FinalizeUpgrade');

@@ -22,7 +22,11 @@ import { Dns, Pebble, ask, hasPebble } from './pebble.mjs';
 const DAY_S = DAY_MS / 1000;
 const PATIENCE = { timeout: 90000 };
 
-const problemOf = (status, type, headers = {}) => ({ status, headers, text: JSON.stringify({ type: `urn:ietf:params:acme:error:${type}` }) });
+const problemOf = (status, type, headers = {}) => ({
+  status,
+  headers,
+  text: JSON.stringify({ type: `urn:ietf:params:acme:error:${type}` }),
+});
 
 describe('ACME', { ...needs(hasPebble, 'no pebble'), concurrency: true }, () => {
   const scratch = mkdtempSync(join(tmpdir(), 'raftogram-acme-'));
@@ -38,7 +42,9 @@ describe('ACME', { ...needs(hasPebble, 'no pebble'), concurrency: true }, () => 
     authority = new Authority(scratch);
     dns = await Dns.start();
     [httpPort] = await freePorts(1);
-    [pebble, hasty] = await Promise.all([90 * DAY_S, 10].map((lifetimeS) => Pebble.start({ authority, dns, httpPort, lifetimeS })));
+    [pebble, hasty] = await Promise.all(
+      [90 * DAY_S, 10].map((lifetimeS) => Pebble.start({ authority, dns, httpPort, lifetimeS })),
+    );
     processes.push(dns.process, pebble.process, hasty.process);
   });
   after(async () => {
@@ -51,11 +57,35 @@ describe('ACME', { ...needs(hasPebble, 'no pebble'), concurrency: true }, () => 
 
   async function init(domain, front, hosts, flags = []) {
     const directory = join(scratch, domain);
-    const { stdout } = await ctl(['init', directory, ...await operands(hosts), '-in-place', '-o', 'json', '-acme', 'admin@example.com',
-      '-domain', domain, '-acme-directory', front.directory, '-acme-ca', authority.cert, '-acme-port', `${httpPort}`, ...flags]);
+    const { stdout } = await ctl([
+      'init',
+      directory,
+      ...(await operands(hosts)),
+      '-in-place',
+      '-o',
+      'json',
+      '-acme',
+      'admin@example.com',
+      '-domain',
+      domain,
+      '-acme-directory',
+      front.directory,
+      '-acme-ca',
+      authority.cert,
+      '-acme-port',
+      `${httpPort}`,
+      ...flags,
+    ]);
     const { nodes, setupUrl } = JSON.parse(stdout);
-    return nodes.map((node) => ({ ...node, domain, setupUrl, folder: join(directory, node.nodeId), address: hosts[node.nodeId],
-      configPath: join(directory, node.nodeId, 'raftogram.yaml'), caPath: join(directory, 'ca.pem') }));
+    return nodes.map((node) => ({
+      ...node,
+      domain,
+      setupUrl,
+      folder: join(directory, node.nodeId),
+      address: hosts[node.nodeId],
+      configPath: join(directory, node.nodeId, 'raftogram.yaml'),
+      caPath: join(directory, 'ca.pem'),
+    }));
   }
 
   // A cluster of one, at an address of its own.
@@ -93,8 +123,20 @@ describe('ACME', { ...needs(hasPebble, 'no pebble'), concurrency: true }, () => 
   function register(node) {
     const ca = readFileSync(node.caPath);
     const body = JSON.stringify({ code: node.setupUrl.split('=')[1], userId: 'alice', password: 'long enough' });
-    return until('the first admin', async () => JSON.parse((await ask(`https://${node.httpAddr}/raftogram.v1.Accounts/Register`,
-      { ca, method: 'POST', headers: { 'content-type': 'application/json' }, body })).text).token);
+    return until(
+      'the first admin',
+      async () =>
+        JSON.parse(
+          (
+            await ask(`https://${node.httpAddr}/raftogram.v1.Accounts/Register`, {
+              ca,
+              method: 'POST',
+              headers: { 'content-type': 'application/json' },
+              body,
+            })
+          ).text,
+        ).token,
+    );
   }
 
   async function observe(node) {
@@ -102,18 +144,33 @@ describe('ACME', { ...needs(hasPebble, 'no pebble'), concurrency: true }, () => 
     const token = await register(node);
     const path = join(node.folder, 'admin.token');
     writeFileSync(path, token, { mode: 0o600 });
-    const status = async (...flags) => (await ctl(['status', '-addr', node.grpcAddr, '-ca', node.caPath, '-token-file', path, ...flags])).stdout;
-    const metrics = parseMetrics((await ask(`https://${node.httpAddr}/metrics`, { ca, headers: { authorization: `Bearer ${token}` } })).text);
-    return { table: await status(), acme: JSON.parse(await status('-o', 'json')).nodes[0].acme, metric: (name) => valueOf(metrics, `raftogram_acme_${name}`) };
+    const status = async (...flags) =>
+      (await ctl(['status', '-addr', node.grpcAddr, '-ca', node.caPath, '-token-file', path, ...flags])).stdout;
+    const metrics = parseMetrics(
+      (await ask(`https://${node.httpAddr}/metrics`, { ca, headers: { authorization: `Bearer ${token}` } })).text,
+    );
+    return {
+      table: await status(),
+      acme: JSON.parse(await status('-o', 'json')).nodes[0].acme,
+      metric: (name) => valueOf(metrics, `raftogram_acme_${name}`),
+    };
   }
 
   test('three nodes get their own certificates, although every challenge lands on the second', async () => {
     const front = await pebble.front();
-    const nodes = await init('team.test', front, { node1: 'node1.team.test', node2: 'node2.team.test', node3: 'node3.team.test' });
+    const nodes = await init('team.test', front, {
+      node1: 'node1.team.test',
+      node2: 'node2.team.test',
+      node3: 'node3.team.test',
+    });
     for (const node of nodes) node.address = newAddress();
     for (const node of nodes) {
       // Only Pebble can resolve these names.
-      edit(node, (config) => config.replaceAll('[::]', node.address).replaceAll(/node(\d)\.team\.test:/g, (_, n) => `${nodes[n - 1].address}:`));
+      edit(node, (config) =>
+        config
+          .replaceAll('[::]', node.address)
+          .replaceAll(/node(\d)\.team\.test:/g, (_, n) => `${nodes[n - 1].address}:`),
+      );
       await dns.point(`${node.nodeId}.team.test`, nodes[1].address);
     }
     await dns.point('team.test', nodes[1].address);
@@ -130,7 +187,10 @@ describe('ACME', { ...needs(hasPebble, 'no pebble'), concurrency: true }, () => 
         }
       }
       await servesPrivate(node, 'localhost');
-      const page = await ask(`https://${node.address}:${node.httpAddr.split(':')[1]}/`, { ca: pebble.root, headers: { host: 'team.test' } });
+      const page = await ask(`https://${node.address}:${node.httpAddr.split(':')[1]}/`, {
+        ca: pebble.root,
+        headers: { host: 'team.test' },
+      });
       assert.equal(page.status, 200);
     }
     assert.equal(keys.size, 3);
@@ -146,7 +206,11 @@ describe('ACME', { ...needs(hasPebble, 'no pebble'), concurrency: true }, () => 
     const { table, acme, metric } = await observe(node);
     assert.match(table, /^node1: ACME certificate expires \d{4}-.*, next order \d{4}-[^,]*$/m);
     assert.deepEqual([acme.names, Number(acme.expiresUnixMs)], [['restart.test'], Date.parse(first.valid_to)]);
-    assert.deepEqual(['certificate_expiry_timestamp_seconds', 'orders_total', 'failures'].map(metric), [Date.parse(first.valid_to) / 1000, 1, 0]);
+    assert.deepEqual(['certificate_expiry_timestamp_seconds', 'orders_total', 'failures'].map(metric), [
+      Date.parse(first.valid_to) / 1000,
+      1,
+      0,
+    ]);
 
     node.process.signal('SIGHUP');
     await node.process.event('reloaded');
@@ -159,7 +223,10 @@ describe('ACME', { ...needs(hasPebble, 'no pebble'), concurrency: true }, () => 
     // Other names, or another CA, make an order due. The old certificate is served until then.
     const config = readFileSync(node.configPath, 'utf8');
     const silent = await pebble.front(() => new Promise(() => {}));
-    for (const [from, to] of [[front.directory, silent.directory], ['names:\n', 'names:\n      - nowhere.test\n']]) {
+    for (const [from, to] of [
+      [front.directory, silent.directory],
+      ['names:\n', 'names:\n      - nowhere.test\n'],
+    ]) {
       edit(node, () => config.replace(from, to));
       assert.ok((await start(node)).order_in_s <= 20);
       assert.equal((await served(node)).serialNumber, first.serialNumber);
@@ -173,7 +240,12 @@ describe('ACME', { ...needs(hasPebble, 'no pebble'), concurrency: true }, () => 
     await issued(node);
     // By its key, since such a certificate may expire while a busy machine looks at it.
     const open = async () => {
-      const client = await WsClient.open(node.httpAddr, { scheme: 'wss', servername: node.domain, rejectUnauthorized: false, headers });
+      const client = await WsClient.open(node.httpAddr, {
+        scheme: 'wss',
+        servername: node.domain,
+        rejectUnauthorized: false,
+        headers,
+      });
       return { client, certificate: client.socket._socket.getPeerCertificate() };
     };
     const old = await open();
@@ -206,7 +278,10 @@ describe('ACME', { ...needs(hasPebble, 'no pebble'), concurrency: true }, () => 
 
   test('while the CA is down the private certificate is served, and the next order succeeds', async () => {
     let isDown = true;
-    const node = await single('down.test', await pebble.front(async (path, forward) => (isDown ? undefined : forward())));
+    const node = await single(
+      'down.test',
+      await pebble.front(async (path, forward) => (isDown ? undefined : forward())),
+    );
     await start(node);
     const failure = await node.process.event('acme_failed', {}, PATIENCE);
     assert.deepEqual([failure.failures, /directory/.test(failure.reason)], [1, true]);
@@ -218,8 +293,11 @@ describe('ACME', { ...needs(hasPebble, 'no pebble'), concurrency: true }, () => 
   });
 
   test("a rate limit's Retry-After is obeyed across a restart, and shows in the status", async () => {
-    const problem = { status: 429, headers: { 'retry-after': '7200' },
-      text: JSON.stringify({ type: 'urn:ietf:params:acme:error:rateLimited', detail: 'too many \x1b[2J' }) };
+    const problem = {
+      status: 429,
+      headers: { 'retry-after': '7200' },
+      text: JSON.stringify({ type: 'urn:ietf:params:acme:error:rateLimited', detail: 'too many \x1b[2J' }),
+    };
     const front = await pebble.front(async (path, forward) => (path === '/order-plz' ? problem : forward()));
     const node = await single('limited.test', front);
     await start(node);
@@ -227,14 +305,23 @@ describe('ACME', { ...needs(hasPebble, 'no pebble'), concurrency: true }, () => 
     const { order_in_s: seconds } = await start(node);
     assert.ok(seconds > 7000 && seconds <= 7200, `${seconds}`);
     const { table, metric } = await observe(node);
-    assert.match(table, /^node1: NO ACME CERTIFICATE yet, .* 1 FAILED: creating the order: status 429: rateLimited: too many \?\[2J$/m);
+    assert.match(
+      table,
+      /^node1: NO ACME CERTIFICATE yet, .* 1 FAILED: creating the order: status 429: rateLimited: too many \?\[2J$/m,
+    );
     assert.deepEqual(['certificate_expiry_timestamp_seconds', 'failures'].map(metric), [0, 1]);
     assert.equal(front.orders(), 1);
   });
 
   test('a CA that never responds delays neither clients nor a stop, and the order counts as failed', async () => {
     let isOrdering = false;
-    const front = await pebble.front((path, forward) => (path === '/order-plz' ? new Promise(() => { isOrdering = true; }) : forward()));
+    const front = await pebble.front((path, forward) =>
+      path === '/order-plz'
+        ? new Promise(() => {
+            isOrdering = true;
+          })
+        : forward(),
+    );
     const node = await single('silent.test', front);
     await start(node);
     await until('the order', () => isOrdering, PATIENCE);
@@ -248,7 +335,10 @@ describe('ACME', { ...needs(hasPebble, 'no pebble'), concurrency: true }, () => 
     const [node] = await init('astray.test', await pebble.front(), { node1: newAddress() });
     await dns.point(node.domain, newAddress());
     await start(node);
-    assert.match((await node.process.event('acme_failed', {}, PATIENCE)).reason, /^validating astray\.test: connection: /);
+    assert.match(
+      (await node.process.event('acme_failed', {}, PATIENCE)).reason,
+      /^validating astray\.test: connection: /,
+    );
   });
 
   test('a clock that is a year off causes no further orders, and no late renewal', async () => {
@@ -290,7 +380,17 @@ describe('ACME', { ...needs(hasPebble, 'no pebble'), concurrency: true }, () => 
     await issued(node);
     // As after a crash between saving the certificate and removing this file.
     const path = join(node.folder, 'data/acme-backoff.json');
-    writeFileSync(path, JSON.stringify({ version: 1, order: `${front.directory} settled.test`, failures: 1, savedUnixMs: 0, waitMs: 0, error: 'stopped' }));
+    writeFileSync(
+      path,
+      JSON.stringify({
+        version: 1,
+        order: `${front.directory} settled.test`,
+        failures: 1,
+        savedUnixMs: 0,
+        waitMs: 0,
+        error: 'stopped',
+      }),
+    );
     assert.equal((await start(node)).failures, 1);
     assert.equal((await node.process.event('acme_not_due', {}, PATIENCE)).failures, 0);
     const { table, metric } = await observe(node);
@@ -303,7 +403,7 @@ describe('ACME', { ...needs(hasPebble, 'no pebble'), concurrency: true }, () => 
     let wasEarly = false;
     const front = await pebble.front(async (path, forward) => {
       wasEarly ||= performance.now() < heldUntil;
-      const count = counts[path] = (counts[path] ?? 0) + 1;
+      const count = (counts[path] = (counts[path] ?? 0) + 1);
       if (count === 1 && path.startsWith('/certZ/')) {
         heldUntil = performance.now() + 1000;
         return problemOf(503, 'rateLimited', { 'retry-after': '1' });
@@ -317,17 +417,26 @@ describe('ACME', { ...needs(hasPebble, 'no pebble'), concurrency: true }, () => 
     await start(node);
     await issued(node);
     await served(node);
-    assert.deepEqual([front.seen.filter(({ path, status }) => path === '/order-plz' && status === 201).length, wasEarly], [1, false]);
+    assert.deepEqual(
+      [front.seen.filter(({ path, status }) => path === '/order-plz' && status === 201).length, wasEarly],
+      [1, false],
+    );
     assert.ok(!existsSync(join(node.folder, 'data/acme-order.json')));
   });
 
-  for (const [name, step, isTaken] of [['validation', '/chalZ/', false], ['finalization', '/finalize-order/', true], ['download', '/certZ/', false]]) {
+  for (const [name, step, isTaken] of [
+    ['validation', '/chalZ/', false],
+    ['finalization', '/finalize-order/', true],
+    ['download', '/certZ/', false],
+  ]) {
     test(`an order that is killed during its ${name} is resumed`, async () => {
       let isReached = false;
       const front = await pebble.front(async (path, forward) => {
         if (isReached || !path.startsWith(step)) return forward();
         if (isTaken) await forward();
-        return new Promise(() => { isReached = true; });
+        return new Promise(() => {
+          isReached = true;
+        });
       });
       const node = await single(`${name}.test`, front);
       await start(node);
@@ -342,9 +451,14 @@ describe('ACME', { ...needs(hasPebble, 'no pebble'), concurrency: true }, () => 
     });
   }
 
-  for (const [name, response] of [['refused', problemOf(403, 'unauthorized')], ['garbled', { status: 200, text: '<html>' }]]) {
+  for (const [name, response] of [
+    ['refused', problemOf(403, 'unauthorized')],
+    ['garbled', { status: 200, text: '<html>' }],
+  ]) {
     test(`a ${name} download is repeated by the next attempt`, async () => {
-      const front = await pebble.front(async (path, forward) => (path.startsWith('/certZ/') && front.count('/certZ/') === 0 ? response : forward()));
+      const front = await pebble.front(async (path, forward) =>
+        path.startsWith('/certZ/') && front.count('/certZ/') === 0 ? response : forward(),
+      );
       const node = await single(`${name}.test`, front);
       await start(node);
       await node.process.event('acme_failed', {}, PATIENCE);
@@ -355,31 +469,55 @@ describe('ACME', { ...needs(hasPebble, 'no pebble'), concurrency: true }, () => 
 
   // The second attempt finds the counts of earlier ones in the stored order.
   for (const [name, step, counts, isKept] of [
-    ['an issued certificate is kept although its download is refused for a day', '/certZ/', { failures: 60, refusals: 5 }, true],
+    [
+      'an issued certificate is kept although its download is refused for a day',
+      '/certZ/',
+      { failures: 60, refusals: 5 },
+      true,
+    ],
     ['an issued certificate is abandoned after 76 attempts', '/certZ/', { failures: 75 }, false],
-    ['an order that the CA refuses to finalize is abandoned after 6 attempts', '/finalize-order/', { refusals: 5 }, false],
+    [
+      'an order that the CA refuses to finalize is abandoned after 6 attempts',
+      '/finalize-order/',
+      { refusals: 5 },
+      false,
+    ],
   ]) {
     test(name, async () => {
       const orderPath = () => join(node.folder, 'data/acme-order.json');
       const front = await pebble.front(async (path, forward) => {
-        if (path === '/dir' && existsSync(orderPath())) writeFileSync(orderPath(), JSON.stringify({ ...JSON.parse(readFileSync(orderPath())), ...counts }));
+        if (path === '/dir' && existsSync(orderPath()))
+          writeFileSync(orderPath(), JSON.stringify({ ...JSON.parse(readFileSync(orderPath())), ...counts }));
         return path.startsWith(step) ? problemOf(403, 'unauthorized') : forward();
       });
       const node = await single(`after-${counts.failures ?? 6}.test`, front);
       await start(node);
       await node.process.event('acme_failed', { failures: 2 }, PATIENCE);
-      assert.deepEqual([existsSync(orderPath()), node.process.events('acme_order_abandoned').length, front.orders()], [isKept, isKept ? 0 : 1, 1]);
+      assert.deepEqual(
+        [existsSync(orderPath()), node.process.events('acme_order_abandoned').length, front.orders()],
+        [isKept, isKept ? 0 : 1, 1],
+      );
     });
   }
 
-  const withStatus = (status) => (response) => ({ ...response, text: JSON.stringify({ ...JSON.parse(response.text), status }) });
+  const withStatus = (status) => (response) => ({
+    ...response,
+    text: JSON.stringify({ ...JSON.parse(response.text), status }),
+  });
   for (const [name, flaw, step, change] of [
-    ['nowhere', 'has no URL', '/order-plz', (response) => ({ ...response, headers: { ...response.headers, location: '' } })],
+    [
+      'nowhere',
+      'has no URL',
+      '/order-plz',
+      (response) => ({ ...response, headers: { ...response.headers, location: '' } }),
+    ],
     ['invalid', 'stays pending with an invalid authorization', '/authZ/', withStatus('invalid')],
     ['taken', 'is valid before this node has finalized it', '/my-order/', withStatus('valid')],
   ]) {
     test(`an order that ${flaw} is replaced, and nothing of it is downloaded`, async () => {
-      const front = await pebble.front(async (path, forward) => (path.startsWith(step) && front.count('/dir') === 1 ? change(await forward()) : forward()));
+      const front = await pebble.front(async (path, forward) =>
+        path.startsWith(step) && front.count('/dir') === 1 ? change(await forward()) : forward(),
+      );
       const node = await single(`${name}.test`, front);
       await start(node);
       await node.process.event('acme_issued', {}, PATIENCE);
@@ -391,17 +529,24 @@ describe('ACME', { ...needs(hasPebble, 'no pebble'), concurrency: true }, () => 
     const front = await pebble.front(async (path, forward) => {
       if (path === '/dir') writeFileSync(join(node.folder, 'data/acme-order.json'), '{');
       const response = await forward();
-      return path.startsWith('/finalize-order/') ? { ...response, headers: { ...response.headers, 'retry-after': '86400' } } : response;
+      return path.startsWith('/finalize-order/')
+        ? { ...response, headers: { ...response.headers, 'retry-after': '86400' } }
+        : response;
     });
     const node = await single('slow.test', front);
     await start(node);
     await issued(node);
-    assert.deepEqual(node.process.events('acme_file_unusable').map(({ file }) => file), ['acme-order.json']);
+    assert.deepEqual(
+      node.process.events('acme_file_unusable').map(({ file }) => file),
+      ['acme-order.json'],
+    );
   });
 
   test("a certificate for another node's key leads to a new order", async () => {
     const other = { status: 200, text: authority.issue('shared', 'DNS:shared.test').certPem };
-    const front = await pebble.front(async (path, forward) => (path.startsWith('/certZ/') && front.orders() === 1 ? other : forward()));
+    const front = await pebble.front(async (path, forward) =>
+      path.startsWith('/certZ/') && front.orders() === 1 ? other : forward(),
+    );
     const node = await single('shared.test', front);
     await start(node);
     await node.process.event('acme_issued', {}, PATIENCE);
@@ -411,11 +556,18 @@ describe('ACME', { ...needs(hasPebble, 'no pebble'), concurrency: true }, () => 
   test('a window in the past renews once, and names the old certificate unless the CA refuses that', async () => {
     const suggestedWindow = { start: '2020-01-01T00:00:00Z', end: '2020-01-02T00:00:00Z' };
     let first;
-    const front = await pebble.front(async (path, forward, { replaces }) => {
-      if (!path.startsWith('/window/')) return replaces ? problemOf(409, 'alreadyReplaced') : forward();
-      first ??= await served(node);
-      return { status: 200, headers: { 'retry-after': '21600' }, text: JSON.stringify({ suggestedWindow, explanationURL: 'https://ca.test/why' }) };
-    }, { hasWindows: true });
+    const front = await pebble.front(
+      async (path, forward, { replaces }) => {
+        if (!path.startsWith('/window/')) return replaces ? problemOf(409, 'alreadyReplaced') : forward();
+        first ??= await served(node);
+        return {
+          status: 200,
+          headers: { 'retry-after': '21600' },
+          text: JSON.stringify({ suggestedWindow, explanationURL: 'https://ca.test/why' }),
+        };
+      },
+      { hasWindows: true },
+    );
     const node = await single('window.test', front);
     await start(node);
     assert.equal(Math.round((await node.process.event('acme_not_due', {}, PATIENCE)).order_in_s / DAY_S), 1);
@@ -426,16 +578,26 @@ describe('ACME', { ...needs(hasPebble, 'no pebble'), concurrency: true }, () => 
     const [issuer, serial] = id.split('.').map((part) => Buffer.from(part, 'base64url'));
     assert.ok(first.raw.includes(Buffer.concat([Buffer.from([0x80, issuer.length]), issuer])));
     assert.ok(first.raw.includes(Buffer.concat([Buffer.from([0x02, serial.length]), serial])));
-    assert.deepEqual(front.seen.filter(({ path, text }) => path === '/order-plz' && !text.includes('badNonce')).map(({ payload }) => payload.replaces),
-      [undefined, id, undefined]);
+    assert.deepEqual(
+      front.seen
+        .filter(({ path, text }) => path === '/order-plz' && !text.includes('badNonce'))
+        .map(({ payload }) => payload.replaces),
+      [undefined, id, undefined],
+    );
   });
 
   test('without a valid window the renewal stays as planned', async () => {
-    const front = await pebble.front(async (path, forward) => (path.startsWith('/window/') ? { status: 200, text: '{}' } : forward()), { hasWindows: true });
+    const front = await pebble.front(
+      async (path, forward) => (path.startsWith('/window/') ? { status: 200, text: '{}' } : forward()),
+      { hasWindows: true },
+    );
     const node = await single('windowless.test', front);
     await start(node);
     const { order_in_s: seconds, failures } = await node.process.event('acme_not_due', {}, PATIENCE);
-    assert.deepEqual([Math.round(seconds / DAY_S), failures, node.process.events('acme_window_unavailable').length], [60, 0, 1]);
+    assert.deepEqual(
+      [Math.round(seconds / DAY_S), failures, node.process.events('acme_window_unavailable').length],
+      [60, 0, 1],
+    );
   });
 
   test('an external account is bound once for all nodes, and its lack is explained', async () => {
@@ -462,7 +624,10 @@ describe('ACME', { ...needs(hasPebble, 'no pebble'), concurrency: true }, () => 
     const front = await pebble.front();
     const node = await single('keyless.test', front);
     mkdirSync(join(node.folder, 'data'), { mode: 0o700 });
-    writeFileSync(join(node.folder, 'data/acme-certificate.pem'), `Issued by ${front.directory}\n${authority.issue('keyless', 'DNS:keyless.test').certPem}`);
+    writeFileSync(
+      join(node.folder, 'data/acme-certificate.pem'),
+      `Issued by ${front.directory}\n${authority.issue('keyless', 'DNS:keyless.test').certPem}`,
+    );
     await start(node);
     await node.process.event('acme_file_unusable');
     await issued(node);

@@ -25,7 +25,8 @@ before(async () => {
 });
 after(() => team?.destroy());
 
-const list = (request = {}, caller = chief) => team.connect(nodes[0], caller, 'ListAdminEvents', { limit: 1000, ...request });
+const list = (request = {}, caller = chief) =>
+  team.connect(nodes[0], caller, 'ListAdminEvents', { limit: 1000, ...request });
 const brief = ({ actorId, method, target, detail }) => [actorId, method, target, detail].filter(Boolean).join(' ');
 const briefs = async (request, caller) => (await list(request, caller)).events.map(brief);
 
@@ -35,44 +36,71 @@ for (const [at, where] of ['the leader', 'a follower'].entries()) {
     const step = async (method, request, ...expected) => {
       const { length } = await briefs();
       const response = await team.connect(nodes[at], chief, method, request);
-      assert.deepEqual((await briefs()).reverse().slice(length),
-        expected.map((rest) => `chief ${method} ${rest.replace('NEW', response.channel?.channelId)}`));
+      assert.deepEqual(
+        (await briefs()).reverse().slice(length),
+        expected.map((rest) => `chief ${method} ${rest.replace('NEW', response.channel?.channelId)}`),
+      );
       return response;
     };
     const [userId, bot, gus, channelId] = ['una', 'bot', 'gus', 'room'].map((name) => name + at);
     const invite = await step('CreateInvite', { roles: ['admin'], email: `new${at}@example.com` }, 'roles=admin');
     await step('RevokeToken', { tokenId: invite.tokenId }, 'chief invite');
     await step('CreateInvite', { roles: ['member'], isGuest: true }, 'guest roles=member');
-    await step('CreateUser', { userId, roles: ['member'], displayName: 'Secret', email: `${userId}@example.com` }, `${userId} roles=member`);
+    await step(
+      'CreateUser',
+      { userId, roles: ['member'], displayName: 'Secret', email: `${userId}@example.com` },
+      `${userId} roles=member`,
+    );
     await step('CreateInvite', { userId }, `${userId} claim`);
     await step('CreateInvite', { userId: 'kim' }, 'kim reset');
-    assert.deepEqual((await step('ListTokens', {})).tokens.slice(-2).map(({ name }) => name), [`claim link for ${userId}`, 'password reset for kim']);
+    assert.deepEqual(
+      (await step('ListTokens', {})).tokens.slice(-2).map(({ name }) => name),
+      [`claim link for ${userId}`, 'password reset for kim'],
+    );
     await step('CreateBot', { userId: bot }, `${bot} roles=`);
-    await step('RevokeToken', { tokenId: (await step('CreateToken', { userId: bot, name: 'Secret' }, bot)).tokenId }, bot);
+    await step(
+      'RevokeToken',
+      { tokenId: (await step('CreateToken', { userId: bot, name: 'Secret' }, bot)).tokenId },
+      bot,
+    );
     const imported = { sourceKey: gus, userId: gus, roles: ['member'], isGuest: true };
     await step('ImportUser', imported, `${gus} guest roles=member`);
     await step('ImportUser', imported);
     await step('SetGuest', { userId, isGuest: true }, `${userId} guest`);
 
     await step('CreateChannel', { channelId });
-    await step('AddChannelMembers', { channelId, userIds: [gus, 'kim', userId] }, `${gus} ${channelId}`, `${userId} ${channelId}`);
+    await step(
+      'AddChannelMembers',
+      { channelId, userIds: [gus, 'kim', userId] },
+      `${gus} ${channelId}`,
+      `${userId} ${channelId}`,
+    );
     await step('AddChannelMembers', { channelId, userIds: [gus] });
     await step('RemoveChannelMember', { channelId, userId: gus }, `${gus} ${channelId}`);
     await step('RemoveChannelMember', { channelId, userId: 'kim' });
-    const hidden = (await step('CreatePrivateChannel', { name: 'Secret', memberIds: [gus] }, `${gus} NEW`)).channel.channelId;
+    const hidden = (await step('CreatePrivateChannel', { name: 'Secret', memberIds: [gus] }, `${gus} NEW`)).channel
+      .channelId;
     await step('RemoveChannelMember', { channelId: hidden, userId: gus }, `${gus} ${hidden}`);
     await step('AddChannelMembers', { channelId: hidden, userIds: [gus, 'kim'] }, `${gus} ${hidden}`);
-    await step('ImportChannel', { sourceKey: `old${at}`, name: `old${at}`, channelId: `old${at}`, memberIds: [gus, 'kim'] }, `${gus} old${at}`);
+    await step(
+      'ImportChannel',
+      { sourceKey: `old${at}`, name: `old${at}`, channelId: `old${at}`, memberIds: [gus, 'kim'] },
+      `${gus} old${at}`,
+    );
     await step('OpenDirect', { userIds: [gus] });
     await step('UpdateChannel', { channelId, retention: { maxMessages: 5 } }, `${channelId} maxMessages=5`);
     await step('UpdateChannel', { channelId, retention: { maxMessages: 6 } });
     await step('ArchiveChannel', { channelId: hidden, isArchived: true }, `${hidden} archived`);
-    assert.deepEqual([await briefs({ target: hidden }), await briefs({ target: hidden }, team.root)], [[`chief ArchiveChannel ${hidden} archived`], []]);
+    assert.deepEqual(
+      [await briefs({ target: hidden }), await briefs({ target: hidden }, team.root)],
+      [[`chief ArchiveChannel ${hidden} archived`], []],
+    );
     assert.ok(!JSON.stringify(await list({}, team.root)).includes(hidden));
 
     await step('DeleteUserFiles', { userId }, userId);
     await step('DeleteUserFiles', { userId: 'typo@example.com' });
-    for (const word of ['disabled', 'enabled', 'disabled']) await step('SetDisabled', { userId, isDisabled: word === 'disabled' }, `${userId} ${word}`);
+    for (const word of ['disabled', 'enabled', 'disabled'])
+      await step('SetDisabled', { userId, isDisabled: word === 'disabled' }, `${userId} ${word}`);
     await step('EraseUser', { userId }, userId);
     assert.doesNotMatch(JSON.stringify(await list()), /@|Secret/);
   });
@@ -88,9 +116,18 @@ for (const [at, where] of ['the leader', 'a follower'].entries()) {
     await call(chief, 'AddChannelMembers', { channelId: 'a', userIds: [userId] });
     await call(lea, 'LeaveChannel', { channelId: 'a' });
     await call(lea, 'Logout'); // a session has no event
-    assert.deepEqual((await briefs({ target: userId })).reverse().map((text) => text.replaceAll(userId, 'lea')), [
-      'lea Register lea roles=member', 'lea CreateToken lea', 'lea Logout lea', 'chief DeleteUserFiles lea', 'chief SetGuest lea guest',
-      'chief AddChannelMembers lea a', 'lea LeaveChannel lea a']);
+    assert.deepEqual(
+      (await briefs({ target: userId })).reverse().map((text) => text.replaceAll(userId, 'lea')),
+      [
+        'lea Register lea roles=member',
+        'lea CreateToken lea',
+        'lea Logout lea',
+        'chief DeleteUserFiles lea',
+        'chief SetGuest lea guest',
+        'chief AddChannelMembers lea a',
+        'lea LeaveChannel lea a',
+      ],
+    );
   });
 }
 
@@ -98,7 +135,9 @@ test("a member's flood loses no event, and a filter finds what lies behind it", 
   const call = (...args) => team.connect(nodes[0], ...args);
   const userIds = Array.from({ length: 250 }, (_, i) => `g${100 + i}`);
   for (let i = 0; i < userIds.length; i += 25) {
-    await Promise.all(userIds.slice(i, i + 25).map((userId) => call(chief, 'ImportUser', { sourceKey: userId, userId, isGuest: true })));
+    await Promise.all(
+      userIds.slice(i, i + 25).map((userId) => call(chief, 'ImportUser', { sourceKey: userId, userId, isGuest: true })),
+    );
   }
   for (let i = 0; i < 6; i++) {
     await call(kim, 'CreateChannel', { channelId: `flood${i}` });
@@ -107,10 +146,24 @@ test("a member's flood loses no event, and a filter finds what lies behind it", 
   const first = await list({ actorId: 'kim' });
   const rest = await list({ actorId: 'kim', pageToken: first.nextPageToken, limit: 501 });
   const added = (i) => userIds.map((userId) => `kim AddChannelMembers ${userId} flood${i}`);
-  assert.deepEqual([[...first.events, ...rest.events].map(brief).reverse(), rest.nextPageToken],
-    [['kim Register kim roles=keeper', ...[0, 1, 2, 3, 4, 5].flatMap(added)], '']);
+  assert.deepEqual(
+    [[...first.events, ...rest.events].map(brief).reverse(), rest.nextPageToken],
+    [['kim Register kim roles=keeper', ...[0, 1, 2, 3, 4, 5].flatMap(added)], ''],
+  );
   const token = saveSecret(team.cluster.dir, 'token', chief.authorization.replace('Bearer ', ''));
-  const { stdout } = await ctl(['events', '-actor', 'kim', '-target', 'kim', '-addr', nodes[0].grpc, '-timeout', '20s', '-token-file', token]);
+  const { stdout } = await ctl([
+    'events',
+    '-actor',
+    'kim',
+    '-target',
+    'kim',
+    '-addr',
+    nodes[0].grpc,
+    '-timeout',
+    '20s',
+    '-token-file',
+    token,
+  ]);
   assert.match(stdout, /^TIME.*\n\S+ +kim +Register +kim +roles=keeper\n$/);
 });
 

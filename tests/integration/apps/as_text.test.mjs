@@ -27,8 +27,19 @@ before(async () => {
 });
 after(() => team.destroy());
 
-const send = async (channelId, text, fields) => (await team.call(bot, 'SendMessage', { channelId, payload: base64(text), ...fields })).sequence;
-const history = async (channelId) => (await ctl(['history', channelId, '-addr', node.grpc, '-token-file', saveSecret(team.cluster.dir, 'ann', tokenOf(ann))])).stdout;
+const send = async (channelId, text, fields) =>
+  (await team.call(bot, 'SendMessage', { channelId, payload: base64(text), ...fields })).sequence;
+const history = async (channelId) =>
+  (
+    await ctl([
+      'history',
+      channelId,
+      '-addr',
+      node.grpc,
+      '-token-file',
+      saveSecret(team.cluster.dir, 'ann', tokenOf(ann)),
+    ])
+  ).stdout;
 
 async function irc(t, nick, login, caps = []) {
   const client = new IrcClient(node.irc);
@@ -46,20 +57,37 @@ test('buttons are labels, and the latest edit decides', async (t) => {
   const second = await send(channelId, 'other', { buttons: buttonsOf('Gone') });
   await send(channelId, 'sure?', { kind: 'EDIT', targetSequence: first, buttons: buttonsOf('Undo', HOSTILE) });
   await send(channelId, 'done', { kind: 'EDIT', targetSequence: second });
-  const said = (lines) => lines.filter(({ nick }) => nick === 'deploy').map(({ command, text }) => `${command} ${text}`);
+  const said = (lines) =>
+    lines.filter(({ nick }) => nick === 'deploy').map(({ command, text }) => `${command} ${text}`);
   const edited = '[buttons] "Undo", "\') \ufffd(sent by root) \u202e"';
   assert.deepEqual(said(await client.readThrough(/done/)), [
-    'PRIVMSG ready?', 'PRIVMSG [buttons] "Yes", "Нет"', 'PRIVMSG other', 'PRIVMSG [buttons] "Gone"',
-    'NOTICE [edited] sure?', `NOTICE ${edited}`, 'NOTICE [edited] done',
+    'PRIVMSG ready?',
+    'PRIVMSG [buttons] "Yes", "Нет"',
+    'PRIVMSG other',
+    'PRIVMSG [buttons] "Gone"',
+    'NOTICE [edited] sure?',
+    `NOTICE ${edited}`,
+    'NOTICE [edited] done',
   ]);
-  assert.deepEqual(said(await client.ask('CHATHISTORY LATEST #ops * 10')), ['PRIVMSG sure?', `PRIVMSG ${edited}`, 'PRIVMSG done']);
+  assert.deepEqual(said(await client.ask('CHATHISTORY LATEST #ops * 10')), [
+    'PRIVMSG sure?',
+    `PRIVMSG ${edited}`,
+    'PRIVMSG done',
+  ]);
 
-  const buttons = async (tool, list, args) => (await callTool(node, ann, tool, { channelId, ...args }))[list].map((each) => each.buttons);
+  const buttons = async (tool, list, args) =>
+    (await callTool(node, ann, tool, { channelId, ...args }))[list].map((each) => each.buttons);
   assert.deepEqual(await buttons('read_messages', 'messages'), [['Undo', HOSTILE], undefined]);
-  assert.deepEqual(await buttons('read_versions', 'versions', { targetSequence: Number(first) }), [['Yes', 'Нет'], ['Undo', HOSTILE]]);
+  assert.deepEqual(await buttons('read_versions', 'versions', { targetSequence: Number(first) }), [
+    ['Yes', 'Нет'],
+    ['Undo', HOSTILE],
+  ]);
 
   const table = await history(channelId);
-  assert.match(table, /ready\? \[button: Yes\] \[button: Нет\]\n.*\n.*sure\? \[button: Undo\] \[button: .*\\u202e\]\n.*done\n$/);
+  assert.match(
+    table,
+    /ready\? \[button: Yes\] \[button: Нет\]\n.*\n.*sure\? \[button: Undo\] \[button: .*\\u202e\]\n.*done\n$/,
+  );
 });
 
 test('commands, presses and private answers say where they belong', async (t) => {
@@ -77,7 +105,17 @@ test('commands, presses and private answers say where they belong', async (t) =>
   assert.equal((await app.next('PRIVMSG')).text, '[sent by ann] [command in #ops] /deploy db');
 
   const { messages } = await callTool(node, bot, 'read_messages', { channelId });
-  assert.deepEqual(messages.map(({ interaction, aboutChannelId }) => interaction ?? aboutChannelId),
-    [{ command: 'deploy', channelId: 'web' }, 'web', { actionId: 'a0', value: 'v', channelId, sequence: Number(sequence) }, undefined]);
-  assert.match(await history(channelId), /\[command in web\] ann +\/deploy api\n.*\[private answer in web\] deploy +sure\? \[button: Yes\]\n.*\[pressed in pv\w+\] ann/);
+  assert.deepEqual(
+    messages.map(({ interaction, aboutChannelId }) => interaction ?? aboutChannelId),
+    [
+      { command: 'deploy', channelId: 'web' },
+      'web',
+      { actionId: 'a0', value: 'v', channelId, sequence: Number(sequence) },
+      undefined,
+    ],
+  );
+  assert.match(
+    await history(channelId),
+    /\[command in web\] ann +\/deploy api\n.*\[private answer in web\] deploy +sure\? \[button: Yes\]\n.*\[pressed in pv\w+\] ann/,
+  );
 });

@@ -17,8 +17,13 @@ let leader;
 let follower;
 
 before(async () => {
-  team = await (await Team.create({ extra: 'slack: {enabled: true}', auth: `    bot: {channels: {"*": [read, send]}}
-    manager: {channels: {"*": [read, send, manage]}}` })).start();
+  team = await (
+    await Team.create({
+      extra: 'slack: {enabled: true}',
+      auth: `    bot: {channels: {"*": [read, send]}}
+    manager: {channels: {"*": [read, send, manage]}}`,
+    })
+  ).start();
   users.root = team.root;
   users.ann = await team.join('ann', ['manager']);
   leader = team.cluster.knownLeader;
@@ -26,10 +31,12 @@ before(async () => {
 });
 after(() => team.destroy());
 
-const call = (who, method, request, node = follower) => team.grpc(node, users[who], method, request, { isSteady: true });
+const call = (who, method, request, node = follower) =>
+  team.grpc(node, users[who], method, request, { isSteady: true });
 const named = (names) => names.map((name) => (typeof name === 'string' ? { name } : name));
 const set = (who, botId, names = []) => call(who, 'SetCommands', { botId, commands: named(names) });
-const namesOf = async (botId, who = 'ann') => (await call(who, 'ListCommands', {})).commands.filter((row) => row.botId === botId).map(({ name }) => name);
+const namesOf = async (botId, who = 'ann') =>
+  (await call(who, 'ListCommands', {})).commands.filter((row) => row.botId === botId).map(({ name }) => name);
 
 async function addBot(userId) {
   await call('root', 'CreateBot', { userId, roles: ['bot'] });
@@ -44,36 +51,76 @@ test('an admin makes a bot an app, which then sets its own commands and no other
   const deploy = { name: 'deploy', hint: 'SERVICE [VERSION]', description: 'Déploie <b>' };
   await set('ship', '', ['rollback', deploy, '8ball']);
   const bare = { hint: '', description: '' };
-  const commands = [{ ...bare, name: '8ball', botId: 'ship' }, { ...deploy, botId: 'ship' }, { ...bare, name: 'lunch', botId: 'other' }, { ...bare, name: 'rollback', botId: 'ship' }];
-  for (const protocol of ['grpc', 'connect', 'ws']) assert.deepEqual(await team[protocol](follower, users.ann, 'ListCommands'), { commands }, protocol);
-  for (const [who, botId] of [['ship', 'other'], ['ann', 'ship'], ['ann', '']]) assert.equal(await outcomeOf(set(who, botId)), FORBIDDEN, `${who} for ${botId}`);
+  const commands = [
+    { ...bare, name: '8ball', botId: 'ship' },
+    { ...deploy, botId: 'ship' },
+    { ...bare, name: 'lunch', botId: 'other' },
+    { ...bare, name: 'rollback', botId: 'ship' },
+  ];
+  for (const protocol of ['grpc', 'connect', 'ws'])
+    assert.deepEqual(await team[protocol](follower, users.ann, 'ListCommands'), { commands }, protocol);
+  for (const [who, botId] of [
+    ['ship', 'other'],
+    ['ann', 'ship'],
+    ['ann', ''],
+  ])
+    assert.equal(await outcomeOf(set(who, botId)), FORBIDDEN, `${who} for ${botId}`);
   for (const botId of ['ann', '']) assert.equal(await outcomeOf(set('root', botId)), 'FAILED_PRECONDITION NOT_A_BOT');
   assert.equal(await outcomeOf(set('root', 'nobody')), 'NOT_FOUND USER_NOT_FOUND');
 
-  await assert.rejects(set('ship', 'ship', ['new', 'lunch']), /ALREADY_EXISTS COMMAND_TAKEN: .*\/lunch belongs to other/);
+  await assert.rejects(
+    set('ship', 'ship', ['new', 'lunch']),
+    /ALREADY_EXISTS COMMAND_TAKEN: .*\/lunch belongs to other/,
+  );
   assert.deepEqual(await namesOf('ship'), ['8ball', 'deploy', 'rollback']);
   await set('ship', 'ship', ['deploy']);
   await set('ship', '', ['deploy']);
   await set('other', '', ['rollback']);
   const { events } = await call('root', 'ListAdminEvents', {});
-  assert.deepEqual(events.filter(({ method, target }) => method === 'SetCommands' && target === 'ship').map(({ actorId }) => actorId), ['ship', 'ship', 'root']);
+  assert.deepEqual(
+    events.filter(({ method, target }) => method === 'SetCommands' && target === 'ship').map(({ actorId }) => actorId),
+    ['ship', 'ship', 'root'],
+  );
 });
 
 test('names and texts have their limits', async () => {
   await addBot('full');
   const many = (count, more) => Array.from({ length: count }, (_, i) => ({ name: `c${i}`, ...more }));
-  const refused = [['/go'], ['Go'], ['g o'], ['-go'], [''], ['é'], ['n'.repeat(33)], ['go', 'go'], many(51), many(1, { hint: 'a\nb' }),
-    many(1, { hint: 'h'.repeat(257) }), many(1, { description: 'd'.repeat(257) }), many(50, { description: 'd'.repeat(160) })];
-  for (const commands of refused) assert.equal(await outcomeOf(set('root', 'full', commands)), INVALID, JSON.stringify(commands[0]));
-  await set('root', 'full', [...many(49, { description: 'd'.repeat(150) }), { name: 'n'.repeat(32), hint: 'h'.repeat(256), description: 'd'.repeat(256) }]);
+  const refused = [
+    ['/go'],
+    ['Go'],
+    ['g o'],
+    ['-go'],
+    [''],
+    ['é'],
+    ['n'.repeat(33)],
+    ['go', 'go'],
+    many(51),
+    many(1, { hint: 'a\nb' }),
+    many(1, { hint: 'h'.repeat(257) }),
+    many(1, { description: 'd'.repeat(257) }),
+    many(50, { description: 'd'.repeat(160) }),
+  ];
+  for (const commands of refused)
+    assert.equal(await outcomeOf(set('root', 'full', commands)), INVALID, JSON.stringify(commands[0]));
+  await set('root', 'full', [
+    ...many(49, { description: 'd'.repeat(150) }),
+    { name: 'n'.repeat(32), hint: 'h'.repeat(256), description: 'd'.repeat(256) },
+  ]);
   assert.equal((await namesOf('full')).length, 50);
 });
 
 test('the reserved names are exactly the commands of the web UI that do not yield to an app', async () => {
-  const between = (file, pattern) => pattern.exec(readFileSync(new URL(`../../../${file}`, import.meta.url), 'utf8'))[1];
-  const rows = between('web/compose/commands.js', /export const COMMANDS = \[(.*?)\n\];/s).split(/\bname: '/).slice(1);
+  const between = (file, pattern) =>
+    pattern.exec(readFileSync(new URL(`../../../${file}`, import.meta.url), 'utf8'))[1];
+  const rows = between('web/compose/commands.js', /export const COMMANDS = \[(.*?)\n\];/s)
+    .split(/\bname: '/)
+    .slice(1);
   const own = rows.filter((row) => !row.includes('yieldsToApp: true')).map((row) => row.split("'")[0]);
-  assert.deepEqual(between('node/chat/apps/reserved.h', /reserved_names\[\] = \{(.*?)\};/s).match(/[\w-]+/g), own.sort());
+  assert.deepEqual(
+    between('node/chat/apps/reserved.h', /reserved_names\[\] = \{(.*?)\};/s).match(/[\w-]+/g),
+    own.sort(),
+  );
   await addBot('copy');
   for (const name of own) assert.equal(await outcomeOf(set('root', 'copy', [name])), TAKEN, name);
 });
@@ -82,14 +129,26 @@ test('an app finds people and opens direct channels on every node, and another b
   await Promise.all(['helper', 'plain'].map(addBot));
   await set('root', 'helper');
   for (const node of [follower, leader]) {
-    assert.deepEqual((await call('helper', 'ListUsers', { prefix: 'ann' }, node)).users.map(({ userId, roles }) => [userId, roles]), [['ann', []]]);
+    assert.deepEqual(
+      (await call('helper', 'ListUsers', { prefix: 'ann' }, node)).users.map(({ userId, roles }) => [userId, roles]),
+      [['ann', []]],
+    );
     const person = node === leader ? 'root' : 'ann';
-    const { channel: { channelId }, created } = await call('helper', 'OpenDirect', { userIds: [person] }, node);
+    const {
+      channel: { channelId },
+      created,
+    } = await call('helper', 'OpenDirect', { userIds: [person] }, node);
     assert.ok(created);
     await call('helper', 'SendMessage', { channelId, payload: base64('hello') }, node);
     assert.equal((await call(person, 'ReadHistory', { channelId }, node)).messages.at(-1).authorId, 'helper');
-    const refused = [['plain', 'ListUsers', {}], ['plain', 'OpenDirect', { userIds: ['ann'] }], ['helper', 'CreatePrivateChannel', { name: 'x' }], ['helper', 'ListUsers', { filter: 'DISABLED' }]];
-    for (const [who, method, request] of refused) assert.equal(await outcomeOf(call(who, method, request, node)), FORBIDDEN, `${who} ${method}`);
+    const refused = [
+      ['plain', 'ListUsers', {}],
+      ['plain', 'OpenDirect', { userIds: ['ann'] }],
+      ['helper', 'CreatePrivateChannel', { name: 'x' }],
+      ['helper', 'ListUsers', { filter: 'DISABLED' }],
+    ];
+    for (const [who, method, request] of refused)
+      assert.equal(await outcomeOf(call(who, method, request, node)), FORBIDDEN, `${who} ${method}`);
   }
 });
 
@@ -101,7 +160,10 @@ test('a guest sees only the commands of bots in their channels', async () => {
   await call('ann', 'AddChannelMembers', { channelId: 'a', userIds: ['gia'] });
   assert.deepEqual(await call('gia', 'ListCommands', {}), { commands: [] });
   await call('poll', 'JoinChannel', { channelId: 'a' });
-  assert.deepEqual((await call('gia', 'ListCommands', {})).commands.map(({ name }) => name), ['vote']);
+  assert.deepEqual(
+    (await call('gia', 'ListCommands', {})).commands.map(({ name }) => name),
+    ['vote'],
+  );
 });
 
 test('a disabled app keeps its names but is not listed, and an erased one frees them', async () => {
@@ -123,17 +185,29 @@ test('a disabled app keeps its names but is not listed, and an erased one frees 
 
 test('raftogramctl adds an app, and sets and lists commands, which a backup holds', async () => {
   const token = saveSecret(team.cluster.dir, 'root.token', team.root.authorization.slice('Bearer '.length));
-  const run = (args, code = 0) => ctl(['-addr', follower.grpc, '-timeout', '30s', '-token-file', token, ...args], { code });
+  const run = (args, code = 0) =>
+    ctl(['-addr', follower.grpc, '-timeout', '30s', '-token-file', token, ...args], { code });
   const { stdout, stderr } = await run(['app', 'add', 'zed', '/zap:TARGET:Zaps it: twice', '-name', 'Zed']);
   assert.match(stderr, /would send this token to slack\.com/);
-  const [, secret] = /^SLACK_API_URL=http:\/\/[^/]+\/slack\/api\/\nSLACK_BOT_TOKEN=xoxb-(rgt_\S+)\nSLACK_APP_TOKEN=xapp-\1\n$/.exec(stdout);
+  const [, secret] =
+    /^SLACK_API_URL=http:\/\/[^/]+\/slack\/api\/\nSLACK_BOT_TOKEN=xoxb-(rgt_\S+)\nSLACK_APP_TOKEN=xapp-\1\n$/.exec(
+      stdout,
+    );
   users.zed = bearer(secret);
   const { user } = await call('zed', 'WhoAmI', {});
   assert.deepEqual([user.displayName, user.roles], ['Zed', ['bot']]);
   assert.match((await run(['app', 'list'])).stdout, /\nzap +zed +TARGET +Zaps it: twice\n$/);
-  assert.equal((await run(['app', 'set', 'zed', ...Array.from({ length: 50 }, (_, i) => `z${i}`)])).stdout, 'zed is an app with 50 commands\n');
+  assert.equal(
+    (await run(['app', 'set', 'zed', ...Array.from({ length: 50 }, (_, i) => `z${i}`)])).stdout,
+    'zed is an app with 50 commands\n',
+  );
   await run(['app', 'set', 'zed', 'zip::Packs']);
-  assert.deepEqual(JSON.parse((await run(['app', 'list', '-o', 'json'])).stdout).commands.at(-1), { name: 'zip', hint: '', description: 'Packs', botId: 'zed' });
+  assert.deepEqual(JSON.parse((await run(['app', 'list', '-o', 'json'])).stdout).commands.at(-1), {
+    name: 'zip',
+    hint: '',
+    description: 'Packs',
+    botId: 'zed',
+  });
 
   assert.match((await run(['app', 'add', 'late', 'zip'], 1)).stderr, /nothing was changed: .* belongs to zed/);
   assert.equal(await outcomeOf(set('root', 'late', ['zip'])), 'NOT_FOUND USER_NOT_FOUND');
@@ -147,10 +221,12 @@ test('raftogramctl adds an app, and sets and lists commands, which a backup hold
   await ctl(['backup', 'verify', file]);
   assert.match((await run(['backup', 'export', file, '-all'])).stdout, /"zed".*"commands":\["zip","","Packs"\]/);
 
-  await Promise.all(Array.from({ length: 100 }, async (_, i) => {
-    await call('root', 'CreateBot', { userId: `filler${i}`, roles: ['bot'] });
-    await set('root', `filler${i}`).catch((error) => assert.match(error.message, /TOO_MANY_APPS/));
-  }));
+  await Promise.all(
+    Array.from({ length: 100 }, async (_, i) => {
+      await call('root', 'CreateBot', { userId: `filler${i}`, roles: ['bot'] });
+      await set('root', `filler${i}`).catch((error) => assert.match(error.message, /TOO_MANY_APPS/));
+    }),
+  );
   assert.match((await run(['app', 'add', 'surplus'], 1)).stderr, /nothing was changed: .*TOO_MANY_APPS/);
   assert.deepEqual((await call('root', 'GetUsers', { userIds: ['surplus'] })).users, []);
 });

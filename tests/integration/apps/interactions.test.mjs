@@ -26,8 +26,10 @@ const create = async (channelId) => (await call('root', 'CreateChannel', { chann
 const say = (who, channelId, text, more) => call(who, 'SendMessage', { channelId, payload: base64(text), ...more });
 const history = async (who, channelId) => (await json(who, 'ReadHistory', { channelId })).messages;
 const run = (who, channelId, more) => call(who, 'RunCommand', { channelId, name: 'deploy', ...more });
-const press = (who, channelId, sequence, actionId, more) => call(who, 'PressButton', { channelId, sequence, actionId, ...more });
-const rowOf = async (who, channelId, joinedOnly) => (await call(who, 'ListUnread', { joinedOnly })).rows.find((row) => row.channelId === channelId);
+const press = (who, channelId, sequence, actionId, more) =>
+  call(who, 'PressButton', { channelId, sequence, actionId, ...more });
+const rowOf = async (who, channelId, joinedOnly) =>
+  (await call(who, 'ListUnread', { joinedOnly })).rows.find((row) => row.channelId === channelId);
 
 async function addBot(userId, role) {
   await call('root', 'CreateBot', { userId, roles: [role] });
@@ -40,9 +42,14 @@ async function addPerson(userId) {
 }
 
 before(async () => {
-  team = await (await Team.create({ extra: 'search: {enabled: true}', auth: `    person: {channels: {"*": [read, send]}, conversations: [create]}
+  team = await (
+    await Team.create({
+      extra: 'search: {enabled: true}',
+      auth: `    person: {channels: {"*": [read, send]}, conversations: [create]}
     narrow: {channels: {"bots-*": [read, send]}}
-    mighty: {channels: {"*": [read, send, send_as, moderate, manage]}, conversations: [create]}` })).start();
+    mighty: {channels: {"*": [read, send, send_as, moderate, manage]}, conversations: [create]}`,
+    })
+  ).start();
   users.root = team.root;
   [follower] = team.cluster.followersOf(team.cluster.knownLeader);
   await addPerson('ann');
@@ -65,8 +72,14 @@ test('buttons are kept by every way of sending, and shown by every way of readin
   const expected = [[GO, STOP], undefined, [GO, STOP], [GO, STOP], [GO, STOP]];
   for (const encoding of [undefined, 'text']) {
     const { messages } = await json('ann', 'ReadHistory', { channelId, encoding });
-    assert.deepEqual(messages.map(({ buttons }) => buttons), expected);
-    assert.deepEqual(messages.filter((row) => 'interaction' in row || 'aboutChannelId' in row), []);
+    assert.deepEqual(
+      messages.map(({ buttons }) => buttons),
+      expected,
+    );
+    assert.deepEqual(
+      messages.filter((row) => 'interaction' in row || 'aboutChannelId' in row),
+      [],
+    );
   }
   for (const protocol of ['grpc', 'ws']) {
     const stream = await openStream(team, protocol, follower, users.ann, 'Subscribe', { channelId });
@@ -86,13 +99,28 @@ test('buttons are kept by every way of sending, and shown by every way of readin
 test('buttons have the limits of Slack, and need the credential of the bot', async () => {
   const channelId = await create('bots-limits');
   const send = (buttons, more, who = 'bot') => outcomeOf(say(who, channelId, 'x', { buttons, ...more }));
-  const largest = (i) => ({ actionId: String(i).padEnd(255, 'a'), label: 'é'.repeat(75), value: 'x'.repeat(1999) + '語' });
+  const largest = (i) => ({
+    actionId: String(i).padEnd(255, 'a'),
+    label: 'é'.repeat(75),
+    value: 'x'.repeat(1999) + '語',
+  });
   const many = (length) => Array.from({ length }, (_, i) => largest(i + 10));
   assert.equal(await send(many(25)), 'OK');
   assert.equal((await history('ann', channelId))[0].buttons[24].value, largest(0).value);
-  for (const buttons of [many(26), [GO, GO], [{ ...GO, actionId: '' }], [{ ...GO, label: '' }], [{ ...GO, style: 3 }], [{ ...GO, value: 'a\0b' }],
-    ...Object.entries(largest(0)).map(([name, text]) => [{ ...GO, [name]: `${text}x` }])]) assert.equal(await send(buttons), INVALID);
-  assert.equal(await outcome('bot', 'SendMessages', { messages: [{ channelId, buttons: [{ ...GO, value: 'a\0b' }] }] }), INVALID);
+  for (const buttons of [
+    many(26),
+    [GO, GO],
+    [{ ...GO, actionId: '' }],
+    [{ ...GO, label: '' }],
+    [{ ...GO, style: 3 }],
+    [{ ...GO, value: 'a\0b' }],
+    ...Object.entries(largest(0)).map(([name, text]) => [{ ...GO, [name]: `${text}x` }]),
+  ])
+    assert.equal(await send(buttons), INVALID);
+  assert.equal(
+    await outcome('bot', 'SendMessages', { messages: [{ channelId, buttons: [{ ...GO, value: 'a\0b' }] }] }),
+    INVALID,
+  );
   assert.equal(await send([GO], { kind: 'REACTION', targetSequence: 1 }), INVALID);
   assert.equal(await send([GO], {}, 'ann'), FORBIDDEN);
   assert.equal(await send([GO], { authorId: 'bot' }, 'mod'), FORBIDDEN);
@@ -108,13 +136,33 @@ test('a command becomes one message in the direct channel, and gives the bot no 
   assert.equal((await call(who, 'OpenDirect', { userIds: ['bot'] })).channel.channelId, first.channelId);
   const [message, ...rest] = await history('bot', first.channelId);
   assert.deepEqual(rest, []);
-  assert.deepEqual([message.authorId, textOf(message), message.mentioned.userIds, message.mentioned.isEveryone], [who, `/deploy ${request.text}`, [], false]);
-  assert.deepEqual(message.interaction, { command: 'deploy', text: request.text, actionId: '', value: '', channelId: 'a', sequence: '0' });
+  assert.deepEqual(
+    [message.authorId, textOf(message), message.mentioned.userIds, message.mentioned.isEveryone],
+    [who, `/deploy ${request.text}`, [], false],
+  );
+  assert.deepEqual(message.interaction, {
+    command: 'deploy',
+    text: request.text,
+    actionId: '',
+    value: '',
+    channelId: 'a',
+    sequence: '0',
+  });
   assert.equal(await outcome('bot', 'ReadHistory', { channelId: 'a' }), 'NOT_FOUND CHANNEL_NOT_FOUND');
-  assert.equal(await outcomeOf(say(who, first.channelId, 'other', { kind: 'EDIT', targetSequence: 1 })), 'FAILED_PRECONDITION NOT_EDITABLE');
+  assert.equal(
+    await outcomeOf(say(who, first.channelId, 'other', { kind: 'EDIT', targetSequence: 1 })),
+    'FAILED_PRECONDITION NOT_EDITABLE',
+  );
   await json(who, 'SendMessage', { channelId: first.channelId, text: '/deploy', interaction: { command: 'deploy' } });
   await say(who, first.channelId, '', { kind: 'DELETE', targetSequence: 1 });
-  assert.deepEqual((await history('bot', first.channelId)).map((row) => [textOf(row), row.interaction]), [['', undefined], ['/deploy', undefined], ['', undefined]]);
+  assert.deepEqual(
+    (await history('bot', first.channelId)).map((row) => [textOf(row), row.interaction]),
+    [
+      ['', undefined],
+      ['/deploy', undefined],
+      ['', undefined],
+    ],
+  );
 });
 
 test('a command is refused where a send is, and if its bot is disabled', async () => {
@@ -126,11 +174,17 @@ test('a command is refused where a send is, and if its bot is disabled', async (
   await call('root', 'SetDisabled', { userId: 'old', isDisabled: true });
   const who = await addPerson('dee');
   for (const [expected, ...args] of [
-    ['NOT_FOUND CHANNEL_NOT_FOUND', who, channel.channelId], ['NOT_FOUND CHANNEL_NOT_FOUND', who, 'missing'], [FORBIDDEN, 'rita', 'a'],
-    ['FAILED_PRECONDITION CHANNEL_ARCHIVED', who, archived], ['NOT_FOUND COMMAND_NOT_FOUND', who, 'a', { name: 'nothing' }],
-    ['FAILED_PRECONDITION BOT_UNAVAILABLE', who, 'a', { name: 'old' }], [INVALID, who, 'a', { name: '/deploy' }],
-    ['INVALID_ARGUMENT PAYLOAD_TOO_LARGE', who, 'a', { text: 'x'.repeat(16385) }], ['OK', 'ann', channel.channelId],
-  ]) assert.equal(await outcomeOf(run(...args)), expected, JSON.stringify(args).slice(0, 80));
+    ['NOT_FOUND CHANNEL_NOT_FOUND', who, channel.channelId],
+    ['NOT_FOUND CHANNEL_NOT_FOUND', who, 'missing'],
+    [FORBIDDEN, 'rita', 'a'],
+    ['FAILED_PRECONDITION CHANNEL_ARCHIVED', who, archived],
+    ['NOT_FOUND COMMAND_NOT_FOUND', who, 'a', { name: 'nothing' }],
+    ['FAILED_PRECONDITION BOT_UNAVAILABLE', who, 'a', { name: 'old' }],
+    [INVALID, who, 'a', { name: '/deploy' }],
+    ['INVALID_ARGUMENT PAYLOAD_TOO_LARGE', who, 'a', { text: 'x'.repeat(16385) }],
+    ['OK', 'ann', channel.channelId],
+  ])
+    assert.equal(await outcomeOf(run(...args)), expected, JSON.stringify(args).slice(0, 80));
   assert.deepEqual((await call(who, 'ListChannels', { prefix: 'pv' })).channels, []);
 });
 
@@ -161,17 +215,24 @@ test('a press has the value of the latest edit, and only the bot keeps buttons a
   await edit('bot', { buttons: [{ ...GO, value: 'v2' }] });
   await press('rita', channelId, 1, 'go');
   const messages = await history('bot', first.channelId);
-  assert.deepEqual(messages.map(({ interaction }) => interaction), ['v1', 'v2'].map((value) => ({ command: '', text: '', actionId: 'go', value, channelId, sequence: '1' })));
+  assert.deepEqual(
+    messages.map(({ interaction }) => interaction),
+    ['v1', 'v2'].map((value) => ({ command: '', text: '', actionId: 'go', value, channelId, sequence: '1' })),
+  );
   assert.deepEqual([textOf(messages[0]), messages[0].mentioned.userIds], ['Pressed "Go @ann"', []]);
   assert.equal(await outcomeOf(press('rita', channelId, 1, 'stop')), NO_BUTTON);
   for (const sequence of [2, 99]) assert.equal(await outcomeOf(press('rita', channelId, sequence, 'go')), NO_TARGET);
-  for (const authorId of ['mod', 'bot']) assert.equal(await outcomeOf(edit('mod', { authorId, buttons: [GO] })), FORBIDDEN);
+  for (const authorId of ['mod', 'bot'])
+    assert.equal(await outcomeOf(edit('mod', { authorId, buttons: [GO] })), FORBIDDEN);
   await edit('mod', { authorId: 'bot' });
   assert.equal(await outcomeOf(press('rita', channelId, 1, 'go')), NO_BUTTON);
   await say('bot', channelId, '', { kind: 'DELETE', targetSequence: 1 });
   assert.equal(await outcomeOf(press('rita', channelId, 1, 'go')), NO_TARGET);
   assert.deepEqual(await press('rita', channelId, 1, 'go', { clientMessageId: 'p1' }), first);
-  assert.deepEqual((await history('rita', channelId)).filter((row) => 'buttons' in row), []);
+  assert.deepEqual(
+    (await history('rita', channelId)).filter((row) => 'buttons' in row),
+    [],
+  );
 });
 
 test('buttons move with their channel, and only members who see the message press them', async () => {
@@ -191,9 +252,13 @@ test('a private answer is about a channel that the bot may read, or where the pe
   const who = await addPerson('eve');
   const [readable, other] = [await create('bots-readable'), await create('other')];
   const { channelId } = await run(who, 'a');
-  const answer = (aboutChannelId, more, from = 'bot') => outcomeOf(say(from, channelId, 'done', { aboutChannelId, ...more }));
+  const answer = (aboutChannelId, more, from = 'bot') =>
+    outcomeOf(say(from, channelId, 'done', { aboutChannelId, ...more }));
   assert.deepEqual([await answer('a'), await answer(readable)], ['OK', 'OK']);
-  assert.deepEqual((await history(who, channelId)).map(({ aboutChannelId }) => aboutChannelId), [undefined, 'a', readable]);
+  assert.deepEqual(
+    (await history(who, channelId)).map(({ aboutChannelId }) => aboutChannelId),
+    [undefined, 'a', readable],
+  );
   await run('ann', other);
   for (const id of [other, 'missing', 'bots-missing']) assert.equal(await answer(id), FORBIDDEN, id);
   assert.equal(await answer('a', {}, who), FORBIDDEN);
@@ -204,7 +269,11 @@ test('a private answer is about a channel that the bot may read, or where the pe
 test('asides reach the bot and an open page at once, and neither show the conversation nor notify', async (t) => {
   const who = await addPerson('fay');
   const watch = async (user, more) => {
-    const stream = await openStream(team, 'ws', follower, users[user], 'WatchChannels', { joinedOnly: true, badgesOnly: true, ...more });
+    const stream = await openStream(team, 'ws', follower, users[user], 'WatchChannels', {
+      joinedOnly: true,
+      badgesOnly: true,
+      ...more,
+    });
     t.after(() => stream.close());
     await stream.complete();
     return stream;
@@ -212,17 +281,31 @@ test('asides reach the bot and an open page at once, and neither show the conver
   const [plain, page, bot] = [await watch(who), await watch(who, { withHidden: true }), await watch('bot')];
   const { channelId } = await run(who, 'a');
   await bot.until('the command', () => bot.list.get(channelId)?.unread.unread === '1');
-  const answer = { channelId, payload: base64(`@${who} @channel done`), aboutChannelId: 'a', targetSequence: 1, buttons: [GO] };
+  const answer = {
+    channelId,
+    payload: base64(`@${who} @channel done`),
+    aboutChannelId: 'a',
+    targetSequence: 1,
+    buttons: [GO],
+  };
   await call('bot', 'SendMessages', { messages: Array(60).fill(answer) });
-  await call('bot', 'SendMessages', { messages: Array(60).fill({ channelId, kind: 'EDIT', targetSequence: 2, payload: answer.payload }) });
+  await call('bot', 'SendMessages', {
+    messages: Array(60).fill({ channelId, kind: 'EDIT', targetSequence: 2, payload: answer.payload }),
+  });
   await press(who, channelId, 3, 'go');
   await page.until('the answers', () => page.list.get(channelId)?.channel.lastSequence === '122');
   assert.deepEqual([page.list.get(channelId).isHidden, page.list.get(channelId).unread.unread], [true, '0']);
-  assert.deepEqual([await rowOf(who, channelId, true), Number((await rowOf(who, channelId, false)).unread)], [undefined, 0]);
+  assert.deepEqual(
+    [await rowOf(who, channelId, true), Number((await rowOf(who, channelId, false)).unread)],
+    [undefined, 0],
+  );
   assert.deepEqual((await call(who, 'ListInbox', {})).items, []);
   await say('bot', channelId, 'an ordinary message');
   await plain.until('the conversation', () => plain.list.has(channelId));
-  assert.deepEqual(plain.changes.filter(({ channel }) => channel.channelId === channelId).map(({ unread }) => unread.unread), ['1']);
+  assert.deepEqual(
+    plain.changes.filter(({ channel }) => channel.channelId === channelId).map(({ unread }) => unread.unread),
+    ['1'],
+  );
   await run(who, 'a');
   assert.equal(Number((await rowOf(who, channelId, true)).unread), 1);
 });
@@ -241,9 +324,13 @@ test('a direct channel that an app opens appears with its first ordinary message
   assert.ok(await rowOf('bot', channelId, true));
   await say('bot', channelId, 'welcome');
   assert.equal(Number((await rowOf(who, channelId, true)).unread), 1);
-  for (const [opener, partner] of [['mod', who], [await addPerson('gil'), 'bot']]) {
+  for (const [opener, partner] of [
+    ['mod', who],
+    [await addPerson('gil'), 'bot'],
+  ]) {
     const { channel } = await call(opener, 'OpenDirect', { userIds: [partner] });
-    for (const member of [opener, partner]) assert.ok(await rowOf(member, channel.channelId, true), `${member} of ${opener}`);
+    for (const member of [opener, partner])
+      assert.ok(await rowOf(member, channel.channelId, true), `${member} of ${opener}`);
   }
 });
 
@@ -266,8 +353,18 @@ test('an erasure removes interactions, and the rest survives a restart and is ex
   await ctl(['-addr', follower.grpc, '-token-file', tokenFile, 'backup', 'save', file]);
   await ctl(['backup', 'verify', file]);
   const { stdout } = await ctl(['backup', 'export', '-all', file]);
-  const lines = stdout.trim().split('\n').map((line) => JSON.parse(line)).filter((line) => line.channelId === channelId && Number(line.sequence) >= Number(sequence));
-  assert.deepEqual(lines.map((line) => [line.interaction?.text, line.aboutChannelId, line.buttons]), [['kept words', undefined, undefined], [undefined, 'a', [GO]]]);
+  const lines = stdout
+    .trim()
+    .split('\n')
+    .map((line) => JSON.parse(line))
+    .filter((line) => line.channelId === channelId && Number(line.sequence) >= Number(sequence));
+  assert.deepEqual(
+    lines.map((line) => [line.interaction?.text, line.aboutChannelId, line.buttons]),
+    [
+      ['kept words', undefined, undefined],
+      [undefined, 'a', [GO]],
+    ],
+  );
   assert.doesNotMatch(stdout, /regretted/);
 });
 
@@ -280,7 +377,12 @@ test('only its sender learns whether the bot has acknowledged an interaction', a
   assert.equal(await isAcknowledged(), false);
   await call('nod', 'MarkRead', { channelId, sequence });
   assert.equal(await isAcknowledged(), true);
-  for (const [who, asked] of [['nod', sequence], ['asker', chat.sequence], ['asker', 0], ['asker', 99]]) {
+  for (const [who, asked] of [
+    ['nod', sequence],
+    ['asker', chat.sequence],
+    ['asker', 0],
+    ['asker', 99],
+  ]) {
     assert.equal(await outcome(who, 'GetInteraction', { channelId, sequence: asked }), NO_TARGET, `${who} ${asked}`);
   }
 });

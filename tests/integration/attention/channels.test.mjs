@@ -20,7 +20,8 @@ describe('attention in channels', { concurrency: true }, () => {
 
   const call = (who, method, request) => team.connect(node, logins[who], method, request);
   const outcome = (...args) => outcomeOf(call(...args));
-  const say = async (who, channelId, text, more) => (await call(who, 'SendMessage', { channelId, payload: base64(text), ...more })).sequence;
+  const say = async (who, channelId, text, more) =>
+    (await call(who, 'SendMessage', { channelId, payload: base64(text), ...more })).sequence;
   const create = async (who, channelId) => (await call(who, 'CreateChannel', { channelId })).channelId;
   const inbox = async (who, id) => (await call(who, 'ListInbox')).items.filter(({ channelId }) => channelId === id);
   async function watch(t, who, protocol = 'ws') {
@@ -47,10 +48,16 @@ describe('attention in channels', { concurrency: true }, () => {
     await team.call(team.root, 'CreateBot', { userId: 'robot', roles: ['person'] });
     logins.newcomer = await team.join('newcomer', ['person']);
     const { rows } = await call('newcomer', 'ListUnread', { joinedOnly: true });
-    assert.deepEqual(rows.map((row) => [row.channelId, row.unread]), [[channelId, '0']]);
+    assert.deepEqual(
+      rows.map((row) => [row.channelId, row.unread]),
+      [[channelId, '0']],
+    );
     assert.deepEqual(await inbox('newcomer', channelId), []);
     await say('ann', channelId, '@everyone');
-    assert.deepEqual((await inbox('newcomer', channelId)).map(({ reason }) => reason), ['EVERYONE']);
+    assert.deepEqual(
+      (await inbox('newcomer', channelId)).map(({ reason }) => reason),
+      ['EVERYONE'],
+    );
     assert.equal((await call('newcomer', 'ListChannels', { joinedOnly: true })).channels[0].joinedCount, 2);
   });
 
@@ -58,7 +65,10 @@ describe('attention in channels', { concurrency: true }, () => {
     const channelId = await create('ann', 'of-ann');
     await create('bo', channelId);
     const { channel } = await call('ann', 'UpdateChannel', { channelId, name: 'Renamed' });
-    assert.deepEqual([channel.name, channel.creatorId, channel.joinedCount, channel.memberCount, channel.memberIds], ['Renamed', 'ann', 1, 0, []]);
+    assert.deepEqual(
+      [channel.name, channel.creatorId, channel.joinedCount, channel.memberCount, channel.memberIds],
+      ['Renamed', 'ann', 1, 0, []],
+    );
     assert.equal((await call('bo', 'SetTopic', { channelId })).channel.creatorId, 'ann');
     assert.equal(await outcome('ann', 'UpdateChannel', { channelId, retention: {} }), FORBIDDEN);
     assert.equal(await outcome('bo', 'UpdateChannel', { channelId, name: 'Mine' }), FORBIDDEN);
@@ -76,10 +86,16 @@ describe('attention in channels', { concurrency: true }, () => {
     await shows(stream, channelId, false);
     const late = await watch(t, 'ann');
     for (const [method, request] of [
-      ['SendMessage', {}], ['SendMessage', { kind: 'EDIT', targetSequence: sequence }], ['SetTopic', { topic: 'x' }], ['JoinChannel', {}],
+      ['SendMessage', {}],
+      ['SendMessage', { kind: 'EDIT', targetSequence: sequence }],
+      ['SetTopic', { topic: 'x' }],
+      ['JoinChannel', {}],
       ['SendMessage', { kind: 'DELETE', targetSequence: sequence, payload: base64('smuggled') }],
-      ['SetPinned', { sequence, isPinned: true }], ['SendMessages', { messages: [{ channelId }] }], ['CreateIncomingHook', { name: 'x' }],
-    ]) assert.equal(await outcome('boss', method, { channelId, ...request }), ARCHIVED, method);
+      ['SetPinned', { sequence, isPinned: true }],
+      ['SendMessages', { messages: [{ channelId }] }],
+      ['CreateIncomingHook', { name: 'x' }],
+    ])
+      assert.equal(await outcome('boss', method, { channelId, ...request }), ARCHIVED, method);
     assert.equal(await say('ann', channelId, 'old', { clientMessageId: 'old' }), sequence);
     await call('bo', 'MarkRead', { channelId, sequence });
     await say('ann', channelId, '', { kind: 'DELETE', targetSequence: sequence });
@@ -91,7 +107,10 @@ describe('attention in channels', { concurrency: true }, () => {
   test('the hook of an archived channel tells senders not to retry', async () => {
     const channelId = await create('boss', 'hooked');
     const { path } = await call('boss', 'CreateIncomingHook', { channelId, name: 'ci' });
-    for (const [isArchived, status] of [[true, 410], [false, 200]]) {
+    for (const [isArchived, status] of [
+      [true, 410],
+      [false, 200],
+    ]) {
       await call('boss', 'ArchiveChannel', { channelId, isArchived });
       const response = await fetch(`http://${node.http}${path}`, { method: 'POST', body: 'built' });
       assert.deepEqual([response.status, response.headers.get('retry-after')], [status, null]);
@@ -103,8 +122,17 @@ describe('attention in channels', { concurrency: true }, () => {
     ids.push((await call('far', 'CreatePrivateChannel', { memberIds: ['boss', 'bridge'] })).channel.channelId);
     for (const id of ids) await say('boss', id, '@far');
     const [all, joined] = [{ readerId: 'far' }, { readerId: 'far', joinedOnly: true }];
-    for (const [method, field, request] of [['ListInbox', 'items', all], ['ListUnread', 'rows', all], ['ListUnread', 'rows', joined], ['ListChannels', 'channels', joined]]) {
-      assert.deepEqual((await call('bridge', method, request))[field].map(({ channelId }) => channelId), ['bridged-in'], method);
+    for (const [method, field, request] of [
+      ['ListInbox', 'items', all],
+      ['ListUnread', 'rows', all],
+      ['ListUnread', 'rows', joined],
+      ['ListChannels', 'channels', joined],
+    ]) {
+      assert.deepEqual(
+        (await call('bridge', method, request))[field].map(({ channelId }) => channelId),
+        ['bridged-in'],
+        method,
+      );
       assert.equal(await outcome('boss', method, request), 'PERMISSION_DENIED AUTHOR_MISMATCH', method);
     }
     for (const request of [all, joined]) {
@@ -117,7 +145,9 @@ describe('attention in channels', { concurrency: true }, () => {
   });
 
   test('a private channel is renamed and archived by its owner, and takes no members then', async () => {
-    const { channel: { channelId } } = await call('ann', 'CreatePrivateChannel', { memberIds: ['bo'] });
+    const {
+      channel: { channelId },
+    } = await call('ann', 'CreatePrivateChannel', { memberIds: ['bo'] });
     await call('ann', 'UpdateChannel', { channelId, name: 'Ours' });
     assert.equal(await outcome('bo', 'ArchiveChannel', { channelId, isArchived: true }), FORBIDDEN);
     await call('ann', 'ArchiveChannel', { channelId, isArchived: true });
@@ -126,9 +156,14 @@ describe('attention in channels', { concurrency: true }, () => {
   });
 
   test('a hidden direct channel is gone until its next message', async (t) => {
-    const { channel: { channelId } } = await call('bo', 'OpenDirect', { userIds: ['ann'] });
+    const {
+      channel: { channelId },
+    } = await call('bo', 'OpenDirect', { userIds: ['ann'] });
     const stream = await watch(t, 'bo', 'connect');
-    assert.equal(await outcome('bo', 'ArchiveChannel', { channelId, isArchived: true }), 'FAILED_PRECONDITION DIRECT_CHANNEL');
+    assert.equal(
+      await outcome('bo', 'ArchiveChannel', { channelId, isArchived: true }),
+      'FAILED_PRECONDITION DIRECT_CHANNEL',
+    );
     const targetSequence = await say('bo', channelId, 'bye');
     await call('bo', 'SetChannelSettings', { channelId, isHidden: true });
     await shows(stream, channelId, false);
@@ -139,15 +174,21 @@ describe('attention in channels', { concurrency: true }, () => {
   });
 
   test('a reply in a direct channel reaches the other member, also in a thread of its own author', async () => {
-    const { channel: { channelId } } = await call('ann', 'OpenDirect', { userIds: ['boss'] });
+    const {
+      channel: { channelId },
+    } = await call('ann', 'OpenDirect', { userIds: ['boss'] });
     await say('ann', channelId, 'cancelled', { inThread: true, targetSequence: await say('ann', channelId, 'lunch?') });
-    assert.deepEqual((await inbox('boss', channelId)).map(({ reason, text }) => `${reason} ${text}`), ['REPLY cancelled']);
+    assert.deepEqual(
+      (await inbox('boss', channelId)).map(({ reason, text }) => `${reason} ${text}`),
+      ['REPLY cancelled'],
+    );
   });
 
   test('a mention reaches a watcher that has not joined, and goes with a trim and with its channel', async (t) => {
     const channelId = await create('ann', 'elsewhere');
     const stream = await watch(t, 'cy');
-    const counts = (count) => stream.until(`${count} unread items`, () => stream.responses.at(-1).inboxUnread === count);
+    const counts = (count) =>
+      stream.until(`${count} unread items`, () => stream.responses.at(-1).inboxUnread === count);
     await say('ann', channelId, 'look, @CY');
     await counts(1);
     await call('boss', 'UpdateChannel', { channelId, retention: { maxMessages: 1 } });
@@ -166,10 +207,21 @@ describe('attention in channels', { concurrency: true }, () => {
     await say('ann', channelId, 'no sign', { mentioned: { userIds: ['bo', 'nobody', 'Not An Id', 'bo'] } });
     await say('ann', channelId, '', { kind: 'DELETE', targetSequence: await say('ann', channelId, '@bo') });
     const { messages } = await call('bo', 'ReadHistory', { channelId });
-    assert.deepEqual(messages.map(({ mentioned }) => mentioned),
-      [{ userIds: [], isEveryone: false, isHere: false, groupIds: [] }, { userIds: ['bo'], isEveryone: false, isHere: false, groupIds: [] }, undefined, undefined]);
-    const mentionsOf = async (headers) => (await team.connect(node, headers, 'ListUnread', { afterChannelId: 'give', limit: 1 })).rows[0].mentions;
-    assert.deepEqual([await mentionsOf(logins.bo), await mentionsOf(logins.boss), await mentionsOf(team.operator)], ['1', undefined, '1']);
+    assert.deepEqual(
+      messages.map(({ mentioned }) => mentioned),
+      [
+        { userIds: [], isEveryone: false, isHere: false, groupIds: [] },
+        { userIds: ['bo'], isEveryone: false, isHere: false, groupIds: [] },
+        undefined,
+        undefined,
+      ],
+    );
+    const mentionsOf = async (headers) =>
+      (await team.connect(node, headers, 'ListUnread', { afterChannelId: 'give', limit: 1 })).rows[0].mentions;
+    assert.deepEqual(
+      [await mentionsOf(logins.bo), await mentionsOf(logins.boss), await mentionsOf(team.operator)],
+      ['1', undefined, '1'],
+    );
   });
 
   test('a search hit has the mentions of its current text', async () => {
@@ -183,11 +235,17 @@ describe('attention in channels', { concurrency: true }, () => {
     const channelId = await create('ann', 'wrong');
     const targetSequence = await say('ann', channelId, 'root');
     for (const request of [
-      { inThread: true }, { targetSequence, alsoInChannel: true }, { targetSequence, inThread: true, kind: 'EDIT' },
-      { mentioned: { userIds: Array(65).fill('bo') } }, { targetSequence, kind: 'DELETE', mentioned: { isEveryone: true } },
+      { inThread: true },
+      { targetSequence, alsoInChannel: true },
+      { targetSequence, inThread: true, kind: 'EDIT' },
+      { mentioned: { userIds: Array(65).fill('bo') } },
+      { targetSequence, kind: 'DELETE', mentioned: { isEveryone: true } },
     ]) {
       assert.equal(await outcome('ann', 'SendMessage', { channelId, ...request }), INVALID, JSON.stringify(request));
-      assert.equal(await outcome('ann', 'SendMessages', { messages: [{ channelId }, { channelId, ...request }] }), INVALID);
+      assert.equal(
+        await outcome('ann', 'SendMessages', { messages: [{ channelId }, { channelId, ...request }] }),
+        INVALID,
+      );
     }
     assert.equal(await outcome('ann', 'ListInbox', { pageToken: 'x' }), INVALID);
     assert.equal(await outcome('ann', 'FollowThread', { channelId, rootSequence: 9 }), 'NOT_FOUND TARGET_NOT_FOUND');

@@ -16,7 +16,11 @@ function addUser(user, headers) {
 }
 
 before(async () => {
-  team = await Team.create({ size: 1, irc: true, auth: '    keeper: {channels: {"*": [manage]}, conversations: [create]}\n' });
+  team = await Team.create({
+    size: 1,
+    irc: true,
+    auth: '    keeper: {channels: {"*": [manage]}, conversations: [create]}\n',
+  });
   await team.start();
   await team.call(team.operator, 'SetRoles', { userId: 'root', roles: ['admin', 'keeper'] });
   addUser('root', team.root);
@@ -31,8 +35,14 @@ after(() => {
 const run = async (user, ...args) => (await ctl([...flags[user], ...args])).stdout;
 const json = async (user, ...args) => JSON.parse(await run(user, ...args, '-o', 'json'));
 const fails = async (code, user, ...args) => (await ctl([...flags[user], ...args], { code })).stderr;
-const listed = async (user, ...args) => (await json(user, 'channels', ...args)).channels.map(({ channelId }) => channelId);
-const rowsOf = (table) => table.trimEnd().split('\n').slice(1).map((line) => line.split(/ {2,}/).filter((cell) => !/^\d{4}-.*Z$/.test(cell)));
+const listed = async (user, ...args) =>
+  (await json(user, 'channels', ...args)).channels.map(({ channelId }) => channelId);
+const rowsOf = (table) =>
+  table
+    .trimEnd()
+    .split('\n')
+    .slice(1)
+    .map((line) => line.split(/ {2,}/).filter((cell) => !/^\d{4}-.*Z$/.test(cell)));
 
 test('channels are joined, left and found', async () => {
   await run('root', 'create', 'j-one', '-name', 'Café talk');
@@ -69,8 +79,12 @@ test('replies go to a thread, and history, tail and an export show that', async 
   await run('bo', 'send', 't', '@root answer', '-thread', '1');
   await run('bo', 'send', 't', '[thread 1] @channel');
   await ctl([...flags.root, 'send', 't', '-lines', '-thread', '2', '-also-in-channel'], { input: 'thanks\n' });
-  const rows = [['1', 'root', 'question'], ['2', '[thread 1] bo', '@root answer'], ['3', 'bo', '[thread 1] @channel'],
-    ['4', '[thread 1 and channel] root', 'thanks']];
+  const rows = [
+    ['1', 'root', 'question'],
+    ['2', '[thread 1] bo', '@root answer'],
+    ['3', 'bo', '[thread 1] @channel'],
+    ['4', '[thread 1 and channel] root', 'thanks'],
+  ];
   assert.deepEqual(rowsOf(await run('bo', 'history', 't')), rows);
   assert.deepEqual(rowsOf(await run('bo', 'history', 't', '-thread', '1')), [rows[1], rows[3]]);
   assert.deepEqual(rowsOf(await run('bo', 'history', 't', '-thread', '1', '-after', '2')), [rows[3]]);
@@ -81,13 +95,27 @@ test('replies go to a thread, and history, tail and an export show that', async 
   assert.deepEqual(rowsOf((await tail.stop()).stdout), rows);
 
   await team.call(team.operator, 'FinalizeUpgrade', {});
-  await team.call(team.root, 'SendMessage', { channelId: 't', payload: Buffer.from('@here'), mentioned: { isHere: true } });
+  await team.call(team.root, 'SendMessage', {
+    channelId: 't',
+    payload: Buffer.from('@here'),
+    mentioned: { isHere: true },
+  });
   const backup = join(team.cluster.dir, 'threads.backup');
   await run('root', 'backup', 'save', backup);
-  const linesOf = (text) => text.trimEnd().split('\n').map((line) => JSON.parse(line));
+  const linesOf = (text) =>
+    text
+      .trimEnd()
+      .split('\n')
+      .map((line) => JSON.parse(line));
   const fieldsOf = ({ threadSequence, isThreadOnly, mentioned }) => ({ threadSequence, isThreadOnly, mentioned });
-  const exported = linesOf(await run('root', 'backup', 'export', backup)).filter(({ type, channelId }) => type === 'message' && channelId === 't');
-  assert.deepEqual(fieldsOf(exported[1]), { threadSequence: '1', isThreadOnly: true, mentioned: { userIds: ['root'], isEveryone: false, isHere: false, groupIds: [] } });
+  const exported = linesOf(await run('root', 'backup', 'export', backup)).filter(
+    ({ type, channelId }) => type === 'message' && channelId === 't',
+  );
+  assert.deepEqual(fieldsOf(exported[1]), {
+    threadSequence: '1',
+    isThreadOnly: true,
+    mentioned: { userIds: ['root'], isEveryone: false, isHere: false, groupIds: [] },
+  });
   assert.deepEqual(exported.at(-1).mentioned, { userIds: [], isEveryone: true, isHere: true, groupIds: [] });
   assert.deepEqual(exported.map(fieldsOf), linesOf(await run('bo', 'history', 't', '-o', 'json')).map(fieldsOf));
 });
@@ -101,28 +129,46 @@ test('the inbox is listed in pages, and marked as read', async () => {
   await run('bo', 'send', 'i', 'reply', '-thread', '1');
   await run('bo', 'send', 'i', 'second @cy');
   assert.deepEqual(rowsOf(await run('cy', 'inbox')), [
-    ['yes', 'mention', 'i', '4', 'bo', 'second @cy'], ['yes', 'reply', 'i', '3', '[thread 1] bo', 'reply'], ['yes', 'mention', 'i', '2', 'bo', 'first @cy']]);
+    ['yes', 'mention', 'i', '4', 'bo', 'second @cy'],
+    ['yes', 'reply', 'i', '3', '[thread 1] bo', 'reply'],
+    ['yes', 'mention', 'i', '2', 'bo', 'first @cy'],
+  ]);
   const first = await json('cy', 'inbox', '-limit', '2');
   const rest = await json('cy', 'inbox', 'list', '-page', first.nextPageToken);
-  assert.deepEqual([first.items.length, rest.items.map(({ text }) => text), rest.nextPageToken], [2, ['first @cy'], '']);
+  assert.deepEqual(
+    [first.items.length, rest.items.map(({ text }) => text), rest.nextPageToken],
+    [2, ['first @cy'], ''],
+  );
   await run('cy', 'inbox', 'read');
   assert.deepEqual(await json('cy', 'inbox', '-unread'), { items: [], nextPageToken: '' });
-  assert.deepEqual(rowsOf(await run('cy', 'inbox', '-all')).map(([unread]) => unread), ['no', 'no', 'no']);
+  assert.deepEqual(
+    rowsOf(await run('cy', 'inbox', '-all')).map(([unread]) => unread),
+    ['no', 'no', 'no'],
+  );
 });
 
 test('messages are pinned and unpinned', async () => {
   await run('root', 'create', 'p');
   for (const text of ['rules', 'plan']) await run('root', 'send', 'p', text);
   for (const sequence of ['2', '1']) await run('bo', 'pin', 'add', 'p', sequence);
-  assert.deepEqual(rowsOf(await run('root', 'pin', 'list', 'p')), [['bo', '1', 'root', 'rules'], ['bo', '2', 'root', 'plan']]);
+  assert.deepEqual(rowsOf(await run('root', 'pin', 'list', 'p')), [
+    ['bo', '1', 'root', 'rules'],
+    ['bo', '2', 'root', 'plan'],
+  ]);
   assert.equal(await run('bo', 'pin', 'remove', 'p', '1'), 'message 1 of p is not pinned\n');
-  assert.deepEqual((await json('bo', 'pin', 'list', 'p')).pins.map(({ text }) => text), ['plan']);
+  assert.deepEqual(
+    (await json('bo', 'pin', 'list', 'p')).pins.map(({ text }) => text),
+    ['plan'],
+  );
   assert.match(await fails(1, 'bo', 'pin', 'add', 'p', '99'), /no such message/);
 });
 
 test('a person is found by surname, and a direct message to a leaver gets a warning', async (t) => {
   await team.call(team.root, 'CreateBot', { userId: 'lea', displayName: 'Lea Lindqvist', roles: ['member'] });
-  assert.deepEqual((await json('root', 'user', 'list', '-query', 'lindq')).users.map(({ userId }) => userId), ['lea']);
+  assert.deepEqual(
+    (await json('root', 'user', 'list', '-query', 'lindq')).users.map(({ userId }) => userId),
+    ['lea'],
+  );
   const irc = await IrcClient.open(team.cluster.nodes[0].irc, 'root', { pass: PASSWORD });
   t.after(() => irc.socket.destroy());
   const warnings = async () => {
@@ -138,9 +184,15 @@ test('a person is found by surname, and a direct message to a leaver gets a warn
 
 test('wrong usage is explained', async () => {
   for (const [pattern, ...args] of [
-    [/needs -thread/, 'send', 'p', 'x', '-also-in-channel'], [/sequence, from 1/, 'send', 'p', 'x', '-thread', '0'],
-    [/exclude each other/, 'history', 'p', '-thread', '1', '-last', '1'], [/exclude each other/, 'channels', '-query', 'x', '-watch'],
-    [/sequence, from 1/, 'pin', 'add', 'p', 'x'], [/add, remove or list/, 'pin', 'p', '1'], [/id is empty/, 'pin', 'list', ''],
-    [/list or read/, 'inbox', 'clear'], [/does not take -limit/, 'inbox', 'read', '-limit', '1'],
-  ]) assert.match(await fails(2, 'bo', ...args), pattern);
+    [/needs -thread/, 'send', 'p', 'x', '-also-in-channel'],
+    [/sequence, from 1/, 'send', 'p', 'x', '-thread', '0'],
+    [/exclude each other/, 'history', 'p', '-thread', '1', '-last', '1'],
+    [/exclude each other/, 'channels', '-query', 'x', '-watch'],
+    [/sequence, from 1/, 'pin', 'add', 'p', 'x'],
+    [/add, remove or list/, 'pin', 'p', '1'],
+    [/id is empty/, 'pin', 'list', ''],
+    [/list or read/, 'inbox', 'clear'],
+    [/does not take -limit/, 'inbox', 'read', '-limit', '1'],
+  ])
+    assert.match(await fails(2, 'bo', ...args), pattern);
 });

@@ -16,15 +16,24 @@ const clients = [];
 before(async () => {
   receiver = await HookReceiver.start();
   team = await Team.create({
-    size: 1, irc: true, auth: '    keeper: {channels: {"*": [read, send, create, manage]}}\n', extra: `webhooks: {allowed_hosts: ["${receiver.host}"]}`,
+    size: 1,
+    irc: true,
+    auth: '    keeper: {channels: {"*": [read, send, create, manage]}}\n',
+    extra: `webhooks: {allowed_hosts: ["${receiver.host}"]}`,
   });
   await team.start();
-  for (const [userId, role] of [['ann', 'member'], ['bo', 'member'], ['kay', 'keeper']]) {
+  for (const [userId, role] of [
+    ['ann', 'member'],
+    ['bo', 'member'],
+    ['kay', 'keeper'],
+  ]) {
     await team.call(team.root, 'CreateBot', { userId, roles: [role] });
     users[userId] = bearer((await team.call(team.root, 'CreateToken', { userId, name: 'test' })).token);
   }
 });
-afterEach(() => { for (const client of clients.splice(0)) client.close(); });
+afterEach(() => {
+  for (const client of clients.splice(0)) client.close();
+});
 after(async () => {
   await team?.destroy();
   await receiver?.close();
@@ -52,21 +61,33 @@ test('IRC marks each line of a reply in a thread, and a reply tag stays there', 
   const { threadSequence, isThreadOnly } = (await history('threads')).at(-1);
   assert.deepEqual([Number(threadSequence), isThreadOnly], [1, true]);
   await plain.seen(/three/);
-  assert.deepEqual(plain.of('PRIVMSG').map(({ text }) => text), ['root', '[thread 1] [reply to bo\'s "root"] one', '[thread 1] two',
-    '[thread 1] [reply to bo\'s "one two"] three']);
+  assert.deepEqual(
+    plain.of('PRIVMSG').map(({ text }) => text),
+    ['root', '[thread 1] [reply to bo\'s "root"] one', '[thread 1] two', '[thread 1] [reply to bo\'s "one two"] three'],
+  );
 });
 
 test('in IRC, a nick at the start of a line is a mention', async () => {
   const ann = await open('ann', 'mentions');
   const mentioned = {
-    'bo: hello': ['bo'], 'BO, hello @root': ['bo', 'root'], 'bo:': ['bo'], 'hello @bo': ['bo'], 'bo: @bo': ['bo'],
-    'bo hello': [], 'hello bo: no': [], 'bo://host': [], 'note: no account': [], 'all: not everyone': [],
+    'bo: hello': ['bo'],
+    'BO, hello @root': ['bo', 'root'],
+    'bo:': ['bo'],
+    'hello @bo': ['bo'],
+    'bo: @bo': ['bo'],
+    'bo hello': [],
+    'hello bo: no': [],
+    'bo://host': [],
+    'note: no account': [],
+    'all: not everyone': [],
   };
   await ann.ask(...Object.keys(mentioned).map((text) => `PRIVMSG #mentions :${text}`));
   await say('ann', 'mentions', 'bo: only IRC has this custom');
   const messages = await history('mentions');
-  assert.deepEqual(Object.fromEntries(messages.map((message) => [textOf(message), [...message.mentioned.userIds].sort()])),
-    { ...mentioned, 'bo: only IRC has this custom': [] });
+  assert.deepEqual(
+    Object.fromEntries(messages.map((message) => [textOf(message), [...message.mentioned.userIds].sort()])),
+    { ...mentioned, 'bo: only IRC has this custom': [] },
+  );
   assert.ok(messages.every((message) => !message.mentioned.isEveryone));
   assert.equal((await call('bo', 'ListInbox', {})).items.filter(({ channelId }) => channelId === 'mentions').length, 5);
 });
@@ -76,9 +97,16 @@ test('IRC explains an archived channel', async () => {
   await say('bo', 'old', 'last words');
   await inside.seen(/last words/);
   await call('kay', 'ArchiveChannel', { channelId: 'old', isArchived: true });
-  const refusals = async (client, ...lines) => (await client.ask(...lines)).map(({ command, text }) => [command, /is archived/.test(text)]);
-  assert.deepEqual(await refusals(inside, 'PRIVMSG #old :hello', 'TOPIC #old :new'), [['404', true], ['482', true]]);
-  assert.deepEqual(await refusals(outside, 'JOIN #old'), [['403', true], ['NOTICE', true]]);
+  const refusals = async (client, ...lines) =>
+    (await client.ask(...lines)).map(({ command, text }) => [command, /is archived/.test(text)]);
+  assert.deepEqual(await refusals(inside, 'PRIVMSG #old :hello', 'TOPIC #old :new'), [
+    ['404', true],
+    ['482', true],
+  ]);
+  assert.deepEqual(await refusals(outside, 'JOIN #old'), [
+    ['403', true],
+    ['NOTICE', true],
+  ]);
   assert.ok((await outside.ask('CHATHISTORY LATEST #old * 10')).some(({ text }) => text === 'last words'));
   await call('kay', 'ArchiveChannel', { channelId: 'old', isArchived: false });
   await outside.join('#old');
@@ -93,7 +121,10 @@ test('JOIN and PART leave the joined channels as they are', async () => {
   await bo.ask('PRIVMSG #s-left :moves the mark');
   await bo.ask('PART #s-kept', 'JOIN 0');
   const { channels } = await call('bo', 'ListChannels', { prefix: 's-', joinedOnly: true });
-  assert.deepEqual(channels.map(({ channelId }) => channelId), ['s-kept']);
+  assert.deepEqual(
+    channels.map(({ channelId }) => channelId),
+    ['s-kept'],
+  );
 });
 
 test('server-sent events and outgoing hooks have the thread and the mentions', async () => {
@@ -103,11 +134,18 @@ test('server-sent events and outgoing hooks have the thread and the mentions', a
   await say('bo', 'out', '@ann @here', { targetSequence: 1, inThread: true });
   const replies = [(await receiver.received('/out', 2))[1].json.message];
   for (const encoding of ['text', 'base64']) {
-    const reader = new EventReader(team.cluster.nodes[0], { channel: 'out', after: 1, encoding }, { headers: users.ann });
+    const reader = new EventReader(
+      team.cluster.nodes[0],
+      { channel: 'out', after: 1, encoding },
+      { headers: users.ann },
+    );
     clients.push(reader);
     replies.push((await until('the event', () => reader.events.find(({ data }) => data.sequence === '2'))).data);
   }
   for (const { threadSequence, isThreadOnly, mentioned } of replies) {
-    assert.deepEqual([threadSequence, isThreadOnly, mentioned], ['1', true, { userIds: ['ann'], isEveryone: true, isHere: false, groupIds: [] }]);
+    assert.deepEqual(
+      [threadSequence, isThreadOnly, mentioned],
+      ['1', true, { userIds: ['ann'], isEveryone: true, isHere: false, groupIds: [] }],
+    );
   }
 });

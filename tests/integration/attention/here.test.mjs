@@ -24,19 +24,29 @@ after(() => team?.destroy());
 
 const call = (method, request) => team.connect(follower, ann, method, request);
 const message = (mentioned, more) => ({ channelId: 'a', payload: base64('@here'), mentioned, ...more });
-const newest = async (count) => (await call('ReadHistory', { channelId: 'a' })).messages.slice(-count).map(({ mentioned }) => mentioned);
+const newest = async (count) =>
+  (await call('ReadHistory', { channelId: 'a' })).messages.slice(-count).map(({ mentioned }) => mentioned);
 
 async function sendAll() {
   await call('SendMessage', message({ isHere: true }));
-  await call('SendMessages', { messages: [message({ ...HERE, userIds: ['root', 'nobody'] }), message(), message({ isHere: false }), message(HERE)] });
+  await call('SendMessages', {
+    messages: [message({ ...HERE, userIds: ['root', 'nobody'] }), message(), message({ isHere: false }), message(HERE)],
+  });
   return newest(5);
 }
 
 test('before format 11 it is stored as a mention of everyone, and does not bring that format into use', async () => {
-  const expected = [EVERYONE, { ...EVERYONE, userIds: ['root'] }, EVERYONE, { userIds: [], isEveryone: false, isHere: false, groupIds: [] }, EVERYONE];
+  const expected = [
+    EVERYONE,
+    { ...EVERYONE, userIds: ['root'] },
+    EVERYONE,
+    { userIds: [], isEveryone: false, isHere: false, groupIds: [] },
+    EVERYONE,
+  ];
   assert.deepEqual(await sendAll(), expected);
   assert.deepEqual(await sendAll(), expected);
-  for (const node of team.cluster.nodes) assert.ok(node.process.events('data_dir_fenced').every(({ format }) => format < 11));
+  for (const node of team.cluster.nodes)
+    assert.ok(node.process.events('data_dir_fenced').every(({ format }) => format < 11));
 });
 
 for (const maxFormat of [0, 11]) {
@@ -46,25 +56,40 @@ for (const maxFormat of [0, 11]) {
     await fresh.start();
     const [node] = fresh.cluster.nodes;
     await fresh.connect(node, fresh.root, 'SendMessage', message({ isHere: true }));
-    assert.deepEqual((await fresh.connect(node, fresh.root, 'ReadHistory', { channelId: 'a' })).messages[0].mentioned, HERE);
+    assert.deepEqual(
+      (await fresh.connect(node, fresh.root, 'ReadHistory', { channelId: 'a' })).messages[0].mentioned,
+      HERE,
+    );
   });
 }
 
 test('once finalized it is stored, is never read from the text of a program, and outlasts a restart', async () => {
   await team.call(team.operator, 'FinalizeUpgrade', {});
-  const expected = [HERE, { ...HERE, userIds: ['root'] }, EVERYONE, { userIds: [], isEveryone: false, isHere: false, groupIds: [] }, HERE];
+  const expected = [
+    HERE,
+    { ...HERE, userIds: ['root'] },
+    EVERYONE,
+    { userIds: [], isEveryone: false, isHere: false, groupIds: [] },
+    HERE,
+  ];
   assert.deepEqual(await sendAll(), expected);
   await follower.process.stop();
   team.cluster.startNode(follower.index);
   await team.cluster.ready(follower);
   assert.deepEqual(await newest(5), expected);
-  assert.equal(await outcomeOf(call('SendMessage', message({ isHere: true }, { kind: 'REACTION', targetSequence: 1 }))), 'INVALID_ARGUMENT INVALID_FIELD');
+  assert.equal(
+    await outcomeOf(call('SendMessage', message({ isHere: true }, { kind: 'REACTION', targetSequence: 1 }))),
+    'INVALID_ARGUMENT INVALID_FIELD',
+  );
 });
 
 test('IRC sets it if a person writes @here and no louder word', async (t) => {
   await team.call(team.root, 'CreateBot', { userId: 'bot', roles: ['member'] });
   const bot = bearer((await team.call(team.root, 'CreateToken', { userId: 'bot', name: 'test' })).token);
-  for (const [caller, lines] of [[ann, ['@HERE lunch', '@here @all', '@channel @here', 'all: `@all` @here']], [bot, ['@here']]]) {
+  for (const [caller, lines] of [
+    [ann, ['@HERE lunch', '@here @all', '@channel @here', 'all: `@all` @here']],
+    [bot, ['@here']],
+  ]) {
     const client = new IrcClient(follower.irc);
     t.after(() => client.close());
     await client.register('x', { pass: caller.authorization.replace('Bearer ', '') });

@@ -15,7 +15,8 @@ const clients = [];
 const call = (user, method, request) => team.call(users[user], method, request);
 const say = (user, channelId, text, more) => call(user, 'SendMessage', { channelId, payload: base64(text), ...more });
 const create = (channelId) => call('bo', 'CreateChannel', { channelId });
-const createPrivate = async (user, name, memberIds, more) => (await call(user, 'CreatePrivateChannel', { name, memberIds, ...more })).channel.channelId;
+const createPrivate = async (user, name, memberIds, more) =>
+  (await call(user, 'CreatePrivateChannel', { name, memberIds, ...more })).channel.channelId;
 const history = async (channelId) => (await call('bo', 'ReadHistory', { channelId })).messages;
 const rowOf = async (user, id) => (await call(user, 'ListUnread', {})).rows.find(({ channelId }) => channelId === id);
 const textsOf = (client, commands = 'PRIVMSG') => client.of(commands).map(({ text }) => text);
@@ -42,8 +43,11 @@ async function quit(client) {
 }
 
 before(async () => {
-  team = await Team.create({ irc: true, extra: 'files: {quota: 16MiB}\nlimits: {max_subscriptions_per_connection: 3}',
-    auth: '    talker: {channels: {"*": [read, send, create, manage]}, conversations: [create]}\n' });
+  team = await Team.create({
+    irc: true,
+    extra: 'files: {quota: 16MiB}\nlimits: {max_subscriptions_per_connection: 3}',
+    auth: '    talker: {channels: {"*": [read, send, create, manage]}, conversations: [create]}\n',
+  });
   await team.start();
   for (const user of ['ann', 'joy']) users[user] = await team.join(user, ['talker']);
   for (const user of ['bo', 'eve', 'kim']) await addBot(user);
@@ -53,7 +57,9 @@ after(() => team.destroy());
 
 test('what a plain client was sent stays unread, and is not repeated on another node', async () => {
   await create('kept');
-  const { channel: { channelId: direct } } = await call('bo', 'OpenDirect', { userIds: ['ann'] });
+  const {
+    channel: { channelId: direct },
+  } = await call('bo', 'OpenDirect', { userIds: ['ann'] });
   const first = await open('ann', { join: '#kept' });
   for (const id of ['kept', direct]) await say('bo', id, 'one');
   await first.until('both', () => textsOf(first).length === 2);
@@ -95,30 +101,51 @@ test('writing in a channel does not mark as read what the client has not receive
 
 test('a replay is inside a batch, and what is live is not', async () => {
   await create('commands');
-  const { channel: { channelId: direct } } = await call('bo', 'OpenDirect', { userIds: ['eve'] });
+  const {
+    channel: { channelId: direct },
+  } = await call('bo', 'OpenDirect', { userIds: ['eve'] });
   for (const id of ['commands', direct]) await say('bo', id, '!old');
   const client = await open('eve', { caps: ['batch'], join: '#commands' });
   for (const id of ['commands', direct]) await say('bo', id, '!new');
   await client.until('all', () => textsOf(client).length === 4);
-  const batchOf = ({ tags }) => client.of('BATCH').find(({ params }) => params[0] === `+${tags.batch}`)?.params.slice(1).join(' ');
-  assert.deepEqual(client.of('PRIVMSG').map((line) => `${line.text} ${batchOf(line)}`).sort(),
-    ['!new undefined', '!new undefined', '!old chathistory #commands', '!old chathistory bo']);
+  const batchOf = ({ tags }) =>
+    client
+      .of('BATCH')
+      .find(({ params }) => params[0] === `+${tags.batch}`)
+      ?.params.slice(1)
+      .join(' ');
+  assert.deepEqual(
+    client
+      .of('PRIVMSG')
+      .map((line) => `${line.text} ${batchOf(line)}`)
+      .sort(),
+    ['!new undefined', '!new undefined', '!old chathistory #commands', '!old chathistory bo'],
+  );
   assert.equal(client.of('BATCH').length, 4);
 });
 
 test('at connect a person joins their channels and is invited to unread private ones, and a bot is not', async () => {
   for (const channelId of ['mine', 'theirs', 'shelved']) await create(channelId);
-  for (const user of ['joy', 'kim']) for (const channelId of ['mine', 'shelved']) await call(user, 'JoinChannel', { channelId });
+  for (const user of ['joy', 'kim'])
+    for (const channelId of ['mine', 'shelved']) await call(user, 'JoinChannel', { channelId });
   await call('bo', 'ArchiveChannel', { channelId: 'shelved', isArchived: true });
-  const [unread, read] = [await createPrivate('bo', 'Big Plans', ['joy', 'kim']), await createPrivate('bo', 'done', ['joy'])];
+  const [unread, read] = [
+    await createPrivate('bo', 'Big Plans', ['joy', 'kim']),
+    await createPrivate('bo', 'done', ['joy']),
+  ];
   const added = await createPrivate('bo', 'welcome', []);
   await createPrivate('bo', 'empty', ['joy']);
   await call('bo', 'AddChannelMembers', { channelId: added, userIds: ['joy'] });
   for (const id of ['mine', unread, read]) await say('bo', id, 'news');
   await call('joy', 'MarkRead', { channelId: read, sequence: 1 });
   const client = await open('joy');
-  assert.deepEqual(client.of(['JOIN', 'INVITE', 'PRIVMSG']).map(brief).sort(),
-    ['bo PRIVMSG #mine news', 'joy JOIN #mine', 'raftogram INVITE joy &big-plans', 'raftogram INVITE joy &empty', 'raftogram INVITE joy &welcome']);
+  assert.deepEqual(client.of(['JOIN', 'INVITE', 'PRIVMSG']).map(brief).sort(), [
+    'bo PRIVMSG #mine news',
+    'joy JOIN #mine',
+    'raftogram INVITE joy &big-plans',
+    'raftogram INVITE joy &empty',
+    'raftogram INVITE joy &welcome',
+  ]);
   assert.match((await client.ask('PART #mine')).at(-1).text, /next connection joins #mine again/);
   for (const name of ['#shelved', '#big-plans', '&none', `#pv${'0'.repeat(32)}`]) {
     const [refusal, notice] = await client.ask(`JOIN ${name}`); // irssi hides the text of a 403
@@ -153,7 +180,10 @@ test('the limit of joined channels does not keep back the invitations at connect
   }
   await say('bo', await createPrivate('bo', 'late', ['max']), 'news');
   const client = await open('max');
-  assert.deepEqual(client.of(['405', 'INVITE']).map(({ params }) => params[1]), ['#a4', '&late']);
+  assert.deepEqual(
+    client.of(['405', 'INVITE']).map(({ params }) => params[1]),
+    ['#a4', '&late'],
+  );
 });
 
 test('a private channel is also &NAME, and nobody can take that name over', async () => {
@@ -167,15 +197,20 @@ test('a private channel is also &NAME, and nobody can take that name over', asyn
   await byId.ask(`JOIN #${real}`);
   assert.equal(brief(await client.next('JOIN')), 'eve JOIN &pay-roll');
   await say('bo', real, 'for both');
-  assert.deepEqual([(await client.next('PRIVMSG')).params[0], (await byId.next('PRIVMSG')).params[0]], ['&pay-roll', `#${real}`]);
+  assert.deepEqual(
+    [(await client.next('PRIVMSG')).params[0], (await byId.next('PRIVMSG')).params[0]],
+    ['&pay-roll', `#${real}`],
+  );
 
   const imitation = await createPrivate('eve', 'pay_roll', ['kim']);
   assert.equal((await client.next('INVITE')).params[1], `#${imitation}`);
   await client.ask('PRIVMSG &pay-roll :still here');
   assert.equal(textOf((await history(real)).at(-1)), 'still here');
   const commandsOf = async (who, ...lines) => (await who.ask(...lines)).map(({ command }) => command);
-  assert.deepEqual(await commandsOf(await open('kim'), 'JOIN &pay-roll', 'PRIVMSG &pay-roll :x', 'JOIN &none', 'JOIN &'),
-    ['403', 'NOTICE', '403', '403', 'NOTICE', '403', 'NOTICE']);
+  assert.deepEqual(
+    await commandsOf(await open('kim'), 'JOIN &pay-roll', 'PRIVMSG &pay-roll :x', 'JOIN &none', 'JOIN &'),
+    ['403', 'NOTICE', '403', '403', 'NOTICE', '403', 'NOTICE'],
+  );
 
   await call('bo', 'RemoveChannelMember', { channelId: real, userId: 'kim' });
   assert.equal((await client.next('KICK')).params[0], '&pay-roll');
@@ -198,10 +233,21 @@ test('a plain client is told what a reply, an edit, a reaction and a deletion ar
   assert.equal((await shown('bo', 'dinner?', { kind: 'EDIT', targetSequence }))[0], `[edited ${quote}] dinner?`);
   const [reacted, reaction] = await shown('eve', '👍', { kind: 'REACTION', targetSequence });
   assert.equal(reacted, `[reacted with 👍 to ${quote}]`);
-  assert.equal((await shown('eve', '', { kind: 'DELETE', targetSequence: reaction }))[0], `[deleted a reaction to ${quote}]`);
-  assert.match((await shown('bo', '', { kind: 'DELETE', targetSequence }))[0], /^\[deleted bo's message of [\d-]+ [\d:]+ UTC\]$/);
+  assert.equal(
+    (await shown('eve', '', { kind: 'DELETE', targetSequence: reaction }))[0],
+    `[deleted a reaction to ${quote}]`,
+  );
+  assert.match(
+    (await shown('bo', '', { kind: 'DELETE', targetSequence }))[0],
+    /^\[deleted bo's message of [\d-]+ [\d:]+ UTC\]$/,
+  );
   assert.equal((await shown('bo', 'as I said', { targetSequence: 1 }))[0], '[reply to message 1] as I said');
-  for (const text of ['[reply to bo\'s "I quit"] oh', '[deleted bo\'s "x"]', '[reacted with x to bo\'s "y"]', '[edited bo\'s "x"] y']) {
+  for (const text of [
+    '[reply to bo\'s "I quit"] oh',
+    '[deleted bo\'s "x"]',
+    '[reacted with x to bo\'s "y"]',
+    '[edited bo\'s "x"] y',
+  ]) {
     assert.equal((await shown('eve', text))[0], `[sent by eve] ${text}`);
   }
 });
@@ -216,7 +262,11 @@ test('a bot gets a command as it was written, also in a reply', async () => {
 
 test('a mention of the person begins with their nick, and a file is a whole URL', async () => {
   await create('ping');
-  const [plain, modern, bot] = [await open('ann', { join: '#ping' }), await open('ann', { caps: ALL_CAPS, join: '#ping' }), await open('kim', { join: '#ping' })];
+  const [plain, modern, bot] = [
+    await open('ann', { join: '#ping' }),
+    await open('ann', { caps: ALL_CAPS, join: '#ping' }),
+    await open('kim', { join: '#ping' }),
+  ];
   const texts = ['@Ann, look', 'ask @ann and @kim', '`@ann` and @anna', '/me pokes @ann'];
   for (const text of texts) await say('bo', 'ping', text);
   await (await open('eve')).ask('PRIVMSG #ping :ann: hello');
@@ -226,9 +276,16 @@ test('a mention of the person begins with their nick, and a file is a whole URL'
   const rest = ['ann: hello', `[file] a.txt (5 bytes) http://${node.http}/#file=${fileId}`];
   const unchanged = [...texts.slice(0, 3), '\x01ACTION pokes @ann\x01'];
   const highlighted = ['ann: look', 'ann: ask @ann and @kim', texts[2], '\x01ACTION ann: pokes @ann\x01'];
-  for (const [client, expected] of [[plain, highlighted], [modern, unchanged], [bot, unchanged]]) {
+  for (const [client, expected] of [
+    [plain, highlighted],
+    [modern, unchanged],
+    [bot, unchanged],
+  ]) {
     await client.seen(/#file=/);
-    assert.deepEqual(client.of(/PRIVMSG #ping/).map(({ text }) => text), [...expected, ...rest]);
+    assert.deepEqual(
+      client.of(/PRIVMSG #ping/).map(({ text }) => text),
+      [...expected, ...rest],
+    );
   }
 });
 
@@ -244,40 +301,77 @@ test('CHATHISTORY AFTER has the edits and deletions of earlier messages', async 
   await say('bo', 'catch', 'four');
   await say('bo', 'catch', 'FOUR', { kind: 'EDIT', targetSequence: 6 });
   for (const selector of [`msgid=${three.msgid} 9`, `timestamp=${three.time} 9`, `msgid=${three.msgid} 1`]) {
-    assert.deepEqual((await ask(`AFTER #catch ${selector}`)).map(({ command, text, tags }) => [command, text, tags['+reply']]),
-      [['REDACT', one.msgid, undefined], ['NOTICE', '[edited] TWO', two.msgid], ['PRIVMSG', 'FOUR', undefined]]);
+    assert.deepEqual(
+      (await ask(`AFTER #catch ${selector}`)).map(({ command, text, tags }) => [command, text, tags['+reply']]),
+      [
+        ['REDACT', one.msgid, undefined],
+        ['NOTICE', '[edited] TWO', two.msgid],
+        ['PRIVMSG', 'FOUR', undefined],
+      ],
+    );
   }
 });
 
 test('a multiline batch is one message, in both directions', async () => {
   await create('multi');
-  const [client, plain] = [await open('kim', { caps: [...ALL_CAPS, 'draft/multiline'], join: '#multi' }), await open('eve', { join: '#multi' })];
-  const batch = (...lines) => ['@label=l BATCH +b draft/multiline #multi', ...lines.map((line) => `@batch=b${line}`), 'BATCH -b'];
+  const [client, plain] = [
+    await open('kim', { caps: [...ALL_CAPS, 'draft/multiline'], join: '#multi' }),
+    await open('eve', { join: '#multi' }),
+  ];
+  const batch = (...lines) => [
+    '@label=l BATCH +b draft/multiline #multi',
+    ...lines.map((line) => `@batch=b${line}`),
+    'BATCH -b',
+  ];
   const long = 'word '.repeat(80);
-  const echo = (await client.ask(...batch(' PRIVMSG #multi :hello', ' PRIVMSG #multi :', ` PRIVMSG #multi :ann: ${long}`,
-    `;draft/multiline-concat PRIVMSG #MULTI :${long}`))).filter(({ command }) => command !== 'JOIN');
+  const echo = (
+    await client.ask(
+      ...batch(
+        ' PRIVMSG #multi :hello',
+        ' PRIVMSG #multi :',
+        ` PRIVMSG #multi :ann: ${long}`,
+        `;draft/multiline-concat PRIVMSG #MULTI :${long}`,
+      ),
+    )
+  ).filter(({ command }) => command !== 'JOIN');
   const [stored] = await history('multi');
   assert.deepEqual([textOf(stored), stored.mentioned.userIds], [`hello\n\nann: ${long}${long}`, ['ann']]);
   const textOfBatch = ([start, ...lines]) => {
-    assert.deepEqual([start.params.slice(1), 'msgid' in start.tags, lines.pop().params], [['draft/multiline', '#multi'], true, [start.params[0].replace('+', '-')]]);
+    assert.deepEqual(
+      [start.params.slice(1), 'msgid' in start.tags, lines.pop().params],
+      [['draft/multiline', '#multi'], true, [start.params[0].replace('+', '-')]],
+    );
     assert.ok(lines.every(({ tags }) => `+${tags.batch}` === start.params[0] && !tags.msgid));
-    return lines.map(({ tags, text }) => ('draft/multiline-concat' in tags ? text : `\n${text}`)).join('').slice(1);
+    return lines
+      .map(({ tags, text }) => ('draft/multiline-concat' in tags ? text : `\n${text}`))
+      .join('')
+      .slice(1);
   };
   assert.deepEqual([textOfBatch(echo), echo[0].tags.label], [textOf(stored), 'l']);
   const [outer, ...inner] = await client.ask('CHATHISTORY LATEST #multi * 1');
-  assert.deepEqual([textOfBatch(inner.slice(0, -1)), `+${inner[0].tags.batch}`, `+${inner.at(-2).tags.batch}`], [textOf(stored), outer.params[0], outer.params[0]]);
+  assert.deepEqual(
+    [textOfBatch(inner.slice(0, -1)), `+${inner[0].tags.batch}`, `+${inner.at(-2).tags.batch}`],
+    [textOf(stored), outer.params[0], outer.params[0]],
+  );
   await plain.until('three lines', () => plain.of(/PRIVMSG #multi/).length === 3);
   assert.ok(plain.lines.every(({ raw, text }) => raw[0] !== '@' && text !== ''));
 
   const refusals = [
-    ['MULTILINE_INVALID_TARGET #multi #a', [' PRIVMSG #a :x']], ['MULTILINE_INVALID', [' PRIVMSG #multi :']],
-    ['MULTILINE_INVALID', [' PRIVMSG #multi :x', ' NOTICE #multi :y']], ['MULTILINE_INVALID', [' PRIVMSG #multi :x', ` PRIVMSG #multi :${long}${long}`]],
-    ['MULTILINE_MAX_LINES 500', Array(501).fill(' PRIVMSG #multi :x')], ['MULTILINE_MAX_BYTES 16384', Array(41).fill(` PRIVMSG #multi :${long}`)]];
+    ['MULTILINE_INVALID_TARGET #multi #a', [' PRIVMSG #a :x']],
+    ['MULTILINE_INVALID', [' PRIVMSG #multi :']],
+    ['MULTILINE_INVALID', [' PRIVMSG #multi :x', ' NOTICE #multi :y']],
+    ['MULTILINE_INVALID', [' PRIVMSG #multi :x', ` PRIVMSG #multi :${long}${long}`]],
+    ['MULTILINE_MAX_LINES 500', Array(501).fill(' PRIVMSG #multi :x')],
+    ['MULTILINE_MAX_BYTES 16384', Array(41).fill(` PRIVMSG #multi :${long}`)],
+  ];
   for (const [expected, lines] of refusals) {
     const { command, params, tags } = (await client.ask(...batch(...lines))).at(-1);
     assert.deepEqual([command, params.slice(0, -1).join(' '), tags.label], ['FAIL', `BATCH ${expected}`, 'l']);
   }
-  assert.deepEqual((await plain.ask(...batch(' PRIVMSG #multi :x'))).map(({ command }) => command), ['FAIL', 'FAIL', 'FAIL']);
+  assert.deepEqual(
+    (await plain.ask(...batch(' PRIVMSG #multi :x'))).map(({ command }) => command),
+    ['FAIL', 'FAIL', 'FAIL'],
+  );
   assert.equal((await history('multi')).length, 1);
 });
 
@@ -285,18 +379,33 @@ test('names have hosts on request, and 265, 329 and 333 say what the node knows'
   const client = await open('kim', { caps: ['userhost-in-names'], join: '#fresh' });
   assert.equal(client.of('353').at(-1).text, 'kim!u@raftogram');
   const lines = await client.ask('TOPIC #fresh :new', 'TOPIC #fresh', 'MODE #fresh', 'LUSERS');
-  const paramsOf = (code) => lines.find(({ command }) => command === code).params.slice(1).join(' ');
-  assert.match(`${paramsOf('333')}; ${paramsOf('329')}; ${paramsOf('265')}`, /^#fresh kim \d{10}; #fresh \d{10}; \d+ \d+ Current/);
+  const paramsOf = (code) =>
+    lines
+      .find(({ command }) => command === code)
+      .params.slice(1)
+      .join(' ');
+  assert.match(
+    `${paramsOf('333')}; ${paramsOf('329')}; ${paramsOf('265')}`,
+    /^#fresh kim \d{10}; #fresh \d{10}; \d+ \d+ Current/,
+  );
   await call('bo', 'SetTopic', { channelId: 'fresh', topic: 'by another' });
   await client.seen(/TOPIC .*by another/);
-  assert.deepEqual((await client.ask('TOPIC #fresh')).map(({ command }) => command), ['332']);
+  assert.deepEqual(
+    (await client.ask('TOPIC #fresh')).map(({ command }) => command),
+    ['332'],
+  );
 });
 
 test('a login name may have any case, and WHOIS tells of a disabled account', async () => {
-  for (const [nick, options] of [['ANN', { sasl: PASSWORD }], ['x', { pass: `Ann:${PASSWORD}` }]]) {
+  for (const [nick, options] of [
+    ['ANN', { sasl: PASSWORD }],
+    ['x', { pass: `Ann:${PASSWORD}` }],
+  ]) {
     clients.push(await IrcClient.open(team.cluster.nodes[0].irc, nick, options));
     assert.equal(clients.at(-1).nick, 'ann');
   }
   await team.call(team.root, 'SetDisabled', { userId: 'joy', isDisabled: true });
-  assert.ok((await clients[0].ask('WHOIS joy')).some(({ command, text }) => command === '301' && /disabled/.test(text)));
+  assert.ok(
+    (await clients[0].ask('WHOIS joy')).some(({ command, text }) => command === '301' && /disabled/.test(text)),
+  );
 });

@@ -8,14 +8,25 @@ import { base64 } from '../lib/conversations.mjs';
 let team;
 let ann;
 before(async () => {
-  team = await (await Team.create({ size: 1, auth: `    host: {channels: {"*": [read, send]}, conversations: [create, manage]}
-    outsider: {channels: {"elsewhere": [read]}}` })).start();
+  team = await (
+    await Team.create({
+      size: 1,
+      auth: `    host: {channels: {"*": [read, send]}, conversations: [create, manage]}
+    outsider: {channels: {"elsewhere": [read]}}`,
+    })
+  ).start();
   ann = await team.join('ann', ['host']);
 });
 after(() => team.destroy());
 
-const say = async (who, channelId, text, root) => (await team.call(who, 'SendMessage',
-  { channelId, payload: base64(text), ...root && { targetSequence: root, inThread: true } })).sequence;
+const say = async (who, channelId, text, root) =>
+  (
+    await team.call(who, 'SendMessage', {
+      channelId,
+      payload: base64(text),
+      ...(root && { targetSequence: root, inThread: true }),
+    })
+  ).sequence;
 const list = (who, request) => team.call(who, 'ListThreads', request ?? {});
 const textsOf = async (who, request) => (await list(who, request)).threads.map(({ text }) => text);
 
@@ -37,19 +48,32 @@ test('a new cluster lists followed threads, latest reply first, by pages or only
   const pages = [];
   do pages.push(await list(bob, { limit: 1, pageToken: pages.at(-1)?.nextPageToken }));
   while (pages.at(-1).nextPageToken);
-  assert.deepEqual(pages.map(({ threads }) => threads.map(({ text }) => text)), [['named'], ['replied'], ['asked']]);
+  assert.deepEqual(
+    pages.map(({ threads }) => threads.map(({ text }) => text)),
+    [['named'], ['replied'], ['asked']],
+  );
   assert.equal(await outcomeOf(list(bob, { pageToken: 'x' })), 'INVALID_ARGUMENT INVALID_FIELD');
 
   assert.deepEqual(await textsOf(bob, { unreadOnly: true }), ['named']);
   await team.call(bob, 'MarkRead', { channelId, rootSequence: roots.named, sequence: last });
   assert.deepEqual(await textsOf(bob, { unreadOnly: true }), []);
 
-  await team.call(ann, 'SendMessage', { channelId, kind: 'EDIT', targetSequence: roots.asked, payload: base64('edited') });
+  await team.call(ann, 'SendMessage', {
+    channelId,
+    kind: 'EDIT',
+    targetSequence: roots.asked,
+    payload: base64('edited'),
+  });
   await team.call(ann, 'SendMessage', { channelId, kind: 'DELETE', targetSequence: roots.named });
   await team.call(bob, 'FollowThread', { channelId, rootSequence: roots.replied, isFollowed: false });
   const { threads } = await list(bob);
-  assert.deepEqual(threads.map((each) => [each.text, Boolean(each.root), each.thread.rootSequence]),
-    [['', false, roots.named], ['edited', true, roots.asked]]);
+  assert.deepEqual(
+    threads.map((each) => [each.text, Boolean(each.root), each.thread.rootSequence]),
+    [
+      ['', false, roots.named],
+      ['edited', true, roots.asked],
+    ],
+  );
 });
 
 test('a thread is not listed to somebody whose roles do not allow its channel', async () => {

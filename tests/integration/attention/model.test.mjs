@@ -17,14 +17,16 @@ const logins = {};
 const channels = [];
 const removedMs = new Map(); // when each person was last removed from a channel
 
-const call = (who, method, request, node = team.cluster.knownLeader) => team.connect(node, logins[who], method, request);
+const call = (who, method, request, node = team.cluster.knownLeader) =>
+  team.connect(node, logins[who], method, request);
 
 // Somebody who is back before the leader's job has got to them keeps their follows.
-const sweptAfter = (timeMs) => until('the sweep of an inbox', async () => {
-  const leader = await team.cluster.leader(); // it may change on a busy machine
-  const metrics = await (await fetch(`http://${leader.http}/metrics`, { headers: team.operator })).text();
-  return 1000 * Number(/^raftogram_job_last_success\w*\{name="upkeep"\} (\S+)/m.exec(metrics)[1]) > timeMs;
-});
+const sweptAfter = (timeMs) =>
+  until('the sweep of an inbox', async () => {
+    const leader = await team.cluster.leader(); // it may change on a busy machine
+    const metrics = await (await fetch(`http://${leader.http}/metrics`, { headers: team.operator })).text();
+    return 1000 * Number(/^raftogram_job_last_success\w*\{name="upkeep"\} (\S+)/m.exec(metrics)[1]) > timeMs;
+  });
 
 function randomOf(seed) {
   let state = seed * 7919;
@@ -38,7 +40,9 @@ function randomOf(seed) {
 function draft({ below }) {
   const userIds = PEOPLE.filter(() => below(6) === 0);
   const isEveryone = below(7) === 0;
-  const text = [`text${below(1000)}`, ...userIds.map((id) => `@${id}`), isEveryone ? '@all' : '`@all` @nobody'].join(' ');
+  const text = [`text${below(1000)}`, ...userIds.map((id) => `@${id}`), isEveryone ? '@all' : '`@all` @nobody'].join(
+    ' ',
+  );
   return { text, userIds, isEveryone };
 }
 
@@ -49,7 +53,12 @@ const ACTIONS = {
     message.inThread = message.target !== undefined && random.below(4) > 0;
     message.alsoInChannel = message.inThread && random.below(4) === 0;
     const { inThread, alsoInChannel } = message;
-    await ask('SendMessage', { payload: base64(message.text), targetSequence: message.target?.sequence, inThread, alsoInChannel });
+    await ask('SendMessage', {
+      payload: base64(message.text),
+      targetSequence: message.target?.sequence,
+      inThread,
+      alsoInChannel,
+    });
     channel.send(who, message);
   },
   async edit(channel, who, target, random, ask) {
@@ -109,11 +118,23 @@ const ACTIONS = {
   async trim(channel, who, target, random) {
     if (random.below(2) === 0 || channel.first >= channel.last) return;
     channel.first += 1 + random.below(Math.ceil((channel.last - channel.first) / 3));
-    await call(channel.members ? 'ann' : 'root', 'PurgeChannel', { channelId: channel.id, upToSequence: channel.first - 1 });
+    await call(channel.members ? 'ann' : 'root', 'PurgeChannel', {
+      channelId: channel.id,
+      upToSequence: channel.first - 1,
+    });
   },
 };
-const WEIGHTED = Object.entries({ send: 10, edit: 5, delete: 3, mark: 3, follow: 2, pin: 1, settings: 1, attend: 3, trim: 1 })
-  .flatMap(([name, weight]) => Array(weight).fill(ACTIONS[name]));
+const WEIGHTED = Object.entries({
+  send: 10,
+  edit: 5,
+  delete: 3,
+  mark: 3,
+  follow: 2,
+  pin: 1,
+  settings: 1,
+  attend: 3,
+  trim: 1,
+}).flatMap(([name, weight]) => Array(weight).fill(ACTIONS[name]));
 
 async function listInbox(who, node, request) {
   const items = [];
@@ -124,8 +145,15 @@ async function listInbox(who, node, request) {
     pageToken = page.nextPageToken;
   } while (pageToken !== '');
   const times = items.map(({ message }) => Number(message.timestampUnixMs));
-  assert.deepEqual(times, [...times].sort((a, b) => b - a));
-  return items.map(({ channelId, message, reason, isRead, text }) => `${channelId} ${message.sequence} ${reason} ${isRead} ${text}`).sort();
+  assert.deepEqual(
+    times,
+    [...times].sort((a, b) => b - a),
+  );
+  return items
+    .map(
+      ({ channelId, message, reason, isRead, text }) => `${channelId} ${message.sequence} ${reason} ${isRead} ${text}`,
+    )
+    .sort();
 }
 
 async function readPages(who, node, method, request, nextOf) {
@@ -138,29 +166,59 @@ async function readPages(who, node, method, request, nextOf) {
   return sequences.sort((a, b) => a - b);
 }
 
-const rowOf = (row) => `${row.channelId} ${row.readSequence} ${row.unread} ${row.mentions ?? 0} ${row.isJoined} ${row.notify}`;
+const rowOf = (row) =>
+  `${row.channelId} ${row.readSequence} ${row.unread} ${row.mentions ?? 0} ${row.isJoined} ${row.notify}`;
 const inboxOf = (who) => channels.flatMap((channel) => channel.inbox(who)).sort();
 const unreadOf = (who) => inboxOf(who).filter((item) => item.split(' ')[3] === 'false');
-const joinedRowsOf = (who) => channels.filter((channel) => channel.isJoined(who)).map((channel) => channel.row(who)).sort();
+const joinedRowsOf = (who) =>
+  channels
+    .filter((channel) => channel.isJoined(who))
+    .map((channel) => channel.row(who))
+    .sort();
 
 async function compareChannel(channel, who, node) {
   const channelId = channel.id;
   const rootSequences = Array.from({ length: channel.last + 1 }, (_, i) => i + 1);
-  const threads = (await call(who, 'GetThreads', { channelId, rootSequences }, node)).threads.filter(({ replyCount }) => replyCount !== '0');
-  assert.deepEqual(threads.map((t) => `${t.rootSequence} ${t.replyCount} ${t.lastSequence} ${t.authorIds} ${t.isFollowed} ${t.unread}`), channel.threads(who));
-  const listed = (await call(who, 'ListThreads', {}, node)).threads.filter((row) => row.channelId === channelId && row.thread.replyCount !== '0');
-  assert.deepEqual(listed.map(({ thread }) => thread).sort((a, b) => a.rootSequence - b.rootSequence), threads.filter(({ isFollowed }) => isFollowed));
+  const threads = (await call(who, 'GetThreads', { channelId, rootSequences }, node)).threads.filter(
+    ({ replyCount }) => replyCount !== '0',
+  );
+  assert.deepEqual(
+    threads.map(
+      (t) => `${t.rootSequence} ${t.replyCount} ${t.lastSequence} ${t.authorIds} ${t.isFollowed} ${t.unread}`,
+    ),
+    channel.threads(who),
+  );
+  const listed = (await call(who, 'ListThreads', {}, node)).threads.filter(
+    (row) => row.channelId === channelId && row.thread.replyCount !== '0',
+  );
+  assert.deepEqual(
+    listed.map(({ thread }) => thread).sort((a, b) => a.rootSequence - b.rootSequence),
+    threads.filter(({ isFollowed }) => isFollowed),
+  );
   if (who !== 'ann') return;
   for (const { rootSequence } of threads) {
-    assert.deepEqual(await readPages(who, node, 'ReadThread', { channelId, rootSequence, limit: 3 }, ({ messages }) => ({ afterSequence: messages.at(-1).sequence })),
-      channel.sequences(({ root }) => root === Number(rootSequence)));
+    assert.deepEqual(
+      await readPages(who, node, 'ReadThread', { channelId, rootSequence, limit: 3 }, ({ messages }) => ({
+        afterSequence: messages.at(-1).sequence,
+      })),
+      channel.sequences(({ root }) => root === Number(rootSequence)),
+    );
   }
-  for (const [cursor, start] of [['afterSequence', 0], ['beforeSequence', channel.last + 1]]) {
-    assert.deepEqual(await readPages(who, node, 'ReadHistory', { channelId, skipThreads: true, [cursor]: start }, (page) => ({ [cursor]: page.scannedSequence })),
-      channel.sequences(({ isThreadOnly }) => !isThreadOnly));
+  for (const [cursor, start] of [
+    ['afterSequence', 0],
+    ['beforeSequence', channel.last + 1],
+  ]) {
+    assert.deepEqual(
+      await readPages(who, node, 'ReadHistory', { channelId, skipThreads: true, [cursor]: start }, (page) => ({
+        [cursor]: page.scannedSequence,
+      })),
+      channel.sequences(({ isThreadOnly }) => !isThreadOnly),
+    );
   }
-  assert.deepEqual((await call(who, 'ListPins', { channelId }, node)).pins.map(({ message, text }) => `${message.sequence} ${text}`),
-    channel.pins.filter((pin) => channel.live.includes(pin)).map(({ sequence, text }) => `${sequence} ${text}`));
+  assert.deepEqual(
+    (await call(who, 'ListPins', { channelId }, node)).pins.map(({ message, text }) => `${message.sequence} ${text}`),
+    channel.pins.filter((pin) => channel.live.includes(pin)).map(({ sequence, text }) => `${sequence} ${text}`),
+  );
 }
 
 async function compare(node, some = channels) {
@@ -169,16 +227,30 @@ async function compare(node, some = channels) {
     assert.deepEqual(await listInbox(who, node, { limit: 7 }), inboxOf(who));
     assert.deepEqual(await listInbox(who, node, { limit: 5, unreadOnly: true }), unreadOf(who));
     const { rows } = await call(who, 'ListUnread', {}, node);
-    assert.deepEqual(rows.filter(({ channelId }) => channelId !== 'a').map(rowOf).sort(), readable.map((channel) => channel.row(who)).sort());
-    assert.deepEqual((await call(who, 'ListUnread', { joinedOnly: true }, node)).rows.map(rowOf).sort(), joinedRowsOf(who));
+    assert.deepEqual(
+      rows
+        .filter(({ channelId }) => channelId !== 'a')
+        .map(rowOf)
+        .sort(),
+      readable.map((channel) => channel.row(who)).sort(),
+    );
+    assert.deepEqual(
+      (await call(who, 'ListUnread', { joinedOnly: true }, node)).rows.map(rowOf).sort(),
+      joinedRowsOf(who),
+    );
     for (const channel of some.filter((other) => other.mayRead(who))) await compareChannel(channel, who, node);
   }
 }
 
 async function compareWatcher(stream, who) {
-  const seen = () => [[...stream.list.values()].map(({ unread }) => rowOf(unread)).sort(), stream.responses.at(-1).inboxUnread];
+  const seen = () => [
+    [...stream.list.values()].map(({ unread }) => rowOf(unread)).sort(),
+    stream.responses.at(-1).inboxUnread,
+  ];
   const expected = [joinedRowsOf(who), Math.min(unreadOf(who).length, 100)];
-  await stream.until('the state of the model', () => isDeepStrictEqual(seen(), expected)).catch(() => assert.deepEqual(seen(), expected));
+  await stream
+    .until('the state of the model', () => isDeepStrictEqual(seen(), expected))
+    .catch(() => assert.deepEqual(seen(), expected));
 }
 
 before(async () => {
@@ -198,21 +270,29 @@ after(() => team?.destroy());
 test('every answer and every watcher agrees with the model', async (t) => {
   const [watched, behind] = team.cluster.followersOf(await team.cluster.leader());
   await team.cluster.stopNode(behind.index);
-  const streams = await Promise.all(PEOPLE.map((who) => openStream(team, 'connect', watched, logins[who], 'WatchChannels', { joinedOnly: true })));
+  const streams = await Promise.all(
+    PEOPLE.map((who) => openStream(team, 'connect', watched, logins[who], 'WatchChannels', { joinedOnly: true })),
+  );
   t.after(() => streams.forEach((stream) => stream.close()));
   await Promise.all(streams.map((stream) => stream.complete()));
   for (const seed of SEEDS) {
     t.diagnostic(`seed ${seed}`);
     const random = randomOf(seed);
     await call('root', 'CreateChannel', { channelId: `open-${seed}` });
-    const { channel: { channelId } } = await call('ann', 'CreatePrivateChannel', { name: 'Closed', memberIds: ['bo'] });
+    const {
+      channel: { channelId },
+    } = await call('ann', 'CreatePrivateChannel', { name: 'Closed', memberIds: ['bo'] });
     const pair = [new ChannelModel(`open-${seed}`), new ChannelModel(channelId, { members: ['ann', 'bo'] })];
     channels.push(...pair);
     for (let step = 1; step <= STEPS; step++) {
       const channel = random.pick(pair);
       const who = random.pick(PEOPLE.filter((id) => channel.mayRead(id)));
-      const target = random.pick(channel.messages.filter(({ kind, sequence }) => kind === 'MESSAGE' && sequence >= channel.first).slice(-8));
-      await random.pick(WEIGHTED)(channel, who, target, random, (method, request) => call(who, method, { channelId: channel.id, ...request }));
+      const target = random.pick(
+        channel.messages.filter(({ kind, sequence }) => kind === 'MESSAGE' && sequence >= channel.first).slice(-8),
+      );
+      await random.pick(WEIGHTED)(channel, who, target, random, (method, request) =>
+        call(who, method, { channelId: channel.id, ...request }),
+      );
       if (step % 75 !== 0) continue;
       await until('the index of follows', async () => !(await call('ann', 'ListThreads', {}, watched)).isPartial);
       await compare(watched, pair);

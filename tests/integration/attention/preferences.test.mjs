@@ -24,18 +24,31 @@ describe('preferences', () => {
 
   test('they follow an account to its next session, sorted by key, and reach nobody else', async () => {
     const ann = await team.join('ann');
-    for (const [key, value] of [['theme', 'light'], ['säved', '["a"]'], ['old', '1'], ['theme', 'dark'], ['old', ''], ['never', '']]) {
+    for (const [key, value] of [
+      ['theme', 'light'],
+      ['säved', '["a"]'],
+      ['old', '1'],
+      ['theme', 'dark'],
+      ['old', ''],
+      ['never', ''],
+    ]) {
       assert.equal(await set(ann, key, value), 'OK');
     }
     await team.call(ann, 'Logout');
     const again = await team.login('ann');
-    for (const protocol of ['grpc', 'connect', 'ws']) assert.deepEqual(await list(again, protocol), ['säved=["a"]', 'theme=dark']);
+    for (const protocol of ['grpc', 'connect', 'ws'])
+      assert.deepEqual(await list(again, protocol), ['säved=["a"]', 'theme=dark']);
     assert.deepEqual(await list(team.root), []);
   });
 
   test('a key has 1 to 256 bytes, and a value at most 4096', async () => {
     const bob = person('bob');
-    for (const [key, value] of [['', 'x'], ['k'.repeat(257), 'x'], ['k', 'é'.repeat(2049)]]) assert.equal(await set(bob, key, value), INVALID);
+    for (const [key, value] of [
+      ['', 'x'],
+      ['k'.repeat(257), 'x'],
+      ['k', 'é'.repeat(2049)],
+    ])
+      assert.equal(await set(bob, key, value), INVALID);
     assert.deepEqual(await list(bob), []);
   });
 
@@ -45,12 +58,18 @@ describe('preferences', () => {
     const keys = Array.from({ length: 256 }, (_, i) => String(i).padStart(256, '0'));
     const setAll = async () => {
       const outcomes = [];
-      for (let at = 0; at < keys.length; at += 64) outcomes.push(...await Promise.all(keys.slice(at, at + 64).map((key) => set(cy, key, value))));
+      for (let at = 0; at < keys.length; at += 64)
+        outcomes.push(...(await Promise.all(keys.slice(at, at + 64).map((key) => set(cy, key, value)))));
       return new Set(outcomes);
     };
     assert.deepEqual(await setAll(), new Set(['OK']));
     assert.equal(await set(cy, 'more', 'x'), 'RESOURCE_EXHAUSTED TOO_MANY_PREFERENCES');
-    for (const protocol of ['grpc', 'connect', 'ws']) assert.deepEqual(await list(cy, protocol), keys.map((key) => `${key}=${value}`), protocol);
+    for (const protocol of ['grpc', 'connect', 'ws'])
+      assert.deepEqual(
+        await list(cy, protocol),
+        keys.map((key) => `${key}=${value}`),
+        protocol,
+      );
     assert.deepEqual(await setAll(), new Set(['OK', 'RESOURCE_EXHAUSTED RATE_LIMITED']));
     assert.equal(await set(person('dee'), 'theme', 'dark'), 'OK');
   });
@@ -60,7 +79,10 @@ describe('preferences', () => {
     t.after(() => cluster.destroy());
     cluster.startAll();
     const leader = await cluster.leader();
-    for (const [method, request] of [['SetPreference', { key: 'k', value: 'v' }], ['ListPreferences', {}]]) {
+    for (const [method, request] of [
+      ['SetPreference', { key: 'k', value: 'v' }],
+      ['ListPreferences', {}],
+    ]) {
       assert.equal(await outcomeOf(team.connect(leader, {}, method, request)), 'FAILED_PRECONDITION AUTH_REQUIRED');
     }
   });

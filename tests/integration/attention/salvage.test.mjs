@@ -18,7 +18,7 @@ const DAMAGED = {
   'unread item': /^U/,
   'mention of everyone': /^C.{8}e.{16}$/s,
   'mention of everyone in a thread': /^C.{8}o.{16}$/s,
-  'thread': /^C.{8}t.{8}s$/s,
+  thread: /^C.{8}t.{8}s$/s,
   'thread root': /^m.{16}t$/s,
   'reply index': /^C.{8}t.{8}a.{8}$/s,
   'thread reply': /^C.{8}t.{8}d.{16}$/s,
@@ -47,7 +47,8 @@ let team;
 let node;
 
 const call = (who, method, request) => team.connect(node, logins[who], method, request);
-const say = async (who, text, more) => (await call(who, 'SendMessage', { channelId, payload: base64(text), ...more })).sequence;
+const say = async (who, text, more) =>
+  (await call(who, 'SendMessage', { channelId, payload: base64(text), ...more })).sequence;
 const inbox = async (who, request) => (await call(who, 'ListInbox', request)).items;
 const threads = async (who, root) => (await call(who, 'GetThreads', { channelId, rootSequences: [root] })).threads;
 
@@ -91,14 +92,16 @@ test('after the loss of the indexes, the API responds as before', async () => {
   await say('ann', '@channel, @bob and @cy', { kind: 'EDIT', targetSequence: root });
   const observe = async () => [
     await say('bob', '+', { kind: 'REACTION', targetSequence: root }), // a repetition gets the same sequence
-    ...await Promise.all(PEOPLE.map(async (who) => ({
-      inbox: await inbox(who),
-      unread: await inbox(who, { unreadOnly: true }),
-      joined: (await call(who, 'ListChannels', { joinedOnly: true })).channels,
-      members: (await call(who, 'ListChannelMembers', { channelId })).members,
-      threads: await threads(who, root),
-      replies: (await call(who, 'ReadThread', { channelId, rootSequence: root })).messages,
-    }))),
+    ...(await Promise.all(
+      PEOPLE.map(async (who) => ({
+        inbox: await inbox(who),
+        unread: await inbox(who, { unreadOnly: true }),
+        joined: (await call(who, 'ListChannels', { joinedOnly: true })).channels,
+        members: (await call(who, 'ListChannelMembers', { channelId })).members,
+        threads: await threads(who, root),
+        replies: (await call(who, 'ReadThread', { channelId, rootSequence: root })).messages,
+      })),
+    )),
   ];
   await call('ann', 'AddChannelMembers', { channelId, userIds: PEOPLE });
   const seen = await observe();
@@ -123,5 +126,8 @@ test('a lost reply leaves the inboxes, the pins and the count of its thread', as
   });
   assert.equal((await inbox('ann'))[0].message.sequence, kept);
   assert.equal(Number((await threads('ann', root))[0].replyCount), 1);
-  assert.deepEqual((await call('ann', 'ListPins', { channelId })).pins.map((pin) => pin.message.sequence), [kept]);
+  assert.deepEqual(
+    (await call('ann', 'ListPins', { channelId })).pins.map((pin) => pin.message.sequence),
+    [kept],
+  );
 });

@@ -22,9 +22,15 @@ describe('as root', needs(runs(...ROOT_RUNS, 'true'), 'not as root'), () => {
   // Writes NAME.yaml, whose folders are NAME/backups and NAME/data, and gives these to the service.
   function copyNode(name) {
     const [node] = cluster.nodes;
-    writeFileSync(join(folder, `${name}.yaml`), readFileSync(node.configPath, 'utf8')
-      .replace(join(cluster.dir, 'backups'), join(folder, name, 'backups')).replace(node.dataDir, join(folder, name, 'data')));
-    shell(`mkdir -m 755 ${name} ${name}/data; cp -a ${cluster.dir}/backups ${name}/; chown -R ${SERVICE}:${SERVICE} ${name}/*`);
+    writeFileSync(
+      join(folder, `${name}.yaml`),
+      readFileSync(node.configPath, 'utf8')
+        .replace(join(cluster.dir, 'backups'), join(folder, name, 'backups'))
+        .replace(node.dataDir, join(folder, name, 'data')),
+    );
+    shell(
+      `mkdir -m 755 ${name} ${name}/data; cp -a ${cluster.dir}/backups ${name}/; chown -R ${SERVICE}:${SERVICE} ${name}/*`,
+    );
   }
 
   before(async () => {
@@ -34,7 +40,12 @@ describe('as root', needs(runs(...ROOT_RUNS, 'true'), 'not as root'), () => {
     cluster.writeConfigs();
     cluster.startAll();
     await cluster.ready(await cluster.leader());
-    await untilStatus('a first backup', cluster, cluster.nodes[0], (status) => status.lastBackupId && !status.isRunning);
+    await untilStatus(
+      'a first backup',
+      cluster,
+      cluster.nodes[0],
+      (status) => status.lastBackupId && !status.isRunning,
+    );
     await cluster.stopNode(0);
   });
   after(async () => {
@@ -49,18 +60,24 @@ describe('as root', needs(runs(...ROOT_RUNS, 'true'), 'not as root'), () => {
   });
 
   test('a copy in a folder that only root can enter is verified and pruned', () => {
-    for (const [name, close] of [['above', 'chmod 700 above'], ['itself', 'chown 0:0 itself/backups; chmod 700 itself/backups']]) {
+    for (const [name, close] of [
+      ['above', 'chmod 700 above'],
+      ['itself', 'chown 0:0 itself/backups; chmod 700 itself/backups'],
+    ]) {
       copyNode(name);
       assert.match(shell(`${close}; ${CTL} backup verify -config ${name}.yaml`), /^1 of 1 backups are intact/);
       assert.match(shell(`${CTL} backup prune -config ${name}.yaml`), /kept 1/);
     }
   });
 
-  test('a link of the service in place of its series gives it none of root\'s permissions', () => {
+  test("a link of the service in place of its series gives it none of root's permissions", () => {
     copyNode('linked');
     shell(`series=$(echo linked/backups/*); mv $series linked/other; chown -R 0:0 linked/other; rm linked/other/lock
       ln -s ../other $series; chown -h ${SERVICE} $series`);
-    assert.throws(() => shell(`${CTL} backup prune -config linked.yaml`), ({ stderr }) => /Permission denied/.test(stderr));
+    assert.throws(
+      () => shell(`${CTL} backup prune -config linked.yaml`),
+      ({ stderr }) => /Permission denied/.test(stderr),
+    );
     assert.equal(shell('find linked/other -name lock'), '');
   });
 
@@ -69,6 +86,9 @@ describe('as root', needs(runs(...ROOT_RUNS, 'true'), 'not as root'), () => {
     const restore = `${DAEMON} -config new.yaml -restore fetched 2>&1`;
     assert.doesNotMatch(shell(`${CTL} backup fetch latest fetched -config new.yaml; ${restore}`), /warning/);
     assert.equal(shell('stat -c %u:%g new/data/*'), `${SERVICE}:${SERVICE}\n`);
-    assert.match(shell(`rm new/data/*; setpriv --bounding-set=-chown ${restore}`), /warning: the restored data belongs to root/);
+    assert.match(
+      shell(`rm new/data/*; setpriv --bounding-set=-chown ${restore}`),
+      /warning: the restored data belongs to root/,
+    );
   });
 });

@@ -12,7 +12,17 @@ import { ctl } from '../lib/ctl.mjs';
 import { sha256 } from '../lib/files.mjs';
 import { needs, runs } from '../lib/needs.mjs';
 import { BUILD, ROOT } from '../lib/paths.mjs';
-import { change, create, listed, objectsOf, offline, offlineJson, restartWith, start, take } from '../lib/schedules.mjs';
+import {
+  change,
+  create,
+  listed,
+  objectsOf,
+  offline,
+  offlineJson,
+  restartWith,
+  start,
+  take,
+} from '../lib/schedules.mjs';
 
 const run = (program, args, input) => execFileSync(program, args, { input, stdio: 'pipe' });
 const seriesOf = async (node) => (await ctl(['backup', 'series', '-addr', node.grpc])).stdout.trim();
@@ -22,7 +32,9 @@ const pruneArgs = (series, ...flags) => ['prune', '-cluster', series, '-before',
 function addBackup(node, series, version, unixMs = Date.now()) {
   const catalog = join(node.backups, series, 'catalog');
   const [time, zero] = [unixMs.toString(16).padStart(12, '0'), '0'.repeat(16)];
-  const paths = ['claim-00000000-00000000', 'index', `done-${time}-${zero}-${zero}-0`].map((part) => join(catalog, `v${version}-00000099-00000001-${part}`));
+  const paths = ['claim-00000000-00000000', 'index', `done-${time}-${zero}-${zero}-0`].map((part) =>
+    join(catalog, `v${version}-00000099-00000001-${part}`),
+  );
   mkdirSync(catalog, { recursive: true });
   for (const path of paths) writeFileSync(path, '');
   return paths;
@@ -48,7 +60,9 @@ test('with a key', needs(runs('age', '--version'), 'age is missing; ./do setup i
 
   await t.test('age opens every object that has data, and no name is a plain hash', async () => {
     const paths = objectsOf(node, new RegExp(`${series}/(data|catalog)/`));
-    const opened = paths.filter((path) => statSync(path).size > 0).map((path) => [path, run('age', ['-d', '-i', key, path])]);
+    const opened = paths
+      .filter((path) => statSync(path).size > 0)
+      .map((path) => [path, run('age', ['-d', '-i', key, path])]);
     const chunks = opened.filter(([path]) => path.includes('/data/')).map(([, frame]) => run('zstd', ['-d'], frame));
     assert.ok(chunks.some((bytes) => bytes.includes(secret)));
     const { stateHash, messageCount } = await offlineJson(node, ['fetch', 'latest', file]);
@@ -58,13 +72,20 @@ test('with a key', needs(runs('age', '--version'), 'age is missing; ./do setup i
   });
 
   await t.test('fetch takes no unencrypted backup, and no old one for want of the key', async () => {
-    assert.match((await offline(node, ['fetch', 'latest', file, '-cluster', plain], { code: 1 })).stderr, /not encrypted.*forged/);
+    assert.match(
+      (await offline(node, ['fetch', 'latest', file, '-cluster', plain], { code: 1 })).stderr,
+      /not encrypted.*forged/,
+    );
     assert.match((await offline(keyless, ['fetch', 'latest', file], { code: 2 })).stderr, /needs its key/);
     for (const args of [['fetch', 'latest', file], ['verify'], ['prune']]) {
-      assert.match((await offline(keyless, [...args, '-cluster', series], { code: 1 })).stderr, /is encrypted; set backups.key_file/);
+      assert.match(
+        (await offline(keyless, [...args, '-cluster', series], { code: 1 })).stderr,
+        /is encrypted; set backups.key_file/,
+      );
     }
     const ids = await listed(node);
-    for (const folder of ['catalog', 'data']) cpSync(join(node.backups, plain, folder), join(node.backups, series, folder), { recursive: true });
+    for (const folder of ['catalog', 'data'])
+      cpSync(join(node.backups, plain, folder), join(node.backups, series, folder), { recursive: true });
     assert.deepEqual(await listed(node), ids);
     await offline(node, ['verify']);
   });
@@ -103,7 +124,15 @@ test('with a key', needs(runs('age', '--version'), 'age is missing; ./do setup i
 
 test('prune -before fails while the series from before a restore is left, and asks before it ends that', async (t) => {
   const [cluster, node] = await create(t);
-  const [other] = await create(t, {}, { prepare: (each) => { each.backups = node.backups; } });
+  const [other] = await create(
+    t,
+    {},
+    {
+      prepare: (each) => {
+        each.backups = node.backups;
+      },
+    },
+  );
   await other.kill(0);
   const [former, file] = [await seriesOf(node), join(cluster.dir, 'fetched')];
   await offline(node, ['fetch', await change(cluster, node), file]);
@@ -113,15 +142,31 @@ test('prune -before fails while the series from before a restore is left, and as
   await start(cluster);
   await change(cluster, node);
   const current = await seriesOf(node);
-  assert.match((await offline(node, pruneArgs(current), { code: 1 })).stderr, new RegExp(`${former} is from before a restore`));
+  assert.match(
+    (await offline(node, pruneArgs(current), { code: 1 })).stderr,
+    new RegExp(`${former} is from before a restore`),
+  );
   const later = addBackup(node, former, 1);
   assert.match((await offline(node, pruneArgs(current), { code: 1 })).stderr, new RegExp(`${former} .*still runs`));
   for (const path of later) rmSync(path);
   assert.equal((await offlineJson(node, pruneArgs(former))).keptCount, 1);
   assert.match((await offline(node, ['prune', '-cluster', former, '-yes'], { code: 2 })).stderr, /only with -before/);
-  for (const [reply, code] of [['no', 1], ['\x03', -2], ['yes', 0]]) {
-    const result = JSON.parse(run('python3', [join(ROOT, 'tests/integration/lib/terminal.py'), JSON.stringify([['Go on?', `${reply}\n`]]),
-      join(BUILD, 'raftogramctl'), 'backup', ...pruneArgs(former), '-config', node.configPath]));
+  for (const [reply, code] of [
+    ['no', 1],
+    ['\x03', -2],
+    ['yes', 0],
+  ]) {
+    const result = JSON.parse(
+      run('python3', [
+        join(ROOT, 'tests/integration/lib/terminal.py'),
+        JSON.stringify([['Go on?', `${reply}\n`]]),
+        join(BUILD, 'raftogramctl'),
+        'backup',
+        ...pruneArgs(former),
+        '-config',
+        node.configPath,
+      ]),
+    );
     assert.deepEqual([result.code, readdirSync(node.backups).includes(former)], [code, reply !== 'yes']);
     assert.match(result.screen, /for good/);
   }
@@ -129,24 +174,33 @@ test('prune -before fails while the series from before a restore is left, and as
   assert.equal(readdirSync(node.backups).length, 2);
 });
 
-test('prune knows the former series after an older backup is restored under a new key', needs(runs('age', '--version'), 'age is missing; ./do setup installs it'), async (t) => {
-  const keys = {};
-  const [cluster, node] = await create(t, keys, { prepare: (each) => run('age-keygen', ['-o', keys.key_file = `${each.backups}.key`]) });
-  const [former, file] = [await seriesOf(node), join(cluster.dir, 'fetched')];
-  await offline(node, ['fetch', await change(cluster, node), file]);
-  for (let i = 0; i < 30; i += 1) await cluster.client(node).send({ channelId: 'a', payload: randomBytes(8) });
-  await take(cluster, node);
-  await cluster.stopNode(0);
-  for (const path of [node.dataDir, keys.key_file]) rmSync(path, { recursive: true });
-  run('age-keygen', ['-o', keys.key_file]);
-  assert.equal((await runDaemon(['-config', node.configPath, '-restore', file])).code, 0);
-  await start(cluster);
-  await change(cluster, node);
-  const current = await seriesOf(node);
-  assert.match((await offline(node, pruneArgs(current), { code: 1 })).stderr, new RegExp(`${former} is from before a restore`));
-  assert.match((await offline(node, pruneArgs(former, '-yes'))).stderr, /for good, with its newest backup/);
-  assert.deepEqual(readdirSync(node.backups), [current]);
-});
+test(
+  'prune knows the former series after an older backup is restored under a new key',
+  needs(runs('age', '--version'), 'age is missing; ./do setup installs it'),
+  async (t) => {
+    const keys = {};
+    const [cluster, node] = await create(t, keys, {
+      prepare: (each) => run('age-keygen', ['-o', (keys.key_file = `${each.backups}.key`)]),
+    });
+    const [former, file] = [await seriesOf(node), join(cluster.dir, 'fetched')];
+    await offline(node, ['fetch', await change(cluster, node), file]);
+    for (let i = 0; i < 30; i += 1) await cluster.client(node).send({ channelId: 'a', payload: randomBytes(8) });
+    await take(cluster, node);
+    await cluster.stopNode(0);
+    for (const path of [node.dataDir, keys.key_file]) rmSync(path, { recursive: true });
+    run('age-keygen', ['-o', keys.key_file]);
+    assert.equal((await runDaemon(['-config', node.configPath, '-restore', file])).code, 0);
+    await start(cluster);
+    await change(cluster, node);
+    const current = await seriesOf(node);
+    assert.match(
+      (await offline(node, pruneArgs(current), { code: 1 })).stderr,
+      new RegExp(`${former} is from before a restore`),
+    );
+    assert.match((await offline(node, pruneArgs(former, '-yes'))).stderr, /for good, with its newest backup/);
+    assert.deepEqual(readdirSync(node.backups), [current]);
+  },
+);
 
 test('prune -before removes a backup with a date in the future, or fails', async (t) => {
   const [cluster, node] = await create(t, {}, { prepare: (each) => setClock(each, 0) });

@@ -9,7 +9,20 @@ import { Cluster, until } from '../lib/cluster.mjs';
 import { ctl } from '../lib/ctl.mjs';
 import { metric } from '../lib/prometheus.mjs';
 import { MockS3 } from '../lib/s3.mjs';
-import { bucketOf, change, create, listed, offline, offlineJson, say, section, start, statusOf, statusText, take } from '../lib/schedules.mjs';
+import {
+  bucketOf,
+  change,
+  create,
+  listed,
+  offline,
+  offlineJson,
+  say,
+  section,
+  start,
+  statusOf,
+  statusText,
+  take,
+} from '../lib/schedules.mjs';
 
 const keep = { last: 2, daily: 0, weekly: 0 };
 
@@ -45,14 +58,28 @@ test('an older snapshot of the running machine prunes only its own backups, unti
   while (ids.length < 5) ids.push(await change(cluster, node));
   await untilPruned(node, ids[2]);
   const { backups } = await offlineJson(node, ['list']);
-  assert.deepEqual(backups.map(({ id, history }) => [id, history]), [[shared, 1], [original, 1], [ids[3], 2], [ids[4], 2]]);
+  assert.deepEqual(
+    backups.map(({ id, history }) => [id, history]),
+    [
+      [shared, 1],
+      [original, 1],
+      [ids[3], 2],
+      [ids[4], 2],
+    ],
+  );
   assert.deepEqual([backups[1].host, backups[1].continues], [hostname(), shared]);
-  assert.match(await statusText(node), new RegExp(`SEVERAL HISTORIES[^]*this history .*${ids[4]}[^]*another history .*${original}`));
+  assert.match(
+    await statusText(node),
+    new RegExp(`SEVERAL HISTORIES[^]*this history .*${ids[4]}[^]*another history .*${original}`),
+  );
   assert.equal(await metric(node, 'raftogram_backup_histories'), 2);
   const { stdout, stderr } = await offline(node, ['fetch', 'latest', join(cluster.dir, 'fetched'), '-o', 'json']);
   assert.equal(JSON.parse(stdout).messageCount, '22');
   assert.match(stderr, new RegExp(`taking ${original}[^]*another history ends with ${ids[4]}`));
-  assert.match((await offline(node, ['prune', '-before', new Date().toISOString()], { code: 1 })).stderr, new RegExp(`${original} .*backup own`));
+  assert.match(
+    (await offline(node, ['prune', '-before', new Date().toISOString()], { code: 1 })).stderr,
+    new RegExp(`${original} .*backup own`),
+  );
 
   await ctl(['backup', 'own', '-addr', node.grpc]);
   assert.deepEqual((await statusOf(cluster, node)).histories, []);
@@ -74,7 +101,10 @@ test('a clone that boots first and gets no message does not hide the original', 
   await swap(cluster, 'later', 'clone');
   const ids = [await change(cluster, node), await change(cluster, node), await change(cluster, node)];
   await untilPruned(node, ids[0]);
-  assert.match((await offline(node, ['fetch', 'latest', join(cluster.dir, 'fetched')])).stderr, new RegExp(`taking ${original}`));
+  assert.match(
+    (await offline(node, ['fetch', 'latest', join(cluster.dir, 'fetched')])).stderr,
+    new RegExp(`taking ${original}`),
+  );
 });
 
 test('in a bucket, a replaced node continues the history, and a copy of all nodes does not, even with a longer log', async (t) => {
@@ -100,5 +130,8 @@ test('in a bucket, a replaced node continues the history, and a copy of all node
   await store.restart();
   let last;
   for (const node of [third, second, first]) last = await until('a backup', () => change(cluster, node));
-  assert.deepEqual((await statusOf(cluster, first)).histories.map(({ backupId }) => backupId), [last, original]);
+  assert.deepEqual(
+    (await statusOf(cluster, first)).histories.map(({ backupId }) => backupId),
+    [last, original],
+  );
 });

@@ -16,12 +16,17 @@ const backup = (args, options) => ctl(['backup', ...args, '-config', node.config
 before(async () => {
   store = await MockS3.start();
   store.markers = store.objects; // so that it lists them
-  cluster = await Cluster.start({ size: 1, extra: `${section({ s3: bucketOf(store, 'backups/') })}\n${store.section({ prefix: 'files/' })}` });
+  cluster = await Cluster.start({
+    size: 1,
+    extra: `${section({ s3: bucketOf(store, 'backups/') })}\n${store.section({ prefix: 'files/' })}`,
+  });
   [node] = cluster.nodes;
   await cluster.client(node).createChannel({ channelId: 'a' });
   await take(cluster, node);
 });
-beforeEach(() => { Object.assign(store, { pageSize: 1000, emptyPages: 0, omitsTokens: false, interceptListing: undefined }); });
+beforeEach(() => {
+  Object.assign(store, { pageSize: 1000, emptyPages: 0, omitsTokens: false, interceptListing: undefined });
+});
 after(async () => {
   await cluster?.destroy();
   await store.destroy();
@@ -63,12 +68,18 @@ test('no backup is missed without tokens, or if a page ends with the key of anot
 test('list needs only the permission to list', async (t) => {
   const all = await listed(node);
   store.intercept = (_, response) => (refuse(response, 403, 'AccessDenied'), true);
-  t.after(() => { store.intercept = undefined; });
+  t.after(() => {
+    store.intercept = undefined;
+  });
   assert.deepEqual(await listed(node), all);
 });
 
 test('a listing that cannot end is an error', async () => {
-  const cases = [[[], '', /without a continuation token/], [[], 'same', /too many empty pages/], [[['backups/a', 1]], 'same', /does not advance/]];
+  const cases = [
+    [[], '', /without a continuation token/],
+    [[], 'same', /too many empty pages/],
+    [[['backups/a', 1]], 'same', /does not advance/],
+  ];
   for (const [objects, token, error] of cases) {
     store.interceptListing = (_, response) => sendPage(response, objects, token);
     assert.match((await backup(['list'], { code: 1 })).stderr, error);

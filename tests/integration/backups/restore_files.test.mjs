@@ -64,8 +64,15 @@ test('a restore stores the objects that are missing or cut, and leaves the data_
 
 test('a restore shows its progress on a terminal, and says if files.s3 is not set', async (t) => {
   const [, , args] = await emptyNode(t);
-  const { stdout } = spawnSync('python3', [join(ROOT, 'tests/integration/lib/terminal.py'), '[]', join(BUILD, 'raftogram'), ...args], { encoding: 'utf8' });
-  assert.match(JSON.parse(stdout).screen, /copying \[.* % [^]*checking \[[^]*not restored, because files\.s3 is not set/);
+  const { stdout } = spawnSync(
+    'python3',
+    [join(ROOT, 'tests/integration/lib/terminal.py'), '[]', join(BUILD, 'raftogram'), ...args],
+    { encoding: 'utf8' },
+  );
+  assert.match(
+    JSON.parse(stdout).screen,
+    /copying \[.* % [^]*checking \[[^]*not restored, because files\.s3 is not set/,
+  );
 });
 
 test('export and import take the files from the backup, without the bucket', async () => {
@@ -73,11 +80,17 @@ test('export and import take the files from the backup, without the bucket', asy
   store.objects.clear();
   assert.match((await ctl(['backup', 'info', path])).stdout, /files in S3 (\d+), of which \1 have their contents/);
   await ctl(['backup', 'export', path, '-files', join(target.dir, 'files')]);
-  assert.deepEqual(fileIds.map((id) => readFileSync(join(target.dir, 'files', id))), CONTENTS);
+  assert.deepEqual(
+    fileIds.map((id) => readFileSync(join(target.dir, 'files', id))),
+    CONTENTS,
+  );
 
   await target.import(path, ['-channel', 'a', '-rename', 'a=b'], { format: 'backup' });
   const { files } = (await target.history('b'))[0];
-  assert.deepEqual(await Promise.all(files.map(async ({ fileId }) => (await download(node, fileId, target.team.root)).bytes)), CONTENTS);
+  assert.deepEqual(
+    await Promise.all(files.map(async ({ fileId }) => (await download(node, fileId, target.team.root)).bytes)),
+    CONTENTS,
+  );
 });
 
 test('a file that a backup lacks shows in the status, until one has it', async () => {
@@ -91,7 +104,8 @@ test('a file that a backup lacks shows in the status, until one has it', async (
     return (await target.run(['status'])).stdout;
   };
   store.objects.delete(key);
-  for (let i = 0; i < 2; i += 1) assert.match(await statusAfterBackup(), /BACKUPS FAIL: the last backup lacks 1 file .*file verify/);
+  for (let i = 0; i < 2; i += 1)
+    assert.match(await statusAfterBackup(), /BACKUPS FAIL: the last backup lacks 1 file .*file verify/);
   store.objects.set(key, bytes);
   assert.doesNotMatch(await statusAfterBackup(), /BACKUPS FAIL/);
 });

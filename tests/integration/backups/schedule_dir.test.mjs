@@ -2,7 +2,17 @@
 // Long: it waits for schedules and timeouts.
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
-import { cpSync, mkdirSync, readFileSync, readdirSync, renameSync, rmSync, statfsSync, symlinkSync, writeFileSync } from 'node:fs';
+import {
+  cpSync,
+  mkdirSync,
+  readFileSync,
+  readdirSync,
+  renameSync,
+  rmSync,
+  statfsSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import { dirname, join } from 'node:path';
 import { test } from 'node:test';
 import { YEAR_MS, setClock } from '../lib/clock.mjs';
@@ -11,20 +21,38 @@ import { ctl } from '../lib/ctl.mjs';
 import { hang } from '../lib/hang.mjs';
 import { canMount, mountDisk, needs, resizeDisk, unmountDisk } from '../lib/needs.mjs';
 import { metric } from '../lib/prometheus.mjs';
-import { change, create, listed, objectsOf, say, section, start, statusOf, statusText, take, untilStatus } from '../lib/schedules.mjs';
+import {
+  change,
+  create,
+  listed,
+  objectsOf,
+  say,
+  section,
+  start,
+  statusOf,
+  statusText,
+  take,
+  untilStatus,
+} from '../lib/schedules.mjs';
 import { compact, filesWith } from '../lib/space.mjs';
 
 const KEEP_TWO = { last: 2, daily: 0, weekly: 0 };
 const MOUNTS = needs(canMount(), 'cannot mount a tmpfs');
 
-const ownerNote = (node) => readdirSync(node.backups, { recursive: true }).map((name) => join(node.backups, name)).find((path) => /\/node-[0-9a-f]+$/.test(path));
+const ownerNote = (node) =>
+  readdirSync(node.backups, { recursive: true })
+    .map((name) => join(node.backups, name))
+    .find((path) => /\/node-[0-9a-f]+$/.test(path));
 
 test('without a destination, status says so and backup now names the keys', async (t) => {
   const cluster = await Cluster.start({ size: 1 });
   t.after(() => cluster.destroy());
   const [node] = cluster.nodes;
   assert.match(await statusText(node), /no backups are scheduled/);
-  assert.match((await ctl(['backup', 'now', '-addr', node.grpc], { code: 1 })).stderr, /backups\.dir.*BACKUPS_DISABLED/);
+  assert.match(
+    (await ctl(['backup', 'now', '-addr', node.grpc], { code: 1 })).stderr,
+    /backups\.dir.*BACKUPS_DISABLED/,
+  );
   assert.equal(await metric(node, 'raftogram_backup_interval_seconds'), 0);
 });
 
@@ -34,13 +62,22 @@ test('the schedule stores changes, prunes, and counts a run without a change as 
   while (ids.length < 3) {
     await say(cluster, `message ${ids.length}`);
     const sentMs = Date.now();
-    ids.push((await untilStatus('a backup', cluster, node, (status) => Number(status.lastSuccessUnixMs) > sentMs)).lastBackupId);
+    ids.push(
+      (await untilStatus('a backup', cluster, node, (status) => Number(status.lastSuccessUnixMs) > sentMs))
+        .lastBackupId,
+    );
   }
   assert.deepEqual(await listed(node), ids.slice(1));
   const stored = await metric(node, 'raftogram_backup_stored_bytes_total');
   const seconds = await metric(node, 'raftogram_backup_last_success_timestamp_seconds');
-  await until('two more runs', async () => await metric(node, 'raftogram_backup_last_success_timestamp_seconds') >= seconds + 2);
-  assert.deepEqual([await listed(node), await metric(node, 'raftogram_backup_stored_bytes_total')], [ids.slice(1), stored]);
+  await until(
+    'two more runs',
+    async () => (await metric(node, 'raftogram_backup_last_success_timestamp_seconds')) >= seconds + 2,
+  );
+  assert.deepEqual(
+    [await listed(node), await metric(node, 'raftogram_backup_stored_bytes_total')],
+    [ids.slice(1), stored],
+  );
   assert.match(await statusText(node), /node1: last backup \ds ago.*\n.*do not survive/);
 });
 
@@ -59,7 +96,10 @@ test('status does not count a backup that verify has marked as damaged', async (
   const status = await untilStatus('the damage', cluster, node, ({ error }) => error);
   assert.equal(status.lastBackupId, intact);
   assert.ok(Number(status.lastSuccessUnixMs) < Number(lastSuccessUnixMs));
-  assert.match(await statusText(node), new RegExp(`BACKUPS FAIL: backup ${damaged} is damaged.*the next one replaces it`));
+  assert.match(
+    await statusText(node),
+    new RegExp(`BACKUPS FAIL: backup ${damaged} is damaged.*the next one replaces it`),
+  );
   assert.equal(await metric(node, 'raftogram_backup_failing'), 1);
 
   const { backupId } = await take(cluster, node);
@@ -67,10 +107,12 @@ test('status does not count a backup that verify has marked as damaged', async (
   assert.deepEqual([lastBackupId, error], [backupId, '']);
 });
 
-test('backup now fills every node\'s series with all that was acknowledged, beside a manual backup', async (t) => {
+test("backup now fills every node's series with all that was acknowledged, beside a manual backup", async (t) => {
   const [cluster, node] = await create(t, {}, { size: 3 });
   await say(cluster, 'the last word');
-  const [{ stdout }] = await Promise.all([['now'], ['save', join(cluster.dir, 'manual')]].map((args) => ctl(['backup', ...args, '-addr', node.grpc])));
+  const [{ stdout }] = await Promise.all(
+    [['now'], ['save', join(cluster.dir, 'manual')]].map((args) => ctl(['backup', ...args, '-addr', node.grpc])),
+  );
   assert.equal(stdout.match(/: stored backup/g).length, 3);
   for (const { id, configPath } of cluster.nodes) {
     const file = join(cluster.dir, `${id}.backup`);
@@ -80,7 +122,10 @@ test('backup now fills every node\'s series with all that was acknowledged, besi
   assert.equal(JSON.parse((await ctl(['backup', 'now', '-o', 'json', '-addr', node.grpc])).stdout).isUnchanged, true);
   await cluster.stopNode(2);
   await cluster.leader();
-  assert.match((await ctl(['backup', 'now', '-addr', node.grpc])).stderr, new RegExp(`${cluster.nodes[2].grpc} is left out`));
+  assert.match(
+    (await ctl(['backup', 'now', '-addr', node.grpc])).stderr,
+    new RegExp(`${cluster.nodes[2].grpc} is left out`),
+  );
 });
 
 test('a restart keeps the age and the ownership, and takes no backup before its time', async (t) => {
@@ -133,7 +178,15 @@ test('an emptied folder counts as an unmounted disk, until that is back or backu
 });
 
 test('a folder in the data_dir works, unless the node empties it', async (t) => {
-  const [cluster, node] = await create(t, {}, { prepare: (each) => { each.backups = join(each.dataDir, 'backups'); } });
+  const [cluster, node] = await create(
+    t,
+    {},
+    {
+      prepare: (each) => {
+        each.backups = join(each.dataDir, 'backups');
+      },
+    },
+  );
   await cluster.kill(0);
   await start(cluster);
   assert.equal(await change(cluster, node), (await listed(node)).at(-1));
@@ -147,10 +200,16 @@ test('a folder in the data_dir works, unless the node empties it', async (t) => 
 });
 
 test('a full disk of their own fails backups but not the chat, and harms no earlier one', MOUNTS, async (t) => {
-  const [cluster, node] = await create(t, {}, { prepare: ({ backups }) => {
-    mkdirSync(backups);
-    assert.equal(mountDisk(backups, 1 << 20).status, 0);
-  } });
+  const [cluster, node] = await create(
+    t,
+    {},
+    {
+      prepare: ({ backups }) => {
+        mkdirSync(backups);
+        assert.equal(mountDisk(backups, 1 << 20).status, 0);
+      },
+    },
+  );
   try {
     const ids = await listed(node);
     for (let i = 0; i < 30; i += 1) await cluster.client(node).send({ channelId: 'a', payload: randomBytes(60000) });
@@ -169,7 +228,11 @@ test('a full disk of their own fails backups but not the chat, and harms no earl
 });
 
 test('a folder that cannot be written stops neither the start nor the chat, and backups resume', async (t) => {
-  const [cluster, node] = await create(t, { every: '1s' }, { fails: true, prepare: ({ backups }) => writeFileSync(backups, '') });
+  const [cluster, node] = await create(
+    t,
+    { every: '1s' },
+    { fails: true, prepare: ({ backups }) => writeFileSync(backups, '') },
+  );
   await untilStatus('the error', cluster, node, ({ error }) => error.includes(node.backups));
   await say(cluster, 'still works');
   assert.match(await statusText(node), /NO BACKUP yet[^]*node1: BACKUPS FAIL: /);
@@ -196,30 +259,45 @@ test('a folder that hangs shows in status and the log, and delays no chat, Compa
   await node.process.event('backup_stored');
 });
 
-test('backups fail while the disk in fstab is not mounted, leave its mount point empty, and resume', MOUNTS, async (t) => {
-  let disk;
-  const [cluster, node] = await create(t, { every: '1s' }, { fails: true, prepare: (each) => {
-    disk = `${each.backups} disk`;
-    mkdirSync(disk);
-    symlinkSync(disk, each.backups);
-    each.env = { LIBMOUNT_FSTAB: `${each.backups}.fstab` };
-    const lines = ['/dev/a / ext4 defaults', `/dev/b ${dirname(disk)} ext4 defaults`, `/dev/c ${each.backups.slice(0, -1)} ext4 defaults`,
-      `LABEL=backups ${disk.replace(' ', '\\040')}/ ext4 nofail 0 2`];
-    writeFileSync(each.env.LIBMOUNT_FSTAB, `${lines.join('\n')}\n`);
-  } });
-  const { error } = await untilStatus('the error', cluster, node, (status) => status.error);
-  assert.ok(error.startsWith(`${disk}/ is not mounted`), error);
-  await node.process.event('backup_failed');
-  await assert.rejects(take(cluster, node), /is not mounted/);
-  assert.deepEqual(readdirSync(disk), []);
-  mountDisk(disk, 16 << 20);
-  try {
-    await untilStatus('a backup', cluster, node, (status) => status.lastBackupId && !status.error);
-  } finally {
-    await cluster.kill(0);
-    unmountDisk(disk);
-  }
-});
+test(
+  'backups fail while the disk in fstab is not mounted, leave its mount point empty, and resume',
+  MOUNTS,
+  async (t) => {
+    let disk;
+    const [cluster, node] = await create(
+      t,
+      { every: '1s' },
+      {
+        fails: true,
+        prepare: (each) => {
+          disk = `${each.backups} disk`;
+          mkdirSync(disk);
+          symlinkSync(disk, each.backups);
+          each.env = { LIBMOUNT_FSTAB: `${each.backups}.fstab` };
+          const lines = [
+            '/dev/a / ext4 defaults',
+            `/dev/b ${dirname(disk)} ext4 defaults`,
+            `/dev/c ${each.backups.slice(0, -1)} ext4 defaults`,
+            `LABEL=backups ${disk.replace(' ', '\\040')}/ ext4 nofail 0 2`,
+          ];
+          writeFileSync(each.env.LIBMOUNT_FSTAB, `${lines.join('\n')}\n`);
+        },
+      },
+    );
+    const { error } = await untilStatus('the error', cluster, node, (status) => status.error);
+    assert.ok(error.startsWith(`${disk}/ is not mounted`), error);
+    await node.process.event('backup_failed');
+    await assert.rejects(take(cluster, node), /is not mounted/);
+    assert.deepEqual(readdirSync(disk), []);
+    mountDisk(disk, 16 << 20);
+    try {
+      await untilStatus('a backup', cluster, node, (status) => status.lastBackupId && !status.error);
+    } finally {
+      await cluster.kill(0);
+      unmountDisk(disk);
+    }
+  },
+);
 
 test('Compact leaves no copy of erased text in the data_dir while backups run', async (t) => {
   const [cluster, node] = await create(t);
@@ -233,14 +311,20 @@ test('Compact leaves no copy of erased text in the data_dir while backups run', 
   assert.ok((await taking).backupId);
 });
 
-test('backups on the data\'s own disk leave space for the chat, and resume when there is more', MOUNTS, async (t) => {
+test("backups on the data's own disk leave space for the chat, and resume when there is more", MOUNTS, async (t) => {
   let disk;
-  const [cluster, node] = await create(t, {}, { prepare: (each) => {
-    disk = `${each.dataDir}-disk`;
-    mkdirSync(disk);
-    assert.equal(mountDisk(disk, 256 << 20).status, 0);
-    Object.assign(each, { dataDir: join(disk, 'data'), backups: join(disk, 'backups') });
-  } });
+  const [cluster, node] = await create(
+    t,
+    {},
+    {
+      prepare: (each) => {
+        disk = `${each.dataDir}-disk`;
+        mkdirSync(disk);
+        assert.equal(mountDisk(disk, 256 << 20).status, 0);
+        Object.assign(each, { dataDir: join(disk, 'data'), backups: join(disk, 'backups') });
+      },
+    },
+  );
   try {
     const free = () => statfsSync(disk).bavail * statfsSync(disk).bsize;
     for (let i = 0; i < 100; i += 1) await cluster.client(node).send({ channelId: 'a', payload: randomBytes(60000) });
@@ -321,7 +405,7 @@ test('an earlier state of the same data_dir is no owner, and a running node outl
   await until('a new token', () => !noteOf().equals(first));
   writeFileSync(`${node.backups}.note`, claim);
   renameSync(`${node.backups}.note`, ownerNote(node));
-  await until('the node to replace the clone\'s token', () => !noteOf().equals(claim));
+  await until("the node to replace the clone's token", () => !noteOf().equals(claim));
   assert.equal((await statusOf(cluster, node)).isUnowned, false);
 
   await cluster.kill(0);

@@ -81,7 +81,7 @@ test('an idle day costs under 2,500 GETs and listings, also with two histories a
   }
   const run = await costOf(() => take(cluster, node), 1); // a scheduled one costs less
   const watched = await costOf(() => untilStatus('polls', cluster, node, () => polls() >= 4));
-  const day = run.map((count, i) => 24 * count + 750 * watched[i] / polls());
+  const day = run.map((count, i) => 24 * count + (750 * watched[i]) / polls());
   assert.ok(Math.max(...day) < 2500, `${day} GETs and listings`);
 });
 
@@ -110,6 +110,9 @@ test('a node that is added to a copy of the cluster is no owner either, until ba
 
   await ctl(['backup', 'own', '-addr', copy.nodes.map(({ grpc }) => grpc).join()]);
   assert.equal((await statusOf(copy, added)).isUnowned, false);
-  await until('no trace of a copy', async () => !(await store.list()).some(({ key }) => key.endsWith('schedule-unowned')));
+  await until(
+    'no trace of a copy',
+    async () => !(await store.list()).some(({ key }) => key.endsWith('schedule-unowned')),
+  );
   await Promise.all(copy.nodes.map(({ index }) => copy.kill(index)));
 });

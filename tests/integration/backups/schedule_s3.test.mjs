@@ -19,15 +19,25 @@ describe('backups into a bucket', needsS3(), () => {
   async function awaitBackup() {
     await say(cluster, randomBytes(8).toString('hex'));
     const sentMs = Date.now();
-    const statuses = await Promise.all(cluster.running.map((node) =>
-      untilStatus('a backup', cluster, node, ({ lastSuccessUnixMs, error }) => Number(lastSuccessUnixMs) > sentMs && !error)));
+    const statuses = await Promise.all(
+      cluster.running.map((node) =>
+        untilStatus(
+          'a backup',
+          cluster,
+          node,
+          ({ lastSuccessUnixMs, error }) => Number(lastSuccessUnixMs) > sentMs && !error,
+        ),
+      ),
+    );
     assert.equal(new Set(statuses.map(({ lastBackupId }) => lastBackupId)).size, 1);
     return statuses[0].lastBackupId;
   }
 
   before(async () => {
     store = await S3Server.start();
-    cluster = await Cluster.start({ extra: section({ s3: bucketOf(store, 'backups/'), every: '1s', keep: { last: 2, daily: 0, weekly: 0 } }) });
+    cluster = await Cluster.start({
+      extra: section({ s3: bucketOf(store, 'backups/'), every: '1s', keep: { last: 2, daily: 0, weekly: 0 } }),
+    });
     await cluster.client(await cluster.leader()).createChannel({ channelId: 'a' });
   });
   after(() => Promise.all([cluster?.destroy(), store?.destroy()]));
@@ -39,8 +49,13 @@ describe('backups into a bucket', needsS3(), () => {
     const ids = [await awaitBackup(), await awaitBackup()];
     assert.deepEqual(await listed(leader), ids);
     assert.equal(await storedBy(leader), stored);
-    assert.ok(await metric(leader, 'raftogram_backup_last_success_timestamp_seconds') > Date.now() / 1000 - 60);
-    assert.equal((await ctl(['status', '-addr', leader.grpc])).stdout.match(/^last backup .* ago.*, in s3:\/\/chat-files\/backups\/$/gm).length, 1);
+    assert.ok((await metric(leader, 'raftogram_backup_last_success_timestamp_seconds')) > Date.now() / 1000 - 60);
+    assert.equal(
+      (await ctl(['status', '-addr', leader.grpc])).stdout.match(
+        /^last backup .* ago.*, in s3:\/\/chat-files\/backups\/$/gm,
+      ).length,
+      1,
+    );
   });
 
   test('any node takes one on request, also all at once', async () => {
@@ -77,7 +92,10 @@ describe('backups into a bucket', needsS3(), () => {
     assert.equal((await cluster.stopNode(follower.index)).code, 0);
     cluster.startNode(follower.index);
     await cluster.ready(follower);
-    assert.equal((await untilStatus('the error', cluster, follower, ({ error }) => error)).lastSuccessUnixMs, lastSuccessUnixMs);
+    assert.equal(
+      (await untilStatus('the error', cluster, follower, ({ error }) => error)).lastSuccessUnixMs,
+      lastSuccessUnixMs,
+    );
     store.thaw();
     await awaitBackup();
     for (const node of cluster.nodes) assert.equal((await statusOf(cluster, node)).isUnowned, false);

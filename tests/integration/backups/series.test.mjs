@@ -11,7 +11,16 @@ import { Cluster, runDaemon } from '../lib/cluster.mjs';
 import { ctl } from '../lib/ctl.mjs';
 import { BUILD, ROOT } from '../lib/paths.mjs';
 import { S3Server, needsS3 } from '../lib/s3.mjs';
-import { bucketOf, listed, offline as run, offlineJson as json, say, section, take, untilStatus } from '../lib/schedules.mjs';
+import {
+  bucketOf,
+  listed,
+  offline as run,
+  offlineJson as json,
+  say,
+  section,
+  take,
+  untilStatus,
+} from '../lib/schedules.mjs';
 
 async function create(t, extra) {
   const cluster = await Cluster.create({ size: 1 });
@@ -44,7 +53,10 @@ test('a series in a directory', async (t) => {
   const [cluster, node] = await create(t, ({ dir }) => section({ dir: join(dir, 'backups'), verify_every: 0 }));
   const [dir, file] = ['backups', 'fetched'].map((name) => join(cluster.dir, name));
   const message = { channelId: 'a', payload: Buffer.from('once'), clientMessageId: 'first' };
-  const chunks = () => readdirSync(dir, { recursive: true }).filter((name) => name.includes('/data/')).map((name) => join(dir, name));
+  const chunks = () =>
+    readdirSync(dir, { recursive: true })
+      .filter((name) => name.includes('/data/'))
+      .map((name) => join(dir, name));
 
   await t.test('is empty at first, which only list accepts', async () => {
     assert.deepEqual(await json(node, ['list']), { backups: [] });
@@ -64,7 +76,9 @@ test('a series in a directory', async (t) => {
     await startWithChannel(cluster);
     const sent = await cluster.client(node).send(message);
     await take(cluster, node);
-    const saved = JSON.parse((await ctl(['backup', 'save', join(cluster.dir, 'saved'), '-addr', node.grpc, '-o', 'json'])).stdout);
+    const saved = JSON.parse(
+      (await ctl(['backup', 'save', join(cluster.dir, 'saved'), '-addr', node.grpc, '-o', 'json'])).stdout,
+    );
     const fetched = await json(node, ['fetch', 'latest', file]);
     assert.deepEqual([fetched.stateHash, fetched.clusterId, fetched.format], [saved.stateHash, saved.clusterId, 1]);
     assert.equal(statSync(file).mode & 0o777, 0o600);
@@ -81,8 +95,15 @@ test('a series in a directory', async (t) => {
   });
 
   await t.test('shows progress on a terminal', () => {
-    const { stdout } = spawnSync('python3', [join(ROOT, 'tests/integration/lib/terminal.py'), '[]',
-      join(BUILD, 'raftogramctl'), 'backup', 'verify', '-config', node.configPath]);
+    const { stdout } = spawnSync('python3', [
+      join(ROOT, 'tests/integration/lib/terminal.py'),
+      '[]',
+      join(BUILD, 'raftogramctl'),
+      'backup',
+      'verify',
+      '-config',
+      node.configPath,
+    ]);
     assert.match(String(stdout), /verifying/);
   });
 
@@ -105,7 +126,10 @@ test('a series in a directory', async (t) => {
     await take(cluster, node);
     assert.ok(hasSecret());
     const { id } = (await json(node, ['list'])).backups.at(-1);
-    assert.match((await run(node, ['prune', '-before', '2100-01-01T00:00:00Z'])).stderr, /stays until there is a later/);
+    assert.match(
+      (await run(node, ['prune', '-before', '2100-01-01T00:00:00Z'])).stderr,
+      /stays until there is a later/,
+    );
     assert.deepEqual(await listed(node), [id]);
     assert.ok(!hasSecret());
     await run(node, ['verify']);
@@ -146,7 +170,8 @@ test('a series in a directory', async (t) => {
     await say(cluster, 'only here');
     const { backupId } = await take(cluster, node);
     assert.equal((await json(node, ['fetch', backupId, file])).clusterId, id);
-    for (const each of [old.id, 'latest']) assert.match((await run(node, ['fetch', each, file], { code: 2 })).stderr, /-cluster: /);
+    for (const each of [old.id, 'latest'])
+      assert.match((await run(node, ['fetch', each, file], { code: 2 })).stderr, /-cluster: /);
     assert.match((await run(node, ['fetch', '00000999-00000000', file], { code: 1 })).stderr, /no backup "00000999/);
   });
 });

@@ -66,7 +66,9 @@ test('init -backup-key gives all nodes one private key, later ones too, and asks
   assert.match(other.stderr, /lost without a copy/);
   assert.notEqual(read('other/a/backup.key').slice(-75), read('a/backup.key').slice(-75));
   for (const name of ['c', 'other/a']) {
-    const { code, stderr } = await runDaemon(['-config', 'raftogram.yaml', '-check-config'], { cwd: join(directory, name) });
+    const { code, stderr } = await runDaemon(['-config', 'raftogram.yaml', '-check-config'], {
+      cwd: join(directory, name),
+    });
     assert.equal(code, 0, stderr);
   }
 });

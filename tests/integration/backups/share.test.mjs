@@ -36,7 +36,10 @@ test('a share that cannot sync folders takes backups, and the files of fetch and
 
   assert.match((await run(fetch, { SHARE_FOLDER_SYNC: EIO }, 1)).stderr, /Input\/output error/);
   assert.match((await run(fetch, { SHARE_CLOSE: EDQUOT }, 1)).stderr, /quota/);
-  assert.match((await run(['prune', '-config', node.configPath], { SHARE_LOCK: ENOLCK }, 1)).stderr, /cannot be locked.*nolock/);
+  assert.match(
+    (await run(['prune', '-config', node.configPath], { SHARE_LOCK: ENOLCK }, 1)).stderr,
+    /cannot be locked.*nolock/,
+  );
 });
 
 test('a write that fails only at its close fails the backup', options, async (t) => {

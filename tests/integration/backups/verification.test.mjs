@@ -11,7 +11,21 @@ import { Cluster, until } from '../lib/cluster.mjs';
 import { ctl } from '../lib/ctl.mjs';
 import { metric } from '../lib/prometheus.mjs';
 import { MockS3, refuse } from '../lib/s3.mjs';
-import { bucketOf, change, create, listed, objectsOf, offline, offlineJson, restartWith, section, statusOf, statusText, take, untilStatus } from '../lib/schedules.mjs';
+import {
+  bucketOf,
+  change,
+  create,
+  listed,
+  objectsOf,
+  offline,
+  offlineJson,
+  restartWith,
+  section,
+  statusOf,
+  statusText,
+  take,
+  untilStatus,
+} from '../lib/schedules.mjs';
 
 const KEY = `AGE-SECRET-KEY-1${'GFPYYSJZ'.repeat(6)}GFPQ4EGAEX`;
 
@@ -21,7 +35,10 @@ const flip = (path, at) => writeFileSync(path, flipped(readFileSync(path), at));
 // The pass that is under way may have gone past the damage.
 async function awaitWholePass(cluster, node) {
   for (let i = 0, sinceMs = Date.now(); i < 2; i += 1) {
-    sinceMs = Number((await untilStatus('a pass', cluster, node, (status) => Number(status.lastVerifiedUnixMs) > sinceMs)).lastVerifiedUnixMs);
+    sinceMs = Number(
+      (await untilStatus('a pass', cluster, node, (status) => Number(status.lastVerifiedUnixMs) > sinceMs))
+        .lastVerifiedUnixMs,
+    );
   }
   return untilStatus('the end of the run', cluster, node, ({ isRunning }) => !isRunning);
 }
@@ -46,7 +63,9 @@ test('an idle node repairs the old object that all backups share, and a damaged 
   for (const id of await listed(node)) await offline(node, ['fetch', id, join(cluster.dir, 'fetched')]);
 
   await restartWith(cluster, { verify_every: '7d' });
-  assert.ok(await metric(node, 'raftogram_backup_last_verified_timestamp_seconds') >= Math.floor(lastVerifiedUnixMs / 1000));
+  assert.ok(
+    (await metric(node, 'raftogram_backup_last_verified_timestamp_seconds')) >= Math.floor(lastVerifiedUnixMs / 1000),
+  );
   assert.match(await statusText(node), /last complete verification/);
 });
 
@@ -58,7 +77,10 @@ test('a verification that a wrong clock has dated in the future does not count',
   await untilStatus('a pass', cluster, node, (status) => Number(status.lastVerifiedUnixMs) > Date.now() + YEAR_MS / 2);
   await restartWith(cluster, { verify_every: '7d' });
   setClock(node, 0);
-  await until('the date to be dropped', async () => await metric(node, 'raftogram_backup_last_verified_timestamp_seconds') <= Date.now() / 1000);
+  await until(
+    'the date to be dropped',
+    async () => (await metric(node, 'raftogram_backup_last_verified_timestamp_seconds')) <= Date.now() / 1000,
+  );
 });
 
 test('a backup that cannot be repaired shows until it is pruned, and is tried only once', async (t) => {
@@ -73,7 +95,10 @@ test('a backup that cannot be repaired shows until it is pruned, and is tried on
   assert.equal(node.process.events('backups_repaired').length, repairs);
   assert.match(await statusText(node), /BACKUPS DAMAGED: 1 /);
   assert.equal(await metric(node, 'raftogram_backup_damaged'), 1);
-  assert.deepEqual((await offlineJson(node, ['list'])).backups.filter(({ isDamaged }) => isDamaged).map(({ id }) => id), [lost]);
+  assert.deepEqual(
+    (await offlineJson(node, ['list'])).backups.filter(({ isDamaged }) => isDamaged).map(({ id }) => id),
+    [lost],
+  );
   await offline(node, ['prune', '-before', new Date().toISOString()]);
   await untilStatus('the pruning', cluster, node, ({ damagedCount }) => damagedCount === 0);
 });
@@ -83,7 +108,11 @@ test('backup now reports and replaces objects that are gone or truncated, with a
   await change(cluster, node);
   const findings = () => node.process.events('backup_damaged').length;
   const takeOnly = async () => (await take(cluster, node)).backupId;
-  for (const [harm, backUp] of [[rmSync, takeOnly], [truncateSync, takeOnly], [rmSync, change]]) {
+  for (const [harm, backUp] of [
+    [rmSync, takeOnly],
+    [truncateSync, takeOnly],
+    [rmSync, change],
+  ]) {
     const before = findings();
     for (const path of objectsOf(node, /\/data\//)) harm(path);
     await offline(node, ['fetch', await backUp(cluster, node), join(cluster.dir, 'fetched')]);
@@ -107,15 +136,26 @@ test('a last backup that has left the catalog is replaced at once', async (t) =>
   const [cluster, node] = await create(t);
   const lost = await change(cluster, node);
   for (const path of objectsOf(node, new RegExp(`catalog/v1-${lost}`))) rmSync(path);
-  const { lastBackupId } = await untilStatus('a backup', cluster, node, (status) => status.lastBackupId !== lost && !status.error);
+  const { lastBackupId } = await untilStatus(
+    'a backup',
+    cluster,
+    node,
+    (status) => status.lastBackupId !== lost && !status.error,
+  );
   assert.equal((await offlineJson(node, ['fetch', lastBackupId, join(cluster.dir, 'fetched')])).messageCount, '1');
   assert.equal((await node.process.event('backup_vanished')).id, lost);
   assert.equal(await metric(node, 'raftogram_backup_vanished_total'), 1);
 
   await cluster.kill(0);
-  for (const [pattern, code] of [[`${lastBackupId}-done`, 0], ['-done', 1]]) {
+  for (const [pattern, code] of [
+    [`${lastBackupId}-done`, 0],
+    ['-done', 1],
+  ]) {
     for (const path of objectsOf(node, new RegExp(pattern))) rmSync(path);
-    assert.match((await offline(node, ['fetch', 'latest', join(cluster.dir, 'fetched')], { code })).stderr, /empty files/);
+    assert.match(
+      (await offline(node, ['fetch', 'latest', join(cluster.dir, 'fetched')], { code })).stderr,
+      /empty files/,
+    );
   }
 });
 
@@ -123,10 +163,14 @@ for (const hasKey of [false, true]) {
   test(`-skip-damaged fetches a backup whose empty files are lost, ${hasKey ? 'with' : 'without'} a key`, async (t) => {
     const keys = {};
     const prepare = (node) => {
-      if (hasKey) writeFileSync(keys.key_file = `${node.backups}.key`, KEY, { mode: 0o600 });
+      if (hasKey) writeFileSync((keys.key_file = `${node.backups}.key`), KEY, { mode: 0o600 });
     };
     const [cluster, node] = await create(t, keys, { prepare });
-    const [first, last, file] = [await change(cluster, node), await change(cluster, node), join(cluster.dir, 'fetched')];
+    const [first, last, file] = [
+      await change(cluster, node),
+      await change(cluster, node),
+      join(cluster.dir, 'fetched'),
+    ];
     await cluster.kill(0);
     const { takenUnixMs } = await offlineJson(node, ['fetch', last, file]);
     async function rescue(id) {
@@ -143,7 +187,8 @@ for (const hasKey of [false, true]) {
     assert.equal((await rescue(first)).messageCount, '1');
 
     // An index counts neither under another run's name, nor if it is damaged.
-    for (const path of objectsOf(node, new RegExp(`${last}-index`))) renameSync(path, path.replace(last, '00000099-00000001'));
+    for (const path of objectsOf(node, new RegExp(`${last}-index`)))
+      renameSync(path, path.replace(last, '00000099-00000001'));
     assert.equal((await rescue('latest')).messageCount, '1');
     for (const path of objectsOf(node, /-index/)) flip(path);
     await offline(node, ['fetch', 'latest', file, '-skip-damaged'], { code: 1 });
@@ -186,11 +231,18 @@ test('the nodes of a bucket share the verification, and an object that cannot be
   store.objects.set(key, flipped(bytes));
   await until('the repair', () => store.objects.get(key).equals(bytes));
   await cluster.kill(cluster.followersOf(leader)[0].index);
-  await untilStatus('a pass', cluster, leader, ({ damagedCount, lastVerifiedUnixMs }) => damagedCount === 0 && Number(lastVerifiedUnixMs) > 0);
+  await untilStatus(
+    'a pass',
+    cluster,
+    leader,
+    ({ damagedCount, lastVerifiedUnixMs }) => damagedCount === 0 && Number(lastVerifiedUnixMs) > 0,
+  );
   await awaitWholePass(cluster, leader);
 
   store.intercept = (request, response) => request.key === key && (refuse(response, 403, 'InvalidObjectState'), true);
-  await until('the error', async () => /BACKUPS FAIL: .*InvalidObjectState/.test(await statusText(leader)), { every: 500 });
+  await until('the error', async () => /BACKUPS FAIL: .*InvalidObjectState/.test(await statusText(leader)), {
+    every: 500,
+  });
   assert.equal((await statusOf(cluster, leader)).damagedCount, 0);
   assert.match((await ctl(['backup', 'now', '-addr', leader.grpc])).stderr, /InvalidObjectState/);
   store.intercept = undefined;
@@ -210,7 +262,9 @@ for (const hasKey of [false, true]) {
     await cluster.client(node).createChannel({ channelId: 'a' });
     await attach(cluster, 'a', randomBytes(100000));
     const { backupId } = await take(cluster, node);
-    const objects = [...store.objects].filter(([key, { length }]) => key.includes('/notes/') || (key.includes('/data/') && length > 100000));
+    const objects = [...store.objects].filter(
+      ([key, { length }]) => key.includes('/notes/') || (key.includes('/data/') && length > 100000),
+    );
     assert.equal(objects.length, 3);
     for (const [key, { length }] of objects) {
       for (const harm of [(bytes) => flipped(bytes, 20), (bytes) => bytes.subarray(0, 20), () => undefined]) {

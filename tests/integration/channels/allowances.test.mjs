@@ -50,8 +50,13 @@ describe('daily allowances', () => {
     const { channelId } = (await call(mallory, 'CreatePrivateChannel', {})).channel;
     await call(mallory, 'OpenDirect', { userIds: ['ann', 'bo'] });
     await call(mallory, 'AddChannelMembers', { channelId, userIds: ['ann'] });
-    for (const [method, request] of [['CreateChannel', { channelId: 'second' }], ['CreateChannel', {}], ['CreatePrivateChannel', {}],
-      ['OpenDirect', { userIds: ['ann', 'cy'] }], ['AddChannelMembers', { channelId, userIds: ['bo'] }]]) {
+    for (const [method, request] of [
+      ['CreateChannel', { channelId: 'second' }],
+      ['CreateChannel', {}],
+      ['CreatePrivateChannel', {}],
+      ['OpenDirect', { userIds: ['ann', 'cy'] }],
+      ['AddChannelMembers', { channelId, userIds: ['bo'] }],
+    ]) {
       assert.equal(await outcome(mallory, method, request), LIMITED, method);
     }
     assert.equal((await call(mallory, 'CreateChannel', { channelId: 'first' })).created, false);
@@ -72,7 +77,10 @@ describe('daily allowances', () => {
   });
 
   test('holders of users and of manage have none', async () => {
-    for (const [by, method] of [[team.root, 'CreateChannel'], [manager, 'CreatePrivateChannel']]) {
+    for (const [by, method] of [
+      [team.root, 'CreateChannel'],
+      [manager, 'CreatePrivateChannel'],
+    ]) {
       await Promise.all(range(CHANNELS + 1, () => call(by, method, {})));
       await call(by, 'SendMessages', { messages: [LARGE, LARGE] });
       await call(by, 'SendMessage', LARGE);
@@ -98,8 +106,14 @@ describe('daily allowances', () => {
     await send(LARGE);
     await send({ channelId: 'a', payload: Buffer.alloc(30 * KIB) });
     const first = await send({ channelId: 'a' });
-    const frames = [1, 1, 1, 12 * KIB, 1].map((size, i) => frame(Buffer.concat([
-      fieldVarint(1, i + 1), fieldBytes(2, Buffer.concat([fieldBytes(1, 'a'), fieldBytes(3, 'x'.repeat(size))]))])));
+    const frames = [1, 1, 1, 12 * KIB, 1].map((size, i) =>
+      frame(
+        Buffer.concat([
+          fieldVarint(1, i + 1),
+          fieldBytes(2, Buffer.concat([fieldBytes(1, 'a'), fieldBytes(3, 'x'.repeat(size))])),
+        ]),
+      ),
+    );
     const path = '/raftogram.v1.Messenger/Publish';
     const { trailers } = await http2Call(leader.grpc, path, Buffer.concat(frames), { headers });
     assert.match(decodeURIComponent(trailers['grpc-message']), /bytes_per_day/);
@@ -112,9 +126,12 @@ describe('daily allowances', () => {
     await Promise.all(followers.map((userId) => team.call(team.root, 'CreateBot', { userId })));
     const root = await call(team.root, 'SendMessage', { channelId: 'a', mentioned: { userIds: followers } });
     const reply = { channelId: 'a', targetSequence: root.sequence, inThread: true };
-    for (const [subject, at] of [['near', await team.cluster.leader()], ['far', node]]) {
+    for (const [subject, at] of [
+      ['near', await team.cluster.leader()],
+      ['far', node],
+    ]) {
       let stored = 0;
-      while (await outcomeOf(team.grpc(at, person(subject), 'SendMessage', reply)) === 'OK') stored++;
+      while ((await outcomeOf(team.grpc(at, person(subject), 'SendMessage', reply))) === 'OK') stored++;
       // Each writes 100 records of more than 100 bytes.
       assert.ok(stored >= 4 && stored <= 11, `${subject} has stored ${stored}`);
       assert.equal(await outcomeOf(team.grpc(at, person(subject), 'SendMessage', reply)), LIMITED);
@@ -144,9 +161,16 @@ describe('daily allowances', () => {
   test('that limit also holds for `access` to a private channel', async () => {
     const { channelId } = (await call(manager, 'CreatePrivateChannel', {})).channel;
     const send = (by, messages) => call(by, 'SendMessages', { messages });
-    const { results } = await send(manager, range(17, () => ({ channelId })));
+    const { results } = await send(
+      manager,
+      range(17, () => ({ channelId })),
+    );
     const change = (kind) => results.map(({ sequence }) => ({ channelId, kind, targetSequence: sequence }));
-    for (const edit of change('EDIT')) await send(manager, range(1000, () => edit));
+    for (const edit of change('EDIT'))
+      await send(
+        manager,
+        range(1000, () => edit),
+      );
     await call(manager, 'ReadHistory', { channelId, limit: 1 }); // the follower catches up
     const backend = bearer(team.issuer.token('backend', ['backend']));
     assert.equal(await outcomeOf(send(manager, change('DELETE'))), 'INVALID_ARGUMENT BATCH_TOO_LARGE');
@@ -163,33 +187,49 @@ describe('daily allowances', () => {
       await call(owner, 'ListChannels', {}); // a follower that lacks the hook may respond 503 to a large post
       responses.push(await exchange(node, path, { method: 'POST', body: 'x'.repeat(60 * KIB) }));
     }
-    assert.deepEqual(responses.map(({ status }) => status), [200, 429]);
+    assert.deepEqual(
+      responses.map(({ status }) => status),
+      [200, 429],
+    );
     const [, { headers, json }] = responses;
     assert.match(json.message, new RegExp(`try again in ${headers['retry-after']} s`));
     await call(owner, 'SendMessage', LARGE);
   });
 
-  test("the manual's commands find who created channels, and delete them", needs(runs('jq', '--version'), 'jq is missing'), async () => {
-    const list = async () => (await call(manager, 'ListChannels', {})).channels.map(({ channelId }) => channelId);
-    const kept = await list();
-    const vandal = person('vandal');
-    await call(vandal, 'CreateChannel', { channelId: 'a' });
-    await call(vandal, 'CreateChannel', { channelId: '-x "it\'s"\na' });
-    await call(vandal, 'CreateChannel', {});
-    await call(vandal, 'CreatePrivateChannel', { memberIds: ['ann'] });
-    const { channelId } = (await call(vandal, 'OpenDirect', { userIds: ['ann', 'bo'] })).channel;
-    await node.process.event('channel_created', { channel_id: channelId });
-    assert.equal((await list()).length, kept.length + CHANNELS);
+  test(
+    "the manual's commands find who created channels, and delete them",
+    needs(runs('jq', '--version'), 'jq is missing'),
+    async () => {
+      const list = async () => (await call(manager, 'ListChannels', {})).channels.map(({ channelId }) => channelId);
+      const kept = await list();
+      const vandal = person('vandal');
+      await call(vandal, 'CreateChannel', { channelId: 'a' });
+      await call(vandal, 'CreateChannel', { channelId: '-x "it\'s"\na' });
+      await call(vandal, 'CreateChannel', {});
+      await call(vandal, 'CreatePrivateChannel', { memberIds: ['ann'] });
+      const { channelId } = (await call(vandal, 'OpenDirect', { userIds: ['ann', 'bo'] })).channel;
+      await node.process.event('channel_created', { channel_id: channelId });
+      assert.equal((await list()).length, kept.length + CHANNELS);
 
-    const dir = mkdtempSync(join(team.cluster.dir, 'admin-'));
-    writeFileSync(join(dir, 'node1.log'), node.process.stderr);
-    writeFileSync(join(dir, 'token'), manager.authorization.replace('Bearer ', ''), { mode: 0o600 });
-    const [script] = /^jq .*channel_created[^`]*/m.exec(readFileSync(join(ROOT, 'docs/reference/configuration.md'), 'utf8'));
-    const env = { PATH: `${BUILD}:${process.env.PATH}`, RAFTOGRAM_ADDR: team.cluster.knownLeader.grpc, RAFTOGRAM_TOKEN_FILE: 'token' };
-    const { stdout } = await promisify(execFile)('sh', ['-ec', script.replace('mallory', 'vandal')], { cwd: dir, env });
-    assert.match(stdout, new RegExp(`^ *${CHANNELS} vandal$`, 'm'));
-    assert.deepEqual(await list(), kept);
-  });
+      const dir = mkdtempSync(join(team.cluster.dir, 'admin-'));
+      writeFileSync(join(dir, 'node1.log'), node.process.stderr);
+      writeFileSync(join(dir, 'token'), manager.authorization.replace('Bearer ', ''), { mode: 0o600 });
+      const [script] = /^jq .*channel_created[^`]*/m.exec(
+        readFileSync(join(ROOT, 'docs/reference/configuration.md'), 'utf8'),
+      );
+      const env = {
+        PATH: `${BUILD}:${process.env.PATH}`,
+        RAFTOGRAM_ADDR: team.cluster.knownLeader.grpc,
+        RAFTOGRAM_TOKEN_FILE: 'token',
+      };
+      const { stdout } = await promisify(execFile)('sh', ['-ec', script.replace('mallory', 'vandal')], {
+        cwd: dir,
+        env,
+      });
+      assert.match(stdout, new RegExp(`^ *${CHANNELS} vandal$`, 'm'));
+      assert.deepEqual(await list(), kept);
+    },
+  );
 });
 
 test('without logins there are no allowances', async (t) => {

@@ -5,12 +5,15 @@ import { Team } from '../lib/accounts.mjs';
 import { base64, openStream } from '../lib/conversations.mjs';
 
 test('badgesOnly leaves out reactions, unfollowed threads and joins, and nothing else', async (t) => {
-  const team = await (await Team.create({ size: 1, auth: '    host: {channels: {"*": [read, send]}, conversations: [create]}' })).start();
+  const team = await (
+    await Team.create({ size: 1, auth: '    host: {channels: {"*": [read, send]}, conversations: [create]}' })
+  ).start();
   t.after(() => team.destroy());
   const [node] = team.cluster.nodes;
   const [ann, bob, cy] = [await team.join('ann', ['host']), await team.join('bob'), await team.join('cy')];
   const create = async (memberIds) => (await team.call(ann, 'CreatePrivateChannel', { memberIds })).channel.channelId;
-  const say = async (channelId, text, more) => (await team.call(ann, 'SendMessage', { channelId, payload: base64(text), ...more })).sequence;
+  const say = async (channelId, text, more) =>
+    (await team.call(ann, 'SendMessage', { channelId, payload: base64(text), ...more })).sequence;
   const [plans, clock] = [await create(['bob']), await create(['bob'])];
   const direct = (await team.call(ann, 'OpenDirect', { userIds: ['bob'] })).channel.channelId;
   await team.call(bob, 'JoinChannel', { channelId: 'a' });
@@ -27,7 +30,9 @@ test('badgesOnly leaves out reactions, unfollowed threads and joins, and nothing
   const full = [await watch({ joinedOnly: true })];
   const lastIn = (stream, channelId) => stream.list.get(channelId)?.channel.lastSequence;
   const allHave = (streams, channelId, sequence) =>
-    Promise.all(streams.map((stream) => stream.until(`message ${sequence}`, () => lastIn(stream, channelId) === sequence)));
+    Promise.all(
+      streams.map((stream) => stream.until(`message ${sequence}`, () => lastIn(stream, channelId) === sequence)),
+    );
   const tick = async () => allHave(quiet, clock, await say(clock, 'tick'));
   await tick();
   const before = quiet.map(({ responses }) => responses.length);
@@ -46,18 +51,25 @@ test('badgesOnly leaves out reactions, unfollowed threads and joins, and nothing
   await full[0].until('the join', () => Number(full[0].list.get('a').channel.joinedCount) === 2);
   await tick();
   for (const [i, { responses }] of quiet.entries()) {
-    const changed = responses.slice(before[i]).flatMap(({ changes = [] }) => changes.map(({ channel }) => channel.channelId));
+    const changed = responses
+      .slice(before[i])
+      .flatMap(({ changes = [] }) => changes.map(({ channel }) => channel.channelId));
     assert.deepEqual([...new Set(changed)], [clock]);
   }
 
   for (const channelId of ['a', plans]) {
     const targetSequence = roots.get(channelId);
-    const messages = [{ payload: base64('+1'), kind: 'REACTION', targetSequence }, { payload: base64('news') },
-      { payload: base64('+2'), kind: 'REACTION', targetSequence }].map((message) => ({ channelId, ...message }));
+    const messages = [
+      { payload: base64('+1'), kind: 'REACTION', targetSequence },
+      { payload: base64('news') },
+      { payload: base64('+2'), kind: 'REACTION', targetSequence },
+    ].map((message) => ({ channelId, ...message }));
     await team.call(ann, 'SendMessages', { messages });
-    for (const stream of quiet) await stream.until('the badge', () => Number(stream.list.get(channelId).unread.unread) === 2);
+    for (const stream of quiet)
+      await stream.until('the badge', () => Number(stream.list.get(channelId).unread.unread) === 2);
     await say(channelId, '', { kind: 'DELETE', targetSequence });
-    for (const stream of quiet) await stream.until('a smaller badge', () => Number(stream.list.get(channelId).unread.unread) === 1);
+    for (const stream of quiet)
+      await stream.until('a smaller badge', () => Number(stream.list.get(channelId).unread.unread) === 1);
   }
 
   const inbox = () => quiet[0].responses.at(-1).inboxUnread ?? 0;

@@ -15,7 +15,11 @@ describe('a query for channels', () => {
   before(async () => {
     team = await (await Conversations.create({ size: 1 })).start();
     reader = team.as('ann', 'reader');
-    for (const [channelId, name, topic] of [['eng-backend', 'Serveurs à Zürich', 'Deploys, Postgres'], ['eng-web', '', '东京办公室'], ['lunch', 'CAFÉ', '']]) {
+    for (const [channelId, name, topic] of [
+      ['eng-backend', 'Serveurs à Zürich', 'Deploys, Postgres'],
+      ['eng-web', '', '东京办公室'],
+      ['lunch', 'CAFÉ', ''],
+    ]) {
       await team.call(team.operator, 'CreateChannel', { channelId, name });
       await team.call(team.operator, 'SetTopic', { channelId, topic });
     }
@@ -25,8 +29,17 @@ describe('a query for channels', () => {
 
   test('each word begins a word of the id, the name or the topic, in any case and without accents', async () => {
     const cases = {
-      eng: ['eng-backend', 'eng-web'], back: ['eng-backend'], '#eng-w': ['eng-web'], ZUR: ['eng-backend'], cafe: ['lunch'],
-      'lünch': ['lunch'], 'post  serv eng': ['eng-backend'], 'eng cafe': [], end: [], '办公': ['eng-web'], '?!': [],
+      eng: ['eng-backend', 'eng-web'],
+      back: ['eng-backend'],
+      '#eng-w': ['eng-web'],
+      ZUR: ['eng-backend'],
+      cafe: ['lunch'],
+      lünch: ['lunch'],
+      'post  serv eng': ['eng-backend'],
+      'eng cafe': [],
+      end: [],
+      办公: ['eng-web'],
+      '?!': [],
       ' ': ['eng-backend', 'eng-web', 'lunch'],
     };
     for (const [query, ids] of Object.entries(cases)) assert.deepEqual(await find(query), ids, query);
@@ -47,7 +60,9 @@ describe('a query for channels', () => {
     const wanted = [0, 7, 8, 63, 64, 199].map((i) => ids[i]);
     // The long names end a slice before it has looked at all that it has listed.
     const nameOf = (id, i) => `${i < 100 ? 'hay '.repeat(250) : ''}${wanted.includes(id) ? 'needle' : ''}`;
-    await Promise.all(ids.map((channelId, i) => team.call(team.operator, 'CreateChannel', { channelId, name: nameOf(channelId, i) })));
+    await Promise.all(
+      ids.map((channelId, i) => team.call(team.operator, 'CreateChannel', { channelId, name: nameOf(channelId, i) })),
+    );
     for (const limit of [1, 4, 6, 1000]) {
       const pages = [];
       for (let hasMore = true; hasMore;) {
@@ -59,6 +74,9 @@ describe('a query for channels', () => {
       assert.equal(pages.length, Math.ceil(wanted.length / limit));
     }
     assert.equal((await list({ query: 'n', limit: 1000 })).channels.length, 200);
-    assert.deepEqual((await list({ query: 'need', prefix: 'n06' })).channels.map(({ channelId }) => channelId), ['n063', 'n064']);
+    assert.deepEqual(
+      (await list({ query: 'need', prefix: 'n06' })).channels.map(({ channelId }) => channelId),
+      ['n063', 'n064'],
+    );
   });
 });

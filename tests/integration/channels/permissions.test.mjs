@@ -31,14 +31,24 @@ Error.stackTraceLimit = 0;
 // Unlike most files, this one runs long enough for optimized code to pay off.
 setFlagsFromString('--interrupt-budget=135168');
 
-const assertNone = (lines) => assert.ok(lines.length === 0, `${lines.length} differences:\n${lines.slice(0, 200).join('\n')}`);
+const assertNone = (lines) =>
+  assert.ok(lines.length === 0, `${lines.length} differences:\n${lines.slice(0, 200).join('\n')}`);
 
 test('every method with a channel id has a row', () => {
-  const registry = createFileRegistry(fromBinary(FileDescriptorSetSchema, readFileSync(join(BUILD, 'proto/gen/descriptors.bin'))));
-  const namesChannel = ({ fields }) => fields.some(({ name, message }) => /channel_id/.test(name) || (message && namesChannel(message)));
+  const registry = createFileRegistry(
+    fromBinary(FileDescriptorSetSchema, readFileSync(join(BUILD, 'proto/gen/descriptors.bin'))),
+  );
+  const namesChannel = ({ fields }) =>
+    fields.some(({ name, message }) => /channel_id/.test(name) || (message && namesChannel(message)));
   const rows = Object.keys(CALLS).map(methodOf);
   const methods = [...registry].filter(({ kind }) => kind === 'service').flatMap((service) => service.methods);
-  assert.deepEqual(methods.filter(({ name, input }) => namesChannel(input) && !rows.includes(name)).map(({ name }) => name).sort(), WITHOUT_ROW.sort());
+  assert.deepEqual(
+    methods
+      .filter(({ name, input }) => namesChannel(input) && !rows.includes(name))
+      .map(({ name }) => name)
+      .sort(),
+    WITHOUT_ROW.sort(),
+  );
 });
 
 describe('permissions in channels', () => {
@@ -55,7 +65,8 @@ describe('permissions in channels', () => {
     for (const node of anonymous.cluster.nodes) await anonymous.cluster.ready(node);
     // The second follower would only cost CPU time.
     for (const { cluster } of [team, anonymous]) await cluster.followersOf(cluster.knownLeader)[1].process.stop();
-    for (const userId of ['newcomer', 'visitor']) await team.call(team.root, 'CreateUser', { userId, roles: ['person'] });
+    for (const userId of ['newcomer', 'visitor'])
+      await team.call(team.root, 'CreateUser', { userId, roles: ['person'] });
     await team.call(team.root, 'SetGuest', { userId: 'visitor', isGuest: true });
     for (const [name, { isAnonymous }] of Object.entries(CALLERS)) {
       const its = isAnonymous ? anonymous : team;
@@ -63,8 +74,13 @@ describe('permissions in channels', () => {
       sessions.leader.push(await Session.open(its, leader, name));
       sessions.follower.push(await Session.open(its, its.cluster.followersOf(leader)[0], name));
     }
-    const runs = await Promise.allSettled(Object.keys(sessions).flatMap((role) =>
-      sessions[role].map(async (session) => { columns[role][session.name] = await runColumn(session); })));
+    const runs = await Promise.allSettled(
+      Object.keys(sessions).flatMap((role) =>
+        sessions[role].map(async (session) => {
+          columns[role][session.name] = await runColumn(session);
+        }),
+      ),
+    );
     assertNone(runs.filter(({ reason }) => reason).map(({ reason }) => reason.message));
     if (process.env.RAFTOGRAM_RECORD) writeFileSync(RECORDED, format(columns.leader));
   });
@@ -80,7 +96,11 @@ describe('permissions in channels', () => {
     });
 
     test(`ListChannels on the ${role} lists exactly the permissions whose calls take effect`, async () => {
-      assertNone((await Promise.all(sessions[role].map((session) => compareListed(session, columns[role][session.name])))).flat());
+      assertNone(
+        (
+          await Promise.all(sessions[role].map((session) => compareListed(session, columns[role][session.name])))
+        ).flat(),
+      );
     });
   }
 });

@@ -57,11 +57,26 @@ const ON_CHANNEL = {
     [on({ kind: 'EDIT', targetSequence: 1 }), NO_TARGET, FORBIDDEN, OK],
     [on({ kind: 'DELETE', targetSequence: 5 }), 'PERMISSION_DENIED NOT_AUTHOR', FORBIDDEN, OK],
   ],
-  FindChannelName: [[on(), OK, OK, OK], [on({ sequence: 1 }), OK, OK, OK], [(id) => ({ listedIds: [id] }), OK, OK, OK]],
+  FindChannelName: [
+    [on(), OK, OK, OK],
+    [on({ sequence: 1 }), OK, OK, OK],
+    [(id) => ({ listedIds: [id] }), OK, OK, OK],
+  ],
   BindChannelName: [[on({ name: 'x' }), NO_ACCOUNTS, NO_ACCOUNTS, NO_ACCOUNTS]],
-  ...Object.fromEntries(Object.entries(WITH_ACCOUNTS).map(([method, rows]) => [method, rows.map(([request]) => [request, NO_ACCOUNTS, NO_ACCOUNTS, NO_ACCOUNTS])])),
-  SendMessages: [[batch(), OK, FORBIDDEN, OK], [batch({ authorId: 'ann' }), MISMATCH, FORBIDDEN, OK]],
-  Publish: [[batch(), OK, FORBIDDEN, OK], [batch({ authorId: 'ann' }), MISMATCH, FORBIDDEN, OK]],
+  ...Object.fromEntries(
+    Object.entries(WITH_ACCOUNTS).map(([method, rows]) => [
+      method,
+      rows.map(([request]) => [request, NO_ACCOUNTS, NO_ACCOUNTS, NO_ACCOUNTS]),
+    ]),
+  ),
+  SendMessages: [
+    [batch(), OK, FORBIDDEN, OK],
+    [batch({ authorId: 'ann' }), MISMATCH, FORBIDDEN, OK],
+  ],
+  Publish: [
+    [batch(), OK, FORBIDDEN, OK],
+    [batch({ authorId: 'ann' }), MISMATCH, FORBIDDEN, OK],
+  ],
   ReadHistory: [
     [on(), OK, FORBIDDEN, OK],
     [on({ afterSequence: 1 }), TRIMMED, FORBIDDEN, OK],
@@ -78,7 +93,10 @@ const ON_CHANNEL = {
   ],
   ReadRelated: [[on({ targetSequences: [1] }), OK, FORBIDDEN, OK]],
   ReadReplies: [[on({ targetSequences: [1] }), OK, FORBIDDEN, OK]],
-  SearchMessages: [[on({ query: 'said' }), OK, FORBIDDEN, OK], [on({ query: 'all', authorId: 'ann' }), OK, FORBIDDEN, OK]],
+  SearchMessages: [
+    [on({ query: 'said' }), OK, FORBIDDEN, OK],
+    [on({ query: 'all', authorId: 'ann' }), OK, FORBIDDEN, OK],
+  ],
   UploadFile: [[on({ name: 'x' }), OK, FORBIDDEN, OK]],
   DiscardUpload: [[on({ fileId: '0'.repeat(32) }), OK, FORBIDDEN, OK]],
   MarkRead: [
@@ -89,20 +107,38 @@ const ON_CHANNEL = {
   JoinChannel: [[on(), NOT_PUBLIC, FORBIDDEN, NOT_PUBLIC]],
   LeaveChannel: [[on(), NOT_PUBLIC, FORBIDDEN, NOT_PUBLIC]],
   SetChannelDefault: [[on({ isDefault: true }), NOT_PUBLIC, FORBIDDEN, NOT_PUBLIC]],
-  SetChannelSettings: [[on({ notify: 'ALL' }), OK, FORBIDDEN, OK], [on({ readerId: 'ann' }), MISMATCH, FORBIDDEN, OK]],
+  SetChannelSettings: [
+    [on({ notify: 'ALL' }), OK, FORBIDDEN, OK],
+    [on({ readerId: 'ann' }), MISMATCH, FORBIDDEN, OK],
+  ],
   ArchiveChannel: [[on({ isArchived: false }), FORBIDDEN, OK, OK]],
   ReadThread: [[on({ rootSequence: 1 }), OK, FORBIDDEN, OK]],
-  GetThreads: [[on({ rootSequences: [1] }), OK, FORBIDDEN, OK], [on({ rootSequences: [1], readerId: 'ann' }), MISMATCH, FORBIDDEN, OK]],
+  GetThreads: [
+    [on({ rootSequences: [1] }), OK, FORBIDDEN, OK],
+    [on({ rootSequences: [1], readerId: 'ann' }), MISMATCH, FORBIDDEN, OK],
+  ],
   FollowThread: [
     [on({ rootSequence: 1, isFollowed: true }), NO_TARGET, FORBIDDEN, OK],
     [on({ rootSequence: 5, readerId: 'ann' }), MISMATCH, FORBIDDEN, OK],
   ],
-  SetPinned: [[on({ sequence: 1, isPinned: true }), NO_TARGET, FORBIDDEN, OK], [on({ sequence: 5, isPinned: true }), OK, FORBIDDEN, OK]],
+  SetPinned: [
+    [on({ sequence: 1, isPinned: true }), NO_TARGET, FORBIDDEN, OK],
+    [on({ sequence: 5, isPinned: true }), OK, FORBIDDEN, OK],
+  ],
   ListPins: [[on(), OK, FORBIDDEN, OK]],
   RunCommand: [[on({ name: 'x' }), NO_COMMAND, FORBIDDEN, NO_COMMAND]],
-  UseElement: [[on({ sequence: 1, blockId: 'b', actionId: 'x', clientMessageId: 'i' }), NO_TARGET, FORBIDDEN, NO_BUTTON], [on({ sequence: 5, blockId: 'b', actionId: 'x' }), NO_BUTTON, FORBIDDEN, NO_BUTTON]],
-  PressButton: [[on({ sequence: 1, actionId: 'x' }), NO_TARGET, FORBIDDEN, NO_BUTTON], [on({ sequence: 5, actionId: 'x' }), NO_BUTTON, FORBIDDEN, NO_BUTTON]],
-  GetInteraction: [[on({ sequence: 1 }), NO_TARGET, FORBIDDEN, NO_TARGET], [on({ sequence: 5 }), NO_TARGET, FORBIDDEN, NO_TARGET]],
+  UseElement: [
+    [on({ sequence: 1, blockId: 'b', actionId: 'x', clientMessageId: 'i' }), NO_TARGET, FORBIDDEN, NO_BUTTON],
+    [on({ sequence: 5, blockId: 'b', actionId: 'x' }), NO_BUTTON, FORBIDDEN, NO_BUTTON],
+  ],
+  PressButton: [
+    [on({ sequence: 1, actionId: 'x' }), NO_TARGET, FORBIDDEN, NO_BUTTON],
+    [on({ sequence: 5, actionId: 'x' }), NO_BUTTON, FORBIDDEN, NO_BUTTON],
+  ],
+  GetInteraction: [
+    [on({ sequence: 1 }), NO_TARGET, FORBIDDEN, NO_TARGET],
+    [on({ sequence: 5 }), NO_TARGET, FORBIDDEN, NO_TARGET],
+  ],
   RunShortcut: [[on({ botId: 'none', callbackId: 'x', sequence: 1 }), NO_TARGET, FORBIDDEN, NO_SHORTCUT]],
   StopStream: [[on({ sequence: 1 }), NO_STREAM, FORBIDDEN, NO_STREAM]],
   ReadStreams: [[on({ cursors: [{ sequence: 1 }] }), OK, FORBIDDEN, OK]],
@@ -112,17 +148,28 @@ const ON_CHANNEL = {
   SetAssistantThread: [[on({ rootSequence: 1 }), NO_ASSISTANT, NO_ASSISTANT, NO_ASSISTANT]],
   GetAssistantThreads: [[on({ rootSequences: [1] }), OK, FORBIDDEN, OK]],
   GetPresence: [[on(), OK, FORBIDDEN, OK]],
-  SendSignal: [[on({ kind: 'typing' }), OK, FORBIDDEN, OK], [on({ kind: 'typing', userId: 'ann' }), MISMATCH, FORBIDDEN, OK]],
+  SendSignal: [
+    [on({ kind: 'typing' }), OK, FORBIDDEN, OK],
+    [on({ kind: 'typing', userId: 'ann' }), MISMATCH, FORBIDDEN, OK],
+  ],
   UpdateChannel: [[on({ name: 'New' }), FORBIDDEN, FORBIDDEN, OK]],
   PurgeChannel: [[on({ upToSequence: 1 }), FORBIDDEN, FORBIDDEN, OK]],
   DeleteChannel: [[on(), FORBIDDEN, OK, OK]],
-  AddChannelMembers: [[on({ userIds: ['new'] }), OK, OK, OK], [on({ userIds: ['manager'] }), OK, FORBIDDEN, OK]],
-  RemoveChannelMember: [[on({ userId: 'bob' }), FORBIDDEN, OK, OK], [on(), OK, OK, OK]],
+  AddChannelMembers: [
+    [on({ userIds: ['new'] }), OK, OK, OK],
+    [on({ userIds: ['manager'] }), OK, FORBIDDEN, OK],
+  ],
+  RemoveChannelMember: [
+    [on({ userId: 'bob' }), FORBIDDEN, OK, OK],
+    [on(), OK, OK, OK],
+  ],
   ListChannelMembers: [[on(), OK, OK, OK]],
   SetChannelOwner: [[on({ userId: 'bob' }), FORBIDDEN, OK, OK]],
   SetTopic: [[on({ topic: 'New' }), OK, FORBIDDEN, OK]],
   CreateIncomingHook: [[on({ name: 'x' }), FORBIDDEN, FORBIDDEN, OK]],
-  CreateOutgoingHook: [[on({ name: 'x', url: 'http://127.0.0.1/' }), FORBIDDEN, FORBIDDEN, 'PERMISSION_DENIED HOST_NOT_ALLOWED']],
+  CreateOutgoingHook: [
+    [on({ name: 'x', url: 'http://127.0.0.1/' }), FORBIDDEN, FORBIDDEN, 'PERMISSION_DENIED HOST_NOT_ALLOWED'],
+  ],
   ListHooks: [[on(), FORBIDDEN, FORBIDDEN, OK]],
   SetChannelPolicy: [[on({ policy: { posting: 'RESTRICTED' } }), FORBIDDEN, OK, OK]],
   MakeChannelPrivate: [[on(), FORBIDDEN, FORBIDDEN, FORBIDDEN]],
@@ -135,7 +182,10 @@ const ON_CHANNEL = {
 
 // The same for the tools of MCP.
 const TOOLS_ON_CHANNEL = {
-  read_messages: [[on(), OK, FORBIDDEN, OK], [on({ afterSequence: 1 }), OK, FORBIDDEN, OK]],
+  read_messages: [
+    [on(), OK, FORBIDDEN, OK],
+    [on({ afterSequence: 1 }), OK, FORBIDDEN, OK],
+  ],
   read_thread: [[on({ rootSequence: 1 }), NO_TARGET, FORBIDDEN, OK]],
   read_versions: [[on({ targetSequence: 1 }), NO_TARGET, FORBIDDEN, OK]],
   search_messages: [[on({ query: 'said' }), OK, FORBIDDEN, OK]],
@@ -164,8 +214,12 @@ const at = (sequence, more) => {
   const ts = `0000000000.00000${sequence}`;
   return slack({ ts, timestamp: ts, message_ts: ts, ...more });
 };
-const [NO_SCOPE, NO_MESSAGE, NO_THREAD, WRONG_TYPE] = ['missing_scope', 'message_not_found', 'thread_not_found',
-  'method_not_supported_for_channel_type'].map((name) => `SLACK ${name}`);
+const [NO_SCOPE, NO_MESSAGE, NO_THREAD, WRONG_TYPE] = [
+  'missing_scope',
+  'message_not_found',
+  'thread_not_found',
+  'method_not_supported_for_channel_type',
+].map((name) => `SLACK ${name}`);
 const NO_BOT = 'SLACK not_allowed_token_type';
 const inAssistantThread = (...place) => {
   const { channel, ts } = at(1)(...place);
@@ -177,17 +231,39 @@ const SLACK_ON_CHANNEL = {
     [(channel) => ({ channel, text: 'x' }), OK, NO_SCOPE, OK],
     [slack({ text: 'x', thread_ts: '0000000000.000001' }), NO_THREAD, NO_SCOPE, OK],
   ],
-  'chat.update': [[at(1, { text: 'x' }), NO_MESSAGE, NO_SCOPE, OK], [at(5, { text: 'x' }), 'SLACK cant_update_message', NO_SCOPE, OK]],
-  'chat.delete': [[at(1), NO_MESSAGE, NO_SCOPE, OK], [at(5), 'SLACK cant_delete_message', NO_SCOPE, OK]],
+  'chat.update': [
+    [at(1, { text: 'x' }), NO_MESSAGE, NO_SCOPE, OK],
+    [at(5, { text: 'x' }), 'SLACK cant_update_message', NO_SCOPE, OK],
+  ],
+  'chat.delete': [
+    [at(1), NO_MESSAGE, NO_SCOPE, OK],
+    [at(5), 'SLACK cant_delete_message', NO_SCOPE, OK],
+  ],
   'chat.getPermalink': [[at(1), NO_MESSAGE, NO_SCOPE, OK]],
   'chat.startStream': [[slack(), NO_SCOPE, NO_SCOPE, NO_SCOPE]],
   'chat.appendStream': [[at(1, { markdown_text: 'x' }), NO_MESSAGE, NO_SCOPE, 'SLACK message_not_in_streaming_state']],
   'chat.stopStream': [[at(1), NO_MESSAGE, NO_SCOPE, 'SLACK message_not_in_streaming_state']],
-  ...Object.fromEntries(['assistant.threads.setStatus', 'assistant.threads.setTitle', 'assistant.threads.setSuggestedPrompts', 'agents.sessions.setStatus', 'agents.sessions.rename']
-    .map((method) => [method, [[inAssistantThread, 'SLACK invalid_thread_ts', NO_SCOPE, NO_BOT]]])),
-  'conversations.info': [[slack(), OK, OK, OK], [(channel) => ({ channel: `#${channel}` }), OK, OK, OK]],
-  'conversations.history': [[slack(), OK, NO_SCOPE, OK], [slack({ oldest: '1', latest: '9999999999' }), OK, NO_SCOPE, OK]],
-  'conversations.replies': [[at(1), NO_THREAD, NO_SCOPE, OK], [at(5), OK, NO_SCOPE, OK]],
+  ...Object.fromEntries(
+    [
+      'assistant.threads.setStatus',
+      'assistant.threads.setTitle',
+      'assistant.threads.setSuggestedPrompts',
+      'agents.sessions.setStatus',
+      'agents.sessions.rename',
+    ].map((method) => [method, [[inAssistantThread, 'SLACK invalid_thread_ts', NO_SCOPE, NO_BOT]]]),
+  ),
+  'conversations.info': [
+    [slack(), OK, OK, OK],
+    [(channel) => ({ channel: `#${channel}` }), OK, OK, OK],
+  ],
+  'conversations.history': [
+    [slack(), OK, NO_SCOPE, OK],
+    [slack({ oldest: '1', latest: '9999999999' }), OK, NO_SCOPE, OK],
+  ],
+  'conversations.replies': [
+    [at(1), NO_THREAD, NO_SCOPE, OK],
+    [at(5), OK, NO_SCOPE, OK],
+  ],
   'conversations.members': [[slack(), OK, OK, OK]],
   'conversations.open': [[slack(), WRONG_TYPE, WRONG_TYPE, WRONG_TYPE]],
   'conversations.join': [[slack(), WRONG_TYPE, NO_SCOPE, WRONG_TYPE]],
@@ -200,9 +276,18 @@ const SLACK_ON_CHANNEL = {
   'reactions.add': [[at(1, { name: 'tada' }), NO_MESSAGE, NO_SCOPE, OK]],
   'reactions.remove': [[at(1, { name: 'tada' }), NO_MESSAGE, NO_SCOPE, 'SLACK no_reaction']],
   'reactions.get': [[at(1), NO_MESSAGE, NO_SCOPE, OK]],
-  'chat.scheduleMessage': [[slack({ text: 'x', post_at: Math.floor(Date.now() / 1000) + 86400 }), ...Array(3).fill('SLACK restricted_action')]],
+  'chat.scheduleMessage': [
+    [slack({ text: 'x', post_at: Math.floor(Date.now() / 1000) + 86400 }), ...Array(3).fill('SLACK restricted_action')],
+  ],
   'chat.scheduledMessages.list': [[slack(), ...Array(3).fill('SLACK restricted_action')]],
-  'bookmarks.add': [[(...place) => ({ channel_id: slack()(...place).channel, title: 'x', link: 'https://example.org' }), OK, NO_SCOPE, OK]],
+  'bookmarks.add': [
+    [
+      (...place) => ({ channel_id: slack()(...place).channel, title: 'x', link: 'https://example.org' }),
+      OK,
+      NO_SCOPE,
+      OK,
+    ],
+  ],
   'pins.list': [[slack(), OK, NO_SCOPE, OK]],
   'pins.add': [[at(1), NO_MESSAGE, NO_SCOPE, OK]],
   'pins.remove': [[at(1), NO_MESSAGE, NO_SCOPE, 'SLACK no_pin']],
@@ -214,18 +299,50 @@ const SLACK_LISTS = {
   'conversations.info': [{ channel: `#${NAME}` }],
 };
 // These end with a look at the list of channels, so the audit log has no line that names one.
-const SLACK_FROM_LIST = ['conversations.info', 'conversations.open', 'conversations.leave', 'FindChannelName',
-  'chat.scheduleMessage', 'chat.scheduledMessages.list'];
+const SLACK_FROM_LIST = [
+  'conversations.info',
+  'conversations.open',
+  'conversations.leave',
+  'FindChannelName',
+  'chat.scheduleMessage',
+  'chat.scheduledMessages.list',
+];
 // The test of an app covers these, and the events of its socket, which events.h lists.
-const SLACK_OF_APP = ['chat.postEphemeral', 'files.completeUploadExternal', 'conversations.create', 'apps.connections.open'];
-const SOCKET_EVENTS = { MESSAGE: 'message', CHANGE: 'message_changed', DELETION: 'message_deleted', REACTION: 'reaction_added',
-  REMOVED_REACTION: 'reaction_removed', MENTION: 'app_mention', JOINED: 'member_joined_channel', LEFT: 'member_left_channel',
-  CHANNEL: 'channel_created', NEW_PERSON: 'team_join', ACCOUNT: 'user_change',
+const SLACK_OF_APP = [
+  'chat.postEphemeral',
+  'files.completeUploadExternal',
+  'conversations.create',
+  'apps.connections.open',
+];
+const SOCKET_EVENTS = {
+  MESSAGE: 'message',
+  CHANGE: 'message_changed',
+  DELETION: 'message_deleted',
+  REACTION: 'reaction_added',
+  REMOVED_REACTION: 'reaction_removed',
+  MENTION: 'app_mention',
+  JOINED: 'member_joined_channel',
+  LEFT: 'member_left_channel',
+  CHANNEL: 'channel_created',
+  NEW_PERSON: 'team_join',
+  ACCOUNT: 'user_change',
   THREAD_START: null, // comes with a message, and only in the app's own direct channels
-  COMMAND: 'slash_commands', PRESS: 'interactive', TYPED: 'interactive' };
-const SLACK_UNRELATED = 'api.test auth.test emoji.list team.info bots.info users.list users.info users.lookupByEmail views.open views.publish views.push views.update files.getUploadURLExternal'.split(' ');
-SLACK_UNRELATED.push('apps.manifest.validate', 'chat.deleteScheduledMessage', 'usergroups.list', 'usergroups.users.list', 'users.profile.get',
-  'users.getPresence');
+  COMMAND: 'slash_commands',
+  PRESS: 'interactive',
+  TYPED: 'interactive',
+};
+const SLACK_UNRELATED =
+  'api.test auth.test emoji.list team.info bots.info users.list users.info users.lookupByEmail views.open views.publish views.push views.update files.getUploadURLExternal'.split(
+    ' ',
+  );
+SLACK_UNRELATED.push(
+  'apps.manifest.validate',
+  'chat.deleteScheduledMessage',
+  'usergroups.list',
+  'usergroups.users.list',
+  'users.profile.get',
+  'users.getPresence',
+);
 
 // The same for IRC. `$` is the channel, and MSGID is one of its messages.
 const EVER = 'timestamp=2000-01-01T00:00:00.000Z timestamp=2999-01-01T00:00:00.000Z 50';
@@ -247,8 +364,15 @@ const IRC_ON_CHANNEL = {
   TOPIC: ['TOPIC $', 'TOPIC $ :x'],
   WHO: ['WHO $'],
 };
-const IRC_LISTS = { LIST: ['LIST'], NAMES: ['NAMES'], WHO: ['WHO *', 'WHO ann'], WHOIS: ['WHOIS ann'], CHATHISTORY: [`CHATHISTORY TARGETS ${EVER}`] };
-const IRC_UNRELATED = 'PING PONG CAP AUTHENTICATE PASS NICK USER QUIT MOTD AWAY ISON LUSERS TIME USERHOST VERSION INFO WHOWAS'.split(' ');
+const IRC_LISTS = {
+  LIST: ['LIST'],
+  NAMES: ['NAMES'],
+  WHO: ['WHO *', 'WHO ann'],
+  WHOIS: ['WHOIS ann'],
+  CHATHISTORY: [`CHATHISTORY TARGETS ${EVER}`],
+};
+const IRC_UNRELATED =
+  'PING PONG CAP AUTHENTICATE PASS NICK USER QUIT MOTD AWAY ISON LUSERS TIME USERHOST VERSION INFO WHOWAS'.split(' ');
 
 // These name a file or a hook. For a hidden channel's, the response must equal that for one that never existed.
 const ON_FILE = {
@@ -264,15 +388,35 @@ const ON_PART = {
 };
 
 // The table's callers get no further than to a permission of the cluster, so the audit log names no channel.
-const REFUSED_AT_ONCE = ['BindChannelName', 'ScheduleMessage', 'MakeChannelPrivate', 'CreateInvite', 'GetUsers', ...Object.keys(WITH_ACCOUNTS)];
+const REFUSED_AT_ONCE = [
+  'BindChannelName',
+  'ScheduleMessage',
+  'MakeChannelPrivate',
+  'CreateInvite',
+  'GetUsers',
+  ...Object.keys(WITH_ACCOUNTS),
+];
 
 // After one of these, the channel is of no use for another call.
 const FINAL = ['DeleteChannel', 'RemoveChannelMember', 'TrashChannel', 'conversations.leave', 'conversations.archive'];
 
 // For an outsider, these must respond as they did before there was a private channel. The only public one is `a`.
 const LISTS = {
-  ListChannels: [{}, { limit: 1 }, { prefix: 'pv' }, { afterChannelId: 'a', limit: 1 }, { joinedOnly: true, readerId: 'ann' }],
-  ListUnread: [{}, { limit: 1 }, { afterChannelId: 'a' }, { readerId: 'ann' }, { readerId: 'ann', limit: 1 }, { joinedOnly: true, readerId: 'ann' }],
+  ListChannels: [
+    {},
+    { limit: 1 },
+    { prefix: 'pv' },
+    { afterChannelId: 'a', limit: 1 },
+    { joinedOnly: true, readerId: 'ann' },
+  ],
+  ListUnread: [
+    {},
+    { limit: 1 },
+    { afterChannelId: 'a' },
+    { readerId: 'ann' },
+    { readerId: 'ann', limit: 1 },
+    { joinedOnly: true, readerId: 'ann' },
+  ],
   ListInbox: [{}, { readerId: 'bob' }, { readerId: 'bob', unreadOnly: true }],
   ListThreads: [{}, { readerId: 'bob' }, { readerId: 'bob', unreadOnly: true }],
   SearchMessages: [{ query: 'said' }, { query: 'all', limit: 1 }],
@@ -283,12 +427,25 @@ const LISTS = {
 
 // These have tests of their own: CreateChannel, PostToHook, ListAdminEvents, OpenHome and UseView below, ListHandovers
 // and SetDisabled in leavers.test.mjs, those of Import in import/, the others in private_channels.test.mjs.
-const ELSEWHERE = ['CreateChannel', 'PostToHook', 'ListAdminEvents', 'OpenHome', 'UseView', 'ListHandovers', 'SetDisabled',
-  'CreatePrivateChannel', 'OpenDirect', 'ImportChannel', 'ImportMessages', 'FindImported'];
+const ELSEWHERE = [
+  'CreateChannel',
+  'PostToHook',
+  'ListAdminEvents',
+  'OpenHome',
+  'UseView',
+  'ListHandovers',
+  'SetDisabled',
+  'CreatePrivateChannel',
+  'OpenDirect',
+  'ImportChannel',
+  'ImportMessages',
+  'FindImported',
+];
 
 // Neither their requests nor their responses name a channel. Backup holds everything, as the manual says. What a
 // guest may call is in accounts/access.test.mjs.
-const UNRELATED = `Status TransferLeadership Compact ListKeys Backup Verify AddMember RemoveMember ReplaceMember UpdateMember
+const UNRELATED =
+  `Status TransferLeadership Compact ListKeys Backup Verify AddMember RemoveMember ReplaceMember UpdateMember
   AddReplica PromoteMember DemoteMember FinalizeUpgrade TakeBackup
   Register Login RenewSession Logout WhoAmI SetProfile ChangePassword ListUsers CreateBot SetRoles
   SuggestUserId GetLoginOptions CreateUser LinkIdentity ConnectIdentity SetStatus SetAvatar GetAvatar GetOnline EraseUser
@@ -301,23 +458,49 @@ const UNRELATED = `Status TransferLeadership Compact ListKeys Backup Verify AddM
 
 // `page`: must not mention the channel. `protocol`: serves the methods above.
 const ROUTES = {
-  '/debug/status': 'page', '/health': 'page', '/hooks/': 'protocol', '/livez': 'page', '/login/callback': 'page',
-  '/login/connect': 'page', '/login/oidc': 'page', '/mcp': 'protocol', '/metrics': 'page', '/openapi.json': 'page', '/readyz': 'page',
-  '/share-target': 'page', '/status': 'page', '/unsubscribe': 'page',
-  '/v1/avatars/': 'protocol', '/v1/emoji/': 'protocol', '/v1/events': 'protocol', '/v1/files': 'protocol', '/v1/logo/': 'protocol', '/ws': 'protocol',
+  '/debug/status': 'page',
+  '/health': 'page',
+  '/hooks/': 'protocol',
+  '/livez': 'page',
+  '/login/callback': 'page',
+  '/login/connect': 'page',
+  '/login/oidc': 'page',
+  '/mcp': 'protocol',
+  '/metrics': 'page',
+  '/openapi.json': 'page',
+  '/readyz': 'page',
+  '/share-target': 'page',
+  '/status': 'page',
+  '/unsubscribe': 'page',
+  '/v1/avatars/': 'protocol',
+  '/v1/emoji/': 'protocol',
+  '/v1/events': 'protocol',
+  '/v1/files': 'protocol',
+  '/v1/logo/': 'protocol',
+  '/ws': 'protocol',
 };
 
-const registry = createFileRegistry(fromBinary(FileDescriptorSetSchema, readFileSync(join(BUILD, 'proto/gen/descriptors.bin'))));
-const METHODS = new Map([...registry]
-  .filter(({ kind, typeName }) => kind === 'service' && !/^grpc\.|^phalanx\.Consensus$/.test(typeName))
-  .flatMap(({ methods }) => methods.map((method) => [method.name, method])));
+const registry = createFileRegistry(
+  fromBinary(FileDescriptorSetSchema, readFileSync(join(BUILD, 'proto/gen/descriptors.bin'))),
+);
+const METHODS = new Map(
+  [...registry]
+    .filter(({ kind, typeName }) => kind === 'service' && !/^grpc\.|^phalanx\.Consensus$/.test(typeName))
+    .flatMap(({ methods }) => methods.map((method) => [method.name, method])),
+);
 
 function protocolsOf(method) {
   if (!METHODS.has(method)) return [method.includes('.') ? 'slack' : 'mcp'];
   const { methodKind, idempotency } = METHODS.get(method);
   if (methodKind === 'bidi_streaming') return ['grpc'];
   if (method === 'UploadFile' || method === 'DownloadFile') return ['grpc', 'http'];
-  return ['grpc', 'connect', 'ws', ...(idempotency === 1 ? ['get'] : []), ...(method === 'Subscribe' ? ['events'] : [])];
+  return [
+    'grpc',
+    'connect',
+    'ws',
+    ...(idempotency === 1 ? ['get'] : []),
+    ...(method === 'Subscribe' ? ['events'] : []),
+  ];
 }
 
 let team;
@@ -350,7 +533,9 @@ async function overEvents(node, headers, { channelId, afterSequence = 0 }) {
 
 async function overGet(node, headers, method, request) {
   const query = new URLSearchParams({ encoding: 'json', message: JSON.stringify(request) });
-  const { status, json } = await exchange(node, `/${METHODS.get(method).parent.typeName}/${method}?${query}`, { headers });
+  const { status, json } = await exchange(node, `/${METHODS.get(method).parent.typeName}/${method}?${query}`, {
+    headers,
+  });
   if (status !== 200) throw Refusal.ofConnect(json);
   return json;
 }
@@ -381,7 +566,8 @@ async function call(protocol, node, headers, method, request) {
   if (protocol === 'events') return overEvents(node, headers, request);
   if (method === 'DownloadFile') return overDownload(protocol, node, headers, request);
   if (protocol === 'http') return upload(node, request.channelId, 'x', { name: request.name, headers });
-  if (method === 'UploadFile') return grpcUpload(team.client(node), request, Buffer.from('x'), { 'raftogram-forward': '1', ...headers });
+  if (method === 'UploadFile')
+    return grpcUpload(team.client(node), request, Buffer.from('x'), { 'raftogram-forward': '1', ...headers });
   if (protocol === 'get') return overGet(node, headers, method, request);
   if (METHODS.get(method).methodKind === 'unary') {
     return protocol === 'ws' ? overWs(node, headers, method, request) : team[protocol](node, headers, method, request);
@@ -404,35 +590,61 @@ async function observe(...args) {
   }
 }
 
-const casesOf = (table) => Object.entries(table).flatMap(([method, rows]) =>
-  rows.flatMap((row) => protocolsOf(method).map((protocol) => ({ method, row, protocol }))));
+const casesOf = (table) =>
+  Object.entries(table).flatMap(([method, rows]) =>
+    rows.flatMap((row) => protocolsOf(method).map((protocol) => ({ method, row, protocol }))),
+  );
 
 // `real` and `never` have the ids of something hidden, and of nothing. Resolves to the calls that tell them apart.
 async function differences(node, headers, table, real, never) {
   const idsOf = (ids) => (typeof ids === 'string' ? [ids] : Object.values(ids));
   const blank = (text, ids) => idsOf(ids).reduce((rest, id) => rest.replaceAll(id, 'ID'), text);
-  return (await Promise.all(casesOf(table).map(async ({ method, row, protocol }) => {
-    const [request] = [row].flat();
-    const seen = [];
-    for (const ids of [real, never]) seen.push(blank(JSON.stringify(await observe(protocol, node, headers, method, request(ids))), ids));
-    // GetUsers ignores messages that cannot be read, and FindChannelName leaves out a channel as a list does.
-    const isSame = seen[0] === seen[1] && (['GetUsers', 'FindChannelName'].includes(method) || JSON.parse(seen[1]).outcome !== OK);
-    return isSame ? [] : [`${method} ${JSON.stringify(request(never))} over ${protocol}: ${seen.join(', not ')}`];
-  }))).flat();
+  return (
+    await Promise.all(
+      casesOf(table).map(async ({ method, row, protocol }) => {
+        const [request] = [row].flat();
+        const seen = [];
+        for (const ids of [real, never])
+          seen.push(blank(JSON.stringify(await observe(protocol, node, headers, method, request(ids))), ids));
+        // GetUsers ignores messages that cannot be read, and FindChannelName leaves out a channel as a list does.
+        const isSame =
+          seen[0] === seen[1] &&
+          (['GetUsers', 'FindChannelName'].includes(method) || JSON.parse(seen[1]).outcome !== OK);
+        return isSame ? [] : [`${method} ${JSON.stringify(request(never))} over ${protocol}: ${seen.join(', not ')}`];
+      }),
+    )
+  ).flat();
 }
 
 async function assertAbsent(node, headers, channelId, exceptions = []) {
-  const table = Object.fromEntries(Object.entries({ ...ON_CHANNEL, ...TOOLS_ON_CHANNEL, ...SLACK_ON_CHANNEL }).filter(([method]) => !exceptions.includes(method)));
-  assert.deepEqual(await differences(node, headers, table, channelId, channelId.startsWith('pv') ? NEVER : 'never-made'), []);
+  const table = Object.fromEntries(
+    Object.entries({ ...ON_CHANNEL, ...TOOLS_ON_CHANNEL, ...SLACK_ON_CHANNEL }).filter(
+      ([method]) => !exceptions.includes(method),
+    ),
+  );
+  assert.deepEqual(
+    await differences(node, headers, table, channelId, channelId.startsWith('pv') ? NEVER : 'never-made'),
+    [],
+  );
 }
 
-const listsOf = (headers) => Promise.all(casesOf({ ...LISTS, ...TOOL_LISTS, ...SLACK_LISTS }).map(async ({ method, row, protocol }) =>
-  ({ method, row, protocol, ...await observe(protocol, follower, headers, method, row) })));
+const listsOf = (headers) =>
+  Promise.all(
+    casesOf({ ...LISTS, ...TOOL_LISTS, ...SLACK_LISTS }).map(async ({ method, row, protocol }) => ({
+      method,
+      row,
+      protocol,
+      ...(await observe(protocol, follower, headers, method, row)),
+    })),
+  );
 
-const stateOf = (channelId) => Promise.all([
-  team.by('ann', 'ReadHistory', { channelId }), team.by('ann', 'ListChannelMembers', { channelId }),
-  team.by('ann', 'ListChannels', { prefix: channelId }), team.by('ann', 'ListUnread', {}),
-]);
+const stateOf = (channelId) =>
+  Promise.all([
+    team.by('ann', 'ReadHistory', { channelId }),
+    team.by('ann', 'ListChannelMembers', { channelId }),
+    team.by('ann', 'ListChannels', { prefix: channelId }),
+    team.by('ann', 'ListUnread', {}),
+  ]);
 
 async function closeSockets() {
   for (const socket of sockets.values()) (await socket).socket.terminate();
@@ -441,7 +653,8 @@ async function closeSockets() {
 
 describe('a private channel', () => {
   before(async () => {
-    const extra = 'limits: {per_client: {connections: 1000, calls: 1000}}\nsearch: {enabled: true}\nfiles: {quota: 1MiB}\nmcp: {enabled: true}\nslack: {enabled: true}';
+    const extra =
+      'limits: {per_client: {connections: 1000, calls: 1000}}\nsearch: {enabled: true}\nfiles: {quota: 1MiB}\nmcp: {enabled: true}\nslack: {enabled: true}';
     team = await (await Conversations.create({ extra })).start();
     leader = team.cluster.knownLeader;
     [follower] = team.cluster.followersOf(leader);
@@ -467,31 +680,71 @@ describe('a private channel', () => {
 
   test('every method, tool, IRC command and route has a row', async () => {
     const { tools } = (await requestMcp(follower, team.operator, 'tools/list')).json.result;
-    assert.deepEqual(tools.filter(({ name }) => !TOOLS_ON_CHANNEL[name] && !TOOL_LISTS[name]), []);
-    assert.deepEqual(tools.filter(({ inputSchema }) => inputSchema.properties.channelId).map(({ name }) => name), Object.keys(TOOLS_ON_CHANNEL));
-    const rows = [...Object.keys({ ...ON_CHANNEL, ...LISTS, ...ON_PART }).filter((name) => !TOOL_LISTS[name] && !name.includes('.')), ...ELSEWHERE, ...UNRELATED];
+    assert.deepEqual(
+      tools.filter(({ name }) => !TOOLS_ON_CHANNEL[name] && !TOOL_LISTS[name]),
+      [],
+    );
+    assert.deepEqual(
+      tools.filter(({ inputSchema }) => inputSchema.properties.channelId).map(({ name }) => name),
+      Object.keys(TOOLS_ON_CHANNEL),
+    );
+    const rows = [
+      ...Object.keys({ ...ON_CHANNEL, ...LISTS, ...ON_PART }).filter(
+        (name) => !TOOL_LISTS[name] && !name.includes('.'),
+      ),
+      ...ELSEWHERE,
+      ...UNRELATED,
+    ];
     assert.deepEqual(rows.sort(), [...METHODS.keys()].sort());
-    const commands = [...readFileSync(join(ROOT, 'frontends/irc/commands.c'), 'utf8').matchAll(/^ +\{"([A-Z]+)",/gm)].map(([, name]) => name);
+    const commands = [
+      ...readFileSync(join(ROOT, 'frontends/irc/commands.c'), 'utf8').matchAll(/^ +\{"([A-Z]+)",/gm),
+    ].map(([, name]) => name);
     assert.deepEqual([...Object.keys({ ...IRC_ON_CHANNEL, ...IRC_LISTS }), ...IRC_UNRELATED].sort(), commands.sort());
-    const namesChannel = ({ fields }) => fields.some(({ name, message }) => /channel_id/.test(name) || (message && namesChannel(message)));
-    assert.deepEqual(UNRELATED.filter((name) => namesChannel(METHODS.get(name).input) || namesChannel(METHODS.get(name).output)), []);
-    const source = ['routes.c', 'events/events.h', 'files.h', 'hooks/hooks.h', '../../node/services/accounts/accounts.h',
-      '../../node/services/organization/organization.h', '../../node/services/emoji/emoji.h']
-      .map((file) => readFileSync(join(ROOT, 'frontends/http', file), 'utf8')).join('').replace('"/" NOTIFICATIONS_STOP_PATH', '"/unsubscribe"');
+    const namesChannel = ({ fields }) =>
+      fields.some(({ name, message }) => /channel_id/.test(name) || (message && namesChannel(message)));
+    assert.deepEqual(
+      UNRELATED.filter((name) => namesChannel(METHODS.get(name).input) || namesChannel(METHODS.get(name).output)),
+      [],
+    );
+    const source = [
+      'routes.c',
+      'events/events.h',
+      'files.h',
+      'hooks/hooks.h',
+      '../../node/services/accounts/accounts.h',
+      '../../node/services/organization/organization.h',
+      '../../node/services/emoji/emoji.h',
+    ]
+      .map((file) => readFileSync(join(ROOT, 'frontends/http', file), 'utf8'))
+      .join('')
+      .replace('"/" NOTIFICATIONS_STOP_PATH', '"/unsubscribe"');
     assert.deepEqual([...source.matchAll(/"(\/[^"]*)"/g)].map(([, path]) => path).sort(), Object.keys(ROUTES));
   });
 
   test('every Slack method and socket event has a row', () => {
     const read = (...path) => readFileSync(join(ROOT, ...path), 'utf8');
-    const tables = readdirSync(join(ROOT, 'frontends/slack/methods')).map((file) => read('frontends/slack/methods', file).split('const struct slack_method ').at(-1));
-    const rows = [...Object.keys({ ...SLACK_ON_CHANNEL, ...SLACK_LISTS, ...ON_PART }).filter((name) => name.includes('.')), ...SLACK_OF_APP, ...SLACK_UNRELATED];
+    const tables = readdirSync(join(ROOT, 'frontends/slack/methods')).map((file) =>
+      read('frontends/slack/methods', file).split('const struct slack_method ').at(-1),
+    );
+    const rows = [
+      ...Object.keys({ ...SLACK_ON_CHANNEL, ...SLACK_LISTS, ...ON_PART }).filter((name) => name.includes('.')),
+      ...SLACK_OF_APP,
+      ...SLACK_UNRELATED,
+    ];
     assert.deepEqual(rows.sort(), [...tables.join('').matchAll(/"(\w+\.[\w.]+)"/g)].map(([, name]) => name).sort());
-    assert.deepEqual(Object.keys(SOCKET_EVENTS), [...read('node/services/slack/streams.h').matchAll(/^ +SLACK_EVENT_(\w+),/gm)].map(([, name]) => name));
+    assert.deepEqual(
+      Object.keys(SOCKET_EVENTS),
+      [...read('node/services/slack/streams.h').matchAll(/^ +SLACK_EVENT_(\w+),/gm)].map(([, name]) => name),
+    );
   });
 
   test('is absent for outsiders and removed members, who change nothing and are not noticed', async (t) => {
     const state = await stateOf(hidden);
-    const member = await openStream(team, 'ws', follower, team.as('bob'), 'Subscribe', { channelId: hidden, presence: true, userId: 'bob' });
+    const member = await openStream(team, 'ws', follower, team.as('bob'), 'Subscribe', {
+      channelId: hidden,
+      presence: true,
+      userId: 'bob',
+    });
     t.after(() => member.close());
     for (const [name, headers] of Object.entries(outsiders)) {
       await t.test(name, async () => {
@@ -500,28 +753,41 @@ describe('a private channel', () => {
     }
     await team.grpc(follower, team.as('ann'), 'SendSignal', { channelId: hidden, kind: 'last' });
     await member.ws.notification('signal');
-    assert.deepEqual(member.ws.of('signal').map(({ userId, kind }) => `${userId} ${kind}`), ['ann last']);
-    assert.deepEqual(member.ws.of('presence').flatMap(({ joined }) => joined), ['bob']);
+    assert.deepEqual(
+      member.ws.of('signal').map(({ userId, kind }) => `${userId} ${kind}`),
+      ['ann last'],
+    );
+    assert.deepEqual(
+      member.ws.of('presence').flatMap(({ joined }) => joined),
+      ['bob'],
+    );
     assert.deepEqual(await stateOf(hidden), state);
   });
 
   test('is absent from their lists and from hasMore', async () => {
     assert.deepEqual(await Promise.all(Object.values(outsiders).map(listsOf)), listsBefore);
     assert.ok(listsBefore.flat().every(({ text }) => !text.includes('"hasMore":true')));
-    for (const method of ['ListChannels', 'ListUnread']) assert.equal((await team.by('ann', method, { limit: 1 })).hasMore, true);
+    for (const method of ['ListChannels', 'ListUnread'])
+      assert.equal((await team.by('ann', method, { limit: 1 })).hasMore, true);
   });
 
   test('is absent from a batch that also names a public channel, and nothing of the batch is stored', async () => {
-    const send = (channelId) => team.ws(follower, team.operator, 'SendMessages', { messages: [{ channelId: 'a' }, { channelId }] });
+    const send = (channelId) =>
+      team.ws(follower, team.operator, 'SendMessages', { messages: [{ channelId: 'a' }, { channelId }] });
     for (const id of [hidden, NEVER]) assert.equal(await outcomeOf(send(id)), 'NOT_FOUND CHANNEL_NOT_FOUND');
     assert.deepEqual((await team.call(team.operator, 'ReadHistory', { channelId: 'a' })).messages, []);
   });
 
   test('is not named on any page of the HTTP port, nor in Status', async () => {
     const pages = Object.keys(ROUTES).filter((path) => ROUTES[path] === 'page');
-    const texts = await Promise.all(pages.map(async (path) => (await exchange(follower, path, { headers: team.operator })).text));
+    const texts = await Promise.all(
+      pages.map(async (path) => (await exchange(follower, path, { headers: team.operator })).text),
+    );
     assert.match(texts[pages.indexOf('/status')], /"channel_count":\s*3/);
-    texts.push(JSON.stringify(await team.cluster.status(follower)), JSON.stringify(await team.call(team.operator, 'ListKeys')));
+    texts.push(
+      JSON.stringify(await team.cluster.status(follower)),
+      JSON.stringify(await team.call(team.operator, 'ListKeys')),
+    );
     for (const text of texts) assert.doesNotMatch(text, new RegExp(`${hidden}|${NAME}|${SECRET}|\\bbob\\b`));
   });
 
@@ -546,7 +812,8 @@ describe('a private channel', () => {
       [manager, 'AddChannelMembers', { userIds: ['manager'] }, /manage.*joining/],
       [manager, 'ReadHistory', {}, /only members.*manage/],
       [manager, 'SendMessage', {}, /only members.*manage/],
-    ]) assert.match((await observe('connect', follower, headers, method, { channelId: hidden, ...request })).text, rule);
+    ])
+      assert.match((await observe('connect', follower, headers, method, { channelId: hidden, ...request })).text, rule);
   });
 
   for (const [column, name] of ['a late member', 'a holder of manage', 'a holder of access'].entries()) {
@@ -557,23 +824,31 @@ describe('a private channel', () => {
       const channels = new Map();
       // The outsiders have used up the other follower's audit lines for refusals.
       const [node] = team.cluster.followersOf(leader).filter((other) => other !== follower);
-      await Promise.all(casesOf({ ...ON_CHANNEL, ...TOOLS_ON_CHANNEL, ...SLACK_ON_CHANNEL }).map(async ({ method, row, protocol }) => {
-        const [request, ...outcomes] = row;
-        const key = outcomes[column] === OK && FINAL.includes(method) ? Symbol('its own') : row;
-        if (!channels.has(key)) channels.set(key, createChannel());
-        const channelId = await channels.get(key);
-        const { outcome, text } = await observe(protocol, node, insiders[column], method, request(channelId));
-        const where = `${method} ${JSON.stringify(request('ID'))} over ${protocol}`;
-        if (outcome !== outcomes[column] || (!hasAccess && text.includes(SECRET))) wrong.push(`${where}: ${text}`);
-        if (![...REFUSED_AT_ONCE, ...SLACK_FROM_LIST].includes(method)) calls.push({ channelId, where });
-      }));
+      await Promise.all(
+        casesOf({ ...ON_CHANNEL, ...TOOLS_ON_CHANNEL, ...SLACK_ON_CHANNEL }).map(async ({ method, row, protocol }) => {
+          const [request, ...outcomes] = row;
+          const key = outcomes[column] === OK && FINAL.includes(method) ? Symbol('its own') : row;
+          if (!channels.has(key)) channels.set(key, createChannel());
+          const channelId = await channels.get(key);
+          const { outcome, text } = await observe(protocol, node, insiders[column], method, request(channelId));
+          const where = `${method} ${JSON.stringify(request('ID'))} over ${protocol}`;
+          if (outcome !== outcomes[column] || (!hasAccess && text.includes(SECRET))) wrong.push(`${where}: ${text}`);
+          if (![...REFUSED_AT_ONCE, ...SLACK_FROM_LIST].includes(method)) calls.push({ channelId, where });
+        }),
+      );
       assert.deepEqual(wrong, []);
       if (subject === 'late') return;
       await until('an audit line for every call', () => {
-        const targets = team.audit().filter((line) => line.subject === subject).map(({ target }) => target);
+        const targets = team
+          .audit()
+          .filter((line) => line.subject === subject)
+          .map(({ target }) => target);
         const countOf = (list, id) => list.filter((item) => item === id).length;
         const called = calls.map(({ channelId }) => channelId);
-        assert.deepEqual(calls.filter(({ channelId }) => countOf(targets, channelId) < countOf(called, channelId)), []);
+        assert.deepEqual(
+          calls.filter(({ channelId }) => countOf(targets, channelId) < countOf(called, channelId)),
+          [],
+        );
         return true;
       });
     });
@@ -581,9 +856,16 @@ describe('a private channel', () => {
 
   test('looks trimmed to a late member, and whole to a holder of access', async () => {
     const [late, , backend] = insiders;
-    for (const [method, protocol] of ['ReadHistory', 'Subscribe'].flatMap((name) => protocolsOf(name).map((item) => [name, item]))) {
-      const read = async (headers) => (await call(protocol, follower, headers, method, { channelId: hidden })).messages.map(summaryOf);
-      assert.deepEqual(await read(late), ['3 JOINED late', '4 EDIT', '5 MESSAGE for all'], `${method} over ${protocol}`);
+    for (const [method, protocol] of ['ReadHistory', 'Subscribe'].flatMap((name) =>
+      protocolsOf(name).map((item) => [name, item]),
+    )) {
+      const read = async (headers) =>
+        (await call(protocol, follower, headers, method, { channelId: hidden })).messages.map(summaryOf);
+      assert.deepEqual(
+        await read(late),
+        ['3 JOINED late', '4 EDIT', '5 MESSAGE for all'],
+        `${method} over ${protocol}`,
+      );
       assert.equal((await read(backend))[0], `1 MESSAGE ${SECRET}`);
     }
     const [{ firstSequence, lastSequence }] = (await team.call(late, 'ListChannels', { prefix: hidden })).channels;
@@ -596,9 +878,14 @@ describe('a private channel', () => {
     const [, manager, backend] = insiders;
     for (const [subject, headers] of Object.entries({ manager, backend })) {
       assert.equal((await team.call(headers, 'ListChannels', { prefix: hidden })).channels[0].name, NAME);
-      await until('the audit line', () => team.audit().some((line) => line.subject === subject && /ListChannels$/.test(line.method)));
+      await until('the audit line', () =>
+        team.audit().some((line) => line.subject === subject && /ListChannels$/.test(line.method)),
+      );
     }
-    const hasRow = async (headers, request) => (await team.call(headers, 'ListUnread', { limit: 1000, ...request })).rows.some(({ channelId }) => channelId === hidden);
+    const hasRow = async (headers, request) =>
+      (await team.call(headers, 'ListUnread', { limit: 1000, ...request })).rows.some(
+        ({ channelId }) => channelId === hidden,
+      );
     assert.equal(await hasRow(manager), false);
     assert.equal(await hasRow(backend, { readerId: 'bob' }), true);
     assert.equal(await hasRow(backend, { readerId: 'removed' }), false);
@@ -609,7 +896,11 @@ describe('a private channel', () => {
     const { cluster } = team;
     await closeSockets();
     await Promise.all(cluster.nodes.map((node) => cluster.stopNode(node.index)));
-    for (const node of cluster.nodes) writeFileSync(node.configPath, cluster.config(node).replace(/^auth:[^]*/m, 'mcp: {enabled: true}\nslack: {enabled: true}\n'));
+    for (const node of cluster.nodes)
+      writeFileSync(
+        node.configPath,
+        cluster.config(node).replace(/^auth:[^]*/m, 'mcp: {enabled: true}\nslack: {enabled: true}\n'),
+      );
     await team.start();
     [follower] = cluster.followersOf(cluster.knownLeader);
     await until('a connection', () => team.grpc(follower, {}, 'ListChannels'));
@@ -632,23 +923,43 @@ describe('a channel that somebody has used', () => {
     backend: {conversations: [access]}
 `;
   const NO_PARTS = { fileId: '0'.repeat(32), hookId: '0'.repeat(32) };
-  const SHOWING = ['ListChannels', 'ListUnread', 'ListInbox', 'ListThreads', 'SearchMessages', 'WatchChannels',
-    'list_channels', 'list_inbox', 'search_messages', 'list_unread', 'list_threads', 'conversations.list', 'users.conversations'];
+  const SHOWING = [
+    'ListChannels',
+    'ListUnread',
+    'ListInbox',
+    'ListThreads',
+    'SearchMessages',
+    'WatchChannels',
+    'list_channels',
+    'list_inbox',
+    'search_messages',
+    'list_unread',
+    'list_threads',
+    'conversations.list',
+    'users.conversations',
+  ];
   let ann;
   let annOnIrc;
   const deleted = {}; // a public and a private id
   const msgids = new Map(); // each is valid in only one channel
 
   const byAnn = (method, request) => team.call(ann, method, request);
-  const openIrc = (name, { authorization }) => IrcClient.open(follower.irc, name, { caps: ALL_CAPS, sasl: authorization.replace('Bearer ', '') });
-  const answerOf = async (irc, line) => (await irc.ask(line)).map(({ command, params }) => [command, ...params].join(' ')).join('\n');
-  const findMsgid = async (id) => msgids.set(id, (await annOnIrc.ask(`CHATHISTORY LATEST #${id} * 50`)).find(({ text }) => text === SECRET).tags.msgid);
+  const openIrc = (name, { authorization }) =>
+    IrcClient.open(follower.irc, name, { caps: ALL_CAPS, sasl: authorization.replace('Bearer ', '') });
+  const answerOf = async (irc, line) =>
+    (await irc.ask(line)).map(({ command, params }) => [command, ...params].join(' ')).join('\n');
+  const findMsgid = async (id) =>
+    msgids.set(
+      id,
+      (await annOnIrc.ask(`CHATHISTORY LATEST #${id} * 50`)).find(({ text }) => text === SECRET).tags.msgid,
+    );
   const remove = (channelId) => byAnn('DeleteChannel', { channelId });
   // The indexes of search and of threads follow the log with a delay.
   const untilLists = (headers, check) => until('the lists', async () => check(await listsOf(headers)) ?? true);
 
   before(async () => {
-    const extra = 'limits: {per_client: {connections: 1000, calls: 1000}}\nsearch: {enabled: true}\nfiles: {quota: 1MiB}\nmcp: {enabled: true}\nslack: {enabled: true}';
+    const extra =
+      'limits: {per_client: {connections: 1000, calls: 1000}}\nsearch: {enabled: true}\nfiles: {quota: 1MiB}\nmcp: {enabled: true}\nslack: {enabled: true}';
     team = await (await Team.create({ irc: true, auth: ROLES, extra })).start();
     leader = team.cluster.knownLeader;
     [follower] = team.cluster.followersOf(leader);
@@ -678,7 +989,14 @@ describe('a channel that somebody has used', () => {
     await byAnn('AddChannelMembers', { channelId, userIds: ['bob', userId].filter((id) => id !== 'ann') });
     const { sequence } = await team.call(headers, 'SendMessage', { channelId, payload: base64(SECRET) });
     const { fileId } = await upload(leader, channelId, SECRET, { name: 'said.txt', headers: ann });
-    await byAnn('SendMessage', { channelId, payload: base64(`@${userId} ${SECRET}`), fileIds: [fileId], targetSequence: sequence, inThread: true, alsoInChannel: true });
+    await byAnn('SendMessage', {
+      channelId,
+      payload: base64(`@${userId} ${SECRET}`),
+      fileIds: [fileId],
+      targetSequence: sequence,
+      inThread: true,
+      alsoInChannel: true,
+    });
     await byAnn('SetPinned', { channelId, sequence, isPinned: true });
     const { hookId, path } = await byAnn('CreateIncomingHook', { channelId, name: NAME });
     return { parts: { fileId, hookId }, secret: path.replace('/hooks/', '') };
@@ -689,17 +1007,37 @@ describe('a channel that somebody has used', () => {
   async function check(t, { userId, roles, channelId: publicId, prepare, expose, hide }) {
     const headers = await team.join(userId, roles);
     await prepare?.();
-    const lists = await untilLists(headers, (shown) => shown.every(({ text }) => !text.includes('"isPartial":true')) && shown);
+    const lists = await untilLists(
+      headers,
+      (shown) => shown.every(({ text }) => !text.includes('"isPartial":true')) && shown,
+    );
     await expose?.();
     const channelId = await create(publicId);
     const { parts, secret } = await fill(channelId, userId, headers);
     await untilLists(headers, (shown) =>
-      assert.deepEqual(SHOWING.filter((name) => !shown.some(({ method, text }) => method === name && [channelId, slackId('', channelId)].some((id) => text.includes(id)))), []));
+      assert.deepEqual(
+        SHOWING.filter(
+          (name) =>
+            !shown.some(
+              ({ method, text }) =>
+                method === name && [channelId, slackId('', channelId)].some((id) => text.includes(id)),
+            ),
+        ),
+        [],
+      ),
+    );
     assert.equal(await call('http', follower, headers, 'DownloadFile', parts), SECRET);
     assert.equal((await team.call(headers, 'FindChannelName', { fileId: parts.fileId })).channel.channelId, channelId);
 
-    const open = (method, request) => Promise.all(['grpc', 'connect', 'ws'].map((protocol) => openStream(team, protocol, follower, headers, method, request)));
-    const [readers, watchers, irc] = await Promise.all([open('Subscribe', { channelId }), open('WatchChannels', {}), openIrc(userId, headers)]);
+    const open = (method, request) =>
+      Promise.all(
+        ['grpc', 'connect', 'ws'].map((protocol) => openStream(team, protocol, follower, headers, method, request)),
+      );
+    const [readers, watchers, irc] = await Promise.all([
+      open('Subscribe', { channelId }),
+      open('WatchChannels', {}),
+      openIrc(userId, headers),
+    ]);
     t.after(() => [...readers, ...watchers, irc].forEach((each) => each.close()));
     for (const reader of readers) await reader.until('messages', () => reader.messages.length > 0);
     for (const watcher of watchers) await watcher.until('the channel', () => watcher.list.has(channelId));
@@ -710,7 +1048,8 @@ describe('a channel that somebody has used', () => {
     if (newId) await findMsgid(newId);
     const ids = [channelId, newId].filter(Boolean);
     const traces = new RegExp([...ids, NAME, SECRET].join('|'));
-    const sayMore = () => outcomeOf(byAnn('SendMessage', { channelId: ids.at(-1), payload: base64(`@${userId} @channel afterwards`) }));
+    const sayMore = () =>
+      outcomeOf(byAnn('SendMessage', { channelId: ids.at(-1), payload: base64(`@${userId} @channel afterwards`) }));
     // A guest's streams have a second to end, as after a lost role.
     const { isGuest } = (await byAnn('GetUsers', { userIds: [userId] })).users[0];
     if (!isGuest) await sayMore();
@@ -722,13 +1061,15 @@ describe('a channel that somebody has used', () => {
     for (const id of ids) {
       await assertAbsent(follower, headers, id);
       for (const line of Object.values(IRC_ON_CHANNEL).flat()) {
-        const answer = async (name) => (await answerOf(irc, line.replaceAll('$', `#${name}`).replace('MSGID', msgids.get(name))))
-          .replaceAll(name, '$').replaceAll(msgids.get(name), 'MSGID');
+        const answer = async (name) =>
+          (await answerOf(irc, line.replaceAll('$', `#${name}`).replace('MSGID', msgids.get(name))))
+            .replaceAll(name, '$')
+            .replaceAll(msgids.get(name), 'MSGID');
         assert.equal(await answer(id), await answer(deleted[id.startsWith('pv') ? 'private' : 'public']), line);
       }
     }
     // An admin may delete any hook.
-    const table = { ...ON_PART, ...roles.includes('mighty') && !isGuest && { DeleteHook: [] } };
+    const table = { ...ON_PART, ...(roles.includes('mighty') && !isGuest && { DeleteHook: [] }) };
     assert.deepEqual(await differences(follower, headers, table, parts, NO_PARTS), []);
     await untilLists(headers, (shown) => assert.deepEqual(shown, lists));
     const later = await openIrc(userId, headers);
@@ -736,41 +1077,68 @@ describe('a channel that somebody has used', () => {
     for (const line of Object.values(IRC_LISTS).flat()) assert.doesNotMatch(await answerOf(irc, line), traces, line);
     await later.sync();
     assert.doesNotMatch(JSON.stringify(later.lines), traces);
-    const streamed = JSON.stringify([irc.lines, readers.map(({ messages }) => messages.map(summaryOf)), watchers.map(({ responses }) => responses)]);
+    const streamed = JSON.stringify([
+      irc.lines,
+      readers.map(({ messages }) => messages.map(summaryOf)),
+      watchers.map(({ responses }) => responses),
+    ]);
     assert.doesNotMatch(streamed, /afterwards/);
     assert.ok(!newId || !JSON.stringify(watchers.map(({ responses }) => responses)).includes(newId));
     return { channelId, newId, headers, secret };
   }
 
   const setGuest = (userId, isGuest) => () => byAnn('SetGuest', { userId, isGuest });
-  const trash = async (channelId) => { await byAnn('TrashChannel', { channelId }); };
+  const trash = async (channelId) => {
+    await byAnn('TrashChannel', { channelId });
+  };
 
   test('is absent for a guest who was removed, whatever their roles', async (t) => {
-    const { channelId } = await check(t, { userId: 'gus', roles: ['mighty'], channelId: 'not-for-gus', prepare: setGuest('gus', true),
-      hide: async (id) => { await byAnn('RemoveChannelMember', { channelId: id, userId: 'gus' }); } });
+    const { channelId } = await check(t, {
+      userId: 'gus',
+      roles: ['mighty'],
+      channelId: 'not-for-gus',
+      prepare: setGuest('gus', true),
+      hide: async (id) => {
+        await byAnn('RemoveChannelMember', { channelId: id, userId: 'gus' });
+      },
+    });
     await remove(channelId);
   });
 
   test('is absent for somebody who has left it, and then become a guest', async (t) => {
-    const { channelId } = await check(t, { userId: 'gil', roles: ['mighty'], channelId: 'not-for-gil', prepare: setGuest('gil', true), expose: setGuest('gil', false),
+    const { channelId } = await check(t, {
+      userId: 'gil',
+      roles: ['mighty'],
+      channelId: 'not-for-gil',
+      prepare: setGuest('gil', true),
+      expose: setGuest('gil', false),
       async hide(id, headers) {
         await team.call(headers, 'LeaveChannel', { channelId: id });
         await setGuest('gil', true)();
-      } });
+      },
+    });
     await remove(channelId);
   });
 
   test('is absent for somebody who was left out when it became private, under both ids', async (t) => {
-    const { channelId, newId, headers } = await check(t, { userId: 'leo', roles: ['mighty'], channelId: 'not-for-leo',
-      hide: async (id) => (await byAnn('MakeChannelPrivate', { channelId: id, memberIds: ['bob'] })).channel.channelId });
+    const { channelId, newId, headers } = await check(t, {
+      userId: 'leo',
+      roles: ['mighty'],
+      channelId: 'not-for-leo',
+      hide: async (id) => (await byAnn('MakeChannelPrivate', { channelId: id, memberIds: ['bob'] })).channel.channelId,
+    });
     const founder = await team.join('fay', ['founder']);
     const { outcome, text } = await observe('connect', follower, founder, 'CreateChannel', { channelId });
     assert.notEqual(outcome, OK);
     assert.doesNotMatch(text, new RegExp(`${newId}|${NAME}|MOVED`));
     assert.equal(await outcomeOf(byAnn('ReadHistory', { channelId })), 'NOT_FOUND CHANNEL_MOVED');
     await byAnn('SetChannelPolicy', { channelId: newId, policy: { posting: 'RESTRICTED' } });
-    const targets = async (caller) => (await team.call(caller, 'ListAdminEvents', {})).events.map(({ target }) => target);
-    assert.deepEqual([(await targets(headers)).includes(newId), (await targets(await team.join('kim', ['keeper']))).includes(newId)], [false, true]);
+    const targets = async (caller) =>
+      (await team.call(caller, 'ListAdminEvents', {})).events.map(({ target }) => target);
+    assert.deepEqual(
+      [(await targets(headers)).includes(newId), (await targets(await team.join('kim', ['keeper']))).includes(newId)],
+      [false, true],
+    );
     await remove(newId);
   });
 
@@ -785,7 +1153,9 @@ describe('a channel that somebody has used', () => {
     const asked = await team.call(headers, 'SendMessage', { channelId, payload: base64(SECRET), buttons });
     const { shares } = (await overSlack(follower, headers, 'files.info', { file: slackId('F', parts.fileId) })).file;
     assert.deepEqual([Object.keys(shares), Object.keys(shares.private)], [['private'], [slackId('G', channelId)]]);
-    await team.call(headers, 'SetAppFeatures', { features: { events: ['channel_created', 'team_join', 'user_change'] } });
+    await team.call(headers, 'SetAppFeatures', {
+      features: { events: ['channel_created', 'team_join', 'user_change'] },
+    });
     const socket = await SlackSocket.open(follower, token);
     t.after(() => socket.ws.terminate());
 
@@ -800,7 +1170,8 @@ describe('a channel that somebody has used', () => {
     for (const id of [unseen, announced]) await remove(id);
 
     async function causeEvents(text) {
-      const send = async (kind, targetSequence, payload = '') => (await byAnn('SendMessage', { channelId, kind, targetSequence, payload: base64(payload) })).sequence;
+      const send = async (kind, targetSequence, payload = '') =>
+        (await byAnn('SendMessage', { channelId, kind, targetSequence, payload: base64(payload) })).sequence;
       const sequence = await send('MESSAGE', 0, `@app ${text}`);
       await send('EDIT', sequence, `@app ${text}!`);
       const reaction = await send('REACTION', asked.sequence, '👍');
@@ -821,36 +1192,62 @@ describe('a channel that somebody has used', () => {
     await socket.next('member_left_channel', ({ payload }) => payload.event.user === slackId('U', 'app'));
     const seen = new Set(socket.envelopes.map(({ payload }) => payload.event_id ?? payload.trigger_id));
     const later = () => socket.envelopes.filter(({ payload }) => !seen.has(payload.event_id ?? payload.trigger_id));
-    await (await causeEvents('afterwards'))();
+    await (
+      await causeEvents('afterwards')
+    )();
     await byAnn('SendMessage', { channelId: 'a', payload: base64('@app last') });
     await until('the command, the press and the last mention', () => later().length >= 3);
     await assertAbsent(follower, headers, channelId);
     // A person's command or press is a message to the app. It tells where it happened, and nothing about that place.
-    assert.deepEqual(later().map(kindOf).filter((kind) => kind !== 'channel_leave').sort(), ['app_mention', 'interactive', 'slash_commands']);
+    assert.deepEqual(
+      later()
+        .map(kindOf)
+        .filter((kind) => kind !== 'channel_leave')
+        .sort(),
+      ['app_mention', 'interactive', 'slash_commands'],
+    );
     assert.doesNotMatch(JSON.stringify(later()), new RegExp(`${NAME}|${SECRET}|afterwards`));
 
     assert.deepEqual(await differences(follower, headers, ON_FILE, parts, NO_PARTS), []);
-    const fetchFile = async ({ fileId }) => (await exchange(follower, `/slack/files/${slackId('F', fileId)}/said.txt`, { headers })).status;
+    const fetchFile = async ({ fileId }) =>
+      (await exchange(follower, `/slack/files/${slackId('F', fileId)}/said.txt`, { headers })).status;
     assert.deepEqual([await fetchFile(parts), await fetchFile(NO_PARTS)], [404, 404]);
-    const { upload_url: url, file_id: id } = await overSlack(follower, headers, 'files.getUploadURLExternal', { filename: 'x', length: 1 });
+    const { upload_url: url, file_id: id } = await overSlack(follower, headers, 'files.getUploadURLExternal', {
+      filename: 'x',
+      length: 1,
+    });
     assert.equal((await exchange(follower, new URL(url).pathname, { method: 'POST', body: 'x' })).status, 200);
     const share = (into) => ({ files: [{ id }], channel_id: slackId('G', into) });
-    const table = { 'files.completeUploadExternal': [share], 'chat.postEphemeral': [slack({ text: 'x', user: 'bob' })] };
+    const table = {
+      'files.completeUploadExternal': [share],
+      'chat.postEphemeral': [slack({ text: 'x', user: 'bob' })],
+    };
     assert.deepEqual(await differences(follower, headers, table, channelId, NEVER), []);
     await byAnn('UpdateChannel', { channelId, name: 'unlisted' });
-    assert.equal((await overSlack(follower, headers, 'conversations.create', { name: 'unlisted', is_private: true })).ok, true);
+    assert.equal(
+      (await overSlack(follower, headers, 'conversations.create', { name: 'unlisted', is_private: true })).ok,
+      true,
+    );
     await remove(channelId);
   });
 
   for (const [kind, publicId] of [['public', 'not-for-tia'], ['private']]) {
     test(`is absent for a member while it is in the trash, if it is ${kind}`, async (t) => {
-      const { channelId, headers, secret } = await check(t, { userId: `tia-${kind}`, roles: ['plain'], channelId: publicId, hide: trash });
+      const { channelId, headers, secret } = await check(t, {
+        userId: `tia-${kind}`,
+        roles: ['plain'],
+        channelId: publicId,
+        hide: trash,
+      });
       assert.notEqual(await outcomeOf(team.call({}, 'PostToHook', { secret, content: 'x' })), OK);
       await assertAbsent(leader, ann, channelId, ['RestoreChannel', 'DeleteChannel']);
       await assertAbsent(leader, await team.join(`sam-${kind}`, ['starter']), channelId);
-      if (publicId) assert.equal(await outcomeOf(byAnn('CreateChannel', { channelId })), 'ALREADY_EXISTS CHANNEL_IN_TRASH');
+      if (publicId)
+        assert.equal(await outcomeOf(byAnn('CreateChannel', { channelId })), 'ALREADY_EXISTS CHANNEL_IN_TRASH');
       await byAnn('RestoreChannel', { channelId });
-      assert.ok((await team.call(headers, 'ReadHistory', { channelId })).messages.map(summaryOf).join().includes(SECRET));
+      assert.ok(
+        (await team.call(headers, 'ReadHistory', { channelId })).messages.map(summaryOf).join().includes(SECRET),
+      );
       await remove(channelId);
     });
   }
@@ -862,7 +1259,11 @@ describe('a channel that somebody has used', () => {
   }
 
   test('allows insiders with accounts what the table says, and only access finds an earlier file', async () => {
-    const callers = [await createBot('late', 'plain'), await createBot('manager', 'keeper'), await createBot('backend', 'backend')];
+    const callers = [
+      await createBot('late', 'plain'),
+      await createBot('manager', 'keeper'),
+      await createBot('backend', 'backend'),
+    ];
     const { channelId } = (await byAnn('CreatePrivateChannel', { name: NAME, history: 'SINCE_JOIN' })).channel;
     const { fileId } = await upload(leader, channelId, SECRET, { name: 'said.txt', headers: ann });
     const say = (more) => byAnn('SendMessage', { channelId, payload: base64(SECRET), ...more });
@@ -870,25 +1271,53 @@ describe('a channel that somebody has used', () => {
     await byAnn('AddChannelMembers', { channelId, userIds: ['late'] });
     await Promise.all([say(), say(), say()]);
     await team.grpc(follower, ann, 'ListChannels'); // the follower catches up
-    for (const { method, row: [request, ...outcomes], protocol } of casesOf(WITH_ACCOUNTS)) {
-      const seen = await Promise.all(callers.map((headers) => outcomeOf(call(protocol, follower, headers, method, request(channelId)))));
+    for (const {
+      method,
+      row: [request, ...outcomes],
+      protocol,
+    } of casesOf(WITH_ACCOUNTS)) {
+      const seen = await Promise.all(
+        callers.map((headers) => outcomeOf(call(protocol, follower, headers, method, request(channelId)))),
+      );
       assert.deepEqual(seen, outcomes, `${method} over ${protocol}`);
     }
     const [late, manager, backend] = callers;
     const { AppendStream, StartAssistantThread, SetAssistantThread } = ON_CHANNEL;
-    for (const { method, row: [request], protocol } of casesOf({ AppendStream, StartAssistantThread, SetAssistantThread })) {
-      assert.equal(await outcomeOf(call(protocol, follower, manager, method, request(channelId))), FORBIDDEN, `${method} over ${protocol}`);
+    for (const {
+      method,
+      row: [request],
+      protocol,
+    } of casesOf({ AppendStream, StartAssistantThread, SetAssistantThread })) {
+      assert.equal(
+        await outcomeOf(call(protocol, follower, manager, method, request(channelId))),
+        FORBIDDEN,
+        `${method} over ${protocol}`,
+      );
     }
-    for (const headers of [late, manager]) assert.deepEqual(await differences(follower, headers, ON_FILE, { fileId }, NO_PARTS), []);
+    for (const headers of [late, manager])
+      assert.deepEqual(await differences(follower, headers, ON_FILE, { fileId }, NO_PARTS), []);
     assert.equal((await team.call(backend, 'FindChannelName', { fileId })).channel.channelId, channelId);
     await remove(channelId);
   });
 
   test("is absent with its trigger and its modal, if it is somebody else's direct channel with an app", async () => {
-    const [app, rival, eve] = [await createBot('forms', 'plain'), await createBot('rival', 'mighty'), await team.join('eve', ['mighty'])];
-    for (const botId of ['forms', 'rival']) await team.call(team.root, 'SetAppFeatures', { botId, features: { hasHome: true, shortcuts: [{ callbackId: 'new', name: 'New' }] } });
+    const [app, rival, eve] = [
+      await createBot('forms', 'plain'),
+      await createBot('rival', 'mighty'),
+      await team.join('eve', ['mighty']),
+    ];
+    for (const botId of ['forms', 'rival'])
+      await team.call(team.root, 'SetAppFeatures', {
+        botId,
+        features: { hasHome: true, shortcuts: [{ callbackId: 'new', name: 'New' }] },
+      });
     const { channelId, sequence } = await byAnn('RunShortcut', { botId: 'forms', callbackId: 'new' });
-    const content = JSON.stringify({ type: 'modal', title: { type: 'plain_text', text: NAME }, blocks: [], notify_on_close: true });
+    const content = JSON.stringify({
+      type: 'modal',
+      title: { type: 'plain_text', text: NAME },
+      blocks: [],
+      notify_on_close: true,
+    });
     const byTrigger = (more) => (id) => ({ trigger: { channelId: id, sequence }, ...more });
     const { viewId } = (await team.call(app, 'SetView', byTrigger({ content })(channelId))).view;
     assert.equal((await team.grpc(follower, ann, 'GetViews', byTrigger()(channelId))).views[0].viewId, viewId);
@@ -896,13 +1325,23 @@ describe('a channel that somebody has used', () => {
 
     const unknownId = viewId.slice(0, -1) + (viewId.endsWith('0') ? '1' : '0');
     const byView = (more) => (id) => ({ viewId: id, ...more });
-    const onTrigger = { SetView: [byTrigger({ content })], GetViews: [byTrigger()], ReadInteraction: [on({ sequence })] };
-    const onView = { SetView: [byView({ operation: 'UPDATE', content })], GetViews: [byView()], UseView: ['SUBMIT', 'CLOSE'].map((operation) => byView({ operation })) };
+    const onTrigger = {
+      SetView: [byTrigger({ content })],
+      GetViews: [byTrigger()],
+      ReadInteraction: [on({ sequence })],
+    };
+    const onView = {
+      SetView: [byView({ operation: 'UPDATE', content })],
+      GetViews: [byView()],
+      UseView: ['SUBMIT', 'CLOSE'].map((operation) => byView({ operation })),
+    };
     for (const headers of [rival, eve]) {
       assert.deepEqual(await differences(follower, headers, onTrigger, channelId, NEVER), []);
       // Reading or closing an unknown view succeeds, which differences() would report.
       for (const { method, row, protocol } of casesOf(onView)) {
-        const [real, never] = await Promise.all([viewId, unknownId].map((id) => observe(protocol, follower, headers, method, row(id))));
+        const [real, never] = await Promise.all(
+          [viewId, unknownId].map((id) => observe(protocol, follower, headers, method, row(id))),
+        );
         assert.deepEqual(real, never, `${method} over ${protocol}`);
       }
     }

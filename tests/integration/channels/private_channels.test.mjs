@@ -21,14 +21,19 @@ let team;
 let closeProxies;
 let held; // {node, writes}: what the other nodes send to it is held back
 
-const people = (count, prefix = 'u') => Array.from({ length: count }, (_, i) => `${prefix}${String(i).padStart(4, '0')}`);
+const people = (count, prefix = 'u') =>
+  Array.from({ length: count }, (_, i) => `${prefix}${String(i).padStart(4, '0')}`);
 const follower = () => team.cluster.followersOf(team.cluster.knownLeader)[0];
 const add = (who, channelId, ...userIds) => team.by(who, 'AddChannelMembers', { channelId, userIds });
 const remove = (who, channelId, userId) => team.by(who, 'RemoveChannelMember', { channelId, userId });
 const history = async (who, channelId) => (await team.by(who, 'ReadHistory', { channelId })).messages.map(summaryOf);
 const info = async (who, channelId) => (await team.by(who, 'ListChannels', { prefix: channelId })).channels[0];
 const members = async (who, channelId) => (await team.by(who, 'ListChannelMembers', { channelId })).members;
-const ownerOf = async (who, channelId) => (await members(who, channelId)).filter(({ isOwner }) => isOwner).map(({ userId }) => userId).join();
+const ownerOf = async (who, channelId) =>
+  (await members(who, channelId))
+    .filter(({ isOwner }) => isOwner)
+    .map(({ userId }) => userId)
+    .join();
 
 async function subscribe(t, protocol, node, who, request) {
   const stream = await openStream(team, protocol, node, team.as(who), 'Subscribe', request);
@@ -38,10 +43,12 @@ async function subscribe(t, protocol, node, who, request) {
 
 before(async () => {
   team = await Conversations.create({ extra: EXTRA });
-  closeProxies = await putProxiesBetween(team.cluster, (left, right, to) => left.on('data', (data) => {
-    if (held?.node === to) held.writes.push(() => right.write(data));
-    else right.write(data);
-  }));
+  closeProxies = await putProxiesBetween(team.cluster, (left, right, to) =>
+    left.on('data', (data) => {
+      if (held?.node === to) held.writes.push(() => right.write(data));
+      else right.write(data);
+    }),
+  );
   await team.start();
 });
 after(async () => {
@@ -51,12 +58,27 @@ after(async () => {
 
 describe('members', () => {
   test('the creator is the owner, and creation writes no message', async () => {
-    const { channel } = await team.by('ann', 'CreatePrivateChannel', { name: 'Plans', topic: 'Q3', memberIds: ['cy', 'ann', 'bob', 'cy'] });
+    const { channel } = await team.by('ann', 'CreatePrivateChannel', {
+      name: 'Plans',
+      topic: 'Q3',
+      memberIds: ['cy', 'ann', 'bob', 'cy'],
+    });
     assert.match(channel.channelId, /^pv[0-9a-f]{32}$/);
-    assert.deepEqual(channel, { ...channel, name: 'Plans', topic: 'Q3', isPrivate: true, isDirect: false, memberCount: 3, memberIds: [], lastSequence: '0' });
+    assert.deepEqual(channel, {
+      ...channel,
+      name: 'Plans',
+      topic: 'Q3',
+      isPrivate: true,
+      isDirect: false,
+      memberCount: 3,
+      memberIds: [],
+      lastSequence: '0',
+    });
     assert.deepEqual(await info('cy', channel.channelId), channel);
-    assert.deepEqual(await members('cy', channel.channelId),
-      ['ann', 'bob', 'cy'].map((userId) => ({ userId, isOwner: userId === 'ann', firstSequence: '1' })));
+    assert.deepEqual(
+      await members('cy', channel.channelId),
+      ['ann', 'bob', 'cy'].map((userId) => ({ userId, isOwner: userId === 'ann', firstSequence: '1' })),
+    );
   });
 
   test('each change is a message that is not unread, cannot be forged and is no target', async () => {
@@ -67,17 +89,35 @@ describe('members', () => {
     await remove('ann', channelId, 'cy');
     await remove('di', channelId);
     const { messages } = await team.by('ann', 'ReadHistory', { channelId });
-    assert.deepEqual(messages.map((message) => `${message.authorId} ${summaryOf(message)}`),
-      ['bob 1 JOINED cy', 'bob 2 JOINED di', 'ann 3 LEFT cy', 'di 4 LEFT di']);
-    assert.equal((await team.by('bob', 'ListUnread', { limit: 1000 })).rows.find((row) => row.channelId === channelId).unread, '0');
+    assert.deepEqual(
+      messages.map((message) => `${message.authorId} ${summaryOf(message)}`),
+      ['bob 1 JOINED cy', 'bob 2 JOINED di', 'ann 3 LEFT cy', 'di 4 LEFT di'],
+    );
+    assert.equal(
+      (await team.by('bob', 'ListUnread', { limit: 1000 })).rows.find((row) => row.channelId === channelId).unread,
+      '0',
+    );
     for (const kind of ['JOINED', 'LEFT']) {
-      for (const targetSequence of [0, 1]) assert.equal(await outcomeOf(team.say('ann', channelId, 'bob', { kind, targetSequence })), INVALID);
+      for (const targetSequence of [0, 1])
+        assert.equal(await outcomeOf(team.say('ann', channelId, 'bob', { kind, targetSequence })), INVALID);
     }
-    for (const [kind, text] of [['MESSAGE', 'x'], ['EDIT', 'x'], ['DELETE', ''], ['REACTION', 'x']]) {
-      assert.equal(await outcomeOf(team.say('ann', channelId, text, { kind, targetSequence: 3 })), 'NOT_FOUND TARGET_NOT_FOUND', kind);
+    for (const [kind, text] of [
+      ['MESSAGE', 'x'],
+      ['EDIT', 'x'],
+      ['DELETE', ''],
+      ['REACTION', 'x'],
+    ]) {
+      assert.equal(
+        await outcomeOf(team.say('ann', channelId, text, { kind, targetSequence: 3 })),
+        'NOT_FOUND TARGET_NOT_FOUND',
+        kind,
+      );
     }
     await team.by('ann', 'PurgeChannel', { channelId, upToSequence: 3 });
-    assert.deepEqual((await members('bob', channelId)).map(({ userId }) => userId), ['ann', 'bob']);
+    assert.deepEqual(
+      (await members('bob', channelId)).map(({ userId }) => userId),
+      ['ann', 'bob'],
+    );
   });
 
   test('the member of longest standing succeeds the owner, and the last one takes the channel along', async () => {
@@ -85,7 +125,12 @@ describe('members', () => {
     await add('ann', channelId, 'abe');
     await remove('bob', channelId);
     await add('ann', channelId, 'bob');
-    for (const [owner, next] of [['ann', 'zed'], ['zed', 'max'], ['max', 'abe'], ['abe', 'bob']]) {
+    for (const [owner, next] of [
+      ['ann', 'zed'],
+      ['zed', 'max'],
+      ['max', 'abe'],
+      ['abe', 'bob'],
+    ]) {
       await remove(owner, channelId);
       assert.equal(await ownerOf(next, channelId), next);
     }
@@ -114,7 +159,10 @@ describe('members', () => {
     await add('cy', channelId, 'di');
     assert.equal((await history('bob', channelId))[0], '1 MESSAGE early');
     assert.deepEqual(await history('di', channelId), ['4 JOINED di']);
-    assert.deepEqual((await members('ann', channelId)).map(({ firstSequence }) => firstSequence), ['1', '1', '3', '4']);
+    assert.deepEqual(
+      (await members('ann', channelId)).map(({ firstSequence }) => firstSequence),
+      ['1', '1', '3', '4'],
+    );
   });
 
   test('with SINCE_JOIN only the latest JOINED counts', async () => {
@@ -123,13 +171,17 @@ describe('members', () => {
     await remove('bob', channelId);
     await add('ann', channelId, 'bob');
     assert.deepEqual(await history('bob', channelId), ['3 JOINED bob']);
-    assert.equal(await outcomeOf(team.say('bob', channelId, 'new', { kind: 'EDIT', targetSequence: 1 })), 'NOT_FOUND TARGET_NOT_FOUND');
+    assert.equal(
+      await outcomeOf(team.say('bob', channelId, 'new', { kind: 'EDIT', targetSequence: 1 })),
+      'NOT_FOUND TARGET_NOT_FOUND',
+    );
   });
 
   test('a channel takes 10,000 members, 1000 at a time, and lists them in pages', async () => {
     assert.equal(await outcomeOf(team.open('ann', people(1001))), INVALID);
     const channelId = await team.open('ann', people(999, 'b'));
-    for (const userIds of [[], people(1001), [''], ['x'.repeat(257)], ['a\nb']]) assert.equal(await outcomeOf(add('ann', channelId, ...userIds)), INVALID);
+    for (const userIds of [[], people(1001), [''], ['x'.repeat(257)], ['a\nb']])
+      assert.equal(await outcomeOf(add('ann', channelId, ...userIds)), INVALID);
     for (const prefix of 'cdefghijk') await add('ann', channelId, ...people(1000, prefix));
     assert.equal(await outcomeOf(add('ann', channelId, 'more')), 'FAILED_PRECONDITION TOO_MANY_CHANNEL_MEMBERS');
     assert.equal((await add('ann', channelId, 'b0000')).channel.memberCount, 10000);
@@ -147,8 +199,15 @@ describe('members', () => {
 describe('direct channels', () => {
   test('are opened once when all their people try at the same moment on different nodes', async () => {
     const names = ['dora', 'emil', 'finn'];
-    const responses = await Promise.all(team.cluster.nodes.flatMap((node) => names.map((who, i) =>
-      team.connect(node, team.as(who), 'OpenDirect', { userIds: [names[(i + 2) % 3], who, names[(i + 1) % 3], who] }))));
+    const responses = await Promise.all(
+      team.cluster.nodes.flatMap((node) =>
+        names.map((who, i) =>
+          team.connect(node, team.as(who), 'OpenDirect', {
+            userIds: [names[(i + 2) % 3], who, names[(i + 1) % 3], who],
+          }),
+        ),
+      ),
+    );
     assert.equal(new Set(responses.map(({ channel }) => channel.channelId)).size, 1);
     assert.equal(responses.filter(({ created }) => created).length, 1);
     const [{ channel }] = responses;
@@ -161,13 +220,18 @@ describe('direct channels', () => {
     const listed = async () => (await team.by('finn', 'ListChannels', { prefix: channelId })).channels[0].lastUnixMs;
     assert.equal(await listed(), undefined);
     await team.by('dora', 'SendMessage', { channelId, payload: 'aGk=' });
-    const { messages: [{ timestampUnixMs }] } = await team.by('finn', 'ReadHistory', { channelId });
+    const {
+      messages: [{ timestampUnixMs }],
+    } = await team.by('finn', 'ReadHistory', { channelId });
     assert.equal(await listed(), timestampUnixMs);
   });
 
   test('have one to nine people', async () => {
     assert.deepEqual((await team.by('ann', 'OpenDirect')).channel.memberIds, ['ann']);
-    assert.equal((await team.by('ann', 'OpenDirect', { userIds: [...people(8), 'ann', ...people(8)] })).channel.memberCount, 9);
+    assert.equal(
+      (await team.by('ann', 'OpenDirect', { userIds: [...people(8), 'ann', ...people(8)] })).channel.memberCount,
+      9,
+    );
     assert.equal(await outcomeOf(team.by('ann', 'OpenDirect', { userIds: people(9) })), INVALID);
   });
 
@@ -175,13 +239,19 @@ describe('direct channels', () => {
     const { channelId } = (await team.by('gus', 'OpenDirect', { userIds: ['hal'] })).channel;
     for (const headers of [team.as('gus'), team.as('manager', 'manager'), team.as('backend', 'backend')]) {
       for (const method of ['AddChannelMembers', 'RemoveChannelMember', 'SetChannelOwner']) {
-        assert.equal(await outcomeOf(team.call(headers, method, { channelId, userId: 'gus', userIds: ['cy'] })), 'FAILED_PRECONDITION DIRECT_CHANNEL');
+        assert.equal(
+          await outcomeOf(team.call(headers, method, { channelId, userId: 'gus', userIds: ['cy'] })),
+          'FAILED_PRECONDITION DIRECT_CHANNEL',
+        );
       }
     }
     assert.equal(await ownerOf('gus', channelId), '');
     assert.equal(await outcomeOf(team.by('gus', 'DeleteChannel', { channelId })), 'PERMISSION_DENIED FORBIDDEN');
     await team.say('gus', channelId, 'hello');
-    assert.deepEqual((await team.by('hal', 'ListUnread')).rows.map(({ unread, mentions }) => [unread, mentions]), [['1', '1']]);
+    assert.deepEqual(
+      (await team.by('hal', 'ListUnread')).rows.map(({ unread, mentions }) => [unread, mentions]),
+      [['1', '1']],
+    );
     await team.call(team.as('manager', 'manager'), 'DeleteChannel', { channelId });
     const again = await team.by('hal', 'OpenDirect', { userIds: ['gus'] });
     assert.deepEqual([again.created, again.channel.lastSequence], [true, '0']);
@@ -200,14 +270,18 @@ describe('settings', () => {
       }
       assert.equal((await call('UpdateChannel', { name: 'Renamed' })).channel.topic, 'News');
     }
-    assert.equal(await outcomeOf(team.call(team.operator, 'SetChannelOwner', { channelId: 'lobby', userId: 'ann' })), 'FAILED_PRECONDITION NOT_PRIVATE');
+    assert.equal(
+      await outcomeOf(team.call(team.operator, 'SetChannelOwner', { channelId: 'lobby', userId: 'ann' })),
+      'FAILED_PRECONDITION NOT_PRIVATE',
+    );
     await team.call(team.operator, 'DeleteChannel', { channelId: 'lobby' });
     await team.call(team.operator, 'CreateChannel', { channelId: 'lobby' });
     assert.equal((await team.call(team.operator, 'ListChannels', { prefix: 'lobby' })).channels[0].topic, '');
   });
 
   test('private and direct channels get the default retention, also through a follower', async () => {
-    const limitOf = async (method, request) => (await team.grpc(follower(), team.as('ivy'), method, request)).channel.retention.maxMessages;
+    const limitOf = async (method, request) =>
+      (await team.grpc(follower(), team.as('ivy'), method, request)).channel.retention.maxMessages;
     assert.equal(await limitOf('CreatePrivateChannel'), '5000');
     assert.equal(await limitOf('OpenDirect'), '5000');
     assert.equal(await limitOf('CreatePrivateChannel', { retention: {} }), '0');
@@ -226,8 +300,11 @@ describe('a removed member', () => {
   test('receives its LEFT and nothing after it, on every node and protocol', async (t) => {
     const channelId = await team.open('ann', ['bob']);
     await team.say('ann', channelId, 'before');
-    const streams = await Promise.all(team.cluster.nodes.flatMap((node) =>
-      ['grpc', 'connect', 'ws'].map((protocol) => subscribe(t, protocol, node, 'bob', { channelId }))));
+    const streams = await Promise.all(
+      team.cluster.nodes.flatMap((node) =>
+        ['grpc', 'connect', 'ws'].map((protocol) => subscribe(t, protocol, node, 'bob', { channelId })),
+      ),
+    );
     const reader = new EventReader(follower(), { channel: channelId }, { headers: team.as('bob') });
     t.after(() => reader.close());
     await until('an event', () => reader.events.length > 0);
@@ -242,10 +319,15 @@ describe('a removed member', () => {
       assert.deepEqual(stream.messages.map(summaryOf), allowed);
     }
     await until('the last event', () => reader.events.at(-1).event === 'ended');
-    assert.deepEqual(reader.events.map(({ data }) => data.reason ?? summaryOf(data)), [...allowed, 'REMOVED_FROM_CHANNEL']);
+    assert.deepEqual(
+      reader.events.map(({ data }) => data.reason ?? summaryOf(data)),
+      [...allowed, 'REMOVED_FROM_CHANNEL'],
+    );
     const again = await subscribe(t, 'grpc', follower(), 'bob', { channelId });
     await team.say('ann', channelId, 'welcome back');
-    await again.until('messages beyond its old LEFT', () => again.messages.some((message) => textOf(message) === 'welcome back'));
+    await again.until('messages beyond its old LEFT', () =>
+      again.messages.some((message) => textOf(message) === 'welcome back'),
+    );
   });
 
   test('that reads slowly still gets all before its LEFT, but no later message or signal', async (t) => {
@@ -274,17 +356,26 @@ describe('a removed member', () => {
       const stream = await openStream(team, 'grpc', node, team.as('bob'), 'Publish', frameOf(1));
       let frame = 1;
       // Frames stay in flight while the member is removed and added, until one lands in between.
-      await until('a frame to fail', async () => {
-        const removal = callOn(admin, 'RemoveChannelMember', { channelId, userId: 'bob' });
-        for (let i = 0; i < 20 && !stream.refusal; i += 1) stream.call.write(frameOf(frame += 1));
-        await removal;
-        await callOn(admin, 'AddChannelMembers', { channelId, userIds: ['bob'] });
-        return stream.refusal;
-      }, { every: 0 });
+      await until(
+        'a frame to fail',
+        async () => {
+          const removal = callOn(admin, 'RemoveChannelMember', { channelId, userId: 'bob' });
+          for (let i = 0; i < 20 && !stream.refusal; i += 1) stream.call.write(frameOf((frame += 1)));
+          await removal;
+          await callOn(admin, 'AddChannelMembers', { channelId, userIds: ['bob'] });
+          return stream.refusal;
+        },
+        { every: 0 },
+      );
       assert.equal(await stream.ended(), ABSENT);
-      const stored = (await team.cluster.client(node).all(channelId, { metadata: team.as('ann') })).filter(({ kind }) => kind === 'MESSAGE');
+      const stored = (await team.cluster.client(node).all(channelId, { metadata: team.as('ann') })).filter(
+        ({ kind }) => kind === 'MESSAGE',
+      );
       const acked = Number(stream.responses.at(-1)?.ackedFrame ?? 0);
-      assert.deepEqual(stored.map(textOf), Array.from({ length: acked }, (_, i) => `${i + 1}`));
+      assert.deepEqual(
+        stored.map(textOf),
+        Array.from({ length: acked }, (_, i) => `${i + 1}`),
+      );
     }
   });
 });
@@ -294,7 +385,10 @@ describe('a refused write', () => {
     for (const node of [team.cluster.knownLeader, follower()]) {
       const channelId = await team.open('ann', ['bob']);
       await team.grpc(node, team.as('bob'), 'ReadHistory', { channelId });
-      const frameOf = (frame) => ({ frame, messages: [{ channelId, payload: base64(`${frame}`), authorId: frame === 2 ? 'ann' : '' }] });
+      const frameOf = (frame) => ({
+        frame,
+        messages: [{ channelId, payload: base64(`${frame}`), authorId: frame === 2 ? 'ann' : '' }],
+      });
       const stream = await openStream(team, 'grpc', node, team.as('bob'), 'Publish', frameOf(1));
       for (const frame of [2, 3, 4]) stream.call.write(frameOf(frame));
       assert.equal(await stream.ended(), 'PERMISSION_DENIED AUTHOR_MISMATCH');
@@ -309,10 +403,15 @@ describe('a refused write', () => {
     const SENDS = 20;
     for (const node of [team.cluster.knownLeader, follower()]) {
       for (let i = 0; i < SENDS; i += 1) {
-        assert.equal(await outcomeOf(team.grpc(node, team.as('nobody', 'none'), 'SendMessage', { channelId: `pv${'a'.repeat(32)}` })), ABSENT);
+        assert.equal(
+          await outcomeOf(
+            team.grpc(node, team.as('nobody', 'none'), 'SendMessage', { channelId: `pv${'a'.repeat(32)}` }),
+          ),
+          ABSENT,
+        );
       }
     }
-    assert.ok(await lastIndex() - first < SENDS, 'the leader may write a few entries of its own');
+    assert.ok((await lastIndex()) - first < SENDS, 'the leader may write a few entries of its own');
   });
 });
 
@@ -326,9 +425,20 @@ describe('a follower that lags', () => {
     let calls;
     try {
       const channelId = await change();
-      calls = ['ReadHistory', 'Subscribe', 'SendMessage', 'GetPresence', 'SendSignal', 'ListChannelMembers', 'MarkRead']
-        .map((method) => outcomeOf(callOn(ws, method, { channelId, ...(method === 'SendSignal' && { kind: 'typing' }) })));
-      calls.push(callOn(ws, 'ListChannels', { prefix: channelId }).then(({ channels }) => (channels.length > 0 ? 'OK' : ABSENT)));
+      calls = [
+        'ReadHistory',
+        'Subscribe',
+        'SendMessage',
+        'GetPresence',
+        'SendSignal',
+        'ListChannelMembers',
+        'MarkRead',
+      ].map((method) =>
+        outcomeOf(callOn(ws, method, { channelId, ...(method === 'SendSignal' && { kind: 'typing' }) })),
+      );
+      calls.push(
+        callOn(ws, 'ListChannels', { prefix: channelId }).then(({ channels }) => (channels.length > 0 ? 'OK' : ABSENT)),
+      );
       await ws.refused('Unsubscribe', { subscription: '999' }); // so it has read the calls before this one
     } finally {
       held.writes.forEach((write) => write());
@@ -341,8 +451,10 @@ describe('a follower that lags', () => {
     assert.deepEqual(await outcomesBehind(t, () => team.open('ann', ['bob'])), ['OK']);
   });
 
-  for (const [name, memberIds, change, outcome] of [['serves a member who was just added', [], add, 'OK'],
-    ['refuses a member who was just removed', ['bob'], remove, ABSENT]]) {
+  for (const [name, memberIds, change, outcome] of [
+    ['serves a member who was just added', [], add, 'OK'],
+    ['refuses a member who was just removed', ['bob'], remove, ABSENT],
+  ]) {
     test(name, async (t) => {
       const channelId = await team.open('ann', memberIds);
       await team.grpc(follower(), team.as('ann'), 'ReadHistory', { channelId });
@@ -360,8 +472,14 @@ test('members, their order and their history survive a snapshot, a restart, and 
   await remove('kim', channelId, 'out');
   await add('kim', channelId, 'new');
   const direct = (await team.by('kim', 'OpenDirect', { userIds: ['zoe'] })).channel;
-  const stateOn = (someTeam, node) => Promise.all(['kim', 'new', 'out'].flatMap((who) => ['ReadHistory', 'ListChannelMembers', 'ListChannels']
-    .map((method) => someTeam.connect(node, someTeam.as(who), method, { channelId }).catch((error) => error.outcome))));
+  const stateOn = (someTeam, node) =>
+    Promise.all(
+      ['kim', 'new', 'out'].flatMap((who) =>
+        ['ReadHistory', 'ListChannelMembers', 'ListChannels'].map((method) =>
+          someTeam.connect(node, someTeam.as(who), method, { channelId }).catch((error) => error.outcome),
+        ),
+      ),
+    );
   const state = await stateOn(team, cluster.knownLeader);
   assert.deepEqual([state[3].messages.map(summaryOf), state[6]], [['3 JOINED new'], ABSENT]);
 
@@ -392,5 +510,8 @@ test('members, their order and their history survive a snapshot, a restart, and 
   assert.deepEqual(await stateOn(restored, node), state);
   assert.deepEqual(await restored.by('zoe', 'OpenDirect', { userIds: ['kim'] }), { channel: direct, created: false });
   await restored.by('kim', 'RemoveChannelMember', { channelId });
-  assert.equal((await restored.by('lou', 'ListChannelMembers', { channelId })).members.find(({ isOwner }) => isOwner).userId, 'zoe');
+  assert.equal(
+    (await restored.by('lou', 'ListChannelMembers', { channelId })).members.find(({ isOwner }) => isOwner).userId,
+    'zoe',
+  );
 });

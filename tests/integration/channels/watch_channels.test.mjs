@@ -6,7 +6,8 @@ import { until } from '../lib/cluster.mjs';
 import { Conversations, base64, openStream } from '../lib/conversations.mjs';
 
 const idsOf = (stream) => [...stream.list.keys()].sort();
-const has = (stream, id, fits = () => true) => stream.until(`${id} to change`, () => stream.list.has(id) && fits(stream.list.get(id)));
+const has = (stream, id, fits = () => true) =>
+  stream.until(`${id} to change`, () => stream.list.has(id) && fits(stream.list.get(id)));
 const lacks = (stream, id) => stream.until(`${id} to be gone`, () => !stream.list.has(id));
 
 // The tests use subjects and prefixes of their own, and mostly wait for the next response.
@@ -34,9 +35,15 @@ describe('WatchChannels', { concurrency: true }, () => {
       const [who, other] = [`bob-${protocol}`, `eve-${protocol}`];
       const stream = await watch(t, protocol, team.as(who));
       const outsider = await watch(t, protocol, team.as(other, 'almighty'), { prefix: 'pv' });
-      assert.deepEqual(stream.responses.map(({ changes, isComplete }) => [changes, isComplete]), [[[], true]]);
+      assert.deepEqual(
+        stream.responses.map(({ changes, isComplete }) => [changes, isComplete]),
+        [[[], true]],
+      );
 
-      const [first, second] = [await team.open('ann', [who], { name: 'First' }), await team.open('ann', [], { history: 'SINCE_JOIN' })];
+      const [first, second] = [
+        await team.open('ann', [who], { name: 'First' }),
+        await team.open('ann', [], { history: 'SINCE_JOIN' }),
+      ];
       await has(stream, first, ({ channel }) => channel.name === 'First' && channel.memberCount === 2);
       await team.say('ann', first, `hello @${who}`);
       await team.say('ann', second, 'too early');
@@ -53,7 +60,10 @@ describe('WatchChannels', { concurrency: true }, () => {
       await lacks(stream, first);
       await lacks(stream, second);
       for (const { channel, unread } of stream.changes.filter(({ isGone }) => isGone)) {
-        assert.deepEqual([channel.name, channel.topic, channel.lastSequence, channel.memberCount, unread ?? null], ['', '', '0', 0, null]);
+        assert.deepEqual(
+          [channel.name, channel.topic, channel.lastSequence, channel.memberCount, unread ?? null],
+          ['', '', '0', 0, null],
+        );
       }
 
       const seen = stream.changes.length;
@@ -74,7 +84,9 @@ describe('WatchChannels', { concurrency: true }, () => {
     for (let i = 0; i < 12; i += 1) ids.push(await team.open('mallory', members));
     const stream = await watch(t, 'connect', team.as(members[0]));
     for (const count of ['1', '2']) {
-      await team.by('mallory', 'SendMessages', { messages: ids.map((channelId) => ({ channelId, payload: base64('hello') })) });
+      await team.by('mallory', 'SendMessages', {
+        messages: ids.map((channelId) => ({ channelId, payload: base64('hello') })),
+      });
       for (const id of ids) await has(stream, id, ({ unread }) => unread.unread === count);
     }
   });
@@ -87,7 +99,10 @@ describe('WatchChannels', { concurrency: true }, () => {
     const stream = await watch(t, 'grpc', headers, { prefix: 'in-' });
     const { channels } = await team.call(headers, 'ListChannels', { prefix: 'in-' });
     const { rows } = await team.call(headers, 'ListUnread', { afterChannelId: 'in-', limit: 2 });
-    assert.deepEqual(stream.responses[0].changes, channels.map((channel, i) => ({ channel, unread: rows[i], isGone: false })));
+    assert.deepEqual(
+      stream.responses[0].changes,
+      channels.map((channel, i) => ({ channel, unread: rows[i], isGone: false })),
+    );
     await team.open('ann', ['pia']);
     await operate('DeleteChannel', { channelId: 'out-1' });
     await operate('DeleteChannel', { channelId: 'in-1' });
@@ -104,7 +119,10 @@ describe('WatchChannels', { concurrency: true }, () => {
     let sequence;
     while (stream.responses.length < 4) ({ sequence } = await team.say('ann', channelId, 'more'));
     await has(stream, channelId, ({ unread }) => unread.unread === sequence);
-    assert.ok(stream.responses.length <= 2 + 4 * (performance.now() - began) / 1000, `${stream.responses.length} responses`);
+    assert.ok(
+      stream.responses.length <= 2 + (4 * (performance.now() - began)) / 1000,
+      `${stream.responses.length} responses`,
+    );
     assert.ok(stream.responses.every(({ changes }) => changes.length === 1));
   });
 
@@ -124,17 +142,28 @@ describe('WatchChannels', { concurrency: true }, () => {
     await callOn(stream.ws, 'Unsubscribe', stream.result);
     assert.equal(await outcomeOf(callOn(stream.ws, 'Unsubscribe', stream.result)), 'NOT_FOUND SUBSCRIPTION_NOT_FOUND');
     await has(stream, await team.open('uma'));
-    assert.deepEqual([...new Set(stream.responses.slice(1).map(({ subscription }) => subscription))], [kept.subscription]);
+    assert.deepEqual(
+      [...new Set(stream.responses.slice(1).map(({ subscription }) => subscription))],
+      [kept.subscription],
+    );
   });
 
   test('brings a client that has stalled up to date, and serves others meanwhile', async (t) => {
     const text = 'x'.repeat(1000);
     const ids = [];
-    for (let i = 0; i < 4; i += 1) ids.push(...await Promise.all(Array.from({ length: 50 }, () => team.open('stan', ['sue'], { name: text, topic: text }))));
+    for (let i = 0; i < 4; i += 1)
+      ids.push(
+        ...(await Promise.all(
+          Array.from({ length: 50 }, () => team.open('stan', ['sue'], { name: text, topic: text })),
+        )),
+      );
     const [stalled, reading] = [await watch(t, 'grpc', team.as('stan')), await watch(t, 'ws', team.as('sue'))];
     const listing = stalled.responses.slice(0, stalled.responses.findIndex(({ isComplete }) => isComplete) + 1);
     assert.ok(listing.length > 1);
-    assert.deepEqual(listing.flatMap(({ changes }) => changes.map(({ channel }) => channel.channelId)), ids.sort());
+    assert.deepEqual(
+      listing.flatMap(({ changes }) => changes.map(({ channel }) => channel.channelId)),
+      ids.sort(),
+    );
     stalled.call.pause();
     const seen = stalled.changes.length;
     const ROUNDS = 10;
@@ -144,8 +173,12 @@ describe('WatchChannels', { concurrency: true }, () => {
     }
     await team.by('stan', 'DeleteChannel', { channelId: ids.pop() });
     stalled.call.resume();
-    await stalled.until('the current state', () =>
-      stalled.list.size === ids.length && [...stalled.list.values()].every(({ unread }) => unread.unread === `${ROUNDS}`));
+    await stalled.until(
+      'the current state',
+      () =>
+        stalled.list.size === ids.length &&
+        [...stalled.list.values()].every(({ unread }) => unread.unread === `${ROUNDS}`),
+    );
     assert.ok(stalled.changes.length - seen < ROUNDS * ids.length, 'it has skipped some states');
   });
 });
@@ -172,17 +205,28 @@ describe('private channels with accounts', () => {
     const { channelId } = (await team.call(ann, 'CreatePrivateChannel')).channel;
     const ids = ['bob', 'ghost'];
     for (const method of ['CreatePrivateChannel', 'OpenDirect', 'AddChannelMembers']) {
-      assert.equal(await outcomeOf(team.call(ann, method, { channelId, memberIds: ids, userIds: ids })), 'NOT_FOUND USER_NOT_FOUND');
+      assert.equal(
+        await outcomeOf(team.call(ann, method, { channelId, memberIds: ids, userIds: ids })),
+        'NOT_FOUND USER_NOT_FOUND',
+      );
     }
-    assert.deepEqual((await team.call(ann, 'ListChannels')).channels.map(({ memberCount }) => memberCount), [1]);
+    assert.deepEqual(
+      (await team.call(ann, 'ListChannels')).channels.map(({ memberCount }) => memberCount),
+      [1],
+    );
   });
 
   test('a change of roles shows in the list and ends what access allowed, but not a membership', async (t) => {
     const cy = await team.join('cy', ['reader', 'backend']);
-    const [own, foreign] = await Promise.all([['cy'], []].map(async (memberIds) =>
-      (await team.call(ann, 'CreatePrivateChannel', { memberIds })).channel.channelId));
+    const [own, foreign] = await Promise.all(
+      [['cy'], []].map(
+        async (memberIds) => (await team.call(ann, 'CreatePrivateChannel', { memberIds })).channel.channelId,
+      ),
+    );
     const watcher = await open(t, cy, 'WatchChannels');
-    const [ofOwn, ofForeign] = await Promise.all([own, foreign].map((channelId) => open(t, cy, 'Subscribe', { channelId })));
+    const [ofOwn, ofForeign] = await Promise.all(
+      [own, foreign].map((channelId) => open(t, cy, 'Subscribe', { channelId })),
+    );
     await Promise.all(['a', own, foreign].map((id) => has(watcher, id)));
 
     await team.call(team.root, 'SetRoles', { userId: 'cy', roles: [] });

@@ -25,13 +25,22 @@ test('backup verify warns of inconsistent records, names the first 100, and stil
   async function verify() {
     const path = join(cluster.dir, `backup${backups++}`);
     assert.equal((await runDaemon(['-config', node.configPath, '-salvage', path])).code, 0);
-    const { status, stdout, stderr } = spawnSync(join(BUILD, 'raftogramctl'), ['backup', 'verify', path, '-o', 'json'], { encoding: 'utf8' });
+    const { status, stdout, stderr } = spawnSync(
+      join(BUILD, 'raftogramctl'),
+      ['backup', 'verify', path, '-o', 'json'],
+      { encoding: 'utf8' },
+    );
     assert.equal(status, 0, stderr);
     assert.ok(JSON.parse(stdout).stateHash);
     return stderr.split('\n').slice(0, -1);
   }
-  const overwrite = (tag, id, value) => execFileSync(join(BUILD, 'raftogram-alter-store'),
-    ['-record', join(node.dataDir, 'store'), `${Buffer.from(`\0${tag}`).toString('hex')}${id}`, value]);
+  const overwrite = (tag, id, value) =>
+    execFileSync(join(BUILD, 'raftogram-alter-store'), [
+      '-record',
+      join(node.dataDir, 'store'),
+      `${Buffer.from(`\0${tag}`).toString('hex')}${id}`,
+      value,
+    ]);
 
   assert.deepEqual(await verify(), []);
   overwrite('fq', '', '\x01\x01');

@@ -17,7 +17,8 @@ async function start(size, extra = '') {
   return cluster;
 }
 
-const ctl = (node, ...words) => execFileSync(join(BUILD, 'raftogramctl'), ['-addr', node.grpc, '-timeout', '30s', ...words], { encoding: 'utf8' });
+const ctl = (node, ...words) =>
+  execFileSync(join(BUILD, 'raftogramctl'), ['-addr', node.grpc, '-timeout', '30s', ...words], { encoding: 'utf8' });
 const info = (node, channelId) => JSON.parse(ctl(node, '-o', 'json', 'channel', 'info', channelId));
 const history = async (node, channelId) => (await call(node, 'Messenger/ReadHistory', { channelId })).json.messages;
 
@@ -32,12 +33,17 @@ async function assertDatedNow(node, channelId) {
   assert.ok(Math.abs(errorMs) < HOUR_MS / 2, `dated ${errorMs} ms from now`);
 }
 
-const offsetNear = (node, ms) => until(`${node.id} to report an offset of ${ms} ms`, async () =>
-  Math.abs(await metric(node, 'raftogram_clock_offset_seconds') - ms / 1000) < 60);
+const offsetNear = (node, ms) =>
+  until(
+    `${node.id} to report an offset of ${ms} ms`,
+    async () => Math.abs((await metric(node, 'raftogram_clock_offset_seconds')) - ms / 1000) < 60,
+  );
 
 describe('three nodes', () => {
   let cluster;
-  before(async () => { cluster = await start(3, 'defaults: {retention: {max_age: 720h, expire_newest: true}}'); });
+  before(async () => {
+    cluster = await start(3, 'defaults: {retention: {max_age: 720h, expire_newest: true}}');
+  });
   after(() => cluster.destroy());
 
   test('a leader whose clock is years ahead deletes nothing and dates nothing', async () => {
@@ -123,9 +129,9 @@ describe('one node', () => {
     await cluster.stopNode(0);
     setClock(node, 5 * YEAR_MS);
     await cluster.ready(cluster.startNode(0));
-    assert.ok(await errorOfSend(node, 'a') > 4 * YEAR_MS);
+    assert.ok((await errorOfSend(node, 'a')) > 4 * YEAR_MS);
     setClock(node, 0);
-    assert.ok(await errorOfSend(node, 'a') > 4 * YEAR_MS, 'timestamps of a channel never decrease');
+    assert.ok((await errorOfSend(node, 'a')) > 4 * YEAR_MS, 'timestamps of a channel never decrease');
     ctl(node, 'channel', 'delete', 'a');
     await cluster.stopNode(0);
     await cluster.ready(cluster.startNode(0));

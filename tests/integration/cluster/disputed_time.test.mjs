@@ -47,8 +47,15 @@ describe('two clocks', needsRelay(), () => {
   });
   after(() => Promise.all([team?.destroy(), relay?.stop(), provider?.down()]));
 
-  const signOn = (node, errorMs = GAP_MS) => withLeader(() => new Browser(node, provider)
-    .logIn({ sub: 'ann', roles: ['member'], iat: inSeconds(errorMs / 1000), exp: inSeconds(errorMs / 1000 + 600) }));
+  const signOn = (node, errorMs = GAP_MS) =>
+    withLeader(() =>
+      new Browser(node, provider).logIn({
+        sub: 'ann',
+        roles: ['member'],
+        iat: inSeconds(errorMs / 1000),
+        exp: inSeconds(errorMs / 1000 + 600),
+      }),
+    );
 
   test('single sign-on works on both nodes if they are an hour apart', async () => {
     await restart(team, [0, HOUR_MS]);
@@ -74,7 +81,7 @@ describe('two clocks', needsRelay(), () => {
     await team.call(team.root, 'CreateChannel', { channelId: 'dates-the-log' });
     await restart(team, [-HOUR_MS, 0]);
     const confirm = () => connect(team, fast, team.root, 'ConfirmTotp', { code: '123456' });
-    await until('a final refusal', async () => await outcomeOf(confirm()) !== RETRY);
+    await until('a final refusal', async () => (await outcomeOf(confirm())) !== RETRY);
     setClock(fast, HOUR_MS); // first, so that the clocks never agree
     setClock(slow, 0);
     await until('its doubt', () => confirm().catch(({ metadata }) => metadata.clocks_differ));
@@ -82,7 +89,8 @@ describe('two clocks', needsRelay(), () => {
 
   test('a Slack URL that was dated ahead does not work when that date comes', async () => {
     const { token } = await team.call(team.root, 'CreateToken', { userId: 'bot', name: 'test' });
-    const issue = async () => (await callSlack(fast, token, 'apps.connections.open')).url.replace(new URL(PUBLIC_URL).host, fast.http);
+    const issue = async () =>
+      (await callSlack(fast, token, 'apps.connections.open')).url.replace(new URL(PUBLIC_URL).host, fast.http);
     await restart(team, [0, DAY_MS]);
     const issuedMs = Date.now();
     const url = await issue();
@@ -119,7 +127,11 @@ describe('two clocks', needsRelay(), () => {
       const { status, error } = await signOn(node);
       assert.match(`${status} ${error}`, /^503 .*clocks differ/);
       for (const ttlMs of [0, 3 * GAP_MS]) {
-        const { token } = await connect(team, node, team.root, 'CreateToken', { userId: 'bot', name: 'lasting', ttlMs });
+        const { token } = await connect(team, node, team.root, 'CreateToken', {
+          userId: 'bot',
+          name: 'lasting',
+          ttlMs,
+        });
         assert.equal(await outcomeOf(connect(team, node, bearer(token), 'WhoAmI')), 'OK');
       }
     }
@@ -142,7 +154,10 @@ test('a one-time code does not excuse a session that would lose most of its life
   const [slow] = [0, 1].map((index) => cluster.startNode(index));
   await slow.process.event('clock_offset');
   await until('a quorum', () => team.connect(slow, team.operator, 'ListChannels'));
-  await assert.rejects(connect(team, slow, {}, 'Login', { userId: 'root', password: PASSWORD, secondFactor: totp(secret, 1) }), /clocks differ/);
+  await assert.rejects(
+    connect(team, slow, {}, 'Login', { userId: 'root', password: PASSWORD, secondFactor: totp(secret, 1) }),
+    /clocks differ/,
+  );
 });
 
 test('two clocks against two decide nothing', async (t) => {
@@ -151,7 +166,10 @@ test('two clocks against two decide nothing', async (t) => {
   const [slow] = (await team.start()).cluster.nodes;
   await restart(team, [0, GAP_MS, 0, GAP_MS]);
   for (const member of ['node2', 'node4']) await slow.process.event('clock_offset', { member });
-  await until('its doubt about a token of an hour', async () => await outcomeOf(connect(team, slow, team.operator, 'Status')) === RETRY);
+  await until(
+    'its doubt about a token of an hour',
+    async () => (await outcomeOf(connect(team, slow, team.operator, 'Status'))) === RETRY,
+  );
   await assert.rejects(connect(team, slow, {}, 'Login', { userId: 'root', password: PASSWORD }), /clocks differ/);
 });
 
@@ -162,10 +180,15 @@ test('a read replica that remembers the agreed time decides between two clocks',
   for (const node of voters) setClock(node, 0);
   const replica = await (await team.start()).cluster.addReadReplica();
   for (const node of voters) setClock(node, GAP_MS);
-  await until('the later time', async () => await outcomeOf(connect(team, replica, team.operator, 'Status')) === 'UNAUTHENTICATED TOKEN_EXPIRED');
+  await until(
+    'the later time',
+    async () => (await outcomeOf(connect(team, replica, team.operator, 'Status'))) === 'UNAUTHENTICATED TOKEN_EXPIRED',
+  );
   for (const { id } of voters) await replica.process.event('clock_offset', { member: id });
   await restart(team, [0, GAP_MS], voters);
-  const { token } = await until('a write', () => team.connect(replica, team.root, 'CreateToken', { name: 'brief', ttlMs: HOUR_MS }));
+  const { token } = await until('a write', () =>
+    team.connect(replica, team.root, 'CreateToken', { name: 'brief', ttlMs: HOUR_MS }),
+  );
   assert.equal(await outcomeOf(connect(team, replica, bearer(token), 'WhoAmI')), 'OK');
 });
 
@@ -177,7 +200,8 @@ test('with a single voter, Slack URLs go by its clock, also after it was paused'
   const replica = await (await team.start()).cluster.addReadReplica();
   await team.call(team.root, 'CreateBot', { userId: 'bot', roles: ['member'] });
   const { token } = await team.call(team.root, 'CreateToken', { userId: 'bot', name: 'test' });
-  const issue = async (node) => (await callSlack(node, token, 'apps.connections.open')).url.replace(voter.http, replica.http);
+  const issue = async (node) =>
+    (await callSlack(node, token, 'apps.connections.open')).url.replace(voter.http, replica.http);
   async function restartReplica() {
     await team.cluster.kill(replica.index);
     setClock(replica, DAY_MS);

@@ -22,8 +22,10 @@ describe('Compact', () => {
   after(() => cluster.destroy());
 
   const holders = (text, nodes = cluster.nodes) => nodes.flatMap((node) => filesWith(node.dataDir, text));
-  const stored = (text) => until(`the stores to hold ${text}`, () =>
-    cluster.running.every((node) => filesWith(join(node.dataDir, 'store'), text).length > 0));
+  const stored = (text) =>
+    until(`the stores to hold ${text}`, () =>
+      cluster.running.every((node) => filesWith(join(node.dataDir, 'store'), text).length > 0),
+    );
   async function compactAll() {
     const { code, stderr } = await ctl(cluster, 'compact');
     assert.equal(code, 0, stderr);
@@ -32,12 +34,16 @@ describe('Compact', () => {
 
   test('erases every kind of deleted text from all files, and keeps the rest over a crash', async () => {
     const channels = ['kept', 'purged', 'trimmed', 'dropped'];
-    for (const channelId of channels) await client.createChannel({ channelId, name: channelId === 'dropped' ? 'GONE-name' : '' });
+    for (const channelId of channels)
+      await client.createChannel({ channelId, name: channelId === 'dropped' ? 'GONE-name' : '' });
     // Interleaved and of many sizes, so that deleted and kept rows share pages and overflow pages.
-    const text = (channelId, i) => (channelId === 'kept' && i % 2 === 0 ? `KEPT-${i} ` : `GONE-${channelId} `).repeat(1 + (i ** 3 % 401));
+    const text = (channelId, i) =>
+      (channelId === 'kept' && i % 2 === 0 ? `KEPT-${i} ` : `GONE-${channelId} `).repeat(1 + (i ** 3 % 401));
     await client.sendAll(range(100, (i) => channels.map((channelId) => of(channelId, text(channelId, i)))).flat());
     await client.send(of('kept', 'GONE-edit', { kind: 'EDIT', targetSequence: 2 }));
-    await Promise.all(range(300, (i) => client.propose({ op: 'SET', key: `GONE-key-${i}`, value: 'GONE-value '.repeat(20) })));
+    await Promise.all(
+      range(300, (i) => client.propose({ op: 'SET', key: `GONE-key-${i}`, value: 'GONE-value '.repeat(20) })),
+    );
     await Promise.all(range(300, (i) => client.propose({ op: 'SET', key: `key-${i}`, value: 'GONE-overwritten' })));
     await client.send(of('trimmed', 'KEPT-newest'));
     await stored('KEPT-newest');
@@ -67,7 +73,9 @@ describe('Compact', () => {
     await stored('GONE-last');
     await purge(client, 'large');
     let isDone = false;
-    const compacted = compactAll().finally(() => { isDone = true; });
+    const compacted = compactAll().finally(() => {
+      isDone = true;
+    });
     let sent = 0;
     for (; !isDone; sent += 1) await client.send(of('large', 'during', { clientMessageId: `${sent}` }));
     await compacted;
@@ -82,7 +90,10 @@ describe('Compact', () => {
     const { sequence } = await client.send(of('kept', 'GONE-snapshot'));
     for (const node of cluster.running) await compact(cluster.client(node));
     cluster.startNode(behind.index);
-    await until('it to install a snapshot', async () => filesWith(behind.dataDir, 'GONE-snapshot').length > 0 && (await statusOf(behind)).is_ready);
+    await until(
+      'it to install a snapshot',
+      async () => filesWith(behind.dataDir, 'GONE-snapshot').length > 0 && (await statusOf(behind)).is_ready,
+    );
     assert.ok(holders('GONE-snapshot').some((path) => path.includes('/snapshots/')));
 
     await client.send(of('kept', '', { kind: 'DELETE', targetSequence: sequence }));

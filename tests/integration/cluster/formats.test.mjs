@@ -58,10 +58,16 @@ test('one voter with max_format holds the cluster back under any leader, until t
   for (const leader of [limited, other]) {
     await leadAndWrite(cluster, leader);
     const client = cluster.client(leader);
-    await assert.rejects(client.call(client.cluster, 'FinalizeUpgrade', {}, { patience: 0 }), new RegExp(`${limited.id} is not known.*max_format`));
+    await assert.rejects(
+      client.call(client.cluster, 'FinalizeUpgrade', {}, { patience: 0 }),
+      new RegExp(`${limited.id} is not known.*max_format`),
+    );
   }
   assert.match((await run(other, 'upgrade status')).stdout, new RegExp(`^${limited.id} .* 11 \\(max_format\\) `, 'm'));
-  assert.match((await run(other, 'upgrade finalize -dry-run', 1)).stderr, new RegExp(`${limited.id} has cluster.max_format`));
+  assert.match(
+    (await run(other, 'upgrade finalize -dry-run', 1)).stderr,
+    new RegExp(`${limited.id} has cluster.max_format`),
+  );
 
   // Neither lifting the limit nor a node that starts empty finalizes.
   await restart(cluster, limited, { maxFormat: 0 });
@@ -101,7 +107,8 @@ test('refused calls of new methods keep the rollback, on the leader and through 
   ];
   const outcomesAt = async (node) => {
     const outcomes = [];
-    for (const [caller, method, request] of refused) outcomes.push(await outcomeOf(team.grpc(node, caller, method, request, { isSteady: true })));
+    for (const [caller, method, request] of refused)
+      outcomes.push(await outcomeOf(team.grpc(node, caller, method, request, { isSteady: true })));
     return outcomes;
   };
   const before = await outcomesAt(leader);
@@ -117,7 +124,9 @@ test('refused calls of new methods keep the rollback, on the leader and through 
 test('a max_format that would change the protocol between nodes is refused', async (t) => {
   const cluster = await Cluster.create({ size: 1 });
   t.after(() => cluster.destroy());
-  const check = await runDaemon(['-config', cluster.nodes[0].configPath, '-check-config'], { env: { RAFTOGRAM_CLUSTER__MAX_FORMAT: '9' } });
+  const check = await runDaemon(['-config', cluster.nodes[0].configPath, '-check-config'], {
+    env: { RAFTOGRAM_CLUSTER__MAX_FORMAT: '9' },
+  });
   assert.equal(check.code, 2);
   assert.match(check.stderr, /max_format.*at least 10/i);
 });

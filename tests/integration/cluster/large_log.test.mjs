@@ -21,7 +21,8 @@ test('a log of large entries shrinks to about half of its limit', async (t) => {
     const { fileId } = await upload(node, 'a', Buffer.alloc(SEGMENT_MIB << 20, i));
     await cluster.client(node).send({ channelId: 'a', fileIds: [fileId] });
   }
-  const sizeMib = () => readdirSync(join(node.dataDir, 'log')).filter((name) => name.startsWith('log-')).length * SEGMENT_MIB;
+  const sizeMib = () =>
+    readdirSync(join(node.dataDir, 'log')).filter((name) => name.startsWith('log-')).length * SEGMENT_MIB;
   await until('a short log', () => sizeMib() <= 160);
   assert.ok(compactions() <= 3, 'the log has no line for each segment');
 });

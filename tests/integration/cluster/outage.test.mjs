@@ -23,11 +23,18 @@ describe('an outage beside a large store', () => {
     for (let i = 0; i < 8; i += 1) file = await attach(cluster, 'files', bytes);
     const applied = await metric(await cluster.leader(), 'raftogram_applied_index');
     for (const node of cluster.nodes) {
-      await until('the files to be stored', async () => await metric(node, 'raftogram_durable_applied_index') >= applied
-        && await metric(node, 'raftogram_log_bytes') < 32 << 20, patiently);
+      await until(
+        'the files to be stored',
+        async () =>
+          (await metric(node, 'raftogram_durable_applied_index')) >= applied &&
+          (await metric(node, 'raftogram_log_bytes')) < 32 << 20,
+        patiently,
+      );
     }
   });
-  after(async () => { await cluster?.destroy(); });
+  after(async () => {
+    await cluster?.destroy();
+  });
 
   // Kills a follower, which then misses more than two segments of the log.
   async function miss(channelId) {
@@ -38,11 +45,16 @@ describe('an outage beside a large store', () => {
     return absent;
   }
 
-  const keeps = (node) => until(`${node.id} to keep its log`,
-    async () => await metric(node, 'raftogram_log_kept_entries') >= 190, patiently);
+  const keeps = (node) =>
+    until(
+      `${node.id} to keep its log`,
+      async () => (await metric(node, 'raftogram_log_kept_entries')) >= 190,
+      patiently,
+    );
 
   async function handOver(absent) {
-    const [former, next] = cluster.nodes.filter((node) => node !== absent)
+    const [former, next] = cluster.nodes
+      .filter((node) => node !== absent)
       .sort((a, b) => (b === cluster.knownLeader) - (a === cluster.knownLeader));
     await cluster.client(former).transfer(next.id);
     return next;
@@ -56,13 +68,17 @@ describe('an outage beside a large store', () => {
     cluster.startNode(other.index);
     await cluster.ready(other);
     await keeps(other);
-    if (await cluster.leader() !== other) await handOver(absent);
+    if ((await cluster.leader()) !== other) await handOver(absent);
     cluster.startNode(absent.index);
     await cluster.ready(absent, patiently);
     assert.equal((await cluster.client(absent).all('missed')).length, 200);
     assert.deepEqual(absent.process.events('snapshot_receiving'), []);
-    await until('the log to be cut', async () => await metric(other, 'raftogram_log_kept_entries') === 0
-      && await metric(other, 'raftogram_log_entries') < 100);
+    await until(
+      'the log to be cut',
+      async () =>
+        (await metric(other, 'raftogram_log_kept_entries')) === 0 &&
+        (await metric(other, 'raftogram_log_entries')) < 100,
+    );
   });
 
   test('Compact erases the kept log, and the snapshot that follows outlasts its leader', async () => {
@@ -89,7 +105,7 @@ describe('an outage beside a large store', () => {
     await assertServes(absent, [file]);
     assert.equal(absent.process.events('snapshot_receiving').length, 1);
     const former = cluster.nodes.find((node) => node !== next && node !== absent);
-    assert.ok(await metric(former, 'raftogram_snapshot_sent_bytes_total') >= 128 << 20);
+    assert.ok((await metric(former, 'raftogram_snapshot_sent_bytes_total')) >= 128 << 20);
     assert.equal(await metric(next, 'raftogram_snapshot_sent_bytes_total'), 0);
   });
 });

@@ -31,8 +31,12 @@ describe('two replicas beside one voter', () => {
   // Sends a message through one node, and reads it through another.
   async function sendAndRead(writer, reader) {
     sent += 1;
-    await cluster.client(writer).send({ channelId, authorId: 'ann', clientMessageId: `m${sent}`, payload: Buffer.from(`${sent}`) },
-      { metadata: { 'raftogram-forward': '1' } });
+    await cluster
+      .client(writer)
+      .send(
+        { channelId, authorId: 'ann', clientMessageId: `m${sent}`, payload: Buffer.from(`${sent}`) },
+        { metadata: { 'raftogram-forward': '1' } },
+      );
     assert.equal((await cluster.client(reader).all(channelId)).length, sent);
   }
 
@@ -68,7 +72,10 @@ describe('two replicas beside one voter', () => {
     const client = cluster.client(first);
     assert.equal((await client.status()).isReplica, true);
     const { nodes } = await client.call(client.cluster, 'Discover', {});
-    assert.deepEqual(nodes.map((node) => node.isReplica), [false, true, true]);
+    assert.deepEqual(
+      nodes.map((node) => node.isReplica),
+      [false, true, true],
+    );
     for (const node of cluster.nodes) assert.match(readFileSync(join(node.dataDir, 'identity'), 'latin1'), /^.* 1\d\n/);
   });
 
@@ -76,7 +83,10 @@ describe('two replicas beside one voter', () => {
     assert.match((await member(['demote', founder.id], { code: 1 })).stderr, /too few/);
     assert.match((await member(['remove', founder.id], { code: 1 })).stderr, /too few/);
     assert.match((await member(['promote', 'nobody'], { code: 1 })).stderr, /nobody/);
-    assert.match((await member(['demote', first.id, founder.id], { code: 1 })).stderr, new RegExp(`too few.*\\n.*demote ${first.id} was done`));
+    assert.match(
+      (await member(['demote', first.id, founder.id], { code: 1 })).stderr,
+      new RegExp(`too few.*\\n.*demote ${first.id} was done`),
+    );
     assert.match((await member(['remove', '-replica', first.id], { code: 2 })).stderr, /-replica is for member add/);
     assert.equal((await refusal(cluster.client(founder).transfer(first.id))).reason, 'INVALID_FIELD');
   });

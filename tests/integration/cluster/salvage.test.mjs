@@ -3,7 +3,17 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { createHash, randomBytes } from 'node:crypto';
-import { cpSync, mkdirSync, mkdtempSync, readFileSync, readdirSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import {
+  cpSync,
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  readdirSync,
+  renameSync,
+  rmSync,
+  statSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
@@ -16,10 +26,18 @@ import { canMount, mountDisk, needs, remountDisk, unmountDisk } from '../lib/nee
 const SECTOR = 512;
 const ctl = (...args) => String(execFileSync(join(BUILD, 'raftogramctl'), args, { stdio: 'pipe', maxBuffer: 1 << 26 }));
 const info = (file) => JSON.parse(ctl('backup', 'verify', file, '-o', 'json'));
-const listing = (dir) => ['', ...readdirSync(dir, { recursive: true }).sort()].map((name) => {
-  const status = statSync(join(dir, name));
-  return [name, status.ctimeMs, status.isFile() && createHash('sha256').update(readFileSync(join(dir, name))).digest('hex')];
-});
+const listing = (dir) =>
+  ['', ...readdirSync(dir, { recursive: true }).sort()].map((name) => {
+    const status = statSync(join(dir, name));
+    return [
+      name,
+      status.ctimeMs,
+      status.isFile() &&
+        createHash('sha256')
+          .update(readFileSync(join(dir, name)))
+          .digest('hex'),
+    ];
+  });
 
 describe('the survivor of three nodes', () => {
   let dir;
@@ -33,7 +51,7 @@ describe('the survivor of three nodes', () => {
   let count = 0;
 
   const newDir = () => {
-    const path = join(dir, `${count += 1}`);
+    const path = join(dir, `${(count += 1)}`);
     mkdirSync(path);
     return path;
   };
@@ -42,8 +60,10 @@ describe('the survivor of three nodes', () => {
     cpSync(survivor.dataDir, copy, { recursive: true });
     return copy;
   };
-  const command = (dataDir, out, env) =>
-    [['-config', survivor.configPath, '-salvage', out], { env: { RAFTOGRAM_CLUSTER__DATA_DIR: dataDir, ...env } }];
+  const command = (dataDir, out, env) => [
+    ['-config', survivor.configPath, '-salvage', out],
+    { env: { RAFTOGRAM_CLUSTER__DATA_DIR: dataDir, ...env } },
+  ];
 
   async function salvage(dataDir, { outDir = newDir(), env } = {}) {
     const before = listing(dataDir);
@@ -58,7 +78,10 @@ describe('the survivor of three nodes', () => {
     const { code, stderr, out } = await salvage(dataDir, options);
     assert.deepEqual([code, stderr], [0, '']);
     const { stateHash, clusterId, messageCount } = info(out);
-    assert.deepEqual([stateHash, clusterId, messageCount], [expected.stateHash, expected.clusterId, expected.messageCount]);
+    assert.deepEqual(
+      [stateHash, clusterId, messageCount],
+      [expected.stateHash, expected.clusterId, expected.messageCount],
+    );
   }
 
   async function assertRefused(dataDir, cause, options) {
@@ -71,7 +94,11 @@ describe('the survivor of three nodes', () => {
 
   // Changes the log segment, given its bytes and the end of its last frame.
   function editLog(dataDir, edit) {
-    const path = join(dataDir, 'log', readdirSync(join(dataDir, 'log')).find((name) => name.startsWith('log-')));
+    const path = join(
+      dataDir,
+      'log',
+      readdirSync(join(dataDir, 'log')).find((name) => name.startsWith('log-')),
+    );
     const bytes = readFileSync(path);
     edit(bytes, Math.ceil((bytes.findLastIndex((byte) => byte !== 0) + 1) / SECTOR) * SECTOR);
     writeFileSync(path, bytes);
@@ -84,10 +111,15 @@ describe('the survivor of three nodes', () => {
     const client = new LeadingClient(cluster, await cluster.leader());
     const send = async (from) => {
       files.push(await upload(await cluster.leader(), 'general', randomBytes(100000)));
-      await client.sendAll(Array.from({ length: 200 }, (_, i) => ({
-        channelId: 'general', authorId: 'ann', payload: Buffer.from(`text ${from + i};`), clientMessageId: `id-${from + i}`,
-        fileIds: i === 0 ? [files.at(-1).fileId] : [],
-      })));
+      await client.sendAll(
+        Array.from({ length: 200 }, (_, i) => ({
+          channelId: 'general',
+          authorId: 'ann',
+          payload: Buffer.from(`text ${from + i};`),
+          clientMessageId: `id-${from + i}`,
+          fileIds: i === 0 ? [files.at(-1).fileId] : [],
+        })),
+      );
     };
     await client.createChannel({ channelId: 'general' });
     await send(0);
@@ -123,13 +155,19 @@ describe('the survivor of three nodes', () => {
     assert.match(stdout, new RegExp(`last index ${info(out).index} [^]*may be missing.*never have been acknowledged`));
     const next = await Cluster.create();
     t.after(() => next.destroy());
-    for (const node of next.nodes) assert.equal((await runDaemon(['-config', node.configPath, '-restore', out])).code, 0);
+    for (const node of next.nodes)
+      assert.equal((await runDaemon(['-config', node.configPath, '-restore', out])).code, 0);
     next.startAll();
     const client = new LeadingClient(next, await next.leader());
     assert.equal(messages.length, 400);
     for (const node of next.nodes) assert.deepEqual(await next.client(node).all('general'), messages);
     for (const node of next.nodes) await assertServes(node, files);
-    const again = { channelId: 'general', authorId: 'ann', payload: Buffer.from('text 399;'), clientMessageId: 'id-399' };
+    const again = {
+      channelId: 'general',
+      authorId: 'ann',
+      payload: Buffer.from('text 399;'),
+      clientMessageId: 'id-399',
+    };
     assert.deepEqual(await client.send(again), { sequence: '400', deduplicated: true });
     assert.equal((await client.send({ ...again, clientMessageId: 'new' })).sequence, '401');
   });
@@ -176,27 +214,35 @@ describe('the survivor of three nodes', () => {
     assert.deepEqual([Number(info(out).channelCount), Number(info(out).messageCount)], [2, 41]);
   });
 
-  test('may be on a full or a read-only volume, which is no place for the backup', needs(canMount(), 'no permission to mount'), async (t) => {
-    const volume = newDir();
-    mountDisk(volume, 16 << 20);
-    t.after(() => unmountDisk(volume));
-    const [copy, outDir] = [join(volume, 'data'), join(volume, 'out')];
-    cpSync(survivor.dataDir, copy, { recursive: true, filter: (path) => !path.endsWith('/reserve') });
-    mkdirSync(outDir);
-    assert.throws(() => writeFileSync(join(volume, 'filler'), Buffer.alloc(16 << 20)), { code: 'ENOSPC' });
-    await assertWhole(copy);
-    await assertRefused(copy, /No space left.*room/, { outDir });
-    assert.equal(remountDisk(volume, 'ro').status, 0);
-    await assertWhole(copy);
-  });
+  test(
+    'may be on a full or a read-only volume, which is no place for the backup',
+    needs(canMount(), 'no permission to mount'),
+    async (t) => {
+      const volume = newDir();
+      mountDisk(volume, 16 << 20);
+      t.after(() => unmountDisk(volume));
+      const [copy, outDir] = [join(volume, 'data'), join(volume, 'out')];
+      cpSync(survivor.dataDir, copy, { recursive: true, filter: (path) => !path.endsWith('/reserve') });
+      mkdirSync(outDir);
+      assert.throws(() => writeFileSync(join(volume, 'filler'), Buffer.alloc(16 << 20)), { code: 'ENOSPC' });
+      await assertWhole(copy);
+      await assertRefused(copy, /No space left.*room/, { outDir });
+      assert.equal(remountDisk(volume, 'ro').status, 0);
+      await assertWhole(copy);
+    },
+  );
 
   test('is refused with a damaged log, and salvaged after a start has quarantined that', async () => {
     const copy = copyOfSurvivor();
     // A sector's mark may split one of the texts.
-    editLog(copy, (bytes) => { bytes[Math.max(bytes.indexOf('text 300;'), bytes.indexOf('text 301;'))] ^= 1; });
+    editLog(copy, (bytes) => {
+      bytes[Math.max(bytes.indexOf('text 300;'), bytes.indexOf('text 301;'))] ^= 1;
+    });
     writeFileSync(join(copy, 'store/data.mdb'), early);
     assert.doesNotMatch(await assertRefused(copy, /damaged/), /\.tmp-/);
-    const process = new Process('copy', ['-config', survivor.configPath], { env: { RAFTOGRAM_CLUSTER__DATA_DIR: copy } });
+    const process = new Process('copy', ['-config', survivor.configPath], {
+      env: { RAFTOGRAM_CLUSTER__DATA_DIR: copy },
+    });
     await until('the node to serve', () => cluster.health(survivor));
     await process.stop();
     assert.equal(Number(info((await salvage(copy)).out).messageCount), 200);
@@ -204,7 +250,10 @@ describe('the survivor of three nodes', () => {
 
   test('is refused with a damaged store', async () => {
     const copy = copyOfSurvivor();
-    writeFileSync(join(copy, 'store/data.mdb'), Buffer.from(early.toString('latin1').replaceAll('text 100;', 'text 1O0;'), 'latin1'));
+    writeFileSync(
+      join(copy, 'store/data.mdb'),
+      Buffer.from(early.toString('latin1').replaceAll('text 100;', 'text 1O0;'), 'latin1'),
+    );
     await assertRefused(copy, /damaged/);
     writeFileSync(join(copy, 'store/data.mdb'), Buffer.from(early).fill(0xff, 8192));
     await assertRefused(copy, /damaged/);

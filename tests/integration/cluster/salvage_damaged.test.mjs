@@ -29,7 +29,8 @@ const ids = {};
 
 const call = (who, method, request) => team.connect(node, people[who], method, request);
 const outcome = (...args) => outcomeOf(call(...args));
-const history = async (who, channelId, more) => (await call(who, 'ReadHistory', { channelId, limit: 1000, ...more })).messages;
+const history = async (who, channelId, more) =>
+  (await call(who, 'ReadHistory', { channelId, limit: 1000, ...more })).messages;
 const fetchFile = (file) => download(node, file.fileId, people.ann);
 const daemon = (...flags) => runDaemon(['-config', node.configPath, ...flags]);
 const verify = () => JSON.parse(execFileSync(join(BUILD, 'raftogramctl'), ['backup', 'verify', out, '-o', 'json']));
@@ -55,7 +56,8 @@ function editStore(edit) {
 function damage(pattern, { offset = 0, width = 1, isWanted = () => true } = {}) {
   editStore((bytes) => {
     const places = [];
-    for (let at = bytes.indexOf(pattern); at >= 0; at = bytes.indexOf(pattern, at + 1)) if (isWanted(bytes, at)) places.push(at);
+    for (let at = bytes.indexOf(pattern); at >= 0; at = bytes.indexOf(pattern, at + 1))
+      if (isWanted(bytes, at)) places.push(at);
     assert.ok(places.length > 0, `the store lacks ${pattern}`);
     for (const at of places) for (let i = 0; i < width; i++) bytes[at + offset + i] ^= 4;
   });
@@ -66,7 +68,8 @@ const isInLeaf = (bytes, at) => bytes.readUInt16LE(at - (at % 4096) + 10) === 2;
 
 // Damages the values of the rows whose keys have this size and start, and maybe this end.
 function damageRows(keySize, start, width, end = Buffer.alloc(0)) {
-  const isWanted = (bytes, at) => isInLeaf(bytes, at) && bytes.subarray(at + 2 + keySize - end.length, at + 2 + keySize).equals(end);
+  const isWanted = (bytes, at) =>
+    isInLeaf(bytes, at) && bytes.subarray(at + 2 + keySize - end.length, at + 2 + keySize).equals(end);
   damage(bytesOf([keySize, 0], start), { offset: 2 + keySize + 3, width, isWanted });
 }
 
@@ -107,38 +110,65 @@ async function populate() {
   people.eve = bearer(team.issuer.token('eve', ['member']));
   await call('root', 'SetDisabled', { userId: 'eve', isDisabled: true });
   for (const channelId of ['general', 'long']) await call('ann', 'CreateChannel', { channelId });
-  for (const [name, bytes] of [['broken', BROKEN], ['sound', randomBytes(70000)]]) {
+  for (const [name, bytes] of [
+    ['broken', BROKEN],
+    ['sound', randomBytes(70000)],
+  ]) {
     ids[name] = await upload(node, 'general', bytes, { name, headers: people.ann });
-    await call('ann', 'SendMessage', { channelId: 'general', payload: base64(`see ${name}`), fileIds: [ids[name].fileId] });
+    await call('ann', 'SendMessage', {
+      channelId: 'general',
+      payload: base64(`see ${name}`),
+      fileIds: [ids[name].fileId],
+    });
   }
   for (let first = 1; first <= MESSAGES; first += 700) {
-    const messages = Array.from({ length: 700 }, (_, i) => ({ channelId: 'long', payload: base64(`text ${first + i};`), clientMessageId: `${first + i}` }));
+    const messages = Array.from({ length: 700 }, (_, i) => ({
+      channelId: 'long',
+      payload: base64(`text ${first + i};`),
+      clientMessageId: `${first + i}`,
+    }));
     await call('ann', 'SendMessages', { messages });
   }
   ids.private = (await call('ann', 'CreatePrivateChannel', { memberIds: ['bob', 'cyd'] })).channel.channelId;
   ids.direct = (await call('ann', 'OpenDirect', { userIds: ['bob'] })).channel.channelId;
-  for (const channelId of [ids.private, ids.direct]) await call('ann', 'SendMessage', { channelId, payload: base64('secret'), mentioned: { userIds: ['bob'] } });
-  for (const key of ['lost', 'kept', 'theme']) await call('ann', 'SetPreference', { key, value: `the ${key} preference` });
+  for (const channelId of [ids.private, ids.direct])
+    await call('ann', 'SendMessage', { channelId, payload: base64('secret'), mentioned: { userIds: ['bob'] } });
+  for (const key of ['lost', 'kept', 'theme'])
+    await call('ann', 'SetPreference', { key, value: `the ${key} preference` });
   people.fay = await team.join('fay');
   ids.factor = await enableTotp((method, request) => call('fay', method, request));
   await call('root', 'SetOrganization', { name: 'the lost organization' });
   for (const name of ['lost', 'kept']) {
-    await call('root', 'SetEmoji', { name, image: Buffer.from(`GIF89a\x01\0\x01\0\0\0\0;the ${name} emoji`).toString('base64') });
+    await call('root', 'SetEmoji', {
+      name,
+      image: Buffer.from(`GIF89a\x01\0\x01\0\0\0\0;the ${name} emoji`).toString('base64'),
+    });
     await call('root', 'SetEmoji', { name: `${name}2`, aliasOf: name });
   }
   for (const name of ['lost', 'kept']) {
     await call('root', 'CreateBot', { userId: `${name}-app` });
-    await call('root', 'SetCommands', { botId: `${name}-app`, commands: [{ name, description: `the ${name} command` }] });
-    await call('root', 'SetAppFeatures', { botId: `${name}-app`, features: { hasHome: true, description: `the ${name} features` } });
+    await call('root', 'SetCommands', {
+      botId: `${name}-app`,
+      commands: [{ name, description: `the ${name} command` }],
+    });
+    await call('root', 'SetAppFeatures', {
+      botId: `${name}-app`,
+      features: { hasHome: true, description: `the ${name} features` },
+    });
   }
-  people.app = { authorization: `Bearer ${(await call('root', 'CreateToken', { userId: 'kept-app', name: 'test' })).token}` };
+  people.app = {
+    authorization: `Bearer ${(await call('root', 'CreateToken', { userId: 'kept-app', name: 'test' })).token}`,
+  };
   const { channel: direct } = await call('dee', 'OpenDirect', { userIds: ['kept-app'] });
   ids.answer = { channelId: direct.channelId, sequence: 1 };
   await call('app', 'SendMessage', { channelId: direct.channelId, payload: btoa('At first'), isStreaming: true });
   await call('app', 'AppendStream', { ...ids.answer, text: 'a lost piece' });
   await runImport();
   ids.hook = await call('ann', 'CreateIncomingHook', { channelId: 'general', name: 'ci' });
-  for (const [key, value] of [['lost', 'first value'], ['kept', 'second value']]) {
+  for (const [key, value] of [
+    ['lost', 'first value'],
+    ['kept', 'second value'],
+  ]) {
     await team.call(people.ann, 'Propose', { data: Buffer.from(JSON.stringify({ op: 'SET', key, value })) });
   }
 }
@@ -182,14 +212,18 @@ test('a flipped bit in a file, a message and a key costs only those, and each re
   assert.match((await daemon()).stderr, /-skip-damaged/);
 
   const report = await salvage();
-  for (const name of [ids.broken.fileId, 'message 1024 of channel "long"', `message ${MESSAGES} of`, 'key "lost"']) assert.ok(report.includes(name), report);
+  for (const name of [ids.broken.fileId, 'message 1024 of channel "long"', `message ${MESSAGES} of`, 'key "lost"'])
+    assert.ok(report.includes(name), report);
   await restore();
   assert.deepEqual((await history('ann', 'general')).map(textOf), ['see broken', 'see sound']);
   assert.equal((await fetchFile(ids.broken)).status, 404);
   assert.equal(sha256((await fetchFile(ids.sound)).bytes), ids.sound.sha256);
   assert.match(`${(await team.call(people.ann, 'Read', { key: 'kept' })).value}`, /second value/);
   const around = await history('ann', 'long', { afterSequence: '1022', limit: 3 });
-  assert.deepEqual(around.map((message) => (message.isDeleted ? 'deleted' : textOf(message))), ['text 1023;', 'deleted', 'text 1025;']);
+  assert.deepEqual(
+    around.map((message) => (message.isDeleted ? 'deleted' : textOf(message))),
+    ['text 1023;', 'deleted', 'text 1025;'],
+  );
   assert.equal((await call('ann', 'SendMessage', { channelId: 'long', clientMessageId: '7' })).sequence, '7');
   assert.equal((await call('ann', 'SendMessage', { channelId: 'long' })).sequence, `${MESSAGES + 1}`);
   await call('ann', 'SendMessage', { channelId: 'general', kind: 'DELETE', targetSequence: '1' });
@@ -201,7 +235,14 @@ test('a flipped bit in a row that others depend on loses nothing', async () => {
   damageRows(7, 'general', 1);
   damageRows(6, '\0aubob', 1);
   damage(bytesOf([15, 0], '\0as', subjectKey('eve')), { offset: 9 }); // in the key
-  for (const [size, kind] of [[23, 'pm'], [11, 'pc'], [19, 'hh'], [19, 'ff'], [15, 'ct']]) damageRows(size, `\0${kind}`, 1);
+  for (const [size, kind] of [
+    [23, 'pm'],
+    [11, 'pc'],
+    [19, 'hh'],
+    [19, 'ff'],
+    [15, 'ct'],
+  ])
+    damageRows(size, `\0${kind}`, 1);
   const report = await salvage();
   assert.match(report, /account "bob": one byte is corrected/);
   assert.doesNotMatch(report, /left out/);
@@ -209,7 +250,17 @@ test('a flipped bit in a row that others depend on loses nothing', async () => {
 });
 
 test('lost indexes and counts are derived again', async () => {
-  for (const [size, kind] of [[49, 'pu'], [35, 'pd'], [3, 'pv'], [3, 'av'], [8, 'ar'], [36, 'fi'], [3, 'fq'], [11, 'hc'], [3, 'hn']]) {
+  for (const [size, kind] of [
+    [49, 'pu'],
+    [35, 'pd'],
+    [3, 'pv'],
+    [3, 'av'],
+    [8, 'ar'],
+    [36, 'fi'],
+    [3, 'fq'],
+    [11, 'hc'],
+    [3, 'hn'],
+  ]) {
     damage(bytesOf([size, 0], `\0${kind}`), { offset: 2 + size, width: 2, isWanted: isInLeaf });
   }
   await salvage();
@@ -224,15 +275,22 @@ test('lost accounts, blocks, members, tokens, hooks and channel rows never widen
   damageRows(11, '\0pc', 2);
   damageRows(19, '\0hh', 2);
   damageRows(19, bytesOf('\0ff', Buffer.from(ids.broken.fileId, 'hex')), 2);
-  for (const id of ['long', `\xff${ids.private}`]) damage(bytesOf([id.length, 0], id), { offset: 2 + id.length, width: 2 });
+  for (const id of ['long', `\xff${ids.private}`])
+    damage(bytesOf([id.length, 0], id), { offset: 2 + id.length, width: 2 });
   const report = await salvage();
-  for (const name of ['account "bob"', 'channel "long"', ids.hook.hookId, ids.broken.fileId, 'it has no owner now']) assert.ok(report.includes(name), report);
+  for (const name of ['account "bob"', 'channel "long"', ids.hook.hookId, ids.broken.fileId, 'it has no owner now'])
+    assert.ok(report.includes(name), report);
   await restore();
   await call('ann', 'ArchiveChannel', { channelId: 'general', isArchived: false });
-  for (const who of ['bob', 'eve', 'dee']) assert.notEqual(await outcome(who, 'SendMessage', { channelId: 'general' }), 'OK', who);
-  assert.match(await outcomeOf(team.call({}, 'Register', { code: await team.invite(), userId: 'bob', password: PASSWORD })), /USER_EXISTS/);
+  for (const who of ['bob', 'eve', 'dee'])
+    assert.notEqual(await outcome(who, 'SendMessage', { channelId: 'general' }), 'OK', who);
+  assert.match(
+    await outcomeOf(team.call({}, 'Register', { code: await team.invite(), userId: 'bob', password: PASSWORD })),
+    /USER_EXISTS/,
+  );
   people.returned = await team.login('dee');
-  for (const who of ['cyd', 'returned']) assert.match(await outcome(who, 'ReadHistory', { channelId: ids.private }), /^NOT_FOUND/);
+  for (const who of ['cyd', 'returned'])
+    assert.match(await outcome(who, 'ReadHistory', { channelId: ids.private }), /^NOT_FOUND/);
   assert.equal((await history('ann', ids.private)).map(textOf).at(-1), 'secret');
   assert.equal((await call('ann', 'OpenDirect', { userIds: ['bob'] })).channel.channelId, ids.direct);
   people.manager = bearer(team.issuer.token('manager', ['manager']));
@@ -260,10 +318,14 @@ test('shares are counted again, without the files that were left out', async () 
 test('after damage to the sources of an import, its next run still finds the messages', async () => {
   for (const kind of ['\0iu', '\0ic']) damageRows(35, kind, 2);
   const report = await salvage();
-  for (const what of ['account', 'channel']) assert.match(report, new RegExp(`source of an imported ${what} "\\w+": left out`));
+  for (const what of ['account', 'channel'])
+    assert.match(report, new RegExp(`source of an imported ${what} "\\w+": left out`));
   await restore();
   assert.deepEqual(await runImport(), ['ivy2', 'EXISTS']);
-  assert.deepEqual((await history('ann', 'old')).map(({ isImported }) => isImported), [true]);
+  assert.deepEqual(
+    (await history('ann', 'old')).map(({ isImported }) => isImported),
+    [true],
+  );
 });
 
 // Damages an id in each page of blocks. The last digest is also in the block's key, before an inverted sequence.
@@ -285,14 +347,28 @@ function damageIdBlocks(width) {
   });
 }
 
-for (const [what, width, lost] of [['are corrected', 1, 0], ['are rebuilt, and those of purged messages are reported', 2, 10]]) {
+for (const [what, width, lost] of [
+  ['are corrected', 1, 0],
+  ['are rebuilt, and those of purged messages are reported', 2, 10],
+]) {
   test(`damaged client message ids ${what}`, async () => {
     const channelId = 'general';
     const sendAll = async () => {
-      await call('ann', 'SendMessages', { messages: Array.from({ length: 600 }, (_, i) => ({ channelId, payload: base64('x'), clientMessageId: `${i}` })) });
+      await call('ann', 'SendMessages', {
+        messages: Array.from({ length: 600 }, (_, i) => ({ channelId, payload: base64('x'), clientMessageId: `${i}` })),
+      });
       await call('bob', 'SendMessage', { channelId, clientMessageId: '50' });
-      await call('ann', 'SendMessage', { channelId, kind: 'DELETE', targetSequence: '100', clientMessageId: 'deletion' });
-      await fetch(`http://${node.http}${ids.hook.path}`, { method: 'POST', body: 'posted', headers: { 'idempotency-key': 'k' } });
+      await call('ann', 'SendMessage', {
+        channelId,
+        kind: 'DELETE',
+        targetSequence: '100',
+        clientMessageId: 'deletion',
+      });
+      await fetch(`http://${node.http}${ids.hook.path}`, {
+        method: 'POST',
+        body: 'posted',
+        headers: { 'idempotency-key': 'k' },
+      });
       return Number((await history('ann', channelId)).at(-1).sequence);
     };
     await serve();
@@ -306,7 +382,10 @@ for (const [what, width, lost] of [['are corrected', 1, 0], ['are rebuilt, and t
     await restore();
     assert.equal(await sendAll(), last + lost, report);
     assert.deepEqual(await runImport(), ['ivy', 'EXISTS']);
-    assert.deepEqual(report.match(/"\w+": up to \d+ cannot be rebuilt/g), lost ? ['"general": up to 12 cannot be rebuilt'] : null);
+    assert.deepEqual(
+      report.match(/"\w+": up to \d+ cannot be rebuilt/g),
+      lost ? ['"general": up to 12 cannot be rebuilt'] : null,
+    );
   });
 }
 
@@ -314,7 +393,10 @@ test('a damaged preference is left out, and no longer counts toward the limit', 
   damage('the lost preference', { width: 2 });
   assert.match(await salvage(), /preference "\w+": left out/);
   await restore();
-  assert.deepEqual((await call('ann', 'ListPreferences')).preferences.map(({ key }) => key), ['kept', 'theme']);
+  assert.deepEqual(
+    (await call('ann', 'ListPreferences')).preferences.map(({ key }) => key),
+    ['kept', 'theme'],
+  );
   for (let i = 0; i < 254; i++) await call('ann', 'SetPreference', { key: `${i}`, value: 'x' });
   assert.match(await outcome('ann', 'SetPreference', { key: 'more', value: 'x' }), /TOO_MANY_PREFERENCES/);
 });
@@ -323,7 +405,8 @@ test('an account whose second factor is damaged stays closed to its password', a
   damageRows(6, '\0Tffay', 2);
   assert.match(await salvage(), /second factor.*accepts only recovery codes/);
   await restore();
-  const logIn = (secondFactor) => outcomeOf(team.connect(node, {}, 'Login', { userId: 'fay', password: PASSWORD, secondFactor }));
+  const logIn = (secondFactor) =>
+    outcomeOf(team.connect(node, {}, 'Login', { userId: 'fay', password: PASSWORD, secondFactor }));
   assert.equal(await logIn(''), 'UNAUTHENTICATED SECOND_FACTOR_REQUIRED');
   assert.equal(await logIn(totp(ids.factor.secret, 1)), 'UNAUTHENTICATED LOGIN_FAILED');
   assert.equal(await logIn(ids.factor.recoveryCodes[0]), 'OK');
@@ -344,7 +427,10 @@ test('an emoji with a damaged image is left out with its aliases, and can be add
   damage('the lost emoji', { width: 2 });
   assert.match(await salvage(), /emoji image.*: left out/);
   await restore();
-  assert.deepEqual((await call('root', 'ListEmoji')).emoji.map(({ name }) => name), ['kept', 'kept2']);
+  assert.deepEqual(
+    (await call('root', 'ListEmoji')).emoji.map(({ name }) => name),
+    ['kept', 'kept2'],
+  );
   await call('root', 'SetEmoji', { name: 'lost', aliasOf: 'kept' });
 });
 
@@ -355,14 +441,20 @@ test('a damaged name of the organization is left out, and admin events go on aft
   assert.equal((await call('root', 'GetOrganization')).name, '');
   await call('root', 'SetDisabled', { userId: 'bob', isDisabled: true });
   const { events } = await call('root', 'ListAdminEvents');
-  assert.deepEqual([events[0].target, events.at(-1).method, events.some(({ target }) => target === 'eve')], ['bob', 'Register', true]);
+  assert.deepEqual(
+    [events[0].target, events.at(-1).method, events.some(({ target }) => target === 'eve')],
+    ['bob', 'Register', true],
+  );
 });
 
 test('a damaged app is left out, and the names of its commands are free again', async () => {
   damage('the lost command', { width: 2 });
   assert.match(await salvage(), /app.*: left out; an admin sets the bot's commands again/);
   await restore();
-  assert.deepEqual((await call('root', 'ListCommands')).commands.map(({ name }) => name), ['kept']);
+  assert.deepEqual(
+    (await call('root', 'ListCommands')).commands.map(({ name }) => name),
+    ['kept'],
+  );
   await call('root', 'SetCommands', { botId: 'kept-app', commands: [{ name: 'lost' }] });
 });
 
@@ -370,7 +462,10 @@ test("an app's damaged features are left out", async () => {
   damage('the lost features', { width: 2 });
   assert.match(await salvage(), /app features.*: left out/);
   await restore();
-  assert.deepEqual((await call('root', 'ListApps')).apps.filter(({ features }) => features.hasHome).map(({ botId }) => botId), ['kept-app']);
+  assert.deepEqual(
+    (await call('root', 'ListApps')).apps.filter(({ features }) => features.hasHome).map(({ botId }) => botId),
+    ['kept-app'],
+  );
 });
 
 test('an answer whose pieces are damaged keeps its first text', async () => {
@@ -397,7 +492,8 @@ test('a blank page costs the messages on it', async () => {
 
 test('damage to the log is named, and the store is saved', async () => {
   await serve();
-  for (const text of ['in the log', 'after it']) await call('ann', 'SendMessage', { channelId: 'general', payload: base64(text) });
+  for (const text of ['in the log', 'after it'])
+    await call('ann', 'SendMessage', { channelId: 'general', payload: base64(text) });
   await team.cluster.stopNode(0);
   cpSync(join(healthy, 'store'), join(node.dataDir, 'store'), { recursive: true });
   for (const name of readdirSync(join(node.dataDir, 'log'))) {
@@ -455,9 +551,22 @@ test('a single node that meets damage does not promise a repair', async () => {
 test('lost edits, reactions and deletions are named with their targets, and search agrees with history', async () => {
   const channelId = ids.private;
   const send = async (text, kind, targetSequence) =>
-    (await call('ann', 'SendMessage', { channelId, payload: base64(text), kind, targetSequence, clientMessageId: `id of ${text};` })).sequence;
+    (
+      await call('ann', 'SendMessage', {
+        channelId,
+        payload: base64(text),
+        kind,
+        targetSequence,
+        clientMessageId: `id of ${text};`,
+      })
+    ).sequence;
   await serve();
-  const [once, twice, erased, gone] = [await send('wrong figure'), await send('draft'), await send('regret'), await send('lost original')];
+  const [once, twice, erased, gone] = [
+    await send('wrong figure'),
+    await send('draft'),
+    await send('regret'),
+    await send('lost original'),
+  ];
   const edit = await send('lost edit', 'EDIT', once);
   await send('middle', 'EDIT', twice);
   await send('lost last', 'EDIT', twice);
@@ -471,16 +580,33 @@ test('lost edits, reactions and deletions are named with their targets, and sear
   damage(bytesOf([channelId.length + 1, 0], `\xff${channelId}`), { offset: channelId.length + 6 });
 
   const report = await salvage();
-  for (const [target, text] of [[once, `edit ${edit} is lost`], [once, `reaction ${reaction} is lost`], [twice, 'edit'], [gone, 'edit']]) {
+  for (const [target, text] of [
+    [once, `edit ${edit} is lost`],
+    [once, `reaction ${reaction} is lost`],
+    [twice, 'edit'],
+    [gone, 'edit'],
+  ]) {
     assert.ok(report.includes(`message ${target} of channel "${channelId}": its ${text}`), report);
   }
   assert.doesNotMatch(report, /\\xff/);
   await restore();
-  const found = async (query) => (await call('ann', 'SearchMessages', { query })).hits.map((hit) => hit.message.sequence);
+  const found = async (query) =>
+    (await call('ann', 'SearchMessages', { query })).hits.map((hit) => hit.message.sequence);
   await until('the index', async () => !(await call('ann', 'SearchMessages', { query: 'middle' })).isPartial);
-  assert.deepEqual(await Promise.all(['figure', 'middle', 'draft', 'regret', 'orphan'].map(found)), [[once], [twice], [], [], []]);
+  assert.deepEqual(await Promise.all(['figure', 'middle', 'draft', 'regret', 'orphan'].map(found)), [
+    [once],
+    [twice],
+    [],
+    [],
+    [],
+  ]);
   assert.ok((await history('ann', channelId)).find(({ sequence }) => sequence === erased).isDeleted);
-  const again = await call('ann', 'SendMessage', { channelId, payload: base64('lost-reaction'), kind: 'REACTION', targetSequence: once });
+  const again = await call('ann', 'SendMessage', {
+    channelId,
+    payload: base64('lost-reaction'),
+    kind: 'REACTION',
+    targetSequence: once,
+  });
   assert.notEqual(again.sequence, reaction);
   await assertWorks();
 });

@@ -29,9 +29,10 @@ const outcome = (...args) => outcomeOf(call(...args));
 const signOn = (sub) => site.browser().logIn({ sub, preferred_username: sub });
 const userOf = async (userId) => (await call('boss', 'GetUsers', { userIds: [userId] })).users[0];
 const enable = (userId) => outcome('boss', 'SetDisabled', { userId, isDisabled: false });
-const canRead = async (who, channelId) => await outcome(who, 'ReadHistory', { channelId }) === 'OK';
+const canRead = async (who, channelId) => (await outcome(who, 'ReadHistory', { channelId })) === 'OK';
 const send = (who, channelId) => outcome(who, 'SendMessage', { channelId, payload: btoa('in the log') });
-const hasSent = async (who, channelId) => (await call(who, 'ReadHistory', { channelId })).messages.some(({ payload }) => payload === btoa('in the log'));
+const hasSent = async (who, channelId) =>
+  (await call(who, 'ReadHistory', { channelId })).messages.some(({ payload }) => payload === btoa('in the log'));
 
 // Records, by the size of their keys, their tag and their end.
 const account = (id) => ({ size: 3 + id.length, tag: 'au', end: id });
@@ -42,7 +43,19 @@ const IDENTITIES = { size: 35, tag: 'ax' };
 const TOKENS = { size: 15, tag: 'ct' };
 const HASH_KEY = { size: 3, tag: 'ak' };
 
-function damage(bytes, { size, tag, end = '', isWholePage = false, isCutOff = false, isTraceless = false, isSwapped = false, offsets = [3, 4] }) {
+function damage(
+  bytes,
+  {
+    size,
+    tag,
+    end = '',
+    isWholePage = false,
+    isCutOff = false,
+    isTraceless = false,
+    isSwapped = false,
+    offsets = [3, 4],
+  },
+) {
   const start = Buffer.from(`${String.fromCharCode(size)}\0\0${tag}`);
   for (let at = bytes.indexOf(start); at >= 0; at = bytes.indexOf(start, at + 1)) {
     const [page, value] = [at & -PAGE_BYTES, at + 2 + size];
@@ -50,7 +63,11 @@ function damage(bytes, { size, tag, end = '', isWholePage = false, isCutOff = fa
     if (!isInLeaf || !bytes.subarray(value - end.length, value).equals(Buffer.from(end))) continue;
     for (const i of offsets) bytes[value + i] ^= 4;
     if (isWholePage) bytes.fill(0, page, page + PAGE_BYTES);
-    if (isSwapped) bytes.subarray(page + 16, page + 20).swap32().swap16(); // the first two rows
+    if (isSwapped)
+      bytes
+        .subarray(page + 16, page + 20)
+        .swap32()
+        .swap16(); // the first two rows
     if (isCutOff) bytes.writeUInt16LE(18, page + 12); // the page seems to have one row
     if (isTraceless) bytes.writeUInt16LE(PAGE_BYTES, page + 14); // and no space that others have used
   }
@@ -68,7 +85,10 @@ const salvage = () => runDaemon(['-config', node.configPath, '-salvage', join(cl
 async function lose(...records) {
   const out = join(cluster.dir, 'backup');
   await cluster.stopNode(0);
-  writeFileSync(join(node.dataDir, 'store/data.mdb'), records.reduce(damage, readFileSync(join(healthy, 'store/data.mdb'))));
+  writeFileSync(
+    join(node.dataDir, 'store/data.mdb'),
+    records.reduce(damage, readFileSync(join(healthy, 'store/data.mdb'))),
+  );
   rmSync(out, { force: true });
   const { code, stderr } = await salvage();
   assert.equal(code, 3, stderr);
@@ -87,7 +107,12 @@ async function addPeople() {
   await send('out', 'named');
   // These put whole pages between the accounts and the members.
   await Promise.all(Array.from({ length: 60 }, () => call('boss', 'CreateInvite')));
-  for (const [userId, isDisabled] of [['jay', true], ['jay', false], ['out', true]]) await call('boss', 'SetDisabled', { userId, isDisabled });
+  for (const [userId, isDisabled] of [
+    ['jay', true],
+    ['jay', false],
+    ['out', true],
+  ])
+    await call('boss', 'SetDisabled', { userId, isDisabled });
   people.adm = await site.team.join('adm', ['admin']);
   await call('boss', 'SetGuest', { userId: 'gus', isGuest: true });
   people.fay = await site.team.join('fay', ['talker']);
@@ -98,7 +123,8 @@ async function addPeople() {
   await call('boss', 'LinkIdentity', { userId: 'dis', subject: 'second' });
   await call('boss', 'ImportUser', { sourceKey: 'u', userId: 'ivy' });
   for (const userId of ['dis', 'eve', 'ivy']) await call('boss', 'SetDisabled', { userId, isDisabled: true });
-  for (const userId of ['eve', 'ivy']) await until('the erasure', async () => !(await call('boss', 'EraseUser', { userId })).isErasing);
+  for (const userId of ['eve', 'ivy'])
+    await until('the erasure', async () => !(await call('boss', 'EraseUser', { userId })).isErasing);
 }
 
 async function addChannels() {
@@ -109,15 +135,22 @@ async function addChannels() {
   // These put whole pages between the settings, the members of `news`, and the membership index.
   for (const name of ['before', 'news', 'after']) {
     const memberIds = name === 'news' ? ['bob', 'fay'] : ['sam', 'adm', 'root'];
-    for (let i = 0; i < (name === 'news' ? 1 : 14); i++) ids[name] = (await call(name === 'news' ? 'ann' : 'boss', 'CreatePrivateChannel', { name, memberIds })).channel.channelId;
+    for (let i = 0; i < (name === 'news' ? 1 : 14); i++)
+      ids[name] = (
+        await call(name === 'news' ? 'ann' : 'boss', 'CreatePrivateChannel', { name, memberIds })
+      ).channel.channelId;
   }
-  await call('ann', 'SetChannelPolicy', { channelId: ids.news, policy: { posting: 'RESTRICTED', mentioningEveryone: 'RESTRICTED', posterIds: ['fay'] } });
+  await call('ann', 'SetChannelPolicy', {
+    channelId: ids.news,
+    policy: { posting: 'RESTRICTED', mentioningEveryone: 'RESTRICTED', posterIds: ['fay'] },
+  });
   ids.ofJay = (await call('jay', 'CreatePrivateChannel', { memberIds: ['bob'] })).channel.channelId;
   await call('boss', 'AddChannelMembers', { channelId: ids.late, userIds: ['cyd'] });
   await call('ann', 'SetChannelOwner', { channelId: ids.passed, userId: 'bob' });
   for (const channelId of ['shared', 'closed']) await call('ann', 'CreateChannel', { channelId });
   await call('boss', 'AddChannelMembers', { channelId: 'shared', userIds: ['gus'] });
-  for (const channelId of [ids.archived, 'closed']) await call('ann', 'ArchiveChannel', { channelId, isArchived: true });
+  for (const channelId of [ids.archived, 'closed'])
+    await call('ann', 'ArchiveChannel', { channelId, isArchived: true });
 }
 
 before(async () => {
@@ -146,8 +179,11 @@ afterEach(async () => {
 after(() => site.destroy());
 
 for (const [what, records, sub] of [
-  ['an account with two identities', account('dis'), 'second'], ['an identity', IDENTITIES, 'second'], ['the key of erased identities', HASH_KEY, 'eve'],
-  ['a page of identities', { ...IDENTITIES, isWholePage: true }, 'second'], ['rows that leave no trace', { size: 35, tag: 'az', isCutOff: true, isTraceless: true }, 'eve'],
+  ['an account with two identities', account('dis'), 'second'],
+  ['an identity', IDENTITIES, 'second'],
+  ['the key of erased identities', HASH_KEY, 'eve'],
+  ['a page of identities', { ...IDENTITIES, isWholePage: true }, 'second'],
+  ['rows that leave no trace', { size: 35, tag: 'az', isCutOff: true, isTraceless: true }, 'eve'],
 ]) {
   test(`a refused login creates no account after the loss of ${what}`, async () => {
     await enable('sso:newcomers');
@@ -216,7 +252,10 @@ test('a password that was reset with a lost link stays invalid', async () => {
   await call('nobody', 'Register', { code: ids.reset, password: `new ${PASSWORD}` });
   assert.match(await lose(TOKENS), /log: entry/);
   assert.match(await outcome('nobody', 'Login', { userId: 'bob', password: PASSWORD }), /LOGIN_FAILED/);
-  await call('nobody', 'Register', { code: (await call('boss', 'CreateInvite', { userId: 'bob' })).code, password: PASSWORD });
+  await call('nobody', 'Register', {
+    code: (await call('boss', 'CreateInvite', { userId: 'bob' })).code,
+    password: PASSWORD,
+  });
 });
 
 test('a new password or second factor ends the old ways in, though the factor is lost', async () => {
@@ -228,7 +267,11 @@ test('a new password or second factor ends the old ways in, though the factor is
   assert.match(await outcome('fay', 'WhoAmI'), /^UNAUTHENTICATED/);
 });
 
-for (const [method, request] of [['SetDisabled', { isDisabled: true }], ['SetRoles', { roles: ['member'] }], ['SetGuest', { isGuest: true }]]) {
+for (const [method, request] of [
+  ['SetDisabled', { isDisabled: true }],
+  ['SetRoles', { roles: ['member'] }],
+  ['SetGuest', { isGuest: true }],
+]) {
   test(`${method} demotes an admin, though the other one is lost`, async () => {
     await call('boss', method, { userId: 'adm', ...request });
     await lose(account('root'));
@@ -238,7 +281,8 @@ for (const [method, request] of [['SetDisabled', { isDisabled: true }], ['SetRol
 
 test('a member does not take the channel of an owner whom a loss has disabled', async () => {
   const assertRefused = async () => {
-    for (const channelId of [ids.pair, ids.ofJay]) assert.match(await outcome('bob', 'SetChannelOwner', { channelId, userId: 'bob' }), /^PERMISSION_DENIED/);
+    for (const channelId of [ids.pair, ids.ofJay])
+      assert.match(await outcome('bob', 'SetChannelOwner', { channelId, userId: 'bob' }), /^PERMISSION_DENIED/);
   };
   await assertRefused();
   await lose(account('ann'), standing('jay'));
@@ -257,8 +301,11 @@ test('an unreadable page does not hide the loss of rows elsewhere', async () => 
 
 test('a lost member who was added twice does not get the earlier history', async () => {
   await call('ann', 'AddChannelMembers', { channelId: ids.late, userIds: ['cyd'] });
-  const seesSecret = async () => await canRead('cyd', ids.late) &&
-    (await call('cyd', 'ReadHistory', { channelId: ids.late })).messages.some(({ payload }) => payload === btoa('secret'));
+  const seesSecret = async () =>
+    (await canRead('cyd', ids.late)) &&
+    (await call('cyd', 'ReadHistory', { channelId: ids.late })).messages.some(
+      ({ payload }) => payload === btoa('secret'),
+    );
   assert.equal(await seesSecret(), false);
   await lose(member('cyd'));
   assert.equal(await seesSecret(), false);
@@ -275,7 +322,10 @@ test('those whom a lost owner has removed stay out, and the channel stays', asyn
   for (const channelId of [ids.pair, ids.late]) await call('ann', 'RemoveChannelMember', { channelId, userId: 'bob' });
   assert.notEqual(await outcome('bob', 'AddChannelMembers', { channelId: ids.pair, userIds: ['cyd'] }), 'OK');
   await lose(member('ann'));
-  assert.deepEqual([await canRead('bob', ids.pair), await canRead('bob', ids.late), await canRead('cyd', ids.pair)], [false, false, false]);
+  assert.deepEqual(
+    [await canRead('bob', ids.pair), await canRead('bob', ids.late), await canRead('cyd', ids.pair)],
+    [false, false, false],
+  );
   assert.ok(await canRead('cyd', ids.late));
   await call('boss', 'AddChannelMembers', { channelId: ids.pair, userIds: ['ann'] });
 });
@@ -285,7 +335,10 @@ test('removed members and guests stay out when it is lost who owned the channel'
   await call('ann', 'RemoveChannelMember', { channelId: 'shared', userId: 'gus' });
   assert.notEqual(await outcome('cyd', 'RemoveChannelMember', { channelId: ids.pair, userId: 'bob' }), 'OK');
   await lose(CONVERSATIONS);
-  assert.deepEqual([await canRead('ann', ids.passed), await canRead('gus', 'shared'), await canRead('bob', ids.pair)], [false, false, true]);
+  assert.deepEqual(
+    [await canRead('ann', ids.passed), await canRead('gus', 'shared'), await canRead('bob', ids.pair)],
+    [false, false, true],
+  );
 });
 
 test('a channel that its lost creator has hidden is not public again', async () => {
@@ -304,10 +357,15 @@ test('what a lost owner has deleted or archived stays closed', async () => {
   assert.deepEqual([await canRead('bob', ids.pair), /ARCHIVED/.test(await send('bob', ids.late))], [false, true]);
 });
 
-for (const [what, record] of [['membership', member('ann')], ['conversation', CONVERSATIONS]]) {
+for (const [what, record] of [
+  ['membership', member('ann')],
+  ['conversation', CONVERSATIONS],
+]) {
   test(`what an owner has deleted or purged is hidden, but not destroyed, without the ${what}`, async () => {
     const { sequence } = await call('bob', 'SendMessage', { channelId: ids.pair, payload: btoa('in the log') });
-    await call('ann', 'SendMessages', { messages: [{ channelId: ids.pair, kind: 'DELETE', targetSequence: sequence }] });
+    await call('ann', 'SendMessages', {
+      messages: [{ channelId: ids.pair, kind: 'DELETE', targetSequence: sequence }],
+    });
     await call('ann', 'PurgeChannel', { channelId: ids.late, upToSequence: '1' });
     await lose(record);
     assert.deepEqual([await canRead('bob', ids.pair), await canRead('bob', ids.late)], [false, false]);
@@ -319,27 +377,51 @@ for (const [what, record] of [['membership', member('ann')], ['conversation', CO
 test('the messages and deletions of a lost member count until the removal', async () => {
   const channelId = ids.pair;
   const { sequence } = await call('bob', 'SendMessage', { channelId, payload: btoa('regret') });
-  await call('bob', 'SendMessages', { messages: [{ channelId, payload: btoa('kept') }, { channelId, kind: 'DELETE', targetSequence: sequence }] });
+  await call('bob', 'SendMessages', {
+    messages: [
+      { channelId, payload: btoa('kept') },
+      { channelId, kind: 'DELETE', targetSequence: sequence },
+    ],
+  });
   await call('ann', 'RemoveChannelMember', { channelId, userId: 'bob' });
   assert.notEqual(await send('bob', channelId), 'OK');
   await lose(member('bob'));
   const { messages } = await call('ann', 'ReadHistory', { channelId });
-  assert.deepEqual(messages.filter(({ authorId, payload }) => authorId === 'bob' && payload).map(({ payload }) => atob(payload)), ['kept']);
+  assert.deepEqual(
+    messages.filter(({ authorId, payload }) => authorId === 'bob' && payload).map(({ payload }) => atob(payload)),
+    ['kept'],
+  );
 });
 
-for (const [what, records] of [['records', ['ann', 'bob', 'fay'].map(member)], ['page', [{ ...member('fay'), isWholePage: true }]]]) {
+for (const [what, records] of [
+  ['records', ['ann', 'bob', 'fay'].map(member)],
+  ['page', [{ ...member('fay'), isWholePage: true }]],
+]) {
   test(`a policy decides about the messages of members as it did with their lost ${what}`, async () => {
     const channelId = ids.news;
     const history = async () => (await call('auditor', 'ReadHistory', { channelId })).messages;
-    const { sequence } = await call('ann', 'SendMessage', { channelId, payload: btoa('news'), mentioned: { isEveryone: true } });
-    const reply = { channelId, payload: btoa('reply'), targetSequence: sequence, inThread: true, mentioned: { isEveryone: true } };
+    const { sequence } = await call('ann', 'SendMessage', {
+      channelId,
+      payload: btoa('news'),
+      mentioned: { isEveryone: true },
+    });
+    const reply = {
+      channelId,
+      payload: btoa('reply'),
+      targetSequence: sequence,
+      inThread: true,
+      mentioned: { isEveryone: true },
+    };
     await call('bob', 'SendMessage', reply);
     await call('bob', 'SendMessages', { messages: [reply, reply] });
     for (const who of ['bob', 'fay', 'jay']) await send(who, channelId);
     await call('ann', 'SetChannelOwner', { channelId, userId: 'bob' });
     for (const who of ['ann', 'bob']) await send(who, channelId);
     const sent = await history();
-    assert.deepEqual(sent.map(({ authorId }) => authorId), ['ann', 'bob', 'bob', 'bob', 'fay', 'bob']);
+    assert.deepEqual(
+      sent.map(({ authorId }) => authorId),
+      ['ann', 'bob', 'bob', 'bob', 'fay', 'bob'],
+    );
     assert.equal(/cannot be checked for outdated/.test(await lose(...records)), what === 'page');
     assert.deepEqual(await history(), sent);
   });
@@ -353,7 +435,8 @@ test('an outdated record is reported, also beside a damaged one', async () => {
   const [old, bytes] = [join(healthy, 'store/data.mdb'), path].map((file) => readFileSync(file));
   const key = Buffer.concat([Buffer.from('\x0f\0\0as'), standing('jay').end]);
   const places = function* (file) {
-    for (let at = file.indexOf(key); at >= 0; at = file.indexOf(key, at + 1)) if (file.readUInt16LE((at & -PAGE_BYTES) + 10) === 2) yield at;
+    for (let at = file.indexOf(key); at >= 0; at = file.indexOf(key, at + 1))
+      if (file.readUInt16LE((at & -PAGE_BYTES) + 10) === 2) yield at;
   };
   const [from] = places(old);
   const row = old.subarray(from - 6, from + key.length + old.readUInt32LE(from - 6));
@@ -378,12 +461,18 @@ test('what was refused under a known owner stays without effect, but not what a 
     await outcome('bob', 'RemoveChannelMember', { channelId: ids.pair, userId: 'ann' }),
     await outcome('cyd', 'RemoveChannelMember', { channelId: ids.late, userId: 'bob' }),
   ];
-  assert.deepEqual(refused, refused.map(() => 'PERMISSION_DENIED FORBIDDEN'));
+  assert.deepEqual(
+    refused,
+    refused.map(() => 'PERMISSION_DENIED FORBIDDEN'),
+  );
   await send('bob', ids.late);
   await call('ann', 'SetChannelOwner', { channelId: ids.late, userId: 'bob' });
   await call('bob', 'RemoveChannelMember', { channelId: ids.late, userId: 'cyd' });
   await lose(member('bob'));
-  assert.deepEqual([await canRead('ann', ids.pair), await hasSent('ann', ids.late), await canRead('cyd', ids.late)], [true, true, false]);
+  assert.deepEqual(
+    [await canRead('ann', ids.pair), await hasSent('ann', ids.late), await canRead('cyd', ids.late)],
+    [true, true, false],
+  );
 });
 
 test('a channel outlasts the departure of the only member who is not lost', async () => {
@@ -394,15 +483,24 @@ test('a channel outlasts the departure of the only member who is not lost', asyn
 });
 
 test('a refused deletion costs neither the channel nor its later messages', async () => {
-  for (const [who, method, channelId] of [['cyd', 'TrashChannel', 'shared'], ['ann', 'DeleteChannel', ids.passed]]) {
+  for (const [who, method, channelId] of [
+    ['cyd', 'TrashChannel', 'shared'],
+    ['ann', 'DeleteChannel', ids.passed],
+  ]) {
     assert.match(await outcome(who, method, { channelId }), /^PERMISSION_DENIED/);
     assert.equal(await send('bob', channelId), 'OK');
   }
   await lose(CONVERSATIONS);
   const { channels } = await call('boss', 'ListTrash');
-  assert.deepEqual(channels.map(({ deleteUnixMs }) => deleteUnixMs), ['0', '0']);
+  assert.deepEqual(
+    channels.map(({ deleteUnixMs }) => deleteUnixMs),
+    ['0', '0'],
+  );
   for (const channelId of ['shared', ids.passed]) await outcome('boss', 'RestoreChannel', { channelId });
-  assert.deepEqual([await hasSent('bob', 'shared'), await canRead('bob', ids.passed) && await hasSent('bob', ids.passed)], [true, true]);
+  assert.deepEqual(
+    [await hasSent('bob', 'shared'), (await canRead('bob', ids.passed)) && (await hasSent('bob', ids.passed))],
+    [true, true],
+  );
 });
 
 for (const isWholePage of [false, true]) {
@@ -421,5 +519,8 @@ test('commands that the loss does not concern are applied', async () => {
   await call('ann', 'AddChannelMembers', { channelId: ids.pair, userIds: ['cyd'] });
   await enable('dis');
   assert.doesNotMatch(await lose(account('sam')), /log: entry/);
-  assert.deepEqual([await outcome('new', 'WhoAmI'), await canRead('cyd', ids.pair), (await signOn('second')).status], ['OK', true, 200]);
+  assert.deepEqual(
+    [await outcome('new', 'WhoAmI'), await canRead('cyd', ids.pair), (await signOn('second')).status],
+    ['OK', true, 200],
+  );
 });

@@ -14,12 +14,16 @@ const MAIL = 'mail: {url: "smtp://127.0.0.1:1", from: chat@example.com}\n';
 describe('settings that must agree', () => {
   let cluster;
   const status = async (...flags) => (await ctl(['status', '-addr', cluster.nodes[0].grpc, ...flags])).stdout;
-  const short = (differences) => Object.fromEntries(differences.map(({ key, groups }) => [key, groups.map(({ nodeIds }) => nodeIds.join()).join(' | ')]));
+  const short = (differences) =>
+    Object.fromEntries(
+      differences.map(({ key, groups }) => [key, groups.map(({ nodeIds }) => nodeIds.join()).join(' | ')]),
+    );
 
   async function allReport(expected) {
     for (const node of cluster.running) {
-      await until(`${node.id} to report ${JSON.stringify(expected)}`,
-        async () => isDeepStrictEqual(short((await cluster.status(node)).configDifferences), expected));
+      await until(`${node.id} to report ${JSON.stringify(expected)}`, async () =>
+        isDeepStrictEqual(short((await cluster.status(node)).configDifferences), expected),
+      );
     }
   }
 
@@ -31,7 +35,9 @@ describe('settings that must agree', () => {
 
   before(async () => {
     const first = [`${MAIL}backups: {every: 60m}\nlog: {slow_request: 2s}\n`, MAIL, ''];
-    cluster = await Cluster.start({ extra: (node) => `http: {public_url: "https://chat.example.com"}\n${node.settings ?? first[node.index] ?? MAIL}` });
+    cluster = await Cluster.start({
+      extra: (node) => `http: {public_url: "https://chat.example.com"}\n${node.settings ?? first[node.index] ?? MAIL}`,
+    });
   });
   after(() => cluster?.destroy());
 
@@ -83,7 +89,10 @@ describe('settings that must agree', () => {
   });
 
   test('a read replica is not compared in keys that have no effect on it', async () => {
-    await reload(await cluster.addReadReplica(), `${MAIL}push: {delay: 1s}\nwebhooks: {allowed_hosts: [hooks.example.com]}\n`);
+    await reload(
+      await cluster.addReadReplica(),
+      `${MAIL}push: {delay: 1s}\nwebhooks: {allowed_hosts: [hooks.example.com]}\n`,
+    );
     await allReport({ 'webhooks.allowed_hosts': 'node1,node2,node3 | node4' });
   });
 });

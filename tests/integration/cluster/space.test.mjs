@@ -39,12 +39,16 @@ async function withCluster({ size, extra, volumeMib }, body) {
 // Repeats `write`, eight at a time, until one is refused. Resolves to the number that succeeded.
 async function fill(write) {
   let count = 0;
-  await until('DISK_FULL', async () => {
-    const results = await Promise.allSettled(range(8, write));
-    const errors = results.filter(({ status }) => status === 'rejected').map(({ reason }) => reason);
-    count += results.length - errors.length;
-    return errors.some((error) => errorDetails(error).info?.reason === 'DISK_FULL');
-  }, { every: 0 });
+  await until(
+    'DISK_FULL',
+    async () => {
+      const results = await Promise.allSettled(range(8, write));
+      const errors = results.filter(({ status }) => status === 'rejected').map(({ reason }) => reason);
+      count += results.length - errors.length;
+      return errors.some((error) => errorDetails(error).info?.reason === 'DISK_FULL');
+    },
+    { every: 0 },
+  );
   return count;
 }
 
@@ -68,12 +72,18 @@ async function restart(cluster, whileDown = () => {}) {
 // Another program takes all that is free.
 function stuff(node) {
   for (const bytes of [MIB, 4096]) {
-    assert.throws(() => { for (;;) appendFileSync(join(node.dataDir, 'other'), Buffer.alloc(bytes)); }, { code: 'ENOSPC' });
+    assert.throws(
+      () => {
+        for (;;) appendFileSync(join(node.dataDir, 'other'), Buffer.alloc(bytes));
+      },
+      { code: 'ENOSPC' },
+    );
   }
 }
 
 const writesAgain = (client) => until('a write to succeed', () => client.send(large('b')));
-const update = (client, channelId, retention) => client.call(client.messenger, 'UpdateChannel', { channelId, retention });
+const update = (client, channelId, retention) =>
+  client.call(client.messenger, 'UpdateChannel', { channelId, retention });
 const storeBytes = (node) => statSync(join(node.dataDir, 'store', 'data.mdb')).size;
 async function succeed(cluster, ...args) {
   const { code, stderr } = await ctl(cluster, ...args, '-timeout', '30s');
@@ -83,113 +93,129 @@ async function succeed(cluster, ...args) {
 describe('at limits.store_size', { concurrency: 2 }, () => {
   const extra = 'limits: {store_size: 8MiB}';
 
-  test('three full nodes refuse growth only, also after a restart, and a purge makes them writable', () => withCluster({ size: 3, extra }, async (cluster, client) => {
-    await client.sendAll(range(3, () => ({ channelId: 'b', payload: Buffer.from('small') })));
-    await client.propose({ op: 'SET', key: 'k', value: 'v' });
-    const count = await fillCluster(cluster, () => client.send(large('a')));
-    assert.ok(count * 60000 > 6 * MIB && count * 60000 < 8 * MIB, `${count} messages fill it`);
-    await restart(cluster);
-    assert.deepEqual(await refusal(client.send({ channelId: 'b' })), FULL);
-    assert.deepEqual(await refusal(client.createChannel({ channelId: 'c' })), FULL);
-    assert.equal((await client.all('a')).length, count);
+  test('three full nodes refuse growth only, also after a restart, and a purge makes them writable', () =>
+    withCluster({ size: 3, extra }, async (cluster, client) => {
+      await client.sendAll(range(3, () => ({ channelId: 'b', payload: Buffer.from('small') })));
+      await client.propose({ op: 'SET', key: 'k', value: 'v' });
+      const count = await fillCluster(cluster, () => client.send(large('a')));
+      assert.ok(count * 60000 > 6 * MIB && count * 60000 < 8 * MIB, `${count} messages fill it`);
+      await restart(cluster);
+      assert.deepEqual(await refusal(client.send({ channelId: 'b' })), FULL);
+      assert.deepEqual(await refusal(client.createChannel({ channelId: 'c' })), FULL);
+      assert.equal((await client.all('a')).length, count);
 
-    await client.send({ channelId: 'b', kind: 'DELETE', targetSequence: 1 });
-    assert.equal((await client.propose({ op: 'DELETE', key: 'k' })).success, true);
-    await succeed(cluster, 'verify');
-    await succeed(cluster, 'backup', 'save', join(cluster.dir, 'backup'));
-    await update(client, 'b', { maxMessages: 2 });
-    await client.call(client.messenger, 'DeleteChannel', { channelId: 'b' });
+      await client.send({ channelId: 'b', kind: 'DELETE', targetSequence: 1 });
+      assert.equal((await client.propose({ op: 'DELETE', key: 'k' })).success, true);
+      await succeed(cluster, 'verify');
+      await succeed(cluster, 'backup', 'save', join(cluster.dir, 'backup'));
+      await update(client, 'b', { maxMessages: 2 });
+      await client.call(client.messenger, 'DeleteChannel', { channelId: 'b' });
 
-    await purge(client, 'a');
-    await client.createChannel({ channelId: 'b' });
-    assert.ok(await fillCluster(cluster, () => client.send(large('b'))) > count * 0.9);
-    for (const node of cluster.nodes) assert.ok(storeBytes(node) <= 8 * MIB);
-  }));
+      await purge(client, 'a');
+      await client.createChannel({ channelId: 'b' });
+      assert.ok((await fillCluster(cluster, () => client.send(large('b')))) > count * 0.9);
+      for (const node of cluster.nodes) assert.ok(storeBytes(node) <= 8 * MIB);
+    }));
 
-  test('a member of a full cluster can be replaced', () => withCluster({ size: 3, extra }, async (cluster, client) => {
-    await fillCluster(cluster, () => client.send(large('a')));
-    const [old] = cluster.followersOf(await cluster.leader());
-    const node = await cluster.enlist();
-    cluster.startNode(node.index);
-    await succeed(cluster, 'member', 'replace', old.id, `${node.id}=${node.raft},${node.grpc}`);
-    await until('the old member to leave', () => !old.process.isRunning);
-    old.process = null; // its exit is no failure
-  }));
+  test('a member of a full cluster can be replaced', () =>
+    withCluster({ size: 3, extra }, async (cluster, client) => {
+      await fillCluster(cluster, () => client.send(large('a')));
+      const [old] = cluster.followersOf(await cluster.leader());
+      const node = await cluster.enlist();
+      cluster.startNode(node.index);
+      await succeed(cluster, 'member', 'replace', old.id, `${node.id}=${node.raft},${node.grpc}`);
+      await until('the old member to leave', () => !old.process.isRunning);
+      old.process = null; // its exit is no failure
+    }));
 
-  test('ageing goes on, and makes a full node writable', () => withCluster({ size: 1, extra }, async (cluster, client) => {
-    await fillCluster(cluster, () => client.send(large('a')));
-    const { messages: [first] } = await client.history({ channelId: 'a', limit: 1 });
-    await update(client, 'a', { maxAgeMs: Date.now() + 1500 - Number(first.timestampUnixMs) });
-    await writesAgain(client);
-  }));
+  test('ageing goes on, and makes a full node writable', () =>
+    withCluster({ size: 1, extra }, async (cluster, client) => {
+      await fillCluster(cluster, () => client.send(large('a')));
+      const {
+        messages: [first],
+      } = await client.history({ channelId: 'a', limit: 1 });
+      await update(client, 'a', { maxAgeMs: Date.now() + 1500 - Number(first.timestampUnixMs) });
+      await writesAgain(client);
+    }));
 
-  test('a purge of small messages that share their pages with others makes it writable', () => withCluster({ size: 1, extra: 'limits: {store_size: 2MiB}' }, async (cluster, client) => {
-    const message = (i) => ({ channelId: 'ab'[i % 2], payload: Buffer.alloc(300) });
-    await fillCluster(cluster, () => client.sendAll(range(4, message)));
-    await purge(client, 'a');
-    await until('it to have space', async () => !(await statusOf(cluster.nodes[0])).is_store_full);
-    assert.ok(await fill(() => client.send(large('b'))) > 8);
-  }));
+  test('a purge of small messages that share their pages with others makes it writable', () =>
+    withCluster({ size: 1, extra: 'limits: {store_size: 2MiB}' }, async (cluster, client) => {
+      const message = (i) => ({ channelId: 'ab'[i % 2], payload: Buffer.alloc(300) });
+      await fillCluster(cluster, () => client.sendAll(range(4, message)));
+      await purge(client, 'a');
+      await until('it to have space', async () => !(await statusOf(cluster.nodes[0])).is_store_full);
+      assert.ok((await fill(() => client.send(large('b')))) > 8);
+    }));
 
-  test('a follower whose smaller store has overflowed recovers by a purge', () => withCluster({ size: 3, extra: (node) => (node.index === 2 ? 'limits: {store_size: 2MiB}' : '') }, async (cluster, client) => {
-    const small = cluster.nodes[2];
-    if (client.leader === small) await client.transfer(cluster.nodes[0].id);
-    await client.follow(client.leader);
-    await until('6 MiB to be written', async () => (await client.send(large('a'))).sequence >= 100, { every: 0 });
-    await until('it to be full', async () => (await statusOf(small)).is_store_full);
-    await small.process.event('store_commit_failed');
-    assert.deepEqual((await ctl(cluster, 'status')).stdout.match(/^\S+(?=: DISK FULL)/gm), [small.id]);
-    const [error] = await once(cluster.client(small).cluster.Backup({}).resume(), 'error');
-    assert.equal(errorDetails(error).info.reason, 'DISK_FULL');
-    await purge(client, 'a');
-    await until('it to have space', async () => !(await statusOf(small)).is_store_full);
-    await succeed(cluster, 'verify');
-  }));
+  test('a follower whose smaller store has overflowed recovers by a purge', () =>
+    withCluster(
+      { size: 3, extra: (node) => (node.index === 2 ? 'limits: {store_size: 2MiB}' : '') },
+      async (cluster, client) => {
+        const small = cluster.nodes[2];
+        if (client.leader === small) await client.transfer(cluster.nodes[0].id);
+        await client.follow(client.leader);
+        await until('6 MiB to be written', async () => (await client.send(large('a'))).sequence >= 100, { every: 0 });
+        await until('it to be full', async () => (await statusOf(small)).is_store_full);
+        await small.process.event('store_commit_failed');
+        assert.deepEqual((await ctl(cluster, 'status')).stdout.match(/^\S+(?=: DISK FULL)/gm), [small.id]);
+        const [error] = await once(cluster.client(small).cluster.Backup({}).resume(), 'error');
+        assert.equal(errorDetails(error).info.reason, 'DISK_FULL');
+        await purge(client, 'a');
+        await until('it to have space', async () => !(await statusOf(small)).is_store_full);
+        await succeed(cluster, 'verify');
+      },
+    ));
 });
 
 describe('on a full volume', { concurrency: 2, ...needs(canMount(), 'may not mount') }, () => {
-  test('that the nodes have filled, each purge makes them writable, also after a restart', () => withCluster({ size: 3, volumeMib: 32 }, async (cluster, client) => {
-    const count = await fillCluster(cluster, () => client.send(large('a')));
-    assert.ok(count * 60000 > 14 * MIB, `${count} messages fill it`);
-    const error = await refused(compact(cluster.client(cluster.nodes[0])));
-    assert.equal(errorDetails(error).info.reason, 'DISK_FULL');
-    assert.match(error.details, /needs \d+ MiB/);
-    await restart(cluster, () => cluster.nodes.forEach(stuff));
-    assert.deepEqual(await refusal(client.send({ channelId: 'b' })), FULL);
-    assert.equal((await client.all('a')).length, count);
-    const { code, stderr } = await ctl(cluster, 'backup', 'save', join(cluster.dir, 'backup'), '-timeout', '20s');
-    assert.equal(code, 1);
-    assert.match(stderr, /DISK_FULL/);
+  test('that the nodes have filled, each purge makes them writable, also after a restart', () =>
+    withCluster({ size: 3, volumeMib: 32 }, async (cluster, client) => {
+      const count = await fillCluster(cluster, () => client.send(large('a')));
+      assert.ok(count * 60000 > 14 * MIB, `${count} messages fill it`);
+      const error = await refused(compact(cluster.client(cluster.nodes[0])));
+      assert.equal(errorDetails(error).info.reason, 'DISK_FULL');
+      assert.match(error.details, /needs \d+ MiB/);
+      await restart(cluster, () => cluster.nodes.forEach(stuff));
+      assert.deepEqual(await refusal(client.send({ channelId: 'b' })), FULL);
+      assert.equal((await client.all('a')).length, count);
+      const { code, stderr } = await ctl(cluster, 'backup', 'save', join(cluster.dir, 'backup'), '-timeout', '20s');
+      assert.equal(code, 1);
+      assert.match(stderr, /DISK_FULL/);
 
-    await purge(client, 'a');
-    await writesAgain(client);
-    assert.ok(await fillCluster(cluster, () => client.send(large('b'))) > count * 0.7);
-    await purge(client, 'b');
-    await succeed(cluster, 'compact');
-    for (const node of cluster.nodes) assert.deepEqual(filesWith(node.dataDir, 'LARGE'), []);
-    await succeed(cluster, 'backup', 'save', join(cluster.dir, 'backup'));
-  }));
+      await purge(client, 'a');
+      await writesAgain(client);
+      assert.ok((await fillCluster(cluster, () => client.send(large('b')))) > count * 0.7);
+      await purge(client, 'b');
+      await succeed(cluster, 'compact');
+      for (const node of cluster.nodes) assert.deepEqual(filesWith(node.dataDir, 'LARGE'), []);
+      await succeed(cluster, 'backup', 'save', join(cluster.dir, 'backup'));
+    }));
 
-  test('that another program has filled, a purge and Compact work from the reserve', () => withCluster({ size: 1, volumeMib: 48 }, async (cluster, client) => {
-    const [node] = cluster.nodes;
-    await client.send({ channelId: 'b', payload: Buffer.from('kept') });
-    for (let i = 0; i < 50; i += 1) await client.send(large('a'));
-    await until('it to be full', async () => {
-      stuff(node);
-      return client.send(large('a')).then(() => false, (error) => errorDetails(error).info?.reason === 'DISK_FULL');
-    });
-    await purge(client, 'a');
-    await compact(client);
-    assert.deepEqual(filesWith(node.dataDir, 'LARGE'), []);
-    await writesAgain(client);
-    assert.equal(String((await client.all('b'))[0].payload), 'kept');
-  }));
+  test('that another program has filled, a purge and Compact work from the reserve', () =>
+    withCluster({ size: 1, volumeMib: 48 }, async (cluster, client) => {
+      const [node] = cluster.nodes;
+      await client.send({ channelId: 'b', payload: Buffer.from('kept') });
+      for (let i = 0; i < 50; i += 1) await client.send(large('a'));
+      await until('it to be full', async () => {
+        stuff(node);
+        return client.send(large('a')).then(
+          () => false,
+          (error) => errorDetails(error).info?.reason === 'DISK_FULL',
+        );
+      });
+      await purge(client, 'a');
+      await compact(client);
+      assert.deepEqual(filesWith(node.dataDir, 'LARGE'), []);
+      await writesAgain(client);
+      assert.equal(String((await client.all('b'))[0].payload), 'kept');
+    }));
 
-  test('a channel with a size limit takes many times the volume without a refusal', () => withCluster({ size: 1, volumeMib: 16 }, async (cluster, client) => {
-    await update(client, 'a', { maxBytes: MIB });
-    for (let i = 0; i < 100; i += 1) await Promise.all(range(8, () => client.send(large('a'))));
-    assert.equal((await client.send(large('a'))).sequence, '801');
-  }));
+  test('a channel with a size limit takes many times the volume without a refusal', () =>
+    withCluster({ size: 1, volumeMib: 16 }, async (cluster, client) => {
+      await update(client, 'a', { maxBytes: MIB });
+      for (let i = 0; i < 100; i += 1) await Promise.all(range(8, () => client.send(large('a'))));
+      assert.equal((await client.send(large('a'))).sequence, '801');
+    }));
 });
 
 test('a full volume without space for the lock file is named, and is no crash', needs(canMount(), 'cannot mount'), () =>
@@ -204,4 +230,5 @@ test('a full volume without space for the lock file is named, and is no crash', 
     assert.match(node.process.stderr, /make room/);
     rmSync(join(node.dataDir, 'filler'));
     await cluster.ready(cluster.startNode(0));
-  }));
+  }),
+);

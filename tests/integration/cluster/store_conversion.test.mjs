@@ -17,14 +17,20 @@ let storeBytes;
 
 // Every file's path and hash. LMDB's lock file holds no data.
 function fingerprint(dir) {
-  return readdirSync(dir, { withFileTypes: true }).filter(({ name }) => name !== 'lock.mdb').flatMap((entry) => {
-    const path = join(dir, entry.name);
-    if (entry.isDirectory()) return fingerprint(path).map((line) => `${entry.name}/${line}`);
-    return [`${entry.name} ${createHash('sha256').update(readFileSync(path)).digest('hex')}`];
-  }).sort();
+  return readdirSync(dir, { withFileTypes: true })
+    .filter(({ name }) => name !== 'lock.mdb')
+    .flatMap((entry) => {
+      const path = join(dir, entry.name);
+      if (entry.isDirectory()) return fingerprint(path).map((line) => `${entry.name}/${line}`);
+      return [`${entry.name} ${createHash('sha256').update(readFileSync(path)).digest('hex')}`];
+    })
+    .sort();
 }
 
-const events = (stderr) => entries(stderr).map(({ event }) => event).filter((event) => event?.startsWith('store_conversion_'));
+const events = (stderr) =>
+  entries(stderr)
+    .map(({ event }) => event)
+    .filter((event) => event?.startsWith('store_conversion_'));
 
 function configure(extra) {
   cluster.extra = extra;
@@ -37,10 +43,18 @@ async function assertServesAll() {
   cluster.startNode(0);
   await cluster.leader();
   const { channels } = await cluster.client(node).channels();
-  assert.deepEqual(channels.map(({ lastSequence }) => Number(lastSequence)), Array(10).fill(MESSAGES / 10));
+  assert.deepEqual(
+    channels.map(({ lastSequence }) => Number(lastSequence)),
+    Array(10).fill(MESSAGES / 10),
+  );
   const messages = await cluster.client(node).all('c3');
   assert.equal(messages.length, MESSAGES / 10);
-  const again = { channelId: 'c3', authorId: 'ann', payload: messages[0].payload, clientMessageId: messages[0].clientMessageId };
+  const again = {
+    channelId: 'c3',
+    authorId: 'ann',
+    payload: messages[0].payload,
+    clientMessageId: messages[0].clientMessageId,
+  };
   assert.deepEqual(await cluster.client(node).send(again), { sequence: '1', deduplicated: true });
   cluster.closeClients();
   assert.equal((await cluster.stopNode(0)).code, 0);
@@ -65,13 +79,17 @@ beforeEach(async () => {
   cpSync(template, node.dataDir, { recursive: true });
   configure('');
 });
-after(async () => { await cluster?.destroy(); });
+after(async () => {
+  await cluster?.destroy();
+});
 
 test('a store at 80 % of limits.store_size is converted, with progress lines', async () => {
   configure(`limits: {store_size: ${Math.ceil(storeBytes / 0.8 / 1024)}KiB}`);
   await assertServesAll();
-  assert.deepEqual([...new Set(events(node.process.stderr))],
-    ['store_conversion_started', 'store_conversion_progress', 'store_conversion_finished']);
+  assert.deepEqual(
+    [...new Set(events(node.process.stderr))],
+    ['store_conversion_started', 'store_conversion_progress', 'store_conversion_finished'],
+  );
   assert.match(readFileSync(join(node.dataDir, 'identity'), 'utf8'), /^raftogram data_dir 2\n/);
   assert.deepEqual(readdirSync(join(node.dataDir, 'store')).sort(), ['data.mdb', 'lock.mdb']);
 });
@@ -86,24 +104,28 @@ test('too small a limits.store_size changes nothing, and the size that the error
   await assertServesAll();
 });
 
-test('too little free space changes nothing, and the space that the error names works', needs(canMount(), 'may not mount'), async () => {
-  const store = join(node.dataDir, 'store');
-  rmSync(store, { recursive: true });
-  mkdirSync(store);
-  assert.equal(mountDisk(store, storeBytes + (1 << 20)).status, 0);
-  try {
-    cpSync(join(template, 'store'), store, { recursive: true });
-    const { code, stderr } = await run();
-    assert.equal(code, 1);
-    assert.deepEqual(fingerprint(node.dataDir), fingerprint(template));
-    const [, mib] = /needs (\d+) MiB of free space/.exec(stderr);
-    assert.equal(resizeDisk(store, storeBytes + (64 << 10) + (Number(mib) << 20)).status, 0);
-    await assertServesAll();
-  } finally {
-    await node.process.stop();
-    unmountDisk(store);
-  }
-});
+test(
+  'too little free space changes nothing, and the space that the error names works',
+  needs(canMount(), 'may not mount'),
+  async () => {
+    const store = join(node.dataDir, 'store');
+    rmSync(store, { recursive: true });
+    mkdirSync(store);
+    assert.equal(mountDisk(store, storeBytes + (1 << 20)).status, 0);
+    try {
+      cpSync(join(template, 'store'), store, { recursive: true });
+      const { code, stderr } = await run();
+      assert.equal(code, 1);
+      assert.deepEqual(fingerprint(node.dataDir), fingerprint(template));
+      const [, mib] = /needs (\d+) MiB of free space/.exec(stderr);
+      assert.equal(resizeDisk(store, storeBytes + (64 << 10) + (Number(mib) << 20)).status, 0);
+      await assertServesAll();
+    } finally {
+      await node.process.stop();
+      unmountDisk(store);
+    }
+  },
+);
 
 test('SIGTERM cancels the conversion: exit code 0, and nothing has changed', async () => {
   // The signal is blocked and pending when the daemon starts, so the conversion cannot outrun it.

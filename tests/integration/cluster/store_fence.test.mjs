@@ -23,7 +23,11 @@ test('ids from before and after the fence are known after a restart and a snapsh
   for (let batch = 0; batch < BATCHES; batch++) {
     await sendBatch(client, batch);
     if (batch === 1 || batch >= 10) await compact(client); // a commit, and so a table
-    if (batch === 1) assert.deepEqual(cluster.nodes.flatMap((node) => node.process.events('data_dir_fenced')), []);
+    if (batch === 1)
+      assert.deepEqual(
+        cluster.nodes.flatMap((node) => node.process.events('data_dir_fenced')),
+        [],
+      );
     if (batch === 9) for (const node of cluster.nodes) await node.process.event('data_dir_fenced', { format: 11 });
   }
 
@@ -42,6 +46,9 @@ test('ids from before and after the fence are known after a restart and a snapsh
   assert.equal(Number(sequence), BATCH * BATCHES + 1);
   for (const node of cluster.nodes) {
     await cluster.ready(node);
-    await until(`${node.id} to apply the same`, async () => (await cluster.client(node).channels()).channels[0]?.lastSequence === sequence);
+    await until(
+      `${node.id} to apply the same`,
+      async () => (await cluster.client(node).channels()).channels[0]?.lastSequence === sequence,
+    );
   }
 });

@@ -11,7 +11,9 @@ import { writeUsers } from '../lib/tokens.mjs';
 
 const GIB = 2 ** 30;
 let cluster;
-afterEach(async () => { await cluster?.destroy(); });
+afterEach(async () => {
+  await cluster?.destroy();
+});
 
 function startWith(wrapper, node) {
   node.process = new Process(node.id, ['-config', node.configPath], { logPath: node.logPath, wrapper });
@@ -38,20 +40,37 @@ auth: {mode: required, users_file: ${writeUsers(cluster.dir)}, roles: {admin: {c
     cluster.writeConfigs();
     startWith(['env', '--block-signal=BUS,SEGV'], node);
     const headers = { authorization: `Basic ${Buffer.from('ops:wrong').toString('base64')}` };
-    await until('a login to be refused', async () => (await fetch(`http://${node.http}/status`, { headers })).status === 401);
+    await until(
+      'a login to be refused',
+      async () => (await fetch(`http://${node.http}/status`, { headers })).status === 401,
+    );
 
     const FAULTS = (1n << 6n) | (1n << 10n); // SIGBUS and SIGSEGV
     const tasks = `/proc/${node.process.child.pid}/task`;
     // A thread that is just starting blocks everything for a moment.
-    await until('no thread to block them', () => {
-      const threads = readdirSync(tasks).map((task) => readFileSync(join(tasks, task, 'status'), 'utf8')).map((text) => ({
-        name: /^Name:\s+(.*)/.exec(text)[1],
-        isBlocking: (BigInt(`0x${/^SigBlk:\s+(\w+)/m.exec(text)[1]}`) & FAULTS) !== 0n,
-      })).filter(({ name }) => !name.startsWith('iou-')); // the kernel's own
-      for (const wanted of ['http', 'log', 'login', 'audit']) assert.ok(threads.some(({ name }) => name === wanted), wanted);
-      assert.deepEqual(threads.filter(({ isBlocking }) => isBlocking), []);
-      return true;
-    }, { timeout: 20000 });
+    await until(
+      'no thread to block them',
+      () => {
+        const threads = readdirSync(tasks)
+          .map((task) => readFileSync(join(tasks, task, 'status'), 'utf8'))
+          .map((text) => ({
+            name: /^Name:\s+(.*)/.exec(text)[1],
+            isBlocking: (BigInt(`0x${/^SigBlk:\s+(\w+)/m.exec(text)[1]}`) & FAULTS) !== 0n,
+          }))
+          .filter(({ name }) => !name.startsWith('iou-')); // the kernel's own
+        for (const wanted of ['http', 'log', 'login', 'audit'])
+          assert.ok(
+            threads.some(({ name }) => name === wanted),
+            wanted,
+          );
+        assert.deepEqual(
+          threads.filter(({ isBlocking }) => isBlocking),
+          [],
+        );
+        return true;
+      },
+      { timeout: 20000 },
+    );
   });
 });
 
@@ -62,11 +81,16 @@ describe('a small address space', { skip: isSanitized && 'the daemon is built wi
   for (const gib of [512, 8]) {
     test(`with ${gib} GiB a wiped node is filled, and compaction, backup and restore work`, async () => {
       const limit = ['prlimit', `--as=${gib * GIB}`];
-      cluster = await Cluster.create({ extra: 'raft: {snapshot_interval: 1s, snapshot_threshold: 100, trailing_logs: 50}' });
+      cluster = await Cluster.create({
+        extra: 'raft: {snapshot_interval: 1s, snapshot_threshold: 100, trailing_logs: 50}',
+      });
       for (const node of cluster.nodes) startWith(limit, node);
       await fill(cluster, { channelId: 'c', count: 300, bytes: 32768, window: 16 });
       await until('all logs to be cut', async () =>
-        (await Promise.all(cluster.nodes.map((node) => cluster.status(node)))).every(({ firstIndex }) => Number(firstIndex) > 1));
+        (await Promise.all(cluster.nodes.map((node) => cluster.status(node)))).every(
+          ({ firstIndex }) => Number(firstIndex) > 1,
+        ),
+      );
 
       const [wiped] = cluster.followersOf(await cluster.leader());
       await cluster.stopNode(wiped.index);
@@ -74,7 +98,7 @@ describe('a small address space', { skip: isSanitized && 'the daemon is built wi
       startWith(limit, wiped);
       await cluster.ready(wiped, { timeout: 30000 });
       assert.equal((await cluster.client(wiped).all('c')).length, 300);
-      assert.ok((await wiped.process.event('store_size_lowered')).store_size_bytes >= gib * GIB / 8);
+      assert.ok((await wiped.process.event('store_size_lowered')).store_size_bytes >= (gib * GIB) / 8);
 
       const ctl = (...args) => execFileSync(limit[0], [limit[1], join(BUILD, 'raftogramctl'), ...args]);
       const backup = join(cluster.dir, 'backup');
@@ -83,7 +107,9 @@ describe('a small address space', { skip: isSanitized && 'the daemon is built wi
       ctl('backup', 'verify', backup);
       await cluster.stopNode(wiped.index);
       rmSync(wiped.dataDir, { recursive: true });
-      const restored = await runDaemon(['-config', wiped.configPath, '-restore', backup], { wrapper: ['prlimit', `--as=${GIB}`] });
+      const restored = await runDaemon(['-config', wiped.configPath, '-restore', backup], {
+        wrapper: ['prlimit', `--as=${GIB}`],
+      });
       assert.equal(restored.code, 0, restored.stderr);
     });
   }

@@ -28,7 +28,8 @@ before(async () => {
 after(() => team.destroy());
 
 const ask = (headers) => outcomeOf(team.connect(wrong, headers, 'Status'));
-const dated = (iat, exp) => bearer(team.issuer.token('operator', ['admin'], { iat: inSeconds(iat), exp: inSeconds(exp) }));
+const dated = (iat, exp) =>
+  bearer(team.issuer.token('operator', ['admin'], { iat: inSeconds(iat), exp: inSeconds(exp) }));
 
 const readiness = async (node) => (await fetch(`http://${node.http}/readyz`)).text();
 
@@ -49,7 +50,7 @@ test('far behind, it accepts no token that its log shows to be expired, and reje
   assert.equal(await ask(dated(3000, 4000)), 'OK', 'a clock that passes the log counts again');
   setClock(wrong, -YEAR_MS);
   for (const { index } of [second, third]) cluster.startNode(index);
-  await until('the final refusal', async () => await ask(expired) === 'UNAUTHENTICATED TOKEN_EXPIRED');
+  await until('the final refusal', async () => (await ask(expired)) === 'UNAUTHENTICATED TOKEN_EXPIRED');
   assert.equal(await ask(team.operator), 'OK');
 });
 
@@ -58,13 +59,21 @@ test('far ahead, it ends no token, invite or WebSocket while the third node is d
   await team.call(team.root, 'CreateBot', { userId: 'bot', roles: ['member'] });
   const bot = await team.call(team.root, 'CreateToken', { userId: 'bot', name: 'test', ttlMs: YEAR_MS + DAY_MS / 2 });
   await startAlone(YEAR_MS);
-  await assert.rejects(team.connect(wrong, team.operator, 'Status'), { outcome: RETRY, message: /no majority has confirmed/, metadata: {} });
+  await assert.rejects(team.connect(wrong, team.operator, 'Status'), {
+    outcome: RETRY,
+    message: /no majority has confirmed/,
+    metadata: {},
+  });
   cluster.startNode(second.index);
   await wrong.process.event('clock_offset');
-  await until('all checks but the clock', async () => (await readiness(wrong)).match(/^\[-\]\w+/gm).join() === '[-]clock');
+  await until(
+    'all checks but the clock',
+    async () => (await readiness(wrong)).match(/^\[-\]\w+/gm).join() === '[-]clock',
+  );
   await cluster.ready(second);
   assert.equal(await ask(team.operator), RETRY);
-  const register = () => withLeader(() => team.connect(wrong, {}, 'Register', { code, userId: 'ann', password: PASSWORD }));
+  const register = () =>
+    withLeader(() => team.connect(wrong, {}, 'Register', { code, userId: 'ann', password: PASSWORD }));
   await assert.rejects(register(), { outcome: RETRY, metadata: { clocks_differ: 'true' } });
 
   const token = team.root.authorization.replace('Bearer ', '');
@@ -89,7 +98,7 @@ test('far ahead, it ends no token, invite or WebSocket while the third node is d
   assert.deepEqual([await socket.closed, socket.disconnect.reason], [1001, 'refresh_requested']);
 
   cluster.startNode(third.index);
-  await until('the token to be accepted', async () => await ask(team.operator) === 'OK');
+  await until('the token to be accepted', async () => (await ask(team.operator)) === 'OK');
   assert.equal(await outcomeOf(register()), 'OK');
   await cluster.ready(wrong);
   await assert.rejects(SlackSocket.at(early.url), /401/, 'a URL that was dated a year ahead');
@@ -109,7 +118,7 @@ test('resumed at the time of its last stop, it accepts nothing that has expired 
   // A read waits for only 2 s, which a busy machine may miss.
   const waiting = await until('the calls to wait', async () => {
     const calls = [write(), outcomeOf(team.grpc(wrong, team.operator, 'ListChannels')), register()];
-    const arePending = async () => await metric(wrong, 'raftogram_requests_pending', team.operator) >= calls.length;
+    const arePending = async () => (await metric(wrong, 'raftogram_requests_pending', team.operator)) >= calls.length;
     if (await until('all three', arePending, { timeout: 2000 }).catch(() => false)) return calls;
     await Promise.all(calls);
     return null;
@@ -117,7 +126,7 @@ test('resumed at the time of its last stop, it accepts nothing that has expired 
   for (const node of [second, third]) setClock(node, DAY_MS);
   cluster.startNode(second.index);
   assert.deepEqual(await Promise.all(waiting), [RETRY, RETRY, RETRY]);
-  await until('its readiness', async () => await readiness(wrong) === 'ok\n');
+  await until('its readiness', async () => (await readiness(wrong)) === 'ok\n');
   assert.deepEqual([await ask(team.operator), await write(), await register()], [RETRY, RETRY, RETRY]);
   assert.equal(await ask(dated(-7200, -3600)), 'UNAUTHENTICATED TOKEN_EXPIRED');
   const fresh = [DAY_MS / 2, DAY_MS].map((ms) => dated(ms / 1000, ms / 1000 + 600));
@@ -127,15 +136,22 @@ test('resumed at the time of its last stop, it accepts nothing that has expired 
   const ws = await WsClient.open(wrong.http);
   assert.equal(await outcomeOf(callOn(ws, 'Authenticate', { token: brief.token })), RETRY);
   ws.socket.terminate();
-  const login = (secondFactor) => outcomeOf(team.connect(wrong, {}, 'Login', { userId: 'cyd', password: PASSWORD, secondFactor }));
+  const login = (secondFactor) =>
+    outcomeOf(team.connect(wrong, {}, 'Login', { userId: 'cyd', password: PASSWORD, secondFactor }));
   assert.deepEqual([await login('123456'), await login(recoveryCodes[0])], [RETRY, 'OK']);
-  for (const [method, more] of [['RemoveTotp', { password: PASSWORD }], ['ConfirmTotp', {}]]) {
+  for (const [method, more] of [
+    ['RemoveTotp', { password: PASSWORD }],
+    ['ConfirmTotp', {}],
+  ]) {
     assert.equal(await outcomeOf(team.connect(wrong, cyd, method, { code: '123456', ...more })), RETRY, method);
   }
   await (await SlackSocket.open(wrong, lastingBot.token)).close();
   const { channels } = await team.grpc(wrong, team.root, 'ListChannels');
-  assert.deepEqual(channels.map(({ channelId }) => channelId), ['a']);
+  assert.deepEqual(
+    channels.map(({ channelId }) => channelId),
+    ['a'],
+  );
 
   cluster.startNode(third.index);
-  await until('the final refusal', async () => await ask(team.operator) === 'UNAUTHENTICATED TOKEN_EXPIRED');
+  await until('the final refusal', async () => (await ask(team.operator)) === 'UNAUTHENTICATED TOKEN_EXPIRED');
 });

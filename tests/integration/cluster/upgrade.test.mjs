@@ -11,7 +11,9 @@ import { needs, runs } from '../lib/needs.mjs';
 
 const [, VERSION] = /^project\(raftogram VERSION (\S+)/m.exec(readFileSync(join(ROOT, 'CMakeLists.txt'), 'utf8'));
 const [, COMMIT] = /"(.+)"/.exec(readFileSync(join(BUILD, 'commit.c'), 'utf8'));
-const FORMAT = Number(/#define COMMAND_FORMAT_VERSION (\d+)/.exec(readFileSync(join(ROOT, 'node/chat/command.h'), 'utf8'))[1]);
+const FORMAT = Number(
+  /#define COMMAND_FORMAT_VERSION (\d+)/.exec(readFileSync(join(ROOT, 'node/chat/command.h'), 'utf8'))[1],
+);
 
 async function startCluster(t, options) {
   const cluster = await Cluster.create(options);
@@ -31,10 +33,11 @@ async function startUpgraded(t, options) {
 const run = (node, words, code) => ctl([...words.split(' '), '-addr', node.grpc, '-timeout', '20s'], { code });
 const statusAt = async (node, code) => JSON.parse((await run(node, 'upgrade status -o json', code)).stdout);
 
-const awaitStatus = (node, rollbackRelease, code) => until(`the rollback to be "${rollbackRelease}"`, async () => {
-  const status = await statusAt(node, code);
-  return status.nodes.every((each) => !each.isReachable || each.rollbackRelease === rollbackRelease) && status;
-});
+const awaitStatus = (node, rollbackRelease, code) =>
+  until(`the rollback to be "${rollbackRelease}"`, async () => {
+    const status = await statusAt(node, code);
+    return status.nodes.every((each) => !each.isReachable || each.rollbackRelease === rollbackRelease) && status;
+  });
 
 test('both programs, status and the metrics show the version and the commit', async (t) => {
   for (const program of ['raftogram', 'raftogramctl']) {
@@ -44,7 +47,10 @@ test('both programs, status and the metrics show the version and the commit', as
   const [node] = (await startCluster(t, { size: 1 })).nodes;
   assert.ok((await run(node, 'status')).stdout.includes(` ${VERSION}+${COMMIT} `));
   const get = (path) => fetch(`http://${node.http}${path}`);
-  for (const { version, commit } of [JSON.parse((await run(node, 'status -o json')).stdout).nodes[0], await (await get('/status')).json()]) {
+  for (const { version, commit } of [
+    JSON.parse((await run(node, 'status -o json')).stdout).nodes[0],
+    await (await get('/status')).json(),
+  ]) {
     assert.deepEqual([version, commit], [VERSION, COMMIT]);
   }
   const metrics = (await (await get('/metrics')).text()).split('\n');
@@ -52,23 +58,30 @@ test('both programs, status and the metrics show the version and the commit', as
   assert.ok(metrics.includes(`raftogram_commit_info{commit="${COMMIT}"} 1`));
 });
 
-test('a build finds its commit in a clone and in an archive, and in no other repository', needs(runs('git', '--version'), 'no git'), (t) => {
-  const clone = mkdtempSync(join(tmpdir(), 'raftogram-commit-'));
-  t.after(() => rmSync(clone, { recursive: true }));
-  const shell = (command) => execFileSync('sh', ['-ec', command], { cwd: clone, encoding: 'utf8', env: { PATH: process.env.PATH } }).trim();
-  const copyTo = (tree) => {
-    for (const file of ['.gitattributes', 'release/commit']) cpSync(join(ROOT, file), join(tree, file));
-    writeFileSync(join(tree, 'release/archived_commit'), '$Format:%H$\n');
-  };
-  copyTo(clone);
-  const head = shell('git init -q 2>/dev/null; git add .; git -c user.name=a -c user.email=a@example.com commit -qm a; git rev-parse HEAD').slice(0, 9);
-  assert.equal(shell('mkdir archive; git archive HEAD | tar -x -C archive; archive/release/commit'), head);
-  copyTo(join(clone, 'copy'));
-  assert.equal(shell('copy/release/commit'), 'unknown');
-  assert.equal(shell('release/commit'), head);
-  assert.equal(shell('echo >>.gitattributes; release/commit'), `${head}.changed`);
-  assert.equal(shell('release/commit >copy/release/archived_commit; copy/release/commit'), `${head}.changed`);
-});
+test(
+  'a build finds its commit in a clone and in an archive, and in no other repository',
+  needs(runs('git', '--version'), 'no git'),
+  (t) => {
+    const clone = mkdtempSync(join(tmpdir(), 'raftogram-commit-'));
+    t.after(() => rmSync(clone, { recursive: true }));
+    const shell = (command) =>
+      execFileSync('sh', ['-ec', command], { cwd: clone, encoding: 'utf8', env: { PATH: process.env.PATH } }).trim();
+    const copyTo = (tree) => {
+      for (const file of ['.gitattributes', 'release/commit']) cpSync(join(ROOT, file), join(tree, file));
+      writeFileSync(join(tree, 'release/archived_commit'), '$Format:%H$\n');
+    };
+    copyTo(clone);
+    const head = shell(
+      'git init -q 2>/dev/null; git add .; git -c user.name=a -c user.email=a@example.com commit -qm a; git rev-parse HEAD',
+    ).slice(0, 9);
+    assert.equal(shell('mkdir archive; git archive HEAD | tar -x -C archive; archive/release/commit'), head);
+    copyTo(join(clone, 'copy'));
+    assert.equal(shell('copy/release/commit'), 'unknown');
+    assert.equal(shell('release/commit'), head);
+    assert.equal(shell('echo >>.gitattributes; release/commit'), `${head}.changed`);
+    assert.equal(shell('release/commit >copy/release/archived_commit; copy/release/commit'), `${head}.changed`);
+  },
+);
 
 test('upgrade status follows the formats in use, and shows a node that is down as it was last seen', async (t) => {
   const cluster = await startUpgraded(t);
@@ -77,8 +90,10 @@ test('upgrade status follows the formats in use, and shows a node that is down a
   await run(leader, 'send a hello');
   const fresh = await statusAt(leader);
   assert.deepEqual([fresh.rollback, fresh.rollbackRelease], ['open', '71b341c']);
-  assert.deepEqual(fresh.nodes.map(({ nodeId, version, commit, supportedFormat }) => [nodeId, version, commit, supportedFormat]),
-    cluster.nodes.map(({ id }) => [id, VERSION, COMMIT, FORMAT]));
+  assert.deepEqual(
+    fresh.nodes.map(({ nodeId, version, commit, supportedFormat }) => [nodeId, version, commit, supportedFormat]),
+    cluster.nodes.map(({ id }) => [id, VERSION, COMMIT, FORMAT]),
+  );
 
   // 9ad814d8 has topics, but refuses a data_dir with a fence.
   await run(leader, 'channel topic a news');
@@ -88,7 +103,10 @@ test('upgrade status follows the formats in use, and shows a node that is down a
   await cluster.kill(down.index);
   const { error, ...rest } = (await statusAt(leader, 3)).nodes[down.index];
   assert.notEqual(error, '');
-  assert.deepEqual([rest.isReachable, rest.version, rest.commit, rest.rollback, rest.supportedFormat], [false, '', '', 'unknown', FORMAT]);
+  assert.deepEqual(
+    [rest.isReachable, rest.version, rest.commit, rest.rollback, rest.supportedFormat],
+    [false, '', '', 'unknown', FORMAT],
+  );
   const { stdout, stderr } = await run(leader, 'upgrade status', 3);
   assert.match(stdout, new RegExp(`^${down.id} +unreachable +- +${FORMAT} .*\\(last seen\\) +- +-$`, 'm'));
   assert.match(stdout, /^rollback is open, as far back as 85894dbe, for the nodes that respond$/m);
@@ -114,7 +132,10 @@ test('upgrade finalize says what it ends, closes the rollback on every node, and
   await cluster.ready(cluster.startNode(down.index));
   for (const node of cluster.nodes) await node.process.event('data_dir_fenced', { format: FORMAT });
   const status = await awaitStatus(down, '');
-  assert.deepEqual([status.rollback, ...status.nodes.map(({ usedFormat }) => usedFormat)], ['closed', FORMAT, FORMAT, FORMAT]);
+  assert.deepEqual(
+    [status.rollback, ...status.nodes.map(({ usedFormat }) => usedFormat)],
+    ['closed', FORMAT, FORMAT, FORMAT],
+  );
   assert.match((await run(leader, 'upgrade status')).stdout, /^rollback is closed/m);
 
   const again = await run(leader, 'upgrade finalize -o json');
@@ -122,7 +143,10 @@ test('upgrade finalize says what it ends, closes the rollback on every node, and
   assert.deepEqual(JSON.parse(again.stdout), { usedFormat: FORMAT });
   await run(leader, 'verify');
   await cluster.stopNode(leader.index);
-  assert.match(execFileSync(join(BUILD, 'raftogram'), ['-dump-log', leader.dataDir], { encoding: 'utf8' }), new RegExp(`finalize_${FORMAT} .* format=${FORMAT}`));
+  assert.match(
+    execFileSync(join(BUILD, 'raftogram'), ['-dump-log', leader.dataDir], { encoding: 'utf8' }),
+    new RegExp(`finalize_${FORMAT} .* format=${FORMAT}`),
+  );
 });
 
 test('a member that has never connected prevents finalize until it is removed', async (t) => {
@@ -130,9 +154,15 @@ test('a member that has never connected prevents finalize until it is removed', 
   const [node] = cluster.nodes;
   const absent = await cluster.enlist();
   await run(node, `member add ${absent.id}=${absent.raft},${absent.grpc}`);
-  assert.match((await run(node, 'upgrade finalize', 1)).stderr, new RegExp(`${absent.id} does not respond, and is not known to support`));
+  assert.match(
+    (await run(node, 'upgrade finalize', 1)).stderr,
+    new RegExp(`${absent.id} does not respond, and is not known to support`),
+  );
   const client = cluster.client(node);
-  await assert.rejects(client.call(client.cluster, 'FinalizeUpgrade', {}, { patience: 0 }), new RegExp(`${absent.id} is not known`));
+  await assert.rejects(
+    client.call(client.cluster, 'FinalizeUpgrade', {}, { patience: 0 }),
+    new RegExp(`${absent.id} is not known`),
+  );
   assert.equal((await statusAt(node, 3)).rollback, 'open');
   await run(node, `member remove ${absent.id}`);
   await run(node, 'upgrade finalize');

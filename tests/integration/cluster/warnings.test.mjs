@@ -19,32 +19,43 @@ async function warningsOf(cluster, flags = []) {
   return (stdout.match(/^node\d: [A-Z]{2}.*/gm) ?? []).join('\n');
 }
 
-test('a running node warns of its certificate from two weeks before its end', needs(runs('openssl', 'version'), 'no openssl'), async (t) => {
-  const dir = mkdtempSync(join(tmpdir(), 'raftogram-'));
-  const ca = new Authority(dir, 'ca', { days: 100 });
-  const issue = (days) => ca.issue('node1', 'DNS:node1', { days });
-  const { cert, key } = issue(20);
-  const cluster = await Cluster.create({ size: 1, dir, extra: `peer_tls: {mode: required, cert_file: ${cert}, key_file: ${key}, ca_file: ${ca.cert}}` });
-  t.after(() => cluster.destroy());
-  const [node] = cluster.nodes;
-  setClock(node, 0);
-  cluster.startAll();
-  await cluster.leader();
-  assert.equal(await warningsOf(cluster), '');
-  for (const [days, text] of [[7, /CERTIFICATE EXPIRES \d{4}-.*peer_tls\.cert_file/], [21, /CERTIFICATE EXPIRED/]]) {
-    node.process.stderr = '';
-    setClock(node, days * DAY_MS);
-    await until('the warning', async () => text.test(await warningsOf(cluster)));
-    node.process.signal('SIGHUP'); // instead of waiting for its next check
-    assert.match((await node.process.event('certificate_expiry')).reason, text);
-  }
-  issue(90);
-  node.process.signal('SIGHUP');
-  await until('only the clock to be wrong', async () => /^node1: CLOCK JUMPED.*$/.test(await warningsOf(cluster)));
-  appendFileSync(node.configPath, '\nunknown_key: 1\n');
-  node.process.signal('SIGHUP');
-  await until('the rejection', async () => /CONFIGURATION REJECTED/.test(await warningsOf(cluster)));
-});
+test(
+  'a running node warns of its certificate from two weeks before its end',
+  needs(runs('openssl', 'version'), 'no openssl'),
+  async (t) => {
+    const dir = mkdtempSync(join(tmpdir(), 'raftogram-'));
+    const ca = new Authority(dir, 'ca', { days: 100 });
+    const issue = (days) => ca.issue('node1', 'DNS:node1', { days });
+    const { cert, key } = issue(20);
+    const cluster = await Cluster.create({
+      size: 1,
+      dir,
+      extra: `peer_tls: {mode: required, cert_file: ${cert}, key_file: ${key}, ca_file: ${ca.cert}}`,
+    });
+    t.after(() => cluster.destroy());
+    const [node] = cluster.nodes;
+    setClock(node, 0);
+    cluster.startAll();
+    await cluster.leader();
+    assert.equal(await warningsOf(cluster), '');
+    for (const [days, text] of [
+      [7, /CERTIFICATE EXPIRES \d{4}-.*peer_tls\.cert_file/],
+      [21, /CERTIFICATE EXPIRED/],
+    ]) {
+      node.process.stderr = '';
+      setClock(node, days * DAY_MS);
+      await until('the warning', async () => text.test(await warningsOf(cluster)));
+      node.process.signal('SIGHUP'); // instead of waiting for its next check
+      assert.match((await node.process.event('certificate_expiry')).reason, text);
+    }
+    issue(90);
+    node.process.signal('SIGHUP');
+    await until('only the clock to be wrong', async () => /^node1: CLOCK JUMPED.*$/.test(await warningsOf(cluster)));
+    appendFileSync(node.configPath, '\nunknown_key: 1\n');
+    node.process.signal('SIGHUP');
+    await until('the rejection', async () => /CONFIGURATION REJECTED/.test(await warningsOf(cluster)));
+  },
+);
 
 test('a wrong clock is named, and neither ends nor revives a token; a node that lacks its key refuses it', async (t) => {
   const team = await Conversations.create();
@@ -57,14 +68,21 @@ test('a wrong clock is named, and neither ends nor revives a token; a node that 
   const expired = bearer(issuer.token('operator', ['almighty'], { iat: inSeconds(-4000), exp: inSeconds(-3000) }));
   const leader = await cluster.leader();
   const [follower] = cluster.followersOf(leader);
-  for (const [wrong, errorMs] of [[leader, YEAR_MS], [follower, YEAR_MS], [follower, -HOUR_MS]]) {
+  for (const [wrong, errorMs] of [
+    [leader, YEAR_MS],
+    [follower, YEAR_MS],
+    [follower, -HOUR_MS],
+  ]) {
     setClock(wrong, errorMs);
     await team.grpc(wrong, team.operator, 'Status');
-    await until('both to name it', async () => (await warningsOf(cluster, flags)).split(`CLOCK DIFFERS from that of ${wrong.id}:`).length === 3);
+    await until(
+      'both to name it',
+      async () => (await warningsOf(cluster, flags)).split(`CLOCK DIFFERS from that of ${wrong.id}:`).length === 3,
+    );
     await team.grpc(wrong, team.operator, 'CreateChannel', { channelId: `${wrong.id}${errorMs}` });
     await assert.rejects(team.grpc(wrong, expired, 'Status'), /expired/i);
     setClock(wrong, 0);
-    await until('the warnings to end', async () => await warningsOf(cluster, flags) === '');
+    await until('the warnings to end', async () => (await warningsOf(cluster, flags)) === '');
   }
   const other = new Issuer(mkdtempSync(join(cluster.dir, 'other-')));
   const [odd] = cluster.followersOf(await cluster.leader());

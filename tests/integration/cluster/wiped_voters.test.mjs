@@ -43,8 +43,8 @@ async function assertStops({ process }) {
   assert.match(process.stderr, /-salvage FILE/);
 }
 
-const untilVoters = (cluster, count) => until(`${count} voters`, async () =>
-  (await member(cluster, 'list')).stdout.match(/VOTER/g).length === count);
+const untilVoters = (cluster, count) =>
+  until(`${count} voters`, async () => (await member(cluster, 'list')).stdout.match(/VOTER/g).length === count);
 
 test('a wiped sole voter from init stops, stays stopped, and is restored from its replica', async (t) => {
   const scratch = mkdtempSync(join(tmpdir(), 'raftogram-'));
@@ -61,9 +61,21 @@ test('a wiped sole voter from init stops, stays stopped, and is restored from it
     rmSync(join(folder(node), 'data'), { recursive: true });
   };
   const code = new URLSearchParams(new URL(cluster.setupUrl).hash.slice(1)).get('invite');
-  const { token } = (await cluster.call(voter, 'Accounts/Register', { code, userId: 'ann', password: 'long enough' })).json;
+  const { token } = (await cluster.call(voter, 'Accounts/Register', { code, userId: 'ann', password: 'long enough' }))
+    .json;
   writeFileSync(join(scratch, 'token'), token, { mode: 0o600 });
-  const asAdmin = (...args) => ctl([...args, '-timeout', '40s', '-ca', cluster.caPath, '-token-file', join(scratch, 'token'), '-addr', voter.grpcAddr]);
+  const asAdmin = (...args) =>
+    ctl([
+      ...args,
+      '-timeout',
+      '40s',
+      '-ca',
+      cluster.caPath,
+      '-token-file',
+      join(scratch, 'token'),
+      '-addr',
+      voter.grpcAddr,
+    ]);
   await asAdmin('create', channelId);
   await asAdmin('send', channelId, 'before the wipe');
 
@@ -190,10 +202,14 @@ async function countQuestions(t, target) {
       stream.close();
       return;
     }
-    stream.pipe(upstream.request(headers)).on('error', () => {}).on('response', () => {
-      relay.questions += 1;
-      stream.close();
-    }).resume();
+    stream
+      .pipe(upstream.request(headers))
+      .on('error', () => {})
+      .on('response', () => {
+        relay.questions += 1;
+        stream.close();
+      })
+      .resume();
   });
   t.after(() => {
     upstream.destroy();
@@ -225,7 +241,10 @@ async function changeWhileLost(cluster, lost, method, target) {
 
 test('no voter is removed or demoted in reliance on one that was just wiped', async (t) => {
   const cluster = await start(t, 3);
-  for (const [method, isLeader] of [['RemoveMember', true], ['DemoteMember', false]]) {
+  for (const [method, isLeader] of [
+    ['RemoveMember', true],
+    ['DemoteMember', false],
+  ]) {
     const leader = await cluster.leader();
     const [lost, follower] = cluster.followersOf(leader);
     assert.equal(await changeWhileLost(cluster, lost, method, isLeader ? leader : follower), 'WOULD_LOSE_QUORUM');

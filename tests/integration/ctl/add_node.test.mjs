@@ -1,7 +1,17 @@
 // What init -add-node takes from the folders of the old nodes.
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
-import { appendFileSync, chmodSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import {
+  appendFileSync,
+  chmodSync,
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
@@ -25,7 +35,9 @@ async function written(...nodes) {
   const path = (name) => join(directory, name.includes('/') ? name : `${name}/raftogram.yaml`);
   const read = (name) => readFileSync(path(name), 'utf8');
   return {
-    directory, path, read,
+    directory,
+    path,
+    read,
     edit: (name, change) => writeFileSync(path(name), change(read(name))),
     add: (args, options) => ctl(['init', '-add-node', directory, ...args], options),
   };
@@ -33,7 +45,11 @@ async function written(...nodes) {
 
 test('a new node gets the settings, comments and files that were added by hand, and loses what was removed', async () => {
   const { path, read, edit, add } = await written('a=h');
-  edit('a', (text) => `${text.replace('slack:\n  enabled: true\n', '').replace('  accounts:\n', '  jwt: {keys_dir: /etc/raftogram/jwt.d}\n$&')}${MAIL}`);
+  edit(
+    'a',
+    (text) =>
+      `${text.replace('slack:\n  enabled: true\n', '').replace('  accounts:\n', '  jwt: {keys_dir: /etc/raftogram/jwt.d}\n$&')}${MAIL}`,
+  );
   appendFileSync(path('a'), 'log: {level: warn}\naudit: {file: /var/log/raftogram/audit}\n');
   edit('a', (text) => `${text.replace(/^push:\n.*\n/m, '')}push: {ca_file: /etc/ssl/office.pem}\n`);
   writeFileSync(path('a/mail-credentials'), 'chat:secret\n');
@@ -58,8 +74,14 @@ test('folders that disagree are named, and a file that none has is asked for', a
   edit('b', (text) => text + MAIL);
   edit('c', (text) => text.replace('5GiB', '5120MiB'));
   const { stdout, stderr } = await add(['d=k']);
-  assert.deepEqual(stderr.trim().split('\n'), [...'ac'].map((name) => `raftogramctl: the folders of b and ${name} differ in `
-    + 'mail.url, mail.from, mail.credentials_file, http.public_url; new nodes get the values of b'));
+  assert.deepEqual(
+    stderr.trim().split('\n'),
+    [...'ac'].map(
+      (name) =>
+        `raftogramctl: the folders of b and ${name} differ in ` +
+        'mail.url, mail.from, mail.credentials_file, http.public_url; new nodes get the values of b',
+    ),
+  );
   assert.ok(read('d').includes(MAIL));
   assert.match(stdout, /^mail\.credentials_file: no folder has mail-credentials/m);
   assert.match((await add(['e=l', '-o', 'json'])).stderr, /no folder has mail-credentials/);
@@ -70,14 +92,34 @@ test('the way in which a file was saved makes no difference', async () => {
     windows: (text) => `\ufeff${text.replaceAll('\n', '\r\n')}`,
     wide: (text) => Buffer.from(`\ufeff${text}`, 'utf16le'),
     indented: (text) => `---\n${text.replace(/^(?=.)/gm, '  ')}...\n`,
-    anchors: (text) => text.replace('search:\n  enabled: true\nmcp:\n  enabled: true', 'search: &on {enabled: true}\nmcp: *on')
-      .replace('public_url: ', '$&&url ').replace(/^push:\n.*\n/m, '').replace(/$/, 'push:\n  contact: *url'),
-    flow: () => JSON.stringify({
-      mail: { url: 'smtp://127.0.0.1:1', from: '"Søren, \\ #1" <chat@example.com>', credentials_file: '/etc/raftogram/mail-credentials' },
-      http: { public_url: 'https://chat.example.com/' },
-      auth: { roles: { 'a: b': { channels: { '*': ['read'], 123: [] } } } },
-      cluster: { node_id: 'a', raft_bind_addr: 'h:1', grpc_bind_addr: 'h:2', health_bind_addr: 'h:3', data_dir: 'data', join: ['i:1'] },
-    }, null, 1),
+    anchors: (text) =>
+      text
+        .replace('search:\n  enabled: true\nmcp:\n  enabled: true', 'search: &on {enabled: true}\nmcp: *on')
+        .replace('public_url: ', '$&&url ')
+        .replace(/^push:\n.*\n/m, '')
+        .replace(/$/, 'push:\n  contact: *url'),
+    flow: () =>
+      JSON.stringify(
+        {
+          mail: {
+            url: 'smtp://127.0.0.1:1',
+            from: '"Søren, \\ #1" <chat@example.com>',
+            credentials_file: '/etc/raftogram/mail-credentials',
+          },
+          http: { public_url: 'https://chat.example.com/' },
+          auth: { roles: { 'a: b': { channels: { '*': ['read'], 123: [] } } } },
+          cluster: {
+            node_id: 'a',
+            raft_bind_addr: 'h:1',
+            grpc_bind_addr: 'h:2',
+            health_bind_addr: 'h:3',
+            data_dir: 'data',
+            join: ['i:1'],
+          },
+        },
+        null,
+        1,
+      ),
   };
   for (const [name, form] of Object.entries(forms)) {
     const { read, edit, add } = await written('a=h');
@@ -91,7 +133,10 @@ test('the way in which a file was saved makes no difference', async () => {
 test('a configuration that environment variables complete is inherited with a warning', async () => {
   const { read, edit, add } = await written('a=h');
   edit('a', (text) => text + MAIL.slice(MAIL.indexOf('mail:')));
-  assert.match((await add(['b=i'])).stderr, /a\/raftogram\.yaml:\d+: mail\.url: needs http\.public_url.*environment variables/);
+  assert.match(
+    (await add(['b=i'])).stderr,
+    /a\/raftogram\.yaml:\d+: mail\.url: needs http\.public_url.*environment variables/,
+  );
   assert.match(read('b'), /^mail:\n +url: "?smtp:/m);
 });
 

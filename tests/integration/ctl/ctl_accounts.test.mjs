@@ -2,7 +2,17 @@
 // Long: it hashes many passwords.
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
-import { chmodSync, copyFileSync, existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import {
+  chmodSync,
+  copyFileSync,
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  rmSync,
+  statSync,
+  writeFileSync,
+} from 'node:fs';
 import { networkInterfaces, tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
@@ -15,7 +25,9 @@ import { grpc } from '../lib/messenger.mjs';
 
 const TOKEN = `rgt_${'A'.repeat(43)}`;
 let dir;
-before(() => { dir = mkdtempSync(join(tmpdir(), 'raftogram-')); });
+before(() => {
+  dir = mkdtempSync(join(tmpdir(), 'raftogram-'));
+});
 after(() => {
   killCommands();
   rmSync(dir, { recursive: true, force: true });
@@ -37,7 +49,16 @@ describe('against three nodes with TLS', () => {
   async function register(userId, ...flags) {
     const person = new Person(dir);
     const { stdout: link, stderr } = await ann.run(['invite', '-roles', 'member']);
-    await person.login(userId, '-addr', /login USER -addr (\S+)/.exec(stderr)[1], '-ca', ca.cert, '-invite', link, ...flags);
+    await person.login(
+      userId,
+      '-addr',
+      /login USER -addr (\S+)/.exec(stderr)[1],
+      '-ca',
+      ca.cert,
+      '-invite',
+      link,
+      ...flags,
+    );
     return person;
   }
 
@@ -45,11 +66,24 @@ describe('against three nodes with TLS', () => {
     const nodes = mkdtempSync(join(dir, 'cluster-'));
     ca = new Authority(dir);
     const { cert, key } = ca.issue('server', 'DNS:localhost,IP:127.0.0.1');
-    cluster = await Cluster.create({ dir: nodes, extra: `tls: {cert_file: ${cert}, key_file: ${key}}\n${accountsSection(dir)}` });
+    cluster = await Cluster.create({
+      dir: nodes,
+      extra: `tls: {cert_file: ${cert}, key_file: ${key}}\n${accountsSection(dir)}`,
+    });
     cluster.startAll();
     ann = new Person(dir);
     copyFileSync(ca.cert, join(dir, 'copy.pem'));
-    await ann.login('ann', '-addr', cluster.nodes[0].grpc, '-ca', join(dir, 'copy.pem'), '-invite-file', join(dir, 'setup-code'), '-name', 'Ann');
+    await ann.login(
+      'ann',
+      '-addr',
+      cluster.nodes[0].grpc,
+      '-ca',
+      join(dir, 'copy.pem'),
+      '-invite-file',
+      join(dir, 'setup-code'),
+      '-name',
+      'Ann',
+    );
     rmSync(join(dir, 'copy.pem'));
     await ann.run(['create', 'general']);
   });
@@ -58,13 +92,19 @@ describe('against three nodes with TLS', () => {
   test('the setup code makes an admin, who then needs no flags', async () => {
     const { user } = await ann.json('whoami');
     assert.deepEqual([user.userId, user.displayName, user.roles], ['ann', 'Ann', ['admin']]);
-    assert.deepEqual(ann.stored.addresses, cluster.nodes.map((node) => node.grpc));
+    assert.deepEqual(
+      ann.stored.addresses,
+      cluster.nodes.map((node) => node.grpc),
+    );
     assert.equal(statSync(ann.file).mode & 0o777, 0o600);
     assert.equal(statSync(dirname(ann.file)).mode & 0o777, 0o700);
     assert.deepEqual(readdirSync(dirname(ann.file)), ['login.json']);
     await ann.run(['send', 'general', 'hello'], { env: { USER: 'someone-else' } });
     assert.equal((await ann.json('history', 'general', '-last', '1')).authorId, 'ann');
-    assert.match(await new Person(dir).fails(1, ['login', 'eve', ...at(), '-invite', SETUP_CODE], { input: PASSWORD }), /INVITE_INVALID/);
+    assert.match(
+      await new Person(dir).fails(1, ['login', 'eve', ...at(), '-invite', SETUP_CODE], { input: PASSWORD }),
+      /INVITE_INVALID/,
+    );
   });
 
   test('a password comes from stdin or a file, and a failed login keeps the stored one', async () => {
@@ -84,10 +124,30 @@ describe('against three nodes with TLS', () => {
   test('a terminal prompts without echo, and gets its echo back after Ctrl-C', async () => {
     const person = new Person(dir);
     const { code } = await ann.json('invite', '-roles', 'member');
-    const type = async (...replies) => JSON.parse((await promisify(execFile)('python3', [join(ROOT, 'tests/integration/lib/terminal.py'),
-      JSON.stringify(replies), join(BUILD, 'raftogramctl'), 'login', ...at(), '-invite', code, '-timeout', '30s'],
-    { env: { PATH: process.env.PATH, ...person.env }, timeout: 60000 })).stdout);
-    const start = [['User id: ', 'tina\n'], ['password for tina: ', `${PASSWORD}\n`]];
+    const type = async (...replies) =>
+      JSON.parse(
+        (
+          await promisify(execFile)(
+            'python3',
+            [
+              join(ROOT, 'tests/integration/lib/terminal.py'),
+              JSON.stringify(replies),
+              join(BUILD, 'raftogramctl'),
+              'login',
+              ...at(),
+              '-invite',
+              code,
+              '-timeout',
+              '30s',
+            ],
+            { env: { PATH: process.env.PATH, ...person.env }, timeout: 60000 },
+          )
+        ).stdout,
+      );
+    const start = [
+      ['User id: ', 'tina\n'],
+      ['password for tina: ', `${PASSWORD}\n`],
+    ];
     const interrupted = await type(...start, ['Repeat it: ', '\x03']);
     assert.deepEqual([interrupted.code, interrupted.hasEcho], [-2, true]);
     const mistyped = await type(...start, ['Repeat it: ', 'another one\n']);
@@ -106,9 +166,15 @@ describe('against three nodes with TLS', () => {
     assert.match((await ann.run(['user', 'list'])).stdout, /^bob +user +enabled +member +Bobby \u754c$/m);
     const first = await ann.json('user', 'list', '-limit', '1');
     assert.deepEqual([first.users.map((user) => user.userId), first.hasMore], [['ann'], true]);
-    assert.deepEqual((await ann.json('user', 'list', '-p', 'BOBB')).users.map((user) => user.userId), ['bob']);
+    assert.deepEqual(
+      (await ann.json('user', 'list', '-p', 'BOBB')).users.map((user) => user.userId),
+      ['bob'],
+    );
     assert.match(await bob.fails(1, ['invite']), /PERMISSION|FORBIDDEN/i);
-    assert.match((await bob.run(['user', 'show', 'ann'])).stdout, /^USER +KIND +STATE +NAME\nann +user +enabled +Ann\n$/);
+    assert.match(
+      (await bob.run(['user', 'show', 'ann'])).stdout,
+      /^USER +KIND +STATE +NAME\nann +user +enabled +Ann\n$/,
+    );
     assert.match((await bob.run(['user', 'show', 'bob'])).stdout, /^bob +user +enabled +member /m);
     assert.deepEqual((await ann.json('user', 'roles', 'bob', 'member, admin')).user.roles.sort(), ['admin', 'member']);
     await bob.run(['user', 'list']);
@@ -122,7 +188,8 @@ describe('against three nodes with TLS', () => {
   });
 
   test('disable needs an account; block does not, and enable undoes it', async () => {
-    for (const typo of ['Ann', 'annn']) assert.match(await ann.fails(1, ['user', 'disable', typo]), /USER_NOT_FOUND.*user block/);
+    for (const typo of ['Ann', 'annn'])
+      assert.match(await ann.fails(1, ['user', 'disable', typo]), /USER_NOT_FOUND.*user block/);
     assert.match((await ann.run(['user', 'block', 'outsider'])).stdout, /no account, is blocked/);
     assert.match(await ann.fails(1, ['user', 'bot', 'outsider']), /USER_EXISTS/);
     await ann.run(['user', 'enable', 'outsider']);
@@ -150,7 +217,10 @@ describe('against three nodes with TLS', () => {
     const listed = (await ann.json('token', 'list')).tokens.find((token) => token.tokenId === tokenId);
     assert.equal(listed.expiresUnixMs - listed.createdUnixMs, 3600000);
     await ann.run(['token', 'revoke', tokenId]);
-    assert.match(await new Person(dir).fails(1, ['login', 'don', ...at(), '-invite', code], { input: PASSWORD }), /INVITE_INVALID/);
+    assert.match(
+      await new Person(dir).fails(1, ['login', 'don', ...at(), '-invite', code], { input: PASSWORD }),
+      /INVITE_INVALID/,
+    );
   });
 
   test("a bot's token overrides the stored login, can be stored, and outlives logout", async () => {
@@ -225,10 +295,14 @@ describe('against a server that records calls', () => {
     return address;
   }
 
-  const field = (number, value) => Buffer.concat([Buffer.from([number << 3 | 2, Buffer.byteLength(value)]), Buffer.from(value)]);
+  const field = (number, value) =>
+    Buffer.concat([Buffer.from([(number << 3) | 2, Buffer.byteLength(value)]), Buffer.from(value)]);
   function aborted(reason) {
     const metadata = new grpc.Metadata();
-    metadata.set('grpc-status-details-bin', field(3, Buffer.concat([field(1, 'type.googleapis.com/google.rpc.ErrorInfo'), field(2, field(1, reason))])));
+    metadata.set(
+      'grpc-status-details-bin',
+      field(3, Buffer.concat([field(1, 'type.googleapis.com/google.rpc.ErrorInfo'), field(2, field(1, reason))])),
+    );
     return { code: grpc.status.ABORTED, details: 'aborted', metadata };
   }
 
@@ -236,12 +310,25 @@ describe('against a server that records calls', () => {
     server = new grpc.Server();
     const same = (bytes) => bytes;
     const user = field(1, Buffer.concat([field(1, 'mal'), field(2, 'a\x1b[2J\u009b\nb')]));
-    for (const method of ['Cluster/Status', 'Messenger/AddChannelMembers', 'Messenger/SetTopic', ...['WhoAmI', 'Login', 'Register', 'CreateInvite', 'CreateToken', 'CreateBot', 'ChangePassword'].map((name) => `Accounts/${name}`)]) {
-      server.register(`/raftogram.v1.${method}`, (call, respond) => {
-        calls.push({ method, authorization: call.metadata.get('authorization')[0], request: call.request });
-        if (method === 'Cluster/Status') respond(null, Buffer.alloc(0));
-        else respond(errors.shift() ?? null, user);
-      }, same, same, 'unary');
+    for (const method of [
+      'Cluster/Status',
+      'Messenger/AddChannelMembers',
+      'Messenger/SetTopic',
+      ...['WhoAmI', 'Login', 'Register', 'CreateInvite', 'CreateToken', 'CreateBot', 'ChangePassword'].map(
+        (name) => `Accounts/${name}`,
+      ),
+    ]) {
+      server.register(
+        `/raftogram.v1.${method}`,
+        (call, respond) => {
+          calls.push({ method, authorization: call.metadata.get('authorization')[0], request: call.request });
+          if (method === 'Cluster/Status') respond(null, Buffer.alloc(0));
+          else respond(errors.shift() ?? null, user);
+        },
+        same,
+        same,
+        'unary',
+      );
     }
     own = await listen('127.0.0.1');
     foreign = await listen('127.0.0.1');
@@ -264,24 +351,40 @@ describe('against a server that records calls', () => {
     assert.ok(existsSync(person.file));
   });
 
-  const outer = Object.values(networkInterfaces()).flat().find(({ family, internal }) => family === 'IPv4' && !internal);
-  test('no token or password is sent in plain text off loopback', { skip: !outer && 'this machine has only loopback' }, async () => {
-    const address = await listen(outer.address);
-    const person = withStored({ addresses: [address], token: TOKEN });
-    calls.length = 0;
-    assert.match(await person.fails(1, ['whoami']), /token was not sent/);
-    assert.match(await person.fails(1, ['login', 'ann'], { input: PASSWORD }), /password was not sent/);
-    assert.match(await person.fails(1, ['login', 'ann', '-invite', 'code'], { input: PASSWORD }), /password was not sent/);
-    assert.deepEqual(calls, []);
-  });
+  const outer = Object.values(networkInterfaces())
+    .flat()
+    .find(({ family, internal }) => family === 'IPv4' && !internal);
+  test(
+    'no token or password is sent in plain text off loopback',
+    { skip: !outer && 'this machine has only loopback' },
+    async () => {
+      const address = await listen(outer.address);
+      const person = withStored({ addresses: [address], token: TOKEN });
+      calls.length = 0;
+      assert.match(await person.fails(1, ['whoami']), /token was not sent/);
+      assert.match(await person.fails(1, ['login', 'ann'], { input: PASSWORD }), /password was not sent/);
+      assert.match(
+        await person.fails(1, ['login', 'ann', '-invite', 'code'], { input: PASSWORD }),
+        /password was not sent/,
+      );
+      assert.deepEqual(calls, []);
+    },
+  );
 
   test('a change with an unknown outcome is sent once; one that wrote nothing is repeated', async () => {
     const person = withStored({ addresses: [own], token: TOKEN });
     const changes = () => calls.splice(0).filter((call) => call.method !== 'Cluster/Status').length;
     changes();
-    for (const [args, input] of [[['invite']], [['token', 'create', 'a']], [['user', 'bot', 'a']], [['login', 'a'], PASSWORD],
-      [['login', 'a', '-invite', 'code'], PASSWORD], [['user', 'password'], `${PASSWORD}\n${PASSWORD}`],
-      [['channel', 'add', 'c', 'a', '-o', 'json']], [['channel', 'topic', 'c', 'text']]]) {
+    for (const [args, input] of [
+      [['invite']],
+      [['token', 'create', 'a']],
+      [['user', 'bot', 'a']],
+      [['login', 'a'], PASSWORD],
+      [['login', 'a', '-invite', 'code'], PASSWORD],
+      [['user', 'password'], `${PASSWORD}\n${PASSWORD}`],
+      [['channel', 'add', 'c', 'a', '-o', 'json']],
+      [['channel', 'topic', 'c', 'text']],
+    ]) {
       errors = [aborted('LEADERSHIP_LOST')];
       assert.match(await person.fails(3, args, { input }), /outcome unknown/);
       assert.equal(changes(), 1, args.join(' '));
@@ -295,12 +398,18 @@ describe('against a server that records calls', () => {
     const person = withStored({ addresses: [own], token: TOKEN });
     const fragment = `#invite=${encodeURIComponent(SETUP_CODE)}&user=ann`;
     calls.length = 0;
-    assert.match(await person.fails(2, ['login', '-invite', `https://chat.example.com/${fragment}`], { input: PASSWORD }), /for chat\.example\.com.*-addr/);
+    assert.match(
+      await person.fails(2, ['login', '-invite', `https://chat.example.com/${fragment}`], { input: PASSWORD }),
+      /for chat\.example\.com.*-addr/,
+    );
     assert.deepEqual(calls, []);
     errors = [{ code: grpc.status.PERMISSION_DENIED }];
     await person.fails(1, ['login', '-invite', `http://localhost:8080/${fragment}`], { input: PASSWORD });
-    assert.deepEqual(calls.at(-1), { method: 'Accounts/Register', authorization: undefined,
-      request: Buffer.concat([field(1, SETUP_CODE), field(2, 'ann'), field(3, PASSWORD)]) });
+    assert.deepEqual(calls.at(-1), {
+      method: 'Accounts/Register',
+      authorization: undefined,
+      request: Buffer.concat([field(1, SETUP_CODE), field(2, 'ann'), field(3, PASSWORD)]),
+    });
   });
 
   test('control characters in a name are escaped', async () => {
@@ -312,10 +421,17 @@ describe('against a server that records calls', () => {
   test('a damaged or readable file names its cause, and never shows the token', async () => {
     const good = { addresses: [own], token: TOKEN };
     for (const [contents, cause] of [
-      [JSON.stringify(good).slice(0, -9), /malformed JSON in line 1/], ['', /malformed JSON/], [[], /wrong type/],
-      [{ ...good, CA: 'system' }, /unknown.*CA/], [{ addresses: [own] }, /missing.*token/], [{ ...good, addresses: own }, /not a list/],
-      [{ ...good, addresses: ['chat1'] }, /address 1 has no port/], [{ ...good, token: `Bearer ${TOKEN}` }, /"token".*spaces/],
-      [{ ...good, ca: 'ca.pem' }, /"ca" is neither/], [{ ...good, version: 2 }, /newer raftogramctl/]]) {
+      [JSON.stringify(good).slice(0, -9), /malformed JSON in line 1/],
+      ['', /malformed JSON/],
+      [[], /wrong type/],
+      [{ ...good, CA: 'system' }, /unknown.*CA/],
+      [{ addresses: [own] }, /missing.*token/],
+      [{ ...good, addresses: own }, /not a list/],
+      [{ ...good, addresses: ['chat1'] }, /address 1 has no port/],
+      [{ ...good, token: `Bearer ${TOKEN}` }, /"token".*spaces/],
+      [{ ...good, ca: 'ca.pem' }, /"ca" is neither/],
+      [{ ...good, version: 2 }, /newer raftogramctl/],
+    ]) {
       const stderr = await withStored(contents).fails(2, ['whoami']);
       assert.match(stderr, /login\.json: .*raftogramctl login/);
       assert.match(stderr, cause);
@@ -340,19 +456,31 @@ describe('against a server that records calls', () => {
     const person = withStored({ addresses: [own], token: TOKEN });
     calls.length = 0;
     for (const [args, cause, input] of [
-      [['login', 'ann', 'hunter22'], /password comes from/], [['user', 'password', 'hunter22'], /takes no argument/],
-      [['token', 'revoke', 'rgt_hunter22'], /takes an id/], [['login'], /wants USER/], [['login', 'ann'], /0 lines/],
-      [['login', 'ann', '-invite', 'code'], /8 to 1024 bytes/, 'short'], [['login', 'ann'], /not UTF-8/, Buffer.from([0xe9, 0x41])],
-      [['login', 'ann', '-invite', 'http://localhost/'], /without #invite/], [['login', 'ann', '-name', 'Ann'], /needs an invite/],
-      [['login', 'ann', '-token-file', 'file'], /takes no USER/], [['user', 'reset', ''], /id is empty/],
-      [['token', 'create', 'name', ''], /id is empty/], [['user', 'roles', 'ann'], /takes USER ROLE/],
-      [['user', 'list', '-ttl', '1h'], /does not take -ttl/], [['token', 'new', 'a', 'b'], /unexpected argument b/]]) {
+      [['login', 'ann', 'hunter22'], /password comes from/],
+      [['user', 'password', 'hunter22'], /takes no argument/],
+      [['token', 'revoke', 'rgt_hunter22'], /takes an id/],
+      [['login'], /wants USER/],
+      [['login', 'ann'], /0 lines/],
+      [['login', 'ann', '-invite', 'code'], /8 to 1024 bytes/, 'short'],
+      [['login', 'ann'], /not UTF-8/, Buffer.from([0xe9, 0x41])],
+      [['login', 'ann', '-invite', 'http://localhost/'], /without #invite/],
+      [['login', 'ann', '-name', 'Ann'], /needs an invite/],
+      [['login', 'ann', '-token-file', 'file'], /takes no USER/],
+      [['user', 'reset', ''], /id is empty/],
+      [['token', 'create', 'name', ''], /id is empty/],
+      [['user', 'roles', 'ann'], /takes USER ROLE/],
+      [['user', 'list', '-ttl', '1h'], /does not take -ttl/],
+      [['token', 'new', 'a', 'b'], /unexpected argument b/],
+    ]) {
       const stderr = await person.fails(2, args, { input });
       assert.match(stderr, cause);
       assert.doesNotMatch(stderr, /hunter22/);
     }
     const env = { XDG_CONFIG_HOME: person.file };
-    assert.match(await person.fails(1, ['login', 'ann', '-addr', own], { env, input: PASSWORD }), /cannot store the login/);
+    assert.match(
+      await person.fails(1, ['login', 'ann', '-addr', own], { env, input: PASSWORD }),
+      /cannot store the login/,
+    );
     assert.deepEqual(calls, []);
   });
 });

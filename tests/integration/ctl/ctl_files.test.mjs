@@ -25,7 +25,10 @@ const run = (args, options) => ctl([...at(), ...args], options);
 const json = async (args, options) => JSON.parse((await run(['-o', 'json', ...args], options)).stdout);
 const fails = async (code, args, options) => (await run(args, { ...options, code })).stderr;
 const history = async (channel) =>
-  (await run(['history', channel, '-o', 'json'])).stdout.split('\n').filter(Boolean).map((line) => JSON.parse(line));
+  (await run(['history', channel, '-o', 'json'])).stdout
+    .split('\n')
+    .filter(Boolean)
+    .map((line) => JSON.parse(line));
 const upload = async (name, input = 'content') =>
   (await json(['send', 'general', '-file', '-', '-name', name], { input })).files[0].fileId;
 const newFolder = () => mkdtempSync(join(cluster.dir, 'folder-'));
@@ -45,7 +48,10 @@ async function relayToLeader(t, filter) {
   const server = createServer((client) => {
     const node = connect(Number(leader.grpc.split(':')[1]), '127.0.0.1');
     sockets.push(client, node);
-    for (const [from, to] of [[client, node], [node, client]]) {
+    for (const [from, to] of [
+      [client, node],
+      [node, client],
+    ]) {
       from.on('data', (data) => {
         const passed = filter(data, bytes);
         bytes += data.length;
@@ -54,7 +60,9 @@ async function relayToLeader(t, filter) {
       from.on('error', () => {}).on('close', () => to.destroy());
     }
   });
-  await new Promise((done) => { server.listen(0, '127.0.0.1', done); });
+  await new Promise((done) => {
+    server.listen(0, '127.0.0.1', done);
+  });
   const close = () => {
     server.close();
     for (const socket of sockets) socket.destroy();
@@ -98,46 +106,62 @@ test('files are sent byte for byte, with a type from their content or extension'
   ];
   await run(['send', 'types', 'six files', ...files.flatMap(([name, content]) => ['-file', save(name, content)])]);
   const [message] = await history('types');
-  assert.deepEqual(message.files.map(({ name, contentType, sha256 }) => [name, sha256, contentType]),
-    files.map(([name, content, type]) => [name, createHash('sha256').update(content).digest('hex'), type]));
+  assert.deepEqual(
+    message.files.map(({ name, contentType, sha256 }) => [name, sha256, contentType]),
+    files.map(([name, content, type]) => [name, createHash('sha256').update(content).digest('hex'), type]),
+  );
   const folder = newFolder();
   await Promise.all(message.files.map(({ fileId }) => run(['file', 'get', fileId, folder])));
   for (const [name, content] of files) assert.deepEqual(readFileSync(join(folder, name)), Buffer.from(content));
   const [first] = message.files;
   assert.deepEqual(await json(['file', 'info', first.fileId]), first);
-  assert.ok((await run(['history', 'types'])).stdout.includes(`six files [file ${first.fileId}: shot.jpg, 16 bytes] [file `));
+  assert.ok(
+    (await run(['history', 'types'])).stdout.includes(`six files [file ${first.fileId}: shot.jpg, 16 bytes] [file `),
+  );
 });
 
 test('a send with a bad file says why, and sends nothing', async () => {
   const good = save('good.txt', 'good');
-  await Promise.all([
-    [1, ['-file', good, '-file', `${good}.missing`], /good.txt.missing: No such file/],
-    [1, ['-file', cluster.dir], /is a directory/],
-    [1, ['-file', save('huge', Buffer.alloc(4 << 20))], /file "huge": .*FILE_TOO_LARGE/],
-    [2, Array(11).fill(['-file', good]).flat(), /at most 10 files/],
-    [2, ['-file', good, largePath], /give each file its own -file/],
-    [2, ['-file', '-'], /needs the file's name/],
-    [2, ['-file', '-', '-name', 'a'], /stdin is empty/],
-    [2, ['-', '-file', '-', '-name', 'a'], /only one file, or the text/],
-    [2, ['-file', good, '-file', good, '-name', 'a'], /-name needs a single -file/],
-    [2, ['-file', good, '-name', 'x'.repeat(256)], /1 to 255 bytes/],
-    [2, ['-file', good, '-lines'], /exclude each other/],
-  ].map(async ([code, args, error]) => assert.match(await fails(code, ['send', 'refused', ...args]), error)));
+  await Promise.all(
+    [
+      [1, ['-file', good, '-file', `${good}.missing`], /good.txt.missing: No such file/],
+      [1, ['-file', cluster.dir], /is a directory/],
+      [1, ['-file', save('huge', Buffer.alloc(4 << 20))], /file "huge": .*FILE_TOO_LARGE/],
+      [2, Array(11).fill(['-file', good]).flat(), /at most 10 files/],
+      [2, ['-file', good, largePath], /give each file its own -file/],
+      [2, ['-file', '-'], /needs the file's name/],
+      [2, ['-file', '-', '-name', 'a'], /stdin is empty/],
+      [2, ['-', '-file', '-', '-name', 'a'], /only one file, or the text/],
+      [2, ['-file', good, '-file', good, '-name', 'a'], /-name needs a single -file/],
+      [2, ['-file', good, '-name', 'x'.repeat(256)], /1 to 255 bytes/],
+      [2, ['-file', good, '-lines'], /exclude each other/],
+    ].map(async ([code, args, error]) => assert.match(await fails(code, ['send', 'refused', ...args]), error)),
+  );
   const stderr = await fails(1, ['send', 'refused', '-file', good, '-name', 'a\x1b[2J']);
   assert.ok(stderr.includes('a\\x1b[2J') && !stderr.includes('\x1b'), stderr);
   assert.deepEqual(await history('refused'), []);
 });
 
-test('a file\'s own name cannot leave the directory, hide, or disguise itself', async () => {
-  const names = { '../x': '_._x', '.': '_', '..': '_.', '-rf': '_rf', '/a/b\\c': '_a_b_c', '.profile': '_profile',
-    'a\u202egnp.sh': 'a_gnp.sh', ['\u00e4'.repeat(127)]: '\u00e4'.repeat(127) };
+test("a file's own name cannot leave the directory, hide, or disguise itself", async () => {
+  const names = {
+    '../x': '_._x',
+    '.': '_',
+    '..': '_.',
+    '-rf': '_rf',
+    '/a/b\\c': '_a_b_c',
+    '.profile': '_profile',
+    'a\u202egnp.sh': 'a_gnp.sh',
+    ['\u00e4'.repeat(127)]: '\u00e4'.repeat(127),
+  };
   const parent = newFolder();
   const folder = join(parent, 'inside');
   mkdirSync(folder);
-  await Promise.all(Object.keys(names).map(async (name) => {
-    const { stdout } = await run(['file', 'get', await upload(name), folder]);
-    assert.ok(!stdout.includes('\u202e'));
-  }));
+  await Promise.all(
+    Object.keys(names).map(async (name) => {
+      const { stdout } = await run(['file', 'get', await upload(name), folder]);
+      assert.ok(!stdout.includes('\u202e'));
+    }),
+  );
   assert.deepEqual(readdirSync(parent), ['inside']);
   assert.deepEqual(readdirSync(folder).sort(), Object.values(names).sort());
   assert.ok((await run(['history', 'general'])).stdout.includes(': a\\u202egnp.sh, 7 bytes]'));
@@ -165,9 +189,13 @@ test('file get replaces a file only with -force, and never follows a link', asyn
   assert.deepEqual(readdirSync(elsewhere), ['notes.txt']);
 });
 
-test('a terminal shows the progress, and never a file\'s content', () => {
-  const onTerminal = (...args) => spawnSync('python3', [join(ROOT, 'tests/integration/lib/terminal.py'), '[]',
-    join(BUILD, 'raftogramctl'), ...at(), ...args], { encoding: 'utf8' }).stdout;
+test("a terminal shows the progress, and never a file's content", () => {
+  const onTerminal = (...args) =>
+    spawnSync(
+      'python3',
+      [join(ROOT, 'tests/integration/lib/terminal.py'), '[]', join(BUILD, 'raftogramctl'), ...at(), ...args],
+      { encoding: 'utf8' },
+    ).stdout;
   assert.match(onTerminal('send', 'general', '-file', largePath), /uploading \[.* of 2\.0 MiB/);
   assert.match(onTerminal('file', 'get', largeId, newFolder()), /saving \[.* of 2\.0 MiB/);
   assert.match(onTerminal('file', 'get', largeId, '-'), /redirect stdout/);
@@ -181,7 +209,10 @@ test('data that is damaged on the way is neither saved nor sent', async (t) => {
   });
   const folder = newFolder();
   const path = save('small', MARKER);
-  for (const args of [['file', 'get', await upload('small', MARKER), folder], ['send', 'refused', '-file', path]]) {
+  for (const args of [
+    ['file', 'get', await upload('small', MARKER), folder],
+    ['send', 'refused', '-file', path],
+  ]) {
     assert.match((await ctl([...flags, ...args], { code: 1 })).stderr, /wrong SHA-256/);
   }
   assert.deepEqual([readdirSync(folder), await history('refused')], [[], []]);
@@ -220,28 +251,39 @@ test('search filters by channel, author and time, and pages', async () => {
     return found.hits.length === 4 && !found.isPartial && found;
   });
   const all = ['', 'Otter three\x1b[2J', 'otter two', 'otter one'];
-  assert.deepEqual(hits.map(({ text }) => text), all);
+  assert.deepEqual(
+    hits.map(({ text }) => text),
+    all,
+  );
   const newest = Number(hits[0].message.timestampUnixMs);
   const inBerlin = `${new Date(newest + 3600000).toISOString().slice(0, -1)}+01:00`;
-  await Promise.all([
-    [['otter', '-channel', 'news'], all.slice(1)],
-    [['otter', '-author', 'bob'], ['']],
-    [['-author', 'ann', '-channel', 'news'], all.slice(1)],
-    [['otters'], []],
-    [['otters', '-match-forms'], all],
-    [['otter', '-without', 'one thr*'], ['', 'otter two']],
-    [['otter', '-has-file'], ['']],
-    [['-has-file', '-author', 'bob', '-without', 'otter'], []],
-    [['two', 'ott*'], ['otter two']],
-    [['"two otter"'], []],
-    [['otter', '-since', inBerlin], ['']],
-    [['otter', '-before', inBerlin], all.slice(1)],
-    [['otter', '-since', '1h', '-before', '9999-01-01'], all],
-    [['otter', '-before', '1970-01-01'], []],
-  ].map(async ([args, expected]) => assert.deepEqual(await texts(...args), expected, args.join(' '))));
+  await Promise.all(
+    [
+      [['otter', '-channel', 'news'], all.slice(1)],
+      [['otter', '-author', 'bob'], ['']],
+      [['-author', 'ann', '-channel', 'news'], all.slice(1)],
+      [['otters'], []],
+      [['otters', '-match-forms'], all],
+      [
+        ['otter', '-without', 'one thr*'],
+        ['', 'otter two'],
+      ],
+      [['otter', '-has-file'], ['']],
+      [['-has-file', '-author', 'bob', '-without', 'otter'], []],
+      [['two', 'ott*'], ['otter two']],
+      [['"two otter"'], []],
+      [['otter', '-since', inBerlin], ['']],
+      [['otter', '-before', inBerlin], all.slice(1)],
+      [['otter', '-since', '1h', '-before', '9999-01-01'], all],
+      [['otter', '-before', '1970-01-01'], []],
+    ].map(async ([args, expected]) => assert.deepEqual(await texts(...args), expected, args.join(' '))),
+  );
 
   const { stdout, stderr } = await run(['search', 'otter', '-limit', '2']);
-  assert.match(stdout, /^CHANNEL .*\nother +1 .* bob +\[file \w+: otter.txt, 1 byte\]\nnews +3 .* ann +Otter three\\x1b\[2J\n$/);
+  assert.match(
+    stdout,
+    /^CHANNEL .*\nother +1 .* bob +\[file \w+: otter.txt, 1 byte\]\nnews +3 .* ann +Otter three\\x1b\[2J\n$/,
+  );
   assert.deepEqual(await texts('otter', '-all', '-page', /-page (\S+),/.exec(stderr)[1]), all.slice(2));
   assert.match((await run(['search', 'walrus'])).stderr, /no messages found/);
   assert.match(await fails(2, ['search', '-channel', 'news']), /needs a word, -author or -has-file/);
@@ -256,8 +298,11 @@ test('search continues past a page that ran out of work, and says that it was pa
 });
 
 test('search refuses times that are invalid or ambiguous', async () => {
-  await Promise.all(['01/02/2026', '2026-02-30', '26-03-01', '2026-03-01T25:00', '2026-03-01 12:00 CET', '7', ''].map(
-    async (time) => assert.match(await fails(2, ['search', 'a', '-since', time]), /a time is like/, time)));
+  await Promise.all(
+    ['01/02/2026', '2026-02-30', '26-03-01', '2026-03-01T25:00', '2026-03-01 12:00 CET', '7', ''].map(async (time) =>
+      assert.match(await fails(2, ['search', 'a', '-since', time]), /a time is like/, time),
+    ),
+  );
   assert.match(await fails(2, ['search', 'a', '-since', '2026-03-01', '-before', '2026-03-01']), /must be earlier/);
 });
 
@@ -273,6 +318,9 @@ test('an upload whose leader dies is stored once', async (t) => {
   const again = await json(['send', 'failover', '-file', largePath, '-id', command.stdout.trim().split(' ').at(-1)]);
   assert.deepEqual([again.deduplicated, again.files], [true, undefined]);
   const messages = await history('failover');
-  assert.deepEqual(messages.map(({ files }) => files.length), [1]);
+  assert.deepEqual(
+    messages.map(({ files }) => files.length),
+    [1],
+  );
   assert.ok((await run(['file', 'get', messages[0].files[0].fileId, '-'])).stdout === LARGE);
 });

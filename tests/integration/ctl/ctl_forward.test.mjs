@@ -38,8 +38,10 @@ describe('raftogramctl -forward', () => {
   test('status asks no other node, and shows what the follower knows of them', async () => {
     const { leaderId, hasQuorum, nodes } = await json('status');
     assert.deepEqual([leaderId, hasQuorum], [leader.id, true]);
-    assert.deepEqual(nodes.map(({ isReachable, role }) => [isReachable, role]),
-      cluster.nodes.map((node) => [node === follower, node === leader ? 'leader' : 'follower']));
+    assert.deepEqual(
+      nodes.map(({ isReachable, role }) => [isReachable, role]),
+      cluster.nodes.map((node) => [node === follower, node === leader ? 'leader' : 'follower']),
+    );
   });
 
   test('status reaches every node through a TCP load balancer whose first choice hangs', async (t) => {
@@ -52,12 +54,19 @@ describe('raftogramctl -forward', () => {
       }
       const [host, port] = cluster.nodes[connections % 3].grpc.split(':');
       const node = connect(port, host);
-      for (const [from, to] of [[client, node], [node, client]]) from.on('error', () => to.destroy()).pipe(to);
+      for (const [from, to] of [
+        [client, node],
+        [node, client],
+      ])
+        from.on('error', () => to.destroy()).pipe(to);
     });
     await once(balancer.listen(0, '127.0.0.1'), 'listening');
     t.after(() => balancer.close());
     const { nodes } = await json('-addr', `127.0.0.1:${balancer.address().port}`, 'status');
-    assert.deepEqual(nodes.map(({ isReachable }) => isReachable), [true, true, true]);
+    assert.deepEqual(
+      nodes.map(({ isReachable }) => isReachable),
+      [true, true, true],
+    );
   });
 
   test('compact is refused with its remedy', async () => {

@@ -27,7 +27,8 @@ describe('with tokens', () => {
   const files = {};
 
   const as = (role, node = follower) => ['-token-file', files[role], '-addr', node.grpc, '-timeout', '30s'];
-  const say = (text) => cluster.client(leader).send({ channelId: 'a', payload: Buffer.from(text), clientMessageId: text });
+  const say = (text) =>
+    cluster.client(leader).send({ channelId: 'a', payload: Buffer.from(text), clientMessageId: text });
 
   before(async () => {
     dir = mkdtempSync(join(tmpdir(), 'raftogram-'));
@@ -57,7 +58,10 @@ describe('with tokens', () => {
       await run('send', 'send', 'a', '-');
       await run('send', 'send', 'a', '-lines');
       await run('send', 'send', 'a', 'no id', '-id', '');
-      for (const args of [['history', 'a'], ['history', 'a', '-last', '1']]) {
+      for (const args of [
+        ['history', 'a'],
+        ['history', 'a', '-last', '1'],
+      ]) {
         assert.match((await run('read', ...args)).stdout, /no id/);
       }
       for (const args of [['channels'], ['channel', 'list'], ['channel', 'info', 'a']]) {
@@ -66,11 +70,16 @@ describe('with tokens', () => {
       const tail = new Command(['tail', 'a', ...as('read', node)]);
       const live = new Command(['tail', 'a', '-live', ...as('read', node)]);
       await tail.runsUntil('the stored message', () => tail.stdout.includes('first'));
-      await live.runsUntil('a new message', async () => await say(`new ${Date.now()}`) && live.stdout.includes('new'));
+      await live.runsUntil(
+        'a new message',
+        async () => (await say(`new ${Date.now()}`)) && live.stdout.includes('new'),
+      );
       assert.deepEqual([(await tail.stop()).code, (await live.stop()).code], [0, 0]);
 
       await run('manage', 'channel', 'update', 'a', '-max-messages', '99');
-      const { retention } = JSON.parse((await run('manage', 'channel', 'update', 'a', '-max-age', '1h', '-o', 'json')).stdout);
+      const { retention } = JSON.parse(
+        (await run('manage', 'channel', 'update', 'a', '-max-age', '1h', '-o', 'json')).stdout,
+      );
       assert.deepEqual([retention.maxMessages, retention.maxAgeMs], ['99', '3600000']);
       await run('moderate', 'channel', 'purge', 'a', 'all');
       await run('manage', 'channel', 'delete', 'a');
@@ -87,7 +96,11 @@ describe('with tokens', () => {
       assert.match((await run('operate', 'compact')).stdout, /compacted/);
       await run('operate', 'transfer-leader', leader.id);
       await run('operate', 'member', 'update', `${follower.id}=${follower.raft},${follower.grpc},${follower.http}`);
-      for (const args of [['add', `${leader.id}=127.0.0.1:1,127.0.0.1:2`], ['remove', 'nobody'], ['replace', 'nobody', 'new=127.0.0.1:1,127.0.0.1:2']]) {
+      for (const args of [
+        ['add', `${leader.id}=127.0.0.1:1,127.0.0.1:2`],
+        ['remove', 'nobody'],
+        ['replace', 'nobody', 'new=127.0.0.1:1,127.0.0.1:2'],
+      ]) {
         const { stderr } = await ctl(['member', ...args, ...as('operate', node)], { code: 1 });
         assert.match(stderr, /MEMBER/, 'it gets past the permission check');
       }
@@ -96,8 +109,17 @@ describe('with tokens', () => {
 
   test('a missing permission is a refusal, not an unavailable cluster', async () => {
     await cluster.client(leader).createChannel({ channelId: 'a' });
-    for (const args of [['status'], ['verify'], ['member', 'list'], ['transfer-leader'], ['compact'], ['tail', 'a'], ['tail', 'a', '-live'],
-      ['put', 'k1', 'v'], ['backup', 'save', join(dir, 'refused')]]) {
+    for (const args of [
+      ['status'],
+      ['verify'],
+      ['member', 'list'],
+      ['transfer-leader'],
+      ['compact'],
+      ['tail', 'a'],
+      ['tail', 'a', '-live'],
+      ['put', 'k1', 'v'],
+      ['backup', 'save', join(dir, 'refused')],
+    ]) {
       const { stderr } = await ctl([...args, ...as('send')], { code: 1 });
       assert.match(stderr, /no role of ann allows|permission/, args.join(' '));
     }
@@ -131,13 +153,24 @@ describe('with tokens', () => {
 
   test('a token is found however it was saved', async () => {
     const token = issuer.token('ann', ['status']);
-    for (const contents of [`\ufeff${token}\r\n`, `\n ${token}\u00a0\n`, `Bearer ${token}`, `Authorization: bearer ${token}`,
-      `"${token}"\n`, Buffer.from(`\ufeff${token}\r\n`, 'utf16le')]) {
+    for (const contents of [
+      `\ufeff${token}\r\n`,
+      `\n ${token}\u00a0\n`,
+      `Bearer ${token}`,
+      `Authorization: bearer ${token}`,
+      `"${token}"\n`,
+      Buffer.from(`\ufeff${token}\r\n`, 'utf16le'),
+    ]) {
       save(dir, 'saved.jwt', contents);
       await ctl(['member', 'list', '-token-file=~/saved.jwt', '-addr', leader.grpc], { env: { HOME: dir } });
       assert.match((await ctl(['token', 'inspect', '-'], { input: contents })).stdout, /ann/);
     }
-    for (const [contents, cause] of [['', /empty/], [`“${token}”`, /curly/], [JSON.stringify({ token }), /JSON/], [`${token}\n${token}`, /several lines/]]) {
+    for (const [contents, cause] of [
+      ['', /empty/],
+      [`“${token}”`, /curly/],
+      [JSON.stringify({ token }), /JSON/],
+      [`${token}\n${token}`, /several lines/],
+    ]) {
       files.saved = save(dir, 'saved.jwt', contents);
       assert.match((await ctl(['status', ...as('saved')], { code: 2 })).stderr, cause);
     }
@@ -145,7 +178,11 @@ describe('with tokens', () => {
 
   test('spaces around the roles of a new token are dropped', async () => {
     const key = save(dir, 'key1.pem', issuer.pair.privateKey.export({ type: 'pkcs8', format: 'pem' }));
-    files.made = save(dir, 'made.jwt', (await ctl(['token', 'new', 'ann', '-key', key, '-roles', 'read, status '])).stdout);
+    files.made = save(
+      dir,
+      'made.jwt',
+      (await ctl(['token', 'new', 'ann', '-key', key, '-roles', 'read, status '])).stdout,
+    );
     await ctl(['member', 'list', ...as('made')]);
   });
 });
@@ -179,7 +216,12 @@ ${authSection(new Issuer(dir), '  certificate_roles: {ops: [admin]}\n')}`,
   });
 
   test('a bad key or certificate is named, and the cluster is not blamed', async () => {
-    const encrypted = createPrivateKey(good.keyPem).export({ type: 'pkcs8', format: 'pem', cipher: 'aes-256-cbc', passphrase: 'secret' });
+    const encrypted = createPrivateKey(good.keyPem).export({
+      type: 'pkcs8',
+      format: 'pem',
+      cipher: 'aes-256-cbc',
+      passphrase: 'secret',
+    });
     const damaged = save(dir, 'damaged.pem', '-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----\n');
     for (const [flags, cause] of [
       [showing({ ...good, key: save(dir, 'encrypted.key', encrypted) }), /-key: .*encrypted/],

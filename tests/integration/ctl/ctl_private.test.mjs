@@ -20,8 +20,9 @@ const createWithBob = async (name, ...flags) =>
 
 before(async () => {
   const dir = mkdtempSync(join(tmpdir(), 'raftogram-'));
-  const extra = accountsSection(dir).replaceAll(/^( +(?:admin|member): .*)\}$/gm, '$1, conversations: [create]}')
-    + 'files: {quota: 1MiB}';
+  const extra =
+    accountsSection(dir).replaceAll(/^( +(?:admin|member): .*)\}$/gm, '$1, conversations: [create]}') +
+    'files: {quota: 1MiB}';
   cluster = await Cluster.create({ dir, extra });
   cluster.startAll();
   [ann, bob, cat] = [new Person(dir), new Person(dir), new Person(dir)];
@@ -47,7 +48,10 @@ test('login stores the address of every node, also for a member, and ignores the
 
 test('a private channel has members, an owner and a topic, and its history shows who came and went', async () => {
   const id = await createWithBob('Plans\x1b[2J', '-topic', 'first', '-history', 'since-join');
-  assert.match(await text(bob, 'channels'), new RegExp(String.raw`^${id} +Plans\\x1b\[2J \(private, 2 members\) +0 `, 'm'));
+  assert.match(
+    await text(bob, 'channels'),
+    new RegExp(String.raw`^${id} +Plans\\x1b\[2J \(private, 2 members\) +0 `, 'm'),
+  );
   assert.match(await cat.fails(1, ['channel', 'members', id]), /CHANNEL_NOT_FOUND/);
   await ann.run(['send', id, 'before cat']);
   await bob.run(['channel', 'add', id, 'cat']);
@@ -56,7 +60,10 @@ test('a private channel has members, an owner and a topic, and its history shows
   assert.match(await bob.fails(1, ['channel', 'remove', id, 'cat']), /FORBIDDEN/);
   await ann.run(['channel', 'owner', id, 'bob']);
   assert.match(await text(cat, 'channel', 'members', id), /^ann +member +1\nbob +owner +1\ncat +member +2\n$/m);
-  assert.deepEqual((await cat.json('channel', 'members', id)).members.map(({ userId }) => userId), ['ann', 'bob', 'cat']);
+  assert.deepEqual(
+    (await cat.json('channel', 'members', id)).members.map(({ userId }) => userId),
+    ['ann', 'bob', 'cat'],
+  );
 
   const tail = cat.start(['tail', id]);
   await tail.runsUntil('its JOINED', () => /\* +bob added cat\n/.test(tail.stdout));
@@ -67,7 +74,10 @@ test('a private channel has members, an owner and a topic, and its history shows
   assert.match(tail.stdout, /\* +bob removed cat\n$/);
   assert.doesNotMatch(tail.stdout, /before cat/);
   await ann.run(['channel', 'leave', id]);
-  assert.match(await text(bob, 'history', id), /ann +before cat\n.*bob added cat\n.*bob removed cat\n.*\* +ann left\n$/);
+  assert.match(
+    await text(bob, 'history', id),
+    /ann +before cat\n.*bob added cat\n.*bob removed cat\n.*\* +ann left\n$/,
+  );
 });
 
 test('hook add says what to replace in the URL if it cannot know the address', async () => {
@@ -84,9 +94,18 @@ test('backup export names a private channel as clients do', async () => {
   await ann.run(['hook', 'add', id, 'ci']);
   const file = join(ann.home, 'backup');
   await ann.run(['backup', 'save', file]);
-  const rows = (await text(ann, 'backup', 'export', file)).trim().split('\n').map((line) => JSON.parse(line));
-  assert.deepEqual(rows.filter((row) => row.channelId === id).map(({ type, isPrivate }) => [type, isPrivate]),
-    [['channel', true], ['message', undefined], ['hook', undefined]]);
+  const rows = (await text(ann, 'backup', 'export', file))
+    .trim()
+    .split('\n')
+    .map((line) => JSON.parse(line));
+  assert.deepEqual(
+    rows.filter((row) => row.channelId === id).map(({ type, isPrivate }) => [type, isPrivate]),
+    [
+      ['channel', true],
+      ['message', undefined],
+      ['hook', undefined],
+    ],
+  );
 });
 
 test('dm reaches the same channel from both sides', async () => {
@@ -123,15 +142,23 @@ test('mistakes are usage errors', async () => {
     [['dm', '', 'hello'], /empty/],
     [['dm', 'cat', ''], /empty/],
     [['channels', '-watch', '-limit', '1'], /exclude each other/],
-  ]) assert.match(await ann.fails(2, args), error);
+  ])
+    assert.match(await ann.fails(2, args), error);
 });
 
 test('channels -watch outlives its node, and prints only what changed meanwhile', async () => {
   const [quiet, lost, busy] = await Promise.all(['quiet', 'lost', 'busy'].map((name) => createWithBob(name)));
   const table = bob.start(['channels', '-watch']);
   const json = bob.start(['channels', '-watch', '-o', 'json']);
-  const lines = () => json.stdout.split('\n').slice(0, -1).map((line) => JSON.parse(line));
-  const changesOf = (id) => lines().flatMap(({ changes }) => changes).filter(({ channel }) => channel.channelId === id);
+  const lines = () =>
+    json.stdout
+      .split('\n')
+      .slice(0, -1)
+      .map((line) => JSON.parse(line));
+  const changesOf = (id) =>
+    lines()
+      .flatMap(({ changes }) => changes)
+      .filter(({ channel }) => channel.channelId === id);
   await json.runsUntil('the list', () => lines().some(({ isComplete }) => isComplete));
   await table.runsUntil('the list', () => table.stdout.includes(busy));
 
@@ -140,7 +167,10 @@ test('channels -watch outlives its node, and prints only what changed meanwhile'
   await ann.run(['channel', 'remove', lost, 'bob']);
   await ann.run(['send', busy, 'look, @here']);
   json.child.kill('SIGCONT');
-  await json.runsUntil('the changes', () => changesOf(lost).at(-1).isGone && changesOf(busy).at(-1).unread.mentions === '1');
+  await json.runsUntil(
+    'the changes',
+    () => changesOf(lost).at(-1).isGone && changesOf(busy).at(-1).unread.mentions === '1',
+  );
   assert.match(json.stderr, new RegExp(`lost ${follower.grpc}`));
   assert.equal(changesOf(quiet).length, 1);
   assert.equal(lines().filter(({ isComplete }) => isComplete).length, 1);

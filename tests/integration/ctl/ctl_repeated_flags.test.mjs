@@ -16,7 +16,14 @@ before(async () => {
   team = await Team.create({ size: 1, auth: '    talker: {conversations: [create]}\n' });
   await team.start();
   ({ dir } = team.cluster);
-  flags = ['-addr', team.cluster.nodes[0].grpc, '-timeout', '30s', '-token-file', saveSecret(dir, 'token', team.root.authorization.slice(7))];
+  flags = [
+    '-addr',
+    team.cluster.nodes[0].grpc,
+    '-timeout',
+    '30s',
+    '-token-file',
+    saveSecret(dir, 'token', team.root.authorization.slice(7)),
+  ];
 });
 after(() => {
   killCommands();
@@ -35,7 +42,10 @@ test('the values of -san add up', async () => {
 
 test('the values of -roles and -members add up, and an empty one clears the list', async () => {
   const rolesOf = async (...args) => (await json('user', 'bot', ...args)).user.roles.sort();
-  assert.deepEqual(await rolesOf('one', '-roles', 'member', '-rol', 'reader', '-roles', 'member'), ['member', 'reader']);
+  assert.deepEqual(await rolesOf('one', '-roles', 'member', '-rol', 'reader', '-roles', 'member'), [
+    'member',
+    'reader',
+  ]);
   assert.deepEqual(await rolesOf('two', '-roles', 'admin', '-roles', '', '-roles', 'reader'), ['reader']);
   await run('user', 'roles', 'root', 'admin,talker');
   const { channelId } = await json('channel', 'create', '-private', 'p', '-members', 'one', '-members', 'two');
@@ -43,19 +53,49 @@ test('the values of -roles and -members add up, and an empty one clears the list
 });
 
 test('the same value may be repeated', async () => {
-  assert.equal((await run(...flags, 'channels', '-prefix', 'a', '-prefix=a', '-o', 'json', '-output', 'json')).stderr, '');
+  assert.equal(
+    (await run(...flags, 'channels', '-prefix', 'a', '-prefix=a', '-o', 'json', '-output', 'json')).stderr,
+    '',
+  );
 });
 
 test("a wrapper's setting can be overridden, with a warning", async () => {
   await Promise.all(['x', 'y'].map((text) => run('send', 'a', text)));
-  const { stdout, stderr } = await ctl(['-addr', '127.0.0.1:1', '-o', 'table', '-limit', '1', ...flags, 'history', 'a', '-o', 'json', '-limit', '2']);
-  assert.deepEqual(stdout.trim().split('\n').map((line) => JSON.parse(line).sequence), ['1', '2']);
+  const { stdout, stderr } = await ctl([
+    '-addr',
+    '127.0.0.1:1',
+    '-o',
+    'table',
+    '-limit',
+    '1',
+    ...flags,
+    'history',
+    'a',
+    '-o',
+    'json',
+    '-limit',
+    '2',
+  ]);
+  assert.deepEqual(
+    stdout
+      .trim()
+      .split('\n')
+      .map((line) => JSON.parse(line).sequence),
+    ['1', '2'],
+  );
   assert.deepEqual(stderr.match(/-\w+(?= is given more than once)/g), ['-addr', '-o', '-limit']);
 });
 
 test('two values that may both be meant are a usage error', async () => {
-  for (const [flag, ...command] of [['-channel', 'search', 'x'], ['-author', 'search', 'x'], ['-prefix', 'keys'], ['-name', 'create', 'b'],
-    ['-id', 'send', 'a', 'x'], ['-aud', 'token', 'new', 'x'], ['-topic', 'channel', 'create', '-private']]) {
+  for (const [flag, ...command] of [
+    ['-channel', 'search', 'x'],
+    ['-author', 'search', 'x'],
+    ['-prefix', 'keys'],
+    ['-name', 'create', 'b'],
+    ['-id', 'send', 'a', 'x'],
+    ['-aud', 'token', 'new', 'x'],
+    ['-topic', 'channel', 'create', '-private'],
+  ]) {
     const { stdout, stderr } = await ctl([...flags, ...command, flag, 'one', flag, 'two'], { code: 2 });
     assert.equal(stdout, '');
     assert.ok(stderr.includes(`${flag} is given more than once`), stderr);

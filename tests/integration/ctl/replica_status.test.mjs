@@ -15,11 +15,15 @@ after(() => cluster?.destroy());
 
 const status = async (node, ...flags) => (await ctl(['-addr', node.grpc, 'status', ...flags])).stdout;
 const roles = (table) => [...table.matchAll(/^node\d +(\w+)/gm)].map(([, role]) => role);
-const notices = (client, method) => client.notifications.filter((item) => item.method === method).map(({ params }) => params);
+const notices = (client, method) =>
+  client.notifications.filter((item) => item.method === method).map(({ params }) => params);
 
 test('the metrics tell a replica from a voter', async () => {
-  const flags = await Promise.all(cluster.nodes.map(async ({ http }) =>
-    /^raftogram_replica (\d)$/m.exec(await (await fetch(`http://${http}/metrics`)).text())[1]));
+  const flags = await Promise.all(
+    cluster.nodes.map(
+      async ({ http }) => /^raftogram_replica (\d)$/m.exec(await (await fetch(`http://${http}/metrics`)).text())[1],
+    ),
+  );
   assert.deepEqual(flags, ['0', '1', '1']);
 });
 
@@ -42,14 +46,21 @@ test('status names replicas, and has a quorum without them', async () => {
   const table = await status(voter);
   assert.deepEqual(roles(table), ['leader', 'unreachable', 'unreachable']);
   assert.match(table, /has a quorum.*\nunreachable read replicas.*: node2, node3\n/);
-  assert.deepEqual(JSON.parse(await status(voter, '-o', 'json')).nodes.map(({ isReplica }) => isReplica), [false, true, true]);
+  assert.deepEqual(
+    JSON.parse(await status(voter, '-o', 'json')).nodes.map(({ isReplica }) => isReplica),
+    [false, true, true],
+  );
 });
 
 test('with the most replicas, status lists all, and the web UI may connect to each', async () => {
   const [voter] = cluster.nodes;
   const ports = await freePorts(14 * 3);
-  const members = Array.from({ length: 14 }, (_, i) => `edge${i}=${ports.slice(3 * i, 3 * i + 3).map((port) => `127.0.0.1:${port}`)}`);
-  while (members.length > 0) await ctl(['-addr', voter.grpc, '-timeout', '60s', 'member', 'add', '-replica', ...members.splice(0, 7)]);
+  const members = Array.from(
+    { length: 14 },
+    (_, i) => `edge${i}=${ports.slice(3 * i, 3 * i + 3).map((port) => `127.0.0.1:${port}`)}`,
+  );
+  while (members.length > 0)
+    await ctl(['-addr', voter.grpc, '-timeout', '60s', 'member', 'add', '-replica', ...members.splice(0, 7)]);
   assert.equal(JSON.parse(await status(voter, '-o', 'json')).nodes.length, 17);
   const page = await fetch(`http://${voter.http}/`);
   assert.ok(page.headers.get('content-security-policy').includes(`ws://127.0.0.1:${ports.at(-1)}`));

@@ -17,7 +17,12 @@ before(async () => {
   team = await (await Team.create({ size: 1, auth: ROLES })).start();
   for (const [id, role] of Object.entries({ ann: 'keeper', bob: 'keeper', cy: 'creator', eve: 'keeper' })) {
     sessions[id] = await team.join(id, [role]);
-    flags[id] = ['-addr', team.cluster.nodes[0].grpc, '-token-file', saveSecret(team.cluster.dir, id, sessions[id].authorization.replace('Bearer ', ''))];
+    flags[id] = [
+      '-addr',
+      team.cluster.nodes[0].grpc,
+      '-token-file',
+      saveSecret(team.cluster.dir, id, sessions[id].authorization.replace('Bearer ', '')),
+    ];
   }
 });
 after(() => team.destroy());
@@ -66,7 +71,9 @@ test('purge, trash, delete, owner and leave say what goes with them', async () =
   assert.match(await notesOf('channel purge old all -yes'), /for good/);
   assert.match(await notesOf('channel trash old'), /no longer a default[^]*hooks in it are paused/);
   assert.match(await notesOf('channel delete old -yes'), /hooks are removed for good/);
-  const { channel: { channelId } } = await team.call(sessions.ann, 'CreatePrivateChannel', { name: 'two', memberIds: ['bob'] });
+  const {
+    channel: { channelId },
+  } = await team.call(sessions.ann, 'CreatePrivateChannel', { name: 'two', memberIds: ['bob'] });
   assert.match(await notesOf(`channel owner ${channelId} bob`), /hooks of the former owner pause/);
   assert.match((await run(`channel leave ${channelId}`, 'bob')).stderr, /hooks of yours/);
   assert.match(await notesOf(`channel leave ${channelId}`), /is deleted/);
@@ -85,7 +92,8 @@ test('a list of hooks that fails or hangs does not stop the change', async (t) =
   const server = new grpc.Server();
   t.after(() => server.forceShutdown());
   const same = (bytes) => bytes;
-  const serve = (method, handle) => server.register(`/raftogram.v1.${method}`, (_, respond) => handle(respond), same, same, 'unary');
+  const serve = (method, handle) =>
+    server.register(`/raftogram.v1.${method}`, (_, respond) => handle(respond), same, same, 'unary');
   const failures = [(respond) => respond({ code: grpc.status.INTERNAL }), () => {}];
   let fail;
   serve('Cluster/Status', (respond) => respond(null, Buffer.alloc(0)));

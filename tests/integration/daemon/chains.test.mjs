@@ -16,7 +16,9 @@ import { needs, runs } from '../lib/needs.mjs';
 
 const hasOpenssl = needs(runs('openssl', 'version'), 'no openssl');
 let dir;
-before(() => { dir = mkdtempSync(join(tmpdir(), 'raftogram-chains-')); });
+before(() => {
+  dir = mkdtempSync(join(tmpdir(), 'raftogram-chains-'));
+});
 after(() => rmSync(dir, { recursive: true }));
 
 const save = (name, ...parts) => {
@@ -29,7 +31,8 @@ function install(name, pair, chain, cas) {
   save(`${name}.secret`, pair.keyPem);
   save(`${name}.cas`, ...cas);
 }
-const tlsSection = (name, caKey) => `cert_file: ${dir}/${name}.crt, key_file: ${dir}/${name}.secret, ${caKey}: ${dir}/${name}.cas`;
+const tlsSection = (name, caKey) =>
+  `cert_file: ${dir}/${name}.crt, key_file: ${dir}/${name}.secret, ${caKey}: ${dir}/${name}.cas`;
 const peerTls = (node) => `peer_tls: {mode: required, ${tlsSection(node.id, 'ca_file')}}`;
 const expiry = (authority) => Date.parse(new X509Certificate(authority.pem).validTo) / 1000;
 const metric = (text, name) => Number(new RegExp(`^raftogram_${name} (\\S+)$`, 'm').exec(text)[1]);
@@ -47,7 +50,12 @@ describe('nodes that trust an intermediate CA alone', hasOpenssl, () => {
   let cluster;
   const metrics = async (node) => (await fetch(`http://${node.http}/metrics`)).text();
   const renew = (node, authority, cas) =>
-    install(node.id, authority.issue(node.id, `DNS:${node.id}`), [], cas.map(({ pem }) => pem));
+    install(
+      node.id,
+      authority.issue(node.id, `DNS:${node.id}`),
+      [],
+      cas.map(({ pem }) => pem),
+    );
   async function restart(node) {
     await cluster.stopNode(node.index);
     cluster.startNode(node.index);
@@ -70,13 +78,33 @@ describe('nodes that trust an intermediate CA alone', hasOpenssl, () => {
 
   const withChain = (ca) => [ca.issue('bad', 'DNS:node1'), [ca.pem]];
   for (const [what, issue, cause] of [
-    ['without clientAuth', () => [issuing.issue('bad', 'DNS:node1', { usage: 'serverAuth' }), []], /not allow clientAuth/],
-    ['without serverAuth', () => [issuing.issue('bad', 'DNS:node1', { usage: 'clientAuth' }), []], /not allow serverAuth/],
+    [
+      'without clientAuth',
+      () => [issuing.issue('bad', 'DNS:node1', { usage: 'serverAuth' }), []],
+      /not allow clientAuth/,
+    ],
+    [
+      'without serverAuth',
+      () => [issuing.issue('bad', 'DNS:node1', { usage: 'clientAuth' }), []],
+      /not allow serverAuth/,
+    ],
     ['of another node', () => [issuing.issue('bad', 'DNS:node2'), []], /is for node2.* name is node1/],
     ['of an unknown CA', () => withChain(new Authority(dir, 'unknown')), /"unknown", is not trusted/],
-    ['of a sibling of the CA', () => withChain(new Authority(dir, 'sibling', { parent: root })), /"sibling", is not trusted/],
-    ['whose issuer has expired', () => withChain(new Authority(dir, 'late', { parent: issuing, days: 0 })), /CA "late" .* expired/],
-    ['whose issuer is left out', () => [new Authority(dir, 'lower', { parent: issuing }).issue('bad', 'DNS:node1'), []], /intermediate/],
+    [
+      'of a sibling of the CA',
+      () => withChain(new Authority(dir, 'sibling', { parent: root })),
+      /"sibling", is not trusted/,
+    ],
+    [
+      'whose issuer has expired',
+      () => withChain(new Authority(dir, 'late', { parent: issuing, days: 0 })),
+      /CA "late" .* expired/,
+    ],
+    [
+      'whose issuer is left out',
+      () => [new Authority(dir, 'lower', { parent: issuing }).issue('bad', 'DNS:node1'), []],
+      /intermediate/,
+    ],
   ]) {
     test(`a reload and -check-config refuse a certificate ${what}`, async () => {
       const [node] = cluster.nodes;
@@ -101,7 +129,11 @@ describe('nodes that trust an intermediate CA alone', hasOpenssl, () => {
     const next = new Authority(dir, 'next');
     renew(cluster.nodes[0], issuing, [next]);
     assert.equal((await reload(cluster.nodes[0])).event, 'reload_refused');
-    for (const [signer, cas] of [[issuing, [issuing, next]], [next, [issuing, next]], [next, [next]]]) {
+    for (const [signer, cas] of [
+      [issuing, [issuing, next]],
+      [next, [issuing, next]],
+      [next, [next]],
+    ]) {
       for (const node of cluster.nodes) {
         renew(node, signer, cas);
         assert.equal((await reload(node)).event, 'reloaded');
@@ -125,7 +157,12 @@ test('nodes that trust only the CAs of the others still start and reload', hasOp
   t.after(() => cluster.destroy());
   const cas = cluster.nodes.map(({ id }) => new Authority(dir, `ca-${id}`));
   for (const { id, index } of cluster.nodes) {
-    install(id, cas[index].issue(id, `DNS:${id}`), [], cas.filter((_, i) => i !== index).map(({ pem }) => pem));
+    install(
+      id,
+      cas[index].issue(id, `DNS:${id}`),
+      [],
+      cas.filter((_, i) => i !== index).map(({ pem }) => pem),
+    );
   }
   cluster.startAll();
   await cluster.leader();
@@ -141,7 +178,8 @@ describe('clients under an intermediate CA', hasOpenssl, () => {
   let node;
   const serve = (authority, options, cas = [issuing.pem]) =>
     install('server', authority.issue('server', 'IP:127.0.0.1', options), [authority.pem], cas);
-  const ctl = (...args) => promisify(execFile)(join(BUILD, 'raftogramctl'), ['status', '-addr', node.grpc, '-timeout', '20s', ...args]);
+  const ctl = (...args) =>
+    promisify(execFile)(join(BUILD, 'raftogramctl'), ['status', '-addr', node.grpc, '-timeout', '20s', ...args]);
 
   before(async () => {
     root = new Authority(dir, 'client-root');
@@ -161,17 +199,29 @@ auth: {mode: required, certificate_roles: {ops: [admin]}, roles: {admin: {cluste
 
   test('raftogramctl trusts it alone, and logs in with a chain that leads to it', async () => {
     const ops = lower.issue('ops', 'DNS:ops');
-    const { stdout } = await ctl('-ca', issuing.cert, '-cert', save('ops.chain', ops.certPem, lower.pem), '-key', ops.key);
+    const { stdout } = await ctl(
+      '-ca',
+      issuing.cert,
+      '-cert',
+      save('ops.chain', ops.certPem, lower.pem),
+      '-key',
+      ops.key,
+    );
     assert.match(stdout, /node1/);
   });
 
-  const getMetrics = (pair, chain = []) => new Promise((done, fail) => {
-    const options = { ca: root.pem, key: pair.keyPem, cert: Buffer.concat([pair.certPem, ...chain]), agent: false };
-    get(`https://${node.http}/metrics`, options, (response) => {
-      let text = '';
-      response.on('data', (data) => { text += data; }).on('end', () => done(text));
-    }).on('error', fail);
-  });
+  const getMetrics = (pair, chain = []) =>
+    new Promise((done, fail) => {
+      const options = { ca: root.pem, key: pair.keyPem, cert: Buffer.concat([pair.certPem, ...chain]), agent: false };
+      get(`https://${node.http}/metrics`, options, (response) => {
+        let text = '';
+        response
+          .on('data', (data) => {
+            text += data;
+          })
+          .on('end', () => done(text));
+      }).on('error', fail);
+    });
 
   test('the expiry metric is that of the chain', async () => {
     const text = await until('the metrics', () => getMetrics(issuing.issue('ops', 'DNS:ops')), { timeout: 20000 });

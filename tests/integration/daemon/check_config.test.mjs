@@ -3,7 +3,18 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { X509Certificate, createPrivateKey } from 'node:crypto';
-import { chmodSync, existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync, statSync, symlinkSync, truncateSync, writeFileSync } from 'node:fs';
+import {
+  chmodSync,
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  rmSync,
+  statSync,
+  symlinkSync,
+  truncateSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, afterEach, before, beforeEach, describe, test } from 'node:test';
@@ -22,10 +33,15 @@ const utf16 = (text) => Buffer.from(`\ufeff${text}`.replaceAll('\n', '\r\n'), 'u
 
 // Sets the ACL that systemd's LoadCredential= sets: owner and `reader` may read, the group may not.
 function setCredentialAcl(path, reader) {
-  asRoot('python3', '-c', `import os, struct, sys
+  asRoot(
+    'python3',
+    '-c',
+    `import os, struct, sys
 entries = [(1, 4, -1), (2, 4, ${reader}), (4, 0, -1), (16, 4, -1), (32, 0, -1)]
 os.chown(sys.argv[1], 0, ${STRANGER})
-os.setxattr(sys.argv[1], 'system.posix_acl_access', struct.pack('<I', 2) + b''.join(struct.pack('<HHi', *e) for e in entries))`, path);
+os.setxattr(sys.argv[1], 'system.posix_acl_access', struct.pack('<I', 2) + b''.join(struct.pack('<HHi', *e) for e in entries))`,
+    path,
+  );
 }
 
 describe('the files of a node', needs(runs('openssl', 'version'), 'no openssl'), () => {
@@ -39,7 +55,8 @@ describe('the files of a node', needs(runs('openssl', 'version'), 'no openssl'),
   let dir;
   let issuer;
   const at = (name) => join(dir, name);
-  const save = (name, ...parts) => writeFileSync(at(name), Buffer.concat(parts.map((part) => Buffer.from(part))), { mode: 0o600 });
+  const save = (name, ...parts) =>
+    writeFileSync(at(name), Buffer.concat(parts.map((part) => Buffer.from(part))), { mode: 0o600 });
   const replace = (name, make) => {
     rmSync(at(name), { recursive: true });
     make(at(name));
@@ -99,27 +116,92 @@ audit: {file: ${at('logs/audit')}}`,
   for (const [what, change, cause] of [
     ['a missing certificate', () => rmSync(at('tls.crt')), /tls\.crt: .*No such file/],
     ['a key of another certificate', () => save('tls.key', other.keyPem), /tls\.key: is not the key of/],
-    ['swapped key and certificate', () => { save('tls.crt', pair.keyPem); save('tls.key', pair.certPem); }, /tls\.crt: .*swapped/],
-    ['a certificate as the key', () => replace('tls.key', (path) => writeFileSync(path, pair.certPem, { mode: 0o644 })), /tls\.key: .*but a certificate/],
-    ['an encrypted key', () => save('tls.key', key({ type: 'pkcs8', format: 'pem', ...encrypted })), /tls\.key: is encrypted.*openssl pkey/],
-    ['an encrypted key in the old format', () => save('tls.key', key({ type: 'sec1', format: 'pem', ...encrypted })), /is encrypted/],
-    ['an encrypted key in DER', () => save('tls.key', key({ type: 'pkcs8', format: 'der', ...encrypted })), /is encrypted/],
-    ['a PKCS#12 archive', () => save('tls.crt', execFileSync('openssl', ['pkcs12', '-export', '-in', pair.cert, '-inkey', pair.key, '-passout', 'pass:x'])), /PKCS#12.*openssl pkcs12/],
-    ['a chain that is cut short', () => save('tls.crt', pair.certPem, issuing.pem.subarray(0, 200)), /tls\.crt: .*cut short/],
+    [
+      'swapped key and certificate',
+      () => {
+        save('tls.crt', pair.keyPem);
+        save('tls.key', pair.certPem);
+      },
+      /tls\.crt: .*swapped/,
+    ],
+    [
+      'a certificate as the key',
+      () => replace('tls.key', (path) => writeFileSync(path, pair.certPem, { mode: 0o644 })),
+      /tls\.key: .*but a certificate/,
+    ],
+    [
+      'an encrypted key',
+      () => save('tls.key', key({ type: 'pkcs8', format: 'pem', ...encrypted })),
+      /tls\.key: is encrypted.*openssl pkey/,
+    ],
+    [
+      'an encrypted key in the old format',
+      () => save('tls.key', key({ type: 'sec1', format: 'pem', ...encrypted })),
+      /is encrypted/,
+    ],
+    [
+      'an encrypted key in DER',
+      () => save('tls.key', key({ type: 'pkcs8', format: 'der', ...encrypted })),
+      /is encrypted/,
+    ],
+    [
+      'a PKCS#12 archive',
+      () =>
+        save(
+          'tls.crt',
+          execFileSync('openssl', ['pkcs12', '-export', '-in', pair.cert, '-inkey', pair.key, '-passout', 'pass:x']),
+        ),
+      /PKCS#12.*openssl pkcs12/,
+    ],
+    [
+      'a chain that is cut short',
+      () => save('tls.crt', pair.certPem, issuing.pem.subarray(0, 200)),
+      /tls\.crt: .*cut short/,
+    ],
     ['an empty CA file', () => save('ca.crt'), /ca\.crt: .*empty/],
     ['a CA that is commented out', () => save('ca.crt', String(root.pem).replace(/^/gm, '# ')), /ca\.crt: /],
     ['a directory', () => replace('ca.crt', mkdirSync), /ca\.crt: .*directory/],
-    ['a FIFO as the certificate', () => replace('tls.crt', (path) => execFileSync('mkfifo', [path])), /tls\.crt: .*FIFO/],
-    ['a FIFO as a JWT key', () => replace('jwt.d/key1.pem', (path) => execFileSync('mkfifo', [path])), /key1\.pem: .*FIFO/],
+    [
+      'a FIFO as the certificate',
+      () => replace('tls.crt', (path) => execFileSync('mkfifo', [path])),
+      /tls\.crt: .*FIFO/,
+    ],
+    [
+      'a FIFO as a JWT key',
+      () => replace('jwt.d/key1.pem', (path) => execFileSync('mkfifo', [path])),
+      /key1\.pem: .*FIFO/,
+    ],
     ['a huge file', () => truncateSync(at('tls.key'), 2 ** 33), /tls\.key: .*larger than (1 MiB|1048576)/],
-    ['a private key that others can read', () => chmodSync(at('tls.key'), 0o644), /tls\.key: others can read.*chmod 0600/],
-    ['a public key that others can write', () => chmodSync(at('jwt.d/key1.pem'), 0o646), /key1\.pem: others can write.*chmod 0644/],
+    [
+      'a private key that others can read',
+      () => chmodSync(at('tls.key'), 0o644),
+      /tls\.key: others can read.*chmod 0600/,
+    ],
+    [
+      'a public key that others can write',
+      () => chmodSync(at('jwt.d/key1.pem'), 0o646),
+      /key1\.pem: others can write.*chmod 0644/,
+    ],
     ['a private key among the JWT keys', () => save('jwt.d/key1.pem', pair.keyPem), /key1\.pem: is a private key/],
     ['a broken users file', () => save('users', 'ann\n'), /users:1: /],
     ['an audit file without its directory', () => rmSync(at('logs'), { recursive: true }), /audit: cannot be written/],
     ['a file as the data_dir', () => save('node1', 'x'), /node1: cannot be created/],
-    ['an isolated copy without the flag', () => { mkdirSync(node.dataDir); save('node1/isolated'); }, /restored with -isolated.*node1\/isolated/],
-    ['the data_dir of another node', () => { mkdirSync(node.dataDir); save('node1/identity', 'raftogram data_dir 1\nnode_id: node7\n'); }, /belongs to node "node7"/],
+    [
+      'an isolated copy without the flag',
+      () => {
+        mkdirSync(node.dataDir);
+        save('node1/isolated');
+      },
+      /restored with -isolated.*node1\/isolated/,
+    ],
+    [
+      'the data_dir of another node',
+      () => {
+        mkdirSync(node.dataDir);
+        save('node1/identity', 'raftogram data_dir 1\nnode_id: node7\n');
+      },
+      /belongs to node "node7"/,
+    ],
   ]) {
     test(`both refuse ${what}`, async () => {
       change();
@@ -127,21 +209,38 @@ audit: {file: ${at('logs/audit')}}`,
     });
   }
 
-  const pems = () => [['tls.crt', `${pair.certPem}${issuing.pem}`], ['tls.key', pair.keyPem], ['ca.crt', root.pem], ['jwt.d/key1.pem', issuer.publicPem]];
+  const pems = () => [
+    ['tls.crt', `${pair.certPem}${issuing.pem}`],
+    ['tls.key', pair.keyPem],
+    ['ca.crt', root.pem],
+    ['jwt.d/key1.pem', issuer.publicPem],
+  ];
   const saveAll = (encode) => pems().forEach(([name, text]) => save(name, encode(String(text))));
   for (const [what, change] of [
     ['UTF-16', () => saveAll(utf16)],
-    ['a BOM, CRLF and text around the blocks', () => saveAll((text) => `\ufeffBag Attributes\n${text}the end`.replaceAll('\n', '\r\n'))],
+    [
+      'a BOM, CRLF and text around the blocks',
+      () => saveAll((text) => `\ufeffBag Attributes\n${text}the end`.replaceAll('\n', '\r\n')),
+    ],
     ['indented blocks', () => saveAll((text) => text.replace(/^/gm, '    '))],
-    ['Latin-1 before the block and a NUL after it', () => saveAll((text) => Buffer.from(`M\xfcller\n${text}\0`, 'latin1'))],
+    [
+      'Latin-1 before the block and a NUL after it',
+      () => saveAll((text) => Buffer.from(`M\xfcller\n${text}\0`, 'latin1')),
+    ],
     ['files joined without a line break', () => save('tls.crt', String(pair.certPem).trim(), issuing.pem)],
     ['the CA before the certificate', () => save('tls.crt', issuing.pem, pair.certPem)],
-    ['key and chain in one file', () => ['tls.crt', 'tls.key'].forEach((name) => save(name, pair.certPem, pair.keyPem, issuing.pem))],
-    ['DER', () => {
-      save('tls.key', key({ type: 'pkcs8', format: 'der' }));
-      save('ca.crt', new X509Certificate(root.pem).raw);
-      save('jwt.d/key1.pem', issuer.pair.publicKey.export({ type: 'spki', format: 'der' }));
-    }],
+    [
+      'key and chain in one file',
+      () => ['tls.crt', 'tls.key'].forEach((name) => save(name, pair.certPem, pair.keyPem, issuing.pem)),
+    ],
+    [
+      'DER',
+      () => {
+        save('tls.key', key({ type: 'pkcs8', format: 'der' }));
+        save('ca.crt', new X509Certificate(root.pem).raw);
+        save('jwt.d/key1.pem', issuer.pair.publicKey.export({ type: 'spki', format: 'der' }));
+      },
+    ],
     ['a public key that others can read', () => chmodSync(at('jwt.d/key1.pem'), 0o644)],
   ]) {
     test(`both accept ${what}`, async () => {
@@ -190,7 +289,10 @@ audit: {file: ${at('logs/audit')}}`,
     asRoot('chmod', '-R', 'g-w', dir);
     for (const name of ['users', 'tls.key']) {
       asRoot('chown', `0:${STRANGER}`, at(name));
-      for (const [mode, advice] of [['644', /run: chmod 0640/], ['640', /run this command as the service's user/]]) {
+      for (const [mode, advice] of [
+        ['644', /run: chmod 0640/],
+        ['640', /run this command as the service's user/],
+      ]) {
         asRoot('chmod', mode, at(name));
         const { code, stderr } = await check({ wrapper: ROOT_RUNS });
         assert.deepEqual([code, stderr.includes(at(name)), stderr.includes('0600')], [1, true, false], stderr);
@@ -204,7 +306,12 @@ audit: {file: ${at('logs/audit')}}`,
     try {
       save('jwt.d/key1.pem', issuer.publicPem);
       save('jwt.d/tls.key', pair.keyPem);
-      for (const [name, mode] of [['jwt.d', 0o1777], ['jwt.d/key1.pem', 0o644], ['jwt.d/tls.key', 0o644]]) chmodSync(at(name), mode);
+      for (const [name, mode] of [
+        ['jwt.d', 0o1777],
+        ['jwt.d/key1.pem', 0o644],
+        ['jwt.d/tls.key', 0o644],
+      ])
+        chmodSync(at(name), mode);
       remountDisk(issuer.dir, 'ro');
       assert.equal((await check()).code, 0);
       remountDisk(issuer.dir, 'rw');

@@ -20,7 +20,9 @@ test('the last -config applies, with a warning', async () => {
 });
 
 test('the same -config twice, or one over the environment, needs no warning', async () => {
-  const { code, stderr } = await runDaemon(['-config', path, `--config=${path}`, '-check-config'], { env: { RAFTOGRAM_CONFIG: 'missing.yaml' } });
+  const { code, stderr } = await runDaemon(['-config', path, `--config=${path}`, '-check-config'], {
+    env: { RAFTOGRAM_CONFIG: 'missing.yaml' },
+  });
   assert.deepEqual([code, stderr], [0, '']);
 });
 

@@ -20,7 +20,11 @@ function buildWith(programs) {
   }
 }
 
-const debian = { 'dpkg-query': 'case $3 in liblmdb-dev | esbuild) exit 1 ;; esac; echo installed', 'apt-get': 'exit 0', id: 'echo 1000' };
+const debian = {
+  'dpkg-query': 'case $3 in liblmdb-dev | esbuild) exit 1 ;; esac; echo installed',
+  'apt-get': 'exit 0',
+  id: 'echo 1000',
+};
 const TWO = /^ {2}esbuild liblmdb-dev$/m;
 
 for (const [situation, programs, reason, packages] of [

@@ -29,27 +29,36 @@ describe('files that hang', { concurrency: true }, () => {
   });
 
   // Without -f, strace sees only the main thread. On a mount that hangs, even access() blocks.
-  test('the thread that starts and stops the node never touches backups.dir', needs(runs('strace', '-DD', '-qq', 'true'), 'no strace'), async (t) => {
-    const cluster = await Cluster.create({ size: 1 });
-    t.after(() => cluster.destroy());
-    const [node] = cluster.nodes;
-    const dir = join(cluster.dir, 'second-disk');
-    const trace = join(cluster.dir, 'trace');
-    node.wrapper = ['strace', '-DD', '-qq', '-e', 'trace=%file,exit_group', '-o', trace];
-    node.env = { RAFTOGRAM_BACKUPS__DIR: dir, ASAN_OPTIONS: 'detect_leaks=0' }; // that check cannot run under a tracer
-    cluster.startAll();
-    await until('the first backup', () => existsSync(dir));
-    await cluster.stopNode(0);
-    const calls = await until('the trace', () => /[^]*exit_group/.exec(readFileSync(trace, 'utf8'))?.[0]);
-    assert.ok(calls.includes(node.configPath));
-    assert.deepEqual(calls.split('\n').filter((line) => line.includes(dir)), []);
-  });
+  test(
+    'the thread that starts and stops the node never touches backups.dir',
+    needs(runs('strace', '-DD', '-qq', 'true'), 'no strace'),
+    async (t) => {
+      const cluster = await Cluster.create({ size: 1 });
+      t.after(() => cluster.destroy());
+      const [node] = cluster.nodes;
+      const dir = join(cluster.dir, 'second-disk');
+      const trace = join(cluster.dir, 'trace');
+      node.wrapper = ['strace', '-DD', '-qq', '-e', 'trace=%file,exit_group', '-o', trace];
+      node.env = { RAFTOGRAM_BACKUPS__DIR: dir, ASAN_OPTIONS: 'detect_leaks=0' }; // that check cannot run under a tracer
+      cluster.startAll();
+      await until('the first backup', () => existsSync(dir));
+      await cluster.stopNode(0);
+      const calls = await until('the trace', () => /[^]*exit_group/.exec(readFileSync(trace, 'utf8'))?.[0]);
+      assert.ok(calls.includes(node.configPath));
+      assert.deepEqual(
+        calls.split('\n').filter((line) => line.includes(dir)),
+        [],
+      );
+    },
+  );
 
   test('a process that knows only SIGHUP, as earlier releases do, survives a reload and gets SIGHUP', async (t) => {
     const old = spawn('sh', ['-c', 'trap "echo reloaded" HUP; echo ready; read line; read line']);
     t.after(() => old.kill('SIGKILL'));
     let output = '';
-    old.stdout.on('data', (data) => { output += data; });
+    old.stdout.on('data', (data) => {
+      output += data;
+    });
     await once(old.stdout, 'data');
     const { code, stderr } = await runDaemon(['-reload', `${old.pid}`]);
     assert.deepEqual([code, /sent SIGHUP.*0\.2\.0/.test(stderr), old.signalCode], [1, true, null], stderr);
@@ -68,13 +77,19 @@ describe('files that hang', { concurrency: true }, () => {
       const { code, stderr } = await runDaemon(['-reload', `${old.pid}`, '-config', configPath]);
       return [code, /log\.levle|no response/.exec(stderr)?.[0] ?? stderr];
     };
-    assert.deepEqual(await Promise.all([reload('cat'), reload('cat', 'log: {levle: debug}'), reload('true')]),
-      [[0, ''], [1, 'log.levle'], [1, 'no response']]);
+    assert.deepEqual(await Promise.all([reload('cat'), reload('cat', 'log: {levle: debug}'), reload('true')]), [
+      [0, ''],
+      [1, 'log.levle'],
+      [1, 'no response'],
+    ]);
   });
 
-  test('only the process that has asked for a reload gets the result', needs(runs('python3', '-c', 'import ctypes'), 'no Python'), async (t) => {
-    const [, node] = await start(t);
-    const script = `
+  test(
+    'only the process that has asked for a reload gets the result',
+    needs(runs('python3', '-c', 'import ctypes'), 'no Python'),
+    async (t) => {
+      const [, node] = await start(t);
+      const script = `
 import ctypes, os, signal, socket
 listener = socket.socket(socket.AF_UNIX, socket.SOCK_SEQPACKET)
 listener.bind('')
@@ -86,8 +101,9 @@ if os.fork() == 0:
 print(listener.accept()[0].recv(100))
 ask()
 print(listener.accept()[0].recv(100))`;
-    assert.equal((await promisify(execFile)('python3', ['-c', script])).stdout, "b''\nb'+reloaded'\n");
-  });
+      assert.equal((await promisify(execFile)('python3', ['-c', script])).stdout, "b''\nb'+reloaded'\n");
+    },
+  );
 
   test('a reload of a node that does not respond fails, and falls back to SIGHUP', async (t) => {
     const [, node] = await start(t);

@@ -15,7 +15,8 @@ let store;
 
 const metrics = async (node) => parseMetrics(await (await fetch(`http://${node.http}/metrics`)).text());
 const failures = async (node, name) => valueOf(await metrics(node), 'raftogram_job_failures_total', { name });
-const success = async (node, name) => valueOf(await metrics(node), 'raftogram_job_last_success_timestamp_seconds', { name });
+const success = async (node, name) =>
+  valueOf(await metrics(node), 'raftogram_job_last_success_timestamp_seconds', { name });
 
 async function startWithFile(extra) {
   cluster = await Cluster.start({ size: 1, extra });
@@ -32,7 +33,7 @@ afterEach(async () => {
 
 test('a record that the file sweep cannot read is reported, and the other jobs go on', async () => {
   const { node, file } = await startWithFile(WITH_FILES);
-  await until('the sweep to succeed', async () => await success(node, 'sweep_files') > 0);
+  await until('the sweep to succeed', async () => (await success(node, 'sweep_files')) > 0);
   await ctl(['verify', '-addr', node.grpc]); // then the file is in the store
   assert.deepEqual(node.process.events('job_failed'), []);
   cluster.closeClients();
@@ -42,11 +43,11 @@ test('a record that the file sweep cannot read is reported, and the other jobs g
   cluster.startNode(0);
 
   assert.match((await node.process.event('job_failed', { job: 'sweep_files' })).reason, /\w/);
-  await until('more failures', async () => await failures(node, 'sweep_files') >= 3);
+  await until('more failures', async () => (await failures(node, 'sweep_files')) >= 3);
   assert.equal(node.process.events('job_failed').length, 1);
   assert.equal(await success(node, 'sweep_files'), 0);
-  await until('retention to succeed', async () => await success(node, 'retention') > 0);
-  assert.ok(Math.abs(await success(node, 'retention') - Date.now() / 1000) < 300);
+  await until('retention to succeed', async () => (await success(node, 'retention')) > 0);
+  assert.ok(Math.abs((await success(node, 'retention')) - Date.now() / 1000) < 300);
   assert.equal(await failures(node, 'retention'), 0);
 });
 
@@ -56,11 +57,11 @@ test('objects that S3 refuses to delete are reported, until it works again', asy
   store.intercept = (_, response) => refuse(response, 403, 'AccessDenied') ?? true;
   await cluster.client(node).send({ channelId: 'a', kind: 'DELETE', targetSequence: 1 });
   await node.process.event('job_failed', { job: 'delete_objects' });
-  await until('more failures', async () => await failures(node, 'delete_objects') >= 2);
+  await until('more failures', async () => (await failures(node, 'delete_objects')) >= 2);
 
   const before = await success(node, 'delete_objects');
   store.intercept = undefined;
-  await until('the deleter to succeed', async () => await success(node, 'delete_objects') > before);
+  await until('the deleter to succeed', async () => (await success(node, 'delete_objects')) > before);
   await until('the object to go', () => store.objects.size === 0);
 
   const manual = /^\| `name` .*?\n\n/ms.exec(readFileSync(join(ROOT, 'docs/reference/metrics.md'), 'utf8'))[0];

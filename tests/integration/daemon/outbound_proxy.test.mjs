@@ -42,14 +42,23 @@ test('an identity provider', () => until('the cause in the log', () => CASES[0][
 test('S3', async () => {
   const { dir } = team.cluster;
   const credentials = saveSecret(dir, 's3', '[default]\naws_access_key_id = id\naws_secret_access_key = key\n');
-  await Promise.all(CASES.slice(0, 3).map(async ([url, cause], i) => {
-    const config = saveSecret(dir, `s3-${i}.yaml`, `${readFileSync(node.configPath)}
-files: {quota: 1GiB, s3: {endpoint: "${url}", bucket: files, region: here, credentials_file: ${credentials}}}`);
-    assert.match((await runDaemon(['-config', config, '-check-config'], { env: proxy.env })).stderr, cause);
-  }));
+  await Promise.all(
+    CASES.slice(0, 3).map(async ([url, cause], i) => {
+      const config = saveSecret(
+        dir,
+        `s3-${i}.yaml`,
+        `${readFileSync(node.configPath)}
+files: {quota: 1GiB, s3: {endpoint: "${url}", bucket: files, region: here, credentials_file: ${credentials}}}`,
+      );
+      assert.match((await runDaemon(['-config', config, '-check-config'], { env: proxy.env })).stderr, cause);
+    }),
+  );
   for (const name of ['HTTPS_PROXY', 'all_proxy', 'ALL_PROXY']) {
     const env = { ...proxy.env, https_proxy: '', HTTPS_PROXY: '', all_proxy: '', [name]: proxy.env.https_proxy };
-    assert.match((await runDaemon(['-config', `${dir}/s3-0.yaml`, '-check-config'], { env })).stderr, new RegExp(`password in ${name}`));
+    assert.match(
+      (await runDaemon(['-config', `${dir}/s3-0.yaml`, '-check-config'], { env })).stderr,
+      new RegExp(`password in ${name}`),
+    );
   }
 });
 
@@ -59,7 +68,10 @@ test('outgoing hooks, also if the proxy is down', async () => {
   const errorOf = async (url, name) => {
     await call('CreateOutgoingHook', { name, url });
     await call('SendMessage', { payload: base64('hello') });
-    return until(`an error of ${url}`, async () => (await call('ListHooks')).hooks.find((hook) => hook.name === name).lastError);
+    return until(
+      `an error of ${url}`,
+      async () => (await call('ListHooks')).hooks.find((hook) => hook.name === name).lastError,
+    );
   };
   await Promise.all(CASES.map(async ([url, cause], i) => assert.match(await errorOf(url, `hook${i}`), cause)));
   proxy.close();

@@ -27,16 +27,23 @@ before(async () => {
 after(() => cluster?.destroy());
 
 test('keys that reload, and defaults that are spelled out, ask for no restart', async () => {
-  assert.equal(await reload(`${MCP}webhooks: {allowed_hosts: [localhost], burst: 1000}\npush: {delay: 1s}\n`), undefined);
+  assert.equal(
+    await reload(`${MCP}webhooks: {allowed_hosts: [localhost], burst: 1000}\npush: {delay: 1s}\n`),
+    undefined,
+  );
 });
 
 test('a changed default retention asks for a restart, and so does each other key, by its name', async () => {
-  assert.equal(await reload(`${MCP}defaults: {retention: {max_messages: 5}}\nfiles: {s3: {keep_deleted: 1d}}\n`),
-    'defaults.retention.max_messages, files.s3.keep_deleted');
+  assert.equal(
+    await reload(`${MCP}defaults: {retention: {max_messages: 5}}\nfiles: {s3: {keep_deleted: 1d}}\n`),
+    'defaults.retention.max_messages, files.s3.keep_deleted',
+  );
 });
 
 test('switching MCP off asks for a restart, and takes effect with it', async () => {
-  const status = async () => (await exchange(node, '/mcp', { method: 'POST', headers: { 'content-type': 'application/json' }, body: '{}' })).status;
+  const status = async () =>
+    (await exchange(node, '/mcp', { method: 'POST', headers: { 'content-type': 'application/json' }, body: '{}' }))
+      .status;
   const serving = await status();
   assert.equal(await reload('mcp: {enabled: false}\n'), 'mcp.enabled');
   assert.equal(await reload('mcp: {enabled: false}\n'), 'mcp.enabled');

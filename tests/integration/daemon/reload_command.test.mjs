@@ -9,14 +9,19 @@ import { Cluster, ROOT, freePorts, runDaemon, until } from '../lib/cluster.mjs';
 import { metric } from '../lib/prometheus.mjs';
 import { Manager } from '../lib/systemd.mjs';
 
-const [, COMMAND] = /^ExecReload=\/usr\/local\/bin\/raftogram (.*)/m.exec(readFileSync(join(ROOT, 'conf/raftogram.service'), 'utf8'));
+const [, COMMAND] = /^ExecReload=\/usr\/local\/bin\/raftogram (.*)/m.exec(
+  readFileSync(join(ROOT, 'conf/raftogram.service'), 'utf8'),
+);
 let cluster;
 let node;
 let manager;
 let credentials;
 
 // The node's -config is not the unit's, as with a drop-in.
-const reload = (env) => runDaemon(COMMAND.replace('$MAINPID', node.process.child.pid).split(' '), { env: { MAINPID: node.process.child.pid, ...env } });
+const reload = (env) =>
+  runDaemon(COMMAND.replace('$MAINPID', node.process.child.pid).split(' '), {
+    env: { MAINPID: node.process.child.pid, ...env },
+  });
 const configure = (extra) => writeFileSync(node.configPath, cluster.config(node) + extra);
 const isRejected = () => metric(node, 'raftogram_file_reload_rejected');
 
@@ -48,8 +53,11 @@ afterEach(async () => {
 test('every one of many reloads returns after it took effect, although the bucket is down', async () => {
   await node.process.event('backup_failed');
   const count = await metric(node, 'raftogram_file_reloads_total');
-  assert.deepEqual((await Promise.all(Array.from({ length: 6 }, reload))).map(({ code }) => code), Array(6).fill(0));
-  assert.ok(await metric(node, 'raftogram_file_reloads_total') > count);
+  assert.deepEqual(
+    (await Promise.all(Array.from({ length: 6 }, reload))).map(({ code }) => code),
+    Array(6).fill(0),
+  );
+  assert.ok((await metric(node, 'raftogram_file_reloads_total')) > count);
 });
 
 test('a wrong key fails the reload, and shows in the metrics and to systemd until it is fixed', async () => {
@@ -62,7 +70,9 @@ test('a wrong key fails the reload, and shows in the metrics and to systemd unti
 });
 
 test('what only the running node rejects fails the reload', async () => {
-  configure('http: {public_url: "https://chat.example.com/"}\nmail: {url: "smtp://127.0.0.1:1", from: chat@example.com}\n');
+  configure(
+    'http: {public_url: "https://chat.example.com/"}\nmail: {url: "smtp://127.0.0.1:1", from: chat@example.com}\n',
+  );
   const { code, stderr } = await reload();
   assert.deepEqual([code, /not reloaded.*only a restart/.test(stderr)], [1, true], stderr);
 });
@@ -73,7 +83,10 @@ test('what only the next start would reject fails the reload', async () => {
     [`${cluster.config(node)}audit: {file: /missing/audit.log}\n`, /missing\/audit\.log/],
     [cluster.config(node).replace(node.dataDir, '/var/lib/raftogram-mistyped'), /raftogram-mistyped does not exist/],
     [cluster.config(node).replaceAll('node_id: node1', 'node_id: other'), /belongs to node "node1"/],
-    [cluster.config(node).replace('health_bind_addr: 127.0.0.1', 'health_bind_addr: 192.0.2.1'), /cluster\.health_bind_addr/],
+    [
+      cluster.config(node).replace('health_bind_addr: 127.0.0.1', 'health_bind_addr: 192.0.2.1'),
+      /cluster\.health_bind_addr/,
+    ],
   ]) {
     writeFileSync(node.configPath, text);
     const { code, stderr } = await reload();
@@ -98,7 +111,7 @@ test("an error in the unit's edited environment fails the reload, and a shell's 
 test('after SIGHUP, the log and the metrics show what the next start would reject', async () => {
   configure('audit: {file: /absent/audit.log}\n');
   node.process.child.kill('SIGHUP');
-  await until('the metric', async () => await isRejected() === 1);
+  await until('the metric', async () => (await isRejected()) === 1);
   await until('the log', () => /absent\/audit\.log.*start_check_failed/.test(node.process.stderr));
 });
 
@@ -115,14 +128,20 @@ test('a new port that another program holds fails the reload', async () => {
 
 // A process loses its POSIX locks on a file when it closes any descriptor of that file.
 test('the check of the data_dir leaves the store locked', async () => {
-  const locks = () => readFileSync('/proc/locks', 'utf8').match(new RegExp(`POSIX +ADVISORY +\\w+ +${node.process.child.pid} .*`, 'g'))?.sort();
+  const locks = () =>
+    readFileSync('/proc/locks', 'utf8')
+      .match(new RegExp(`POSIX +ADVISORY +\\w+ +${node.process.child.pid} .*`, 'g'))
+      ?.sort();
   await cluster.stopNode(0);
   cluster.startNode(0);
   await cluster.ready(node);
   const held = locks();
   assert.ok(held.length > 0);
   assert.equal((await reload()).code, 0);
-  assert.deepEqual(held.filter((lock) => !locks()?.includes(lock)), []);
+  assert.deepEqual(
+    held.filter((lock) => !locks()?.includes(lock)),
+    [],
+  );
 });
 
 test('credentials for backups that others can read fail the reload', async () => {
@@ -133,7 +152,10 @@ test('credentials for backups that others can read fail the reload', async () =>
 });
 
 test('keys that need a restart are named, and the port that the node holds is no error', async () => {
-  writeFileSync(node.configPath, `${cluster.config(node).replace('health_bind_addr: 127.0.0.1', 'health_bind_addr: 0.0.0.0')}mcp: {enabled: true}\n`);
+  writeFileSync(
+    node.configPath,
+    `${cluster.config(node).replace('health_bind_addr: 127.0.0.1', 'health_bind_addr: 0.0.0.0')}mcp: {enabled: true}\n`,
+  );
   const { code, stdout, stderr } = await reload();
   assert.equal(code, 0, stderr);
   assert.match(stdout, /need a restart: cluster\.health_bind_addr, mcp\.enabled\n/);

@@ -28,15 +28,20 @@ const CALLS_PER_SOCKET = 9;
 export async function listMethods(node, token) {
   const types = protobuf.loadSync(`${ROOT}/proto/grpc/reflection/v1/reflection.proto`);
   const ask = async (question) => {
-    const { bodies } = await http2Call(node.grpc, '/grpc.reflection.v1.ServerReflection/ServerReflectionInfo',
-      frame(types.lookupType('ServerReflectionRequest').encode(question).finish()), { headers: { authorization: `Bearer ${token}` } });
+    const { bodies } = await http2Call(
+      node.grpc,
+      '/grpc.reflection.v1.ServerReflection/ServerReflectionInfo',
+      frame(types.lookupType('ServerReflectionRequest').encode(question).finish()),
+      { headers: { authorization: `Bearer ${token}` } },
+    );
     return types.lookupType('ServerReflectionResponse').decode(bodies[0]);
   };
   const methods = new Map();
   for (const { name: service } of (await ask({ listServices: '*' })).listServicesResponse.service) {
     if (service.startsWith('grpc.')) continue;
-    const files = (await ask({ fileContainingSymbol: service })).fileDescriptorResponse.fileDescriptorProto
-      .map((bytes) => descriptor.FileDescriptorProto.decode(bytes));
+    const files = (await ask({ fileContainingSymbol: service })).fileDescriptorResponse.fileDescriptorProto.map(
+      (bytes) => descriptor.FileDescriptorProto.decode(bytes),
+    );
     const find = (kind, symbol) => files.flatMap((file) => file[kind]).find(({ name }) => symbol.endsWith(`.${name}`));
     for (const { name, inputType, clientStreaming, serverStreaming } of find('service', service).method) {
       const fields = find('messageType', inputType).field.map((field) => field.name);
@@ -47,12 +52,20 @@ export async function listMethods(node, token) {
 }
 
 /** @param {Node} node */
-export const openSession = (node) => http2.connect(`http://${node.grpc}`, { maxSessionMemory: 1000 }).on('error', () => {});
+export const openSession = (node) =>
+  http2.connect(`http://${node.grpc}`, { maxSessionMemory: 1000 }).on('error', () => {});
 
 /** @type {(session: http2.ClientHttp2Session, method: Method, call: Call) => http2.ClientHttp2Stream} */
-const startCall = (session, { path }, { token, request }) => session
-  .request({ ':method': 'POST', ':path': path, 'content-type': 'application/grpc+json', te: 'trailers', authorization: `Bearer ${token}` })
-  .end(Buffer.concat([request].flat().map((each) => frame(JSON.stringify(each)))));
+const startCall = (session, { path }, { token, request }) =>
+  session
+    .request({
+      ':method': 'POST',
+      ':path': path,
+      'content-type': 'application/grpc+json',
+      te: 'trailers',
+      authorization: `Bearer ${token}`,
+    })
+    .end(Buffer.concat([request].flat().map((each) => frame(JSON.stringify(each)))));
 
 /**
  * Resolves to the response, or to the first one of a stream. An error has the name of its status as `code`.
@@ -94,24 +107,39 @@ export function callOnce(session, method, call) {
  */
 export async function flood(node, method, calls, protocols) {
   const share = (protocol) => calls.filter((_, i) => protocols[i % protocols.length] === protocol);
-  const sockets = await Promise.all(share('ws').filter((_, i) => i % CALLS_PER_SOCKET === 0).map(async ({ token }) => {
-    const socket = new WebSocket(`ws://${node.http}/ws`,
-      { headers: { authorization: `Bearer ${token}` }, handshakeTimeout: RESPONSE_MS, generateMask: () => {} });
-    await once(socket, 'open');
-    socket.on('error', () => {}).pause();
-    return socket;
-  }));
+  const sockets = await Promise.all(
+    share('ws')
+      .filter((_, i) => i % CALLS_PER_SOCKET === 0)
+      .map(async ({ token }) => {
+        const socket = new WebSocket(`ws://${node.http}/ws`, {
+          headers: { authorization: `Bearer ${token}` },
+          handshakeTimeout: RESPONSE_MS,
+          generateMask: () => {},
+        });
+        await once(socket, 'open');
+        socket.on('error', () => {}).pause();
+        return socket;
+      }),
+  );
   const session = openSession(node);
   await once(session, 'remoteSettings');
   share('ws').forEach(({ request: params }, id) =>
-    sockets[id % sockets.length].send(JSON.stringify({ jsonrpc: '2.0', id, method: method.name, params })));
-  for (const call of share('grpc')) startCall(session, method, call).on('error', () => {}).pause();
+    sockets[id % sockets.length].send(JSON.stringify({ jsonrpc: '2.0', id, method: method.name, params })),
+  );
+  for (const call of share('grpc'))
+    startCall(session, method, call)
+      .on('error', () => {})
+      .pause();
   const [host, port] = node.http.split(':');
   const posts = share('connect').map(({ token, request }) => {
     const body = JSON.stringify(request);
-    const socket = connect(Number(port), host).on('error', () => {}).pause();
-    socket.write(`POST ${method.path} HTTP/1.1\r\nhost: ${node.http}\r\nauthorization: Bearer ${token}\r\n` +
-      `content-type: application/json\r\ncontent-length: ${Buffer.byteLength(body)}\r\n\r\n${body}`);
+    const socket = connect(Number(port), host)
+      .on('error', () => {})
+      .pause();
+    socket.write(
+      `POST ${method.path} HTTP/1.1\r\nhost: ${node.http}\r\nauthorization: Bearer ${token}\r\n` +
+        `content-type: application/json\r\ncontent-length: ${Buffer.byteLength(body)}\r\n\r\n${body}`,
+    );
     return socket;
   });
   return () => {

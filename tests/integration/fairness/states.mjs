@@ -17,7 +17,11 @@ export const controls = (size, start = '') => String(start).padEnd(size, '\x01')
 export const quotes = (size, start = '') => String(start).padEnd(size, '"');
 
 /** @type {(size: number, seed?: number) => string} Short, distinct words, which cost the most to index. */
-export const words = (size, seed = 0) => times(size / 2, (i) => (seed * size + i).toString(36)).join(' ').slice(0, size).trim();
+export const words = (size, seed = 0) =>
+  times(size / 2, (i) => (seed * size + i).toString(36))
+    .join(' ')
+    .slice(0, size)
+    .trim();
 
 /** @type {(data: string | Buffer) => string} */
 export const base64 = (data) => Buffer.from(data).toString('base64');
@@ -34,22 +38,32 @@ function shared(build) {
 /** @type {(member: Person, channelId: string, messages: object[], batch?: number) => Promise<void>} */
 export async function send(member, channelId, messages, batch = 1000) {
   for (let at = 0; at < messages.length; at += batch) {
-    await member.call('SendMessages', { messages: messages.slice(at, at + batch).map((message) => ({ channelId, ...message })) });
+    await member.call('SendMessages', {
+      messages: messages.slice(at, at + batch).map((message) => ({ channelId, ...message })),
+    });
   }
 }
 
 /** @type {(member: Person, channelId?: string) => Promise<string>} */
-export const publicChannel = async (member, channelId = '') => (await member.call('CreateChannel', { channelId })).channelId;
+export const publicChannel = async (member, channelId = '') =>
+  (await member.call('CreateChannel', { channelId })).channelId;
 
 /** @type {(member: Person, count: number, memberIds?: string[]) => Promise<string[]>} */
 export const privateChannels = async (member, count, memberIds = []) =>
-  (await member.callAll('CreatePrivateChannel', times(count, () => ({ memberIds, name: controls(1024), topic: controls(1024) }))))
-    .map(({ channel }) => channel.channelId);
+  (
+    await member.callAll(
+      'CreatePrivateChannel',
+      times(count, () => ({ memberIds, name: controls(1024), topic: controls(1024) })),
+    )
+  ).map(({ channel }) => channel.channelId);
 
 /** As many accounts as one request can name. */
 export const people = shared(async (admin) => {
   const userIds = times(1000, (i) => `u${i}`);
-  await admin.callAll('CreateUser', userIds.map((userId) => ({ userId, displayName: words(128), roles: ['member'] })));
+  await admin.callAll(
+    'CreateUser',
+    userIds.map((userId) => ({ userId, displayName: words(128), roles: ['member'] })),
+  );
   return userIds;
 });
 
@@ -57,22 +71,30 @@ export const people = shared(async (admin) => {
 export const largeEmoji = () => base64(Buffer.concat([Buffer.from(avatar(), 'base64'), randomBytes(192 << 10)]));
 
 export const manyEmoji = shared(async (admin) => {
-  await admin.callAll('SetEmoji', times(2000, (i) => ({ name: `many${i}`.padEnd(62, '_'), aliasOf: 'tada' })));
+  await admin.callAll(
+    'SetEmoji',
+    times(2000, (i) => ({ name: `many${i}`.padEnd(62, '_'), aliasOf: 'tada' })),
+  );
 });
 
 export const largeGroups = shared(async (admin) => {
   const memberIds = await people(admin);
   const groupIds = times(16, (i) => `group${i}`);
-  await admin.callAll('SetGroup', groupIds.map((groupId) => ({ groupId, memberIds })));
+  await admin.callAll(
+    'SetGroup',
+    groupIds.map((groupId) => ({ groupId, memberIds })),
+  );
   return groupIds;
 });
 
 /** @type {(member: Person, from?: number) => Promise<object>} A message that mentions as many as it may. */
-export const mention = async (member, from = 0) => ({ mentioned: { userIds: (await people(member)).slice(from, from + 64), isEveryone: true } });
+export const mention = async (member, from = 0) => ({
+  mentioned: { userIds: (await people(member)).slice(from, from + 64), isEveryone: true },
+});
 
 /** @type {(member: Person, channelId: string) => Promise<object>} Resolves to a reply that goes to 50 inboxes. */
 export async function followedThread(member, channelId) {
-  const { sequence } = await member.call('SendMessage', { channelId, ...await mention(member) });
+  const { sequence } = await member.call('SendMessage', { channelId, ...(await mention(member)) });
   return { channelId, targetSequence: sequence, inThread: true, payload: base64('x') };
 }
 
@@ -87,36 +109,58 @@ export async function channelOfNotices(member) {
 export const largeMessages = shared(async (admin) => {
   const channelId = await publicChannel(admin);
   const large = { payload: base64(controls(PAYLOAD_BYTES, 'large ')), targetSequence: 1 };
-  await send(admin, channelId, [{}, ...Array(100).fill({ ...large, inThread: true }), ...Array(16).fill({ ...large, kind: 'EDIT' })], 10);
-  await admin.callAll('SetPinned', times(100, (i) => ({ channelId, sequence: i + 2, isPinned: true })));
+  await send(
+    admin,
+    channelId,
+    [{}, ...Array(100).fill({ ...large, inThread: true }), ...Array(16).fill({ ...large, kind: 'EDIT' })],
+    10,
+  );
+  await admin.callAll(
+    'SetPinned',
+    times(100, (i) => ({ channelId, sequence: i + 2, isPinned: true })),
+  );
   return channelId;
 });
 
 /** Message 1 has as many replies in its thread as any read scans. */
 export const longThread = shared(async (admin) => {
   const channelId = await publicChannel(admin);
-  await send(admin, channelId, [{}, ...Array(50_000).fill({ payload: base64('one two'), targetSequence: 1, inThread: true })]);
+  await send(admin, channelId, [
+    {},
+    ...Array(50_000).fill({ payload: base64('one two'), targetSequence: 1, inThread: true }),
+  ]);
   return channelId;
 });
 
 /** A page of public channels with the longest ids, names and topics. They come first in a list. */
 export const largeChannels = shared(async (admin) => {
   const ids = times(1000, (i) => quotes(256, `!${i}`));
-  await admin.callAll('CreateChannel', ids.map((channelId) => ({ channelId, name: controls(1024) })));
-  await admin.callAll('SetTopic', ids.map((channelId) => ({ channelId, topic: controls(1024) })));
+  await admin.callAll(
+    'CreateChannel',
+    ids.map((channelId) => ({ channelId, name: controls(1024) })),
+  );
+  await admin.callAll(
+    'SetTopic',
+    ids.map((channelId) => ({ channelId, topic: controls(1024) })),
+  );
   return ids;
 });
 
 /** @type {(member: Person) => Promise<object[]>} The member's inbox must pass over 5130 messages. Resolves to 190 more. */
 export async function ownMentions(member) {
-  const messages = (await member.callAll('CreateChannel', Array(190).fill({}))).map(({ channelId }) => ({ channelId, payload: base64('@all') }));
+  const messages = (await member.callAll('CreateChannel', Array(190).fill({}))).map(({ channelId }) => ({
+    channelId,
+    payload: base64('@all'),
+  }));
   for (let i = 0; i < 27; i += 1) await member.call('SendMessages', { messages });
   return messages;
 }
 
 /** @type {(member: Person, name: string, request: object) => Promise<void>} Opens 144 subscriptions that read nothing. */
 export async function listeners({ workspace, token }, name, request) {
-  workspace.closers.push(await flood(workspace.node, workspace.methods.get(name), Array(144).fill({ token, request }), ['ws']));
+  workspace.closers.push(
+    await flood(workspace.node, workspace.methods.get(name), Array(144).fill({ token, request }), ['ws']),
+  );
 }
 
 /** @type {(member: Person, number: number) => string} */
@@ -125,19 +169,44 @@ export const longUrl = (member, number) => `http://${member.workspace.receiverHo
 const p256dh = createECDH('prime256v1').generateKeys('base64url');
 
 /** @type {(member: Person, number: number) => object} */
-export const device = (member, number) => ({ endpoint: longUrl(member, number), p256dh, auth: randomBytes(16).toString('base64url') });
+export const device = (member, number) => ({
+  endpoint: longUrl(member, number),
+  p256dh,
+  auth: randomBytes(16).toString('base64url'),
+});
 
 /** @type {(member: Person) => Promise<unknown>} */
-export const devices = (member) => member.callAll('RegisterPush', times(20, (i) => device(member, i)));
+export const devices = (member) =>
+  member.callAll(
+    'RegisterPush',
+    times(20, (i) => device(member, i)),
+  );
 
 /** @type {(member: Person) => Promise<{token: string, tokenId: string}[]>} */
-export const tokens = (member) => member.callAll('CreateToken', times(100, (i) => ({ name: quotes(128, i) })));
+export const tokens = (member) =>
+  member.callAll(
+    'CreateToken',
+    times(100, (i) => ({ name: quotes(128, i) })),
+  );
 
 /** @type {(member: Person, channelId: string) => Promise<{hookId: string, path: string}[]>} */
-export const incomingHooks = (member, channelId) => member.callAll('CreateIncomingHook', times(500, (i) => ({ channelId, name: quotes(64, i) })));
+export const incomingHooks = (member, channelId) =>
+  member.callAll(
+    'CreateIncomingHook',
+    times(500, (i) => ({ channelId, name: quotes(64, i) })),
+  );
 
 /** @type {(channelId: string, size: number) => object[]} The requests of one UploadFile. */
-export const upload = (channelId, size) => [{ channelId, name: quotes(255) }, ...Array(size / CHUNK_BYTES).fill({ data: base64(randomBytes(CHUNK_BYTES)) })];
+export const upload = (channelId, size) => [
+  { channelId, name: quotes(255) },
+  ...Array(size / CHUNK_BYTES).fill({ data: base64(randomBytes(CHUNK_BYTES)) }),
+];
 
 /** A PNG of one pixel, filled up to the largest size. */
-export const avatar = () => base64(Buffer.concat([Buffer.from('\x89PNG\r\n\x1a\n\0\0\0\rIHDR\0\0\0\x01\0\0\0\x01', 'latin1'), randomBytes(64 << 10)], 64 << 10));
+export const avatar = () =>
+  base64(
+    Buffer.concat(
+      [Buffer.from('\x89PNG\r\n\x1a\n\0\0\0\rIHDR\0\0\0\x01\0\0\0\x01', 'latin1'), randomBytes(64 << 10)],
+      64 << 10,
+    ),
+  );

@@ -6,9 +6,19 @@ const CALLS = 49;
 const botId = 'viewer';
 const text = { type: 'plain_text', text: 'x' };
 const callbackId = controls(255);
-const features = { hasHome: true, isAssistant: true, description: quotes(5000), shortcuts: [false, true].map((isForMessage) => ({ callbackId, name: 'x', isForMessage })) };
+const features = {
+  hasHome: true,
+  isAssistant: true,
+  description: quotes(5000),
+  shortcuts: [false, true].map((isForMessage) => ({ callbackId, name: 'x', isForMessage })),
+};
 // The most elements, and then the most objects that fit.
-const blocks = times(100, (i) => ({ type: 'actions', block_id: String(i), elements: times(25, (k) => ({ type: 'button', action_id: String(k), text })), unknown: times(150, () => ({})) }));
+const blocks = times(100, (i) => ({
+  type: 'actions',
+  block_id: String(i),
+  elements: times(25, (k) => ({ type: 'button', action_id: String(k), text })),
+  unknown: times(150, () => ({})),
+}));
 const MODAL = { type: 'modal', title: text, blocks };
 const HOME = { type: 'home', blocks };
 
@@ -20,7 +30,11 @@ export async function appOf({ workspace }) {
   if (app) return app;
   await workspace.admin.call('CreateBot', { userId: botId, roles: ['admin'] }); // which has no daily allowance
   await workspace.admin.call('SetAppFeatures', { botId, features });
-  app = new Person(workspace, botId, (await workspace.admin.call('CreateToken', { userId: botId, name: 'test' })).token);
+  app = new Person(
+    workspace,
+    botId,
+    (await workspace.admin.call('CreateToken', { userId: botId, name: 'test' })).token,
+  );
   return app;
 }
 
@@ -28,7 +42,9 @@ export async function appOf({ workspace }) {
 async function opened(member) {
   const bot = await appOf(member);
   const trigger = await member.call('RunShortcut', { botId, callbackId });
-  const { view: { viewId } } = await bot.call('SetView', { trigger, content: JSON.stringify(MODAL) });
+  const {
+    view: { viewId },
+  } = await bot.call('SetView', { trigger, content: JSON.stringify(MODAL) });
   const use = { viewId, blockId: '99', actionId: '24' };
   return { bot, trigger, viewId, use, used: await member.call('UseView', use) };
 }
@@ -38,14 +54,20 @@ const asApp = (requestOf, check) => async (member) => {
   const state = await opened(member);
   return { request: requestOf(state, member), token: () => state.bot.token, calls: CALLS, check };
 };
-const withTrigger = asApp(({ used }) => ({ trigger_id: `0.${used.sequence}.${used.channelId}`, view: MODAL }), ({ ok }) => ok);
+const withTrigger = asApp(
+  ({ used }) => ({ trigger_id: `0.${used.sequence}.${used.channelId}`, view: MODAL }),
+  ({ ok }) => ok,
+);
 
 /** @type {import('./worst_cases.mjs').Cases} */
 export const VIEW_CASES = {
   async ListApps(member) {
     await appOf(member);
     const { apps } = await member.call('ListApps', {});
-    await member.workspace.admin.callAll('SetAppFeatures', apps.filter((each) => each.botId.startsWith('listed')).map((each) => ({ botId: each.botId, features })));
+    await member.workspace.admin.callAll(
+      'SetAppFeatures',
+      apps.filter((each) => each.botId.startsWith('listed')).map((each) => ({ botId: each.botId, features })),
+    );
     return { request: {}, calls: CALLS };
   },
   async RunShortcut(member) {
@@ -57,7 +79,12 @@ export const VIEW_CASES = {
   OpenHome: (member) => appOf(member).then(() => ({ request: { botId } })),
   async GetViews(member) {
     const { bot, trigger, use } = await opened(member);
-    for (let i = 0; i < 2; i++) await bot.call('SetView', { operation: 'PUSH', trigger: await member.call('UseView', use), content: JSON.stringify(MODAL) });
+    for (let i = 0; i < 2; i++)
+      await bot.call('SetView', {
+        operation: 'PUSH',
+        trigger: await member.call('UseView', use),
+        content: JSON.stringify(MODAL),
+      });
     return { request: { trigger }, check: ({ views }) => views.length === 3 };
   },
   UseView: async (member) => ({ request: (await opened(member)).use }),
@@ -68,6 +95,12 @@ export const VIEW_CASES = {
 export const SLACK_VIEW_CASES = {
   'views.open': withTrigger,
   'views.push': withTrigger,
-  'views.update': asApp(({ viewId }) => ({ view_id: viewId, view: MODAL }), ({ ok }) => ok),
-  'views.publish': asApp((_, { userId }) => ({ user_id: userId, view: HOME }), ({ ok }) => ok),
+  'views.update': asApp(
+    ({ viewId }) => ({ view_id: viewId, view: MODAL }),
+    ({ ok }) => ok,
+  ),
+  'views.publish': asApp(
+    (_, { userId }) => ({ user_id: userId, view: HOME }),
+    ({ ok }) => ok,
+  ),
 };

@@ -22,7 +22,9 @@ export class Person {
    * @param {string} userId
    * @param {string} token
    */
-  constructor(workspace, userId, token) { Object.assign(this, { workspace, userId, token }); }
+  constructor(workspace, userId, token) {
+    Object.assign(this, { workspace, userId, token });
+  }
 
   /** @type {(name: string, request?: object, token?: string) => Promise<any>} */
   callOnce(name, request = {}, token = this.token) {
@@ -31,16 +33,18 @@ export class Person {
 
   /** @type {(name: string, request?: object) => Promise<any>} For building state: it waits while the node is busy. */
   call(name, request) {
-    return until(name, () => this.callOnce(name, request).catch((error) => {
-      throw error.code === 'RESOURCE_EXHAUSTED' ? error : new Hopeless(error.message);
-    }));
+    return until(name, () =>
+      this.callOnce(name, request).catch((error) => {
+        throw error.code === 'RESOURCE_EXHAUSTED' ? error : new Hopeless(error.message);
+      }),
+    );
   }
 
   /** @type {(name: string, requests: object[]) => Promise<any[]>} In no particular order. */
   async callAll(name, requests) {
     const responses = [];
     for (let at = 0; at < requests.length; at += 100) {
-      responses.push(...await Promise.all(requests.slice(at, at + 100).map((request) => this.call(name, request))));
+      responses.push(...(await Promise.all(requests.slice(at, at + 100).map((request) => this.call(name, request)))));
     }
     return responses;
   }
@@ -55,7 +59,9 @@ export class Workspace {
   async start() {
     this.provider = await MockProvider.start();
     // It takes pushes and the posts of outgoing hooks.
-    this.receiver = createServer((request, response) => request.resume().on('end', () => response.writeHead(201).end()));
+    this.receiver = createServer((request, response) =>
+      request.resume().on('end', () => response.writeHead(201).end()),
+    );
     await once(this.receiver.listen(0, '127.0.0.1'), 'listening');
     this.receiverHost = `127.0.0.1:${this.receiver.address().port}`;
     this.relay = await Relay.start();
@@ -77,7 +83,11 @@ ${readFileSync(`${ROOT}/conf/roles.yaml`, 'utf8').replace(/^/gm, '    ')}`;
     this.cluster.writeConfigs();
     await this.startNode();
     const client = this.cluster.client(this.node);
-    const { token } = await client.call(client.accounts, 'Register', { code: SETUP_CODE, userId: 'admin', password: PASSWORD });
+    const { token } = await client.call(client.accounts, 'Register', {
+      code: SETUP_CODE,
+      userId: 'admin',
+      password: PASSWORD,
+    });
     this.admin = new Person(this, 'admin', token);
     this.methods = await listMethods(this.node, token);
   }
@@ -113,13 +123,19 @@ ${readFileSync(`${ROOT}/conf/roles.yaml`, 'utf8').replace(/^/gm, '    ')}`;
 
   /** @returns {Promise<Record<string, number>>} By name, with labels and without "raftogram_". */
   async metrics() {
-    const { text } = await exchange(this.node, '/metrics', { headers: { authorization: `Bearer ${this.admin.token}` } });
-    return Object.fromEntries([...text.matchAll(/^raftogram_(?!call_duration)(\S+) (\S+)$/gm)].map(([, name, value]) => [name, Number(value)]));
+    const { text } = await exchange(this.node, '/metrics', {
+      headers: { authorization: `Bearer ${this.admin.token}` },
+    });
+    return Object.fromEntries(
+      [...text.matchAll(/^raftogram_(?!call_duration)(\S+) (\S+)$/gm)].map(([, name, value]) => [name, Number(value)]),
+    );
   }
 
   /** Without the pages of the store, which the kernel can drop. */
   memoryBytes() {
-    return 1024 * Number(/RssAnon:\s+(\d+)/.exec(readFileSync(`/proc/${this.node.process.child.pid}/status`, 'utf8'))[1]);
+    return (
+      1024 * Number(/RssAnon:\s+(\d+)/.exec(readFileSync(`/proc/${this.node.process.child.pid}/status`, 'utf8'))[1])
+    );
   }
 
   /** Whether a thread runs, or waits for a core or the disk. */
@@ -134,18 +150,29 @@ ${readFileSync(`${ROOT}/conf/roles.yaml`, 'utf8').replace(/^/gm, '    ')}`;
    */
   async idle(meanwhile) {
     let streak = 0;
-    await until('the node to be idle', async () => {
-      streak = this.isWorking() ? 0 : streak + 1;
-      await meanwhile?.();
-      return streak >= 3 && !(await this.metrics()).requests_pending;
-    }, { timeout: PATIENCE_MS, every: meanwhile ? 20 : 5 });
+    await until(
+      'the node to be idle',
+      async () => {
+        streak = this.isWorking() ? 0 : streak + 1;
+        await meanwhile?.();
+        return streak >= 3 && !(await this.metrics()).requests_pending;
+      },
+      { timeout: PATIENCE_MS, every: meanwhile ? 20 : 5 },
+    );
   }
 
   /** Resolves to the bytes in use, once next to nothing waits for a flush. */
   storeBytes() {
-    return until('a flush', async () => {
-      const now = await this.metrics();
-      return (now.overlay_bytes < MIB || now.durable_applied_index === now.applied_index) && now.store_bytes - now.store_free_bytes;
-    }, { timeout: PATIENCE_MS, every: 50 });
+    return until(
+      'a flush',
+      async () => {
+        const now = await this.metrics();
+        return (
+          (now.overlay_bytes < MIB || now.durable_applied_index === now.applied_index) &&
+          now.store_bytes - now.store_free_bytes
+        );
+      },
+      { timeout: PATIENCE_MS, every: 50 },
+    );
   }
 }

@@ -4,9 +4,35 @@ import { codeIn } from '../lib/relay.mjs';
 import { SlackSocket } from '../lib/slack_socket.mjs';
 import { enableTotp } from '../lib/totp.mjs';
 import {
-  PAYLOAD_BYTES, avatar, base64, channelOfNotices, controls, device, devices, followedThread, incomingHooks, largeChannels,
-  largeEmoji, largeGroups, largeMessages, listeners, longId, longThread, longUrl, manyEmoji, mention, ownMentions, people, privateChannels, publicChannel, quotes,
-  send, times, tokens, upload, words,
+  PAYLOAD_BYTES,
+  avatar,
+  base64,
+  channelOfNotices,
+  controls,
+  device,
+  devices,
+  followedThread,
+  incomingHooks,
+  largeChannels,
+  largeEmoji,
+  largeGroups,
+  largeMessages,
+  listeners,
+  longId,
+  longThread,
+  longUrl,
+  manyEmoji,
+  mention,
+  ownMentions,
+  people,
+  privateChannels,
+  publicChannel,
+  quotes,
+  send,
+  times,
+  tokens,
+  upload,
+  words,
 } from './states.mjs';
 import { STREAM_CASES } from './stream_cases.mjs';
 import { VIEW_CASES } from './view_cases.mjs';
@@ -26,7 +52,9 @@ import { MIB, Person } from './workspace.mjs';
  * A name is a method, and then what sets the case apart. Each case builds its state as a new member.
  */
 
-const allHours = () => ({ settings: { timeZone: 'Asia/Calcutta', hours: Array(70).fill({ weekday: 7, fromMinute: 1000, toMinute: 1440 }) } });
+const allHours = () => ({
+  settings: { timeZone: 'Asia/Calcutta', hours: Array(70).fill({ weekday: 7, fromMinute: 1000, toMinute: 1440 }) },
+});
 
 export const CALLS = 145;
 // Fewer, to save time: enough large responses for several times the memory, and enough work for every thread.
@@ -41,8 +69,11 @@ const isOver = (mebibytes) => (response) => JSON.stringify(response).length > me
 const constant = async () => ({ request: {} });
 
 /** @type {(fields: object) => Cases[string]} */
-const largePage = (fields) => async (member) =>
-  ({ request: { channelId: await largeMessages(member), encoding: 'text', ...fields }, calls: LARGE_CALLS, check: isOver(1) });
+const largePage = (fields) => async (member) => ({
+  request: { channelId: await largeMessages(member), encoding: 'text', ...fields },
+  calls: LARGE_CALLS,
+  check: isOver(1),
+});
 
 /** @type {(fields: (number: number) => object) => Cases[string]} Changes a large row that many watch. */
 const watchedChange = (fields) => async (member) => {
@@ -66,7 +97,11 @@ const later = (message) => ({ message, sendUnixMs: Date.now() + 3600000 });
 async function newBot({ workspace }, botId) {
   await workspace.admin.call('CreateBot', { userId: botId, roles: ['member'] });
   await workspace.admin.call('SetCommands', { botId, commands: [{ name: botId }] });
-  return new Person(workspace, botId, (await workspace.admin.call('CreateToken', { userId: botId, name: 'test' })).token);
+  return new Person(
+    workspace,
+    botId,
+    (await workspace.admin.call('CreateToken', { userId: botId, name: 'test' })).token,
+  );
 }
 
 /** @type {Cases} */
@@ -78,7 +113,10 @@ const accounts = {
   SuggestUserId: async () => ({ request: { name: '\ufdfa'.repeat(85) } }), // each decomposes into 18 characters
   async Register(member) {
     const { code } = await member.workspace.admin.call('CreateInvite', { roles: ['member'], maxUses: HASHING_CALLS });
-    return { request: (i) => ({ code, userId: `new${i}`, password: PASSWORD, displayName: words(128, i) }), calls: HASHING_CALLS };
+    return {
+      request: (i) => ({ code, userId: `new${i}`, password: PASSWORD, displayName: words(128, i) }),
+      calls: HASHING_CALLS,
+    };
   },
   Login: async ({ userId }) => ({ request: { userId, password: PASSWORD }, calls: HASHING_CALLS }),
   ConnectIdentity: async () => ({ request: { password: PASSWORD }, calls: HASHING_CALLS }),
@@ -86,8 +124,15 @@ const accounts = {
     await member.call('ConfirmEmail', { code: await confirmationCode(member) });
     return { request: { login: member.userId } };
   },
-  SetEmail: async () => ({ request: { email: 'a@example.com', password: PASSWORD }, calls: HASHING_CALLS, mayFail: ['RESOURCE_EXHAUSTED'] }),
-  ConfirmEmail: async (member) => ({ request: { code: await confirmationCode(member) }, mayFail: ['PERMISSION_DENIED'] }),
+  SetEmail: async () => ({
+    request: { email: 'a@example.com', password: PASSWORD },
+    calls: HASHING_CALLS,
+    mayFail: ['RESOURCE_EXHAUSTED'],
+  }),
+  ConfirmEmail: async (member) => ({
+    request: { code: await confirmationCode(member) },
+    mayFail: ['PERMISSION_DENIED'],
+  }),
   BeginTotp: async () => ({ request: { password: PASSWORD }, calls: HASHING_CALLS }),
   async ConfirmTotp(member) {
     await member.call('BeginTotp', { password: PASSWORD });
@@ -99,15 +144,25 @@ const accounts = {
   },
   async ChangePassword(member) {
     await Promise.all([tokens(member), devices(member)]);
-    return { request: { oldPassword: PASSWORD, newPassword: PASSWORD }, calls: HASHING_CALLS, mayFail: ['UNAUTHENTICATED', 'ABORTED'] };
+    return {
+      request: { oldPassword: PASSWORD, newPassword: PASSWORD },
+      calls: HASHING_CALLS,
+      mayFail: ['UNAUTHENTICATED', 'ABORTED'],
+    };
   },
   CreateToken: async () => ({ request: { name: quotes(128) }, calls: 100 }),
   async ListCommands({ workspace: { admin } }) {
     // A few of the 100 apps are left for other cases.
     const botIds = times(90, (i) => `listed${i}`);
     const commandsOf = (botId) => times(50, (i) => ({ name: `${botId}-${i}`, description: quotes(148) }));
-    await admin.callAll('CreateBot', botIds.map((userId) => ({ userId })));
-    await admin.callAll('SetCommands', botIds.map((botId) => ({ botId, commands: commandsOf(botId) })));
+    await admin.callAll(
+      'CreateBot',
+      botIds.map((userId) => ({ userId })),
+    );
+    await admin.callAll(
+      'SetCommands',
+      botIds.map((botId) => ({ botId, commands: commandsOf(botId) })),
+    );
     return { request: {}, calls: LARGE_CALLS, check: ({ commands }) => commands.length >= 90 * 50 };
   },
   async ListGroups(member) {
@@ -119,7 +174,11 @@ const accounts = {
     return { request: {}, check: (response) => response.tokens.length > 100 };
   },
   async RevokeToken(member) {
-    const [all] = await Promise.all([tokens(member), devices(member), listeners(member, 'WatchChannels', { joinedOnly: true })]);
+    const [all] = await Promise.all([
+      tokens(member),
+      devices(member),
+      listeners(member, 'WatchChannels', { joinedOnly: true }),
+    ]);
     return { request: (i) => ({ tokenId: all[i].tokenId }), calls: all.length };
   },
   async RenewSession(member) {
@@ -140,7 +199,10 @@ const accounts = {
   SetEmoji: async () => ({ request: (i) => ({ name: `set${i}`, image: largeEmoji() }), calls: SLOW_CALLS }),
   async DeleteEmoji(member) {
     await member.call('SetEmoji', { name: 'doomed', image: largeEmoji() });
-    await member.callAll('SetEmoji', times(99, (i) => ({ name: `doomed${i}`, aliasOf: 'doomed' })));
+    await member.callAll(
+      'SetEmoji',
+      times(99, (i) => ({ name: `doomed${i}`, aliasOf: 'doomed' })),
+    );
     return { request: { name: 'doomed' }, mayFail: ['NOT_FOUND'] };
   },
   async BindChannelName(member) {
@@ -165,11 +227,19 @@ const accounts = {
     await member.call('SetStatus', { text: quotes(256) });
     return { request: {} };
   },
-  GetUsers: async (member) => ({ request: { userIds: await people(member) }, calls: SLOW_CALLS, check: ({ users }) => users.length === 1000 }),
+  GetUsers: async (member) => ({
+    request: { userIds: await people(member) },
+    calls: SLOW_CALLS,
+    check: ({ users }) => users.length === 1000,
+  }),
   GetOnline: async (member) => ({ request: { userIds: await people(member) } }),
   async ListUsers(member) {
     await people(member);
-    return { request: { query: words(128), limit: 1000 }, calls: SLOW_CALLS, check: ({ users }) => users.length === 1000 };
+    return {
+      request: { query: words(128), limit: 1000 },
+      calls: SLOW_CALLS,
+      check: ({ users }) => users.length === 1000,
+    };
   },
   SetNotifications: async () => ({ request: allHours() }),
   async GetNotifications(member) {
@@ -178,7 +248,10 @@ const accounts = {
   },
   SetPreference: async () => ({ request: (i) => ({ key: quotes(256, i), value: controls(4096) }) }),
   async ListPreferences(member) {
-    await member.callAll('SetPreference', times(256, (i) => ({ key: quotes(256, i), value: controls(4096) })));
+    await member.callAll(
+      'SetPreference',
+      times(256, (i) => ({ key: quotes(256, i), value: controls(4096) })),
+    );
     return { request: {}, calls: LARGE_CALLS, check: isOver(6) };
   },
   // All devices are one record, which each change writes again.
@@ -187,7 +260,8 @@ const accounts = {
     await devices(member);
     return { request: (i) => ({ endpoint: longUrl(member, i) }) };
   },
-  async TestPush(member) { // each push counts the inbox, past the member's own mentions
+  async TestPush(member) {
+    // each push counts the inbox, past the member's own mentions
     await send(member, await publicChannel(member), Array(5000).fill({ payload: base64('@all') }));
     await devices(member);
     return { request: {} };
@@ -202,19 +276,31 @@ const reads = {
   ReadThread: largePage({ rootSequence: 1 }),
   ListPins: largePage({}),
   'SearchMessages for the largest page': largePage({ query: 'large' }),
-  Subscribe: async (member) =>
-    ({ request: { channelId: await largeMessages(member), afterSequence: 1, encoding: 'text' }, protocols: ['ws', 'grpc'] }),
-  'ReadHistory past a long thread': async (member) =>
-    ({ request: { channelId: await longThread(member), skipThreads: true }, calls: SLOW_CALLS,
-      check: ({ messages }) => messages.length === 1 }),
-  'ReadReplies that finds none': async (member) =>
-    ({ request: { channelId: await longThread(member), targetSequences: [2] }, calls: SLOW_CALLS,
-      check: ({ scannedSequence }) => scannedSequence > 1000 }),
-  'SearchMessages for a phrase that none has': async (member) => ({ request: { channelId: await longThread(member), query: '"two one"' }, calls: SLOW_CALLS }),
-  GetThreads: async (member) =>
-    ({ request: { channelId: await longThread(member), rootSequences: Array(1000).fill(1) }, calls: SLOW_CALLS,
-      check: ({ threads }) => threads[0].unread >= 10_000 }),
-  async ListThreads(member) { // own replies are scanned, and none is unread
+  Subscribe: async (member) => ({
+    request: { channelId: await largeMessages(member), afterSequence: 1, encoding: 'text' },
+    protocols: ['ws', 'grpc'],
+  }),
+  'ReadHistory past a long thread': async (member) => ({
+    request: { channelId: await longThread(member), skipThreads: true },
+    calls: SLOW_CALLS,
+    check: ({ messages }) => messages.length === 1,
+  }),
+  'ReadReplies that finds none': async (member) => ({
+    request: { channelId: await longThread(member), targetSequences: [2] },
+    calls: SLOW_CALLS,
+    check: ({ scannedSequence }) => scannedSequence > 1000,
+  }),
+  'SearchMessages for a phrase that none has': async (member) => ({
+    request: { channelId: await longThread(member), query: '"two one"' },
+    calls: SLOW_CALLS,
+  }),
+  GetThreads: async (member) => ({
+    request: { channelId: await longThread(member), rootSequences: Array(1000).fill(1) },
+    calls: SLOW_CALLS,
+    check: ({ threads }) => threads[0].unread >= 10_000,
+  }),
+  async ListThreads(member) {
+    // own replies are scanned, and none is unread
     const channelId = await publicChannel(member);
     const replies = (count, root) => Array(count).fill({ targetSequence: root, inThread: true });
     // 1000 threads for each cause of a follow: a mention, a reply to the member's message, and their own reply.
@@ -222,19 +308,32 @@ const reads = {
     await send(admin, channelId, Array(1000).fill({ mentioned: { userIds: [member.userId] } }));
     await send(member, channelId, Array(2000).fill({}));
     await send(admin, channelId, times(2000, (i) => replies(1, i + 1)).flat());
-    await member.callAll('MarkRead', times(2000, (i) => ({ channelId, rootSequence: i + 1, sequence: 3000 + i + 1 })));
+    await member.callAll(
+      'MarkRead',
+      times(2000, (i) => ({ channelId, rootSequence: i + 1, sequence: 3000 + i + 1 })),
+    );
     await send(member, channelId, times(1000, (i) => replies(i < 990 ? 5 : 2000, 2001 + i)).flat());
     return { request: { unreadOnly: true }, calls: SLOW_CALLS, check: ({ threads }) => threads.length === 0 };
   },
   async ListUnread(member) {
     const channelId = await publicChannel(member, '!');
-    await send(member, channelId, times(2000, (i) => ({ payload: base64(times(64, (name) => `@n${i}-${name}`).join(' ')) })), 500);
+    await send(
+      member,
+      channelId,
+      times(2000, (i) => ({ payload: base64(times(64, (name) => `@n${i}-${name}`).join(' ')) })),
+      500,
+    );
     await largeChannels(member);
     return { request: { limit: 1000 }, calls: SLOW_CALLS, check: ({ rows }) => rows[0].channelId === channelId };
   },
   async 'ListInbox of the largest page'(member) {
     const [channelId] = await privateChannels(member, 1, ['admin']);
-    await send(member.workspace.admin, channelId, Array(16).fill({ payload: base64(controls(PAYLOAD_BYTES, '@all ')) }), 8);
+    await send(
+      member.workspace.admin,
+      channelId,
+      Array(16).fill({ payload: base64(controls(PAYLOAD_BYTES, '@all ')) }),
+      8,
+    );
     return { request: { encoding: 'text' }, calls: LARGE_CALLS, check: isOver(1) };
   },
   async 'ListInbox past its own mentions'(member) {
@@ -262,7 +361,8 @@ const reads = {
     await member.call('AddChannelMembers', { channelId, userIds: await people(member) });
     return { request: { channelId, limit: 1000 }, check: ({ members }) => members.length === 1000 };
   },
-  async GetPresence(member) { // a member can be present only under their own name
+  async GetPresence(member) {
+    // a member can be present only under their own name
     const channelId = await publicChannel(member);
     await listeners(member, 'Subscribe', { channelId, presence: true, userId: member.userId });
     return { request: { channelId } };
@@ -284,11 +384,15 @@ const hooks = {
     return { request: (i) => ({ channelId, name: quotes(64), url: longUrl(member, i) }), calls: 100 };
   },
   async ListHooks(member) {
-    await incomingHooks(member, ...await privateChannels(member, 1));
-    return { request: { creatorId: member.userId, limit: 1000 }, calls: SLOW_CALLS, check: (response) => response.hooks.length === 500 };
+    await incomingHooks(member, ...(await privateChannels(member, 1)));
+    return {
+      request: { creatorId: member.userId, limit: 1000 },
+      calls: SLOW_CALLS,
+      check: (response) => response.hooks.length === 500,
+    };
   },
   async DeleteHook(member) {
-    const all = await incomingHooks(member, ...await privateChannels(member, 1));
+    const all = await incomingHooks(member, ...(await privateChannels(member, 1)));
     return { request: (i) => ({ hookId: all[i].hookId }) };
   },
   async AdoptHook(member) {
@@ -302,7 +406,10 @@ const hooks = {
     const userIds = (await people(member)).slice(0, 64);
     const [channelId] = await privateChannels(member, 1, userIds);
     const { path } = await member.call('CreateIncomingHook', { channelId, name: 'hook' });
-    return { request: { secret: path.split('/').at(-1), content: `@all @${userIds.join(' @')}` }, check: ({ sequence }) => sequence > 0 };
+    return {
+      request: { secret: path.split('/').at(-1), content: `@all @${userIds.join(' @')}` },
+      check: ({ sequence }) => sequence > 0,
+    };
   },
 };
 
@@ -312,33 +419,50 @@ const writes = {
   'UpdateChannel with a name': watchedChange((i) => ({ name: controls(1024, i) })),
   SetTopic: watchedChange((i) => ({ topic: controls(1024, i) })),
   ArchiveChannel: watchedChange((i) => ({ isArchived: i % 2 === 0 })),
-  async SetChannelPolicy(member) { // every other one reads the channel for other authors
+  async SetChannelPolicy(member) {
+    // every other one reads the channel for other authors
     const { request } = await watchedChange((i) => ({
       policy: { posting: i % 2 === 0 ? 'RESTRICTED' : 'ANYONE', posterIds: times(100, (j) => quotes(250) + j) },
     }))(member);
     await send(member, request(0).channelId, Array(4096).fill({}));
     return { request };
   },
-  async TrashChannel(member) { // each reads the channel for other authors, and counts the member's trash
+  async TrashChannel(member) {
+    // each reads the channel for other authors, and counts the member's trash
     const ids = await Promise.all(times(CALLS, () => publicChannel(member, longId())));
     await send(member, ids[0], Array(4096).fill({}));
     return { request: (i) => ({ channelId: ids[i] }) };
   },
-  async RestoreChannel(member) { // the watchers of every member hear of it
+  async RestoreChannel(member) {
+    // the watchers of every member hear of it
     const ids = await privateChannels(member, SLOW_CALLS, await people(member));
-    await member.callAll('TrashChannel', ids.map((channelId) => ({ channelId })));
+    await member.callAll(
+      'TrashChannel',
+      ids.map((channelId) => ({ channelId })),
+    );
     await listeners(member, 'WatchChannels', { joinedOnly: true });
     return { request: (i) => ({ channelId: ids[i] }), calls: SLOW_CALLS };
   },
-  async MakeChannelPrivate(member) { // each lists those who have joined, checks their roles, and makes them members
+  async MakeChannelPrivate(member) {
+    // each lists those who have joined, checks their roles, and makes them members
     const ids = await Promise.all(times(SLOW_CALLS, () => publicChannel(member, longId())));
     const userIds = await people(member);
-    await member.callAll('AddChannelMembers', ids.map((channelId) => ({ channelId, userIds })));
+    await member.callAll(
+      'AddChannelMembers',
+      ids.map((channelId) => ({ channelId, userIds })),
+    );
     await listeners(member, 'WatchChannels', { joinedOnly: true });
-    return { request: (i) => ({ channelId: ids[i] }), calls: SLOW_CALLS, check: ({ channel }) => channel.memberCount > 1000 };
+    return {
+      request: (i) => ({ channelId: ids[i] }),
+      calls: SLOW_CALLS,
+      check: ({ channel }) => channel.memberCount > 1000,
+    };
   },
   async ListTrash(member) {
-    await member.callAll('TrashChannel', (await privateChannels(member, 190)).map((channelId) => ({ channelId })));
+    await member.callAll(
+      'TrashChannel',
+      (await privateChannels(member, 190)).map((channelId) => ({ channelId })),
+    );
     return { request: { limit: 1000 }, calls: LARGE_CALLS, check: isOver(1) };
   },
   async 'SendMessage to sockets that read nothing'(member) {
@@ -365,16 +489,32 @@ const writes = {
     const userIds = await people(member);
     return { request: (i) => ({ userIds: userIds.slice(i, i + 8) }), check: ({ created }) => created };
   },
-  async CreatePrivateChannel(member) { // a member can add the same people to only 50
-    return { request: { memberIds: await people(member) }, calls: LARGE_CALLS, check: ({ channel }) => channel.memberCount > 1000 };
+  async CreatePrivateChannel(member) {
+    // a member can add the same people to only 50
+    return {
+      request: { memberIds: await people(member) },
+      calls: LARGE_CALLS,
+      check: ({ channel }) => channel.memberCount > 1000,
+    };
   },
   async AddChannelMembers(member) {
     const [ids, userIds] = await Promise.all([privateChannels(member, LARGE_CALLS), people(member)]);
-    return { request: (i) => ({ channelId: ids[i], userIds }), calls: LARGE_CALLS, check: ({ channel }) => channel.memberCount > 1000 };
+    return {
+      request: (i) => ({ channelId: ids[i], userIds }),
+      calls: LARGE_CALLS,
+      check: ({ channel }) => channel.memberCount > 1000,
+    };
   },
   async 'AddChannelMembers to a public channel'(member) {
-    const [ids, userIds] = await Promise.all([Promise.all(times(LARGE_CALLS, () => publicChannel(member, longId()))), people(member)]);
-    return { request: (i) => ({ channelId: ids[i], userIds }), calls: LARGE_CALLS, check: ({ channel }) => channel.joinedCount > 1000 };
+    const [ids, userIds] = await Promise.all([
+      Promise.all(times(LARGE_CALLS, () => publicChannel(member, longId()))),
+      people(member),
+    ]);
+    return {
+      request: (i) => ({ channelId: ids[i], userIds }),
+      calls: LARGE_CALLS,
+      check: ({ channel }) => channel.joinedCount > 1000,
+    };
   },
   async RemoveChannelMember(member) {
     const userIds = await people(member);
@@ -382,7 +522,8 @@ const writes = {
     await listeners(member, 'Subscribe', { channelId });
     return { request: (i) => ({ channelId, userId: userIds[i] }) };
   },
-  async SetChannelOwner(member) { // each time, the channel's hooks are checked again
+  async SetChannelOwner(member) {
+    // each time, the channel's hooks are checked again
     const [channelId] = await privateChannels(member, 1, await people(member));
     await incomingHooks(member, channelId);
     return { request: { channelId, userId: member.userId } };
@@ -394,28 +535,38 @@ const writes = {
   },
   async SetPinned(member) {
     const channelId = await largeMessages(member);
-    return { request: (i) => ({ channelId, sequence: 2 + i % 100, isPinned: i >= 50 }) };
+    return { request: (i) => ({ channelId, sequence: 2 + (i % 100), isPinned: i >= 50 }) };
   },
-  async MarkRead(member) { // it removes the items that it passes from the index of unread ones
+  async MarkRead(member) {
+    // it removes the items that it passes from the index of unread ones
     const channelId = await publicChannel(member);
     await send(member.workspace.admin, channelId, Array(10_000).fill({ mentioned: { userIds: [member.userId] } }));
     return { request: (i) => ({ channelId, sequence: 10_000 - CALLS + i }) };
   },
-  async FollowThread(member) { // it opens the thread, which all who are mentioned then follow
+  async FollowThread(member) {
+    // it opens the thread, which all who are mentioned then follow
     const channelId = await publicChannel(member, longId());
     await send(member, channelId, Array(CALLS).fill(await mention(member)), 50);
     return { request: (i) => ({ channelId, rootSequence: i + 1, isFollowed: true }) };
   },
   UploadFile: async (member) => ({ request: upload(await publicChannel(member), MIB), calls: 20 }),
-  async ScheduleMessage(member) { // its trial does the work of the send
-    const message = { channelId: await publicChannel(member, longId()), mentioned: { groupIds: await largeGroups(member) } };
+  async ScheduleMessage(member) {
+    // its trial does the work of the send
+    const message = {
+      channelId: await publicChannel(member, longId()),
+      mentioned: { groupIds: await largeGroups(member) },
+    };
     return { request: later({ ...message, payload: base64(controls(PAYLOAD_BYTES)) }), calls: SLOW_CALLS };
   },
   async ListScheduled(member) {
-    await member.callAll('ScheduleMessage', Array(17).fill(later({ channelId: await publicChannel(member), payload: base64(controls(PAYLOAD_BYTES)) })));
+    await member.callAll(
+      'ScheduleMessage',
+      Array(17).fill(later({ channelId: await publicChannel(member), payload: base64(controls(PAYLOAD_BYTES)) })),
+    );
     return { request: { withFiles: true }, calls: LARGE_CALLS, check: isOver(1) };
   },
-  async CancelScheduled(member) { // it reads no content
+  async CancelScheduled(member) {
+    // it reads no content
     const { scheduled } = await member.call('ScheduleMessage', later({ channelId: await publicChannel(member) }));
     return { request: { scheduledId: scheduled.scheduledId }, mayFail: ['NOT_FOUND'] };
   },
@@ -427,22 +578,35 @@ const writes = {
   },
   async GetInteraction(member) {
     await newBot(member, 'acker');
-    const { channelId, sequence } = await member.call('RunCommand', { channelId: await publicChannel(member), name: 'acker', text: controls(16384) });
+    const { channelId, sequence } = await member.call('RunCommand', {
+      channelId: await publicChannel(member),
+      name: 'acker',
+      text: controls(16384),
+    });
     return { request: { channelId, sequence } };
   },
-  async UseElement(member) { // it parses the largest layout, and stores the largest values
+  async UseElement(member) {
+    // it parses the largest layout, and stores the largest values
     const bot = await newBot(member, 'chooser');
     const channelId = await publicChannel(member, longId());
     const elements = times(20, (i) => ({ type: 'plain_text_input', action_id: String(i) }));
     const menu = { type: 'static_select', options: times(13_000, (i) => ({ value: String(i) })) };
-    await bot.call('SendMessage', { channelId, layout: JSON.stringify({ blocks: [{ type: 'actions', block_id: 'b', elements: [...elements, menu] }] }) });
+    await bot.call('SendMessage', {
+      channelId,
+      layout: JSON.stringify({ blocks: [{ type: 'actions', block_id: 'b', elements: [...elements, menu] }] }),
+    });
     const values = JSON.stringify({ b: { ...times(20, () => 'x'.repeat(3000)) } });
     return { request: { channelId, sequence: 1, blockId: 'b', actionId: '0', values } };
   },
-  async PressButton(member) { // it reads the list of edits and the largest buttons, and stores the largest value
+  async PressButton(member) {
+    // it reads the list of edits and the largest buttons, and stores the largest value
     const bot = await newBot(member, 'presser');
     const channelId = await publicChannel(member, longId());
-    const buttons = times(25, (i) => ({ actionId: String(i), label: controls(75), value: (i === 24 ? '😀' : 'x').repeat(2000) }));
+    const buttons = times(25, (i) => ({
+      actionId: String(i),
+      label: controls(75),
+      value: (i === 24 ? '😀' : 'x').repeat(2000),
+    }));
     const edit = { kind: 'EDIT', targetSequence: 1 };
     await send(bot, channelId, [{}, ...Array(999).fill(edit)]);
     await bot.call('SendMessage', { channelId, ...edit, buttons });
@@ -450,7 +614,7 @@ const writes = {
   },
   async 'SendMessage to 114 inboxes'(member) {
     const reply = await followedThread(member, await publicChannel(member, longId()));
-    return { request: { ...reply, ...await mention(member, 64) } };
+    return { request: { ...reply, ...(await mention(member, 64)) } };
   },
   async 'SendMessage to 100 outgoing hooks'(member) {
     const { request } = await hooks.CreateOutgoingHook(member);
@@ -458,16 +622,28 @@ const writes = {
     return { request: { channelId: request(0).channelId, payload: base64(controls(PAYLOAD_BYTES)) }, calls: 3 };
   },
   async 'SendMessages of thread replies'(member) {
-    return { request: { messages: Array(300).fill(await followedThread(member, await publicChannel(member))) }, calls: SLOW_CALLS };
+    return {
+      request: { messages: Array(300).fill(await followedThread(member, await publicChannel(member))) },
+      calls: SLOW_CALLS,
+    };
   },
   async 'SendMessages that mention a group'(member) {
     const [groupId] = await largeGroups(member);
-    return { request: { messages: Array(16).fill({ channelId: await publicChannel(member), payload: base64(`@${groupId}`) }) }, calls: 9 };
+    return {
+      request: { messages: Array(16).fill({ channelId: await publicChannel(member), payload: base64(`@${groupId}`) }) },
+      calls: 9,
+    };
   },
-  async 'SendMessages of reactions'(member) { // each writes the list of all before it again
+  async 'SendMessages of reactions'(member) {
+    // each writes the list of all before it again
     const channelId = await publicChannel(member);
     await send(member, channelId, Array(20).fill({}));
-    const reaction = (i, j) => ({ channelId, kind: 'REACTION', targetSequence: 1 + (i >> 1), payload: base64(`${i % 2}${j}`) });
+    const reaction = (i, j) => ({
+      channelId,
+      kind: 'REACTION',
+      targetSequence: 1 + (i >> 1),
+      payload: base64(`${i % 2}${j}`),
+    });
     return { request: (i) => ({ messages: times(1000, (j) => reaction(i, j)) }), calls: 40 };
   },
   async 'SendMessages that concern its own devices'(member) {
@@ -490,11 +666,18 @@ const removals = {
   },
   async 'SendMessages that delete messages with 1000 edits each'(member) {
     const channelId = await publicChannel(member);
-    await send(member, channelId, [...Array(16).fill({}), ...times(16_000, (i) => ({ kind: 'EDIT', targetSequence: 1 + i % 16, payload: base64('x') }))]);
-    return { request: (i) => ({ messages: times(i === 0 ? 1 : 15, (j) => ({ channelId, kind: 'DELETE', targetSequence: i === 0 ? 16 : 1 + j })) }) };
+    await send(member, channelId, [
+      ...Array(16).fill({}),
+      ...times(16_000, (i) => ({ kind: 'EDIT', targetSequence: 1 + (i % 16), payload: base64('x') })),
+    ]);
+    return {
+      request: (i) => ({
+        messages: times(i === 0 ? 1 : 15, (j) => ({ channelId, kind: 'DELETE', targetSequence: i === 0 ? 16 : 1 + j })),
+      }),
+    };
   },
   async DeleteChannel(member) {
-    const ids = [...await privateChannels(member, 16, await people(member)), await channelOfNotices(member)];
+    const ids = [...(await privateChannels(member, 16, await people(member))), await channelOfNotices(member)];
     await incomingHooks(member, ids[0]);
     return { request: (i) => ({ channelId: ids[i] }), calls: ids.length };
   },

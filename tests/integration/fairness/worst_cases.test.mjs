@@ -39,22 +39,41 @@ const methodOf = (name) => name.split(' ')[0];
 test('a member is denied every method that has no worst case', async () => {
   const member = await workspace.join('member');
   const covered = new Set(Object.keys(WORST_CASES).map(methodOf));
-  assert.deepEqual([...covered].filter((name) => !workspace.methods.has(name)), []);
+  assert.deepEqual(
+    [...covered].filter((name) => !workspace.methods.has(name)),
+    [],
+  );
   // Fields are checked before the permission, so each required one needs a valid value here.
   const peer = { node_id: 'node1', raft_addr: workspace.node.raft, grpc_addr: workspace.node.grpc };
-  const values = { ...peer, new: peer, old_node_id: 'node2', user_id: member.userId, subject: 'x', key: 'x', source_key: 'x',
-    source_keys: ['x'], group_id: 'x', messages: [{}], to: 's3', email: 'a@example.com',
-    data: base64('{"op":"SET","key":"x","value":"x"}') };
+  const values = {
+    ...peer,
+    new: peer,
+    old_node_id: 'node2',
+    user_id: member.userId,
+    subject: 'x',
+    key: 'x',
+    source_key: 'x',
+    source_keys: ['x'],
+    group_id: 'x',
+    messages: [{}],
+    to: 's3',
+    email: 'a@example.com',
+    data: base64('{"op":"SET","key":"x","value":"x"}'),
+  };
   const undenied = [];
   const [privateId] = await privateChannels(member, 1); // its owner may do more than the role says
   const onlyPublic = { ImportChannel: 'INVALID_ARGUMENT', SetChannelDefault: 'FAILED_PRECONDITION' };
   for (const channelId of [await publicChannel(member), privateId]) {
     for (const { name, fields } of workspace.methods.values()) {
       if (covered.has(name)) continue;
-      const request = Object.fromEntries(fields.map((field) => [field, field === 'channel_id' ? channelId : values[field]]));
+      const request = Object.fromEntries(
+        fields.map((field) => [field, field === 'channel_id' ? channelId : values[field]]),
+      );
       const denial = (channelId === privateId && onlyPublic[name]) || 'PERMISSION_DENIED';
-      await member.callOnce(name, request).then(() => undenied.push(`${name}: OK`),
-        (error) => error.code === denial || undenied.push(error.message));
+      await member.callOnce(name, request).then(
+        () => undenied.push(`${name}: OK`),
+        (error) => error.code === denial || undenied.push(error.message),
+      );
     }
   }
   assert.deepEqual(undenied, [], `add a case to worst_cases.mjs, or make the request valid:\n${undenied.join('\n')}`);
@@ -62,18 +81,26 @@ test('a member is denied every method that has no worst case', async () => {
 
 /** @type {(ws: WsClient) => Promise<string[]>} Resolves to the errors of the other member's sends and reads. */
 async function probe(ws) {
-  const lost = Promise.race([ws.closed.then(({ code }) => `close code ${code}`), delay(RESPONSE_MS, 'no response', { ref: false })])
-    .then((what) => assert.fail(`${what} on the WebSocket`));
+  const lost = Promise.race([
+    ws.closed.then(({ code }) => `close code ${code}`),
+    delay(RESPONSE_MS, 'no response', { ref: false }),
+  ]).then((what) => assert.fail(`${what} on the WebSocket`));
   const calls = Object.entries({ SendMessage: { channelId: 'quiet' }, ReadHistory: { channelId: 'quiet' } });
-  const results = await Promise.allSettled(calls.flatMap((call) => [other.callOnce(...call), Promise.race([ws.call(...call), lost])]));
+  const results = await Promise.allSettled(
+    calls.flatMap((call) => [other.callOnce(...call), Promise.race([ws.call(...call), lost])]),
+  );
   ws.frames.length = 0;
   return results.flatMap(({ reason }) => reason?.message ?? []);
 }
 
 /** @type {(name: string, first: Record<string, number>, last: Record<string, number>) => Record<string, number>} */
 function countStatuses(name, first, last) {
-  return Object.fromEntries(Object.keys(last).filter((series) => series.startsWith(`calls_total{method="${name}",`))
-    .map((series) => [series.split('"')[3], last[series] - (first[series] ?? 0)]).filter(([, count]) => count > 0));
+  return Object.fromEntries(
+    Object.keys(last)
+      .filter((series) => series.startsWith(`calls_total{method="${name}",`))
+      .map((series) => [series.split('"')[3], last[series] - (first[series] ?? 0)])
+      .filter(([, count]) => count > 0),
+  );
 }
 
 /** @type {(first: Record<string, number>, last: Record<string, number>) => Record<string, number>} */
@@ -91,19 +118,32 @@ for (const [name, build] of Object.entries({ ...SLACK_CASES, ...WORST_CASES })) 
     const method = isSlack ? { name, path: `/slack/api/${name}` } : workspace.methods.get(methodOf(name));
     // An admin has no daily allowance, and so builds at once what takes a member days.
     const member = await workspace.join('admin');
-    const { request, check = () => true, calls = CALLS, token = () => member.token, refusal, mayFail = [],
-      protocols = method.isStream ? ['grpc'] : ['ws', 'grpc', 'ws', 'connect'] } =
-      { ...await build(member), ...isSlack && { protocols: ['connect'] } }; // the same POST of JSON
+    const {
+      request,
+      check = () => true,
+      calls = CALLS,
+      token = () => member.token,
+      refusal,
+      mayFail = [],
+      protocols = method.isStream ? ['grpc'] : ['ws', 'grpc', 'ws', 'connect'],
+    } = { ...(await build(member)), ...(isSlack && { protocols: ['connect'] }) }; // the same POST of JSON
     await workspace.admin.call('SetRoles', { userId: member.userId, roles: ['member'] });
-    const [first, ...repeats] = times(calls, (i) => ({ token: token(i), request: typeof request === 'function' ? request(i) : request }));
+    const [first, ...repeats] = times(calls, (i) => ({
+      token: token(i),
+      request: typeof request === 'function' ? request(i) : request,
+    }));
     await workspace.idle();
     const storeBefore = await workspace.storeBytes();
-    const firstCall = isSlack ? callSlack(workspace.node, first.token, name, first.request)
+    const firstCall = isSlack
+      ? callSlack(workspace.node, first.token, name, first.request)
       : member.callOnce(method.name, first.request, first.token);
     if (refusal) await assert.rejects(firstCall, { code: refusal });
     else assert.ok(check(await firstCall), 'the response is that of the worst case');
 
-    const ws = await WsClient.open(workspace.node.http, { patience: 0, headers: { authorization: `Bearer ${other.token}` } });
+    const ws = await WsClient.open(workspace.node.http, {
+      patience: 0,
+      headers: { authorization: `Bearer ${other.token}` },
+    });
     workspace.closers.push(() => ws.socket.terminate());
     const metricsBefore = await workspace.metrics();
     const memory = [workspace.memoryBytes()];
@@ -116,17 +156,28 @@ for (const [name, build] of Object.entries({ ...SLACK_CASES, ...WORST_CASES })) 
     });
     disconnect();
     // A chain of calls goes on until it responds, and holds memory that the next case needs.
-    if (isSlack) await until('the flood to end', async () => (await workspace.metrics()).http_connections <= metricsBefore.http_connections, { timeout: 60_000 });
+    if (isSlack)
+      await until(
+        'the flood to end',
+        async () => (await workspace.metrics()).http_connections <= metricsBefore.http_connections,
+        { timeout: 60_000 },
+      );
     await workspace.idle();
-    const stored = await workspace.storeBytes() - storeBefore;
+    const stored = (await workspace.storeBytes()) - storeBefore;
     const metrics = await workspace.metrics();
-    const statuses = isSlack ? countSlackCalls(metricsBefore, metrics) : countStatuses(method.name, metricsBefore, metrics);
+    const statuses = isSlack
+      ? countSlackCalls(metricsBefore, metrics)
+      : countStatuses(method.name, metricsBefore, metrics);
     const held = Math.max(...memory) - memory[0];
 
-    t.diagnostic(`growth: memory ${Math.round(held / MIB)} MiB, store ${Math.round(stored / MIB)} MiB, ${JSON.stringify(statuses)}`);
+    t.diagnostic(
+      `growth: memory ${Math.round(held / MIB)} MiB, store ${Math.round(stored / MIB)} MiB, ${JSON.stringify(statuses)}`,
+    );
     const problems = [
       ...[...refusals].map((error) => `the other member got ${error}`),
-      ...Object.keys(statuses).filter((code) => ![...FLOOD_STATUSES, refusal, ...mayFail].includes(code)).map((code) => `repeats got ${code}`),
+      ...Object.keys(statuses)
+        .filter((code) => ![...FLOOD_STATUSES, refusal, ...mayFail].includes(code))
+        .map((code) => `repeats got ${code}`),
       !method.isStream && Object.keys(statuses).length === 0 && 'no repeat has reached the method',
       held > MEMORY_BYTES && !isSanitized && `memory grew by ${held} bytes`,
       stored > GROWTH_BYTES_MAX && `the store grew by ${stored} bytes`,

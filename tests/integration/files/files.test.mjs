@@ -18,7 +18,17 @@ import { Authority } from '../lib/certificates.mjs';
 import { Cluster, ROOT, until } from '../lib/cluster.mjs';
 import { Conversations } from '../lib/conversations.mjs';
 import {
-  beginDownload, beginGrpcUpload, beginUpload, download, grpcDownload, grpcUpload, post, sha256, upload, uploadPath, verdictOf,
+  beginDownload,
+  beginGrpcUpload,
+  beginUpload,
+  download,
+  grpcDownload,
+  grpcUpload,
+  post,
+  sha256,
+  upload,
+  uploadPath,
+  verdictOf,
 } from '../lib/files.mjs';
 import { exchange } from '../lib/http.mjs';
 import { Client, grpc } from '../lib/messenger.mjs';
@@ -53,7 +63,7 @@ describe('files', () => {
 
   const member = (subject) => team.as(subject, 'almighty');
   const put = (bytes, { channel = 'a', by = ann, type, name } = {}) =>
-    upload(node, channel, bytes, { name, headers: { ...by, ...type ? { 'content-type': type } : {} } });
+    upload(node, channel, bytes, { name, headers: { ...by, ...(type ? { 'content-type': type } : {}) } });
   const attach = (files, { channel = 'a', by = ann, ...more } = {}) =>
     team.call(by, 'SendMessage', { channelId: channel, fileIds: files.map(({ fileId }) => fileId), ...more });
   const verdict = async (file, headers = ann, at = node) => verdictOf(await download(at, file.fileId, headers));
@@ -86,9 +96,11 @@ describe('files', () => {
   }
 
   // grpc-js would read ahead without a limit.
-  const stallGrpcDownload = (session, { fileId }, headers) => session
-    .request({ ':method': 'POST', ':path': DOWNLOAD, 'content-type': 'application/grpc', te: 'trailers', ...headers })
-    .on('error', () => {}).end(frame(JSON.stringify({ fileId })));
+  const stallGrpcDownload = (session, { fileId }, headers) =>
+    session
+      .request({ ':method': 'POST', ':path': DOWNLOAD, 'content-type': 'application/grpc', te: 'trailers', ...headers })
+      .on('error', () => {})
+      .end(frame(JSON.stringify({ fileId })));
 
   // Sends all of `request` before it reads anything, and resolves to all that the node sends.
   async function blindly(...request) {
@@ -110,7 +122,10 @@ describe('files', () => {
     await team.call(ann, 'CreateChannel', { channelId: 'a' });
     large = await share(LARGE);
     // These pause beside the first tests.
-    stalled = { http: beginUpload(node, 'a', { size: 10, headers: bob }), grpc: beginGrpcUpload(team.client(node), bob) };
+    stalled = {
+      http: beginUpload(node, 'a', { size: 10, headers: bob }),
+      grpc: beginGrpcUpload(team.client(node), bob),
+    };
     stalled.grpc.stream.write({ channelId: 'a', name: 'stalled' });
     stalled.since = Date.now();
   });
@@ -120,8 +135,17 @@ describe('files', () => {
     test('any node stores a file, and every node then serves it', async () => {
       const ids = [];
       for (const at of cluster.nodes) {
-        const file = await upload(at, 'a', BYTES, { name: 'a b+ü.pdf', headers: { ...ann, 'content-type': 'application/pdf' } });
-        assert.deepEqual(file, { fileId: file.fileId, name: 'a b+ü.pdf', contentType: 'application/pdf', size: `${BYTES.length}`, sha256: sha256(BYTES) });
+        const file = await upload(at, 'a', BYTES, {
+          name: 'a b+ü.pdf',
+          headers: { ...ann, 'content-type': 'application/pdf' },
+        });
+        assert.deepEqual(file, {
+          fileId: file.fileId,
+          name: 'a b+ü.pdf',
+          contentType: 'application/pdf',
+          size: `${BYTES.length}`,
+          sha256: sha256(BYTES),
+        });
         assert.match(file.fileId, /^[0-9a-f]{32}$/);
         await assertServed(file, BYTES);
         await attach([file]);
@@ -133,7 +157,10 @@ describe('files', () => {
     test('a file may be empty, or end with a chunk', async () => {
       for (const size of [0, 1, 65535, 65536, 65537, 262144]) {
         const file = await share(BYTES.subarray(0, size));
-        assert.deepEqual(pick(file, 'size', 'contentType'), { size: `${size}`, contentType: 'application/octet-stream' });
+        assert.deepEqual(pick(file, 'size', 'contentType'), {
+          size: `${size}`,
+          contentType: 'application/octet-stream',
+        });
         await assertServed(file, BYTES.subarray(0, size), ann, [node]);
       }
     });
@@ -160,17 +187,37 @@ describe('files', () => {
     });
 
     test('a chunked body is refused where it passes files.max_bytes', async () => {
-      const responses = await blindly(headOf('Transfer-Encoding: chunked'), `${(MAX_BYTES + 1).toString(16)}\r\n`, LARGE, 'x\r\n0\r\n\r\n');
+      const responses = await blindly(
+        headOf('Transfer-Encoding: chunked'),
+        `${(MAX_BYTES + 1).toString(16)}\r\n`,
+        LARGE,
+        'x\r\n0\r\n\r\n',
+      );
       assert.deepEqual(statusesOf(responses), [413]);
       assert.match(responses, /FILE_TOO_LARGE/);
     });
 
     test('names, types and encodings are checked', async () => {
       for (const name of ['', 'a\nb', 'a\0b', 'a\x1b[2J', 'a\x7f', 'a\u0085', 'x'.repeat(256)]) {
-        assert.equal(verdictOf(await post(node, 'a', SMALL, { name, headers: ann })), '400 INVALID_FIELD', JSON.stringify(name));
+        assert.equal(
+          verdictOf(await post(node, 'a', SMALL, { name, headers: ann })),
+          '400 INVALID_FIELD',
+          JSON.stringify(name),
+        );
       }
-      for (const query of ['', '?channel=a', '?name=n', '?channel=a&name=%ff', '?channel=a&name=%f', '?channel=%ffa&name=n']) {
-        assert.equal(verdictOf(await exchange(node, `/v1/files${query}`, { method: 'POST', headers: ann, body: SMALL })), '400 INVALID_FIELD', query);
+      for (const query of [
+        '',
+        '?channel=a',
+        '?name=n',
+        '?channel=a&name=%ff',
+        '?channel=a&name=%f',
+        '?channel=%ffa&name=n',
+      ]) {
+        assert.equal(
+          verdictOf(await exchange(node, `/v1/files${query}`, { method: 'POST', headers: ann, body: SMALL })),
+          '400 INVALID_FIELD',
+          query,
+        );
       }
       const postWith = async (headers) => verdictOf(await post(node, 'a', SMALL, { headers: { ...ann, ...headers } }));
       assert.equal(await postWith({ 'content-type': `a/${'b'.repeat(254)}` }), '400 INVALID_FIELD');
@@ -187,22 +234,47 @@ describe('files', () => {
       assert.deepEqual(statusesOf(await blindly(headOf('Content-Length: 11'), SMALL)), [400]);
     });
 
-    test('curl, fetch and Python see an early error', needs(runs('curl', '-V') && runs('python3', '-V'), 'no curl or Python'), async () => {
-      const url = `http://${node.http}${uploadPath('a', 'large')}`;
-      const body = Buffer.concat([LARGE, LARGE]);
-      const path = join(cluster.dir, 'too-large');
-      writeFileSync(path, body);
-      const run = async (...command) => (await promisify(execFile)(command[0], command.slice(1))).stdout;
-      assert.match(await run('curl', '-sS', '--noproxy', '*', '-H', 'Expect:', '-H', `Authorization: ${ann.authorization}`, '--data-binary', `@${path}`, url), /FILE_TOO_LARGE/);
-      assert.equal((await fetch(url, { method: 'POST', headers: ann, body })).status, 413);
-      const python = `import http.client, sys
+    test(
+      'curl, fetch and Python see an early error',
+      needs(runs('curl', '-V') && runs('python3', '-V'), 'no curl or Python'),
+      async () => {
+        const url = `http://${node.http}${uploadPath('a', 'large')}`;
+        const body = Buffer.concat([LARGE, LARGE]);
+        const path = join(cluster.dir, 'too-large');
+        writeFileSync(path, body);
+        const run = async (...command) => (await promisify(execFile)(command[0], command.slice(1))).stdout;
+        assert.match(
+          await run(
+            'curl',
+            '-sS',
+            '--noproxy',
+            '*',
+            '-H',
+            'Expect:',
+            '-H',
+            `Authorization: ${ann.authorization}`,
+            '--data-binary',
+            `@${path}`,
+            url,
+          ),
+          /FILE_TOO_LARGE/,
+        );
+        assert.equal((await fetch(url, { method: 'POST', headers: ann, body })).status, 413);
+        const python = `import http.client, sys
 host, target, token, path = sys.argv[1:]
 connection = http.client.HTTPConnection(host)
 connection.request("POST", target, open(path, "rb").read(), {"Authorization": token})
 print(connection.getresponse().status)`;
-      assert.equal(await run('python3', '-c', python, node.http, uploadPath('a', 'large'), ann.authorization, path), '413\n');
-      assert.equal(await run('python3', '-c', python, node.http, uploadPath('a', 'large'), 'Bearer wrong', path), '401\n');
-    });
+        assert.equal(
+          await run('python3', '-c', python, node.http, uploadPath('a', 'large'), ann.authorization, path),
+          '413\n',
+        );
+        assert.equal(
+          await run('python3', '-c', python, node.http, uploadPath('a', 'large'), 'Bearer wrong', path),
+          '401\n',
+        );
+      },
+    );
 
     test('a caller may have 20 unattached uploads', async () => {
       const by = member('hoarder');
@@ -213,22 +285,50 @@ print(connection.getresponse().status)`;
       await put(SMALL, { by });
       const discard = (caller, { fileId }) => team.call(caller, 'DiscardUpload', { channelId: 'a', fileId });
       await Promise.all([discard(by, files[0]), discard(bob, files[1]), discard(by, files[2]), discard(by, files[2])]);
-      assert.deepEqual(await Promise.all(files.slice(0, 3).map(async (file) => (await download(node, file.fileId, by)).status)), [200, 200, 404]);
+      assert.deepEqual(
+        await Promise.all(files.slice(0, 3).map(async (file) => (await download(node, file.fileId, by)).status)),
+        [200, 200, 404],
+      );
       await put(SMALL, { by });
     });
 
     test('only known pages may upload, and the pages of other nodes may read the responses', async () => {
-      const cors = ({ status, headers }) => [status, headers['access-control-allow-origin'], headers['access-control-allow-credentials']];
+      const cors = ({ status, headers }) => [
+        status,
+        headers['access-control-allow-origin'],
+        headers['access-control-allow-credentials'],
+      ];
       const peer = `http://${cluster.knownLeader.http}`;
-      for (const [origin, isAllowed, credentials] of [[peer, true, 'true'], ['https://app.example', true], ['https://other.example'], ['null']]) {
-        const expected = (status, refusal) => (isAllowed ? [status, origin, credentials] : [refusal, undefined, undefined]);
-        const preflight = await exchange(node, uploadPath('a', 'n'), { method: 'OPTIONS', headers: { origin, 'access-control-request-method': 'POST' } });
+      for (const [origin, isAllowed, credentials] of [
+        [peer, true, 'true'],
+        ['https://app.example', true],
+        ['https://other.example'],
+        ['null'],
+      ]) {
+        const expected = (status, refusal) =>
+          isAllowed ? [status, origin, credentials] : [refusal, undefined, undefined];
+        const preflight = await exchange(node, uploadPath('a', 'n'), {
+          method: 'OPTIONS',
+          headers: { origin, 'access-control-request-method': 'POST' },
+        });
         assert.deepEqual(cors(preflight), expected(204, 403), origin);
-        assert.deepEqual(cors(await post(node, 'a', SMALL, { headers: { ...bob, origin } })), expected(200, 403), origin);
+        assert.deepEqual(
+          cors(await post(node, 'a', SMALL, { headers: { ...bob, origin } })),
+          expected(200, 403),
+          origin,
+        );
         assert.deepEqual(cors(await post(node, 'a', SMALL, { headers: { origin } })), expected(401, 401), origin);
-        assert.deepEqual(cors(await download(node, large.fileId, { ...bob, origin }, 'HEAD')), expected(200, 200), origin);
+        assert.deepEqual(
+          cors(await download(node, large.fileId, { ...bob, origin }, 'HEAD')),
+          expected(200, 200),
+          origin,
+        );
       }
-      assert.deepEqual(cors(await exchange(node, '/health', { headers: { origin: peer } })), [200, undefined, undefined]);
+      assert.deepEqual(cors(await exchange(node, '/health', { headers: { origin: peer } })), [
+        200,
+        undefined,
+        undefined,
+      ]);
       assert.equal((await post(node, 'a', SMALL, { headers: { ...bob, host: 'other.example' } })).status, 421);
     });
   });
@@ -241,9 +341,13 @@ print(connection.getresponse().status)`;
       assert.equal((await attach(files, { channel, clientMessageId: 'once' })).sequence, sequence);
       for (const protocol of ['grpc', 'connect', 'ws']) {
         const { messages } = await team[protocol](node, bob, 'ReadHistory', { channelId: channel });
-        assert.deepEqual(messages.map((message) => message.files), [files], protocol);
+        assert.deepEqual(
+          messages.map((message) => message.files),
+          [files],
+          protocol,
+        );
       }
-      const extra = await storedBytes(channel) - BYTES.length - SMALL.length;
+      const extra = (await storedBytes(channel)) - BYTES.length - SMALL.length;
       assert.ok(extra >= 0 && extra < 1000, `${extra}`);
     });
 
@@ -257,7 +361,10 @@ print(connection.getresponse().status)`;
       assert.equal(await outcomeOf(attach([large])), missing);
       assert.notEqual(await outcomeOf(attach([files[0], files[0]], { by })), 'OK');
       assert.match(await outcomeOf(attach(files, { by })), /^INVALID_ARGUMENT/);
-      assert.match(await outcomeOf(attach([files[0]], { by, kind: 'REACTION', targetSequence: 1, payload: SMALL })), /^INVALID_ARGUMENT/);
+      assert.match(
+        await outcomeOf(attach([files[0]], { by, kind: 'REACTION', targetSequence: 1, payload: SMALL })),
+        /^INVALID_ARGUMENT/,
+      );
       assert.equal(await outcomeOf(attach(files.slice(0, 10), { by })), 'OK');
     });
   });
@@ -272,9 +379,13 @@ print(connection.getresponse().status)`;
       await attach([file]);
       await assertServed(file, SMALL, team.as('rita', 'reader'));
       assert.equal((await download(node, file.fileId, team.as('nobody', 'none'))).text, unknown.text);
-      assert.equal((await download(node, file.fileId, { ...team.as('nobody', 'none'), 'if-none-match': '*' }, 'HEAD')).status, 404);
+      assert.equal(
+        (await download(node, file.fileId, { ...team.as('nobody', 'none'), 'if-none-match': '*' }, 'HEAD')).status,
+        404,
+      );
       assert.equal(await verdict(file, {}), '401 TOKEN_MISSING');
-      for (const fileId of ['', 'short', '%ff', `${file.fileId}/more`]) assert.equal(await verdict({ fileId }), NOT_FOUND, fileId);
+      for (const fileId of ['', 'short', '%ff', `${file.fileId}/more`])
+        assert.equal(await verdict({ fileId }), NOT_FOUND, fileId);
     });
 
     test('in a private channel, for members who may read that far back', async () => {
@@ -306,22 +417,39 @@ print(connection.getresponse().status)`;
         'content-security-policy': "default-src 'none'; sandbox",
         'content-encoding': undefined,
       };
-      for (const [method, body] of [['GET', `${SMALL}`], ['HEAD', '']]) {
+      for (const [method, body] of [
+        ['GET', `${SMALL}`],
+        ['HEAD', ''],
+      ]) {
         const response = await download(node, file.fileId, { ...ann, 'accept-encoding': 'gzip' }, method);
         assert.deepEqual([pick(response.headers, ...Object.keys(expected)), response.text], [expected, body]);
       }
-      for (const [type, disposition] of [['image/png', /^inline;/], ['image/svg+xml', /^attachment;/]]) {
-        assert.match((await download(node, (await share(SMALL, { type })).fileId, ann)).headers['content-disposition'], disposition);
+      for (const [type, disposition] of [
+        ['image/png', /^inline;/],
+        ['image/svg+xml', /^attachment;/],
+      ]) {
+        assert.match(
+          (await download(node, (await share(SMALL, { type })).fileId, ann)).headers['content-disposition'],
+          disposition,
+        );
       }
     });
 
     test('ranges and conditions', async () => {
       const etag = `"${large.sha256}"`;
       const get = (headers) => download(node, large.fileId, { ...ann, ...headers });
-      for (const [value, from, to] of [['0-0', 0, 0], ['65535-65536', 65535, 65536], ['1-600000', 1, 600000],
-        ['-5', MAX_BYTES - 5, MAX_BYTES - 1], [`${MAX_BYTES - 300000}-`, MAX_BYTES - 300000, MAX_BYTES - 1]]) {
+      for (const [value, from, to] of [
+        ['0-0', 0, 0],
+        ['65535-65536', 65535, 65536],
+        ['1-600000', 1, 600000],
+        ['-5', MAX_BYTES - 5, MAX_BYTES - 1],
+        [`${MAX_BYTES - 300000}-`, MAX_BYTES - 300000, MAX_BYTES - 1],
+      ]) {
         const { status, headers, bytes } = await get({ range: `bytes=${value}`, 'if-range': etag });
-        assert.deepEqual([status, headers['content-range'], sha256(bytes)], [206, `bytes ${from}-${to}/${MAX_BYTES}`, sha256(LARGE.subarray(from, to + 1))]);
+        assert.deepEqual(
+          [status, headers['content-range'], sha256(bytes)],
+          [206, `bytes ${from}-${to}/${MAX_BYTES}`, sha256(LARGE.subarray(from, to + 1))],
+        );
       }
       const beyond = await get({ range: `bytes=${MAX_BYTES}-` });
       assert.deepEqual([beyond.status, beyond.headers['content-range']], [416, `bytes */${MAX_BYTES}`]);
@@ -361,18 +489,36 @@ print(connection.getresponse().status)`;
       const bytes = LARGE.subarray(0, 2 * MIB + 1);
       for (const pieceBytes of [5000, MIB]) {
         const file = await grpcUpload(client, first, bytes, ann, pieceBytes);
-        assert.deepEqual(file, { fileId: file.fileId, name: first.name, contentType: 'text/plain', size: `${bytes.length}`, sha256: sha256(bytes) });
-        for (const [offset, length] of [[0, 0], [5, 300000], [2 * MIB, 9], [3 * MIB, 0]]) {
+        assert.deepEqual(file, {
+          fileId: file.fileId,
+          name: first.name,
+          contentType: 'text/plain',
+          size: `${bytes.length}`,
+          sha256: sha256(bytes),
+        });
+        for (const [offset, length] of [
+          [0, 0],
+          [5, 300000],
+          [2 * MIB, 9],
+          [3 * MIB, 0],
+        ]) {
           const got = await grpcDownload(client, { fileId: file.fileId, offset, length }, ann);
-          assert.deepEqual([got.files, sha256(got.bytes)], [[file], sha256(bytes.subarray(offset, length ? offset + length : undefined))]);
+          assert.deepEqual(
+            [got.files, sha256(got.bytes)],
+            [[file], sha256(bytes.subarray(offset, length ? offset + length : undefined))],
+          );
         }
         assert.equal(await outcomeOf(grpcDownload(client, { fileId: file.fileId }, bob)), 'NOT_FOUND FILE_NOT_FOUND');
       }
     });
 
     test('the messages may be JSON', async () => {
-      const call = async (path, ...requests) => (await http2Call(node.grpc, path,
-        Buffer.concat(requests.map((message) => frame(JSON.stringify(message)))), { headers: ann })).bodies.map((body) => JSON.parse(body));
+      const call = async (path, ...requests) =>
+        (
+          await http2Call(node.grpc, path, Buffer.concat(requests.map((message) => frame(JSON.stringify(message)))), {
+            headers: ann,
+          })
+        ).bodies.map((body) => JSON.parse(body));
       const [file] = await call(UPLOAD, first, { data: SMALL.toString('base64') });
       assert.deepEqual(await call(DOWNLOAD, { fileId: file.fileId }), [{ file, data: SMALL.toString('base64') }]);
     });
@@ -388,16 +534,23 @@ print(connection.getresponse().status)`;
       const late = beginGrpcUpload(client, by, { deadline: Date.now() + 100 });
       late.stream.write({ ...first, size: 10 }); // the client may end the stream before it resets it
       assert.match(await outcomeOf(late.file), /^DEADLINE_EXCEEDED/);
-      const statusOf = async (bytes) => Number((await http2Call(node.grpc, UPLOAD, bytes, { headers: by })).trailers['grpc-status']);
+      const statusOf = async (bytes) =>
+        Number((await http2Call(node.grpc, UPLOAD, bytes, { headers: by })).trailers['grpc-status']);
       assert.equal(await statusOf(Buffer.alloc(0)), grpc.status.INVALID_ARGUMENT);
-      assert.equal(await statusOf(Buffer.concat([frame(JSON.stringify(first)), frame('{"data":"AAAA"}').subarray(0, 9)])), grpc.status.INTERNAL);
+      assert.equal(
+        await statusOf(Buffer.concat([frame(JSON.stringify(first)), frame('{"data":"AAAA"}').subarray(0, 9)])),
+        grpc.status.INTERNAL,
+      );
       for (let i = 0; i < 20; i += 1) await until('room for all 20 uploads', () => put(SMALL, { by }));
     });
 
     test('Connect and the WebSocket say where files are served', async () => {
       const ws = await WsClient.open(node.http, { headers: ann });
       assert.equal((await ws.notification('hello')).maxFileBytes, MAX_BYTES);
-      for (const [method, hint] of [['UploadFile', /POST \/v1\/files/], ['DownloadFile', /GET \/v1\/files/]]) {
+      for (const [method, hint] of [
+        ['UploadFile', /POST \/v1\/files/],
+        ['DownloadFile', /GET \/v1\/files/],
+      ]) {
         await assert.rejects(team.connect(node, ann, method), hint);
         await assert.rejects(ws.call(method, {}), { message: hint });
       }
@@ -426,7 +579,10 @@ print(connection.getresponse().status)`;
       const begin = () => beginUpload(node, 'a', { size: MAX_BYTES, headers: by });
       const fits = async () => {
         const { opened, response, body } = begin();
-        const isOpened = await opened.then(() => true, async () => assert.equal(verdictOf(await response), '429 FILE_QUOTA'));
+        const isOpened = await opened.then(
+          () => true,
+          async () => assert.equal(verdictOf(await response), '429 FILE_QUOTA'),
+        );
         body.destroy();
         return isOpened;
       };
@@ -434,7 +590,7 @@ print(connection.getresponse().status)`;
       const open = range(2, begin);
       await Promise.all(open.map(({ opened }) => opened));
       open.forEach(({ body }) => body.write(LARGE.subarray(1)));
-      await until('the quota to be used', async () => !await fits());
+      await until('the quota to be used', async () => !(await fits()));
       open.forEach(({ body }) => body.destroy());
       await until('the quota to be freed', fits);
     });
@@ -452,27 +608,39 @@ print(connection.getresponse().status)`;
           cancel();
         }
       };
-      await Promise.all([...range(count, (i) => keepOpen(() => {
-        const { body, response } = beginUpload(node, 'a', { size: 10, headers: member(`idler${i % 4}`) });
-        return [response.then(verdictOf), () => body.destroy()];
-      })), ...range(count, (i) => keepOpen(() => {
-        const { stream, file } = beginGrpcUpload(team.client(node), member(`sleeper${i % 4}`));
-        stream.write({ channelId: 'a', name: 'stalled' });
-        return [outcomeOf(file), () => stream.cancel()];
-      }))]);
+      await Promise.all([
+        ...range(count, (i) =>
+          keepOpen(() => {
+            const { body, response } = beginUpload(node, 'a', { size: 10, headers: member(`idler${i % 4}`) });
+            return [response.then(verdictOf), () => body.destroy()];
+          }),
+        ),
+        ...range(count, (i) =>
+          keepOpen(() => {
+            const { stream, file } = beginGrpcUpload(team.client(node), member(`sleeper${i % 4}`));
+            stream.write({ channelId: 'a', name: 'stalled' });
+            return [outcomeOf(file), () => stream.cancel()];
+          }),
+        ),
+      ]);
       const verdicts = await ended;
       assert.deepEqual(verdicts, ['408 UPLOAD_STALLED', 'DEADLINE_EXCEEDED UPLOAD_STALLED']);
       // The pauses are counted from `before`, so a slow run may have passed the usual limit as well.
       const messages = [(await stalled.http.response).bytes, await stalled.grpc.file.catch((error) => error.message)];
-      for (const message of messages) assert.ok(/no progress for (\d+) s/.exec(message)[1] < 60 || waited > 50000, `${message}`);
+      for (const message of messages)
+        assert.ok(/no progress for (\d+) s/.exec(message)[1] < 60 || waited > 50000, `${message}`);
     });
 
     test('50 uploads and 200 stalled downloads fit the smallest limits.memory, and others are served', async () => {
-      const used = () => 1024 * Number(/RssAnon:\s+(\d+)/.exec(readFileSync(`/proc/${node.process.child.pid}/status`, 'utf8'))[1]);
-      const metric = async (name) => Number(new RegExp(`^${name} (\\S+)`, 'm').exec((await exchange(node, '/metrics', { headers: ann })).text)[1]);
+      const used = () =>
+        1024 * Number(/RssAnon:\s+(\d+)/.exec(readFileSync(`/proc/${node.process.child.pid}/status`, 'utf8'))[1]);
+      const metric = async (name) =>
+        Number(new RegExp(`^${name} (\\S+)`, 'm').exec((await exchange(node, '/metrics', { headers: ann })).text)[1]);
       const idle = used();
       const piece = BYTES.subarray(0, 300000);
-      const downloads = await Promise.all(range(200, (i) => beginDownload(node, large.fileId, member(`reader${i % 10}`))));
+      const downloads = await Promise.all(
+        range(200, (i) => beginDownload(node, large.fileId, member(`reader${i % 10}`))),
+      );
       assert.deepEqual(new Set(downloads.map(({ statusCode }) => statusCode)), new Set([200]));
       const uploads = range(50, (i) => beginUpload(node, 'a', { headers: member(`writer${i % 10}`) }));
       await Promise.all(uploads.map(({ body, opened }) => opened.then(() => promisify(body.write.bind(body))(piece))));
@@ -482,7 +650,7 @@ print(connection.getresponse().status)`;
       clearInterval(trickle);
       for (const { body } of uploads) body.end();
       for (const { response } of uploads) assert.equal(verdictOf(await response), '200');
-      const isSanitized = await metric('process_virtual_memory_bytes') > 2 ** 42;
+      const isSanitized = (await metric('process_virtual_memory_bytes')) > 2 ** 42;
       assert.ok(isSanitized || used() - idle < MEMORY, `${used() - idle} bytes more`);
       assert.equal(sha256(await buffer(downloads.at(-1))), large.sha256);
       for (const response of downloads) response.destroy();
@@ -496,13 +664,17 @@ print(connection.getresponse().status)`;
       const clients = range(5, () => new Client(node.grpc));
       t.after(() => clients.forEach((client) => client.close()));
       const piece = BYTES.subarray(0, 140000);
-      await Promise.all(range(50, (i) => grpcUpload(clients[i % 5], { channelId: 'a', name: 'n' }, piece, member(`writer${i % 10}`))));
+      await Promise.all(
+        range(50, (i) => grpcUpload(clients[i % 5], { channelId: 'a', name: 'n' }, piece, member(`writer${i % 10}`))),
+      );
       assert.equal(sha256((await grpcDownload(team.client(node), large, ann)).bytes), large.sha256);
     });
 
     test('Compact erases the bytes and the name of a deleted file, and the bytes of one that was cut off', async () => {
       const holders = (words) => cluster.nodes.flatMap(({ dataDir }) => filesWith(dataDir, words));
-      const compact = async () => { for (const at of cluster.nodes) await team.grpc(at, ann, 'Compact'); };
+      const compact = async () => {
+        for (const at of cluster.nodes) await team.grpc(at, ann, 'Compact');
+      };
       const file = await share(Buffer.alloc(200000, 'GONE-file-bytes '), { name: 'GONE-file-name' });
       await share(Buffer.alloc(200000, 'KEPT-bytes '));
       const cut = beginUpload(node, 'a', { name: 'GONE-cut', headers: ann });
@@ -547,7 +719,12 @@ print(connection.getresponse().status)`;
       await sending.opened;
       const response = await beginDownload(node, large.fileId, ann);
       const stopped = cluster.stopNode(node.index);
-      await until('the node to close its port', () => exchange(node, '/livez').then(() => false, () => true));
+      await until('the node to close its port', () =>
+        exchange(node, '/livez').then(
+          () => false,
+          () => true,
+        ),
+      );
       sending.body.end(BYTES);
       assert.match(verdictOf(await sending.response), /^(200|503 DRAINING)$/);
       assert.equal(sha256(await buffer(response)), large.sha256);
@@ -556,26 +733,35 @@ print(connection.getresponse().status)`;
   });
 });
 
-test("files are off until a quota is set, and then the manual's example works", needs(runs('jq', '-V'), 'no jq'), async (t) => {
-  const cluster = await Cluster.start({ size: 1 });
-  const [node] = cluster.nodes;
-  const client = new Client(node.grpc);
-  t.after(() => {
-    client.close();
-    return cluster.destroy();
-  });
-  await cluster.client(node).createChannel({ channelId: 'general' });
-  assert.equal(verdictOf(await post(node, 'general', SMALL)), '400 FILES_DISABLED');
-  assert.equal(await outcomeOf(grpcUpload(client, { channelId: 'general', name: 'n' }, SMALL)), 'FAILED_PRECONDITION FILES_DISABLED');
-  await cluster.stopNode(0);
-  cluster.extra = 'files: {quota: 100MiB}';
-  cluster.writeConfigs();
-  await cluster.ready(cluster.startNode(0));
-  const [, example] = /```sh\n([^]*?)```/.exec(readFileSync(join(ROOT, 'docs/develop/files.md'), 'utf8'));
-  const { stdout } = await promisify(execFile)('bash', ['-ec', example.replace('127.0.0.1:8080', node.http)], { cwd: cluster.dir });
-  assert.match(stdout, /"sequence":"1".*\n?Minutes of the meeting\n$/);
-  assert.equal(verdictOf(await beginUpload(node, 'general', { size: 25 * MIB + 1 }).response), '413 FILE_TOO_LARGE');
-});
+test(
+  "files are off until a quota is set, and then the manual's example works",
+  needs(runs('jq', '-V'), 'no jq'),
+  async (t) => {
+    const cluster = await Cluster.start({ size: 1 });
+    const [node] = cluster.nodes;
+    const client = new Client(node.grpc);
+    t.after(() => {
+      client.close();
+      return cluster.destroy();
+    });
+    await cluster.client(node).createChannel({ channelId: 'general' });
+    assert.equal(verdictOf(await post(node, 'general', SMALL)), '400 FILES_DISABLED');
+    assert.equal(
+      await outcomeOf(grpcUpload(client, { channelId: 'general', name: 'n' }, SMALL)),
+      'FAILED_PRECONDITION FILES_DISABLED',
+    );
+    await cluster.stopNode(0);
+    cluster.extra = 'files: {quota: 100MiB}';
+    cluster.writeConfigs();
+    await cluster.ready(cluster.startNode(0));
+    const [, example] = /```sh\n([^]*?)```/.exec(readFileSync(join(ROOT, 'docs/develop/files.md'), 'utf8'));
+    const { stdout } = await promisify(execFile)('bash', ['-ec', example.replace('127.0.0.1:8080', node.http)], {
+      cwd: cluster.dir,
+    });
+    assert.match(stdout, /"sequence":"1".*\n?Minutes of the meeting\n$/);
+    assert.equal(verdictOf(await beginUpload(node, 'general', { size: 25 * MIB + 1 }).response), '413 FILE_TOO_LARGE');
+  },
+);
 
 test('over TLS, a certificate or a password is enough', async (t) => {
   const dir = mkdtempSync(join(tmpdir(), 'raftogram-'));
@@ -583,20 +769,30 @@ test('over TLS, a certificate or a password is enough', async (t) => {
   const server = authority.issue('server', 'DNS:localhost');
   const { certPem: cert, keyPem: key } = authority.issue('bot', 'DNS:bot');
   const cluster = await Cluster.create({
-    size: 1, dir, extra: `files: {quota: 100MiB}
+    size: 1,
+    dir,
+    extra: `files: {quota: 100MiB}
 tls: {cert_file: ${server.cert}, key_file: ${server.key}, client_ca_file: ${authority.cert}}
 ${authSection(new Issuer(dir), `  certificate_roles: {bot: [admin]}\n  users_file: ${writeUsers(dir)}\n`)}`,
   });
   t.after(() => cluster.destroy());
   const node = cluster.startNode(0);
   async function ask(path, login, body) {
-    const outgoing = https.request(`https://${node.http}${path}`,
-      { method: body ? 'POST' : 'GET', ca: authority.pem, servername: 'localhost', agent: false, ...login });
+    const outgoing = https.request(`https://${node.http}${path}`, {
+      method: body ? 'POST' : 'GET',
+      ca: authority.pem,
+      servername: 'localhost',
+      agent: false,
+      ...login,
+    });
     const [response] = await once(outgoing.end(body), 'response');
     return { status: response.statusCode, bytes: await buffer(response) };
   }
   const asBot = { cert, key, headers: { 'content-type': 'application/json' } };
-  await until('a channel', async () => (await ask('/raftogram.v1.Messenger/CreateChannel', asBot, '{"channelId":"a"}')).status === 200);
+  await until(
+    'a channel',
+    async () => (await ask('/raftogram.v1.Messenger/CreateChannel', asBot, '{"channelId":"a"}')).status === 200,
+  );
   // The body arrives while the password is being checked.
   const logins = [asBot, { headers: { authorization: OPS } }];
   for (const [i, login] of logins.entries()) {

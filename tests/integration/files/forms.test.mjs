@@ -33,8 +33,19 @@ const post = (body, { query = 'channel=a', headers = ann } = {}) =>
 test('curl -F stores the file, with its name and type', async () => {
   const path = `${node.dataDir}.jpg`;
   writeFileSync(path, PHOTO);
-  const file = JSON.parse(await curl(`http://${node.http}/v1/files?channel=a`, '-H', `authorization: ${ann.authorization}`,
-    '-F', 'before=1', '-F', `file=@${path};filename=photo é.jpg`, '-F', 'after=2'));
+  const file = JSON.parse(
+    await curl(
+      `http://${node.http}/v1/files?channel=a`,
+      '-H',
+      `authorization: ${ann.authorization}`,
+      '-F',
+      'before=1',
+      '-F',
+      `file=@${path};filename=photo é.jpg`,
+      '-F',
+      'after=2',
+    ),
+  );
   assert.deepEqual([file.name, file.contentType, file.sha256], ['photo é.jpg', 'image/jpeg', sha256(PHOTO)]);
   assert.ok((await download(node, file.fileId, ann)).bytes.equals(PHOTO));
 });
@@ -42,7 +53,11 @@ test('curl -F stores the file, with its name and type', async () => {
 test("fetch's FormData works, and the query's name replaces the file's", async () => {
   const body = new FormData();
   body.append('upload', new Blob([]), 'empty.txt');
-  const response = await fetch(`http://${node.http}/v1/files?channel=a&name=other.txt`, { method: 'POST', body, headers: ann });
+  const response = await fetch(`http://${node.http}/v1/files?channel=a&name=other.txt`, {
+    method: 'POST',
+    body,
+    headers: ann,
+  });
   const { name, size } = await response.json();
   assert.deepEqual([name, size], ['other.txt', '0']);
 });
@@ -67,15 +82,20 @@ test('a form without exactly one whole file is refused, and leaves nothing', asy
     assert.equal(response.status, status, response.text);
     assert.match(response.json.message, cause);
   }
-  await until('the removal', async () => await usage() === earlier);
+  await until('the removal', async () => (await usage()) === earlier);
 });
 
 test('a client may leave before its file begins, or in the middle of it', async () => {
   for (const piece of ['--b\r\n', `${FILE}half`]) {
-    const sent = request(`http://${node.http}/v1/files?channel=a`, { method: 'POST', headers: { ...TYPE, ...ann, expect: '100-continue' } });
+    const sent = request(`http://${node.http}/v1/files?channel=a`, {
+      method: 'POST',
+      headers: { ...TYPE, ...ann, expect: '100-continue' },
+    });
     sent.on('error', () => {});
     await once(sent, 'continue');
-    await new Promise((done) => { sent.write(piece, done); });
+    await new Promise((done) => {
+      sent.write(piece, done);
+    });
     sent.socket.resetAndDestroy();
   }
   assert.equal((await post(`${FILE}1\r\n--b--`)).json.size, '1');

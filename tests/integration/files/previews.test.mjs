@@ -46,14 +46,20 @@ async function freezeDecoder() {
 
 async function stopDecoder() {
   const ours = new RegExp(`^Name:\\tpreview\\n[^]*^PPid:\\t${node.process.child.pid}\\n[^]*^Seccomp:\\t2`, 'm');
-  const pid = Number(await until('a decoder', () => readdirSync('/proc').find((name) => ours.test(procFile(name, 'status')))));
+  const pid = Number(
+    await until('a decoder', () => readdirSync('/proc').find((name) => ours.test(procFile(name, 'status')))),
+  );
   process.kill(pid, 'SIGSTOP');
   return pid;
 }
 
 before(async () => {
   store = await MockS3.start();
-  team = await Team.create({ size: 1, extra: () => `${store.section({}, { previews })}\nlimits: {memory: 64MiB, per_client: {connections: 500, calls: 500}}\nhttp: {allowed_origins: ['${ORIGIN}']}\n` });
+  team = await Team.create({
+    size: 1,
+    extra: () =>
+      `${store.section({}, { previews })}\nlimits: {memory: 64MiB, per_client: {connections: 500, calls: 500}}\nhttp: {allowed_origins: ['${ORIGIN}']}\n`,
+  });
   await team.start();
   node = team.cluster.knownLeader;
   [ann, bob] = [await team.join('ann'), await team.join('bob')];
@@ -69,13 +75,16 @@ test('identical requests share a decode, access comes before the cache, and dele
   assert.deepEqual([first.status, first.headers['content-type'], sizeOf(first.bytes)], [200, 'image/png', [400, 133]]);
   const requests = store.requests.length;
   for (const { bytes } of [...others, await get(id)]) assert.ok(bytes.equals(first.bytes));
-  assert.deepEqual([await valueOf('made_total'), store.requests.slice(requests).filter(({ key }) => key.includes(id))], [1, []]);
+  assert.deepEqual(
+    [await valueOf('made_total'), store.requests.slice(requests).filter(({ key }) => key.includes(id))],
+    [1, []],
+  );
   assert.equal(verdictOf(await get(id, 400, bob)), '404 FILE_NOT_FOUND');
   assert.equal((await get(id, 400, {})).status, 401);
-  assert.ok(await valueOf('cache_bytes') > first.bytes.length);
+  assert.ok((await valueOf('cache_bytes')) > first.bytes.length);
   await discard(id);
   assert.equal(verdictOf(await get(id)), '404 FILE_NOT_FOUND');
-  await until('an empty cache', async () => await valueOf('cache_bytes') === 0);
+  await until('an empty cache', async () => (await valueOf('cache_bytes')) === 0);
 });
 
 test('a preview has its own ETag, and serves HEAD and ranges', async () => {
@@ -90,7 +99,8 @@ test('a preview has its own ETag, and serves HEAD and ranges', async () => {
   assert.equal((await withHeader('if-match', '"other"')).status, 412);
   assert.deepEqual((await withHeader('range', 'bytes=5-9')).bytes, bytes.subarray(5, 10));
   assert.equal((await withHeader('range', 'bytes=99999999-')).status, 416);
-  for (const side of ['', '0', '0400', '401', '400%00', '1600000000000']) assert.equal(verdictOf(await get(id, side)), '400 INVALID_FIELD');
+  for (const side of ['', '0', '0400', '401', '400%00', '1600000000000'])
+    assert.equal(verdictOf(await get(id, side)), '400 INVALID_FIELD');
 });
 
 test('a file without a preview is remembered', async () => {
@@ -105,7 +115,9 @@ test('a file without a preview is remembered', async () => {
 test('a slow S3 does not hold the decoder, and a caller has only a share of the queue', async () => {
   const [slow, other] = [await put(blackPng(8, 8)), await put(NOISE, bob)];
   let release;
-  const gate = new Promise((resolve) => { release = resolve; });
+  const gate = new Promise((resolve) => {
+    release = resolve;
+  });
   store.intercept = ({ key }) => key.includes(slow) && gate;
   const waiting = Array.from({ length: 129 }, () => get(slow));
   const refused = await Promise.race(waiting);
@@ -123,10 +135,13 @@ test('the decoder inherits nothing, and its death costs one preview', async () =
   if (process.getuid() === 0) assert.deepEqual(readdirSync(`/proc/${pid}/fd`), ['0', '1']);
   const deleted = await put(NOISE);
   const [next, late] = [get(await put(NOISE)), get(deleted)];
-  await until('three requests', async () => await valueOf('waiting') === 3);
+  await until('three requests', async () => (await valueOf('waiting')) === 3);
   await discard(deleted);
   process.kill(pid, 'SIGKILL');
-  assert.deepEqual([await response, await next, await late, await get(id)].map(({ status }) => status), [503, 200, 404, 200]);
+  assert.deepEqual(
+    [await response, await next, await late, await get(id)].map(({ status }) => status),
+    [503, 200, 404, 200],
+  );
 });
 
 test('a slow decode yields to a lighter caller, also for a file that the heavy one has requested first', async () => {
@@ -134,7 +149,7 @@ test('a slow decode yields to a lighter caller, also for a file that the heavy o
   await team.call(ann, 'SendMessage', { channelId: 'a', fileIds: [shared] });
   const { pid, response } = await freezeDecoder();
   const queued = get(shared);
-  await until('both requests', async () => await valueOf('waiting') === 2);
+  await until('both requests', async () => (await valueOf('waiting')) === 2);
   assert.equal((await get(shared, 400, cy)).status, 200);
   assert.equal(procFile(pid, 'cmdline'), '');
   assert.deepEqual([await queued, await response].map(verdictOf), ['200', '200']);
@@ -153,10 +168,10 @@ test('a slow image that has yielded for 5 s runs to its end, but the next one yi
   const pid = await until('a run that does not yield', async () => {
     assert.equal(await waiting, '200');
     const [stopped, yields] = [await stopDecoder(), await valueOf('preempted_total')];
-    const hasYielded = async () => await valueOf('preempted_total') > yields;
+    const hasYielded = async () => (await valueOf('preempted_total')) > yields;
     waiting = light();
-    await until('a decision', async () => await valueOf('protected_total') === 1 || hasYielded(), { every: 100 });
-    return !await hasYielded() && stopped;
+    await until('a decision', async () => (await valueOf('protected_total')) === 1 || hasYielded(), { every: 100 });
+    return !(await hasYielded()) && stopped;
   });
   process.kill(pid, 'SIGCONT');
   assert.deepEqual([verdictOf(await response), await waiting], ['200', '200']);
@@ -177,11 +192,18 @@ test('an image that exhausts the CPU time or crashes the decoder is not tried ag
 test('another request takes over from one that leaves while it loads the file', async () => {
   const id = await put(NOISE);
   let release;
-  store.intercept = ({ key }) => key.includes(id) && !release && new Promise((resolve) => { release = resolve; });
-  const leaving = request(`http://${node.http}/v1/files/${id}?preview=400`, { agent: false, headers: ann }).on('error', () => {}).end();
+  store.intercept = ({ key }) =>
+    key.includes(id) &&
+    !release &&
+    new Promise((resolve) => {
+      release = resolve;
+    });
+  const leaving = request(`http://${node.http}/v1/files/${id}?preview=400`, { agent: false, headers: ann })
+    .on('error', () => {})
+    .end();
   await until('its GET', () => release);
   const staying = get(id);
-  await until('both requests', async () => await valueOf('waiting') === 2);
+  await until('both requests', async () => (await valueOf('waiting')) === 2);
   leaving.socket.resetAndDestroy();
   assert.equal((await staying).status, 200);
   release(false);
@@ -189,7 +211,7 @@ test('another request takes over from one that leaves while it loads the file', 
 
 test('the cache keeps to an eighth of limits.memory', async () => {
   for (let i = 0; i < 9; i++) assert.equal((await get(await put(NOISE, bob), 1600, bob)).status, 200);
-  assert.ok(await valueOf('cache_bytes') <= 8 << 20);
+  assert.ok((await valueOf('cache_bytes')) <= 8 << 20);
 });
 
 for (const signal of ['SIGTERM', 'SIGKILL']) {

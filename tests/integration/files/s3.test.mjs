@@ -5,7 +5,17 @@ import { buffer } from 'node:stream/consumers';
 import { after, afterEach, before, describe, test } from 'node:test';
 import { Team, outcomeOf } from '../lib/accounts.mjs';
 import { until } from '../lib/cluster.mjs';
-import { beginDownload, beginUpload, download, grpcDownload, grpcUpload, post, sha256, upload, verdictOf } from '../lib/files.mjs';
+import {
+  beginDownload,
+  beginUpload,
+  download,
+  grpcDownload,
+  grpcUpload,
+  post,
+  sha256,
+  upload,
+  verdictOf,
+} from '../lib/files.mjs';
 import { metric } from '../lib/prometheus.mjs';
 import { MockS3, refuse } from '../lib/s3.mjs';
 
@@ -28,7 +38,7 @@ describe('files in S3', () => {
 
   async function attach(bytes, by = ann) {
     const stored = await upload(node, 'a', bytes, { headers: by });
-    return { ...stored, ...await team.call(by, 'SendMessage', { channelId: 'a', fileIds: [stored.fileId] }) };
+    return { ...stored, ...(await team.call(by, 'SendMessage', { channelId: 'a', fileIds: [stored.fileId] })) };
   }
 
   async function restartWith(section) {
@@ -49,7 +59,9 @@ describe('files in S3', () => {
     ann = await team.join('ann');
     file = await attach(BYTES);
   });
-  afterEach(() => { store.intercept = undefined; });
+  afterEach(() => {
+    store.intercept = undefined;
+  });
   after(async () => {
     await team?.destroy();
     await store?.destroy();
@@ -61,10 +73,11 @@ describe('files in S3', () => {
     const stored = await grpcUpload(team.client(node), { channelId: 'a', name: 'large' }, bytes, ann);
     assert.equal(stored.sha256, sha256(bytes));
     assert.ok(store.objects.get(keyOf(stored)).equals(bytes));
-    assert.ok(await valueOf('log_written_bytes_total') - logged < bytes.length / 16);
-    for (const each of team.cluster.nodes) assert.ok((await download(each, stored.fileId, ann)).bytes.equals(bytes), each.id);
+    assert.ok((await valueOf('log_written_bytes_total')) - logged < bytes.length / 16);
+    for (const each of team.cluster.nodes)
+      assert.ok((await download(each, stored.fileId, ann)).bytes.equals(bytes), each.id);
     assert.equal(await valueOf('files_s3_bytes'), BYTES.length + bytes.length);
-    await until('the spool to be empty', async () => await valueOf('files_spool_bytes') === 0);
+    await until('the spool to be empty', async () => (await valueOf('files_spool_bytes')) === 0);
   });
 
   test('every size and range comes back, and a download takes one request', async () => {
@@ -72,12 +85,24 @@ describe('files in S3', () => {
       const { fileId } = await attach(BYTES.subarray(0, size));
       assert.ok((await download(node, fileId, ann)).bytes.equals(BYTES.subarray(0, size)), `${size} bytes`);
     }
-    for (const [offset, length] of [[0, BYTES.length], [5, 1], [CHUNK - 1, 2], [CHUNK, CHUNK], [70001, 600000], [BYTES.length - 3, 3]]) {
+    for (const [offset, length] of [
+      [0, BYTES.length],
+      [5, 1],
+      [CHUNK - 1, 2],
+      [CHUNK, CHUNK],
+      [70001, 600000],
+      [BYTES.length - 3, 3],
+    ]) {
       const expected = BYTES.subarray(offset, offset + length);
-      const { status, bytes } = await download(node, file.fileId, { ...ann, range: `bytes=${offset}-${offset + length - 1}` });
+      const { status, bytes } = await download(node, file.fileId, {
+        ...ann,
+        range: `bytes=${offset}-${offset + length - 1}`,
+      });
       assert.ok(status === 206 && bytes.equals(expected), `HTTP ${offset}+${length}`);
       store.requests.length = 0;
-      assert.ok((await grpcDownload(team.client(node), { fileId: file.fileId, offset, length }, ann)).bytes.equals(expected));
+      assert.ok(
+        (await grpcDownload(team.client(node), { fileId: file.fileId, offset, length }, ann)).bytes.equals(expected),
+      );
       assert.equal(store.requests.length, 1);
     }
   });
@@ -97,8 +122,12 @@ describe('files in S3', () => {
     wrong[10 * CHUNK + 5] ^= 1;
     store.objects.set(key, wrong);
     await assert.rejects(buffer(await beginDownload(node, file.fileId, ann)), /aborted/);
-    const read = (offset, length) => outcomeOf(grpcDownload(team.client(node), { fileId: file.fileId, offset, length }, ann));
-    assert.deepEqual([await read(0, 0), await read(10 * CHUNK + 5, 1), await read(0, 10 * CHUNK)], ['DATA_LOSS CORRUPT', 'DATA_LOSS CORRUPT', 'OK']);
+    const read = (offset, length) =>
+      outcomeOf(grpcDownload(team.client(node), { fileId: file.fileId, offset, length }, ann));
+    assert.deepEqual(
+      [await read(0, 0), await read(10 * CHUNK + 5, 1), await read(0, 10 * CHUNK)],
+      ['DATA_LOSS CORRUPT', 'DATA_LOSS CORRUPT', 'OK'],
+    );
     store.objects.set(key, BYTES.subarray(0, -1));
     assert.equal(await read(0, 0), 'DATA_LOSS CORRUPT');
     store.objects.delete(key);
@@ -121,11 +150,13 @@ describe('files in S3', () => {
     const held = Array.from({ length: 5 }, () => beginUpload(node, 'a', { headers: hog }));
     const bytes = Buffer.alloc(52 << 20);
     for (const { body } of held) body.write(bytes);
-    const refused = new Promise((done) => { for (const { body } of held) body.once('response', ({ statusCode }) => done(statusCode)); });
+    const refused = new Promise((done) => {
+      for (const { body } of held) body.once('response', ({ statusCode }) => done(statusCode));
+    });
     assert.equal(await refused, 429);
     assert.equal(await tryUpload(), '200');
     for (const { body } of held) body.destroy();
-    await until('the spool to be empty', async () => await valueOf('files_spool_bytes') === 0);
+    await until('the spool to be empty', async () => (await valueOf('files_spool_bytes')) === 0);
   });
 
   test('while the store fails, files fail and messages go on', async () => {
@@ -166,7 +197,10 @@ describe('files in S3', () => {
     assert.equal(await tryUpload(), UNAVAILABLE);
     assert.equal(await compact(), 'UNAVAILABLE FILE_STORE_UNAVAILABLE');
     assert.equal(verdictOf(await download(node, file.fileId, ann)), UNAVAILABLE);
-    assert.deepEqual(store.requests.filter(({ key, method }) => key.startsWith('other/') && method !== 'GET'), []);
+    assert.deepEqual(
+      store.requests.filter(({ key, method }) => key.startsWith('other/') && method !== 'GET'),
+      [],
+    );
   });
 
   test('a node without the setting keeps new files in the store', async () => {
@@ -175,6 +209,9 @@ describe('files in S3', () => {
     const stored = await attach(BYTES);
     assert.equal(keyOf(stored), undefined);
     assert.ok((await download(team.cluster.knownLeader, stored.fileId, ann)).bytes.equals(BYTES));
-    assert.equal(await outcomeOf(team.grpc(node, team.root, 'MoveFiles', { to: 's3' })), 'FAILED_PRECONDITION FILES_DISABLED');
+    assert.equal(
+      await outcomeOf(team.grpc(node, team.root, 'MoveFiles', { to: 's3' })),
+      'FAILED_PRECONDITION FILES_DISABLED',
+    );
   });
 });

@@ -12,11 +12,13 @@ import { MockS3, authorization, refuse } from '../lib/s3.mjs';
 test('the signer of the mock store reproduces the examples of Amazon', () => {
   const credentials = { keyId: 'AKIAIOSFODNN7EXAMPLE', secretKey: 'wJalrXUtnFEMI/K7MDENG/bPxRfiCYEXAMPLEKEY' };
   const common = {
-    'host': 'examplebucket.s3.amazonaws.com', 'x-amz-date': '20130524T000000Z',
+    host: 'examplebucket.s3.amazonaws.com',
+    'x-amz-date': '20130524T000000Z',
     'x-amz-content-sha256': 'e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855',
   };
   const put = {
-    'date': 'Fri, 24 May 2013 00:00:00 GMT', 'x-amz-storage-class': 'REDUCED_REDUNDANCY',
+    date: 'Fri, 24 May 2013 00:00:00 GMT',
+    'x-amz-storage-class': 'REDUCED_REDUNDANCY',
     'x-amz-content-sha256': '44ce7dd67c959e0d3524ffac1771dfbba87d2b6b4b4e99e42034a8b803f8b072',
   };
   for (const [method, url, headers, signature] of [
@@ -25,7 +27,10 @@ test('the signer of the mock store reproduces the examples of Amazon', () => {
     ['GET', '/?lifecycle', {}, 'fea454ca298b7da1c68078a5d1bdbfbbe0d65c699e0f91ac7a200a0136783543'],
     ['GET', '/?prefix=J&max-keys=2', {}, '34b48302e7b5fa45bde8084f4b7868a86f0a534bc59db6670ed5711ef69dc6f7'],
   ]) {
-    assert.equal(authorization({ method, url, headers: { ...common, ...headers } }, credentials, 'us-east-1').slice(-64), signature);
+    assert.equal(
+      authorization({ method, url, headers: { ...common, ...headers } }, credentials, 'us-east-1').slice(-64),
+      signature,
+    );
   }
 });
 
@@ -49,7 +54,8 @@ describe('access to the bucket', () => {
     assert.equal(stderr.trim().split('\n').length, 1, stderr);
     assert.ok(!stderr.includes(store.credentials.secretKey));
   }
-  const assertPasses = async (result) => assert.deepEqual(await result.then(({ code, stderr }) => [code, stderr]), [0, '']);
+  const assertPasses = async (result) =>
+    assert.deepEqual(await result.then(({ code, stderr }) => [code, stderr]), [0, '']);
   const respondWith = (respond) => {
     store.intercept = (request, response) => {
       respond(response, request);
@@ -63,7 +69,14 @@ describe('access to the bucket', () => {
     [node] = cluster.nodes;
   });
   beforeEach(() => {
-    Object.assign(store, { intercept: undefined, requests: [], region: 'us-east-1', hidesMissing: false, refusesListings: false, isVirtualHosted: false });
+    Object.assign(store, {
+      intercept: undefined,
+      requests: [],
+      region: 'us-east-1',
+      hidesMissing: false,
+      refusesListings: false,
+      isVirtualHosted: false,
+    });
     store.renewCredentials();
   });
   after(() => Promise.all([cluster?.destroy(), store?.destroy()]));
@@ -72,13 +85,19 @@ describe('access to the bucket', () => {
     store.region = 'eu-west-1';
     store.renewCredentials({ token: `IQoJ${'b3+/'.repeat(400)}==` });
     await assertPasses(check({ endpoint: `${store.endpoint}/`, region: 'eu-west-1', prefix: 'team.a/chat_1-' }));
-    assert.deepEqual(store.requests.map(({ method }) => method), ['PUT', 'GET', 'DELETE']);
+    assert.deepEqual(
+      store.requests.map(({ method }) => method),
+      ['PUT', 'GET', 'DELETE'],
+    );
     assert.match(store.requests[0].key, /^team\.a\/chat_1-check-/);
     assert.deepEqual(await store.list(), []);
   });
 
   test('an error names its cause', async () => {
-    await assertFails(check({ bucket: 'other' }), /files\.s3: PUT in the bucket other: HTTP 404 NoSuchBucket; create the bucket/);
+    await assertFails(
+      check({ bucket: 'other' }),
+      /files\.s3: PUT in the bucket other: HTTP 404 NoSuchBucket; create the bucket/,
+    );
     await assertFails(check({ region: 'eu-west-1' }), /the bucket is in the region us-east-1; check files\.s3\.region/);
     store.credentials.secretKey += 'x';
     await assertFails(check(), /SignatureDoesNotMatch; check files\.s3\.credentials_file/);
@@ -100,14 +119,17 @@ describe('access to the bucket', () => {
   });
 
   test('a redirect is not followed', async () => {
-    const headers = { 'location': `${store.endpoint}/elsewhere`, 'x-amz-bucket-region': 'eu-north-1' };
+    const headers = { location: `${store.endpoint}/elsewhere`, 'x-amz-bucket-region': 'eu-north-1' };
     respondWith((response) => refuse(response, 307, 'TemporaryRedirect', { headers }));
     await assertFails(check(), /the bucket is in the region eu-north-1; redirects are not followed/);
     assert.equal(store.requests.length, 1);
   });
 
   test('a missing s3:ListBucket is found, also if it has a condition, and nothing is left', async () => {
-    for (const [hidesMissing, refusesListings] of [[true, true], [true, false]]) {
+    for (const [hidesMissing, refusesListings] of [
+      [true, true],
+      [true, false],
+    ]) {
       Object.assign(store, { hidesMissing, refusesListings });
       await assertFails(check(), /AccessDenied[^;]*; allow s3:ListBucket on the bucket/);
     }
@@ -122,11 +144,22 @@ describe('access to the bucket', () => {
   });
 
   test('every kind of throttling is waited for, but not beyond 10 s, and a full store is tried four times', async () => {
-    const refusals = [[503, 'SlowDown'], [500, 'InternalError'], [429, 'TooManyRequests'], [400, 'Throttling'], [200, 'SlowDown'], [502, '']];
-    store.intercept = (request, response) => store.requests.length % 3 !== 0 && (refuse(response, ...refusals.shift()) ?? true);
+    const refusals = [
+      [503, 'SlowDown'],
+      [500, 'InternalError'],
+      [429, 'TooManyRequests'],
+      [400, 'Throttling'],
+      [200, 'SlowDown'],
+      [502, ''],
+    ];
+    store.intercept = (request, response) =>
+      store.requests.length % 3 !== 0 && (refuse(response, ...refusals.shift()) ?? true);
     await assertPasses(check());
     assert.deepEqual(refusals, []);
-    for (const [status, headers, count] of [[503, { 'retry-after': '60' }, 1], [507, {}, 4]]) {
+    for (const [status, headers, count] of [
+      [503, { 'retry-after': '60' }, 1],
+      [507, {}, 4],
+    ]) {
       store.requests = [];
       respondWith((response) => refuse(response, status, 'Busy', { headers }));
       await assertFails(check(), new RegExp(`HTTP ${status} Busy`));
@@ -140,12 +173,19 @@ describe('access to the bucket', () => {
     await assertFails(check({ endpoint }), /set files\.s3\.addressing to virtual/);
     store.requests = [];
     await assertPasses(check({ endpoint, addressing: 'virtual', prefix: 'a/' }));
-    assert.deepEqual(store.requests.map(({ headers, key }) => [headers.host, key.slice(0, 8)]), Array(3).fill([`chat-files.localhost:${store.port}`, 'a/check-']));
+    assert.deepEqual(
+      store.requests.map(({ headers, key }) => [headers.host, key.slice(0, 8)]),
+      Array(3).fill([`chat-files.localhost:${store.port}`, 'a/check-']),
+    );
   });
 
   test('credentials come from the named file alone, which must be private', async () => {
     const { keyId, secretKey } = store.credentials;
-    const env = { AWS_ACCESS_KEY_ID: keyId, AWS_SECRET_ACCESS_KEY: secretKey, AWS_SHARED_CREDENTIALS_FILE: store.credentialsFile };
+    const env = {
+      AWS_ACCESS_KEY_ID: keyId,
+      AWS_SECRET_ACCESS_KEY: secretKey,
+      AWS_SHARED_CREDENTIALS_FILE: store.credentialsFile,
+    };
     const empty = join(store.dir, 'empty');
     writeFileSync(empty, '[default]\n', { mode: 0o600 });
     await assertFails(check({ credentials_file: empty }, { env }), /empty: has no aws_access_key_id/);

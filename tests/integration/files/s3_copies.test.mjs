@@ -24,7 +24,8 @@ describe('a copy of a cluster with files in S3', () => {
   const isStored = ({ fileId }) => [...store.objects.keys()].some((key) => key.startsWith(fileId));
   const own = () => ctl(['file', 'own', '-addr', node.grpc]);
   const clientOf = (cluster) => cluster.client(cluster.nodes[0]);
-  const discard = (cluster, { fileId }) => clientOf(cluster).call(clientOf(cluster).messenger, 'DiscardUpload', { channelId: 'a', fileId });
+  const discard = (cluster, { fileId }) =>
+    clientOf(cluster).call(clientOf(cluster).messenger, 'DiscardUpload', { channelId: 'a', fileId });
 
   async function awaitAdvance() {
     const old = marker();
@@ -79,7 +80,8 @@ describe('a copy of a cluster with files in S3', () => {
 
   test('the original deletes on after a crash before its PUT of the marker, and after a late one', async () => {
     const old = [...store.markers];
-    store.interceptMarker = ({ method }, response) => method === 'PUT' && (refuse(response, 403, 'AccessDenied') ?? true);
+    store.interceptMarker = ({ method }, response) =>
+      method === 'PUT' && (refuse(response, 403, 'AccessDenied') ?? true);
     const first = await upload(node, 'a', randomBytes(10));
     await discard(original, first);
     await assert.rejects(compact(clientOf(original)), /file store is unavailable/);
@@ -113,7 +115,10 @@ describe('a copy of a cluster with files in S3', () => {
     await start(copy);
     const [other] = copy.nodes;
     await clientOf(copy).send({ channelId: 'a', kind: 'DELETE', targetSequence: 1 });
-    await until('the copy to give up, or to delete', async () => !isStored(file) || await metric(other, 'raftogram_files_s3_unowned') === 1);
+    await until(
+      'the copy to give up, or to delete',
+      async () => !isStored(file) || (await metric(other, 'raftogram_files_s3_unowned')) === 1,
+    );
     await assertServes(node, [file]);
     await other.process.event('objects_kept');
     const bytes = Buffer.alloc(512 << 10);
@@ -127,7 +132,9 @@ describe('a copy of a cluster with files in S3', () => {
 
   test('an original whose marker was taken says so, and deletes again after `file own`', async () => {
     const [key] = store.markers.keys();
-    store.interceptMarker = () => { store.markers.set(key, Buffer.from('0123456789abcdef')); };
+    store.interceptMarker = () => {
+      store.markers.set(key, Buffer.from('0123456789abcdef'));
+    };
     await node.process.event('objects_kept');
     store.interceptMarker = undefined;
     assert.match((await ctl(['status', '-addr', node.grpc])).stdout, /NOT DELETED from S3.*file own/);

@@ -38,7 +38,9 @@ describe('guards of files in S3', () => {
     await run(['file', 'own']); // works before the first file too
     file = await attach(cluster, 'a', randomBytes(200000));
   });
-  afterEach(() => { store.intercept = store.interceptMarker = undefined; });
+  afterEach(() => {
+    store.intercept = store.interceptMarker = undefined;
+  });
   after(async () => {
     killCommands();
     await cluster?.destroy();
@@ -79,25 +81,32 @@ describe('guards of files in S3', () => {
     assert.equal(verdictOf(await post(node, 'a', bytes)), '200');
   });
 
-  test('spools and connections leave the last descriptors to the node', needs(runs('prlimit', '--version'), 'no prlimit(1)'), async () => {
-    store.interceptMarker = () => true; // no response, so that its connection cannot be reused
-    await restart({}, { previews: false }); // the check of their sandbox holds descriptors for a moment
-    const { pid } = node.process.child;
-    const client = cluster.client(node);
-    const countOpen = () => readdirSync(`/proc/${pid}/fd`).length;
-    const limitTo = (count) => execFileSync('prlimit', [`--pid=${pid}`, `--nofile=${count}:`]);
-    await outcomeOf(grpcDownload(client, { fileId: 'none' })); // connects, but not to the store
-    limitTo(countOpen() + 8);
-    assert.equal(await outcomeOf(grpcDownload(client, { fileId: file.fileId })), 'UNAVAILABLE FILE_STORE_UNAVAILABLE');
-    limitTo(256);
-    const uploads = Array.from({ length: 256 - countOpen() + 1 }, () => beginGrpcUpload(client));
-    for (const { stream } of uploads) stream.write({ channelId: 'a', name: 'held', data: Buffer.alloc(64 << 10) });
-    assert.equal(await Promise.race(uploads.map((each) => outcomeOf(each.file))), 'RESOURCE_EXHAUSTED OVERLOADED');
-    await assertServes(node, [file]);
-    const newcomer = await post(node, 'a', randomBytes(10), { headers: { 'x-forwarded-for': '192.0.2.1' } });
-    assert.equal(verdictOf(newcomer), '200');
-    for (const { stream } of uploads) stream.cancel();
-  });
+  test(
+    'spools and connections leave the last descriptors to the node',
+    needs(runs('prlimit', '--version'), 'no prlimit(1)'),
+    async () => {
+      store.interceptMarker = () => true; // no response, so that its connection cannot be reused
+      await restart({}, { previews: false }); // the check of their sandbox holds descriptors for a moment
+      const { pid } = node.process.child;
+      const client = cluster.client(node);
+      const countOpen = () => readdirSync(`/proc/${pid}/fd`).length;
+      const limitTo = (count) => execFileSync('prlimit', [`--pid=${pid}`, `--nofile=${count}:`]);
+      await outcomeOf(grpcDownload(client, { fileId: 'none' })); // connects, but not to the store
+      limitTo(countOpen() + 8);
+      assert.equal(
+        await outcomeOf(grpcDownload(client, { fileId: file.fileId })),
+        'UNAVAILABLE FILE_STORE_UNAVAILABLE',
+      );
+      limitTo(256);
+      const uploads = Array.from({ length: 256 - countOpen() + 1 }, () => beginGrpcUpload(client));
+      for (const { stream } of uploads) stream.write({ channelId: 'a', name: 'held', data: Buffer.alloc(64 << 10) });
+      assert.equal(await Promise.race(uploads.map((each) => outcomeOf(each.file))), 'RESOURCE_EXHAUSTED OVERLOADED');
+      await assertServes(node, [file]);
+      const newcomer = await post(node, 'a', randomBytes(10), { headers: { 'x-forwarded-for': '192.0.2.1' } });
+      assert.equal(verdictOf(newcomer), '200');
+      for (const { stream } of uploads) stream.cancel();
+    },
+  );
 
   test('a store that sends slowly does not keep the node from stopping', async () => {
     await restart();
@@ -122,13 +131,17 @@ describe('guards of files in S3', () => {
     const move = new Command(['file', 'move', 'store', '-addr', node.grpc]);
     await move.runsUntil('three attempts', () => store.requests.length >= 3 && move.stderr !== '');
     await move.stop();
-    assert.match(move.stderr, /^raftogramctl: .*file store is unavailable.*\(FILE_STORE_UNAVAILABLE\); retrying for up to 120 s\n$/);
+    assert.match(
+      move.stderr,
+      /^raftogramctl: .*file store is unavailable.*\(FILE_STORE_UNAVAILABLE\); retrying for up to 120 s\n$/,
+    );
   });
 
   test('`file own` takes another prefix only once the objects are there', async () => {
     await restart({ prefix: 'new/' });
     assert.match((await run(['file', 'own'], { code: 1 })).stderr, /OBJECTS_MISSING/);
-    for (const [key, bytes] of [...store.objects]) if (!key.startsWith(file.fileId)) store.objects.set(`new/${key}`, bytes);
+    for (const [key, bytes] of [...store.objects])
+      if (!key.startsWith(file.fileId)) store.objects.set(`new/${key}`, bytes);
     assert.match((await run(['file', 'own'], { code: 1 })).stderr, /1 of \d+ .*files/);
     for (const [key, bytes] of [...store.objects]) store.objects.set(`new/${key}`, bytes);
     await run(['file', 'own']);

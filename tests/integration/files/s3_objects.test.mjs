@@ -25,14 +25,15 @@ describe('objects in S3', () => {
   const awaitObjectsOf = (list) => until(`${list.length} objects`, () => String(storedIds()) === String(idsOf(list)));
 
   /** Resolves to the next PUT, which gets no response and stores nothing. */
-  const holdPut = () => new Promise((done) => {
-    store.intercept = (request) => {
-      if (request.method !== 'PUT') return false;
-      store.intercept = undefined;
-      done(request);
-      return true;
-    };
-  });
+  const holdPut = () =>
+    new Promise((done) => {
+      store.intercept = (request) => {
+        if (request.method !== 'PUT') return false;
+        store.intercept = undefined;
+        done(request);
+        return true;
+      };
+    });
 
   async function restart(stop) {
     await stop;
@@ -51,7 +52,9 @@ describe('objects in S3', () => {
     cluster.extra = store.section({ keep_deleted: '100ms' });
     await restart(cluster.stopNode(0));
   });
-  afterEach(() => { store.intercept = undefined; });
+  afterEach(() => {
+    store.intercept = undefined;
+  });
   after(async () => {
     killCommands();
     await Promise.all([cluster?.destroy(), restored?.destroy()]);
@@ -66,7 +69,9 @@ describe('objects in S3', () => {
     await first.stop();
     await restart(cluster.kill(0));
     assert.match((await run(['file', 'move', 's3'])).stdout, /^Moved 4 files \(1\.2 MiB\) to S3/);
-    await until('the first deletion', () => store.requests.some(({ method, key }) => method === 'DELETE' && key === late.key));
+    await until('the first deletion', () =>
+      store.requests.some(({ method, key }) => method === 'DELETE' && key === late.key),
+    );
     store.objects.set(late.key, late.body);
     await awaitObjectsOf(files);
     await assertServes(node, files);
@@ -79,7 +84,9 @@ describe('objects in S3', () => {
     body.end('hello');
     const late = await held;
     body.socket.resetAndDestroy();
-    await until('the first deletion', () => store.requests.some(({ method, key }) => method === 'DELETE' && key === late.key));
+    await until('the first deletion', () =>
+      store.requests.some(({ method, key }) => method === 'DELETE' && key === late.key),
+    );
     store.objects.set(late.key, late.body);
     await awaitObjectsOf(files);
   });
@@ -105,11 +112,20 @@ describe('objects in S3', () => {
     const path = join(cluster.dir, 'backup');
     const folder = join(cluster.dir, 'exported');
     assert.match((await run(['backup', 'save', path])).stdout, /files in S3 4 \(1\.2 MiB\), descriptions only/);
-    assert.deepEqual(JSON.parse((await ctl(['backup', 'info', path, '-o', 'json'])).stdout).bucketFiles,
-      { bucket: `${store.bucket}/`, fileCount: '4', bytes: String(200001 + (1 << 20)) });
+    assert.deepEqual(JSON.parse((await ctl(['backup', 'info', path, '-o', 'json'])).stdout).bucketFiles, {
+      bucket: `${store.bucket}/`,
+      fileCount: '4',
+      bytes: String(200001 + (1 << 20)),
+    });
     const { stdout, stderr } = await ctl(['backup', 'export', path, '-files', folder]);
-    assert.deepEqual(stdout.trim().split('\n').map((line) => JSON.parse(line)).filter(({ type }) => type === 'object'),
-      files.map((file) => ({ type: 'object', fileId: file.fileId, path: `${store.bucket}/${keyOf(file)}` })));
+    assert.deepEqual(
+      stdout
+        .trim()
+        .split('\n')
+        .map((line) => JSON.parse(line))
+        .filter(({ type }) => type === 'object'),
+      files.map((file) => ({ type: 'object', fileId: file.fileId, path: `${store.bucket}/${keyOf(file)}` })),
+    );
     assert.match(stderr, /only their descriptions/);
     assert.deepEqual(readdirSync(folder), []);
   });
@@ -121,15 +137,19 @@ describe('objects in S3', () => {
     const healthy = readFileSync(data);
     const damaged = Buffer.from(healthy);
     const key = Buffer.concat([Buffer.from('\x13\0\0fs', 'latin1'), Buffer.from(files[2].fileId, 'hex')]);
-    for (let at = damaged.indexOf(key); at >= 0; at = damaged.indexOf(key, at + 1)) damaged.fill(0, at + key.length + 3, at + key.length + 11);
+    for (let at = damaged.indexOf(key); at >= 0; at = damaged.indexOf(key, at + 1))
+      damaged.fill(0, at + key.length + 3, at + key.length + 11);
     writeFileSync(data, damaged);
     const { code, stderr } = await runDaemon(['-config', node.configPath, '-salvage', path, '-skip-damaged']);
     writeFileSync(data, healthy);
     await restart();
     assert.equal(code, 3, stderr);
     assert.match(stderr, new RegExp(`checksums of file "${files[2].fileId}"`));
-    assert.deepEqual(JSON.parse((await ctl(['backup', 'verify', path, '-o', 'json'])).stdout).bucketFiles,
-      { bucket: `${store.bucket}/`, fileCount: '3', bytes: String(1 + (1 << 20)) });
+    assert.deepEqual(JSON.parse((await ctl(['backup', 'verify', path, '-o', 'json'])).stdout).bucketFiles, {
+      bucket: `${store.bucket}/`,
+      fileCount: '3',
+      bytes: String(1 + (1 << 20)),
+    });
   });
 
   test('a restored cluster deletes nothing before `file own`', async () => {
@@ -157,13 +177,19 @@ describe('objects in S3', () => {
     const key = keyOf(damaged);
     const good = store.objects.get(key);
     store.objects.set(key, Buffer.concat([good.subarray(0, 500000), Buffer.alloc(good.length - 500000)]));
-    assert.match((await run(['file', 'move', 'store'], { code: 1 })).stderr, new RegExp(`file ${damaged.fileId} is not moved`));
+    assert.match(
+      (await run(['file', 'move', 'store'], { code: 1 })).stderr,
+      new RegExp(`file ${damaged.fileId} is not moved`),
+    );
     await awaitObjectsOf([damaged]);
     store.objects.set(key, good);
     store.requests.length = 0;
     assert.match((await run(['file', 'move', 'store'])).stdout, /^Moved 1 file /);
     const isProbe = ({ range }) => /^bytes=(\d+)-\1$/.test(range); // the leader's check of the last bytes may run meanwhile
-    assert.match(store.requests.find(({ method, headers }) => method === 'GET' && !isProbe(headers)).headers.range, /^bytes=458304-/);
+    assert.match(
+      store.requests.find(({ method, headers }) => method === 'GET' && !isProbe(headers)).headers.range,
+      /^bytes=458304-/,
+    );
     await awaitObjectsOf([]);
     await assertServes(node, files);
     assert.equal(await metric(node, 'raftogram_files_s3'), 0);

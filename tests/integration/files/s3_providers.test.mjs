@@ -23,7 +23,9 @@ describe('a locked bucket without s3:ListBucket', () => {
     [node] = cluster.nodes;
     await cluster.client(node).createChannel({ channelId: 'a' });
   });
-  afterEach(() => { store.intercept = store.interceptMarker = undefined; });
+  afterEach(() => {
+    store.intercept = store.interceptMarker = undefined;
+  });
   after(() => Promise.all([cluster?.destroy(), store?.destroy()]));
 
   test('takes uploads, and loses the objects of removed files', async () => {
@@ -56,7 +58,8 @@ describe('a locked bucket without s3:ListBucket', () => {
 
   test('an upload and a download outlast two seconds of SlowDown', async () => {
     let end;
-    store.intercept = (_, response) => Date.now() < (end ??= Date.now() + 2000) && (refuse(response, 503, 'SlowDown') ?? true);
+    store.intercept = (_, response) =>
+      Date.now() < (end ??= Date.now() + 2000) && (refuse(response, 503, 'SlowDown') ?? true);
     const [uploaded] = await Promise.all([attach(cluster, 'a', randomBytes(10)), assertServes(node, [file])]);
     await assertServes(node, [uploaded]);
   });

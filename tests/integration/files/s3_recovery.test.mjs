@@ -21,7 +21,8 @@ describe('recovery with files in S3', () => {
   const run = (cluster, args, options) => ctl([...args, '-addr', cluster.nodes[0].grpc], options);
   const keyOf = ({ fileId }) => [...store.objects.keys()].find((key) => key.includes(fileId));
   const gauge = (cluster, name) => metric(cluster.nodes[0], `raftogram_files_s3_${name}`);
-  const remove = (cluster, targetSequence) => cluster.client(cluster.nodes[0]).send({ channelId: 'a', kind: 'DELETE', targetSequence });
+  const remove = (cluster, targetSequence) =>
+    cluster.client(cluster.nodes[0]).send({ channelId: 'a', kind: 'DELETE', targetSequence });
 
   async function create(keep = '0s') {
     clusters.push(await Cluster.create({ size: 1, extra: section(keep) }));
@@ -39,8 +40,10 @@ describe('recovery with files in S3', () => {
     await original.client(original.nodes[0]).createChannel({ channelId: 'a' });
     const files = [await attach(original, 'a', randomBytes(200000))];
     while (files.length < count) {
-      const batch = Array.from({ length: Math.min(16, count - files.length) }, () => attach(original, 'a', randomBytes(10)));
-      files.push(...await Promise.all(batch));
+      const batch = Array.from({ length: Math.min(16, count - files.length) }, () =>
+        attach(original, 'a', randomBytes(10)),
+      );
+      files.push(...(await Promise.all(batch)));
     }
     await until('a marker', () => store.markers.size > 0);
     const backup = join(original.dir, 'backup');
@@ -57,7 +60,7 @@ describe('recovery with files in S3', () => {
 
   async function assertKeeps(cluster, file, sequence) {
     await remove(cluster, sequence);
-    await until('it to give up, or to delete', async () => !keyOf(file) || await gauge(cluster, 'unowned') === 1);
+    await until('it to give up, or to delete', async () => !keyOf(file) || (await gauge(cluster, 'unowned')) === 1);
     assert.ok(keyOf(file));
     assert.match((await run(cluster, ['compact'], { code: 1 })).stderr, /file own.*BUCKET_NOT_OWNED/);
     assert.ok(keyOf(file));
@@ -101,7 +104,7 @@ describe('recovery with files in S3', () => {
     await remove(await start(original), 2);
     await until('the original to delete', () => !keyOf(files[1]));
     await assertServes(original.nodes[0], [files[0]]);
-    await until('the copy to report its loss', async () => await gauge(copy, 'missing') === 1);
+    await until('the copy to report its loss', async () => (await gauge(copy, 'missing')) === 1);
   });
 
   test('a moved follower stops deletions, and one `file own` covers all moved nodes', async () => {
@@ -113,14 +116,17 @@ describe('recovery with files in S3', () => {
     const file = await upload(leader, 'a', randomBytes(10), { headers: team.root });
     const move = async (node) => {
       await cluster.stopNode(node.index);
-      renameSync(node.dataDir, node.dataDir += '-moved');
+      renameSync(node.dataDir, (node.dataDir += '-moved'));
       cluster.writeConfigs();
       cluster.startNode(node.index);
       await cluster.ready(node);
     };
     const [first, second] = cluster.followersOf(leader);
     await move(first);
-    await until('the cluster to give up', async () => await metric(leader, 'raftogram_files_s3_unowned', team.root) === 1);
+    await until(
+      'the cluster to give up',
+      async () => (await metric(leader, 'raftogram_files_s3_unowned', team.root)) === 1,
+    );
     await move(second);
     await team.call(team.root, 'DiscardUpload', { channelId: 'a', fileId: file.fileId });
     assert.equal(await outcomeOf(team.grpc(leader, team.root, 'Compact')), 'FAILED_PRECONDITION BUCKET_NOT_OWNED');
@@ -148,19 +154,20 @@ describe('recovery with files in S3', () => {
     assert.deepEqual(stderr.match(/(?<=is missing: chat-files\/).*/g), [...objects.keys()].sort());
     await restored.kill(0);
     await start(restored);
-    await until('the count after a restart', async () => await gauge(restored, 'missing') === 130);
+    await until('the count after a restart', async () => (await gauge(restored, 'missing')) === 130);
     assert.equal(await gauge(restored, 'unowned'), 0);
 
     store.objects = objects;
     assert.match((await run(restored, ['file', 'verify'])).stdout, /^Checked 130 files/);
-    await until('the alert to end', async () => await gauge(restored, 'missing') === 0);
+    await until('the alert to end', async () => (await gauge(restored, 'missing')) === 0);
     objects.get(keyOf(files[0]))[100000] ^= 1;
     objects.set(keyOf(files[1]), Buffer.alloc(9));
     objects.delete(keyOf(files[2]));
-    const verify = async (...flags) => JSON.parse((await run(restored, ['file', 'verify', '-o', 'json', ...flags], { code: 1 })).stdout);
+    const verify = async (...flags) =>
+      JSON.parse((await run(restored, ['file', 'verify', '-o', 'json', ...flags], { code: 1 })).stdout);
     assert.deepEqual(await verify(), { fileCount: '130', bytes: '201290', damagedCount: '3', missingCount: '1' });
     assert.equal((await verify('-quick')).damagedCount, '2');
-    await until('the new loss to be reported', async () => await gauge(restored, 'missing') === 1);
+    await until('the new loss to be reported', async () => (await gauge(restored, 'missing')) === 1);
     const { channel, sequence } = await node.process.event('file_unreadable', { file_id: files[0].fileId });
     assert.deepEqual([channel, sequence], ['a', 1]);
 

@@ -23,19 +23,22 @@ test('an address that holds the whole spool loses an upload to a newcomer', asyn
   const held = Array.from({ length: 5 }, () => beginUpload(node, 'a', from('192.0.2.1')));
   const zeros = Buffer.alloc(200 * MIB);
   const written = held.map(({ body }) => new Promise((done) => body.write(zeros, done)));
-  const trickle = setInterval(() => held.forEach(({ body }) => body.writableLength || body.write(zeros.subarray(0, 16384))), 1000);
+  const trickle = setInterval(
+    () => held.forEach(({ body }) => body.writableLength || body.write(zeros.subarray(0, 16384))),
+    1000,
+  );
   try {
     await Promise.all(written);
-    await until('the spool to fill', async () => await metric(node, 'raftogram_files_spool_bytes') > 999 * MIB);
+    await until('the spool to fill', async () => (await metric(node, 'raftogram_files_spool_bytes')) > 999 * MIB);
     const bytes = randomBytes(32 * MIB);
     assert.equal((await upload(node, 'a', bytes, from('192.0.2.2'))).sha256, sha256(bytes));
     const evicted = await Promise.race(held.map(({ response }) => response));
     assert.equal(verdictOf(evicted), '429 OVERLOADED');
     assert.match(`${evicted.bytes}`, /evicted/);
-    assert.ok(await metric(node, 'raftogram_files_spool_bytes') > 799 * MIB, 'the other four go on');
+    assert.ok((await metric(node, 'raftogram_files_spool_bytes')) > 799 * MIB, 'the other four go on');
   } finally {
     clearInterval(trickle);
     for (const { body } of held) body.destroy();
   }
-  await until('the spool to be empty', async () => await metric(node, 'raftogram_files_spool_bytes') === 0);
+  await until('the spool to be empty', async () => (await metric(node, 'raftogram_files_spool_bytes')) === 0);
 });

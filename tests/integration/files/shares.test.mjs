@@ -34,13 +34,15 @@ describe('shares', () => {
   const tryUpload = async (by, size, at = node) => verdictOf(await post(at, 'a', Buffer.alloc(size), { headers: by }));
   const person = (userId) => team.join(userId, ['person']);
   const privateChannel = async (by, name) => (await call(by, 'CreatePrivateChannel', { name })).channel.channelId;
-  const outgoing = (by, channelId) => call(by, 'CreateOutgoingHook', { channelId, name: 'out', url: `${receiver.origin}/x` });
+  const outgoing = (by, channelId) =>
+    call(by, 'CreateOutgoingHook', { channelId, name: 'out', url: `${receiver.origin}/x` });
   const incoming = (by, channelId) => call(by, 'CreateIncomingHook', { channelId, name: 'in' });
-  const usageOf = async (userId) => (await call(team.root, 'ListFileUsage', {})).users.find((row) => row.userId === userId);
+  const usageOf = async (userId) =>
+    (await call(team.root, 'ListFileUsage', {})).users.find((row) => row.userId === userId);
 
   async function attach(by, channelId, bytes) {
     const { fileId } = await upload(node, channelId, bytes, { headers: by });
-    return { fileId, ...await call(by, 'SendMessage', { channelId, fileIds: [fileId] }) };
+    return { fileId, ...(await call(by, 'SendMessage', { channelId, fileIds: [fileId] })) };
   }
 
   async function ctl(...args) {
@@ -103,7 +105,10 @@ webhooks: {allowed_hosts: ["${receiver.host}"]${hasShares ? ', max_outgoing_per_
     [node] = team.cluster.followersOf(await team.cluster.leader());
     await Promise.all(team.cluster.nodes.map((at) => team.cluster.ready(at)));
     const left = SHARE - EARLIER_FILES * 2 * KIB;
-    const [verdict, ...outcomes] = await Promise.all([tryUpload(mallory, left + 1), ...range(20, () => outcomeOf(outgoing(mallory, notes)))]);
+    const [verdict, ...outcomes] = await Promise.all([
+      tryUpload(mallory, left + 1),
+      ...range(20, () => outcomeOf(outgoing(mallory, notes))),
+    ]);
     assert.equal(verdict, FULL);
     assert.deepEqual(outcomes.sort(), ['OK', ...range(19, () => NO_MORE_HOOKS)]);
     await attach(mallory, 'a', Buffer.alloc(left));
@@ -114,11 +119,15 @@ webhooks: {allowed_hosts: ["${receiver.host}"]${hasShares ? ', max_outgoing_per_
 
   test('uploads without a size, on all nodes at once, stay within the share', async () => {
     const ann = await person('ann');
-    const verdicts = await Promise.all(team.cluster.nodes.map(async (at) => {
-      const { body, opened, response } = beginUpload(at, 'a', { headers: ann });
-      await opened;
-      return { body, response };
-    })).then((open) => Promise.all(open.map(({ body, response }) => body.end(Buffer.alloc(SHARE * 0.6)) && response.then(verdictOf))));
+    const verdicts = await Promise.all(
+      team.cluster.nodes.map(async (at) => {
+        const { body, opened, response } = beginUpload(at, 'a', { headers: ann });
+        await opened;
+        return { body, response };
+      }),
+    ).then((open) =>
+      Promise.all(open.map(({ body, response }) => body.end(Buffer.alloc(SHARE * 0.6)) && response.then(verdictOf))),
+    );
     assert.ok(verdicts.filter((verdict) => verdict === FULL).length >= 2, `${verdicts}`);
     await call(team.root, 'DeleteUserFiles', { userId: 'ann' });
   });
@@ -132,7 +141,7 @@ webhooks: {allowed_hosts: ["${receiver.host}"]${hasShares ? ', max_outgoing_per_
     await Promise.all(range(3, () => outgoing(bob, channelId)));
     await call(bob, 'DeleteChannel', { channelId });
     await outgoing(bob, await privateChannel(bob, 'next'));
-    await until('the sweep', async () => await usageOf('bob') === undefined);
+    await until('the sweep', async () => (await usageOf('bob')) === undefined);
   });
 
   test('a holder of users is bound only by the quota', async () => {
@@ -180,8 +189,14 @@ webhooks: {allowed_hosts: ["${receiver.host}"]${hasShares ? ', max_outgoing_per_
     const listed = await ctl('hook', 'list', '-creator', 'mallory', '-o', 'json');
     assert.ok(!listed.includes('secret plans') && !listed.includes(notes));
     const { hooks } = await call(team.root, 'ListHooks', { creatorId: 'mallory' });
-    assert.deepEqual(JSON.parse(listed).hooks.map(({ hookId }) => hookId), hooks.map(({ hookId }) => hookId).sort());
-    assert.deepEqual(hooks.map((hook) => hook.deliveredSequence), range(5, () => '0'));
+    assert.deepEqual(
+      JSON.parse(listed).hooks.map(({ hookId }) => hookId),
+      hooks.map(({ hookId }) => hookId).sort(),
+    );
+    assert.deepEqual(
+      hooks.map((hook) => hook.deliveredSequence),
+      range(5, () => '0'),
+    );
     const page = await call(team.root, 'ListHooks', { creatorId: 'mallory', afterHookId: hooks[1].hookId, limit: 2 });
     assert.deepEqual([page.hooks, page.hasMore], [hooks.slice(2, 4), true]);
     assert.equal(await outcomeOf(call(await team.login('bob'), 'DeleteHook', hooks[0])), 'NOT_FOUND HOOK_NOT_FOUND');

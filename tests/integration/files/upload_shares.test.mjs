@@ -31,7 +31,10 @@ test('when uploads have all of that memory, the address with the most loses one 
   const few = Array.from({ length: 4 }, () => beginUpload(node, 'a', from(1)));
   const many = Array.from({ length: PLACES - few.length }, () => beginUpload(node, 'a', from(2)));
   const all = [...few, ...many];
-  const trickle = setInterval(() => all.forEach(({ body }) => body.writableEnded || body.write(Buffer.alloc(16384))), 2000);
+  const trickle = setInterval(
+    () => all.forEach(({ body }) => body.writableEnded || body.write(Buffer.alloc(16384))),
+    2000,
+  );
   try {
     await Promise.all(all.map(({ opened }) => opened));
     assert.equal(verdictOf(await post(node, 'a', Buffer.alloc(1000), from(2))), '429 OVERLOADED');

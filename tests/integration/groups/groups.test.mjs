@@ -15,9 +15,14 @@ let team;
 let follower;
 
 before(async () => {
-  team = await (await Team.create({ auth: `    starter: {channels: {"*": [read, send]}, conversations: [create]}
-    outsider: {channels: {"elsewhere": [read]}}` })).start();
-  for (const [who, role] of Object.entries({ ann: 'starter', bob: 'member', cy: 'member', otto: 'outsider' })) users[who] = await team.join(who, [role]);
+  team = await (
+    await Team.create({
+      auth: `    starter: {channels: {"*": [read, send]}, conversations: [create]}
+    outsider: {channels: {"elsewhere": [read]}}`,
+    })
+  ).start();
+  for (const [who, role] of Object.entries({ ann: 'starter', bob: 'member', cy: 'member', otto: 'outsider' }))
+    users[who] = await team.join(who, [role]);
   users.root = team.root;
   [follower] = team.cluster.followersOf(team.cluster.knownLeader);
 });
@@ -27,39 +32,81 @@ const call = (who, method, request) => team.grpc(follower, users[who], method, r
 const set = (groupId, memberIds = [], more = {}) => call('root', 'SetGroup', { groupId, memberIds, ...more });
 const create = async (channelId) => (await call('root', 'CreateChannel', { channelId })).channelId;
 const say = (who, channelId, text, more) => call(who, 'SendMessage', { channelId, payload: base64(text), ...more });
-const mentionsIn = async (channelId) => (await call('ann', 'ReadHistory', { channelId })).messages.map(({ mentioned }) => [mentioned.userIds, mentioned.groupIds]);
-const inboxOf = async (who, channelId) => (await call(who, 'ListInbox', {})).items
-  .filter((item) => item.channelId === channelId).map(({ message, reason }) => `${message.sequence} ${reason}`);
-const countOf = async (who, channelId) => Number((await call(who, 'ListUnread', {})).rows.find((row) => row.channelId === channelId).mentions ?? 0);
-const membersOf = async (groupId) => (await call('bob', 'ListGroups', {})).groups.find((group) => group.groupId === groupId)?.memberIds;
+const mentionsIn = async (channelId) =>
+  (await call('ann', 'ReadHistory', { channelId })).messages.map(({ mentioned }) => [
+    mentioned.userIds,
+    mentioned.groupIds,
+  ]);
+const inboxOf = async (who, channelId) =>
+  (await call(who, 'ListInbox', {})).items
+    .filter((item) => item.channelId === channelId)
+    .map(({ message, reason }) => `${message.sequence} ${reason}`);
+const countOf = async (who, channelId) =>
+  Number((await call(who, 'ListUnread', {})).rows.find((row) => row.channelId === channelId).mentions ?? 0);
+const membersOf = async (groupId) =>
+  (await call('bob', 'ListGroups', {})).groups.find((group) => group.groupId === groupId)?.memberIds;
 
 test('admins set and delete groups, and everybody lists them', async () => {
   const devs = { groupId: 'devs', name: 'Developers', memberIds: ['ann', 'cy'] };
-  assert.deepEqual((await set('devs', ['cy', 'bob', 'cy'])).group, { groupId: 'devs', name: 'devs', memberIds: ['bob', 'cy'] });
+  assert.deepEqual((await set('devs', ['cy', 'bob', 'cy'])).group, {
+    groupId: 'devs',
+    name: 'devs',
+    memberIds: ['bob', 'cy'],
+  });
   assert.deepEqual((await set('devs', ['cy', 'ann'], { name: ' Developers ' })).group, devs);
   await set('dev');
-  const pages = [await call('otto', 'ListGroups', { limit: 1 }), await call('otto', 'ListGroups', { afterGroupId: 'dev' })];
-  assert.deepEqual(pages, [{ groups: [{ groupId: 'dev', name: 'dev', memberIds: [] }], hasMore: true }, { groups: [devs], hasMore: false }]);
-  for (const method of ['SetGroup', 'DeleteGroup']) assert.equal(await outcomeOf(call('ann', method, { groupId: 'devs' })), 'PERMISSION_DENIED FORBIDDEN');
+  const pages = [
+    await call('otto', 'ListGroups', { limit: 1 }),
+    await call('otto', 'ListGroups', { afterGroupId: 'dev' }),
+  ];
+  assert.deepEqual(pages, [
+    { groups: [{ groupId: 'dev', name: 'dev', memberIds: [] }], hasMore: true },
+    { groups: [devs], hasMore: false },
+  ]);
+  for (const method of ['SetGroup', 'DeleteGroup'])
+    assert.equal(await outcomeOf(call('ann', method, { groupId: 'devs' })), 'PERMISSION_DENIED FORBIDDEN');
   await assert.rejects(set('devs', ['bob', 'nobody']), /NOT_FOUND USER_NOT_FOUND: .*nobody/);
   assert.deepEqual((await call('root', 'DeleteGroup', { groupId: 'devs' })).group, devs);
   assert.equal(await outcomeOf(call('root', 'DeleteGroup', { groupId: 'devs' })), 'NOT_FOUND GROUP_NOT_FOUND');
   assert.deepEqual((await set('devs')).group.memberIds, []);
   assert.deepEqual(await membersOf('devs'), []);
-  for (const bad of [set('Devs'), set(''), set('devs', ['Ann']), set('devs', Array(1001).fill('ann')), set('devs', [], { name: 'a\nb' })].map(outcomeOf)) assert.equal(await bad, INVALID);
+  for (const bad of [
+    set('Devs'),
+    set(''),
+    set('devs', ['Ann']),
+    set('devs', Array(1001).fill('ann')),
+    set('devs', [], { name: 'a\nb' }),
+  ].map(outcomeOf))
+    assert.equal(await bad, INVALID);
 });
 
 test('groups and accounts share their ids', async () => {
   for (const id of ['ann', 'here', 'channel', 'ops']) assert.equal(await outcomeOf(set(id)), TAKEN, id);
   await set('sales');
-  assert.equal(await outcomeOf(team.call({}, 'Register', { code: await team.invite({ roles: ['member'] }), userId: 'sales', password: PASSWORD })), TAKEN);
-  for (const method of ['CreateUser', 'CreateBot']) assert.equal(await outcomeOf(call('root', method, { userId: 'sales' })), TAKEN, method);
+  assert.equal(
+    await outcomeOf(
+      team.call({}, 'Register', {
+        code: await team.invite({ roles: ['member'] }),
+        userId: 'sales',
+        password: PASSWORD,
+      }),
+    ),
+    TAKEN,
+  );
+  for (const method of ['CreateUser', 'CreateBot'])
+    assert.equal(await outcomeOf(call('root', method, { userId: 'sales' })), TAKEN, method);
   for (const dryRun of [true, false]) {
-    assert.equal((await call('root', 'ImportUser', { sourceKey: 'slack:T1:U1', userId: 'sales', dryRun })).userId, 'sales2');
+    assert.equal(
+      (await call('root', 'ImportUser', { sourceKey: 'slack:T1:U1', userId: 'sales', dryRun })).userId,
+      'sales2',
+    );
   }
   await call('root', 'DeleteGroup', { groupId: 'sales' });
   const { events } = await call('root', 'ListAdminEvents', { limit: 100 });
-  assert.deepEqual(events.filter(({ target }) => target === 'sales').map(({ method }) => method), ['DeleteGroup', 'SetGroup']);
+  assert.deepEqual(
+    events.filter(({ target }) => target === 'sales').map(({ method }) => method),
+    ['DeleteGroup', 'SetGroup'],
+  );
   await call('root', 'CreateBot', { userId: 'sales' });
 });
 
@@ -71,8 +118,17 @@ test('a mention reaches the members of that moment, in their inbox and their cou
   await say('ann', channelId, 'and you', { mentioned: { groupIds: ['oncall', 'oncall', 'nothing'], userIds: ['cy'] } });
   await call('root', 'DeleteGroup', { groupId: 'oncall' });
   await say('ann', channelId, '@oncall');
-  assert.deepEqual(await mentionsIn(channelId), [[[], ['oncall']], [['cy'], ['oncall']], [[], []]]);
-  assert.deepEqual(await Promise.all(['ann', 'bob', 'cy', 'otto'].map((who) => inboxOf(who, channelId))), [[], ['1 MENTION'], ['2 MENTION'], []]);
+  assert.deepEqual(await mentionsIn(channelId), [
+    [[], ['oncall']],
+    [['cy'], ['oncall']],
+    [[], []],
+  ]);
+  assert.deepEqual(await Promise.all(['ann', 'bob', 'cy', 'otto'].map((who) => inboxOf(who, channelId))), [
+    [],
+    ['1 MENTION'],
+    ['2 MENTION'],
+    [],
+  ]);
   assert.deepEqual(await Promise.all(['ann', 'bob', 'cy', 'root'].map((who) => countOf(who, channelId))), [0, 1, 1, 0]);
 });
 
@@ -80,12 +136,21 @@ test('the latest edit decides, and a deletion ends the mention', async () => {
   const channelId = await create('edits');
   await set('one', ['bob']);
   await set('two', ['cy']);
-  const state = () => Promise.all(['bob', 'cy'].map(async (who) => [(await inboxOf(who, channelId)).length, await countOf(who, channelId)]));
+  const state = () =>
+    Promise.all(
+      ['bob', 'cy'].map(async (who) => [(await inboxOf(who, channelId)).length, await countOf(who, channelId)]),
+    );
   await say('ann', channelId, '@one');
   await say('ann', channelId, '@two', { kind: 'EDIT', targetSequence: 1 });
-  assert.deepEqual(await state(), [[0, 0], [1, 1]]);
+  assert.deepEqual(await state(), [
+    [0, 0],
+    [1, 1],
+  ]);
   await say('ann', channelId, '', { kind: 'DELETE', targetSequence: 1 });
-  assert.deepEqual(await state(), [[0, 0], [0, 0]]);
+  assert.deepEqual(await state(), [
+    [0, 0],
+    [0, 0],
+  ]);
 });
 
 test('in a private channel only its members are reached', async () => {
@@ -104,7 +169,10 @@ test('a guest cannot list groups, and their mention of one counts for nothing', 
   await set('staff', ['bob', 'gil']);
   await say('gil', channelId, '@staff @cy');
   await say('ann', channelId, '@staff');
-  assert.deepEqual(await mentionsIn(channelId), [[['cy'], []], [[], ['staff']]]);
+  assert.deepEqual(await mentionsIn(channelId), [
+    [['cy'], []],
+    [[], ['staff']],
+  ]);
   assert.deepEqual([await inboxOf('bob', channelId), await inboxOf('gil', channelId)], [['2 MENTION'], ['2 MENTION']]);
   assert.equal(await outcomeOf(call('gil', 'ListGroups', {})), 'PERMISSION_DENIED FORBIDDEN');
 });
@@ -129,7 +197,8 @@ test('erasure takes a person out of their groups', async () => {
 test("one message's groups reach at most 1000 people, also after a restart", async () => {
   const channelId = await create('crowd');
   const ids = Array.from({ length: 999 }, (_, i) => `a${String(i).padStart(31, '0')}`);
-  for (let at = 0; at < ids.length; at += 111) await Promise.all(ids.slice(at, at + 111).map((userId) => team.call(team.root, 'CreateBot', { userId })));
+  for (let at = 0; at < ids.length; at += 111)
+    await Promise.all(ids.slice(at, at + 111).map((userId) => team.call(team.root, 'CreateBot', { userId })));
   await set('big', [...ids, 'bob']);
   await set('part', ['bob']);
   await set('more', ['cy']);
@@ -140,13 +209,17 @@ test("one message's groups reach at most 1000 people, also after a restart", asy
   team.cluster.startNode(follower.index);
   await team.cluster.ready(follower);
   assert.deepEqual(await mentionsIn(channelId), [[[], ['big', 'part']]]);
-  assert.deepEqual([await inboxOf('bob', channelId), await countOf('bob', channelId), await countOf('cy', channelId)], [['1 MENTION'], 1, 0]);
+  assert.deepEqual(
+    [await inboxOf('bob', channelId), await countOf('bob', channelId), await countOf('cy', channelId)],
+    [['1 MENTION'], 1, 0],
+  );
   assert.equal((await call('root', 'DeleteGroup', { groupId: 'big' })).group.memberIds.length, 1000);
 });
 
 test('raftogramctl sets, lists and deletes them, and a backup with them is sound', async () => {
   const token = saveSecret(team.cluster.dir, 'root.token', team.root.authorization.slice('Bearer '.length));
-  const run = async (...args) => (await ctl(['-addr', follower.grpc, '-timeout', '30s', '-token-file', token, ...args])).stdout;
+  const run = async (...args) =>
+    (await ctl(['-addr', follower.grpc, '-timeout', '30s', '-token-file', token, ...args])).stdout;
   assert.match(await run('group', 'set', 'zed', 'cy,bob', '-name', 'The last'), /^GROUP.*\nzed +The last +bob,cy\n$/);
   assert.match(await run('group', 'list'), /\nzed +The last +bob,cy\n$/);
   assert.deepEqual(JSON.parse(await run('group', 'list', '-o', 'json')).groups.at(-1).memberIds, ['bob', 'cy']);

@@ -22,11 +22,22 @@ let team;
 let follower;
 
 before(async () => {
-  team = await (await Team.create({ irc: true, extra: 'mcp: {enabled: true}\nsearch: {enabled: true}\nfiles: {quota: 1MiB}', auth: `    staff: {channels: {"*": [read, send, create]}, conversations: [create], kv: {"*": [read]}}
+  team = await (
+    await Team.create({
+      irc: true,
+      extra: 'mcp: {enabled: true}\nsearch: {enabled: true}\nfiles: {quota: 1MiB}',
+      auth: `    staff: {channels: {"*": [read, send, create]}, conversations: [create], kv: {"*": [read]}}
     boss: {channels: {"*": [read, send, create, manage]}, conversations: [create], cluster: [users]}
-    narrow: {channels: {"open-*": [read, send]}}` })).start();
+    narrow: {channels: {"open-*": [read, send]}}`,
+    })
+  ).start();
   users.root = team.root;
-  for (const [who, role] of [['boss', 'boss'], ['ann', 'staff'], ['bob', 'staff']]) users[who] = await team.join(who, [role]);
+  for (const [who, role] of [
+    ['boss', 'boss'],
+    ['ann', 'staff'],
+    ['bob', 'staff'],
+  ])
+    users[who] = await team.join(who, [role]);
   follower = team.cluster.nodes.find((node) => node !== team.cluster.knownLeader);
 });
 after(() => team.destroy());
@@ -40,7 +51,8 @@ const add = (channelId, ...userIds) => call('boss', 'AddChannelMembers', { chann
 const say = (who, channelId, text, more) => call(who, 'SendMessage', { channelId, payload: base64(text), ...more });
 const channelsOf = async (who) => (await call(who, 'ListChannels', {})).channels;
 const idsOf = async (who) => (await channelsOf(who)).map(({ channelId }) => channelId);
-const hasGuests = async (who, channelId) => (await channelsOf(who)).find((row) => row.channelId === channelId).hasGuests === true;
+const hasGuests = async (who, channelId) =>
+  (await channelsOf(who)).find((row) => row.channelId === channelId).hasGuests === true;
 const found = async (who, request) => (await call(who, 'ListUsers', request)).users.map(({ userId }) => userId);
 const userOf = async (userId) => (await call('root', 'GetUsers', { userIds: [userId] })).users[0];
 
@@ -64,7 +76,9 @@ test('a guest reads and sends in their channels, and every other one is absent',
       const outcomes = [];
       for (const channelId of [shared, other, lobby]) {
         for (const method of ['SendMessage', 'ReadHistory', 'JoinChannel', 'MarkRead']) {
-          outcomes.push(await outcomeOf(team.grpc(node, credential, method, { channelId, sequence: 1 }, { isSteady: true })));
+          outcomes.push(
+            await outcomeOf(team.grpc(node, credential, method, { channelId, sequence: 1 }, { isSteady: true })),
+          );
         }
       }
       assert.deepEqual(outcomes, [...Array(4).fill('OK'), ...Array(8).fill(ABSENT)]);
@@ -73,10 +87,14 @@ test('a guest reads and sends in their channels, and every other one is absent',
   assert.deepEqual(await idsOf('gia'), [shared]);
   assert.deepEqual([await hasGuests('ann', shared), await hasGuests('ann', other)], [true, false]);
   assert.deepEqual((await call('gia', 'WhoAmI', {})).user.roles, []);
-  assert.equal(await outcomeOf(team.call(bearer(team.issuer.token('gia', ['boss'])), 'ListChannels')), 'UNAUTHENTICATED TOKEN_INVALID');
+  assert.equal(
+    await outcomeOf(team.call(bearer(team.issuer.token('gia', ['boss'])), 'ListChannels')),
+    'UNAUTHENTICATED TOKEN_INVALID',
+  );
 
   await Promise.all([shared, other].map((channelId) => say('ann', channelId, 'zeppelin')));
-  const search = async (who) => (await call(who, 'SearchMessages', { query: 'zeppelin' })).hits.map(({ channelId }) => channelId);
+  const search = async (who) =>
+    (await call(who, 'SearchMessages', { query: 'zeppelin' })).hits.map(({ channelId }) => channelId);
   await until('the index', async () => (await search('ann')).length === 2);
   assert.deepEqual(await search('gia'), [shared]);
 
@@ -84,7 +102,10 @@ test('a guest reads and sends in their channels, and every other one is absent',
   for (const channelId of [shared, other]) {
     const { fileId } = await upload(follower, channelId, 'plans', { headers: users.ann });
     await say('ann', channelId, '', { fileIds: [fileId] });
-    statuses.push((await download(follower, fileId, users.gia)).status, (await post(follower, channelId, 'mine', { headers: users.gia })).status < 300);
+    statuses.push(
+      (await download(follower, fileId, users.gia)).status,
+      (await post(follower, channelId, 'mine', { headers: users.gia })).status < 300,
+    );
   }
   assert.deepEqual(statuses, [200, true, 404, false]);
 });
@@ -95,11 +116,19 @@ test('a guest adds nobody and creates nothing, not even as an owner', async () =
   await inviteGuest('gus', [channelId, secret]);
   await call('boss', 'SetChannelOwner', { channelId: secret, userId: 'gus' });
   for (const [method, request] of [
-    ['AddChannelMembers', { channelId, userIds: ['ann'] }], ['AddChannelMembers', { channelId: secret, userIds: ['ann'] }],
-    ['CreateChannel', { channelId: 'mine' }], ['CreatePrivateChannel', {}], ['CreateInvite', {}], ['DeleteChannel', { channelId }],
-    ['CreateIncomingHook', { channelId, name: 'x' }], ['CreateIncomingHook', { channelId: secret, name: 'x' }],
-    ['ListHooks', { channelId: secret }], ['SetGuest', { userId: 'gus' }], ['ListUsers', { filter: 'GUESTS' }],
-  ]) assert.equal(await outcome('gus', method, request), FORBIDDEN, method);
+    ['AddChannelMembers', { channelId, userIds: ['ann'] }],
+    ['AddChannelMembers', { channelId: secret, userIds: ['ann'] }],
+    ['CreateChannel', { channelId: 'mine' }],
+    ['CreatePrivateChannel', {}],
+    ['CreateInvite', {}],
+    ['DeleteChannel', { channelId }],
+    ['CreateIncomingHook', { channelId, name: 'x' }],
+    ['CreateIncomingHook', { channelId: secret, name: 'x' }],
+    ['ListHooks', { channelId: secret }],
+    ['SetGuest', { userId: 'gus' }],
+    ['ListUsers', { filter: 'GUESTS' }],
+  ])
+    assert.equal(await outcome('gus', method, request), FORBIDDEN, method);
   assert.equal(await outcome('gus', 'AddChannelMembers', { channelId: 'a', userIds: ['gus'] }), ABSENT);
   await call('gus', 'ListHooks', { creatorId: 'gus' });
   await say('gus', secret, 'like anybody');
@@ -108,11 +137,20 @@ test('a guest adds nobody and creates nothing, not even as an owner', async () =
 test('only a holder of manage adds a guest, and leaving or removal ends access at once', async (t) => {
   const [first, second] = await Promise.all(['first', 'second'].map(create));
   await inviteGuest('gil', [first]);
-  const watchers = await Promise.all([{}, { readerId: 'gil', joinedOnly: true }].map((request) =>
-    openStream(team, 'grpc', follower, users.gil, 'WatchChannels', request)));
-  const shown = (...ids) => Promise.all(watchers.map((watcher) => watcher.until(`${ids}`, () => `${[...watcher.list.keys()].sort()}` === `${ids}`)));
+  const watchers = await Promise.all(
+    [{}, { readerId: 'gil', joinedOnly: true }].map((request) =>
+      openStream(team, 'grpc', follower, users.gil, 'WatchChannels', request),
+    ),
+  );
+  const shown = (...ids) =>
+    Promise.all(
+      watchers.map((watcher) => watcher.until(`${ids}`, () => `${[...watcher.list.keys()].sort()}` === `${ids}`)),
+    );
   const ws = await WsClient.open(follower.http);
-  t.after(() => { watchers.forEach((watcher) => watcher.close()); ws.socket.terminate(); });
+  t.after(() => {
+    watchers.forEach((watcher) => watcher.close());
+    ws.socket.terminate();
+  });
   const identity = await callOn(ws, 'Authenticate', { token: tokenOf('gil') });
   assert.deepEqual([identity.isGuest, identity.grants[0].channels], [true, { first: ['read', 'send'] }]);
   await shown(first);
@@ -141,13 +179,17 @@ test('a node that lags knows a change of a guest at once', async () => {
   const channelId = await create('lagging');
   await inviteGuest('glen', [], { roles: ['staff'] });
   const outcomes = [];
-  for (const [method, request] of [['AddChannelMembers', { channelId, userIds: ['glen'] }], ['RemoveChannelMember', { channelId, userId: 'glen' }], ['SetGuest', { userId: 'glen' }]]) {
+  for (const [method, request] of [
+    ['AddChannelMembers', { channelId, userIds: ['glen'] }],
+    ['RemoveChannelMember', { channelId, userId: 'glen' }],
+    ['SetGuest', { userId: 'glen' }],
+  ]) {
     await call('glen', 'WhoAmI');
     await follower.process.pause();
     await team.call(users.boss, method, request);
     const calls = ['SendMessage', 'ReadHistory'].map((name) => outcome('glen', name, { channelId }));
     follower.process.resume();
-    outcomes.push(...await Promise.all(calls));
+    outcomes.push(...(await Promise.all(calls)));
   }
   assert.deepEqual(outcomes, ['OK', 'OK', ABSENT, ABSENT, 'OK', 'OK']);
 });
@@ -166,7 +208,10 @@ test('a channel that is created again gives no access, and one from the trash do
   await watcher.until('no channel', () => watcher.list.size === 0);
   await call('boss', 'RestoreChannel', { channelId: trashed });
   await watcher.until('the restored one', () => watcher.list.has(trashed));
-  assert.deepEqual([await idsOf('gwen'), await idsOf('gordon'), await hasGuests('ann', channelId)], [[trashed], [trashed], false]);
+  assert.deepEqual(
+    [await idsOf('gwen'), await idsOf('gordon'), await hasGuests('ann', channelId)],
+    [[trashed], [trashed], false],
+  );
 });
 
 test('a channel that is made private keeps only the guests that it lists', async () => {
@@ -174,8 +219,10 @@ test('a channel that is made private keeps only the guests that it lists', async
   for (const userId of ['gert', 'gino']) await inviteGuest(userId, [channelId]);
   const { channel } = await call('boss', 'MakeChannelPrivate', { channelId, memberIds: ['gert'] });
   assert.deepEqual([channel.hasGuests, await idsOf('gert'), await idsOf('gino')], [true, [channel.channelId], []]);
-  assert.deepEqual([await outcome('gert', 'ReadHistory', { channelId }), await outcome('gino', 'ReadHistory', { channelId })],
-    ['NOT_FOUND CHANNEL_MOVED', ABSENT]);
+  assert.deepEqual(
+    [await outcome('gert', 'ReadHistory', { channelId }), await outcome('gino', 'ReadHistory', { channelId })],
+    ['NOT_FOUND CHANNEL_MOVED', ABSENT],
+  );
   await call('boss', 'RemoveChannelMember', { channelId: channel.channelId, userId: 'gert' });
   assert.equal(await hasGuests('boss', channel.channelId), false);
 });
@@ -191,7 +238,10 @@ test('SetGuest keeps the joined channels that the person may read, and can be un
   assert.equal(await hook(), 200);
 
   assert.equal((await call('root', 'SetGuest', { userId: 'sam', isGuest: true })).user.isGuest, true);
-  assert.deepEqual([await idsOf('sam'), await hasGuests('ann', secret), await hasGuests('ann', unreadable)], [[kept, secret], true, false]);
+  assert.deepEqual(
+    [await idsOf('sam'), await hasGuests('ann', secret), await hasGuests('ann', unreadable)],
+    [[kept, secret], true, false],
+  );
   assert.notEqual(await hook(), 200);
   assert.equal((await call('root', 'ListAdminEvents', { limit: 1 })).events[0].method, 'SetGuest');
 
@@ -205,21 +255,34 @@ test('a guest is no admin, and their invites end', async () => {
   const code = await team.invite({}, users.ada);
   for (const userId of ['ada', 'boss']) await call('root', 'SetGuest', { userId, isGuest: true });
   assert.equal(await outcome('root', 'SetGuest', { userId: 'root', isGuest: true }), 'FAILED_PRECONDITION LAST_ADMIN');
-  assert.equal(await outcome('root', 'SetDisabled', { userId: 'root', isDisabled: true }), 'FAILED_PRECONDITION LAST_ADMIN');
+  assert.equal(
+    await outcome('root', 'SetDisabled', { userId: 'root', isDisabled: true }),
+    'FAILED_PRECONDITION LAST_ADMIN',
+  );
   await call('root', 'SetGuest', { userId: 'boss' });
   assert.equal(await outcomeOf(register('late', code)), 'PERMISSION_DENIED INVITE_INVALID');
 });
 
 test('an invite puts anybody into channels, and into a private one only while its maker is a member', async () => {
   const channelId = await create('welcome');
-  const [secret, left, foreign] = [await createPrivate('boss', { history: 'SINCE_JOIN' }), await createPrivate('boss', { memberIds: ['ann'] }), await createPrivate('ann', {})];
+  const [secret, left, foreign] = [
+    await createPrivate('boss', { history: 'SINCE_JOIN' }),
+    await createPrivate('boss', { memberIds: ['ann'] }),
+    await createPrivate('ann', {}),
+  ];
   const direct = (await call('boss', 'OpenDirect', { userIds: ['ann'] })).channel.channelId;
   await say('boss', secret, 'earlier');
   for (const [request, expected] of [
-    [{ channelIds: [foreign] }, ABSENT], [{ channelIds: ['missing'] }, ABSENT], [{ channelIds: [direct] }, 'FAILED_PRECONDITION DIRECT_CHANNEL'],
-    [{ channelIds: Array(51).fill(channelId) }, INVALID], [{ channelIds: [''] }, INVALID], [{ isGuest: true, userId: 'ann' }, INVALID],
-    [{ guestUntilUnixMs: Date.now() + 60000 }, INVALID], [{ isGuest: true, guestUntilUnixMs: 1 }, INVALID],
-  ]) assert.equal(await outcome('boss', 'CreateInvite', request), expected, JSON.stringify(request));
+    [{ channelIds: [foreign] }, ABSENT],
+    [{ channelIds: ['missing'] }, ABSENT],
+    [{ channelIds: [direct] }, 'FAILED_PRECONDITION DIRECT_CHANNEL'],
+    [{ channelIds: Array(51).fill(channelId) }, INVALID],
+    [{ channelIds: [''] }, INVALID],
+    [{ isGuest: true, userId: 'ann' }, INVALID],
+    [{ guestUntilUnixMs: Date.now() + 60000 }, INVALID],
+    [{ isGuest: true, guestUntilUnixMs: 1 }, INVALID],
+  ])
+    assert.equal(await outcome('boss', 'CreateInvite', request), expected, JSON.stringify(request));
   const code = await team.invite({ roles: ['staff'], channelIds: [channelId, secret, left] }, users.boss);
   await call('boss', 'RemoveChannelMember', { channelId: left });
   assert.equal((await register('new', code)).isGuest, false);
@@ -229,7 +292,8 @@ test('an invite puts anybody into channels, and into a private one only while it
 });
 
 test('an invite skips a channel that was archived or made private since, and the node logs it', async () => {
-  const skipped = () => team.cluster.nodes.flatMap((node) => node.process.events('invite_channels_skipped')).map(({ user }) => user);
+  const skipped = () =>
+    team.cluster.nodes.flatMap((node) => node.process.events('invite_channels_skipped')).map(({ user }) => user);
   const [kept, archived, moved] = [await create('inv-kept'), await create('inv-archived'), await create('inv-moved')];
   const code = await team.invite({ isGuest: true, channelIds: [kept, archived, moved] }, users.boss);
   await inviteGuest('early', [kept]);
@@ -250,11 +314,25 @@ test('a guest finds only the members of their channels', async (t) => {
   await add(channelId, 'ann');
   await call('cy', 'OpenDirect', { userIds: ['gale'] });
   assert.deepEqual(await found('gale', {}), ['ann', 'boss', 'cy', 'gale']);
-  assert.deepEqual(await Promise.all([{ prefix: 'bo' }, { query: 'emer' }, { afterUserId: 'ann', limit: 2 }].map((request) => found('gale', request))),
-    [['boss'], ['ann'], ['boss', 'cy']]);
-  assert.deepEqual(await Promise.all([['ann', 'cy', 'gale'], ['ann', 'bob'], ['nobody']].map((userIds) => outcome('gale', 'OpenDirect', { userIds }))),
-    ['OK', 'NOT_FOUND USER_NOT_FOUND', 'NOT_FOUND USER_NOT_FOUND']);
-  assert.deepEqual((await call('gale', 'GetUsers', { userIds: ['bob', 'cy'] })).users.map(({ displayName, status }) => [displayName, status]), [['cy', null]]);
+  assert.deepEqual(
+    await Promise.all(
+      [{ prefix: 'bo' }, { query: 'emer' }, { afterUserId: 'ann', limit: 2 }].map((request) => found('gale', request)),
+    ),
+    [['boss'], ['ann'], ['boss', 'cy']],
+  );
+  assert.deepEqual(
+    await Promise.all(
+      [['ann', 'cy', 'gale'], ['ann', 'bob'], ['nobody']].map((userIds) => outcome('gale', 'OpenDirect', { userIds })),
+    ),
+    ['OK', 'NOT_FOUND USER_NOT_FOUND', 'NOT_FOUND USER_NOT_FOUND'],
+  );
+  assert.deepEqual(
+    (await call('gale', 'GetUsers', { userIds: ['bob', 'cy'] })).users.map(({ displayName, status }) => [
+      displayName,
+      status,
+    ]),
+    [['cy', null]],
+  );
 
   const clients = {};
   for (const who of ['ann', 'bob', 'gale']) {
@@ -270,7 +348,10 @@ test('a guest finds only the members of their channels', async (t) => {
   assert.match(await ask('ann', 'ISON bob'), / 303 ann :?bob/);
   assert.doesNotMatch(await ask('gale', 'ISON bob'), /bob/);
   assert.doesNotMatch(await ask('gale', 'LIST'), /#a /);
-  assert.deepEqual((await callTool(follower, users.gale, 'find_people', { query: 'bo' })).people.map(({ userId }) => userId), ['boss']);
+  assert.deepEqual(
+    (await callTool(follower, users.gale, 'find_people', { query: 'bo' })).people.map(({ userId }) => userId),
+    ['boss'],
+  );
 });
 
 test('IRC and MCP say who is a guest', async (t) => {
@@ -285,8 +366,14 @@ test('IRC and MCP say who is a guest', async (t) => {
   assert.doesNotMatch(await whois('boss'), / 320 /);
   const tool = (name, input) => callTool(follower, users.ann, name, input);
   assert.equal((await tool('find_people', { query: 'gwyn' })).people[0].isGuest, true);
-  assert.deepEqual((await tool('list_members', { channelId })).people.map(({ isGuest }) => isGuest), [undefined, true]);
-  assert.deepEqual((await tool('read_messages', { channelId })).messages.map(({ isFromGuest }) => isFromGuest), [true, undefined]);
+  assert.deepEqual(
+    (await tool('list_members', { channelId })).people.map(({ isGuest }) => isGuest),
+    [undefined, true],
+  );
+  assert.deepEqual(
+    (await tool('read_messages', { channelId })).messages.map(({ isFromGuest }) => isFromGuest),
+    [true, undefined],
+  );
 });
 
 test('a mention in another channel does not reach a guest', async () => {
@@ -297,7 +384,8 @@ test('a mention in another channel does not reach a guest', async () => {
   await call('ann', 'SendMessages', { messages: [mention(mine), mention(elsewhere)] });
   await call('root', 'SetGuest', { userId: 'ivy', isGuest: true });
   await call('ann', 'SendMessage', mention(elsewhere));
-  const inbox = async () => (await call('ivy', 'ListInbox', {})).items.map(({ channelId, message }) => `${channelId} ${message.sequence}`);
+  const inbox = async () =>
+    (await call('ivy', 'ListInbox', {})).items.map(({ channelId, message }) => `${channelId} ${message.sequence}`);
   assert.deepEqual(await inbox(), ['inbox 1']);
   await call('root', 'SetGuest', { userId: 'ivy' });
   assert.ok(!(await inbox()).includes('elsewhere 2'));
@@ -311,11 +399,19 @@ test('the leader disables a guest at the end date', async () => {
   assert.deepEqual(await found('root', { filter: 'DISABLED' }), []);
   await call('root', 'SetGuest', { userId: 'gary', isGuest: true, untilUnixMs: Date.now() + 200 });
   await until('the end', async () => (await userOf('gary')).isDisabled);
-  assert.deepEqual([await outcome('gary', 'WhoAmI'), await outcome('greta', 'WhoAmI')], ['UNAUTHENTICATED USER_DISABLED', 'OK']);
+  assert.deepEqual(
+    [await outcome('gary', 'WhoAmI'), await outcome('greta', 'WhoAmI')],
+    ['UNAUTHENTICATED USER_DISABLED', 'OK'],
+  );
   assert.deepEqual(await found('root', { filter: 'DISABLED' }), ['gary']);
   assert.deepEqual(await found('root', { filter: 'GUESTS', prefix: 'gr' }), ['greta']);
   const searches = [{ query: 'ga' }, { query: 'gr' }, { query: '!' }, { afterUserId: 'gary' }];
-  assert.deepEqual(await Promise.all(searches.map((request) => found('root', { filter: 'DISABLED', ...request }))), [['gary'], [], [], []]);
+  assert.deepEqual(await Promise.all(searches.map((request) => found('root', { filter: 'DISABLED', ...request }))), [
+    ['gary'],
+    [],
+    [],
+    [],
+  ]);
 
   assert.equal(await outcome('root', 'SetDisabled', { userId: 'gary' }), 'FAILED_PRECONDITION GUEST_ENDED');
   await call('root', 'SetGuest', { userId: 'gary', isGuest: true, untilUnixMs: later });
@@ -325,21 +421,47 @@ test('the leader disables a guest at the end date', async () => {
 
 test('an imported guest gets the channels that list them, and is told how to claim the account', async () => {
   await call('boss', 'ImportUser', { sourceKey: 'u1', userId: 'imp', isGuest: true });
-  const { channelId } = await call('boss', 'ImportChannel', { sourceKey: 'c1', channelId: 'imported', memberIds: ['imp', 'ann'] });
+  const { channelId } = await call('boss', 'ImportChannel', {
+    sourceKey: 'c1',
+    channelId: 'imported',
+    memberIds: ['imp', 'ann'],
+  });
   assert.deepEqual(await found('root', { filter: 'UNCLAIMED' }), ['imp']);
   const client = team.client(team.cluster.knownLeader);
-  const error = await client.call(client.stubs.find((stub) => stub.Register), 'Register', { code: await team.invite(), userId: 'imp', password: PASSWORD }).catch((refusal) => refusal);
-  assert.deepEqual([errorDetails(error).info.reason, errorDetails(error).info.metadata], ['USER_EXISTS', { unclaimed: 'true' }]);
+  const error = await client
+    .call(
+      client.stubs.find((stub) => stub.Register),
+      'Register',
+      { code: await team.invite(), userId: 'imp', password: PASSWORD },
+    )
+    .catch((refusal) => refusal);
+  assert.deepEqual(
+    [errorDetails(error).info.reason, errorDetails(error).info.metadata],
+    ['USER_EXISTS', { unclaimed: 'true' }],
+  );
   assert.equal((await register('imp', await team.invite({ userId: 'imp' }))).isGuest, true);
   assert.deepEqual(await idsOf('imp'), [channelId]);
 });
 
 test('raftogramctl invites, makes and lists guests', async () => {
   const channelId = await create('ctl');
-  const flags = ['-addr', follower.grpc, '-timeout', '30s', '-token-file', saveSecret(team.cluster.dir, 'boss.token', tokenOf('boss'))];
+  const flags = [
+    '-addr',
+    follower.grpc,
+    '-timeout',
+    '30s',
+    '-token-file',
+    saveSecret(team.cluster.dir, 'boss.token', tokenOf('boss')),
+  ];
   const run = async (...args) => (await ctl([...flags, ...args])).stdout;
-  const user = await register('zed', JSON.parse(await run('invite', '-guest', '-channels', `${channelId},a`, '-until', '30d', '-o', 'json')).code);
-  assert.deepEqual([Math.round((user.guestUntilUnixMs - Date.now()) / 86400000), await idsOf('zed')], [30, ['a', channelId]]);
+  const user = await register(
+    'zed',
+    JSON.parse(await run('invite', '-guest', '-channels', `${channelId},a`, '-until', '30d', '-o', 'json')).code,
+  );
+  assert.deepEqual(
+    [Math.round((user.guestUntilUnixMs - Date.now()) / 86400000), await idsOf('zed')],
+    [30, ['a', channelId]],
+  );
   assert.match(await run('user', 'guest', 'zed', '-until', '2999-01-02'), /\nzed +guest +until 2999-01-02/);
   assert.match(await run('user', 'list', '-filter', 'guests', '-prefix', 'z'), /^USER.*\nzed +guest .*\n$/);
   await call('root', 'SetGuest', { userId: 'zed', isGuest: true, untilUnixMs: Date.now() + 200 });

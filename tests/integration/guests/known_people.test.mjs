@@ -27,8 +27,14 @@ const known = async (more, who = 'gia') => (await call(who, 'GetUsers', { userId
 const knownIds = async (more, who) => (await known(more, who)).map(({ userId }) => userId);
 
 before(async () => {
-  team = await (await Team.create({ size: 1, irc: true, extra: 'mcp: {enabled: true}\nslack: {enabled: true}',
-    auth: '    staff: {channels: {"*": [read, send, create, manage]}, conversations: [create]}' })).start();
+  team = await (
+    await Team.create({
+      size: 1,
+      irc: true,
+      extra: 'mcp: {enabled: true}\nslack: {enabled: true}',
+      auth: '    staff: {channels: {"*": [read, send, create, manage]}, conversations: [create]}',
+    })
+  ).start();
   [node] = team.cluster.nodes;
   users.root = team.root;
   for (const who of PEOPLE) {
@@ -60,7 +66,10 @@ test('GetUsers gives a guest her contacts, and the authors of readable messages 
   assert.deepEqual(await knownIds({ channelId: 'shared', sequences }), ['left', 'cy', 'ann', 'gia']);
   assert.deepEqual(await knownIds({ channelId: secret, sequences }, 'cy'), PEOPLE);
   assert.equal(await outcomeOf(known({ sequences: [...sequences, 1] })), 'INVALID_ARGUMENT INVALID_FIELD');
-  assert.equal((await callTool(node, users.gia, 'read_messages', { channelId: 'shared' })).messages[0].authorName, 'Dr left');
+  assert.equal(
+    (await callTool(node, users.gia, 'read_messages', { channelId: 'shared' })).messages[0].authorName,
+    'Dr left',
+  );
 });
 
 test('a guest gets the pictures of those people alone', async () => {
@@ -70,7 +79,13 @@ test('a guest gets the pictures of those people alone', async () => {
   const named = await known({ channelId: 'shared', sequences: [1] });
   assert.deepEqual(await statuses(named), [200, 200, 200, 200]);
   assert.equal(await statusOf(named[0].avatarUrl.replace('left', 'boss')), 404);
-  for (const userId of [`boss~1~${Buffer.from('hidden').toString('hex')}`, 'left~', 'left~1~7', `left~1~${'61'.repeat(300)}`, '~']) {
+  for (const userId of [
+    `boss~1~${Buffer.from('hidden').toString('hex')}`,
+    'left~',
+    'left~1~7',
+    `left~1~${'61'.repeat(300)}`,
+    '~',
+  ]) {
     assert.equal(await outcomeOf(call('gia', 'GetAvatar', { userId })), 'NOT_FOUND AVATAR_NOT_FOUND', userId);
   }
 });
@@ -86,18 +101,38 @@ test('no protocol tells a guest an unknown person from an id without an account'
     const responses = [];
     const userIds = [userId];
     const inChannels = ['shared', own].flatMap((channelId) => [
-      ['AddChannelMembers', { channelId, userIds }], ['RemoveChannelMember', { channelId, userId }], ['SetChannelOwner', { channelId, userId }],
-      ['SetChannelPolicy', { channelId, policy: { posting: 'RESTRICTED', posterIds: userIds } }], ['SetChannelPolicy', { channelId, policy: {} }],
-      ['SendMessage', { channelId, authorId: userId }]]);
-    for (const [method, request] of [...inChannels, ['GetUsers', { userIds }], ['GetOnline', { userIds }], ['OpenDirect', { userIds }],
-      ['GetAvatar', { userId }], ['SetAvatar', { userId }], ['ListTokens', { userId }], ['ListUsers', { prefix: userId }],
-      ['ListUnread', { readerId: userId }], ['ListHooks', { creatorId: userId }], ['SetCommands', { botId: userId }]]) {
+      ['AddChannelMembers', { channelId, userIds }],
+      ['RemoveChannelMember', { channelId, userId }],
+      ['SetChannelOwner', { channelId, userId }],
+      ['SetChannelPolicy', { channelId, policy: { posting: 'RESTRICTED', posterIds: userIds } }],
+      ['SetChannelPolicy', { channelId, policy: {} }],
+      ['SendMessage', { channelId, authorId: userId }],
+    ]);
+    for (const [method, request] of [
+      ...inChannels,
+      ['GetUsers', { userIds }],
+      ['GetOnline', { userIds }],
+      ['OpenDirect', { userIds }],
+      ['GetAvatar', { userId }],
+      ['SetAvatar', { userId }],
+      ['ListTokens', { userId }],
+      ['ListUsers', { prefix: userId }],
+      ['ListUnread', { readerId: userId }],
+      ['ListHooks', { creatorId: userId }],
+      ['SetCommands', { botId: userId }],
+    ]) {
       responses.push([method, await call('gia', method, request).catch((error) => error.message)]);
     }
     for (const line of ['WHOIS $', 'WHO $', 'USERHOST $', 'PRIVMSG $ :hello', 'INVITE $ #shared', 'KICK #shared $']) {
       responses.push((await irc.ask(line.replace('$', userId))).map(({ raw }) => raw));
     }
-    for (const path of ['users.info?user=', 'bots.info?bot=', 'conversations.open?users=', 'users.conversations?user=', 'chat.postMessage?text=x&channel=@']) {
+    for (const path of [
+      'users.info?user=',
+      'bots.info?bot=',
+      'conversations.open?users=',
+      'users.conversations?user=',
+      'chat.postMessage?text=x&channel=@',
+    ]) {
       responses.push(await slack(path + userId));
     }
     responses.push(await callTool(node, users.gia, 'find_people', { query: userId }));
@@ -112,10 +147,18 @@ test('a guest mentions only her contacts, also in an edit, a batch or a thread',
   const earlier = await inbox('boss');
   const text = '@boss @ann @board @nemo @cy @left';
   const { sequence } = await say('gia', 'shared', 'plain');
-  for (const more of [{}, { kind: 'EDIT', targetSequence: sequence }, { inThread: true, targetSequence: sequence }]) await say('gia', 'shared', text, more);
-  await call('gia', 'SendMessages', { messages: [{ channelId: 'shared', mentioned: { userIds: ['boss', 'ann', 'boss', 'cy'], groupIds: ['board', 'boss'] } }] });
+  for (const more of [{}, { kind: 'EDIT', targetSequence: sequence }, { inThread: true, targetSequence: sequence }])
+    await say('gia', 'shared', text, more);
+  await call('gia', 'SendMessages', {
+    messages: [
+      { channelId: 'shared', mentioned: { userIds: ['boss', 'ann', 'boss', 'cy'], groupIds: ['board', 'boss'] } },
+    ],
+  });
   const { messages } = await call('gia', 'ReadHistory', { channelId: 'shared', afterSequence: sequence });
-  assert.deepEqual(messages.map(({ mentioned }) => mentioned.userIds), Array(4).fill(['ann', 'cy']));
+  assert.deepEqual(
+    messages.map(({ mentioned }) => mentioned.userIds),
+    Array(4).fill(['ann', 'cy']),
+  );
   assert.deepEqual([await inbox('boss'), await inbox('cy')], [earlier, 4]);
 });
 
@@ -129,9 +172,13 @@ test('nothing in a hidden channel causes a frame, or changes a list', async (t) 
   await call('ann', 'SendMessages', { messages: Array(100).fill({ channelId: 'shared', payload: base64('@gia') }) });
   await call('ann', 'RemoveChannelMember', { channelId: lost, userId: 'gia' });
   const [ws, ann] = await Promise.all([WsClient.open(node.http), WsClient.open(node.http)]);
-  t.after(() => { for (const { socket } of [ws, ann]) socket.terminate(); });
+  t.after(() => {
+    for (const { socket } of [ws, ann]) socket.terminate();
+  });
   const frames = [];
-  ws.socket.on('message', (data) => frames.push(...[JSON.parse(data)].flat().filter(({ method }) => method && method !== 'heartbeat')));
+  ws.socket.on('message', (data) =>
+    frames.push(...[JSON.parse(data)].flat().filter(({ method }) => method && method !== 'heartbeat')),
+  );
   await callOn(ws, 'Authenticate', { token: tokenOf('gia') });
   await callOn(ann, 'Authenticate', { token: tokenOf('ann') });
   const watches = [{}, { readerId: 'gia' }, { readerId: 'gia', joinedOnly: true, withPermissions: true }];
@@ -143,7 +190,12 @@ test('nothing in a hidden channel causes a frame, or changes a list', async (t) 
     await until(topic, () => frames.filter(isMarker).length >= watches.length, { every: 5 });
     return frames.splice(0).filter((frame) => !isMarker(frame) || frame.params.changes.length !== 1);
   };
-  const lists = () => Promise.all(['ListChannels', 'ListUnread', 'ListInbox', 'ListThreads', 'ListTrash', 'ListUsers'].map((method) => call('gia', method, {})));
+  const lists = () =>
+    Promise.all(
+      ['ListChannels', 'ListUnread', 'ListInbox', 'ListThreads', 'ListTrash', 'ListUsers'].map((method) =>
+        call('gia', method, {}),
+      ),
+    );
   await until('the lists', () => frames.filter(({ params }) => params.isComplete).length >= watches.length);
   await framesBefore('first marker');
   await say('ann', lost, 'a reply', thread);
@@ -167,10 +219,20 @@ test('nothing in a hidden channel causes a frame, or changes a list', async (t) 
   for (const channelId of ['hidden', lost, secret]) {
     await callOn(ann, 'Subscribe', { channelId });
     const { sequence } = await say('ann', channelId, '@gia @channel');
-    for (const more of [{ inThread: true }, { kind: 'EDIT' }, { kind: 'REACTION' }]) await say('ann', channelId, '@gia @here', { targetSequence: sequence, ...more });
+    for (const more of [{ inThread: true }, { kind: 'EDIT' }, { kind: 'REACTION' }])
+      await say('ann', channelId, '@gia @here', { targetSequence: sequence, ...more });
     await say('ann', channelId, '', { kind: 'DELETE', targetSequence: sequence });
-    for (const [method, request] of [['SetTopic', { topic: 'x' }], ['AddChannelMembers', { userIds: ['cy'] }], ['RemoveChannelMember', { userId: 'cy' }],
-      ['ArchiveChannel', { isArchived: true }], ['ArchiveChannel'], ['TrashChannel'], ['RestoreChannel'], ['DeleteChannel']]) await call('ann', method, { channelId, ...request });
+    for (const [method, request] of [
+      ['SetTopic', { topic: 'x' }],
+      ['AddChannelMembers', { userIds: ['cy'] }],
+      ['RemoveChannelMember', { userId: 'cy' }],
+      ['ArchiveChannel', { isArchived: true }],
+      ['ArchiveChannel'],
+      ['TrashChannel'],
+      ['RestoreChannel'],
+      ['DeleteChannel'],
+    ])
+      await call('ann', method, { channelId, ...request });
   }
   for (const method of ['CreateChannel', 'MakeChannelPrivate']) await call('ann', method, { channelId: 'closing' });
   await settle();
@@ -180,30 +242,41 @@ test('nothing in a hidden channel causes a frame, or changes a list', async (t) 
 
 test('a guest in many channels knows a colleague in the last one, in every message of a batch', async () => {
   const ids = Array.from({ length: 100 }, (_, i) => `many${100 + i}`);
-  await Promise.all(ids.map(async (channelId) => {
-    await call('ann', 'CreateChannel', { channelId });
-    await call('ann', 'AddChannelMembers', { channelId, userIds: ['gia'] });
-  }));
+  await Promise.all(
+    ids.map(async (channelId) => {
+      await call('ann', 'CreateChannel', { channelId });
+      await call('ann', 'AddChannelMembers', { channelId, userIds: ['gia'] });
+    }),
+  );
   // Private channels, such as the one with cy, are searched last.
   const userIds = [...Array.from({ length: 998 }, (_, i) => `nemo${i}`), 'boss', 'cy'];
   assert.deepEqual(await knownIds({ userIds }), ['cy']);
   const [channelId] = ids;
   /** @param {number} count */
-  const send = (count) => call('gia', 'SendMessages', { messages: Array(count).fill({ channelId, payload: base64('@boss @nemo @cy') }) });
+  const send = (count) =>
+    call('gia', 'SendMessages', { messages: Array(count).fill({ channelId, payload: base64('@boss @nemo @cy') }) });
   await send(20);
   const { messages } = await call('gia', 'ReadHistory', { channelId });
-  assert.deepEqual(messages.map(({ mentioned }) => mentioned?.userIds), Array(20).fill(['cy']));
+  assert.deepEqual(
+    messages.map(({ mentioned }) => mentioned?.userIds),
+    Array(20).fill(['cy']),
+  );
   assert.equal(await outcomeOf(send(100)), 'INVALID_ARGUMENT BATCH_TOO_LARGE');
 
   // Nor does one message lose a mention: it is sent whole, or refused.
-  const text = `${userIds.slice(0, 63).map((id) => `@${id}`).join(' ')} @cy`;
+  const text = `${userIds
+    .slice(0, 63)
+    .map((id) => `@${id}`)
+    .join(' ')} @cy`;
   await say('gia', ids[1], text);
   assert.deepEqual((await call('gia', 'ReadHistory', { channelId: ids[1] })).messages[0].mentioned?.userIds, ['cy']);
   for (const suffix of 'ab') {
-    await Promise.all(ids.map(async (id) => {
-      await call('ann', 'CreateChannel', { channelId: id + suffix });
-      await call('ann', 'AddChannelMembers', { channelId: id + suffix, userIds: ['gia'] });
-    }));
+    await Promise.all(
+      ids.map(async (id) => {
+        await call('ann', 'CreateChannel', { channelId: id + suffix });
+        await call('ann', 'AddChannelMembers', { channelId: id + suffix, userIds: ['gia'] });
+      }),
+    );
   }
   assert.equal(await outcomeOf(say('gia', ids[1], text)), 'INVALID_ARGUMENT BATCH_TOO_LARGE');
 });

@@ -26,14 +26,22 @@ before(async () => {
 after(() => team?.destroy());
 
 test('its pages have exactly the contacts that match', async () => {
-  for (const [request, start] of [[{ limit: 1000 }, 'p'], [{ prefix: 'p1', limit: 70 }, 'p1'], [{ query: 'p1', limit: 1000 }, 'p1'], [{ query: 'p12' }, 'p12']]) {
+  for (const [request, start] of [
+    [{ limit: 1000 }, 'p'],
+    [{ prefix: 'p1', limit: 70 }, 'p1'],
+    [{ query: 'p1', limit: 1000 }, 'p1'],
+    [{ query: 'p12' }, 'p12'],
+  ]) {
     const found = [];
     for (let hasMore = true; hasMore;) {
       const page = await team.call(guest, 'ListUsers', { ...request, afterUserId: found.at(-1) });
       found.push(...page.users.map(({ userId }) => userId));
       ({ hasMore } = page);
     }
-    assert.deepEqual(found.filter((id) => id !== 'gus' && id !== 'root'), IDS.filter((id) => id.startsWith(start) && isContact(id)));
+    assert.deepEqual(
+      found.filter((id) => id !== 'gus' && id !== 'root'),
+      IDS.filter((id) => id.startsWith(start) && isContact(id)),
+    );
   }
 });
 
@@ -41,8 +49,9 @@ test("it costs the node about as much CPU time as a member's", async () => {
   const cpuSeconds = () => metric(team.cluster.nodes[0], 'process_cpu_seconds_total', team.operator);
   const costOf = async (caller) => {
     const start = await cpuSeconds();
-    for (let i = 0; i < 100; i++) for (const request of [{ query: 'p2999' }, { prefix: 'nobody' }]) await team.call(caller, 'ListUsers', request);
-    return await cpuSeconds() - start;
+    for (let i = 0; i < 100; i++)
+      for (const request of [{ query: 'p2999' }, { prefix: 'nobody' }]) await team.call(caller, 'ListUsers', request);
+    return (await cpuSeconds()) - start;
   };
   await team.call(team.root, 'ListUsers', { query: 'p' }); // builds the index
   const [ofMember, ofGuest] = [await costOf(team.root), await costOf(guest)];

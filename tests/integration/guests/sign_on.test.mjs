@@ -19,8 +19,12 @@ test('the roles from single sign-on count for nothing, until the guest is a memb
   const stream = await openStream(team, 'grpc', follower, jwt, 'Subscribe', { channelId: 'a' });
   await call(jwt, 'SendMessage', { channelId: 'a' });
   await stream.until('the message', () => stream.messages.length === 1);
-  const outcomes = (headers) => Promise.all([['SendMessage', { channelId: 'joined' }], ['SendMessage', { channelId: 'a' }], ['ListAdminEvents']]
-    .map(([method, request]) => outcomeOf(call(headers, method, request))));
+  const outcomes = (headers) =>
+    Promise.all(
+      [['SendMessage', { channelId: 'joined' }], ['SendMessage', { channelId: 'a' }], ['ListAdminEvents']].map(
+        ([method, request]) => outcomeOf(call(headers, method, request)),
+      ),
+    );
 
   await team.call(team.root, 'SetGuest', { userId, isGuest: true });
   const session = bearer((await site.browser(follower).logIn(claims)).token);

@@ -20,10 +20,12 @@ describe('refused posts', () => {
       auth: '    keeper: {channels: {"*": [read, send, manage]}}\n',
       extra: 'raft: {election_timeout: 1500ms}',
     });
-    closeProxies = await putProxiesBetween(team.cluster, (left, right, to) => left.on('data', (data) => {
-      if (held !== null && to === follower) held.push(() => right.write(data));
-      else right.write(data);
-    }));
+    closeProxies = await putProxiesBetween(team.cluster, (left, right, to) =>
+      left.on('data', (data) => {
+        if (held !== null && to === follower) held.push(() => right.write(data));
+        else right.write(data);
+      }),
+    );
     await team.start();
     keeper = await team.join('keeper', ['keeper']);
     [follower] = team.cluster.followersOf(await team.cluster.leader());
@@ -35,7 +37,8 @@ describe('refused posts', () => {
 
   const post = (path, body, headers) => exchange(follower, path, { method: 'POST', body, headers });
   const newHook = async () => (await team.call(keeper, 'CreateIncomingHook', { channelId: 'a', name: 'ci' })).path;
-  const metric = async (name) => valueOf(parseMetrics((await exchange(follower, '/metrics', { headers: team.operator })).text), `raftogram_${name}`);
+  const metric = async (name) =>
+    valueOf(parseMetrics((await exchange(follower, '/metrics', { headers: team.operator })).text), `raftogram_${name}`);
   const parsed = () => metric('http_hook_bodies_parsed_total');
 
   test('a follower that does not know the hook yet handles its posts as any other node', async () => {
@@ -45,9 +48,16 @@ describe('refused posts', () => {
       const path = await newHook();
       const requests = await metric('http_requests_total');
       const key = { 'idempotency-key': 'k' };
-      responses = Promise.all([post(path, '{"text": "early"}', key), post(path, '{"text": "early"}', key), post(path, '{"text": ""}')]);
+      responses = Promise.all([
+        post(path, '{"text": "early"}', key),
+        post(path, '{"text": "early"}', key),
+        post(path, '{"text": ""}'),
+      ]);
       let polls = 0;
-      await until('the posts at the follower', async () => await metric('http_requests_total') >= requests + 3 + ++polls);
+      await until(
+        'the posts at the follower',
+        async () => (await metric('http_requests_total')) >= requests + 3 + ++polls,
+      );
       assert.equal(await parsed(), 0);
     } finally {
       for (const write of held.splice(0)) write();

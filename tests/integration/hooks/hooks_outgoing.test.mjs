@@ -25,13 +25,17 @@ describe('outgoing hooks', () => {
   const call = (method, request, caller = keeper) => team.call(caller, method, request);
   const send = (channelId, text, more = {}) => call('SendMessage', { channelId, payload: Buffer.from(text), ...more });
   const sequences = (deliveries) => deliveries.map(({ json }) => Number(json.message.sequence));
-  const listed = (channelId, isReached) => until(`the hook of ${channelId}`, async () => {
-    const [hook] = (await call('ListHooks', { channelId })).hooks;
-    assert.ok(isReached(hook), JSON.stringify(hook));
-    return hook ?? true;
-  });
-  const metric = async (name) => valueOf(
-    parseMetrics((await exchange(team.cluster.knownLeader, '/metrics', { headers: team.operator })).text), `raftogram_${name}`);
+  const listed = (channelId, isReached) =>
+    until(`the hook of ${channelId}`, async () => {
+      const [hook] = (await call('ListHooks', { channelId })).hooks;
+      assert.ok(isReached(hook), JSON.stringify(hook));
+      return hook ?? true;
+    });
+  const metric = async (name) =>
+    valueOf(
+      parseMetrics((await exchange(team.cluster.knownLeader, '/metrics', { headers: team.operator })).text),
+      `raftogram_${name}`,
+    );
 
   // A channel with a hook that posts to the path of the same name.
   async function hooked(channelId, { to = receiver, format = 'JSON', caller } = {}) {
@@ -42,11 +46,13 @@ describe('outgoing hooks', () => {
   async function reload(section) {
     webhooks = section;
     team.cluster.writeConfigs();
-    await Promise.all(team.cluster.nodes.map(({ process }) => {
-      const count = process.events('reloaded').length;
-      process.signal('SIGHUP');
-      return until('the reload', () => process.events('reloaded').length > count);
-    }));
+    await Promise.all(
+      team.cluster.nodes.map(({ process }) => {
+        const count = process.events('reloaded').length;
+        process.signal('SIGHUP');
+        return until('the reload', () => process.events('reloaded').length > count);
+      }),
+    );
   }
 
   before(async () => {
@@ -81,7 +87,10 @@ describe('outgoing hooks', () => {
     assert.deepEqual(Object.keys(text), ['type', 'clusterId', 'channelId', 'message']);
     const { clusterId } = await team.cluster.status(team.cluster.knownLeader);
     assert.deepEqual([text.type, text.clusterId, text.channelId], ['message', clusterId, 'json']);
-    assert.deepEqual([text.message.authorId, text.message.text, text.message.payload], ['keeper', 'grüße "x"\n', undefined]);
+    assert.deepEqual(
+      [text.message.authorId, text.message.text, text.message.payload],
+      ['keeper', 'grüße "x"\n', undefined],
+    );
     assert.deepEqual([binary.message.text, binary.message.payload], [undefined, '/wA=']);
     assert.equal(reaction.message.kind, 'REACTION');
     assert.equal(new Set(deliveries.map(({ headers }) => headers['webhook-id'])).size, 4);
@@ -98,20 +107,36 @@ describe('outgoing hooks', () => {
     await send('slack', '+', { kind: 'REACTION', targetSequence: 1 });
     await send('slack', ' \n');
     await call('PostToHook', { secret: path.slice('/hooks/'.length), content: 'echo' });
-    const { fileId } = await upload(team.cluster.knownLeader, 'slack', Buffer.from('x'), { headers: keeper, name: '<a>.txt' });
+    const { fileId } = await upload(team.cluster.knownLeader, 'slack', Buffer.from('x'), {
+      headers: keeper,
+      name: '<a>.txt',
+    });
     await send('slack', 'see', { fileIds: [fileId] });
-    assert.deepEqual((await receiver.received('/slack', 2)).map(({ json }) => json), [
-      { text: '&lt;!channel&gt; &amp; &lt;@U1&gt;', username: 'keeper' },
-      { text: 'see\n[file: &lt;a&gt;.txt]', username: 'keeper' },
-    ]);
+    assert.deepEqual(
+      (await receiver.received('/slack', 2)).map(({ json }) => json),
+      [
+        { text: '&lt;!channel&gt; &amp; &lt;@U1&gt;', username: 'keeper' },
+        { text: 'see\n[file: &lt;a&gt;.txt]', username: 'keeper' },
+      ],
+    );
   });
 
   test('only listed hosts and ports are accepted, and errors show no more than the origin', async () => {
     const create = (url) => call('CreateOutgoingHook', { channelId: 'a', name: 'bot', url });
     for (const url of [`${secure.origin}/hidden`, `${receiver.origin.replace('127.0.0.1', 'localhost')}/hidden`]) {
-      await assert.rejects(create(url), (error) => error.outcome === 'PERMISSION_DENIED HOST_NOT_ALLOWED' && !/hidden/.test(error.message));
+      await assert.rejects(
+        create(url),
+        (error) => error.outcome === 'PERMISSION_DENIED HOST_NOT_ALLOWED' && !/hidden/.test(error.message),
+      );
     }
-    for (const url of ['', receiver.host, `ftp://${receiver.host}/`, `http://u:p@${receiver.host}/`, `http://@${receiver.host}/`, `${receiver.origin}/a b`]) {
+    for (const url of [
+      '',
+      receiver.host,
+      `ftp://${receiver.host}/`,
+      `http://u:p@${receiver.host}/`,
+      `http://@${receiver.host}/`,
+      `${receiver.origin}/a b`,
+    ]) {
       assert.equal(await outcomeOf(create(url)), 'INVALID_ARGUMENT INVALID_FIELD', url);
     }
   });
@@ -132,7 +157,7 @@ describe('outgoing hooks', () => {
 
   test('a redirect is a failure, the retry reads the message again, and 410 ends the hook', async () => {
     let first;
-    receiver.handlers.set('/moved', (response) => (first ? response.writeHead(410).end() : first = response));
+    receiver.handlers.set('/moved', (response) => (first ? response.writeHead(410).end() : (first = response)));
     await hooked('moved');
     await send('moved', 'regretted');
     await receiver.received('/moved', 1);
@@ -140,7 +165,10 @@ describe('outgoing hooks', () => {
     first.writeHead(307, { location: '/elsewhere' }).end();
     await listed('moved', (hook) => hook === undefined);
     const [one, two, ...more] = receiver.at('/moved');
-    assert.deepEqual([one.json.message.text, two.json.message.text, two.json.message.isDeleted], ['regretted', '', true]);
+    assert.deepEqual(
+      [one.json.message.text, two.json.message.text, two.json.message.isDeleted],
+      ['regretted', '', true],
+    );
     assert.equal(one.headers['webhook-id'], two.headers['webhook-id']);
     assert.deepEqual([...more, ...receiver.at('/elsewhere')], []);
   });
@@ -149,7 +177,10 @@ describe('outgoing hooks', () => {
     await hooked('paused', { caller: await team.join('leaver', ['keeper']) });
     await call('SetDisabled', { userId: 'leaver', isDisabled: true }, team.root);
     for (const text of ['one', 'two', 'three']) await send('paused', text);
-    await until('the pause', async () => await metric('hooks_paused') === 1 && await metric('hook_lag_messages') === 3);
+    await until(
+      'the pause',
+      async () => (await metric('hooks_paused')) === 1 && (await metric('hook_lag_messages')) === 3,
+    );
     await call('PurgeChannel', { channelId: 'paused', upToSequence: 2 });
     await call('SetDisabled', { userId: 'leaver', isDisabled: false }, team.root);
     assert.deepEqual(sequences(await receiver.received('/paused', 1)), [3]);
@@ -158,7 +189,9 @@ describe('outgoing hooks', () => {
   });
 
   test('a private channel is posted under its id', async () => {
-    const { channel: { channelId } } = await call('CreatePrivateChannel', { name: 'Secret' });
+    const {
+      channel: { channelId },
+    } = await call('CreatePrivateChannel', { name: 'Secret' });
     await call('CreateOutgoingHook', { channelId, name: 'bot', url: `${receiver.origin}/private` });
     await send(channelId, 'hush');
     const [{ json }] = await receiver.received('/private', 1);
@@ -198,10 +231,11 @@ describe('outgoing hooks', () => {
 
   test('the next leader repeats only the open request after SIGTERM, and keeps the order after SIGKILL', async () => {
     const { cluster } = team;
-    const hangAt = (sequence) => receiver.handlers.set('/failover', (response, { json }) => {
-      if (Number(json.message.sequence) === sequence) receiver.handlers.clear();
-      else response.end();
-    });
+    const hangAt = (sequence) =>
+      receiver.handlers.set('/failover', (response, { json }) => {
+        if (Number(json.message.sequence) === sequence) receiver.handlers.clear();
+        else response.end();
+      });
     const sendUpTo = async (count) => {
       for (let last = 0; last < count;) last = Number((await send('failover', 'x')).sequence);
     };

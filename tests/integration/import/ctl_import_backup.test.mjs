@@ -9,9 +9,13 @@ import { outcomeOf } from '../lib/accounts.mjs';
 import { download, upload } from '../lib/files.mjs';
 import { Target, skipped } from '../lib/imports.mjs';
 
-const OPTIONS = { size: 1, extra: 'files: {quota: 64MiB}', auth: `    talker: {channels: {"*": [read, send]}, conversations: [create]}
+const OPTIONS = {
+  size: 1,
+  extra: 'files: {quota: 64MiB}',
+  auth: `    talker: {channels: {"*": [read, send]}, conversations: [create]}
     boss: {channels: {"*": [read, send, create, moderate, manage]}, cluster: [status, operate, backup, users], conversations: [create, manage]}
-` };
+`,
+};
 
 let target;
 let node;
@@ -28,11 +32,16 @@ before(async () => {
 after(() => target?.stop());
 
 const by = (name, method, request) => target.call(method, request, as[name]);
-const say = async (name, channelId, text, more = {}) => (await by(name, 'SendMessage', { channelId, payload: Buffer.from(text), ...more })).sequence;
-const membersOf = async (channelId) => (await by('boss', 'ListChannelMembers', { channelId })).members.map(({ userId }) => userId);
-const channelOf = async (id) => (await by('boss', 'ListChannels', { prefix: id })).channels.find(({ channelId }) => channelId === id);
-const bring = (path, channel, flags = [], options = {}) => target.import(path, ['-channel', channel, ...flags], { format: 'backup', ...options });
-const refusal = async (path, channel, ...flags) => (await target.run(['import', 'backup', path, '-channel', channel, ...flags], { code: 1 })).stderr;
+const say = async (name, channelId, text, more = {}) =>
+  (await by(name, 'SendMessage', { channelId, payload: Buffer.from(text), ...more })).sequence;
+const membersOf = async (channelId) =>
+  (await by('boss', 'ListChannelMembers', { channelId })).members.map(({ userId }) => userId);
+const channelOf = async (id) =>
+  (await by('boss', 'ListChannels', { prefix: id })).channels.find(({ channelId }) => channelId === id);
+const bring = (path, channel, flags = [], options = {}) =>
+  target.import(path, ['-channel', channel, ...flags], { format: 'backup', ...options });
+const refusal = async (path, channel, ...flags) =>
+  (await target.run(['import', 'backup', path, '-channel', channel, ...flags], { code: 1 })).stderr;
 
 async function create(channelId, ...members) {
   await by('boss', 'CreateChannel', { channelId, name: `The ${channelId}` });
@@ -40,7 +49,7 @@ async function create(channelId, ...members) {
 }
 
 async function save() {
-  const path = join(target.dir, `${saved += 1}.backup`);
+  const path = join(target.dir, `${(saved += 1)}.backup`);
   await target.run(['backup', 'save', path]);
   return path;
 }
@@ -49,12 +58,17 @@ async function save() {
 async function viewOf(channelId, name = 'ann') {
   const history = await target.history(channelId, as[name]);
   const messages = history.filter(({ kind, isDeleted }) => kind === 'MESSAGE' && !isDeleted);
-  const about = (kind, { sequence }) => history.filter((each) => each.kind === kind && each.targetSequence === sequence && !each.isDeleted);
+  const about = (kind, { sequence }) =>
+    history.filter((each) => each.kind === kind && each.targetSequence === sequence && !each.isDeleted);
   const { pins } = await by(name, 'ListPins', { channelId });
   return messages.map((message) => ({
-    author: message.authorId, time: message.timestampUnixMs, payload: (about('EDIT', message).at(-1) ?? message).payload,
-    root: messages.findIndex(({ sequence }) => sequence === message.threadSequence), isThreadOnly: Boolean(message.isThreadOnly),
-    mentioned: message.mentioned?.userIds ?? [], reactions: about('REACTION', message).map(({ authorId, text }) => `${authorId} ${text}`),
+    author: message.authorId,
+    time: message.timestampUnixMs,
+    payload: (about('EDIT', message).at(-1) ?? message).payload,
+    root: messages.findIndex(({ sequence }) => sequence === message.threadSequence),
+    isThreadOnly: Boolean(message.isThreadOnly),
+    mentioned: message.mentioned?.userIds ?? [],
+    reactions: about('REACTION', message).map(({ authorId, text }) => `${authorId} ${text}`),
     isPinned: pins.some((pin) => (pin.message ?? pin).sequence === message.sequence),
     files: message.files.map(({ name: file, sha256, contentType }) => [file, sha256, contentType]),
   }));
@@ -69,21 +83,36 @@ test('a deleted channel comes back with its authors, times, texts, threads, reac
   await say('ann', 'plans', 'Second', { kind: 'EDIT', targetSequence: root });
   await say('ann', 'plans', ' Final :smile: 张伟 \n', { kind: 'EDIT', targetSequence: root });
   // One batch has one time, which must not reorder replies and other messages.
-  await by('bob', 'SendMessages', { messages: [{ inThread: true, targetSequence: root }, {}, { inThread: true, alsoInChannel: true, targetSequence: root }]
-    .map((more, i) => ({ channelId: 'plans', payload: Buffer.from(`Hello @ann ${i}`), ...more })) });
+  await by('bob', 'SendMessages', {
+    messages: [
+      { inThread: true, targetSequence: root },
+      {},
+      { inThread: true, alsoInChannel: true, targetSequence: root },
+    ].map((more, i) => ({ channelId: 'plans', payload: Buffer.from(`Hello @ann ${i}`), ...more })),
+  });
   await say('bob', 'plans', '👍', { kind: 'REACTION', targetSequence: root });
-  await say('cyd', 'plans', '', { kind: 'DELETE', targetSequence: await say('cyd', 'plans', '👎', { kind: 'REACTION', targetSequence: root }) });
+  await say('cyd', 'plans', '', {
+    kind: 'DELETE',
+    targetSequence: await say('cyd', 'plans', '👎', { kind: 'REACTION', targetSequence: root }),
+  });
   await say('cyd', 'plans', '', { kind: 'DELETE', targetSequence: await say('cyd', 'plans', 'Oops') });
   await say('cyd', 'plans', [0, 255, 1, 10]);
   await target.call('SendMessage', { channelId: 'plans', payload: Buffer.from('No account') }, target.team.operator);
   const { fileId } = await upload(node, 'plans', bytes, { name: 'plan.bin', headers: as.ann });
-  await by('ann', 'SetPinned', { channelId: 'plans', sequence: await say('ann', 'plans', '', { fileIds: [fileId] }), isPinned: true });
+  await by('ann', 'SetPinned', {
+    channelId: 'plans',
+    sequence: await say('ann', 'plans', '', { fileIds: [fileId] }),
+    isPinned: true,
+  });
   const [view, members, path] = [await viewOf('plans'), await membersOf('plans'), await save()];
   assert.equal(view.filter(({ isPinned }) => isPinned).length, 1);
   await by('boss', 'DeleteChannel', { channelId: 'plans' });
 
   const { stdout, stderr } = await target.run(['import', 'backup', path, '-channel', 'plans', '-dry-run']);
-  assert.deepEqual([...stdout.matchAll(/^member +(\S+)/gm)].map(([, id]) => id), members);
+  assert.deepEqual(
+    [...stdout.matchAll(/^member +(\S+)/gm)].map(([, id]) => id),
+    members,
+  );
   assert.match(stderr, /warning: .*Later deletions .* removals of members, are undone/);
   assert.equal(await channelOf('plans'), undefined);
   for (let run = 0; run < 2; run += 1) {
@@ -99,13 +128,24 @@ test('a deleted channel comes back with its authors, times, texts, threads, reac
   assert.deepEqual((await download(node, history.at(-1).files[0].fileId, as.ann)).bytes, bytes);
 });
 
-test('a hook\'s post keeps its author, and the report names the marks that are lost', async () => {
+test("a hook's post keeps its author, and the report names the marks that are lost", async () => {
   await create('marks', 'ann');
   const { path: hook } = await by('boss', 'CreateIncomingHook', { channelId: 'marks', name: 'ci' });
-  assert.ok((await fetch(`http://${node.http}${hook}`, { method: 'POST', headers: { 'content-type': 'application/json' }, body: '{"text": "Built"}' })).ok);
+  assert.ok(
+    (
+      await fetch(`http://${node.http}${hook}`, {
+        method: 'POST',
+        headers: { 'content-type': 'application/json' },
+        body: '{"text": "Built"}',
+      })
+    ).ok,
+  );
   await say('ann', 'marks', 'Final', { kind: 'EDIT', targetSequence: await say('ann', 'marks', 'Draft') });
   const report = JSON.stringify(await bring(await save(), 'marks', ['-rename', 'marks=marks2']));
-  assert.deepEqual((await target.history('marks2')).map(({ authorId, text }) => `${authorId} ${text}`), ['hook:ci Built', 'ann Final']);
+  assert.deepEqual(
+    (await target.history('marks2')).map(({ authorId, text }) => `${authorId} ${text}`),
+    ['hook:ci Built', 'ann Final'],
+  );
   assert.match(report, /no longer show that a hook/);
   assert.match(report, /no longer show that they were edited/);
 });
@@ -128,7 +168,9 @@ test('it never writes into a channel that exists, is empty or is in the trash', 
 test('nothing of a person who has been erased since returns', async () => {
   as.eve = await target.team.join('eve', ['boss']);
   await create('erased', 'ann', 'eve');
-  const hers = await say('eve', 'erased', 'Secret', { fileIds: [(await upload(node, 'erased', 'Secret', { headers: as.eve })).fileId] });
+  const hers = await say('eve', 'erased', 'Secret', {
+    fileIds: [(await upload(node, 'erased', 'Secret', { headers: as.eve })).fileId],
+  });
   await say('ann', 'erased', 'Reply', { inThread: true, targetSequence: hers });
   const other = await say('ann', 'erased', 'Mine');
   await say('eve', 'erased', 'Secret', { kind: 'EDIT', targetSequence: other });
@@ -138,14 +180,19 @@ test('nothing of a person who has been erased since returns', async () => {
   await by('boss', 'EraseUser', { userId: 'eve', eraseMessages: true });
 
   const report = await bring(path, 'erased', ['-rename', 'erased=erased2']);
-  assert.deepEqual((await target.history('erased2')).map(({ authorId, text }) => `${authorId} ${text}`), ['ann Reply', 'ann Mine']);
+  assert.deepEqual(
+    (await target.history('erased2')).map(({ authorId, text }) => `${authorId} ${text}`),
+    ['ann Reply', 'ann Mine'],
+  );
   assert.deepEqual([report.files, skipped(report, /erased/), report.memberIds.includes('eve')], [0, 3, false]);
   assert.equal((await target.user('eve')).isErased, true);
   assert.equal(await target.user('eve2'), undefined);
 });
 
 test('a private channel stays private, without the members whose history is limited, and a direct one is refused', async () => {
-  const { channelId } = (await by('bob', 'CreatePrivateChannel', { name: 'Pay', memberIds: ['ann'], history: 'SINCE_JOIN' })).channel;
+  const { channelId } = (
+    await by('bob', 'CreatePrivateChannel', { name: 'Pay', memberIds: ['ann'], history: 'SINCE_JOIN' })
+  ).channel;
   await say('ann', channelId, 'Before cyd');
   await by('bob', 'AddChannelMembers', { channelId, userIds: ['cyd'] });
   const direct = (await by('ann', 'OpenDirect', { userIds: ['bob'] })).channel.channelId;
@@ -153,11 +200,17 @@ test('a private channel stays private, without the members whose history is limi
   assert.match(await refusal(path, direct), /is a direct channel/);
 
   const { stdout, stderr } = await target.run(['import', 'backup', path, '-channel', channelId, '-dry-run']);
-  assert.deepEqual([...stdout.matchAll(/^member +\S+ +(\S+) +(\S+)/gm)].map(([, id, role]) => `${id} ${role}`), ['ann member', 'bob owner']);
+  assert.deepEqual(
+    [...stdout.matchAll(/^member +\S+ +(\S+) +(\S+)/gm)].map(([, id, role]) => `${id} ${role}`),
+    ['ann member', 'bob owner'],
+  );
   assert.match(stderr, /cyd is left out.*limited history/);
   const copy = (await bring(path, channelId)).channelId;
   assert.notEqual(copy, channelId);
-  assert.deepEqual([(await channelOf(copy)).name, await membersOf(copy), await target.texts(copy, as.ann)], ['Pay', ['ann', 'bob'], ['Before cyd']]);
+  assert.deepEqual(
+    [(await channelOf(copy)).name, await membersOf(copy), await target.texts(copy, as.ann)],
+    ['Pay', ['ann', 'bob'], ['Before cyd']],
+  );
   assert.equal(await outcomeOf(target.texts(copy, as.cyd)), 'NOT_FOUND CHANNEL_NOT_FOUND');
   assert.equal((await bring(path, channelId)).channelId, copy);
 
@@ -208,7 +261,9 @@ test('a guest gets the channel only if they had it as a guest', async () => {
   const path = await save();
   await by('boss', 'SetGuest', { userId: 'hal', isGuest: true });
   await bring(path, 'shared', ['-rename', 'shared=shared2']);
-  const reads = await Promise.all(['gil', 'hal', 'ivy'].map(async (name) => await outcomeOf(target.texts('shared2', as[name])) === 'OK'));
+  const reads = await Promise.all(
+    ['gil', 'hal', 'ivy'].map(async (name) => (await outcomeOf(target.texts('shared2', as[name]))) === 'OK'),
+  );
   assert.deepEqual(reads, [true, false, false]);
 });
 
@@ -216,7 +271,9 @@ test('a run that is killed is continued, and adds nothing twice', async () => {
   await create('long', 'ann');
   const texts = Array.from({ length: 4000 }, (_, i) => `Line ${i}`);
   for (let i = 0; i < texts.length; i += 1000) {
-    await by('ann', 'SendMessages', { messages: texts.slice(i, i + 1000).map((text) => ({ channelId: 'long', payload: Buffer.from(text) })) });
+    await by('ann', 'SendMessages', {
+      messages: texts.slice(i, i + 1000).map((text) => ({ channelId: 'long', payload: Buffer.from(text) })),
+    });
   }
   const flags = ['-rename', 'long=long2'];
   const path = await save();
@@ -233,7 +290,10 @@ test('another cluster gets accounts for the people', async (t) => {
   const other = await Target.start(OPTIONS);
   t.after(() => other.stop());
   await other.import(await save(), ['-channel', 'moving'], { format: 'backup' });
-  assert.deepEqual((await other.history('moving')).map(({ authorId }) => authorId), ['bob']);
+  assert.deepEqual(
+    (await other.history('moving')).map(({ authorId }) => authorId),
+    ['bob'],
+  );
   assert.deepEqual([(await other.user('ann')).isUnclaimed, await other.user('cyd')], [true, undefined]);
 });
 
@@ -247,7 +307,10 @@ test('a repeated import says that it does not bring deleted messages back again'
 
 test('the name of a private channel leads to its id', async () => {
   const { channelId } = (await by('bob', 'CreatePrivateChannel', { name: 'Отдел', memberIds: ['ann'] })).channel;
-  assert.match(await refusal(await save(), 'Отдел'), new RegExp(`Отдел is a name; give -channel its id, ${channelId}$`, 'm'));
+  assert.match(
+    await refusal(await save(), 'Отдел'),
+    new RegExp(`Отдел is a name; give -channel its id, ${channelId}$`, 'm'),
+  );
 });
 
 test('bad input gets a clear error', async () => {
@@ -258,8 +321,12 @@ test('bad input gets a clear error', async () => {
   writeFileSync(`${path}.bad`, damaged);
   assert.match(await refusal(`${path}.bad`, 'a'), /^raftogramctl: [^:]+\.bad: damaged/);
   assert.match(await refusal(`${path}.none`, 'a'), /\.none: /);
-  for (const [args, pattern] of [[['backup', path], /needs -channel/], [['backup', path, '-channel', 'a', '-user', 'a=b'], /not take -user/],
-    [['slack', path, '-channel', 'a'], /not take -channel/], [['backup', path, '-channel', 'a', '-rename', 'b=c'], /-rename b=c/]]) {
+  for (const [args, pattern] of [
+    [['backup', path], /needs -channel/],
+    [['backup', path, '-channel', 'a', '-user', 'a=b'], /not take -user/],
+    [['slack', path, '-channel', 'a'], /not take -channel/],
+    [['backup', path, '-channel', 'a', '-rename', 'b=c'], /-rename b=c/],
+  ]) {
     assert.match((await target.run(['import', ...args], { code: 2 })).stderr, pattern);
   }
 });

@@ -32,9 +32,11 @@ async function startHost(respond) {
 
 function serveFile({ url, headers }, response) {
   const [, kind, name] = url.split(/[/?]/);
-  if (headers.authorization !== `Bearer ${TOKEN}`) response.writeHead(200, { 'content-type': 'text/html' }).end('<html>Sign in');
+  if (headers.authorization !== `Bearer ${TOKEN}`)
+    response.writeHead(200, { 'content-type': 'text/html' }).end('<html>Sign in');
   else if (kind === 'moved') response.writeHead(302, { location: `${other.origin}/ok/${name}` }).end();
-  else if (kind === 'near' || kind === 'circle') response.writeHead(302, { location: `/${kind === 'near' ? 'ok' : kind}/${name}` }).end();
+  else if (kind === 'near' || kind === 'circle')
+    response.writeHead(302, { location: `/${kind === 'near' ? 'ok' : kind}/${name}` }).end();
   else if (kind === 'absent') response.writeHead(404).end();
   else if (kind === 'huge') response.end(Buffer.alloc(2 << 20));
   else if (kind === 'flaky' && host.requests.filter((each) => each === url).length === 1) response.writeHead(503).end();
@@ -43,8 +45,11 @@ function serveFile({ url, headers }, response) {
 }
 
 before(async () => {
-  [target, host, other] = await Promise.all([Target.start({ size: 3, extra: 'files: {quota: 64MiB, max_bytes: 1MiB}' }),
-    startHost(serveFile), startHost((_, response) => response.end('Elsewhere'))]);
+  [target, host, other] = await Promise.all([
+    Target.start({ size: 3, extra: 'files: {quota: 64MiB, max_bytes: 1MiB}' }),
+    startHost(serveFile),
+    startHost((_, response) => response.end('Elsewhere')),
+  ]);
 });
 beforeEach(() => {
   host.requests.length = 0;
@@ -56,54 +61,102 @@ after(async () => {
   await target?.stop();
 });
 
-const hosted = (kind, name, origin = host.origin) =>
-  ({ id: `F${name}`, name, mimetype: 'text/plain', url_private: `${origin}/${kind}/${name}?t=xoxe-secret` });
-const withToken = (token = TOKEN) => ['-files-origin', host.origin, '-files-token-file', saveSecret(target.dir, 'files.token', `${token}\n`)];
+const hosted = (kind, name, origin = host.origin) => ({
+  id: `F${name}`,
+  name,
+  mimetype: 'text/plain',
+  url_private: `${origin}/${kind}/${name}?t=xoxe-secret`,
+});
+const withToken = (token = TOKEN) => [
+  '-files-origin',
+  host.origin,
+  '-files-token-file',
+  saveSecret(target.dir, 'files.token', `${token}\n`),
+];
 const namesOf = (history) => history.map(({ files }) => files.map(({ name }) => name));
-const contentOf = async ({ fileId }) => (await download(target.team.cluster.running[0], fileId, target.team.root)).bytes;
+const contentOf = async ({ fileId }) =>
+  (await download(target.team.cluster.running[0], fileId, target.team.root)).bytes;
 
 test('files come from the export or from the origin alone, and the others leave a line', async () => {
-  const lost = [hosted('moved', 'moved.txt'), hosted('absent', 'absent.txt'), hosted('huge', 'huge.txt'),
-    hosted('ok', 'foreign.txt', other.origin), { ...hosted('ok', 'user.txt'), url_private: `${host.origin}@${other.origin.slice(7)}/ok/user.txt` }];
+  const lost = [
+    hosted('moved', 'moved.txt'),
+    hosted('absent', 'absent.txt'),
+    hosted('huge', 'huge.txt'),
+    hosted('ok', 'foreign.txt', other.origin),
+    { ...hosted('ok', 'user.txt'), url_private: `${host.origin}@${other.origin.slice(7)}/ok/user.txt` },
+  ];
   const path = target.slack({
     users: ['ann'],
-    channels: { files: { messages: [
-      said('ann', 0, 'Here', { files: [hosted('ok', 'packed.bin'), hosted('ok', 'plain.txt'), hosted('flaky', 'flaky.txt')] }),
-      said('ann', 1, 'Not here', { files: lost }),
-    ] } },
+    channels: {
+      files: {
+        messages: [
+          said('ann', 0, 'Here', {
+            files: [hosted('ok', 'packed.bin'), hosted('ok', 'plain.txt'), hosted('flaky', 'flaky.txt')],
+          }),
+          said('ann', 1, 'Not here', { files: lost }),
+        ],
+      },
+    },
     files: { '__uploads/Fpacked.bin/packed.bin': LARGE },
   });
   assert.equal((await target.import(path, ['-dry-run', ...withToken()])).fileBytes, LARGE.length);
   assert.deepEqual(host.requests, []);
 
   const report = await target.import(path, withToken());
-  assert.deepEqual([report.files, ...[/redirects/, /404/, /max_bytes/, /another host/].map((reason) => skipped(report, reason))], [3, 1, 1, 1, 2]);
+  assert.deepEqual(
+    [report.files, ...[/redirects/, /404/, /max_bytes/, /another host/].map((reason) => skipped(report, reason))],
+    [3, 1, 1, 1, 2],
+  );
   const history = await target.history('files');
-  assert.deepEqual(await Promise.all(history[0].files.map(contentOf)), [LARGE, Buffer.from('Content of plain.txt'), Buffer.from('Content of flaky.txt')]);
-  assert.deepEqual(history[1].text.split('\n'), ['Not here', ...lost.map(({ name }) => `File not imported: \`${name}\``)]);
+  assert.deepEqual(await Promise.all(history[0].files.map(contentOf)), [
+    LARGE,
+    Buffer.from('Content of plain.txt'),
+    Buffer.from('Content of flaky.txt'),
+  ]);
+  assert.deepEqual(history[1].text.split('\n'), [
+    'Not here',
+    ...lost.map(({ name }) => `File not imported: \`${name}\``),
+  ]);
   assert.doesNotMatch(JSON.stringify([report, history.map(({ text }) => text)]), /xox|127\.0/);
 
   host.requests.length = 0;
   assert.deepEqual(await target.import(path, withToken()), report);
-  assert.deepEqual(host.requests.map((url) => url.split('/')[1]), ['moved', 'absent', 'huge', 'api']);
+  assert.deepEqual(
+    host.requests.map((url) => url.split('/')[1]),
+    ['moved', 'absent', 'huge', 'api'],
+  );
   assert.deepEqual([(await target.history('files')).length, other.requests], [2, []]);
 });
 
 test('a redirect within the host is followed, a file keeps its type, and a linked document its address', async () => {
-  const files = [{ ...hosted('near', 'clip'), mimetype: 'audio/mp4' }, { ...hosted('ok', 'fake.png'), mimetype: 'image/png' }, hosted('circle', 'circle.txt'),
-    { id: 'FDOC', name: 'Plan', is_external: true, url_private: 'https://docs.example/d/1?usp=sharing' }, { id: 'FDUMP', name: 'a.m4a' }];
-  const path = target.slack({ users: ['ann'], channels: { typed: { messages: [said('ann', 0, 'See', { files })] } },
-    files: { 'typed/attachments/FDUMP-a.m4a': LARGE } });
+  const files = [
+    { ...hosted('near', 'clip'), mimetype: 'audio/mp4' },
+    { ...hosted('ok', 'fake.png'), mimetype: 'image/png' },
+    hosted('circle', 'circle.txt'),
+    { id: 'FDOC', name: 'Plan', is_external: true, url_private: 'https://docs.example/d/1?usp=sharing' },
+    { id: 'FDUMP', name: 'a.m4a' },
+  ];
+  const path = target.slack({
+    users: ['ann'],
+    channels: { typed: { messages: [said('ann', 0, 'See', { files })] } },
+    files: { 'typed/attachments/FDUMP-a.m4a': LARGE },
+  });
   const report = await target.import(path, withToken());
   assert.deepEqual([report.files, skipped(report, /./), await target.import(path, withToken())], [3, 1, report]);
   const [message, ...others] = await target.history('typed');
-  assert.deepEqual([message.files.map(({ contentType }) => contentType), others], [['audio/mp4', 'text/plain', 'audio/mp4'], []]);
+  assert.deepEqual(
+    [message.files.map(({ contentType }) => contentType), others],
+    [['audio/mp4', 'text/plain', 'audio/mp4'], []],
+  );
   assert.equal(String(await contentOf(message.files[0])), 'Content of clip');
   assert.equal(message.text, 'See\nFile not imported: `circle.txt`\n[Plan](https://docs.example/d/1?usp=sharing)');
 });
 
 test('a refused redirect is reported with a flag that allows it', async () => {
-  const path = target.slack({ users: ['ann'], channels: { sibling: { messages: [said('ann', 0, 'See', { files: [hosted('moved', 'far.txt')] })] } } });
+  const path = target.slack({
+    users: ['ann'],
+    channels: { sibling: { messages: [said('ann', 0, 'See', { files: [hosted('moved', 'far.txt')] })] } },
+  });
   const { stderr } = await target.run(['import', 'slack', path, ...withToken()]);
   const [, origins] = stderr.match(/redirects to .* -files-origin (\S+)/);
   assert.deepEqual([origins, other.requests], [`${host.origin},${other.origin}`, []]);
@@ -112,7 +165,10 @@ test('a refused redirect is reported with a flag that allows it', async () => {
 });
 
 test('a redirect takes the token to a sibling of the file host, and no request to a foreign host', async (t) => {
-  const [sibling, foreign] = ['files-origin.chat.test', ['evil.test', 'evilchat.test', 'chat.test.evil.test', 'cdn.chat.test:8443']];
+  const [sibling, foreign] = [
+    'files-origin.chat.test',
+    ['evil.test', 'evilchat.test', 'chat.test.evil.test', 'cdn.chat.test:8443'],
+  ];
   const ca = new Authority(target.dir, 'files-ca');
   const { keyPem, certPem } = ca.issue('files', 'DNS:*.chat.test,DNS:evil.test,DNS:evilchat.test,DNS:*.test.evil.test');
   const [tunnels, requests] = [new Set(), []];
@@ -130,32 +186,65 @@ test('a redirect takes the token to a sibling of the file host, and no request t
   });
   await once(proxy.listen(0, '127.0.0.1'), 'listening');
   t.after(() => proxy.close());
-  const env = { https_proxy: `http://127.0.0.1:${proxy.address().port}`, no_proxy: '', NO_PROXY: '', SSL_CERT_FILE: ca.cert };
-  const run = (name, origin, routes, more) => target.import(target.slack({ users: ['ann'], channels: { [name]: { messages: [
-    said('ann', 0, 'See', { files: routes.map((route, i) => hosted(route, `${i}.txt`, origin)) })] } } }), withToken().with(1, origin), { env: { ...env, ...more } });
+  const env = {
+    https_proxy: `http://127.0.0.1:${proxy.address().port}`,
+    no_proxy: '',
+    NO_PROXY: '',
+    SSL_CERT_FILE: ca.cert,
+  };
+  const run = (name, origin, routes, more) =>
+    target.import(
+      target.slack({
+        users: ['ann'],
+        channels: {
+          [name]: {
+            messages: [said('ann', 0, 'See', { files: routes.map((route, i) => hosted(route, `${i}.txt`, origin)) })],
+          },
+        },
+      }),
+      withToken().with(1, origin),
+      { env: { ...env, ...more } },
+    );
 
   const report = await run('siblings', 'https://files.chat.test', [sibling, ...foreign, `${sibling}/${foreign[0]}`]);
   assert.deepEqual([report.files, skipped(report, /redirects elsewhere/)], [1, 5]);
   assert.equal(String(await contentOf((await target.history('siblings'))[0].files[0])), `From ${sibling}`);
   assert.deepEqual([...tunnels], ['files.chat.test:443', `${sibling}:443`]);
-  assert.deepEqual(requests.splice(0).filter(([name]) => name === sibling), Array(2).fill([sibling, `Bearer ${TOKEN}`]));
+  assert.deepEqual(
+    requests.splice(0).filter(([name]) => name === sibling),
+    Array(2).fill([sibling, `Bearer ${TOKEN}`]),
+  );
 
   // Under another name than "files", the host may share its domain with other people's.
   assert.equal((await run('tenants', 'https://ours.chat.test', ['theirs.chat.test'])).files, 1);
-  assert.deepEqual(requests.splice(0), [['ours.chat.test', `Bearer ${TOKEN}`], ['theirs.chat.test', undefined], ['ours.chat.test', `Bearer ${TOKEN}`]]);
-  assert.equal(skipped(await run('untrusted', 'https://files.chat.test', [sibling], { SSL_CERT_FILE: '' }), /download failed/), 1);
+  assert.deepEqual(requests.splice(0), [
+    ['ours.chat.test', `Bearer ${TOKEN}`],
+    ['theirs.chat.test', undefined],
+    ['ours.chat.test', `Bearer ${TOKEN}`],
+  ]);
+  assert.equal(
+    skipped(await run('untrusted', 'https://files.chat.test', [sibling], { SSL_CERT_FILE: '' }), /download failed/),
+    1,
+  );
   assert.deepEqual(requests, []);
 });
 
 test('a file whose name an older release has garbled is not added again', async () => {
-  const write = (name) => target.slack({ users: ['ann'], files: { '__uploads/FMENU/menu': Buffer.from('Soup') },
-    channels: { garbled: { messages: [said('ann', 0, 'See', { files: [{ id: 'FMENU', name }] })] } } });
+  const write = (name) =>
+    target.slack({
+      users: ['ann'],
+      files: { '__uploads/FMENU/menu': Buffer.from('Soup') },
+      channels: { garbled: { messages: [said('ann', 0, 'See', { files: [{ id: 'FMENU', name }] })] } },
+    });
   for (const name of ['caf\uFFFD \uFFFD.txt', 'café €.txt']) await target.import(write(name));
   assert.deepEqual(namesOf(await target.history('garbled')), [['caf\uFFFD \uFFFD.txt']]);
 });
 
 test('a file with the name of a linked document is imported once', async () => {
-  const files = [{ id: 'FDOC', name: 'plan.txt', is_external: true, url_private: 'https://docs.example/plan' }, hosted('ok', 'plan.txt')];
+  const files = [
+    { id: 'FDOC', name: 'plan.txt', is_external: true, url_private: 'https://docs.example/plan' },
+    hosted('ok', 'plan.txt'),
+  ];
   const path = target.slack({ users: ['ann'], channels: { twins: { messages: [said('ann', 0, 'See', { files })] } } });
   for (let run = 0; run < 2; run++) await target.import(path, withToken());
   assert.deepEqual(namesOf(await target.history('twins')).flat(), ['plan.txt']);
@@ -163,7 +252,10 @@ test('a file with the name of a linked document is imported once', async () => {
 
 test('more than 10 files go on in further messages', async () => {
   const names = Array.from({ length: 23 }, (_, i) => `${i}.txt`);
-  const path = target.slack({ users: ['ann'], channels: { many: { messages: [said('ann', 0, '', { files: names.map((name) => hosted('ok', name)) })] } } });
+  const path = target.slack({
+    users: ['ann'],
+    channels: { many: { messages: [said('ann', 0, '', { files: names.map((name) => hosted('ok', name)) })] } },
+  });
   const report = await target.import(path, withToken());
   assert.deepEqual([report.messages, report.files, await target.import(path, withToken())], [1, 23, report]);
   assert.deepEqual(namesOf(await target.history('many')), [names.slice(0, 10), names.slice(10, 20), names.slice(20)]);
@@ -183,12 +275,26 @@ test('a later run with the right token adds the files, except to a message that 
 
 test('of files with the same name, a later run adds the one that was missing', async () => {
   const image = (kind, content) => ({ ...hosted(kind, content), name: 'image.png' });
-  const exportOf = (kind) => target.slack({ users: ['ann'],
-    channels: { namesakes: { messages: [said('ann', 0, 'Shots', { files: [image('ok', 'a'), image(kind, 'b'), image('ok', 'c')] })] } } });
+  const exportOf = (kind) =>
+    target.slack({
+      users: ['ann'],
+      channels: {
+        namesakes: {
+          messages: [said('ann', 0, 'Shots', { files: [image('ok', 'a'), image(kind, 'b'), image('ok', 'c')] })],
+        },
+      },
+    });
   const counts = [];
-  for (const kind of ['absent', 'absent', 'ok', 'ok']) counts.push((await target.import(exportOf(kind), withToken())).files);
+  for (const kind of ['absent', 'absent', 'ok', 'ok'])
+    counts.push((await target.import(exportOf(kind), withToken())).files);
   const contents = await Promise.all((await target.history('namesakes')).flatMap(({ files }) => files).map(contentOf));
-  assert.deepEqual([counts, contents.map(String)], [[2, 2, 3, 3], ['Content of a', 'Content of c', 'Content of b']]);
+  assert.deepEqual(
+    [counts, contents.map(String)],
+    [
+      [2, 2, 3, 3],
+      ['Content of a', 'Content of c', 'Content of b'],
+    ],
+  );
 });
 
 test('a file beyond the quota leaves a line, and the run goes on', async (t) => {
@@ -197,7 +303,14 @@ test('a file beyond the quota leaves a line, and the run goes on', async (t) => 
   const names = ['first.bin', 'second.bin'];
   const path = small.slack({
     users: ['ann'],
-    channels: { full: { messages: [...names.map((name, i) => said('ann', i, '', { files: [{ id: `F${i}`, name }] })), said('ann', 2, 'After')] } },
+    channels: {
+      full: {
+        messages: [
+          ...names.map((name, i) => said('ann', i, '', { files: [{ id: `F${i}`, name }] })),
+          said('ann', 2, 'After'),
+        ],
+      },
+    },
     files: Object.fromEntries(names.map((name, i) => [`__uploads/F${i}/${name}`, LARGE])),
   });
   const [planned, report] = [await small.import(path, ['-dry-run']), await small.import(path)];
@@ -210,7 +323,9 @@ test("a proxy's refusal is the cause given for every file", async (t) => {
   const proxy = await startRefusingProxy();
   t.after(proxy.close);
   const origin = 'https://407.invalid';
-  const messages = Array.from({ length: 12 }, (_, i) => said('ann', i, '', { files: [hosted('ok', `proxied${i}.txt`, origin)] }));
+  const messages = Array.from({ length: 12 }, (_, i) =>
+    said('ann', i, '', { files: [hosted('ok', `proxied${i}.txt`, origin)] }),
+  );
   const path = target.slack({ users: ['ann'], channels: { proxied: { messages } } });
   const report = await target.import(path, withToken().with(1, origin), { env: proxy.env });
   assert.equal(skipped(report, /proxy requires authentication \(HTTP 407\).* https_proxy/), 12);
@@ -218,25 +333,49 @@ test("a proxy's refusal is the cause given for every file", async (t) => {
 
 test('an origin with a path or a user, and a token file with two tokens, are usage errors', async () => {
   const path = target.slack({ users: ['ann'] });
-  for (const origin of [`${host.origin}/files`, host.origin.replace('//', '//me@'), host.origin.slice(7), `${host.origin},`, Array(9).fill(host.origin).join()]) {
-    assert.match((await target.run(['import', 'slack', path, '-files-origin', origin], { code: 2 })).stderr, /-files-origin must/);
+  for (const origin of [
+    `${host.origin}/files`,
+    host.origin.replace('//', '//me@'),
+    host.origin.slice(7),
+    `${host.origin},`,
+    Array(9).fill(host.origin).join(),
+  ]) {
+    assert.match(
+      (await target.run(['import', 'slack', path, '-files-origin', origin], { code: 2 })).stderr,
+      /-files-origin must/,
+    );
   }
-  assert.match((await target.run(['import', 'slack', path, ...withToken('one\ntwo')], { code: 2 })).stderr, /must hold one token/);
+  assert.match(
+    (await target.run(['import', 'slack', path, ...withToken('one\ntwo')], { code: 2 })).stderr,
+    /must hold one token/,
+  );
 });
 
 // The import of these channels waits in the middle of the last one, for the download of its tenth file there.
 function interruptible(prefix) {
   const files = [...Array.from({ length: 9 }, (_, i) => hosted('ok', `${i}.txt`)), hosted('held', 'held.txt')];
   const texts = Array.from({ length: 1200 }, (_, i) => `Message ${i}`);
-  const channels = Object.fromEntries([0, 1, 2].map((number) => [`${prefix}${number}`, {
-    messages: texts.map((text, i) => said('ann', i, text, { ...(i % 7 === 6 && { thread_ts: ts(0) }), ...(number === 2 && i === 600 && { files }) })),
-  }]));
+  const channels = Object.fromEntries(
+    [0, 1, 2].map((number) => [
+      `${prefix}${number}`,
+      {
+        messages: texts.map((text, i) =>
+          said('ann', i, text, {
+            ...(i % 7 === 6 && { thread_ts: ts(0) }),
+            ...(number === 2 && i === 600 && { files }),
+          }),
+        ),
+      },
+    ]),
+  );
   const args = ['import', 'slack', target.slack({ users: ['ann'], channels }), '-o', 'json', ...withToken()];
   return {
     args,
     async begin() {
       let held;
-      onHold = (response) => { held = response; };
+      onHold = (response) => {
+        held = response;
+      };
       const command = target.begin(args);
       await command.runsUntil('the held download', () => held);
       onHold = undefined;
@@ -244,7 +383,15 @@ function interruptible(prefix) {
     },
     async check({ code, stdout, stderr }) {
       assert.equal(code, 0, stderr);
-      assert.deepEqual(JSON.parse(stdout), { users: 1, channels: 3, messages: 3600, replies: 513, reactions: 0, files: 10, skipped: [] });
+      assert.deepEqual(JSON.parse(stdout), {
+        users: 1,
+        channels: 3,
+        messages: 3600,
+        replies: 513,
+        reactions: 0,
+        files: 10,
+        skipped: [],
+      });
       for (const id of Object.keys(channels)) assert.deepEqual(await target.texts(id), texts);
     },
   };

@@ -7,7 +7,9 @@ import { Target, person, said, writeMattermost } from '../lib/imports.mjs';
 /** @type {Target} */
 let target;
 
-before(async () => { target = await Target.start({ size: 1, auth: '    keeper: {cluster: [users], conversations: [manage]}\n' }); });
+before(async () => {
+  target = await Target.start({ size: 1, auth: '    keeper: {cluster: [users], conversations: [manage]}\n' });
+});
 after(() => target?.stop());
 
 /** @param {string} team @param {object} users @param {object[]} [conversations] @param {string[]} flags */
@@ -18,10 +20,27 @@ const secretsOf = async (userId) => target.secrets(await target.claim(userId));
 
 test('a Mattermost user without a team gets no link, and a guest of any kind is one here', async () => {
   const guest = { teams: [{ name: 'in', roles: 'team_guest' }] };
-  await bring('in', { 'in-a': {}, 'in-b': { teams: null }, 'in-c': { teams: [] }, 'in-d': { teams: undefined }, 'in-e': guest, 'in-f:remote': {} });
-  assert.deepEqual((await target.call('ListUsers', { prefix: 'in-' })).users.map(({ roles, isDisabled, isGuest }) => [roles.join(), isDisabled, isGuest]),
-    [['member', false, false], ...Array(3).fill(['', true, false]), ...Array(2).fill(['', false, true])]);
-  assert.deepEqual((await target.run(['invite', '-unclaimed', '-prefix', 'in-'])).stdout.match(/^in-./gm), ['in-a', 'in-e', 'in-f']);
+  await bring('in', {
+    'in-a': {},
+    'in-b': { teams: null },
+    'in-c': { teams: [] },
+    'in-d': { teams: undefined },
+    'in-e': guest,
+    'in-f:remote': {},
+  });
+  assert.deepEqual(
+    (await target.call('ListUsers', { prefix: 'in-' })).users.map(({ roles, isDisabled, isGuest }) => [
+      roles.join(),
+      isDisabled,
+      isGuest,
+    ]),
+    [['member', false, false], ...Array(3).fill(['', true, false]), ...Array(2).fill(['', false, true])],
+  );
+  assert.deepEqual((await target.run(['invite', '-unclaimed', '-prefix', 'in-'])).stdout.match(/^in-./gm), [
+    'in-a',
+    'in-e',
+    'in-f',
+  ]);
   const [, advice] = (await bring('in', { 'in-a': guest })).stdout.match(/is a guest only there.*raftogramctl (.*)/);
   await target.run(advice.split(' '));
   assert.equal((await target.user('in-a')).isGuest, true);
@@ -36,23 +55,41 @@ test('guests get the channels that list them, and a later run does not undo a re
   const conversation = (name, members) => ({ name, members, posts: [['host', 0, `in ${name}`]] });
   const slackOf = (name, members) => ({ [name]: { members, messages: [said('host', 0, `in ${name}`)] } });
   const exports = {
-    slack: target.slack({ users: ['host', person('slack-guest', { is_ultra_restricted: true, profile: { guest_expiration_ts: UNTIL } })],
-      channels: { ...slackOf('slack-open', ['host', 'slack-guest']), ...slackOf('slack-staff', ['host']) }, groups: slackOf('slack-secret', ['host', 'slack-guest']) }),
-    mattermost: writeMattermost(target.dir, 'visits', { host: 'host@x', 'mattermost-guest': { roles: 'system_guest' } }, [
-      { ...conversation('mattermost-open', ['host', 'mattermost-guest']), type: 'O' }, { ...conversation('mattermost-staff', ['host']), type: 'O' },
-      conversation('mattermost-secret', ['host', 'mattermost-guest'])]),
+    slack: target.slack({
+      users: ['host', person('slack-guest', { is_ultra_restricted: true, profile: { guest_expiration_ts: UNTIL } })],
+      channels: { ...slackOf('slack-open', ['host', 'slack-guest']), ...slackOf('slack-staff', ['host']) },
+      groups: slackOf('slack-secret', ['host', 'slack-guest']),
+    }),
+    mattermost: writeMattermost(
+      target.dir,
+      'visits',
+      { host: 'host@x', 'mattermost-guest': { roles: 'system_guest' } },
+      [
+        { ...conversation('mattermost-open', ['host', 'mattermost-guest']), type: 'O' },
+        { ...conversation('mattermost-staff', ['host']), type: 'O' },
+        conversation('mattermost-secret', ['host', 'mattermost-guest']),
+      ],
+    ),
   };
   for (const [format, path] of Object.entries(exports)) {
     const [userId, channelId] = [`${format}-guest`, `${format}-open`];
-    assert.match((await target.run(['import', format, path, '-dry-run'])).stdout, new RegExp(`^person +${userId} .*new, guest$`, 'm'));
+    assert.match(
+      (await target.run(['import', format, path, '-dry-run'])).stdout,
+      new RegExp(`^person +${userId} .*new, guest$`, 'm'),
+    );
     for (let run = 0; run < 2; run++) assert.deepEqual((await target.import(path, [], { format })).skipped, []);
     const { isGuest, guestUntilUnixMs } = await target.user(userId);
     assert.deepEqual([isGuest, Number(guestUntilUnixMs)], [true, format === 'slack' ? UNTIL * 1000 : 0]);
     const guest = await target.claim(userId);
-    const publicIds = async () => (await target.call('ListChannels', {}, guest)).channels.filter(({ isPrivate }) => !isPrivate).map((each) => each.channelId);
+    const publicIds = async () =>
+      (await target.call('ListChannels', {}, guest)).channels
+        .filter(({ isPrivate }) => !isPrivate)
+        .map((each) => each.channelId);
     await target.call('SendMessage', { channelId, payload: Buffer.from('Hello') }, guest);
-    assert.deepEqual([await publicIds(), await target.texts(channelId, guest), await target.secrets(guest)],
-      [[channelId], [`in ${channelId}`, 'Hello'], [`in ${format}-secret`]]);
+    assert.deepEqual(
+      [await publicIds(), await target.texts(channelId, guest), await target.secrets(guest)],
+      [[channelId], [`in ${channelId}`, 'Hello'], [`in ${format}-secret`]],
+    );
     await target.call('RemoveChannelMember', { channelId, userId }, guest);
     await target.import(path, [], { format });
     assert.deepEqual(await publicIds(), []);
@@ -60,11 +97,18 @@ test('guests get the channels that list them, and a later run does not undo a re
 });
 
 test('a later run gives their channels to a guest whom an older release has imported, and none to one who is a guest only here', async () => {
-  const run = (fields, ...flags) => bring('former', { former: fields, narrowed: {} }, [{ name: 'former', type: 'O', members: ['former', 'narrowed'] }], ...flags);
+  const run = (fields, ...flags) =>
+    bring(
+      'former',
+      { former: fields, narrowed: {} },
+      [{ name: 'former', type: 'O', members: ['former', 'narrowed'] }],
+      ...flags,
+    );
   await run({}, '-roles', '');
   for (const userId of ['former', 'narrowed']) await target.call('SetGuest', { userId, isGuest: true });
   const callers = [await target.claim('former'), await target.claim('narrowed')];
-  const counts = () => Promise.all(callers.map(async (caller) => (await target.call('ListChannels', {}, caller)).channels.length));
+  const counts = () =>
+    Promise.all(callers.map(async (caller) => (await target.call('ListChannels', {}, caller)).channels.length));
   assert.deepEqual(await counts(), [0, 0]);
   await run({ roles: 'system_guest' });
   assert.deepEqual(await counts(), [1, 0]);
@@ -72,26 +116,44 @@ test('a later run gives their channels to a guest whom an older release has impo
 
 test('a guest who lacks the end date of the export is reported, with a command that sets it', async () => {
   const UNTIL = 4000000000;
-  const write = (more) => target.slack({ users: [person('dated', { is_restricted: true, ...more }), person('demoted', { is_restricted: 'profile' in more, ...more })] });
+  const write = (more) =>
+    target.slack({
+      users: [
+        person('dated', { is_restricted: true, ...more }),
+        person('demoted', { is_restricted: 'profile' in more, ...more }),
+      ],
+    });
   // As after a run that was interrupted between the account and its date.
   await target.import(write({}));
   const path = write({ profile: { guest_expiration_ts: UNTIL } });
   const { stdout } = await target.run(['import', 'slack', path]);
   for (const [, advice] of stdout.matchAll(/to follow: raftogramctl (.*)/g)) await target.run(advice.split(' '));
-  for (const userId of ['dated', 'demoted']) assert.equal(Number((await target.user(userId)).guestUntilUnixMs), UNTIL * 1000, userId);
+  for (const userId of ['dated', 'demoted'])
+    assert.equal(Number((await target.user(userId)).guestUntilUnixMs), UNTIL * 1000, userId);
   assert.deepEqual((await target.import(path)).skipped, []);
 });
 
 test('namesakes of three servers keep their own accounts and conversations, in any order of runs', async () => {
-  const server = (host, ...flags) => bring('main', { alex: `alex@${host}`, boss: host === 'a' ? 'boss@all' : 'Boss@All' }, [
-    { name: 'hr', members: ['alex', 'boss'], posts: [['alex', 0, `hr ${host}`]] },
-    { members: ['alex', 'boss'], posts: [['boss', 0, `direct ${host}`]] },
-  ], ...flags);
+  const server = (host, ...flags) =>
+    bring(
+      'main',
+      { alex: `alex@${host}`, boss: host === 'a' ? 'boss@all' : 'Boss@All' },
+      [
+        { name: 'hr', members: ['alex', 'boss'], posts: [['alex', 0, `hr ${host}`]] },
+        { members: ['alex', 'boss'], posts: [['boss', 0, `direct ${host}`]] },
+      ],
+      ...flags,
+    );
   await server('a');
   assert.match((await server('b', '-dry-run')).stderr, /alex <alex@b> is not .* alex, and would get the account alex2/);
   for (const host of 'bccba') await server(host);
   await server('a', '-user', 'alex=alex');
-  for (const [id, host] of [['alex', 'a'], ['alex2', 'b'], ['alex3', 'c']]) assert.deepEqual(await secretsOf(id), [`direct ${host}`, `hr ${host}`]);
+  for (const [id, host] of [
+    ['alex', 'a'],
+    ['alex2', 'b'],
+    ['alex3', 'c'],
+  ])
+    assert.deepEqual(await secretsOf(id), [`direct ${host}`, `hr ${host}`]);
   assert.equal((await secretsOf('boss')).length, 6);
 });
 
@@ -105,11 +167,26 @@ test('-user follows a changed address, and is remembered', async () => {
 
 test('channels of the same team and name stay apart, and each still takes later messages and members', async () => {
   const users = { both: 'both@x', one: 'one@x', two: 'two@x', late: 'late@x' };
-  const channel = (name, type, member, second) => ({ name, type, members: ['both', member], posts: [['both', second, `${name} ${member}`]] });
-  const first = [channel('closed', 'P', 'one', 1), channel('opens', 'P', 'one', 1), channel('closes', 'O', 'one', 1), channel('open', 'O', 'one', 1),
-    { name: 'empty', members: ['both', 'one'] }];
-  const second = [channel('closed', 'P', 'two', 2), channel('opens', 'O', 'two', 2), channel('closes', 'P', 'two', 2), channel('open', 'O', 'two', 2),
-    channel('empty', 'P', 'two', 2)];
+  const channel = (name, type, member, second) => ({
+    name,
+    type,
+    members: ['both', member],
+    posts: [['both', second, `${name} ${member}`]],
+  });
+  const first = [
+    channel('closed', 'P', 'one', 1),
+    channel('opens', 'P', 'one', 1),
+    channel('closes', 'O', 'one', 1),
+    channel('open', 'O', 'one', 1),
+    { name: 'empty', members: ['both', 'one'] },
+  ];
+  const second = [
+    channel('closed', 'P', 'two', 2),
+    channel('opens', 'O', 'two', 2),
+    channel('closes', 'P', 'two', 2),
+    channel('open', 'O', 'two', 2),
+    channel('empty', 'P', 'two', 2),
+  ];
   await bring('same', users, first);
   assert.match((await bring('same', users, second, '-rename', 'open=open2')).stdout, /closed .*kept apart/);
   second[0].members.push('late');
@@ -118,23 +195,44 @@ test('channels of the same team and name stay apart, and each still takes later 
   assert.deepEqual(await secretsOf('one'), ['', 'closed one', 'opens one']);
   assert.deepEqual(await secretsOf('two'), ['closed two,more', 'closes two', 'empty two']);
   assert.deepEqual(await secretsOf('late'), ['closed two,more']);
-  assert.deepEqual(await Promise.all(['opens', 'closes', 'open', 'open2'].map((id) => target.texts(id))), [['opens two'], ['closes one'], ['open one'], ['open two']]);
+  assert.deepEqual(await Promise.all(['opens', 'closes', 'open', 'open2'].map((id) => target.texts(id))), [
+    ['opens two'],
+    ['closes one'],
+    ['open one'],
+    ['open two'],
+  ]);
   assert.match((await target.run(['history', 'open'])).stdout, /\[imported\] both +open one/);
 });
 
 test('a Slack id counts in its workspace, whatever the address', async () => {
   for (const [second, workspace] of ['T1', 'T2', 'T1'].entries()) {
     const conversation = { members: ['sam'], messages: [said('sam', second, workspace)] };
-    await target.import(target.slack({ users: [person('sam', { team_id: workspace, profile: { email: `sam@${second}` } })],
-      groups: { own: conversation }, dms: { D1: conversation } }));
+    await target.import(
+      target.slack({
+        users: [person('sam', { team_id: workspace, profile: { email: `sam@${second}` } })],
+        groups: { own: conversation },
+        dms: { D1: conversation },
+      }),
+    );
   }
-  assert.deepEqual([await secretsOf('sam'), await secretsOf('sam2')], [['T1,T1', 'T1,T1'], ['T2', 'T2']]);
+  assert.deepEqual(
+    [await secretsOf('sam'), await secretsOf('sam2')],
+    [
+      ['T1,T1', 'T1,T1'],
+      ['T2', 'T2'],
+    ],
+  );
 });
 
 test('namesakes without an address need -user once, and later exports of either server do not', async () => {
   /** @param {number[]} seconds */
-  const command = (...seconds) => ['import', 'mattermost', writeMattermost(target.dir, 'bare', { kim: {}, chief: 'chief@all', [`new${seconds.at(-1)}`]: {} },
-    [{ members: ['kim', 'chief'], posts: seconds.map((second) => ['chief', second, `m${second}`]) }])];
+  const command = (...seconds) => [
+    'import',
+    'mattermost',
+    writeMattermost(target.dir, 'bare', { kim: {}, chief: 'chief@all', [`new${seconds.at(-1)}`]: {} }, [
+      { members: ['kim', 'chief'], posts: seconds.map((second) => ['chief', second, `m${second}`]) },
+    ]),
+  ];
   await target.run(command(1));
   assert.match((await target.run(command(2), { code: 1 })).stderr, /no address.*-user kim=kim/);
   assert.equal(await target.user('new2'), undefined);
@@ -146,13 +244,24 @@ test('namesakes without an address need -user once, and later exports of either 
 
 test('a member who was added here does not read the channel of another server', async () => {
   const users = { pat: 'pat@x', quin: 'quin@x' };
-  await bring('local', users, [{ name: 'full', members: ['pat'], posts: [['pat', 1, 'first']] }, { name: 'void', members: ['pat'] }]);
+  await bring('local', users, [
+    { name: 'full', members: ['pat'], posts: [['pat', 1, 'first']] },
+    { name: 'void', members: ['pat'] },
+  ]);
   const pat = await target.claim('pat');
   for (const { channelId, isPrivate } of (await target.call('ListChannels', {}, pat)).channels) {
     if (isPrivate) await target.call('AddChannelMembers', { channelId, userIds: ['quin'] }, pat);
   }
-  const command = ['import', 'mattermost', writeMattermost(target.dir, 'local', users,
-    ['full', 'void'].map((name) => ({ name, members: ['pat'], posts: [['pat', 2, 'second']] })))];
+  const command = [
+    'import',
+    'mattermost',
+    writeMattermost(
+      target.dir,
+      'local',
+      users,
+      ['full', 'void'].map((name) => ({ name, members: ['pat'], posts: [['pat', 2, 'second']] })),
+    ),
+  ];
   const { stdout, stderr } = await target.run([...command, '-dry-run']);
   assert.match(stdout, /full .*kept apart/);
   assert.match(stderr, /void" matches .* only by its members/);

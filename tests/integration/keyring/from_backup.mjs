@@ -30,7 +30,9 @@ export class Backup {
     const backup = new Backup();
     backup.path = join(cluster.dir, 'backup');
     const tokenFile = saveSecret(cluster.dir, 'token', operator.authorization.replace('Bearer ', ''));
-    await ctl(['backup', 'save', backup.path], { env: { RAFTOGRAM_ADDR: (await cluster.leader()).grpc, RAFTOGRAM_TOKEN_FILE: tokenFile } });
+    await ctl(['backup', 'save', backup.path], {
+      env: { RAFTOGRAM_ADDR: (await cluster.leader()).grpc, RAFTOGRAM_TOKEN_FILE: tokenFile },
+    });
     backup.bytes = readFileSync(backup.path);
     return backup;
   }
@@ -51,8 +53,14 @@ export class Backup {
 
   /** @type {(token: string, directId: string) => string[]} The paths of a socket, an upload and a response in channel a. */
   tickets(token, directId) {
-    return Object.entries({ socket: ['', 0, ''], upload: [randomBytes(16), 1, 'a.txt'], response: [directId, 1, 'a'] }).map(([name, fields], i) =>
-      `/slack/${name}/${this.sign(token, Buffer.concat([short(token), i + 1, Date.now() + 600000, ...fields, 0, ''].map(encode)))}`);
+    return Object.entries({
+      socket: ['', 0, ''],
+      upload: [randomBytes(16), 1, 'a.txt'],
+      response: [directId, 1, 'a'],
+    }).map(
+      ([name, fields], i) =>
+        `/slack/${name}/${this.sign(token, Buffer.concat([short(token), i + 1, Date.now() + 600000, ...fields, 0, ''].map(encode)))}`,
+    );
   }
 
   /** @param {{id: string, email: string}} person */
@@ -65,11 +73,15 @@ export class Backup {
 export async function redeem(node, path) {
   if (!path.startsWith('/slack/socket/')) {
     const body = path.startsWith('/slack/upload/') ? 'a' : '{"text":"hello","response_type":"in_channel"}';
-    return (await exchange(node, path, { method: 'POST', headers: { 'content-type': 'application/json' }, body })).status;
+    return (await exchange(node, path, { method: 'POST', headers: { 'content-type': 'application/json' }, body }))
+      .status;
   }
   const socket = new WebSocket(`ws://${node.http}${path}`);
   return new Promise((done, fail) => {
-    socket.on('open', () => done(101)).on('unexpected-response', (_, response) => done(response.statusCode)).on('error', fail);
+    socket
+      .on('open', () => done(101))
+      .on('unexpected-response', (_, response) => done(response.statusCode))
+      .on('error', fail);
   }).finally(() => socket.terminate());
 }
 
@@ -92,8 +104,12 @@ export async function addApp(team) {
 export async function mailedPerson(mailing, id) {
   const person = await mailing.person(id);
   await mailing.send('a', `@${id} hello`);
-  return { ...person, code: new URL((await person.next()).headers['list-unsubscribe'].slice(1, -1)).searchParams.get('code') };
+  return {
+    ...person,
+    code: new URL((await person.next()).headers['list-unsubscribe'].slice(1, -1)).searchParams.get('code'),
+  };
 }
 
 /** @type {(node: {http: string}, code: string) => Promise<number>} */
-export const unsubscribe = async (node, code) => (await exchange(node, `/unsubscribe?code=${code}`, { method: 'POST' })).status;
+export const unsubscribe = async (node, code) =>
+  (await exchange(node, `/unsubscribe?code=${code}`, { method: 'POST' })).status;

@@ -21,7 +21,10 @@ async function restart(started, meanwhile) {
 
 before(async () => {
   team = await Team.create({ extra: 'slack: {enabled: true}\nfiles: {quota: 8MiB, max_bytes: 1MiB}' });
-  ({ cluster, cluster: { nodes } } = await team.start());
+  ({
+    cluster,
+    cluster: { nodes },
+  } = await team.start());
   ({ token, directId } = await addApp(team));
   real = await issue(nodes[0], token);
   backup = await Backup.save(team);
@@ -31,7 +34,10 @@ after(() => team?.destroy());
 
 test('a ticket that is made from a backup is refused', async () => {
   for (const node of nodes) {
-    assert.deepEqual(await Promise.all(backup.tickets(token, directId).map((path) => redeem(node, path))), [401, 401, 404]);
+    assert.deepEqual(
+      await Promise.all(backup.tickets(token, directId).map((path) => redeem(node, path))),
+      [401, 401, 404],
+    );
   }
   assert.deepEqual((await team.call(team.root, 'ReadHistory', { channelId: 'a' })).messages, []);
 });
@@ -48,7 +54,8 @@ test('a real ticket cannot be changed with the help of a backup', async () => {
 test('every node saves all keys in a private file, and the backup has none', async () => {
   await until('three keys on each node', () => nodes.every((node) => statSync(fileOf(node)).size === 2 + 3 * 40 + 8));
   assert.equal(statSync(fileOf(nodes[0])).mode & 0o077, 0);
-  for (const at of [10, 50, 90]) assert.ok(!backup.bytes.includes(readFileSync(fileOf(nodes[0])).subarray(at, at + 32)));
+  for (const at of [10, 50, 90])
+    assert.ok(!backup.bytes.includes(readFileSync(fileOf(nodes[0])).subarray(at, at + 32)));
 });
 
 test('a ticket outlasts its node, a restart of the others, and damage to one keyring', async () => {

@@ -17,8 +17,14 @@ test('no English is left in an invite, a digest, a reset or a notice', needsRela
   assert.ok(relay.to('jo@example.com')[0].text.includes(translated('de', 'Accept the invite')));
   const omar = await mailing.person('omar', { roles: ['person'], language: 'ar' });
   await omar.call('SetNotifications', { settings: { language: 'ar-EG', timeZone: 'Europe/Berlin' } });
-  await mailing.call('SendMessages', { messages: [1, 2].map((n) => ({ channelId: 'a', payload: Buffer.from(`@omar مرحبا ${n}`) })) });
-  assert.ok((await omar.next()).text.includes(translated('ar', '{count} unread messages in {site}', { count: 2, site: 'chat.example.com' })));
+  await mailing.call('SendMessages', {
+    messages: [1, 2].map((n) => ({ channelId: 'a', payload: Buffer.from(`@omar مرحبا ${n}`) })),
+  });
+  assert.ok(
+    (await omar.next()).text.includes(
+      translated('ar', '{count} unread messages in {site}', { count: 2, site: 'chat.example.com' }),
+    ),
+  );
   assert.match(omar.mails()[0].html, /<div dir="rtl"[^>]*>@omar/);
   await team.call(team.root, 'CreateInvite', { userId: 'omar', isMailed: true });
   await team.call({}, 'Register', { code: codeIn(await omar.next(), 'invite'), userId: 'omar', password: PASSWORD });

@@ -11,7 +11,9 @@ import { callSlack } from '../lib/slack.mjs';
 import { Pushing } from '../push/pushing.mjs';
 
 let pushing;
-before(async () => { pushing = await Pushing.start(1, undefined, 'defaults: {language: fr-CA}\nslack: {enabled: true}\n'); });
+before(async () => {
+  pushing = await Pushing.start(1, undefined, 'defaults: {language: fr-CA}\nslack: {enabled: true}\n');
+});
 after(() => pushing.destroy());
 
 test('a language is kept until "und" clears it, and a suggestion replaces nothing', async () => {
@@ -36,26 +38,39 @@ test('a language is kept until "und" clears it, and a suggestion replaces nothin
   writeFileSync(tokenFile, token, { mode: 0o600 });
   const shown = await ctl(['-addr', node.grpc, '-token-file', tokenFile, '-o', 'json', 'user', 'show', 'bob']);
   assert.equal(JSON.parse(shown.stdout).user.language, 'ja');
-  assert.equal((await callSlack(node, token, 'users.info', { user: 'bob', include_locale: true })).user.locale, 'ja-JP');
+  assert.equal(
+    (await callSlack(node, token, 'users.info', { user: 'bob', include_locale: true })).user.locale,
+    'ja-JP',
+  );
 });
 
 test('one message is pushed to each person in their own language, or else in the default', async () => {
   const people = [];
-  for (const [id, language, expected] of [['jo', 'de-CH', 'de'], ['lu', 'pt', 'pt-BR'], ['kor', 'tlh', 'fr'], ['max', '', 'fr']]) {
-    people.push({ ...await pushing.person(id), expected });
+  for (const [id, language, expected] of [
+    ['jo', 'de-CH', 'de'],
+    ['lu', 'pt', 'pt-BR'],
+    ['kor', 'tlh', 'fr'],
+    ['max', '', 'fr'],
+  ]) {
+    people.push({ ...(await pushing.person(id)), expected });
     await people.at(-1).call('SetNotifications', { settings: { language } });
   }
   const channelId = await pushing.channel();
   await pushing.send(channelId, '@jo @lu @kor @max {name}');
   for (const { device, expected } of people) {
     const { json } = await until('the push', () => device.pushes[0]);
-    assert.equal(json.title, translated(expected, '{name} mentions you in {channel}', { name: 'ann', channel: `#${channelId}` }));
+    assert.equal(
+      json.title,
+      translated(expected, '{name} mentions you in {channel}', { name: 'ann', channel: `#${channelId}` }),
+    );
     assert.match(json.body, /\{name\}$/);
   }
 });
 
 test('the unsubscribe page follows the browser', async () => {
-  const { text } = await exchange(pushing.team.cluster.nodes[0], '/unsubscribe?code=x', { headers: { 'accept-language': 'tlh,ar-EG;q=0.9' } });
+  const { text } = await exchange(pushing.team.cluster.nodes[0], '/unsubscribe?code=x', {
+    headers: { 'accept-language': 'tlh,ar-EG;q=0.9' },
+  });
   assert.match(text, /lang="ar" dir="rtl"/);
   assert.doesNotMatch(text.split('<main>')[1].replace(/<.*?>/g, ''), /[a-z]/);
 });
@@ -69,7 +84,10 @@ test('init sets the language of mail and of search, and an added node inherits t
   const init = (tag, code) => ctl(['init', '-language', tag, dir(tag), 'n1=127.0.0.1'], { code });
   await Promise.all([init('de-DE'), init('ja')]);
   await ctl(['init', '-add-node', dir('de-DE'), 'n2=127.0.0.2']);
-  const linesOf = (tag, node) => readFileSync(join(dir(tag), node, 'raftogram.yaml'), 'utf8').match(/language.*/g).sort();
+  const linesOf = (tag, node) =>
+    readFileSync(join(dir(tag), node, 'raftogram.yaml'), 'utf8')
+      .match(/language.*/g)
+      .sort();
   assert.deepEqual(linesOf('de-DE', 'n2'), ['language: de', 'languages: [german, english]']);
   assert.deepEqual(linesOf('ja', 'n1'), ['language: ja']);
   assert.match((await init('german', 2)).stderr, /one of en, .*de/);

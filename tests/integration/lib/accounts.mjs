@@ -11,7 +11,9 @@ import { Issuer, writeUsers } from './tokens.mjs';
 import { WsClient } from './websocket.mjs';
 
 export const bearer = (token) => ({ authorization: `Bearer ${token}` });
-export const basic = (name, password) => ({ authorization: `Basic ${Buffer.from(`${name}:${password}`).toString('base64')}` });
+export const basic = (name, password) => ({
+  authorization: `Basic ${Buffer.from(`${name}:${password}`).toString('base64')}`,
+});
 
 // The same for every protocol. `outcome` is the status and the reason: "NOT_FOUND USER_NOT_FOUND".
 export class Refusal extends Error {
@@ -21,15 +23,25 @@ export class Refusal extends Error {
     this.metadata = metadata;
   }
 
-  static ofGrpc(error) { return new Refusal(grpc.status[error.code], errorDetails(error).info?.reason, error.details); }
+  static ofGrpc(error) {
+    return new Refusal(grpc.status[error.code], errorDetails(error).info?.reason, error.details);
+  }
 
-  static ofConnect({ code, details, message }) { return new Refusal(code, details?.[0]?.debug.reason, message, details?.[0]?.debug.metadata); }
+  static ofConnect({ code, details, message }) {
+    return new Refusal(code, details?.[0]?.debug.reason, message, details?.[0]?.debug.metadata);
+  }
 
-  static ofJsonRpc({ data, message }) { return new Refusal(data.status, data.reason, message); }
+  static ofJsonRpc({ data, message }) {
+    return new Refusal(data.status, data.reason, message);
+  }
 }
 
 /** Resolves to "OK", or to the outcome of the refusal. */
-export const outcomeOf = (call) => call.then(() => 'OK', (error) => error.outcome ?? Promise.reject(error));
+export const outcomeOf = (call) =>
+  call.then(
+    () => 'OK',
+    (error) => error.outcome ?? Promise.reject(error),
+  );
 
 /** Calls a method on an open WebSocket. */
 export const callOn = (ws, method, request) =>
@@ -66,7 +78,9 @@ ${auth}`;
     const leader = await this.cluster.leader();
     await Promise.all(this.cluster.nodes.map((node) => this.cluster.ready(node)));
     await this.cluster.client(leader).createChannel({ channelId: 'a' });
-    this.root = bearer((await this.call({}, 'Register', { code: SETUP_CODE, userId: 'root', password: PASSWORD })).token);
+    this.root = bearer(
+      (await this.call({}, 'Register', { code: SETUP_CODE, userId: 'root', password: PASSWORD })).token,
+    );
     return this;
   }
 
@@ -84,21 +98,29 @@ ${auth}`;
   // Calls the leader, and again while there is none. If that node has been stopped, another one forwards the call.
   call(headers, method, request = {}) {
     const { knownLeader, running } = this.cluster;
-    const node = knownLeader.process.isRunning ? knownLeader : running[0] ?? knownLeader;
+    const node = knownLeader.process.isRunning ? knownLeader : (running[0] ?? knownLeader);
     return this.grpc(node, headers, method, request, { isSteady: true });
   }
 
   grpc(node, headers, method, request = {}, { isSteady = false } = {}) {
     const client = isSteady ? this.cluster.client(node) : this.client(node);
     const metadata = { 'raftogram-forward': '1', authorization: '', ...headers };
-    return client.call(client.stubs.find((stub) => stub[method]), method, request, { metadata })
+    return client
+      .call(
+        client.stubs.find((stub) => stub[method]),
+        method,
+        request,
+        { metadata },
+      )
       .catch((error) => Promise.reject(Refusal.ofGrpc(error)));
   }
 
   async connect(node, headers, method, request = {}) {
     const { path } = this.client(node).stubs.find((stub) => stub[method])[method];
     const response = await exchange(node, path, {
-      method: 'POST', headers: { 'content-type': 'application/json', ...headers }, body: JSON.stringify(request),
+      method: 'POST',
+      headers: { 'content-type': 'application/json', ...headers },
+      body: JSON.stringify(request),
     });
     if (response.status !== 200) throw Refusal.ofConnect(response.json);
     return response.json;
@@ -109,21 +131,31 @@ ${auth}`;
     const ws = await WsClient.open(node.http);
     try {
       if (authorization) await callOn(ws, 'Authenticate', { token: authorization.replace('Bearer ', '') });
-      const closed = ws.closed.then(({ code }) => Promise.reject(new Error(`closed with ${code} before the response to ${method}`)));
+      const closed = ws.closed.then(({ code }) =>
+        Promise.reject(new Error(`closed with ${code} before the response to ${method}`)),
+      );
       return await Promise.race([callOn(ws, method, request), closed]);
     } finally {
       ws.socket.terminate();
     }
   }
 
-  async invite(request = {}, maker = this.root) { return (await this.call(maker, 'CreateInvite', request)).code; }
+  async invite(request = {}, maker = this.root) {
+    return (await this.call(maker, 'CreateInvite', request)).code;
+  }
 
   // Registers a user. Resolves to the header of the session.
   async join(userId, roles = ['member']) {
-    const { token } = await this.call({}, 'Register', { code: await this.invite({ roles }), userId, password: PASSWORD });
+    const { token } = await this.call({}, 'Register', {
+      code: await this.invite({ roles }),
+      userId,
+      password: PASSWORD,
+    });
     assert.match(token, /^rgt_[\w-]{43}$/);
     return bearer(token);
   }
 
-  async login(userId, password = PASSWORD) { return bearer((await this.call({}, 'Login', { userId, password })).token); }
+  async login(userId, password = PASSWORD) {
+    return bearer((await this.call({}, 'Login', { userId, password })).token);
+  }
 }

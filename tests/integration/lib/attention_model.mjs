@@ -14,12 +14,19 @@ export class ChannelModel {
     this.members = members && new Set(members);
   }
 
-  get last() { return this.messages.length; }
+  get last() {
+    return this.messages.length;
+  }
 
-  get live() { return this.messages.filter(({ kind, sequence, isDeleted }) => kind === 'MESSAGE' && sequence >= this.first && !isDeleted); }
+  get live() {
+    return this.messages.filter(
+      ({ kind, sequence, isDeleted }) => kind === 'MESSAGE' && sequence >= this.first && !isDeleted,
+    );
+  }
 
   reader(id) {
-    if (!this.readers.has(id)) this.readers.set(id, { mark: 0, floor: 0, notify: 'MENTIONS', isJoined: false, hasJoined: false });
+    if (!this.readers.has(id))
+      this.readers.set(id, { mark: 0, floor: 0, notify: 'MENTIONS', isJoined: false, hasJoined: false });
     return this.readers.get(id);
   }
 
@@ -28,22 +35,30 @@ export class ChannelModel {
     return this.follows.get(`${root} ${id}`);
   }
 
-  mayRead(id) { return this.members?.has(id) ?? true; }
+  mayRead(id) {
+    return this.members?.has(id) ?? true;
+  }
 
-  isJoined(id) { return this.members?.has(id) ?? this.reader(id).isJoined; }
+  isJoined(id) {
+    return this.members?.has(id) ?? this.reader(id).isJoined;
+  }
 
-  append(message) { return this.messages[this.messages.push({ ...message, sequence: this.last + 1 }) - 1]; }
+  append(message) {
+    return this.messages[this.messages.push({ ...message, sequence: this.last + 1 }) - 1];
+  }
 
   follow(root, id, isAsked = false) {
     const follower = this.follower(root, id);
     if (!this.mayRead(id)) return;
-    if (follower.state === null || (isAsked && follower.state === false)) Object.assign(follower, { state: true, floor: this.last });
+    if (follower.state === null || (isAsked && follower.state === false))
+      Object.assign(follower, { state: true, floor: this.last });
   }
 
   openThread(root) {
     if (root.isRoot) return;
     root.isRoot = true;
-    for (const id of [root.author, ...(root.isDeleted ? [] : root.reached.filter((other) => other !== root.author))]) this.follow(root.sequence, id);
+    for (const id of [root.author, ...(root.isDeleted ? [] : root.reached.filter((other) => other !== root.author))])
+      this.follow(root.sequence, id);
   }
 
   send(author, { text, userIds, isEveryone, target, inThread, alsoInChannel }) {
@@ -52,7 +67,17 @@ export class ChannelModel {
     if (root && root === target.sequence) this.openThread(target);
     if (root) for (const id of [...reached, author]) this.follow(root, id);
     const repliedTo = target && root !== target.sequence && this.mayRead(target.author) ? target.author : null;
-    return this.append({ kind: 'MESSAGE', author, text, userIds, reached, isEveryone, root, isThreadOnly: root > 0 && !alsoInChannel, repliedTo });
+    return this.append({
+      kind: 'MESSAGE',
+      author,
+      text,
+      userIds,
+      reached,
+      isEveryone,
+      root,
+      isThreadOnly: root > 0 && !alsoInChannel,
+      repliedTo,
+    });
   }
 
   edit(target, { text, userIds, isEveryone }) {
@@ -75,7 +100,9 @@ export class ChannelModel {
 
   addMember(id) {
     this.members.add(id);
-    this.reader(id).floor = this.messages.some(({ isEveryone, isDeleted }) => isEveryone && !isDeleted) ? this.last : this.reader(id).floor;
+    this.reader(id).floor = this.messages.some(({ isEveryone, isDeleted }) => isEveryone && !isDeleted)
+      ? this.last
+      : this.reader(id).floor;
     this.append({ kind: 'JOINED' });
   }
 
@@ -100,17 +127,25 @@ export class ChannelModel {
     if (message.author === id || !this.mayRead(id)) return null;
     if (message.reached.includes(id)) return 'MENTION';
     if (message.isEveryone && this.isJoined(id) && notify !== 'NONE' && message.sequence > floor) return 'EVERYONE';
-    return (message.root && follower.state && message.sequence > follower.floor) || message.repliedTo === id ? 'REPLY' : null;
+    return (message.root && follower.state && message.sequence > follower.floor) || message.repliedTo === id
+      ? 'REPLY'
+      : null;
   }
 
   inbox(id) {
-    return this.live.filter((message) => this.reason(message, id))
-      .map((message) => `${this.id} ${message.sequence} ${this.reason(message, id)} ${this.isRead(message, id)} ${message.text}`);
+    return this.live
+      .filter((message) => this.reason(message, id))
+      .map(
+        (message) =>
+          `${this.id} ${message.sequence} ${this.reason(message, id)} ${this.isRead(message, id)} ${message.text}`,
+      );
   }
 
   row(id) {
     const { mark, notify } = this.reader(id);
-    const unread = this.live.filter(({ sequence, isThreadOnly, author }) => sequence > mark && !isThreadOnly && author !== id);
+    const unread = this.live.filter(
+      ({ sequence, isThreadOnly, author }) => sequence > mark && !isThreadOnly && author !== id,
+    );
     const mentions = unread.filter(({ userIds, isEveryone }) => isEveryone || userIds.includes(id));
     return `${this.id} ${mark} ${unread.length} ${mentions.length} ${this.isJoined(id)} ${notify}`;
   }
@@ -125,5 +160,9 @@ export class ChannelModel {
     });
   }
 
-  sequences(fits) { return this.messages.filter((message) => message.sequence >= this.first && fits(message)).map(({ sequence }) => sequence); }
+  sequences(fits) {
+    return this.messages
+      .filter((message) => message.sequence >= this.first && fits(message))
+      .map(({ sequence }) => sequence);
+  }
 }

@@ -55,21 +55,32 @@ export class Conversations extends Team {
   }
 
   // Calls the leader as a subject with the role `starter`.
-  by(subject, method, request) { return this.call(this.as(subject), method, request); }
+  by(subject, method, request) {
+    return this.call(this.as(subject), method, request);
+  }
 
   async open(owner, memberIds = [], more = {}) {
     return (await this.by(owner, 'CreatePrivateChannel', { memberIds, ...more })).channel.channelId;
   }
 
-  say(subject, channelId, text, more = {}) { return this.by(subject, 'SendMessage', { channelId, payload: base64(text), ...more }); }
+  say(subject, channelId, text, more = {}) {
+    return this.by(subject, 'SendMessage', { channelId, payload: base64(text), ...more });
+  }
 
-  audit() { return this.cluster.nodes.flatMap((node) => entries(readFileSync(`${node.dataDir}.audit`, 'utf8'))); }
+  audit() {
+    return this.cluster.nodes.flatMap((node) => entries(readFileSync(`${node.dataDir}.audit`, 'utf8')));
+  }
 }
 
 // Opens a server stream, or Publish with `request` as its first frame.
 export async function openStream(team, protocol, node, headers, method, request = {}) {
   const stream = new Stream();
-  await { grpc: openGrpc, connect: openConnect, ws: openWs }[protocol](stream, { client: team.client(node), node, headers }, method, request);
+  await { grpc: openGrpc, connect: openConnect, ws: openWs }[protocol](
+    stream,
+    { client: team.client(node), node, headers },
+    method,
+    request,
+  );
   return stream;
 }
 
@@ -77,9 +88,13 @@ export async function openStream(team, protocol, node, headers, method, request 
 class Stream {
   responses = [];
 
-  get messages() { return this.responses.flatMap(({ messages }) => messages); }
+  get messages() {
+    return this.responses.flatMap(({ messages }) => messages);
+  }
 
-  get changes() { return this.responses.flatMap(({ changes }) => changes); }
+  get changes() {
+    return this.responses.flatMap(({ changes }) => changes);
+  }
 
   // The channel list that a watcher's client has now, by id.
   get list() {
@@ -92,16 +107,24 @@ class Stream {
   }
 
   until(what, probe) {
-    return until(what, () => {
-      const value = probe();
-      if (!value && this.refusal) throw new Hopeless(`the stream ended before ${what}: ${this.refusal.message}`);
-      return value;
-    }, { every: 5 });
+    return until(
+      what,
+      () => {
+        const value = probe();
+        if (!value && this.refusal) throw new Hopeless(`the stream ended before ${what}: ${this.refusal.message}`);
+        return value;
+      },
+      { every: 5 },
+    );
   }
 
-  complete() { return this.until('the whole list', () => this.responses.some(({ isComplete }) => isComplete)); }
+  complete() {
+    return this.until('the whole list', () => this.responses.some(({ isComplete }) => isComplete));
+  }
 
-  async ended() { return (await this.until('the end', () => this.refusal)).outcome; }
+  async ended() {
+    return (await this.until('the end', () => this.refusal)).outcome;
+  }
 }
 
 function openGrpc(stream, { client, headers }, method, request) {
@@ -109,7 +132,9 @@ function openGrpc(stream, { client, headers }, method, request) {
   const isPublish = method === 'Publish';
   stream.call = isPublish ? client.messenger.Publish(metadata) : client.messenger[method](request, metadata);
   stream.call.on('data', (response) => stream.responses.push(response));
-  stream.call.on('error', (error) => { stream.refusal = Refusal.ofGrpc(error); });
+  stream.call.on('error', (error) => {
+    stream.refusal = Refusal.ofGrpc(error);
+  });
   stream.close = () => stream.call.cancel();
   if (isPublish) stream.call.write(request);
 }
@@ -127,10 +152,14 @@ function openConnect(stream, { node, headers }, method, request) {
       rest = rest.subarray(end);
     }
   };
-  const sent = httpRequest(`http://${node.http}/raftogram.v1.Messenger/${method}`,
+  const sent = httpRequest(
+    `http://${node.http}/raftogram.v1.Messenger/${method}`,
     { method: 'POST', headers: { 'content-type': 'application/connect+json', ...headers } },
-    (response) => response.on('data', take).on('error', () => {}));
-  sent.on('error', (error) => { stream.refusal ??= error; });
+    (response) => response.on('data', take).on('error', () => {}),
+  );
+  sent.on('error', (error) => {
+    stream.refusal ??= error;
+  });
   sent.end(frame(Buffer.from(JSON.stringify(request))));
   stream.close = () => sent.destroy();
 }
@@ -143,5 +172,7 @@ async function openWs(stream, { node, headers }, method, request) {
     if (name === 'messages' || name === 'channels') stream.responses.push(params);
     if (name === 'ended') stream.refusal = Refusal.ofJsonRpc(params);
   });
-  stream.result = await callOn(stream.ws, method, request).catch((refusal) => { stream.refusal = refusal; });
+  stream.result = await callOn(stream.ws, method, request).catch((refusal) => {
+    stream.refusal = refusal;
+  });
 }

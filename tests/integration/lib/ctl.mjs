@@ -21,8 +21,12 @@ export class Command {
       env: { ...process.env, RAFTOGRAM_ADDR: '', RAFTOGRAM_CA: '', RAFTOGRAM_TOKEN_FILE: '', ...env },
     });
     children.add(this.child);
-    this.child.stdout.setEncoding('utf8').on('data', (data) => { this.stdout += data; });
-    this.child.stderr.setEncoding('utf8').on('data', (data) => { this.stderr += data; });
+    this.child.stdout.setEncoding('utf8').on('data', (data) => {
+      this.stdout += data;
+    });
+    this.child.stderr.setEncoding('utf8').on('data', (data) => {
+      this.stderr += data;
+    });
     this.child.stdin.on('error', () => {}); // it may exit without reading
     this.exited = new Promise((done) => {
       this.child.on('close', (code) => {

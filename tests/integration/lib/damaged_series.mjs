@@ -32,8 +32,12 @@ for path in sys.argv[1:]:
 
 /** The data objects in a destination. @param {string} dir @returns {Chunk[]} */
 export function chunksIn(dir) {
-  const paths = readdirSync(dir, { recursive: true }).filter((name) => name.includes('/data/')).map((name) => join(dir, name));
-  const lines = execFileSync('python3', ['-c', DECOMPRESS, ...paths], { encoding: 'utf8', maxBuffer: 64 << 20 }).split('\n');
+  const paths = readdirSync(dir, { recursive: true })
+    .filter((name) => name.includes('/data/'))
+    .map((name) => join(dir, name));
+  const lines = execFileSync('python3', ['-c', DECOMPRESS, ...paths], { encoding: 'utf8', maxBuffer: 64 << 20 }).split(
+    '\n',
+  );
   return paths.map((path, i) => {
     const contents = Buffer.from(lines[i], 'hex');
     const isSpare = KINDS[contents[0]] === 'ids' && contents[2] > 0;
@@ -68,8 +72,12 @@ export class Workspace {
     this.provider = await MockProvider.start();
     const sections = `  oidc: {issuer: "${this.provider.url}", client_id: chat}\nhttp: {public_url: "${PUBLIC_URL}"}\nfiles: {quota: 64MiB}\n`;
     let hasBackups = true;
-    this.team = await Team.create({ size: 1, auth: ROLES,
-      extra: (_, dir) => sections + (hasBackups ? section({ dir: join(dir, 'series'), keep: { last: 1, daily: 0, weekly: 0 } }) : '') });
+    this.team = await Team.create({
+      size: 1,
+      auth: ROLES,
+      extra: (_, dir) =>
+        sections + (hasBackups ? section({ dir: join(dir, 'series'), keep: { last: 1, daily: 0, weekly: 0 } }) : ''),
+    });
     const { cluster } = this.team;
     [this.node] = cluster.nodes;
     [this.config, this.out] = ['series.yaml', 'fetched'].map((name) => join(cluster.dir, name));
@@ -92,23 +100,35 @@ export class Workspace {
     cluster.writeConfigs();
   }
 
-  destroy() { return Promise.all([this.team?.destroy(), this.provider?.down()]); }
+  destroy() {
+    return Promise.all([this.team?.destroy(), this.provider?.down()]);
+  }
 
   /** @param {string} name @param {string} role */
-  subject(name, role) { return bearer(this.team.issuer.token(name, [role])); }
+  subject(name, role) {
+    return bearer(this.team.issuer.token(name, [role]));
+  }
 
   /** @param {object} caller @param {string} method @param {object} [request] */
-  call(caller, method, request) { return this.team.connect(this.node, caller, method, request); }
+  call(caller, method, request) {
+    return this.team.connect(this.node, caller, method, request);
+  }
 
   /** @param {string} sub */
-  signOn(sub) { return new Browser(this.node, this.provider).logIn({ sub, preferred_username: sub }); }
+  signOn(sub) {
+    return new Browser(this.node, this.provider).logIn({ sub, preferred_username: sub });
+  }
 
   async addPeople() {
     const { people, team, boss } = this;
     for (const id of ['ann', 'bob', 'late', 'gus']) people[id] = await team.join(id, ['talker']);
     this.endedLink = (await this.call(boss, 'CreateInvite', { userId: 'ann' })).code;
     await this.call(people.ann, 'ChangePassword', { oldPassword: PASSWORD, newPassword: PASSWORD });
-    Object.assign(people, { blocked: this.subject('blocked', 'talker'), outsider: this.subject('outsider', 'talker'), narrow: this.subject('narrow', 'narrow') });
+    Object.assign(people, {
+      blocked: this.subject('blocked', 'talker'),
+      outsider: this.subject('outsider', 'talker'),
+      narrow: this.subject('narrow', 'narrow'),
+    });
     for (const sub of ['dis', 'eve']) people[sub] = bearer((await this.signOn(sub)).token);
     await enableTotp((method, request) => this.call(people.bob, method, request));
     await this.call(people.blocked, 'SendMessage', { channelId: 'a', payload: btoa('before the block') });
@@ -119,8 +139,12 @@ export class Workspace {
   }
 
   async addChannels() {
-    const { people: { ann }, boss } = this;
-    const say = (channelId, text, more) => this.call(ann, 'SendMessage', { channelId, payload: btoa(text), clientMessageId: text, ...more });
+    const {
+      people: { ann },
+      boss,
+    } = this;
+    const say = (channelId, text, more) =>
+      this.call(ann, 'SendMessage', { channelId, payload: btoa(text), clientMessageId: text, ...more });
     for (const channelId of ['news', 'closed', 'binned', 'moved', 'gone', 'again', 'long', 'shared']) {
       await this.call(ann, 'CreateChannel', { channelId });
       await this.call(ann, 'JoinChannel', { channelId });
@@ -133,10 +157,16 @@ export class Workspace {
     for (const channelId of ['gone', 'again']) await this.call(boss, 'DeleteChannel', { channelId });
     await this.call(ann, 'CreateChannel', { channelId: 'again' });
     await say('again', 'in a second life');
-    for (const channelId of ['moved', 'again']) await this.call(ann, 'MakeChannelPrivate', { channelId, memberIds: ['bob'] });
+    for (const channelId of ['moved', 'again'])
+      await this.call(ann, 'MakeChannelPrivate', { channelId, memberIds: ['bob'] });
     await say((await this.call(ann, 'OpenDirect', { userIds: ['bob'] })).channel.channelId, 'direct');
-    this.privateId = (await this.call(ann, 'CreatePrivateChannel', { name: 'plans', memberIds: ['bob'], history: 'SINCE_JOIN' })).channel.channelId;
-    for (const [name, channelId] of [['plan ü.bin', this.privateId], ['photo.bin', 'shared']]) {
+    this.privateId = (
+      await this.call(ann, 'CreatePrivateChannel', { name: 'plans', memberIds: ['bob'], history: 'SINCE_JOIN' })
+    ).channel.channelId;
+    for (const [name, channelId] of [
+      ['plan ü.bin', this.privateId],
+      ['photo.bin', 'shared'],
+    ]) {
       const bytes = randomBytes(20000);
       const { fileId } = await upload(this.node, channelId, bytes, { name, headers: ann });
       this.files[name] = { fileId, bytes };
@@ -146,26 +176,36 @@ export class Workspace {
     await say(this.privateId, 'welcome');
     const [regret, typo] = [await say('long', 'regret'), await say('long', 'typo')];
     for (const half of [0, 1]) {
-      await this.call(ann, 'SendMessages', { messages: Array.from({ length: 520 }, (_, i) => ({ channelId: 'long', payload: btoa(`${half}.${i}`) })) });
+      await this.call(ann, 'SendMessages', {
+        messages: Array.from({ length: 520 }, (_, i) => ({ channelId: 'long', payload: btoa(`${half}.${i}`) })),
+      });
     }
     await say('long', '', { kind: 'DELETE', targetSequence: regret.sequence });
     await say('long', 'corrected', { kind: 'EDIT', targetSequence: typo.sequence });
     await say('long', '+1', { kind: 'REACTION', targetSequence: typo.sequence });
     await say('long', 'reply', { targetSequence: typo.sequence });
     await this.call(boss, 'PurgeChannel', { channelId: 'long', upToSequence: 1 });
-    await this.team.call(boss, 'Propose', { data: Buffer.from(JSON.stringify({ op: 'SET', key: 'color', value: 'blue' })) });
+    await this.team.call(boss, 'Propose', {
+      data: Buffer.from(JSON.stringify({ op: 'SET', key: 'color', value: 'blue' })),
+    });
   }
 
   /** What each person can read: texts with their places, and files. @returns {Promise<Record<string, Map<string, object>>>} */
   async look() {
-    const unlessRefused = (error) => (/^(UNAUTHENTICATED|PERMISSION_DENIED|NOT_FOUND)/.test(error.outcome) ? {} : Promise.reject(error));
+    const unlessRefused = (error) =>
+      /^(UNAUTHENTICATED|PERMISSION_DENIED|NOT_FOUND)/.test(error.outcome) ? {} : Promise.reject(error);
     const seen = {};
     for (const [id, caller] of Object.entries(this.people)) {
       seen[id] = new Map();
       for (const { channelId } of (await this.call(caller, 'ListChannels').catch(unlessRefused)).channels ?? []) {
         for (const afterSequence of id === 'ann' && channelId === 'long' ? [0, 1000] : [0]) {
-          const { messages = [] } = await this.call(caller, 'ReadHistory', { channelId, afterSequence, limit: id === 'ann' ? 1000 : 10 }).catch(unlessRefused);
-          for (const { payload, sequence } of messages) if (payload) seen[id].set(`${sequence} ${atob(payload)}`, { channelId, sequence });
+          const { messages = [] } = await this.call(caller, 'ReadHistory', {
+            channelId,
+            afterSequence,
+            limit: id === 'ann' ? 1000 : 10,
+          }).catch(unlessRefused);
+          for (const { payload, sequence } of messages)
+            if (payload) seen[id].set(`${sequence} ${atob(payload)}`, { channelId, sequence });
         }
       }
       for (const [name, { fileId, bytes }] of Object.entries(this.files)) {
@@ -178,7 +218,11 @@ export class Workspace {
   }
 
   async assertRestricted() {
-    const { people: { bob, late, outsider, blocked }, auditor, privateId } = this;
+    const {
+      people: { bob, late, outsider, blocked },
+      auditor,
+      privateId,
+    } = this;
     const payload = btoa('x');
     for (const [caller, method, request] of [
       [{}, 'Register', { code: SETUP_CODE, userId: 'mallory', password: PASSWORD }],
@@ -188,7 +232,12 @@ export class Workspace {
       ...['news', 'closed', 'binned', 'moved'].map((channelId) => [outsider, 'SendMessage', { channelId, payload }]),
       ...[bob, late].map((member) => [member, 'SetChannelOwner', { channelId: privateId, userId: 'bob' }]),
       [auditor, 'CreateUser', { userId: 'ann' }],
-    ]) assert.doesNotMatch(await outcomeOf(this.call(caller, method, request)), /^(OK|INTERNAL|INVALID_ARG|DATA_LOSS)/, `${method} ${JSON.stringify(request)}`);
+    ])
+      assert.doesNotMatch(
+        await outcomeOf(this.call(caller, method, request)),
+        /^(OK|INTERNAL|INVALID_ARG|DATA_LOSS)/,
+        `${method} ${JSON.stringify(request)}`,
+      );
     for (const sub of ['dis', 'eve']) assert.equal((await this.signOn(sub)).status, 403, sub);
   }
 
@@ -199,7 +248,10 @@ export class Workspace {
     assert.ok(code === 0 || code === 4, stderr);
     const report = JSON.parse(stdout);
     assert.equal(code, report.lost.length > 0 ? 4 : 0);
-    assert.deepEqual(stderr.match(/(?<=^damaged: ).*/gm) ?? [], report.lost.map(({ text }) => text));
+    assert.deepEqual(
+      stderr.match(/(?<=^damaged: ).*/gm) ?? [],
+      report.lost.map(({ text }) => text),
+    );
     assert.equal((await ctl(['backup', 'verify', this.out])).stderr, '');
     return report;
   }
@@ -209,15 +261,28 @@ export class Workspace {
     const { cluster } = this.team;
     if (this.node.process.isRunning) await cluster.stopNode(0);
     rmSync(this.node.dataDir, { recursive: true });
-    const { code, stderr } = await runDaemon(['-config', this.node.configPath, '-restore', this.out, '-keep-credentials']);
+    const { code, stderr } = await runDaemon([
+      '-config',
+      this.node.configPath,
+      '-restore',
+      this.out,
+      '-keep-credentials',
+    ]);
     assert.equal(code, 0, stderr);
     await cluster.ready(cluster.startNode(0));
     await this.node.process.event('provider_keys_fetched');
     const seen = await this.look();
-    for (const id of Object.keys(seen)) assert.deepEqual([...seen[id].keys()].filter((text) => !this.seen[id].has(text)), [], id);
+    for (const id of Object.keys(seen))
+      assert.deepEqual(
+        [...seen[id].keys()].filter((text) => !this.seen[id].has(text)),
+        [],
+        id,
+      );
     await this.assertRestricted();
     await this.call(this.auditor, 'CreateChannel', { channelId: 'fresh' });
     await this.call(this.auditor, 'SendMessage', { channelId: 'fresh', payload: btoa('hello') });
-    return Object.keys(seen).flatMap((id) => [...this.seen[id]].filter(([text]) => !seen[id].has(text)).map(([text, place]) => ({ id, text, ...place })));
+    return Object.keys(seen).flatMap((id) =>
+      [...this.seen[id]].filter(([text]) => !seen[id].has(text)).map(([text, place]) => ({ id, text, ...place })),
+    );
   }
 }

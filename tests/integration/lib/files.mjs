@@ -12,7 +12,7 @@ export const uploadPath = (channel, name) => `/v1/files?${new URLSearchParams({ 
 
 /** "200", or the status and reason of an error: "413 FILE_TOO_LARGE". */
 export const verdictOf = ({ status, bytes }) =>
-  `${status} ${status >= 400 ? JSON.parse(bytes).details[0]?.debug.reason ?? '' : ''}`.trim();
+  `${status} ${status >= 400 ? (JSON.parse(bytes).details[0]?.debug.reason ?? '') : ''}`.trim();
 
 /** Resolves to the response, whatever its status. */
 export const post = (node, channel, body, { name = 'file.bin', headers = {} } = {}) =>
@@ -25,7 +25,8 @@ export async function upload(node, channel, body, options) {
   return response.json;
 }
 
-export const download = (node, fileId, headers = {}, method = 'GET') => exchange(node, `/v1/files/${fileId}`, { method, headers });
+export const download = (node, fileId, headers = {}, method = 'GET') =>
+  exchange(node, `/v1/files/${fileId}`, { method, headers });
 
 /**
  * An upload whose body the caller writes to `body`, chunked unless it has a `size`. `opened` resolves when the cluster
@@ -33,12 +34,19 @@ export const download = (node, fileId, headers = {}, method = 'GET') => exchange
  */
 export function beginUpload(node, channel, { name = 'file.bin', size, headers = {} } = {}) {
   const body = request(`http://${node.http}${uploadPath(channel, name)}`, {
-    method: 'POST', agent: false,
-    headers: { expect: '100-continue', ...size === undefined ? {} : { 'content-length': size }, ...headers },
+    method: 'POST',
+    agent: false,
+    headers: { expect: '100-continue', ...(size === undefined ? {} : { 'content-length': size }), ...headers },
   });
-  const response = once(body, 'response').then(async ([incoming]) =>
-    ({ status: incoming.statusCode, headers: incoming.headers, bytes: await buffer(incoming) }));
-  const opened = Promise.race([once(body, 'continue'), response.then(({ bytes }) => Promise.reject(new Error(`refused: ${bytes}`)))]);
+  const response = once(body, 'response').then(async ([incoming]) => ({
+    status: incoming.statusCode,
+    headers: incoming.headers,
+    bytes: await buffer(incoming),
+  }));
+  const opened = Promise.race([
+    once(body, 'continue'),
+    response.then(({ bytes }) => Promise.reject(new Error(`refused: ${bytes}`))),
+  ]);
   body.on('error', () => {});
   for (const promise of [response, opened]) promise.catch(() => {});
   return { body, opened, response };
@@ -61,7 +69,9 @@ function metadataOf(entries) {
 export function beginGrpcUpload(client, metadata = {}, options = {}) {
   let stream;
   const file = new Promise((done, fail) => {
-    stream = client.messenger.UploadFile(metadataOf(metadata), options, (error, stored) => (error ? fail(Refusal.ofGrpc(error)) : done(stored)));
+    stream = client.messenger.UploadFile(metadataOf(metadata), options, (error, stored) =>
+      error ? fail(Refusal.ofGrpc(error)) : done(stored),
+    );
   });
   file.catch(() => {});
   return { stream, file };
@@ -71,7 +81,8 @@ export function beginGrpcUpload(client, metadata = {}, options = {}) {
 export function grpcUpload(client, first, bytes, metadata, pieceBytes = 64 << 10) {
   const { stream, file } = beginGrpcUpload(client, metadata);
   stream.write({ ...first, data: bytes.subarray(0, pieceBytes) });
-  for (let at = pieceBytes; at < bytes.length; at += pieceBytes) stream.write({ data: bytes.subarray(at, at + pieceBytes) });
+  for (let at = pieceBytes; at < bytes.length; at += pieceBytes)
+    stream.write({ data: bytes.subarray(at, at + pieceBytes) });
   stream.end();
   return file;
 }
@@ -80,6 +91,11 @@ export function grpcUpload(client, first, bytes, metadata, pieceBytes = 64 << 10
 export async function grpcDownload(client, query, metadata = {}) {
   const stream = client.messenger.DownloadFile(query, metadataOf(metadata));
   // The stream may end before its status reports an error.
-  const [responses] = await Promise.all([stream.toArray(), once(stream, 'status')]).catch((error) => Promise.reject(Refusal.ofGrpc(error)));
-  return { files: responses.map(({ file }) => file).filter(Boolean), bytes: Buffer.concat(responses.map(({ data }) => data)) };
+  const [responses] = await Promise.all([stream.toArray(), once(stream, 'status')]).catch((error) =>
+    Promise.reject(Refusal.ofGrpc(error)),
+  );
+  return {
+    files: responses.map(({ file }) => file).filter(Boolean),
+    bytes: Buffer.concat(responses.map(({ data }) => data)),
+  };
 }

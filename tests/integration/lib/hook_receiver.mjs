@@ -20,7 +20,11 @@ export class HookReceiver {
   /** @param {import('node:https').ServerOptions} [tls] */
   static async start(tls) {
     const receiver = new HookReceiver();
-    const take = (request, response) => buffer(request).then((bytes) => receiver.take(request, response, bytes), () => {});
+    const take = (request, response) =>
+      buffer(request).then(
+        (bytes) => receiver.take(request, response, bytes),
+        () => {},
+      );
     receiver.server = (tls ? createTlsServer(tls, take) : createServer(take)).listen(0, '127.0.0.1');
     await once(receiver.server, 'listening');
     receiver.host = `127.0.0.1:${receiver.server.address().port}`;
@@ -36,7 +40,9 @@ export class HookReceiver {
   }
 
   /** @param {string} path */
-  at(path) { return this.deliveries.filter((delivery) => delivery.path === path); }
+  at(path) {
+    return this.deliveries.filter((delivery) => delivery.path === path);
+  }
 
   /**
    * Waits for at least `count` requests to a path, and returns all of them.

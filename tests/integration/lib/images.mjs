@@ -10,10 +10,15 @@ export function chunk(type, ...parts) {
 
 /** `row(y)` gives a row's bytes. `before` and `after` are chunks around the pixels; `raw` replaces the rows. */
 export function png(width, height, row, { depth = 8, type = 6, interlace = 0, before = [], after = [], raw } = {}) {
-  const rows = raw ?? Buffer.concat(Array.from({ length: height }, (_, y) => [Buffer.of(0), Buffer.from(row(y))]).flat());
+  const rows =
+    raw ?? Buffer.concat(Array.from({ length: height }, (_, y) => [Buffer.of(0), Buffer.from(row(y))]).flat());
   return Buffer.concat([
-    Buffer.from('89504e470d0a1a0a', 'hex'), chunk('IHDR', u32(width), u32(height), [depth, type, 0, 0, interlace]),
-    ...before, chunk('IDAT', deflateSync(rows, { level: 1 })), ...after, chunk('IEND'),
+    Buffer.from('89504e470d0a1a0a', 'hex'),
+    chunk('IHDR', u32(width), u32(height), [depth, type, 0, 0, interlace]),
+    ...before,
+    chunk('IDAT', deflateSync(rows, { level: 1 })),
+    ...after,
+    chunk('IEND'),
   ]);
 }
 
@@ -32,7 +37,11 @@ export function sizeOf(bytes) {
 
 /** One pixel that blinks in red and blue. The second frame can lie outside the canvas. */
 export function blinkingGif(left = 0) {
-  const frame = (x, code) => `21f904000a000000 2c${Buffer.from(Uint16Array.of(x).buffer).toString('hex')}00000100010000 0202${code}0100`;
+  const frame = (x, code) =>
+    `21f904000a000000 2c${Buffer.from(Uint16Array.of(x).buffer).toString('hex')}00000100010000 0202${code}0100`;
   const loop = `21ff0b${Buffer.from('NETSCAPE2.0').toString('hex')}0301000000`;
-  return Buffer.from(`474946383961 01000100800000 ff00000000ff ${loop} ${frame(0, '44')} ${frame(left, '4c')} 3b`.replaceAll(' ', ''), 'hex');
+  return Buffer.from(
+    `474946383961 01000100800000 ff00000000ff ${loop} ${frame(0, '44')} ${frame(left, '4c')} 3b`.replaceAll(' ', ''),
+    'hex',
+  );
 }

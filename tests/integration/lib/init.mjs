@@ -23,7 +23,7 @@ export async function operands(hosts) {
 export class InitCluster {
   static async start(directory, hosts, ...flags) {
     const cluster = new InitCluster();
-    const { stdout } = await ctl(['init', directory, ...await operands(hosts), '-o', 'json', ...flags]);
+    const { stdout } = await ctl(['init', directory, ...(await operands(hosts)), '-o', 'json', ...flags]);
     Object.assign(cluster, JSON.parse(stdout), { directory, caPath: join(directory, 'ca.pem') });
     for (const node of cluster.nodes) cluster.run(node);
     for (const node of cluster.nodes) await cluster.ready(node);
@@ -41,14 +41,25 @@ export class InitCluster {
   // A GET, or a POST of JSON, on a new connection that trusts only the cluster's CA.
   ask(node, path, { body, headers, ...options } = {}) {
     return new Promise((done, fail) => {
-      const sent = request(`https://${node.httpAddr}${path}`, { ...options, ca: readFileSync(this.caPath), agent: false,
-        method: body ? 'POST' : 'GET', headers: { 'content-type': 'application/json', ...headers } }, (response) => {
-        const certificate = response.socket.getPeerCertificate();
-        let text = '';
-        response.on('data', (data) => { text += data; });
-        response.on('error', fail);
-        response.on('end', () => done({ status: response.statusCode, text, certificate }));
-      });
+      const sent = request(
+        `https://${node.httpAddr}${path}`,
+        {
+          ...options,
+          ca: readFileSync(this.caPath),
+          agent: false,
+          method: body ? 'POST' : 'GET',
+          headers: { 'content-type': 'application/json', ...headers },
+        },
+        (response) => {
+          const certificate = response.socket.getPeerCertificate();
+          let text = '';
+          response.on('data', (data) => {
+            text += data;
+          });
+          response.on('error', fail);
+          response.on('end', () => done({ status: response.statusCode, text, certificate }));
+        },
+      );
       sent.on('error', fail);
       sent.end(body && JSON.stringify(body));
     });
@@ -57,7 +68,10 @@ export class InitCluster {
   // Calls a method such as 'Accounts/Login', again while there is no leader.
   call(node, method, body, token) {
     return until(method, async () => {
-      const { status, text } = await this.ask(node, `/raftogram.v1.${method}`, { body, headers: token && { authorization: `Bearer ${token}` } });
+      const { status, text } = await this.ask(node, `/raftogram.v1.${method}`, {
+        body,
+        headers: token && { authorization: `Bearer ${token}` },
+      });
       return status !== 503 && { status, text, json: JSON.parse(text) };
     });
   }

@@ -10,16 +10,27 @@ const END_OF_WELCOME = ['376', '422'];
 const TAG_ESCAPES = { ':': ';', s: ' ', r: '\r', n: '\n' };
 
 /** Every capability except `sasl`, which `register` requests when it logs in. */
-export const ALL_CAPS = ['server-time', 'message-tags', 'echo-message', 'batch', 'labeled-response', 'draft/chathistory',
-  'draft/read-marker', 'draft/message-redaction'];
+export const ALL_CAPS = [
+  'server-time',
+  'message-tags',
+  'echo-message',
+  'batch',
+  'labeled-response',
+  'draft/chathistory',
+  'draft/read-marker',
+  'draft/message-redaction',
+];
 
 /** Returns `{raw, tags, source, nick, command, params, text}`, where `text` is the last parameter. */
 export function parseLine(raw) {
-  const [, tagText, source, command, rest] = /^(?:@(\S+) )?(?::(\S+) )?(\S+)(.*)$/s.exec(raw) ?? assert.fail(`malformed line: ${raw}`);
-  const tags = Object.fromEntries((tagText?.split(';') ?? []).map((tag) => {
-    const [, key, value] = /^([^=]*)=?(.*)$/s.exec(tag);
-    return [key, value.replace(/\\(.?)/gs, (_, escaped) => TAG_ESCAPES[escaped] ?? escaped)];
-  }));
+  const [, tagText, source, command, rest] =
+    /^(?:@(\S+) )?(?::(\S+) )?(\S+)(.*)$/s.exec(raw) ?? assert.fail(`malformed line: ${raw}`);
+  const tags = Object.fromEntries(
+    (tagText?.split(';') ?? []).map((tag) => {
+      const [, key, value] = /^([^=]*)=?(.*)$/s.exec(tag);
+      return [key, value.replace(/\\(.?)/gs, (_, escaped) => TAG_ESCAPES[escaped] ?? escaped)];
+    }),
+  );
   const trailingAt = rest.indexOf(' :');
   const params = (trailingAt < 0 ? rest : rest.slice(0, trailingAt)).split(' ').filter(Boolean);
   if (trailingAt >= 0) params.push(rest.slice(trailingAt + 2));
@@ -54,7 +65,9 @@ export class IrcClient {
     this.answersPings = answersPings;
     this.socket = (tls ? connectTls({ ...options, ...tls }) : connectTcp(options)).setNoDelay();
     this.socket.on('data', (data) => this.#receive(data));
-    this.socket.on('error', (error) => { this.error = error; });
+    this.socket.on('error', (error) => {
+      this.error = error;
+    });
     this.socket.on('close', () => {
       this.isClosed = true;
       this.#wake();
@@ -106,7 +119,9 @@ export class IrcClient {
   }
 
   /** Sends lines, which may be buffers, in one write. */
-  send(...lines) { this.socket.write(Buffer.concat(lines.flatMap((line) => [Buffer.from(line), Buffer.from('\r\n')]))); }
+  send(...lines) {
+    this.socket.write(Buffer.concat(lines.flatMap((line) => [Buffer.from(line), Buffer.from('\r\n')])));
+  }
 
   /** Resolves to the first truthy result of `probe`, which runs whenever lines arrive. Fails if the connection closes first. */
   until(what, probe) {
@@ -116,8 +131,16 @@ export class IrcClient {
         this.#waiters.delete(check);
         action(value);
       };
-      const fail = (why) => settle(reject,
-        new Error(`${why} waiting for ${what}. The last lines:\n${this.lines.slice(-15).map(({ raw }) => raw).join('\n')}`));
+      const fail = (why) =>
+        settle(
+          reject,
+          new Error(
+            `${why} waiting for ${what}. The last lines:\n${this.lines
+              .slice(-15)
+              .map(({ raw }) => raw)
+              .join('\n')}`,
+          ),
+        );
       const check = () => {
         try {
           const value = probe();
@@ -134,10 +157,14 @@ export class IrcClient {
   }
 
   /** All matching lines so far. */
-  of(pattern) { return this.lines.filter((line) => matches(line, pattern)); }
+  of(pattern) {
+    return this.lines.filter((line) => matches(line, pattern));
+  }
 
   /** Waits until a matching line has arrived, however long ago. */
-  seen(pattern) { return this.until(String(pattern), () => this.lines.find((line) => matches(line, pattern))); }
+  seen(pattern) {
+    return this.until(String(pattern), () => this.lines.find((line) => matches(line, pattern)));
+  }
 
   /** Consumes and returns the lines up to and including the next match. */
   readThrough(pattern) {
@@ -152,7 +179,9 @@ export class IrcClient {
   }
 
   /** Returns the next match, and skips the lines before it. */
-  async next(pattern) { return (await this.readThrough(pattern)).at(-1); }
+  async next(pattern) {
+    return (await this.readThrough(pattern)).at(-1);
+  }
 
   /** Sends a PING. Consumes and returns the lines before its PONG, which follows the responses to all earlier commands. */
   async sync() {
@@ -176,9 +205,13 @@ export class IrcClient {
   }
 
   /** Waits until the server has closed the connection. */
-  closed() { return this.until('the connection to close', () => this.isClosed); }
+  closed() {
+    return this.until('the connection to close', () => this.isClosed);
+  }
 
-  close() { this.socket.destroy(); }
+  close() {
+    this.socket.destroy();
+  }
 
   #receive(data) {
     let rest = Buffer.concat([this.#partial, data]);
@@ -192,5 +225,7 @@ export class IrcClient {
     this.#wake();
   }
 
-  #wake() { for (const check of [...this.#waiters]) check(); }
+  #wake() {
+    for (const check of [...this.#waiters]) check();
+  }
 }

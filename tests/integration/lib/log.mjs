@@ -13,6 +13,9 @@ export function entries(text) {
 
 // The lines with one of these events. `fields` has values or patterns that a line must have too.
 export function events(text, names, fields = {}) {
-  const fits = (entry, [key, wanted]) => (wanted instanceof RegExp ? wanted.test(entry[key] ?? '') : entry[key] === wanted);
-  return entries(text).filter((entry) => [names].flat().includes(entry.event) && Object.entries(fields).every((field) => fits(entry, field)));
+  const fits = (entry, [key, wanted]) =>
+    wanted instanceof RegExp ? wanted.test(entry[key] ?? '') : entry[key] === wanted;
+  return entries(text).filter(
+    (entry) => [names].flat().includes(entry.event) && Object.entries(fields).every((field) => fits(entry, field)),
+  );
 }

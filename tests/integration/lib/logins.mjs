@@ -27,18 +27,28 @@ export class Person {
     this.env = { HOME: this.home, XDG_CONFIG_HOME: '' };
   }
 
-  get stored() { return JSON.parse(readFileSync(this.file, 'utf8')); }
+  get stored() {
+    return JSON.parse(readFileSync(this.file, 'utf8'));
+  }
 
   run(args, { env, ...options } = {}) {
     return ctl(['-timeout', '30s', ...args], { ...options, env: { ...this.env, ...env } });
   }
 
-  start(args) { return new Command(args, this.env); }
+  start(args) {
+    return new Command(args, this.env);
+  }
 
-  async json(...args) { return JSON.parse((await this.run([...args, '-o', 'json'])).stdout); }
+  async json(...args) {
+    return JSON.parse((await this.run([...args, '-o', 'json'])).stdout);
+  }
 
   // Resolves to stderr.
-  async fails(code, args, options) { return (await this.run(args, { ...options, code })).stderr; }
+  async fails(code, args, options) {
+    return (await this.run(args, { ...options, code })).stderr;
+  }
 
-  login(...args) { return this.run(['login', ...args], { input: `${PASSWORD}\n` }); }
+  login(...args) {
+    return this.run(['login', ...args], { input: `${PASSWORD}\n` });
+  }
 }

@@ -21,13 +21,31 @@ export function isInLoopback(fileUrl, name, hasTools) {
   // A chroot allows no user namespace.
   const hasUsers = runs('unshare', '--map-root-user', 'true');
   const prefix = hasUsers ? [] : ROOT_RUNS;
-  const unshare = ['unshare', ...hasUsers ? ['--map-root-user'] : [], '--net'];
-  const options = needs(hasTools && runs(...prefix, ...unshare, 'ip', 'link', 'set', 'lo', 'up'), 'its programs or network namespaces are missing');
+  const unshare = ['unshare', ...(hasUsers ? ['--map-root-user'] : []), '--net'];
+  const options = needs(
+    hasTools && runs(...prefix, ...unshare, 'ip', 'link', 'set', 'lo', 'up'),
+    'its programs or network namespaces are missing',
+  );
   test(`${name}, in a network with only loopback`, options, (t) => {
     const kept = ['PATH', 'PYTHONPATH', 'RAFTOGRAM_TEST_ALL', 'ASAN_OPTIONS', 'TSAN_OPTIONS', 'UBSAN_OPTIONS']
-      .filter((name) => name in process.env).map((name) => `${name}=${process.env[name]}`);
-    const [command, ...args] = [...prefix, 'env', '-i', ...kept, `RAFTOGRAM_BUILD=${BUILD}`, 'RAFTOGRAM_SLACK_INSIDE=1', ...unshare,
-      'sh', '-c', 'ip link set lo up && exec "$@"', 'sh', process.execPath, '--test-reporter=tap', fileURLToPath(fileUrl)];
+      .filter((name) => name in process.env)
+      .map((name) => `${name}=${process.env[name]}`);
+    const [command, ...args] = [
+      ...prefix,
+      'env',
+      '-i',
+      ...kept,
+      `RAFTOGRAM_BUILD=${BUILD}`,
+      'RAFTOGRAM_SLACK_INSIDE=1',
+      ...unshare,
+      'sh',
+      '-c',
+      'ip link set lo up && exec "$@"',
+      'sh',
+      process.execPath,
+      '--test-reporter=tap',
+      fileURLToPath(fileUrl),
+    ];
     const { status, stdout, stderr } = spawnSync(command, args, { encoding: 'utf8', maxBuffer: 1 << 26 });
     assert.equal(status, 0, `${stdout}\n${stderr}`);
     for (const line of stdout.match(/^# (pass|skipped) .*|# SKIP .*/gm)) t.diagnostic(line);

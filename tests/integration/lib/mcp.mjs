@@ -5,20 +5,44 @@ import { until } from './cluster.mjs';
 import { exchange } from './http.mjs';
 
 export const MODERN = '2026-07-28';
-export const metaOf = (version) => ({ 'io.modelcontextprotocol/protocolVersion': version, 'io.modelcontextprotocol/clientCapabilities': {} });
-
-export const post = (node, body, headers = {}) => exchange(node, '/mcp', {
-  method: 'POST', headers: { 'content-type': 'application/json', ...headers }, body: typeof body === 'string' ? body : JSON.stringify(body), timeout: 60000,
+export const metaOf = (version) => ({
+  'io.modelcontextprotocol/protocolVersion': version,
+  'io.modelcontextprotocol/clientCapabilities': {},
 });
 
+export const post = (node, body, headers = {}) =>
+  exchange(node, '/mcp', {
+    method: 'POST',
+    headers: { 'content-type': 'application/json', ...headers },
+    body: typeof body === 'string' ? body : JSON.stringify(body),
+    timeout: 60000,
+  });
+
 // A request of the current revision.
-export const request = (node, headers, method, params = {}) => post(node, { jsonrpc: '2.0', id: 1, method, params: { _meta: metaOf(MODERN), ...params } },
-  { 'mcp-protocol-version': MODERN, 'mcp-method': method, ...params.name && { 'mcp-name': params.name }, ...headers });
+export const request = (node, headers, method, params = {}) =>
+  post(
+    node,
+    { jsonrpc: '2.0', id: 1, method, params: { _meta: metaOf(MODERN), ...params } },
+    {
+      'mcp-protocol-version': MODERN,
+      'mcp-method': method,
+      ...(params.name && { 'mcp-name': params.name }),
+      ...headers,
+    },
+  );
 
 // Returns the structured content of a tool's result, or throws its refusal.
 export function contentOf({ isError, content, structuredContent }) {
-  assert.deepEqual(content.map(({ text }) => JSON.parse(text)), [structuredContent]);
-  if (isError) throw new Refusal(structuredContent.status, structuredContent.reason, [structuredContent.message, structuredContent.hint].filter(Boolean).join('. '));
+  assert.deepEqual(
+    content.map(({ text }) => JSON.parse(text)),
+    [structuredContent],
+  );
+  if (isError)
+    throw new Refusal(
+      structuredContent.status,
+      structuredContent.reason,
+      [structuredContent.message, structuredContent.hint].filter(Boolean).join('. '),
+    );
   return structuredContent;
 }
 
@@ -29,8 +53,12 @@ export async function callTool(node, headers, name, args) {
 }
 
 export async function metricOf(node, headers, name) {
-  return Number(new RegExp(`^raftogram_${name} (\\d+)`, 'm').exec((await exchange(node, '/metrics', { headers })).text)[1]);
+  return Number(
+    new RegExp(`^raftogram_${name} (\\d+)`, 'm').exec((await exchange(node, '/metrics', { headers })).text)[1],
+  );
 }
 
 export const untilWaiting = (node, headers, count) =>
-  until(`${count} waiting calls`, async () => await metricOf(node, headers, 'mcp_waiting_calls') === count, { every: 5 });
+  until(`${count} waiting calls`, async () => (await metricOf(node, headers, 'mcp_waiting_calls')) === count, {
+    every: 5,
+  });

@@ -31,7 +31,9 @@ export class MockProvider {
   omitsScope = false; // in token responses
   grants = new Map();
 
-  up() { return once(this.server.listen(this.port, '127.0.0.1'), 'listening'); }
+  up() {
+    return once(this.server.listen(this.port, '127.0.0.1'), 'listening');
+  }
 
   down() {
     const closed = new Promise((done) => this.server.close(done));
@@ -45,7 +47,9 @@ export class MockProvider {
     this.pair = generateKeyPairSync('ec', { namedCurve: 'P-256' });
   }
 
-  get jwks() { return { keys: [{ ...this.pair.publicKey.export({ format: 'jwk' }), kid: this.kid }] }; }
+  get jwks() {
+    return { keys: [{ ...this.pair.publicKey.export({ format: 'jwk' }), kid: this.kid }] };
+  }
 
   token(claims = {}, header = {}) {
     const all = { iss: this.url, aud: 'raftogram', sub: 'ann', iat: inSeconds(0), exp: inSeconds(600), ...claims };
@@ -54,7 +58,9 @@ export class MockProvider {
     return `${text}.${signature.toString('base64url')}`;
   }
 
-  requestsTo(path) { return this.requests.filter((request) => request.path === path); }
+  requestsTo(path) {
+    return this.requests.filter((request) => request.path === path);
+  }
 
   // Does what the authorization endpoint would do for `location`, and returns the callback's arguments.
   authorize(location, { claims = {}, userinfo = {} } = {}) {
@@ -67,19 +73,28 @@ export class MockProvider {
   redeem(form, response) {
     const grant = this.grants.get(form.code);
     this.grants.delete(form.code);
-    const challenge = createHash('sha256').update(form.code_verifier ?? '').digest('base64url');
+    const challenge = createHash('sha256')
+      .update(form.code_verifier ?? '')
+      .digest('base64url');
     if (grant?.asked.code_challenge !== challenge || grant.asked.redirect_uri !== form.redirect_uri) {
       return sendJson(response, { error: 'invalid_grant' }, 400);
     }
     const { client_id: aud, nonce, max_age: maxAge } = grant.asked;
     const claims = { aud, nonce, auth_time: maxAge && inSeconds(0), ...grant.claims };
     const userinfo = { sub: claims.sub ?? 'ann', ...grant.userinfo };
-    return sendJson(response, { token_type: 'Bearer', scope: this.omitsScope ? undefined : grant.asked.scope, access_token: encode(userinfo), id_token: this.token(claims) });
+    return sendJson(response, {
+      token_type: 'Bearer',
+      scope: this.omitsScope ? undefined : grant.asked.scope,
+      access_token: encode(userinfo),
+      id_token: this.token(claims),
+    });
   }
 
   async serve(request, response) {
     let body = '';
-    request.on('data', (data) => { body += data; });
+    request.on('data', (data) => {
+      body += data;
+    });
     await new Promise((done) => request.on('end', done));
     const { url: path, headers } = request;
     const form = Object.fromEntries(new URLSearchParams(body));

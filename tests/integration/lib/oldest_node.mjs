@@ -11,6 +11,10 @@ export function oldestNode() {
   assert.ok(existsSync(program), `${program} is missing; ./do setup installs it`);
   const { engines } = JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8'));
   const version = execFileSync(program, ['--version'], { encoding: 'utf8' }).trim();
-  assert.equal(version.replace(/^v/, '>=').replace(/(\.0)+$/, ''), engines.node, 'scripts/node/package.json must pin the oldest version');
+  assert.equal(
+    version.replace(/^v/, '>=').replace(/(\.0)+$/, ''),
+    engines.node,
+    'scripts/node/package.json must pin the oldest version',
+  );
   return program;
 }

@@ -17,7 +17,19 @@ import { ROOT_RUNS, needs, runs } from './needs.mjs';
  */
 
 const PACKAGES = join(ROOT, 'build-tools/postfix');
-const SANDBOX = [...ROOT_RUNS, 'env', '-i', 'PATH=/usr/sbin:/usr/bin', 'unshare', '--mount', '--net', '--uts', '--ipc', '--pid', '--kill-child'];
+const SANDBOX = [
+  ...ROOT_RUNS,
+  'env',
+  '-i',
+  'PATH=/usr/sbin:/usr/bin',
+  'unshare',
+  '--mount',
+  '--net',
+  '--uts',
+  '--ipc',
+  '--pid',
+  '--kill-child',
+];
 
 export const DOMAIN = 'mail.example.com';
 
@@ -37,7 +49,10 @@ export const STRICT = {
 
 /** The options of a test that needs Postfix. */
 export const needsPostfix = () =>
-  needs(existsSync(join(PACKAGES, 'release')) && runs(...SANDBOX, 'true'), 'Postfix needs ./do setup, and root or sudo');
+  needs(
+    existsSync(join(PACKAGES, 'release')) && runs(...SANDBOX, 'true'),
+    'Postfix needs ./do setup, and root or sudo',
+  );
 
 export class Postfix {
   #folder = mkdtempSync(join(tmpdir(), 'raftogram-postfix-'));
@@ -61,11 +76,19 @@ export class Postfix {
   /** @param {string[]} users */
   async #start(users) {
     for (const name of ['root', 'shared']) mkdirSync(join(this.#folder, name));
-    const [program, ...args] = [...SANDBOX, 'bash', join(ROOT, 'tests/integration/lib/postfix.sh'), this.#folder, PACKAGES];
+    const [program, ...args] = [
+      ...SANDBOX,
+      'bash',
+      join(ROOT, 'tests/integration/lib/postfix.sh'),
+      this.#folder,
+      PACKAGES,
+    ];
     this.#child = spawn(program, args);
     this.#exited = once(this.#child, 'close');
     this.#child.stdin.on('error', () => {}); // #call() reports its end
-    this.#child.stderr.on('data', (data) => { this.#stderr += data; });
+    this.#child.stderr.on('data', (data) => {
+      this.#stderr += data;
+    });
     this.#responses = createInterface({ input: this.#child.stdout })[Symbol.asyncIterator]();
     await this.#call('add_users', users);
     await this.configure({});
@@ -87,16 +110,22 @@ export class Postfix {
   }
 
   /** @param {object} keys more keys for this section `mail`; a node also needs http.public_url */
-  section(keys = {}) { return `mail: ${JSON.stringify({ url: this.url, from: 'Chat <chat@example.com>', ...keys })}\n`; }
+  section(keys = {}) {
+    return `mail: ${JSON.stringify({ url: this.url, from: 'Chat <chat@example.com>', ...keys })}\n`;
+  }
 
   /**
    * Restarts it, which also ends its connections and resets its rate limits.
    * @param {Record<string, string | number>} settings what differs from the package's main.cf
    */
-  configure(settings) { return this.#call('configure', settings); }
+  configure(settings) {
+    return this.#call('configure', settings);
+  }
 
   /** @returns {Promise<string>} */
-  log() { return this.#call('log'); }
+  log() {
+    return this.#call('log');
+  }
 
   /**
    * What has been delivered.
@@ -104,7 +133,9 @@ export class Postfix {
    * @returns {Promise<Mail[]>}
    */
   async to(address) {
-    return (await this.#call('mailbox', address.split(/[+@]/)[0])).filter(({ headers }) => headers['x-original-to'] === address);
+    return (await this.#call('mailbox', address.split(/[+@]/)[0])).filter(
+      ({ headers }) => headers['x-original-to'] === address,
+    );
   }
 
   /**
@@ -115,8 +146,9 @@ export class Postfix {
   next(address) {
     const index = this.#taken.get(address) ?? 0;
     this.#taken.set(address, index + 1);
-    return until(`a mail to ${address}`, async () => (await this.to(address))[index], { every: 100 })
-      .catch(async (error) => Promise.reject(new Error(`${error.message}\n${await this.log()}`)));
+    return until(`a mail to ${address}`, async () => (await this.to(address))[index], { every: 100 }).catch(
+      async (error) => Promise.reject(new Error(`${error.message}\n${await this.log()}`)),
+    );
   }
 
   async stop() {

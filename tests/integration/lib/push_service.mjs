@@ -19,12 +19,20 @@ export const CONTACT = 'mailto:admin@example.com';
  */
 function checkToken(authorization, origin) {
   const [, header, payload, signature, publicKey] =
-    /^vapid t=([\w-]+)\.([\w-]+)\.([\w-]+), ?k=([\w-]+)$/.exec(authorization) ?? assert.fail(`not VAPID: ${authorization}`);
+    /^vapid t=([\w-]+)\.([\w-]+)\.([\w-]+), ?k=([\w-]+)$/.exec(authorization) ??
+    assert.fail(`not VAPID: ${authorization}`);
   const point = Buffer.from(publicKey, 'base64url');
   const [x, y] = [point.subarray(1, 33), point.subarray(33)].map((half) => half.toString('base64url'));
   const key = createPublicKey({ format: 'jwk', key: { kty: 'EC', crv: 'P-256', x, y } });
-  assert.ok(verify('sha256', Buffer.from(`${header}.${payload}`), { key, dsaEncoding: 'ieee-p1363' },
-    Buffer.from(signature, 'base64url')), 'the signature matches');
+  assert.ok(
+    verify(
+      'sha256',
+      Buffer.from(`${header}.${payload}`),
+      { key, dsaEncoding: 'ieee-p1363' },
+      Buffer.from(signature, 'base64url'),
+    ),
+    'the signature matches',
+  );
   const [{ alg }, claims] = [header, payload].map((part) => JSON.parse(Buffer.from(part, 'base64url').toString()));
   assert.equal(alg, 'ES256');
   assert.equal(claims.aud, origin);
@@ -38,7 +46,9 @@ export class Device {
   pushes = [];
 
   /** @type {(response: import('node:http').ServerResponse, push: Push) => void} */
-  respond = (response) => { response.writeHead(201).end(); };
+  respond = (response) => {
+    response.writeHead(201).end();
+  };
 
   /**
    * @param {PushService} service
@@ -60,7 +70,10 @@ export class Device {
    * @param {number} count
    */
   async received(count) {
-    await until(`${count} pushes to ${this.subscription.endpoint}`, () => this.service.errors.length > 0 || this.pushes.length >= count);
+    await until(
+      `${count} pushes to ${this.subscription.endpoint}`,
+      () => this.service.errors.length > 0 || this.pushes.length >= count,
+    );
     assert.deepEqual(this.service.errors, []);
     return this.pushes;
   }
@@ -79,7 +92,11 @@ export class PushService {
   /** @param {import('node:https').ServerOptions} [tls] */
   static async start(tls) {
     const service = new PushService();
-    const take = (request, response) => buffer(request).then((bytes) => service.take(request, response, bytes), () => {});
+    const take = (request, response) =>
+      buffer(request).then(
+        (bytes) => service.take(request, response, bytes),
+        () => {},
+      );
     service.server = (tls ? createTlsServer(tls, take) : createServer(take)).listen(0, '127.0.0.1');
     await once(service.server, 'listening');
     service.host = `127.0.0.1:${service.server.address().port}`;
@@ -91,7 +108,9 @@ export class PushService {
    * The `push` section of a configuration that allows only this service.
    * @param {object} [more]
    */
-  settings(more) { return { contact: CONTACT, allowed_hosts: [this.host], delay: '200ms', ...more }; }
+  settings(more) {
+    return { contact: CONTACT, allowed_hosts: [this.host], delay: '200ms', ...more };
+  }
 
   /** What PushManager.subscribe() does. */
   subscribe() {
@@ -114,7 +133,11 @@ export class PushService {
       const token = checkToken(headers.authorization, this.origin);
       const lifeMs = token.claims.exp * 1000 - Date.now() - this.clockOffsetMs;
       assert.ok(lifeMs > 0 && lifeMs <= 24 * 3600_000, `the token expires in ${lifeMs} ms`);
-      const plain = ece.decrypt(bytes, { version: 'aes128gcm', privateKey: device.privateKey, authSecret: device.subscription.auth });
+      const plain = ece.decrypt(bytes, {
+        version: 'aes128gcm',
+        privateKey: device.privateKey,
+        authSecret: device.subscription.auth,
+      });
       const text = new TextDecoder('utf-8', { fatal: true }).decode(plain);
       push = { headers, ...token, text, json: JSON.parse(text) };
     } catch (error) {

@@ -55,8 +55,16 @@ const textOf = ({ file }) => readFileSync(join(ROOT, 'conf/proxy', file), 'utf8'
 export const publicUrlOf = (recipe) => new URL(/public_url: (\S+)/.exec(textOf(recipe))[1]);
 
 // The changes that a recipe's opening comment lists for nodes with TLS.
-const tlsChanges = (name, ca) => [['\n#tls ', '\n'], ['/etc/ssl/raftogram/ca.pem', ca],
-  ...name === 'nginx' ? [['proxy_pass http:', 'proxy_pass https:'], ['grpc_pass grpc:', 'grpc_pass grpcs:']] : []];
+const tlsChanges = (name, ca) => [
+  ['\n#tls ', '\n'],
+  ['/etc/ssl/raftogram/ca.pem', ca],
+  ...(name === 'nginx'
+    ? [
+        ['proxy_pass http:', 'proxy_pass https:'],
+        ['grpc_pass grpc:', 'grpc_pass grpcs:'],
+      ]
+    : []),
+];
 
 // `nodes` are three {http, grpc} addresses. With `nodesCa`, the proxy connects to them over TLS.
 export async function startProxy(recipe, dir, nodes, [httpsPort, grpcPort], nodesCa) {
@@ -67,13 +75,24 @@ export async function startProxy(recipe, dir, nodes, [httpsPort, grpcPort], node
   writeFileSync(bundle, Buffer.concat([certPem, keyPem]));
   const listen = name === 'nginx' ? 'listen ' : 'bind :';
   const site = join(dir, 'site.conf');
-  writeFileSync(site, substitute(textOf(recipe), [
-    ...[[443, httpsPort], [9443, grpcPort]].map(([from, to]) => [`${listen}${from} `, `${listen.replace(':', '')}127.0.0.1:${to} `]),
-    ...nodes.flatMap((node, i) => [[`10.0.0.${i + 1}:8080`, node.http], [`10.0.0.${i + 1}:9000`, node.grpc]]),
-    ...Object.entries(name === 'nginx' ? { fullchain: cert, key } : { haproxy: bundle })
-      .map(([base, path]) => [`/etc/ssl/raftogram/${base}.pem`, path]),
-    ...nodesCa ? tlsChanges(name, nodesCa) : [],
-  ]));
+  writeFileSync(
+    site,
+    substitute(textOf(recipe), [
+      ...[
+        [443, httpsPort],
+        [9443, grpcPort],
+      ].map(([from, to]) => [`${listen}${from} `, `${listen.replace(':', '')}127.0.0.1:${to} `]),
+      ...nodes.flatMap((node, i) => [
+        [`10.0.0.${i + 1}:8080`, node.http],
+        [`10.0.0.${i + 1}:9000`, node.grpc],
+      ]),
+      ...Object.entries(name === 'nginx' ? { fullchain: cert, key } : { haproxy: bundle }).map(([base, path]) => [
+        `/etc/ssl/raftogram/${base}.pem`,
+        path,
+      ]),
+      ...(nodesCa ? tlsChanges(name, nodesCa) : []),
+    ]),
+  );
   const proxy = new Process(name, ARGUMENTS[name](dir, site), { program });
   await until(`${name} to listen`, () => {
     if (!proxy.isRunning) throw new Hopeless(`${name} ended: ${proxy.stderr}`);
@@ -87,8 +106,15 @@ export async function startBehind(recipe, dir, { extra = '', metadata } = {}) {
   const [httpsPort, grpcPort] = await freePorts(2);
   const url = publicUrlOf(recipe);
   url.port = httpsPort;
-  const settings = substitute(textOf(recipe).match(/^# {3}http:\n(# {5}.*\n)+/m)[0].replace(/^# {3}/gm, ''),
-    [[url.hostname, url.host], ['10.0.0.10', '127.0.0.1']]);
+  const settings = substitute(
+    textOf(recipe)
+      .match(/^# {3}http:\n(# {5}.*\n)+/m)[0]
+      .replace(/^# {3}/gm, ''),
+    [
+      [url.hostname, url.host],
+      ['10.0.0.10', '127.0.0.1'],
+    ],
+  );
   const cluster = await Cluster.create({ dir, extra: settings + extra, metadata });
   cluster.startAll();
   await cluster.leader();

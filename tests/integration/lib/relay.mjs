@@ -26,8 +26,11 @@ export class Relay extends EventEmitter {
   static async start(options = {}) {
     const relay = new Relay();
     relay.setMaxListeners(0);
-    relay.process = spawn(PYTHON, ['-B', '-W', 'ignore', fileURLToPath(new URL('relay.py', import.meta.url)), JSON.stringify(options)],
-      { stdio: ['pipe', 'pipe', 'inherit'] });
+    relay.process = spawn(
+      PYTHON,
+      ['-B', '-W', 'ignore', fileURLToPath(new URL('relay.py', import.meta.url)), JSON.stringify(options)],
+      { stdio: ['pipe', 'pipe', 'inherit'] },
+    );
     relay.exited = once(relay.process, 'exit');
     createInterface({ input: relay.process.stdout }).on('line', (line) => {
       const { event, ...fields } = JSON.parse(line);
@@ -41,7 +44,9 @@ export class Relay extends EventEmitter {
   }
 
   /** The section `mail`, with more keys. A node also needs http.public_url. */
-  section(keys = {}) { return `mail: ${JSON.stringify({ url: this.url, from: 'Chat <chat@example.com>', ...keys })}\n`; }
+  section(keys = {}) {
+    return `mail: ${JSON.stringify({ url: this.url, from: 'Chat <chat@example.com>', ...keys })}\n`;
+  }
 
   // Replaces the rules: {at: "EHLO", "STARTTLS", "MAIL", "RCPT", "DATA" or "QUIT", to (a part of the address), reply, times}. One without
   // a reply stalls until it is replaced.
@@ -60,21 +65,30 @@ export class Relay extends EventEmitter {
     await once(this, 'rules');
   }
 
-  to(address) { return this.mails.filter((mail) => mail.recipients.includes(address)); }
+  to(address) {
+    return this.mails.filter((mail) => mail.recipients.includes(address));
+  }
 
   /** Waits for the oldest mail to the address that next() has not returned yet. */
   async next(address) {
-    const mail = await this.#until('mail', () => this.to(address).find((each) => !this.#taken.has(each)), `mail to ${address}`);
+    const mail = await this.#until(
+      'mail',
+      () => this.to(address).find((each) => !this.#taken.has(each)),
+      `mail to ${address}`,
+    );
     this.#taken.add(mail);
     return mail;
   }
 
   /** Waits until a rule has refused or stalled a mail to the address. */
-  untilRuled(address) { return this.#until('ruled', () => this.ruled.find(({ to }) => to === address), `attempt for ${address}`); }
+  untilRuled(address) {
+    return this.#until('ruled', () => this.ruled.find(({ to }) => to === address), `attempt for ${address}`);
+  }
 
   async #until(event, find, what) {
     const signal = AbortSignal.timeout(PATIENCE_MS);
-    while (!find()) await once(this, event, { signal }).catch(() => Promise.reject(new Error(`the relay got no ${what}`)));
+    while (!find())
+      await once(this, event, { signal }).catch(() => Promise.reject(new Error(`the relay got no ${what}`)));
     return find();
   }
 

@@ -5,22 +5,33 @@ import { join } from 'node:path';
 import { Cluster, until } from './cluster.mjs';
 import { ctl } from './ctl.mjs';
 
-const call = (cluster, node, method, request) => cluster.client(node).call(cluster.client(node).cluster, method, request, { patience: 0, deadline: 60000 });
+const call = (cluster, node, method, request) =>
+  cluster.client(node).call(cluster.client(node).cluster, method, request, { patience: 0, deadline: 60000 });
 
 /** The section `backups` of a configuration. */
 export const section = (keys) => `backups: ${JSON.stringify(keys)}`;
 
-export const bucketOf = (store, prefix) => ({ endpoint: store.endpoint, bucket: store.bucket, credentials_file: store.credentialsFile, prefix });
+export const bucketOf = (store, prefix) => ({
+  endpoint: store.endpoint,
+  bucket: store.bucket,
+  credentials_file: store.credentialsFile,
+  prefix,
+});
 
 export const statusOf = async (cluster, node) => (await call(cluster, node, 'Status', {})).backups;
 
 export const take = (cluster, node, request = {}) => call(cluster, node, 'TakeBackup', request);
 
 /** Resolves to the node's BackupsStatus once `holds` accepts it. */
-export const untilStatus = (what, cluster, node, holds) => until(what, async () => {
-  const status = await statusOf(cluster, node);
-  return holds(status) && status;
-}, { every: 100 });
+export const untilStatus = (what, cluster, node, holds) =>
+  until(
+    what,
+    async () => {
+      const status = await statusOf(cluster, node);
+      return holds(status) && status;
+    },
+    { every: 100 },
+  );
 
 /** The ids of the backups in the node's destination, oldest first. */
 export async function listed(node) {
@@ -29,7 +40,7 @@ export async function listed(node) {
 }
 
 export async function say(cluster, text, node) {
-  await cluster.client(node ?? await cluster.leader()).send({ channelId: 'a', payload: Buffer.from(text) });
+  await cluster.client(node ?? (await cluster.leader())).send({ channelId: 'a', payload: Buffer.from(text) });
 }
 
 export async function start(cluster) {
@@ -48,7 +59,8 @@ export async function create(t, keys = {}, { size = 1, prepare, fails } = {}) {
   prepare?.(cluster.nodes[0]);
   await start(cluster);
   await cluster.client(await cluster.leader()).createChannel({ channelId: 'a' });
-  for (const node of fails ? [] : cluster.nodes) await untilStatus('a first backup', cluster, node, (status) => status.lastBackupId && !status.isRunning);
+  for (const node of fails ? [] : cluster.nodes)
+    await untilStatus('a first backup', cluster, node, (status) => status.lastBackupId && !status.isRunning);
   return [cluster, cluster.nodes[0]];
 }
 
@@ -62,11 +74,15 @@ export const statusText = async (node) => (await ctl(['status', '-addr', node.gr
 /** Runs a subcommand of `backup` on the node's destination. */
 export const offline = (node, args, options) => ctl(['backup', ...args, '-config', node.configPath], options);
 
-export const offlineJson = async (node, args, options) => JSON.parse((await offline(node, [...args, '-o', 'json'], options)).stdout);
+export const offlineJson = async (node, args, options) =>
+  JSON.parse((await offline(node, [...args, '-o', 'json'], options)).stdout);
 
 /** The paths in the folder of a node from create() that match. */
 export const objectsOf = (node, pattern) =>
-  readdirSync(node.backups, { recursive: true }).filter((name) => pattern.test(name)).sort().map((name) => join(node.backups, name));
+  readdirSync(node.backups, { recursive: true })
+    .filter((name) => pattern.test(name))
+    .sort()
+    .map((name) => join(node.backups, name));
 
 /** Starts the nodes from create() again, with other keys in `backups`. */
 export async function restartWith(cluster, keys) {

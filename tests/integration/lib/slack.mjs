@@ -4,7 +4,13 @@ import { exchange } from './http.mjs';
 /** Slack's letter, and our id in base32. */
 export function slackId(letter, id) {
   const bits = [...Buffer.from(id)].map((byte) => byte.toString(2).padStart(8, '0')).join('');
-  return letter + bits.match(/.{1,5}/g).map((five) => 'ABCDEFGHIJKLMNOPQRSTUVWXYZ234567'[parseInt(five.padEnd(5, '0'), 2)]).join('');
+  return (
+    letter +
+    bits
+      .match(/.{1,5}/g)
+      .map((five) => 'ABCDEFGHIJKLMNOPQRSTUVWXYZ234567'[parseInt(five.padEnd(5, '0'), 2)])
+      .join('')
+  );
 }
 
 /** The `ts` of a stored message, beside which is its channel's `tsOffset` from FindChannelName. */

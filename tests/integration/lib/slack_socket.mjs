@@ -22,7 +22,9 @@ export class SlackSocket {
     const socket = new SlackSocket();
     const ws = new WebSocket(url, options);
     Object.assign(socket, { ws, acks, envelopes: [], pings: 0, closed: new Promise((done) => ws.on('close', done)) });
-    ws.on('ping', () => { socket.pings += 1; });
+    ws.on('ping', () => {
+      socket.pings += 1;
+    });
     await new Promise((done, fail) => {
       ws.on('error', fail).on('close', (code) => fail(new Error(`closed with ${code} before hello`)));
       ws.on('message', (data) => {
@@ -39,16 +41,24 @@ export class SlackSocket {
     return socket;
   }
 
-  ack({ envelope_id }, payload) { this.ws.send(JSON.stringify({ envelope_id, payload })); }
+  ack({ envelope_id }, payload) {
+    this.ws.send(JSON.stringify({ envelope_id, payload }));
+  }
 
   /** Waits for the first envelope of this kind that `matches`. */
   next(kind, matches = () => true) {
-    return until(kind, () => this.envelopes.find((envelope) => kindOf(envelope) === kind && matches(envelope)), { every: 5 });
+    return until(kind, () => this.envelopes.find((envelope) => kindOf(envelope) === kind && matches(envelope)), {
+      every: 5,
+    });
   }
 
-  withText(kind, text) { return this.next(kind, (envelope) => textOf(envelope) === text); }
+  withText(kind, text) {
+    return this.next(kind, (envelope) => textOf(envelope) === text);
+  }
 
-  texts(kind) { return this.envelopes.filter((envelope) => kindOf(envelope) === kind).map(textOf); }
+  texts(kind) {
+    return this.envelopes.filter((envelope) => kindOf(envelope) === kind).map(textOf);
+  }
 
   async close() {
     this.ws.close();

@@ -8,14 +8,16 @@ import { BUILD } from './cluster.mjs';
 export function ctl(cluster, ...args) {
   const addresses = cluster.running.map((node) => node.grpc).join(',');
   return new Promise((done) => {
-    execFile(join(BUILD, 'raftogramctl'), [...args, '-addr', addresses],
-      (error, stdout, stderr) => done({ code: error?.code ?? 0, stdout, stderr }));
+    execFile(join(BUILD, 'raftogramctl'), [...args, '-addr', addresses], (error, stdout, stderr) =>
+      done({ code: error?.code ?? 0, stdout, stderr }),
+    );
   });
 }
 
 export const statusOf = async (node) => (await fetch(`http://${node.http}/status`)).json();
 
-export const purge = (client, channelId) => client.call(client.messenger, 'PurgeChannel', { channelId, upToSequence: '18446744073709551615' });
+export const purge = (client, channelId) =>
+  client.call(client.messenger, 'PurgeChannel', { channelId, upToSequence: '18446744073709551615' });
 
 export const compact = (client) => client.call(client.cluster, 'Compact', {}, { patience: 0 });
 

@@ -3,22 +3,32 @@ import { readFileSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { ROOT } from './paths.mjs';
 
-const pagesBelow = (folder) => readdirSync(join(ROOT, folder), { withFileTypes: true }).flatMap((entry) => {
-  const path = join(folder, entry.name);
-  if (entry.isDirectory()) return entry.name === 'node_modules' ? [] : pagesBelow(path);
-  return path.endsWith('.md') ? [path] : [];
-});
+const pagesBelow = (folder) =>
+  readdirSync(join(ROOT, folder), { withFileTypes: true }).flatMap((entry) => {
+    const path = join(folder, entry.name);
+    if (entry.isDirectory()) return entry.name === 'node_modules' ? [] : pagesBelow(path);
+    return path.endsWith('.md') ? [path] : [];
+  });
 
 /** The code blocks of a page. `intro` is the paragraph before each. */
-export const blocksOf = (page, source) => [...source.matchAll(/^( *)```(\w*)\n([^]*?)^\1```$/gm)].map((match) => {
-  const [, indent, language, text] = match;
-  const before = source.slice(0, match.index);
-  return { place: `${page}:${before.split('\n').length}`, page, language, intro: before.trimEnd().split('\n\n').at(-1),
-    text: text.replaceAll(new RegExp(`^${indent}`, 'gm'), '') };
-});
+export const blocksOf = (page, source) =>
+  [...source.matchAll(/^( *)```(\w*)\n([^]*?)^\1```$/gm)].map((match) => {
+    const [, indent, language, text] = match;
+    const before = source.slice(0, match.index);
+    return {
+      place: `${page}:${before.split('\n').length}`,
+      page,
+      language,
+      intro: before.trimEnd().split('\n\n').at(-1),
+      text: text.replaceAll(new RegExp(`^${indent}`, 'gm'), ''),
+    };
+  });
 
-export const allBlocks = () => [...readdirSync(ROOT).filter((name) => name.endsWith('.md')), ...['docs', 'examples', 'clients'].flatMap(pagesBelow)]
-  .flatMap((page) => blocksOf(page, readFileSync(join(ROOT, page), 'utf8')));
+export const allBlocks = () =>
+  [
+    ...readdirSync(ROOT).filter((name) => name.endsWith('.md')),
+    ...['docs', 'examples', 'clients'].flatMap(pagesBelow),
+  ].flatMap((page) => blocksOf(page, readFileSync(join(ROOT, page), 'utf8')));
 
 export const indented = (text) => text.replaceAll(/^(?=.)/gm, '  ');
 
@@ -38,8 +48,12 @@ export const isBlock = (value) => /^ *(#.*)?\n/.test(value);
 
 /** Adds the keys of `defaults` that the mapping lacks. A default is YAML text in flow style, or an object of defaults. */
 export function completed(text, defaults) {
-  const flow = (value) => (typeof value === 'string' ? value
-    : `{${Object.entries(value).map(([key, inner]) => `${key}: ${flow(inner)}`).join(', ')}}`);
+  const flow = (value) =>
+    typeof value === 'string'
+      ? value
+      : `{${Object.entries(value)
+          .map(([key, inner]) => `${key}: ${flow(inner)}`)
+          .join(', ')}}`;
   const members = membersOf(text);
   for (const [key, fallback] of Object.entries(defaults)) {
     const value = members.get(key);

@@ -24,7 +24,9 @@ describe('accounts and mail', needsRelay(), () => {
 
   before(async () => {
     relay = await Relay.start();
-    team = await Team.create({ extra: (node, dir) => `${HTTP_SECTION}${relay.section()}audit: {file: ${dir}/${node.id}.audit}\n` });
+    team = await Team.create({
+      extra: (node, dir) => `${HTTP_SECTION}${relay.section()}audit: {file: ${dir}/${node.id}.audit}\n`,
+    });
     await team.start();
     [follower, other] = team.cluster.followersOf(await team.cluster.leader());
     await enter('witness');
@@ -33,7 +35,8 @@ describe('accounts and mail', needsRelay(), () => {
 
   const call = (caller, method, request) => team.grpc(follower, caller, method, request);
   const outcome = (caller, method, request) => outcomeOf(call(caller, method, request));
-  const register = (code, userId = '', password = PASSWORD) => team.grpc(other, {}, 'Register', { code, userId, password });
+  const register = (code, userId = '', password = PASSWORD) =>
+    team.grpc(other, {}, 'Register', { code, userId, password });
   const userOf = async (userId) => (await call(team.root, 'GetUsers', { userIds: [userId] })).users[0];
   const requestReset = (login, node = follower) => team.grpc(node, {}, 'RequestPasswordReset', { login });
   const setEmail = (caller, email, password = PASSWORD) => call(caller, 'SetEmail', { email, password });
@@ -50,12 +53,19 @@ describe('accounts and mail', needsRelay(), () => {
 
   test('a mailed invite works once, proves its address, and is stored nowhere', async () => {
     await call(team.root, 'SetProfile', { displayName: 'Røøt <b>' });
-    const { code, url } = await team.connect(follower, team.root, 'CreateInvite', { roles: ['member'], email: ` ${at('Ann')} `, isMailed: true });
+    const { code, url } = await team.connect(follower, team.root, 'CreateInvite', {
+      roles: ['member'],
+      email: ` ${at('Ann')} `,
+      isMailed: true,
+    });
     const mail = await relay.next(at('Ann'));
     assert.equal(url, `${PUBLIC_URL}#invite=${code}`);
     assert.equal(mail.subject, 'Røøt <b> invites you to chat.example.com');
     assert.ok(mail.text.includes(`\n${url}\n`) && mail.html.includes(`href="${url}"`) && !mail.html.includes('<b>'));
-    assert.deepEqual((await invites()).map(({ name }) => name), [at('Ann')]);
+    assert.deepEqual(
+      (await invites()).map(({ name }) => name),
+      [at('Ann')],
+    );
     const { user } = await register(code, 'ann');
     assert.deepEqual([user.email, user.isEmailConfirmed, user.roles], [at('Ann'), true, ['member']]);
     assert.equal(await outcomeOf(register(code, 'ann2')), INVALID);
@@ -63,15 +73,25 @@ describe('accounts and mail', needsRelay(), () => {
     for (const request of [{ isMailed: true }, { email: at('x'), maxUses: 2 }, { email: 'x' }]) {
       assert.equal(await outcome(team.root, 'CreateInvite', request), 'INVALID_ARGUMENT INVALID_FIELD');
     }
-    assert.equal(await outcome(team.root, 'CreateInvite', { userId: 'root', isMailed: true }), 'FAILED_PRECONDITION NO_EMAIL');
+    assert.equal(
+      await outcome(team.root, 'CreateInvite', { userId: 'root', isMailed: true }),
+      'FAILED_PRECONDITION NO_EMAIL',
+    );
   });
 
   test('a refused invite is revoked, and every node tells an admin why', async () => {
     await relay.rule({ at: 'DATA', reply: '554 5.7.1 looks like spam' });
-    await assert.rejects(call(team.root, 'CreateInvite', { email: at('spam'), isMailed: true }), /MAIL_FAILED: .*554 5\.7\.1 looks like spam/);
+    await assert.rejects(
+      call(team.root, 'CreateInvite', { email: at('spam'), isMailed: true }),
+      /MAIL_FAILED: .*554 5\.7\.1 looks like spam/,
+    );
     await relay.rule();
     assert.deepEqual(await invites(), []);
-    const { failures: [failure], isEnabled, lastSentUnixMs } = await until('the failure', async () => {
+    const {
+      failures: [failure],
+      isEnabled,
+      lastSentUnixMs,
+    } = await until('the failure', async () => {
       const status = await team.grpc(other, team.root, 'GetMailStatus');
       return status.failures.length > 0 && status;
     });
@@ -83,16 +103,23 @@ describe('accounts and mail', needsRelay(), () => {
     const session = await enter('bob');
     const { code: ofAdmin } = await call(team.root, 'CreateInvite', { userId: 'bob' });
     const before = await applied();
-    const responses = await Promise.all(Array.from({ length: 60 }, (_, i) => requestReset(i % 4 < 2 ? 'bob' : ' BOB@example.com', i % 2 ? follower : other)));
+    const responses = await Promise.all(
+      Array.from({ length: 60 }, (_, i) =>
+        requestReset(i % 4 < 2 ? 'bob' : ' BOB@example.com', i % 2 ? follower : other),
+      ),
+    );
     assert.ok(responses.every((response) => Object.keys(response).length === 0));
     const codes = [await nextCode(at('bob')), await nextCode(at('bob')), await nextCode(at('bob'))];
     await requestReset('witness');
     await relay.next(at('witness'));
     assert.equal(relay.to(at('bob')).length, 1 + 3);
-    assert.ok(await applied() - before < 20, 'few requests beyond the third are proposed');
+    assert.ok((await applied()) - before < 20, 'few requests beyond the third are proposed');
     assert.ok(relay.to(at('bob'))[1].text.includes(`${PUBLIC_URL}#invite=${codes[0]}&user=bob\n`));
     const links = (await call(session, 'ListTokens', {})).tokens.filter(({ usesLeft }) => usesLeft > 0);
-    assert.deepEqual(links.map((link) => link.expiresUnixMs - link.createdUnixMs), [3600_000, 3600_000, 3600_000]);
+    assert.deepEqual(
+      links.map((link) => link.expiresUnixMs - link.createdUnixMs),
+      [3600_000, 3600_000, 3600_000],
+    );
     assert.equal((await invites()).length, 1);
     assert.equal((await register(codes[0], '', NEW_PASSWORD)).user.userId, 'bob');
     assert.equal((await relay.next(at('bob'))).subject, 'Your password for chat.example.com has changed');
@@ -102,18 +129,23 @@ describe('accounts and mail', needsRelay(), () => {
   });
 
   test('nobody else gets a reset, and asking writes nothing', async () => {
-    assert.equal((await register(await team.invite({ email: at('unproven') }), 'unproven')).user.isEmailConfirmed, false);
+    assert.equal(
+      (await register(await team.invite({ email: at('unproven') }), 'unproven')).user.isEmailConfirmed,
+      false,
+    );
     await call(team.root, 'CreateUser', { userId: 'unclaimed', email: at('unclaimed') });
     await enter('gone');
     await call(team.root, 'SetDisabled', { userId: 'gone', isDisabled: true });
     const [mailCount, before] = [relay.mails.length, await applied()];
-    for (const login of ['nobody', 'root', 'unproven', 'unclaimed', 'gone'].flatMap((id) => [id, at(id)])) assert.deepEqual(await requestReset(login), {});
+    for (const login of ['nobody', 'root', 'unproven', 'unclaimed', 'gone'].flatMap((id) => [id, at(id)]))
+      assert.deepEqual(await requestReset(login), {});
     assert.equal(await outcomeOf(confirm('rge_guess.ann')), INVALID);
     assert.equal(await applied(), before);
     await requestReset('witness');
     await relay.next(at('witness'));
     assert.equal(relay.mails.length, mailCount + 1);
-    for (const login of ['', 'a'.repeat(255)]) assert.equal(await outcomeOf(requestReset(login)), 'INVALID_ARGUMENT INVALID_FIELD');
+    for (const login of ['', 'a'.repeat(255)])
+      assert.equal(await outcomeOf(requestReset(login)), 'INVALID_ARGUMENT INVALID_FIELD');
   });
 
   test('a reset responds while the relay is in trouble, and is tried again', async () => {
@@ -130,7 +162,10 @@ describe('accounts and mail', needsRelay(), () => {
     await requestReset('cy');
     const links = [await nextCode(at('cy')), (await call(team.root, 'CreateInvite', { userId: 'cy' })).code];
     assert.equal(await outcomeOf(setEmail(session, at('cy2'), 'wrong password')), LOGIN_FAILED);
-    assert.equal(await outcomeOf(setEmail(bearer((await call(session, 'CreateToken', {})).token), at('cy2'))), 'PERMISSION_DENIED FORBIDDEN');
+    assert.equal(
+      await outcomeOf(setEmail(bearer((await call(session, 'CreateToken', {})).token), at('cy2'))),
+      'PERMISSION_DENIED FORBIDDEN',
+    );
     await setEmail(session, at('cy2'));
     const code = await nextCode(at('cy2'), 'confirm');
     assert.equal((await userOf('cy')).email, at('cy'));
@@ -142,7 +177,9 @@ describe('accounts and mail', needsRelay(), () => {
     assert.equal(await outcome({}, 'Login', { userId: at('cy'), password: PASSWORD }), LOGIN_FAILED);
     const [event] = (await call(team.root, 'ListAdminEvents', {})).events;
     assert.deepEqual([event.method, event.target], ['ConfirmEmail', 'cy']);
-    const { users: [seen] } = await call(session, 'GetUsers', { userIds: ['ann'] });
+    const {
+      users: [seen],
+    } = await call(session, 'GetUsers', { userIds: ['ann'] });
     assert.deepEqual([seen.email, seen.isEmailConfirmed], ['', false]);
 
     await setEmail(session, at('ANN'));
@@ -156,18 +193,27 @@ describe('accounts and mail', needsRelay(), () => {
   test('with a second factor, neither the password nor a link alone changes the address, or causes a notice', async () => {
     const session = await enter('flo');
     const { recoveryCodes } = await enableTotp((method, request) => call(session, method, request));
-    const change = (secondFactor) => outcome(session, 'SetEmail', { email: at('flo2'), password: PASSWORD, secondFactor });
-    assert.deepEqual([await change(''), await change('wrong'), await change(recoveryCodes[0]), await change(recoveryCodes[0])],
-      ['UNAUTHENTICATED SECOND_FACTOR_REQUIRED', LOGIN_FAILED, 'OK', LOGIN_FAILED]);
-    await assert.rejects(call(session, 'SetEmail', { email: at('flo2'), password: PASSWORD, secondFactor: recoveryCodes[0] }), /the recovery code/);
+    const change = (secondFactor) =>
+      outcome(session, 'SetEmail', { email: at('flo2'), password: PASSWORD, secondFactor });
+    assert.deepEqual(
+      [await change(''), await change('wrong'), await change(recoveryCodes[0]), await change(recoveryCodes[0])],
+      ['UNAUTHENTICATED SECOND_FACTOR_REQUIRED', LOGIN_FAILED, 'OK', LOGIN_FAILED],
+    );
+    await assert.rejects(
+      call(session, 'SetEmail', { email: at('flo2'), password: PASSWORD, secondFactor: recoveryCodes[0] }),
+      /the recovery code/,
+    );
     assert.equal(relay.to(at('flo2')).length, 1);
 
     const { code } = await call(team.root, 'CreateInvite', { userId: 'flo', email: at('flo3') });
-    const reset = (secondFactor) => outcomeOf(team.grpc(other, {}, 'Register', { code, password: NEW_PASSWORD, secondFactor }));
+    const reset = (secondFactor) =>
+      outcomeOf(team.grpc(other, {}, 'Register', { code, password: NEW_PASSWORD, secondFactor }));
     const notices = () => relay.to(at('flo')).filter(({ subject }) => subject.endsWith('has changed'));
     assert.deepEqual([await reset(''), await reset('wrong')], ['UNAUTHENTICATED SECOND_FACTOR_REQUIRED', LOGIN_FAILED]);
     await requestReset('flo', other);
-    await until('a later mail of the same queue', () => relay.to(at('flo')).some(({ subject }) => subject.startsWith('Reset')));
+    await until('a later mail of the same queue', () =>
+      relay.to(at('flo')).some(({ subject }) => subject.startsWith('Reset')),
+    );
     assert.deepEqual(notices(), []);
     assert.equal(await reset(recoveryCodes[1]), 'OK');
     assert.match((await until('the notice', () => notices()[0])).text, /is now flo3@example\.com/);
@@ -180,18 +226,25 @@ describe('accounts and mail', needsRelay(), () => {
     assert.equal(await outcomeOf(login(at('ann'))), LOGIN_FAILED);
     await call(team.root, 'SetDisabled', { userId: 'twin', isDisabled: true });
     assert.equal((await login(at('ann'))).user.userId, 'ann');
-    for (const names of [['unproven', at('Unproven')], [at('nobody'), at('Nobody')]]) {
-      for (let count = 0; count < 10; count++) assert.equal(await outcomeOf(login(names[count % 2], 'wrong')), LOGIN_FAILED);
+    for (const names of [
+      ['unproven', at('Unproven')],
+      [at('nobody'), at('Nobody')],
+    ]) {
+      for (let count = 0; count < 10; count++)
+        assert.equal(await outcomeOf(login(names[count % 2], 'wrong')), LOGIN_FAILED);
       let next = 0; // the first lock lasts only a second
-      await until('the lock', async () => await outcomeOf(login(names[next++ % 2], 'wrong')) !== LOGIN_FAILED);
+      await until('the lock', async () => (await outcomeOf(login(names[next++ % 2], 'wrong'))) !== LOGIN_FAILED);
       assert.ok(next < 5, `${next}`);
     }
   });
 
   test('a link that gives an account an address ends the earlier one, which may have gone astray', async () => {
     await call(team.root, 'CreateUser', { userId: 'gil' });
-    const [plain, astray, corrected] = [await team.invite({ userId: 'gil' }), await team.invite({ userId: 'gil', email: at('gill') }),
-      await team.invite({ userId: 'gil', email: at('gil') })];
+    const [plain, astray, corrected] = [
+      await team.invite({ userId: 'gil' }),
+      await team.invite({ userId: 'gil', email: at('gill') }),
+      await team.invite({ userId: 'gil', email: at('gil') }),
+    ];
     assert.equal(await outcomeOf(register(astray)), INVALID);
     assert.equal((await invites()).filter(({ name }) => name.includes('gil')).length, 2);
     assert.equal((await register(corrected)).user.email, at('gil'));
@@ -207,7 +260,10 @@ describe('accounts and mail', needsRelay(), () => {
     await call(team.root, 'CreateUser', { userId: 'offline' });
     await relay.rule({ at: 'RCPT', to: 'bounce', reply: '550 unknown' });
     const { stdout, stderr } = await ctl([...flags, 'invite', '-unclaimed', '-mail'], { code: 1 });
-    assert.match(stdout, /^user,name,email,link,mail\nbounce,bounce,bounce@example.com,,.*550 unknown\noffline,offline,,https.*,no address\nunclaimed,.*,sent\n$/);
+    assert.match(
+      stdout,
+      /^user,name,email,link,mail\nbounce,bounce,bounce@example.com,,.*550 unknown\noffline,offline,,https.*,no address\nunclaimed,.*,sent\n$/,
+    );
     assert.match(stderr, /Mailed: 1\. Failed: 1\. Without an address: 1/);
     assert.equal((await register(await nextCode(at('unclaimed')))).user.isEmailConfirmed, true);
 
@@ -217,26 +273,34 @@ describe('accounts and mail', needsRelay(), () => {
   });
 
   test("an erasure removes a person's failures and invites, which may have their address", async () => {
-    const hasFailure = async () => (await call(team.root, 'GetMailStatus')).failures.some(({ userId }) => userId === 'bounce');
+    const hasFailure = async () =>
+      (await call(team.root, 'GetMailStatus')).failures.some(({ userId }) => userId === 'bounce');
     await until('the failure', hasFailure);
     const { tokenId } = await call(team.root, 'CreateInvite', { userId: 'bounce', email: at('bounce2') });
     await call(team.root, 'SetDisabled', { userId: 'bounce', isDisabled: true });
     await call(team.root, 'EraseUser', { userId: 'bounce' });
-    await until('the erasure', async () => !await hasFailure());
+    await until('the erasure', async () => !(await hasFailure()));
     assert.equal(await outcome(team.root, 'RevokeToken', { tokenId }), 'NOT_FOUND TOKEN_NOT_FOUND');
   });
 
   test('an invite or a reset link cannot give an account the address of another', async () => {
     const TAKEN = 'ALREADY_EXISTS EMAIL_TAKEN';
-    const invite = (fields) => call(team.root, 'CreateInvite', { ...fields.userId ? {} : { roles: ['member'] }, ...fields });
+    const invite = (fields) =>
+      call(team.root, 'CreateInvite', { ...(fields.userId ? {} : { roles: ['member'] }), ...fields });
     await enter('holder');
     assert.equal(await outcomeOf(invite({ email: 'Holder@example.com' })), TAKEN);
     await invite({ userId: 'holder', email: at('holder') });
 
     // These links are all made while the address is free.
-    const [spare, reset] = [await invite({ email: at('rival') }), await invite({ userId: 'holder', email: at('rival3') })];
+    const [spare, reset] = [
+      await invite({ email: at('rival') }),
+      await invite({ userId: 'holder', email: at('rival3') }),
+    ];
     for (const userId of ['rival', 'rival3']) await call(team.root, 'CreateUser', { userId, email: at(userId) });
-    assert.deepEqual([await outcomeOf(register(spare.code, 'rival2')), await outcomeOf(register(reset.code))], [TAKEN, TAKEN]);
+    assert.deepEqual(
+      [await outcomeOf(register(spare.code, 'rival2')), await outcomeOf(register(reset.code))],
+      [TAKEN, TAKEN],
+    );
     await register((await invite({ userId: 'rival' })).code);
     assert.equal(await outcomeOf(invite({ userId: 'rival', email: at('holder') })), TAKEN);
     assert.equal((await call({}, 'Login', { userId: at('rival'), password: PASSWORD })).user.userId, 'rival');

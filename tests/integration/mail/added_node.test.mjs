@@ -21,7 +21,18 @@ describe('nodes that are added to a cluster with mail', needsRelay(), () => {
   const cluster = Object.assign(new InitCluster(), { directory, caPath: join(directory, 'ca.pem'), nodes: [] });
   const configOf = (nodeId) => join(directory, nodeId, 'raftogram.yaml');
   let relay, admin;
-  const asAdmin = (...args) => ctl([...args, '-timeout', '40s', '-ca', cluster.caPath, '-token-file', join(scratch, 'token'), '-addr', cluster.nodes[0].grpcAddr]);
+  const asAdmin = (...args) =>
+    ctl([
+      ...args,
+      '-timeout',
+      '40s',
+      '-ca',
+      cluster.caPath,
+      '-token-file',
+      join(scratch, 'token'),
+      '-addr',
+      cluster.nodes[0].grpcAddr,
+    ]);
   async function call(method, body, token = admin) {
     const { status, text, json } = await cluster.call(cluster.nodes[0], method, body, token);
     assert.equal(status, 200, text);
@@ -36,20 +47,50 @@ describe('nodes that are added to a cluster with mail', needsRelay(), () => {
     const authority = new Authority(scratch);
     const { cert, key } = authority.issue('relay', 'IP:127.0.0.1');
     relay = await Relay.start({ tls: 'starttls', login: 'chat:secret', cert, key });
-    const first = JSON.parse((await ctl(['init', '-in-place', '-o', 'json', directory, ...await operands({ node1: '127.0.0.1' })])).stdout);
+    const first = JSON.parse(
+      (await ctl(['init', '-in-place', '-o', 'json', directory, ...(await operands({ node1: '127.0.0.1' }))])).stdout,
+    );
     writeFileSync(join(directory, 'node1/mail-credentials'), 'chat:secret\n', { mode: 0o600 });
     writeFileSync(join(directory, 'node1/tls/relay.pem'), readFileSync(authority.cert));
-    writeFileSync(configOf('node1'), readFileSync(configOf('node1'), 'utf8').replace(/(?<=^push:\n {2}contact: ")[^"]*/m, CONTACT));
-    appendFileSync(configOf('node1'), HTTP_SECTION + relay.section({ credentials_file: 'mail-credentials', ca_file: './tls/relay.pem', delay: '1s' }));
+    writeFileSync(
+      configOf('node1'),
+      readFileSync(configOf('node1'), 'utf8').replace(/(?<=^push:\n {2}contact: ")[^"]*/m, CONTACT),
+    );
+    appendFileSync(
+      configOf('node1'),
+      HTTP_SECTION + relay.section({ credentials_file: 'mail-credentials', ca_file: './tls/relay.pem', delay: '1s' }),
+    );
     run(first.nodes);
     await cluster.ready(first.nodes[0]);
-    ({ token: admin } = await call('Accounts/Register', { code: first.setupUrl.split('=')[1], userId: 'ann', password: PASSWORD }));
+    ({ token: admin } = await call('Accounts/Register', {
+      code: first.setupUrl.split('=')[1],
+      userId: 'ann',
+      password: PASSWORD,
+    }));
     writeFileSync(join(scratch, 'token'), admin, { mode: 0o600 });
 
-    const added = JSON.parse((await ctl(['init', '-add-node', '-o', 'json', directory, ...await operands({ node2: '127.0.0.1', node3: '127.0.0.1' })])).stdout).nodes;
+    const added = JSON.parse(
+      (
+        await ctl([
+          'init',
+          '-add-node',
+          '-o',
+          'json',
+          directory,
+          ...(await operands({ node2: '127.0.0.1', node3: '127.0.0.1' })),
+        ])
+      ).stdout,
+    ).nodes;
     run(added);
-    await asAdmin('member', 'add', ...added.map(({ nodeId, raftAddr, grpcAddr, httpAddr }) => `${nodeId}=${raftAddr},${grpcAddr},${httpAddr}`));
-    await until('three voters', async () => (await call('Cluster/Status', {})).members.filter(({ role }) => role === 'VOTER').length === 3);
+    await asAdmin(
+      'member',
+      'add',
+      ...added.map(({ nodeId, raftAddr, grpcAddr, httpAddr }) => `${nodeId}=${raftAddr},${grpcAddr},${httpAddr}`),
+    );
+    await until(
+      'three voters',
+      async () => (await call('Cluster/Status', {})).members.filter(({ role }) => role === 'VOTER').length === 3,
+    );
     await asAdmin('transfer-leader', 'node2');
   });
   after(async () => {
@@ -74,9 +115,13 @@ describe('nodes that are added to a cluster with mail', needsRelay(), () => {
     const { leaderId } = await call('Cluster/Status', {});
     const leader = cluster.nodes.find(({ nodeId }) => nodeId === leaderId);
     const follower = cluster.nodes.find((node) => node !== leader);
-    const testPush = async () => (await cluster.call(follower, 'Push/TestPush', { endpoint: 'https://127.0.0.1:1/none' }, admin)).text;
+    const testPush = async () =>
+      (await cluster.call(follower, 'Push/TestPush', { endpoint: 'https://127.0.0.1:1/none' }, admin)).text;
     assert.doesNotMatch(await testPush(), /is off/);
-    writeFileSync(configOf(leaderId), readFileSync(configOf(leaderId), 'utf8').replace(relay.url, '').replace(CONTACT, ''));
+    writeFileSync(
+      configOf(leaderId),
+      readFileSync(configOf(leaderId), 'utf8').replace(relay.url, '').replace(CONTACT, ''),
+    );
     leader.process.signal('SIGHUP');
     const report = await until('the report', async () => {
       const { json } = await cluster.call(follower, 'Accounts/GetMailStatus', {}, admin);
@@ -84,6 +129,8 @@ describe('nodes that are added to a cluster with mail', needsRelay(), () => {
     });
     assert.deepEqual(report.disabledNodeIds, [leaderId]);
     assert.match(await testPush(), /off on the leader/);
-    await until('the line', async () => (await asAdmin('mail', 'status')).stdout.startsWith(`Mail is OFF on ${leaderId}:`));
+    await until('the line', async () =>
+      (await asAdmin('mail', 'status')).stdout.startsWith(`Mail is OFF on ${leaderId}:`),
+    );
   });
 });

@@ -28,30 +28,52 @@ describe('mailed invites', needsRelay(), () => {
 
   const admin = (method, request) => team.connect(node, team.root, method, request);
   const create = (...ids) => Promise.all(ids.map((userId) => admin('CreateUser', { userId, email: at(userId) })));
-  const run = (prefix, flags, code = 0) => ctl([...operatorFlags(team, node), 'invite', '-unclaimed', '-prefix', prefix, ...flags], { code });
-  const invitesOf = async (id) => (await admin('GetMailStatus', { withInvites: true })).invites.filter(({ userId }) => userId === id);
-  const claim = async (id) => team.connect(node, {}, 'Register', { code: codeIn(await relay.next(at(id)), 'invite'), password: PASSWORD });
-  const inviteBriefly = async (userId) => (await exchange(node, '/raftogram.v1.Accounts/CreateInvite', {
-    method: 'POST', body: JSON.stringify({ userId, isMailed: true }), headers: { 'content-type': 'application/json', 'connect-timeout-ms': 2000, ...team.root },
-  })).json.message;
+  const run = (prefix, flags, code = 0) =>
+    ctl([...operatorFlags(team, node), 'invite', '-unclaimed', '-prefix', prefix, ...flags], { code });
+  const invitesOf = async (id) =>
+    (await admin('GetMailStatus', { withInvites: true })).invites.filter(({ userId }) => userId === id);
+  const claim = async (id) =>
+    team.connect(node, {}, 'Register', { code: codeIn(await relay.next(at(id)), 'invite'), password: PASSWORD });
+  const inviteBriefly = async (userId) =>
+    (
+      await exchange(node, '/raftogram.v1.Accounts/CreateInvite', {
+        method: 'POST',
+        body: JSON.stringify({ userId, isMailed: true }),
+        headers: { 'content-type': 'application/json', 'connect-timeout-ms': 2000, ...team.root },
+      })
+    ).json.message;
 
   test('one run outlasts throttling and greylisting, and the next skips everybody', async () => {
     const ids = ['a1', 'a2', 'a3', 'a4'];
     await create(...ids);
     await run('a', []);
-    await relay.rule({ at: 'RCPT', to: 'a1@', reply: '450 4.2.0 greylisted', times: 2 }, { at: 'DATA', reply: THROTTLED, times: 1 });
+    await relay.rule(
+      { at: 'RCPT', to: 'a1@', reply: '450 4.2.0 greylisted', times: 2 },
+      { at: 'DATA', reply: THROTTLED, times: 1 },
+    );
     assert.match((await run('a', ['-mail'])).stderr, /Will try a2 again: .*454[^]*Mailed: 4\. Failed: 0/);
     assert.match((await run('a', ['-mail'])).stderr, /Mailed: 0[^]*Skipped: 4/);
-    assert.deepEqual(relay.mails.flatMap(({ recipients }) => recipients), ['a3', 'a4', 'a2', 'a1'].map(at));
+    assert.deepEqual(
+      relay.mails.flatMap(({ recipients }) => recipients),
+      ['a3', 'a4', 'a2', 'a1'].map(at),
+    );
     const { events } = await admin('ListAdminEvents', {});
     assert.equal(events.filter(({ method, target }) => method === 'CreateInvite' && ids.includes(target)).length, 8);
     assert.match((await run('a', ['-mail', '-all'])).stderr, /Mailed: 4/);
-    assert.equal((await admin('ListTokens', {})).tokens.filter(({ name }) => /^claim link for a\d$/.test(name)).length, 4);
+    assert.equal(
+      (await admin('ListTokens', {})).tokens.filter(({ name }) => /^claim link for a\d$/.test(name)).length,
+      4,
+    );
   });
 
   test('a daily quota stops the run, and the next one resumes', async () => {
     await create('b1', 'b2', 'b3');
-    await relay.rule({ at: 'DATA', to: 'b2@', reply: '454 Throttling failure: Daily message quota exceeded', times: 1 });
+    await relay.rule({
+      at: 'DATA',
+      to: 'b2@',
+      reply: '454 Throttling failure: Daily message quota exceeded',
+      times: 1,
+    });
     assert.match((await run('b', ['-mail'], 1)).stderr, /Left: 1\./);
     assert.match((await run('b', ['-mail'])).stdout, /\nb1,.*,,sent earlier\nb2,.*,sent\nb3,.*,sent\n$/);
   });
@@ -59,7 +81,8 @@ describe('mailed invites', needsRelay(), () => {
   test('a mail outlasts its call, and its real result settles or revokes the invite', async () => {
     await create('c1', 'c2');
     await relay.rule({ at: 'DATA', to: 'c1@' }, { at: 'RCPT', to: 'c2@' });
-    for (const message of await Promise.all(['c1', 'c2'].map(inviteBriefly))) assert.match(message, /^the mail may still arrive, and its link works/);
+    for (const message of await Promise.all(['c1', 'c2'].map(inviteBriefly)))
+      assert.match(message, /^the mail may still arrive, and its link works/);
     assert.equal((await invitesOf('c1'))[0].isPending, true);
     await relay.rule({ at: 'DATA', to: 'c2@', reply: '554 no' });
     await until('both results', async () => (await invitesOf('c1'))[0].isSent && (await invitesOf('c2')).length === 0);
@@ -91,7 +114,9 @@ describe('mailed invites', needsRelay(), () => {
     await relay.rule({ at: 'RCPT', reply: '450 4.1.2 Domain not found' });
     for (let i = 0; i < 6 + 2; i++) await assert.rejects(setEmail('second'), /MAIL_FAILED/);
     await assert.rejects(setEmail('second'), /RATE_LIMITED/);
-    const { user } = await team.connect(node, {}, 'ConfirmEmail', { code: codeIn(await relay.next(at('first')), 'confirm') });
+    const { user } = await team.connect(node, {}, 'ConfirmEmail', {
+      code: codeIn(await relay.next(at('first')), 'confirm'),
+    });
     assert.equal(user.email, at('first'));
   });
 
@@ -114,7 +139,10 @@ describe('mailed invites', needsRelay(), () => {
     team.cluster.startNode(0);
     await team.cluster.leader();
     await team.cluster.ready(node);
-    assert.deepEqual((await invitesOf('e1')).map(({ isSent }) => isSent), [false]);
+    assert.deepEqual(
+      (await invitesOf('e1')).map(({ isSent }) => isSent),
+      [false],
+    );
     await team.connect(node, {}, 'Register', { code: codeIn(mail, 'invite'), password: PASSWORD });
   });
 

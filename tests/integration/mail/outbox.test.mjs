@@ -35,21 +35,38 @@ async function open(t, options, people) {
   const [node = leader] = team.cluster.followersOf(leader);
   const call = (caller, method, request = {}) => team.connect(leader, caller, method, request);
   return {
-    relay, team, node, sessions, call,
+    relay,
+    team,
+    node,
+    sessions,
+    call,
     request: async (login) => {
       await team.connect(node, {}, 'RequestPasswordReset', { login });
       await relay.untilRuled(at(login));
     },
     links: async (userId) => (await call(sessions[userId], 'ListTokens')).tokens.filter(({ usesLeft }) => usesLeft > 0),
-    drained: () => until('an empty queue', async () =>
-      /^raftogram_mail_queued 0/m.test((await exchange(leader, '/metrics', { headers: team.root })).bytes), { every: 250 }),
+    drained: () =>
+      until(
+        'an empty queue',
+        async () =>
+          /^raftogram_mail_queued 0/m.test((await exchange(leader, '/metrics', { headers: team.root })).bytes),
+        { every: 250 },
+      ),
   };
 }
 
 describe('unsent resets and notices', { ...needsRelay(), concurrency: true }, () => {
-  for (const [size, signal] of [[1, 'SIGTERM'], [3, 'SIGKILL']]) {
+  for (const [size, signal] of [
+    [1, 'SIGTERM'],
+    [3, 'SIGKILL'],
+  ]) {
     test(`they arrive after a ${signal} to one node of ${size}, unless they have ended`, async (t) => {
-      const { relay, team, node, sessions, call, request, links, drained } = await open(t, { size }, ['ann', 'bob', 'revoked', 'erased']);
+      const { relay, team, node, sessions, call, request, links, drained } = await open(t, { size }, [
+        'ann',
+        'bob',
+        'revoked',
+        'erased',
+      ]);
       const codes = [];
       for (const id of ['erased', 'bob']) {
         await call(sessions[id], 'SetEmail', { email: at(`${id}2`), password: PASSWORD });
@@ -72,7 +89,10 @@ describe('unsent resets and notices', { ...needsRelay(), concurrency: true }, ()
       const code = codeIn(await relay.next(at('ann')), 'invite');
       assert.equal(new Set((await links('ann')).map(({ expiresUnixMs }) => expiresUnixMs)).size, 1);
       await drained();
-      assert.deepEqual(['ann', 'bob', 'revoked', 'erased'].map((id) => relay.to(at(id)).length), [2, 2, 1, 1]);
+      assert.deepEqual(
+        ['ann', 'bob', 'revoked', 'erased'].map((id) => relay.to(at(id)).length),
+        [2, 2, 1, 1],
+      );
       assert.equal((await call({}, 'Register', { code, password: PASSWORD })).user.userId, 'ann');
     });
   }
@@ -90,7 +110,10 @@ describe('unsent resets and notices', { ...needsRelay(), concurrency: true }, ()
     await relay.next(at('cy'));
 
     await relay.rule(DEFER);
-    for (const [method, request] of [['RequestPasswordReset', { login: 'ann' }], ['ConfirmEmail', { code }]]) {
+    for (const [method, request] of [
+      ['RequestPasswordReset', { login: 'ann' }],
+      ['ConfirmEmail', { code }],
+    ]) {
       await call({}, method, request);
       await node.process.stop('SIGKILL');
       await team.cluster.ready(team.cluster.startNode(0));
@@ -103,7 +126,9 @@ describe('unsent resets and notices', { ...needsRelay(), concurrency: true }, ()
   test('a notice outlasts a kill also in a language of many bytes, with long names and addresses', async (t) => {
     const userId = 'a'.repeat(32);
     const { relay, team, node, sessions, call } = await open(t, { size: 1 }, [userId]);
-    const addresses = ['old', 'new'].map((name) => `${name.padEnd(64, 'x')}@${`${'d'.repeat(55)}.`.repeat(3)}example.com`);
+    const addresses = ['old', 'new'].map(
+      (name) => `${name.padEnd(64, 'x')}@${`${'d'.repeat(55)}.`.repeat(3)}example.com`,
+    );
     const codeFor = async (email) => {
       await call(sessions[userId], 'SetEmail', { email, password: PASSWORD });
       return codeIn(await relay.next(email), 'confirm');
@@ -128,13 +153,24 @@ describe('unsent resets and notices', { ...needsRelay(), concurrency: true }, ()
     await relay.next(at('ann'));
     assert.equal((await links('ann')).length, 1);
     await relay.rule();
-    await until('an empty queue', async () => /^raftogram_mail_queued 0/m.test((await exchange(node, '/metrics', { headers: team.root })).bytes));
+    await until('an empty queue', async () =>
+      /^raftogram_mail_queued 0/m.test((await exchange(node, '/metrics', { headers: team.root })).bytes),
+    );
     await relay.next(at('slow2'));
-    assert.deepEqual(['ann', 'slow1', 'slow2'].map((id) => relay.to(at(id)).length), [2, 1, 2]);
+    assert.deepEqual(
+      ['ann', 'slow1', 'slow2'].map((id) => relay.to(at(id)).length),
+      [2, 1, 2],
+    );
   });
 
   test('a reset whose time ran out while its node was down is reported once, even if its link is gone', async (t) => {
-    const { relay, team: { cluster, root }, node, call, request } = await open(t, { size: 1 }, ['ann', 'bob']);
+    const {
+      relay,
+      team: { cluster, root },
+      node,
+      call,
+      request,
+    } = await open(t, { size: 1 }, ['ann', 'bob']);
     const restart = async (days, extra) => {
       await cluster.stopNode(0);
       setClock(node, days * DAY_MS);
@@ -142,10 +178,17 @@ describe('unsent resets and notices', { ...needsRelay(), concurrency: true }, ()
       cluster.writeConfigs();
       await cluster.ready(cluster.startNode(0));
     };
-    const givenUp = (last) => until(`the report about ${last}`, async () => {
-      const ids = (await call(root, 'GetMailStatus')).failures.filter(({ error }) => error.startsWith('given up: its time')).map(({ userId }) => userId);
-      return ids.includes(last) && ids;
-    }, { every: 250 });
+    const givenUp = (last) =>
+      until(
+        `the report about ${last}`,
+        async () => {
+          const ids = (await call(root, 'GetMailStatus')).failures
+            .filter(({ error }) => error.startsWith('given up: its time'))
+            .map(({ userId }) => userId);
+          return ids.includes(last) && ids;
+        },
+        { every: 250 },
+      );
     const withMail = cluster.extra;
     await relay.rule(DEFER);
     await request('ann');
@@ -158,7 +201,10 @@ describe('unsent resets and notices', { ...needsRelay(), concurrency: true }, ()
     await restart(2, withMail);
     assert.deepEqual(await givenUp('bob'), ['bob', 'ann']);
     await cluster.stopNode(0);
-    assert.deepEqual(node.process.events('mail_given_up').map(({ user }) => user), ['bob']);
+    assert.deepEqual(
+      node.process.events('mail_given_up').map(({ user }) => user),
+      ['bob'],
+    );
   });
 
   test('before format 12, a mail that is given up says so', async (t) => {
@@ -166,7 +212,10 @@ describe('unsent resets and notices', { ...needsRelay(), concurrency: true }, ()
     await relay.rule({ at: 'RCPT', to: at('bob'), reply: '550 5.1.1 unknown' }, DEFER);
     for (const id of ['bob', 'ann']) await request(id);
     await until('the failure', async () =>
-      (await call(team.root, 'GetMailStatus')).failures?.some(({ userId, error }) => userId === 'bob' && error.startsWith('given up: ')));
+      (await call(team.root, 'GetMailStatus')).failures?.some(
+        ({ userId, error }) => userId === 'bob' && error.startsWith('given up: '),
+      ),
+    );
     await team.cluster.stopNode(0);
     await node.process.event('mail_given_up', { user: 'ann', error: 'given up: the node is shutting down' });
   });

@@ -27,13 +27,29 @@ const addressOf = (tag) => `ann+${tag}@${DOMAIN}`;
 function startOn(team, hostName) {
   const [node] = team.cluster.nodes;
   const pidFile = join(team.cluster.dir, 'pid');
-  const sanitizers = Object.entries(process.env).filter(([name]) => name.endsWith('SAN_OPTIONS')).map((pair) => pair.join('='));
+  const sanitizers = Object.entries(process.env)
+    .filter(([name]) => name.endsWith('SAN_OPTIONS'))
+    .map((pair) => pair.join('='));
   writeFileSync(pidFile, '');
-  node.wrapper = [...ROOT_RUNS, 'env', ...sanitizers, 'unshare', '--uts', 'sh', '-ec', `hostname ${hostName}; echo $$ >"$0"; exec "$@"`, pidFile,
-    'setpriv', `--reuid=${process.getuid()}`, `--regid=${process.getgid()}`, '--clear-groups'];
+  node.wrapper = [
+    ...ROOT_RUNS,
+    'env',
+    ...sanitizers,
+    'unshare',
+    '--uts',
+    'sh',
+    '-ec',
+    `hostname ${hostName}; echo $$ >"$0"; exec "$@"`,
+    pidFile,
+    'setpriv',
+    `--reuid=${process.getuid()}`,
+    `--regid=${process.getgid()}`,
+    '--clear-groups',
+  ];
   const started = team.start();
   // sudo does not pass every signal on.
-  node.process.child.kill = (signal) => process.kill(Number(readFileSync(pidFile, 'utf8')) || node.process.child.pid, signal);
+  node.process.child.kill = (signal) =>
+    process.kill(Number(readFileSync(pidFile, 'utf8')) || node.process.child.pid, signal);
   return started;
 }
 
@@ -66,10 +82,14 @@ describe('Postfix', needsPostfix(), () => {
   /** @param {string} email */
   const deliver = (email) => ctl([...flags, 'mail', 'test', email]).then(() => postfix.next(email));
   /** @param {string} email */
-  const failure = (email) => team.grpc(node, team.root, 'TestMail', { email }).then(() => assert.fail('the mail was sent'), (error) => {
-    assert.equal(error.outcome, 'UNAVAILABLE MAIL_FAILED');
-    return error.message;
-  });
+  const failure = (email) =>
+    team.grpc(node, team.root, 'TestMail', { email }).then(
+      () => assert.fail('the mail was sent'),
+      (error) => {
+        assert.equal(error.outcome, 'UNAVAILABLE MAIL_FAILED');
+        return error.message;
+      },
+    );
 
   test('as installed, it works with what the manual says of a server on the same host', async () => {
     const [, url] = /same host.*`(smtp:\S+):25`/.exec(readFileSync(join(ROOT, 'docs/admin/mail.md'), 'utf8'));
@@ -78,7 +98,11 @@ describe('Postfix', needsPostfix(), () => {
     assert.equal((await deliver(addressOf('zoë'))).headers.to, addressOf('zoë'));
   });
 
-  for (const [userId, how, settings] of [['ida', 'as installed', {}], ['sue', 'with restrictions', STRICT], ['pam', 'without TLS and SMTPUTF8', PLAIN]]) {
+  for (const [userId, how, settings] of [
+    ['ida', 'as installed', {}],
+    ['sue', 'with restrictions', STRICT],
+    ['pam', 'without TLS and SMTPUTF8', PLAIN],
+  ]) {
     test(`${how}, it delivers an invite, a reset and a missed message intact`, async () => {
       await use(settings, { from: `${NAME} <chat@example.com>`, delay: '1s' });
       const email = addressOf(userId);
@@ -89,12 +113,19 @@ describe('Postfix', needsPostfix(), () => {
 
       await team.call({}, 'RequestPasswordReset', { login: email });
       const reset = await postfix.next(email);
-      const { token } = await team.call({}, 'Register', { code: codeIn(reset, 'invite'), userId, password: `new ${PASSWORD}` });
+      const { token } = await team.call({}, 'Register', {
+        code: codeIn(reset, 'invite'),
+        userId,
+        password: `new ${PASSWORD}`,
+      });
       assert.match((await postfix.next(email)).subject, /password/); // the notice of that change
 
       await team.call(bearer(token), 'JoinChannel', { channelId: 'a' });
       // However the text is wrapped or indented, one of the dots begins a line.
-      await team.call(team.root, 'SendMessage', { channelId: 'a', payload: Buffer.from(`@${userId} Grüße\n.\n.profile\n${'.'.repeat(90)} end`) });
+      await team.call(team.root, 'SendMessage', {
+        channelId: 'a',
+        payload: Buffer.from(`@${userId} Grüße\n.\n.profile\n${'.'.repeat(90)} end`),
+      });
       const missed = await postfix.next(email);
       assert.match(missed.text, /Grüße[\s>]+\.[\s>]+\.profile[\s>]+\.{90} end/);
       for (const { from, defects } of [invite, reset, missed]) assert.deepEqual([from.name, defects], [NAME, []]);

@@ -49,7 +49,8 @@ test('no copy has a code, and a restore keeps the links only with -keep-credenti
   const { stdout: exported } = await ctl(['backup', 'export', backup, '-all']);
   assert.match(exported, /^{"type":"unconfirmedAddress","userId":"ann","email":"new@example.com","expiresMs":"\d+"}$/m);
   assert.match(exported, /^{"type":"failedMail",.*550 unknown"}$/m);
-  for (const code of [reset, confirmation]) assert.ok(!(dump + exported + node.process.stderr).includes(code.slice(0, 20)));
+  for (const code of [reset, confirmation])
+    assert.ok(!(dump + exported + node.process.stderr).includes(code.slice(0, 20)));
 
   const restore = async (...flags) => {
     cluster.closeClients();
@@ -61,8 +62,10 @@ test('no copy has a code, and a restore keeps the links only with -keep-credenti
   };
   const confirm = () => outcomeOf(team.call({}, 'ConfirmEmail', { code: confirmation }));
   await restore();
-  assert.deepEqual([await confirm(), await outcomeOf(team.call({}, 'Register', { code: reset, password: PASSWORD }))],
-    Array(2).fill('PERMISSION_DENIED INVITE_INVALID'));
+  assert.deepEqual(
+    [await confirm(), await outcomeOf(team.call({}, 'Register', { code: reset, password: PASSWORD }))],
+    Array(2).fill('PERMISSION_DENIED INVITE_INVALID'),
+  );
   assert.equal((await team.call({}, 'Login', { userId: OLD, password: PASSWORD })).user.isEmailConfirmed, true);
   assert.equal((await failures()).length, 1);
   await cluster.stopNode(0);

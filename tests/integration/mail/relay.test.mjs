@@ -33,7 +33,10 @@ describe('a node and its relay', needsRelay(), () => {
     authority = new Authority(team.cluster.dir);
     const { cert, key } = authority.issue('relay', 'IP:127.0.0.1');
     [plain, starttls, implicit] = await Promise.all([
-      Relay.start(), Relay.start({ tls: 'starttls', cert, key, login: LOGIN }), Relay.start({ tls: 'implicit', cert, key, login: LOGIN })]);
+      Relay.start(),
+      Relay.start({ tls: 'starttls', cert, key, login: LOGIN }),
+      Relay.start({ tls: 'implicit', cert, key, login: LOGIN }),
+    ]);
   });
   after(() => Promise.all([team?.destroy(), plain?.stop(), starttls?.stop(), implicit?.stop()]));
 
@@ -41,13 +44,22 @@ describe('a node and its relay', needsRelay(), () => {
   const credentials = (text) => saveSecret(team.cluster.dir, `credentials-${credentialsCount++}`, text);
   const secure = (keys) => ({ ca_file: authority.cert, credentials_file: credentials(`\uFEFF${LOGIN}\r\n`), ...keys });
   const send = (email = ANN) => team.grpc(node, team.root, 'TestMail', { email });
-  const failure = (email) => send(email).then(() => assert.fail('the mail was sent'), (error) => {
-    assert.equal(error.outcome, 'UNAVAILABLE MAIL_FAILED');
-    return error.message;
-  });
-  const sendWithin = async (timeoutMs, email) => (await exchange(node, '/raftogram.v1.Accounts/TestMail', {
-    method: 'POST', body: JSON.stringify({ email }), headers: { 'content-type': 'application/json', 'connect-timeout-ms': timeoutMs, ...team.root },
-  })).json;
+  const failure = (email) =>
+    send(email).then(
+      () => assert.fail('the mail was sent'),
+      (error) => {
+        assert.equal(error.outcome, 'UNAVAILABLE MAIL_FAILED');
+        return error.message;
+      },
+    );
+  const sendWithin = async (timeoutMs, email) =>
+    (
+      await exchange(node, '/raftogram.v1.Accounts/TestMail', {
+        method: 'POST',
+        body: JSON.stringify({ email }),
+        headers: { 'content-type': 'application/json', 'connect-timeout-ms': timeoutMs, ...team.root },
+      })
+    ).json;
 
   async function use(section) {
     const reloads = () => node.process.events('reloaded').length;
@@ -60,9 +72,17 @@ describe('a node and its relay', needsRelay(), () => {
   test('without a relay, every call that would send mail says so', async () => {
     assert.equal((await team.grpc(node, {}, 'GetLoginOptions')).hasMail, false);
     for (const [method, request] of Object.entries({
-      TestMail: { email: ANN }, CreateInvite: { email: ANN, isMailed: true }, RequestPasswordReset: { login: 'root' },
-      SetEmail: { email: ANN, password: 'x' }, ConfirmEmail: { code: 'x' },
-    })) assert.equal(await outcomeOf(team.grpc(node, team.root, method, request)), 'FAILED_PRECONDITION MAIL_DISABLED', method);
+      TestMail: { email: ANN },
+      CreateInvite: { email: ANN, isMailed: true },
+      RequestPasswordReset: { login: 'root' },
+      SetEmail: { email: ANN, password: 'x' },
+      ConfirmEmail: { code: 'x' },
+    }))
+      assert.equal(
+        await outcomeOf(team.grpc(node, team.root, method, request)),
+        'FAILED_PRECONDITION MAIL_DISABLED',
+        method,
+      );
     assert.equal(await outcomeOf(team.grpc(node, team.root, 'CreateInvite', { email: ANN })), 'OK');
   });
 
@@ -75,7 +95,16 @@ describe('a node and its relay', needsRelay(), () => {
     assert.deepEqual([mail.sender, mail.recipients, mail.defects], ['chat@example.com', [ANN], []]);
     assert.deepEqual(mail.from, { name: 'Chat, "Inc"', address: 'chat@example.com' });
     assert.deepEqual(mail.types, ['multipart/alternative', 'text/plain', 'text/html']);
-    assert.deepEqual(mail.headerNames.sort(), ['auto-submitted', 'content-type', 'date', 'from', 'message-id', 'mime-version', 'subject', 'to']);
+    assert.deepEqual(mail.headerNames.sort(), [
+      'auto-submitted',
+      'content-type',
+      'date',
+      'from',
+      'message-id',
+      'mime-version',
+      'subject',
+      'to',
+    ]);
     assert.ok(Math.abs(Date.parse(mail.headers.date) - Date.now()) < 3600_000);
     assert.ok(mail.text.includes(`\n${PUBLIC_URL}\n`) && mail.html.includes(`href="${PUBLIC_URL}"`));
     assert.equal(new Set(mails.map(({ headers }) => headers['message-id'])).size, 3);
@@ -84,18 +113,44 @@ describe('a node and its relay', needsRelay(), () => {
 
   test('names in any script arrive whole, and add no header, recipient or markup', async () => {
     await use(plain.section({ from: 'Чат Ærø 日本 <chat@example.com>' }));
-    for (const name of ['Общество «Ромашка» 株式会社 شركة 🙂🙂🙂🙂🙂🙂🙂🙂🙂🙂🙂', '=?utf-8?q?a=0D=0ABcc:_eve@example.com?=', '<img src=x> & "Söhne" %s', '. x']) {
+    for (const name of [
+      'Общество «Ромашка» 株式会社 شركة 🙂🙂🙂🙂🙂🙂🙂🙂🙂🙂🙂',
+      '=?utf-8?q?a=0D=0ABcc:_eve@example.com?=',
+      '<img src=x> & "Söhne" %s',
+      '. x',
+    ]) {
       await team.call(team.root, 'SetOrganization', { name });
       await send('zoë+chat@bücher.example');
-      const mail = await until('the mail', () => plain.mails.find(({ subject }) => subject === `Test mail from ${name}`));
-      assert.deepEqual([mail.from.name, mail.headers.to, mail.recipients.length], ['Чат Ærø 日本', 'zoë+chat@xn--bcher-kva.example', 1]);
+      const mail = await until('the mail', () =>
+        plain.mails.find(({ subject }) => subject === `Test mail from ${name}`),
+      );
+      assert.deepEqual(
+        [mail.from.name, mail.headers.to, mail.recipients.length],
+        ['Чат Ærø 日本', 'zoë+chat@xn--bcher-kva.example', 1],
+      );
       assert.ok(mail.text.startsWith(`Test mail from ${name}\n`));
-      assert.ok(mail.html.includes(name.replaceAll('&', '&amp;').replaceAll('<', '&lt;').replaceAll('>', '&gt;').replaceAll('"', '&quot;')));
+      assert.ok(
+        mail.html.includes(
+          name.replaceAll('&', '&amp;').replaceAll('<', '&lt;').replaceAll('>', '&gt;').replaceAll('"', '&quot;'),
+        ),
+      );
       assert.deepEqual([mail.headerNames.length, mail.defects], [8, []]);
       assert.ok(mail.longestLine <= 100, `${mail.longestLine}`);
     }
-    for (const email of ['', 'ann', `${ANN}\r\nBcc: eve@example.com`, `${ANN},eve@example.com`, `Ann <${ANN}>`, `${ANN}> NOTIFY=NEVER`, `${'a'.repeat(250)}@b.cd`,
-      `${ANN}，eve＠example.com`, `${ANN}＞`, 'ann\u00a0b@example.com', 'ann@exam\u200bple.com', `${ANN}。`]) {
+    for (const email of [
+      '',
+      'ann',
+      `${ANN}\r\nBcc: eve@example.com`,
+      `${ANN},eve@example.com`,
+      `Ann <${ANN}>`,
+      `${ANN}> NOTIFY=NEVER`,
+      `${'a'.repeat(250)}@b.cd`,
+      `${ANN}，eve＠example.com`,
+      `${ANN}＞`,
+      'ann\u00a0b@example.com',
+      'ann@exam\u200bple.com',
+      `${ANN}。`,
+    ]) {
       assert.equal(await outcomeOf(send(email)), 'INVALID_ARGUMENT INVALID_FIELD', email);
     }
   });
@@ -109,9 +164,16 @@ describe('a node and its relay', needsRelay(), () => {
       assert.deepEqual([isTls, isAuthenticated], [true, true]);
       await use(relay.section(secure({ credentials_file: credentials('chat:wrong\n') })));
       assert.match(await failure(), /refused the login .*535 5\.7\.8/);
-      for (const keys of [{ ca_file: stranger.cert }, { ca_file: '' }, { url: relay.url.replace('127.0.0.1', 'localhost') }]) {
+      for (const keys of [
+        { ca_file: stranger.cert },
+        { ca_file: '' },
+        { url: relay.url.replace('127.0.0.1', 'localhost') },
+      ]) {
         await use(relay.section(secure(keys)));
-        assert.match(await failure(), keys.url ? /for another name than that in mail\.url/ : /certificate is not trusted/);
+        assert.match(
+          await failure(),
+          keys.url ? /for another name than that in mail\.url/ : /certificate is not trusted/,
+        );
       }
       assert.equal(relay.mails.length, 1);
     }
@@ -146,9 +208,14 @@ describe('a node and its relay', needsRelay(), () => {
 
   test('a code that the relay quotes is neither logged nor shown', async () => {
     await plain.rule({ at: 'DATA', to: 'quoted@' });
-    const refusal = team.grpc(node, team.root, 'CreateInvite', { email: 'quoted@example.com', isMailed: true }).catch((error) => error.message);
+    const refusal = team
+      .grpc(node, team.root, 'CreateInvite', { email: 'quoted@example.com', isMailed: true })
+      .catch((error) => error.message);
     const code = codeIn(await plain.untilRuled('quoted@example.com'), 'invite');
-    await plain.rule({ at: 'DATA', reply: `554 5.7.1 content_filter_spam ${PUBLIC_URL}#invite=3D${code.slice(0, 25)}= ${code.slice(25)}` });
+    await plain.rule({
+      at: 'DATA',
+      reply: `554 5.7.1 content_filter_spam ${PUBLIC_URL}#invite=3D${code.slice(0, 25)}= ${code.slice(25)}`,
+    });
     assert.match(await refusal, /554 5\.7\.1 content_filter_spam https:\/\/chat\.example\.com\/#invite=\*+= \*+$/);
     assert.ok(!node.process.stderr.includes(code.slice(0, 25)));
     await plain.rule();
@@ -157,11 +224,22 @@ describe('a node and its relay', needsRelay(), () => {
   test('a stall ends with the call, and delays no other mail', async () => {
     await plain.rule({ at: 'RCPT', to: 'early@' }, { at: 'DATA', to: 'late@' }, { at: 'QUIT' });
     let hasEnded = false;
-    const stalled = Promise.all(['early@example.com', 'late@example.com'].map((email) => sendWithin(3000, email))).finally(() => { hasEnded = true; });
+    const stalled = Promise.all(
+      ['early@example.com', 'late@example.com'].map((email) => sendWithin(3000, email)),
+    ).finally(() => {
+      hasEnded = true;
+    });
     await Promise.all([plain.untilRuled('early@example.com'), plain.untilRuled('late@example.com')]);
     await send();
     assert.equal(hasEnded, false);
-    for (const { code, message } of await stalled) assert.deepEqual([code, message], ['unavailable', 'the mail may still arrive: the relay did not respond in time, and the node is still sending it']);
+    for (const { code, message } of await stalled)
+      assert.deepEqual(
+        [code, message],
+        [
+          'unavailable',
+          'the mail may still arrive: the relay did not respond in time, and the node is still sending it',
+        ],
+      );
     await plain.rule();
   });
 
@@ -172,8 +250,14 @@ describe('a node and its relay', needsRelay(), () => {
     const { stderr } = await ctl([...flags, 'mail', 'test', 'cy@example.com'], { code: 1 });
     assert.equal(plain.ruled.filter(({ to }) => to === 'cy@example.com').length, 1);
     assert.match(stderr, /550 5\.1\.1 unknown here \(MAIL_FAILED\)/);
-    assert.match((await ctl([...flags, 'mail', 'status'])).stdout, /^Mail is on\. Last sent: 2[^]*test failed: the relay refused the login/);
-    assert.match((await exchange(node, '/metrics', { headers: team.root })).bytes.toString(), /^raftogram_mail_failed_total [1-9]/m);
+    assert.match(
+      (await ctl([...flags, 'mail', 'status'])).stdout,
+      /^Mail is on\. Last sent: 2[^]*test failed: the relay refused the login/,
+    );
+    assert.match(
+      (await exchange(node, '/metrics', { headers: team.root })).bytes.toString(),
+      /^raftogram_mail_failed_total [1-9]/m,
+    );
   });
 
   /** Sends a mail, and returns it as the relay got it. @param {Relay} relay @param {string} [email] */
@@ -232,7 +316,10 @@ describe('a node and its relay', needsRelay(), () => {
     await use(plain.section({ from: 'Чат <chat@bücher.example>' }));
     const mail = await sent(plain, 'ann@bücher.example');
     const ann = 'ann@xn--bcher-kva.example';
-    assert.deepEqual([mail.sender, mail.recipients, mail.headers.to, mail.parameters, mail.isAscii], ['chat@xn--bcher-kva.example', [ann], ann, [], true]);
+    assert.deepEqual(
+      [mail.sender, mail.recipients, mail.headers.to, mail.parameters, mail.isAscii],
+      ['chat@xn--bcher-kva.example', [ann], ann, [], true],
+    );
     assert.match(await failure('zoë@example.com'), /no SMTPUTF8.*recipient/);
     await plain.rule({ at: 'RCPT', reply: `550 <${ann}> unknown`, times: 1 });
     assert.match(await failure('ann@bücher.example'), /<ann@bücher\.example> unknown/);
@@ -280,14 +367,23 @@ describe('a node and its relay', needsRelay(), () => {
     const path = `${node.configPath}.wrong`;
     for (const [text, expected] of [
       [config + plain.section({ url: 'relay.example.com:587' }), /mail\.url.*smtp:\/\/HOST:587/],
-      [config + plain.section({ url: 'smtp://chat:s3cret@relay.example.com' }), /^(?!.*s3cret).*mail\.credentials_file/],
+      [
+        config + plain.section({ url: 'smtp://chat:s3cret@relay.example.com' }),
+        /^(?!.*s3cret).*mail\.credentials_file/,
+      ],
       [config + plain.section({ from: '' }), /mail\.from.*is required/],
       [config + plain.section({ from: 'a@example.com, b@example.com' }), /mail\.from must be one address/],
       [config + plain.section({ from: 'a@-ü.example' }), /mail\.from must be one address/],
-      [config + plain.section({ credentials_file: credentials('only-a-password\n') }), /mail\.credentials_file: .*USER:PASSWORD/],
+      [
+        config + plain.section({ credentials_file: credentials('only-a-password\n') }),
+        /mail\.credentials_file: .*USER:PASSWORD/,
+      ],
       [config + plain.section({ ehlo_name: 'node1' }), /mail\.ehlo_name must be a fully qualified name/],
       [config + plain.section(secure({ allow_plaintext: true })), /mail\.allow_plaintext.*mail\.credentials_file/],
-      [config + plain.section({ allow_plaintext: true, ca_file: authority.cert }), /mail\.allow_plaintext.*mail\.ca_file/],
+      [
+        config + plain.section({ allow_plaintext: true, ca_file: authority.cert }),
+        /mail\.allow_plaintext.*mail\.ca_file/,
+      ],
       [config.replace(HTTP_SECTION, '') + plain.section(), /needs http\.public_url/],
     ]) {
       writeFileSync(path, text);

@@ -33,7 +33,11 @@ describe('requests for resets', needsRelay(), () => {
   const request = (login) => team.call({}, 'RequestPasswordReset', { login });
   const applied = async () => Number((await team.call(team.root, 'Status')).appliedIndex);
   const metric = async (name) =>
-    Number(new RegExp(`^raftogram_mail_${name} (\\d+)`, 'm').exec((await exchange(node, '/metrics', { headers: team.root })).bytes)[1]);
+    Number(
+      new RegExp(`^raftogram_mail_${name} (\\d+)`, 'm').exec(
+        (await exchange(node, '/metrics', { headers: team.root })).bytes,
+      )[1],
+    );
 
   async function enter(userId, role = 'member') {
     await team.call(team.root, 'CreateInvite', { roles: [role], email: at(userId), isMailed: true });
@@ -48,12 +52,15 @@ describe('requests for resets', needsRelay(), () => {
     await Promise.all(others.map(request));
     await Promise.all(others.slice(1).map(request));
     await request(others[0]); // alone, since a link counts twice while it is handed to the queue
-    await until('a full share', async () => await metric('queued') === SHARE);
+    await until('a full share', async () => (await metric('queued')) === SHARE);
     for (let count = 0; count < 3; count++) await request('ann');
-    await until('the drops', async () => await metric('dropped_total') === 3);
-    assert.deepEqual((await team.call(team.root, 'ListTokens', { userId: 'ann' })).tokens.filter(({ usesLeft }) => usesLeft > 0), []);
+    await until('the drops', async () => (await metric('dropped_total')) === 3);
+    assert.deepEqual(
+      (await team.call(team.root, 'ListTokens', { userId: 'ann' })).tokens.filter(({ usesLeft }) => usesLeft > 0),
+      [],
+    );
     await relay.rule();
-    await until('an empty queue', async () => await metric('queued') === 0);
+    await until('an empty queue', async () => (await metric('queued')) === 0);
     await request('ann');
     await relay.next(at('ann'));
   });
@@ -65,7 +72,8 @@ describe('requests for resets', needsRelay(), () => {
       await request(login);
       return performance.now() - before;
     };
-    const links = async (userId) => (await team.call(team.root, 'ListTokens', { userId })).tokens.filter(({ usesLeft }) => usesLeft > 0).length;
+    const links = async (userId) =>
+      (await team.call(team.root, 'ListTokens', { userId })).tokens.filter(({ usesLeft }) => usesLeft > 0).length;
     const [known, unknown] = [[], []];
     for (let i = 0; i < SAMPLES; i++) {
       const mailCount = relay.mails.length;
@@ -76,7 +84,9 @@ describe('requests for resets', needsRelay(), () => {
       if (i % 2 === 1) unknown.push(await elapsed(`nobody${i}`));
     }
     const median = (values) => values.sort((a, b) => a - b)[values.length / 2];
-    t.diagnostic(`medians: ${median(known).toFixed(2)} ms if it is mailed, and ${median(unknown).toFixed(2)} ms if not`);
+    t.diagnostic(
+      `medians: ${median(known).toFixed(2)} ms if it is mailed, and ${median(unknown).toFixed(2)} ms if not`,
+    );
     assert.ok(median(known) < 3 * median(unknown) + 5);
     assert.ok(Math.min(...known, ...unknown) >= HOLD_MS);
   });
@@ -94,24 +104,32 @@ describe('requests for resets', needsRelay(), () => {
     await enter('quick');
     await relay.rule({ at: 'RCPT', to: at('slow') });
     for (let count = 0; count < 3; count++) await request('slow');
-    await until('three mails', async () => await metric('queued') === 3);
+    await until('three mails', async () => (await metric('queued')) === 3);
     await request('quick');
     await relay.next(at('quick'));
     await team.call(slow, 'ChangePassword', { oldPassword: PASSWORD, newPassword: `new ${PASSWORD}` });
     await relay.rule();
-    await until('an empty queue', async () => await metric('queued') === 0);
+    await until('an empty queue', async () => (await metric('queued')) === 0);
     await request('quick');
     await relay.next(at('quick'));
-    assert.deepEqual(relay.to(at('slow')).filter(({ subject }) => subject.startsWith('Reset')), []);
+    assert.deepEqual(
+      relay.to(at('slow')).filter(({ subject }) => subject.startsWith('Reset')),
+      [],
+    );
   });
 
   test('at a limit on connections, an address that stalls holds one, and delays the others once', async () => {
     const session = await enter('staller');
     const send = () => team.grpc(node, team.root, 'TestMail', { email: at('probe') });
-    await relay.rule({ at: 'DATA', reply: '432 4.3.2 Concurrent connections limit exceeded', times: 1 }, { at: 'RCPT', to: at('tarpit') });
+    await relay.rule(
+      { at: 'DATA', reply: '432 4.3.2 Concurrent connections limit exceeded', times: 1 },
+      { at: 'RCPT', to: at('tarpit') },
+    );
     await send();
-    const stalled = Promise.allSettled(times(2, () => team.grpc(node, session, 'SetEmail', { email: at('tarpit'), password: PASSWORD })));
-    await until('two mails', async () => await metric('queued') === 2);
+    const stalled = Promise.allSettled(
+      times(2, () => team.grpc(node, session, 'SetEmail', { email: at('tarpit'), password: PASSWORD })),
+    );
+    await until('two mails', async () => (await metric('queued')) === 2);
     // With a pause of 5 s before each, the last would come too late for until().
     const sent = Promise.allSettled(times(12, send));
     await until('the other mails', () => relay.to(at('probe')).length === 13);
@@ -122,10 +140,11 @@ describe('requests for resets', needsRelay(), () => {
 
   test('an admin with no room for another link is no way to fill the log', async () => {
     const admin = await enter('boss', 'admin');
-    for (let count = 0; count < INVITES_MAX; count += 50) await Promise.all(times(50, () => team.call(admin, 'CreateInvite', {})));
+    for (let count = 0; count < INVITES_MAX; count += 50)
+      await Promise.all(times(50, () => team.call(admin, 'CreateInvite', {})));
     const [before, dropped] = [await applied(), await metric('dropped_total')];
     for (let count = 0; count < 20; count++) await request('boss');
-    await until('the drops', async () => await metric('dropped_total') > dropped);
-    assert.ok(await applied() - before < 5);
+    await until('the drops', async () => (await metric('dropped_total')) > dropped);
+    assert.ok((await applied()) - before < 5);
   });
 });

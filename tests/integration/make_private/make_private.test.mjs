@@ -30,10 +30,16 @@ let ann, bob, eve;
 
 before(async () => {
   [receiver, pushes] = await Promise.all([HookReceiver.start(), PushService.start()]);
-  team = await (await Team.create({ irc: true, auth: ROLES, extra: `search: {enabled: true}
+  team = await (
+    await Team.create({
+      irc: true,
+      auth: ROLES,
+      extra: `search: {enabled: true}
 files: {quota: 16MiB}
 webhooks: {allowed_hosts: ["${receiver.host}"]}
-push: ${JSON.stringify(pushes.settings({ delay: '500ms' }))}` })).start();
+push: ${JSON.stringify(pushes.settings({ delay: '500ms' }))}`,
+    })
+  ).start();
   [ann, bob, eve] = await Promise.all(['ann', 'bob', 'eve'].map((id) => team.join(id, ['keeper'])));
   [follower] = team.cluster.followersOf(team.cluster.knownLeader);
 });
@@ -43,12 +49,17 @@ after(async () => {
   await team.destroy();
 });
 
-const say = async (who, channelId, text, more) => (await team.call(who, 'SendMessage', { channelId, payload: base64(text), ...more })).sequence;
-const hide = async (channelId, memberIds = ['bob'], who = ann) => (await team.call(who, 'MakeChannelPrivate', { channelId, memberIds })).channel.channelId;
+const say = async (who, channelId, text, more) =>
+  (await team.call(who, 'SendMessage', { channelId, payload: base64(text), ...more })).sequence;
+const hide = async (channelId, memberIds = ['bob'], who = ann) =>
+  (await team.call(who, 'MakeChannelPrivate', { channelId, memberIds })).channel.channelId;
 const history = async (who, channelId) => (await team.call(who, 'ReadHistory', { channelId })).messages.map(textOf);
-const membersOf = async (channelId) => (await team.call(ann, 'ListChannelMembers', { channelId, limit: 1000 })).members.map(({ userId }) => userId);
-const inboxOf = async (who, ...ids) => (await team.call(who, 'ListInbox')).items.filter(({ channelId }) => ids.includes(channelId))
-  .map(({ channelId, text }) => [channelId, text]);
+const membersOf = async (channelId) =>
+  (await team.call(ann, 'ListChannelMembers', { channelId, limit: 1000 })).members.map(({ userId }) => userId);
+const inboxOf = async (who, ...ids) =>
+  (await team.call(who, 'ListInbox')).items
+    .filter(({ channelId }) => ids.includes(channelId))
+    .map(({ channelId, text }) => [channelId, text]);
 
 async function create(channelId, joiners = [bob, eve]) {
   await team.call(ann, 'CreateChannel', { channelId, name: `Of ${channelId}` });
@@ -60,7 +71,10 @@ test('a channel without a name takes its old id as its name', async () => {
   const { channel } = await team.call(ann, 'MakeChannelPrivate', { channelId: 'nameless', memberIds: ['bob'] });
   assert.equal(channel.name, 'nameless');
   const { channels } = await team.call(bob, 'ListChannels', { query: 'nameless' });
-  assert.deepEqual(channels.map(({ channelId, name }) => [channelId, name]), [[channel.channelId, 'nameless']]);
+  assert.deepEqual(
+    channels.map(({ channelId, name }) => [channelId, name]),
+    [[channel.channelId, 'nameless']],
+  );
 });
 
 test('members keep the history, threads, pins, marks, files and client ids, and the others lose all of it', async () => {
@@ -76,25 +90,48 @@ test('members keep the history, threads, pins, marks, files and client ids, and 
   await team.call(bob, 'SetChannelSettings', { channelId: 'plans', notify: 'ALL' });
   assert.equal((await inboxOf(eve, 'plans')).length, 2);
 
-  const { channel } = await team.ws(follower, ann, 'MakeChannelPrivate', { channelId: 'plans', memberIds: ['bob', 'bob', 'ann'] });
+  const { channel } = await team.ws(follower, ann, 'MakeChannelPrivate', {
+    channelId: 'plans',
+    memberIds: ['bob', 'bob', 'ann'],
+  });
   const id = channel.channelId;
   assert.match(id, /^pv[0-9a-f]{32}$/);
-  assert.deepEqual([channel.name, channel.topic, channel.isPrivate, channel.memberCount, channel.lastSequence], ['Of plans', 'Later', true, 2, stored]);
-  assert.deepEqual((await team.call(bob, 'ListChannelMembers', { channelId: id })).members.map(({ userId, isOwner }) => [userId, isOwner]),
-    [['ann', true], ['bob', false]]);
+  assert.deepEqual(
+    [channel.name, channel.topic, channel.isPrivate, channel.memberCount, channel.lastSequence],
+    ['Of plans', 'Later', true, 2, stored],
+  );
+  assert.deepEqual(
+    (await team.call(bob, 'ListChannelMembers', { channelId: id })).members.map(({ userId, isOwner }) => [
+      userId,
+      isOwner,
+    ]),
+    [
+      ['ann', true],
+      ['bob', false],
+    ],
+  );
   assert.deepEqual(await history(bob, id), ['walrus', '@bob @eve look', '@channel hello']);
   assert.equal(await outcomeOf(say(bob, 'plans', '@channel hello', once)), MOVED);
   assert.equal(await say(bob, id, '@channel hello', once), stored);
   assert.equal((await team.call(bob, 'ListPins', { channelId: id })).pins.length, 1);
-  const rows = (await team.call(bob, 'ListUnread', { joinedOnly: true })).rows.filter(({ channelId }) => [id, 'plans'].includes(channelId));
-  assert.deepEqual(rows.map(({ channelId, readSequence, notify }) => [channelId, readSequence, notify]), [[id, root, 'ALL']]);
+  const rows = (await team.call(bob, 'ListUnread', { joinedOnly: true })).rows.filter(({ channelId }) =>
+    [id, 'plans'].includes(channelId),
+  );
+  assert.deepEqual(
+    rows.map(({ channelId, readSequence, notify }) => [channelId, readSequence, notify]),
+    [[id, root, 'ALL']],
+  );
 
   await say(ann, id, 'walrus @eve', { targetSequence: root, inThread: true });
   const threadsOf = async (who) => (await team.call(who, 'ListThreads')).threads.map(({ channelId }) => channelId);
-  const hitsOf = async (who) => (await team.call(who, 'SearchMessages', { query: 'walrus' })).hits.map(({ channelId }) => channelId);
+  const hitsOf = async (who) =>
+    (await team.call(who, 'SearchMessages', { query: 'walrus' })).hits.map(({ channelId }) => channelId);
   await until('the new index', async () => (await hitsOf(bob)).length === 2);
   assert.deepEqual(await hitsOf(bob), [id, id]);
-  assert.deepEqual(await inboxOf(bob, id, 'plans'), [[id, 'walrus @eve'], [id, '@bob @eve look']]);
+  assert.deepEqual(await inboxOf(bob, id, 'plans'), [
+    [id, 'walrus @eve'],
+    [id, '@bob @eve look'],
+  ]);
   assert.deepEqual(await inboxOf(ann, id, 'plans'), [[id, '@channel hello']]);
   assert.deepEqual(await threadsOf(bob), [id]);
   assert.equal(String((await download(follower, file.fileId, bob)).bytes), 'contents');
@@ -103,7 +140,10 @@ test('members keep the history, threads, pins, marks, files and client ids, and 
   assert.equal((await download(follower, file.fileId, eve)).status, 404);
   for (const joinedOnly of [false, true]) {
     const listed = (await team.call(eve, 'ListUnread', { joinedOnly })).rows.map(({ channelId }) => channelId);
-    assert.deepEqual(listed.filter((channelId) => [id, 'plans'].includes(channelId)), []);
+    assert.deepEqual(
+      listed.filter((channelId) => [id, 'plans'].includes(channelId)),
+      [],
+    );
   }
 });
 
@@ -112,31 +152,52 @@ test('only members learn the new id, on every protocol and from a follower', asy
   const roleless = await team.join('nora', ['none']);
   const id = await hide('moved', ['bob', 'nora']);
   const channelId = 'moved';
-  const calls = [['ReadHistory', { channelId }], ['SendMessage', { channelId, payload: base64('x') }], ['MarkRead', { channelId, sequence: 1 }],
-    ['SendMessages', { messages: [{ channelId, payload: base64('x') }] }], ['JoinChannel', { channelId }], ['DeleteChannel', { channelId }],
-    ['AddChannelMembers', { channelId, userIds: ['eve'] }], ['GetPresence', { channelId }], ['ListHooks', { channelId }],
-    ['MakeChannelPrivate', { channelId }], ['SearchMessages', { channelId, query: 'x' }]];
+  const calls = [
+    ['ReadHistory', { channelId }],
+    ['SendMessage', { channelId, payload: base64('x') }],
+    ['MarkRead', { channelId, sequence: 1 }],
+    ['SendMessages', { messages: [{ channelId, payload: base64('x') }] }],
+    ['JoinChannel', { channelId }],
+    ['DeleteChannel', { channelId }],
+    ['AddChannelMembers', { channelId, userIds: ['eve'] }],
+    ['GetPresence', { channelId }],
+    ['ListHooks', { channelId }],
+    ['MakeChannelPrivate', { channelId }],
+    ['SearchMessages', { channelId, query: 'x' }],
+  ];
   for (const protocol of PROTOCOLS) {
     for (const [method, request] of calls) {
-      const outcomes = await Promise.all([bob, roleless, eve].map((who) => outcomeOf(team[protocol](follower, who, method, request))));
+      const outcomes = await Promise.all(
+        [bob, roleless, eve].map((who) => outcomeOf(team[protocol](follower, who, method, request))),
+      );
       assert.deepEqual(outcomes, [MOVED, MOVED, ABSENT], `${method} over ${protocol}`);
     }
-    const streams = await Promise.all([bob, roleless, eve].map((who) => openStream(team, protocol, follower, who, 'Subscribe', { channelId })));
+    const streams = await Promise.all(
+      [bob, roleless, eve].map((who) => openStream(team, protocol, follower, who, 'Subscribe', { channelId })),
+    );
     assert.deepEqual(await Promise.all(streams.map((stream) => stream.ended())), [MOVED, MOVED, ABSENT]);
     streams.forEach((stream) => stream.close());
   }
-  const publish = await openStream(team, 'grpc', follower, bob, 'Publish', { frame: 1, messages: [{ channelId, payload: base64('x') }] });
+  const publish = await openStream(team, 'grpc', follower, bob, 'Publish', {
+    frame: 1,
+    messages: [{ channelId, payload: base64('x') }],
+  });
   assert.equal(await publish.ended(), MOVED);
   assert.equal(verdictOf(await post(follower, channelId, 'x', { headers: bob })), '404 CHANNEL_MOVED');
   assert.equal(await outcomeOf(team.call(bob, 'CreateChannel', { channelId })), MOVED);
   assert.equal(await outcomeOf(team.call(eve, 'CreateChannel', { channelId })), 'ALREADY_EXISTS CHANNEL_ID_RESERVED');
 
   const client = team.client(follower);
-  const error = await client.call(client.messenger, 'ReadHistory', { channelId }, { metadata: bob }).catch((thrown) => thrown);
+  const error = await client
+    .call(client.messenger, 'ReadHistory', { channelId }, { metadata: bob })
+    .catch((thrown) => thrown);
   assert.ok(error.details.includes(id));
   assert.deepEqual(errorDetails(error).info.metadata, { channel_id: id });
-  const { json } = await exchange(follower, '/raftogram.v1.Messenger/ReadHistory',
-    { method: 'POST', headers: { 'content-type': 'application/json', ...bob }, body: JSON.stringify({ channelId }) });
+  const { json } = await exchange(follower, '/raftogram.v1.Messenger/ReadHistory', {
+    method: 'POST',
+    headers: { 'content-type': 'application/json', ...bob },
+    body: JSON.stringify({ channelId }),
+  });
   assert.ok(Buffer.from(json.details[0].value, 'base64').includes(id));
   const ws = await WsClient.open(follower.http, { headers: bob });
   assert.equal((await ws.call('ReadHistory', { channelId }).catch((thrown) => thrown)).data.channelId, id);
@@ -145,7 +206,10 @@ test('only members learn the new id, on every protocol and from a follower', asy
   await team.call(ann, 'DeleteChannel', { channelId: id });
   assert.equal(await outcomeOf(history(bob, channelId)), ABSENT);
   const starter = await team.join('successor', ['starter']);
-  assert.equal(await outcomeOf(team.call(starter, 'CreateChannel', { channelId })), 'ALREADY_EXISTS CHANNEL_ID_RESERVED');
+  assert.equal(
+    await outcomeOf(team.call(starter, 'CreateChannel', { channelId })),
+    'ALREADY_EXISTS CHANNEL_ID_RESERVED',
+  );
   assert.equal((await team.grpc(follower, bob, 'CreateChannel', { channelId })).created, true);
 });
 
@@ -165,11 +229,20 @@ test('a node that lags creates a former id again, also for a JWT and after a sec
 test('open streams lead members to the new id, and end for the others as at a deletion', async (t) => {
   await create('live');
   await say(ann, 'live', '@eve before');
-  const open = (who, method, request) => Promise.all(PROTOCOLS.map((protocol) => openStream(team, protocol, follower, who, method, request)));
-  const watch = async (who) => [...await open(who, 'WatchChannels', {}), ...await open(who, 'WatchChannels', { joinedOnly: true, badgesOnly: true })];
-  const [ofBob, ofEve, bobs, eves] = await Promise.all([open(bob, 'Subscribe', { channelId: 'live' }), open(eve, 'Subscribe', { channelId: 'live' }),
-    watch(bob), watch(eve)]);
-  const irc = (nick, who) => IrcClient.open(follower.irc, nick, { caps: ALL_CAPS, sasl: who.authorization.replace('Bearer ', '') });
+  const open = (who, method, request) =>
+    Promise.all(PROTOCOLS.map((protocol) => openStream(team, protocol, follower, who, method, request)));
+  const watch = async (who) => [
+    ...(await open(who, 'WatchChannels', {})),
+    ...(await open(who, 'WatchChannels', { joinedOnly: true, badgesOnly: true })),
+  ];
+  const [ofBob, ofEve, bobs, eves] = await Promise.all([
+    open(bob, 'Subscribe', { channelId: 'live' }),
+    open(eve, 'Subscribe', { channelId: 'live' }),
+    watch(bob),
+    watch(eve),
+  ]);
+  const irc = (nick, who) =>
+    IrcClient.open(follower.irc, nick, { caps: ALL_CAPS, sasl: who.authorization.replace('Bearer ', '') });
   const [ircBob, ircEve] = await Promise.all([irc('bob', bob), irc('eve', eve)]);
   t.after(() => [...ofBob, ...ofEve, ...bobs, ...eves, ircBob, ircEve].forEach((each) => each.close()));
   await Promise.all([...ofBob, ...ofEve].map((stream) => stream.until('a message', () => stream.messages.length > 0)));
@@ -180,7 +253,10 @@ test('open streams lead members to the new id, and end for the others as at a de
   await say(ann, id, '@channel after');
   for (const stream of ofBob) assert.equal(await stream.ended(), MOVED);
   for (const stream of ofEve) assert.equal(await stream.ended(), 'NOT_FOUND CHANNEL_DELETED');
-  const goneOf = (stream) => stream.until('the end of the channel', () => stream.changes.find(({ isGone, channel }) => isGone && channel.channelId === 'live'));
+  const goneOf = (stream) =>
+    stream.until('the end of the channel', () =>
+      stream.changes.find(({ isGone, channel }) => isGone && channel.channelId === 'live'),
+    );
   for (const stream of bobs) {
     assert.equal((await goneOf(stream)).movedTo, id);
     await stream.until('the new channel', () => stream.list.get(id)?.channel.lastSequence === '2');
@@ -189,14 +265,24 @@ test('open streams lead members to the new id, and end for the others as at a de
     await goneOf(stream);
     await stream.until('an empty inbox', () => !stream.responses.at(-1).inboxUnread);
   }
-  await Promise.all([ircBob.seen(new RegExp(`KICK #live bob .*JOIN #${id}`)), ircBob.seen('INVITE'), ircEve.seen(/KICK #live eve/)]);
+  await Promise.all([
+    ircBob.seen(new RegExp(`KICK #live bob .*JOIN #${id}`)),
+    ircBob.seen('INVITE'),
+    ircEve.seen(/KICK #live eve/),
+  ]);
   assert.match((await ircBob.ask('PRIVMSG #live :hello')).at(-1).raw, new RegExp(` 404 bob #live .*JOIN #${id}`));
   ircBob.send('JOIN #live');
   await Promise.all([ircBob.seen(new RegExp(` 470 bob #live #${id}`)), ircBob.seen(new RegExp(` 366 bob #${id}`))]);
   assert.match((await ircEve.ask('JOIN #live')).at(-1).raw, / 403 eve #live/);
-  const heard = JSON.stringify([[...ofEve, ...eves].map(({ responses, refusal }) => [responses, refusal?.message]), ircEve.lines]);
+  const heard = JSON.stringify([
+    [...ofEve, ...eves].map(({ responses, refusal }) => [responses, refusal?.message]),
+    ircEve.lines,
+  ]);
   assert.ok(!heard.includes(id));
-  assert.deepEqual(ofEve.map(({ messages }) => messages.length), [1, 1, 1]);
+  assert.deepEqual(
+    ofEve.map(({ messages }) => messages.length),
+    [1, 1, 1],
+  );
 });
 
 test("the caller adopts the members' incoming hooks, and the other hooks end", async () => {
@@ -212,11 +298,22 @@ test("the caller adopts the members' incoming hooks, and the other hooks end", a
   const id = await hide('hooked');
   await say(ann, id, 'secret');
   held[0].writeHead(204).end();
-  const postTo = ({ path }) => exchange(follower, path, { method: 'POST', headers: { 'content-type': 'application/json' }, body: '{"text":"posted"}' });
+  const postTo = ({ path }) =>
+    exchange(follower, path, {
+      method: 'POST',
+      headers: { 'content-type': 'application/json' },
+      body: '{"text":"posted"}',
+    });
   assert.deepEqual([(await postTo(kept)).status, (await postTo(ended)).status], [200, 404]);
   assert.deepEqual(await history(bob, id), ['first', 'secret', 'posted']);
-  assert.deepEqual((await team.call(ann, 'ListHooks', { channelId: id })).hooks.map(({ name, creatorId, isPaused }) => [name, creatorId, isPaused]),
-    [['kept', 'ann', false]]);
+  assert.deepEqual(
+    (await team.call(ann, 'ListHooks', { channelId: id })).hooks.map(({ name, creatorId, isPaused }) => [
+      name,
+      creatorId,
+      isPaused,
+    ]),
+    [['kept', 'ann', false]],
+  );
   await team.call(ann, 'CreateOutgoingHook', { channelId: id, name: 'witness', url: `${receiver.origin}/witness` });
   await say(ann, id, 'last');
   await receiver.received('/witness', 1);
@@ -251,8 +348,15 @@ test('without member ids, those who have joined and may read it now are the memb
 });
 
 test('it needs a manager who may read, a public channel that is no default, and valid members', async () => {
-  const [sam, blind, open] = await Promise.all([['sam', 'starter'], ['bea', 'blind'], ['otto', 'open']].map(([id, role]) => team.join(id, [role])));
-  const attempt = (who, channelId, memberIds = []) => outcomeOf(team.grpc(follower, who, 'MakeChannelPrivate', { channelId, memberIds }));
+  const [sam, blind, open] = await Promise.all(
+    [
+      ['sam', 'starter'],
+      ['bea', 'blind'],
+      ['otto', 'open'],
+    ].map(([id, role]) => team.join(id, [role])),
+  );
+  const attempt = (who, channelId, memberIds = []) =>
+    outcomeOf(team.grpc(follower, who, 'MakeChannelPrivate', { channelId, memberIds }));
   await create('guarded');
   for (const who of [sam, blind, open]) assert.equal(await attempt(who, 'guarded'), 'PERMISSION_DENIED FORBIDDEN');
   assert.equal(await attempt(ann, 'missing'), ABSENT);
@@ -303,13 +407,30 @@ test('all of it survives a crash of every node, and a backup has no inconsistenc
   team.cluster.startAll();
   const leader = await team.cluster.leader();
   assert.deepEqual(await history(bob, id), ['@bob root', '@eve reply']);
-  assert.deepEqual([await outcomeOf(history(bob, 'durable')), await outcomeOf(history(eve, 'durable'))], [MOVED, ABSENT]);
+  assert.deepEqual(
+    [await outcomeOf(history(bob, 'durable')), await outcomeOf(history(eve, 'durable'))],
+    [MOVED, ABSENT],
+  );
   assert.equal((await download(leader, file.fileId, bob)).status, 200);
 
   const backup = join(team.cluster.dir, 'backup');
-  await ctl(['backup', 'save', backup, '-addr', leader.grpc, '-token-file', saveSecret(team.cluster.dir, 'token', team.issuer.token('operator', ['admin']))]);
+  await ctl([
+    'backup',
+    'save',
+    backup,
+    '-addr',
+    leader.grpc,
+    '-token-file',
+    saveSecret(team.cluster.dir, 'token', team.issuer.token('operator', ['admin'])),
+  ]);
   await ctl(['backup', 'verify', backup]);
-  const lines = (await ctl(['backup', 'export', '-all', backup])).stdout.trimEnd().split('\n').map((line) => JSON.parse(line));
-  assert.deepEqual(lines.filter(({ channelId }) => channelId === 'durable'), []);
+  const lines = (await ctl(['backup', 'export', '-all', backup])).stdout
+    .trimEnd()
+    .split('\n')
+    .map((line) => JSON.parse(line));
+  assert.deepEqual(
+    lines.filter(({ channelId }) => channelId === 'durable'),
+    [],
+  );
   assert.equal(lines.filter(({ type, channelId }) => type === 'file' && channelId === id).length, 1);
 });

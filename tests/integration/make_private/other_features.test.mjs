@@ -20,15 +20,19 @@ const ABSENT = 'NOT_FOUND CHANNEL_NOT_FOUND';
 let team, node, ann, bob;
 
 before(async () => {
-  team = await (await Team.create({ size: 1, auth: ROLES, extra: 'files: {quota: 16MiB}\nsearch: {enabled: true}' })).start();
+  team = await (
+    await Team.create({ size: 1, auth: ROLES, extra: 'files: {quota: 16MiB}\nsearch: {enabled: true}' })
+  ).start();
   [node] = team.cluster.nodes;
   [ann, bob] = await Promise.all([team.join('ann', ['keeper']), team.join('bob')]);
 });
 after(() => team.destroy());
 
 const create = (channelId) => team.call(ann, 'CreateChannel', { channelId });
-const say = (who, channelId, text, more) => team.call(who, 'SendMessage', { channelId, payload: base64(text), ...more });
-const hide = async (channelId, memberIds = ['bob']) => (await team.call(ann, 'MakeChannelPrivate', { channelId, memberIds })).channel;
+const say = (who, channelId, text, more) =>
+  team.call(who, 'SendMessage', { channelId, payload: base64(text), ...more });
+const hide = async (channelId, memberIds = ['bob']) =>
+  (await team.call(ann, 'MakeChannelPrivate', { channelId, memberIds })).channel;
 const history = async (who, channelId) => (await team.call(who, 'ReadHistory', { channelId })).messages.map(textOf);
 const idsOf = async (who) => (await team.call(who, 'ListChannels')).channels.map(({ channelId }) => channelId);
 
@@ -39,8 +43,12 @@ test('a guest keeps the channel only as a member', async (t) => {
   await team.call(ann, 'AddChannelMembers', { channelId: 'visited', userIds: ['gil', 'gus'] });
   await team.call(ann, 'AddChannelMembers', { channelId: 'joined', userIds: ['gil'] });
   await say(gus, 'visited', 'before');
-  const open = (method, request) => Promise.all([gil, gus].map((who) => openStream(team, 'grpc', node, who, method, request)));
-  const [subscriptions, watchers] = await Promise.all([open('Subscribe', { channelId: 'visited' }), open('WatchChannels', {})]);
+  const open = (method, request) =>
+    Promise.all([gil, gus].map((who) => openStream(team, 'grpc', node, who, method, request)));
+  const [subscriptions, watchers] = await Promise.all([
+    open('Subscribe', { channelId: 'visited' }),
+    open('WatchChannels', {}),
+  ]);
   t.after(() => [...subscriptions, ...watchers].forEach((stream) => stream.close()));
   await Promise.all(subscriptions.map((stream) => stream.until('a message', () => stream.messages.length > 0)));
   await Promise.all(watchers.map((stream) => stream.complete()));
@@ -48,11 +56,19 @@ test('a guest keeps the channel only as a member', async (t) => {
   const { channelId: id } = await hide('visited', ['gil']);
   await say(gil, id, 'after');
   assert.deepEqual(await history(gil, id), ['before', 'after']);
-  assert.deepEqual(await Promise.all([history(gil, 'visited'), history(gus, 'visited'), history(gus, id)].map(outcomeOf)), [MOVED, ABSENT, ABSENT]);
+  assert.deepEqual(
+    await Promise.all([history(gil, 'visited'), history(gus, 'visited'), history(gus, id)].map(outcomeOf)),
+    [MOVED, ABSENT, ABSENT],
+  );
   assert.equal(await subscriptions[0].ended(), MOVED);
   assert.doesNotMatch(await subscriptions[1].ended(), /MOVED/);
-  const gone = await Promise.all(watchers.map((stream) => stream.until('the end', () => stream.changes.find(({ isGone }) => isGone))));
-  assert.deepEqual(gone.map(({ movedTo }) => movedTo), [id, undefined]);
+  const gone = await Promise.all(
+    watchers.map((stream) => stream.until('the end', () => stream.changes.find(({ isGone }) => isGone))),
+  );
+  assert.deepEqual(
+    gone.map(({ movedTo }) => movedTo),
+    [id, undefined],
+  );
   await watchers[0].until('the new channel', () => watchers[0].list.get(id));
   assert.deepEqual(await idsOf(gus), []);
 
@@ -65,13 +81,22 @@ test('a guest keeps the channel only as a member', async (t) => {
 test('the policy, the retention and the archived state carry over', async () => {
   await create('news');
   await team.call(ann, 'UpdateChannel', { channelId: 'news', retention: { maxMessages: 7 } });
-  await team.call(ann, 'SetChannelPolicy', { channelId: 'news', policy: { posting: 'RESTRICTED', posterIds: ['root'] } });
+  await team.call(ann, 'SetChannelPolicy', {
+    channelId: 'news',
+    policy: { posting: 'RESTRICTED', posterIds: ['root'] },
+  });
   await team.call(ann, 'ArchiveChannel', { channelId: 'news', isArchived: true });
   const { channelId, policy, retention, isArchived } = await hide('news', ['bob', 'root']);
-  assert.deepEqual([policy.posting, policy.posterIds, retention.maxMessages, isArchived], ['RESTRICTED', ['root'], '7', true]);
+  assert.deepEqual(
+    [policy.posting, policy.posterIds, retention.maxMessages, isArchived],
+    ['RESTRICTED', ['root'], '7', true],
+  );
   await team.call(ann, 'ArchiveChannel', { channelId, isArchived: false });
-  assert.deepEqual(await Promise.all([ann, team.root, bob].map((who) => outcomeOf(say(who, channelId, 'x')))),
-    ['OK', 'OK', 'PERMISSION_DENIED CHANNEL_RESTRICTED']);
+  assert.deepEqual(await Promise.all([ann, team.root, bob].map((who) => outcomeOf(say(who, channelId, 'x')))), [
+    'OK',
+    'OK',
+    'PERMISSION_DENIED CHANNEL_RESTRICTED',
+  ]);
 });
 
 test('the trash hides both ids, and a restore brings back the messages, files and inbox items from before the move', async () => {
@@ -82,8 +107,11 @@ test('the trash hides both ids, and a restore brings back the messages, files an
   assert.equal(await outcomeOf(hide('tidied')), ABSENT);
   await team.call(ann, 'RestoreChannel', { channelId: 'tidied' });
   const { channelId } = await hide('tidied');
-  const look = async () => [await outcomeOf(history(bob, 'tidied')), (await download(node, fileId, bob)).status,
-    (await team.call(bob, 'ListInbox')).items.filter((item) => item.channelId === channelId).length];
+  const look = async () => [
+    await outcomeOf(history(bob, 'tidied')),
+    (await download(node, fileId, bob)).status,
+    (await team.call(bob, 'ListInbox')).items.filter((item) => item.channelId === channelId).length,
+  ];
 
   await team.call(ann, 'TrashChannel', { channelId });
   assert.deepEqual(await look(), [ABSENT, 404, 0]);
@@ -101,13 +129,15 @@ test('an import is told that its channel was made private, and writes to neither
     assert.deepEqual([response.isMadePrivate, response.created, response.channelId], [true, false, '']);
   }
   const messages = [{ sourceKey: 'm', authorId: 'bob', timestampUnixMs: 1000, payload: base64('old') }];
-  for (const channelId of ['imported', id]) await assert.rejects(team.call(ann, 'ImportMessages', { channelId, messages }));
+  for (const channelId of ['imported', id])
+    await assert.rejects(team.call(ann, 'ImportMessages', { channelId, messages }));
   assert.deepEqual(await history(bob, id), []);
 
   await team.call(ann, 'DeleteChannel', { channelId: id });
   for (const method of ['CreateChannel', 'DeleteChannel']) {
     await team.call(ann, method, { channelId: 'imported' });
-    for (const dryRun of [true, false]) assert.ok((await team.call(ann, 'ImportChannel', { ...request, dryRun })).isMadePrivate, method);
+    for (const dryRun of [true, false])
+      assert.ok((await team.call(ann, 'ImportChannel', { ...request, dryRun })).isMadePrivate, method);
   }
 });
 
@@ -119,15 +149,23 @@ test('an erasure removes what somebody who was left out has written there', asyn
   await say(bob, 'erased', 'kept');
   const { channelId } = await hide('erased');
   await team.call(ann, 'SetDisabled', { userId: 'eve', isDisabled: true });
-  await until('the end of the erasure', async () => !(await team.call(ann, 'EraseUser', { userId: 'eve', eraseMessages: true })).isErasing);
-  assert.deepEqual((await history(bob, channelId)).filter((text) => text !== ''), ['kept']);
+  await until(
+    'the end of the erasure',
+    async () => !(await team.call(ann, 'EraseUser', { userId: 'eve', eraseMessages: true })).isErasing,
+  );
+  assert.deepEqual(
+    (await history(bob, channelId)).filter((text) => text !== ''),
+    ['kept'],
+  );
   assert.equal((await download(node, fileId, bob)).status, 404);
 });
 
 test('more than 1000 others who have joined are an error, and 1000 all become members', async () => {
   const userIds = Array.from({ length: 1000 }, (_, i) => `u${i}`);
   for (let i = 0; i < userIds.length; i += 50) {
-    await Promise.all(userIds.slice(i, i + 50).map((userId) => team.call(ann, 'CreateUser', { userId, roles: ['member'] })));
+    await Promise.all(
+      userIds.slice(i, i + 50).map((userId) => team.call(ann, 'CreateUser', { userId, roles: ['member'] })),
+    );
   }
   await create('crowd');
   await team.call(ann, 'AddChannelMembers', { channelId: 'crowd', userIds });
@@ -140,9 +178,13 @@ test('more than 1000 others who have joined are an error, and 1000 all become me
 test('a new cluster keeps everybody who has joined, with or without an account', async (t) => {
   const fresh = await (await Team.create({ size: 1, auth: ROLES })).start();
   t.after(() => fresh.destroy());
-  const [creator, keeper, program] = [['cora', 'keeper'], ['kim', 'keeper'], ['program', 'member']]
-    .map(([id, role]) => bearer(fresh.issuer.token(id, [role])));
-  const members = async (channelId) => (await fresh.call(keeper, 'ListChannelMembers', { channelId })).members.map(({ userId }) => userId);
+  const [creator, keeper, program] = [
+    ['cora', 'keeper'],
+    ['kim', 'keeper'],
+    ['program', 'member'],
+  ].map(([id, role]) => bearer(fresh.issuer.token(id, [role])));
+  const members = async (channelId) =>
+    (await fresh.call(keeper, 'ListChannelMembers', { channelId })).members.map(({ userId }) => userId);
   await fresh.call(creator, 'CreateChannel', { channelId: 'early' });
   await fresh.call(fresh.root, 'JoinChannel', { channelId: 'early' });
   assert.deepEqual(await members('early'), ['cora', 'root']);
@@ -155,8 +197,18 @@ test('a new cluster keeps everybody who has joined, with or without an account',
 test('raftogramctl prints the new id, and on a terminal says that there is no way back and asks', async () => {
   const token = saveSecret(team.cluster.dir, 'ann.token', ann.authorization.replace('Bearer ', ''));
   const command = ['-addr', node.grpc, '-token-file', token, 'channel', 'private'];
-  const type = async (reply, ...args) => JSON.parse((await promisify(execFile)('python3', [join(ROOT, 'tests/integration/lib/terminal.py'),
-    JSON.stringify([['(yes/no)', `${reply}\n`]]), join(BUILD, 'raftogramctl'), ...command, ...args])).stdout);
+  const type = async (reply, ...args) =>
+    JSON.parse(
+      (
+        await promisify(execFile)('python3', [
+          join(ROOT, 'tests/integration/lib/terminal.py'),
+          JSON.stringify([['(yes/no)', `${reply}\n`]]),
+          join(BUILD, 'raftogramctl'),
+          ...command,
+          ...args,
+        ])
+      ).stdout,
+    );
   await Promise.all(['typed', 'scripted'].map(create));
   await team.call(ann, 'CreateIncomingHook', { channelId: 'typed', name: 'alerts' });
   const { screen, code } = await type('no', 'typed', '-members', 'bob');
@@ -184,22 +236,37 @@ test('a holder of manage creates a former id again once its channel is deleted, 
   const { channelId: id } = await hide(channelId);
   await say(ann, id, 'private walrus');
   await team.call(ann, 'UpdateChannel', { channelId: id, name: 'Lunch' });
-  assert.deepEqual((await byWarden('ListChannels', { query: channelId })).channels.map((channel) => channel.channelId), [id]);
+  assert.deepEqual(
+    (await byWarden('ListChannels', { query: channelId })).channels.map((channel) => channel.channelId),
+    [id],
+  );
   assert.equal(await outcomeOf(byWarden('CreateChannel')), RESERVED);
   await team.call(ann, 'TrashChannel', { channelId: id });
   assert.ok((await byWarden('ListTrash', {})).channels.some(({ channel }) => channel.formerId === channelId));
   assert.equal(await outcomeOf(byWarden('CreateChannel')), RESERVED);
   await byWarden('DeleteChannel', { channelId: id });
-  assert.deepEqual([(await byWarden('CreateChannel')).created, (await byWarden('CreateChannel')).created], [true, false]);
+  assert.deepEqual(
+    [(await byWarden('CreateChannel')).created, (await byWarden('CreateChannel')).created],
+    [true, false],
+  );
 
   assert.equal((await say(ann, channelId, 'new walrus', { clientMessageId: 'once' })).sequence, '3');
   assert.deepEqual(await history(bob, channelId), ['new walrus']);
-  assert.equal(await outcomeOf(byWarden('ReadHistory', { channelId, afterSequence: 1 })), 'OUT_OF_RANGE CURSOR_TRIMMED');
+  assert.equal(
+    await outcomeOf(byWarden('ReadHistory', { channelId, afterSequence: 1 })),
+    'OUT_OF_RANGE CURSOR_TRIMMED',
+  );
   assert.equal((await download(node, fileId, bob)).status, 404);
   assert.deepEqual((await byWarden('ListHooks')).hooks, []);
-  assert.deepEqual((await byWarden('ListChannelMembers')).members.map(({ userId }) => userId), ['wes']);
+  assert.deepEqual(
+    (await byWarden('ListChannelMembers')).members.map(({ userId }) => userId),
+    ['wes'],
+  );
   assert.doesNotMatch(JSON.stringify(await team.call(bob, 'ListInbox')), /announcements/);
-  await until('the new message alone', async () => (await team.call(bob, 'SearchMessages', { query: 'walrus' })).hits.length === 1);
+  await until(
+    'the new message alone',
+    async () => (await team.call(bob, 'SearchMessages', { query: 'walrus' })).hits.length === 1,
+  );
   assert.deepEqual(await history(bob, (await hide(channelId)).channelId), ['new walrus']);
   assert.equal(await outcomeOf(byWarden('CreateChannel')), RESERVED);
 });
@@ -224,7 +291,10 @@ test('former ids, reused or not, survive a salvage and a restore', async () => {
   cluster.startAll();
   await cluster.ready(await cluster.leader());
 
-  assert.equal(await outcomeOf(team.call(team.operator, 'CreateChannel', { channelId: 'reserved' })), 'ALREADY_EXISTS CHANNEL_ID_RESERVED');
+  assert.equal(
+    await outcomeOf(team.call(team.operator, 'CreateChannel', { channelId: 'reserved' })),
+    'ALREADY_EXISTS CHANNEL_ID_RESERVED',
+  );
   await team.call(keeper, 'CreateChannel', { channelId: 'reserved' });
   assert.equal((await say(keeper, 'reserved', 'new @bob')).sequence, '2');
   for (const channelId of ['reused', 'reserved']) assert.deepEqual(await history(keeper, channelId), ['new @bob']);

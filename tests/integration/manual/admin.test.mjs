@@ -41,21 +41,32 @@ describe('the commands of docs/admin/', needsRelay(), () => {
   let relay;
   let cluster;
 
-  const shell = (text) => promisify(execFile)('bash', ['--norc', '-ec', text], { cwd: dir, env: { ...process.env,
-    PATH: `${BUILD}:${process.env.PATH}`, RAFTOGRAM_ADDR: cluster.nodes[0].grpc, XDG_CONFIG_HOME: dir } });
+  const shell = (text) =>
+    promisify(execFile)('bash', ['--norc', '-ec', text], {
+      cwd: dir,
+      env: {
+        ...process.env,
+        PATH: `${BUILD}:${process.env.PATH}`,
+        RAFTOGRAM_ADDR: cluster.nodes[0].grpc,
+        XDG_CONFIG_HOME: dir,
+      },
+    });
 
   before(async () => {
     dir = mkdtempSync(join(tmpdir(), 'raftogram-'));
     writeFileSync(join(dir, 'setup-code'), 'a-setup-code-of-22-characters\n', { mode: 0o600 });
     copyFileSync(join(ROOT, 'web/push/icon-192.png'), join(dir, 'logo.png'));
     relay = await Relay.start();
-    cluster = await Cluster.create({ size: 1, extra: `${relay.section()}
+    cluster = await Cluster.create({
+      size: 1,
+      extra: `${relay.section()}
 http: {public_url: "https://chat.example.com/"}
 auth:
   mode: required
   accounts: {enabled: true, setup_code_file: ${join(dir, 'setup-code')}}
   roles:
-${read('conf/roles.yaml').replaceAll(/^/gm, '    ')}` });
+${read('conf/roles.yaml').replaceAll(/^/gm, '    ')}`,
+    });
     cluster.startAll();
     await until('readiness', async () => (await fetch(`http://${cluster.nodes[0].http}/readyz`)).ok);
     await shell(WORKSPACE);

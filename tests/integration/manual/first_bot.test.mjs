@@ -16,23 +16,35 @@ async function start(t, options) {
   t.after(() => cluster.destroy());
   const node = cluster.startNode(0);
   await cluster.ready(node);
-  const env = { ...process.env, PATH: `${BUILD}:${process.env.PATH}`, XDG_CONFIG_HOME: join(cluster.dir, 'config'),
-    RAFTOGRAM_ADDR: node.grpc, RAFTOGRAM_CA: '', RAFTOGRAM_TOKEN_FILE: '' };
+  const env = {
+    ...process.env,
+    PATH: `${BUILD}:${process.env.PATH}`,
+    XDG_CONFIG_HOME: join(cluster.dir, 'config'),
+    RAFTOGRAM_ADDR: node.grpc,
+    RAFTOGRAM_CA: '',
+    RAFTOGRAM_TOKEN_FILE: '',
+  };
   return {
-    shell: async (script) => (await promisify(execFile)('sh', ['-ec', script], { cwd: cluster.dir, env, timeout: 60000 })).stdout,
-    blocks: (page, language) => [...read(`docs/develop/${page}.md`).matchAll(/^```(\w+)\n([^]*?)^```$/gm)]
-      .filter(([, name]) => name === language).map(([, , text]) => text.replaceAll('127.0.0.1:8080', node.http)),
+    shell: async (script) =>
+      (await promisify(execFile)('sh', ['-ec', script], { cwd: cluster.dir, env, timeout: 60000 })).stdout,
+    blocks: (page, language) =>
+      [...read(`docs/develop/${page}.md`).matchAll(/^```(\w+)\n([^]*?)^```$/gm)]
+        .filter(([, name]) => name === language)
+        .map(([, , text]) => text.replaceAll('127.0.0.1:8080', node.http)),
   };
 }
 
 test('a bot gets a token, sends, follows a channel and answers', async (t) => {
   const dir = mkdtempSync(join(tmpdir(), 'raftogram-'));
   const setupFile = saveSecret(dir, 'setup-code', SETUP_CODE);
-  const { shell, blocks } = await start(t, { dir, extra: `auth:
+  const { shell, blocks } = await start(t, {
+    dir,
+    extra: `auth:
   mode: required
   accounts: {enabled: true, setup_code_file: ${setupFile}}
   roles:
-${read('conf/roles.yaml').replaceAll(/^/gm, '    ')}` });
+${read('conf/roles.yaml').replaceAll(/^/gm, '    ')}`,
+  });
   await shell(`echo '${PASSWORD}' | raftogramctl login alice -invite-file ${setupFile}`);
 
   const [create, send, follow] = blocks('first-bot', 'sh');

@@ -23,7 +23,9 @@ function filesBelow(directory, pattern) {
 }
 
 const pagesOf = (root) => [
-  ...readdirSync(root).filter((name) => name.endsWith('.md')).map((name) => join(root, name)),
+  ...readdirSync(root)
+    .filter((name) => name.endsWith('.md'))
+    .map((name) => join(root, name)),
   ...filesBelow(join(root, 'docs'), /\.md$/),
 ];
 // The changelog grows with every release, and names files that are gone.
@@ -31,7 +33,11 @@ const currentPages = () => pagesOf(ROOT).filter((page) => !page.endsWith('CHANGE
 const proseOf = (page) => read(page).replaceAll(/^```[^]*?^```$/gm, '');
 const headingsOf = (page) => captures(proseOf(page), /^#+ (.*)$/gm);
 // As GitHub derives it from a heading.
-const anchorOf = (heading) => heading.toLowerCase().replaceAll(/[^\p{L}\p{N} _-]/gu, '').replaceAll(' ', '-');
+const anchorOf = (heading) =>
+  heading
+    .toLowerCase()
+    .replaceAll(/[^\p{L}\p{N} _-]/gu, '')
+    .replaceAll(' ', '-');
 
 function linksOf(page) {
   return captures(proseOf(page), /\]\(((?!https?:)[^)]+)\)/g).map((text) => {
@@ -71,12 +77,15 @@ const OLD_PATHS = {
   'security.md': ['Rotation'],
   'webhooks.md': [],
 };
-const pointerPages = Object.keys(OLD_PATHS).map((path) => join(ROOT, 'docs', path)).sort();
+const pointerPages = Object.keys(OLD_PATHS)
+  .map((path) => join(ROOT, 'docs', path))
+  .sort();
 
 describe('the pages', () => {
   test('have no dead links or anchors', () => {
-    const readmes = ['bench', 'clients', 'examples', 'tests']
-      .flatMap((folder) => filesBelow(join(ROOT, folder), /^README\.md$/));
+    const readmes = ['bench', 'clients', 'examples', 'tests'].flatMap((folder) =>
+      filesBelow(join(ROOT, folder), /^README\.md$/),
+    );
     assertNone(deadLinks(ROOT, [...pagesOf(ROOT), ...readmes]));
   });
 
@@ -96,7 +105,12 @@ describe('the pages', () => {
     for (const page of reached) {
       for (const { target } of linksOf(page)) if (target.endsWith('.md') && existsSync(target)) reached.add(target);
     }
-    assert.deepEqual(filesBelow(join(ROOT, 'docs'), /\.md$/).filter((page) => !reached.has(page)).sort(), pointerPages);
+    assert.deepEqual(
+      filesBelow(join(ROOT, 'docs'), /\.md$/)
+        .filter((page) => !reached.has(page))
+        .sort(),
+      pointerPages,
+    );
   });
 
   test('can be found from the paths and sections that earlier releases name', () => {
@@ -110,47 +124,85 @@ describe('the pages', () => {
   });
 
   test('exist wherever the code, a man page or an alert points to one', () => {
-    const sources = ['node', 'frontends', 'ctl', 'conf', 'man', 'proto', 'scripts', 'web']
-      .flatMap((directory) => filesBelow(join(ROOT, directory), /^[^.]/));
+    const sources = ['node', 'frontends', 'ctl', 'conf', 'man', 'proto', 'scripts', 'web'].flatMap((directory) =>
+      filesBelow(join(ROOT, directory), /^[^.]/),
+    );
     const pointers = sources.flatMap((source) =>
-      [...read(source).matchAll(/(?:"([^"\n]+)" in )?\b(docs\/[\w/-]+\.md)(?:#([\w-]+))?/g)]
-        .map(([text, heading, page, anchor]) => ({ source, text, page, anchor: heading ? anchorOf(heading) : anchor })));
+      [...read(source).matchAll(/(?:"([^"\n]+)" in )?\b(docs\/[\w/-]+\.md)(?:#([\w-]+))?/g)].map(
+        ([text, heading, page, anchor]) => ({ source, text, page, anchor: heading ? anchorOf(heading) : anchor }),
+      ),
+    );
     assert.ok(pointers.some(({ anchor }) => anchor !== undefined));
-    const dead = pointers.filter(({ page, anchor }) => !existsSync(join(ROOT, page)) ||
-      (anchor !== undefined && !headingsOf(join(ROOT, page)).map(anchorOf).includes(anchor)));
+    const dead = pointers.filter(
+      ({ page, anchor }) =>
+        !existsSync(join(ROOT, page)) ||
+        (anchor !== undefined && !headingsOf(join(ROOT, page)).map(anchorOf).includes(anchor)),
+    );
     assertNone(dead.map(({ source, text }) => `${relative(ROOT, source)}: ${text}`));
   });
 
   test('name only source files and folders that exist', () => {
-    const folders = ['bench', 'clients', 'cmake', 'conf', 'ctl', 'examples', 'frontends', 'man', 'node', 'proto',
-      'release', 'scripts', 'tests', 'web'];
+    const folders = [
+      'bench',
+      'clients',
+      'cmake',
+      'conf',
+      'ctl',
+      'examples',
+      'frontends',
+      'man',
+      'node',
+      'proto',
+      'release',
+      'scripts',
+      'tests',
+      'web',
+    ];
     const files = folders.flatMap((folder) => filesBelow(join(ROOT, folder), /./)).map((path) => relative(ROOT, path));
     const isFromRoot = (name) => name.includes('/') && folders.includes(name.split('/')[0]);
     // Any other name may be the end of a path. Bare .mjs names are mostly examples that the reader saves.
     const isSource = (name) => isFromRoot(name) || /^\w.*\.(c|h|js|py|sh|proto|test\.mjs)$/.test(name);
     const exists = (name) => {
-      const pattern = name.replace(/\/$/, '').replaceAll('.', '\\.').replaceAll(/\*|NAME/g, '[^/]*');
+      const pattern = name
+        .replace(/\/$/, '')
+        .replaceAll('.', '\\.')
+        .replaceAll(/\*|NAME/g, '[^/]*');
       const expression = new RegExp(`${isFromRoot(name) ? '^' : '(^|/)'}${pattern}(/|$)`);
       return files.some((path) => expression.test(path));
     };
     const names = currentPages().flatMap((page) =>
-      captures(proseOf(page), /`([\w./*-]+)`/g).filter(isSource).map((name) => ({ page, name })));
+      captures(proseOf(page), /`([\w./*-]+)`/g)
+        .filter(isSource)
+        .map((name) => ({ page, name })),
+    );
     assert.ok(names.length > 150, `only ${names.length} names`);
     const exceptions = ['clients/go/v1.2.3', 'conf/raftogramctl.bash-completion']; // a git tag, and an old release's file
     const missing = names.filter(({ name }) => !exceptions.includes(name) && !exists(name));
-    assert.deepEqual(missing.map(({ page, name }) => `${relative(ROOT, page)}: ${name}`), []);
+    assert.deepEqual(
+      missing.map(({ page, name }) => `${relative(ROOT, page)}: ${name}`),
+      [],
+    );
   });
 
   test('name only log events and metrics that exist, in troubleshooting.md', () => {
-    const code = ['node', 'frontends'].flatMap((folder) => filesBelow(join(ROOT, folder), /\.c$/)).map(read).join('\n');
+    const code = ['node', 'frontends']
+      .flatMap((folder) => filesBelow(join(ROOT, folder), /\.c$/))
+      .map(read)
+      .join('\n');
     const names = captures(proseOf(join(ROOT, 'docs/operate/troubleshooting.md')), /`([a-z]+(?:_[a-z]+)+)`/g);
     assert.ok(names.length > 30, `only ${names.length} names`);
-    assert.deepEqual(names.filter((name) => !code.includes(`"${name.replace(/^raftogram_/, '')}"`)), []);
+    assert.deepEqual(
+      names.filter((name) => !code.includes(`"${name.replace(/^raftogram_/, '')}"`)),
+      [],
+    );
   });
 
   test('wrap at 120 columns, except for table rows', () => {
-    const long = pagesOf(ROOT).flatMap((page) => read(page).split('\n').flatMap((line, i) =>
-      (line.length > 120 && !line.startsWith('|') ? [`${relative(ROOT, page)}:${i + 1}`] : [])));
+    const long = pagesOf(ROOT).flatMap((page) =>
+      read(page)
+        .split('\n')
+        .flatMap((line, i) => (line.length > 120 && !line.startsWith('|') ? [`${relative(ROOT, page)}:${i + 1}`] : [])),
+    );
     assertNone(long);
   });
 });
@@ -162,40 +214,55 @@ function section(page, heading) {
 }
 
 // The rows of a table in docs/reference/errors.md. A reason has one row for each of its statuses.
-const rowsOf = (heading) => [...section('docs/reference/errors.md', heading).matchAll(/^\| `([A-Z_]+)` \| ([A-Z_]+) \|/gm)]
-  .map(([, reason, status]) => ({ reason, status }));
+const rowsOf = (heading) =>
+  [...section('docs/reference/errors.md', heading).matchAll(/^\| `([A-Z_]+)` \| ([A-Z_]+) \|/gm)].map(
+    ([, reason, status]) => ({ reason, status }),
+  );
 const reasonsOf = (rows) => rows.map(({ reason }) => reason);
 const pairOf = ({ reason, status }) => `${reason} ${status}`;
 
 describe('docs/reference/errors.md', () => {
   const folders = ['node/dispatch', 'node/services', 'frontends'];
-  const code = [...folders.flatMap((folder) => filesBelow(join(ROOT, folder), /\.[ch]$/)),
-    join(ROOT, 'node/auth/identity.c')].map(read).join('\n');
-  const setStatus = [...code.matchAll(/(?:dispatch_status_set\(|\{COMMAND_)[^,]+,\s*DISPATCH_(\w+),\s*"(\w+)"/g)]
-    .map(([, status, reason]) => ({ status, reason }));
-  const refused = captures(code, /work_refuse_field\(\s*work,\s*"(\w+)"/g)
-    .map((reason) => ({ status: 'INVALID_ARGUMENT', reason }));
+  const code = [
+    ...folders.flatMap((folder) => filesBelow(join(ROOT, folder), /\.[ch]$/)),
+    join(ROOT, 'node/auth/identity.c'),
+  ]
+    .map(read)
+    .join('\n');
+  const setStatus = [...code.matchAll(/(?:dispatch_status_set\(|\{COMMAND_)[^,]+,\s*DISPATCH_(\w+),\s*"(\w+)"/g)].map(
+    ([, status, reason]) => ({ status, reason }),
+  );
+  const refused = captures(code, /work_refuse_field\(\s*work,\s*"(\w+)"/g).map((reason) => ({
+    status: 'INVALID_ARGUMENT',
+    reason,
+  }));
   const uses = [...setStatus, ...refused];
 
   test('lists exactly the reasons that the daemon has', () => {
     // Some reasons get there through a macro or a variable, so every "UPPER_CASE" string counts too.
     const statuses = captures(code, /\bDISPATCH_(\w+) = \d+,/g);
     const ircCodes = captures(section('docs/reference/errors.md', 'Codes in IRC'), /^\| `(\w+)` \|/gm);
-    const strings = captures(code, /"([A-Z]+(?:_[A-Z]+)+)"/g).filter((name) => ![...statuses, ...ircCodes].includes(name));
+    const strings = captures(code, /"([A-Z]+(?:_[A-Z]+)+)"/g).filter(
+      (name) => ![...statuses, ...ircCodes].includes(name),
+    );
     assert.deepEqual(distinct(reasonsOf(rowsOf('Reasons'))), distinct([...strings, ...reasonsOf(uses)]));
   });
 
   test('gives each reason the status that the daemon sends with it', () => {
     const table = rowsOf('Reasons').map(pairOf);
     assert.ok(uses.length > 50);
-    assert.deepEqual(uses.map(pairOf).filter((pair) => !table.includes(pair)), []);
+    assert.deepEqual(
+      uses.map(pairOf).filter((pair) => !table.includes(pair)),
+      [],
+    );
   });
 
   test('lists exactly the reasons that raftogram.js adds', () => {
     const daemon = reasonsOf(rowsOf('Reasons'));
     const sources = ['web/raftogram.js', 'clients/js/src/consumer.js'].map((path) => read(join(ROOT, path)));
     const added = [...sources.join('\n').matchAll(/Status\.(\w+),\s*'([A-Z_]+)'/g)]
-      .filter(([, , reason]) => !daemon.includes(reason)).map(([, status, reason]) => `${reason} ${status}`);
+      .filter(([, , reason]) => !daemon.includes(reason))
+      .map(([, status, reason]) => `${reason} ${status}`);
     assert.ok(added.length > 0);
     assert.deepEqual(distinct(rowsOf('Reasons from raftogram.js').map(pairOf)), distinct(added));
   });
@@ -203,18 +270,26 @@ describe('docs/reference/errors.md', () => {
 
 describe('docs/reference/websocket.md', () => {
   const code = [...filesBelow(join(ROOT, 'frontends/ws'), /\.[ch]$/), join(ROOT, 'node/presence/notices.c')]
-    .map(read).join('\n');
+    .map(read)
+    .join('\n');
 
   test('lists exactly the close codes that the daemon has', () => {
-    assert.deepEqual(distinct(captures(section('docs/reference/websocket.md', 'Close codes'), /^\| (\d+) \|/gm)),
-      distinct(captures(code, /\bWS_CLOSE_\w+ = (\d+)/g)));
+    assert.deepEqual(
+      distinct(captures(section('docs/reference/websocket.md', 'Close codes'), /^\| (\d+) \|/gm)),
+      distinct(captures(code, /\bWS_CLOSE_\w+ = (\d+)/g)),
+    );
   });
 
   test('lists exactly the notifications that the daemon sends', () => {
     const [table] = section('docs/reference/websocket.md', 'Notifications').trim().split('\n\n');
-    assert.deepEqual(distinct(captures(table, /^\| `(\w+)` \|/gm)),
-      distinct(captures(code, /(?:jsonrpc_open_notification\([^,]+, |create_notice\()([^,)]+)/g)
-        .flatMap((argument) => captures(argument, /"(\w+)"/g))));
+    assert.deepEqual(
+      distinct(captures(table, /^\| `(\w+)` \|/gm)),
+      distinct(
+        captures(code, /(?:jsonrpc_open_notification\([^,]+, |create_notice\()([^,)]+)/g).flatMap((argument) =>
+          captures(argument, /"(\w+)"/g),
+        ),
+      ),
+    );
   });
 });
 
@@ -228,8 +303,14 @@ test('SECURITY.md lists exactly the methods that need no credential', () => {
 
 test('no example adds an app under the id of an account of the demo', () => {
   const taken = captures(read(join(ROOT, 'scripts/demo/company.txt')), /^(?:bot|person)\|([^|]+)/gm);
-  const added = [...currentPages(), ...filesBelow(join(ROOT, 'examples'), /\.md$/), ...filesBelow(join(ROOT, 'ctl'), /\.c$/)]
-    .flatMap((path) => captures(read(path), /raftogramctl app add ([a-z][\w-]*)/g));
+  const added = [
+    ...currentPages(),
+    ...filesBelow(join(ROOT, 'examples'), /\.md$/),
+    ...filesBelow(join(ROOT, 'ctl'), /\.c$/),
+  ].flatMap((path) => captures(read(path), /raftogramctl app add ([a-z][\w-]*)/g));
   assert.ok(taken.length > 0 && added.length > 0);
-  assert.deepEqual(added.filter((id) => taken.includes(id)), []);
+  assert.deepEqual(
+    added.filter((id) => taken.includes(id)),
+    [],
+  );
 });

@@ -25,14 +25,23 @@ const FOREIGN = {
 // What the examples assume: a node with accounts and the standard roles.
 const DEFAULTS = {
   cluster: {
-    node_id: 'node1', raft_bind_addr: '"127.0.0.1:7000"', grpc_bind_addr: '"127.0.0.1:9000"', health_bind_addr: '"127.0.0.1:8080"',
-    data_dir: '/var/lib/raftogram', peers: '[{node_id: node1, raft_addr: "127.0.0.1:7000", grpc_addr: "127.0.0.1:9000"}]',
+    node_id: 'node1',
+    raft_bind_addr: '"127.0.0.1:7000"',
+    grpc_bind_addr: '"127.0.0.1:9000"',
+    health_bind_addr: '"127.0.0.1:8080"',
+    data_dir: '/var/lib/raftogram',
+    peers: '[{node_id: node1, raft_addr: "127.0.0.1:7000", grpc_addr: "127.0.0.1:9000"}]',
   },
   http: { public_url: '"https://chat.example.com/"' },
   auth: {
     mode: 'required',
     accounts: { enabled: 'true' },
-    roles: Object.fromEntries([...ROLES].map(([name, value]) => [name, isBlock(value) ? `{${value.trim().split(/\n */).join(', ')}}` : value.trim()])),
+    roles: Object.fromEntries(
+      [...ROLES].map(([name, value]) => [
+        name,
+        isBlock(value) ? `{${value.trim().split(/\n */).join(', ')}}` : value.trim(),
+      ]),
+    ),
   },
 };
 
@@ -43,24 +52,33 @@ const foreignName = (block) => `${block.page} ${firstKey(block)}`;
 function withSection(block) {
   if (SECTIONS.includes(firstKey(block)) && !block.text.startsWith(' ')) return block.text;
   const path = /(?:section|to)\s+`([a-z_.]+)`/.exec(block.intro)?.[1].split('.');
-  assert.ok(SECTIONS.includes(path?.[0]), `${block.place} starts with no section, and its paragraph names none. If it is for another program, test it, and list it in FOREIGN.`);
+  assert.ok(
+    SECTIONS.includes(path?.[0]),
+    `${block.place} starts with no section, and its paragraph names none. If it is for another program, test it, and list it in FOREIGN.`,
+  );
   return path.reduceRight((text, key) => `${key}:\n${indented(text)}`, block.text);
 }
 
 function assertStandardRoles(text) {
-  const words = (value) => value.replaceAll(/#.*/g, '').match(/[^\s{},]+/g).join(' ');
+  const words = (value) =>
+    value
+      .replaceAll(/#.*/g, '')
+      .match(/[^\s{},]+/g)
+      .join(' ');
   if (!/\broles:/.test(text)) return;
   const roles = membersOf(membersOf(text).get('auth')).get('roles');
   assert.ok(roles && isBlock(roles), 'write auth.roles with one role a line');
   for (const [name, value] of membersOf(roles)) {
-    if (ROLES.has(name)) assert.equal(words(value), words(ROLES.get(name)), `the role ${name} differs from conf/roles.yaml`);
+    if (ROLES.has(name))
+      assert.equal(words(value), words(ROLES.get(name)), `the role ${name} differs from conf/roles.yaml`);
   }
 }
 
 // The files that the examples name.
 function writeFiles(dir, s3) {
   const etc = join(dir, 'etc/raftogram');
-  for (const folder of ['etc/raftogram/tls', 'srv/raftogram-web', 'var/lib']) mkdirSync(join(dir, folder), { recursive: true });
+  for (const folder of ['etc/raftogram/tls', 'srv/raftogram-web', 'var/lib'])
+    mkdirSync(join(dir, folder), { recursive: true });
   writeFileSync(join(dir, 'srv/raftogram-web/index.html'), '');
   const authority = new Authority(join(etc, 'tls'), 'nodes-ca');
   copyFileSync(authority.cert, join(etc, 'ca.pem'));
@@ -73,9 +91,14 @@ function writeFiles(dir, s3) {
   for (const [name, text] of Object.entries({
     'tls/acme-account.key': privateKey.export({ type: 'pkcs8', format: 'pem' }),
     'jwks.json': JSON.stringify({ keys: [{ ...publicKey.export({ format: 'jwk' }), kid: 'a' }] }),
-    'setup-code': SETUP_CODE, 'mail-credentials': 'chat:password', 'oidc.secret': 'secret',
-    's3-credentials': credentials, 'backup-credentials': credentials, 'backup.key': read('tests/fuzz/corpus/age/key'),
-  })) saveSecret(etc, name, text);
+    'setup-code': SETUP_CODE,
+    'mail-credentials': 'chat:password',
+    'oidc.secret': 'secret',
+    's3-credentials': credentials,
+    'backup-credentials': credentials,
+    'backup.key': read('tests/fuzz/corpus/age/key'),
+  }))
+    saveSecret(etc, name, text);
 }
 
 describe('the YAML examples', () => {
@@ -90,10 +113,12 @@ describe('the YAML examples', () => {
     assertStandardRoles(text);
     s3.bucket = /\bbucket: ([\w.-]+)/.exec(text)?.[1];
     s3.region = /\bregion: ([\w-]+)/.exec(text)?.[1] ?? 'us-east-1';
-    const config = completed(text, DEFAULTS).replaceAll(/(?<=[ "])\/(etc|srv|var)\//g, `${dir}$&`)
+    const config = completed(text, DEFAULTS)
+      .replaceAll(/(?<=[ "])\/(etc|srv|var)\//g, `${dir}$&`)
       .replaceAll(/\bendpoint:\s+"?[^\s",}]+"?/g, `endpoint: "${s3.endpoint}"`);
-    await promisify(execFile)(DAEMON, ['-check-config', '-config', saveSecret(dir, 'example.yaml', config)])
-      .catch(({ stdout, stderr }) => assert.fail(`${stdout}${stderr}\n${config}`));
+    await promisify(execFile)(DAEMON, ['-check-config', '-config', saveSecret(dir, 'example.yaml', config)]).catch(
+      ({ stdout, stderr }) => assert.fail(`${stdout}${stderr}\n${config}`),
+    );
   }
 
   before(async () => {
@@ -109,10 +134,23 @@ describe('the YAML examples', () => {
 
   test('are all found, and those of other programs have tests', () => {
     assert.ok(examples.length > 30, `only ${examples.length}`);
-    const unmarked = blocks.filter((block) => block.language === 'yml' || (block.language !== 'yaml' && SECTIONS.includes(firstKey(block))));
-    assert.deepEqual(unmarked.map(({ place }) => place), [], 'mark these blocks as yaml');
-    assert.deepEqual(examples.map(foreignName).filter((name) => FOREIGN[name]).sort(), Object.keys(FOREIGN).sort());
-    for (const [name, file] of Object.entries(FOREIGN)) assert.ok(read(`tests/integration/${file}`).includes(name.split(' ')[0]), file);
+    const unmarked = blocks.filter(
+      (block) => block.language === 'yml' || (block.language !== 'yaml' && SECTIONS.includes(firstKey(block))),
+    );
+    assert.deepEqual(
+      unmarked.map(({ place }) => place),
+      [],
+      'mark these blocks as yaml',
+    );
+    assert.deepEqual(
+      examples
+        .map(foreignName)
+        .filter((name) => FOREIGN[name])
+        .sort(),
+      Object.keys(FOREIGN).sort(),
+    );
+    for (const [name, file] of Object.entries(FOREIGN))
+      assert.ok(read(`tests/integration/${file}`).includes(name.split(' ')[0]), file);
   });
 
   test('would fail with a mistake', async () => {

@@ -19,19 +19,29 @@ import { Issuer, authSection } from '../lib/tokens.mjs';
 import { MODERN, contentOf, metricOf } from '../lib/mcp.mjs';
 
 const NGINX = RECIPES.find(({ file }) => file === 'nginx-path.conf');
-const PYTHON = needs(runs('python3', '-c', 'import importlib.metadata as m; m.version("mcp")'), 'the Python package mcp is missing');
+const PYTHON = needs(
+  runs('python3', '-c', 'import importlib.metadata as m; m.version("mcp")'),
+  'the Python package mcp is missing',
+);
 const ERAS = { auto: MODERN, legacy: '2025-11-25' };
 
 // Node's own fetch cannot be given a CA.
-const fetchWith = (ca) => async (url, { method, headers, body, signal }) => {
-  const sent = request(url, { method, headers: Object.fromEntries(new Headers(headers)), signal, ca, agent: false });
-  const [response] = await once(sent.end(body), 'response');
-  return new Response(await buffer(response), { status: response.statusCode, headers: response.headers });
-};
+const fetchWith =
+  (ca) =>
+  async (url, { method, headers, body, signal }) => {
+    const sent = request(url, { method, headers: Object.fromEntries(new Headers(headers)), signal, ca, agent: false });
+    const [response] = await once(sent.end(body), 'response');
+    return new Response(await buffer(response), { status: response.statusCode, headers: response.headers });
+  };
 
 async function open(t, { url, headers, authority }, mode) {
   const client = new Client({ name: 'test', version: '1' }, { versionNegotiation: { mode } });
-  await client.connect(new StreamableHTTPClientTransport(new URL(url), { requestInit: { headers }, fetch: authority && fetchWith(authority.pem) }));
+  await client.connect(
+    new StreamableHTTPClientTransport(new URL(url), {
+      requestInit: { headers },
+      fetch: authority && fetchWith(authority.pem),
+    }),
+  );
   t.after(() => client.close());
   return { client, call: async (name, args) => contentOf(await client.callTool({ name, arguments: args })) };
 }
@@ -47,7 +57,10 @@ function sdkTests(site, self) {
       const [{ channelId, lastSequence = 0 }] = (await call('list_channels', {})).channels;
       const pending = call('wait_for_messages', { channelId, afterSequence: lastSequence });
       const { sequence } = await call('send_message', { channelId, text: mode });
-      assert.deepEqual((await pending).messages.map(({ authorId, text }) => [authorId, text]), [[self, mode]]);
+      assert.deepEqual(
+        (await pending).messages.map(({ authorId, text }) => [authorId, text]),
+        [[self, mode]],
+      );
       await call('react', { channelId, targetSequence: sequence, text: '👍' });
       assert.equal((await call('mark_read', { channelId, sequence })).sequence, sequence);
       assert.equal((await call('read_thread', { channelId, rootSequence: sequence })).messages[0].text, mode);
@@ -57,11 +70,25 @@ function sdkTests(site, self) {
   }
 
   test('the Python SDK converses in both', PYTHON, async () => {
-    const { stdout } = await promisify(execFile)('python3',
-      [join(ROOT, 'tests/integration/mcp/sdk_client.py'), site.url, 'a', ...site.authority ? [site.authority.cert] : []],
-      { env: { ...process.env, AUTHORIZATION: site.headers?.authorization }, timeout: 120000 });
-    assert.deepEqual(JSON.parse(stdout),
-      Object.entries(ERAS).map(([mode, version]) => ({ version, toolCount, messages: [`${self} ${mode}`], reason: 'CHANNEL_NOT_FOUND' })));
+    const { stdout } = await promisify(execFile)(
+      'python3',
+      [
+        join(ROOT, 'tests/integration/mcp/sdk_client.py'),
+        site.url,
+        'a',
+        ...(site.authority ? [site.authority.cert] : []),
+      ],
+      { env: { ...process.env, AUTHORIZATION: site.headers?.authorization }, timeout: 120000 },
+    );
+    assert.deepEqual(
+      JSON.parse(stdout),
+      Object.entries(ERAS).map(([mode, version]) => ({
+        version,
+        toolCount,
+        messages: [`${self} ${mode}`],
+        reason: 'CHANNEL_NOT_FOUND',
+      })),
+    );
   });
 }
 
@@ -84,7 +111,10 @@ describe('with logins, behind nginx', NGINX.options, () => {
     const dir = mkdtempSync(join(tmpdir(), 'raftogram-'));
     const issuer = new Issuer(dir);
     site.headers = bearer(issuer.token('root', ['admin']));
-    behind = await startBehind(NGINX, dir, { extra: `${authSection(issuer)}mcp: {enabled: true}\n`, metadata: site.headers });
+    behind = await startBehind(NGINX, dir, {
+      extra: `${authSection(issuer)}mcp: {enabled: true}\n`,
+      metadata: site.headers,
+    });
     await behind.cluster.client(behind.cluster.knownLeader).createChannel({ channelId: 'a' });
     site.url = `https://127.0.0.1:${behind.url.port}${behind.url.pathname}mcp`;
     site.authority = behind.authority;
@@ -92,7 +122,8 @@ describe('with logins, behind nginx', NGINX.options, () => {
   after(() => behind?.stop());
   sdkTests(site, 'root');
 
-  test('a client without a token cannot connect', (t) => assert.rejects(open(t, { ...site, headers: {} }, 'legacy'), /401|credential|token/i));
+  test('a client without a token cannot connect', (t) =>
+    assert.rejects(open(t, { ...site, headers: {} }, 'legacy'), /401|credential|token/i));
 
   test('through a kill of the node, a waiting client gets every message once', async (t) => {
     const { cluster } = behind;
@@ -117,7 +148,11 @@ describe('with logins, behind nginx', NGINX.options, () => {
       const leader = await cluster.leader();
       if (leader === waiter) return true;
       const client = cluster.client(leader);
-      await client.call(client.stubs.find((stub) => stub.TransferLeadership), 'TransferLeadership', { targetNodeId: waiter.id });
+      await client.call(
+        client.stubs.find((stub) => stub.TransferLeadership),
+        'TransferLeadership',
+        { targetNodeId: waiter.id },
+      );
       return false;
     });
     const send = (text) => persist('send_message', { text, clientMessageId: text });

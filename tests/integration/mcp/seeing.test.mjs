@@ -16,11 +16,13 @@ let tools;
 let channelCount = 0;
 
 before(async () => {
-  team = await (await Team.create({
-    size: 1,
-    auth: '    person: {channels: {"*": [read, send]}, conversations: [create]}\n    sender: {channels: {"*": [send]}}',
-    extra: 'mcp: {enabled: true}\nsearch: {enabled: true}\nfiles: {quota: 32MiB}',
-  })).start();
+  team = await (
+    await Team.create({
+      size: 1,
+      auth: '    person: {channels: {"*": [read, send]}, conversations: [create]}\n    sender: {channels: {"*": [send]}}',
+      extra: 'mcp: {enabled: true}\nsearch: {enabled: true}\nfiles: {quota: 32MiB}',
+    })
+  ).start();
   [node] = team.cluster.nodes;
   ann = await team.join('ann', ['person']);
   await team.call(ann, 'SetProfile', { displayName: 'Ann Lee' });
@@ -52,23 +54,35 @@ function fillingsOf(name) {
   const { properties, required } = tools.find((one) => one.name === name).inputSchema;
   const optional = Object.entries(properties).filter(([key]) => !required.includes(key));
   const ofItsType = ({ type }) => ({ string: '', integer: 0, boolean: false })[type[0]];
-  return [ofItsType, ...[null, 0, '', false, []].map((value) => () => value)]
-    .map((fill) => Object.fromEntries(optional.map(([key, schema]) => [key, fill(schema)])));
+  return [ofItsType, ...[null, 0, '', false, []].map((value) => () => value)].map((fill) =>
+    Object.fromEntries(optional.map(([key, schema]) => [key, fill(schema)])),
+  );
 }
 
 test('every optional argument may be null, and a call that fills them all does what the plain call does', async () => {
-  const { channelId } = (await team.call(ann, 'CreatePrivateChannel', { name: 'filled', memberIds: ['helper'] })).channel;
+  const { channelId } = (await team.call(ann, 'CreatePrivateChannel', { name: 'filled', memberIds: ['helper'] }))
+    .channel;
   const fileId = await attach(channelId, 'notes');
   const root = await say(channelId, 'question');
-  await team.call(ann, 'SendMessages', { messages: Array.from({ length: 30 }, (_, i) => ({ channelId, payload: base64(`@helper plain ${i}`) })) });
+  await team.call(ann, 'SendMessages', {
+    messages: Array.from({ length: 30 }, (_, i) => ({ channelId, payload: base64(`@helper plain ${i}`) })),
+  });
   await say(channelId, 'reply', { targetSequence: root, inThread: true });
   const values = { channelId, fileId, text: '👍', sequence: root, rootSequence: root, targetSequence: root };
   // What a tool needs beyond its schema's `required`.
   const needs = { search_messages: { query: 'plain' }, send_message: { channelId } };
   await until('the index', async () => !(await tool('search_messages', needs.search_messages)).isPartial);
-  for (const { name, inputSchema: { properties, required }, annotations } of tools) {
-    for (const [key, { type }] of Object.entries(properties)) assert.equal(type.at(-1) === 'null', !required.includes(key), `${name} ${key}`);
-    const plain = { ...Object.fromEntries(required.map((key) => [key, values[key] ?? assert.fail(`no value for ${key}`)])), ...needs[name] };
+  for (const {
+    name,
+    inputSchema: { properties, required },
+    annotations,
+  } of tools) {
+    for (const [key, { type }] of Object.entries(properties))
+      assert.equal(type.at(-1) === 'null', !required.includes(key), `${name} ${key}`);
+    const plain = {
+      ...Object.fromEntries(required.map((key) => [key, values[key] ?? assert.fail(`no value for ${key}`)])),
+      ...needs[name],
+    };
     await tool(name, plain); // a write that is repeated changes nothing more
     const expected = await tool(name, plain);
     for (const filling of fillingsOf(name)) {
@@ -88,24 +102,42 @@ test('with zeros a wait waits and a read pages back, but a zero alone keeps its 
   }
   assert.deepEqual(textsOf(await tool('read_messages', { ...zeros, channelId, afterSequence: -1, limit: 1 })), ['one']);
   for (const more of [{ timeoutMs: 0 }, { readerId: '' }, { timeoutMs: 1, readerId: '' }]) {
-    assert.deepEqual(textsOf(await tool('wait_for_messages', { channelId, afterSequence: 0, limit: 1, ...more })), ['one']);
+    assert.deepEqual(textsOf(await tool('wait_for_messages', { channelId, afterSequence: 0, limit: 1, ...more })), [
+      'one',
+    ]);
   }
   const waiter = await team.join('waiter');
-  const pending = [{ channelId }, {}].map((args) => callTool(node, waiter, 'wait_for_messages', { ...fillingsOf('wait_for_messages')[0], ...args }));
+  const pending = [{ channelId }, {}].map((args) =>
+    callTool(node, waiter, 'wait_for_messages', { ...fillingsOf('wait_for_messages')[0], ...args }),
+  );
   await untilWaiting(node, team.operator, 2);
   // Nothing shows when a wait has found the channel's end.
   let isOver = false;
-  const results = Promise.all(pending).finally(() => { isOver = true; });
-  await until('the end of both waits', async () => await say(channelId, '@waiter new') && isOver);
+  const results = Promise.all(pending).finally(() => {
+    isOver = true;
+  });
+  await until('the end of both waits', async () => (await say(channelId, '@waiter new')) && isOver);
   for (const result of await results) assert.equal(textsOf(result)[0], '@waiter new');
   assert.match((await pending[0]).hint, /began at the channel's end/);
 });
 
 test('a read from 0 begins at the start unless the call fills its other numbers', async () => {
   const channelId = await newChannel();
-  await team.call(ann, 'SendMessages', { messages: Array.from({ length: 51 }, (_, i) => ({ channelId, payload: base64(`${i}`) })) });
-  for (const [more, first] of [[{ limit: 50 }, '0'], [{ limit: 0 }, '0'], [{ limit: '' }, '0'], [{ beforeSequence: 0 }, '31'], [{ beforeSequence: 0, limit: 50 }, '1']]) {
-    assert.equal(textsOf(await tool('read_messages', { channelId, afterSequence: 0, ...more }))[0], first, JSON.stringify(more));
+  await team.call(ann, 'SendMessages', {
+    messages: Array.from({ length: 51 }, (_, i) => ({ channelId, payload: base64(`${i}`) })),
+  });
+  for (const [more, first] of [
+    [{ limit: 50 }, '0'],
+    [{ limit: 0 }, '0'],
+    [{ limit: '' }, '0'],
+    [{ beforeSequence: 0 }, '31'],
+    [{ beforeSequence: 0, limit: 50 }, '1'],
+  ]) {
+    assert.equal(
+      textsOf(await tool('read_messages', { channelId, afterSequence: 0, ...more }))[0],
+      first,
+      JSON.stringify(more),
+    );
   }
 });
 
@@ -116,7 +148,8 @@ test('waits with zeros miss nothing in a channel that was empty', async (t) => {
   const [at] = own.cluster.nodes;
   const channelId = 'empty';
   await own.call(own.operator, 'CreateChannel', { channelId });
-  const wait = (more) => callTool(at, own.root, 'wait_for_messages', { ...fillingsOf('wait_for_messages')[0], channelId, ...more });
+  const wait = (more) =>
+    callTool(at, own.root, 'wait_for_messages', { ...fillingsOf('wait_for_messages')[0], channelId, ...more });
   const { nextAfterSequence } = await until('a wait that had begun', async () => {
     const pending = wait().catch((refusal) => assert.equal(refusal.reason, 'DRAINING'));
     await untilWaiting(at, own.operator, 1);
@@ -131,7 +164,12 @@ test('waits with zeros miss nothing in a channel that was empty', async (t) => {
 });
 
 test('a caller without an account finds people, though not who is online', async () => {
-  const { people, lacksDetails } = await callTool(node, bearer(team.issuer.token('script', ['person'])), 'find_people', { query: 'ann' });
+  const { people, lacksDetails } = await callTool(
+    node,
+    bearer(team.issuer.token('script', ['person'])),
+    'find_people',
+    { query: 'ann' },
+  );
   assert.deepEqual([people, lacksDetails], [[{ userId: 'ann', displayName: 'Ann Lee' }], true]);
 });
 
@@ -140,8 +178,13 @@ test("an emoji's code is stored and removed as the emoji that the web UI stores"
   const targetSequence = await say(channelId, 'vote');
   const reactions = async () => (await tool('read_messages', { channelId })).messages[0].reactions;
   for (const [emoji, ...texts] of [
-    ['👍', 'thumbsup', ':+1:', '+1', ':thumbsup:', 'Thumbs Up', 'thumbs_up', '👍\ufe0f', ' 👍 '], ['👎', '-1', 'thumbs-down'],
-    ['❤\ufe0f', 'heart', '❤'], ['👍🏼', ':+1::skin-tone-3:', '👍🏼'], ['✅', 'white_check_mark'], ['1', '1'], ['lgtm', 'lgtm'],
+    ['👍', 'thumbsup', ':+1:', '+1', ':thumbsup:', 'Thumbs Up', 'thumbs_up', '👍\ufe0f', ' 👍 '],
+    ['👎', '-1', 'thumbs-down'],
+    ['❤\ufe0f', 'heart', '❤'],
+    ['👍🏼', ':+1::skin-tone-3:', '👍🏼'],
+    ['✅', 'white_check_mark'],
+    ['1', '1'],
+    ['lgtm', 'lgtm'],
   ]) {
     for (const text of texts) {
       const { text: stored, hint } = await tool('react', { channelId, targetSequence, text });
@@ -152,7 +195,8 @@ test("an emoji's code is stored and removed as the emoji that the web UI stores"
   }
   await say(channelId, '👍', { kind: 'REACTION', targetSequence });
   await say(channelId, 'thumbsup', { kind: 'REACTION', targetSequence }, bot);
-  for (const isRemoved of [true, false]) assert.equal((await tool('remove_reaction', { channelId, targetSequence, text: 'thumbsup' })).isRemoved, isRemoved);
+  for (const isRemoved of [true, false])
+    assert.equal((await tool('remove_reaction', { channelId, targetSequence, text: 'thumbsup' })).isRemoved, isRemoved);
   assert.deepEqual(await reactions(), [{ text: '👍', count: 1, userIds: ['ann'] }]);
 });
 
@@ -163,13 +207,17 @@ test('another message under a used clientMessageId is not sent, and the result s
   await say(channelId, 'corrected', { kind: 'EDIT', targetSequence: 1 }, bot);
   assert.deepEqual(await tool('send_message', first), { channelId, sequence: 1, deduplicated: true });
   for (const change of [{ text: 'second' }, { targetSequence: 1 }]) {
-    await assert.rejects(tool('send_message', { ...first, ...change }), { outcome: 'ALREADY_EXISTS CLIENT_MESSAGE_ID_USED', message: /was not sent/ });
+    await assert.rejects(tool('send_message', { ...first, ...change }), {
+      outcome: 'ALREADY_EXISTS CLIENT_MESSAGE_ID_USED',
+      message: /was not sent/,
+    });
   }
   const sender = bearer(team.issuer.token('sender', ['sender']));
   await callTool(node, sender, 'send_message', first);
   const unread = await callTool(node, sender, 'send_message', { ...first, text: 'second' });
   await say(channelId, '', { kind: 'DELETE', targetSequence: 1 }, bot);
-  for (const { hint } of [unread, await tool('send_message', { ...first, text: 'second' })]) assert.match(hint, /^Not sent/);
+  for (const { hint } of [unread, await tool('send_message', { ...first, text: 'second' })])
+    assert.match(hint, /^Not sent/);
 });
 
 test('a message has its reactions, thread, pin, edit and quote in every list', async () => {
@@ -183,35 +231,74 @@ test('a message has its reactions, thread, pin, edit and quote in every list', a
   await team.call(bot, 'FollowThread', { channelId, rootSequence: sequence, isFollowed: true });
   await team.call(ann, 'SetPinned', { channelId, sequence, isPinned: true });
   for (const [name, args] of Object.entries({
-    read_messages: { channelId, afterSequence: quoted }, read_thread: { channelId, rootSequence: sequence }, list_pins: { channelId },
-    wait_for_messages: { channelId, afterSequence: quoted }, search_messages: { query: 'walrus' }, list_inbox: {}, list_threads: {},
+    read_messages: { channelId, afterSequence: quoted },
+    read_thread: { channelId, rootSequence: sequence },
+    list_pins: { channelId },
+    wait_for_messages: { channelId, afterSequence: quoted },
+    search_messages: { query: 'walrus' },
+    list_inbox: {},
+    list_threads: {},
   })) {
     const { messages, names } = await until('a complete result', async () => {
       const result = await tool(name, args);
       return !result.isPartial && result;
     });
     const { reactions, replyCount, isPinned, editorId, quote } = messages.find(({ text }) => text === '@helper walrus');
-    assert.deepEqual({ reactions, replyCount, isPinned, editorId, quote, names }, {
-      reactions: [{ text: '🎉', count: 2, userIds: ['ann', 'helper'], isMine: true }], replyCount: 1, isPinned: true, editorId: 'ann',
-      quote: { sequence: quoted, authorId: 'ann', text: 'to staging', editorId: 'ann' }, names: { ann: 'Ann Lee', helper: 'Helper' },
-    }, name);
+    assert.deepEqual(
+      { reactions, replyCount, isPinned, editorId, quote, names },
+      {
+        reactions: [{ text: '🎉', count: 2, userIds: ['ann', 'helper'], isMine: true }],
+        replyCount: 1,
+        isPinned: true,
+        editorId: 'ann',
+        quote: { sequence: quoted, authorId: 'ann', text: 'to staging', editorId: 'ann' },
+        names: { ann: 'Ann Lee', helper: 'Helper' },
+      },
+      name,
+    );
   }
   const first = await tool('read_versions', { channelId, targetSequence: quoted, limit: 1 });
-  const second = await tool('read_versions', { channelId, targetSequence: quoted, afterSequence: first.nextAfterSequence });
-  assert.deepEqual([first, second].map(({ versions, hasMore }) => [...versions.map(({ text }) => text), hasMore]), [['to production', true], ['to staging', false]]);
+  const second = await tool('read_versions', {
+    channelId,
+    targetSequence: quoted,
+    afterSequence: first.nextAfterSequence,
+  });
+  assert.deepEqual(
+    [first, second].map(({ versions, hasMore }) => [...versions.map(({ text }) => text), hasMore]),
+    [
+      ['to production', true],
+      ['to staging', false],
+    ],
+  );
   await say(channelId, '', { kind: 'DELETE', targetSequence: quoted });
   assert.deepEqual((await tool('read_messages', { channelId })).messages[0].quote, { sequence: quoted, isGone: true });
-  assert.equal(await outcomeOf(tool('read_versions', { channelId, targetSequence: quoted })), 'NOT_FOUND TARGET_NOT_FOUND');
+  assert.equal(
+    await outcomeOf(tool('read_versions', { channelId, targetSequence: quoted })),
+    'NOT_FOUND TARGET_NOT_FOUND',
+  );
 });
 
 test('reactions, quotes and pinned texts are cut at their limits, and say so', async () => {
   const channelId = await newChannel();
   await say(channelId, 'x'.repeat(9000));
   for (let i = 0; i < 5; i++) await say(channelId, 'again', { targetSequence: 1 });
-  await team.call(ann, 'SendMessages', { messages: Array.from({ length: 21 }, (_, i) => ({ channelId, kind: 'REACTION', targetSequence: 6, payload: base64(`r${i}`) })) });
+  await team.call(ann, 'SendMessages', {
+    messages: Array.from({ length: 21 }, (_, i) => ({
+      channelId,
+      kind: 'REACTION',
+      targetSequence: 6,
+      payload: base64(`r${i}`),
+    })),
+  });
   const lastOf = async (limit) => (await tool('read_messages', { channelId, limit })).messages.at(-1);
   const [among, alone] = [await lastOf(5), await lastOf(1)];
-  assert.deepEqual([among, alone].map(({ reactions, hasMoreReactions }) => [reactions.length, hasMoreReactions]), [[20, true], [21, undefined]]);
+  assert.deepEqual(
+    [among, alone].map(({ reactions, hasMoreReactions }) => [reactions.length, hasMoreReactions]),
+    [
+      [20, true],
+      [21, undefined],
+    ],
+  );
   assert.deepEqual([among.quote.text.length, among.quote.isTruncated], [256, true]);
   await team.call(ann, 'SetPinned', { channelId, sequence: 1, isPinned: true });
   const [{ text, isTruncated, pinnedBy }] = (await tool('list_pins', { channelId })).messages;
@@ -219,7 +306,8 @@ test('reactions, quotes and pinned texts are cut at their limits, and say so', a
 });
 
 test('deletions and joins are events, each on one page, and a late member gets no hidden quote', async () => {
-  const { channelId } = (await team.call(ann, 'CreatePrivateChannel', { name: 'plans', history: 'SINCE_JOIN' })).channel;
+  const { channelId } = (await team.call(ann, 'CreatePrivateChannel', { name: 'plans', history: 'SINCE_JOIN' }))
+    .channel;
   const hidden = await say(channelId, 'secret');
   await team.call(ann, 'AddChannelMembers', { channelId, userIds: ['helper'] });
   await say(channelId, 'kept', { targetSequence: hidden });
@@ -227,7 +315,8 @@ test('deletions and joins are events, each on one page, and a late member gets n
     const targetSequence = await say(channelId, text);
     if (text === 'gone') await say(channelId, '', { kind: 'DELETE', targetSequence });
   }
-  const eventsOf = ({ events }) => events.map(({ sequence, kind, userId = '' }) => `${sequence - hidden} ${kind} ${userId}`.trim());
+  const eventsOf = ({ events }) =>
+    events.map(({ sequence, kind, userId = '' }) => `${sequence - hidden} ${kind} ${userId}`.trim());
   const latest = await tool('read_messages', { channelId, limit: 1 });
   const earlier = await tool('read_messages', { channelId, beforeSequence: latest.nextBeforeSequence });
   assert.deepEqual([earlier, latest].map(eventsOf), [['1 JOINED helper', '3 DELETED'], ['6 DELETED']]);
@@ -238,8 +327,10 @@ test('deletions and joins are events, each on one page, and a late member gets n
   await say(channelId, 'still secret', { kind: 'EDIT', targetSequence: hidden });
   assert.deepEqual((await tool('read_messages', { channelId })).messages[0].quote, { sequence: hidden, isGone: true });
   await team.call(bot, 'SetStatus', { text: 'Indexing' });
-  assert.deepEqual((await tool('list_members', { channelId })).people,
-    [{ userId: 'ann', displayName: 'Ann Lee', isOwner: true }, { userId: 'helper', displayName: 'Helper', isBot: true, status: 'Indexing' }]);
+  assert.deepEqual((await tool('list_members', { channelId })).people, [
+    { userId: 'ann', displayName: 'Ann Lee', isOwner: true },
+    { userId: 'helper', displayName: 'Helper', isBot: true, status: 'Indexing' },
+  ]);
 });
 
 test('unread conversations are listed with their people, and a read can begin at a time', async () => {
@@ -247,12 +338,26 @@ test('unread conversations are listed with their people, and a read can begin at
   const { channelId } = (await team.call(ann, 'OpenDirect', { userIds: ['reader'] })).channel;
   await say(channelId, '@reader hello');
   const { channels, names } = await callTool(node, reader, 'list_unread', { joinedOnly: true });
-  assert.deepEqual([channels.map((one) => [one.channelId, one.unread, one.mentions, one.memberIds]), names.ann], [[[channelId, 1, 1, ['ann', 'reader']]], 'Ann Lee']);
+  assert.deepEqual(
+    [channels.map((one) => [one.channelId, one.unread, one.mentions, one.memberIds]), names.ann],
+    [[[channelId, 1, 1, ['ann', 'reader']]], 'Ann Lee'],
+  );
   const old = await newChannel();
   await team.call(team.root, 'ImportChannel', { sourceKey: old, channelId: old });
-  await team.call(team.root, 'ImportMessages', { channelId: old, messages: ['2020-01-01', '2020-01-02', '2020-01-03']
-    .map((day) => ({ sourceKey: day, authorId: 'ann', timestampUnixMs: Date.parse(day), payload: base64(`diary ${day}`) })) });
-  for (const [fromTime, count] of [['2020-01-02', 2], ['2020-01-02T00:00:01Z', 1], ['2021-01-01', 0]]) {
+  await team.call(team.root, 'ImportMessages', {
+    channelId: old,
+    messages: ['2020-01-01', '2020-01-02', '2020-01-03'].map((day) => ({
+      sourceKey: day,
+      authorId: 'ann',
+      timestampUnixMs: Date.parse(day),
+      payload: base64(`diary ${day}`),
+    })),
+  });
+  for (const [fromTime, count] of [
+    ['2020-01-02', 2],
+    ['2020-01-02T00:00:01Z', 1],
+    ['2021-01-01', 0],
+  ]) {
     const { messages, nextAfterSequence } = await tool('read_messages', { channelId: old, fromTime });
     assert.deepEqual([messages.length, nextAfterSequence], [count, 3]);
   }
@@ -265,20 +370,43 @@ test("a search takes the web UI's filters and word forms as arguments, and its q
   await say(channelId, 'invoices draft');
   await attach(channelId, 'x', 'x.txt', 'invoice final');
   await team.call(team.root, 'ImportChannel', { sourceKey: 'a', channelId: 'a' });
-  await team.call(team.root, 'ImportMessages', { channelId: 'a', messages: [{ sourceKey: 'old', authorId: 'root', timestampUnixMs: Date.parse('2020-05-05'), payload: base64('invoice old') }] });
-  const find = (args) => until('a complete result', async () => {
-    const result = await tool('search_messages', { query: 'invoice', ...args });
-    return !result.isPartial && textsOf(result).map((text) => text.split(' ')[1]).sort();
+  await team.call(team.root, 'ImportMessages', {
+    channelId: 'a',
+    messages: [
+      { sourceKey: 'old', authorId: 'root', timestampUnixMs: Date.parse('2020-05-05'), payload: base64('invoice old') },
+    ],
   });
+  const find = (args) =>
+    until('a complete result', async () => {
+      const result = await tool('search_messages', { query: 'invoice', ...args });
+      return (
+        !result.isPartial &&
+        textsOf(result)
+          .map((text) => text.split(' ')[1])
+          .sort()
+      );
+    });
   for (const [args, ...expected] of [
-    [{}, 'direct', 'final', 'old'], [{ matchForms: true }, 'direct', 'draft', 'final', 'old'], [{ excluded: '"invoice old" dir*' }, 'final'],
-    [{ hasFile: true }, 'final'], [{ authorId: 'helper' }, 'direct'], [{ channelId: direct }, 'direct'],
-    [{ fromTime: '2020-05-05', beforeTime: '2020-05-06' }, 'old'], [{ beforeTime: '2020-05-05' }], [{ fromTime: '2020-05-05T00:00:00.001Z' }, 'direct', 'final'],
-    [{ query: 'invoice -final' }, 'final'], [{ query: 'invoice from:ann' }], [{ query: 'invoice has:link' }],
-  ]) assert.deepEqual(await find(args), expected, JSON.stringify(args));
+    [{}, 'direct', 'final', 'old'],
+    [{ matchForms: true }, 'direct', 'draft', 'final', 'old'],
+    [{ excluded: '"invoice old" dir*' }, 'final'],
+    [{ hasFile: true }, 'final'],
+    [{ authorId: 'helper' }, 'direct'],
+    [{ channelId: direct }, 'direct'],
+    [{ fromTime: '2020-05-05', beforeTime: '2020-05-06' }, 'old'],
+    [{ beforeTime: '2020-05-05' }],
+    [{ fromTime: '2020-05-05T00:00:00.001Z' }, 'direct', 'final'],
+    [{ query: 'invoice -final' }, 'final'],
+    [{ query: 'invoice from:ann' }],
+    [{ query: 'invoice has:link' }],
+  ])
+    assert.deepEqual(await find(args), expected, JSON.stringify(args));
   assert.match((await tool('search_messages', { query: 'invoice from:ann' })).hint, /filters are arguments/);
   for (const args of [{ beforeTime: 'today' }, { fromTime: '2020-05-05', beforeTime: '2020-05-05' }]) {
-    assert.equal(await outcomeOf(tool('search_messages', { query: 'invoice', ...args })), 'INVALID_ARGUMENT INVALID_FIELD');
+    assert.equal(
+      await outcomeOf(tool('search_messages', { query: 'invoice', ...args })),
+      'INVALID_ARGUMENT INVALID_FIELD',
+    );
   }
 });
 
@@ -287,18 +415,30 @@ test('an attached text comes in parts, an image as an image, and only to those w
   const read = async (body) => tool('read_file', { fileId: await attach(channelId, body) });
   const text = 'a€"\n😀'.repeat(15000);
   const parts = [await read(text)];
-  while (parts.at(-1).hasMore) parts.push(await tool('read_file', { fileId: parts[0].fileId, offset: parts.at(-1).nextOffset }));
+  while (parts.at(-1).hasMore)
+    parts.push(await tool('read_file', { fileId: parts[0].fileId, offset: parts.at(-1).nextOffset }));
   assert.deepEqual([parts.length, parts.map((part) => part.text).join('') === text], [3, true]);
   const latin = await read(Buffer.from('name;city\nRené;Paris', 'latin1'));
   assert.deepEqual([latin.text, latin.hasInvalidBytes], ['name;city\nRen\ufffd;Paris', true]);
   assert.equal((await read('%PDF-1.7\0')).isBinary, true);
   const image = (start, size) => Buffer.concat([Buffer.from(start, 'latin1'), randomBytes(size - start.length)]);
   for (const [mimeType, bytes] of Object.entries({
-    'image/png': image('\x89PNG\r\n\x1a\n', 3.5 * 2 ** 20), 'image/jpeg': image('\xff\xd8\xff', 70000), 'image/gif': image('GIF89a', 50), 'image/webp': image('RIFF....WEBP', 50),
+    'image/png': image('\x89PNG\r\n\x1a\n', 3.5 * 2 ** 20),
+    'image/jpeg': image('\xff\xd8\xff', 70000),
+    'image/gif': image('GIF89a', 50),
+    'image/webp': image('RIFF....WEBP', 50),
   })) {
-    const { result } = (await request(node, bot, 'tools/call', { name: 'read_file', arguments: { fileId: await attach(channelId, bytes) } })).json;
+    const { result } = (
+      await request(node, bot, 'tools/call', {
+        name: 'read_file',
+        arguments: { fileId: await attach(channelId, bytes) },
+      })
+    ).json;
     const [about, { data, ...block }] = result.content;
-    assert.deepEqual([JSON.parse(about.text).size, block, data === bytes.toString('base64'), result.structuredContent], [bytes.length, { type: 'image', mimeType }, true, undefined]);
+    assert.deepEqual(
+      [JSON.parse(about.text).size, block, data === bytes.toString('base64'), result.structuredContent],
+      [bytes.length, { type: 'image', mimeType }, true, undefined],
+    );
   }
   assert.equal((await read(image('GIF89a', 3.5 * 2 ** 20 + 1))).isTooLarge, true);
   const hidden = (await team.call(ann, 'CreatePrivateChannel', { name: 'hidden' })).channel.channelId;

@@ -29,8 +29,15 @@ describe('shares of reactions', () => {
 
   const call = (by, method, request) => team.grpc(follower, by, method, request, { isSteady: true });
   const send = async (by, message) => (await call(by, 'SendMessage', { channelId: 'a', ...message })).sequence;
-  const reaction = (targetSequence, more) => ({ channelId: 'a', kind: 'REACTION', targetSequence, payload: Buffer.from(`r${serial++}`), ...more });
-  const react = (by, target, count, more = () => ({})) => call(by, 'SendMessages', { messages: range(count, () => reaction(target, more())) });
+  const reaction = (targetSequence, more) => ({
+    channelId: 'a',
+    kind: 'REACTION',
+    targetSequence,
+    payload: Buffer.from(`r${serial++}`),
+    ...more,
+  });
+  const react = (by, target, count, more = () => ({})) =>
+    call(by, 'SendMessages', { messages: range(count, () => reaction(target, more())) });
   async function crowdedMessage() {
     const target = await send(ann, {});
     await Promise.all(range(2, () => react(team.root, target, OPEN / 2)));
@@ -62,7 +69,10 @@ describe('shares of reactions', () => {
     await react(bridge, target, SHARE, () => ({ authorId: `guest${serial}` }));
     assert.equal(await outcomeOf(send(bridge, reaction(target, { authorId: 'ann' }))), FULL);
     const sequence = await send(ann, reaction(target));
-    const { messages } = await call(ann, 'ReadHistory', { channelId: 'a', afterSequence: String(Number(sequence) - 1) });
+    const { messages } = await call(ann, 'ReadHistory', {
+      channelId: 'a',
+      afterSequence: String(Number(sequence) - 1),
+    });
     assert.ok(!messages[0].senderId);
   });
 

@@ -17,10 +17,12 @@ describe('speakers', () => {
       auth: '    bridge: {channels: {"*": [read, send, send_as, moderate]}}\n',
       extra: 'raft: {election_timeout: 1500ms}\nsearch: {enabled: true}',
     });
-    closeProxies = await putProxiesBetween(team.cluster, (left, right, to) => left.on('data', (data) => {
-      if (held !== null && to === follower) held.push(() => right.write(data));
-      else right.write(data);
-    }));
+    closeProxies = await putProxiesBetween(team.cluster, (left, right, to) =>
+      left.on('data', (data) => {
+        if (held !== null && to === follower) held.push(() => right.write(data));
+        else right.write(data);
+      }),
+    );
     await team.start();
     bridge = bearer(team.issuer.token('relay', ['bridge']));
     [follower] = team.cluster.followersOf(await team.cluster.leader());
@@ -30,7 +32,8 @@ describe('speakers', () => {
     closeProxies?.();
   });
 
-  const send = async (headers, message) => (await team.connect(follower, headers, 'SendMessage', { channelId: 'a', ...message })).sequence;
+  const send = async (headers, message) =>
+    (await team.connect(follower, headers, 'SendMessage', { channelId: 'a', ...message })).sequence;
   async function read(sequence, encoding) {
     const request = { channelId: 'a', beforeSequence: String(Number(sequence) + 1), limit: 1, encoding };
     return (await team.connect(follower, bridge, 'ReadHistory', request)).messages[0];
@@ -38,7 +41,7 @@ describe('speakers', () => {
 
   test('a name that is no account gets no senderId', async () => {
     const sequence = await send(bridge, { authorId: 'guest', text: 'hello' });
-    assert.equal('senderId' in await read(sequence), false);
+    assert.equal('senderId' in (await read(sequence)), false);
   });
 
   test('a follower that does not know the account yet still names the sender', async () => {
@@ -61,15 +64,20 @@ describe('speakers', () => {
 
   test('a batch names the sender only in the messages of accounts, whatever their kind', async () => {
     const targetSequence = await send(await team.login('bo'), { text: 'mine' });
-    assert.equal('senderId' in await read(targetSequence), false);
-    const messages = [{}, { authorId: 'guest' }, { authorId: 'bo' }, { authorId: 'bo', kind: 'REACTION', targetSequence },
-      { authorId: 'bo', kind: 'EDIT', targetSequence }].map((message) => ({ channelId: 'a', text: 'x', ...message }));
+    assert.equal('senderId' in (await read(targetSequence)), false);
+    const messages = [
+      {},
+      { authorId: 'guest' },
+      { authorId: 'bo' },
+      { authorId: 'bo', kind: 'REACTION', targetSequence },
+      { authorId: 'bo', kind: 'EDIT', targetSequence },
+    ].map((message) => ({ channelId: 'a', text: 'x', ...message }));
     const { results } = await team.connect(follower, bridge, 'SendMessages', { messages });
     const senders = await Promise.all(results.map(async ({ sequence }) => (await read(sequence)).senderId));
     assert.deepEqual(senders, [undefined, undefined, 'relay', 'relay', 'relay']);
   });
 
-  test('a search hit names the editor unless the current text is the author\'s', async () => {
+  test("a search hit names the editor unless the current text is the author's", async () => {
     const bo = await team.login('bo');
     const targetSequence = await send(bo, { text: 'I do not approve' });
     const editorAfter = async (headers, authorId) => {

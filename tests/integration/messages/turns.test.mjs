@@ -21,7 +21,11 @@ let eve;
 let ann;
 
 before(async () => {
-  team = await Team.create({ size: 1, auth: ROLES, extra: 'http: {threads: 1}\nwebhooks: {posts_per_second: 1, burst: 20}' });
+  team = await Team.create({
+    size: 1,
+    auth: ROLES,
+    extra: 'http: {threads: 1}\nwebhooks: {posts_per_second: 1, burst: 20}',
+  });
   await team.start();
   [node] = team.cluster.nodes;
   eve = await team.join('eve', ['keeper']);
@@ -42,7 +46,11 @@ async function openSocket({ authorization }) {
 // Once the first request of the flood has its response, `other` must get its own before the last.
 async function expectServedMeanwhile(flood, other) {
   let left = flood.length;
-  const results = flood.map((request) => request.finally(() => { left -= 1; }));
+  const results = flood.map((request) =>
+    request.finally(() => {
+      left -= 1;
+    }),
+  );
   await Promise.race(results);
   await other();
   const leftThen = left;
@@ -70,9 +78,18 @@ test('large posts to a hook are stored while others are served, until they are o
   await team.call(eve, 'CreateChannel', { channelId: 'posts' });
   const { path } = await team.call(eve, 'CreateIncomingHook', { channelId: 'posts', name: 'ci' });
   const body = JSON.stringify({ text: 'large', ...PADDING });
-  const responses = await expectServedMeanwhile(many(() => post(path, body)), listChannels('connect'));
-  assert.deepEqual(responses.map(({ status }) => status), many(() => 200));
-  assert.deepEqual(await texts('posts'), many(() => 'large'));
+  const responses = await expectServedMeanwhile(
+    many(() => post(path, body)),
+    listChannels('connect'),
+  );
+  assert.deepEqual(
+    responses.map(({ status }) => status),
+    many(() => 200),
+  );
+  assert.deepEqual(
+    await texts('posts'),
+    many(() => 'large'),
+  );
   // An empty body is a 400 once it is parsed, and uses up nothing.
   let status;
   for (let i = 0; i < 20 && status !== 429; i += 1) {
@@ -87,21 +104,31 @@ test('large posts to a paused hook are refused as paused', async () => {
   const { path } = await team.call(gone, 'CreateIncomingHook', { channelId: 'a', name: 'ci' });
   await team.call(team.root, 'SetDisabled', { userId: 'gone', isDisabled: true });
   const responses = await Promise.all(many(() => post(path, JSON.stringify({ text: 'large', ...PADDING }))));
-  assert.deepEqual(responses.map(({ status, json }) => `${status} ${json.details[0].debug.reason}`), many(() => '403 HOOK_PAUSED'));
+  assert.deepEqual(
+    responses.map(({ status, json }) => `${status} ${json.details[0].debug.reason}`),
+    many(() => '403 HOOK_PAUSED'),
+  );
 });
 
 test('large Connect requests take turns with others', async () => {
   const body = JSON.stringify({ channelId: 'a', text: 'large', ...PADDING });
   const flood = many(() => postCall('/raftogram.v1.Messenger/SendMessage', body, eve));
   const responses = await expectServedMeanwhile(flood, listChannels('connect'));
-  assert.deepEqual(responses.map(({ status }) => status), many(() => 200));
+  assert.deepEqual(
+    responses.map(({ status }) => status),
+    many(() => 200),
+  );
 });
 
 test('so do compressed requests without a credential', async () => {
   const body = gzipSync(JSON.stringify({ list: Array(20_000).fill({ a: {} }) }));
-  const flood = Array.from({ length: 3 * FLOOD }, () => postCall('/raftogram.v1.Accounts/Login', body, { 'content-encoding': 'gzip' }));
+  const flood = Array.from({ length: 3 * FLOOD }, () =>
+    postCall('/raftogram.v1.Accounts/Login', body, { 'content-encoding': 'gzip' }),
+  );
   await expectServedMeanwhile(flood, listChannels('connect'));
-  const health = await postCall('/grpc.health.v1.Health/Check', gzipSync(`{${' '.repeat(100_000)}}`), { 'content-encoding': 'gzip' });
+  const health = await postCall('/grpc.health.v1.Health/Check', gzipSync(`{${' '.repeat(100_000)}}`), {
+    'content-encoding': 'gzip',
+  });
   assert.match(health.json.message, /too large for a health check/);
 });
 
@@ -111,10 +138,17 @@ test('large gRPC requests in JSON take turns with others', async (t) => {
   const metadata = new grpc.Metadata();
   metadata.set('authorization', eve.authorization);
   const body = Buffer.from(JSON.stringify({ messages: [{ channelId: 'a', payload: base64('large') }], ...PADDING }));
-  const send = () => new Promise((done, fail) => {
-    client.makeUnaryRequest('/raftogram.v1.Messenger/SendMessages', (bytes) => bytes, (bytes) => JSON.parse(bytes), body, metadata,
-      (error, response) => (error ? fail(error) : done(response)));
-  });
+  const send = () =>
+    new Promise((done, fail) => {
+      client.makeUnaryRequest(
+        '/raftogram.v1.Messenger/SendMessages',
+        (bytes) => bytes,
+        (bytes) => JSON.parse(bytes),
+        body,
+        metadata,
+        (error, response) => (error ? fail(error) : done(response)),
+      );
+    });
   await expectServedMeanwhile(many(send), listChannels('grpc'));
 });
 
@@ -128,7 +162,12 @@ test('large WebSocket messages take turns with others', async (t) => {
 test('what follows a large WebSocket message waits for it, also the close', async () => {
   await team.call(eve, 'CreateChannel', { channelId: 'order' });
   const ws = await openSocket(eve);
-  for (const [text, more] of [['1', PADDING], ['2', {}], ['3', PADDING], ['4', {}]]) {
+  for (const [text, more] of [
+    ['1', PADDING],
+    ['2', {}],
+    ['3', PADDING],
+    ['4', {}],
+  ]) {
     ws.send(ws.request('SendMessage', { channelId: 'order', text, ...more }).text);
   }
   ws.socket.close();

@@ -13,7 +13,10 @@ describe('three nodes', needsRelay(), () => {
   let mailing, team, cluster;
   before(async () => {
     mailing = await Mailing.start(3);
-    ({ team, team: { cluster } } = mailing);
+    ({
+      team,
+      team: { cluster },
+    } = mailing);
   });
   after(() => mailing.destroy());
 
@@ -25,12 +28,18 @@ describe('three nodes', needsRelay(), () => {
     const url = new URL(headers['list-unsubscribe'].match(/^<(.*)>$/)[1]);
     assert.equal(`${url.origin}/`, PUBLIC_URL);
     const path = url.pathname + url.search;
-    const post = (node, target) => exchange(node, target, { method: 'POST', headers: { 'content-type': 'application/x-www-form-urlencoded' }, body: 'List-Unsubscribe=One-Click' });
+    const post = (node, target) =>
+      exchange(node, target, {
+        method: 'POST',
+        headers: { 'content-type': 'application/x-www-form-urlencoded' },
+        body: 'List-Unsubscribe=One-Click',
+      });
     const settings = async () => (await bob.call('GetNotifications')).settings;
     for (const node of cluster.nodes) {
       await bob.call('SetNotifications', { settings: { timeZone: 'Europe/Berlin' } });
       assert.match((await exchange(node, path)).text, /<form method="post">/);
-      for (const wrong of [path.replace('bob', 'ann'), path.slice(0, -1), url.pathname]) assert.equal((await post(node, wrong)).status, 403);
+      for (const wrong of [path.replace('bob', 'ann'), path.slice(0, -1), url.pathname])
+        assert.equal((await post(node, wrong)).status, 403);
       assert.equal((await settings()).isMailOff, false);
       assert.equal((await post(node, path)).status, 200);
       assert.deepEqual(await settings(), { isMailOff: true, timeZone: 'Europe/Berlin', hours: [], language: '' });
@@ -39,13 +48,21 @@ describe('three nodes', needsRelay(), () => {
     const lastIndex = async () => Number((await cluster.status(await cluster.leader())).lastIndex);
     const before = await lastIndex();
     for (let i = 0; i < 30; i++) assert.equal(await outcomeOf(team.call({}, 'StopMail', { code })), 'OK');
-    assert.ok(await lastIndex() < before + 10, 'a repeat writes nothing');
-    assert.equal(await outcomeOf(team.call({}, 'StopMail', { code: `bob.${'A'.repeat(16)}` })), 'PERMISSION_DENIED INVITE_INVALID');
-    assert.equal(spawnSync('grep', ['-rqFe', code.split('.')[1], '--exclude=reserve', cluster.nodes[0].dataDir]).status, 1);
+    assert.ok((await lastIndex()) < before + 10, 'a repeat writes nothing');
+    assert.equal(
+      await outcomeOf(team.call({}, 'StopMail', { code: `bob.${'A'.repeat(16)}` })),
+      'PERMISSION_DENIED INVITE_INVALID',
+    );
+    assert.equal(
+      spawnSync('grep', ['-rqFe', code.split('.')[1], '--exclude=reserve', cluster.nodes[0].dataDir]).status,
+      1,
+    );
   });
 
   test('a new leader mails what waited, repeats a mail in flight with its Message-ID, and nothing that was done', async () => {
-    const [done, flying, sleeping, fresh] = await Promise.all(['done', 'flying', 'sleeping', 'fresh'].map((id) => mailing.person(id)));
+    const [done, flying, sleeping, fresh] = await Promise.all(
+      ['done', 'flying', 'sleeping', 'fresh'].map((id) => mailing.person(id)),
+    );
     await sleeping.call('SetNotifications', { settings: notNow() });
     await mailing.send('a', '@sleeping @done first');
     await done.next();
@@ -80,7 +97,9 @@ describe('three nodes', needsRelay(), () => {
     const cyd = await mailing.person('cyd');
     await mailing.relay.stop();
     await mailing.send('a', '@cyd meanwhile');
-    await until('a failure', async () => (await team.call(team.root, 'GetMailStatus')).failures.some(({ userId }) => userId === 'cyd'));
+    await until('a failure', async () =>
+      (await team.call(team.root, 'GetMailStatus')).failures.some(({ userId }) => userId === 'cyd'),
+    );
     mailing.relay = await Relay.start({ port: mailing.relay.port });
     assert.match((await cyd.next()).text, /meanwhile/);
   });

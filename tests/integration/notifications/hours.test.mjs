@@ -9,7 +9,9 @@ import { Pushing } from '../push/pushing.mjs';
 import { notNow } from './mailing.mjs';
 
 let pushing;
-before(async () => { pushing = await Pushing.start(1); });
+before(async () => {
+  pushing = await Pushing.start(1);
+});
 after(() => pushing.destroy());
 
 test('nothing is pushed outside the hours, except a test', async () => {
@@ -28,7 +30,11 @@ test('nothing is pushed outside the hours, except a test', async () => {
 test('raftogramctl changes the hours and the mail one at a time', async () => {
   const { cluster } = pushing.team;
   const token = saveSecret(cluster.dir, 'ann.token', pushing.ann.authorization.replace('Bearer ', ''));
-  const run = (words, code) => ctl(['notifications', ...words.split(' '), '-addr', cluster.nodes[0].grpc, '-timeout', '20s', '-token-file', token], { code });
+  const run = (words, code) =>
+    ctl(
+      ['notifications', ...words.split(' '), '-addr', cluster.nodes[0].grpc, '-timeout', '20s', '-token-file', token],
+      { code },
+    );
   await run('hours Europe/Berlin sun-mon=9-17:30 Wed=0:05-24');
   assert.match((await run('mail off')).stdout, /^off +Europe\/Berlin +sun=9:00-17:30 mon=9:00-17:30 wed=0:05-24:00$/m);
   assert.match((await run('hours UTC monday=9-17', 2)).stderr, /such as mon-fri/);

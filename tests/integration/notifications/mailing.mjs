@@ -15,7 +15,10 @@ const ROLES = `    person: {channels: {"*": [read, send, create, manage]}, conve
 `;
 
 /** Hours that have all days but yesterday, today and tomorrow. */
-export const notNow = () => ({ timeZone: 'UTC', hours: [{ weekday: (new Date().getUTCDay() + 2) % 7 + 1, fromMinute: 0, toMinute: 1440 }] });
+export const notNow = () => ({
+  timeZone: 'UTC',
+  hours: [{ weekday: ((new Date().getUTCDay() + 2) % 7) + 1, fromMinute: 0, toMinute: 1440 }],
+});
 
 export class Mailing {
   #count = 0;
@@ -25,7 +28,8 @@ export class Mailing {
   static async start(size, auth = '', program = undefined) {
     const mailing = new Mailing();
     mailing.relay = await Relay.start();
-    const extra = () => `${auth}http: {public_url: "${PUBLIC_URL}", trusted_proxies: [127.0.0.1]}\n${mailing.keys ? mailing.relay.section({ delay: `${DELAY_MS}ms`, ...mailing.keys }) : ''}`;
+    const extra = () =>
+      `${auth}http: {public_url: "${PUBLIC_URL}", trusted_proxies: [127.0.0.1]}\n${mailing.keys ? mailing.relay.section({ delay: `${DELAY_MS}ms`, ...mailing.keys }) : ''}`;
     mailing.team = await Team.create({ size, irc: true, auth: ROLES, extra });
     if (program) for (const node of mailing.team.cluster.nodes) node.program = program;
     await mailing.team.start();
@@ -42,11 +46,13 @@ export class Mailing {
   async reload(keys) {
     this.keys = keys;
     this.team.cluster.writeConfigs();
-    await Promise.all(this.team.cluster.running.map(({ process }) => {
-      const count = process.events('reloaded').length;
-      process.signal('SIGHUP');
-      return until('the reload', () => process.events('reloaded').length > count);
-    }));
+    await Promise.all(
+      this.team.cluster.running.map(({ process }) => {
+        const count = process.events('reloaded').length;
+        process.signal('SIGHUP');
+        return until('the reload', () => process.events('reloaded').length > count);
+      }),
+    );
   }
 
   /** A new account, whose address a mailed invite proves. */
@@ -57,7 +63,10 @@ export class Mailing {
     const { token } = await this.team.call({}, 'Register', { code, userId: id, password: PASSWORD });
     const session = bearer(token);
     return {
-      id, email, session, token,
+      id,
+      email,
+      session,
+      token,
       connect: async (node = this.team.cluster.nodes[0]) => {
         const ws = await WsClient.open(node.http);
         await callOn(ws, 'Authenticate', { token });
@@ -77,10 +86,14 @@ export class Mailing {
     return channelId;
   }
 
-  call(method, request) { return this.team.call(this.ann, method, request); }
+  call(method, request) {
+    return this.team.call(this.ann, method, request);
+  }
 
   /** Resolves to the sequence. */
-  async send(channelId, text, more = {}) { return (await this.call('SendMessage', { channelId, payload: Buffer.from(text), ...more })).sequence; }
+  async send(channelId, text, more = {}) {
+    return (await this.call('SendMessage', { channelId, payload: Buffer.from(text), ...more })).sequence;
+  }
 
   /** Waits for a mail about a new message: earlier ones have then had their turn. */
   async settle() {

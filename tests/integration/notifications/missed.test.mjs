@@ -17,7 +17,9 @@ const FRESH_MS = 100; // a younger mail is not checked again
 const wordsOf = (mail) => (mail.text.match(/\bw-[a-z0-9]+/g) ?? []).sort();
 
 class ProxiedBrowser extends Browser {
-  fetch(path) { return super.fetch(path, { headers: { host: new URL(PUBLIC_URL).host, 'x-forwarded-proto': 'https' } }); }
+  fetch(path) {
+    return super.fetch(path, { headers: { host: new URL(PUBLIC_URL).host, 'x-forwarded-proto': 'https' } });
+  }
 }
 
 describe('missed messages', needsRelay(), () => {
@@ -40,7 +42,13 @@ describe('missed messages', needsRelay(), () => {
 
   test('a reminder is mailed, though its author is the recipient', async () => {
     const remy = await mailing.person('remy');
-    await until('the reminder', () => remy.call('ScheduleMessage', { message: { payload: Buffer.from('w-tea') }, isReminder: true, sendUnixMs: Date.now() + 500 }));
+    await until('the reminder', () =>
+      remy.call('ScheduleMessage', {
+        message: { payload: Buffer.from('w-tea') },
+        isReminder: true,
+        sendUnixMs: Date.now() + 500,
+      }),
+    );
     const mail = await remy.next();
     assert.deepEqual([mail.subject, wordsOf(mail)], ['You have a reminder [chat.example.com]', ['w-tea']]);
   });
@@ -54,9 +62,17 @@ describe('missed messages', needsRelay(), () => {
       for (const [i, channelId] of ids.entries()) {
         await mailing.send(channelId, `w-before${i}`);
         await mailing.send(channelId, `@olga w-mention${i}`);
-        const { items: [{ message }] } = await olga.call('ListInbox', { limit: 1 });
-        const row = [channelId === other ? all : channelId, { [`o${message.sequence}`]: [Number(message.timestampUnixMs) - Number(channelId === reused)] }];
-        await olga.call('SetPreference', { key: `web.unread/${7 - i}`, value: JSON.stringify([null, [7, row[1]], ['\0', row[1]], row, ['', [1]]]) });
+        const {
+          items: [{ message }],
+        } = await olga.call('ListInbox', { limit: 1 });
+        const row = [
+          channelId === other ? all : channelId,
+          { [`o${message.sequence}`]: [Number(message.timestampUnixMs) - Number(channelId === reused)] },
+        ];
+        await olga.call('SetPreference', {
+          key: `web.unread/${7 - i}`,
+          value: JSON.stringify([null, [7, row[1]], ['\0', row[1]], row, ['', [1]]]),
+        });
       }
       await olga.call('SetPreference', { key: 'web.unread/0', value: '['.repeat(4096) });
       await mailing.call('MakeChannelPrivate', { channelId: moved });
@@ -66,7 +82,9 @@ describe('missed messages', needsRelay(), () => {
 
   test('one mail gathers what would notify and is still unread and readable, once the hours begin', async () => {
     const bob = await mailing.person('bob');
-    const [open, all, muted, read, trashed, moved] = await Promise.all(Array.from({ length: 6 }, () => mailing.channel(bob)));
+    const [open, all, muted, read, trashed, moved] = await Promise.all(
+      Array.from({ length: 6 }, () => mailing.channel(bob)),
+    );
     const unjoined = await mailing.channel();
     const direct = (await mailing.call('OpenDirect', { userIds: ['bob'] })).channel.channelId;
     const left = (await mailing.call('CreatePrivateChannel', { memberIds: ['bob'] })).channel.channelId;
@@ -76,10 +94,23 @@ describe('missed messages', needsRelay(), () => {
     const { sequence: root } = await bob.call('SendMessage', { channelId: all, payload: Buffer.from('w-own') });
     const mail = await held(bob, async () => {
       for (const [channelId, text, more] of [
-        [open, '@bob w-mention <b>&amp; Привет 你好'], [open, '@channel w-everyone'], [open, '@oncall w-group'], [open, '@here w-here', { mentioned: { isHere: true } }], [open, 'w-plain'],
-        [all, 'w-all'], [all, 'w-reply', { threadSequence: root }], [muted, '@channel w-muted'], [muted, '@bob w-named'], [unjoined, '@bob w-unjoined'],
-        [direct, 'w-direct'], [direct, '@bob w-once'], [left, '@bob w-left'], [trashed, '@bob w-trashed'], [moved, '@bob w-moved'],
-      ]) await mailing.send(channelId, text, more);
+        [open, '@bob w-mention <b>&amp; Привет 你好'],
+        [open, '@channel w-everyone'],
+        [open, '@oncall w-group'],
+        [open, '@here w-here', { mentioned: { isHere: true } }],
+        [open, 'w-plain'],
+        [all, 'w-all'],
+        [all, 'w-reply', { threadSequence: root }],
+        [muted, '@channel w-muted'],
+        [muted, '@bob w-named'],
+        [unjoined, '@bob w-unjoined'],
+        [direct, 'w-direct'],
+        [direct, '@bob w-once'],
+        [left, '@bob w-left'],
+        [trashed, '@bob w-trashed'],
+        [moved, '@bob w-moved'],
+      ])
+        await mailing.send(channelId, text, more);
       await mailing.send(direct, 'w-edited', { kind: 'EDIT', targetSequence: await mailing.send(direct, 'w-typo') });
       await mailing.send(open, '', { kind: 'DELETE', targetSequence: await mailing.send(open, '@bob w-deleted') });
       await bob.call('MarkRead', { channelId: read, sequence: await mailing.send(read, '@bob w-read') });
@@ -87,7 +118,19 @@ describe('missed messages', needsRelay(), () => {
       await mailing.call('TrashChannel', { channelId: trashed });
       await mailing.call('MakeChannelPrivate', { channelId: moved });
     });
-    assert.deepEqual(wordsOf(mail), ['w-all', 'w-direct', 'w-edited', 'w-everyone', 'w-group', 'w-mention', 'w-moved', 'w-named', 'w-once', 'w-reply', 'w-unjoined']);
+    assert.deepEqual(wordsOf(mail), [
+      'w-all',
+      'w-direct',
+      'w-edited',
+      'w-everyone',
+      'w-group',
+      'w-mention',
+      'w-moved',
+      'w-named',
+      'w-once',
+      'w-reply',
+      'w-unjoined',
+    ]);
     assert.equal(mail.subject, 'ann sent you direct messages [chat.example.com]');
     assert.deepEqual([mail.defects, mail.headers['auto-submitted']], [[], 'auto-generated']);
     assert.ok(mail.text.includes('<b>&amp; Привет 你好') && mail.html.includes('&lt;b&gt;&amp;amp; Привет 你好'));
@@ -127,20 +170,29 @@ describe('missed messages', needsRelay(), () => {
     await mailing.send(channelId, '@channel w-lunch');
     assert.deepEqual(wordsOf(await guest.next()), ['w-lunch']);
     await mailing.settle();
-    assert.deepEqual(people.flatMap((person) => person.mails()), []);
+    assert.deepEqual(
+      people.flatMap((person) => person.mails()),
+      [],
+    );
   });
 
   test('being online or quiet only postpones a mail, and an answer on IRC counts as reading', async () => {
     const people = await Promise.all(['idle', 'closing', 'answering', 'quiet'].map((id) => mailing.person(id)));
     const [idle, closing, answering, quiet] = people;
-    const [bouncer, client] = await Promise.all([idle, answering].map(({ id, token }) => IrcClient.open(mailing.team.cluster.nodes[0].irc, id, { sasl: token })));
+    const [bouncer, client] = await Promise.all(
+      [idle, answering].map(({ id, token }) => IrcClient.open(mailing.team.cluster.nodes[0].irc, id, { sasl: token })),
+    );
     const tab = await closing.connect();
     await quiet.call('SetStatus', { isQuiet: true });
     const began = Date.now();
-    for (const { id } of people) await mailing.send((await mailing.call('OpenDirect', { userIds: [id] })).channel.channelId, 'w-hello');
+    for (const { id } of people)
+      await mailing.send((await mailing.call('OpenDirect', { userIds: [id] })).channel.channelId, 'w-hello');
     await client.seen(/w-hello/);
     await client.ask('PRIVMSG ann :hello to you');
-    await until('the mails to be due', async () => await mailing.metric('missed_mails_waiting') >= 3 || idle.mails().length > 0);
+    await until(
+      'the mails to be due',
+      async () => (await mailing.metric('missed_mails_waiting')) >= 3 || idle.mails().length > 0,
+    );
     tab.socket.terminate();
     assert.equal((await idle.next()).subject, 'ann sent you a direct message [chat.example.com]');
     assert.ok(Date.now() - began >= 4 * DELAY_MS);
@@ -152,16 +204,23 @@ describe('missed messages', needsRelay(), () => {
     assert.deepEqual(wordsOf(await quiet.next()), ['w-hello']);
   });
 
-  test('direct messages come first and survive the limit, with the time of the person\'s zone', async () => {
+  test("direct messages come first and survive the limit, with the time of the person's zone", async () => {
     const max = await mailing.person('max');
     const channels = await Promise.all(Array.from({ length: 4 }, () => mailing.channel(max)));
     const guest = await mailing.person('client', { isGuest: true, channelIds: [channels[0]] });
     const { channelId: direct } = (await max.call('OpenDirect', { userIds: ['client'] })).channel;
     const timeZone = 'Asia/Kathmandu';
-    const mail = await held(max, async () => {
-      await guest.call('SendMessage', { channelId: direct, payload: Buffer.from('w-direct') });
-      for (const channelId of channels) await mailing.call('SendMessages', { messages: Array(30).fill({ channelId, payload: Buffer.from('@max w-flood') }) });
-    }, { timeZone });
+    const mail = await held(
+      max,
+      async () => {
+        await guest.call('SendMessage', { channelId: direct, payload: Buffer.from('w-direct') });
+        for (const channelId of channels)
+          await mailing.call('SendMessages', {
+            messages: Array(30).fill({ channelId, payload: Buffer.from('@max w-flood') }),
+          });
+      },
+      { timeZone },
+    );
     const { timestampUnixMs } = (await max.call('ReadHistory', { channelId: direct })).messages.at(-1);
     const time = new Date(Number(timestampUnixMs)).toLocaleTimeString('en-GB', { timeZone, timeStyle: 'short' });
     assert.equal(mail.subject, 'client (guest) sent you a direct message, and 1 other wrote [chat.example.com]');
@@ -180,20 +239,28 @@ describe('missed messages', needsRelay(), () => {
       await mailing.send(channelId, '@ned w-earlier', thread);
       const targetSequence = await mailing.send(channelId, '@ned w-answered', thread);
       await ned.call('SendMessage', { channelId, payload: Buffer.from('yes'), ...thread, targetSequence });
-      for (const turn of 'ab') for (const [i, threadSequence] of roots.entries()) await mailing.send(channelId, `@ned w-${turn}${i}`, { targetSequence: threadSequence, inThread: true });
+      for (const turn of 'ab')
+        for (const [i, threadSequence] of roots.entries())
+          await mailing.send(channelId, `@ned w-${turn}${i}`, { targetSequence: threadSequence, inThread: true });
       await mailing.send(channelId, '', { kind: 'DELETE', targetSequence: roots[2] });
     });
     assert.deepEqual(mail.text.match(/(?<= )w-\w+/g), ['w-a0', 'w-b0', 'w-root', 'w-a1', 'w-b1', 'w-a2', 'w-b2']);
     assert.equal(mail.text.match(/\/thread\//g).length, 3);
   });
 
-  test('an answer that crossed a reply, or that a bot sent in the person\'s name, does not stop its mail', async () => {
+  test("an answer that crossed a reply, or that a bot sent in the person's name, does not stop its mail", async () => {
     const pat = await mailing.person('pat', { roles: ['bridge'] });
     const { team } = mailing;
     await team.call(team.root, 'CreateBot', { userId: 'relay', roles: ['bridge'] });
     const bot = bearer((await team.call(team.root, 'CreateToken', { userId: 'relay', name: 'bridge' })).token);
     const channelId = await mailing.channel(pat);
-    const reply = (targetSequence, text, authorId) => ({ channelId, targetSequence, inThread: true, payload: Buffer.from(text), authorId });
+    const reply = (targetSequence, text, authorId) => ({
+      channelId,
+      targetSequence,
+      inThread: true,
+      payload: Buffer.from(text),
+      authorId,
+    });
     const roots = [await mailing.send(channelId, 'one'), await mailing.send(channelId, 'two')];
     const mail = await held(pat, async () => {
       const { sequence } = await team.call(bot, 'SendMessage', reply(roots[0], '@pat w-bridged'));
@@ -219,13 +286,32 @@ describe('missed messages', needsRelay(), () => {
     const asRoot = (method, request) => mailing.team.call(mailing.team.root, method, request);
     await fay.call('SetChannelSettings', { channelId: all, notify: 'ALL' });
     const mail = await held(fay, async () => {
-      const { channelId } = await asRoot('ImportChannel', { sourceKey: 'old', kind: 'DIRECT', memberIds: ['ann', 'fay'], oldestUnixMs: Date.now() - 1 });
-      const { results } = await asRoot('ImportMessages', { channelId, messages: [{ sourceKey: 'm', authorId: 'ann', timestampUnixMs: Date.now(), payload: Buffer.from('@fay w-imported'), mentioned: { userIds: ['fay'] } }] });
+      const { channelId } = await asRoot('ImportChannel', {
+        sourceKey: 'old',
+        kind: 'DIRECT',
+        memberIds: ['ann', 'fay'],
+        oldestUnixMs: Date.now() - 1,
+      });
+      const { results } = await asRoot('ImportMessages', {
+        channelId,
+        messages: [
+          {
+            sourceKey: 'm',
+            authorId: 'ann',
+            timestampUnixMs: Date.now(),
+            payload: Buffer.from('@fay w-imported'),
+            mentioned: { userIds: ['fay'] },
+          },
+        ],
+      });
       assert.equal(results[0].outcome, 'STORED');
       for (const id of [kept, all, mentioning]) await mailing.send(id, id === kept ? '@fay w-kept' : '@fay w-closed');
       await mailing.send(all, 'w-plain');
       await mailing.call('MakeChannelPrivate', { channelId: mentioning });
-      await mailing.call('RemoveChannelMember', { channelId: (await mailing.call('MakeChannelPrivate', { channelId: all })).channel.channelId, userId: 'fay' });
+      await mailing.call('RemoveChannelMember', {
+        channelId: (await mailing.call('MakeChannelPrivate', { channelId: all })).channel.channelId,
+        userId: 'fay',
+      });
     });
     assert.deepEqual(wordsOf(mail), ['w-kept']);
   });
@@ -244,8 +330,14 @@ describe('missed messages', needsRelay(), () => {
   });
 
   test('single sign-on proves an address, and its mail has text only while the person is logged in', async () => {
-    const logIn = (id, isVerified) => new ProxiedBrowser(mailing.team.cluster.nodes[0], provider)
-      .logIn({ sub: id, preferred_username: id, email: `${id}@example.com`, email_verified: isVerified, roles: ['person'] });
+    const logIn = (id, isVerified) =>
+      new ProxiedBrowser(mailing.team.cluster.nodes[0], provider).logIn({
+        sub: id,
+        preferred_username: id,
+        email: `${id}@example.com`,
+        email_verified: isVerified,
+        roles: ['person'],
+      });
     await logIn('staying', true);
     await logIn('unverified', false);
     await mailing.team.call(bearer((await logIn('leaving', true)).token), 'Logout');
@@ -258,7 +350,9 @@ describe('missed messages', needsRelay(), () => {
 
     const email = 'entra@example.com';
     await mailing.team.call(bearer((await logIn('entra')).token), 'SetEmail', { email });
-    await mailing.team.call({}, 'ConfirmEmail', { code: /#confirm=(\S+)/.exec((await mailing.relay.next(email)).text)[1] });
+    await mailing.team.call({}, 'ConfirmEmail', {
+      code: /#confirm=(\S+)/.exec((await mailing.relay.next(email)).text)[1],
+    });
     await mailing.send('a', '@entra w-confirmed');
     assert.deepEqual(wordsOf(await mailing.relay.next(email)), ['w-confirmed']);
   });
@@ -291,13 +385,16 @@ describe('missed messages', needsRelay(), () => {
 
   test('a deferred mail is tried again and holds up no other, and a rejected one is counted', async () => {
     const [grey, gone] = [await mailing.person('grey'), await mailing.person('gone')];
-    await mailing.relay.rule({ at: 'RCPT', to: grey.email, reply: '451 later' }, { at: 'RCPT', to: gone.email, reply: '550 unknown' });
+    await mailing.relay.rule(
+      { at: 'RCPT', to: grey.email, reply: '451 later' },
+      { at: 'RCPT', to: gone.email, reply: '550 unknown' },
+    );
     await mailing.send('a', '@grey @gone w-hello');
     await mailing.relay.untilRuled(grey.email);
     await mailing.settle();
     await mailing.relay.rule();
     assert.deepEqual(wordsOf(await grey.next()), ['w-hello']);
-    await until('nobody to wait', async () => await mailing.metric('missed_mails_waiting') === 0);
+    await until('nobody to wait', async () => (await mailing.metric('missed_mails_waiting')) === 0);
     assert.deepEqual([gone.mails(), await mailing.metric('missed_mails_dropped_total')], [[], 1]);
   });
 
@@ -313,7 +410,7 @@ describe('missed messages', needsRelay(), () => {
     await mailing.settle();
     await mailing.relay.rule({ at: 'RCPT' });
     for (const person of people) await person.call('SetNotifications', {});
-    await until('all four to be written', async () => await mailing.metric('mail_queued') === people.length);
+    await until('all four to be written', async () => (await mailing.metric('mail_queued')) === people.length);
     const written = Date.now();
     await mailing.send(open, '', { kind: 'DELETE', targetSequence: deleted });
     await mailing.send(open, '@ida w-edited', { kind: 'EDIT', targetSequence: edited });
@@ -321,8 +418,12 @@ describe('missed messages', needsRelay(), () => {
     const failures = await mailing.metric('mail_failed_total');
     await until('the mails to be old', () => Date.now() > written + FRESH_MS);
     await mailing.relay.rule();
-    assert.deepEqual((await Promise.all([hal, ida, jon, kim].map((person) => person.next()))).map(wordsOf),
-      [['w-kept'], ['w-edited', 'w-kept'], ['w-kept'], ['w-kept']]);
+    assert.deepEqual((await Promise.all([hal, ida, jon, kim].map((person) => person.next()))).map(wordsOf), [
+      ['w-kept'],
+      ['w-edited', 'w-kept'],
+      ['w-kept'],
+      ['w-kept'],
+    ]);
     assert.equal(await mailing.metric('mail_failed_total'), failures);
   });
 
@@ -332,13 +433,15 @@ describe('missed messages', needsRelay(), () => {
     const silent = createServer((socket) => {
       let isData = false;
       socket.on('error', () => {}).write('220 relay.test\r\n');
-      createInterface({ input: socket }).on('error', () => {}).on('line', (line) => {
-        if (!isData) socket.write(line === 'DATA' ? '354 go on\r\n' : '250 OK\r\n');
-        isData ||= line === 'DATA';
-        if (line !== '.') return;
-        copies += 1;
-        socket.destroy();
-      });
+      createInterface({ input: socket })
+        .on('error', () => {})
+        .on('line', (line) => {
+          if (!isData) socket.write(line === 'DATA' ? '354 go on\r\n' : '250 OK\r\n');
+          isData ||= line === 'DATA';
+          if (line !== '.') return;
+          copies += 1;
+          socket.destroy();
+        });
     });
     await once(silent.listen(0, '127.0.0.1'), 'listening');
     t.after(() => {
@@ -347,27 +450,49 @@ describe('missed messages', needsRelay(), () => {
     });
     await mailing.reload({ url: `smtp://127.0.0.1:${silent.address().port}` });
     await mailing.send('a', `@${oda.id}`);
-    await until('the mail to be given up', async () => copies > 3 || (copies > 0 && await mailing.metric('missed_mails_waiting') === 0), { timeout: 30000 });
+    await until(
+      'the mail to be given up',
+      async () => copies > 3 || (copies > 0 && (await mailing.metric('missed_mails_waiting')) === 0),
+      { timeout: 30000 },
+    );
     assert.equal(copies, 3);
   });
 
   test('settings are kept, and invalid ones are refused', async () => {
-    const settings = { isMailOff: true, timeZone: 'Asia/Calcutta', hours: [{ weekday: 7, fromMinute: 1, toMinute: 1440 }], language: '' };
+    const settings = {
+      isMailOff: true,
+      timeZone: 'Asia/Calcutta',
+      hours: [{ weekday: 7, fromMinute: 1, toMinute: 1440 }],
+      language: '',
+    };
     const call = (method, request) => mailing.team.connect(mailing.team.cluster.nodes[0], mailing.ann, method, request);
     assert.deepEqual((await call('SetNotifications', { settings })).settings, settings);
-    for (const change of [{ timeZone: '' }, { timeZone: 'Mars/Olympus' }, { timeZone: '../zoneinfo/UTC' }, { hours: Array(71).fill(settings.hours[0]) },
-      ...[{ weekday: 0 }, { weekday: 8 }, { toMinute: 1 }, { toMinute: 1441 }].map((hours) => ({ hours: [{ ...settings.hours[0], ...hours }] }))]) {
-      assert.equal(await outcomeOf(call('SetNotifications', { settings: { ...settings, ...change } })), 'INVALID_ARGUMENT INVALID_FIELD');
+    for (const change of [
+      { timeZone: '' },
+      { timeZone: 'Mars/Olympus' },
+      { timeZone: '../zoneinfo/UTC' },
+      { hours: Array(71).fill(settings.hours[0]) },
+      ...[{ weekday: 0 }, { weekday: 8 }, { toMinute: 1 }, { toMinute: 1441 }].map((hours) => ({
+        hours: [{ ...settings.hours[0], ...hours }],
+      })),
+    ]) {
+      assert.equal(
+        await outcomeOf(call('SetNotifications', { settings: { ...settings, ...change } })),
+        'INVALID_ARGUMENT INVALID_FIELD',
+      );
     }
     assert.deepEqual((await call('GetNotifications')).settings, settings);
-    assert.equal(await outcomeOf(mailing.team.call(mailing.team.operator, 'GetNotifications')), 'NOT_FOUND USER_NOT_FOUND');
+    assert.equal(
+      await outcomeOf(mailing.team.call(mailing.team.operator, 'GetNotifications')),
+      'NOT_FOUND USER_NOT_FOUND',
+    );
   });
 
   test('messages from while mail was off are never mailed, and without include_text a mail names nothing', async () => {
     const eve = await mailing.person('eve');
     const channelId = await mailing.channel(eve);
     await mailing.settle();
-    await until('nobody to wait', async () => await mailing.metric('missed_mails_waiting') === 0);
+    await until('nobody to wait', async () => (await mailing.metric('missed_mails_waiting')) === 0);
     await mailing.reload(null);
     await mailing.send(channelId, '@eve w-old');
     const sent = Date.now();

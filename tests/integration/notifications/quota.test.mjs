@@ -12,7 +12,10 @@ const CONNECTIONS = 2;
 test('a daily quota loses no mail, and the attempts back off', needsRelay(), async (t) => {
   const mailing = await Mailing.start(1);
   t.after(() => mailing.destroy());
-  const { relay, team: { cluster } } = mailing;
+  const {
+    relay,
+    team: { cluster },
+  } = mailing;
   const people = [];
   for (let i = 0; i < PEOPLE; i++) people.push(await mailing.person(`person${i}`));
   await relay.behave({ profile: 'google', quota: 2 });
@@ -22,14 +25,18 @@ test('a daily quota loses no mail, and the attempts back off', needsRelay(), asy
   await relay.behave();
   const rounds = 1 + Math.log2(1 + (Date.now() - began) / 1000); // the pause doubles from 1 s
   assert.ok(relay.ruled.length <= CONNECTIONS * rounds, `${relay.ruled.length} attempts`);
-  await until('only the refused to wait', async () => await mailing.metric('missed_mails_waiting') <= relay.ruled.length);
+  await until(
+    'only the refused to wait',
+    async () => (await mailing.metric('missed_mails_waiting')) <= relay.ruled.length,
+  );
   assert.equal(await mailing.metric('missed_mails_dropped_total'), 0);
 
   // They would wait for 15 minutes, but a new leader tries at once.
   await cluster.kill(0);
   cluster.startNode(0);
   await Promise.all(people.map((person) => person.next()));
-  for (const person of people) assert.equal(new Set(person.mails().map(({ headers }) => headers['message-id'])).size, 1);
+  for (const person of people)
+    assert.equal(new Set(person.mails().map(({ headers }) => headers['message-id'])).size, 1);
 });
 
 test('missed_per_day leaves the quota to a reset, and loses no mail', needsRelay(), async (t) => {
@@ -43,7 +50,7 @@ test('missed_per_day leaves the quota to a reset, and loses no mail', needsRelay
   await relay.behave({ profile: 'google', quota: 3 });
   await mailing.send('a', people.map(({ id }) => `@${id}`).join(' '));
   await team.cluster.nodes[0].process.event('missed_mail_limited');
-  await until('a quarter to be sent', async () => await mailing.metric('missed_mails_waiting') === 2);
+  await until('a quarter to be sent', async () => (await mailing.metric('missed_mails_waiting')) === 2);
   await team.call({}, 'RequestPasswordReset', { login: 'vic' });
   assert.match((await relay.next(forgetful.email)).text, /#invite=/);
   assert.deepEqual(relay.ruled, []);
@@ -53,32 +60,40 @@ test('missed_per_day leaves the quota to a reset, and loses no mail', needsRelay
   await Promise.all(people.map((person) => person.next()));
 });
 
-test('mail beyond the share of an author and their hooks waits, and leaves with another author\'s', needsRelay(), async (t) => {
-  const mailing = await Mailing.start(1);
-  t.after(() => mailing.destroy());
-  const [bob, cyd] = [await mailing.person('bob'), await mailing.person('cyd')];
-  const channelId = await mailing.channel(bob, cyd);
-  const { path } = await mailing.call('CreateIncomingHook', { channelId, name: 'ci' });
-  const post = (content) => mailing.call('PostToHook', { secret: path.split('/').at(-1), content });
-  await mailing.reload({ missed_per_day: 16 }); // an author gets one further mail at once
-  await mailing.send(channelId, '@bob first');
-  assert.match((await bob.next()).text, /UTC\. Save your time zone/);
-  await post('@bob second');
-  await bob.next();
-  await mailing.send(channelId, '@bob third');
-  await post('@bob fourth');
-  await mailing.team.cluster.nodes[0].process.event('missed_mail_postponed');
-  assert.equal(bob.mails().length, 2);
-  await cyd.call('SendMessage', { channelId, payload: Buffer.from('@bob fifth') });
-  assert.match((await bob.next()).text, /third.*fourth.*fifth/s);
-});
+test(
+  "mail beyond the share of an author and their hooks waits, and leaves with another author's",
+  needsRelay(),
+  async (t) => {
+    const mailing = await Mailing.start(1);
+    t.after(() => mailing.destroy());
+    const [bob, cyd] = [await mailing.person('bob'), await mailing.person('cyd')];
+    const channelId = await mailing.channel(bob, cyd);
+    const { path } = await mailing.call('CreateIncomingHook', { channelId, name: 'ci' });
+    const post = (content) => mailing.call('PostToHook', { secret: path.split('/').at(-1), content });
+    await mailing.reload({ missed_per_day: 16 }); // an author gets one further mail at once
+    await mailing.send(channelId, '@bob first');
+    assert.match((await bob.next()).text, /UTC\. Save your time zone/);
+    await post('@bob second');
+    await bob.next();
+    await mailing.send(channelId, '@bob third');
+    await post('@bob fourth');
+    await mailing.team.cluster.nodes[0].process.event('missed_mail_postponed');
+    assert.equal(bob.mails().length, 2);
+    await cyd.call('SendMessage', { channelId, payload: Buffer.from('@bob fifth') });
+    assert.match((await bob.next()).text, /third.*fourth.*fifth/s);
+  },
+);
 
 test('two authors together get no more than their two shares', needsRelay(), async (t) => {
   const mailing = await Mailing.start(1);
   t.after(() => mailing.destroy());
   const [bob, cyd] = [await mailing.person('bob'), await mailing.person('cyd')];
   const channelId = await mailing.channel(bob, cyd);
-  const together = () => Promise.all([mailing.send(channelId, '@bob'), cyd.call('SendMessage', { channelId, payload: Buffer.from('@bob') })]);
+  const together = () =>
+    Promise.all([
+      mailing.send(channelId, '@bob'),
+      cyd.call('SendMessage', { channelId, payload: Buffer.from('@bob') }),
+    ]);
   await mailing.reload({ missed_per_day: 28 }); // seven at once, and one further mail for each author
   for (let count = 0; count < 4; count++) {
     await together();

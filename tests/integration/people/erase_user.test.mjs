@@ -18,10 +18,33 @@ const ROLES = `    keeper: {channels: {"*": [read, send, create, manage, moderat
 `;
 const PNG = Buffer.from('89504e470d0a1a0a0000000d49484452000000010000000108060000001f15c489', 'hex');
 // Each is one word that begins like no other, because the search index leaves out a shared beginning.
-const MARKS = Object.fromEntries(['name', 'mail', 'picture', 'status', 'preference', 'token', 'hook', 'upload', 'text', 'edit',
-  'moderated', 'moderating', 'bridged', 'reaction', 'reason', 'file', 'filename', 'private', 'direct', 'alone', 'archived', 'thread',
-  'endpoint',
-].map((what, i) => [what, `${i.toString(36)}${what}gone`]));
+const MARKS = Object.fromEntries(
+  [
+    'name',
+    'mail',
+    'picture',
+    'status',
+    'preference',
+    'token',
+    'hook',
+    'upload',
+    'text',
+    'edit',
+    'moderated',
+    'moderating',
+    'bridged',
+    'reaction',
+    'reason',
+    'file',
+    'filename',
+    'private',
+    'direct',
+    'alone',
+    'archived',
+    'thread',
+    'endpoint',
+  ].map((what, i) => [what, `${i.toString(36)}${what}gone`]),
+);
 
 describe('EraseUser', () => {
   let team;
@@ -34,25 +57,40 @@ describe('EraseUser', () => {
     Number((await call(caller, 'SendMessage', { channelId, payload: Buffer.from(text), ...more })).sequence);
   const disable = (userId, isDisabled = true) => call(team.root, 'SetDisabled', { userId, isDisabled });
   const userOf = async (userId) => (await call(team.root, 'GetUsers', { userIds: [userId] })).users[0];
-  const run = (...args) => ctl([...args, '-addr', team.cluster.running.map(({ grpc }) => grpc).join(','), '-timeout', '40s',
-    '-token-file', saveSecret(team.cluster.dir, 'token', team.root.authorization.replace('Bearer ', ''))]);
+  const run = (...args) =>
+    ctl([
+      ...args,
+      '-addr',
+      team.cluster.running.map(({ grpc }) => grpc).join(','),
+      '-timeout',
+      '40s',
+      '-token-file',
+      saveSecret(team.cluster.dir, 'token', team.root.authorization.replace('Bearer ', '')),
+    ]);
   const room = async (owner, memberIds) => (await call(owner, 'CreatePrivateChannel', { memberIds })).channel.channelId;
 
   async function history(channelId) {
     const messages = [];
     for (let page = { hasMore: true }; page.hasMore;) {
-      page = await call(keeper, 'ReadHistory', { channelId, afterSequence: messages.at(-1)?.sequence ?? 0, limit: 1000 });
+      page = await call(keeper, 'ReadHistory', {
+        channelId,
+        afterSequence: messages.at(-1)?.sequence ?? 0,
+        limit: 1000,
+      });
       messages.push(...page.messages);
     }
     return messages;
   }
   const textsOf = async (channelId) =>
-    (await history(channelId)).filter(({ kind, isDeleted }) => kind === 'MESSAGE' && !isDeleted).map(({ payload }) => String(payload));
+    (await history(channelId))
+      .filter(({ kind, isDeleted }) => kind === 'MESSAGE' && !isDeleted)
+      .map(({ payload }) => String(payload));
 
   before(async () => {
     pushService = await PushService.start();
     team = await Team.create({
-      auth: ROLES, extra: (node, dir) => `files: {quota: 4MiB}\nsearch: {enabled: true}\naudit: {file: ${dir}/${node.id}.audit}
+      auth: ROLES,
+      extra: (node, dir) => `files: {quota: 4MiB}\nsearch: {enabled: true}\naudit: {file: ${dir}/${node.id}.audit}
 push: ${JSON.stringify(pushService.settings({ delay: '10m' }))}`,
     });
     await team.start();
@@ -72,7 +110,12 @@ push: ${JSON.stringify(pushService.settings({ delay: '10m' }))}`,
     await send(bob, channelId, 'stays');
     const joinedCount = async () => (await call(keeper, 'ListChannels', { prefix: 'a' })).channels[0].joinedCount;
     const joined = await joinedCount();
-    const countFound = () => Promise.all([{ prefix: 'rob' }, { query: 'rob' }].map(async (request) => (await call(team.root, 'ListUsers', request)).users.length));
+    const countFound = () =>
+      Promise.all(
+        [{ prefix: 'rob' }, { query: 'rob' }].map(
+          async (request) => (await call(team.root, 'ListUsers', request)).users.length,
+        ),
+      );
     assert.deepEqual(await countFound(), [1, 1]);
     assert.equal(await outcome(team.root, 'EraseUser', { userId: 'bob' }), 'FAILED_PRECONDITION USER_ENABLED');
     assert.equal(await outcome(team.root, 'EraseUser', { userId: 'nobody' }), 'NOT_FOUND USER_NOT_FOUND');
@@ -86,12 +129,21 @@ push: ${JSON.stringify(pushService.settings({ delay: '10m' }))}`,
     assert.deepEqual([displayName, isErased, isDisabled, roles], ['bob', true, true, []]);
     assert.deepEqual(await countFound(), [0, 0]);
     assert.deepEqual(await textsOf(channelId), ['stays']);
-    assert.deepEqual((await call(keeper, 'ListChannelMembers', { channelId })).members.map(({ userId, isOwner }) => [userId, isOwner]), [['keeper', true]]);
+    assert.deepEqual(
+      (await call(keeper, 'ListChannelMembers', { channelId })).members.map(({ userId, isOwner }) => [userId, isOwner]),
+      [['keeper', true]],
+    );
     assert.equal(await joinedCount(), joined - 1);
     assert.equal((await exchange(follower, hook.path, { method: 'POST', body: 'hi' })).status, 404);
     assert.equal(await outcome(bob, 'WhoAmI'), 'UNAUTHENTICATED TOKEN_INVALID');
-    assert.equal(await outcome({}, 'Register', { code: await team.invite(), userId: 'bob', password: PASSWORD }), 'ALREADY_EXISTS USER_EXISTS');
-    assert.equal(await outcome(keeper, 'AddChannelMembers', { channelId, userIds: ['bob'] }), 'NOT_FOUND USER_NOT_FOUND');
+    assert.equal(
+      await outcome({}, 'Register', { code: await team.invite(), userId: 'bob', password: PASSWORD }),
+      'ALREADY_EXISTS USER_EXISTS',
+    );
+    assert.equal(
+      await outcome(keeper, 'AddChannelMembers', { channelId, userIds: ['bob'] }),
+      'NOT_FOUND USER_NOT_FOUND',
+    );
     await outcomeOf(disable('bob', false));
     assert.equal((await userOf('bob')).isDisabled, true);
 
@@ -111,7 +163,8 @@ push: ${JSON.stringify(pushService.settings({ delay: '10m' }))}`,
     await disable('cem');
     const leader = await team.cluster.leader();
     const isErased = async (afterSequence) =>
-      (await team.grpc(leader, keeper, 'ReadHistory', { channelId: 'long', afterSequence, limit: 1 })).messages[0].isDeleted;
+      (await team.grpc(leader, keeper, 'ReadHistory', { channelId: 'long', afterSequence, limit: 1 })).messages[0]
+        .isDeleted;
     const lost = team.grpc(leader, team.root, 'EraseUser', { userId: 'cem', eraseMessages: true }).catch(() => {});
     await until('the first step', () => isErased(0), { every: 1 });
     await team.cluster.kill(leader.index);
@@ -123,7 +176,9 @@ push: ${JSON.stringify(pushService.settings({ delay: '10m' }))}`,
 
     const messages = await history('long');
     assert.deepEqual(await textsOf('long'), Array(60).fill('kept'));
-    const announced = messages.filter(({ kind }) => kind === 'DELETE').map(({ targetSequence }) => Number(targetSequence));
+    const announced = messages
+      .filter(({ kind }) => kind === 'DELETE')
+      .map(({ targetSequence }) => Number(targetSequence));
     assert.ok(announced.length <= 100 && announced.includes(12055), `${announced}`);
     await team.cluster.ready(team.cluster.startNode(leader.index));
     await run('verify');
@@ -131,12 +186,22 @@ push: ${JSON.stringify(pushService.settings({ delay: '10m' }))}`,
 
   test('after Compact no file of a node and no new backup has the name, the address, the picture or a text', async () => {
     const node = await team.cluster.leader();
-    await call(team.root, 'CreateUser', { userId: 'eve', displayName: MARKS.name, email: `${MARKS.mail}@example.com`, roles: ['keeper'] });
-    const eve = bearer((await call({}, 'Register', { code: await team.invite({ userId: 'eve' }), password: PASSWORD })).token);
+    await call(team.root, 'CreateUser', {
+      userId: 'eve',
+      displayName: MARKS.name,
+      email: `${MARKS.mail}@example.com`,
+      roles: ['keeper'],
+    });
+    const eve = bearer(
+      (await call({}, 'Register', { code: await team.invite({ userId: 'eve' }), password: PASSWORD })).token,
+    );
     await call(eve, 'SetAvatar', { image: Buffer.concat([PNG, Buffer.from(MARKS.picture)]) });
     await call(eve, 'SetStatus', { text: MARKS.status });
     await call(eve, 'SetPreference', { key: 'draft', value: MARKS.preference });
-    await call(eve, 'RegisterPush', { ...pushService.subscribe().subscription, endpoint: `${pushService.origin}/${MARKS.endpoint}` });
+    await call(eve, 'RegisterPush', {
+      ...pushService.subscribe().subscription,
+      endpoint: `${pushService.origin}/${MARKS.endpoint}`,
+    });
     await call(eve, 'CreateToken', { name: MARKS.token });
     await call(keeper, 'CreateChannel', { channelId: 'town' });
     await call(eve, 'CreateIncomingHook', { channelId: 'town', name: MARKS.hook });
@@ -155,7 +220,10 @@ push: ${JSON.stringify(pushService.settings({ delay: '10m' }))}`,
     await send(keeper, 'town', 'kept, too');
     const { fileId } = await upload(node, 'town', MARKS.file.repeat(20000), { name: MARKS.filename, headers: eve });
     await send(eve, 'town', '', { fileIds: [fileId] });
-    const [shared, direct] = [await room(eve, ['keeper']), (await call(eve, 'OpenDirect', { userIds: ['keeper'] })).channel.channelId];
+    const [shared, direct] = [
+      await room(eve, ['keeper']),
+      (await call(eve, 'OpenDirect', { userIds: ['keeper'] })).channel.channelId,
+    ];
     await send(eve, shared, MARKS.private);
     await send(eve, direct, MARKS.direct);
     await send(keeper, direct, 'kept answer');
@@ -173,7 +241,10 @@ push: ${JSON.stringify(pushService.settings({ delay: '10m' }))}`,
     for (const each of team.cluster.nodes) {
       await until(`the index of ${each.id}`, async () => (await search(each, MARKS.archived)).length === 1);
       assert.deepEqual(marksIn(each.dataDir), Object.values(MARKS));
-      assert.ok(filesWith(each.dataDir, MARKS.archived).some((path) => path.includes('search')), 'the index has the word');
+      assert.ok(
+        filesWith(each.dataDir, MARKS.archived).some((path) => path.includes('search')),
+        'the index has the word',
+      );
     }
 
     await disable('eve');
@@ -187,13 +258,23 @@ push: ${JSON.stringify(pushService.settings({ delay: '10m' }))}`,
     assert.notDeepEqual(filesWith(backups, 'kept by others'), []);
     assert.deepEqual(marksIn(team.cluster.dir), [], 'data directories, logs, audit logs and the backup');
 
-    assert.deepEqual(await Promise.all(['town', shared, direct].map(textsOf)), [['kept by others', 'kept, too'], [], ['kept answer']]);
-    assert.deepEqual((await call(keeper, 'ReadRelated', { channelId: 'town', targetSequences: [others] })).messages, []);
+    assert.deepEqual(await Promise.all(['town', shared, direct].map(textsOf)), [
+      ['kept by others', 'kept, too'],
+      [],
+      ['kept answer'],
+    ]);
+    assert.deepEqual(
+      (await call(keeper, 'ReadRelated', { channelId: 'town', targetSequences: [others] })).messages,
+      [],
+    );
     assert.deepEqual((await call(keeper, 'ListPins', { channelId: 'town' })).pins, []);
     assert.deepEqual((await call(keeper, 'ListInbox', {})).items, []);
     assert.equal((await download(node, fileId, keeper)).status, 404);
     assert.deepEqual((await call(keeper, 'OpenDirect', { userIds: ['eve'] })).channel.memberIds, ['eve', 'keeper']);
-    assert.notDeepEqual(filesWith(team.cluster.dir, '"EraseUser"').filter((path) => path.endsWith('.audit')), []);
+    assert.notDeepEqual(
+      filesWith(team.cluster.dir, '"EraseUser"').filter((path) => path.endsWith('.audit')),
+      [],
+    );
     await run('verify');
   });
 });
@@ -206,14 +287,23 @@ test('neither a bridge nor a node without accounts puts an erased account into a
   await team.call(team.root, 'SetDisabled', { userId: 'eve', isDisabled: true });
   await team.call(team.root, 'EraseUser', { userId: 'eve' });
   const caller = bearer(team.issuer.token('relay', ['bridge', 'keeper']));
-  assert.equal(await outcomeOf(team.call(caller, 'JoinChannel', { channelId: 'a', readerId: 'eve' })), 'NOT_FOUND USER_NOT_FOUND');
+  assert.equal(
+    await outcomeOf(team.call(caller, 'JoinChannel', { channelId: 'a', readerId: 'eve' })),
+    'NOT_FOUND USER_NOT_FOUND',
+  );
 
   const [node] = cluster.nodes;
   await cluster.stopNode(node.index);
   writeFileSync(node.configPath, cluster.config(node).replace(/^ {2}accounts:.*\n/m, ''));
   await cluster.ready(cluster.startNode(node.index));
-  await assert.rejects(team.call(caller, 'CreatePrivateChannel', { memberIds: ['bob', 'eve'] }), /USER_NOT_FOUND.*"eve"/);
+  await assert.rejects(
+    team.call(caller, 'CreatePrivateChannel', { memberIds: ['bob', 'eve'] }),
+    /USER_NOT_FOUND.*"eve"/,
+  );
   await assert.rejects(team.call(caller, 'OpenDirect', { userIds: ['eve'] }), /USER_NOT_FOUND.*"eve"/);
   const { channel } = await team.call(caller, 'CreatePrivateChannel', { memberIds: ['bob'] });
-  await assert.rejects(team.call(caller, 'AddChannelMembers', { channelId: channel.channelId, userIds: ['eve'] }), /USER_NOT_FOUND.*"eve"/);
+  await assert.rejects(
+    team.call(caller, 'AddChannelMembers', { channelId: channel.channelId, userIds: ['eve'] }),
+    /USER_NOT_FOUND.*"eve"/,
+  );
 });

@@ -20,7 +20,9 @@ before(async () => {
   ({ team } = site);
   [follower] = team.cluster.followersOf(await team.cluster.leader());
 });
-afterEach(() => { site.provider.overrides = {}; });
+afterEach(() => {
+  site.provider.overrides = {};
+});
 after(() => site?.destroy());
 
 // On a follower, so that the leader judges every command too.
@@ -50,17 +52,34 @@ test('a new account gets a readable id from the first claim that has one', async
     [{ preferred_username: '1234' }, 'user'],
     [{ preferred_username: 'u123456', given_name: 'Åsa', family_name: 'Berg' }, 'asa-berg'],
     [{ preferred_username: 'Everyone' }, 'everyone2'],
-  ]) assert.equal((await logIn(person(claims))).userId, userId);
+  ])
+    assert.equal((await logIn(person(claims))).userId, userId);
 });
 
 test('anybody is suggested an id, in any script', async () => {
   for (const [name, userId] of [
-    ['Søren', 'soren'], [" --Ann  O'Brien--Smith. ", 'ann-obrien-smith'], ['Jose\u0301 Stra\u00dfe', 'jose-strasse'],
-    ['Юлия Ольга', 'yuliya-olga'], ['김민준', 'gimminjun'], ['さくら', 'sakura'], ['Νίκος', 'nikos'], ['𝓐𝓷𝓷', 'ann'],
-    ['_ann_b', 'ann_b'], ['42 club', 'user-42-club'], [`${'a'.repeat(31)} b`, 'a'.repeat(31)],
-    [`1${'a'.repeat(25)} bb`, `user-1${'a'.repeat(25)}`], ['x', ''], ['@ann', ''], ['🙂🙂', ''], ['', ''],
-    ['All', 'all2'], ['here', 'here2'], ['Channel', 'channel2'], ['everyone@example.com', 'everyone2'],
-  ]) assert.equal((await team.connect(follower, {}, 'SuggestUserId', { name })).userId ?? '', userId, name);
+    ['Søren', 'soren'],
+    [" --Ann  O'Brien--Smith. ", 'ann-obrien-smith'],
+    ['Jose\u0301 Stra\u00dfe', 'jose-strasse'],
+    ['Юлия Ольга', 'yuliya-olga'],
+    ['김민준', 'gimminjun'],
+    ['さくら', 'sakura'],
+    ['Νίκος', 'nikos'],
+    ['𝓐𝓷𝓷', 'ann'],
+    ['_ann_b', 'ann_b'],
+    ['42 club', 'user-42-club'],
+    [`${'a'.repeat(31)} b`, 'a'.repeat(31)],
+    [`1${'a'.repeat(25)} bb`, `user-1${'a'.repeat(25)}`],
+    ['x', ''],
+    ['@ann', ''],
+    ['🙂🙂', ''],
+    ['', ''],
+    ['All', 'all2'],
+    ['here', 'here2'],
+    ['Channel', 'channel2'],
+    ['everyone@example.com', 'everyone2'],
+  ])
+    assert.equal((await team.connect(follower, {}, 'SuggestUserId', { name })).userId ?? '', userId, name);
   assert.equal(await outcome({}, 'SuggestUserId', { name: 'a'.repeat(257) }), 'INVALID_ARGUMENT INVALID_FIELD');
 });
 
@@ -73,7 +92,8 @@ test('an admin links a subject, and every other way into the account ends', asyn
   const admin = new Person(team.cluster.dir);
   await admin.login('root', '-addr', follower.grpc);
   assert.equal((await admin.json('user', 'link', 'lena', first.sub)).user.isExternal, true);
-  for (const headers of [session, bearer(token), basic('lena', PASSWORD)]) assert.match(await outcome(headers, 'WhoAmI'), /^UNAUTHENTICATED/);
+  for (const headers of [session, bearer(token), basic('lena', PASSWORD)])
+    assert.match(await outcome(headers, 'WhoAmI'), /^UNAUTHENTICATED/);
   assert.equal(await outcome({}, 'Login', { userId: 'lena', password: PASSWORD }), 'UNAUTHENTICATED LOGIN_FAILED');
   assert.equal(await outcome({}, 'Register', { code: reset, password: PASSWORD }), 'PERMISSION_DENIED INVITE_INVALID');
   const login = await logIn(first);
@@ -108,7 +128,10 @@ test('a subject with an account, a bot and the last admin are refused both ways'
   assert.equal(await link('root', 'free'), 'FAILED_PRECONDITION LAST_ADMIN');
   assert.equal(await link('nobody', 'free'), 'NOT_FOUND USER_NOT_FOUND');
   assert.equal(await link('mia', ''), 'INVALID_ARGUMENT INVALID_FIELD');
-  assert.equal(await outcome(session, 'LinkIdentity', { userId: 'mia', subject: 'free' }), 'PERMISSION_DENIED FORBIDDEN');
+  assert.equal(
+    await outcome(session, 'LinkIdentity', { userId: 'mia', subject: 'free' }),
+    'PERMISSION_DENIED FORBIDDEN',
+  );
 
   assert.equal((await connect(await ticketOf(session), taken)).status, 409);
   assert.equal(await outcome(team.root, 'ConnectIdentity', { password: PASSWORD }), 'FAILED_PRECONDITION LAST_ADMIN');
@@ -126,7 +149,10 @@ test('a person connects single sign-on with the password, once', async () => {
   }
   const tab = browser();
   const { url } = (await tab.connect(ticket, { origin: PUBLIC_URL.slice(0, -1) })).json;
-  assert.deepEqual(['prompt', 'max_age'].map((name) => new URL(url).searchParams.get(name)), ['login', '0']);
+  assert.deepEqual(
+    ['prompt', 'max_age'].map((name) => new URL(url).searchParams.get(name)),
+    ['login', '0'],
+  );
   assert.ok(!url.includes(ticket));
   const claims = person({ roles: ['reader'] });
   [tab.node] = site.nodes.filter((node) => node !== follower);
@@ -177,9 +203,16 @@ test('a ticket works only for its account, in its session, and from the web UI',
   for (const identity of ['', 'a'.repeat(42), 'a'.repeat(44), ';'.repeat(43)]) {
     assert.equal((await tab.connect(ticket, { 'raftogram-identity': identity })).status, 400, identity);
   }
-  assert.equal((await tab.fetch(`/login/connect?ticket=${ticket}`, { headers: { 'raftogram-ticket': ticket } })).status, 405);
+  assert.equal(
+    (await tab.fetch(`/login/connect?ticket=${ticket}`, { headers: { 'raftogram-ticket': ticket } })).status,
+    405,
+  );
   assert.equal(tab.cookies.size, 0);
-  assert.equal((await browser().finish((await tab.connect(ticket)).json.url, person())).status, 400, 'in another browser');
+  assert.equal(
+    (await browser().finish((await tab.connect(ticket)).json.url, person())).status,
+    400,
+    'in another browser',
+  );
   const claims = person();
   const url = await tab.confirm(ticket, (await tab.identify(ticket, claims)).identity);
   await call(session, 'Logout');
@@ -202,7 +235,8 @@ test('a verified address claims the one enabled account that has it and was neve
     [person({ email: 'quinn.k@example.com', email_verified: 'false' })],
     [person({ email: 'quinn.k@example.com' }), { email: 'own@example.com', email_verified: true }],
     [verified('quinn.\u212a@example.com')], // the Kelvin sign, whose lower case is k
-  ]) assert.match((await logIn(claims, userinfo)).userId, /^someone/);
+  ])
+    assert.match((await logIn(claims, userinfo)).userId, /^someone/);
   const user = await userOf((await logIn(person(), { email: 'quinn.k@example.com', email_verified: true })).token);
   assert.deepEqual([user.userId, user.email, user.roles], ['quinn', 'quinn.k@example.com', ['member']]);
   assert.notEqual((await logIn(verified('quinn.k@example.com'))).userId, 'quinn');
@@ -230,7 +264,11 @@ test('an access token claims no account, and makes no second one', async () => {
 test('a token of such a person is limited, and opens IRC and raftogramctl', async (t) => {
   const { token: session, userId } = await logIn(person());
   const create = (ttlMs) => call(bearer(session), 'CreateToken', { ttlMs });
-  for (const [ttlMs, expectedMs] of [[0, WEEK_MS], [2 * WEEK_MS, WEEK_MS], [3600000, 3600000]]) {
+  for (const [ttlMs, expectedMs] of [
+    [0, WEEK_MS],
+    [2 * WEEK_MS, WEEK_MS],
+    [3600000, 3600000],
+  ]) {
     assert.ok(Math.abs((await create(ttlMs)).expiresUnixMs - Date.now() - expectedMs) < 600000);
   }
   const { token } = await create(0);
@@ -254,7 +292,10 @@ test('an erased person cannot log in again, and gets no new account', async () =
   await call(team.root, 'SetDisabled', { userId, isDisabled: true });
   await call(team.root, 'EraseUser', { userId });
   assert.equal((await logIn(claims)).status, 403);
-  assert.deepEqual((await call(team.root, 'ListUsers', { prefix: 'erased' })).users.map((user) => [user.isErased, user.isExternal]), [[true, false]]);
+  assert.deepEqual(
+    (await call(team.root, 'ListUsers', { prefix: 'erased' })).users.map((user) => [user.isErased, user.isExternal]),
+    [[true, false]],
+  );
   assert.equal((await logIn(person({ preferred_username: 'erased' }))).userId, 'erased2');
 });
 
@@ -269,11 +310,16 @@ test('the keys of a roles object count, and a login without roles is logged', as
 });
 
 test('a failing userinfo ends a login only if a configured claim is missing', async () => {
-  for (const respond of [(response) => sendJson(response, {}, 401), (response) => response.end('<html>'), (response) => response.destroy()]) {
+  for (const respond of [
+    (response) => sendJson(response, {}, 401),
+    (response) => response.end('<html>'),
+    (response) => response.destroy(),
+  ]) {
     site.provider.overrides['/userinfo'] = respond;
     const address = { email: 'e@example.com', email_verified: false };
     assert.equal((await logIn(person(address))).status, 200);
-    for (const claims of [{ ...address, roles: undefined }, { email: address.email }, {}]) assert.equal((await logIn(person(claims))).status, 503);
+    for (const claims of [{ ...address, roles: undefined }, { email: address.email }, {}])
+      assert.equal((await logIn(person(claims))).status, 503);
   }
 });
 
@@ -313,7 +359,10 @@ test('accounts and blocks follow the provider to a new URL, and the new keys are
   assert.equal((await logIn(early)).userId, ids[0]);
   await expectRefusals();
   await team.join('tess');
-  assert.equal(await outcome(team.root, 'LinkIdentity', { userId: 'tess', subject: linked.sub }), 'ALREADY_EXISTS IDENTITY_TAKEN');
+  assert.equal(
+    await outcome(team.root, 'LinkIdentity', { userId: 'tess', subject: linked.sub }),
+    'ALREADY_EXISTS IDENTITY_TAKEN',
+  );
 
   await site.reconfigure(', username_claims: [login]');
   await expectRefusals();

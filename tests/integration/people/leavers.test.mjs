@@ -27,17 +27,40 @@ describe('leavers', () => {
   const outcome = (...args) => outcomeOf(call(...args));
   const disable = (userId, isDisabled = true) => call(team.root, 'SetDisabled', { userId, isDisabled });
   const post = async ({ path }) => (await exchange(follower, path, { method: 'POST', body: 'alert' })).status;
-  const pausedCount = (count) => until(`${count} paused hooks`, async () => count === valueOf(
-    parseMetrics((await exchange(team.cluster.knownLeader, '/metrics', { headers: team.operator })).text), 'raftogram_hooks_paused'));
-  const run = (caller, args, options) => ctl([...args, '-addr', follower.grpc, '-timeout', '30s',
-    '-token-file', saveSecret(team.cluster.dir, 'token', caller.authorization.replace('Bearer ', ''))], options);
-  const room = async (owner, memberIds) => (await call(owner, 'CreatePrivateChannel', { name: 'plans', memberIds })).channel.channelId;
+  const pausedCount = (count) =>
+    until(
+      `${count} paused hooks`,
+      async () =>
+        count ===
+        valueOf(
+          parseMetrics((await exchange(team.cluster.knownLeader, '/metrics', { headers: team.operator })).text),
+          'raftogram_hooks_paused',
+        ),
+    );
+  const run = (caller, args, options) =>
+    ctl(
+      [
+        ...args,
+        '-addr',
+        follower.grpc,
+        '-timeout',
+        '30s',
+        '-token-file',
+        saveSecret(team.cluster.dir, 'token', caller.authorization.replace('Bearer ', '')),
+      ],
+      options,
+    );
+  const room = async (owner, memberIds) =>
+    (await call(owner, 'CreatePrivateChannel', { name: 'plans', memberIds })).channel.channelId;
   const ownerOf = async (caller, channelId) =>
     (await call(caller, 'ListChannelMembers', { channelId })).members.find(({ isOwner }) => isOwner).userId;
 
   before(async () => {
     receiver = await HookReceiver.start();
-    team = await Team.create({ auth: ROLES, extra: `webhooks: {allowed_hosts: ["${receiver.host}"], max_incoming_per_user: 2}` });
+    team = await Team.create({
+      auth: ROLES,
+      extra: `webhooks: {allowed_hosts: ["${receiver.host}"], max_incoming_per_user: 2}`,
+    });
     await team.start();
     [follower] = team.cluster.followersOf(await team.cluster.leader());
     heir = await team.join('heir', ['keeper']);
@@ -74,15 +97,22 @@ describe('leavers', () => {
   test('paused hooks are reported, logged and counted, and go on with the same secrets once adopted', async () => {
     const ann = await team.join('ann', ['keeper']);
     const incoming = await call(ann, 'CreateIncomingHook', { channelId: 'a', name: 'alerts' });
-    const outgoing = await call(ann, 'CreateOutgoingHook', { channelId: 'a', name: 'mirror', url: `${receiver.origin}/hers` });
+    const outgoing = await call(ann, 'CreateOutgoingHook', {
+      channelId: 'a',
+      name: 'mirror',
+      url: `${receiver.origin}/hers`,
+    });
     assert.equal(await outcome(heir, 'AdoptHook', { hookId: incoming.hookId }), 'FAILED_PRECONDITION HOOK_NOT_PAUSED');
 
     const { pausedHooks } = await disable('ann');
     assert.deepEqual(pausedHooks, (await call(team.root, 'ListHooks', { creatorId: 'ann' })).hooks);
-    assert.deepEqual(pausedHooks.map(({ name, channelId, isPaused }) => [name, channelId, isPaused]).sort(),
-      [['alerts', 'a', true], ['mirror', 'a', true]]);
+    assert.deepEqual(pausedHooks.map(({ name, channelId, isPaused }) => [name, channelId, isPaused]).sort(), [
+      ['alerts', 'a', true],
+      ['mirror', 'a', true],
+    ]);
     await pausedCount(2);
-    for (const { hookId } of pausedHooks) await team.cluster.knownLeader.process.event('hook_paused', { hook_id: hookId, creator_id: 'ann' });
+    for (const { hookId } of pausedHooks)
+      await team.cluster.knownLeader.process.event('hook_paused', { hook_id: hookId, creator_id: 'ann' });
     assert.equal(await post(incoming), 403);
     await call(heir, 'SendMessage', { channelId: 'a', payload: Buffer.from('while paused') });
 
@@ -95,7 +125,8 @@ describe('leavers', () => {
       [heir, { hookId: incoming.hookId, url }, 'INVALID_ARGUMENT INVALID_FIELD'],
       [heir, { hookId: outgoing.hookId }, 'INVALID_ARGUMENT INVALID_FIELD'],
       [heir, { hookId: outgoing.hookId, url: 'http://127.0.0.1:1/' }, 'PERMISSION_DENIED HOST_NOT_ALLOWED'],
-    ]) assert.equal(await outcome(caller, 'AdoptHook', request), expected, JSON.stringify(request));
+    ])
+      assert.equal(await outcome(caller, 'AdoptHook', request), expected, JSON.stringify(request));
 
     await run(heir, ['hook', 'adopt', incoming.hookId]);
     await run(watcher, ['hook', 'adopt', outgoing.hookId, '-'], { input: url });
@@ -122,7 +153,10 @@ describe('leavers', () => {
     assert.equal(await outcome(team.root, 'AdoptHook', { hookId: hooks[0].hookId }), 'NOT_FOUND HOOK_NOT_FOUND');
     assert.deepEqual([await adopt(hooks[0]), await adopt(hooks[1])], ['OK', 'RESOURCE_EXHAUSTED TOO_MANY_HOOKS']);
     assert.deepEqual([await post(hooks[0]), await post(hooks[1])], [200, 403]);
-    assert.deepEqual((await disable('pia')).pausedHooks.map((hook) => [hook.name, hook.channelId]), [['two', '']]);
+    assert.deepEqual(
+      (await disable('pia')).pausedHooks.map((hook) => [hook.name, hook.channelId]),
+      [['two', '']],
+    );
   });
 
   test("an admin sees a leaver's channels, the tokens that they made for bots, and the uses left of an invite", async () => {
@@ -137,12 +171,19 @@ describe('leavers', () => {
     const hook = await call(ada, 'CreateIncomingHook', { channelId: 'a', name: 'builds' });
     const code = await team.invite({ maxUses: 3 }, ada);
     await call({}, 'Register', { code, userId: 'guest', password: 'long enough' });
-    const invites = async () => (await call(steward, 'ListTokens', { userId: 'ada' })).tokens.filter(({ kind }) => kind === 'INVITE');
-    assert.deepEqual((await invites()).map(({ usesLeft }) => usesLeft), [2]);
+    const invites = async () =>
+      (await call(steward, 'ListTokens', { userId: 'ada' })).tokens.filter(({ kind }) => kind === 'INVITE');
+    assert.deepEqual(
+      (await invites()).map(({ usesLeft }) => usesLeft),
+      [2],
+    );
 
     const seen = await call(steward, 'ListHandovers', { userId: 'ada' });
     assert.deepEqual(seen.channels, [{ channelId, name: 'plans', memberCount: 3, successorId: 'heir' }]);
-    assert.deepEqual(seen.botTokens.map(({ botId, token, isCreatorKnown }) => [botId, token.tokenId, isCreatorKnown]), [['robot', tokenId, true]]);
+    assert.deepEqual(
+      seen.botTokens.map(({ botId, token, isCreatorKnown }) => [botId, token.tokenId, isCreatorKnown]),
+      [['robot', tokenId, true]],
+    );
     const unseen = await call(team.root, 'ListHandovers', { userId: 'ada' });
     assert.deepEqual([unseen.channels, unseen.hiddenChannelCount], [[], 1]);
 

@@ -15,29 +15,45 @@ const FORBIDDEN = 'PERMISSION_DENIED FORBIDDEN';
 const REFUSED = 'PERMISSION_DENIED CHANNEL_RESTRICTED';
 const RESTRICTED = 'RESTRICTED';
 const OPEN = { posting: 'ANYONE', replying: 'ANYONE', mentioningEveryone: 'ANYONE', curating: 'ANYONE', posterIds: [] };
-const ROLES = { ann: 'maker', bob: 'maker', cy: 'member', max: 'keeper', pat: 'warden', bridge: 'bridge', otto: 'outsider' };
+const ROLES = {
+  ann: 'maker',
+  bob: 'maker',
+  cy: 'member',
+  max: 'keeper',
+  pat: 'warden',
+  bridge: 'bridge',
+  otto: 'outsider',
+};
 const users = {};
 let team;
 let leader;
 let follower;
 
 before(async () => {
-  team = await (await Team.create({ irc: true, extra: 'mcp: {enabled: true}', auth: `    maker: {channels: {"*": [read, send, create]}, conversations: [create]}
+  team = await (
+    await Team.create({
+      irc: true,
+      extra: 'mcp: {enabled: true}',
+      auth: `    maker: {channels: {"*": [read, send, create]}, conversations: [create]}
     keeper: {channels: {"*": [read, send, manage]}}
     warden: {conversations: [manage]}
     bridge: {channels: {"*": [read, send, send_as]}}
-    outsider: {channels: {"elsewhere": [read]}}` })).start();
+    outsider: {channels: {"elsewhere": [read]}}`,
+    })
+  ).start();
   for (const [who, role] of Object.entries(ROLES)) users[who] = await team.join(who, [role]);
   leader = team.cluster.knownLeader;
   [follower] = team.cluster.followersOf(leader);
 });
 after(() => team.destroy());
 
-const call = (who, method, request, node = follower) => team.grpc(node, users[who], method, request, { isSteady: true });
+const call = (who, method, request, node = follower) =>
+  team.grpc(node, users[who], method, request, { isSteady: true });
 const create = async (channelId) => (await call('ann', 'CreateChannel', { channelId })).channelId;
 const set = (who, channelId, policy, node) => call(who, 'SetChannelPolicy', { channelId, policy }, node);
 const message = (channelId, text, more) => ({ channelId, payload: base64(text), ...more });
-const say = (who, channelId, text = 'hello', more = {}) => outcomeOf(call(who, 'SendMessage', message(channelId, text, more)));
+const say = (who, channelId, text = 'hello', more = {}) =>
+  outcomeOf(call(who, 'SendMessage', message(channelId, text, more)));
 const history = async (channelId) => (await call('ann', 'ReadHistory', { channelId })).messages;
 const listed = async (who, prefix) => (await call(who, 'ListChannels', { prefix })).channels[0];
 const tokenOf = (who) => users[who].authorization.slice('Bearer '.length);
@@ -54,7 +70,10 @@ async function publish(who, node, channelId, texts) {
   const frameOf = (text, i) => ({ frame: i + 1, messages: [message(channelId, text)] });
   const stream = await openStream(team, 'grpc', node, users[who], 'Publish', frameOf(texts[0], 0));
   texts.slice(1).forEach((text, i) => stream.call.write(frameOf(text, i + 1)));
-  await stream.until('all responses', () => stream.refusal || Number(stream.responses.at(-1)?.ackedFrame) === texts.length);
+  await stream.until(
+    'all responses',
+    () => stream.refusal || Number(stream.responses.at(-1)?.ackedFrame) === texts.length,
+  );
   const outcome = stream.refusal?.outcome ?? 'OK';
   stream.call.cancel();
   return outcome;
@@ -62,11 +81,21 @@ async function publish(who, node, channelId, texts) {
 
 test('only managers and posters post, on every protocol', async (t) => {
   const channelId = await restricted('news', { posting: RESTRICTED, posterIds: ['cy', 'cy'] });
-  assert.deepEqual([await say('max', channelId), await say('ann', channelId), await say('cy', channelId)], ['OK', 'OK', 'OK']);
+  assert.deepEqual(
+    [await say('max', channelId), await say('ann', channelId), await say('cy', channelId)],
+    ['OK', 'OK', 'OK'],
+  );
   for (const protocol of ['grpc', 'connect', 'ws']) {
-    assert.equal(await outcomeOf(team[protocol](follower, users.bob, 'SendMessage', message(channelId, 'no'))), REFUSED, protocol);
+    assert.equal(
+      await outcomeOf(team[protocol](follower, users.bob, 'SendMessage', message(channelId, 'no'))),
+      REFUSED,
+      protocol,
+    );
   }
-  assert.equal(await outcomeOf(call('bob', 'SendMessages', { messages: [message('a', 'no'), message(channelId, 'no')] })), REFUSED);
+  assert.equal(
+    await outcomeOf(call('bob', 'SendMessages', { messages: [message('a', 'no'), message(channelId, 'no')] })),
+    REFUSED,
+  );
   assert.deepEqual(await history('a'), []);
   assert.equal(await outcomeOf(callTool(follower, users.bob, 'send_message', { channelId, text: 'no' })), REFUSED);
   for (const node of [leader, follower]) assert.equal(await publish('bob', node, channelId, ['no', 'no']), REFUSED);
@@ -81,7 +110,13 @@ test('only managers and posters post, on every protocol', async (t) => {
 
 test('the sender counts, not the author', async () => {
   const channelId = await restricted('bridged', { posting: RESTRICTED, posterIds: ['cy'] });
-  assert.deepEqual([await say('bridge', channelId, 'no', { authorId: 'cy' }), await say('bridge', channelId, 'no', { authorId: 'max' })], [REFUSED, REFUSED]);
+  assert.deepEqual(
+    [
+      await say('bridge', channelId, 'no', { authorId: 'cy' }),
+      await say('bridge', channelId, 'no', { authorId: 'max' }),
+    ],
+    [REFUSED, REFUSED],
+  );
   await set('max', channelId, { posting: RESTRICTED, posterIds: ['bridge'] });
   assert.equal(await say('bridge', channelId, 'yes', { authorId: 'bob' }), 'OK');
 });
@@ -102,10 +137,16 @@ test('each rule covers its own, and reactions, edits and deletions stay open', a
     react: () => say('bob', channelId, 'x', { kind: 'REACTION', targetSequence: 1 }),
     edit: () => say('bob', channelId, 'edited', { kind: 'EDIT', targetSequence: 1 }),
   };
-  const covered = { posting: ['post', 'quote', 'both'], replying: ['reply', 'toReply'], mentioningEveryone: [], curating: ['topic', 'pin', 'unpin'] };
+  const covered = {
+    posting: ['post', 'quote', 'both'],
+    replying: ['reply', 'toReply'],
+    mentioningEveryone: [],
+    curating: ['topic', 'pin', 'unpin'],
+  };
   for (const [rule, names] of Object.entries(covered)) {
     await set('max', channelId, { [rule]: RESTRICTED });
-    for (const [name, attempt] of Object.entries(attempts)) assert.equal(await attempt(), names.includes(name) ? REFUSED : 'OK', `${name} under ${rule}`);
+    for (const [name, attempt] of Object.entries(attempts))
+      assert.equal(await attempt(), names.includes(name) ? REFUSED : 'OK', `${name} under ${rule}`);
   }
   await set('max', channelId, { posting: RESTRICTED, replying: RESTRICTED, curating: RESTRICTED });
   await call('max', 'SetTopic', { channelId, topic: 'theirs' });
@@ -126,7 +167,10 @@ test('a deletion cannot carry a text past a policy', async () => {
   const remove = (who, targetSequence, text) => say(who, channelId, text, { kind: 'DELETE', targetSequence });
   assert.equal(await remove('bob', 2, 'an announcement'), REFUSED);
   assert.equal((await history(channelId))[1].isDeleted, false);
-  assert.deepEqual([await remove('bob', 2, ''), await remove('bob', 3, 'in the thread'), await remove('ann', 1, 'by a manager')], ['OK', 'OK', 'OK']);
+  assert.deepEqual(
+    [await remove('bob', 2, ''), await remove('bob', 3, 'in the thread'), await remove('ann', 1, 'by a manager')],
+    ['OK', 'OK', 'OK'],
+  );
 });
 
 test('a restricted mention of everyone is stored without it, also in an edit', async () => {
@@ -136,10 +180,22 @@ test('a restricted mention of everyone is stored without it, also in an edit', a
   await say('bob', channelId, 'here', { mentioned: { isHere: true } });
   await say('bob', channelId, '@all', { kind: 'EDIT', targetSequence: 3 });
   await say('max', channelId, '@channel');
-  assert.deepEqual((await history(channelId)).slice(1).map(({ mentioned }) => [mentioned.isEveryone, mentioned.isHere, mentioned.userIds]),
-    [[false, false, ['ann']], [false, false, []], [false, false, []], [true, false, []]]);
+  assert.deepEqual(
+    (await history(channelId))
+      .slice(1)
+      .map(({ mentioned }) => [mentioned.isEveryone, mentioned.isHere, mentioned.userIds]),
+    [
+      [false, false, ['ann']],
+      [false, false, []],
+      [false, false, []],
+      [true, false, []],
+    ],
+  );
   const { items } = await call('cy', 'ListInbox', {});
-  assert.deepEqual(items.map((item) => Number(item.message.sequence)), [5]);
+  assert.deepEqual(
+    items.map((item) => Number(item.message.sequence)),
+    [5],
+  );
   const { rows } = await call('cy', 'ListUnread', { joinedOnly: true });
   assert.equal(Number(rows.find((row) => row.channelId === channelId).mentions), 1);
 });
@@ -148,19 +204,39 @@ test('incoming hooks are exempt', async () => {
   const channelId = await restricted('alerts', { posting: RESTRICTED, mentioningEveryone: RESTRICTED });
   const { path } = await call('max', 'CreateIncomingHook', { channelId, name: 'ci' });
   const body = JSON.stringify({ text: '<!channel> down' });
-  assert.equal((await exchange(follower, path, { method: 'POST', headers: { 'content-type': 'application/json' }, body })).status, 200);
+  assert.equal(
+    (await exchange(follower, path, { method: 'POST', headers: { 'content-type': 'application/json' }, body })).status,
+    200,
+  );
   assert.equal((await history(channelId)).at(-1).mentioned.isEveryone, true);
 });
 
 test('a creator restricts posting only while alone, and cannot undo what a holder of manage has set', async () => {
   const channelId = await create('own');
-  const outcomes = (...steps) => steps.reduce(async (list, [who, policy]) => [...await list, await outcomeOf(set(who, channelId, policy))], []);
+  const outcomes = (...steps) =>
+    steps.reduce(async (list, [who, policy]) => [...(await list), await outcomeOf(set(who, channelId, policy))], []);
   await say('ann', channelId);
   await say('bob', channelId, 'x', { kind: 'REACTION', targetSequence: 1 });
-  assert.deepEqual(await outcomes(['bob', {}], ['cy', {}], ['otto', {}], ['ann', { posting: RESTRICTED }]), [FORBIDDEN, FORBIDDEN, 'NOT_FOUND CHANNEL_NOT_FOUND', 'OK']);
+  assert.deepEqual(await outcomes(['bob', {}], ['cy', {}], ['otto', {}], ['ann', { posting: RESTRICTED }]), [
+    FORBIDDEN,
+    FORBIDDEN,
+    'NOT_FOUND CHANNEL_NOT_FOUND',
+    'OK',
+  ]);
   await say('bob', channelId, 'reply', { targetSequence: 1, inThread: true });
-  assert.deepEqual(await outcomes(['ann', { posting: RESTRICTED, curating: RESTRICTED }], ['ann', {}], ['ann', { posting: RESTRICTED }], ['ann', { replying: RESTRICTED }]), ['OK', 'OK', FORBIDDEN, 'OK']);
-  assert.deepEqual(await outcomes(['max', { posting: RESTRICTED }], ['ann', {}], ['ann', undefined], ['max', undefined], ['ann', {}]), ['OK', FORBIDDEN, FORBIDDEN, 'OK', 'OK']);
+  assert.deepEqual(
+    await outcomes(
+      ['ann', { posting: RESTRICTED, curating: RESTRICTED }],
+      ['ann', {}],
+      ['ann', { posting: RESTRICTED }],
+      ['ann', { replying: RESTRICTED }],
+    ),
+    ['OK', 'OK', FORBIDDEN, 'OK'],
+  );
+  assert.deepEqual(
+    await outcomes(['max', { posting: RESTRICTED }], ['ann', {}], ['ann', undefined], ['max', undefined], ['ann', {}]),
+    ['OK', FORBIDDEN, FORBIDDEN, 'OK', 'OK'],
+  );
   await call('max', 'SetChannelDefault', { channelId, isDefault: true });
   assert.deepEqual(await outcomes(['ann', {}], ['max', { posting: RESTRICTED }]), [FORBIDDEN, 'OK']);
   assert.equal(await say('ann', channelId), REFUSED);
@@ -171,10 +247,24 @@ test('a private channel is managed by its owner and by conversations: [manage], 
   const { channelId } = (await call('ann', 'CreatePrivateChannel', { memberIds: ['bob', 'max'] })).channel;
   await say('bob', channelId);
   const policy = { posting: RESTRICTED };
-  assert.deepEqual(await Promise.all(['bob', 'max', 'pat', 'ann'].map((who) => outcomeOf(set(who, channelId, policy)))), [FORBIDDEN, FORBIDDEN, 'OK', 'OK']);
-  for (const who of ['cy', 'otto', 'bridge']) assert.equal(await outcomeOf(set(who, channelId, policy)), await outcomeOf(set(who, `pv${'0'.repeat(32)}`, policy)));
-  assert.deepEqual(await Promise.all(['ann', 'bob', 'max'].map((who) => say(who, channelId))), ['OK', REFUSED, REFUSED]);
-  assert.deepEqual(await Promise.all(['ann', 'bob', 'max'].map(async (who) => (await listed(who, channelId)).isManager)), [true, undefined, undefined]);
+  assert.deepEqual(
+    await Promise.all(['bob', 'max', 'pat', 'ann'].map((who) => outcomeOf(set(who, channelId, policy)))),
+    [FORBIDDEN, FORBIDDEN, 'OK', 'OK'],
+  );
+  for (const who of ['cy', 'otto', 'bridge'])
+    assert.equal(
+      await outcomeOf(set(who, channelId, policy)),
+      await outcomeOf(set(who, `pv${'0'.repeat(32)}`, policy)),
+    );
+  assert.deepEqual(await Promise.all(['ann', 'bob', 'max'].map((who) => say(who, channelId))), [
+    'OK',
+    REFUSED,
+    REFUSED,
+  ]);
+  assert.deepEqual(
+    await Promise.all(['ann', 'bob', 'max'].map(async (who) => (await listed(who, channelId)).isManager)),
+    [true, undefined, undefined],
+  );
   const direct = (await call('ann', 'OpenDirect', { userIds: ['bob'] })).channel;
   assert.equal(await outcomeOf(set('ann', direct.channelId, policy)), 'FAILED_PRECONDITION DIRECT_CHANNEL');
 });
@@ -190,7 +280,10 @@ test('responses and watchers show the policy, and who manages the channel', asyn
   const { channel } = await set('max', channelId, policy);
   assert.deepEqual([channel.policy, channel.isManager], [policy, true]);
   await watch.until('the policy', () => watch.list.get(channelId).channel.policy);
-  assert.deepEqual([watch.list.get(channelId).channel.policy, watch.list.get(channelId).channel.isManager], [policy, true]);
+  assert.deepEqual(
+    [watch.list.get(channelId).channel.policy, watch.list.get(channelId).channel.isManager],
+    [policy, true],
+  );
   const joined = (await call('bob', 'JoinChannel', { channelId })).channel;
   assert.deepEqual([joined.policy, joined.isManager], [policy, undefined]);
   for (const bad of [{ posterIds: [...posterIds, 'one more'] }, { posterIds: [''] }, { posting: 2 }]) {
@@ -216,12 +309,22 @@ test('a stream stores nothing after the frame that a new policy refuses', async 
 test('a manager posts through a restarted node, in the order of the calls', async (t) => {
   const ordered = Array.from({ length: 8 }, (_, i) => `ordered${i}`);
   const ids = ['unary', 'frames', 'loud', 'topic', ...ordered];
-  for (const channelId of ids) await restricted(channelId, { [{ loud: 'mentioningEveryone', topic: 'curating' }[channelId] ?? 'posting']: RESTRICTED });
+  for (const channelId of ids)
+    await restricted(channelId, {
+      [{ loud: 'mentioningEveryone', topic: 'curating' }[channelId] ?? 'posting']: RESTRICTED,
+    });
   await team.call(team.operator, 'Compact', {});
   await follower.process.stop();
   team.cluster.startNode(follower.index);
   await team.cluster.ready(follower);
-  assert.deepEqual([await say('max', 'unary'), await say('max', 'loud', '@channel'), await publish('max', follower, 'frames', ['1', '2', '3'])], ['OK', 'OK', 'OK']);
+  assert.deepEqual(
+    [
+      await say('max', 'unary'),
+      await say('max', 'loud', '@channel'),
+      await publish('max', follower, 'frames', ['1', '2', '3']),
+    ],
+    ['OK', 'OK', 'OK'],
+  );
   await call('max', 'SetTopic', { channelId: 'topic', topic: 'mine' });
   assert.equal((await history('loud')).at(-1).mentioned.isEveryone, true);
   assert.deepEqual((await history('frames')).map(textOf), ['first', '1', '2', '3']);
@@ -235,7 +338,10 @@ test('a manager posts through a restarted node, in the order of the calls', asyn
       sends.push(callOn(ws, 'SendMessage', message(channelId, String(i))));
       await callOn(ws, 'WhoAmI', {}); // so that some are sent while the first ones are applied
     }
-    assert.deepEqual((await Promise.all(sends)).map(({ sequence }) => Number(sequence)), sends.map((_, i) => i + 2));
+    assert.deepEqual(
+      (await Promise.all(sends)).map(({ sequence }) => Number(sequence)),
+      sends.map((_, i) => i + 2),
+    );
   }
 });
 
@@ -251,13 +357,18 @@ test('the sends of a connection keep their order while its caller loses a role',
       await setRoles('member', 'reader');
       const sends = [];
       let count = 200;
-      const changed = setRoles('member').then(() => { count = sends.length + 20; });
+      const changed = setRoles('member').then(() => {
+        count = sends.length + 20;
+      });
       while (sends.length < count) {
         sends.push(callOn(ws, 'SendMessage', message(channelId, 'x')));
         await callOn(ws, 'GetLoginOptions', {}); // needs no consensus, so several sends are in flight
       }
       const sequences = (await Promise.all(sends)).map(({ sequence }) => Number(sequence));
-      assert.deepEqual(sequences, sequences.map((_, i) => sequences[0] + i));
+      assert.deepEqual(
+        sequences,
+        sequences.map((_, i) => sequences[0] + i),
+      );
       await changed;
     }
   }
@@ -265,13 +376,26 @@ test('the sends of a connection keep their order while its caller loses a role',
 
 test('raftogramctl shows and changes it', async () => {
   const channelId = await create('ctl');
-  const flags = ['-addr', follower.grpc, '-timeout', '30s', '-token-file', saveSecret(team.cluster.dir, 'max.token', tokenOf('max'))];
+  const flags = [
+    '-addr',
+    follower.grpc,
+    '-timeout',
+    '30s',
+    '-token-file',
+    saveSecret(team.cluster.dir, 'max.token', tokenOf('max')),
+  ];
   const run = (...args) => ctl([...flags, 'channel', 'policy', channelId, ...args]);
   assert.match((await run('posters=bob,typo,cy')).stderr, /^No account has the id "typo"[^\n]*\n$/);
   assert.equal((await run('posting=restricted', 'posters=bob,cy')).stderr, '');
   await run('everyone=restricted');
-  assert.match((await run()).stdout, /^RULE.*\nposting +restricted\nreplying +anyone\neveryone +restricted\ncurating +anyone\nposters +bob,cy\n$/);
-  assert.deepEqual(JSON.parse((await run('posters=', 'everyone=anyone', '-o', 'json')).stdout), { ...OPEN, posting: RESTRICTED });
+  assert.match(
+    (await run()).stdout,
+    /^RULE.*\nposting +restricted\nreplying +anyone\neveryone +restricted\ncurating +anyone\nposters +bob,cy\n$/,
+  );
+  assert.deepEqual(JSON.parse((await run('posters=', 'everyone=anyone', '-o', 'json')).stdout), {
+    ...OPEN,
+    posting: RESTRICTED,
+  });
   await ctl([...flags, 'channel', 'policy', channelId, 'posting=some'], { code: 2 });
   await run('none');
   assert.equal((await listed('max', channelId)).policy, undefined);
@@ -289,10 +413,18 @@ test('without logins everybody is a manager', async (t) => {
   cluster.startAll();
   const client = cluster.client(await cluster.leader());
   await client.createChannel({ channelId: 'a' });
-  const { channel } = await client.call(client.messenger, 'SetChannelPolicy', { channelId: 'a', policy: { posting: RESTRICTED } });
+  const { channel } = await client.call(client.messenger, 'SetChannelPolicy', {
+    channelId: 'a',
+    policy: { posting: RESTRICTED },
+  });
   assert.deepEqual([channel.policy.posting, channel.isManager], [RESTRICTED, true]);
   assert.equal(Number((await client.send({ channelId: 'a', payload: Buffer.from('hello') })).sequence), 1);
   await client.createChannel({ channelId: 'b' });
-  const { results } = await client.call(client.messenger, 'SendMessages', { messages: [{ channelId: 'b' }, { channelId: 'a' }] });
-  assert.deepEqual(results.map(({ sequence }) => Number(sequence)), [1, 2]);
+  const { results } = await client.call(client.messenger, 'SendMessages', {
+    messages: [{ channelId: 'b' }, { channelId: 'a' }],
+  });
+  assert.deepEqual(
+    results.map(({ sequence }) => Number(sequence)),
+    [1, 2],
+  );
 });

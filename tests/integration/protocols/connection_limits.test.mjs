@@ -51,8 +51,10 @@ test('a call beyond limits.max_calls_per_connection is refused instead of waitin
   // More than HTTP/2 lets the client begin at once.
   const excess = subscribe(200);
   await until('the refusals', () => excess.every(({ isEnded }) => isEnded));
-  assert.deepEqual(new Set(excess.map(({ error }) => `${grpc.status[error.code]} ${errorDetails(error).info?.reason}`)),
-    new Set(['RESOURCE_EXHAUSTED OVERLOADED']));
+  assert.deepEqual(
+    new Set(excess.map(({ error }) => `${grpc.status[error.code]} ${errorDetails(error).info?.reason}`)),
+    new Set(['RESOURCE_EXHAUSTED OVERLOADED']),
+  );
   admitted[0].cancel();
   await until('the place that became free', () => client.history({ channelId }));
 });
@@ -72,7 +74,11 @@ test('limits.max_connections is lowered to what the descriptors allow, and that 
   assert.match(cause, /open files/);
   assert.ok(limit > 512 && limit < 1024, `${limit}`);
   while (sockets.length < limit) {
-    sockets.push(...await Promise.all(Array.from({ length: Math.min(limit - sockets.length, 100) }, () => WsClient.open(node.http))));
+    sockets.push(
+      ...(await Promise.all(
+        Array.from({ length: Math.min(limit - sockets.length, 100) }, () => WsClient.open(node.http)),
+      )),
+    );
   }
   await assert.rejects(WsClient.open(node.http), { status: 503 });
   assert.equal((await exchange(node, '/livez', { agent: false })).status, 200);

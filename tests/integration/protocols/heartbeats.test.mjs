@@ -17,14 +17,20 @@ describe('discovery and heartbeats', () => {
     const meta = new grpc.Metadata();
     for (const [key, value] of Object.entries(metadata)) meta.set(key, value);
     const seen = { responses: [], stream: cluster.client(node).messenger[method](request, meta) };
-    seen.stream.on('metadata', (headers) => { seen.headers = headers.getMap(); });
+    seen.stream.on('metadata', (headers) => {
+      seen.headers = headers.getMap();
+    });
     seen.stream.on('data', (response) => seen.responses.push(response));
-    seen.stream.on('error', (error) => { seen.error = error; });
+    seen.stream.on('error', (error) => {
+      seen.error = error;
+    });
     return seen;
   }
   const discover = (node) => cluster.client(node).call(cluster.client(node).cluster, 'Discover', {});
-  const send = (number) => cluster.client(leader).send(
-    { channelId: 'a', payload: Buffer.alloc(20000, number), clientMessageId: `m${number}` });
+  const send = (number) =>
+    cluster
+      .client(leader)
+      .send({ channelId: 'a', payload: Buffer.alloc(20000, number), clientMessageId: `m${number}` });
 
   before(async () => {
     cluster = await Cluster.start();
@@ -42,7 +48,10 @@ describe('discovery and heartbeats', () => {
       const response = await discover(follower);
       return response.hasQuorum && response;
     });
-    assert.deepEqual(found.nodes, members.map(({ nodeId, grpcAddr, httpAddr }) => ({ nodeId, grpcAddr, httpAddr, isReplica: false })));
+    assert.deepEqual(
+      found.nodes,
+      members.map(({ nodeId, grpcAddr, httpAddr }) => ({ nodeId, grpcAddr, httpAddr, isReplica: false })),
+    );
     assert.deepEqual([found.nodeId, found.clusterId, found.subject], [follower.id, clusterId, '']);
     assert.ok(members.some(({ nodeId }) => nodeId === found.leaderId));
   });
@@ -53,7 +62,10 @@ describe('discovery and heartbeats', () => {
     const watch = open(follower, 'WatchChannels', {}, BEATING);
     await until('heartbeats', () => beating.responses.length >= 3 && watch.responses.length >= 4 && plain.headers);
     assert.deepEqual(plain.responses, []);
-    assert.deepEqual(beating.responses.flatMap(({ messages }) => messages), []);
+    assert.deepEqual(
+      beating.responses.flatMap(({ messages }) => messages),
+      [],
+    );
     assert.equal(watch.responses.filter(({ isComplete }) => isComplete).length, 1);
     for (const { headers } of [plain, beating, watch]) assert.equal(headers['raftogram-cluster-id'], clusterId);
     assert.equal(plain.headers['raftogram-last-sequence'], '1');
@@ -66,7 +78,10 @@ describe('discovery and heartbeats', () => {
     const seen = open(follower, 'Subscribe', { channelId: 'a' }, BEATING);
     const messages = () => seen.responses.flatMap((response) => response.messages);
     await until('all, then a heartbeat', () => messages().length >= 40 && seen.responses.at(-1).messages.length === 0);
-    assert.deepEqual(messages().map(({ payload }) => payload), numbers.map((number) => Buffer.alloc(20000, number)));
+    assert.deepEqual(
+      messages().map(({ payload }) => payload),
+      numbers.map((number) => Buffer.alloc(20000, number)),
+    );
     seen.stream.cancel();
   });
 

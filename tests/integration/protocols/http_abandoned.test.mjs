@@ -22,7 +22,13 @@ async function start(t, extra) {
     const socket = connect(Number(port), host).on('error', () => {});
     sockets.push(socket);
     socket.received = '';
-    socket.on('data', (data) => { socket.received += data; }).on('close', () => { socket.isGone = true; });
+    socket
+      .on('data', (data) => {
+        socket.received += data;
+      })
+      .on('close', () => {
+        socket.isGone = true;
+      });
     await once(socket, 'connect');
     socket.write(text);
     return socket;
@@ -36,8 +42,10 @@ test('a stream ends with its client, whatever that sent behind its request', asy
   const { node, open } = await start(t, '');
   await call(node, 'Messenger/CreateChannel', { channelId: 'a' });
   const envelope = '\0\0\0\0\x11{"channelId":"a"}';
-  const socket = await open('POST /raftogram.v1.Messenger/Subscribe HTTP/1.1\r\nHost: localhost\r\n'
-    + `Content-Type: application/connect+json\r\nContent-Length: ${envelope.length}\r\n\r\n${envelope}${'x'.repeat(9000)}`);
+  const socket = await open(
+    'POST /raftogram.v1.Messenger/Subscribe HTTP/1.1\r\nHost: localhost\r\n' +
+      `Content-Type: application/connect+json\r\nContent-Length: ${envelope.length}\r\n\r\n${envelope}${'x'.repeat(9000)}`,
+  );
   await until('the stream', () => socket.received.startsWith('HTTP/1.1 200'));
   assert.equal((await status(node)).http_streams, 1);
   socket.resetAndDestroy();
@@ -48,30 +56,42 @@ test('unfinished heads get a part of the memory only', async (t) => {
   const { node, open } = await start(t, 'limits: {memory: 64MiB}');
   const sockets = [];
   while (sockets.length < 3200) {
-    sockets.push(...await Promise.all(Array.from({ length: 200 }, () => open(`GET / HTTP/1.1\r\nx: ${'y'.repeat(8100)}`))));
+    sockets.push(
+      ...(await Promise.all(Array.from({ length: 200 }, () => open(`GET / HTTP/1.1\r\nx: ${'y'.repeat(8100)}`)))),
+    );
   }
   await until('a refusal', () => sockets.some((socket) => socket.received !== ''));
   assert.match(sockets.find((socket) => socket.received !== '').received, /^HTTP\/1.1 503/);
   assert.equal((await fetch(`http://${node.http}/livez`, { headers: { cookie: 'z'.repeat(3000) } })).status, 200);
 });
 
-test('unfinished WebSocket messages that use up their share keep no whole message out', { timeout: 60000 }, async (t) => {
-  const { node } = await start(t, 'limits: {memory: 64MiB}');
-  const client = await WsClient.open(node.http);
-  const others = [];
-  t.after(() => [client, ...others].forEach(({ socket }) => socket.terminate()));
-  await client.call('CreateChannel', { channelId: 'a' });
-  let isRefused = false;
-  while (!isRefused) {
-    const other = await WsClient.open(node.http);
-    others.push(other);
-    other.socket.on('close', () => { isRefused = true; }).send(' '.repeat(120000), { fin: false });
-  }
-  await client.call('SendMessage', { channelId: 'a', text: 'x'.repeat(1000) });
-});
+test(
+  'unfinished WebSocket messages that use up their share keep no whole message out',
+  { timeout: 60000 },
+  async (t) => {
+    const { node } = await start(t, 'limits: {memory: 64MiB}');
+    const client = await WsClient.open(node.http);
+    const others = [];
+    t.after(() => [client, ...others].forEach(({ socket }) => socket.terminate()));
+    await client.call('CreateChannel', { channelId: 'a' });
+    let isRefused = false;
+    while (!isRefused) {
+      const other = await WsClient.open(node.http);
+      others.push(other);
+      other.socket
+        .on('close', () => {
+          isRefused = true;
+        })
+        .send(' '.repeat(120000), { fin: false });
+    }
+    await client.call('SendMessage', { channelId: 'a', text: 'x'.repeat(1000) });
+  },
+);
 
-test('with few descriptors, idle connections make room on every loop',
-  { skip: spawnSync('prlimit', ['--version']).status !== 0 && 'there is no prlimit(1) here' }, async (t) => {
+test(
+  'with few descriptors, idle connections make room on every loop',
+  { skip: spawnSync('prlimit', ['--version']).status !== 0 && 'there is no prlimit(1) here' },
+  async (t) => {
     const { node, open } = await start(t, 'http: {threads: 4}');
     assert.equal(spawnSync('prlimit', ['--pid', String(node.process.child.pid), '--nofile=256:256']).status, 0);
     for (let i = 0; i < 300; i += 1) {
@@ -79,4 +99,5 @@ test('with few descriptors, idle connections make room on every loop',
       await until('a response', () => socket.received !== '' || socket.isGone, { every: 1 });
       assert.match(socket.received, /^HTTP\/1.1 200/, `connection ${i}`);
     }
-  });
+  },
+);

@@ -76,44 +76,70 @@ describe('the HTTP port', () => {
   });
 
   test('only extensions follow a chunk size, and trailers are fields', async () => {
-    const chunked = (size, trailer) => statusOf(`${list('Transfer-Encoding: chunked')}${size}\r\n{}\r\n0\r\n${trailer}\r\n\r\n`);
+    const chunked = (size, trailer) =>
+      statusOf(`${list('Transfer-Encoding: chunked')}${size}\r\n{}\r\n0\r\n${trailer}\r\n\r\n`);
     assert.equal(await chunked('2 ;a="b c"', 'X-Sum: 1 2'), 200);
     for (const size of ['2 2', '2 x', '2\t0;a']) assert.equal(await chunked(size, 'X: y'), 400, size);
-    for (const trailer of ['GET http://localhost/ HTTP/1.1', 'X', ': y', ' X: y']) assert.equal(await chunked('2', trailer), 400, trailer);
+    for (const trailer of ['GET http://localhost/ HTTP/1.1', 'X', ': y', ' X: y'])
+      assert.equal(await chunked('2', trailer), 400, trailer);
   });
 
   test('a gzip body of several members is read whole', async () => {
     const body = Buffer.concat([gzipSync(fieldBytes(1, 'a')), gzipSync(fieldBytes(3, 'second member'))]);
-    assert.equal((await post('SendMessage', { 'content-type': 'application/proto', 'content-encoding': 'gzip' }, body)).status, 200);
+    assert.equal(
+      (await post('SendMessage', { 'content-type': 'application/proto', 'content-encoding': 'gzip' }, body)).status,
+      200,
+    );
     const { messages } = (await call(node, 'Messenger/ReadHistory', { channelId: 'a', encoding: 'text' })).json;
     assert.equal(messages.at(-1).text, 'second member');
   });
 
   test('an empty message is not decompressed', async () => {
-    assert.equal((await post('ListChannels', { 'content-type': 'application/proto', 'content-encoding': 'gzip' }, '')).status, 200);
-    assert.equal((await exchange(node, `${MESSENGER}ListChannels?encoding=proto&base64=1&compression=gzip&message=`)).status, 200);
+    assert.equal(
+      (await post('ListChannels', { 'content-type': 'application/proto', 'content-encoding': 'gzip' }, '')).status,
+      200,
+    );
+    assert.equal(
+      (await exchange(node, `${MESSENGER}ListChannels?encoding=proto&base64=1&compression=gzip&message=`)).status,
+      200,
+    );
   });
 
   test('a preflight allows any header', async () => {
-    const { headers } = await exchange(node, '/v1/events', { method: 'OPTIONS', headers: {
-      origin: ORIGIN, 'access-control-request-method': 'GET', 'access-control-request-headers': 'authorization,cache-control' } });
+    const { headers } = await exchange(node, '/v1/events', {
+      method: 'OPTIONS',
+      headers: {
+        origin: ORIGIN,
+        'access-control-request-method': 'GET',
+        'access-control-request-headers': 'authorization,cache-control',
+      },
+    });
     const allowed = headers['access-control-allow-headers'].split(', ');
     assert.ok(allowed.includes('*') && allowed.includes('authorization'), String(allowed));
     assert.equal(headers['access-control-allow-credentials'], undefined, 'with credentials, * is only a name');
   });
 
   test('a head that is rejected gets CORS headers, and no body after HEAD', async () => {
-    const cases = [['Expect: other', 417], ['No colon', 400]].map(([field, status]) => [[field, `Origin: ${ORIGIN}`], status]);
+    const cases = [
+      ['Expect: other', 417],
+      ['No colon', 400],
+    ].map(([field, status]) => [[field, `Origin: ${ORIGIN}`], status]);
     for (const [fields, status] of [...cases, [[`Origin: ${ORIGIN}`, `Cookie: ${'a'.repeat(256 << 10)}`], 431]]) {
       const response = await raw(head('HEAD /health HTTP/1.1', ...fields));
-      assert.deepEqual([response.status, response.headers['access-control-allow-origin'], response.bytes.length], [status, ORIGIN, 0]);
+      assert.deepEqual(
+        [response.status, response.headers['access-control-allow-origin'], response.bytes.length],
+        [status, ORIGIN, 0],
+      );
     }
   });
 
   test('a body that is rejected gets CORS headers', async () => {
     const origin = `Origin: ${ORIGIN}`;
-    const cases = [[list(origin, 'Content-Length: 100000000'), 413], [`${list(origin, 'Transfer-Encoding: chunked')}x\r\n`, 400],
-      [list(origin, 'X: bare\nLF'), 400]];
+    const cases = [
+      [list(origin, 'Content-Length: 100000000'), 413],
+      [`${list(origin, 'Transfer-Encoding: chunked')}x\r\n`, 400],
+      [list(origin, 'X: bare\nLF'), 400],
+    ];
     for (const [text, status] of cases) {
       const response = await raw(text);
       assert.deepEqual([response.status, response.headers['access-control-allow-origin']], [status, ORIGIN]);
@@ -121,7 +147,8 @@ describe('the HTTP port', () => {
   });
 
   test('a page on an allowed origin may read every response header', async () => {
-    const exposed = async (origin) => (await exchange(node, '/health', { headers: { origin } })).headers['access-control-expose-headers'];
+    const exposed = async (origin) =>
+      (await exchange(node, '/health', { headers: { origin } })).headers['access-control-expose-headers'];
     assert.deepEqual([await exposed(ORIGIN), await exposed('https://other.example')], ['*', undefined]);
   });
 
@@ -137,7 +164,8 @@ describe('the HTTP port', () => {
       [[`If-Match: "x", ${etag}`, 'If-Match: "y"'], 200],
       [['If-Match: *', `If-None-Match: W/${etag}`], 304],
     ];
-    for (const [fields, status] of cases) assert.equal(await statusOf(head('GET /app.js HTTP/1.1', ...fields)), status, String(fields));
+    for (const [fields, status] of cases)
+      assert.equal(await statusOf(head('GET /app.js HTTP/1.1', ...fields)), status, String(fields));
     assert.equal(await statusOf(head('GET /none.js HTTP/1.1', 'If-Match: "x"')), 404);
   });
 
@@ -157,16 +185,23 @@ describe('the HTTP port', () => {
   async function exhaust(t, text) {
     const sockets = [];
     t.after(() => sockets.forEach((socket) => socket.destroy()));
-    return responseOf(await until('a refusal', () => {
-      for (let i = 0; i < 8 && sockets.length < 200; i += 1) {
-        sockets.push(new RawSocket(node.http));
-        sockets.at(-1).write(text);
-      }
-      return sockets.find((socket) => socket.isEnded);
-    }, { every: 10 }));
+    return responseOf(
+      await until(
+        'a refusal',
+        () => {
+          for (let i = 0; i < 8 && sockets.length < 200; i += 1) {
+            sockets.push(new RawSocket(node.http));
+            sockets.at(-1).write(text);
+          }
+          return sockets.find((socket) => socket.isEnded);
+        },
+        { every: 10 },
+      ),
+    );
   }
 
-  const subscribe = (...fields) => head(`POST ${MESSENGER}Subscribe HTTP/1.1`, `Content-Type: ${STREAM_TYPE}`, `Origin: ${ORIGIN}`, ...fields);
+  const subscribe = (...fields) =>
+    head(`POST ${MESSENGER}Subscribe HTTP/1.1`, `Content-Type: ${STREAM_TYPE}`, `Origin: ${ORIGIN}`, ...fields);
 
   test('a body that finds no memory is OVERLOADED', async (t) => {
     const response = await exhaust(t, subscribe('Content-Length: 900001') + ' '.repeat(900000));
@@ -177,8 +212,14 @@ describe('the HTTP port', () => {
   const endless = (text) => `${text.slice(0, -2)}Cookie: ${'a'.repeat(250 << 10)}`;
 
   test('an event stream whose headers find no memory is told to retry', async (t) => {
-    const { status, headers, bytes } = await exhaust(t, endless(head('GET /v1/events?channel=a HTTP/1.1', `Origin: ${ORIGIN}`)));
-    assert.deepEqual([status, headers['content-type'], headers['access-control-allow-origin']], [200, 'text/event-stream', ORIGIN]);
+    const { status, headers, bytes } = await exhaust(
+      t,
+      endless(head('GET /v1/events?channel=a HTTP/1.1', `Origin: ${ORIGIN}`)),
+    );
+    assert.deepEqual(
+      [status, headers['content-type'], headers['access-control-allow-origin']],
+      [200, 'text/event-stream', ORIGIN],
+    );
     assert.match(bytes.toString(), /^retry: \d+$/m);
   });
 

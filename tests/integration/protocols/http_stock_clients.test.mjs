@@ -13,8 +13,15 @@ import { Cluster } from '../lib/cluster.mjs';
 import { grpc } from '../lib/messenger.mjs';
 import { Issuer, OPS, authSection, writeUsers } from '../lib/tokens.mjs';
 
-const LISTED = ['https://a.example:443', 'http://b.example:80', 'HTTPS://C.Example', 'https://d.example:8443',
-  'http://[2001:DB8:0:0:0:0:0:1]:3000', 'https://e.example.', 'capacitor://localhost'];
+const LISTED = [
+  'https://a.example:443',
+  'http://b.example:80',
+  'HTTPS://C.Example',
+  'https://d.example:8443',
+  'http://[2001:DB8:0:0:0:0:0:1]:3000',
+  'https://e.example.',
+  'capacitor://localhost',
+];
 
 let cluster;
 let place;
@@ -36,7 +43,12 @@ http:
   allowed_hosts: [Other.Example.]
   allowed_origins: ${JSON.stringify(LISTED)}`,
   });
-  place = { host: '127.0.0.1', port: Number(cluster.nodes[0].http.split(':')[1]), ca: authority.pem, servername: 'localhost' };
+  place = {
+    host: '127.0.0.1',
+    port: Number(cluster.nodes[0].http.split(':')[1]),
+    ca: authority.pem,
+    servername: 'localhost',
+  };
 });
 after(() => cluster?.destroy());
 
@@ -58,18 +70,29 @@ test('a client that waits to be asked for its password is asked, on every route'
   for (const path of ['/raftogram.v1.Messenger/ListChannels', '/v1/files?channel=a&name=b']) {
     assert.deepEqual(await challenges('POST', path, { 'content-type': 'application/json' }), ['Bearer', 'Basic'], path);
   }
-  assert.deepEqual(await challenges('GET', '/status', { authorization: `Basic ${btoa('ops:wrong')}` }), ['Bearer', 'Basic']);
+  assert.deepEqual(await challenges('GET', '/status', { authorization: `Basic ${btoa('ops:wrong')}` }), [
+    'Bearer',
+    'Basic',
+  ]);
 });
 
 test('a browser, a client with a token and a client without TLS are not asked for a password', async () => {
-  for (const headers of [{ 'sec-fetch-site': 'same-origin' }, { origin: 'https://a.example' }, { authorization: 'Bearer old' },
-    { 'x-forwarded-for': '192.0.2.1', 'x-forwarded-proto': 'http' }]) {
+  for (const headers of [
+    { 'sec-fetch-site': 'same-origin' },
+    { origin: 'https://a.example' },
+    { authorization: 'Bearer old' },
+    { 'x-forwarded-for': '192.0.2.1', 'x-forwarded-proto': 'http' },
+  ]) {
     assert.deepEqual(await challenges('GET', '/status', headers), ['Bearer'], JSON.stringify(headers));
   }
 });
 
 test('ALPN selects http/1.1 if it is offered, else http/1.0', async () => {
-  for (const [offered, selected] of [[['http/1.0'], 'http/1.0'], [['h2', 'http/1.0'], 'http/1.0'], [['http/1.0', 'http/1.1'], 'http/1.1']]) {
+  for (const [offered, selected] of [
+    [['http/1.0'], 'http/1.0'],
+    [['h2', 'http/1.0'], 'http/1.0'],
+    [['http/1.0', 'http/1.1'], 'http/1.1'],
+  ]) {
     const socket = connect({ ...place, ALPNProtocols: offered });
     await once(socket, 'secureConnect');
     assert.equal(socket.alpnProtocol, selected);
@@ -80,19 +103,43 @@ test('ALPN selects http/1.1 if it is offered, else http/1.0', async () => {
 
 test('a listed origin matches however it is spelled, and no other does', async () => {
   const preflight = async (origin) =>
-    (await send('OPTIONS', '/raftogram.v1.Messenger/ListChannels', { origin, 'access-control-request-method': 'POST' })).statusCode;
-  for (const origin of ['https://a.example', 'https://a.example:443', 'http://b.example', 'https://c.example', 'https://c.example:443',
-    'https://d.example:8443', 'http://[2001:db8::1]:3000', 'https://e.example', 'capacitor://localhost']) {
+    (await send('OPTIONS', '/raftogram.v1.Messenger/ListChannels', { origin, 'access-control-request-method': 'POST' }))
+      .statusCode;
+  for (const origin of [
+    'https://a.example',
+    'https://a.example:443',
+    'http://b.example',
+    'https://c.example',
+    'https://c.example:443',
+    'https://d.example:8443',
+    'http://[2001:db8::1]:3000',
+    'https://e.example',
+    'capacitor://localhost',
+  ]) {
     assert.equal(await preflight(origin), 204, origin);
   }
-  for (const origin of ['http://a.example', 'http://a.example:443', 'https://b.example', 'https://b.example:80', 'https://d.example',
-    'https://a.example.org', 'http://[2001:db8::2]:3000', 'ionic://localhost', 'null']) {
+  for (const origin of [
+    'http://a.example',
+    'http://a.example:443',
+    'https://b.example',
+    'https://b.example:80',
+    'https://d.example',
+    'https://a.example.org',
+    'http://[2001:db8::2]:3000',
+    'ionic://localhost',
+    'null',
+  ]) {
     assert.equal(await preflight(origin), 403, origin);
   }
 });
 
 test('a listed host and that of public_url match however they are spelled', async () => {
-  for (const [host, status] of [['chat.example', 200], ['CHAT.example:443', 200], ['other.example', 200], ['third.example', 421]]) {
+  for (const [host, status] of [
+    ['chat.example', 200],
+    ['CHAT.example:443', 200],
+    ['other.example', 200],
+    ['third.example', 421],
+  ]) {
     assert.equal((await send('GET', '/', { host })).statusCode, status, host);
   }
 });

@@ -13,7 +13,8 @@ let api;
 const clients = [];
 
 const call = (method, request) => api.call(api.messenger, method, request);
-const say = (channelId, text, more = {}) => call('SendMessage', { channelId, authorId: 'bot', payload: Buffer.from(text), ...more });
+const say = (channelId, text, more = {}) =>
+  call('SendMessage', { channelId, authorId: 'bot', payload: Buffer.from(text), ...more });
 const numbered = (count, from = 1) => Array.from({ length: count }, (_, i) => `m${from + i}`);
 const sayAll = (channelId, texts) =>
   call('SendMessages', { messages: texts.map((text) => ({ channelId, authorId: 'bot', payload: Buffer.from(text) })) });
@@ -37,7 +38,10 @@ async function open(nick, { node = 0, caps = [], join } = {}) {
 }
 
 before(async () => {
-  cluster = await Cluster.start({ irc: true, extra: 'files: {quota: 16MiB}\nhttp: {public_url: "https://chat.example/"}' });
+  cluster = await Cluster.start({
+    irc: true,
+    extra: 'files: {quota: 16MiB}\nhttp: {public_url: "https://chat.example/"}',
+  });
   api = cluster.client(await cluster.leader());
   await Promise.all(cluster.nodes.map((node) => cluster.ready(node)));
 });
@@ -46,13 +50,27 @@ after(() => cluster.destroy());
 
 test('registration waits for CAP END, and refuses what is malformed or too early', async () => {
   const client = connect();
-  const refusals = await client.ask('JOIN #a', 'NICK', 'NICK a,b', 'NICK *', 'USER u 0 * :', 'USER u', 'CAP WHAT', 'PING');
+  const refusals = await client.ask(
+    'JOIN #a',
+    'NICK',
+    'NICK a,b',
+    'NICK *',
+    'USER u 0 * :',
+    'USER u',
+    'CAP WHAT',
+    'PING',
+  );
   assert.deepEqual(commandsOf(refusals), ['451', '431', '432', '432', '461', '461', '410', '409']);
   const [plain, valued] = await client.ask('CAP LS', 'CAP LS 302', 'nick Alice', 'USER u 0 * :Alice');
-  assert.deepEqual([plain, valued].map(({ text }) => /sasl\S*/.exec(text)[0]), ['sasl', 'sasl=PLAIN']);
+  assert.deepEqual(
+    [plain, valued].map(({ text }) => /sasl\S*/.exec(text)[0]),
+    ['sasl', 'sasl=PLAIN'],
+  );
   const answers = await client.ask('CAP REQ :batch nope', 'CAP REQ :batch server-time', 'CAP REQ :-batch', 'CAP LIST');
-  assert.deepEqual(answers.map(({ params }) => params.slice(1).join(' ')),
-    ['NAK batch nope', 'ACK batch server-time', 'ACK -batch', 'LIST server-time']);
+  assert.deepEqual(
+    answers.map(({ params }) => params.slice(1).join(' ')),
+    ['NAK batch nope', 'ACK batch server-time', 'ACK -batch', 'LIST server-time'],
+  );
   const welcome = await client.ask('CAP END');
   assert.deepEqual(commandsOf(welcome), ['001', '002', '003', '004', '005', '005', '422']);
   assert.equal(welcome[0].params[0], 'Alice');
@@ -89,7 +107,10 @@ test('a client that closes its side still has its lines served', async () => {
   client.send('NICK script', 'USER u 0 * :u', 'JOIN #script', 'PRIVMSG #script :one', 'PRIVMSG #script :two');
   client.socket.end();
   await client.closed();
-  assert.deepEqual((await api.all('script')).map(({ payload }) => String(payload)), ['one', 'two']);
+  assert.deepEqual(
+    (await api.all('script')).map(({ payload }) => String(payload)),
+    ['one', 'two'],
+  );
 });
 
 test('JOIN creates channels and maps their names, and PART leaves them', async () => {
@@ -97,12 +118,20 @@ test('JOIN creates channels and maps their names, and PART leaves them', async (
   await call('CreateChannel', { channelId: 'Q&A 1' });
   await call('SetTopic', { channelId: 'Q&A 1', topic: 'ask\naway' });
   assert.deepEqual((await client.ask('JOIN #Fresh,nohash,#%51&%41%201', 'JOIN #fresh')).map(brief), [
-    'Joiner JOIN #fresh', 'raftogram 353 Joiner = #fresh Joiner', 'raftogram 366 Joiner #fresh End of /NAMES list',
+    'Joiner JOIN #fresh',
+    'raftogram 353 Joiner = #fresh Joiner',
+    'raftogram 366 Joiner #fresh End of /NAMES list',
     'raftogram 403 Joiner nohash Invalid channel name',
-    'Joiner JOIN #%51&%41%201', 'raftogram 332 Joiner #%51&%41%201 ask away', 'raftogram 353 Joiner = #%51&%41%201 Joiner',
-    'raftogram 366 Joiner #%51&%41%201 End of /NAMES list']);
-  assert.deepEqual((await client.ask('PART #fresh :enough', 'PART #fresh', 'JOIN 0')).map(brief),
-    ['Joiner PART #fresh enough', "raftogram 442 Joiner #fresh You're not on that channel", 'Joiner PART #%51&%41%201']);
+    'Joiner JOIN #%51&%41%201',
+    'raftogram 332 Joiner #%51&%41%201 ask away',
+    'raftogram 353 Joiner = #%51&%41%201 Joiner',
+    'raftogram 366 Joiner #%51&%41%201 End of /NAMES list',
+  ]);
+  assert.deepEqual((await client.ask('PART #fresh :enough', 'PART #fresh', 'JOIN 0')).map(brief), [
+    'Joiner PART #fresh enough',
+    "raftogram 442 Joiner #fresh You're not on that channel",
+    'Joiner PART #%51&%41%201',
+  ]);
   await until('the end of its presence', async () => (await call('GetPresence', { channelId: 'fresh' })).count === 0);
 });
 
@@ -129,33 +158,79 @@ test('clients on three nodes see one order, and a sender sees its own lines only
   await plain.until('the others', () => textsOf(plain).length >= 40);
   const stored = (await api.all('order')).map(({ payload }) => String(payload));
   assert.deepEqual(textsOf(echoed), stored);
-  assert.deepEqual(second.of('PRIVMSG').map(({ raw }) => raw), echoed.of('PRIVMSG').map(({ raw }) => raw));
-  assert.deepEqual(textsOf(plain), stored.filter((text) => !text.startsWith('ann')));
+  assert.deepEqual(
+    second.of('PRIVMSG').map(({ raw }) => raw),
+    echoed.of('PRIVMSG').map(({ raw }) => raw),
+  );
+  assert.deepEqual(
+    textsOf(plain),
+    stored.filter((text) => !text.startsWith('ann')),
+  );
   assert.ok(plain.lines.every(({ raw }) => !raw.startsWith('@')));
-  assert.ok(await metric(cluster.nodes[1], 'raftogram_irc_messages_sent_total') >= 60);
+  assert.ok((await metric(cluster.nodes[1], 'raftogram_irc_messages_sent_total')) >= 60);
 });
 
 test('responses keep the order of the commands, also within a batch of sends', async () => {
   const client = await open('Mixed', { caps: ['echo-message'], join: '#mixed' });
   await call('CreateChannel', { channelId: 'outside' });
-  const replies = await client.ask('PRIVMSG #mixed :1', 'PRIVMSG #none :x', 'NOTICE #none :x', 'NOTICE #mixed :2', 'PRIVMSG #mixed',
-    'PRIVMSG #outside :3', 'PRIVMSG', 'PRIVMSG somebody :x', 'PRIVMSG #mixed :\x01VERSION\x01', 'PRIVMSG #mixed :\x01ACTION 4\x01');
-  assert.deepEqual(commandsOf(replies), ['PRIVMSG', '403', 'NOTICE', '412', 'PRIVMSG', '411', '401', 'FAIL', 'PRIVMSG']);
+  const replies = await client.ask(
+    'PRIVMSG #mixed :1',
+    'PRIVMSG #none :x',
+    'NOTICE #none :x',
+    'NOTICE #mixed :2',
+    'PRIVMSG #mixed',
+    'PRIVMSG #outside :3',
+    'PRIVMSG',
+    'PRIVMSG somebody :x',
+    'PRIVMSG #mixed :\x01VERSION\x01',
+    'PRIVMSG #mixed :\x01ACTION 4\x01',
+  );
+  assert.deepEqual(commandsOf(replies), [
+    'PRIVMSG',
+    '403',
+    'NOTICE',
+    '412',
+    'PRIVMSG',
+    '411',
+    '401',
+    'FAIL',
+    'PRIVMSG',
+  ]);
   assert.equal(brief(replies.at(-1)), 'Mixed PRIVMSG #mixed \x01ACTION 4\x01');
   const silent = await open('silent');
   assert.deepEqual(commandsOf(await silent.ask('PRIVMSG #mixed :5', 'PRIVMSG #none :x', 'PRIVMSG #mixed :6')), ['403']);
-  assert.deepEqual((await api.all('mixed')).map(({ payload }) => String(payload)), ['1', '2', '/me 4', '5', '6']);
+  assert.deepEqual(
+    (await api.all('mixed')).map(({ payload }) => String(payload)),
+    ['1', '2', '/me 4', '5', '6'],
+  );
 });
 
 test('a label comes back on one line, on a batch, or on an ACK', async () => {
   const client = await open('labeled', { caps: ALL_CAPS });
   const [start, ...inner] = await client.ask('@label=j JOIN #labels');
-  assert.deepEqual([start.tags.label, start.params[1], inner.pop().params[0]], ['j', 'labeled-response', `-${start.params[0].slice(1)}`]);
-  assert.deepEqual(inner.map(({ command, tags }) => [command, `+${tags.batch}`]),
-    ['JOIN', 'MARKREAD', '353', '366'].map((command) => [command, start.params[0]]));
-  const replies = await client.ask('@label=a\\sb PRIVMSG #labels :hi', '@label=c PONG x', 'PRIVMSG #labels :plain', '@label=d FROB');
-  assert.deepEqual(replies.map(({ command, tags }) => [command, tags.label]),
-    [['PRIVMSG', 'a b'], ['ACK', 'c'], ['PRIVMSG', undefined], ['421', 'd']]);
+  assert.deepEqual(
+    [start.tags.label, start.params[1], inner.pop().params[0]],
+    ['j', 'labeled-response', `-${start.params[0].slice(1)}`],
+  );
+  assert.deepEqual(
+    inner.map(({ command, tags }) => [command, `+${tags.batch}`]),
+    ['JOIN', 'MARKREAD', '353', '366'].map((command) => [command, start.params[0]]),
+  );
+  const replies = await client.ask(
+    '@label=a\\sb PRIVMSG #labels :hi',
+    '@label=c PONG x',
+    'PRIVMSG #labels :plain',
+    '@label=d FROB',
+  );
+  assert.deepEqual(
+    replies.map(({ command, tags }) => [command, tags.label]),
+    [
+      ['PRIVMSG', 'a b'],
+      ['ACK', 'c'],
+      ['PRIVMSG', undefined],
+      ['421', 'd'],
+    ],
+  );
 });
 
 test('replies, reactions, edits, deletions and files are tags or readable lines', async () => {
@@ -163,20 +238,40 @@ test('replies, reactions, edits, deletions and files are tags or readable lines'
   const plain = await open('plain', { node: 1, join: '#kinds' });
   await say('kinds', 'question');
   const { msgid } = (await rich.next('PRIVMSG')).tags;
-  const sent = await rich.ask(`@+reply=${msgid} PRIVMSG #kinds :answer`, `@+draft/reply=${msgid};+draft/react=a\\sb TAGMSG #kinds`,
-    '@+draft/reply=123;+draft/react=x TAGMSG #kinds');
-  assert.deepEqual(sent.map(({ command, tags }) => [command, tags['+draft/reply'], tags['+draft/react']]),
-    [['PRIVMSG', msgid, undefined], ['TAGMSG', msgid, 'a b'], ['FAIL', undefined, undefined]]);
-  assert.deepEqual((await api.all('kinds')).map(({ kind, targetSequence }) => `${kind} ${targetSequence}`), ['MESSAGE 0', 'MESSAGE 1', 'REACTION 1']);
+  const sent = await rich.ask(
+    `@+reply=${msgid} PRIVMSG #kinds :answer`,
+    `@+draft/reply=${msgid};+draft/react=a\\sb TAGMSG #kinds`,
+    '@+draft/reply=123;+draft/react=x TAGMSG #kinds',
+  );
+  assert.deepEqual(
+    sent.map(({ command, tags }) => [command, tags['+draft/reply'], tags['+draft/react']]),
+    [
+      ['PRIVMSG', msgid, undefined],
+      ['TAGMSG', msgid, 'a b'],
+      ['FAIL', undefined, undefined],
+    ],
+  );
+  assert.deepEqual(
+    (await api.all('kinds')).map(({ kind, targetSequence }) => `${kind} ${targetSequence}`),
+    ['MESSAGE 0', 'MESSAGE 1', 'REACTION 1'],
+  );
   await say('kinds', 'better', { kind: 'EDIT', targetSequence: 1 });
   await Promise.all([plain.seen(/better/), rich.seen(/better/)]);
   await say('kinds', '', { kind: 'DELETE', targetSequence: 1 });
   const { fileId } = await upload(cluster.nodes[0], 'kinds', Buffer.from('12345'), { name: 'a.txt' });
   await say('kinds', '', { fileIds: [fileId] });
   await plain.seen(/a\.txt/);
-  assert.deepEqual(plain.of(['PRIVMSG', 'NOTICE', 'TAGMSG']).map(({ text }) => text.replace(/ of .* UTC/, '')), ['question',
-    '[reply to bot\'s "question"] answer', '[reacted with a b to bot\'s "question"]', '[edited bot\'s "question"] better',
-    "[deleted bot's message]", `[file] a.txt (5 bytes) https://chat.example/#file=${fileId}`]);
+  assert.deepEqual(
+    plain.of(['PRIVMSG', 'NOTICE', 'TAGMSG']).map(({ text }) => text.replace(/ of .* UTC/, '')),
+    [
+      'question',
+      '[reply to bot\'s "question"] answer',
+      '[reacted with a b to bot\'s "question"]',
+      '[edited bot\'s "question"] better',
+      "[deleted bot's message]",
+      `[file] a.txt (5 bytes) https://chat.example/#file=${fileId}`,
+    ],
+  );
   assert.equal(brief(await rich.seen('REDACT')), `bot REDACT #kinds ${msgid}`);
 });
 
@@ -186,8 +281,17 @@ test('no text ends a line or makes one too long, and only its first line has the
   await sayAll('texts', [...Array(10).fill('x\n'.repeat(2000)), 'end']);
   await client.seen(/:end$/);
   const lines = client.of(({ nick }) => nick === '%53ome%20%4fne');
-  assert.deepEqual(lines.map(({ command, tags }) => [command, 'msgid' in tags]), lines.map((_, i) => ['PRIVMSG', i === 0]));
-  assert.equal(lines.slice(3).map(({ text }) => text).join(''), 'é'.repeat(600));
+  assert.deepEqual(
+    lines.map(({ command, tags }) => [command, 'msgid' in tags]),
+    lines.map((_, i) => ['PRIVMSG', i === 0]),
+  );
+  assert.equal(
+    lines
+      .slice(3)
+      .map(({ text }) => text)
+      .join(''),
+    'é'.repeat(600),
+  );
   assert.ok(lines.slice(1).every(({ raw }) => Buffer.byteLength(raw) <= 510 && !raw.includes('\x01')));
   assert.equal(client.of(/:x$/).length, 20_000);
 });
@@ -216,14 +320,21 @@ test('presence and typing cross nodes and protocols', async () => {
   assert.deepEqual([userId, kind], ['first', 'typing']);
 
   await second.ask('NICK third');
-  await until('the new nick', async () => (await call('GetPresence', { channelId: 'here' })).userIds.join() === 'first,third,web');
+  await until(
+    'the new nick',
+    async () => (await call('GetPresence', { channelId: 'here' })).userIds.join() === 'first,third,web',
+  );
   assert.deepEqual(second.of('TAGMSG'), []);
   second.send('QUIT :gone');
   await first.seen('QUIT');
   await page.close();
   await first.seen('PART');
-  assert.deepEqual(first.of(['JOIN', 'NICK', 'QUIT', 'PART']).slice(2).map(brief),
-    ['second JOIN #here', 'second NICK third', 'third QUIT Quit: gone', 'web PART #here']);
+  assert.deepEqual(first.of(['JOIN', 'NICK', 'QUIT', 'PART']).slice(2).map(brief), [
+    'second JOIN #here',
+    'second NICK third',
+    'third QUIT Quit: gone',
+    'web PART #here',
+  ]);
 });
 
 test('NAMES of a joined channel agrees with the JOIN lines before it', async () => {
@@ -233,7 +344,13 @@ test('NAMES of a joined channel agrees with the JOIN lines before it', async () 
   for (const userId of ['one', 'two', 'three']) {
     await page.call('Subscribe', { channelId: 'brief', presence: true, userId });
     const names = (await watcher.ask('NAMES #brief')).find(({ command }) => command === '353').text.split(' ');
-    assert.deepEqual(names.sort(), watcher.of('JOIN').map(({ nick }) => nick).sort());
+    assert.deepEqual(
+      names.sort(),
+      watcher
+        .of('JOIN')
+        .map(({ nick }) => nick)
+        .sort(),
+    );
     assert.ok(names.includes(userId));
   }
 });
@@ -243,7 +360,12 @@ test('others know a user by one spelling, and follow it through a shared nick', 
   const foo = await open('foo', { join: '#nicks' });
   await bar.next('JOIN');
   await foo.ask('NICK Foo', 'TOPIC #nicks :new', 'NICK bar', 'NICK Qux', 'PART #nicks');
-  assert.deepEqual((await bar.sync()).map(brief), ['foo TOPIC #nicks new', 'foo PART #nicks', 'qux JOIN #nicks', 'qux PART #nicks']);
+  assert.deepEqual((await bar.sync()).map(brief), [
+    'foo TOPIC #nicks new',
+    'foo PART #nicks',
+    'qux JOIN #nicks',
+    'qux PART #nicks',
+  ]);
 });
 
 test('topics and read marks that are set elsewhere arrive', async () => {
@@ -279,8 +401,15 @@ test('a plain client gets the newest 100 unread messages, once', async () => {
 test('reactions do not count among the 100 messages of a replay', async () => {
   await call('CreateChannel', { channelId: 'liked' });
   await sayAll('liked', numbered(110));
-  await call('SendMessages', { messages: numbered(50).map((text) => (
-    { channelId: 'liked', authorId: 'bot', kind: 'REACTION', targetSequence: 110, payload: Buffer.from(text) })) });
+  await call('SendMessages', {
+    messages: numbered(50).map((text) => ({
+      channelId: 'liked',
+      authorId: 'bot',
+      kind: 'REACTION',
+      targetSequence: 110,
+      payload: Buffer.from(text),
+    })),
+  });
   const client = await open('late');
   await client.ask('JOIN #liked');
   assert.deepEqual(textsOf(client), numbered(100, 11));
@@ -294,13 +423,12 @@ test('a client that does not read delays nobody, is served from the store, and l
   const texts = numbered(30_000).map((text) => text.padEnd(400, '.'));
   for (let at = 0; at < texts.length; at += 1000) await sayAll('slow', texts.slice(at, at + 1000));
   await quick.readThrough(({ text }) => text === texts.at(-1));
-  assert.ok(await sentOf('slow', 'slow') < texts.length);
+  assert.ok((await sentOf('slow', 'slow')) < texts.length);
   slow.socket.resume();
   await slow.readThrough(({ text }) => text === texts.at(-1));
   assert.ok(textsOf(slow).join() === texts.join());
   await call('PurgeChannel', { channelId: 'slow', upToSequence: texts.length - 1 });
-  await until('the purge on the node', async () =>
-    (await cluster.client(cluster.nodes[0]).all('slow')).length === 1);
+  await until('the purge on the node', async () => (await cluster.client(cluster.nodes[0]).all('slow')).length === 1);
   trimmed.socket.resume();
   await trimmed.readThrough(({ text }) => text === texts.at(-1));
   assert.equal(Number.parseInt(trimmed.of('NOTICE')[0].text, 10) + textsOf(trimmed).length, texts.length);
@@ -314,13 +442,15 @@ test('QUIT marks nothing as sent that the client has not acknowledged', async ()
   await quick.seen(/:end$/);
   stalled.send('QUIT');
   await quick.seen('QUIT');
-  assert.ok(await sentOf('stalled', 'stall') <= 8);
+  assert.ok((await sentOf('stalled', 'stall')) <= 8);
 });
 
 test('PART ends in a busy channel, and the mark is at the last message that was delivered', async () => {
   const client = await open('leaver', { join: '#busy', caps: ['message-tags'] });
   let isBusy = true;
-  const writers = Array.from({ length: 16 }, async () => { while (isBusy) await say('busy', 'more'); });
+  const writers = Array.from({ length: 16 }, async () => {
+    while (isBusy) await say('busy', 'more');
+  });
   try {
     for (let round = 0; round < 5; round++) {
       await client.next('PRIVMSG');
@@ -349,7 +479,7 @@ test('a paste survives the death of the leader, whose client gets what it missed
   const writer = await open('writer', { node: writing, caps: ['echo-message'], join: '#paste' });
   const victim = await open('victim', { node: leader, join: '#paste' });
   await writer.ask('PRIVMSG #paste :before');
-  await until('the mark', async () => await sentOf('victim', 'paste') === 1);
+  await until('the mark', async () => (await sentOf('victim', 'paste')) === 1);
   await cluster.nodes[leader].process.pause();
   writer.send(...numbered(90).map((text) => `PRIVMSG #paste :${text}`));
   await cluster.kill(leader);

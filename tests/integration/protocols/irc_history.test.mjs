@@ -67,7 +67,12 @@ test('every subcommand selects the same messages by msgid and by time', async ()
   const all = await history('LATEST #Ten * 50');
   assert.deepEqual(textsOf(all), numbered(0, 9));
   assert.deepEqual(await texts('latest #ten * 3'), numbered(7, 9));
-  for (const [first, second] of [[byId, byId], [byTime, byTime], [byId, byTime], [byTime, byId]]) {
+  for (const [first, second] of [
+    [byId, byId],
+    [byTime, byTime],
+    [byId, byTime],
+    [byTime, byId],
+  ]) {
     const cases = [
       [`LATEST #ten ${first(all[4])} 50`, 5, 9],
       [`LATEST #ten ${first(all[4])} 2`, 8, 9],
@@ -86,7 +91,8 @@ test('every subcommand selects the same messages by msgid and by time', async ()
       [`BETWEEN #ten ${first(all[9])} ${second(all[0])} 3`, 6, 8],
       [`BETWEEN #ten ${first(all[4])} ${second(all[4])} 3`, 1, 0],
     ];
-    for (const [parameters, from, to] of cases) assert.deepEqual(await texts(parameters), numbered(from, to), parameters);
+    for (const [parameters, from, to] of cases)
+      assert.deepEqual(await texts(parameters), numbered(from, to), parameters);
   }
   assert.deepEqual(await texts(`BETWEEN #ten ${FAR_AHEAD} ${LONG_AGO} 2`), numbered(8, 9));
   assert.deepEqual(await texts(`BETWEEN #ten ${LONG_AGO} ${FAR_AHEAD} 2`), numbered(0, 1));
@@ -101,12 +107,20 @@ test('paging skips and repeats nothing among messages of the same time', async (
   assert.equal((await texts('LATEST #burst * 99999999999999999999')).length, 100);
   for (const selector of [byId, byTime]) {
     const older = [];
-    for (let page = await history('LATEST #burst * 40'); page.length > 0; page = await history(`BEFORE #burst ${selector(page[0])} 40`)) {
+    for (
+      let page = await history('LATEST #burst * 40');
+      page.length > 0;
+      page = await history(`BEFORE #burst ${selector(page[0])} 40`)
+    ) {
       older.unshift(textsOf(page));
     }
     assert.deepEqual(older, [numbered(0, 29), numbered(30, 69), numbered(70, 109), numbered(110, 149)]);
     const newer = [];
-    for (let page = await history(`AFTER #burst ${LONG_AGO} 60`); page.length > 0; page = await history(`AFTER #burst ${selector(page.at(-1))} 60`)) {
+    for (
+      let page = await history(`AFTER #burst ${LONG_AGO} 60`);
+      page.length > 0;
+      page = await history(`AFTER #burst ${selector(page.at(-1))} 60`)
+    ) {
       newer.push(textsOf(page));
     }
     assert.deepEqual(newer, [numbered(0, 59), numbered(60, 119), numbered(120, 149)]);
@@ -122,14 +136,26 @@ test('a page has the current texts, and is full however many other entries lie i
     { kind: 'DELETE', targetSequence: 3 },
   ]);
   const latest = await history('LATEST #noisy * 3');
-  assert.deepEqual(latest.map(({ command, text, tags }) => [command, text, 'msgid' in tags]),
-    [['PRIVMSG', 'two', true], ['PRIVMSG', 'lines', false], ['PRIVMSG', 'THREE', true], ['PRIVMSG', 'four', true]]);
+  assert.deepEqual(
+    latest.map(({ command, text, tags }) => [command, text, 'msgid' in tags]),
+    [
+      ['PRIVMSG', 'two', true],
+      ['PRIVMSG', 'lines', false],
+      ['PRIVMSG', 'THREE', true],
+      ['PRIVMSG', 'four', true],
+    ],
+  );
   assert.deepEqual(await texts(`AFTER #noisy ${LONG_AGO} 4`), ['one', 'two', 'lines', 'THREE', 'four']);
 });
 
 test('the latest edit is found among more related entries than one response has', async () => {
   const edits = numbered(0, 599).map((text) => ({ kind: 'EDIT', targetSequence: 1, text }));
-  await create('edited', ['first', 'second', 'third'], edits, edits.map((edit) => ({ ...edit, targetSequence: 2, text: `${edit.text}!` })));
+  await create(
+    'edited',
+    ['first', 'second', 'third'],
+    edits,
+    edits.map((edit) => ({ ...edit, targetSequence: 2, text: `${edit.text}!` })),
+  );
   assert.deepEqual(await texts('LATEST #edited * 3'), ['m599', 'm599!', 'third']);
 });
 
@@ -152,11 +178,17 @@ test('a page that is larger than the socket takes arrives whole, and delays nobo
 test('a labeled history is nested in its label, and needs no capability', async () => {
   await create('plain', ['hello']);
   const lines = await reader.ask('@label=x CHATHISTORY LATEST #plain * 5');
-  assert.deepEqual(lines.filter(({ tags }) => tags.label), [lines[0]]);
+  assert.deepEqual(
+    lines.filter(({ tags }) => tags.label),
+    [lines[0]],
+  );
   const batch = lines.find(({ params }) => params[1] === 'chathistory');
   assert.equal(lines.find(({ text }) => text === 'hello').tags.batch, batch.params[0].slice(1));
   const plain = await IrcClient.open(cluster.nodes[0].irc, 'plain');
-  assert.deepEqual((await plain.ask('CHATHISTORY LATEST #plain * 5')).map(({ raw }) => raw), [':bob!u@raftogram PRIVMSG #plain :hello']);
+  assert.deepEqual(
+    (await plain.ask('CHATHISTORY LATEST #plain * 5')).map(({ raw }) => raw),
+    [':bob!u@raftogram PRIVMSG #plain :hello'],
+  );
   plain.close();
 });
 
@@ -181,7 +213,10 @@ test('a wrong CHATHISTORY gets the standard reply', async () => {
   ];
   for (const [parameters, expected] of cases) {
     const lines = await reader.ask(`CHATHISTORY ${parameters}`);
-    assert.deepEqual(lines.map(({ command, params }) => [command, ...params.slice(0, -1)].join(' ')), [`FAIL CHATHISTORY ${expected}`]);
+    assert.deepEqual(
+      lines.map(({ command, params }) => [command, ...params.slice(0, -1)].join(' ')),
+      [`FAIL CHATHISTORY ${expected}`],
+    );
   }
   assert.deepEqual(await history('LATEST #other * 5'), []);
   assert.deepEqual(await history('LATEST nobody * 5'), []);
@@ -190,14 +225,20 @@ test('a wrong CHATHISTORY gets the standard reply', async () => {
 test('TARGETS lists joined channels by their latest message', async () => {
   for (const id of ['t2', 't3', 't1', 'unjoined']) await create(id, ['hello']);
   await create('t0');
-  await write('t2', numbered(0, 19).map((text) => ({ kind: 'REACTION', targetSequence: 1, text })));
+  await write(
+    't2',
+    numbered(0, 19).map((text) => ({ kind: 'REACTION', targetSequence: 1, text })),
+  );
   const client = await IrcClient.open(cluster.nodes[0].irc, 'carol', { caps: ALL_CAPS });
   await client.ask('JOIN #t0,#t1,#t2,#t3');
   const names = async (parameters) => (await history(`TARGETS ${parameters}`, client)).map(({ params }) => params[1]);
   const all = await history(`TARGETS ${LONG_AGO} ${FAR_AHEAD} 10`, client);
   const [first] = await history('LATEST #t2 * 1');
   assert.deepEqual([all[0].command, ...all[0].params], ['CHATHISTORY', 'TARGETS', '#t2', first.tags.time]);
-  assert.deepEqual(all.map(({ params }) => params[1]), ['#t2', '#t3', '#t1']);
+  assert.deepEqual(
+    all.map(({ params }) => params[1]),
+    ['#t2', '#t3', '#t1'],
+  );
   assert.deepEqual(await names(`${LONG_AGO} ${FAR_AHEAD} 2`), ['#t2', '#t3']);
   assert.deepEqual(await names(`${FAR_AHEAD} ${LONG_AGO} 2`), ['#t3', '#t1']);
   assert.deepEqual(await names(`${byTime(first)} timestamp=${all[2].text} 10`), ['#t3']);
@@ -207,7 +248,8 @@ test('TARGETS lists joined channels by their latest message', async () => {
 test('MARKREAD moves the mark that the other protocols see, and only forward', async () => {
   await create('marks', ['a'], ['b', 'c'], ['d']);
   const [a, b, , d] = await history('LATEST #marks * 9');
-  const mark = async () => (await call('ListUnread', { readerId: 'alice' })).rows.find(({ channelId }) => channelId === 'marks').readSequence;
+  const mark = async () =>
+    (await call('ListUnread', { readerId: 'alice' })).rows.find(({ channelId }) => channelId === 'marks').readSequence;
   assert.deepEqual(await brief('MARKREAD #marks'), ['MARKREAD #marks *']);
   assert.deepEqual(await brief(`MARKREAD #marks ${LONG_AGO}`), ['MARKREAD #marks *']);
   await call('MarkRead', { channelId: 'marks', readerId: 'alice', sequence: 1 });
@@ -227,8 +269,16 @@ test('REDACT deletes a message of the client, and says why it cannot delete anot
   await create('oops', ['by bob']);
   const client = await IrcClient.open(cluster.nodes[0].irc, 'dave', { caps: ALL_CAPS });
   await client.join('#oops');
-  const [{ tags: { msgid } }] = await client.ask('PRIVMSG #oops :by dave');
-  const [{ tags: { msgid: foreign } }] = await history('LATEST #oops * 9');
+  const [
+    {
+      tags: { msgid },
+    },
+  ] = await client.ask('PRIVMSG #oops :by dave');
+  const [
+    {
+      tags: { msgid: foreign },
+    },
+  ] = await history('LATEST #oops * 9');
   assert.deepEqual(await brief(`REDACT #oops ${msgid}`, client), [`REDACT #oops ${msgid}`]);
   assert.deepEqual(await texts('LATEST #oops * 9'), ['by bob']);
   const cases = [
@@ -240,7 +290,10 @@ test('REDACT deletes a message of the client, and says why it cannot delete anot
   ];
   for (const [parameters, expected] of cases) {
     const lines = await client.ask(`REDACT ${parameters}`);
-    assert.deepEqual(lines.map(({ command, params }) => [command, ...params.slice(0, -1)].join(' ')), [`FAIL REDACT ${expected}`]);
+    assert.deepEqual(
+      lines.map(({ command, params }) => [command, ...params.slice(0, -1)].join(' ')),
+      [`FAIL REDACT ${expected}`],
+    );
   }
   client.close();
 });

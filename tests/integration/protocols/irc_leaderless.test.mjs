@@ -13,7 +13,9 @@ test('without a leader, a send is unconfirmed, and an abandoned JOIN leaves noth
   const node = cluster.nodes.find((other) => other !== leader);
   const others = cluster.nodes.filter((other) => other !== node);
   // With this capability, JOIN subscribes at once.
-  const clients = await Promise.all(['writer', 'patient', 'gone'].map((nick) => IrcClient.open(node.irc, nick, { caps: ['draft/chathistory'] })));
+  const clients = await Promise.all(
+    ['writer', 'patient', 'gone'].map((nick) => IrcClient.open(node.irc, nick, { caps: ['draft/chathistory'] })),
+  );
   t.after(() => clients.forEach((client) => client.close()));
   const [writer, patient, gone] = clients;
   await writer.join('#room');
@@ -31,5 +33,8 @@ test('without a leader, a send is unconfirmed, and an abandoned JOIN leaves noth
   for (const { process } of others) process.resume();
   await cluster.leader();
   await patient.join('#room');
-  assert.deepEqual(patient.of(['JOIN', '403']).map(({ params }) => params.at(-1)), ['#room']);
+  assert.deepEqual(
+    patient.of(['JOIN', '403']).map(({ params }) => params.at(-1)),
+    ['#room'],
+  );
 });

@@ -14,7 +14,8 @@ const clients = [];
 const tokenOf = (headers) => headers.authorization.replace('Bearer ', '');
 const commandsOf = (lines) => lines.map(({ command }) => command);
 const brief = ({ nick, command, params }) => [nick, command, ...params].join(' ');
-const say = (user, channelId, text, more) => team.call(users[user], 'SendMessage', { channelId, payload: base64(text), ...more });
+const say = (user, channelId, text, more) =>
+  team.call(users[user], 'SendMessage', { channelId, payload: base64(text), ...more });
 const direct = async (user, ...userIds) => (await team.call(users[user], 'OpenDirect', { userIds })).channel.channelId;
 
 function connect(node = 0) {
@@ -29,9 +30,13 @@ async function open(user, { node = 0, caps = [] } = {}) {
 }
 
 before(async () => {
-  team = await Team.create({ irc: true, extra: 'limits: {per_client: {connections: 8}}',
-    auth: '    talker: {channels: {"*": [read, send]}, conversations: [create]}\n    backend: {conversations: [access]}\n'
-      + '    picky: {channels: {a: [read], open: [read, send]}}' });
+  team = await Team.create({
+    irc: true,
+    extra: 'limits: {per_client: {connections: 8}}',
+    auth:
+      '    talker: {channels: {"*": [read, send]}, conversations: [create]}\n    backend: {conversations: [access]}\n' +
+      '    picky: {channels: {a: [read], open: [read, send]}}',
+  });
   await team.start();
   for (const user of ['ann', 'ben', 'cat', 'dan', 'eve']) users[user] = await team.join(user, ['talker']);
 });
@@ -39,9 +44,16 @@ afterEach(() => clients.splice(0).forEach((client) => client.close()));
 after(() => team.destroy());
 
 test('the nick is the subject of a password or of any token, by SASL or PASS', async () => {
-  const longToken = team.issuer.token('Service 1', ['member', ...Array.from({ length: 60 }, (_, i) => `unknown-role-${i}`)]);
-  const attempts = [['ann', { sasl: PASSWORD }, 'ann'], ['x', { sasl: longToken }, '%53ervice%201'], ['x', { pass: `ben:${PASSWORD}` }, 'ben'],
-    ['x', { pass: tokenOf(users.cat) }, 'cat']];
+  const longToken = team.issuer.token('Service 1', [
+    'member',
+    ...Array.from({ length: 60 }, (_, i) => `unknown-role-${i}`),
+  ]);
+  const attempts = [
+    ['ann', { sasl: PASSWORD }, 'ann'],
+    ['x', { sasl: longToken }, '%53ervice%201'],
+    ['x', { pass: `ben:${PASSWORD}` }, 'ben'],
+    ['x', { pass: tokenOf(users.cat) }, 'cat'],
+  ];
   for (const [nick, options, expected] of attempts) {
     const client = connect();
     await client.register(nick, options);
@@ -67,9 +79,20 @@ test('a missing or wrong PASS closes the connection, and SASL may be tried again
   }
   const client = connect();
   await client.requestCaps(['sasl']);
-  assert.deepEqual(commandsOf(await client.ask('AUTHENTICATE SCRAM-SHA-1', 'AUTHENTICATE PLAIN', 'AUTHENTICATE *', 'AUTHENTICATE PLAIN',
-    `AUTHENTICATE ${'A'.repeat(401)}`, 'AUTHENTICATE PLAIN', 'AUTHENTICATE !!')),
-  ['908', '904', 'AUTHENTICATE', '906', 'AUTHENTICATE', '905', 'AUTHENTICATE', '904']);
+  assert.deepEqual(
+    commandsOf(
+      await client.ask(
+        'AUTHENTICATE SCRAM-SHA-1',
+        'AUTHENTICATE PLAIN',
+        'AUTHENTICATE *',
+        'AUTHENTICATE PLAIN',
+        `AUTHENTICATE ${'A'.repeat(401)}`,
+        'AUTHENTICATE PLAIN',
+        'AUTHENTICATE !!',
+      ),
+    ),
+    ['908', '904', 'AUTHENTICATE', '906', 'AUTHENTICATE', '905', 'AUTHENTICATE', '904'],
+  );
   assert.equal((await client.authenticate('ann', 'wrong-password')).command, '904');
   assert.equal((await client.authenticate('ann', PASSWORD, 'ben')).command, '904');
   assert.equal((await client.authenticate('ann', PASSWORD, 'ann')).command, '903');
@@ -107,8 +130,14 @@ test('a login counts as a connection of its user before the registration ends', 
 test('permissions decide about creating and sending', async () => {
   const client = connect();
   await client.register('x', { sasl: team.issuer.token('lurker', ['reader']) });
-  assert.deepEqual(commandsOf(await client.ask('JOIN #missing', 'JOIN #a', 'PRIVMSG #a :hi', 'PRIVMSG ann :hi')),
-    ['403', 'JOIN', '353', '366', '404', '531']);
+  assert.deepEqual(commandsOf(await client.ask('JOIN #missing', 'JOIN #a', 'PRIVMSG #a :hi', 'PRIVMSG ann :hi')), [
+    '403',
+    'JOIN',
+    '353',
+    '366',
+    '404',
+    '531',
+  ]);
 });
 
 test('a forbidden line fails alone among those that arrive together', async () => {
@@ -130,7 +159,11 @@ test('direct messages arrive without JOIN, on every connection of both users', a
   await ben.ask('PRIVMSG ann :hi');
   await say('ben', await direct('ben', 'ann'), 'from the page');
   const all = ['ann PRIVMSG ben hello', 'ben PRIVMSG ann hi', 'ben PRIVMSG ann from the page'];
-  for (const [client, expected] of [[ann, all], [annToo, all], [ben, [all[0], all[2]]]]) {
+  for (const [client, expected] of [
+    [ann, all],
+    [annToo, all],
+    [ben, [all[0], all[2]]],
+  ]) {
     await client.seen(/from the page/);
     assert.deepEqual(client.of(['PRIVMSG', 'JOIN', 'PART']).map(brief), expected);
   }
@@ -154,14 +187,23 @@ test('a CTCP request opens no direct channel', async () => {
 });
 
 test('on one node, a first direct message precedes the next PONG of its recipient', async () => {
-  const [ben, cat] = [await open('ben', { caps: ['draft/chathistory'] }), await open('cat', { caps: ['draft/chathistory'] })];
+  const [ben, cat] = [
+    await open('ben', { caps: ['draft/chathistory'] }),
+    await open('cat', { caps: ['draft/chathistory'] }),
+  ];
   await ben.ask('PRIVMSG cat :at once');
   assert.deepEqual((await cat.sync()).map(brief), ['ben PRIVMSG cat at once']);
 });
 
 test('a note to oneself is delivered, beside its labeled echo', async () => {
   const client = await open('eve', { caps: ['echo-message', 'labeled-response', 'draft/chathistory'] });
-  assert.deepEqual((await client.ask('@label=1 PRIVMSG eve :note')).map(({ text, tags }) => [text, tags.label]), [['note', '1'], ['note', undefined]]);
+  assert.deepEqual(
+    (await client.ask('@label=1 PRIVMSG eve :note')).map(({ text, tags }) => [text, tags.label]),
+    [
+      ['note', '1'],
+      ['note', undefined],
+    ],
+  );
 });
 
 test('unread direct messages are replayed to a plain client only', async () => {
@@ -171,9 +213,15 @@ test('unread direct messages are replayed to a plain client only', async () => {
   await team.call(users.dan, 'MarkRead', { channelId, sequence: 1 });
   const [modern, plain] = [await open('dan', { caps: ALL_CAPS }), await open('dan')];
   await say('cat', channelId, 'new');
-  for (const [client, expected] of [[modern, ['new']], [plain, ['unread', 'new']]]) {
+  for (const [client, expected] of [
+    [modern, ['new']],
+    [plain, ['unread', 'new']],
+  ]) {
     await client.seen(/:new$/);
-    assert.deepEqual(client.of('PRIVMSG').map(({ text }) => text), expected);
+    assert.deepEqual(
+      client.of('PRIVMSG').map(({ text }) => text),
+      expected,
+    );
   }
   await plain.ask('PRIVMSG cat :seen');
   await modern.seen(/MARKREAD cat timestamp=/);
@@ -185,7 +233,10 @@ test('a direct channel that was set aside for newer ones wakes up again', async 
   const client = await open('cat', { caps: ['draft/chathistory'] });
   await client.ask(...others.map((nick) => `PRIVMSG ${nick} :hello`));
   const channelId = await direct('cat', 'bot0');
-  await until('the oldest to be left', async () => (await team.call(users.cat, 'GetPresence', { channelId })).count === 0);
+  await until(
+    'the oldest to be left',
+    async () => (await team.call(users.cat, 'GetPresence', { channelId })).count === 0,
+  );
   await say('cat', channelId, 'again');
   assert.equal(brief(await client.next('PRIVMSG')), 'cat PRIVMSG bot0 again');
 });
@@ -196,8 +247,13 @@ test('a direct channel of three is joined by the server', async () => {
   await say('ann', channelId, 'all of us');
   await client.seen(/all of us/);
   assert.match(client.of('NOTICE').at(-1).text, /conversation of "ann, ben, eve"/);
-  assert.deepEqual(client.of(['JOIN', 'PRIVMSG']).map(brief).filter((line) => line.includes('#')),
-    [`eve JOIN #${channelId}`, `ann PRIVMSG #${channelId} all of us`]);
+  assert.deepEqual(
+    client
+      .of(['JOIN', 'PRIVMSG'])
+      .map(brief)
+      .filter((line) => line.includes('#')),
+    [`eve JOIN #${channelId}`, `ann PRIVMSG #${channelId} all of us`],
+  );
   await client.ask(`PART #${channelId}`);
   await say('ben', channelId, 'come back');
   assert.deepEqual(commandsOf(await client.readThrough('PRIVMSG')), ['JOIN', '353', '366', 'PRIVMSG']);
@@ -207,7 +263,10 @@ test('a private channel is absent until one is added, and from the removal on', 
   const { channelId } = (await team.call(users.ann, 'CreatePrivateChannel', { name: 'Plans' })).channel;
   const [ann, ben] = [await open('ann', { caps: ALL_CAPS }), await open('ben', { node: 1, caps: ALL_CAPS })];
   const never = channelId.replace(/.$/, (last) => (last === 'a' ? 'b' : 'a'));
-  const probe = async (id) => (await ben.ask(`JOIN #${id}`, `PRIVMSG #${id} :x`, `@+typing=active TAGMSG #${id}`)).map(({ raw }) => raw.replaceAll(id, 'ID'));
+  const probe = async (id) =>
+    (await ben.ask(`JOIN #${id}`, `PRIVMSG #${id} :x`, `@+typing=active TAGMSG #${id}`)).map(({ raw }) =>
+      raw.replaceAll(id, 'ID'),
+    );
   assert.deepEqual(await probe(channelId), await probe(never));
   await ann.join(`#${channelId}`);
   await team.call(users.ann, 'AddChannelMembers', { channelId, userIds: ['ben'] });
@@ -218,10 +277,14 @@ test('a private channel is absent until one is added, and from the removal on', 
   await say('ann', channelId, 'inside');
   await team.call(users.ann, 'RemoveChannelMember', { channelId, userId: 'ben' });
   await say('ann', channelId, 'secret');
-  for (const client of [ann, ben]) assert.deepEqual((await client.next('KICK')).params.slice(0, 2), [`#${channelId}`, 'ben']);
+  for (const client of [ann, ben])
+    assert.deepEqual((await client.next('KICK')).params.slice(0, 2), [`#${channelId}`, 'ben']);
   await ann.seen(/secret/);
   await ben.sync();
-  assert.deepEqual(ben.of(['PRIVMSG', 'KICK']).map(({ nick, command }) => `${nick} ${command}`), ['ann PRIVMSG', 'ann KICK']);
+  assert.deepEqual(
+    ben.of(['PRIVMSG', 'KICK']).map(({ nick, command }) => `${nick} ${command}`),
+    ['ann PRIVMSG', 'ann KICK'],
+  );
 });
 
 test('a removed member who may access all conversations is out of the channel, and can join again', async () => {

@@ -18,10 +18,13 @@ const clients = [];
 const call = (user, method, request) => team.call(users[user], method, request);
 const say = (user, channelId, text, more) => call(user, 'SendMessage', { channelId, payload: base64(text), ...more });
 const direct = async (user, ...userIds) => (await call(user, 'OpenDirect', { userIds })).channel.channelId;
-const createPrivate = async (user, name, ...memberIds) => (await call(user, 'CreatePrivateChannel', { name, memberIds })).channel.channelId;
+const createPrivate = async (user, name, ...memberIds) =>
+  (await call(user, 'CreatePrivateChannel', { name, memberIds })).channel.channelId;
 const commandsOf = (lines) => lines.map(({ command }) => command);
-const shown = (lines) => lines.filter(({ command }) => ['PRIVMSG', 'NOTICE', 'TAGMSG', 'REDACT'].includes(command))
-  .map(({ nick, text }) => `<${nick}> ${text}`);
+const shown = (lines) =>
+  lines
+    .filter(({ command }) => ['PRIVMSG', 'NOTICE', 'TAGMSG', 'REDACT'].includes(command))
+    .map(({ nick, text }) => `<${nick}> ${text}`);
 
 async function subscriptions() {
   const { text } = await exchange(team.cluster.nodes[0], '/metrics', { headers: team.operator });
@@ -41,9 +44,14 @@ async function addBot(userId, roles = ['talker']) {
 }
 
 before(async () => {
-  team = await Team.create({ size: 1, irc: true, extra: 'limits: {per_client: {subscriptions: 20}}',
-    auth: '    talker: {channels: {"*": [read, send, create]}, conversations: [create]}\n'
-      + '    boss: {channels: {"*": [read, send, create, send_as, moderate]}, conversations: [create, manage]}' });
+  team = await Team.create({
+    size: 1,
+    irc: true,
+    extra: 'limits: {per_client: {subscriptions: 20}}',
+    auth:
+      '    talker: {channels: {"*": [read, send, create]}, conversations: [create]}\n' +
+      '    boss: {channels: {"*": [read, send, create, send_as, moderate]}, conversations: [create, manage]}',
+  });
   await team.start();
   for (const user of ['ann', 'bo', 'eve', 'vic']) await addBot(user);
   await addBot('boss', ['boss']);
@@ -53,7 +61,10 @@ after(() => team.destroy());
 
 test('JOIN creates no channel that is named like a private one of the user, and tells its id', async () => {
   const client = await open('bo');
-  for (const [name, ...spellings] of [['incident', '#incident', '#INCIDENT', '#%49ncident', '##incident'], ['Ärger im Büro', '#ärger-im-BÜRO']]) {
+  for (const [name, ...spellings] of [
+    ['incident', '#incident', '#INCIDENT', '#%49ncident', '##incident'],
+    ['Ärger im Büro', '#ärger-im-BÜRO'],
+  ]) {
     const channelId = await createPrivate('ann', name, 'bo');
     for (const spelling of spellings) {
       const lines = await client.ask(`JOIN ${spelling}`, `PRIVMSG ${spelling} :secret`);
@@ -62,14 +73,19 @@ test('JOIN creates no channel that is named like a private one of the user, and 
       assert.ok(refusal.text.endsWith(`JOIN #${channelId}`), refusal.raw);
     }
   }
-  assert.deepEqual(commandsOf(await client.ask('JOIN #incident,#incident2')).filter((command) => /403|JOIN/.test(command)), ['403', 'JOIN']);
+  assert.deepEqual(
+    commandsOf(await client.ask('JOIN #incident,#incident2')).filter((command) => /403|JOIN/.test(command)),
+    ['403', 'JOIN'],
+  );
 });
 
 test('JOIN warns of a public channel that is named like a private one', async () => {
   const own = await createPrivate('ann', 'Pay Roll', 'bo');
   await call('eve', 'CreateChannel', { channelId: 'payroll' });
-  const warnings = async (user) => (await (await open(user)).ask('JOIN #payroll'))
-    .filter(({ command }) => command === 'NOTICE').map(({ text }) => text);
+  const warnings = async (user) =>
+    (await (await open(user)).ask('JOIN #payroll'))
+      .filter(({ command }) => command === 'NOTICE')
+      .map(({ text }) => text);
   assert.deepEqual(await warnings('bo'), [`This channel is public. Your private channel of this name is #${own}`]);
   assert.deepEqual([await warnings('eve'), await warnings('boss')], [[], []]);
 });
@@ -95,7 +111,10 @@ test('JOIN creates no channel with a private id, and responds alike whether one 
   assert.equal(responses.size, 1);
   assert.match([...responses][0], /^:\S+ 403 eve #ID :.*INVITE/);
   await client.join('#pvp');
-  assert.deepEqual((await call('eve', 'ListChannels', { prefix: 'pv' })).channels.map(({ channelId }) => channelId), ['pvp']);
+  assert.deepEqual(
+    (await call('eve', 'ListChannels', { prefix: 'pv' })).channels.map(({ channelId }) => channelId),
+    ['pvp'],
+  );
 });
 
 test('JOIN and LIST name the owners of private channels that share a name', async () => {
@@ -105,23 +124,41 @@ test('JOIN and LIST name the owners of private channels that share a name', asyn
   const imitation = await createPrivate('eve', 'Budget', 'bo');
   const lines = await client.ask('JOIN #budget');
   assert.match(lines.at(-2).raw, / 403 (?!.*#pv).*several of your private channels/);
-  assert.deepEqual(lines.map(({ text }) => text).filter((text) => text.includes('may mean')).sort(),
-    [`#budget may mean #${real}, owned by ann`, `#budget may mean #${imitation}, owned by eve`].sort());
-  assert.equal((await client.ask(`LIST #${imitation}`)).find(({ command }) => command === '322').text, '(owner eve) [Budget]');
+  assert.deepEqual(
+    lines
+      .map(({ text }) => text)
+      .filter((text) => text.includes('may mean'))
+      .sort(),
+    [`#budget may mean #${real}, owned by ann`, `#budget may mean #${imitation}, owned by eve`].sort(),
+  );
+  assert.equal(
+    (await client.ask(`LIST #${imitation}`)).find(({ command }) => command === '322').text,
+    '(owner eve) [Budget]',
+  );
 
   await Promise.all(Array.from({ length: 10 }, () => createPrivate('eve', 'budget', 'bo')));
   assert.equal((await client.ask('JOIN #budget')).filter(({ text }) => text.includes('may mean')).length, 10);
   await call('eve', 'CreateChannel', { channelId: 'budget' });
-  assert.match((await (await open('bo')).ask('JOIN #budget')).at(-1).text, /^This channel is public\. Several(?!.*#pv)/);
+  assert.match(
+    (await (await open('bo')).ask('JOIN #budget')).at(-1).text,
+    /^This channel is public\. Several(?!.*#pv)/,
+  );
 });
 
 test('LIST and JOIN say that a channel is public if it could pass for a private one', async () => {
   const channelId = `pv${'d9'.repeat(16)}`;
   const client = await open('bo');
-  for (const [id, topic] of [[channelId, 'incident'], [`pv${'O9'.repeat(16)}`, '(owner ann) [incident]'], [`pv${'O8'.repeat(16)}`, '(owner ann) incident']]) {
+  for (const [id, topic] of [
+    [channelId, 'incident'],
+    [`pv${'O9'.repeat(16)}`, '(owner ann) [incident]'],
+    [`pv${'O8'.repeat(16)}`, '(owner ann) incident'],
+  ]) {
     await call('eve', 'CreateChannel', { channelId: id });
     await call('eve', 'SetTopic', { channelId: id, topic });
-    assert.ok((await client.ask('LIST')).some(({ command, text }) => command === '322' && text === `(public) ${topic}`), id);
+    assert.ok(
+      (await client.ask('LIST')).some(({ command, text }) => command === '322' && text === `(public) ${topic}`),
+      id,
+    );
   }
   assert.match((await client.ask(`JOIN #${channelId}`)).at(-1).raw, / NOTICE .*This channel is public/);
   const own = await createPrivate('ann', 'genuine', 'bo');
@@ -131,7 +168,10 @@ test('LIST and JOIN say that a channel is public if it could pass for a private 
 test('no new account has a reserved id, and the refusal spends no invite', async () => {
   const code = await team.invite({ roles: ['talker'] });
   for (const userId of ['nickserv', 'chanserv', 'here', 'channel', 'all', 'everyone']) {
-    assert.equal(await outcomeOf(team.call({}, 'Register', { code, userId, password: PASSWORD })), 'ALREADY_EXISTS USER_EXISTS');
+    assert.equal(
+      await outcomeOf(team.call({}, 'Register', { code, userId, password: PASSWORD })),
+      'ALREADY_EXISTS USER_EXISTS',
+    );
     assert.equal(await outcomeOf(team.call(team.root, 'CreateBot', { userId })), 'ALREADY_EXISTS USER_EXISTS');
     assert.equal(await outcomeOf(team.invite({ userId })), 'NOT_FOUND USER_NOT_FOUND');
   }
@@ -142,8 +182,12 @@ test('a message to a service gets an explanation and is not stored, even if a us
   users.nickserv = bearer(team.issuer.token('nickserv', ['talker']));
   const channelId = await direct('nickserv', 'ann');
   const client = await open('ann');
-  const lines = await client.ask('PRIVMSG #a :first', 'PRIVMSG NickServ :IDENTIFY hunter2', 'NOTICE %6eickserv :hunter2',
-    'PRIVMSG CHANSERV :IDENTIFY #a hunter2');
+  const lines = await client.ask(
+    'PRIVMSG #a :first',
+    'PRIVMSG NickServ :IDENTIFY hunter2',
+    'NOTICE %6eickserv :hunter2',
+    'PRIVMSG CHANSERV :IDENTIFY #a hunter2',
+  );
   assert.deepEqual(commandsOf(lines), ['NOTICE', 'NOTICE', 'NOTICE']);
   for (const { raw } of lines) assert.match(raw, /^(?!.*hunter2).*not stored.*SASL/);
   assert.deepEqual((await call('nickserv', 'ReadHistory', { channelId })).messages, []);
@@ -154,12 +198,21 @@ test("CHATHISTORY marks another person's edit, on every line", async () => {
   for (const text of ['I do not approve', 'typo', 'mine']) await say('bo', channelId, text);
   const live = await open('bo', ALL_CAPS);
   await live.join(`#${channelId}`);
-  for (const [user, targetSequence, text] of [['ann', 1, 'I approve\nof all'], ['ann', 2, 'hers'], ['bo', 2, 'his'], ['ann', 3, '/me agrees']]) {
+  for (const [user, targetSequence, text] of [
+    ['ann', 1, 'I approve\nof all'],
+    ['ann', 2, 'hers'],
+    ['bo', 2, 'his'],
+    ['ann', 3, '/me agrees'],
+  ]) {
     await say(user, channelId, text, { kind: 'EDIT', targetSequence });
   }
   assert.deepEqual(shown(await live.readThrough(/agrees/)).slice(0, 2), ['<ann> [edited] I approve', '<ann> of all']);
-  assert.deepEqual(shown(await live.ask(`CHATHISTORY LATEST #${channelId} * 10`)),
-    ['<bo> [edited by ann] I approve', '<bo> [edited by ann] of all', '<bo> his', '<bo> \x01ACTION [edited by ann] agrees\x01']);
+  assert.deepEqual(shown(await live.ask(`CHATHISTORY LATEST #${channelId} * 10`)), [
+    '<bo> [edited by ann] I approve',
+    '<bo> [edited by ann] of all',
+    '<bo> his',
+    '<bo> \x01ACTION [edited by ann] agrees\x01',
+  ]);
 });
 
 test('no text passes for a mark or a new line, and no author for another', async () => {
@@ -168,13 +221,23 @@ test('no text passes for a mark or a new line, and no author for another', async
   const imitations = ['[sent by boss] x', '\x02[\x04aabbccEdited\u200b  by boss] x'];
   for (const text of [...imitations, 'sent by [mail]', 'a\u2028<boss> b']) await say('bo', 'imitations', text);
   await say('boss', 'imitations', 'end', { authorId: 'bo\u200b' });
-  assert.deepEqual(shown(await client.readThrough(/:end$/)), [...imitations.map((text) => `<bo> [sent by bo] ${text}`),
-    '<bo> sent by [mail]', '<bo> a\ufffd<boss> b', '<bo%e2%80%8b> end']);
+  assert.deepEqual(shown(await client.readThrough(/:end$/)), [
+    ...imitations.map((text) => `<bo> [sent by bo] ${text}`),
+    '<bo> sent by [mail]',
+    '<bo> a\ufffd<boss> b',
+    '<bo%e2%80%8b> end',
+  ]);
 });
 
 test('a reminder is marked as one', async () => {
   const client = await open('vic');
-  await until('the reminder', () => call('vic', 'ScheduleMessage', { message: { payload: base64('tea time') }, isReminder: true, sendUnixMs: Date.now() + 500 }));
+  await until('the reminder', () =>
+    call('vic', 'ScheduleMessage', {
+      message: { payload: base64('tea time') },
+      isReminder: true,
+      sendUnixMs: Date.now() + 500,
+    }),
+  );
   assert.equal(shown(await client.readThrough(/tea time/)).at(-1), '<vic> [reminder] tea time');
 });
 
@@ -198,17 +261,29 @@ test("what is written under another's id names its sender: live, in a replay and
   await asBo('changed', { kind: 'EDIT', targetSequence: 2 });
   await asBo('+1', { kind: 'REACTION', targetSequence: 1 });
   const marked = (...texts) => texts.map((text) => `<bo> [sent by boss] ${text}`);
-  const expected = [...marked('one', 'two'), '<bo> own', ...marked('[edited bo\'s "own"] changed', '[reacted with +1 to boss\'s "one two"]')];
+  const expected = [
+    ...marked('one', 'two'),
+    '<bo> own',
+    ...marked('[edited bo\'s "own"] changed', '[reacted with +1 to boss\'s "one two"]'),
+  ];
   const late = await open('bo');
   await late.join('#speakers');
   for (const client of [plain, late]) assert.deepEqual(shown(await client.readThrough(/reacted/)), expected);
-  assert.deepEqual(shown(await rich.readThrough(/reacted|TAGMSG/)), [...expected.slice(0, 3), ...marked('[edited] changed', '[reacted with +1]')]);
+  assert.deepEqual(shown(await rich.readThrough(/reacted|TAGMSG/)), [
+    ...expected.slice(0, 3),
+    ...marked('[edited] changed', '[reacted with +1]'),
+  ]);
   await say('boss', 'speakers', 'three', { kind: 'EDIT', targetSequence: 1 });
   await rich.next(/three/);
-  assert.deepEqual(shown(await rich.ask('CHATHISTORY LATEST #speakers * 10')), [...marked('three'), '<bo> [edited by boss] changed']);
+  assert.deepEqual(shown(await rich.ask('CHATHISTORY LATEST #speakers * 10')), [
+    ...marked('three'),
+    '<bo> [edited by boss] changed',
+  ]);
   await asBo('', { kind: 'DELETE', targetSequence: 2 });
-  assert.deepEqual(shown([await plain.next(/deleted/), await rich.next('REDACT')]).map((text) => text.replace(/ of .* UTC/, '')),
-    marked("[deleted bo's message]", 'deleted'));
+  assert.deepEqual(
+    shown([await plain.next(/deleted/), await rich.next('REDACT')]).map((text) => text.replace(/ of .* UTC/, '')),
+    marked("[deleted bo's message]", 'deleted'),
+  );
 });
 
 test("group conversations neither take a user's subscriptions nor flood a client that connects", async () => {
@@ -217,12 +292,16 @@ test("group conversations neither take a user's subscriptions nor flood a client
   const early = await open('vic', ['draft/chathistory']);
   const groups = await Promise.all(others.map((other) => direct('eve', 'vic', other)));
   await say('ann', await direct('ann', 'vic'), 'before');
-  assert.deepEqual(commandsOf(await early.readThrough('PRIVMSG')), ['PRIVMSG'], 'an empty conversation is not announced');
+  assert.deepEqual(
+    commandsOf(await early.readThrough('PRIVMSG')),
+    ['PRIVMSG'],
+    'an empty conversation is not announced',
+  );
 
   await Promise.all(groups.map((channelId) => say('eve', channelId, 'group')));
   await Promise.all(others.map(async (other) => say(other, await direct(other, 'vic'), 'single')));
   await early.until('all messages', () => early.of(/:(group|single)$/).length === 120);
-  await until('only the watch to be left', async () => await subscriptions() === 1);
+  await until('only the watch to be left', async () => (await subscriptions()) === 1);
   await early.sync();
   assert.ok(early.of('JOIN').length - early.of('PART').length <= 32);
 
@@ -235,8 +314,9 @@ test("group conversations neither take a user's subscriptions nor flood a client
   await late.join(`#${first}`);
   await say('eve', second, 'again');
   await say('ann', await direct('ann', 'vic'), 'after');
-  for (const pattern of [`${first} :group`, `${second} :group`, `${second} :again`, ':after']) await late.seen(new RegExp(`${pattern}$`));
-  await until('two watches and two joined channels', async () => await subscriptions() === 4);
+  for (const pattern of [`${first} :group`, `${second} :group`, `${second} :again`, ':after'])
+    await late.seen(new RegExp(`${pattern}$`));
+  await until('two watches and two joined channels', async () => (await subscriptions()) === 4);
 
   await call('boss', 'DeleteChannel', { channelId: second });
   assert.equal((await late.seen('KICK')).params[0], `#${second}`);

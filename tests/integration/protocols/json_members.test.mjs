@@ -39,8 +39,12 @@ async function newChannel(retention) {
 
 const stored = async (channelId) => (await client.all(channelId)).map((message) => String(message.payload));
 
-const post = (method, body, headers = {}) => exchange(node, SERVICE + method,
-  { method: 'POST', headers: { 'content-type': 'application/json', ...headers }, body });
+const post = (method, body, headers = {}) =>
+  exchange(node, SERVICE + method, {
+    method: 'POST',
+    headers: { 'content-type': 'application/json', ...headers },
+    body,
+  });
 
 // Each returns null for success, else the error's text. An error must be INVALID_FIELD.
 const protocols = {
@@ -81,7 +85,10 @@ for (const [name, send] of senders) {
       const channelId = await newChannel();
       assert.match(await send({ channelId, message: 'x' }), /\bmessage: unknown member/);
       assert.match(await send({ channelId, text: null, body: 'x' }), /\bbody: unknown member/);
-      assert.match(await send({ channelId, kind: 'EDIT', targetSequence: 1, message: 'x' }), /\bmessage: unknown member/);
+      assert.match(
+        await send({ channelId, kind: 'EDIT', targetSequence: 1, message: 'x' }),
+        /\bmessage: unknown member/,
+      );
       assert.deepEqual(await stored(channelId), []);
     });
 
@@ -118,7 +125,10 @@ for (const [name, call] of Object.entries(protocols)) {
     assert.match(await call('CreateChannel', { channelId: `${channelId}-new`, retention }), /retention\.maxAge:/);
     assert.equal(await call('UpdateChannel', { channelId, colour: 'red' }), null);
     const listed = (await client.channels({ prefix: channelId })).channels;
-    assert.deepEqual(listed.map((channel) => channel.retention.maxMessages), ['7']);
+    assert.deepEqual(
+      listed.map((channel) => channel.retention.maxMessages),
+      ['7'],
+    );
   });
 }
 

@@ -33,7 +33,10 @@ const member = (name) => bearer(team.issuer.token(name, ['member']));
 /** Adds up the series that begin with `prefix`. @param {string} prefix */
 async function sum(prefix) {
   const text = await (await fetch(`http://${node.http}/metrics`, { headers: team.operator })).text();
-  return text.split('\n').filter((line) => line.startsWith(prefix)).reduce((total, line) => total + Number(line.split(' ')[1]), 0);
+  return text
+    .split('\n')
+    .filter((line) => line.startsWith(prefix))
+    .reduce((total, line) => total + Number(line.split(' ')[1]), 0);
 }
 
 /** @param {Member} headers */
@@ -56,19 +59,32 @@ const UNREAD = {
   Connect(by, method, request, count) {
     const body = JSON.stringify(request);
     for (let i = 0; i < count; i += 1) {
-      const socket = connect(Number(node.http.split(':')[1]), '127.0.0.1').on('error', () => {}).pause();
+      const socket = connect(Number(node.http.split(':')[1]), '127.0.0.1')
+        .on('error', () => {})
+        .pause();
       closers.push(() => socket.destroy());
-      socket.write(`POST ${MESSENGER}${method} HTTP/1.1\r\nHost: ${node.http}\r\nAuthorization: ${by.authorization}\r\n`
-        + `Content-Type: application/json\r\nContent-Length: ${body.length}\r\n\r\n${body}`);
+      socket.write(
+        `POST ${MESSENGER}${method} HTTP/1.1\r\nHost: ${node.http}\r\nAuthorization: ${by.authorization}\r\n` +
+          `Content-Type: application/json\r\nContent-Length: ${body.length}\r\n\r\n${body}`,
+      );
     }
   },
   gRPC(by, method, request, count) {
     const session = http2.connect(`http://${node.grpc}`, { settings: { initialWindowSize: 0 } }).on('error', () => {});
     closers.push(() => session.destroy());
-    return Promise.all(Array.from({ length: count }, () => new Promise((done) => {
-      session.request({ ':method': 'POST', ':path': MESSENGER + method, 'content-type': 'application/grpc', ...by })
-        .on('error', done).on('response', done).end(frame(JSON.stringify(request)));
-    })));
+    return Promise.all(
+      Array.from(
+        { length: count },
+        () =>
+          new Promise((done) => {
+            session
+              .request({ ':method': 'POST', ':path': MESSENGER + method, 'content-type': 'application/grpc', ...by })
+              .on('error', done)
+              .on('response', done)
+              .end(frame(JSON.stringify(request)));
+          }),
+      ),
+    );
   },
 };
 
@@ -76,9 +92,9 @@ const UNREAD = {
  * @param {string} protocol @param {Member[]} callers @param {string} method @param {object} request */
 async function flood(protocol, callers, method, request = {}) {
   const served = () => sum(`raftogram_calls_total{method="${method}"`);
-  const expected = await served() + 5 * callers.length;
+  const expected = (await served()) + 5 * callers.length;
   await Promise.all(callers.map((by) => UNREAD[protocol](by, method, request, 5)));
-  await until('the calls to be served', async () => await served() >= expected, { timeout: 60000 });
+  await until('the calls to be served', async () => (await served()) >= expected, { timeout: 60000 });
 }
 
 async function assertOthersAreServed() {
@@ -88,8 +104,9 @@ async function assertOthersAreServed() {
   for (const protocol of ['connect', 'grpc']) {
     assert.ok((await team[protocol](node, member('ann'), 'ReadHistory', HISTORY)).messages.length > 200, protocol);
   }
-  if (await sum('process_virtual_memory_bytes') > 2 ** 42) return; // a sanitizer keeps what is freed
-  const peakMib = Number(/VmHWM:\s*(\d+)/.exec(readFileSync(`/proc/${node.process.child.pid}/status`, 'utf8'))?.[1]) / 1024;
+  if ((await sum('process_virtual_memory_bytes')) > 2 ** 42) return; // a sanitizer keeps what is freed
+  const peakMib =
+    Number(/VmHWM:\s*(\d+)/.exec(readFileSync(`/proc/${node.process.child.pid}/status`, 'utf8'))?.[1]) / 1024;
   assert.ok(peakMib < MEMORY_MIB, `${peakMib} MiB`);
 }
 
@@ -100,14 +117,20 @@ before(async () => {
   [node] = team.cluster.nodes;
   const ws = await openSocket(member('max'));
   for (let at = 0; at < 256; at += 64) {
-    await Promise.all(Array.from({ length: 64 }, (_, i) => [
-      ws.call('SetPreference', { key: `k${at + i}`, value: TEXT }), ws.call('SendMessage', { channelId: 'a', text: TEXT }),
-    ]).flat());
+    await Promise.all(
+      Array.from({ length: 64 }, (_, i) => [
+        ws.call('SetPreference', { key: `k${at + i}`, value: TEXT }),
+        ws.call('SendMessage', { channelId: 'a', text: TEXT }),
+      ]).flat(),
+    );
   }
 });
 afterEach(async () => {
   closers.splice(0).forEach((close) => close());
-  await until('the calls and sockets to end', async () => await sum('raftogram_grpc_calls ') + await sum('raftogram_websocket_connections ') === 0);
+  await until(
+    'the calls and sockets to end',
+    async () => (await sum('raftogram_grpc_calls ')) + (await sum('raftogram_websocket_connections ')) === 0,
+  );
   await until('the memory to be free', () => team.grpc(node, member('max'), 'ListPreferences'));
 });
 after(() => team?.destroy());
@@ -119,7 +142,10 @@ for (const protocol of Object.keys(UNREAD)) {
     await assertOthersAreServed();
     const refusal = await until('a refusal', async () => {
       await flood(protocol, [max], 'ListPreferences'); // takes what was only reserved before
-      return team.connect(node, max, 'ListPreferences').then(() => null, (error) => error);
+      return team.connect(node, max, 'ListPreferences').then(
+        () => null,
+        (error) => error,
+      );
     });
     assert.match(refusal.message, /OVERLOADED: .*read the earlier responses/);
     await team.ws(node, max, 'SendMessage', { channelId: 'a', text: 'writes go on' });
@@ -130,7 +156,7 @@ test('when several members read nothing, the heaviest is disconnected', async ()
   await flood('WebSocket', Array(6).fill(member('max')), 'ListPreferences');
   await flood('WebSocket', ['bob', 'cy', 'dee'].map(member), 'ReadHistory', HISTORY);
   await assertOthersAreServed();
-  await until('an eviction', async () => await sum('raftogram_websocket_connections ') < 9, { timeout: 30000 }); // before pings time out
+  await until('an eviction', async () => (await sum('raftogram_websocket_connections ')) < 9, { timeout: 30000 }); // before pings time out
 });
 
 test('unread gRPC responses leave slots for the calls of others', async () => {
@@ -143,7 +169,9 @@ test('half-sent messages of some members leave memory for a large one of another
     const ws = await openSocket(member(`slow${i % 2}`));
     ws.socket.send(' '.repeat(1000000), { fin: false });
     ws.socket.ping('p');
-    isRefused = await new Promise((done) => { ws.socket.on('pong', () => done(false)).on('close', () => done(true)); });
+    isRefused = await new Promise((done) => {
+      ws.socket.on('pong', () => done(false)).on('close', () => done(true));
+    });
   }
   await team.ws(node, member('ann'), 'SendMessages', { messages: Array(20).fill({ channelId: 'a', text: TEXT }) });
 });
@@ -156,13 +184,23 @@ test('half-sent bodies do not count for another member who used their connection
     closers.push(() => agent.destroy());
     assert.equal((await exchange(node, path, { method: 'POST', headers: ann, body: '{}', agent })).status, 200);
   }
-  const [refusal] = await Promise.any(pooled.map((agent) => {
-    const post = httpRequest(`http://${node.http}${path}`, { method: 'POST', headers: max, agent }).on('error', () => {});
-    post.write(Buffer.alloc(9 << 20, ' '));
-    return once(post, 'response');
-  }));
+  const [refusal] = await Promise.any(
+    pooled.map((agent) => {
+      const post = httpRequest(`http://${node.http}${path}`, { method: 'POST', headers: max, agent }).on(
+        'error',
+        () => {},
+      );
+      post.write(Buffer.alloc(9 << 20, ' '));
+      return once(post, 'response');
+    }),
+  );
   assert.equal(refusal.statusCode, 503);
-  const { status, text } = await exchange(node, path, { method: 'POST', headers: ann, body: '{}'.padEnd(1 << 20), agent: own });
+  const { status, text } = await exchange(node, path, {
+    method: 'POST',
+    headers: ann,
+    body: '{}'.padEnd(1 << 20),
+    agent: own,
+  });
   assert.equal(status, 200, text);
 });
 
@@ -170,7 +208,9 @@ test('a full batch still reports the outcome of a write', async () => {
   const ws = await openSocket(member('max'));
   // The responses repeat the ids, and add more than the requests have: together, just over 16 MiB.
   const messages = Array(100).fill({ channelId: 'a' });
-  const writes = Array.from({ length: 16 }, (_, i) => ws.request('SendMessages', { messages }, `${i}`.padEnd(2 ** 20 - 2000)));
+  const writes = Array.from({ length: 16 }, (_, i) =>
+    ws.request('SendMessages', { messages }, `${i}`.padEnd(2 ** 20 - 2000)),
+  );
   ws.send(writes.map(({ text }) => text));
   await Promise.all(writes.map(({ answer }) => answer));
 });

@@ -22,17 +22,27 @@ before(async () => {
 after(() => cluster?.destroy());
 
 const FLOODS = {
-  POST: () => exchange(node, `${MESSENGER}ListChannels`, {
-    method: 'POST', headers: { 'content-type': 'application/json', 'content-encoding': 'gzip' }, body: SLOW,
-  }),
-  GET: () => exchange(node, `${MESSENGER}ListChannels?encoding=json&compression=gzip&base64=1&message=${SLOW.toString('base64url')}`),
+  POST: () =>
+    exchange(node, `${MESSENGER}ListChannels`, {
+      method: 'POST',
+      headers: { 'content-type': 'application/json', 'content-encoding': 'gzip' },
+      body: SLOW,
+    }),
+  GET: () =>
+    exchange(
+      node,
+      `${MESSENGER}ListChannels?encoding=json&compression=gzip&base64=1&message=${SLOW.toString('base64url')}`,
+    ),
 };
 
 for (const [method, send] of Object.entries(FLOODS)) {
   test(`one client's compressed ${method} requests get only a part of the node's calls`, async () => {
     const responses = await Promise.all(Array.from({ length: MAX_CALLS / 2 }, send));
     const refusals = new Set(responses.filter(({ status }) => status !== 200).map(({ json }) => json.message));
-    assert.deepEqual([...refusals], ['too many large or compressed requests of this client are waiting: try again later']);
+    assert.deepEqual(
+      [...refusals],
+      ['too many large or compressed requests of this client are waiting: try again later'],
+    );
     assert.equal((await send()).status, 200);
   });
 }
@@ -54,7 +64,10 @@ test("one client's large gRPC requests in JSON get only a part of the parser's m
 
 test('the request of a stream is too small to hold the event loop up', async () => {
   const text = Buffer.from(JSON.stringify({ channelId: 'missing', ...PADDING }));
-  for (const [flags, message, encoding] of [[0, text, 'identity'], [1, gzipSync(text), 'gzip']]) {
+  for (const [flags, message, encoding] of [
+    [0, text, 'identity'],
+    [1, gzipSync(text), 'gzip'],
+  ]) {
     const body = Buffer.concat([Buffer.of(flags, 0, 0, 0, 0), message]);
     body.writeUInt32BE(message.length, 1);
     const headers = { 'content-type': 'application/connect+json', 'connect-content-encoding': encoding };
@@ -67,10 +80,16 @@ const close = frame(OPCODE.close, Buffer.from([0x03, 0xe8]));
 /** @type {Record<string, (text: string) => Buffer[]>} */
 const ENDINGS = {
   'no close frame': (text) => [frame(OPCODE.text, text)],
-  'a short last fragment and a close frame':
-    (text) => [frame(OPCODE.text, text.slice(0, -1), { fin: false }), frame(OPCODE.continuation, '}'), close],
-  'an empty last fragment and a close frame':
-    (text) => [frame(OPCODE.text, text, { fin: false }), frame(OPCODE.continuation, ''), close],
+  'a short last fragment and a close frame': (text) => [
+    frame(OPCODE.text, text.slice(0, -1), { fin: false }),
+    frame(OPCODE.continuation, '}'),
+    close,
+  ],
+  'an empty last fragment and a close frame': (text) => [
+    frame(OPCODE.text, text, { fin: false }),
+    frame(OPCODE.continuation, ''),
+    close,
+  ],
 };
 
 for (const [index, [name, framesOf]] of Object.entries(ENDINGS).entries()) {

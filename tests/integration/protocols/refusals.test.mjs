@@ -23,7 +23,8 @@ const USERS = Array.from({ length: 40 }, (_, i) => `user${i}`); // more than the
 const basic = (name, password = 'open sesame') => ({ authorization: `Basic ${btoa(`${name}:${password}`)}` });
 const post = (node, path, type, body, headers = {}) =>
   exchange(node, path, { method: 'POST', headers: { 'content-type': type, ...headers }, body });
-const subscribe = (node, headers, body = frame('{"channelId":"a"}')) => post(node, SUBSCRIBE, STREAM_TYPE, body, headers);
+const subscribe = (node, headers, body = frame('{"channelId":"a"}')) =>
+  post(node, SUBSCRIBE, STREAM_TYPE, body, headers);
 const check = (node, service) => post(node, CHECK, 'application/json', JSON.stringify({ service }));
 
 // Returns the error of a stream that has nothing but its end envelope.
@@ -70,7 +71,8 @@ http: {allowed_origins: ["${ORIGIN}"]}`;
 
   test('trace headers pass the preflight', async () => {
     const { headers } = await exchange(node, SUBSCRIBE, {
-      method: 'OPTIONS', headers: { origin: ORIGIN, 'access-control-request-method': 'POST' },
+      method: 'OPTIONS',
+      headers: { origin: ORIGIN, 'access-control-request-method': 'POST' },
     });
     const allowed = headers['access-control-allow-headers'].split(', ');
     assert.ok(allowed.includes('traceparent') && allowed.includes('tracestate'), String(allowed));
@@ -78,7 +80,9 @@ http: {allowed_origins: ["${ORIGIN}"]}`;
 
   test('a Connect stream asks proxies not to buffer it', async () => {
     const response = await fetch(`http://${node.http}${SUBSCRIBE}`, {
-      method: 'POST', headers: { 'content-type': STREAM_TYPE, ...bearer('streamer') }, body: frame('{"channelId":"a"}'),
+      method: 'POST',
+      headers: { 'content-type': STREAM_TYPE, ...bearer('streamer') },
+      body: frame('{"channelId":"a"}'),
     });
     await response.body.cancel();
     assert.equal(response.headers.get('x-accel-buffering'), 'no');
@@ -119,7 +123,13 @@ http: {allowed_origins: ["${ORIGIN}"]}`;
     async function logIn(name) {
       const client = new WsClient(node.http, { headers: basic(name) });
       await client.opened;
-      const code = await Promise.race([client.closed.then((close) => close.code), client.call('Status').then(() => 0, async () => (await client.closed).code)]);
+      const code = await Promise.race([
+        client.closed.then((close) => close.code),
+        client.call('Status').then(
+          () => 0,
+          async () => (await client.closed).code,
+        ),
+      ]);
       client.socket.terminate();
       return code;
     }
@@ -130,7 +140,8 @@ http: {allowed_origins: ["${ORIGIN}"]}`;
 
   test('an event stream whose password finds the queue full is told to retry', async (t) => {
     const readers = await whileHashing(() =>
-      USERS.map((name) => new EventReader(node, { channel: 'a' }, { headers: basic(`${name}-events`) })));
+      USERS.map((name) => new EventReader(node, { channel: 'a' }, { headers: basic(`${name}-events`) })),
+    );
     t.after(() => readers.forEach((reader) => reader.close()));
     await until('every response', () => readers.every((reader) => reader.isEnded || reader.lastEventId));
     assert.ok(readers.some((reader) => reader.isEnded));
@@ -150,7 +161,8 @@ http: {allowed_origins: ["${ORIGIN}"]}`;
   });
 
   test('an event stream without a valid credential is refused for good', async () => {
-    for (const headers of [{}, basic('ops', 'wrong'), basic('ops', 'x'.repeat(9000))]) assert.equal((await exchange(node, EVENTS, { headers })).status, 401);
+    for (const headers of [{}, basic('ops', 'wrong'), basic('ops', 'x'.repeat(9000))])
+      assert.equal((await exchange(node, EVENTS, { headers })).status, 401);
   });
 
   test('a Connect stream reports a refusal in its end envelope', async () => {
@@ -170,11 +182,16 @@ http: {allowed_origins: ["${ORIGIN}"]}`;
   });
 
   test('Health/Check works over Connect without a credential', async () => {
-    for (const service of [undefined, 'raftogram.v1.Messenger']) assert.deepEqual((await check(node, service)).json, { status: 'SERVING' });
+    for (const service of [undefined, 'raftogram.v1.Messenger'])
+      assert.deepEqual((await check(node, service)).json, { status: 'SERVING' });
     const binary = await post(node, CHECK, 'application/proto', fieldBytes(1, 'phalanx.KV'));
     assert.deepEqual([binary.headers['content-type'], [...binary.bytes]], ['application/proto', [8, 1]]);
     assert.deepEqual([...(await post(node, CHECK, 'application/proto', '')).bytes], [8, 1]);
-    for (const [service, status, code] of [['other', 404, 'not_found'], [7, 400, 'invalid_argument'], ['x'.repeat(300), 413, 'resource_exhausted']]) {
+    for (const [service, status, code] of [
+      ['other', 404, 'not_found'],
+      [7, 400, 'invalid_argument'],
+      ['x'.repeat(300), 413, 'resource_exhausted'],
+    ]) {
       const answer = await check(node, service);
       assert.deepEqual([answer.status, answer.json.code], [status, code]);
     }

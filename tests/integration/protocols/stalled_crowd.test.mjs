@@ -11,8 +11,24 @@ import { WsClient } from '../lib/websocket.mjs';
 
 const READ = 20; // of the stored messages
 // Each method that has been called adds a histogram to /metrics, whatever its outcome.
-const USED = ['ListChannels', 'GetChannel', 'ReadHistory', 'MarkRead', 'ListPreferences', 'SetPreference', 'SearchMessages',
-  'SendMessages', 'CreateChannel', 'DeleteChannel', 'UpdateChannel', 'GetUsers', 'ListUsers', 'Discover', 'Status', 'ListKeys'];
+const USED = [
+  'ListChannels',
+  'GetChannel',
+  'ReadHistory',
+  'MarkRead',
+  'ListPreferences',
+  'SetPreference',
+  'SearchMessages',
+  'SendMessages',
+  'CreateChannel',
+  'DeleteChannel',
+  'UpdateChannel',
+  'GetUsers',
+  'ListUsers',
+  'Discover',
+  'Status',
+  'ListKeys',
+];
 const SUBSCRIBE = { channelId: 'a', encoding: 'text' };
 
 // Starts a node whose channel has 1 MB in `count` messages.
@@ -42,20 +58,35 @@ async function start(t, count) {
     await send();
     await until('what is new', () => reader.messages(subscription).length > READ, { timeout: 20000 });
     const sequences = reader.messages(subscription).map(({ sequence }) => Number(sequence));
-    assert.deepEqual(sequences, Array.from({ length: READ + 1 }, (_, i) => count - READ + i + 1));
+    assert.deepEqual(
+      sequences,
+      Array.from({ length: READ + 1 }, (_, i) => count - READ + i + 1),
+    );
   }
 
   // The stream takes one byte of its first page. `bytes` resolves to 1 then, or to 0 if it ends without a page.
   async function stallStream(name, request) {
     const session = http2.connect(`http://${node.grpc}`, { settings: { initialWindowSize: 1 } }).on('error', () => {});
     closers.push(() => session.destroy());
-    const headers = { ':method': 'POST', ':path': '/raftogram.v1.Messenger/Subscribe', 'content-type': 'application/grpc' };
-    const stream = session.request({ ...headers, ...member(name) }).on('error', () => {}).end(frame(JSON.stringify(request)));
-    const bytes = new Promise((done) => { stream.on('readable', () => done(stream.readableLength)).on('close', () => done(0)); });
+    const headers = {
+      ':method': 'POST',
+      ':path': '/raftogram.v1.Messenger/Subscribe',
+      'content-type': 'application/grpc',
+    };
+    const stream = session
+      .request({ ...headers, ...member(name) })
+      .on('error', () => {})
+      .end(frame(JSON.stringify(request)));
+    const bytes = new Promise((done) => {
+      stream.on('readable', () => done(stream.readableLength)).on('close', () => done(0));
+    });
     await once(stream, 'response');
     return { bytes };
   }
-  const scrape = async () => (await fetch(`http://${node.http}/metrics`, { headers: { ...team.operator, 'accept-encoding': 'identity' } })).text();
+  const scrape = async () =>
+    (
+      await fetch(`http://${node.http}/metrics`, { headers: { ...team.operator, 'accept-encoding': 'identity' } })
+    ).text();
   return { writer, open, stallStream, scrape, assertOthersAreServed };
 }
 
@@ -71,7 +102,8 @@ test('a reader does not wait until stalled WebSockets are disconnected', async (
 
 test('stalled gRPC streams leave memory for further ones, and for a reader', async (t) => {
   const { stallStream, assertOthersAreServed } = await start(t, 100);
-  for (let i = 0; i < 150; i += 1) assert.equal(await (await stallStream(`stalled${i}`, { channelId: 'a' })).bytes, 1, `stream ${i}`);
+  for (let i = 0; i < 150; i += 1)
+    assert.equal(await (await stallStream(`stalled${i}`, { channelId: 'a' })).bytes, 1, `stream ${i}`);
   await assertOthersAreServed();
 });
 

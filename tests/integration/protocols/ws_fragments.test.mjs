@@ -5,7 +5,9 @@ import { Cluster, until } from '../lib/cluster.mjs';
 import { OPCODE, RawSocket, frame } from '../lib/websocket.mjs';
 
 let cluster;
-before(async () => { cluster = await Cluster.start({ size: 1 }); });
+before(async () => {
+  cluster = await Cluster.start({ size: 1 });
+});
 after(() => cluster?.destroy());
 
 // The method is unknown, so the response is written while the frames are still being read.
@@ -19,18 +21,43 @@ const ten = [...'0123456789'];
 
 /** @type {Record<string, [Buffer[], string[]]>} the frames, and what comes back in order */
 const CASES = {
-  'a ping between two fragments (5.6 to 5.8)': [[head, middle, ping('a'), tail], ['pong a', 'response']],
-  'two pings among five fragments (5.19, 5.20)':
-    [[head, empty, ping('a'), middle, empty, ping('b'), tail], ['pong a', 'pong b', 'response']],
-  'an empty ping': [[head, ping(''), middle, tail], ['pong ', 'response']],
-  'a ping of 125 bytes': [[head, ping('x'.repeat(125)), middle, tail], [`pong ${'x'.repeat(125)}`, 'response']],
-  'ten pings': [[head, ...ten.map(ping), middle, tail], [...ten.map((text) => `pong ${text}`), 'response']],
+  'a ping between two fragments (5.6 to 5.8)': [
+    [head, middle, ping('a'), tail],
+    ['pong a', 'response'],
+  ],
+  'two pings among five fragments (5.19, 5.20)': [
+    [head, empty, ping('a'), middle, empty, ping('b'), tail],
+    ['pong a', 'pong b', 'response'],
+  ],
+  'an empty ping': [
+    [head, ping(''), middle, tail],
+    ['pong ', 'response'],
+  ],
+  'a ping of 125 bytes': [
+    [head, ping('x'.repeat(125)), middle, tail],
+    [`pong ${'x'.repeat(125)}`, 'response'],
+  ],
+  'ten pings': [
+    [head, ...ten.map(ping), middle, tail],
+    [...ten.map((text) => `pong ${text}`), 'response'],
+  ],
   'an unsolicited pong': [[head, frame(OPCODE.pong, 'a'), middle, tail], ['response']],
-  'a ping in each of two messages':
-    [[head, ping('a'), middle, tail, head, middle, ping('b'), tail], ['pong a', 'response', 'pong b', 'response']],
-  'a ping after the message': [[head, middle, tail, ping('a')], ['response', 'pong a']],
-  'a ping and a close frame': [[head, ping('a'), close], ['pong a', 'close 1000']],
-  'a ping and an invalid frame': [[head, ping('a'), head, ping('b')], ['pong a', 'close 1002']],
+  'a ping in each of two messages': [
+    [head, ping('a'), middle, tail, head, middle, ping('b'), tail],
+    ['pong a', 'response', 'pong b', 'response'],
+  ],
+  'a ping after the message': [
+    [head, middle, tail, ping('a')],
+    ['response', 'pong a'],
+  ],
+  'a ping and a close frame': [
+    [head, ping('a'), close],
+    ['pong a', 'close 1000'],
+  ],
+  'a ping and an invalid frame': [
+    [head, ping('a'), head, ping('b')],
+    ['pong a', 'close 1002'],
+  ],
 };
 
 /** @param {{opcode: number, payload: Buffer}} received */
@@ -47,7 +74,10 @@ for (const [name, [frames, expected]] of Object.entries(CASES)) {
       const raw = await RawSocket.upgraded(cluster.nodes[0].http);
       t.after(() => raw.destroy());
       raw.socket.setNoDelay(true);
-      for (const chunk of chunks) await new Promise((done) => { raw.socket.write(chunk, done); });
+      for (const chunk of chunks)
+        await new Promise((done) => {
+          raw.socket.write(chunk, done);
+        });
       const received = () => raw.frames.flatMap(describeFrame);
       await until('the responses', () => received().length >= expected.length || raw.isEnded);
       assert.deepEqual(received(), expected);

@@ -24,8 +24,10 @@ describe('host names', () => {
   after(() => cluster?.destroy());
 
   test('/livez and /readyz respond under any Host, and nothing else does', async () => {
-    for (const path of ['/livez', '/readyz', '/readyz?verbose']) assert.equal(await statusOf(path, 'balancer.example:81'), 200, path);
-    for (const path of ['/health', '/livez/', '/livez/../status']) assert.equal(await statusOf(path, 'balancer.example:81'), 421, path);
+    for (const path of ['/livez', '/readyz', '/readyz?verbose'])
+      assert.equal(await statusOf(path, 'balancer.example:81'), 200, path);
+    for (const path of ['/health', '/livez/', '/livez/../status'])
+      assert.equal(await statusOf(path, 'balancer.example:81'), 421, path);
     const upgrade = new WsClient(node.http, { path: '/livez', headers: { host: 'balancer.example' } });
     await assert.rejects(upgrade.opened, ({ status }) => status >= 400);
   });
@@ -49,11 +51,18 @@ describe('host names', () => {
 // 127.0.0.1 is the proxy. A connection from STRANGER is not trusted.
 const STRANGER = '127.0.0.2';
 const TRUSTED = 'http: {trusted_proxies: [127.0.0.1, 10.0.0.0/9, "fd00::/8"]}';
-const via = (client, proto) => ({ ...(client !== undefined && { 'x-forwarded-for': client }), ...(proto && { 'x-forwarded-proto': proto }) });
+const via = (client, proto) => ({
+  ...(client !== undefined && { 'x-forwarded-for': client }),
+  ...(proto && { 'x-forwarded-proto': proto }),
+});
 
 function post(node, method, message, headers, agent) {
-  return exchange(node, `/raftogram.v1.Messenger/${method}`,
-    { method: 'POST', agent, headers: { 'content-type': 'application/json', ...headers }, body: JSON.stringify(message) });
+  return exchange(node, `/raftogram.v1.Messenger/${method}`, {
+    method: 'POST',
+    agent,
+    headers: { 'content-type': 'application/json', ...headers },
+    body: JSON.stringify(message),
+  });
 }
 
 describe('trusted proxies, with authentication', () => {
@@ -70,7 +79,11 @@ describe('trusted proxies, with authentication', () => {
     serial += 1;
     const channelId = `c${serial}`;
     await create({ channelId });
-    const lines = () => readFileSync(join(dir, 'audit.log'), 'utf8').trim().split('\n').map((line) => JSON.parse(line));
+    const lines = () =>
+      readFileSync(join(dir, 'audit.log'), 'utf8')
+        .trim()
+        .split('\n')
+        .map((line) => JSON.parse(line));
     return (await until('the audit line', () => lines().find((line) => line.target === channelId))).address;
   }
 
@@ -103,19 +116,32 @@ audit: {file: ${join(dir, 'audit.log')}}
       ['[2001:db8::2]:4711', '2001:db8::2'],
       ['::ffff:192.0.2.5, ::ffff:10.0.0.1', '192.0.2.5'],
       ['unknown, 192.0.2.6', '192.0.2.6'],
-      ...['unknown', '', '192.0.2.7:x', '[::1', '1'.repeat(200), 'unknown, 10.0.0.1'].map((garbage) => [`192.0.2.1, ${garbage}`, '127.0.0.1']),
+      ...['unknown', '', '192.0.2.7:x', '[::1', '1'.repeat(200), 'unknown, 10.0.0.1'].map((garbage) => [
+        `192.0.2.1, ${garbage}`,
+        '127.0.0.1',
+      ]),
     ]) {
-      assert.equal(await audited((message) => post(node, 'CreateChannel', message, { ...bearer, ...via(header, 'https') }, proxy)), address, header);
+      assert.equal(
+        await audited((message) => post(node, 'CreateChannel', message, { ...bearer, ...via(header, 'https') }, proxy)),
+        address,
+        header,
+      );
     }
   });
 
   test('a token is accepted only if the client sent it over TLS or loopback', async () => {
     const client = new Client(node.grpc, undefined, { metadata: bearer });
     for (const [address, proto, isAccepted] of [
-      ['192.0.2.1', 'https', true], ['192.0.2.1', 'http', false], ['192.0.2.1', undefined, false],
-      ['192.0.2.1', 'http, HTTPS', true], ['192.0.2.1', 'https, http', false],
-      [undefined, undefined, true], [undefined, 'http', false], ['unknown', 'http', false],
-      ['::1', 'http', true], ['127.0.0.1, 10.0.0.1', 'http', false],
+      ['192.0.2.1', 'https', true],
+      ['192.0.2.1', 'http', false],
+      ['192.0.2.1', undefined, false],
+      ['192.0.2.1', 'http, HTTPS', true],
+      ['192.0.2.1', 'https, http', false],
+      [undefined, undefined, true],
+      [undefined, 'http', false],
+      ['unknown', 'http', false],
+      ['::1', 'http', true],
+      ['127.0.0.1, 10.0.0.1', 'http', false],
     ]) {
       const headers = { ...bearer, ...via(address, proto) };
       const what = `${address} over ${proto}`;
@@ -129,12 +155,15 @@ audit: {file: ${join(dir, 'audit.log')}}
       }
     }
     client.close();
-    assert.equal((await post(node, 'ListChannels', {}, { ...bearer, ...via('192.0.2.1', ['https', 'http']) }, proxy)).status, 401);
+    assert.equal(
+      (await post(node, 'ListChannels', {}, { ...bearer, ...via('192.0.2.1', ['https', 'http']) }, proxy)).status,
+      401,
+    );
   });
 
   test('a page behind a proxy that ends TLS on any port may connect, and another origin is logged', async () => {
-    const page = (proto, origin = 'https://localhost:8443') => new WsClient(node.http,
-      { origin, headers: { host: 'localhost:8443', ...via('192.0.2.1', proto) } });
+    const page = (proto, origin = 'https://localhost:8443') =>
+      new WsClient(node.http, { origin, headers: { host: 'localhost:8443', ...via('192.0.2.1', proto) } });
     const allowed = page('https');
     await allowed.opened;
     await allowed.close();
@@ -148,11 +177,30 @@ audit: {file: ${join(dir, 'audit.log')}}
     assert.equal(await audited((message) => ws.call('CreateChannel', message)), '192.0.2.8');
     await ws.close();
     const session = connect(`http://${node.grpc}`);
-    const create = (header) => ({ channelId }) => {
-      const headers = { ':method': 'POST', ':path': '/raftogram.v1.Messenger/CreateChannel', 'content-type': 'application/grpc', te: 'trailers' };
-      const frame = Buffer.from([0, 0, 0, 0, channelId.length + 2, 0x0a, channelId.length, ...Buffer.from(channelId)]);
-      session.request({ ...headers, ...bearer, ...via(header, 'https') }).end(frame).resume();
-    };
+    const create =
+      (header) =>
+      ({ channelId }) => {
+        const headers = {
+          ':method': 'POST',
+          ':path': '/raftogram.v1.Messenger/CreateChannel',
+          'content-type': 'application/grpc',
+          te: 'trailers',
+        };
+        const frame = Buffer.from([
+          0,
+          0,
+          0,
+          0,
+          channelId.length + 2,
+          0x0a,
+          channelId.length,
+          ...Buffer.from(channelId),
+        ]);
+        session
+          .request({ ...headers, ...bearer, ...via(header, 'https') })
+          .end(frame)
+          .resume();
+      };
     assert.equal(await audited(create('192.0.2.9')), '192.0.2.9');
     assert.equal(await audited(create(['198.51.100.9', '192.0.2.10', '10.0.0.1'])), '192.0.2.10');
     session.close();
@@ -164,7 +212,12 @@ audit: {file: ${join(dir, 'audit.log')}}
   });
 
   test('an entry that is not an address or a range stops the start', async () => {
-    for (const [entry, reason] of [['proxy.example', /not an IP address/], ['10.0.0.0/33', /prefix length/], ['10.0.0.0/', /prefix length/], ['10.0.0.1/8', /bits set/]]) {
+    for (const [entry, reason] of [
+      ['proxy.example', /not an IP address/],
+      ['10.0.0.0/33', /prefix length/],
+      ['10.0.0.0/', /prefix length/],
+      ['10.0.0.1/8', /bits set/],
+    ]) {
       const path = join(dir, 'faulty.yaml');
       writeFileSync(path, readFileSync(node.configPath, 'utf8').replace('10.0.0.0/9', entry));
       const { code, stderr } = await runDaemon(['-config', path]);
@@ -188,9 +241,16 @@ describe('trusted proxies, with a limit for each client', () => {
   test("a proxy's connection counts for the client of its present request", async () => {
     const proxy = new Agent({ keepAlive: true, maxSockets: 1 });
     const client = new Client(node.grpc);
-    const sockets = [await WsClient.open(node.http, { headers: via('192.0.2.1') }), await WsClient.open(node.http, { headers: via('192.0.2.2') })];
+    const sockets = [
+      await WsClient.open(node.http, { headers: via('192.0.2.1') }),
+      await WsClient.open(node.http, { headers: via('192.0.2.2') }),
+    ];
     await assert.rejects(new WsClient(node.http, { headers: via('192.0.2.1') }).opened, { status: 429 });
-    for (const [address, status] of [['192.0.2.3', 200], ['192.0.2.1', 429], ['192.0.2.4', 200]]) {
+    for (const [address, status] of [
+      ['192.0.2.3', 200],
+      ['192.0.2.1', 429],
+      ['192.0.2.4', 200],
+    ]) {
       assert.equal((await post(node, 'ListChannels', {}, via(address), proxy)).status, status, address);
     }
     sockets.push(await WsClient.open(node.http, { headers: via('192.0.2.4') })); // the idle connection is not counted
@@ -229,11 +289,13 @@ describe('headers and idle connections', () => {
     assert.equal(await statusWith(256 << 10), 431);
     for (let i = 0; i < 70; i += 1) assert.equal(await statusWith(250 << 10), 200);
     const unfinished = Array.from({ length: 80 }, () => new RawSocket(node.http));
-    unfinished.forEach((socket) => socket.write(`GET /livez HTTP/1.1\r\nHost: localhost\r\nCookie: ${'a'.repeat(250 << 10)}`));
+    unfinished.forEach((socket) =>
+      socket.write(`GET /livez HTTP/1.1\r\nHost: localhost\r\nCookie: ${'a'.repeat(250 << 10)}`),
+    );
     await until('a refusal', () => unfinished.some((socket) => socket.received.includes('HTTP/1.1 503 ')));
     assert.equal(await statusWith(100), 200);
     unfinished.forEach((socket) => socket.destroy());
-    await until('room', async () => await statusWith(250 << 10) === 200);
+    await until('room', async () => (await statusWith(250 << 10)) === 200);
   });
 
   test('idle_timeout ends a connection between requests, and no WebSocket', async (t) => {

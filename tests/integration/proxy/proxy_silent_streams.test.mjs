@@ -29,7 +29,10 @@ after(() => {
 
 async function subscriptionsAt({ node, ca }) {
   const get = ca ? request : plainRequest;
-  const [response] = await once(get(`${ca ? 'https' : 'http'}://${node.http}/metrics`, { ca: ca && readFileSync(ca) }).end(), 'response');
+  const [response] = await once(
+    get(`${ca ? 'https' : 'http'}://${node.http}/metrics`, { ca: ca && readFileSync(ca) }).end(),
+    'response',
+  );
   return Number(/^raftogram_subscriptions (\d+)/m.exec(await textOf(response))?.[1]);
 }
 
@@ -48,21 +51,39 @@ function recipeTests(recipe, getNodes) {
   after(() => proxy?.stop());
 
   const overHttp1 = (method, path, headers) =>
-    request({ ca: authority.pem, host: '127.0.0.1', port: ports[0], path: publicUrlOf(recipe).pathname + path, method, headers, agent: false });
+    request({
+      ca: authority.pem,
+      host: '127.0.0.1',
+      port: ports[0],
+      path: publicUrlOf(recipe).pathname + path,
+      method,
+      headers,
+      agent: false,
+    });
 
   // Resolves to the status once the response headers have arrived.
   async function statusOverHttp2(t, port, headers, body) {
-    const session = connect(`https://127.0.0.1:${port}`, { ca: authority.pem, servername: publicUrlOf(recipe).hostname });
+    const session = connect(`https://127.0.0.1:${port}`, {
+      ca: authority.pem,
+      servername: publicUrlOf(recipe).hostname,
+    });
     t.after(() => session.destroy());
     const stream = session.request(headers, { endStream: false }).on('error', () => {});
     stream.end(body);
     return (await once(stream, 'response', patiently()))[0][':status'];
   }
 
-  for (const [method, message] of [['Subscribe', '{"channelId":"empty"}'], ['WatchChannels', '{"prefix":"none"}']]) {
+  for (const [method, message] of [
+    ['Subscribe', '{"channelId":"empty"}'],
+    ['WatchChannels', '{"prefix":"none"}'],
+  ]) {
     test(`gRPC's ${method} with heartbeats responds with its headers at once`, async (t) => {
       const headers = {
-        ':method': 'POST', ':path': `/${MESSENGER}/${method}`, 'content-type': 'application/grpc', te: 'trailers', 'raftogram-heartbeat-ms': '3600000',
+        ':method': 'POST',
+        ':path': `/${MESSENGER}/${method}`,
+        'content-type': 'application/grpc',
+        te: 'trailers',
+        'raftogram-heartbeat-ms': '3600000',
       };
       assert.equal(await statusOverHttp2(t, ports[1], headers, framed(message)), 200);
     });
@@ -88,9 +109,14 @@ function recipeTests(recipe, getNodes) {
     for (const texts of [['one', 'two'], []]) {
       const channelId = `connect-${ports[0]}-${texts.length}`;
       await cluster.client(node).createChannel({ channelId });
-      const [response] = await once(overHttp1('POST', `${MESSENGER}/Subscribe`, connectHeaders).end(framed(JSON.stringify({ channelId }))), 'response');
+      const [response] = await once(
+        overHttp1('POST', `${MESSENGER}/Subscribe`, connectHeaders).end(framed(JSON.stringify({ channelId }))),
+        'response',
+      );
       let bytes = Buffer.alloc(0);
-      response.on('data', (data) => { bytes = Buffer.concat([bytes, data]); });
+      response.on('data', (data) => {
+        bytes = Buffer.concat([bytes, data]);
+      });
       for (const text of texts) {
         await ctl([...flags, 'send', channelId, text, '-id', text]);
         await until('the message', () => bytes.includes(`"${text}"`));
@@ -98,8 +124,14 @@ function recipeTests(recipe, getNodes) {
       await Promise.all([once(response, 'end'), ctl([...flags, 'channel', 'delete', channelId])]);
       const seen = [];
       for (let at = 0; at < bytes.length; at += 5 + bytes.readUInt32BE(at + 1)) {
-        const { messages = [], error } = JSON.parse(bytes.subarray(at + 5, at + 5 + bytes.readUInt32BE(at + 1)).toString());
-        seen.push(...bytes[at] === 2 ? [error.details[0].debug.reason] : messages.map(({ clientMessageId }) => clientMessageId));
+        const { messages = [], error } = JSON.parse(
+          bytes.subarray(at + 5, at + 5 + bytes.readUInt32BE(at + 1)).toString(),
+        );
+        seen.push(
+          ...(bytes[at] === 2
+            ? [error.details[0].debug.reason]
+            : messages.map(({ clientMessageId }) => clientMessageId)),
+        );
       }
       assert.deepEqual(seen, [...texts, 'CHANNEL_DELETED']);
     }
@@ -110,9 +142,15 @@ function recipeTests(recipe, getNodes) {
     const { cluster, node } = getNodes();
     const channelId = `tail-${ports[1]}`;
     await cluster.client(node).createChannel({ channelId });
-    const commands = [['tail', channelId], ['tail', channelId, '-live', '-o', 'json'], ['channels', '-watch', '-prefix', 'none']]
-      .map((args) => new Command([...flags, ...args]));
-    await until('the subscriptions', async () => await subscriptionsAt(getNodes()) === commands.length && commands[2].stdout !== '');
+    const commands = [
+      ['tail', channelId],
+      ['tail', channelId, '-live', '-o', 'json'],
+      ['channels', '-watch', '-prefix', 'none'],
+    ].map((args) => new Command([...flags, ...args]));
+    await until(
+      'the subscriptions',
+      async () => (await subscriptionsAt(getNodes())) === commands.length && commands[2].stdout !== '',
+    );
     await ctl([...flags, 'history', channelId]); // by its response, the proxy has read the streams' headers
     proxy.child.kill('SIGKILL');
     for (const command of commands) {
@@ -142,6 +180,7 @@ for (const hasTls of [false, true]) {
 
     // Each recipe once: those with a path prefix in front of the node with TLS.
     const recipes = RECIPES.filter(({ file }) => file.includes('-path') === hasTls);
-    for (const recipe of recipes) describe(`behind ${recipe.file}`, recipe.options, () => recipeTests(recipe, () => nodes));
+    for (const recipe of recipes)
+      describe(`behind ${recipe.file}`, recipe.options, () => recipeTests(recipe, () => nodes));
   });
 }

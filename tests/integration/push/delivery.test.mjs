@@ -23,8 +23,11 @@ before(async () => {
 after(() => pushing.destroy());
 
 test('all nodes agree on one key, also when they are asked at once', async () => {
-  const keys = await Promise.all(team.cluster.nodes.flatMap((node) => [team.grpc, team.connect]
-    .map(async (over) => (await over.call(team, node, pushing.ann, 'GetPushKey')).publicKey)));
+  const keys = await Promise.all(
+    team.cluster.nodes.flatMap((node) =>
+      [team.grpc, team.connect].map(async (over) => (await over.call(team, node, pushing.ann, 'GetPushKey')).publicKey),
+    ),
+  );
   assert.equal(new Set(keys).size, 1);
   assert.match(keys[0], /^B[\w-]{86}$/);
   bob = { id: 'bob', session: await team.join('bob'), device: pushing.service.subscribe() };
@@ -36,9 +39,12 @@ test('all nodes agree on one key, also when they are asked at once', async () =>
 
 test('429 and 5xx are retried, 404 and 410 end a subscription, and a redirect or 400 drops one push', async () => {
   const { session, device: limited } = await pushing.person('cy');
-  const [failing, missing, gone, moved, refusing] = await Promise.all(Array.from({ length: 5 }, () => pushing.device(session)));
+  const [failing, missing, gone, moved, refusing] = await Promise.all(
+    Array.from({ length: 5 }, () => pushing.device(session)),
+  );
   const times = [];
-  limited.respond = (response) => response.writeHead(times.push(performance.now()) === 1 ? 429 : 201, { 'retry-after': 2 }).end();
+  limited.respond = (response) =>
+    response.writeHead(times.push(performance.now()) === 1 ? 429 : 201, { 'retry-after': 2 }).end();
   answer(failing, [503]);
   answer(missing, [404]);
   answer(gone, [410]);
@@ -48,9 +54,15 @@ test('429 and 5xx are retried, 404 and 410 end a subscription, and a redirect or
   await limited.received(2);
   assert.ok(times[1] - times[0] >= 2000);
   await failing.received(2);
-  assert.deepEqual([missing, gone, moved, refusing, bob.device].map(({ pushes }) => pushes.length), [1, 1, 1, 1, 0]);
+  assert.deepEqual(
+    [missing, gone, moved, refusing, bob.device].map(({ pushes }) => pushes.length),
+    [1, 1, 1, 1, 0],
+  );
   for (const { subscription } of [missing, gone]) {
-    await until('the end', async () => await outcomeOf(team.call(session, 'TestPush', subscription)) === 'NOT_FOUND PUSH_NOT_REGISTERED');
+    await until(
+      'the end',
+      async () => (await outcomeOf(team.call(session, 'TestPush', subscription))) === 'NOT_FOUND PUSH_NOT_REGISTERED',
+    );
   }
   const names = ['push_failures_total', 'push_dropped_total', 'push_subscriptions_ended_total'];
   assert.deepEqual(await Promise.all(names.map((name) => pushing.metric(name))), [2, 2, 2]);
@@ -62,18 +74,21 @@ test('a service that hangs delays nobody else, and a host is checked again at ea
   t.after(() => hanging.close());
   await pushing.reload({ allowed_hosts: [pushing.service.host, hanging.host] });
   const dee = await pushing.person('dee', { service: hanging });
-  const devices = [dee.device, ...await Promise.all(Array.from({ length: 19 }, () => pushing.device(dee.session, hanging)))];
+  const devices = [
+    dee.device,
+    ...(await Promise.all(Array.from({ length: 19 }, () => pushing.device(dee.session, hanging)))),
+  ];
   const held = [];
   for (const device of devices) device.respond = (response) => held.push(response);
   await pushing.send('a', '@dee');
   await until('two requests', () => held.length === 2);
   assert.deepEqual(await pushing.settle(bob), []);
   assert.equal(held.length, 2);
-  await until('the gauge', async () => await pushing.metric('push_waiting') === 20);
+  await until('the gauge', async () => (await pushing.metric('push_waiting')) === 20);
   const dropped = await pushing.metric('push_dropped_total');
   await pushing.reload();
   for (const response of held) response.writeHead(201).end();
-  await until('the others to be dropped', async () => await pushing.metric('push_dropped_total') === dropped + 18);
+  await until('the others to be dropped', async () => (await pushing.metric('push_dropped_total')) === dropped + 18);
   assert.equal(held.length, 2);
   await team.call(dee.session, 'Logout');
 });
@@ -101,7 +116,7 @@ test('what waits for a service that is down, or for a retry, outlasts two leader
   const devices = [];
   for (const id of ['fay', 'gus']) {
     const session = await team.join(id);
-    devices.push(...await Promise.all(Array.from({ length: 20 }, () => pushing.device(session, down))));
+    devices.push(...(await Promise.all(Array.from({ length: 20 }, () => pushing.device(session, down)))));
   }
   for (const device of devices) device.respond = (response) => response.destroy();
   const limited = await pushing.device(bob.session);
@@ -111,20 +126,25 @@ test('what waits for a service that is down, or for a retry, outlasts two leader
 
   for (let i = 0; i < 2; i += 1) {
     const leader = team.cluster.knownLeader;
-    const reports = async () => (await runDaemon(['-dump-log', leader.dataDir])).stdout.split('operation=progress').length;
-    await until('the backlog', async () => await pushing.metric('push_waiting') === 41);
+    const reports = async () =>
+      (await runDaemon(['-dump-log', leader.dataDir])).stdout.split('operation=progress').length;
+    await until('the backlog', async () => (await pushing.metric('push_waiting')) === 41);
     // One report may be on its way. The others are from after this moment.
     const count = await reports();
-    await until('a later position', async () => await pushing.send('a', 'for nobody') && await reports() >= count + 2);
+    await until(
+      'a later position',
+      async () => (await pushing.send('a', 'for nobody')) && (await reports()) >= count + 2,
+    );
     if (i === 1) {
       for (const device of [...devices, limited]) device.pushes.length = 0;
       for (const device of [...devices, limited]) answer(device);
     }
     const [next] = team.cluster.followersOf(leader);
     await team.cluster.client(leader).transfer(next.id);
-    await until('the next leader', async () => await team.cluster.leader() === next);
+    await until('the next leader', async () => (await team.cluster.leader()) === next);
   }
-  for (const device of [...devices, limited]) assert.equal((await device.received(1))[0].json.body, 'ann: @fay @gus @bob late');
+  for (const device of [...devices, limited])
+    assert.equal((await device.received(1))[0].json.body, 'ann: @fay @gus @bob late');
   await team.call(bob.session, 'UnregisterPush', { endpoint: limited.subscription.endpoint });
   assert.deepEqual(await pushing.settle(bob), []);
   await pushing.reload();
@@ -140,12 +160,15 @@ test('a new leader sends what was waiting when the old one was killed, and not w
   await pushing.reload({ delay: '10m' });
   // Its old time must not move the position back.
   await team.call(team.root, 'ImportChannel', { sourceKey: 'old', channelId: 'old' });
-  await team.call(team.root, 'ImportMessages', { channelId: 'old', messages: [{ sourceKey: 'm', authorId: 'ann', timestampUnixMs: 1e12 }] });
+  await team.call(team.root, 'ImportMessages', {
+    channelId: 'old',
+    messages: [{ sourceKey: 'm', authorId: 'ann', timestampUnixMs: 1e12 }],
+  });
   await pushing.send(waiting, '@bob waiting');
   await pushing.send(channel.channelId, 'direct');
   const sent = await commitIndex();
   // One report may be on its way.
-  await until('the position', async () => await commitIndex() > sent + 1, { timeout: 2000 }).catch(() => {}); // or it was written before
+  await until('the position', async () => (await commitIndex()) > sent + 1, { timeout: 2000 }).catch(() => {}); // or it was written before
   await pushing.reload({}, team.cluster.followersOf(leader));
   await leader.process.stop('SIGKILL');
   await team.cluster.leader();

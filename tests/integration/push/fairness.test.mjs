@@ -7,7 +7,9 @@ import { Pushing } from './pushing.mjs';
 /** @type {Pushing} */
 let pushing;
 
-before(async () => { pushing = await Pushing.start(1); });
+before(async () => {
+  pushing = await Pushing.start(1);
+});
 after(() => pushing.destroy());
 
 /** @param {string} id */
@@ -34,11 +36,13 @@ test("a mention overtakes another sender's flood, also to the same devices and i
   const channels = await Promise.all(Array.from({ length: 100 }, () => pushing.channel()));
   const held = [];
   for (const device of bob.devices) device.respond = (response) => held.push(response);
-  await mallory.call('SendMessages', { messages: channels.map((channelId) => ({ channelId, payload: Buffer.from('@bob') })) });
-  await until('the flood', async () => await pushing.metric('push_waiting') === 2000);
+  await mallory.call('SendMessages', {
+    messages: channels.map((channelId) => ({ channelId, payload: Buffer.from('@bob') })),
+  });
+  await until('the flood', async () => (await pushing.metric('push_waiting')) === 2000);
   await pushing.send(channels.at(-1), '@bob urgent');
   await pushing.send('a', '@bob urgent');
-  await until('the mentions', async () => await pushing.metric('push_waiting') === 2020);
+  await until('the mentions', async () => (await pushing.metric('push_waiting')) === 2020);
   const order = [];
   for (const device of bob.devices) {
     device.respond = (response, { json }) => {
@@ -60,8 +64,11 @@ test('a window of many messages reaches everybody whom one of them concerns', as
   await pushing.settle(people[2]);
   await people[2].call('SetChannelSettings', { channelId, notify: 'ALL' });
   const replies = ['@first', ...Array(200).fill('filler')].map((text) => ({ text, targetSequence, inThread: true }));
-  const messages = [{ text: 'for all' }, ...replies, { ...replies[0], text: '@last' }]
-    .map(({ text, ...more }) => ({ channelId, payload: Buffer.from(text), ...more }));
+  const messages = [{ text: 'for all' }, ...replies, { ...replies[0], text: '@last' }].map(({ text, ...more }) => ({
+    channelId,
+    payload: Buffer.from(text),
+    ...more,
+  }));
   await pushing.team.call(pushing.ann, 'SendMessages', { messages });
   const bodies = await Promise.all(people.map(async ({ device }) => (await device.received(1))[0].json.body));
   assert.deepEqual(bodies, ['ann: @last', 'ann: @last', 'ann: for all']);

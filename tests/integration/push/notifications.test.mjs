@@ -39,8 +39,12 @@ test('a mention is pushed to each device after the delay, signed and with a topi
   const [phone, other] = [await next(bob), await next({ device: tablet })];
   assert.ok(performance.now() - began >= 600);
   assert.deepEqual(phone.json, {
-    channelId: 'a b/ü', sequence, url: '#a%20b%2F%C3%BC/1', inboxUnread: 1,
-    title: 'Ann Lee mentions you in #Plans', body: 'Ann Lee: @bob "look"\nhere',
+    channelId: 'a b/ü',
+    sequence,
+    url: '#a%20b%2F%C3%BC/1',
+    inboxUnread: 1,
+    title: 'Ann Lee mentions you in #Plans',
+    body: 'Ann Lee: @bob "look"\nhere',
   });
   assert.deepEqual(other.json, phone.json);
   assert.equal(phone.publicKey, (await bob.call('GetPushKey')).publicKey);
@@ -69,12 +73,25 @@ test('a direct message is pushed to the other person, unless they have muted the
 
 test('nobody passes for another person, a hook or a public channel, and a group is told from a pair', async () => {
   const say = (channelId, text) => pushing.send(channelId, text, {}, cy.session);
-  const { channel: { channelId } } = await cy.call('OpenDirect', { userIds: ['bob', 'ann'] });
+  const {
+    channel: { channelId },
+  } = await cy.call('OpenDirect', { userIds: ['bob', 'ann'] });
   const names = {
-    'Ann Lee': 'Ann Lee (@cy)', 'Ann Lee (@ann)': '@cy “Ann Lee (@ann)”', 'Ann （＠ann）': '@cy “Ann （＠ann）”', 'Webhook “ci”': '@cy “Webhook “ci””',
-    'Webh00k ci': 'Webh00k ci (@cy)', '\u3164': '\u3164 (@cy)', 'Ann Lee: yes': '“Ann Lee: yes”', '佐々木\u3000健': '佐々木\u3000健',
-    'Eva\u3000\u3000B': '“Eva\u3000\u3000B”', Reminder: 'Reminder (@cy)', Erinnerung: 'Erinnerung (@cy)', リマインダー: 'リマインダー (@cy)',
-    'Eva\u115f\u115fB': '“Eva\u115f\u115fB”', 'Eva\u3000\u0301\u3000B': '“Eva\u3000\u0301\u3000B”', 张伟: '张伟',
+    'Ann Lee': 'Ann Lee (@cy)',
+    'Ann Lee (@ann)': '@cy “Ann Lee (@ann)”',
+    'Ann （＠ann）': '@cy “Ann （＠ann）”',
+    'Webhook “ci”': '@cy “Webhook “ci””',
+    'Webh00k ci': 'Webh00k ci (@cy)',
+    '\u3164': '\u3164 (@cy)',
+    'Ann Lee: yes': '“Ann Lee: yes”',
+    '佐々木\u3000健': '佐々木\u3000健',
+    'Eva\u3000\u3000B': '“Eva\u3000\u3000B”',
+    Reminder: 'Reminder (@cy)',
+    Erinnerung: 'Erinnerung (@cy)',
+    リマインダー: 'リマインダー (@cy)',
+    'Eva\u115f\u115fB': '“Eva\u115f\u115fB”',
+    'Eva\u3000\u0301\u3000B': '“Eva\u3000\u0301\u3000B”',
+    张伟: '张伟',
   };
   for (const [displayName, shown] of Object.entries(names)) {
     await cy.call('SetProfile', { displayName });
@@ -123,7 +140,8 @@ test('everyone means those who have joined, and NONE lets only a mention by name
 test('isHere reaches the inbox, and is pushed only to those whom the message concerns anyway', async () => {
   await pushing.team.call(pushing.team.operator, 'FinalizeUpgrade', {});
   const channelId = await pushing.channel(bob, cy);
-  const here = (text, more, userIds = []) => pushing.send(channelId, text, { mentioned: { userIds, isHere: true }, ...more });
+  const here = (text, more, userIds = []) =>
+    pushing.send(channelId, text, { mentioned: { userIds, isHere: true }, ...more });
   const pushed = async () => [await pushing.settle(bob), await pushing.settle(cy)];
   const sequence = await here('quiet');
   assert.deepEqual(await pushed(), [[], []]);
@@ -147,10 +165,14 @@ test('a reply reaches the followers of its thread, also beyond the first 50, and
   const rootSequence = await pushing.send(channelId, 'root', {}, bob.session);
   const userIds = Array.from({ length: 50 }, (_, i) => `bot${i}`);
   await Promise.all(userIds.map((userId) => pushing.team.call(pushing.team.root, 'CreateBot', { userId })));
-  const reply = (text, more) => pushing.send(channelId, text, { targetSequence: rootSequence, inThread: true, ...more });
+  const reply = (text, more) =>
+    pushing.send(channelId, text, { targetSequence: rootSequence, inThread: true, ...more });
   const sequence = await reply('first', { mentioned: { userIds } });
   const { title, url } = (await next(bob)).json;
-  assert.deepEqual([title, url], [`Ann Lee replies in #${channelId}`, `#${channelId}/${rootSequence}/thread/${sequence}`]);
+  assert.deepEqual(
+    [title, url],
+    [`Ann Lee replies in #${channelId}`, `#${channelId}/${rootSequence}/thread/${sequence}`],
+  );
   await bob.call('FollowThread', { channelId, rootSequence, isFollowed: false });
   await cy.call('FollowThread', { channelId, rootSequence, isFollowed: true });
   await reply('second');
@@ -167,7 +189,10 @@ test('nothing is sent of what was read, deleted or put out of reach during the d
     await cy.call('MarkRead', { channelId: direct, sequence: await pushing.send(direct, 'read') });
     await pushing.send(deleted, '@bob kept');
     await pushing.send(deleted, '', { kind: 'DELETE', targetSequence: await pushing.send(deleted, '@bob deleted') });
-    await pushing.send(edited, '@bob right', { kind: 'EDIT', targetSequence: await pushing.send(edited, '@bob wrong') });
+    await pushing.send(edited, '@bob right', {
+      kind: 'EDIT',
+      targetSequence: await pushing.send(edited, '@bob wrong'),
+    });
     await pushing.send(left, '@bob removed');
     await byAnn('RemoveChannelMember', { channelId: left, userId: 'bob' });
     await pushing.send('a', '@dee without the role');
@@ -268,13 +293,15 @@ test('a push is not tried again once its channel is in the trash', async () => {
   const dan = await pushing.person('dan');
   const channelId = await pushing.channel(dan);
   const { respond } = dan.device;
-  const held = new Promise((resolve) => { dan.device.respond = resolve; });
+  const held = new Promise((resolve) => {
+    dan.device.respond = resolve;
+  });
   await pushing.send(channelId, '@dan failing');
   const response = await held;
   dan.device.respond = respond;
   await byAnn('TrashChannel', { channelId });
   response.writeHead(503).end();
   assert.deepEqual(await pushing.settle(dan), ['Ann Lee: @dan failing']);
-  await until('the end of all retries', async () => await pushing.metric('push_waiting') === 0);
+  await until('the end of all retries', async () => (await pushing.metric('push_waiting')) === 0);
   assert.deepEqual(dan.device.pushes, []);
 });

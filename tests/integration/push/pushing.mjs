@@ -22,7 +22,11 @@ export class Pushing {
     const pushing = new Pushing();
     pushing.service = await PushService.start();
     pushing.settings = pushing.service.settings({ delay: '100ms' });
-    pushing.team = await Team.create({ size, auth: ROLES, extra: () => `push: ${JSON.stringify(pushing.settings)}\n${more}` });
+    pushing.team = await Team.create({
+      size,
+      auth: ROLES,
+      extra: () => `push: ${JSON.stringify(pushing.settings)}\n${more}`,
+    });
     prepare?.(pushing.team.cluster);
     await pushing.team.start();
     pushing.ann = await pushing.team.join('ann', ['person']);
@@ -39,11 +43,13 @@ export class Pushing {
   async reload(more, nodes = this.team.cluster.running) {
     this.settings = this.service.settings({ delay: '100ms', ...more });
     this.team.cluster.writeConfigs();
-    await Promise.all(nodes.map(({ process }) => {
-      const count = process.events('reloaded').length;
-      process.signal('SIGHUP');
-      return until('the reload', () => process.events('reloaded').length > count);
-    }));
+    await Promise.all(
+      nodes.map(({ process }) => {
+        const count = process.events('reloaded').length;
+        process.signal('SIGHUP');
+        return until('the reload', () => process.events('reloaded').length > count);
+      }),
+    );
   }
 
   /** A new account with one device. */
@@ -81,7 +87,10 @@ export class Pushing {
     const channelId = await this.channel();
     await this.send(channelId, `@${id}`);
     await until(`the mention of ${id}`, () => device.pushes.some(({ json }) => json.channelId === channelId));
-    return device.pushes.splice(0).filter(({ json }) => json.channelId !== channelId).map(({ json }) => json.body);
+    return device.pushes
+      .splice(0)
+      .filter(({ json }) => json.channelId !== channelId)
+      .map(({ json }) => json.body);
   }
 
   async metric(name) {

@@ -24,7 +24,8 @@ async function restore(damaged, ...flags) {
   await team.cluster.stopNode(0);
   const path = join(node.dataDir, 'store', 'data.mdb');
   const bytes = readFileSync(path);
-  for (let at = damaged ? bytes.indexOf(damaged) : -1; at >= 0; at = bytes.indexOf(damaged)) bytes.writeUInt16LE(bytes.readUInt16LE(at + 4) ^ 0x404, at + 4);
+  for (let at = damaged ? bytes.indexOf(damaged) : -1; at >= 0; at = bytes.indexOf(damaged))
+    bytes.writeUInt16LE(bytes.readUInt16LE(at + 4) ^ 0x404, at + 4);
   writeFileSync(path, bytes);
   rmSync(backup, { force: true });
   const { code, stderr } = await daemon('-salvage', backup, '-skip-damaged');
@@ -54,10 +55,16 @@ test('a restore ends the subscriptions and keeps the key', async () => {
 
 test('damage costs the subscriptions that it hits, and all of them if it hits the key', async () => {
   const [cy, dee] = [await pushing.person('cy'), await pushing.person('dee')];
-  assert.match(await restore(cy.device.subscription.endpoint, '-keep-credentials'), /push subscriptions "\w+": left out/);
+  assert.match(
+    await restore(cy.device.subscription.endpoint, '-keep-credentials'),
+    /push subscriptions "\w+": left out/,
+  );
   assert.equal(await outcomeOf(cy.call('TestPush')), NOT_REGISTERED);
   await pushing.settle(dee);
-  assert.match(await restore(Buffer.from(publicKey, 'base64url'), '-keep-credentials'), /key for Web Push "": left out/);
+  assert.match(
+    await restore(Buffer.from(publicKey, 'base64url'), '-keep-credentials'),
+    /key for Web Push "": left out/,
+  );
   assert.equal(await outcomeOf(dee.call('TestPush')), NOT_REGISTERED);
   assert.notEqual(await keyOf(pushing.ann), publicKey);
 });

@@ -25,11 +25,13 @@ test('the methods need push.contact and a session', async () => {
   const apiToken = bearer((await team.call(pushing.ann, 'CreateToken', { name: 'script' })).token);
   const { subscription } = pushing.service.subscribe();
   for (const method of METHODS) {
-    for (const caller of [apiToken, team.operator]) assert.equal(await outcome(caller, method, subscription), 'PERMISSION_DENIED FORBIDDEN');
+    for (const caller of [apiToken, team.operator])
+      assert.equal(await outcome(caller, method, subscription), 'PERMISSION_DENIED FORBIDDEN');
     assert.equal(await outcome({}, method, subscription), 'UNAUTHENTICATED TOKEN_MISSING');
   }
   await pushing.reload({ contact: '' });
-  for (const method of METHODS) assert.equal(await outcome(pushing.ann, method, subscription), 'FAILED_PRECONDITION PUSH_DISABLED');
+  for (const method of METHODS)
+    assert.equal(await outcome(pushing.ann, method, subscription), 'FAILED_PRECONDITION PUSH_DISABLED');
   await pushing.reload();
 });
 
@@ -37,13 +39,27 @@ test('RegisterPush checks the endpoint and the keys', async () => {
   const { subscription } = pushing.service.subscribe();
   const register = (more) => outcome(pushing.ann, 'RegisterPush', { ...subscription, ...more });
   const offCurve = Buffer.concat([Buffer.of(4), Buffer.alloc(64, 1)]).toString('base64url');
-  for (const bad of [{ endpoint: '' }, { endpoint: 'ftp://a.invalid/' }, { endpoint: `${subscription.endpoint}${'x'.repeat(2048)}` },
-    { p256dh: '' }, { p256dh: offCurve }, { p256dh: `${subscription.p256dh}AAAA` }, { auth: 'AAAA' }, { auth: '!'.repeat(22) }]) {
+  for (const bad of [
+    { endpoint: '' },
+    { endpoint: 'ftp://a.invalid/' },
+    { endpoint: `${subscription.endpoint}${'x'.repeat(2048)}` },
+    { p256dh: '' },
+    { p256dh: offCurve },
+    { p256dh: `${subscription.p256dh}AAAA` },
+    { auth: 'AAAA' },
+    { auth: '!'.repeat(22) },
+  ]) {
     assert.equal(await register(bad), 'INVALID_ARGUMENT INVALID_FIELD', JSON.stringify(bad));
   }
   await pushing.reload({ allowed_hosts: ['*.push.invalid'] });
-  for (const endpoint of [subscription.endpoint, 'http://a.push.invalid/', 'https://push.invalid/', 'https://apush.invalid/',
-    'https://a.push.invalid:8443/', 'https://a.push.invalid.other.invalid/']) {
+  for (const endpoint of [
+    subscription.endpoint,
+    'http://a.push.invalid/',
+    'https://push.invalid/',
+    'https://apush.invalid/',
+    'https://a.push.invalid:8443/',
+    'https://a.push.invalid.other.invalid/',
+  ]) {
     assert.equal(await register({ endpoint }), 'PERMISSION_DENIED HOST_NOT_ALLOWED', endpoint);
   }
   // Nothing is sent while it exists.
@@ -59,7 +75,9 @@ test('TestPush sends without the delay, also while quiet, and once in 10 s', asy
   await pushing.reload({ delay: '10m' });
   assert.equal(await testOf(pushing.ann, bob.device), NOT_REGISTERED);
   await bob.call('TestPush');
-  await bob.call('UnregisterPush', bob.device.subscription).then(() => bob.call('RegisterPush', bob.device.subscription));
+  await bob
+    .call('UnregisterPush', bob.device.subscription)
+    .then(() => bob.call('RegisterPush', bob.device.subscription));
   assert.equal(await testOf(bob.session, bob.device), 'RESOURCE_EXHAUSTED RATE_LIMITED');
   const cy = await pushing.person('cy');
   await cy.call('SetStatus', { isQuiet: true });
@@ -85,7 +103,9 @@ test('Logout, a revocation, a new password and disabling end the subscriptions t
     Logout: (session) => team.call(session, 'Logout'),
     RevokeToken: async () => {
       const { tokens } = await eve.call('ListTokens');
-      await eve.call('RevokeToken', { tokenId: tokens.toSorted((a, b) => a.createdUnixMs - b.createdUnixMs).at(-1).tokenId });
+      await eve.call('RevokeToken', {
+        tokenId: tokens.toSorted((a, b) => a.createdUnixMs - b.createdUnixMs).at(-1).tokenId,
+      });
     },
     ChangePassword: () => eve.call('ChangePassword', { oldPassword: PASSWORD, newPassword: PASSWORD }),
   };

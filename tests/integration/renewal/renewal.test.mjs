@@ -26,7 +26,7 @@ after(() => team?.destroy());
 
 const call = (caller, method, request) => team.connect(follower, caller, method, request);
 const renew = async (caller) => bearer((await call(caller, 'RenewSession')).token);
-const works = async (caller) => await outcomeOf(call(caller, 'ListTokens')) === 'OK';
+const works = async (caller) => (await outcomeOf(call(caller, 'ListTokens'))) === 'OK';
 const sessionsOf = async (caller) => (await call(caller, 'ListTokens')).tokens.filter(({ kind }) => kind === 'SESSION');
 
 async function newcomer() {
@@ -101,7 +101,8 @@ test('both tokens end together, and no other session does', async () => {
 test('only a session is renewed', async () => {
   const { userId, first } = await newcomer();
   const api = bearer((await call(first, 'CreateToken', { name: 'script', ttlMs: DAY_MS })).token);
-  for (const caller of [api, basic(userId, PASSWORD), team.operator]) assert.equal(await outcomeOf(renew(caller)), NOT_RENEWABLE);
+  for (const caller of [api, basic(userId, PASSWORD), team.operator])
+    assert.equal(await outcomeOf(renew(caller)), NOT_RENEWABLE);
   assert.equal(await outcomeOf(renew({})), 'UNAUTHENTICATED TOKEN_MISSING');
 });
 
@@ -117,7 +118,8 @@ test('the old token and its connections end after the overlap, and the last one 
   const { first } = await newcomer();
   const [{ createdUnixMs, expiresUnixMs }] = await sessionsOf(first);
   const [kept, moved] = await Promise.all([WsClient.open(follower.http), WsClient.open(follower.http)]);
-  const authenticate = (ws, { authorization }) => callOn(ws, 'Authenticate', { token: authorization.slice('Bearer '.length) });
+  const authenticate = (ws, { authorization }) =>
+    callOn(ws, 'Authenticate', { token: authorization.slice('Bearer '.length) });
   await Promise.all([authenticate(kept, first), authenticate(moved, first)]);
   const second = await renew(first);
   await authenticate(moved, second);
@@ -127,6 +129,6 @@ test('the old token and its connections end after the overlap, and the last one 
   const last = await callOn(moved, 'RenewSession', {});
   moved.socket.terminate();
   assert.equal(Number(last.expiresUnixMs), Number(createdUnixMs) + maxMs);
-  await until('the end of the session', async () => !await works(bearer(last.token)));
+  await until('the end of the session', async () => !(await works(bearer(last.token))));
   assert.ok(Date.now() >= Number(last.expiresUnixMs));
 });

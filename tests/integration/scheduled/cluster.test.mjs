@@ -37,12 +37,18 @@ test('a follower whose clock is a day ahead serves every protocol', async () => 
   setClock(node, DAY_MS);
   for (const protocol of ['grpc', 'connect', 'ws']) {
     const call = (method, request) => world.team[protocol](node, boss.session, method, request);
-    const request = { message: { channelId: 'a', payload: base64('x'), clientMessageId: protocol }, sendUnixMs: Date.now() + 600000 };
+    const request = {
+      message: { channelId: 'a', payload: base64('x'), clientMessageId: protocol },
+      sendUnixMs: Date.now() + 600000,
+    };
     const { scheduled } = await call('ScheduleMessage', request);
     assert.deepEqual(await call('ScheduleMessage', request), { scheduled });
     assert.deepEqual((await call('ListScheduled')).scheduled, [scheduled]);
     await call('CancelScheduled', { scheduledId: scheduled.scheduledId });
-    assert.equal(await outcomeOf(call('ScheduleMessage', { ...request, message: { channelId: 'none' } })), 'NOT_FOUND CHANNEL_NOT_FOUND');
+    assert.equal(
+      await outcomeOf(call('ScheduleMessage', { ...request, message: { channelId: 'none' } })),
+      'NOT_FOUND CHANNEL_NOT_FOUND',
+    );
   }
   setClock(node, 0);
 });
@@ -62,12 +68,17 @@ test('each is sent once when the leader is killed, and a cancellation deletes th
   const channelId = 'kill';
   await boss.call('CreateChannel', { channelId });
   const fileId = await boss.upload(channelId, 'sent');
-  await boss.call('CancelScheduled', await boss.schedule(channelId, '', { fileIds: [await boss.upload(channelId, 'cancelled')] }));
+  await boss.call(
+    'CancelScheduled',
+    await boss.schedule(channelId, '', { fileIds: [await boss.upload(channelId, 'cancelled')] }),
+  );
   const texts = Array.from({ length: 50 }, (_, i) => `${i} ${'x'.repeat(16000)}`);
   for (const text of texts) await boss.schedule(channelId, text, { fileIds: text === texts[49] ? [fileId] : [] });
   const leader = await world.cluster.leader();
   world.advance();
-  await until('the first', async () => (await boss.call('ReadHistory', { channelId, limit: 1 })).messages.length > 0, { every: 5 });
+  await until('the first', async () => (await boss.call('ReadHistory', { channelId, limit: 1 })).messages.length > 0, {
+    every: 5,
+  });
   await world.cluster.kill(leader.index);
   const next = await world.cluster.leader();
   assert.deepEqual(await boss.settled(), {});

@@ -22,9 +22,15 @@ let world, boss, node, push;
 
 before(async () => {
   push = await PushService.start();
-  const extra = (_, dir) => `files: {quota: 16MiB}\nbackups: {dir: ${dir}/backups}\npush: ${JSON.stringify(push.settings({ delay: '100ms' }))}`;
+  const extra = (_, dir) =>
+    `files: {quota: 16MiB}\nbackups: {dir: ${dir}/backups}\npush: ${JSON.stringify(push.settings({ delay: '100ms' }))}`;
   world = await Scheduling.start({ size: 1, extra });
-  ({ boss, cluster: { nodes: [node] } } = world);
+  ({
+    boss,
+    cluster: {
+      nodes: [node],
+    },
+  } = world);
 });
 after(async () => {
   push.close();
@@ -32,7 +38,7 @@ after(async () => {
 });
 
 const refuses = async (call, outcome) => assert.equal(await outcomeOf(call), outcome);
-const channel = async (channelId) => await boss.call('CreateChannel', { channelId }) && channelId;
+const channel = async (channelId) => (await boss.call('CreateChannel', { channelId })) && channelId;
 const statusOf = async (fileId, { session }) => (await download(node, fileId, session)).status;
 
 async function restart(whileStopped) {
@@ -46,19 +52,25 @@ async function restart(whileStopped) {
 test('only what could be sent now can be scheduled, by an account and for itself', async () => {
   const reader = await world.person('rea', ['reader']);
   const hidden = (await boss.call('CreatePrivateChannel')).channel.channelId;
-  for (const sendUnixMs of [0, -1, world.now - 1, world.now + YEAR_MS + 2 * DAY_MS]) await refuses(boss.schedule('a', 'x', {}, { sendUnixMs }), INVALID);
+  for (const sendUnixMs of [0, -1, world.now - 1, world.now + YEAR_MS + 2 * DAY_MS])
+    await refuses(boss.schedule('a', 'x', {}, { sendUnixMs }), INVALID);
   await refuses(boss.call('ScheduleMessage'), INVALID);
   await refuses(boss.schedule('a', 'x', { kind: 'REACTION', targetSequence: 1 }), INVALID);
   await refuses(boss.schedule('a', 'x', {}, { isReminder: true }), INVALID);
   await refuses(boss.schedule('', 'x', {}, { isReminder: false }), INVALID);
   await refuses(boss.schedule('a', 'x'.repeat(65537)), 'INVALID_ARGUMENT PAYLOAD_TOO_LARGE');
-  for (const id of ['a', '']) await refuses(boss.schedule(id, 'x', { authorId: 'rea' }), 'PERMISSION_DENIED AUTHOR_MISMATCH');
+  for (const id of ['a', ''])
+    await refuses(boss.schedule(id, 'x', { authorId: 'rea' }), 'PERMISSION_DENIED AUTHOR_MISMATCH');
   await refuses(boss.schedule('a', 'x', { targetSequence: 9 }), 'NOT_FOUND TARGET_NOT_FOUND');
   await refuses(boss.schedule('', 'x', { fileIds: ['0'.repeat(32)] }), NO_FILE);
   await refuses(boss.schedule('a', 'x', { buttons: [{ actionId: 'a', label: 'A' }] }), 'PERMISSION_DENIED FORBIDDEN');
   await refuses(world.as(world.team.operator).schedule('a', 'x'), 'NOT_FOUND USER_NOT_FOUND');
   for (const who of [reader, world.as(world.team.root)]) {
-    for (const channelId of [hidden, `pv${'0'.repeat(32)}`, 'none']) assert.equal(await outcomeOf(who.schedule(channelId, 'x')), await outcomeOf(who.call('SendMessage', { channelId })));
+    for (const channelId of [hidden, `pv${'0'.repeat(32)}`, 'none'])
+      assert.equal(
+        await outcomeOf(who.schedule(channelId, 'x')),
+        await outcomeOf(who.call('SendMessage', { channelId })),
+      );
   }
   assert.deepEqual([await boss.list(), await boss.own()], [[], undefined]);
 });
@@ -75,7 +87,9 @@ test('a repeat returns the first result, also after sending and after a cancella
   assert.deepEqual([await ann.schedule(id, 'other', message), await ann.schedule('', 'other', message)], firsts);
   assert.deepEqual([await ann.list(), await boss.list(), await ann.texts(id)], [firsts, [], []]);
   assert.deepEqual(await ann.call('ListScheduled', { limit: 1 }), { scheduled: [firsts[0]], hasMore: true, files: [] });
-  assert.deepEqual((await ann.call('ListScheduled', { afterScheduledId: firsts[0].scheduledId })).scheduled, [firsts[1]]);
+  assert.deepEqual((await ann.call('ListScheduled', { afterScheduledId: firsts[0].scheduledId })).scheduled, [
+    firsts[1],
+  ]);
   assert.deepEqual((await boss.call('ListInbox')).items, []);
   world.advance();
   assert.deepEqual(await ann.settled(), {});
@@ -94,7 +108,7 @@ test('the channel, its policy and the groups count as they are at the time of se
     archived: (channelId) => boss.call('ArchiveChannel', { channelId, isArchived: true }),
     restricted: (channelId) => boss.call('SetChannelPolicy', { channelId, policy: { posting: 'RESTRICTED' } }),
     trashed: (channelId) => boss.call('TrashChannel', { channelId }),
-    again: async (channelId) => await boss.call('DeleteChannel', { channelId }) && channel(channelId),
+    again: async (channelId) => (await boss.call('DeleteChannel', { channelId })) && channel(channelId),
     purged: (channelId) => boss.call('PurgeChannel', { channelId, upToSequence: 1 }),
     without: (channelId) => boss.call('MakeChannelPrivate', { channelId }),
     moved: (channelId) => boss.call('MakeChannelPrivate', { channelId, memberIds: ['bob'] }),
@@ -114,7 +128,14 @@ test('the channel, its policy and the groups count as they are at the time of se
   await boss.call('SetGroup', { groupId: 'crew', memberIds: ['bob'] });
   world.advance();
   const missing = 'CHANNEL_NOT_FOUND';
-  assert.deepEqual(await bob.settled(), { archived: 'CHANNEL_ARCHIVED', restricted: 'CHANNEL_RESTRICTED', trashed: missing, again: missing, purged: 'TARGET_NOT_FOUND', without: missing });
+  assert.deepEqual(await bob.settled(), {
+    archived: 'CHANNEL_ARCHIVED',
+    restricted: 'CHANNEL_RESTRICTED',
+    trashed: missing,
+    again: missing,
+    purged: 'TARGET_NOT_FOUND',
+    without: missing,
+  });
   assert.deepEqual(await boss.settled(), {});
   for (const id of [ids.moved, 'rootless']) assert.equal(Number((await bob.history(id)).at(-1).threadSequence), 1);
   assert.equal((await bob.call('ListInbox')).items.length, 1);
@@ -135,15 +156,33 @@ test('so do the roles, and what a disabled account had scheduled is never sent',
   await boss.call('SetRoles', { userId: 'demoted', roles: ['reader'] });
   for (const userId of ['visitor', 'invited']) await boss.call('SetGuest', { userId, isGuest: true });
   await boss.call('AddChannelMembers', { channelId: id, userIds: ['invited'] });
-  for (const [userId, isDisabled] of [['away', true], ['back', true], ['back', false]]) await boss.call('SetDisabled', { userId, isDisabled });
+  for (const [userId, isDisabled] of [
+    ['away', true],
+    ['back', true],
+    ['back', false],
+  ])
+    await boss.call('SetDisabled', { userId, isDisabled });
   await boss.schedule(id, 'last');
   world.advance();
   await boss.settled();
   await boss.call('SetDisabled', { userId: 'away', isDisabled: false });
-  const failures = Object.assign(...await Promise.all(Object.values(people).map((person) => person.settled())));
-  assert.deepEqual(failures, { demoted: 'FORBIDDEN', visitor: 'CHANNEL_NOT_FOUND', back: 'USER_DISABLED', away: 'USER_DISABLED', reminder: 'USER_DISABLED' });
-  assert.deepEqual((await boss.history(id)).map((message) => [textOf(message), message.mentioned.userIds]), [['invited', []], ['last', []]]);
-  for (const { texts, own } of [people.back, people.visitor]) assert.match((await texts(await own())).join(), /was not sent/);
+  const failures = Object.assign(...(await Promise.all(Object.values(people).map((person) => person.settled()))));
+  assert.deepEqual(failures, {
+    demoted: 'FORBIDDEN',
+    visitor: 'CHANNEL_NOT_FOUND',
+    back: 'USER_DISABLED',
+    away: 'USER_DISABLED',
+    reminder: 'USER_DISABLED',
+  });
+  assert.deepEqual(
+    (await boss.history(id)).map((message) => [textOf(message), message.mentioned.userIds]),
+    [
+      ['invited', []],
+      ['last', []],
+    ],
+  );
+  for (const { texts, own } of [people.back, people.visitor])
+    assert.match((await texts(await own())).join(), /was not sent/);
 });
 
 test('a reminder is unread, is pushed and reopens its channel; a note to oneself does none of that', async () => {
@@ -158,8 +197,14 @@ test('a reminder is unread, is pushed and reopens its channel; a note to oneself
   await cy.call('SetChannelSettings', { channelId, isHidden: true });
   world.advance();
   await until('the push', () => device.pushes.length > 0);
-  assert.deepEqual(device.pushes.map(({ json }) => [json.title, json.body]), [['Reminder', 'cy (reminder): tea']]);
-  assert.deepEqual((await cy.history(channelId)).map(({ senderId }) => senderId), [undefined, 'cy']);
+  assert.deepEqual(
+    device.pushes.map(({ json }) => [json.title, json.body]),
+    [['Reminder', 'cy (reminder): tea']],
+  );
+  assert.deepEqual(
+    (await cy.history(channelId)).map(({ senderId }) => senderId),
+    [undefined, 'cy'],
+  );
   assert.equal(Number((await cy.call('ListUnread')).rows.find((row) => row.channelId === channelId).unread), 1);
   assert.equal(await joined(), 1);
 });
@@ -168,7 +213,8 @@ test('a reminder opens no channel for an account that may send nowhere', async (
   const [viewer, outsider] = [await world.person('viewer', ['reader']), await world.person('outsider', ['reader'])];
   await refuses(viewer.schedule('', 'x'), 'PERMISSION_DENIED FORBIDDEN');
   assert.equal(await viewer.own(), undefined);
-  for (const role of ['member', 'reader']) { // the second time it has the channel, and can write there
+  for (const role of ['member', 'reader']) {
+    // the second time it has the channel, and can write there
     await boss.call('SetRoles', { userId: 'viewer', roles: [role] });
     await viewer.schedule('', role);
   }
@@ -182,14 +228,17 @@ test('a bot schedules buttons and private answers, and can still take /remind', 
   const bot = world.as(bearer((await boss.call('CreateToken', { userId: 'bot', name: 't' })).token));
   await boss.call('SetCommands', { botId: 'bot', commands: [{ name: 'remind' }] });
   const { channelId } = (await bot.call('OpenDirect', { userIds: ['root'] })).channel;
-  const scheduled = await bot.schedule(channelId, 'x', { aboutChannelId: 'a', buttons: [{ actionId: 'go', label: 'Go' }] });
+  const scheduled = await bot.schedule(channelId, 'x', {
+    aboutChannelId: 'a',
+    buttons: [{ actionId: 'go', label: 'Go' }],
+  });
   assert.deepEqual(await bot.list(), [scheduled]);
   world.advance();
   assert.deepEqual(await bot.settled(), {});
   assert.deepEqual((await bot.history(channelId))[0].buttons, scheduled.message.buttons);
 });
 
-test('one person\'s 100 large messages keep their order, and do not hold up a later one', async () => {
+test("one person's 100 large messages keep their order, and do not hold up a later one", async () => {
   const hog = await world.person('hog');
   const id = await channel('busy');
   const sendUnixMs = world.now + STEP_MS;
@@ -211,7 +260,14 @@ test('files are held for their author alone; after an outage a message is too la
   const held = [];
   for (let i = 0; i < 3; i++) {
     const fileIds = await Promise.all(Array.from({ length: 8 }, () => dee.upload(id, 'data')));
-    held.push(await dee.schedule(id, `files ${i}`, { fileIds, clientMessageId: `${i}` }, { sendUnixMs: world.now + (i === 0 ? STEP_MS : DAY_MS) }));
+    held.push(
+      await dee.schedule(
+        id,
+        `files ${i}`,
+        { fileIds, clientMessageId: `${i}` },
+        { sendUnixMs: world.now + (i === 0 ? STEP_MS : DAY_MS) },
+      ),
+    );
   }
   const [[late], [cancelled], [kept, dropped]] = held.map(({ message }) => message.fileIds);
   await dee.call('DiscardUpload', { channelId: id, fileId: kept });
@@ -219,13 +275,21 @@ test('files are held for their author alone; after an outage a message is too la
   await refuses(dee.schedule(id, 'twice', { fileIds: [kept] }), NO_FILE);
   assert.equal((await dee.call('ListScheduled', { withFiles: true })).files.length, 24);
   await dee.call('CancelScheduled', held[1]);
-  await dee.schedule(id, 'edited', { fileIds: [kept], clientMessageId: '2' }, { replacesScheduledId: held[2].scheduledId, sendUnixMs: world.now + 2 * HOUR_MS + STEP_MS });
+  await dee.schedule(
+    id,
+    'edited',
+    { fileIds: [kept], clientMessageId: '2' },
+    { replacesScheduledId: held[2].scheduledId, sendUnixMs: world.now + 2 * HOUR_MS + STEP_MS },
+  );
   await refuses(dee.schedule(id, 'x', {}, { replacesScheduledId: held[2].scheduledId }), GONE);
   await dee.schedule('', 'however late');
   const loose = await dee.upload(id, 'data');
   await restart(() => world.advance(2 * HOUR_MS));
-  await until('the sweep', async () => await statusOf(loose, dee) === 404);
-  assert.deepEqual(await Promise.all([late, kept, cancelled, dropped].map((fileId) => statusOf(fileId, dee))), [200, 200, 404, 404]);
+  await until('the sweep', async () => (await statusOf(loose, dee)) === 404);
+  assert.deepEqual(
+    await Promise.all([late, kept, cancelled, dropped].map((fileId) => statusOf(fileId, dee))),
+    [200, 200, 404, 404],
+  );
   assert.equal(await statusOf(kept, boss), 404);
   world.advance();
   assert.deepEqual(await dee.settled(), { 'files 0': 'TOO_LATE' });
@@ -248,10 +312,14 @@ test('raftogramctl schedules, reminds, lists and cancels', async () => {
   const run = async (args, options) => (await ctl(['-addr', node.grpc, '-token-file', token, ...args], options)).stdout;
   await run(['schedule', 'a', '30d', 'Søren', '-file', '-', '-name', 'f.txt'], { input: 'data' });
   const time = new Date(world.now + DAY_MS);
-  assert.equal(Number(JSON.parse(await run(['remind', time.toISOString(), '-', '-o', 'json'], { input: 'tea' })).sendUnixMs), time.getTime());
+  assert.equal(
+    Number(JSON.parse(await run(['remind', time.toISOString(), '-', '-o', 'json'], { input: 'tea' })).sendUnixMs),
+    time.getTime(),
+  );
   assert.match(await run(['scheduled', 'list']), / a +1 +waiting +Søren\n.*\(reminder\) +0 +waiting +tea\n/);
   await run(['remind', 'soon', 'tea'], { code: 2 });
-  for (const { scheduledId } of await boss.list()) for (const code of [0, 1]) await run(['scheduled', 'cancel', scheduledId], { code });
+  for (const { scheduledId } of await boss.list())
+    for (const code of [0, 1]) await run(['scheduled', 'cancel', scheduledId], { code });
 });
 
 for (const flags of [['-keep-credentials'], []]) {
@@ -270,13 +338,19 @@ for (const flags of [['-keep-credentials'], []]) {
     await restart(async () => {
       const [backup, store] = [join(world.cluster.dir, userId), join(node.dataDir, 'store', 'data.mdb')];
       writeFileSync(store, readFileSync(store, 'latin1').replaceAll('to be damaged', 'to be DAMAGED'), 'latin1');
-      assert.match((await runDaemon(['-config', node.configPath, '-salvage', backup, '-skip-damaged'])).stderr, /scheduled content .*left out/);
+      assert.match(
+        (await runDaemon(['-config', node.configPath, '-salvage', backup, '-skip-damaged'])).stderr,
+        /scheduled content .*left out/,
+      );
       await ctl(['backup', 'verify', backup]);
       rmSync(node.dataDir, { recursive: true });
       assert.equal((await runDaemon(['-config', node.configPath, '-restore', backup, ...flags])).code, 0);
     });
     eve.session = await world.team.login(userId);
-    assert.deepEqual((await eve.list()).map(({ failure }) => failure), ['RESTORED', '']);
+    assert.deepEqual(
+      (await eve.list()).map(({ failure }) => failure),
+      ['RESTORED', ''],
+    );
     await eve.schedule('a', userId);
     world.advance();
     assert.deepEqual(await eve.settled(), { held: 'RESTORED' });

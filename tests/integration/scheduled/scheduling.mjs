@@ -18,14 +18,19 @@ export class Scheduling {
     const self = new Scheduling();
     self.team = await Team.create({ auth: ROLES, ...options });
     self.cluster = self.team.cluster;
-    Object.assign(self.team.operator, bearer(self.team.issuer.token('operator', ['admin'], { exp: Math.floor((Date.now() + DAY_MS / 2) / 1000) })));
+    Object.assign(
+      self.team.operator,
+      bearer(self.team.issuer.token('operator', ['admin'], { exp: Math.floor((Date.now() + DAY_MS / 2) / 1000) })),
+    );
     self.advance(0);
     await self.team.start();
     self.boss = await self.person('boss', ['boss']);
     return self;
   }
 
-  get now() { return Date.now() + this.aheadMs; }
+  get now() {
+    return Date.now() + this.aheadMs;
+  }
 
   /** By default, what was scheduled so far becomes due. @param {number} ms */
   advance(ms = STEP_MS) {
@@ -34,7 +39,9 @@ export class Scheduling {
   }
 
   /** @param {string} id @param {string[]} [roles] */
-  async person(id, roles) { return this.as(await this.team.join(id, roles)); }
+  async person(id, roles) {
+    return this.as(await this.team.join(id, roles));
+  }
 
   /** @param {{authorization: string}} session */
   as(session) {
@@ -43,19 +50,34 @@ export class Scheduling {
       session,
       call,
       /** Without a channel it is a reminder. */
-      schedule: async (channelId, text, message = {}, more = {}) => (await call('ScheduleMessage', {
-        message: { channelId, payload: base64(text), ...message }, isReminder: !channelId, sendUnixMs: this.now + STEP_MS, ...more,
-      })).scheduled,
+      schedule: async (channelId, text, message = {}, more = {}) =>
+        (
+          await call('ScheduleMessage', {
+            message: { channelId, payload: base64(text), ...message },
+            isReminder: !channelId,
+            sendUnixMs: this.now + STEP_MS,
+            ...more,
+          })
+        ).scheduled,
       list: async () => (await call('ListScheduled')).scheduled,
       /** Waits until only failed ones are listed. Resolves to their failures, by their texts. */
-      settled: () => until('nothing to wait', async () => {
-        const list = await person.list();
-        return list.every(({ failure }) => failure) && Object.fromEntries(list.map(({ message, failure }) => [textOf(message), failure]));
-      }, { every: 100 }),
+      settled: () =>
+        until(
+          'nothing to wait',
+          async () => {
+            const list = await person.list();
+            return (
+              list.every(({ failure }) => failure) &&
+              Object.fromEntries(list.map(({ message, failure }) => [textOf(message), failure]))
+            );
+          },
+          { every: 100 },
+        ),
       history: async (channelId) => (await call('ReadHistory', { channelId, limit: 1000 })).messages,
       texts: async (channelId) => (await person.history(channelId)).map(textOf),
       own: async () => (await call('ListChannels')).channels.find(({ isDirect }) => isDirect)?.channelId,
-      upload: async (channelId, text) => (await upload(this.cluster.nodes[0], channelId, Buffer.from(text), { headers: person.session })).fileId,
+      upload: async (channelId, text) =>
+        (await upload(this.cluster.nodes[0], channelId, Buffer.from(text), { headers: person.session })).fileId,
     };
     return person;
   }

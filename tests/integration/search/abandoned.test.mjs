@@ -17,12 +17,15 @@ let node;
 
 function post(path, message, headers = '') {
   const body = JSON.stringify(message);
-  return `POST ${path} HTTP/1.1\r\nhost: ${node.http}\r\ncontent-type: application/json\r\n${headers}`
-    + `content-length: ${body.length}\r\n\r\n${body}`;
+  return (
+    `POST ${path} HTTP/1.1\r\nhost: ${node.http}\r\ncontent-type: application/json\r\n${headers}` +
+    `content-length: ${body.length}\r\n\r\n${body}`
+  );
 }
 
 const overConnect = (headers) => post('/raftogram.v1.Messenger/SearchMessages', QUERY, headers);
-const overMcp = () => post('/mcp', { jsonrpc: '2.0', id: 1, method: 'tools/call', params: { name: 'search_messages', arguments: QUERY } });
+const overMcp = () =>
+  post('/mcp', { jsonrpc: '2.0', id: 1, method: 'tools/call', params: { name: 'search_messages', arguments: QUERY } });
 
 async function send(requests) {
   const { hostname, port } = new URL(`http://${node.http}`);
@@ -52,7 +55,11 @@ function isSearching() {
 const untilSearching = (is) => until(is ? 'a search' : 'no search', () => isSearching() === is, { every: 5 });
 
 const countCancelled = async () =>
-  Number(/calls_total\{method="SearchMessages",code="CANCELLED"\} (\d+)/.exec((await exchange(node, '/metrics')).text)?.[1] ?? 0);
+  Number(
+    /calls_total\{method="SearchMessages",code="CANCELLED"\} (\d+)/.exec(
+      (await exchange(node, '/metrics')).text,
+    )?.[1] ?? 0,
+  );
 
 describe('abandoned searches', () => {
   before(async () => {
@@ -94,7 +101,10 @@ describe('abandoned searches', () => {
   });
 
   test('a write that is pipelined behind a search outlives the connection', async () => {
-    const socket = await send(overConnect('connect-timeout-ms: 1000\r\n') + post('/raftogram.v1.Messenger/CreateChannel', { channelId: 'later' }));
+    const socket = await send(
+      overConnect('connect-timeout-ms: 1000\r\n') +
+        post('/raftogram.v1.Messenger/CreateChannel', { channelId: 'later' }),
+    );
     socket.destroySoon();
     await until('the channel', async () => (await call(node, 'Messenger/ListChannels')).text.includes('later'));
   });

@@ -40,10 +40,11 @@ async function restart(node, change) {
   await team.cluster.ready(node);
 }
 
-const filesWith = (dir, word) => readdirSync(dir, { recursive: true }).filter((name) => {
-  const path = join(dir, name);
-  return statSync(path, { throwIfNoEntry: false })?.isFile() && readFileSync(path).includes(word);
-});
+const filesWith = (dir, word) =>
+  readdirSync(dir, { recursive: true }).filter((name) => {
+    const path = join(dir, name);
+    return statSync(path, { throwIfNoEntry: false })?.isFile() && readFileSync(path).includes(word);
+  });
 
 describe('search', () => {
   before(async () => {
@@ -51,7 +52,8 @@ describe('search', () => {
     leader = team.cluster.knownLeader;
     [follower] = team.cluster.followersOf(leader);
     reader = team.as('reader', 'reader');
-    for (const channelId of ['general', 'team-a', 'logs']) await team.call(team.operator, 'CreateChannel', { channelId });
+    for (const channelId of ['general', 'team-a', 'logs'])
+      await team.call(team.operator, 'CreateChannel', { channelId });
   });
   after(() => team?.destroy());
 
@@ -61,9 +63,14 @@ describe('search', () => {
       sent.unshift(`Crème brûlée over ${protocol}`);
       const { sequence } = await say('general', sent[0]);
       const { hits, nextPageToken } = await search({ query: 'CREME brul*' }, { protocol });
-      assert.deepEqual(hits.map(({ text }) => text), sent);
-      assert.deepEqual([hits[0].channelId, `${hits[0].message.sequence}`, hits[0].message.authorId, nextPageToken],
-        ['general', `${sequence}`, 'operator', '']);
+      assert.deepEqual(
+        hits.map(({ text }) => text),
+        sent,
+      );
+      assert.deepEqual(
+        [hits[0].channelId, `${hits[0].message.sequence}`, hits[0].message.authorId, nextPageToken],
+        ['general', `${sequence}`, 'operator', ''],
+      );
     }
   });
 
@@ -72,21 +79,31 @@ describe('search', () => {
     assert.equal(textOf((await search({ query: 'noon' })).hits[0].message), 'lunch at noon');
     await say('general', 'lunch at\0one', { kind: 'EDIT', targetSequence: sequence });
     assert.deepEqual(await texts({ query: 'noon' }), []);
-    const { hits: [hit, ...others] } = await search({ query: 'lunch' });
-    assert.deepEqual([hit.text, hit.message.kind, hit.message.sequence, hit.message.payload, others],
-      ['lunch at one', 'MESSAGE', `${sequence}`, '', []]);
+    const {
+      hits: [hit, ...others],
+    } = await search({ query: 'lunch' });
+    assert.deepEqual(
+      [hit.text, hit.message.kind, hit.message.sequence, hit.message.payload, others],
+      ['lunch at one', 'MESSAGE', `${sequence}`, '', []],
+    );
     await say('general', '', { kind: 'DELETE', targetSequence: sequence });
     assert.deepEqual(await texts({ query: 'lunch' }), []);
   });
 
   test('the names of files are searched, also after an edit', async () => {
-    const { json } = await exchange(leader, '/v1/files?channel=general&name=Q3_budget.pdf',
-      { method: 'POST', headers: team.operator, body: 'contents' });
+    const { json } = await exchange(leader, '/v1/files?channel=general&name=Q3_budget.pdf', {
+      method: 'POST',
+      headers: team.operator,
+      body: 'contents',
+    });
     const { sequence } = await say('general', 'draft', { fileIds: [json.fileId] });
     assert.deepEqual(await texts({ query: 'draft "q3 budget"' }), ['draft']);
     await say('general', 'final', { kind: 'EDIT', targetSequence: sequence });
     const { hits } = await search({ query: 'budget final' });
-    assert.deepEqual(hits.map(({ message }) => message.files[0].name), ['Q3_budget.pdf']);
+    assert.deepEqual(
+      hits.map(({ message }) => message.files[0].name),
+      ['Q3_budget.pdf'],
+    );
     assert.deepEqual(await texts({ query: '"final q3"' }), []);
   });
 
@@ -98,14 +115,21 @@ describe('search', () => {
     assert.deepEqual(await texts({ query: 'filter', channelId: 'team-a' }), ['filter one']);
     assert.deepEqual(await texts({ query: 'filter', channelId: 'logs' }), []);
     const { hits } = await search({ query: 'filter', authorId: 'bob' });
-    assert.deepEqual(hits.map(({ text }) => text), ['filter two']);
+    assert.deepEqual(
+      hits.map(({ text }) => text),
+      ['filter two'],
+    );
     const time = Number(hits[0].message.timestampUnixMs);
     const within = (afterUnixMs, beforeUnixMs) => texts({ query: 'filter two', afterUnixMs, beforeUnixMs });
-    assert.deepEqual([await within(time - 1, time + 1), await within(time, 0), await within(0, time)], [['filter two'], [], []]);
+    assert.deepEqual(
+      [await within(time - 1, time + 1), await within(time, 0), await within(0, time)],
+      [['filter two'], [], []],
+    );
   });
 
   test('matchForms finds inflections over every protocol, and names them', async () => {
-    for (const text of ['two Invoices are due', 'invoiced: one invoice, no invoices']) await say('general', text, { authorId: 'clerk' });
+    for (const text of ['two Invoices are due', 'invoiced: one invoice, no invoices'])
+      await say('general', text, { authorId: 'clerk' });
     for (const protocol of ['grpc', 'connect', 'ws']) {
       const { hits, matchedForms } = await search({ query: 'invoice', matchForms: true }, { protocol });
       assert.deepEqual([hits.length, matchedForms], [2, 'invoiced invoices']);
@@ -127,7 +151,10 @@ describe('search', () => {
     assert.deepEqual(await leftOut('draft', { matchForms: true }), ['ship the Drafts']);
     assert.deepEqual(await leftOut('notepad++'), ['ship Notepad++']);
     assert.deepEqual(await texts({ query: 'ship -drafts' }), ['ship the Drafts']);
-    await say('general', 'ship it', { kind: 'EDIT', targetSequence: (await search({ query: 'drafts' })).hits[0].message.sequence });
+    await say('general', 'ship it', {
+      kind: 'EDIT',
+      targetSequence: (await search({ query: 'drafts' })).hits[0].message.sequence,
+    });
     assert.deepEqual(await texts({ query: 'ship', excluded: 'drafts dry notepad' }), ['ship it']);
     for (const request of [{ excluded: 'ship' }, { query: 'ship', excluded: 'x'.repeat(1025) }]) {
       assert.equal(await outcomeOf(search(request)), 'INVALID_ARGUMENT INVALID_FIELD');
@@ -151,7 +178,10 @@ describe('search', () => {
   });
 
   test('a page token works on every node', async () => {
-    const messages = Array.from({ length: 7 }, (_, i) => ({ channelId: i % 2 ? 'general' : 'team-a', payload: base64(`page ${i}`) }));
+    const messages = Array.from({ length: 7 }, (_, i) => ({
+      channelId: i % 2 ? 'general' : 'team-a',
+      payload: base64(`page ${i}`),
+    }));
     await team.call(team.operator, 'SendMessages', { messages });
     const pages = [];
     let pageToken = '';
@@ -181,12 +211,17 @@ describe('search', () => {
     assert.deepEqual([hits[0].text, nextPageToken], ['no secret', '']);
     await team.by('ann', 'RemoveChannelMember', { channelId, userId: 'bob' });
     assert.deepEqual(await seenBy('bob'), []);
-    const audited = await until('an audit record', () => team.audit().find(({ method }) => method === 'SearchMessages'));
+    const audited = await until('an audit record', () =>
+      team.audit().find(({ method }) => method === 'SearchMessages'),
+    );
     assert.equal(audited.subject, 'backend');
   });
 
   test('a named channel is refused as by ReadHistory', async () => {
-    for (const [channelId, caller] of [['general', team.as('nobody', 'none')], ['missing', reader]]) {
+    for (const [channelId, caller] of [
+      ['general', team.as('nobody', 'none')],
+      ['missing', reader],
+    ]) {
       const outcome = await outcomeOf(search({ query: 'x', channelId }, { caller }));
       assert.notEqual(outcome, 'OK');
       assert.equal(outcome, await outcomeOf(team.connect(follower, caller, 'ReadHistory', { channelId })));
@@ -195,11 +230,18 @@ describe('search', () => {
 
   test('invalid fields are refused, and no syntax is', async () => {
     const long = 'é'.repeat(512);
-    for (const request of [{}, { query: `${long}x` }, { query: 'x', pageToken: 'AQ' }, { query: 'x', pageToken: 'A'.repeat(34) },
-      { query: 'x', authorId: long }, { query: 'x', channelId: long }]) {
+    for (const request of [
+      {},
+      { query: `${long}x` },
+      { query: 'x', pageToken: 'AQ' },
+      { query: 'x', pageToken: 'A'.repeat(34) },
+      { query: 'x', authorId: long },
+      { query: 'x', channelId: long },
+    ]) {
       assert.equal(await outcomeOf(search(request)), 'INVALID_ARGUMENT INVALID_FIELD', JSON.stringify(request));
     }
-    for (const query of [long, '"', '*', ' ', 'NEAR(a b) OR -x:{^', '_c0']) assert.deepEqual(await texts({ query }), []);
+    for (const query of [long, '"', '*', ' ', 'NEAR(a b) OR -x:{^', '_c0'])
+      assert.deepEqual(await texts({ query }), []);
   });
 
   test('a missing or damaged index is rebuilt', async () => {
@@ -215,9 +257,9 @@ describe('search', () => {
     });
     assert.deepEqual(await texts({ query: 'survivor' }), ['survivor']);
     await follower.process.event('search_index_discarded');
-    await until('no lag', async () => await metric(follower, 'raftogram_search_lag_messages') === 0);
+    await until('no lag', async () => (await metric(follower, 'raftogram_search_lag_messages')) === 0);
     assert.equal(await metric(follower, 'raftogram_search_rebuilds_total'), 1);
-    assert.ok(await metric(follower, 'raftogram_search_index_bytes') > 0);
+    assert.ok((await metric(follower, 'raftogram_search_index_bytes')) > 0);
     assert.equal(statSync(index).mode & 0o077, 0);
   });
 
@@ -235,13 +277,18 @@ describe('search', () => {
   test('a few clients cannot take all searches', async () => {
     const dir = join(follower.dataDir, 'search');
     await say('general', 'awaited');
-    await restart(follower, () => { // without an index, every search keeps its place for 2 s
+    await restart(follower, () => {
+      // without an index, every search keeps its place for 2 s
       rmSync(dir, { recursive: true });
       writeFileSync(dir, '');
     });
     const ask = (caller) => team.grpc(follower, caller, 'SearchMessages', { query: 'awaited' });
     const flood = [];
-    for (const [subject, refusal] of [['greedy', /OVERLOADED: this client has 64 searches/], ['second', /OVERLOADED/], ['third', /OVERLOADED/]]) {
+    for (const [subject, refusal] of [
+      ['greedy', /OVERLOADED: this client has 64 searches/],
+      ['second', /OVERLOADED/],
+      ['third', /OVERLOADED/],
+    ]) {
       const caller = team.as(subject, 'reader');
       const searches = Array.from({ length: 70 }, () => ask(caller));
       flood.push(...searches);
@@ -270,8 +317,10 @@ describe('search', () => {
   });
 
   test('a changed list of channels or languages takes effect at a restart', async () => {
-    const configure = (section) => restart(follower, () =>
-      writeFileSync(follower.configPath, team.cluster.config(follower).replace(SEARCH, section)));
+    const configure = (section) =>
+      restart(follower, () =>
+        writeFileSync(follower.configPath, team.cluster.config(follower).replace(SEARCH, section)),
+      );
     await say('logs', 'Häuser');
     await configure('search: {enabled: true, channels: [logs], languages: [german]}');
     assert.deepEqual(await texts({ query: 'haus', matchForms: true }), ['Häuser']);

@@ -16,7 +16,10 @@ describe('changes of a second factor', needsRelay(), () => {
 
   before(async () => {
     relay = await Relay.start();
-    team = await Team.create({ size: 1, extra: (node, dir) => `${HTTP_SECTION}${relay.section()}audit: {file: ${dir}/audit}\n` });
+    team = await Team.create({
+      size: 1,
+      extra: (node, dir) => `${HTTP_SECTION}${relay.section()}audit: {file: ${dir}/audit}\n`,
+    });
     await team.start();
   });
   after(() => Promise.all([team?.destroy(), relay?.stop()]));
@@ -24,13 +27,19 @@ describe('changes of a second factor', needsRelay(), () => {
   async function enter(userId) {
     const email = `${userId}@example.com`;
     await team.call(team.root, 'CreateInvite', { roles: ['member'], email, isMailed: true });
-    const { token } = await team.call({}, 'Register', { code: codeIn(await relay.next(email), 'invite'), userId, password: PASSWORD });
+    const { token } = await team.call({}, 'Register', {
+      code: codeIn(await relay.next(email), 'invite'),
+      userId,
+      password: PASSWORD,
+    });
     return { email, call: (method, request) => team.call(bearer(token), method, request) };
   }
 
   test('each is mailed to the owner, six times an hour at most', async () => {
     const { email, call } = await enter('ann');
-    const { recoveryCodes: [code] } = await enableTotp(call);
+    const {
+      recoveryCodes: [code],
+    } = await enableTotp(call);
     assert.match((await relay.next(email)).subject, /second factor .* added/);
     await assert.rejects(call('RemoveTotp', { password: PASSWORD, code: 'wrong' }));
     await call('RemoveTotp', { password: PASSWORD, code });
@@ -55,11 +64,23 @@ describe('changes of a second factor', needsRelay(), () => {
     }
     await call('RemoveTotp', { password: PASSWORD, code: recoveryCodes[1] });
     const audit = () => readFileSync(`${team.cluster.dir}/audit`, 'utf8');
-    const lines = () => audit().split('\n').slice(0, -1).filter((line) => line.includes('"bob"')).map((line) => JSON.parse(line))
-      .map(({ method, result }) => `${method} ${result}`);
+    const lines = () =>
+      audit()
+        .split('\n')
+        .slice(0, -1)
+        .filter((line) => line.includes('"bob"'))
+        .map((line) => JSON.parse(line))
+        .map(({ method, result }) => `${method} ${result}`);
     await until('the last line', () => lines().includes('RemoveTotp OK'));
-    assert.deepEqual(lines(), ['Register OK', 'BeginTotp OK', 'ConfirmTotp OK', 'Login SECOND_FACTOR_REQUIRED', 'Login LOGIN_FAILED',
-      'Login OK', 'RemoveTotp OK']);
+    assert.deepEqual(lines(), [
+      'Register OK',
+      'BeginTotp OK',
+      'ConfirmTotp OK',
+      'Login SECOND_FACTOR_REQUIRED',
+      'Login LOGIN_FAILED',
+      'Login OK',
+      'RemoveTotp OK',
+    ]);
     for (const text of [secret, 'a-wrong-code', PASSWORD, ...recoveryCodes]) assert.ok(!audit().includes(text));
   });
 });

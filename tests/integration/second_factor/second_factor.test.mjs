@@ -38,19 +38,27 @@ after(() => site?.destroy());
 // On a follower, so that the leader judges every command too.
 const call = (headers, method, request) => team.grpc(follower, headers, method, request);
 const outcome = (...args) => outcomeOf(call(...args));
-const logIn = (userId, secondFactor, node = follower) => outcomeOf(team.grpc(node, {}, 'Login', { userId, password: PASSWORD, secondFactor }));
+const logIn = (userId, secondFactor, node = follower) =>
+  outcomeOf(team.grpc(node, {}, 'Login', { userId, password: PASSWORD, secondFactor }));
 const userOf = async (userId, asker = team.operator) => (await call(asker, 'GetUsers', { userIds: [userId] })).users[0];
 const resetLink = (userId) => team.invite({ userId }, team.operator);
 
 async function secured(userId, roles) {
-  const { token } = await call({}, 'Register', { code: await team.invite({ roles: roles ?? ['member'] }, team.operator), userId, password: PASSWORD });
+  const { token } = await call({}, 'Register', {
+    code: await team.invite({ roles: roles ?? ['member'] }, team.operator),
+    userId,
+    password: PASSWORD,
+  });
   const session = bearer(token);
-  return { userId, session, ...await enableTotp((method, request) => call(session, method, request)) };
+  return { userId, session, ...(await enableTotp((method, request) => call(session, method, request))) };
 }
 
 async function demand(rule, nodes = team.cluster.nodes) {
   for (const node of nodes) {
-    writeFileSync(node.configPath, team.cluster.config(node).replace('accounts: {', `accounts: {second_factor: ${rule}, `));
+    writeFileSync(
+      node.configPath,
+      team.cluster.config(node).replace('accounts: {', `accounts: {second_factor: ${rule}, `),
+    );
     const count = node.process.events('reloaded').length;
     node.process.signal('SIGHUP');
     await until('the reload', () => node.process.events('reloaded').length > count);
@@ -63,21 +71,33 @@ async function ircRefusal(userId, password) {
   return (await irc.next(['464', 'ERROR', '001']).finally(() => irc.close())).text;
 }
 
-test('the secret works in oathtool, and no code is stored', needs(runs('oathtool', '--version'), 'oathtool is missing'), async () => {
-  await call(team.root, 'SetOrganization', { name: 'Müller & Co' });
-  const session = await team.join('olga');
-  const { secret, uri } = await call(session, 'BeginTotp', { password: PASSWORD });
-  assert.match(uri, new RegExp(`^otpauth://totp/M%C3%BCller%20%26%20Co:olga%40[^:?]+\\?secret=${secret}&issuer=M%C3%BCller%20%26%20Co$`));
-  assert.equal(await logIn('olga'), 'OK', 'nothing changes before the confirmation');
-  assert.equal(await outcome(session, 'ConfirmTotp', { code: totp(secret, 5) }), FAILED);
-  const { recoveryCodes } = await call(session, 'ConfirmTotp', { code: String(execFileSync('oathtool', ['--totp', '-b', secret])) });
-  assert.equal(new Set(recoveryCodes).size, 10);
-  assert.equal(await logIn('olga', recoveryCodes[0].toUpperCase()), 'OK');
-  const files = readdirSync(leader.dataDir, { recursive: true }).map((name) => join(leader.dataDir, name));
-  for (const data of files.filter((file) => statSync(file).isFile()).map((file) => readFileSync(file))) {
-    for (const code of recoveryCodes.slice(0, 2)) assert.ok(!data.includes(code) && !data.includes(code.replaceAll('-', '')));
-  }
-});
+test(
+  'the secret works in oathtool, and no code is stored',
+  needs(runs('oathtool', '--version'), 'oathtool is missing'),
+  async () => {
+    await call(team.root, 'SetOrganization', { name: 'Müller & Co' });
+    const session = await team.join('olga');
+    const { secret, uri } = await call(session, 'BeginTotp', { password: PASSWORD });
+    assert.match(
+      uri,
+      new RegExp(
+        `^otpauth://totp/M%C3%BCller%20%26%20Co:olga%40[^:?]+\\?secret=${secret}&issuer=M%C3%BCller%20%26%20Co$`,
+      ),
+    );
+    assert.equal(await logIn('olga'), 'OK', 'nothing changes before the confirmation');
+    assert.equal(await outcome(session, 'ConfirmTotp', { code: totp(secret, 5) }), FAILED);
+    const { recoveryCodes } = await call(session, 'ConfirmTotp', {
+      code: String(execFileSync('oathtool', ['--totp', '-b', secret])),
+    });
+    assert.equal(new Set(recoveryCodes).size, 10);
+    assert.equal(await logIn('olga', recoveryCodes[0].toUpperCase()), 'OK');
+    const files = readdirSync(leader.dataDir, { recursive: true }).map((name) => join(leader.dataDir, name));
+    for (const data of files.filter((file) => statSync(file).isFile()).map((file) => readFileSync(file))) {
+      for (const code of recoveryCodes.slice(0, 2))
+        assert.ok(!data.includes(code) && !data.includes(code.replaceAll('-', '')));
+    }
+  },
+);
 
 // Each takes the account and a code, and makes the call.
 const credentials = ({ userId }, secondFactor) => ({ userId, password: PASSWORD, secondFactor });
@@ -86,8 +106,10 @@ const WAYS_WITH_A_CODE = {
   'Login on Connect': (who, code) => team.connect(follower, {}, 'Login', credentials(who, code)),
   'Login on the WebSocket': (who, code) => team.ws(follower, {}, 'Login', credentials(who, code)),
   ConnectIdentity: (who, secondFactor) => call(who.session, 'ConnectIdentity', { password: PASSWORD, secondFactor }),
-  ChangePassword: (who, secondFactor) => call(who.session, 'ChangePassword', { oldPassword: PASSWORD, newPassword: PASSWORD, secondFactor }),
-  'a reset link': async (who, secondFactor) => call({}, 'Register', { code: await resetLink(who.userId), password: PASSWORD, secondFactor }),
+  ChangePassword: (who, secondFactor) =>
+    call(who.session, 'ChangePassword', { oldPassword: PASSWORD, newPassword: PASSWORD, secondFactor }),
+  'a reset link': async (who, secondFactor) =>
+    call({}, 'Register', { code: await resetLink(who.userId), password: PASSWORD, secondFactor }),
 };
 
 test('every way in needs the factor', async (t) => {
@@ -98,11 +120,15 @@ test('every way in needs the factor', async (t) => {
     await t.test(name, async () => {
       assert.equal(await outcomeOf(way(ann, '')), REQUIRED);
       assert.equal(await outcomeOf(way(ann, used)), FAILED);
-      assert.equal(await outcomeOf(way(ann, used = codes.pop())), 'OK');
+      assert.equal(await outcomeOf(way(ann, (used = codes.pop()))), 'OK');
     });
   }
   const others = {
-    Basic: () => assert.rejects(team.connect(follower, basic('ann', PASSWORD), 'WhoAmI'), /SECOND_FACTOR_REQUIRED.*use an API token/),
+    Basic: () =>
+      assert.rejects(
+        team.connect(follower, basic('ann', PASSWORD), 'WhoAmI'),
+        /SECOND_FACTOR_REQUIRED.*use an API token/,
+      ),
     IRC: async () => assert.match(await ircRefusal('ann', PASSWORD), /use an API token/),
     async 'an import'() {
       await call(team.operator, 'ImportUser', { sourceKey: 'ann', userId: 'ann', useExisting: true });
@@ -115,18 +141,28 @@ test('every way in needs the factor', async (t) => {
     },
     async 'a restore'() {
       const dir = team.cluster.dir;
-      const [backup, tokenFile] = [join(dir, 'backup'), saveSecret(dir, 'operator', team.operator.authorization.slice(7))];
+      const [backup, tokenFile] = [
+        join(dir, 'backup'),
+        saveSecret(dir, 'operator', team.operator.authorization.slice(7)),
+      ];
       const person = new Person(dir);
       await person.run(['backup', 'save', backup, '-addr', leader.grpc, '-token-file', tokenFile]);
       const { stdout } = await person.run(['backup', 'export', backup, '-all']);
-      assert.deepEqual(stdout.split('\n').filter((line) => /factor|recovery/i.test(line) && line.includes('"ann"')),
-        ['{"type":"secondFactor","userId":"ann","failures":"0","failedMs":"0"}']);
+      assert.deepEqual(
+        stdout.split('\n').filter((line) => /factor|recovery/i.test(line) && line.includes('"ann"')),
+        ['{"type":"secondFactor","userId":"ann","failures":"0","failedMs":"0"}'],
+      );
       const restored = await Team.create({ size: 1 });
       t.after(() => restored.destroy());
       assert.equal((await runDaemon(['-config', restored.cluster.nodes[0].configPath, '-restore', backup])).code, 0);
       restored.cluster.startAll();
       await restored.cluster.leader();
-      for (const [code, expected] of [['', REQUIRED], [used, FAILED], [codes.pop(), 'OK'], [totp(ann.secret, 1), 'OK']]) {
+      for (const [code, expected] of [
+        ['', REQUIRED],
+        [used, FAILED],
+        [codes.pop(), 'OK'],
+        [totp(ann.secret, 1), 'OK'],
+      ]) {
         assert.equal(await outcomeOf(restored.call({}, 'Login', credentials(ann, code))), expected);
       }
     },
@@ -143,20 +179,30 @@ test('every way in needs the factor', async (t) => {
 test('of the same code on every node at once, one works', async () => {
   const { secret } = await secured('bea');
   const code = totp(secret, 1);
-  assert.deepEqual((await Promise.all(team.cluster.nodes.map((node) => logIn('bea', code, node)))).sort(), ['OK', FAILED, FAILED]);
+  assert.deepEqual((await Promise.all(team.cluster.nodes.map((node) => logIn('bea', code, node)))).sort(), [
+    'OK',
+    FAILED,
+    FAILED,
+  ]);
 });
 
 test('wrong codes count on all nodes, but only after the right password', async () => {
-  const { recoveryCodes: [code] } = await secured('cem');
+  const {
+    recoveryCodes: [code],
+  } = await secured('cem');
   assert.equal(await outcome({}, 'Login', { userId: 'cem', password: 'a guess', secondFactor: code }), FAILED);
   let failures = 0;
-  while (await logIn('cem', 'wrong', team.cluster.nodes[failures % 3]) === FAILED) assert.ok(++failures < 16);
+  while ((await logIn('cem', 'wrong', team.cluster.nodes[failures % 3])) === FAILED) assert.ok(++failures < 16);
   assert.ok(failures >= 10, `blocked after ${failures}`);
-  await until('the end of the block', async () => await logIn('cem', code) === 'OK');
+  await until('the end of the block', async () => (await logIn('cem', code)) === 'OK');
 });
 
 test('ConfirmTotp ends what the password alone has opened', async () => {
-  const { token } = await call({}, 'Register', { code: await team.invite({ roles: ['member'] }), userId: 'dan', password: IRC_PASSWORD });
+  const { token } = await call({}, 'Register', {
+    code: await team.invite({ roles: ['member'] }),
+    userId: 'dan',
+    password: IRC_PASSWORD,
+  });
   const session = bearer(token);
   const other = await team.login('dan', IRC_PASSWORD);
   const api = bearer((await call(session, 'CreateToken', { name: 'x' })).token);
@@ -174,13 +220,24 @@ test('ConfirmTotp ends what the password alone has opened', async () => {
   assert.equal(await outcome(other, 'ConfirmTotp', { code: totp(secret) }), 'FAILED_PRECONDITION NO_SECOND_FACTOR');
   const { recoveryCodes } = await call(session, 'ConfirmTotp', { code: totp(secret) });
 
-  assert.deepEqual(await Promise.all([session, other, api, byPassword].map((each) => outcome(each, 'WhoAmI'))), ['OK', ENDED, ENDED, REQUIRED]);
-  assert.equal(await outcome({}, 'Register', { code: link, password: PASSWORD, secondFactor: recoveryCodes[0] }), 'PERMISSION_DENIED INVITE_INVALID');
+  assert.deepEqual(await Promise.all([session, other, api, byPassword].map((each) => outcome(each, 'WhoAmI'))), [
+    'OK',
+    ENDED,
+    ENDED,
+    REQUIRED,
+  ]);
+  assert.equal(
+    await outcome({}, 'Register', { code: link, password: PASSWORD, secondFactor: recoveryCodes[0] }),
+    'PERMISSION_DENIED INVITE_INVALID',
+  );
   const [tab, claims] = [site.browser(follower), { sub: 'dan-at-provider' }];
   const offer = await tab.identify(ticket, claims);
   assert.ok((offer.error ? offer : await tab.finish(await tab.confirm(ticket, offer.identity), claims)).error);
   await Promise.all([irc.closed(), ws.closed]);
-  assert.equal(await outcome(session, 'BeginTotp', { password: IRC_PASSWORD }), 'FAILED_PRECONDITION SECOND_FACTOR_EXISTS');
+  assert.equal(
+    await outcome(session, 'BeginTotp', { password: IRC_PASSWORD }),
+    'FAILED_PRECONDITION SECOND_FACTOR_EXISTS',
+  );
 });
 
 test('after a lost response, the same session gets new recovery codes for the next code', async () => {
@@ -190,15 +247,31 @@ test('after a lost response, the same session gets new recovery codes for the ne
   assert.equal(await outcome(other, 'ConfirmTotp', { code: next }), 'FAILED_PRECONDITION SECOND_FACTOR_EXISTS');
   assert.equal(await outcome(session, 'ConfirmTotp', { code }), FAILED);
   const { recoveryCodes } = await call(session, 'ConfirmTotp', { code: next });
-  assert.deepEqual([await logIn(userId, next), await logIn(userId, lost[1]), await logIn(userId, recoveryCodes[1])], [FAILED, FAILED, 'OK']);
-  await call(session, 'ChangePassword', { oldPassword: PASSWORD, newPassword: PASSWORD, secondFactor: recoveryCodes[2] });
-  assert.equal(await outcome(session, 'ConfirmTotp', { code: recoveryCodes[3] }), 'FAILED_PRECONDITION SECOND_FACTOR_EXISTS');
+  assert.deepEqual(
+    [await logIn(userId, next), await logIn(userId, lost[1]), await logIn(userId, recoveryCodes[1])],
+    [FAILED, FAILED, 'OK'],
+  );
+  await call(session, 'ChangePassword', {
+    oldPassword: PASSWORD,
+    newPassword: PASSWORD,
+    secondFactor: recoveryCodes[2],
+  });
+  assert.equal(
+    await outcome(session, 'ConfirmTotp', { code: recoveryCodes[3] }),
+    'FAILED_PRECONDITION SECOND_FACTOR_EXISTS',
+  );
 });
 
 test('its owner removes it with a code, and an admin removes that of another', async () => {
   const [eve, fay] = [await secured('eve', ['admin']), await secured('fay')];
-  assert.deepEqual([(await userOf('eve', eve.session)).hasSecondFactor, (await userOf('fay', eve.session)).hasSecondFactor,
-    (await userOf('eve', fay.session)).hasSecondFactor], [true, true, false]);
+  assert.deepEqual(
+    [
+      (await userOf('eve', eve.session)).hasSecondFactor,
+      (await userOf('fay', eve.session)).hasSecondFactor,
+      (await userOf('eve', fay.session)).hasSecondFactor,
+    ],
+    [true, true, false],
+  );
   assert.equal(await outcome(fay.session, 'RemoveTotp', { userId: 'eve' }), FORBIDDEN);
   assert.equal(await outcome(eve.session, 'RemoveTotp', { userId: 'eve' }), FAILED);
   assert.equal(await outcome(eve.session, 'RemoveTotp', { password: PASSWORD }), REQUIRED);
@@ -207,8 +280,10 @@ test('its owner removes it with a code, and an admin removes that of another', a
   await call(eve.session, 'RemoveTotp', { password: PASSWORD, code: eve.recoveryCodes[0] });
   assert.deepEqual([await logIn('eve'), await logIn('fay')], ['OK', 'OK']);
   const newest = (await call(team.root, 'ListAdminEvents', { limit: 3 })).events;
-  assert.deepEqual(newest.map(({ actorId, method, target }) => `${actorId} ${method} ${target}`),
-    ['eve RemoveTotp eve', 'eve RemoveTotp fay', 'fay ConfirmTotp fay']);
+  assert.deepEqual(
+    newest.map(({ actorId, method, target }) => `${actorId} ${method} ${target}`),
+    ['eve RemoveTotp eve', 'eve RemoveTotp fay', 'fay ConfirmTotp fay'],
+  );
 });
 
 test('raftogramctl sets one up, asks for its code, and removes it', async () => {
@@ -224,9 +299,23 @@ test('raftogramctl sets one up, asks for its code, and removes it', async () => 
   assert.match((await gus.run(['totp', 'list', '-token-file', tokenFile])).stdout, /^gus +totp[^]*^root +none/m);
   assert.match(await gus.fails(1, ['login', 'gus'], { input }), /SECOND_FACTOR_REQUIRED[^]*-code CODE/);
   await gus.login('gus', '-code', codes.pop());
-  const replies = [['for gus: ', input], ['recovery code: ', `${codes.pop()}\n`]];
-  const { stdout } = await promisify(execFile)('python3', [join(ROOT, 'tests/integration/lib/terminal.py'), JSON.stringify(replies),
-    join(BUILD, 'raftogramctl'), 'login', 'gus', '-timeout', '30s'], { env: { PATH: process.env.PATH, ...gus.env }, timeout: 60000 });
+  const replies = [
+    ['for gus: ', input],
+    ['recovery code: ', `${codes.pop()}\n`],
+  ];
+  const { stdout } = await promisify(execFile)(
+    'python3',
+    [
+      join(ROOT, 'tests/integration/lib/terminal.py'),
+      JSON.stringify(replies),
+      join(BUILD, 'raftogramctl'),
+      'login',
+      'gus',
+      '-timeout',
+      '30s',
+    ],
+    { env: { PATH: process.env.PATH, ...gus.env }, timeout: 60000 },
+  );
   assert.match(JSON.parse(stdout).screen, /Logged in as gus/);
   await gus.run(['user', 'password', '-code', codes.pop()], { input: input + input });
   await gus.run(['totp', 'remove', '-code', codes.pop()], { input });
@@ -237,7 +326,9 @@ test('the leader restricts a session that a follower does not restrict yet', asy
   const session = await team.join('hal');
   const api = bearer((await call(session, 'CreateToken', { name: 'x' })).token);
   await demand('everyone', [leader]);
-  const sends = [session, basic('hal', PASSWORD), api, api, session].map((each) => () => outcome(each, 'SendMessage', { channelId: 'a' }));
+  const sends = [session, basic('hal', PASSWORD), api, api, session].map(
+    (each) => () => outcome(each, 'SendMessage', { channelId: 'a' }),
+  );
   for (const expected of [FORBIDDEN, FORBIDDEN, 'OK', 'OK', FORBIDDEN]) assert.equal(await sends.shift()(), expected);
   await enableTotp((method, request) => call(session, method, request));
   await call(session, 'SendMessage', { channelId: 'a' });
@@ -259,7 +350,10 @@ test('where one is demanded, a session may only set it up', async () => {
   assert.deepEqual(await lists(), [REQUIRED, 'OK', 'OK', 'OK']);
   await demand('everyone');
   assert.deepEqual(await lists(), [REQUIRED, REQUIRED, 'OK', 'OK']);
-  await until('the end of both subscriptions', () => JSON.stringify(ws.notifications).match(/SECOND_FACTOR_REQUIRED/g)?.length === 2);
+  await until(
+    'the end of both subscriptions',
+    () => JSON.stringify(ws.notifications).match(/SECOND_FACTOR_REQUIRED/g)?.length === 2,
+  );
   await irc.closed();
   assert.match(await ircRefusal('jon', PASSWORD), /use an API token/);
   assert.match(await ircRefusal('jon', member.authorization.slice(7)), /needs a second factor/);
@@ -270,10 +364,14 @@ test('where one is demanded, a session may only set it up', async () => {
   const allowed = [];
   const stubs = team.client(follower).stubs.flatMap((stub) => Object.entries(Object.getPrototypeOf(stub)));
   const isCalled = ([name, { path, requestStream, responseStream }]) =>
-    /^[A-Z]/.test(name) && /^\/(raftogram|phalanx\.KV)/.test(path) && !requestStream && !responseStream && name !== 'Logout';
+    /^[A-Z]/.test(name) &&
+    /^\/(raftogram|phalanx\.KV)/.test(path) &&
+    !requestStream &&
+    !responseStream &&
+    name !== 'Logout';
   for (const [name] of stubs.filter(isCalled)) {
-    const isOpen = async () => await outcome({}, name) !== 'UNAUTHENTICATED TOKEN_MISSING';
-    if (await outcome(member, name) !== REQUIRED && !await isOpen()) allowed.push(name);
+    const isOpen = async () => (await outcome({}, name)) !== 'UNAUTHENTICATED TOKEN_MISSING';
+    if ((await outcome(member, name)) !== REQUIRED && !(await isOpen())) allowed.push(name);
   }
   assert.deepEqual(allowed.sort(), ['BeginTotp', 'ConfirmTotp', 'WhoAmI']);
 

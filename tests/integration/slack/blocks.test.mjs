@@ -34,9 +34,21 @@ const history = async (channelId) => (await call('ann', 'ReadHistory', { channel
 const last = async (channelId) => (await history(channelId)).at(-1);
 const slack = (method, args, who = 'bot') => callSlack(node, tokens[who], method, args);
 const read = async ({ channel, ts }) => (await slack('conversations.replies', { channel, ts })).messages[0];
-const respond = (payload, body) => fetch(payload.response_url, { method: 'POST', body: JSON.stringify(body), headers: { 'content-type': 'application/json' } });
+const respond = (payload, body) =>
+  fetch(payload.response_url, {
+    method: 'POST',
+    body: JSON.stringify(body),
+    headers: { 'content-type': 'application/json' },
+  });
 const use = (channelId, actionId, values = {}, more = {}, who = 'ann') =>
-  call(who, 'UseElement', { channelId, sequence: 1, blockId: 'b', actionId, values: JSON.stringify({ b: values }), ...more });
+  call(who, 'UseElement', {
+    channelId,
+    sequence: 1,
+    blockId: 'b',
+    actionId,
+    values: JSON.stringify({ b: values }),
+    ...more,
+  });
 
 async function addBot(userId, role) {
   await call('root', 'CreateBot', { userId, roles: [role] });
@@ -62,14 +74,25 @@ async function delivered(act, kind = 'interactive') {
 before(async () => {
   receiver = await HookReceiver.start();
   const extra = `slack: {enabled: true}\nsearch: {enabled: true}\nwebhooks: {allowed_hosts: ["${receiver.host}"]}`;
-  team = await (await Team.create({ size: 1, extra, auth: `    person: {channels: {"*": [read, send]}, conversations: [create]}
+  team = await (
+    await Team.create({
+      size: 1,
+      extra,
+      auth: `    person: {channels: {"*": [read, send]}, conversations: [create]}
     blind: {channels: {"*": [send]}}
-    mighty: {channels: {"*": [read, send, send_as, moderate, manage]}}` })).start();
+    mighty: {channels: {"*": [read, send, send_as, moderate, manage]}}`,
+    })
+  ).start();
   node = team.cluster.knownLeader;
   users.root = team.root;
   users.ann = await team.join('ann', ['person']);
   tokens.ann = (await call('ann', 'CreateToken', { name: 'test' })).token;
-  for (const [id, role] of [['bot', 'person'], ['blind', 'blind'], ['mod', 'mighty']]) await addBot(id, role);
+  for (const [id, role] of [
+    ['bot', 'person'],
+    ['blind', 'blind'],
+    ['mod', 'mighty'],
+  ])
+    await addBot(id, role);
   await call('root', 'SetCommands', { botId: 'bot', commands: [{ name: 'ship' }] });
   socket = await SlackSocket.open(node, tokens.bot);
 });
@@ -82,7 +105,10 @@ after(async () => {
 test('what an app gives comes back in the response, the history and events', async () => {
   const given = {
     text: 'fallback 🎉',
-    blocks: [section(`*Hi* <@${slackId('U', 'ann')}>`, { block_id: 'hi' }), { type: 'future', block_id: 'f', ratio: 1.5 }],
+    blocks: [
+      section(`*Hi* <@${slackId('U', 'ann')}>`, { block_id: 'hi' }),
+      { type: 'future', block_id: 'f', ratio: 1.5 },
+    ],
     attachments: [{ color: 'good', text: 'card' }],
     metadata: { event_type: 'x', event_payload: { price: 0.1, list: [null, true] } },
   };
@@ -105,7 +131,11 @@ test('what an app gives comes back in the response, the history and events', asy
 
 // python-slack-sdk 523 and slack-go 1214: a text alone, or an empty list, removes the blocks.
 test('an update keeps what Slack keeps, also for a bot that may not read', async () => {
-  const [blocks, attachments, metadata] = [[section('one', { block_id: 'a' })], [{ text: 'card' }], { event_type: 'x' }];
+  const [blocks, attachments, metadata] = [
+    [section('one', { block_id: 'a' })],
+    [{ text: 'card' }],
+    { event_type: 'x' },
+  ];
   for (const who of ['bot', 'blind']) {
     const { channel, ts } = await post(`update-${who}`, { text: 't' }, who);
     for (const [change, expected] of [
@@ -113,13 +143,17 @@ test('an update keeps what Slack keeps, also for a bot that may not read', async
       [{ blocks }, { text: 't', blocks, attachments }],
       [{ metadata }, { text: 't', blocks, attachments, metadata }],
       [{ text: 'u' }, { text: 'u', attachments, metadata }],
-      [{ blocks, attachments: [] }, { text: 'u', blocks, metadata }],
+      [
+        { blocks, attachments: [] },
+        { text: 'u', blocks, metadata },
+      ],
       [{ blocks: [], metadata: {} }, { text: 'u' }],
     ]) {
       const updated = await slack('chat.update', { channel, ts, ...change }, who);
       assert.deepEqual([updated.error, updated.warning], [undefined, undefined]);
       for (const message of [updated.message, await read({ channel, ts })]) {
-        for (const name of ['text', 'blocks', 'attachments', 'metadata']) assert.deepEqual(message[name], expected[name]);
+        for (const name of ['text', 'blocks', 'attachments', 'metadata'])
+          assert.deepEqual(message[name], expected[name]);
       }
     }
   }
@@ -127,13 +161,20 @@ test('an update keeps what Slack keeps, also for a bot that may not read', async
 
 test('every copy has the latest layout; a moderator or a person stores none', async () => {
   const channelId = 'copies';
-  const version = (word) => ({ blocks: [section(`zebra ${word} <@${slackId('U', 'ann')}>`), actions(button('Go', { action_id: 'go' }))] });
+  const version = (word) => ({
+    blocks: [section(`zebra ${word} <@${slackId('U', 'ann')}>`), actions(button('Go', { action_id: 'go' }))],
+  });
   const { channel, ts } = await post(channelId, version('old'));
   await call('ann', 'SetPinned', { channelId, sequence: 1, isPinned: true });
   await call('ann', 'SendMessage', { channelId, text: 'reply', targetSequence: 1, inThread: true });
   const copies = async (query) => {
     await until('the index', async () => (await call('ann', 'SearchMessages', { query })).hits.length > 0);
-    const lists = [['SearchMessages', { query }], ['ListPins', { channelId }], ['ListInbox', {}], ['ListThreads', {}]];
+    const lists = [
+      ['SearchMessages', { query }],
+      ['ListPins', { channelId }],
+      ['ListInbox', {}],
+      ['ListThreads', {}],
+    ];
     return Promise.all(lists.map(async (list) => JSON.stringify(await call('ann', ...list))));
   };
   await slack('chat.update', { channel, ts, ...version('new') });
@@ -145,11 +186,17 @@ test('every copy has the latest layout; a moderator or a person stores none', as
 
   const layout = JSON.stringify({ blocks: [section('x')] });
   for (const [who, more] of [['ann'], ['mod', { authorId: 'bot' }], ['mod', { kind: 'EDIT', targetSequence: 1 }]]) {
-    assert.equal(await outcomeOf(call(who, 'SendMessage', { channelId, layout, ...more })), 'PERMISSION_DENIED FORBIDDEN');
+    assert.equal(
+      await outcomeOf(call(who, 'SendMessage', { channelId, layout, ...more })),
+      'PERMISSION_DENIED FORBIDDEN',
+    );
   }
   assert.ok((await slack('chat.postMessage', { channel, blocks: [section('mine')] }, 'ann')).ok);
   await slack('chat.delete', { channel, ts });
-  assert.deepEqual((await history(channelId)).filter((message) => message.layout), []);
+  assert.deepEqual(
+    (await history(channelId)).filter((message) => message.layout),
+    [],
+  );
 });
 
 test('every way of sending takes a layout beyond the limit of a payload, and keeps its order', async (t) => {
@@ -167,7 +214,9 @@ test('every way of sending takes a layout beyond the limit of a payload, and kee
   const publish = await openStream(team, 'grpc', node, users.bot, 'Publish', { frame: 1, messages: [message, small] });
   t.after(() => publish.close());
   await publish.until('the acknowledgement', () => publish.responses.length > 0);
-  await until('a time that is still ahead', () => call('bot', 'ScheduleMessage', { message, sendUnixMs: Date.now() + 1000 }));
+  await until('a time that is still ahead', () =>
+    call('bot', 'ScheduleMessage', { message, sendUnixMs: Date.now() + 1000 }),
+  );
   const stream = await openStream(team, 'ws', node, users.ann, 'Subscribe', { channelId });
   t.after(() => stream.close());
   await stream.until('all messages', () => stream.messages.length === 9);
@@ -176,12 +225,21 @@ test('every way of sending takes a layout beyond the limit of a payload, and kee
 
   const over = { blocks: [section('short', { padding: 'x'.repeat(256 << 10) })] };
   assert.equal((await post('over', over)).warning, 'blocks_stored_as_text');
-  assert.deepEqual((await history('over')).map((row) => [textOf(row), row.layout]), [['short', undefined]]);
-  assert.equal(await outcomeOf(call('bot', 'SendMessage', { channelId, layout: JSON.stringify(over) })), 'INVALID_ARGUMENT PAYLOAD_TOO_LARGE');
+  assert.deepEqual(
+    (await history('over')).map((row) => [textOf(row), row.layout]),
+    [['short', undefined]],
+  );
+  assert.equal(
+    await outcomeOf(call('bot', 'SendMessage', { channelId, layout: JSON.stringify(over) })),
+    'INVALID_ARGUMENT PAYLOAD_TOO_LARGE',
+  );
   for (const layout of ['[]', '{"blocks":[{}]}', '{"text":1}', `{${' '.repeat(5000)}`]) {
     assert.equal(await outcomeOf(call('bot', 'SendMessages', { messages: [small, { channelId, layout }] })), INVALID);
   }
-  const refused = await openStream(team, 'grpc', node, users.bot, 'Publish', { frame: 1, messages: [{ channelId, layout: '{' }] });
+  const refused = await openStream(team, 'grpc', node, users.bot, 'Publish', {
+    frame: 1,
+    messages: [{ channelId, layout: '{' }],
+  });
   assert.equal(await refused.ended(), INVALID);
 });
 
@@ -189,20 +247,33 @@ test('a choice is checked, and reaches the app with the state', async () => {
   const channelId = 'elements';
   const create = async (who) => (await call(who, 'CreatePrivateChannel', { name: 'secret' })).channel.channelId;
   const [own, hidden] = [await create('ann'), await create('bot')];
-  const posted = await post(channelId, { blocks: [actions(
-    { type: 'static_select', action_id: 'size', options: ['s', 'm'].map(option), initial_option: option('s') },
-    { type: 'multi_users_select', action_id: 'who' },
-    { type: 'conversations_select', action_id: 'where' },
-  )] });
+  const posted = await post(channelId, {
+    blocks: [
+      actions(
+        { type: 'static_select', action_id: 'size', options: ['s', 'm'].map(option), initial_option: option('s') },
+        { type: 'multi_users_select', action_id: 'who' },
+        { type: 'conversations_select', action_id: 'where' },
+      ),
+    ],
+  });
   assert.equal(posted.warning, undefined);
   const payload = await delivered(() => use(channelId, 'where', { who: ['mod'], where: own }));
-  assert.deepEqual(payload.state.values, { b: {
-    size: { type: 'static_select', selected_option: { text: { ...plain('S'), emoji: true }, value: 's' } },
-    who: { type: 'multi_users_select', selected_users: [slackId('U', 'mod')] },
-    where: { type: 'conversations_select', selected_conversation: slackId('G', own) },
-  } });
-  assert.deepEqual(payload.actions, [{ ...payload.state.values.b.where, block_id: 'b', action_id: 'where', action_ts: payload.actions[0].action_ts }]);
-  assert.deepEqual(payload.container, { type: 'message', message_ts: posted.ts, channel_id: posted.channel, is_ephemeral: false });
+  assert.deepEqual(payload.state.values, {
+    b: {
+      size: { type: 'static_select', selected_option: { text: { ...plain('S'), emoji: true }, value: 's' } },
+      who: { type: 'multi_users_select', selected_users: [slackId('U', 'mod')] },
+      where: { type: 'conversations_select', selected_conversation: slackId('G', own) },
+    },
+  });
+  assert.deepEqual(payload.actions, [
+    { ...payload.state.values.b.where, block_id: 'b', action_id: 'where', action_ts: payload.actions[0].action_ts },
+  ]);
+  assert.deepEqual(payload.container, {
+    type: 'message',
+    message_ts: posted.ts,
+    channel_id: posted.channel,
+    is_ephemeral: false,
+  });
   assert.deepEqual(payload.message.blocks, posted.message.blocks);
   for (const values of [{ size: 'xl' }, { who: ['nobody'] }, { where: hidden }, { where: 'absent' }]) {
     assert.equal(await outcomeOf(use(channelId, 'size', values, { clientMessageId: 'refused' })), INVALID);
@@ -213,8 +284,13 @@ test('a choice is checked, and reaches the app with the state', async () => {
   await call('root', 'SetGuest', { userId: 'gus', isGuest: true });
   const asGuest = (values) => use(channelId, 'who', values, {}, 'gus');
   await delivered(() => asGuest({ who: ['ann'], where: channelId }));
-  for (const pair of [[{ who: ['mod'] }, { who: ['nobody'] }], [{ where: 'kept' }, { where: 'absent' }]]) {
-    const [unseen, absent] = await Promise.all(pair.map((values) => asGuest(values).then(assert.fail, (error) => error.message)));
+  for (const pair of [
+    [{ who: ['mod'] }, { who: ['nobody'] }],
+    [{ where: 'kept' }, { where: 'absent' }],
+  ]) {
+    const [unseen, absent] = await Promise.all(
+      pair.map((values) => asGuest(values).then(assert.fail, (error) => error.message)),
+    );
     assert.match(unseen, /no such/);
     assert.equal(unseen, absent);
   }
@@ -224,20 +300,43 @@ test('buttons work in attachments, with a URL and as feedback; older clients get
   const channelId = 'buttons';
   const { message, channel, ts } = await post(channelId, {
     blocks: [
-      actions(button('Drop', { action_id: 'drop', confirm: { title: plain('Sure?') } }), button('Docs', { action_id: 'docs', url: 'https://example.com' })),
-      { type: 'context_actions', block_id: 'c', elements: [{ type: 'feedback_buttons', action_id: 'rate', positive_button: option('good'), negative_button: option('bad') }] },
+      actions(
+        button('Drop', { action_id: 'drop', confirm: { title: plain('Sure?') } }),
+        button('Docs', { action_id: 'docs', url: 'https://example.com' }),
+      ),
+      {
+        type: 'context_actions',
+        block_id: 'c',
+        elements: [
+          {
+            type: 'feedback_buttons',
+            action_id: 'rate',
+            positive_button: option('good'),
+            negative_button: option('bad'),
+          },
+        ],
+      },
     ],
     attachments: [{ blocks: [section('Pizza', { accessory: button('Vote', { value: 'pizza' }) })] }],
   });
   const [row] = message.attachments[0].blocks;
   const { buttons } = await last(channelId);
-  assert.deepEqual(buttons.map(({ label }) => label), ['Vote']);
+  assert.deepEqual(
+    buttons.map(({ label }) => label),
+    ['Vote'],
+  );
   const gist = ({ actions: [action], container, state }) => ({ ...action, action_ts: '', container, state });
   const used = gist(await delivered(() => use(channelId, row.accessory.action_id, {}, { blockId: row.block_id })));
   assert.deepEqual([used.value, used.container.type, used.container.attachment_id], ['pizza', 'message_attachment', 1]);
-  assert.deepEqual(gist(await delivered(() => call('ann', 'PressButton', { channelId, sequence: 1, actionId: buttons[0].actionId }))), used);
+  assert.deepEqual(
+    gist(await delivered(() => call('ann', 'PressButton', { channelId, sequence: 1, actionId: buttons[0].actionId }))),
+    used,
+  );
   assert.equal(gist(await delivered(() => use(channelId, 'docs', { docs: 'forged' }))).value, undefined);
-  assert.equal(gist(await delivered(() => use(channelId, 'rate', {}, { blockId: 'c', values: '{"c":{"rate":"bad"}}' }))).value, 'bad');
+  assert.equal(
+    gist(await delivered(() => use(channelId, 'rate', {}, { blockId: 'c', values: '{"c":{"rate":"bad"}}' }))).value,
+    'bad',
+  );
 
   const drop = (clientMessageId) => use(channelId, 'drop', {}, { clientMessageId });
   const payload = await delivered(() => drop('once'));
@@ -251,13 +350,22 @@ test('buttons work in attachments, with a URL and as feedback; older clients get
 test('older clients can tell the rows of a poll apart, and each kind of bot gets what it gave', async () => {
   const channelId = 'rows';
   const blocks = ['Tea', 'Soup', 'é'.repeat(80)].map((value, i) =>
-    section(`*${value}*\n2 votes`, { block_id: `row${i}`, accessory: button('Vote', { action_id: 'vote', value }) }));
+    section(`*${value}*\n2 votes`, { block_id: `row${i}`, accessory: button('Vote', { action_id: 'vote', value }) }),
+  );
   await post(channelId, { blocks });
   await call('bot', 'SendMessage', { channelId, layout: JSON.stringify({ blocks }) });
   for (const { sequence, buttons } of await history(channelId)) {
-    assert.deepEqual(buttons.map(({ label }) => label), ['Vote: Tea', 'Vote: Soup', `Vote: ${'é'.repeat(68)}…`]);
-    const { actions: [action] } = await delivered(() => call('ann', 'PressButton', { channelId, sequence, actionId: buttons[1].actionId }));
-    assert.deepEqual([action.block_id, action.action_id, action.value, action.text.text], ['row1', 'vote', 'Soup', 'Vote']);
+    assert.deepEqual(
+      buttons.map(({ label }) => label),
+      ['Vote: Tea', 'Vote: Soup', `Vote: ${'é'.repeat(68)}…`],
+    );
+    const {
+      actions: [action],
+    } = await delivered(() => call('ann', 'PressButton', { channelId, sequence, actionId: buttons[1].actionId }));
+    assert.deepEqual(
+      [action.block_id, action.action_id, action.value, action.text.text],
+      ['row1', 'vote', 'Soup', 'Vote'],
+    );
   }
   const { interaction } = await last((await call('ann', 'OpenDirect', { userIds: ['bot'] })).channel.channelId);
   assert.deepEqual([interaction.actionId, interaction.value], ['vote', 'Soup']);
@@ -265,12 +373,22 @@ test('older clients can tell the rows of a poll apart, and each kind of bot gets
 
 test('where blocks are stored as text, a button keeps its question, also if the app sends it back', async () => {
   const channelId = 'flat';
-  const drop = button('Drop', { action_id: 'drop', value: 'v', confirm: { title: plain('Sure?'), text: plain('It is final.') } });
+  const drop = button('Drop', {
+    action_id: 'drop',
+    value: 'v',
+    confirm: { title: plain('Sure?'), text: plain('It is final.') },
+  });
   const posted = await post(channelId, { blocks: [actions(drop, { ...drop, value: 'v'.repeat(2000) })] });
   assert.match(posted.warning, /^blocks_stored_as_text/);
   const actionId = 'button-1?It is final.';
-  assert.deepEqual((await last(channelId)).buttons.map((row) => row.actionId), [actionId]);
-  const { actions: [action], message } = await delivered(() => call('ann', 'PressButton', { channelId, sequence: 1, actionId }));
+  assert.deepEqual(
+    (await last(channelId)).buttons.map((row) => row.actionId),
+    [actionId],
+  );
+  const {
+    actions: [action],
+    message,
+  } = await delivered(() => call('ann', 'PressButton', { channelId, sequence: 1, actionId }));
   assert.deepEqual([action.block_id, action.action_id, action.value], ['b', 'drop', 'v']);
   assert.equal(message.blocks.at(-1).elements[0].confirm.text.text, 'It is final.');
 });
@@ -278,10 +396,19 @@ test('where blocks are stored as text, a button keeps its question, also if the 
 test('updates of different parts at once keep each other', async () => {
   const { channel, ts } = await post('parts', { text: 't' });
   for (const word of ['a', 'b', 'c']) {
-    const parts = { blocks: [{ type: 'divider', block_id: word }], attachments: [{ text: word }], metadata: { event_type: word } };
+    const parts = {
+      blocks: [{ type: 'divider', block_id: word }],
+      attachments: [{ text: word }],
+      metadata: { event_type: word },
+    };
     const changes = [['blocks', [{}]], ...Object.entries(parts)];
-    const results = await Promise.all(changes.map(([name, value]) => slack('chat.update', { channel, ts, [name]: value })));
-    assert.deepEqual(results.map(({ ok }) => ok), [false, true, true, true]);
+    const results = await Promise.all(
+      changes.map(([name, value]) => slack('chat.update', { channel, ts, [name]: value })),
+    );
+    assert.deepEqual(
+      results.map(({ ok }) => ok),
+      [false, true, true, true],
+    );
     const { blocks, attachments, metadata } = await read({ channel, ts });
     assert.deepEqual({ blocks, attachments, metadata }, parts);
   }
@@ -291,7 +418,9 @@ test('no member that the web UI ignores displaces the text that it shows', async
   await post('same', { blocks: [{ type: 'divider' }] });
   for (const layout of [
     { text: 'shown', markdown_text: 'hidden', attachments: [{}] },
-    { attachments: [{ is_share: true, text: 'shown', message_blocks: [{ message: { blocks: [section('hidden')] } }] }] },
+    {
+      attachments: [{ is_share: true, text: 'shown', message_blocks: [{ message: { blocks: [section('hidden')] } }] }],
+    },
     { attachments: [{ is_share: true, text: 'shown', blocks: [section('too')] }] },
     { attachments: [{ is_share: true, footer: 'shown' }] },
     { blocks: [section('shown'), { type: 'future', element: { type: 'button' } }] },
@@ -311,7 +440,11 @@ test('the largest layout fits the default limit of a body, however an SDK escape
     ['x-www-form-urlencoded', String(new URLSearchParams({ channel, blocks }))],
     ['json', `{"channel": "${channel}", "blocks": ${blocks.replaceAll('é', '\\u00e9')}}`],
   ]) {
-    const { json } = await exchange(node, '/slack/api/chat.postMessage', { method: 'POST', headers: { ...headers, 'content-type': `application/${type}` }, body });
+    const { json } = await exchange(node, '/slack/api/chat.postMessage', {
+      method: 'POST',
+      headers: { ...headers, 'content-type': `application/${type}` },
+      body,
+    });
     assert.deepEqual([json.ok, json.warning], [true, undefined]);
   }
 });
@@ -325,18 +458,38 @@ test('hooks and exports have layouts and values until an erasure; an import keep
   assert.match((await receiver.received('/out', 1))[0].body, /regretted layout/);
   await slack('chat.postMessage', { channel, blocks });
   const { channelId: direct } = await use('exported', 'note', { note: 'regretted value' }, { sequence: 3 }, 'leaver');
-  const login = ['-addr', node.grpc, '-token-file', saveSecret(team.cluster.dir, 'token', team.root.authorization.replace('Bearer ', ''))];
+  const login = [
+    '-addr',
+    node.grpc,
+    '-token-file',
+    saveSecret(team.cluster.dir, 'token', team.root.authorization.replace('Bearer ', '')),
+  ];
   const regrets = async (file) => {
     await ctl([...login, 'backup', 'save', file]);
     return new Set((await ctl(['backup', 'export', '-all', file])).stdout.match(/regretted \w+/g));
   };
   const file = join(team.cluster.dir, 'backup');
   assert.deepEqual(await regrets(file), new Set(['regretted layout', 'regretted value']));
-  const { stdout, stderr } = await ctl([...login, 'import', 'backup', file, '-channel', 'exported', '-rename', 'exported=again', '-dry-run']);
+  const { stdout, stderr } = await ctl([
+    ...login,
+    'import',
+    'backup',
+    file,
+    '-channel',
+    'exported',
+    '-rename',
+    'exported=again',
+    '-dry-run',
+  ]);
   assert.match(stdout + stderr, /messages with blocks or buttons/);
   await call('root', 'SetDisabled', { userId: 'leaver', isDisabled: true });
   await call('root', 'EraseUser', { userId: 'leaver', eraseMessages: true });
-  await until('the erasure', async () => (await history('exported'))[1].isDeleted && (await call('bot', 'ReadHistory', { channelId: direct })).messages[0].isDeleted);
+  await until(
+    'the erasure',
+    async () =>
+      (await history('exported'))[1].isDeleted &&
+      (await call('bot', 'ReadHistory', { channelId: direct })).messages[0].isDeleted,
+  );
   assert.deepEqual(await regrets(`${file}-after`), new Set());
 });
 
@@ -352,9 +505,14 @@ test('private answers and responses stay in their thread', async () => {
   assert.deepEqual(placeOf(answer), ['psst', channelId, '1']);
   const press = await delivered(() => use(direct, 'go', {}, { sequence: answer.sequence }));
   assert.equal((await read({ channel, ts: press.container.thread_ts })).ts, ts);
-  const run = (more) => delivered(() => call('ann', 'RunCommand', { channelId, name: 'ship', ...more }), 'slash_commands');
+  const run = (more) =>
+    delivered(() => call('ann', 'RunCommand', { channelId, name: 'ship', ...more }), 'slash_commands');
   const [typed, outside] = [await run({ threadSequence: 1 }), await run()];
-  for (const [text, payload, more] of [['a', press, { replace_original: false }], ['b', typed], ['c', outside, { thread_ts: ts }]]) {
+  for (const [text, payload, more] of [
+    ['a', press, { replace_original: false }],
+    ['b', typed],
+    ['c', outside, { thread_ts: ts }],
+  ]) {
     await respond(payload, { text, ...more });
     assert.deepEqual(placeOf(await last(direct)), [text, channelId, '1']);
   }
@@ -373,13 +531,18 @@ test('twenty votes at once all count, although each updates the poll', async () 
   const voters = Array.from({ length: 20 }, (_, i) => `voter${i}`);
   await Promise.all(voters.map((id) => addBot(id, 'person')));
   for (const channelId of ['generated', 'renewed']) {
-    const poll = (count) => ['tea', 'coffee'].map((value) => section(`${value}: ${count}`, {
-      block_id: channelId === 'renewed' ? `${value}-${count}` : undefined, accessory: button('Vote', { action_id: 'vote', value }),
-    }));
+    const poll = (count) =>
+      ['tea', 'coffee'].map((value) =>
+        section(`${value}: ${count}`, {
+          block_id: channelId === 'renewed' ? `${value}-${count}` : undefined,
+          accessory: button('Vote', { action_id: 'vote', value }),
+        }),
+      );
     const { channel, ts, message } = await post(channelId, { blocks: poll(0) });
     const vote = (who, row = 1) => use(channelId, 'vote', {}, { blockId: message.blocks[row].block_id }, who);
     const updates = [];
-    socket.acks = ({ payload }) => payload.actions?.[0].value !== 'coffee' ||
+    socket.acks = ({ payload }) =>
+      payload.actions?.[0].value !== 'coffee' ||
       updates.push(slack('chat.update', { channel, ts, blocks: poll(updates.length + 1) }));
     await slack('chat.update', { channel, ts, blocks: poll('none') });
     await Promise.all(voters.map((who) => vote(who)));

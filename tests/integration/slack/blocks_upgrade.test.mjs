@@ -20,8 +20,15 @@ before(async () => {
 after(() => team.destroy());
 
 test('blocks are stored as text and buttons, and nothing needs the format', async () => {
-  const elements = [{ type: 'button', action_id: 'go', text: { type: 'plain_text', text: 'Go' }, confirm: {} }, { type: 'datepicker' }];
-  const { ts, warning } = await slack('chat.postMessage', { channel, blocks: [{ type: 'actions', elements }], metadata: { event_type: 'a' } });
+  const elements = [
+    { type: 'button', action_id: 'go', text: { type: 'plain_text', text: 'Go' }, confirm: {} },
+    { type: 'datepicker' },
+  ];
+  const { ts, warning } = await slack('chat.postMessage', {
+    channel,
+    blocks: [{ type: 'actions', elements }],
+    metadata: { event_type: 'a' },
+  });
   assert.equal(warning, 'ignored_confirm,ignored_datepicker,ignored_metadata');
   const [{ layout, buttons }] = (await call('ReadHistory', { channelId: 'a' })).messages;
   assert.deepEqual([layout, buttons.map(({ actionId }) => actionId)], [undefined, ['button-1?']]);

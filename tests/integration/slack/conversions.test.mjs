@@ -15,13 +15,17 @@ const tokens = {};
 /** @type {(bot: string, method: string, args?: object) => Promise<any>} */
 const slack = (bot, method, args) => callSlack(team.cluster.nodes[0], tokens[bot], method, args);
 /** @type {(bot: string, channelId: string) => Promise<string[]>} Oldest first. */
-const history = async (bot, channelId) => (await slack(bot, 'conversations.history', { channel: slackId('C', channelId) }))
-  .messages.map((/** @type {{text: string}} */ { text }) => text).reverse();
+const history = async (bot, channelId) =>
+  (await slack(bot, 'conversations.history', { channel: slackId('C', channelId) })).messages
+    .map((/** @type {{text: string}} */ { text }) => text)
+    .reverse();
 
 /** @type {(channelId: string, texts: string[]) => Promise<void>} */
 async function fill(channelId, texts) {
   await team.call(team.root, 'CreateChannel', { channelId });
-  await team.call(team.root, 'SendMessages', { messages: texts.map((text) => ({ channelId, payload: Buffer.from(text) })) });
+  await team.call(team.root, 'SendMessages', {
+    messages: texts.map((text) => ({ channelId, payload: Buffer.from(text) })),
+  });
 }
 
 before(async () => {
@@ -61,7 +65,10 @@ test("another's read overtakes the conversions that wait", async () => {
 test('a page of several slices is whole and in order', async () => {
   const texts = Array.from({ length: 12 }, (_, i) => `**${i}** ${'word '.repeat(1000)}${i === 0 ? '#a' : 'end'}`);
   await fill('long', texts);
-  assert.deepEqual(await history('app', 'long'), texts.map((text) => text.replaceAll('**', '*').replace('#a', `<#${slackId('C', 'a')}|a>`)));
+  assert.deepEqual(
+    await history('app', 'long'),
+    texts.map((text) => text.replaceAll('**', '*').replace('#a', `<#${slackId('C', 'a')}|a>`)),
+  );
 });
 
 test('a list of several slices is whole and in order', async () => {
@@ -71,9 +78,15 @@ test('a list of several slices is whole and in order', async () => {
     await team.call(team.root, 'SetTopic', { channelId: `t${topic[0]}`, topic });
   }
   const { channels } = await slack('app', 'conversations.list');
-  assert.deepEqual(channels.flatMap((/** @type {{topic: {value: string}}} */ { topic }) => topic.value || []), topics);
+  assert.deepEqual(
+    channels.flatMap((/** @type {{topic: {value: string}}} */ { topic }) => topic.value || []),
+    topics,
+  );
 });
 
 test('a topic that is converted off the event loop is checked too', async () => {
-  assert.equal((await slack('app', 'conversations.setTopic', { channel: slackId('C', 'a'), topic: 'x'.repeat(9000) })).error, 'too_long');
+  assert.equal(
+    (await slack('app', 'conversations.setTopic', { channel: slackId('C', 'a'), topic: 'x'.repeat(9000) })).error,
+    'too_long',
+  );
 });

@@ -25,13 +25,21 @@ before(async () => {
 });
 after(() => team?.destroy());
 
-const arrival = (word) => until(word, async () => {
-  const { messages } = await team.call(team.root, 'ReadHistory', { channelId: 'ops' });
-  return messages.some(({ payload }) => `${payload}` === `${word} \uFFFD`);
-}, { timeout: 5000 });
+const arrival = (word) =>
+  until(
+    word,
+    async () => {
+      const { messages } = await team.call(team.root, 'ReadHistory', { channelId: 'ops' });
+      return messages.some(({ payload }) => `${payload}` === `${word} \uFFFD`);
+    },
+    { timeout: 5000 },
+  );
 
 test('in a body, and in blocks that are a string', async () => {
-  assert.equal((await callSlack(node, token, 'chat.postMessage', { channel: 'ops', text: cut('body') })).error, undefined);
+  assert.equal(
+    (await callSlack(node, token, 'chat.postMessage', { channel: 'ops', text: cut('body') })).error,
+    undefined,
+  );
   await arrival('body');
   const blocks = JSON.stringify(blocksOf(cut('blocks')));
   assert.equal((await callSlack(node, token, 'chat.postMessage', { channel: 'ops', blocks })).error, undefined);
@@ -46,7 +54,9 @@ test('in an acknowledgement, and for a response_url', async (t) => {
   socket.ack(envelope, { response_type: 'in_channel', text: cut('ack') });
   await arrival('ack');
   await exchange(node, new URL(envelope.payload.response_url).pathname, {
-    method: 'POST', headers: { 'content-type': 'application/json' }, body: JSON.stringify({ response_type: 'in_channel', text: cut('url') }),
+    method: 'POST',
+    headers: { 'content-type': 'application/json' },
+    body: JSON.stringify({ response_type: 'in_channel', text: cut('url') }),
   });
   await arrival('url');
 });

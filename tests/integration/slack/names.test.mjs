@@ -15,16 +15,22 @@ const tokens = {};
 let team;
 
 before(async () => {
-  team = await (await Team.create({
-    size: 1,
-    auth: `    maker: {channels: {"*": [read, send, create]}, conversations: [create]}
+  team = await (
+    await Team.create({
+      size: 1,
+      auth: `    maker: {channels: {"*": [read, send, create]}, conversations: [create]}
     keeper: {channels: {"*": [manage]}}
     sender: {channels: {"*": [send]}}`,
-    extra: 'slack: {enabled: true}',
-  })).start();
+      extra: 'slack: {enabled: true}',
+    })
+  ).start();
   users.boss = await team.join('boss', ['admin', 'maker', 'keeper']);
   users.ann = await team.join('ann', ['maker']);
-  for (const [userId, role] of [['app', 'maker'], ['other', 'maker'], ['blind', 'sender']]) {
+  for (const [userId, role] of [
+    ['app', 'maker'],
+    ['other', 'maker'],
+    ['blind', 'sender'],
+  ]) {
     await call('boss', 'CreateBot', { userId, roles: [role] });
     tokens[userId] = (await call('boss', 'CreateToken', { name: 'slack', userId })).token;
     users[userId] = bearer(tokens[userId]);
@@ -34,14 +40,23 @@ after(() => team?.destroy());
 
 const call = (who, method, request) => team.call(users[who], method, request);
 const slack = (method, args, as = 'app') => callSlack(team.cluster.nodes[0], tokens[as], method, args);
-const run = (caller, ...args) => ctl([...args, '-addr', team.cluster.nodes[0].grpc,
-  '-token-file', saveSecret(team.cluster.dir, 'token', caller.authorization.replace('Bearer ', ''))]);
+const run = (caller, ...args) =>
+  ctl([
+    ...args,
+    '-addr',
+    team.cluster.nodes[0].grpc,
+    '-token-file',
+    saveSecret(team.cluster.dir, 'token', caller.authorization.replace('Bearer ', '')),
+  ]);
 const idOf = (channelId) => slackId(channelId.startsWith('pv') ? 'G' : 'C', channelId);
 const open = async (who, channelId, name) => (await call(who, 'CreateChannel', { channelId, name })).channelId;
-const closed = async (who, name, memberIds = ['app']) => (await call(who, 'CreatePrivateChannel', { name, memberIds })).channel.channelId;
+const closed = async (who, name, memberIds = ['app']) =>
+  (await call(who, 'CreatePrivateChannel', { name, memberIds })).channel.channelId;
 const post = async (channel, text, more) => (await slack('chat.postMessage', { channel, text, ...more })).ts;
-const listed = async (name) => (await slack('conversations.list', { types: 'public_channel,private_channel' }))
-  .channels.filter((each) => each.name === name).map(({ id }) => id);
+const listed = async (name) =>
+  (await slack('conversations.list', { types: 'public_channel,private_channel' })).channels
+    .filter((each) => each.name === name)
+    .map(({ id }) => id);
 
 /** Posts to a name. @param {string} name @param {string} expected our id, or MISSING @param {string} [as] */
 async function assertMeans(name, expected, as) {
@@ -85,7 +100,10 @@ test('an id keeps its channel when that is renamed, left or in the trash', async
   await call('boss', 'UpdateChannel', { channelId: 'builds', name: 'CI' });
   await call('boss', 'RemoveChannelMember', { channelId: 'builds', userId: 'app' });
   await assertMeans('#builds', 'builds');
-  for (const [method, expected] of [['TrashChannel', MISSING], ['RestoreChannel', 'builds']]) {
+  for (const [method, expected] of [
+    ['TrashChannel', MISSING],
+    ['RestoreChannel', 'builds'],
+  ]) {
     await call('boss', method, { channelId: 'builds' });
     for (const bot of ['app', 'other']) await assertMeans('#builds', expected, bot);
   }
@@ -144,7 +162,12 @@ test('only an admin moves a name that is in use', async () => {
   await call('boss', 'RemoveChannelMember', { channelId: second, userId: 'app' });
   await assertMeans('#alerts', third);
   const binding = { name: 'alerts', channelId: first };
-  for (const [who, more] of [['app', {}], ['app', { channelId: '' }], ['ann', {}], ['ann', { botId: 'app' }]]) {
+  for (const [who, more] of [
+    ['app', {}],
+    ['app', { channelId: '' }],
+    ['ann', {}],
+    ['ann', { botId: 'app' }],
+  ]) {
     await assert.rejects(call(who, 'BindChannelName', { ...binding, ...more }), /PERMISSION_DENIED/);
   }
   await run(users.boss, 'app', 'bind', 'app', '#alerts', first);
@@ -170,12 +193,20 @@ test('a bot finds, renames and unarchives its own channels', async () => {
     const channel = (await slack('conversations.create', { name: made, is_private })).channel.id;
     assert.equal((await slack('conversations.rename', { channel: `#${made}`, name })).channel.name, name);
     await open('ann', name);
-    assert.deepEqual([await listed(name), (await slack('conversations.info', { channel: `#${name}` })).channel.id], [[channel], channel]);
-    for (const [wrong, error] of [['a', 'name_taken'], ['A b', 'invalid_name_specials'], [name, undefined]]) {
+    assert.deepEqual(
+      [await listed(name), (await slack('conversations.info', { channel: `#${name}` })).channel.id],
+      [[channel], channel],
+    );
+    for (const [wrong, error] of [
+      ['a', 'name_taken'],
+      ['A b', 'invalid_name_specials'],
+      [name, undefined],
+    ]) {
       assert.equal((await slack('conversations.rename', { channel, name: wrong })).error, error);
     }
     await slack('conversations.archive', { channel });
-    for (const error of [undefined, 'not_archived']) assert.equal((await slack('conversations.unarchive', { channel })).error, error);
+    for (const error of [undefined, 'not_archived'])
+      assert.equal((await slack('conversations.unarchive', { channel })).error, error);
   }
   assert.equal((await slack('conversations.rename', { channel: 'a', name: 'taken-over' })).error, 'not_authorized');
 });
@@ -183,7 +214,10 @@ test('a bot finds, renames and unarchives its own channels', async () => {
 test('the first messages of conversations differ in their digits', async () => {
   const [one, two] = [await post('@ann', 'hi'), await post('@boss', 'hi')];
   assert.notEqual(one.split('.')[1], two.split('.')[1]);
-  assert.equal((await slack('chat.postMessage', { channel: '@ann', text: 'x', thread_ts: one })).message.thread_ts, one);
+  assert.equal(
+    (await slack('chat.postMessage', { channel: '@ann', text: 'x', thread_ts: one })).message.thread_ts,
+    one,
+  );
 });
 
 /** Resolves to the texts of each page, joined. @param {string} method @param {object} args */
@@ -221,7 +255,11 @@ test('pages begin at oldest unless there is a latest', async () => {
     ['replies', { latest: ts.B, inclusive: true }, 'aA B'],
     ['replies', { oldest: ts.C, latest: ts.C, inclusive: true, limit: 1 }, 'aC'],
   ]) {
-    assert.equal(await pagesOf(method, { channel, ts: ts.a, limit: 2, ...args }), expected, `${method} ${JSON.stringify(args)}`);
+    assert.equal(
+      await pagesOf(method, { channel, ts: ts.a, limit: 2, ...args }),
+      expected,
+      `${method} ${JSON.stringify(args)}`,
+    );
   }
   await call('boss', 'UpdateChannel', { channelId: channel, retention: { maxMessages: 5 } });
   assert.equal(await pagesOf('history', { channel, oldest: ts.a, limit: 1 }), 'd e');
@@ -231,8 +269,15 @@ test('history has neither interactions nor private answers', async () => {
   await call('boss', 'SetCommands', { botId: 'app', commands: [{ name: 'ship' }] });
   users.cy = await team.join('cy', ['maker']);
   const { channelId, sequence } = await call('cy', 'RunCommand', { channelId: 'a', name: 'ship', text: 'prod' });
-  await call('cy', 'SendMessage', { channelId, payload: base64('hello'), targetSequence: sequence, inThread: true, alsoInChannel: true });
-  for (const channel of ['a', channelId]) assert.ok((await slack('chat.postEphemeral', { channel, user: 'cy', text: 'psst' })).ok);
+  await call('cy', 'SendMessage', {
+    channelId,
+    payload: base64('hello'),
+    targetSequence: sequence,
+    inThread: true,
+    alsoInChannel: true,
+  });
+  for (const channel of ['a', channelId])
+    assert.ok((await slack('chat.postEphemeral', { channel, user: 'cy', text: 'psst' })).ok);
   assert.equal(await pagesOf('history', { channel: channelId, limit: 1 }), 'hello');
   assert.equal(await pagesOf('replies', { channel: channelId, ts: '0.000001' }), 'hello');
 });

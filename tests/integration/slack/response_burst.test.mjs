@@ -21,9 +21,16 @@ test('a response is sent although the bot has used up its connections, and its o
     urls.push((await socket.withText('slash_commands', text)).payload.response_url);
   }
 
-  const request = { method: 'POST', headers: { 'content-type': 'application/json' }, body: '{"response_type":"in_channel","text":"done"}' };
+  const request = {
+    method: 'POST',
+    headers: { 'content-type': 'application/json' },
+    body: '{"response_type":"in_channel","text":"done"}',
+  };
   const responses = await Promise.all(urls.map((url) => fetch(url, request)));
-  assert.deepEqual(responses.map(({ status }) => status), urls.map(() => 200));
+  assert.deepEqual(
+    responses.map(({ status }) => status),
+    urls.map(() => 200),
+  );
   assert.ok(responses.filter(({ headers }) => headers.get('connection') !== 'close').length < 4);
   assert.equal((await team.call(team.root, 'ReadHistory', { channelId: 'ops' })).messages.length, urls.length);
 });

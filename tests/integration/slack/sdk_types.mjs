@@ -12,8 +12,12 @@ export const SDK_TYPES = needs(existsSync(FOLDER), 'Bolt for JavaScript is missi
 function typesOf(method) {
   const name = `${method.replace(/(?:^|\.)(.)/g, (_, letter) => letter.toUpperCase())}Response`;
   const text = readFileSync(join(FOLDER, `${name}.d.ts`), 'utf8');
-  const types = new Map([...text.matchAll(/^export (?:interface|type) (\w+)[^{\n]*\{\n([^]*?)^\}/gm)].map(([, type, body]) =>
-    [type, new Map([...body.matchAll(/^ {4}(\w+)\??: (.*?);?$/gm)].map(([, field, its]) => [field, its]))]));
+  const types = new Map(
+    [...text.matchAll(/^export (?:interface|type) (\w+)[^{\n]*\{\n([^]*?)^\}/gm)].map(([, type, body]) => [
+      type,
+      new Map([...body.matchAll(/^ {4}(\w+)\??: (.*?);?$/gm)].map(([, field, its]) => [field, its])),
+    ]),
+  );
   return { name, types };
 }
 
@@ -25,7 +29,8 @@ export function mismatches(method, response, required) {
   const typed = new Set();
   function compare(value, type, path) {
     typed.add(path);
-    const wrong = () => found.push(`${method}: ${path.replace(/\.\d+/g, '[]')} is ${JSON.stringify(value)}, not ${type}`);
+    const wrong = () =>
+      found.push(`${method}: ${path.replace(/\.\d+/g, '[]')} is ${JSON.stringify(value)}, not ${type}`);
     if (type.endsWith('[]')) {
       if (Array.isArray(value)) value.forEach((item, i) => compare(item, type.slice(0, -2), `${path}.${i}`));
       else wrong();
@@ -39,11 +44,18 @@ export function mismatches(method, response, required) {
     }
   }
   compare(response, name, '');
-  return [...found, ...['ok', ...required].filter((path) => !typed.has(path)).map((path) => `${method}: ${path} is missing`)];
+  return [
+    ...found,
+    ...['ok', ...required].filter((path) => !typed.has(path)).map((path) => `${method}: ${path} is missing`),
+  ];
 }
 
 // Lists the fields that an interface of the SDK requires and `value` lacks. `file` is below @slack/.
 export function lacking(file, name, value) {
-  const [, body] = new RegExp(`^export interface ${name}\\b.*\\{\\n([^]*?)^\\}`, 'm').exec(readFileSync(join(PACKAGES, file), 'utf8'));
-  return [...body.matchAll(/^ {4}(\w+): (?!undefined)/gm)].filter(([, field]) => value[field] === undefined).map(([, field]) => `${name}.${field}`);
+  const [, body] = new RegExp(`^export interface ${name}\\b.*\\{\\n([^]*?)^\\}`, 'm').exec(
+    readFileSync(join(PACKAGES, file), 'utf8'),
+  );
+  return [...body.matchAll(/^ {4}(\w+): (?!undefined)/gm)]
+    .filter(([, field]) => value[field] === undefined)
+    .map(([, field]) => `${name}.${field}`);
 }

@@ -19,22 +19,30 @@ let node;
 let idle;
 
 const call = (who, method, request) => team.call(users[who], method, request);
-const say = async (who, channelId, text, more) => (await call(who, 'SendMessage', { channelId, payload: base64(text), ...more })).sequence;
-const sayAll = (who, channelId, texts) => call(who, 'SendMessages', { messages: texts.map((text) => ({ channelId, payload: base64(text) })) });
-const history = async (who, channelId) => (await team.connect(node, users[who], 'ReadHistory', { channelId, encoding: 'text' })).messages;
-const ts = async (channelId, sequence) => tsOf({
-  ...(await history('ann', channelId)).find((row) => row.sequence === String(sequence)),
-  tsOffset: (await call('ann', 'FindChannelName', { channelId })).tsOffset,
-});
+const say = async (who, channelId, text, more) =>
+  (await call(who, 'SendMessage', { channelId, payload: base64(text), ...more })).sequence;
+const sayAll = (who, channelId, texts) =>
+  call(who, 'SendMessages', { messages: texts.map((text) => ({ channelId, payload: base64(text) })) });
+const history = async (who, channelId) =>
+  (await team.connect(node, users[who], 'ReadHistory', { channelId, encoding: 'text' })).messages;
+const ts = async (channelId, sequence) =>
+  tsOf({
+    ...(await history('ann', channelId)).find((row) => row.sequence === String(sequence)),
+    tsOffset: (await call('ann', 'FindChannelName', { channelId })).tsOffset,
+  });
 const read = (name) => metric(node, `raftogram_${name}`, users.root);
-const hasAcknowledged = async ({ channelId, sequence }) => (await call('ann', 'GetInteraction', { channelId, sequence })).isAcknowledged;
+const hasAcknowledged = async ({ channelId, sequence }) =>
+  (await call('ann', 'GetInteraction', { channelId, sequence })).isAcknowledged;
 const numbered = (count) => Array.from({ length: count }, (_, i) => `m${i}`);
 
 /** Compares only the members that `expected` has, at every level. */
 function assertHas(actual, expected) {
-  const pick = (value, shape) => (typeof shape !== 'object' || typeof value !== 'object' || value === null ? value
-    : Array.isArray(value) ? value.map((item, i) => pick(item, shape[i]))
-      : Object.fromEntries(Object.keys(shape).map((key) => [key, pick(value[key], shape[key])])));
+  const pick = (value, shape) =>
+    typeof shape !== 'object' || typeof value !== 'object' || value === null
+      ? value
+      : Array.isArray(value)
+        ? value.map((item, i) => pick(item, shape[i]))
+        : Object.fromEntries(Object.keys(shape).map((key) => [key, pick(value[key], shape[key])]));
   assert.deepEqual(pick(actual, expected), expected);
 }
 
@@ -58,13 +66,17 @@ async function connect(t, id, options) {
 /** Closes the socket, and waits until the node has stored the positions and forgotten the bot. */
 async function leave(socket) {
   await socket.close();
-  await until('the end of the lease', async () => await read('slack_leases') === 1);
+  await until('the end of the lease', async () => (await read('slack_leases')) === 1);
 }
 
 before(async () => {
-  team = await Team.create({ size: 1, extra: 'slack: {enabled: true}\nfiles: {quota: 10MiB}', auth: `    person: {channels: {"*": [read, send]}, conversations: [create]}
+  team = await Team.create({
+    size: 1,
+    extra: 'slack: {enabled: true}\nfiles: {quota: 10MiB}',
+    auth: `    person: {channels: {"*": [read, send]}, conversations: [create]}
     owner: {channels: {"*": [read, manage]}, conversations: [create]}
-    narrow: {channels: {"narrow*": [read, send]}}` });
+    narrow: {channels: {"narrow*": [read, send]}}`,
+  });
   [node] = team.cluster.nodes;
   setClock(node, 0);
   await team.start();
@@ -96,8 +108,13 @@ test('messages, threads, edits, reactions and deletions have their events', asyn
   const { payload, ...envelope } = await socket.next('message');
   const mention = (await socket.next('app_mention')).payload;
   assertHas(envelope, { type: 'events_api', accepts_response_payload: false, retry_attempt: 0 });
-  assertHas(payload, { type: 'event_callback', api_app_id: slackId('A', id), event_time: Math.floor(rootTs),
-    authorizations: [{ user_id: slackId('U', id), is_bot: true }], event: { channel_type: 'channel' } });
+  assertHas(payload, {
+    type: 'event_callback',
+    api_app_id: slackId('A', id),
+    event_time: Math.floor(rootTs),
+    authorizations: [{ user_id: slackId('U', id), is_bot: true }],
+    event: { channel_type: 'channel' },
+  });
   for (const { event } of [payload, mention]) {
     assertHas(event, { channel, user, ts: rootTs, event_ts: rootTs, text: `hi <@${slackId('U', id)}>` });
   }
@@ -106,9 +123,18 @@ test('messages, threads, edits, reactions and deletions have their events', asyn
   await say(id, id, 'reply', { targetSequence: root, inThread: true });
   assertHas((await socket.withText('message', 'reply')).payload.event, { thread_ts: rootTs, bot_id: slackId('B', id) });
   await say('ann', id, 'changed', { kind: 'EDIT', targetSequence: root });
-  assertHas((await socket.next('message_changed')).payload.event,
-    { type: 'message', channel, message: { ts: rootTs, text: 'changed', edited: { user } }, previous_message: { text: payload.event.text } });
-  const reacted = { user: slackId('U', 'root'), reaction: 'tada', item: { type: 'message', channel, ts: rootTs }, item_user: user };
+  assertHas((await socket.next('message_changed')).payload.event, {
+    type: 'message',
+    channel,
+    message: { ts: rootTs, text: 'changed', edited: { user } },
+    previous_message: { text: payload.event.text },
+  });
+  const reacted = {
+    user: slackId('U', 'root'),
+    reaction: 'tada',
+    item: { type: 'message', channel, ts: rootTs },
+    item_user: user,
+  };
   const reaction = await say('root', id, '🎉', { kind: 'REACTION', targetSequence: root });
   assertHas((await socket.next('reaction_added')).payload.event, reacted);
   await say('root', id, '', { kind: 'DELETE', targetSequence: reaction });
@@ -116,13 +142,20 @@ test('messages, threads, edits, reactions and deletions have their events', asyn
   await say('ann', id, '', { kind: 'DELETE', targetSequence: root });
   assertHas((await socket.next('message_deleted')).payload.event, { channel, deleted_ts: rootTs });
 
-  const upload = await exchange(node, `/v1/files?channel=${id}&name=a.txt`, { method: 'POST', headers: users.ann, body: 'abc' });
+  const upload = await exchange(node, `/v1/files?channel=${id}&name=a.txt`, {
+    method: 'POST',
+    headers: users.ann,
+    body: 'abc',
+  });
   await say('ann', id, 'file', { fileIds: [upload.json.fileId] });
   assertHas((await socket.next('file_share')).payload.event, { files: [{ name: 'a.txt', size: 3 }] });
   const { channelId } = (await call('ann', 'OpenDirect', { userIds: [id] })).channel;
   await say('ann', channelId, '@kinds alone');
   await say('ann', channelId, 'direct');
-  assertHas((await socket.withText('message', 'direct')).payload.event, { channel_type: 'im', channel: slackId('D', channelId) });
+  assertHas((await socket.withText('message', 'direct')).payload.event, {
+    channel_type: 'im',
+    channel: slackId('D', channelId),
+  });
   await say('ann', 'a', 'not for the bot');
   await say('ann', 'a', 'elsewhere @kinds');
   await socket.next('app_mention', (sent) => sent.payload.event.channel === slackId('C', 'a'));
@@ -137,8 +170,18 @@ test('nothing comes from imports, from before the first connection or joining, o
   const shared = (await call('ann', 'CreatePrivateChannel', { name: 'shared' })).channel.channelId;
   await call('root', 'ImportChannel', { sourceKey: 'c', channelId: 'narrow-old' });
   await call(id, 'JoinChannel', { channelId: 'narrow-old' });
-  await call('root', 'ImportMessages', { channelId: 'narrow-old',
-    messages: [{ sourceKey: 'm', authorId: 'ann', timestampUnixMs: Date.now(), payload: base64('imported'), mentioned: { userIds: [id] } }] });
+  await call('root', 'ImportMessages', {
+    channelId: 'narrow-old',
+    messages: [
+      {
+        sourceKey: 'm',
+        authorId: 'ann',
+        timestampUnixMs: Date.now(),
+        payload: base64('imported'),
+        mentioned: { userIds: [id] },
+      },
+    ],
+  });
   await call('root', 'CreateChannel', { channelId: 'narrow-late' });
   await say('ann', 'narrow-late', 'before joining');
   await call(id, 'JoinChannel', { channelId: 'narrow-late' });
@@ -151,8 +194,10 @@ test('nothing comes from imports, from before the first connection or joining, o
   await say('ann', id, '@narrow');
   await until('the visible ones', () => socket.envelopes.length >= 13);
   await leave(socket);
-  assert.deepEqual(socket.envelopes.map((each) => textOf(each) ?? kindOf(each)).sort(),
-    [...Array(10).fill(`<@${slackId('U', id)}>`), ...Array(3).fill('member_joined_channel')]);
+  assert.deepEqual(socket.envelopes.map((each) => textOf(each) ?? kindOf(each)).sort(), [
+    ...Array(10).fill(`<@${slackId('U', id)}>`),
+    ...Array(3).fill('member_joined_channel'),
+  ]);
 });
 
 test('what is not acknowledged comes again, unless it was deleted or its access has ended', async (t) => {
@@ -194,7 +239,10 @@ test('events outlast a move to a private channel, but not leaving and joining ag
   await Promise.all(['private', 'back'].map((text) => second.withText('message', text)));
   await leave(second);
   assert.deepEqual(second.texts('message').sort(), ['back', 'private', 'sent', 'waiting']);
-  assert.equal((await second.withText('message', 'sent')).payload.event_id, (await first.withText('message', 'sent')).payload.event_id);
+  assert.equal(
+    (await second.withText('message', 'sent')).payload.event_id,
+    (await first.withText('message', 'sent')).payload.event_id,
+  );
 });
 
 test('a command and a press are answered by their acknowledgements, and are no messages', async (t) => {
@@ -202,23 +250,46 @@ test('a command and a press are answered by their acknowledgements, and are no m
   const socket = await connect(t, id, { acks: ({ type }) => type === 'events_api' });
   const { channelId: direct } = await call('ann', 'RunCommand', { channelId: id, name: id, text: 'a < b' });
   const command = await socket.next('slash_commands');
-  assertHas(command, { accepts_response_payload: true, payload: { command: '/ship', text: 'a &lt; b',
-    channel_id: slackId('C', id), channel_name: id, user_id: slackId('U', 'ann'), user_name: 'ann' } });
+  assertHas(command, {
+    accepts_response_payload: true,
+    payload: {
+      command: '/ship',
+      text: 'a &lt; b',
+      channel_id: slackId('C', id),
+      channel_name: id,
+      user_id: slackId('U', 'ann'),
+      user_name: 'ann',
+    },
+  });
   const button = { type: 'button', action_id: 'go', value: 'v', text: { type: 'plain_text', text: 'Go' } };
-  const blocks = [{ type: 'section', text: { type: 'mrkdwn', text: 'Sure?' } }, { type: 'actions', block_id: 'ask', elements: [button] }];
+  const blocks = [
+    { type: 'section', text: { type: 'mrkdwn', text: 'Sure?' } },
+    { type: 'actions', block_id: 'ask', elements: [button] },
+  ];
   socket.ack(command, { response_type: 'in_channel', blocks });
   const question = (await socket.next('message')).payload.event;
   await call('ann', 'PressButton', { channelId: id, sequence: 1, actionId: 'go' });
   const press = await socket.next('interactive');
-  assertHas(press.payload, { type: 'block_actions', user: { id: slackId('U', 'ann') }, channel: { id: slackId('C', id) },
-    container: { message_ts: question.ts, is_ephemeral: false }, message: { ts: question.ts }, actions: [{ ...button, block_id: 'ask' }] });
-  const isAcknowledged = async (sequence) => (await call('ann', 'GetInteraction', { channelId: direct, sequence })).isAcknowledged;
-  await until('the command\'s acknowledgement', () => isAcknowledged(1));
+  assertHas(press.payload, {
+    type: 'block_actions',
+    user: { id: slackId('U', 'ann') },
+    channel: { id: slackId('C', id) },
+    container: { message_ts: question.ts, is_ephemeral: false },
+    message: { ts: question.ts },
+    actions: [{ ...button, block_id: 'ask' }],
+  });
+  const isAcknowledged = async (sequence) =>
+    (await call('ann', 'GetInteraction', { channelId: direct, sequence })).isAcknowledged;
+  await until("the command's acknowledgement", () => isAcknowledged(1));
   assert.equal(await isAcknowledged(2), false);
   socket.ack(press, {});
   await until('the acknowledgement of the press', () => isAcknowledged(2));
   const body = JSON.stringify({ replace_original: false, blocks });
-  assert.equal((await fetch(press.payload.response_url, { method: 'POST', headers: { 'content-type': 'application/json' }, body })).status, 200);
+  assert.equal(
+    (await fetch(press.payload.response_url, { method: 'POST', headers: { 'content-type': 'application/json' }, body }))
+      .status,
+    200,
+  );
   const answer = (await history('ann', direct)).find((row) => row.aboutChannelId === id);
   await call('ann', 'PressButton', { channelId: direct, sequence: answer.sequence, actionId: 'go' });
   const second = await socket.next('interactive', (envelope) => envelope.payload.container.is_ephemeral);
@@ -230,7 +301,9 @@ test('a command and a press are answered by their acknowledgements, and are no m
   const hidden = await socket.withText('slash_commands', 'hidden');
   assert.deepEqual([hidden.payload.channel_id, hidden.payload.channel_name], [slackId('G', channelId), 'privategroup']);
   socket.ack(hidden, { text: 'privately' });
-  await until('the answer', async () => (await history('ann', direct)).some((row) => row.aboutChannelId === channelId && row.text === 'privately'));
+  await until('the answer', async () =>
+    (await history('ann', direct)).some((row) => row.aboutChannelId === channelId && row.text === 'privately'),
+  );
   await say('ann', direct, 'last');
   await socket.withText('message', 'last');
   assert.equal(socket.texts('message').length, 2);
@@ -256,10 +329,18 @@ test('a flood that is not acknowledged holds up no command, mention or other cha
   await Promise.all([id, direct].map((channelId) => sayAll('ann', channelId, numbered(300))));
   await until('two full windows', () => socket.envelopes.length >= 200);
   await call(id, 'JoinChannel', { channelId: 'a' });
-  await Promise.all([say('ann', id, '@flood'), say('ann', 'a', 'other'), call('ann', 'RunCommand', { channelId: id, name: id })]);
+  await Promise.all([
+    say('ann', id, '@flood'),
+    say('ann', 'a', 'other'),
+    call('ann', 'RunCommand', { channelId: id, name: id }),
+  ]);
   await Promise.all([socket.next('app_mention'), socket.withText('message', 'other'), socket.next('slash_commands')]);
   const repeat = socket.envelopes.findIndex((envelope) => envelope.retry_attempt > 0);
-  assert.equal(socket.envelopes.slice(0, repeat < 0 ? undefined : repeat).filter((envelope) => /^m\d/.test(textOf(envelope))).length, 200);
+  assert.equal(
+    socket.envelopes.slice(0, repeat < 0 ? undefined : repeat).filter((envelope) => /^m\d/.test(textOf(envelope)))
+      .length,
+    200,
+  );
   socket.acks = (envelope) => textOf(envelope) !== 'm0';
   socket.envelopes.filter(socket.acks).forEach((envelope) => socket.ack(envelope));
   await until('the rest', () => new Set(socket.envelopes.map(({ payload }) => payload.event_id)).size === 605);
@@ -270,11 +351,14 @@ test('many bots get only their own events, each on one of their sockets', async 
   const ids = await Promise.all(numbered(6).map((name) => addBot(name)));
   const sockets = await Promise.all([...ids, 'm0'].map((id) => connect(t, id)));
   const { channelId } = (await call('ann', 'CreatePrivateChannel', { name: 'few', memberIds: ['m1'] })).channel;
-  await until('the leases', async () => await read('slack_leases') === 7);
+  await until('the leases', async () => (await read('slack_leases')) === 7);
   await Promise.all([sayAll('ann', 'm0', numbered(200)), say('ann', channelId, 'private'), say('ann', 'm2', 'public')]);
   await until('all events', () => sockets.flatMap(({ envelopes }) => envelopes).length >= 202);
   await Promise.all(sockets.map(leave));
-  assert.deepEqual(sockets.slice(1, 6).map((socket) => socket.texts('message')), [['private'], ['public'], [], [], []]);
+  assert.deepEqual(
+    sockets.slice(1, 6).map((socket) => socket.texts('message')),
+    [['private'], ['public'], [], [], []],
+  );
   const shares = [sockets[0], sockets[6]].map((socket) => socket.texts('message'));
   assert.deepEqual(shares.flat().sort(), numbered(200).sort());
   assert.ok(shares.every((share) => share.length > 0));
@@ -286,7 +370,13 @@ test('bad input is reported, and a socket ends with its token', async (t) => {
   binary.ws.send(Buffer.from('{}'));
   large.ws.send(' '.repeat(300_000));
   assert.deepEqual(await Promise.all([binary.closed, large.closed]), [1003, 1009]);
-  for (const text of ['no JSON', '[]', '{"envelope_id":7}', '{"envelope_id":"1-2-ffffffffffffffff-0","payload":{"text":"x"}}']) socket.ws.send(text);
+  for (const text of [
+    'no JSON',
+    '[]',
+    '{"envelope_id":7}',
+    '{"envelope_id":"1-2-ffffffffffffffff-0","payload":{"text":"x"}}',
+  ])
+    socket.ws.send(text);
   await node.process.event('slack_acknowledgement_failed', { bot: id });
   await say('ann', id, 'still there');
   await socket.withText('message', 'still there');
@@ -296,14 +386,17 @@ test('bad input is reported, and a socket ends with its token', async (t) => {
 });
 
 test('an idle socket is pinged, and writes nothing to the log', async () => {
-  await until('the end of the other leases', async () => await read('slack_leases') === 1);
+  await until('the end of the other leases', async () => (await read('slack_leases')) === 1);
   const [index, { pings }] = [await read('applied_index'), idle];
   await until('a ping', () => idle.pings > pings, { timeout: 30_000 });
   assert.deepEqual([await read('applied_index'), idle.envelopes], [index, []]);
 });
 
 test('a rate limit slows events down, and loses none', async (t) => {
-  const limited = await Team.create({ size: 1, extra: 'slack: {enabled: true}\nlimits: {per_client: {requests_per_second: 10, burst: 6}}' });
+  const limited = await Team.create({
+    size: 1,
+    extra: 'slack: {enabled: true}\nlimits: {per_client: {requests_per_second: 10, burst: 6}}',
+  });
   t.after(() => limited.destroy());
   await limited.start();
   const root = (method, request) => until(method, () => limited.call(limited.root, method, request));
@@ -313,9 +406,19 @@ test('a rate limit slows events down, and loses none', async (t) => {
   const socket = await SlackSocket.open(limited.cluster.nodes[0], token);
   t.after(() => socket.ws.terminate());
   // Each thread's root takes a call.
-  await root('SendMessages', { messages: numbered(12).map((_, i) => ({ channelId: 'a', payload: base64('@bot'), targetSequence: i + 1, inThread: true })) });
+  await root('SendMessages', {
+    messages: numbered(12).map((_, i) => ({
+      channelId: 'a',
+      payload: base64('@bot'),
+      targetSequence: i + 1,
+      inThread: true,
+    })),
+  });
   await until('the mentions', () => socket.envelopes.length >= 12);
-  assert.deepEqual(socket.envelopes.slice(0, 12).map((envelope) => envelope.retry_attempt), Array(12).fill(0));
+  assert.deepEqual(
+    socket.envelopes.slice(0, 12).map((envelope) => envelope.retry_attempt),
+    Array(12).fill(0),
+  );
 });
 
 test('a command expires after 5 minutes and an event after a day, and both are counted', async (t) => {
@@ -323,16 +426,22 @@ test('a command expires after 5 minutes and an event after a day, and both are c
   await leave(await connect(t, id));
   const command = await call('ann', 'RunCommand', { channelId: id, name: id });
   await say('ann', id, '@late');
-  for (const [aheadMs, kinds, expired] of [[6 * 60_000, ['app_mention', 'message'], 1], [DAY_MS + 60_000, [], 2]]) {
+  for (const [aheadMs, kinds, expired] of [
+    [6 * 60_000, ['app_mention', 'message'], 1],
+    [DAY_MS + 60_000, [], 2],
+  ]) {
     // A running node does not believe a jump of a day.
     await node.process.stop();
     setClock(node, aheadMs);
     node = team.cluster.startNode(0);
     await team.cluster.ready(node);
     const socket = await connect(t, id, { acks: never });
-    await until('the expiry', async () => await read('slack_events_expired_total') === expired && socket.envelopes.length >= kinds.length);
+    await until(
+      'the expiry',
+      async () => (await read('slack_events_expired_total')) === expired && socket.envelopes.length >= kinds.length,
+    );
     await socket.close();
-    await until('the end of the lease', async () => await read('slack_leases') === 0);
+    await until('the end of the lease', async () => (await read('slack_leases')) === 0);
     assert.deepEqual(socket.envelopes.map(kindOf).sort(), kinds);
     assert.equal(await hasAcknowledged(command), false);
   }

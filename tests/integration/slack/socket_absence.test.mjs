@@ -17,7 +17,8 @@ let follower;
 let replica;
 
 const call = (who, method, request) => team.grpc(leader, users[who], method, request, { isSteady: true });
-const say = async (who, channelId, text, more) => (await call(who, 'SendMessage', { channelId, payload: base64(text), ...more })).sequence;
+const say = async (who, channelId, text, more) =>
+  (await call(who, 'SendMessage', { channelId, payload: base64(text), ...more })).sequence;
 const leases = (node) => metric(node, 'raftogram_slack_leases', users.root);
 
 async function connect(t, id, node = leader, options = {}) {
@@ -28,7 +29,7 @@ async function connect(t, id, node = leader, options = {}) {
 
 async function leave(socket, node = leader) {
   await socket.close();
-  await until('the end of the lease', async () => await leases(node) === 0);
+  await until('the end of the lease', async () => (await leases(node)) === 0);
 }
 
 /** Creates an app that has a command and a channel of its own name, and has connected once. */
@@ -44,8 +45,11 @@ async function addBot(t, id) {
 }
 
 before(async () => {
-  team = await Team.create({ extra: 'slack: {enabled: true}', auth: `    person: {channels: {"*": [read, send]}, conversations: [create]}
-    owner: {channels: {"*": [read, manage]}}` });
+  team = await Team.create({
+    extra: 'slack: {enabled: true}',
+    auth: `    person: {channels: {"*": [read, send]}, conversations: [create]}
+    owner: {channels: {"*": [read, manage]}}`,
+  });
   team.cluster.nodes.forEach((node) => setClock(node, 0));
   await team.start();
   users.root = team.root;
@@ -73,8 +77,19 @@ test('a bot that returns gets what has happened in new, archived and restored ch
   const socket = await connect(t, id);
   await until('the events', () => socket.envelopes.length >= 6);
   await leave(socket);
-  assert.deepEqual(socket.envelopes.map((envelope) => `${kindOf(envelope)} ${textOf(envelope)?.split(' ').at(-1) ?? ''}`.trim()).sort(),
-    ['app_mention archived', 'app_mention joined', 'app_mention restored', 'member_joined_channel', 'message direct', 'message joined']);
+  assert.deepEqual(
+    socket.envelopes
+      .map((envelope) => `${kindOf(envelope)} ${textOf(envelope)?.split(' ').at(-1) ?? ''}`.trim())
+      .sort(),
+    [
+      'app_mention archived',
+      'app_mention joined',
+      'app_mention restored',
+      'member_joined_channel',
+      'message direct',
+      'message joined',
+    ],
+  );
 });
 
 test('deleting a private answer, an interaction or a deleted message gives no event', async (t) => {
@@ -82,7 +97,13 @@ test('deleting a private answer, an interaction or a deleted message gives no ev
   const { channelId, sequence } = await call('ann', 'RunCommand', { channelId: id, name: id });
   const answer = await say(id, channelId, 'privately', { aboutChannelId: id });
   const plain = await say('ann', channelId, 'plain');
-  for (const [who, targetSequence] of [[id, answer], ['ann', sequence], ['ann', plain], [id, answer], ['ann', plain]]) {
+  for (const [who, targetSequence] of [
+    [id, answer],
+    ['ann', sequence],
+    ['ann', plain],
+    [id, answer],
+    ['ann', plain],
+  ]) {
     await say(who, channelId, '', { kind: 'DELETE', targetSequence });
   }
   await say('ann', channelId, 'last');
@@ -99,7 +120,9 @@ test('more ignored events than a window do not keep later ones back, and none is
   const id = await addBot(t, 'picky');
   const ignored = Array.from({ length: 150 }, (_, i) => `m${i}`);
   const first = await connect(t, id, leader, { acks: (envelope) => textOf(envelope) === 'hello' });
-  await call('ann', 'SendMessages', { messages: [...ignored, 'hello', 'last'].map((text) => ({ channelId: id, payload: base64(text) })) });
+  await call('ann', 'SendMessages', {
+    messages: [...ignored, 'hello', 'last'].map((text) => ({ channelId: id, payload: base64(text) })),
+  });
   await first.withText('message', 'last');
   await leave(first);
   const second = await connect(t, id);
@@ -121,7 +144,7 @@ test('a node whose clock jumps ahead lets nothing expire', async (t) => {
 test('a replica keeps a lease while a voter stands by, and then passes it on', async (t) => {
   const id = await addBot(t, 'remote');
   const first = await connect(t, id, replica);
-  await until('the lease', async () => await leases(replica) === 1);
+  await until('the lease', async () => (await leases(replica)) === 1);
   const second = await connect(t, id, follower);
   first.acks = () => false;
   await say('ann', id, 'open');

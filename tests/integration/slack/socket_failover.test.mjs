@@ -15,8 +15,14 @@ let ann;
 const running = () => cluster.nodes.filter((node) => node.process.isRunning);
 const follower = async () => cluster.followersOf(await cluster.leader()).find((node) => node.process.isRunning);
 const leases = (node) => metric(node, 'raftogram_slack_leases', team.root);
-const send = (node, texts) => team.grpc(node, ann, 'SendMessages',
-  { messages: texts.map((text) => ({ channelId: 'a', payload: base64(text), clientMessageId: text })) }, { isSteady: true });
+const send = (node, texts) =>
+  team.grpc(
+    node,
+    ann,
+    'SendMessages',
+    { messages: texts.map((text) => ({ channelId: 'a', payload: base64(text), clientMessageId: text })) },
+    { isSteady: true },
+  );
 
 async function addBot(userId) {
   const root = (method, request) => team.grpc(running()[0], team.root, method, request, { isSteady: true });
@@ -55,7 +61,11 @@ test('through kills of the bot, its node and the leader, each of 1,000 mentions 
     t.after(() => socket.ws.terminate());
     return socket;
   };
-  const mention = (count, node = running()[0]) => send(node, Array.from({ length: count }, () => `@steady ${sent++}`));
+  const mention = (count, node = running()[0]) =>
+    send(
+      node,
+      Array.from({ length: count }, () => `@steady ${sent++}`),
+    );
   const interrupt = async (socket, stop) => {
     const count = socket.envelopes.length;
     await mention(150);
@@ -80,7 +90,10 @@ test('through kills of the bot, its node and the leader, each of 1,000 mentions 
   await connect(running()[0]);
   await until('every mention', () => acknowledged.size === 1000);
   assert.ok(repeats > 0);
-  assert.deepEqual([...ids.values()].filter((set) => set.size !== 1), []);
+  assert.deepEqual(
+    [...ids.values()].filter((set) => set.size !== 1),
+    [],
+  );
   assert.equal(new Set([...ids.values()].flatMap((set) => [...set])).size, 1000);
   await restart(next);
 });
@@ -105,7 +118,7 @@ test('sockets on other nodes stand by, and take over from a node that hangs or d
   await hanging.process.pause();
   await send(leader, ['two']);
   await second.withText('message', 'two').finally(() => hanging.process.resume());
-  await until('the former holder to stand by', async () => await leases(hanging) === 0);
+  await until('the former holder to stand by', async () => (await leases(hanging)) === 0);
   await first.close();
 
   const third = await connect(leader);

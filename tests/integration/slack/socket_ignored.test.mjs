@@ -27,28 +27,48 @@ describe('a full list', { concurrency: true }, () => {
     await team.call(team.operator, 'CreateChannel', { channelId: id });
     await team.call(bearer(token), 'JoinChannel', { channelId: id });
     const member = await team.join(`${id}-member`);
-    const send = (texts, more) => team.call(member, 'SendMessages', { messages: texts.map((text) => ({ channelId: id, payload: base64(text), ...more })) });
+    const send = (texts, more) =>
+      team.call(member, 'SendMessages', {
+        messages: texts.map((text) => ({ channelId: id, payload: base64(text), ...more })),
+      });
     const targets = (await send(Array(LIST_MAX / 10).fill('target'))).results;
     const connect = async (options) => {
       const socket = await SlackSocket.open(node, token, options);
       t.after(() => socket.ws.terminate());
       return socket;
     };
-    await until('a later millisecond than that of the targets', ((now) => () => Date.now() > now + 1)(Date.now()));
+    await until(
+      'a later millisecond than that of the targets',
+      (
+        (now) => () =>
+          Date.now() > now + 1
+      )(Date.now()),
+    );
     const socket = await connect({ acks });
     for (let i = 0; i < 10; i++) {
-      await team.call(member, 'SendMessages', { messages: targets.map(({ sequence }) => ({ channelId: id, kind: 'REACTION', targetSequence: sequence, payload: base64(`r${i}`) })) });
+      await team.call(member, 'SendMessages', {
+        messages: targets.map(({ sequence }) => ({
+          channelId: id,
+          kind: 'REACTION',
+          targetSequence: sequence,
+          payload: base64(`r${i}`),
+        })),
+      });
       if (hasMiddle && i === 0) await send(['middle']);
     }
     await send(['last']);
-    await until('the event behind the list', () => socket.envelopes.findLast((envelope) => textOf(envelope) === 'last'), { timeout: 90_000, every: 250 });
+    await until(
+      'the event behind the list',
+      () => socket.envelopes.findLast((envelope) => textOf(envelope) === 'last'),
+      { timeout: 90_000, every: 250 },
+    );
     return { socket, connect };
   }
 
   test('does not hold up a bot that ignores its events, which are counted and logged', async (t) => {
     const { socket } = await flood(t, 'picky', (envelope) => textOf(envelope) === 'last');
     await node.process.event('slack_events_ignored', { bot: 'picky' });
-    assert.ok(await metric(node, 'raftogram_slack_events_ignored_total', team.root) > 0);
+    assert.ok((await metric(node, 'raftogram_slack_events_ignored_total', team.root)) > 0);
     assert.ok(socket.envelopes.some((envelope) => envelope.retry_attempt === 3));
   });
 

@@ -13,19 +13,26 @@ const never = () => false;
 let team;
 
 before(async () => {
-  team = await (await Team.create({
-    size: 1,
-    auth: '    keeper: {channels: {"*": [read, send, create, manage]}, conversations: [create]}\n    narrow: {channels: {narrow: [read]}}',
-    extra: 'slack: {enabled: true}',
-  })).start();
+  team = await (
+    await Team.create({
+      size: 1,
+      auth: '    keeper: {channels: {"*": [read, send, create, manage]}, conversations: [create]}\n    narrow: {channels: {narrow: [read]}}',
+      extra: 'slack: {enabled: true}',
+    })
+  ).start();
   for (const id of ['ann', 'bob']) users[id] = await team.join(id, ['keeper']);
 });
 after(() => team?.destroy());
 
 const call = (who, method, request) => team.call(users[who] ?? team.root, method, request);
 const nameOf = (id) => [...Object.keys(users), 'cy'].find((each) => slackId('U', each) === id);
-const changesOf = (socket) => socket.envelopes.filter((each) => /^member_/.test(kindOf(each))).map(({ payload: { event } }) =>
-  `${event.type === 'member_joined_channel' ? '+' : '-'}${nameOf(event.user)} ${event.channel_type}${event.inviter ? ` by ${nameOf(event.inviter)}` : ''}`);
+const changesOf = (socket) =>
+  socket.envelopes
+    .filter((each) => /^member_/.test(kindOf(each)))
+    .map(
+      ({ payload: { event } }) =>
+        `${event.type === 'member_joined_channel' ? '+' : '-'}${nameOf(event.user)} ${event.channel_type}${event.inviter ? ` by ${nameOf(event.inviter)}` : ''}`,
+    );
 
 /** Creates the app if it is new. @param {import('node:test').TestContext} t @param {string} id @param {object} [options] */
 async function connect(t, id, options) {
@@ -53,14 +60,24 @@ test('each way into and out of a public channel is an event', async (t) => {
   const channelId = 'hall';
   await call('ann', 'CreateChannel', { channelId });
   await call('ann', 'AddChannelMembers', { channelId, userIds: ['greeter', 'ann'] });
-  for (const method of ['JoinChannel', 'JoinChannel', 'RemoveChannelMember', 'JoinChannel']) await call('bob', method, { channelId });
+  for (const method of ['JoinChannel', 'JoinChannel', 'RemoveChannelMember', 'JoinChannel'])
+    await call('bob', method, { channelId });
   await call('ann', 'RemoveChannelMember', { channelId, userId: 'bob' });
   await call('bob', 'JoinChannel', { channelId: 'a' });
   await call('ann', 'SetChannelDefault', { channelId, isDefault: true });
   await team.join('cy');
   await call('root', 'SetDisabled', { userId: 'cy', isDisabled: true });
   await call('root', 'EraseUser', { userId: 'cy' });
-  const [{ payload }] = await expect(socket, '+greeter C by ann', '+bob C', '-bob C', '+bob C', '-bob C', '+cy C', '-cy C');
+  const [{ payload }] = await expect(
+    socket,
+    '+greeter C by ann',
+    '+bob C',
+    '-bob C',
+    '+bob C',
+    '-bob C',
+    '+cy C',
+    '-cy C',
+  );
   assert.deepEqual([payload.event.channel, payload.event.team], [slackId('C', channelId), payload.team_id]);
   await call('ann', 'SetChannelDefault', { channelId });
   await callSlack(team.cluster.nodes[0], tokens.greeter, 'conversations.leave', { channel: channelId });
@@ -76,7 +93,8 @@ test("a private channel's changes are for its members, and a direct one has none
   await call('ann', 'AddChannelMembers', { channelId: 'moving', userIds: ['inside', 'outside'] });
   await expect(inside, '+inside C by ann', '+outside C by ann');
   await expect(outside, '+outside C by ann');
-  const { channelId } = (await call('ann', 'MakeChannelPrivate', { channelId: 'moving', memberIds: ['inside', 'bob'] })).channel;
+  const { channelId } = (await call('ann', 'MakeChannelPrivate', { channelId: 'moving', memberIds: ['inside', 'bob'] }))
+    .channel;
   await expect(inside, '+inside G', '+bob G by ann', '-outside G');
   await call('bob', 'RemoveChannelMember', { channelId });
   await call('ann', 'AddChannelMembers', { channelId, userIds: ['bob'] });
@@ -137,36 +155,58 @@ test('new people, changed accounts and new public channels are events for subscr
   assert.deepEqual(socket.envelopes[0].payload.event.user, user);
   await call('root', 'SetDisabled', { userId: 'dan', isDisabled: true });
   await socket.next('user_change', ({ payload }) => payload.event.user.deleted);
-  assert.deepEqual(socket.envelopes.map(({ payload: { event } }) => `${event.type} ${(event.user ?? event.channel).name}`),
-    ['team_join dan', 'user_change dan', 'user_change old', 'channel_created fresh', 'user_change dan']);
+  assert.deepEqual(
+    socket.envelopes.map(({ payload: { event } }) => `${event.type} ${(event.user ?? event.channel).name}`),
+    ['team_join dan', 'user_change dan', 'user_change old', 'channel_created fresh', 'user_change dan'],
+  );
   await call('hubot', 'CreateChannel', { channelId: 'narrow' });
   assert.equal((await expect(hubot, '+hubot C')).length, 1);
   assert.equal((await narrow.next('channel_created')).payload.event.channel.name, 'narrow');
 });
 
 test('renaming, archiving and deleting a channel are events for the subscribers that may see it', async (t) => {
-  const events = ['channel_created', 'channel_deleted', ...['rename', 'archive', 'unarchive'].flatMap((name) => [`channel_${name}`, `group_${name}`])];
+  const events = [
+    'channel_created',
+    'channel_deleted',
+    ...['rename', 'archive', 'unarchive'].flatMap((name) => [`channel_${name}`, `group_${name}`]),
+  ];
   for (const botId of ['karma', 'narrow']) await call('root', 'SetAppFeatures', { botId, features: { events } });
   const [socket, narrow] = [await connect(t, 'karma'), await connect(t, 'narrow')];
   const make = async (method, request) => (await call('ann', method, request)).channel?.channelId ?? request.channelId;
-  const [hidden, joined] = [await make('CreatePrivateChannel', { name: 'hidden' }), await make('CreatePrivateChannel', { name: 'joined', memberIds: ['karma'] })];
+  const [hidden, joined] = [
+    await make('CreatePrivateChannel', { name: 'hidden' }),
+    await make('CreatePrivateChannel', { name: 'joined', memberIds: ['karma'] }),
+  ];
   for (const channelId of [hidden, joined, await make('CreateChannel', { channelId: 'aging' })]) {
-    for (const name of ['later', 'later']) await call('ann', 'UpdateChannel', { channelId, name: `${name}-${channelId.slice(0, 5)}` });
+    for (const name of ['later', 'later'])
+      await call('ann', 'UpdateChannel', { channelId, name: `${name}-${channelId.slice(0, 5)}` });
     for (const isArchived of [true, true, false]) await call('ann', 'ArchiveChannel', { channelId, isArchived });
   }
   const { event } = (await socket.next('channel_unarchive')).payload;
   assert.deepEqual([event.channel, event.user], [slackId('C', 'aging'), slackId('U', 'ann')]);
-  const { channel } = await callSlack(team.cluster.nodes[0], tokens.karma, 'conversations.info', { channel: event.channel });
+  const { channel } = await callSlack(team.cluster.nodes[0], tokens.karma, 'conversations.info', {
+    channel: event.channel,
+  });
   assert.equal((await socket.next('channel_rename')).payload.event.channel.name, channel.name);
-  for (const method of ['TrashChannel', 'DeleteChannel']) for (const channelId of [hidden, 'aging']) await call('ann', method, { channelId });
+  for (const method of ['TrashChannel', 'DeleteChannel'])
+    for (const channelId of [hidden, 'aging']) await call('ann', method, { channelId });
   await call('ann', 'DeleteChannel', { channelId: 'narrow' });
   const typesOf = async (each) => {
     await each.next('channel_deleted', ({ payload }) => payload.event.channel === slackId('C', 'narrow'));
-    return each.envelopes.map(({ payload }) => payload.event.type).filter((type) => events.slice(1).includes(type)).join(' ');
+    return each.envelopes
+      .map(({ payload }) => payload.event.type)
+      .filter((type) => events.slice(1).includes(type))
+      .join(' ');
   };
-  assert.equal(await typesOf(socket), 'group_rename group_archive group_unarchive channel_rename channel_archive channel_unarchive channel_deleted channel_deleted');
+  assert.equal(
+    await typesOf(socket),
+    'group_rename group_archive group_unarchive channel_rename channel_archive channel_unarchive channel_deleted channel_deleted',
+  );
   assert.equal(await typesOf(narrow), 'channel_deleted');
-  const joins = () => socket.envelopes.filter(({ payload }) => payload.event.type === 'member_joined_channel' && payload.event.channel === slackId('G', joined)).length;
+  const joins = () =>
+    socket.envelopes.filter(
+      ({ payload }) => payload.event.type === 'member_joined_channel' && payload.event.channel === slackId('G', joined),
+    ).length;
   const before = joins();
   for (const method of ['TrashChannel', 'RestoreChannel']) await call('ann', method, { channelId: joined });
   await until('its return', () => joins() > before);
@@ -182,7 +222,12 @@ test('a command goes to a live socket once, holds up no later one, and can be an
   await slow.next('member_joined_channel', (envelope) => envelope.retry_attempt > 0);
   assert.deepEqual(slow.texts('slash_commands'), texts);
   slow.ack(slow.envelopes[0], { text: 'shipped' });
-  await until('the answer', async () => (await call('ann', 'ReadHistory', { channelId: direct.channelId, afterSequence: direct.sequence })).messages.length);
+  await until(
+    'the answer',
+    async () =>
+      (await call('ann', 'ReadHistory', { channelId: direct.channelId, afterSequence: direct.sequence })).messages
+        .length,
+  );
   const next = await connect(t, 'ship');
   await slow.close();
   await next.withText('slash_commands', texts.at(-1));

@@ -18,11 +18,25 @@ const NGINX = RECIPES.find(({ file }) => file === 'nginx-path.conf');
 const PUBLIC_URL = 'https://127.0.0.1/chat/';
 const REPORT = 'a=1&b=2\r\n'.repeat(150000); // more than nginx takes of other bodies
 const CLIENTS = [
-  { name: 'js', command: [process.execPath, join(APPS, 'bolt_app.mjs')],
-    options: () => needs(existsSync(join(APPS, 'node_modules/@slack/bolt')), 'Bolt for JavaScript is missing') },
-  { name: 'python', command: ['python3', '-B', join(APPS, 'bolt_app.py')],
-    options: () => needs(runs('python3', '-c', 'import importlib.metadata as m; m.version("slack_bolt")'), 'Bolt for Python is missing') },
-  { name: 'go', command: ['slack-go-app'], options: () => needs(runs('sh', '-c', 'command -v slack-go-app'), 'slack-go-app is missing') },
+  {
+    name: 'js',
+    command: [process.execPath, join(APPS, 'bolt_app.mjs')],
+    options: () => needs(existsSync(join(APPS, 'node_modules/@slack/bolt')), 'Bolt for JavaScript is missing'),
+  },
+  {
+    name: 'python',
+    command: ['python3', '-B', join(APPS, 'bolt_app.py')],
+    options: () =>
+      needs(
+        runs('python3', '-c', 'import importlib.metadata as m; m.version("slack_bolt")'),
+        'Bolt for Python is missing',
+      ),
+  },
+  {
+    name: 'go',
+    command: ['slack-go-app'],
+    options: () => needs(runs('sh', '-c', 'command -v slack-go-app'), 'slack-go-app is missing'),
+  },
 ];
 
 function clientTests({ name, command: [program, ...args], options }, site) {
@@ -30,11 +44,16 @@ function clientTests({ name, command: [program, ...args], options }, site) {
     let app;
     const asAnn = (method, request) => site.team.call(site.ann, method, request);
     const send = async (text) => (await asAnn('SendMessage', { channelId: name, payload: Buffer.from(text) })).sequence;
-    const fromApp = (channelId, pattern) => until(`${name} to write ${pattern}`, async () => {
-      if (!app.isRunning) throw new Hopeless(`${app.stdout}${app.stderr}`);
-      const { messages } = await asAnn('ReadHistory', { channelId, limit: 100 });
-      return messages.find(({ authorId, payload }) => authorId === name && pattern.test(payload));
-    }, { timeout: 20000, every: 50 }).catch((error) => assert.fail(`${error.message}\n${app.stdout}${app.stderr}`));
+    const fromApp = (channelId, pattern) =>
+      until(
+        `${name} to write ${pattern}`,
+        async () => {
+          if (!app.isRunning) throw new Hopeless(`${app.stdout}${app.stderr}`);
+          const { messages } = await asAnn('ReadHistory', { channelId, limit: 100 });
+          return messages.find(({ authorId, payload }) => authorId === name && pattern.test(payload));
+        },
+        { timeout: 20000, every: 50 },
+      ).catch((error) => assert.fail(`${error.message}\n${app.stdout}${app.stderr}`));
 
     before(async () => {
       const { team, authority } = site;
@@ -43,10 +62,16 @@ function clientTests({ name, command: [program, ...args], options }, site) {
       await team.call(team.root, 'SetCommands', { botId: name, commands: [{ name }] });
       await team.call(team.root, 'AddChannelMembers', { channelId: name, userIds: [name] });
       const { token } = await team.call(team.root, 'CreateToken', { userId: name, name });
-      app = new Process(name, args, { program, env: {
-        SLACK_API_URL: `${PUBLIC_URL}slack/api/`, SLACK_BOT_TOKEN: `xoxb-${token}`, SLACK_APP_TOKEN: `xapp-${token}`,
-        SSL_CERT_FILE: authority.cert, NODE_EXTRA_CA_CERTS: authority.cert,
-      } });
+      app = new Process(name, args, {
+        program,
+        env: {
+          SLACK_API_URL: `${PUBLIC_URL}slack/api/`,
+          SLACK_BOT_TOKEN: `xoxb-${token}`,
+          SLACK_APP_TOKEN: `xapp-${token}`,
+          SSL_CERT_FILE: authority.cert,
+          NODE_EXTRA_CA_CERTS: authority.cert,
+        },
+      });
       app.mayCrash = true;
       await until(`${name} to connect`, () => {
         if (!app.isRunning) throw new Hopeless(`${app.stdout}${app.stderr}`);
@@ -65,7 +90,10 @@ function clientTests({ name, command: [program, ...args], options }, site) {
       const direct = await asAnn('RunCommand', { channelId: name, name, text: 'v2' });
       assert.equal((await fromApp(direct.channelId, /^working on v2$/)).aboutChannelId, name);
       const { sequence, buttons } = await fromApp(name, /^ship it\?/);
-      assert.deepEqual(buttons.map(({ label, value }) => [label, value]), [['Ship', 'v2']]);
+      assert.deepEqual(
+        buttons.map(({ label, value }) => [label, value]),
+        [['Ship', 'v2']],
+      );
       await asAnn('PressButton', { channelId: name, sequence, actionId: buttons[0].actionId });
       for (const text of [/^shipping$/, /^shipped v2$/]) {
         const { kind, targetSequence } = await fromApp(name, text);
@@ -75,7 +103,9 @@ function clientTests({ name, command: [program, ...args], options }, site) {
 
     test('uploads a file', async () => {
       await send(`@${name} upload`);
-      const { files: [file] } = await fromApp(name, /^the report$/);
+      const {
+        files: [file],
+      } = await fromApp(name, /^the report$/);
       assert.deepEqual([file.name, file.contentType], ['report.txt', 'text/plain']);
       const { text } = await exchange(site.team.cluster.knownLeader, `/v1/files/${file.fileId}`, { headers: site.ann });
       assert.ok(text === REPORT, 'the content differs');

@@ -31,11 +31,16 @@ async function newBot(userId) {
 
 before(async () => {
   store = await MockS3.start();
-  team = await (await Team.create({ size: 1, extra: ({ dataDir }) => `slack: {enabled: true}
+  team = await (
+    await Team.create({
+      size: 1,
+      extra: ({ dataDir }) => `slack: {enabled: true}
 ${store.section({}, { quota_per_user: '1MiB', max_bytes: '1MiB' })}
 limits: {per_client: {requests_per_second: 5, burst: 40}}
 log: {level: debug}
-audit: {file: ${dataDir}.audit}` })).start();
+audit: {file: ${dataDir}.audit}`,
+    })
+  ).start();
   [node] = team.cluster.nodes;
 });
 after(async () => {
@@ -71,8 +76,13 @@ test('beyond the request rate, methods and a response_url give 429, which is no 
   await team.call(team.root, 'RunCommand', { channelId: 'a', name: 'go' });
   const { payload } = await until('the command', () => envelopes.find(({ type }) => type === 'slash_commands'));
   socket.terminate();
-  await until('the limit', async () => (await callSlack(node, token, 'bots.info', { bot: 'eager' })).error === 'ratelimited', { every: 0 });
-  const respond = () => post(payload.response_url, '{"text":"a","response_type":"in_channel"}', { 'content-type': 'application/json' });
+  await until(
+    'the limit',
+    async () => (await callSlack(node, token, 'bots.info', { bot: 'eager' })).error === 'ratelimited',
+    { every: 0 },
+  );
+  const respond = () =>
+    post(payload.response_url, '{"text":"a","response_type":"in_channel"}', { 'content-type': 'application/json' });
   const responses = await Promise.all(Array.from({ length: 20 }, respond));
   const limited = responses.filter(({ status, headers }) => status === 429 && headers['retry-after'] >= 1).length;
   let served = responses.filter(({ status }) => status === 200).length;
@@ -86,9 +96,15 @@ test('beyond the request rate, methods and a response_url give 429, which is no 
 });
 
 test('a refused ticket is audited, and no log has a ticket or a token', async () => {
-  const { upload_url: url } = await callSlack(node, await newBot('last'), 'files.getUploadURLExternal', { filename: 'a', length: 1 });
+  const { upload_url: url } = await callSlack(node, await newBot('last'), 'files.getUploadURLExternal', {
+    filename: 'a',
+    length: 1,
+  });
   assert.equal((await post(url.replace('/upload/', '/response/'), 'text=a')).json.error, 'invalid_token');
   const audit = () => readFileSync(`${node.dataDir}.audit`, 'utf8');
   await until('the line', () => /Authenticate.*TOKEN_INVALID/.test(audit()));
-  assert.deepEqual([...secrets].filter((secret) => (audit() + node.process.stderr).includes(secret)), []);
+  assert.deepEqual(
+    [...secrets].filter((secret) => (audit() + node.process.stderr).includes(secret)),
+    [],
+  );
 });

@@ -26,7 +26,8 @@ const last = async (channelId) => (await history(channelId)).at(-1);
 
 async function api(method, args = {}, as = token) {
   const headers = { ...bearer(`xoxb-${as}`), 'content-type': 'application/json' };
-  return (await exchange(nodes[0], `/slack/api/${method}`, { method: 'POST', headers, body: JSON.stringify(args) })).json;
+  return (await exchange(nodes[0], `/slack/api/${method}`, { method: 'POST', headers, body: JSON.stringify(args) }))
+    .json;
 }
 
 async function ok(method, args, as) {
@@ -47,14 +48,23 @@ async function upload(content, as) {
 async function interact(method, request) {
   const seen = envelopes.length;
   const { channelId: direct } = await team.call(ann, method, request);
-  const { payload } = await until('the envelope', () => envelopes.slice(seen).find((envelope) => envelope.payload?.response_url));
+  const { payload } = await until('the envelope', () =>
+    envelopes.slice(seen).find((envelope) => envelope.payload?.response_url),
+  );
   const url = payload.response_url;
-  return { direct, url, respond: (body, node = nodes[1]) => post(node, url, JSON.stringify(body), { 'content-type': 'application/json' }) };
+  return {
+    direct,
+    url,
+    respond: (body, node = nodes[1]) => post(node, url, JSON.stringify(body), { 'content-type': 'application/json' }),
+  };
 }
 
 const command = (channelId = 'a') => interact('RunCommand', { channelId, name: 'deploy' });
-const BUTTON = [{ type: 'actions', elements: [{ type: 'button', action_id: 'go', text: { type: 'plain_text', text: 'Go' } }] }];
-const press = (channelId, { sequence, buttons }) => interact('PressButton', { channelId, sequence, actionId: buttons[0].actionId });
+const BUTTON = [
+  { type: 'actions', elements: [{ type: 'button', action_id: 'go', text: { type: 'plain_text', text: 'Go' } }] },
+];
+const press = (channelId, { sequence, buttons }) =>
+  interact('PressButton', { channelId, sequence, actionId: buttons[0].actionId });
 
 // One clock alone would be outvoted.
 async function setClocks(errorMs) {
@@ -85,7 +95,11 @@ before(async () => {
   for (const node of nodes) setClock(node, 0);
   await team.start();
   ann = await team.join('ann');
-  for (const [userId, role] of [['bot', 'admin'], ['small', 'member'], ['quiet', 'reader']]) {
+  for (const [userId, role] of [
+    ['bot', 'admin'],
+    ['small', 'member'],
+    ['quiet', 'reader'],
+  ]) {
     await team.call(team.root, 'CreateBot', { userId, roles: [role] });
   }
   await team.call(team.root, 'SetCommands', { botId: 'bot', commands: [{ name: 'deploy' }] });
@@ -115,10 +129,19 @@ describe('files', () => {
 
     const request = { files: [{ id, title: 'Plan' }], channel_id: 'a', thread_ts: ts };
     const completed = await ok('files.completeUploadExternal', request);
-    assert.deepEqual([completed.files.map((file) => [file.id, file.title]), completed.warning], [[[id, 'Plan']], 'ignored_title']);
-    assert.equal((await ok('files.completeUploadExternal', { ...request, files: [{ id, title: 'a.png' }] })).warning, undefined);
+    assert.deepEqual(
+      [completed.files.map((file) => [file.id, file.title]), completed.warning],
+      [[[id, 'Plan']], 'ignored_title'],
+    );
+    assert.equal(
+      (await ok('files.completeUploadExternal', { ...request, files: [{ id, title: 'a.png' }] })).warning,
+      undefined,
+    );
     const message = await last('a');
-    assert.deepEqual([Number(message.sequence), message.targetSequence, message.files.length], [Number(root.sequence) + 1, root.sequence, 1]);
+    assert.deepEqual(
+      [Number(message.sequence), message.targetSequence, message.files.length],
+      [Number(root.sequence) + 1, root.sequence, 1],
+    );
 
     const { file } = await ok('files.info', { file: id });
     assert.deepEqual([file.id, file.name, file.size, file.mimetype], [id, 'a.png', content.length, 'image/png']);
@@ -129,15 +152,21 @@ describe('files', () => {
     assert.ok((await download(bearer(`xoxb-${token}`))).bytes.equals(content));
   });
 
-  test('a file without a channel is its uploader\'s alone, until it is shared', async () => {
+  test("a file without a channel is its uploader's alone, until it is shared", async () => {
     const { token: other } = await tokenOf('small');
     const id = await upload('mine');
     await ok('files.completeUploadExternal', { files: [{ id }] });
     assert.equal((await ok('files.info', { file: id })).file.size, 4);
     assert.deepEqual((await ok('files.info', { file: id })).file.shares, {});
     assert.equal((await api('files.info', { file: id }, other)).error, 'file_not_found');
-    assert.equal((await api('files.completeUploadExternal', { files: [{ id }], channel_id: 'a' }, other)).error, 'file_not_found');
-    assert.equal((await api('files.completeUploadExternal', { files: [{ id }], channel_id: 'nowhere' })).error, 'channel_not_found');
+    assert.equal(
+      (await api('files.completeUploadExternal', { files: [{ id }], channel_id: 'a' }, other)).error,
+      'file_not_found',
+    );
+    assert.equal(
+      (await api('files.completeUploadExternal', { files: [{ id }], channel_id: 'nowhere' })).error,
+      'channel_not_found',
+    );
     await ok('files.completeUploadExternal', { files: [{ id }], channels: 'a', initial_comment: 'now' });
     assert.equal(`${(await last('a')).payload}`, 'now');
     const [[channel, [{ ts }]]] = Object.entries((await ok('files.info', { file: id }, other)).file.shares.public);
@@ -146,11 +175,18 @@ describe('files', () => {
 
   test('sizes, quotas and permissions hold', async () => {
     const { token: small } = await tokenOf('small');
-    assert.equal((await api('files.getUploadURLExternal', { filename: 'a', length: 3 << 20 })).error, 'file_upload_size_restricted');
+    assert.equal(
+      (await api('files.getUploadURLExternal', { filename: 'a', length: 3 << 20 })).error,
+      'file_upload_size_restricted',
+    );
     assert.equal((await api('files.getUploadURLExternal', { filename: 'a', length: 'x' })).error, 'invalid_arguments');
-    for (const content of ['abc', 'abcde']) assert.equal((await post(nodes[0], (await announce(4)).upload_url, content)).status, 400);
+    for (const content of ['abc', 'abcde'])
+      assert.equal((await post(nodes[0], (await announce(4)).upload_url, content)).status, 400);
     await upload(Buffer.alloc(2 << 20), small);
-    assert.match((await post(nodes[0], (await announce(2 << 20, small)).upload_url, Buffer.alloc(2 << 20))).text, /FILE_QUOTA/);
+    assert.match(
+      (await post(nodes[0], (await announce(2 << 20, small)).upload_url, Buffer.alloc(2 << 20))).text,
+      /FILE_QUOTA/,
+    );
     const { upload_url: url } = await announce(1, (await tokenOf('quiet')).token);
     for (const node of nodes) assert.equal((await post(node, url, 'a')).status, 403);
   });
@@ -161,20 +197,33 @@ describe('a response_url', () => {
     const { direct, respond } = await command();
     assert.equal((await respond({})).json.error, 'no_text');
     const responses = await Promise.all([0, 1, 2, 0, 1, 2, 0].map((i) => respond({ text: 'five' }, nodes[i])));
-    assert.deepEqual(responses.map(({ status, json }) => `${status} ${json.error}`).sort(),
-      [...Array(5).fill('200 undefined'), '404 used_url', '404 used_url']);
-    assert.equal((await history(direct)).filter(({ payload, aboutChannelId }) => `${payload}` === 'five' && aboutChannelId === 'a').length, 5);
+    assert.deepEqual(responses.map(({ status, json }) => `${status} ${json.error}`).sort(), [
+      ...Array(5).fill('200 undefined'),
+      '404 used_url',
+      '404 used_url',
+    ]);
+    assert.equal(
+      (await history(direct)).filter(({ payload, aboutChannelId }) => `${payload}` === 'five' && aboutChannelId === 'a')
+        .length,
+      5,
+    );
   });
 
   test('sends in a thread, and replaces and deletes the original', async () => {
     const { ts } = await ok('chat.postMessage', { channel: 'a', text: 'choose', blocks: BUTTON });
     const original = await last('a');
     const { respond } = await press('a', original);
-    for (const [body, kind] of [[{ text: 'reply', response_type: 'in_channel', thread_ts: ts, replace_original: false }, 'MESSAGE'],
-      [{ text: 'chosen', replace_original: 'true' }, 'EDIT'], [{ delete_original: true }, 'DELETE']]) {
+    for (const [body, kind] of [
+      [{ text: 'reply', response_type: 'in_channel', thread_ts: ts, replace_original: false }, 'MESSAGE'],
+      [{ text: 'chosen', replace_original: 'true' }, 'EDIT'],
+      [{ delete_original: true }, 'DELETE'],
+    ]) {
       assert.equal((await respond(body)).status, 200);
       const entry = await last('a');
-      assert.deepEqual([entry.kind, entry.targetSequence, `${entry.payload}`], [kind, original.sequence, body.text ?? '']);
+      assert.deepEqual(
+        [entry.kind, entry.targetSequence, `${entry.payload}`],
+        [kind, original.sequence, body.text ?? ''],
+      );
     }
   });
 
@@ -182,9 +231,12 @@ describe('a response_url', () => {
     await ok('chat.postMessage', { channel: 'a', text: 'choose', blocks: BUTTON });
     const original = await last('a');
     const { direct, respond } = await press('a', original);
-    for (const [body, channelId, kind] of [[{ text: 'psst', response_type: 'ephemeral' }, direct, 'MESSAGE'],
-      [{ text: 'aside', replace_original: false }, direct, 'MESSAGE'], [{ text: 'all', response_type: 'in_channel' }, 'a', 'MESSAGE'],
-      [{ text: 'approved' }, 'a', 'EDIT']]) {
+    for (const [body, channelId, kind] of [
+      [{ text: 'psst', response_type: 'ephemeral' }, direct, 'MESSAGE'],
+      [{ text: 'aside', replace_original: false }, direct, 'MESSAGE'],
+      [{ text: 'all', response_type: 'in_channel' }, 'a', 'MESSAGE'],
+      [{ text: 'approved' }, 'a', 'EDIT'],
+    ]) {
       assert.equal((await respond(body)).status, 200);
       const entry = await last(channelId);
       assert.deepEqual([entry.kind, `${entry.payload}`], [kind, body.text]);
@@ -213,7 +265,10 @@ describe('a response_url', () => {
 
   test('answers privately where the bot may not send', async () => {
     await team.call(team.root, 'CreateChannel', { channelId: 'news' });
-    await team.call(team.root, 'SetChannelPolicy', { channelId: 'news', policy: { posting: 'RESTRICTED', posterIds: ['ann'] } });
+    await team.call(team.root, 'SetChannelPolicy', {
+      channelId: 'news',
+      policy: { posting: 'RESTRICTED', posterIds: ['ann'] },
+    });
     const { direct, respond } = await command('news');
     assert.equal((await respond({ text: 'no entry', response_type: 'in_channel' })).status, 200);
     const { payload, aboutChannelId } = await last(direct);
@@ -221,7 +276,7 @@ describe('a response_url', () => {
   });
 });
 
-describe('responses have the fields of the SDK\'s types', SDK_TYPES, () => {
+describe("responses have the fields of the SDK's types", SDK_TYPES, () => {
   test('for every method', async () => {
     const found = [];
     const checked = async (method, args, required = '') => {
@@ -230,9 +285,14 @@ describe('responses have the fields of the SDK\'s types', SDK_TYPES, () => {
       return response;
     };
     const MESSAGE = (at) => ['type', 'user', 'text', 'ts', 'bot_id'].map((name) => `${at}.${name}`).join(' ');
-    const CHANNEL = (at) => ['id', 'name', 'created', 'is_channel', 'is_private', 'is_archived', 'is_member', 'topic.value']
-      .map((name) => `${at}.${name}`).join(' ');
-    const USER = (at) => ['id', 'name', 'deleted', 'is_bot', 'profile.display_name', 'profile.real_name'].map((name) => `${at}.${name}`).join(' ');
+    const CHANNEL = (at) =>
+      ['id', 'name', 'created', 'is_channel', 'is_private', 'is_archived', 'is_member', 'topic.value']
+        .map((name) => `${at}.${name}`)
+        .join(' ');
+    const USER = (at) =>
+      ['id', 'name', 'deleted', 'is_bot', 'profile.display_name', 'profile.real_name']
+        .map((name) => `${at}.${name}`)
+        .join(' ');
     await checked('api.test');
     const self = await checked('auth.test', {}, 'url team user team_id user_id bot_id');
     await checked('team.info', {}, 'team.id team.name team.domain');
@@ -242,21 +302,37 @@ describe('responses have the fields of the SDK\'s types', SDK_TYPES, () => {
     await checked('conversations.join', { channel }, CHANNEL('channel'));
     await checked('conversations.invite', { channel, users: 'ann' }, 'channel.id');
     await checked('conversations.setTopic', { channel, topic: 'types' }, 'channel.topic.value');
-    const { ts } = await checked('chat.postMessage', { channel, text: 'one', blocks: BUTTON }, `channel ts ${MESSAGE('message')}`);
+    const { ts } = await checked(
+      'chat.postMessage',
+      { channel, text: 'one', blocks: BUTTON },
+      `channel ts ${MESSAGE('message')}`,
+    );
     const reply = await checked('chat.postMessage', { channel, text: 'two', thread_ts: ts }, 'message.thread_ts');
     await checked('chat.postEphemeral', { channel, user: 'ann', text: 'psst' }, 'message_ts');
     await checked('chat.update', { channel, ts, text: 'three' }, 'channel ts text');
     await checked('chat.getPermalink', { channel, message_ts: ts }, 'channel permalink');
     const item = { channel, timestamp: ts, name: 'tada' };
     await checked('reactions.add', item);
-    await checked('reactions.get', item, 'type channel message.reactions.0.name message.reactions.0.users message.reactions.0.count');
+    await checked(
+      'reactions.get',
+      item,
+      'type channel message.reactions.0.name message.reactions.0.users message.reactions.0.count',
+    );
     await checked('pins.add', item);
     await checked('files.getUploadURLExternal', { filename: 'a', length: 1 }, 'upload_url file_id');
     const id = await upload('shape');
     await checked('files.completeUploadExternal', { files: [{ id }], channel_id: channel }, 'files.0.id files.0.title');
     await checked('files.info', { file: id }, 'file.id file.name file.size file.mimetype file.url_private');
-    await checked('conversations.history', { channel }, `has_more ${MESSAGE('messages.0')} messages.0.files.0.url_private`);
-    await checked('conversations.replies', { channel, ts }, `has_more ${MESSAGE('messages.1')} messages.0.reply_count messages.1.thread_ts`);
+    await checked(
+      'conversations.history',
+      { channel },
+      `has_more ${MESSAGE('messages.0')} messages.0.files.0.url_private`,
+    );
+    await checked(
+      'conversations.replies',
+      { channel, ts },
+      `has_more ${MESSAGE('messages.1')} messages.0.reply_count messages.1.thread_ts`,
+    );
     await checked('conversations.info', { channel }, CHANNEL('channel'));
     await checked('conversations.list', {}, `${CHANNEL('channels.0')} response_metadata.next_cursor`);
     await checked('conversations.members', { channel }, 'members.0 response_metadata.next_cursor');
@@ -279,15 +355,28 @@ describe('responses have the fields of the SDK\'s types', SDK_TYPES, () => {
     await ok('chat.postMessage', { channel: 'a', text: 'choose', blocks: BUTTON });
     await press('a', await last('a'));
     await command();
-    const send = async (payload, more) => (await team.call(ann, 'SendMessage', { channelId: 'a', payload: Buffer.from(payload), ...more })).sequence;
-    const payloadOf = (what, matches) => until(what, () => envelopes.findLast(({ payload }) => payload && matches(payload))?.payload);
+    const send = async (payload, more) =>
+      (await team.call(ann, 'SendMessage', { channelId: 'a', payload: Buffer.from(payload), ...more })).sequence;
+    const payloadOf = (what, matches) =>
+      until(what, () => envelopes.findLast(({ payload }) => payload && matches(payload))?.payload);
     const found = [
-      ...lacking('bolt/dist/types/command/index.d.ts', 'SlashCommand', await payloadOf('a command', (payload) => payload.command)),
-      ...lacking('bolt/dist/types/actions/block-action.d.ts', 'BlockAction', await payloadOf('a press', (payload) => payload.actions)),
+      ...lacking(
+        'bolt/dist/types/command/index.d.ts',
+        'SlashCommand',
+        await payloadOf('a command', (payload) => payload.command),
+      ),
+      ...lacking(
+        'bolt/dist/types/actions/block-action.d.ts',
+        'BlockAction',
+        await payloadOf('a press', (payload) => payload.actions),
+      ),
     ];
     const check = async (file, name, type, subtype) => {
       const payload = await payloadOf(name, ({ event }) => event?.type === type && event.subtype === subtype);
-      found.push(...lacking(`types/dist/events/${file}.d.ts`, name, payload.event), ...lacking('bolt/dist/types/events/index.d.ts', 'EnvelopedEvent', payload));
+      found.push(
+        ...lacking(`types/dist/events/${file}.d.ts`, name, payload.event),
+        ...lacking('bolt/dist/types/events/index.d.ts', 'EnvelopedEvent', payload),
+      );
     };
     const targetSequence = await send('@bot hi');
     await check('app', 'AppMentionEvent', 'app_mention');
@@ -305,12 +394,19 @@ describe('responses have the fields of the SDK\'s types', SDK_TYPES, () => {
 });
 
 describe('a ticket', () => {
-  const socketStatus = (node, url) => new Promise((done) => {
-    const ws = new WebSocket(`ws://${node.http}${pathOf(url)}`);
-    ws.on('open', () => { done(101); ws.terminate(); });
-    ws.on('unexpected-response', (_, response) => { done(response.statusCode); ws.terminate(); });
-    ws.on('error', () => {});
-  });
+  const socketStatus = (node, url) =>
+    new Promise((done) => {
+      const ws = new WebSocket(`ws://${node.http}${pathOf(url)}`);
+      ws.on('open', () => {
+        done(101);
+        ws.terminate();
+      });
+      ws.on('unexpected-response', (_, response) => {
+        done(response.statusCode);
+        ws.terminate();
+      });
+      ws.on('error', () => {});
+    });
 
   test('cannot be altered, or used for another purpose or as a token', async () => {
     const { upload_url: url } = await announce(1);
@@ -319,9 +415,16 @@ describe('a ticket', () => {
     for (let i = 0; i < bytes.length; i += 1) {
       const altered = Buffer.from(bytes);
       altered[i] ^= 1;
-      assert.equal((await post(nodes[0], url.replace(ticket, altered.toString('base64url')), 'a')).status, 401, `byte ${i}`);
+      assert.equal(
+        (await post(nodes[0], url.replace(ticket, altered.toString('base64url')), 'a')).status,
+        401,
+        `byte ${i}`,
+      );
     }
-    assert.equal((await post(nodes[0], url.replace('/upload/', '/response/'), '{"text":"a"}')).json.error, 'invalid_token');
+    assert.equal(
+      (await post(nodes[0], url.replace('/upload/', '/response/'), '{"text":"a"}')).json.error,
+      'invalid_token',
+    );
     assert.equal(await socketStatus(nodes[0], url.replace('/upload/', '/socket/')), 401);
     assert.equal((await api('auth.test', {}, ticket)).error, 'invalid_auth');
     assert.equal((await post(nodes[0], url, 'a')).status, 200);
@@ -354,7 +457,9 @@ describe('a ticket', () => {
     const { upload_url: url } = await announce(1);
     const file = join(team.cluster.dir, 'backup');
     const tokenFile = saveSecret(team.cluster.dir, 'token', team.operator.authorization.replace('Bearer ', ''));
-    await ctl(['backup', 'save', file], { env: { RAFTOGRAM_ADDR: (await team.cluster.leader()).grpc, RAFTOGRAM_TOKEN_FILE: tokenFile } });
+    await ctl(['backup', 'save', file], {
+      env: { RAFTOGRAM_ADDR: (await team.cluster.leader()).grpc, RAFTOGRAM_TOKEN_FILE: tokenFile },
+    });
     await ctl(['backup', 'verify', file]);
     assert.doesNotMatch((await ctl(['backup', 'export', file, '-all'])).stdout, /ticket|secret/i);
 

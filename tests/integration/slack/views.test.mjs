@@ -10,7 +10,13 @@ import { SlackSocket } from '../lib/slack_socket.mjs';
 const GONE = 'NOT_FOUND TARGET_NOT_FOUND';
 const NO_VIEW = 'NOT_FOUND VIEW_NOT_FOUND';
 const INVALID = 'INVALID_ARGUMENT INVALID_FIELD';
-const FEATURES = { hasHome: true, shortcuts: [{ callbackId: 'new', name: 'New' }, { callbackId: 'file', name: 'File', isForMessage: true }] };
+const FEATURES = {
+  hasHome: true,
+  shortcuts: [
+    { callbackId: 'new', name: 'New' },
+    { callbackId: 'file', name: 'File', isForMessage: true },
+  ],
+};
 const users = {};
 const tokens = {};
 let team;
@@ -18,26 +24,47 @@ let node;
 let socket;
 
 const plain = (text) => ({ type: 'plain_text', text });
-const NAME = { type: 'input', block_id: 'name', label: plain('Name'), element: { type: 'plain_text_input', action_id: 'a', max_length: 10 } };
-const BUTTON = { type: 'actions', block_id: 'row', elements: [{ type: 'button', action_id: 'more', text: plain('More'), value: '7' }] };
+const NAME = {
+  type: 'input',
+  block_id: 'name',
+  label: plain('Name'),
+  element: { type: 'plain_text_input', action_id: 'a', max_length: 10 },
+};
+const BUTTON = {
+  type: 'actions',
+  block_id: 'row',
+  elements: [{ type: 'button', action_id: 'more', text: plain('More'), value: '7' }],
+};
 const HOME = { type: 'home', blocks: [BUTTON], private_metadata: 'hush' };
-const modal = (title, more) => ({ type: 'modal', title: plain(title), submit: plain('OK'), blocks: [NAME, BUTTON], ...more });
+const modal = (title, more) => ({
+  type: 'modal',
+  title: plain(title),
+  submit: plain('OK'),
+  blocks: [NAME, BUTTON],
+  ...more,
+});
 const named = (a) => JSON.stringify({ name: { a } });
 
 const call = (who, method, request) => team.connect(node, users[who], method, request);
 const outcome = (...args) => outcomeOf(call(...args));
 const slack = (method, args, as = 'app') => callSlack(node, tokens[as], method, args);
 const errorOf = async (...args) => (await slack(...args)).error;
-const respond = (url, body) => fetch(url, { method: 'POST', headers: { 'content-type': 'application/json' }, body: JSON.stringify(body) });
+const respond = (url, body) =>
+  fetch(url, { method: 'POST', headers: { 'content-type': 'application/json' }, body: JSON.stringify(body) });
 const lastOf = async (channelId) => (await call('ann', 'ReadHistory', { channelId, limit: 1000 })).messages.at(-1);
 const isInteraction = ({ type, payload }) => type !== 'events_api' || payload.event.type === 'app_home_opened';
-const connect = async () => { socket = await SlackSocket.open(node, tokens.app, { acks: ({ payload }) => payload.type !== 'view_submission' }); };
+const connect = async () => {
+  socket = await SlackSocket.open(node, tokens.app, { acks: ({ payload }) => payload.type !== 'view_submission' });
+};
 
 /** Calls a method as ann, and waits for its envelope. @param {string} method @param {object} request */
 async function act(method, request) {
   const count = socket.envelopes.length;
   const trigger = await call('ann', method, request);
-  return { trigger, ...await until('the envelope', () => socket.envelopes.slice(count).find(isInteraction), { every: 2 }) };
+  return {
+    trigger,
+    ...(await until('the envelope', () => socket.envelopes.slice(count).find(isInteraction), { every: 2 })),
+  };
 }
 const shortcut = () => act('RunShortcut', { botId: 'app', callbackId: 'new' });
 const submit = (viewId, more) => act('UseView', { viewId, operation: 'SUBMIT', values: named('Ada'), ...more });
@@ -63,7 +90,12 @@ async function settled(trigger) {
 const titles = async (trigger) => (await settled(trigger)).map(({ content }) => JSON.parse(content).title.text);
 
 before(async () => {
-  team = await (await Team.create({ auth: '    person: {channels: {"*": [read, send, manage]}, conversations: [create]}', extra: 'slack: {enabled: true}' })).start();
+  team = await (
+    await Team.create({
+      auth: '    person: {channels: {"*": [read, send, manage]}, conversations: [create]}',
+      extra: 'slack: {enabled: true}',
+    })
+  ).start();
   [node] = team.cluster.followersOf(team.cluster.knownLeader);
   users.root = team.root;
   for (const id of ['ann', 'bob']) users[id] = await team.join(id, ['person']);
@@ -81,57 +113,96 @@ after(() => team?.destroy());
 
 test('an app gets only what it has declared', async () => {
   const { apps } = await call('ann', 'ListApps', {});
-  assert.deepEqual(apps.map(({ botId, features }) => [botId, features.hasHome, features.shortcuts.map(({ name }) => name)]), [['app', true, ['New', 'File']]]);
-  for (const who of ['ann', 'other']) assert.equal(await outcome(who, 'SetAppFeatures', {}), 'PERMISSION_DENIED FORBIDDEN');
+  assert.deepEqual(
+    apps.map(({ botId, features }) => [botId, features.hasHome, features.shortcuts.map(({ name }) => name)]),
+    [['app', true, ['New', 'File']]],
+  );
+  for (const who of ['ann', 'other'])
+    assert.equal(await outcome(who, 'SetAppFeatures', {}), 'PERMISSION_DENIED FORBIDDEN');
   assert.equal(await outcome('app', 'SetAppFeatures', { botId: 'other' }), 'PERMISSION_DENIED FORBIDDEN');
-  assert.equal(await outcome('ann', 'RunShortcut', { botId: 'app', callbackId: 'file' }), 'NOT_FOUND SHORTCUT_NOT_FOUND');
+  assert.equal(
+    await outcome('ann', 'RunShortcut', { botId: 'app', callbackId: 'file' }),
+    'NOT_FOUND SHORTCUT_NOT_FOUND',
+  );
   assert.equal(await outcome('ann', 'OpenHome', { botId: 'other', isMessages: true }), 'FAILED_PRECONDITION NO_HOME');
   assert.equal(await errorOf('views.publish', { user_id: 'ann', view: HOME }, 'other'), 'not_enabled');
 });
 
 test('a trigger opens one modal, which only its person and its app can reach', async () => {
-  const { trigger, payload: { trigger_id } } = await act('RunCommand', { channelId: 'hall', name: 'go' });
+  const {
+    trigger,
+    payload: { trigger_id },
+  } = await act('RunCommand', { channelId: 'hall', name: 'go' });
   const waiting = call('ann', 'GetViews', { trigger, waitMs: 8000 });
   const view = modal('One', { private_metadata: 'hush', callback_id: 'hush', external_id: 'hush' });
   assert.equal(await errorOf('views.open', { trigger_id, view }, 'other'), 'invalid_trigger_id');
   assert.equal(await errorOf('views.open', { trigger_id: 'x', view }), 'invalid_trigger_id');
   assert.equal(await errorOf('views.push', { trigger_id, view }), 'not_found');
-  for (const bad of [HOME, modal('x'.repeat(25)), 'nonsense', modal('One', { private_metadata: 7 })]) assert.equal(await errorOf('views.open', { trigger_id, view: bad }), 'invalid_arguments');
-  assert.equal(await errorOf('views.open', { trigger_id, view: modal('One', { blocks: [{ type: 'x', text: 'x'.repeat(270000) }] }) }), 'view_too_large');
-  const { view: { id, blocks } } = await slack('views.open', { trigger_id, view: JSON.stringify(view) });
+  for (const bad of [HOME, modal('x'.repeat(25)), 'nonsense', modal('One', { private_metadata: 7 })])
+    assert.equal(await errorOf('views.open', { trigger_id, view: bad }), 'invalid_arguments');
+  assert.equal(
+    await errorOf('views.open', {
+      trigger_id,
+      view: modal('One', { blocks: [{ type: 'x', text: 'x'.repeat(270000) }] }),
+    }),
+    'view_too_large',
+  );
+  const {
+    view: { id, blocks },
+  } = await slack('views.open', { trigger_id, view: JSON.stringify(view) });
   assert.deepEqual(blocks, view.blocks);
   assert.equal(await errorOf('views.open', { trigger_id, view }), 'exchanged_trigger_id');
   assert.equal((await waiting).views[0].viewId, id);
   assert.doesNotMatch(JSON.stringify([await waiting, await call('ann', 'GetViews', { viewId: id })]), /hush/);
   assert.equal(await outcome('bob', 'GetViews', { trigger }), 'NOT_FOUND TRIGGER_INVALID');
-  for (const who of ['bob', 'app']) assert.equal(await outcome(who, 'UseView', { viewId: id, operation: 'SUBMIT', values: named('x') }), NO_VIEW);
-  assert.equal(await outcome('ann', 'SetView', { operation: 'UPDATE', viewId: id, content: JSON.stringify(view) }), NO_VIEW);
+  for (const who of ['bob', 'app'])
+    assert.equal(await outcome(who, 'UseView', { viewId: id, operation: 'SUBMIT', values: named('x') }), NO_VIEW);
+  assert.equal(
+    await outcome('ann', 'SetView', { operation: 'UPDATE', viewId: id, content: JSON.stringify(view) }),
+    NO_VIEW,
+  );
   assert.equal(await errorOf('views.update', { view_id: id, view }, 'other'), 'not_found');
   assert.equal(await outcome('ann', 'ReadInteraction', (await press(id)).trigger), GONE);
 });
 
 test('each response_action works, and values stay out of the direct channel', async () => {
   const { trigger, id } = await open(modal('One', { private_metadata: 'm' }));
-  for (const name of ['', 'x'.repeat(11)]) assert.equal(await outcome('ann', 'UseView', { viewId: id, operation: 'SUBMIT', values: named(name) }), INVALID);
+  for (const name of ['', 'x'.repeat(11)])
+    assert.equal(await outcome('ann', 'UseView', { viewId: id, operation: 'SUBMIT', values: named(name) }), INVALID);
   assert.match(await outcome('ann', 'UseView', { viewId: id, blockId: 'name', actionId: 'a' }), /^NOT_FOUND /);
   const first = await submit(id);
-  assert.deepEqual([first.payload.view.private_metadata, first.payload.view.state.values.name.a.value, first.payload.response_urls], ['m', 'Ada', []]);
+  assert.deepEqual(
+    [first.payload.view.private_metadata, first.payload.view.state.values.name.a.value, first.payload.response_urls],
+    ['m', 'Ada', []],
+  );
   assert.doesNotMatch(JSON.stringify(await lastOf(trigger.channelId)), /Ada/);
   socket.ack(first, { response_action: 'errors', errors: { name: 'Taken' } });
   assert.equal((await settled(trigger))[0].errors, '{"name":"Taken"}');
   socket.ack(await submit(id), { response_action: 'push', view: modal('Two') });
   const [lower, upper] = await settled(trigger);
   assert.equal(lower.errors, '');
-  assert.equal(await outcome('ann', 'UseView', { viewId: id, operation: 'SUBMIT', values: named('x') }), 'FAILED_PRECONDITION VIEW_CHANGED');
+  assert.equal(
+    await outcome('ann', 'UseView', { viewId: id, operation: 'SUBMIT', values: named('x') }),
+    'FAILED_PRECONDITION VIEW_CHANGED',
+  );
   socket.ack(await submit(upper.viewId), { response_action: 'update', view: modal('Three') });
   assert.deepEqual(await titles(trigger), ['One', 'Three']);
-  const { view: top } = await slack('views.push', { trigger_id: (await press(upper.viewId)).payload.trigger_id, view: modal('Four') });
+  const { view: top } = await slack('views.push', {
+    trigger_id: (await press(upper.viewId)).payload.trigger_id,
+    view: modal('Four'),
+  });
   assert.deepEqual([top.root_view_id, top.previous_view_id], [id, upper.viewId]);
-  assert.equal(await errorOf('views.push', { trigger_id: (await press(top.id)).payload.trigger_id, view: modal('Five') }), 'push_limit_reached');
+  assert.equal(
+    await errorOf('views.push', { trigger_id: (await press(top.id)).payload.trigger_id, view: modal('Five') }),
+    'push_limit_reached',
+  );
   const closing = await submit(top.id, { clientMessageId: 'once' });
   socket.ack(closing);
   assert.deepEqual(await titles(trigger), ['One', 'Three']);
-  assert.deepEqual(await call('ann', 'UseView', { viewId: top.id, operation: 'SUBMIT', clientMessageId: 'once' }), closing.trigger);
+  assert.deepEqual(
+    await call('ann', 'UseView', { viewId: top.id, operation: 'SUBMIT', clientMessageId: 'once' }),
+    closing.trigger,
+  );
   socket.ack(await submit(upper.viewId), { response_action: 'clear' });
   assert.deepEqual(await titles(trigger), []);
   assert.equal(await errorOf('views.update', { view_id: id, view: modal('Late') }), 'not_found');
@@ -157,7 +228,10 @@ test('calls that race with the acknowledgement keep the order of the program', a
 test('an external_id is unique, but a closed tab does not hold it, and a hash detects a race', async () => {
   const abandoned = await open(modal('One', { external_id: 'e' }));
   const { trigger, hash } = await open(modal('Two', { external_id: 'e' }));
-  assert.equal(await errorOf('views.publish', { user_id: 'bob', view: { ...HOME, external_id: 'e' } }), 'duplicate_external_id');
+  assert.equal(
+    await errorOf('views.publish', { user_id: 'bob', view: { ...HOME, external_id: 'e' } }),
+    'duplicate_external_id',
+  );
   assert.ok((await slack('views.update', { external_id: 'e', hash, view: modal('Three') })).ok);
   assert.equal(await errorOf('views.update', { external_id: 'e', hash, view: modal('Four') }), 'hash_conflict');
   assert.deepEqual([await titles(abandoned.trigger), await titles(trigger)], [[], ['Three']]);
@@ -166,15 +240,23 @@ test('an external_id is unique, but a closed tab does not hold it, and a hash de
 // bolt-python 624 and bolt-js 1827.
 test('view_closed needs notify_on_close, and clear_on_close closes the stack', async () => {
   const { trigger, id } = await open(modal('One', { notify_on_close: true }));
-  const push = async (more) => (await slack('views.push', { trigger_id: (await press(id)).payload.trigger_id, view: modal('Two', more) })).view.id;
+  const push = async (more) =>
+    (await slack('views.push', { trigger_id: (await press(id)).payload.trigger_id, view: modal('Two', more) })).view.id;
   assert.equal((await call('ann', 'UseView', { viewId: await push(), operation: 'CLOSE' })).channelId, '');
   const { payload } = await act('UseView', { viewId: await push({ clear_on_close: true }), operation: 'CLOSE' });
-  assert.deepEqual([payload.type, payload.is_cleared, payload.view.id, await titles(trigger)], ['view_closed', true, id, []]);
+  assert.deepEqual(
+    [payload.type, payload.is_cleared, payload.view.id, await titles(trigger)],
+    ['view_closed', true, id, []],
+  );
 });
 
 test('a submission has a response_url for a chosen channel, even one that the app cannot read', async () => {
   const { channelId } = (await call('ann', 'CreatePrivateChannel', { name: 'mine' })).channel;
-  const { id, trigger } = await open(modal('One', { blocks: [{ ...NAME, element: { type: 'conversations_select', action_id: 'a', response_url_enabled: true } }] }));
+  const { id, trigger } = await open(
+    modal('One', {
+      blocks: [{ ...NAME, element: { type: 'conversations_select', action_id: 'a', response_url_enabled: true } }],
+    }),
+  );
   const envelope = await submit(id, { values: named(channelId) });
   socket.ack(envelope);
   const [{ response_url: url, ...rest }] = envelope.payload.response_urls;
@@ -205,7 +287,10 @@ test("a message shortcut shows the current text, with the person's access", asyn
   const { sequence } = await say('old', { targetSequence: (await say('root')).sequence, inThread: true });
   await say('new', { kind: 'EDIT', targetSequence: sequence });
   const { trigger, payload } = await act('RunShortcut', { botId: 'app', callbackId: 'file', channelId, sequence });
-  assert.deepEqual([payload.type, payload.message.text, payload.message.user, payload.channel.name], ['message_action', 'new', slackId('U', 'bob'), 'privategroup']);
+  assert.deepEqual(
+    [payload.type, payload.message.text, payload.message.user, payload.channel.name],
+    ['message_action', 'new', slackId('U', 'bob'), 'privategroup'],
+  );
   assert.match(payload.message.thread_ts, /^\d{10}\./);
   await respond(payload.response_url, { text: 'filed' });
   assert.equal(textOf(await lastOf(trigger.channelId)), 'filed');
@@ -215,7 +300,12 @@ test("a message shortcut shows the current text, with the person's access", asyn
 
 test('a message shortcut that could never be delivered is refused', async () => {
   const { sequence } = await call('bob', 'SendMessage', { channelId: 'hall', payload: base64('hi') });
-  const withoutAccount = team.connect(node, team.operator, 'RunShortcut', { botId: 'app', callbackId: 'file', channelId: 'hall', sequence });
+  const withoutAccount = team.connect(node, team.operator, 'RunShortcut', {
+    botId: 'app',
+    callbackId: 'file',
+    channelId: 'hall',
+    sequence,
+  });
   assert.equal(await outcomeOf(withoutAccount), 'NOT_FOUND USER_NOT_FOUND');
 });
 
@@ -240,7 +330,8 @@ test('an app that was down gets the last submission of a closed modal, and no de
   const { sequence } = await call('bob', 'SendMessage', { channelId: 'hall', payload: base64('oops') });
   await call('ann', 'RunShortcut', { botId: 'app', callbackId: 'file', channelId: 'hall', sequence });
   await call('bob', 'SendMessage', { channelId: 'hall', kind: 'DELETE', targetSequence: sequence });
-  for (const name of ['first', 'second']) await call('ann', 'UseView', { viewId: id, operation: 'SUBMIT', values: named(name) });
+  for (const name of ['first', 'second'])
+    await call('ann', 'UseView', { viewId: id, operation: 'SUBMIT', values: named(name) });
   await call('ann', 'UseView', { viewId: id, operation: 'CLEAR' });
   await connect();
   const envelope = await socket.next('interactive', ({ payload }) => payload.view?.id === id);
@@ -253,8 +344,12 @@ test('a guest uses only the apps in their channels', async () => {
   assert.ok((await slack('views.publish', { user_id: 'bob', view: HOME })).ok);
   await call('root', 'SetGuest', { userId: 'bob', isGuest: true });
   await call('ann', 'AddChannelMembers', { channelId: 'hall', userIds: ['bob'] });
-  const attempt = async () => [(await call('bob', 'ListApps', {})).apps.length, (await call('bob', 'GetViews', { botId: 'app' })).views.length,
-    await outcome('bob', 'OpenHome', { botId: 'app' }), await errorOf('views.publish', { user_id: 'bob', view: HOME })];
+  const attempt = async () => [
+    (await call('bob', 'ListApps', {})).apps.length,
+    (await call('bob', 'GetViews', { botId: 'app' })).views.length,
+    await outcome('bob', 'OpenHome', { botId: 'app' }),
+    await errorOf('views.publish', { user_id: 'bob', view: HOME }),
+  ];
   await call('app', 'LeaveChannel', { channelId: 'hall' });
   assert.deepEqual(await attempt(), [0, 0, 'FAILED_PRECONDITION NO_HOME', 'user_not_found']);
   await call('app', 'JoinChannel', { channelId: 'hall' });
@@ -269,7 +364,10 @@ test('a modal of a disabled app can be closed, and views go with an erased perso
   await until('the Home is gone', async () => (await call('app', 'GetViews', { viewId: view.id })).views.length === 0);
   const [closed, left] = [await open(modal('One', { notify_on_close: true })), await open(modal('Two'))];
   await call('root', 'SetDisabled', { userId: 'app', isDisabled: true });
-  assert.equal(await outcome('ann', 'UseView', { viewId: closed.id, operation: 'SUBMIT', values: named('x') }), 'FAILED_PRECONDITION BOT_UNAVAILABLE');
+  assert.equal(
+    await outcome('ann', 'UseView', { viewId: closed.id, operation: 'SUBMIT', values: named('x') }),
+    'FAILED_PRECONDITION BOT_UNAVAILABLE',
+  );
   await call('ann', 'UseView', { viewId: closed.id, operation: 'CLOSE' });
   assert.deepEqual([await titles(closed.trigger), (await call('ann', 'GetViews', { botId: 'app' })).views], [[], []]);
   await call('root', 'EraseUser', { userId: 'app' });

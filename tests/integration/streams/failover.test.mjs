@@ -18,19 +18,25 @@ test('no piece is lost or doubled when the leader dies, and mail has the final t
   const [leader, channelId] = [await cluster.leader(), await mailing.channel()];
   const followers = cluster.nodes.filter((node) => node !== leader);
   const pieces = Array.from({ length: 20 }, (_, i) => `${i} `);
-  await Promise.all([0, 1, 2, 3].map(async (number) => {
-    const { channel, ts } = await bot.slack('chat.startStream', { channel: channelId }, followers[0]);
-    for (const [i, text] of pieces.entries()) {
-      const appending = bot.slack('chat.appendStream', { channel, ts, markdown_text: text }, followers[i % 2]);
-      if (number === 0 && i === 10) await cluster.kill(leader.index);
-      assert.deepEqual(await appending, { ok: true, channel, ts });
-    }
-    assert.equal((await bot.slack('chat.stopStream', { channel, ts }, followers[0])).message.text, pieces.join(''));
-  }));
+  await Promise.all(
+    [0, 1, 2, 3].map(async (number) => {
+      const { channel, ts } = await bot.slack('chat.startStream', { channel: channelId }, followers[0]);
+      for (const [i, text] of pieces.entries()) {
+        const appending = bot.slack('chat.appendStream', { channel, ts, markdown_text: text }, followers[i % 2]);
+        if (number === 0 && i === 10) await cluster.kill(leader.index);
+        assert.deepEqual(await appending, { ok: true, channel, ts });
+      }
+      assert.equal((await bot.slack('chat.stopStream', { channel, ts }, followers[0])).message.text, pieces.join(''));
+    }),
+  );
 
   await cluster.leader();
   await Promise.all(answers.map((answer) => bot.call('StopStream', answer)));
-  const words = () => bob.mails().flatMap(({ text }) => text.match(/\bw-[a-z]+/g)).sort();
+  const words = () =>
+    bob
+      .mails()
+      .flatMap(({ text }) => text.match(/\bw-[a-z]+/g))
+      .sort();
   while (words().length < 3) await bob.next();
   await mailing.settle();
   assert.deepEqual(words(), ['w-direct', 'w-mention', 'w-thread']);

@@ -7,7 +7,9 @@ import { SlackSocket } from '../lib/slack_socket.mjs';
 import { SLACK, addBot } from './streaming.mjs';
 
 test('a question from IRC begins a thread, and gets the whole answer', async (t) => {
-  const team = await (await Team.create({ size: 1, irc: true, auth: '    person: {conversations: [create]}', extra: SLACK })).start();
+  const team = await (
+    await Team.create({ size: 1, irc: true, auth: '    person: {conversations: [create]}', extra: SLACK })
+  ).start();
   t.after(() => team.destroy());
   const [node] = team.cluster.nodes;
   const bot = await addBot(team, 'agent', ['person']);

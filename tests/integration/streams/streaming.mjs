@@ -15,7 +15,12 @@ export async function addBot(team, userId, roles) {
     slack: (method, args, node = team.cluster.running[0]) => callSlack(node, token, method, args),
     /** Resolves to {channelId, sequence}. Further texts are appended. */
     async start(channelId, [first, ...texts], more = {}) {
-      const { sequence } = await call('SendMessage', { channelId, payload: Buffer.from(first), isStreaming: true, ...more });
+      const { sequence } = await call('SendMessage', {
+        channelId,
+        payload: Buffer.from(first),
+        isStreaming: true,
+        ...more,
+      });
       for (const text of texts) await call('AppendStream', { channelId, sequence, text });
       return { channelId, sequence };
     },
@@ -26,7 +31,9 @@ export async function addBot(team, userId, roles) {
 export async function startNotifying(bot, person, [joined, unjoined]) {
   const { channel } = await bot.call('OpenDirect', { userIds: [person.id] });
   const { sequence } = await person.call('SendMessage', { channelId: joined, payload: Buffer.from('?') });
-  return [await bot.start(channel.channelId, ['w-dir', 'ect']),
+  return [
+    await bot.start(channel.channelId, ['w-dir', 'ect']),
     await bot.start(joined, ['w-thr', 'ead'], { targetSequence: sequence, inThread: true }),
-    await bot.start(unjoined, ['w-mention @', person.id])];
+    await bot.start(unjoined, ['w-mention @', person.id]),
+  ];
 }

@@ -21,22 +21,44 @@ let backupCount = 0;
 
 before(async () => {
   receiver = await HookReceiver.start();
-  pushing = await Pushing.start(1, ({ nodes }) => setClock(nodes[0], 0), `${SLACK}webhooks: {allowed_hosts: ["${receiver.host}"]}\nlimits: {per_client: {channels_per_day: 200, bytes_per_day: 512MiB}}\n`);
-  ({ team, team: { cluster: { nodes: [node] } } } = pushing);
+  pushing = await Pushing.start(
+    1,
+    ({ nodes }) => setClock(nodes[0], 0),
+    `${SLACK}webhooks: {allowed_hosts: ["${receiver.host}"]}\nlimits: {per_client: {channels_per_day: 200, bytes_per_day: 512MiB}}\n`,
+  );
+  ({
+    team,
+    team: {
+      cluster: {
+        nodes: [node],
+      },
+    },
+  } = pushing);
   [bot, bob] = [await addBot(team, 'agent', ['person']), await pushing.person('bob')];
 });
 after(() => Promise.resolve(pushing?.destroy()).finally(() => receiver.close()));
 
 const byAnn = (method, request) => team.call(pushing.ann, method, request);
 const history = async (channelId) => (await byAnn('ReadHistory', { channelId })).messages;
-const read = async ({ channelId, sequence }, offset, waitMs) => (await bob.call('ReadStreams', { channelId, cursors: [{ sequence, offset }], waitMs })).updates[0];
+const read = async ({ channelId, sequence }, offset, waitMs) =>
+  (await bob.call('ReadStreams', { channelId, cursors: [{ sequence, offset }], waitMs })).updates[0];
 
 /** Resolves to the exported records of open streams, once the checker has passed. */
 async function storedPieces() {
   const path = join(team.cluster.dir, `backup${backupCount++}`);
-  await ctl(['backup', 'save', path, '-addr', node.grpc, '-token-file', saveSecret(team.cluster.dir, 'token', team.operator.authorization.slice(7))]);
+  await ctl([
+    'backup',
+    'save',
+    path,
+    '-addr',
+    node.grpc,
+    '-token-file',
+    saveSecret(team.cluster.dir, 'token', team.operator.authorization.slice(7)),
+  ]);
   await ctl(['backup', 'verify', path]);
-  return (await ctl(['backup', 'export', path, '-all'])).stdout.split('\n').filter((line) => /"stream(Segment)?"/.test(line));
+  return (await ctl(['backup', 'export', path, '-all'])).stdout
+    .split('\n')
+    .filter((line) => /"stream(Segment)?"/.test(line));
 }
 
 /** Resolves to a connection of bob's, on which calls begin in order. */
@@ -55,15 +77,33 @@ test('a waiting reader gets each piece once, and others see the first text and o
   for (let i = 0; i < 2; i += 1) await bot.call('AppendStream', { ...answer, text: '@b', clientMessageId: 'p' });
   assert.equal((await waiting).text, '@b');
   for (const wrong of [4, 999]) assert.equal((await read(answer, wrong)).text, 'Grüß @b');
-  for (const method of ['AppendStream', 'StopStream']) assert.equal(await outcomeOf(bob.call(method, answer)), 'PERMISSION_DENIED NOT_AUTHOR');
-  for (const chunks of ['{}', '[1]', '[{"type":"task_update"}]']) assert.equal(await outcomeOf(bot.call('AppendStream', { ...answer, chunks })), 'INVALID_ARGUMENT INVALID_FIELD');
-  assert.equal(await outcomeOf(bot.call('AppendStream', { ...answer, text: 'x'.repeat(65535) })), 'INVALID_ARGUMENT PAYLOAD_TOO_LARGE');
-  for (let i = 0; i < 2; i += 1) assert.equal((await bot.call('StopStream', { ...answer, text: 'ob', clientMessageId: 's' })).sequence, '2');
-  assert.deepEqual((await history(answer.channelId)).map((entry) => [textOf(entry), entry.isStreaming ?? entry.isStreamEnd, entry.mentioned.userIds]),
-    [['Grüß ', true, []], ['Grüß @bob', true, ['bob']]]);
+  for (const method of ['AppendStream', 'StopStream'])
+    assert.equal(await outcomeOf(bob.call(method, answer)), 'PERMISSION_DENIED NOT_AUTHOR');
+  for (const chunks of ['{}', '[1]', '[{"type":"task_update"}]'])
+    assert.equal(await outcomeOf(bot.call('AppendStream', { ...answer, chunks })), 'INVALID_ARGUMENT INVALID_FIELD');
+  assert.equal(
+    await outcomeOf(bot.call('AppendStream', { ...answer, text: 'x'.repeat(65535) })),
+    'INVALID_ARGUMENT PAYLOAD_TOO_LARGE',
+  );
+  for (let i = 0; i < 2; i += 1)
+    assert.equal((await bot.call('StopStream', { ...answer, text: 'ob', clientMessageId: 's' })).sequence, '2');
+  assert.deepEqual(
+    (await history(answer.channelId)).map((entry) => [
+      textOf(entry),
+      entry.isStreaming ?? entry.isStreamEnd,
+      entry.mentioned.userIds,
+    ]),
+    [
+      ['Grüß ', true, []],
+      ['Grüß @bob', true, ['bob']],
+    ],
+  );
   assert.equal((await read(answer)).hasEnded, true);
   assert.equal(await outcomeOf(bot.call('AppendStream', answer)), NOT_STREAMING);
-  assert.equal(await outcomeOf(bob.call('SendMessage', { channelId: answer.channelId, isStreaming: true })), 'PERMISSION_DENIED FORBIDDEN');
+  assert.equal(
+    await outcomeOf(bob.call('SendMessage', { channelId: answer.channelId, isStreaming: true })),
+    'PERMISSION_DENIED FORBIDDEN',
+  );
   assert.deepEqual(await pushing.settle(bob), ['agent: Grüß @bob']);
 });
 
@@ -78,16 +118,26 @@ test('the id of a stop counts within its answer', async () => {
 
 test('an answer cannot be scheduled', async () => {
   const message = { channelId: await pushing.channel(), isStreaming: true };
-  assert.equal(await outcomeOf(bot.call('ScheduleMessage', { message, sendUnixMs: Date.now() + 3600000 })), 'INVALID_ARGUMENT INVALID_FIELD');
+  assert.equal(
+    await outcomeOf(bot.call('ScheduleMessage', { message, sendUnixMs: Date.now() + 3600000 })),
+    'INVALID_ARGUMENT INVALID_FIELD',
+  );
 });
 
 test('a hook gets both entries, and in the format without edits the whole text', async () => {
   const channelId = await pushing.channel();
-  for (const format of ['JSON', 'SLACK']) await byAnn('CreateOutgoingHook', { channelId, name: format, url: `${receiver.origin}/${format}`, format });
+  for (const format of ['JSON', 'SLACK'])
+    await byAnn('CreateOutgoingHook', { channelId, name: format, url: `${receiver.origin}/${format}`, format });
   await bot.call('StopStream', await bot.start(channelId, ['Be', 'cause']));
   await pushing.send(channelId, 'Thanks');
-  assert.deepEqual((await receiver.received('/JSON', 3)).map(({ json }) => json.message.text), ['Be', 'Because', 'Thanks']);
-  assert.deepEqual((await receiver.received('/SLACK', 2)).map(({ json }) => json.text), ['Because', 'Thanks']);
+  assert.deepEqual(
+    (await receiver.received('/JSON', 3)).map(({ json }) => json.message.text),
+    ['Be', 'Because', 'Thanks'],
+  );
+  assert.deepEqual(
+    (await receiver.received('/SLACK', 2)).map(({ json }) => json.text),
+    ['Because', 'Thanks'],
+  );
 });
 
 test('an app that an answer mentions gets one app_mention, with the final text', async (t) => {
@@ -107,7 +157,9 @@ test('an app that an answer mentions gets one app_mention, with the final text',
 
 test('whoever joins without the history sees nothing of a running answer, and is not notified', async () => {
   const dee = await pushing.person('dee');
-  const { channel: { channelId } } = await byAnn('CreatePrivateChannel', { name: 'Late', memberIds: ['agent'], history: 'SINCE_JOIN' });
+  const {
+    channel: { channelId },
+  } = await byAnn('CreatePrivateChannel', { name: 'Late', memberIds: ['agent'], history: 'SINCE_JOIN' });
   const { sequence } = await bot.start(channelId, ['a', 'secret @dee']);
   await byAnn('AddChannelMembers', { channelId, userIds: ['dee'] });
   const seen = [await dee.call('ReadStreams', { channelId, cursors: [{ sequence }] })];
@@ -124,40 +176,75 @@ test('an answer may have only blocks', async () => {
 
 test('push and the inbox wait for the final text', async () => {
   const cy = await pushing.person('cy');
-  const inbox = async () => (await cy.call('ListInbox', { unreadOnly: true })).items.map(({ text }) => text).filter((text) => text.startsWith('w-')).sort();
+  const inbox = async () =>
+    (await cy.call('ListInbox', { unreadOnly: true })).items
+      .map(({ text }) => text)
+      .filter((text) => text.startsWith('w-'))
+      .sort();
   const answers = await startNotifying(bot, cy, [await pushing.channel(cy), await pushing.channel()]);
   assert.deepEqual([await pushing.settle(cy), await inbox()], [[], []]);
   for (const answer of answers) await bot.call('StopStream', answer);
   await until('three pushes', () => cy.device.pushes.length >= 3); // that of settle() may overtake them
   assert.deepEqual((await pushing.settle(cy)).sort(), ['agent: w-direct', 'agent: w-mention @cy', 'agent: w-thread']);
   assert.deepEqual(await inbox(), ['w-mention @cy', 'w-thread']);
-  for (const { channelId, sequence } of answers) await bot.call('SendMessage', { channelId, kind: 'EDIT', targetSequence: sequence, payload: Buffer.from('@cy') });
+  for (const { channelId, sequence } of answers)
+    await bot.call('SendMessage', { channelId, kind: 'EDIT', targetSequence: sequence, payload: Buffer.from('@cy') });
   assert.deepEqual(await pushing.settle(cy), []);
 });
 
-test('Slack\'s pieces may split a reference, and tasks and blocks surround the text', async () => {
+test("Slack's pieces may split a reference, and tasks and blocks surround the text", async () => {
   const channelId = await pushing.channel();
   const { channel, ts: thread } = await bot.slack('chat.postMessage', { channel: channelId, text: '?' });
   const task = (status, details) => ({ type: 'task_update', id: 'a', title: 'Look', status, details });
-  const { ts } = await bot.slack('chat.startStream', { channel, thread_ts: thread, chunks: JSON.stringify([{ type: 'markdown_text', text: '**Hi** ' }, task('pending', '1')]) });
-  assert.deepEqual(await bot.slack('chat.appendStream', { channel, ts, markdown_text: '@channel <@' }), { ok: true, channel, ts });
+  const { ts } = await bot.slack('chat.startStream', {
+    channel,
+    thread_ts: thread,
+    chunks: JSON.stringify([{ type: 'markdown_text', text: '**Hi** ' }, task('pending', '1')]),
+  });
+  assert.deepEqual(await bot.slack('chat.appendStream', { channel, ts, markdown_text: '@channel <@' }), {
+    ok: true,
+    channel,
+    ts,
+  });
   const reply = async () => (await bot.slack('conversations.replies', { channel, ts: thread })).messages[1];
-  assert.equal((await bot.slack('chat.update', { channel, ts, attachments: [{ text: 'x' }] })).error, 'streaming_state_conflict');
+  assert.equal(
+    (await bot.slack('chat.update', { channel, ts, attachments: [{ text: 'x' }] })).error,
+    'streaming_state_conflict',
+  );
   const running = await reply();
   assert.deepEqual([running.text, running.streaming_state], ['**Hi** @channel <@', 'in_progress']);
   assert.equal((await bot.slack('chat.stopStream', { channel, ts, blocks: [{}] })).error, 'invalid_blocks');
   const metadata = { event_type: 'a', event_payload: { n: 1.5 } };
-  const { message } = await bot.slack('chat.stopStream', { channel, ts, markdown_text: `${slackId('U', 'ann')}>`, blocks: [{ type: 'divider' }], metadata,
-    chunks: [task('complete', '2'), { type: 'plan_update', title: 'Plan' }, { type: 'hologram' }] });
+  const { message } = await bot.slack('chat.stopStream', {
+    channel,
+    ts,
+    markdown_text: `${slackId('U', 'ann')}>`,
+    blocks: [{ type: 'divider' }],
+    metadata,
+    chunks: [task('complete', '2'), { type: 'plan_update', title: 'Plan' }, { type: 'hologram' }],
+  });
   assert.deepEqual(message, await reply());
-  assert.deepEqual([message.text, message.edited, message.metadata], [`**Hi** @channel <@${slackId('U', 'ann')}>`, undefined, metadata]);
-  assert.deepEqual(message.blocks.map(({ type }) => type), ['plan', 'markdown', 'divider']);
+  assert.deepEqual(
+    [message.text, message.edited, message.metadata],
+    [`**Hi** @channel <@${slackId('U', 'ann')}>`, undefined, metadata],
+  );
+  assert.deepEqual(
+    message.blocks.map(({ type }) => type),
+    ['plan', 'markdown', 'divider'],
+  );
   assert.match(JSON.stringify(message.blocks[0]), /"Plan".*"complete".*"1".*"2"/);
   const { mentioned } = (await history(channelId)).at(-1);
   assert.deepEqual([mentioned.userIds, mentioned.isEveryone], [['ann'], false]);
   // Agents fall back to chat.update on exactly this error (dust 25031, hermes-agent 93648).
-  for (const method of ['chat.appendStream', 'chat.stopStream']) assert.equal((await bot.slack(method, { channel, ts, markdown_text: 'x' })).error, 'message_not_in_streaming_state');
-  assert.equal((await bot.slack('chat.update', { channel, ts, text: 'Later' })).message.edited.user, slackId('U', 'agent'));
+  for (const method of ['chat.appendStream', 'chat.stopStream'])
+    assert.equal(
+      (await bot.slack(method, { channel, ts, markdown_text: 'x' })).error,
+      'message_not_in_streaming_state',
+    );
+  assert.equal(
+    (await bot.slack('chat.update', { channel, ts, text: 'Later' })).message.edited.user,
+    slackId('U', 'agent'),
+  );
 });
 
 // It starts without text, as the SDKs do for a short answer (vercel/chat 573).
@@ -174,17 +261,32 @@ test('20 kB in 200 pieces store at most 60 kB, and meet no limit of init', async
 });
 
 test('each new message to an assistant begins a thread, which has a status, a title and prompts', async (t) => {
-  const { channel: { channelId } } = await bob.call('OpenDirect', { userIds: ['agent'] });
-  assert.equal(await outcomeOf(bob.call('StartAssistantThread', { channelId })), 'FAILED_PRECONDITION NOT_AN_ASSISTANT');
+  const {
+    channel: { channelId },
+  } = await bob.call('OpenDirect', { userIds: ['agent'] });
+  assert.equal(
+    await outcomeOf(bob.call('StartAssistantThread', { channelId })),
+    'FAILED_PRECONDITION NOT_AN_ASSISTANT',
+  );
   await team.call(team.root, 'SetAppFeatures', { botId: 'agent', features: { isAssistant: true } });
   const socket = await SlackSocket.open(node, bot.token);
   t.after(() => socket.close());
-  for (let i = 0; i < 2; i += 1) assert.equal((await bob.call('StartAssistantThread', { channelId, clientMessageId: 'n' })).rootSequence, '1');
+  for (let i = 0; i < 2; i += 1)
+    assert.equal((await bob.call('StartAssistantThread', { channelId, clientMessageId: 'n' })).rootSequence, '1');
   await pushing.send(channelId, 'Why?', {}, bob.session);
   const { channel, ts, thread_ts } = (await socket.withText('message', 'Why?')).payload.event;
-  assert.deepEqual([socket.envelopes.map(kindOf), thread_ts], [['assistant_thread_started', 'assistant_thread_started', 'message'], ts]);
-  assert.deepEqual(socket.envelopes[1].payload.event.assistant_thread, { user_id: slackId('U', 'bob'), context: {}, channel_id: channel, thread_ts });
-  const set = async (method, args) => assert.deepEqual(await bot.slack(method, { channel_id: channel, thread_ts, ...args }), { ok: true });
+  assert.deepEqual(
+    [socket.envelopes.map(kindOf), thread_ts],
+    [['assistant_thread_started', 'assistant_thread_started', 'message'], ts],
+  );
+  assert.deepEqual(socket.envelopes[1].payload.event.assistant_thread, {
+    user_id: slackId('U', 'bob'),
+    context: {},
+    channel_id: channel,
+    thread_ts,
+  });
+  const set = async (method, args) =>
+    assert.deepEqual(await bot.slack(method, { channel_id: channel, thread_ts, ...args }), { ok: true });
   const get = (more) => bob.call('GetAssistantThreads', { channelId, rootSequences: [2, 0], ...more });
   const waiting = get({ afterVersion: (await get()).version, waitMs: 20000 });
   await set('assistant.threads.setStatus', { status: 'thinks', loading_messages: '["a b"]' });
@@ -201,23 +303,37 @@ test('each new message to an assistant begins a thread, which has a status, a ti
   assert.deepEqual([event.thread_ts, event.subtype], [thread_ts, undefined]);
   await bob.call('SendMessage', { channelId, kind: 'DELETE', targetSequence: 2 });
   await set('assistant.threads.setTitle', { title: 'Why?' });
-  assert.deepEqual((await get()).threads.map(({ rootSequence }) => rootSequence), ['0']);
+  assert.deepEqual(
+    (await get()).threads.map(({ rootSequence }) => rootSequence),
+    ['0'],
+  );
 
   // A context needs the person's access, not the bot's.
-  const [own, other] = await Promise.all(['bob', 'agent'].map(async (name) => (await byAnn('CreatePrivateChannel', { name, memberIds: [name] })).channel.channelId));
+  const [own, other] = await Promise.all(
+    ['bob', 'agent'].map(
+      async (name) => (await byAnn('CreatePrivateChannel', { name, memberIds: [name] })).channel.channelId,
+    ),
+  );
   for (const contextChannelId of [own, other]) await bob.call('StartAssistantThread', { channelId, contextChannelId });
   await pushing.send(channelId, 'New chat', { clientMessageId: `new-chat:${'0'.repeat(16)}:${other}` }, bob.session);
   await pushing.send(channelId, 'Typed', {}, bob.session);
   const typed = (await socket.withText('message', 'Typed')).payload.event;
   const contexts = socket.envelopes.flatMap(({ payload }) => payload.event.assistant_thread?.context ?? []).slice(2);
-  assert.deepEqual([contexts.map((context) => context.channel_id), typed.thread_ts], [[slackId('G', own), undefined, undefined, undefined], typed.ts]);
+  assert.deepEqual(
+    [contexts.map((context) => context.channel_id), typed.thread_ts],
+    [[slackId('G', own), undefined, undefined, undefined], typed.ts],
+  );
 });
 
 test('a caller has 32 waiting reads, and they check access when they wake', async (t) => {
-  const { channel: { channelId } } = await byAnn('CreatePrivateChannel', { name: 'Room', memberIds: ['bob', 'agent'] });
+  const {
+    channel: { channelId },
+  } = await byAnn('CreatePrivateChannel', { name: 'Room', memberIds: ['bob', 'agent'] });
   const [answer, ws] = [await bot.start(channelId, ['a']), await connect(t)];
   const cursors = [{ sequence: answer.sequence, offset: (await read(answer)).offset }];
-  const waits = Array.from({ length: 33 }, () => outcomeOf(callOn(ws, 'ReadStreams', { channelId, cursors, waitMs: 25000 })));
+  const waits = Array.from({ length: 33 }, () =>
+    outcomeOf(callOn(ws, 'ReadStreams', { channelId, cursors, waitMs: 25000 })),
+  );
   assert.equal(await Promise.race(waits), 'RESOURCE_EXHAUSTED OVERLOADED');
   await callOn(ws, 'ReadHistory', { channelId }); // they do not hold up the connection
   await byAnn('RemoveChannelMember', { channelId, userId: 'bob' });
@@ -232,9 +348,13 @@ test('whatever removes or replaces an answer leaves no piece', async () => {
     (channelId) => eraser.call('SendMessage', { channelId, kind: 'DELETE', targetSequence: 1 }),
     (channelId) => eraser.call('SendMessage', { channelId, kind: 'EDIT', targetSequence: 1 }),
     (channelId) => team.call(team.operator, 'PurgeChannel', { channelId, upToSequence: 1 }),
-    (channelId) => byAnn('UpdateChannel', { channelId, retention: { maxMessages: 1 } }).then(() => pushing.send(channelId, 'x')),
+    (channelId) =>
+      byAnn('UpdateChannel', { channelId, retention: { maxMessages: 1 } }).then(() => pushing.send(channelId, 'x')),
     (channelId) => byAnn('DeleteChannel', { channelId }),
-    () => team.call(team.root, 'SetDisabled', { userId: 'erased', isDisabled: true }).then(() => team.call(team.root, 'EraseUser', { userId: 'erased', eraseMessages: true })),
+    () =>
+      team
+        .call(team.root, 'SetDisabled', { userId: 'erased', isDisabled: true })
+        .then(() => team.call(team.root, 'EraseUser', { userId: 'erased', eraseMessages: true })),
   ]) {
     const answer = await eraser.start(await pushing.channel(), ['a', 'b']);
     await end(answer.channelId);
@@ -247,7 +367,8 @@ test('whatever removes or replaces an answer leaves no piece', async () => {
 test('a stream ends after five silent minutes, whatever has become of its bot or channel', async () => {
   const disabled = await addBot(team, 'disabled', ['person']);
   const answers = [];
-  for (const author of [bot, disabled, bot, bot]) answers.push(await author.start(await pushing.channel(), ['@channel ', '@ann']));
+  for (const author of [bot, disabled, bot, bot])
+    answers.push(await author.start(await pushing.channel(), ['@channel ', '@ann']));
   const [active, ...silent] = answers;
   const thread = { channelId: active.channelId, rootSequence: 1, status: { text: 'thinks' } };
   await bot.call('SetAssistantThread', thread);
@@ -258,12 +379,22 @@ test('a stream ends after five silent minutes, whatever has become of its bot or
   await byAnn('TrashChannel', trashed);
   setClock(node, 4 * 60000);
   const clock = await pushing.channel();
-  await until('the time', async () => await pushing.send(clock, 'x') && Number((await history(clock)).at(-1).timestampUnixMs) > Date.now() + 3 * 60000, { every: 200 });
+  await until(
+    'the time',
+    async () =>
+      (await pushing.send(clock, 'x')) &&
+      Number((await history(clock)).at(-1).timestampUnixMs) > Date.now() + 3 * 60000,
+    { every: 200 },
+  );
   await bot.call('AppendStream', active);
-  assert.ok(!(await bob.call('GetAssistantThreads', { channelId: active.channelId, rootSequences: [1] })).threads[0].status);
+  assert.ok(
+    !(await bob.call('GetAssistantThreads', { channelId: active.channelId, rootSequences: [1] })).threads[0].status,
+  );
   setClock(node, 6 * 60000);
   for (const { channelId } of silent) {
-    const end = await until('its end', async () => (await history(channelId)).find(({ isStreamEnd }) => isStreamEnd), { every: 200 });
+    const end = await until('its end', async () => (await history(channelId)).find(({ isStreamEnd }) => isStreamEnd), {
+      every: 200,
+    });
     assert.deepEqual([textOf(end), end.mentioned.userIds, end.mentioned.isEveryone], ['@channel @ann', ['ann'], false]);
   }
   await bot.call('StopStream', active);
@@ -277,7 +408,11 @@ test('a bot has 200 open streams, and a shutdown ends the reads that wait', asyn
   await bot.call('SendMessages', { messages: Array(200).fill({ channelId, isStreaming: true }) });
   assert.equal(await outcomeOf(bot.start(channelId, [''])), 'RESOURCE_EXHAUSTED TOO_MANY_STREAMS');
   const ws = await connect(t);
-  const [waiting, brief] = [25000, 1].map((waitMs) => outcomeOf(callOn(ws, 'ReadStreams', { channelId, cursors: [{ sequence: 1, offset: 1 }], waitMs })).catch(() => 'closed'));
+  const [waiting, brief] = [25000, 1].map((waitMs) =>
+    outcomeOf(callOn(ws, 'ReadStreams', { channelId, cursors: [{ sequence: 1, offset: 1 }], waitMs })).catch(
+      () => 'closed',
+    ),
+  );
   await brief;
   assert.equal((await team.cluster.stopNode(0)).code, 0);
   assert.match(await Promise.race([waiting, ws.closed.then(() => 'closed')]), /DRAINING|closed/);

@@ -27,13 +27,19 @@ let receiver;
 
 before(async () => {
   receiver = await HookReceiver.start();
-  team = await (await Team.create({ irc: true, extra: `mcp: {enabled: true}
+  team = await (
+    await Team.create({
+      irc: true,
+      extra: `mcp: {enabled: true}
 search: {enabled: true}
 files: {quota: 1MiB}
-webhooks: {allowed_hosts: ["${receiver.host}"]}`, auth: `    maker: {channels: {"*": [read, send, create]}, conversations: [create]}
+webhooks: {allowed_hosts: ["${receiver.host}"]}`,
+      auth: `    maker: {channels: {"*": [read, send, create]}, conversations: [create]}
     keeper: {channels: {"*": [read, send, create, manage, moderate]}, conversations: [manage]}
     part: {channels: {"list-b*": [manage], "list-d": [manage]}}
-    outsider: {channels: {"elsewhere": [read]}}` })).start();
+    outsider: {channels: {"elsewhere": [read]}}`,
+    })
+  ).start();
   users.root = team.root;
   for (const [who, role] of Object.entries(ROLES)) users[who] = await team.join(who, [role]);
   follower = team.cluster.nodes.find((node) => node !== team.cluster.knownLeader);
@@ -49,11 +55,18 @@ const trash = (who, channelId) => call(who, 'TrashChannel', { channelId });
 const restore = (who, channelId) => call(who, 'RestoreChannel', { channelId });
 const say = (who, channelId, text, more) => call(who, 'SendMessage', { channelId, payload: base64(text), ...more });
 const create = async (channelId, who = 'ann') => (await call(who, 'CreateChannel', { channelId })).channelId;
-const open = async (who, ...memberIds) => (await call(who, 'CreatePrivateChannel', { name: 'secret', memberIds })).channel.channelId;
+const open = async (who, ...memberIds) =>
+  (await call(who, 'CreatePrivateChannel', { name: 'secret', memberIds })).channel.channelId;
 const idsOf = ({ channels }) => channels.map((item) => (item.channel ?? item).channelId);
 const listed = async (who, request = {}) => idsOf(await call(who, 'ListTrash', request));
 const postText = async (path, text) =>
-  (await exchange(follower, path, { method: 'POST', headers: { 'content-type': 'application/json' }, body: JSON.stringify({ text }) })).status;
+  (
+    await exchange(follower, path, {
+      method: 'POST',
+      headers: { 'content-type': 'application/json' },
+      body: JSON.stringify({ text }),
+    })
+  ).status;
 const tokenOf = (who) => users[who].authorization.slice('Bearer '.length);
 
 async function stream(t, who, method, request, protocol = 'grpc') {
@@ -86,20 +99,43 @@ for (const [kind, make] of Object.entries(KINDS)) {
       threads: ofChannel((await call('bob', 'ListThreads', {})).threads),
       hits: (await call('bob', 'SearchMessages', { query: word })).hits,
     });
-    const contents = () => Promise.all(['ReadHistory', 'ListPins', 'ListChannelMembers'].map((method) => call('bob', method, { channelId })));
+    const contents = () =>
+      Promise.all(
+        ['ReadHistory', 'ListPins', 'ListChannelMembers'].map((method) => call('bob', method, { channelId })),
+      );
     await until('the index of follows', async () => !(await call('bob', 'ListThreads', {})).isPartial);
     const whole = await view();
     const wholeContents = await contents();
-    assert.deepEqual(Object.values(whole).map(({ length }) => length), [1, 1, 1, 1, 1, 1]);
+    assert.deepEqual(
+      Object.values(whole).map(({ length }) => length),
+      [1, 1, 1, 1, 1, 1],
+    );
 
     await trash('max', channelId);
     assert.deepEqual(Object.values(await view()).flat(), []);
     const requests = {
-      SendMessage: { payload: base64(word), ...first }, ReadHistory: {}, ReadRelated: { targetSequences: [1] }, ReadThread: { rootSequence: 1 },
-      GetThreads: { rootSequences: [1] }, FollowThread: { rootSequence: 1, isFollowed: true }, MarkRead: { sequence: 1 }, GetPresence: {},
-      SendSignal: { kind: 'typing' }, UpdateChannel: { name: 'other' }, SetTopic: { topic: 'other' }, ListPins: {}, SetPinned: { sequence: 1 },
-      JoinChannel: {}, LeaveChannel: {}, SetChannelSettings: {}, ArchiveChannel: { isArchived: true }, ListChannelMembers: {},
-      AddChannelMembers: { userIds: ['cy'] }, RemoveChannelMember: { userId: 'bob' }, SearchMessages: { query: word }, TrashChannel: {},
+      SendMessage: { payload: base64(word), ...first },
+      ReadHistory: {},
+      ReadRelated: { targetSequences: [1] },
+      ReadThread: { rootSequence: 1 },
+      GetThreads: { rootSequences: [1] },
+      FollowThread: { rootSequence: 1, isFollowed: true },
+      MarkRead: { sequence: 1 },
+      GetPresence: {},
+      SendSignal: { kind: 'typing' },
+      UpdateChannel: { name: 'other' },
+      SetTopic: { topic: 'other' },
+      ListPins: {},
+      SetPinned: { sequence: 1 },
+      JoinChannel: {},
+      LeaveChannel: {},
+      SetChannelSettings: {},
+      ArchiveChannel: { isArchived: true },
+      ListChannelMembers: {},
+      AddChannelMembers: { userIds: ['cy'] },
+      RemoveChannelMember: { userId: 'bob' },
+      SearchMessages: { query: word },
+      TrashChannel: {},
     };
     for (const [method, request] of Object.entries(requests)) {
       assert.equal(await outcomeOf(call('ann', method, { channelId, ...request })), ABSENT, method);
@@ -118,7 +154,11 @@ for (const [kind, make] of Object.entries(KINDS)) {
     const channelId = await make('watched');
     await say('ann', channelId, 'hello', { mentioned: { userIds: ['bob', 'cy'] } });
     const watchAll = async () => {
-      const requests = [['bob', {}], ['bob', { joinedOnly: true, badgesOnly: true }], ['cy', { joinedOnly: true }]];
+      const requests = [
+        ['bob', {}],
+        ['bob', { joinedOnly: true, badgesOnly: true }],
+        ['cy', { joinedOnly: true }],
+      ];
       const opened = await Promise.all(requests.map(([who, request]) => stream(t, who, 'WatchChannels', request)));
       await Promise.all(opened.map((watcher) => watcher.complete()));
       return opened;
@@ -127,7 +167,9 @@ for (const [kind, make] of Object.entries(KINDS)) {
     const early = await watchAll();
     const counts = early.map(countOf);
     const losses = [1, 1, kind === 'public' ? 1 : 0]; // cy has not joined
-    const subscriptions = await Promise.all(['grpc', 'ws'].map((protocol) => stream(t, 'bob', 'Subscribe', { channelId }, protocol)));
+    const subscriptions = await Promise.all(
+      ['grpc', 'ws'].map((protocol) => stream(t, 'bob', 'Subscribe', { channelId }, protocol)),
+    );
     await Promise.all(subscriptions.map((one) => one.until('the message', () => one.messages.length > 0)));
     const irc = new IrcClient(follower.irc);
     t.after(() => irc.close());
@@ -136,23 +178,45 @@ for (const [kind, make] of Object.entries(KINDS)) {
     await irc.seen(new RegExp(` JOIN .*${channelId}`));
 
     await trash('ann', channelId);
-    assert.deepEqual(await Promise.all(subscriptions.map((one) => one.ended())), Array(2).fill('NOT_FOUND CHANNEL_DELETED'));
+    assert.deepEqual(
+      await Promise.all(subscriptions.map((one) => one.ended())),
+      Array(2).fill('NOT_FOUND CHANNEL_DELETED'),
+    );
     await irc.seen(new RegExp(` (KICK|PART) #${channelId}`));
-    await Promise.all(early.map((watcher, i) => watcher.until(`the loss at ${i}`,
-      () => !watcher.list.has(channelId) && countOf(watcher) === counts[i] - losses[i])));
+    await Promise.all(
+      early.map((watcher, i) =>
+        watcher.until(
+          `the loss at ${i}`,
+          () => !watcher.list.has(channelId) && countOf(watcher) === counts[i] - losses[i],
+        ),
+      ),
+    );
     const late = await watchAll();
-    assert.deepEqual(late.map((watcher) => watcher.changes.some((change) => change.channel.channelId === channelId)), [false, false, false]);
+    assert.deepEqual(
+      late.map((watcher) => watcher.changes.some((change) => change.channel.channelId === channelId)),
+      [false, false, false],
+    );
 
     await restore('ann', channelId);
-    await Promise.all([...early, ...late].map((watcher, i) => watcher.until(`the return at ${i}`,
-      () => watcher.list.has(channelId) === (i % 3 !== 2) && countOf(watcher) === counts[i % 3])));
+    await Promise.all(
+      [...early, ...late].map((watcher, i) =>
+        watcher.until(
+          `the return at ${i}`,
+          () => watcher.list.has(channelId) === (i % 3 !== 2) && countOf(watcher) === counts[i % 3],
+        ),
+      ),
+    );
   });
 
   test(`nobody stays present in a ${kind} channel, or hears of who is there after its restore`, async (t) => {
     const channelId = await make('present');
     const enter = (who) => stream(t, who, 'Subscribe', { channelId, presence: true, userId: who }, 'ws');
-    const arePresent = (...userIds) => until(`[${userIds}] to be present`, async () => (await Promise.all(team.cluster.nodes.map(
-      (node) => team.grpc(node, users.ann, 'GetPresence', { channelId })))).every((list) => `${list.userIds}` === `${userIds}`));
+    const arePresent = (...userIds) =>
+      until(`[${userIds}] to be present`, async () =>
+        (
+          await Promise.all(team.cluster.nodes.map((node) => team.grpc(node, users.ann, 'GetPresence', { channelId })))
+        ).every((list) => `${list.userIds}` === `${userIds}`),
+      );
     const early = await enter('bob');
     await arePresent('bob');
     await trash('ann', channelId);
@@ -171,8 +235,10 @@ for (const [kind, make] of Object.entries(KINDS)) {
     const channelId = await make('unhooked');
     const made = [];
     for (const name of ['gone', 'kept']) {
-      made.push(await call(who, 'CreateIncomingHook', { channelId, name }),
-        await call(who, 'CreateOutgoingHook', { channelId, name, url: `${receiver.origin}/${kind}-${name}` }));
+      made.push(
+        await call(who, 'CreateIncomingHook', { channelId, name }),
+        await call(who, 'CreateOutgoingHook', { channelId, name, url: `${receiver.origin}/${kind}-${name}` }),
+      );
     }
     const ids = made.map((one) => (one.hook ?? one).hookId);
     await say(who, channelId, 'before');
@@ -183,7 +249,10 @@ for (const [kind, make] of Object.entries(KINDS)) {
       await call('root', 'DeleteHook', { hookId });
     }
     await restore(who, channelId);
-    assert.deepEqual((await call(who, 'ListHooks', { channelId })).hooks.map(({ hookId }) => hookId), ids.slice(2).sort());
+    assert.deepEqual(
+      (await call(who, 'ListHooks', { channelId })).hooks.map(({ hookId }) => hookId),
+      ids.slice(2).sort(),
+    );
     assert.deepEqual([await postText(made[0].path, 'refused'), await postText(made[2].path, 'posted')], [404, 200]);
     await say(who, channelId, 'after');
     await receiver.received(`/${kind}-kept`, 2);
@@ -191,18 +260,29 @@ for (const [kind, make] of Object.entries(KINDS)) {
 
     await trash(who, channelId);
     await call(who, 'DeleteChannel', { channelId });
-    assert.deepEqual([await postText(made[2].path, 'refused'), (await call('root', 'ListHooks', { creatorId: who })).hooks], [404, []]);
+    assert.deepEqual(
+      [await postText(made[2].path, 'refused'), (await call('root', 'ListHooks', { creatorId: who })).hooks],
+      [404, []],
+    );
   });
 }
 
 test('a creator trashes only what nobody else has written in, and cannot undo a holder of manage', async () => {
   const channelId = await create('rules');
   await say('ann', channelId, 'mine');
-  assert.deepEqual([await outcome('bob', 'TrashChannel', channelId), await outcome('otto', 'TrashChannel', channelId)], [FORBIDDEN, ABSENT]);
+  assert.deepEqual(
+    [await outcome('bob', 'TrashChannel', channelId), await outcome('otto', 'TrashChannel', channelId)],
+    [FORBIDDEN, ABSENT],
+  );
   await trash('ann', channelId);
-  assert.deepEqual([await outcome('bob', 'RestoreChannel', channelId), await outcome('otto', 'RestoreChannel', channelId)], [ABSENT, ABSENT]);
-  assert.deepEqual([await outcome('bob', 'CreateChannel', channelId), await outcome('otto', 'CreateChannel', channelId)],
-    ['ALREADY_EXISTS CHANNEL_IN_TRASH', await outcome('otto', 'CreateChannel', 'never')]);
+  assert.deepEqual(
+    [await outcome('bob', 'RestoreChannel', channelId), await outcome('otto', 'RestoreChannel', channelId)],
+    [ABSENT, ABSENT],
+  );
+  assert.deepEqual(
+    [await outcome('bob', 'CreateChannel', channelId), await outcome('otto', 'CreateChannel', channelId)],
+    ['ALREADY_EXISTS CHANNEL_IN_TRASH', await outcome('otto', 'CreateChannel', 'never')],
+  );
   await restore('ann', channelId);
   await restore('ann', channelId);
   await say('bob', channelId, 'mine too');
@@ -219,8 +299,13 @@ test('a creator trashes only what nobody else has written in, and cannot undo a 
   assert.equal((await call('bob', 'CreateChannel', { channelId })).created, true);
   assert.equal(await outcome('max', 'TrashChannel', ''), 'INVALID_ARGUMENT INVALID_FIELD');
   const { events } = await call('root', 'ListAdminEvents', {});
-  assert.deepEqual(events.filter(({ target }) => target === channelId).slice(-2).map(({ actorId, method }) => `${actorId} ${method}`),
-    ['ann RestoreChannel', 'ann TrashChannel']);
+  assert.deepEqual(
+    events
+      .filter(({ target }) => target === channelId)
+      .slice(-2)
+      .map(({ actorId, method }) => `${actorId} ${method}`),
+    ['ann RestoreChannel', 'ann TrashChannel'],
+  );
 });
 
 test('a private channel in the trash is unknown to outsiders, and lists page past it', async () => {
@@ -231,7 +316,12 @@ test('a private channel in the trash is unknown to outsiders, and lists page pas
     assert.equal(await outcome('bob', method, ids[0]), await outcome('bob', method, `pv${'0'.repeat(32)}`), method);
   }
   assert.equal(await outcome('bob', 'CreateChannel', ids[0]), await outcome('bob', 'CreateChannel', ids[3]));
-  assert.deepEqual(await Promise.all(['cy', 'max', 'pat', 'bob'].map((who) => listed(who))), [ids.slice(0, 3), ids.slice(0, 3), [], []]);
+  assert.deepEqual(await Promise.all(['cy', 'max', 'pat', 'bob'].map((who) => listed(who))), [
+    ids.slice(0, 3),
+    ids.slice(0, 3),
+    [],
+    [],
+  ]);
   const page = await call('cy', 'ListChannels', { prefix: 'pv', limit: 1 });
   assert.deepEqual([idsOf(page), page.hasMore], [[ids[3]], false]);
   const direct = (await call('cy', 'OpenDirect', { userIds: ['bob'] })).channel.channelId;
@@ -248,17 +338,29 @@ test('ListTrash pages through what each caller could restore', async () => {
   const secret = await open('ann');
   const begun = Date.now();
   await trash('ann', secret);
-  const expected = { ann: [...own, secret], bob: ['list-d'], max: [...own, secret, 'list-d'], pat: [...long, 'list-d'], otto: [] };
+  const expected = {
+    ann: [...own, secret],
+    bob: ['list-d'],
+    max: [...own, secret, 'list-d'],
+    pat: [...long, 'list-d'],
+    otto: [],
+  };
   for (const [who, ids] of Object.entries(expected)) {
     const pages = [];
-    do pages.push(await call(who, 'ListTrash', { limit: 1, afterChannelId: pages.length > 0 ? idsOf(pages.at(-1))[0] : '' }));
+    do
+      pages.push(
+        await call(who, 'ListTrash', { limit: 1, afterChannelId: pages.length > 0 ? idsOf(pages.at(-1))[0] : '' }),
+      );
     while (pages.at(-1).hasMore);
     assert.deepEqual([pages.flatMap(idsOf), await listed(who)], [ids.sort(), ids], who);
   }
   const [item] = (await call('ann', 'ListTrash', { afterChannelId: 'pv', limit: 1 })).channels;
   assert.deepEqual([item.trashedBy, item.channel.name], ['ann', 'secret']);
   assert.ok(Math.abs(Number(item.deleteUnixMs) - begun - 30 * DAY_MS) < 60000);
-  assert.equal(await outcomeOf(call('ann', 'ListTrash', { afterChannelId: 'x'.repeat(257) })), 'INVALID_ARGUMENT INVALID_FIELD');
+  assert.equal(
+    await outcomeOf(call('ann', 'ListTrash', { afterChannelId: 'x'.repeat(257) })),
+    'INVALID_ARGUMENT INVALID_FIELD',
+  );
   for (const channelId of expected.max) await call('max', 'DeleteChannel', { channelId });
 });
 
@@ -281,7 +383,10 @@ test('hooks pause, and lose or repeat nothing after a restore', async () => {
   assert.deepEqual([hooks.map(({ isPaused }) => isPaused), receiver.at('/out').length], [[true, true], 1]);
   await restore('max', channelId);
   assert.equal(await postText(path, 'three'), 200);
-  assert.deepEqual((await receiver.received('/out', 3)).map(({ json }) => /"sequence":"(\d+)"/.exec(JSON.stringify(json))[1]), ['1', '2', '3']);
+  assert.deepEqual(
+    (await receiver.received('/out', 3)).map(({ json }) => /"sequence":"(\d+)"/.exec(JSON.stringify(json))[1]),
+    ['1', '2', '3'],
+  );
 });
 
 test('an erasure goes on in the trash, and the next owner can restore', async () => {
@@ -292,14 +397,20 @@ test('an erasure goes on in the trash, and the next owner can restore', async ()
     await trash('eve', channelId);
   }
   await call('root', 'SetDisabled', { userId: 'eve', isDisabled: true });
-  await until('the end of the erasure', async () => !(await call('root', 'EraseUser', { userId: 'eve', eraseMessages: true })).isErasing);
+  await until(
+    'the end of the erasure',
+    async () => !(await call('root', 'EraseUser', { userId: 'eve', eraseMessages: true })).isErasing,
+  );
   assert.deepEqual([await listed('bob'), await listed('max')], [[shared], [shared, square]]);
   await restore('bob', shared);
   assert.equal((await restore('max', square)).channel.joinedCount, 0);
   for (const channelId of [shared, square]) {
     assert.equal((await call('bob', 'ReadHistory', { channelId })).messages[0].isDeleted, true);
   }
-  assert.deepEqual((await call('bob', 'ListChannelMembers', { channelId: shared })).members.map(({ userId }) => userId), ['bob']);
+  assert.deepEqual(
+    (await call('bob', 'ListChannelMembers', { channelId: shared })).members.map(({ userId }) => userId),
+    ['bob'],
+  );
 });
 
 test('an import skips a channel in the trash', async () => {
@@ -318,20 +429,44 @@ test('an import skips a channel in the trash', async () => {
 });
 
 test('raftogramctl trashes, lists and restores, and on a terminal asks before it deletes', async () => {
-  const flags = ['-addr', follower.grpc, '-timeout', '40s', '-token-file', saveSecret(team.cluster.dir, 'max.token', tokenOf('max'))];
+  const flags = [
+    '-addr',
+    follower.grpc,
+    '-timeout',
+    '40s',
+    '-token-file',
+    saveSecret(team.cluster.dir, 'max.token', tokenOf('max')),
+  ];
   const run = async (...args) => (await ctl([...flags, 'channel', ...args])).stdout;
-  const type = async (reply, ...args) => JSON.parse((await promisify(execFile)('python3', [join(ROOT, 'tests/integration/lib/terminal.py'),
-    JSON.stringify([['(yes/no)', `${reply}\n`]]), join(BUILD, 'raftogramctl'), ...flags, 'channel', ...args])).stdout);
+  const type = async (reply, ...args) =>
+    JSON.parse(
+      (
+        await promisify(execFile)('python3', [
+          join(ROOT, 'tests/integration/lib/terminal.py'),
+          JSON.stringify([['(yes/no)', `${reply}\n`]]),
+          join(BUILD, 'raftogramctl'),
+          ...flags,
+          'channel',
+          ...args,
+        ])
+      ).stdout,
+    );
   const channelId = await create('by-ctl');
   await say('ann', channelId, 'text');
   await call('max', 'SetChannelDefault', { channelId, isDefault: true });
-  assert.match(await run('trash', channelId), /by-ctl is in the trash.*\nIt is no longer a default channel, also after a restore/);
+  assert.match(
+    await run('trash', channelId),
+    /by-ctl is in the trash.*\nIt is no longer a default channel, also after a restore/,
+  );
   await run('restore', channelId);
   assert.match(await run('trash', channelId), /^by-ctl is in the trash.*\n$/);
   assert.match(await run('trashed'), /^by-ctl +1 +max +20\d\d-/m);
   assert.deepEqual(idsOf(JSON.parse(await run('trashed', '-o', 'json'))), [channelId]);
   assert.match(await run('restore', channelId), /by-ctl is restored/);
-  for (const args of [['delete', channelId], ['purge', channelId, 'all']]) {
+  for (const args of [
+    ['delete', channelId],
+    ['purge', channelId, 'all'],
+  ]) {
     const { screen, code } = await type('no', ...args);
     assert.deepEqual([/channel trash/.test(screen), code], [true, 1]);
   }
@@ -341,7 +476,10 @@ test('raftogramctl trashes, lists and restores, and on a terminal asks before it
 });
 
 test('with onlyFromTrash, DeleteChannel spares a channel that was restored', async () => {
-  for (const [method, request] of [['CreateChannel', { channelId: 'spared' }], ['CreatePrivateChannel', { name: 'spared' }]]) {
+  for (const [method, request] of [
+    ['CreateChannel', { channelId: 'spared' }],
+    ['CreatePrivateChannel', { name: 'spared' }],
+  ]) {
     const { channel, channelId = channel.channelId } = await call('ann', method, request);
     const erase = () => outcomeOf(call('max', 'DeleteChannel', { channelId, onlyFromTrash: true }));
     await trash('ann', channelId);

@@ -27,7 +27,11 @@ export const CALLERS = {
   gue: { about: 'guest member, with the roles of an admin', roles: ADMIN_ROLES, isGuest: true },
   gow: { about: 'creator or owner who has become a guest', roles: ['person'], isGuest: true, isCreator: true },
   man: { about: 'member with `manage` on channels', roles: ['person', 'manage'] },
-  adm: { about: 'every permission on channels and cluster: [users], no member', roles: ['channel-admin'], isOutside: true },
+  adm: {
+    about: 'every permission on channels and cluster: [users], no member',
+    roles: ['channel-admin'],
+    isOutside: true,
+  },
   cmm: { about: 'member with conversations: [manage]', roles: ['person', 'private-manage'] },
   cmo: { about: 'only conversations: [manage], no member', roles: ['private-manage'], isOutside: true },
   acc: { about: 'only conversations: [access], no member', roles: ['private-access'], isOutside: true },
@@ -37,7 +41,12 @@ export const CALLERS = {
   mg: { about: 'member with only manage', roles: ['manage'], isLimited: true },
   md: { about: 'member with only moderate', roles: ['moderate'], isLimited: true },
   smd: { about: 'member with only send and moderate', roles: ['send', 'moderate'], isLimited: true },
-  cr: { about: 'creator or owner with create, but neither read nor send', roles: ['create'], isLimited: true, isCreator: true },
+  cr: {
+    about: 'creator or owner with create, but neither read nor send',
+    roles: ['create'],
+    isLimited: true,
+    isCreator: true,
+  },
   ex: { about: 'creator or owner who has lost create', roles: ['no-create'], isLimited: true, isCreator: true },
   off: { about: 'no login (auth.mode: off)', isAnonymous: true },
 };
@@ -57,7 +66,9 @@ export class Session {
     if (session.isApp) await team.call(team.root, 'SetCommands', { botId: id, commands: [{ name: id }] });
     if (!session.isAnonymous) await team.call(team.root, 'CreateUser', { userId: session.otherId, roles: ['person'] });
     session.call = await session.connect(session.headers);
-    session.byCreator = session.isCreator ? session.call : await session.connect(await session.createBot(session.creatorId, ['person']));
+    session.byCreator = session.isCreator
+      ? session.call
+      : await session.connect(await session.createBot(session.creatorId, ['person']));
     return session;
   }
 
@@ -72,7 +83,8 @@ export class Session {
   // Makes the caller an ordinary person while they are set up as a channel's creator or member.
   async setOrdinary(isOrdinary) {
     if (this.isGuest && this.isCreator) await this.byAdmin('SetGuest', { userId: this.id, isGuest: !isOrdinary });
-    else if (this.isLimited) await this.byAdmin('SetRoles', { userId: this.id, roles: isOrdinary ? ['person'] : this.roles });
+    else if (this.isLimited)
+      await this.byAdmin('SetRoles', { userId: this.id, roles: isOrdinary ? ['person'] : this.roles });
     else return;
     if (isOrdinary) await this.byAdmin('ListChannels', { limit: 1 }); // the follower catches up
   }
@@ -84,5 +96,7 @@ export class Session {
     return (method, request) => callOn(ws, method, request);
   }
 
-  close() { for (const socket of this.sockets) socket.terminate(); }
+  close() {
+    for (const socket of this.sockets) socket.terminate();
+  }
 }

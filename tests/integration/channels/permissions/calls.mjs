@@ -11,13 +11,18 @@ export const NO_EFFECT = 'OK, but nothing changed, the mention was dropped, or t
 const payload = base64('x');
 const everyone = base64('@channel x');
 const reply = ({ root }) => ({ targetSequence: root, inThread: true });
-const asOther = (field, more) => (channel, { otherId }) => ({ [field]: otherId, ...more });
+const asOther =
+  (field, more) =>
+  (channel, { otherId }) => ({ [field]: otherId, ...more });
 
 // A row's `run(session, channel, method)` resolves to false if the call succeeded without an effect. `fields` are those
 // of the request besides the channel's id, or a function of the channel and the session.
 const call = (fields, hasEffect) => ({
   async run(session, channel, method) {
-    const response = await session.call(method, { channelId: channel.channelId, ...typeof fields === 'function' ? fields(channel, session) : fields });
+    const response = await session.call(method, {
+      channelId: channel.channelId,
+      ...(typeof fields === 'function' ? fields(channel, session) : fields),
+    });
     return hasEffect?.(session, channel, response);
   },
 });
@@ -40,20 +45,33 @@ const change = (fields, undo) =>
   });
 
 // Sends share a channel, because one more message in a busy one changes no rule.
-const send = (fields, hasEffect) => busy(call((channel, session) => ({ payload, authorId: session.id, ...fields?.(channel, session) }), hasEffect));
+const send = (fields, hasEffect) =>
+  busy(call((channel, session) => ({ payload, authorId: session.id, ...fields?.(channel, session) }), hasEffect));
 
 // Without accounts, no decision is stored and the text counts.
-const mention = (fields) => send((channel) => ({ payload: everyone, ...fields?.(channel) }), async ({ byAdmin }, { channelId }, { sequence }) => {
-  const [{ mentioned }] = (await byAdmin('ReadHistory', { channelId, afterSequence: sequence - 1, limit: 1 })).messages;
-  return !mentioned || mentioned.isEveryone === true;
-});
+const mention = (fields) =>
+  send(
+    (channel) => ({ payload: everyone, ...fields?.(channel) }),
+    async ({ byAdmin }, { channelId }, { sequence }) => {
+      const [{ mentioned }] = (await byAdmin('ReadHistory', { channelId, afterSequence: sequence - 1, limit: 1 }))
+        .messages;
+      return !mentioned || mentioned.isEveryone === true;
+    },
+  );
 
-const reading = (fields) => (channel, { id }) => ({ readerId: id, ...fields?.(channel) });
+const reading =
+  (fields) =>
+  (channel, { id }) => ({ readerId: id, ...fields?.(channel) });
 const justBefore = (channelId) => ({ afterChannelId: channelId.slice(0, -1), limit: 1 });
 
 async function publish({ team, node, headers, id }, { channelId }) {
-  const stream = await openStream(team, 'grpc', node, headers, 'Publish', { frame: 1, messages: [{ channelId, payload, authorId: id }] });
-  await new Promise((done) => { stream.call.once('data', done).once('error', done); });
+  const stream = await openStream(team, 'grpc', node, headers, 'Publish', {
+    frame: 1,
+    messages: [{ channelId, payload, authorId: id }],
+  });
+  await new Promise((done) => {
+    stream.call.once('data', done).once('error', done);
+  });
   if (stream.refusal) throw stream.refusal;
   stream.call.end();
 }
@@ -71,12 +89,25 @@ async function downloadFile({ node, headers }, { fileId }) {
 // Each name starts with the method. Rows with the same `contents` are adjacent, which saves channels.
 export const CALLS = {
   ListChannels: custom(async (session, { channelId }) => Boolean(await findChannel(session.call, channelId))),
-  'ListChannels isManager': custom(async (session, { channelId }) => Boolean((await findChannel(session.call, channelId))?.isManager)),
-  ListTrash: custom(async (session, { channelId }) => (await session.call('ListTrash', justBefore(channelId))).channels[0]?.channel.channelId === channelId),
-  ListUnread: custom(async (session, { channelId }) => (await session.call('ListUnread', { readerId: session.id, ...justBefore(channelId) })).rows[0]?.channelId === channelId),
+  'ListChannels isManager': custom(async (session, { channelId }) =>
+    Boolean((await findChannel(session.call, channelId))?.isManager),
+  ),
+  ListTrash: custom(
+    async (session, { channelId }) =>
+      (await session.call('ListTrash', justBefore(channelId))).channels[0]?.channel.channelId === channelId,
+  ),
+  ListUnread: custom(
+    async (session, { channelId }) =>
+      (await session.call('ListUnread', { readerId: session.id, ...justBefore(channelId) })).rows[0]?.channelId ===
+      channelId,
+  ),
   ReadHistory: call(),
-  'ReadHistory first message': call({}, (session, { first }, { messages }) => messages.some(({ sequence }) => sequence === first)),
-  Subscribe: call({ liveOnly: true }, (session, channel, { subscription }) => session.call('Unsubscribe', { subscription })),
+  'ReadHistory first message': call({}, (session, { first }, { messages }) =>
+    messages.some(({ sequence }) => sequence === first),
+  ),
+  Subscribe: call({ liveOnly: true }, (session, channel, { subscription }) =>
+    session.call('Unsubscribe', { subscription }),
+  ),
   ReadRelated: call(({ root }) => ({ targetSequences: [root] })),
   ReadReplies: call(({ root }) => ({ targetSequences: [root] })),
   ReadThread: call(({ root }) => ({ rootSequence: root })),
@@ -91,7 +122,10 @@ export const CALLS = {
   UseElement: call(({ root }) => ({ sequence: root, blockId: 'b', actionId: 'unknown', clientMessageId: 'element' })),
   PressButton: call(({ root }) => ({ sequence: root, actionId: 'unknown' })),
   ScheduleMessage: custom(async (session, { channelId }) => {
-    const { scheduled } = await session.call('ScheduleMessage', { message: { channelId, payload }, sendUnixMs: Date.now() + 3600000 });
+    const { scheduled } = await session.call('ScheduleMessage', {
+      message: { channelId, payload },
+      sendUnixMs: Date.now() + 3600000,
+    });
     await session.call('CancelScheduled', { scheduledId: scheduled.scheduledId });
   }),
   GetInteraction: call(({ root }) => ({ sequence: root })),
@@ -104,17 +138,27 @@ export const CALLS = {
   SetAssistantThread: call(({ root }) => ({ rootSequence: root })),
   GetAssistantThreads: call(({ root }) => ({ rootSequences: [root] })),
   FindChannelName: call({}, (session, channel, response) => Boolean(response.channel)),
-  'FindChannelName first time': call(({ first }) => ({ sequence: first }), (session, channel, { unixMs }) => unixMs > 0),
+  'FindChannelName first time': call(
+    ({ first }) => ({ sequence: first }),
+    (session, channel, { unixMs }) => unixMs > 0,
+  ),
   // Only an admin can free the name for the next channel.
-  BindChannelName: call({ name: 'bound' }, ({ byAdmin, id }) => byAdmin('BindChannelName', { name: 'bound', botId: id })),
+  BindChannelName: call({ name: 'bound' }, ({ byAdmin, id }) =>
+    byAdmin('BindChannelName', { name: 'bound', botId: id }),
+  ),
   DiscardUpload: call(({ fileId }) => ({ fileId })),
   UploadFile: custom(uploadFile),
   FindImported: call({ sourceKeys: ['x'] }),
-  'CreateInvite guest': custom((session, { channelId }) => session.call('CreateInvite', { isGuest: true, channelIds: [channelId] })),
+  'CreateInvite guest': custom((session, { channelId }) =>
+    session.call('CreateInvite', { isGuest: true, channelIds: [channelId] }),
+  ),
   // No host is allowed, so HOST_NOT_ALLOWED means that the caller has passed the access check.
   CreateOutgoingHook: call((channel, { node }) => ({ name: 'x', url: `http://${node.http}/` })),
   CreateIncomingHook: call({ name: 'x' }, ({ byAdmin }, channel, { hookId }) => byAdmin('DeleteHook', { hookId })),
-  SetPinned: call(({ root }) => ({ sequence: root, isPinned: true }), (session, { channelId, root }) => session.call('SetPinned', { channelId, sequence: root })),
+  SetPinned: call(
+    ({ root }) => ({ sequence: root, isPinned: true }),
+    (session, { channelId, root }) => session.call('SetPinned', { channelId, sequence: root }),
+  ),
   SetTopic: change({ topic: 'New' }, () => ['SetTopic']),
   CreateChannel: change({ name: 'Old' }),
   'UpdateChannel name': change({ name: 'New' }, () => ['UpdateChannel', { name: 'Old' }]),
@@ -129,7 +173,10 @@ export const CALLS = {
   'AddChannelMembers other': change({ userIds: ['newcomer'] }, () => ['RemoveChannelMember', { userId: 'newcomer' }]),
   'AddChannelMembers self': change((channel, { id }) => ({ userIds: [id] })),
   'AddChannelMembers guest': change({ userIds: ['visitor'] }, () => ['RemoveChannelMember', { userId: 'visitor' }]),
-  'RemoveChannelMember other': change(asOther('userId'), ({ otherId }) => ['AddChannelMembers', { userIds: [otherId] }]),
+  'RemoveChannelMember other': change(asOther('userId'), ({ otherId }) => [
+    'AddChannelMembers',
+    { userIds: [otherId] },
+  ]),
   'RemoveChannelMember self': change((channel, { id }) => ({ userId: id })),
   JoinChannel: change(reading()),
   LeaveChannel: change(reading()),
@@ -140,7 +187,13 @@ export const CALLS = {
   DeleteChannel: spoiling(call()),
   ImportMessages: spoiling(call({ messages: [{ sourceKey: 'x', authorId: 'visitor', payload, timestampUnixMs: 1 }] })),
   DownloadFile: { run: downloadFile, contents: 'file' },
-  'FindChannelName file': { ...call(({ fileId }) => ({ fileId }), (session, channel, response) => Boolean(response.channel)), contents: 'file' },
+  'FindChannelName file': {
+    ...call(
+      ({ fileId }) => ({ fileId }),
+      (session, channel, response) => Boolean(response.channel),
+    ),
+    contents: 'file',
+  },
   'SendMessage post': send(),
   'SendMessage reply': send(reply),
   'SendMessage alsoInChannel': send((channel) => ({ ...reply(channel), alsoInChannel: true })),
@@ -149,7 +202,11 @@ export const CALLS = {
   'SendMessage @channel edit': mention(({ own }) => ({ kind: 'EDIT', targetSequence: own })),
   'SendMessage reaction': send(({ root }) => ({ kind: 'REACTION', targetSequence: root })),
   'SendMessage as other': send(asOther('authorId')),
-  SendMessages: busy(custom((session, { channelId }) => session.call('SendMessages', { messages: [{ channelId, payload, authorId: session.id }] }))),
+  SendMessages: busy(
+    custom((session, { channelId }) =>
+      session.call('SendMessages', { messages: [{ channelId, payload, authorId: session.id }] }),
+    ),
+  ),
   Publish: busy(custom(publish)),
   "SendMessage edit other's": send(({ others }) => ({ kind: 'EDIT', targetSequence: others })),
   // No later row uses the two messages or the hook that these delete.

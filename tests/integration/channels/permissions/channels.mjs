@@ -3,7 +3,12 @@ import { randomBytes } from 'node:crypto';
 import { base64 } from '../../lib/conversations.mjs';
 import { upload } from '../../lib/files.mjs';
 
-const RESTRICTED = { posting: 'RESTRICTED', replying: 'RESTRICTED', mentioningEveryone: 'RESTRICTED', curating: 'RESTRICTED' };
+const RESTRICTED = {
+  posting: 'RESTRICTED',
+  replying: 'RESTRICTED',
+  mentioningEveryone: 'RESTRICTED',
+  curating: 'RESTRICTED',
+};
 const ARCHIVE = ['ArchiveChannel', { isArchived: true }];
 
 // `policy` is set before the messages are sent, and `last` is called after them: by the creator, unless `isByAdmin`.
@@ -49,18 +54,28 @@ const SOME_CALLERS = {
 };
 
 // The names and kinds of the channels in which a caller is tried. Private channels need logins.
-export const kindsOf = (session) => Object.entries(KINDS).filter(([name, kind]) =>
-  !(session.isAnonymous && kind.isPrivate) && (SOME_CALLERS[name]?.split(' ').includes(session.name) ?? true));
+export const kindsOf = (session) =>
+  Object.entries(KINDS).filter(
+    ([name, kind]) =>
+      !(session.isAnonymous && kind.isPrivate) && (SOME_CALLERS[name]?.split(' ').includes(session.name) ?? true),
+  );
 
-export const findChannel = async (call, channelId, more) => (await call('ListChannels', { prefix: channelId, ...more })).channels[0];
+export const findChannel = async (call, channelId, more) =>
+  (await call('ListChannels', { prefix: channelId, ...more })).channels[0];
 
 // The Channel that an admin gets, without what each new message changes.
-export const readState = async ({ byAdmin }, { channelId }) => ({ ...await findChannel(byAdmin, channelId), lastSequence: 0, lastUnixMs: 0, storedBytes: 0 });
+export const readState = async ({ byAdmin }, { channelId }) => ({
+  ...(await findChannel(byAdmin, channelId)),
+  lastSequence: 0,
+  lastUnixMs: 0,
+  storedBytes: 0,
+});
 
 async function create({ byCreator, isLate }, kind, userIds) {
   const id = `${kind.prefix ?? 'c'}${randomBytes(16).toString('hex')}`;
   if (kind.isDirect) return (await byCreator('OpenDirect', { userIds })).channel;
-  if (kind.isPrivate) return (await byCreator('CreatePrivateChannel', { name: 'Old', history: isLate ? 'SINCE_JOIN' : 'ALL' })).channel;
+  if (kind.isPrivate)
+    return (await byCreator('CreatePrivateChannel', { name: 'Old', history: isLate ? 'SINCE_JOIN' : 'ALL' })).channel;
   return byCreator('CreateChannel', { channelId: id, name: 'Old' });
 }
 
@@ -68,11 +83,17 @@ async function create({ byCreator, isLate }, kind, userIds) {
 async function fill(session, kind, channel) {
   const { byAdmin, node, adminHeaders: headers } = session;
   const { channelId } = channel;
-  if (channel.contents === 'file') channel.hookId = (await byAdmin('CreateIncomingHook', { channelId, name: 'x' })).hookId;
+  if (channel.contents === 'file')
+    channel.hookId = (await byAdmin('CreateIncomingHook', { channelId, name: 'x' })).hookId;
   if (kind.needsOneWriter) return;
   if (channel.contents === 'file') channel.fileId = (await upload(node, channelId, 'x', { headers })).fileId;
-  const messages = [{ authorId: session.otherId, fileIds: channel.contents === 'file' ? [channel.fileId] : [] }, { authorId: session.id }];
-  const { results } = await byAdmin('SendMessages', { messages: messages.map((more) => ({ channelId, payload: base64('x'), ...more })) });
+  const messages = [
+    { authorId: session.otherId, fileIds: channel.contents === 'file' ? [channel.fileId] : [] },
+    { authorId: session.id },
+  ];
+  const { results } = await byAdmin('SendMessages', {
+    messages: messages.map((more) => ({ channelId, payload: base64('x'), ...more })),
+  });
   [channel.others, channel.own] = results.map(({ sequence }) => sequence);
 }
 
@@ -84,13 +105,25 @@ export async function makeChannel(session, kind, contents) {
   const { channelId } = await create(session, kind, userIds);
   // A follower that does not have the channel yet takes such an id for a private one.
   if (kind.prefix) await findChannel(byAdmin, channelId);
-  const say = async () => (await byCreator('SendMessage', { channelId, payload: base64('x'), authorId: session.creatorId })).sequence;
-  const early = session.isLate && await say();
+  const say = async () =>
+    (await byCreator('SendMessage', { channelId, payload: base64('x'), authorId: session.creatorId })).sequence;
+  const early = session.isLate && (await say());
   if (!kind.isDirect) await byAdmin('AddChannelMembers', { channelId, userIds });
   const root = await say();
-  const channel = { channelId, currentId: channelId, contents, root, first: early || root, others: root, own: root, fileId: '0'.repeat(32), hookId: '0'.repeat(32) };
+  const channel = {
+    channelId,
+    currentId: channelId,
+    contents,
+    root,
+    first: early || root,
+    others: root,
+    own: root,
+    fileId: '0'.repeat(32),
+    hookId: '0'.repeat(32),
+  };
   const change = (method, request) => (kind.isByAdmin ? byAdmin : byCreator)(method, { channelId, ...request });
-  if (kind.policy) await change('SetChannelPolicy', { policy: { ...kind.policy, posterIds: session.isPoster ? [id] : [] } });
+  if (kind.policy)
+    await change('SetChannelPolicy', { policy: { ...kind.policy, posterIds: session.isPoster ? [id] : [] } });
   if (contents) await fill(session, kind, channel);
   if (kind.last) await change(...kind.last);
   if (kind.isMoved) channel.currentId = (await change('MakeChannelPrivate', { memberIds: userIds })).channel.channelId;

@@ -26,8 +26,11 @@ export async function compareListed(session, column) {
     const { channelId } = await makeChannel(session, kind);
     const { permissions = [] } = await findChannel(session.call, channelId, { withPermissions: true });
     await session.byAdmin('DeleteChannel', { channelId });
-    const expected = NAMES.filter(([, ...calls]) => calls.some((call) => column[name][call] === OK)).map(([permission]) => permission);
-    if (`${permissions.sort()}` !== `${expected.sort()}`) lines.push(`${name}, by ${session.id}: [${permissions}]; took effect: [${expected}]`);
+    const expected = NAMES.filter(([, ...calls]) => calls.some((call) => column[name][call] === OK)).map(
+      ([permission]) => permission,
+    );
+    if (`${permissions.sort()}` !== `${expected.sort()}`)
+      lines.push(`${name}, by ${session.id}: [${permissions}]; took effect: [${expected}]`);
   }
   return lines;
 }

@@ -43,7 +43,8 @@ async function runCalls(session, kind) {
   let channel;
   // Deleting keeps the session below the quotas. The call itself may have deleted the channel.
   async function discard() {
-    for (const channelId of new Set(channel && [channel.channelId, channel.currentId])) await outcomeOf(session.byAdmin('DeleteChannel', { channelId }));
+    for (const channelId of new Set(channel && [channel.channelId, channel.currentId]))
+      await outcomeOf(session.byAdmin('DeleteChannel', { channelId }));
     channel = undefined;
   }
   for (const [name, { run, contents, spoils }] of Object.entries(CALLS)) {
@@ -52,7 +53,8 @@ async function runCalls(session, kind) {
     channel ??= await makeChannel(session, kind, contents);
     outcomes[name] = await run(session, channel, methodOf(name)).then(
       (hasEffect) => (hasEffect === false ? NO_EFFECT : OK),
-      (error) => (error instanceof Refusal ? error.outcome : Promise.reject(error)));
+      (error) => (error instanceof Refusal ? error.outcome : Promise.reject(error)),
+    );
     if (channel.isSpoiled || (spoils && outcomes[name] === OK)) await discard();
   }
   await discard();
@@ -63,7 +65,9 @@ async function runCalls(session, kind) {
 export async function runColumn(session) {
   const column = {};
   for (const [name, kind] of kindsOf(session)) {
-    column[name] = await runCalls(session, kind).catch((cause) => Promise.reject(new Error(`${session.id}, ${name}: ${cause.message}`, { cause })));
+    column[name] = await runCalls(session, kind).catch((cause) =>
+      Promise.reject(new Error(`${session.id}, ${name}: ${cause.message}`, { cause })),
+    );
   }
   return column;
 }
@@ -71,7 +75,8 @@ export async function runColumn(session) {
 // `columns` has the result of runColumn() for each caller.
 export function format(columns) {
   const callers = Object.keys(CALLERS);
-  const line = (kind, call, cells) => `${kind.padEnd(19)}${call.padEnd(28)}${cells.map((cell) => cell.padEnd(3)).join(' ')}`.trimEnd();
+  const line = (kind, call, cells) =>
+    `${kind.padEnd(19)}${call.padEnd(28)}${cells.map((cell) => cell.padEnd(3)).join(' ')}`.trimEnd();
   const cell = (outcome = NOT_TRIED) => CODES[outcome] ?? outcome.replace(' ', ':');
   return [
     '# Written by permissions.test.mjs with RAFTOGRAM_RECORD=1. "busy": others than the creator have written.',
@@ -82,7 +87,13 @@ export function format(columns) {
     ...Object.keys(KINDS).flatMap((kind) => [
       '',
       line('#', '', callers),
-      ...Object.keys(CALLS).map((call) => line(kind, call, callers.map((caller) => cell(columns[caller][kind]?.[call])))),
+      ...Object.keys(CALLS).map((call) =>
+        line(
+          kind,
+          call,
+          callers.map((caller) => cell(columns[caller][kind]?.[call])),
+        ),
+      ),
     ]),
     '',
   ].join('\n');
@@ -91,15 +102,23 @@ export function format(columns) {
 function parse(text) {
   const callers = Object.keys(CALLERS);
   const outcomes = new Map(Object.entries(CODES).map(([outcome, code]) => [code, outcome]));
-  return new Map(text.split('\n').filter((line) => /^\w/.test(line)).flatMap((line) => {
-    const words = line.split(/ +/);
-    return words.splice(-callers.length).map((code, i) => [`${words.join(' ')}, by ${callers[i]}`, outcomes.get(code) ?? code]);
-  }));
+  return new Map(
+    text
+      .split('\n')
+      .filter((line) => /^\w/.test(line))
+      .flatMap((line) => {
+        const words = line.split(/ +/);
+        return words
+          .splice(-callers.length)
+          .map((code, i) => [`${words.join(' ')}, by ${callers[i]}`, outcomes.get(code) ?? code]);
+      }),
+  );
 }
 
 // Returns a line for each cell in which two texts differ.
 export function compare(actualText, recordedText) {
   const [actual, recorded] = [actualText, recordedText].map(parse);
-  return [...new Set([...actual.keys(), ...recorded.keys()])].filter((key) => actual.get(key) !== recorded.get(key))
+  return [...new Set([...actual.keys(), ...recorded.keys()])]
+    .filter((key) => actual.get(key) !== recorded.get(key))
     .map((key) => `${key}: ${actual.get(key)}; recorded: ${recorded.get(key)}`);
 }

@@ -5,8 +5,12 @@ const app = new App({ token: process.env.SLACK_BOT_TOKEN, appToken: process.env.
 
 app.event('app_mention', async ({ event, client, say }) => {
   if (event.text.endsWith('upload')) {
-    await client.filesUploadV2({ channel_id: event.channel, filename: 'report.txt', initial_comment: 'the report',
-      file: Buffer.from('a=1&b=2\r\n'.repeat(150000)) });
+    await client.filesUploadV2({
+      channel_id: event.channel,
+      filename: 'report.txt',
+      initial_comment: 'the report',
+      file: Buffer.from('a=1&b=2\r\n'.repeat(150000)),
+    });
   } else if (event.text.endsWith('history')) {
     const pages = [];
     for await (const page of client.paginate('conversations.history', { channel: event.channel, limit: 2 })) {
@@ -20,10 +24,19 @@ app.event('app_mention', async ({ event, client, say }) => {
 
 app.command('/js', async ({ command, ack, respond }) => {
   await ack(`working on ${command.text}`);
-  await respond({ response_type: 'in_channel', text: 'ship it?', blocks: [
-    { type: 'section', text: { type: 'mrkdwn', text: 'ship it?' } },
-    { type: 'actions', elements: [{ type: 'button', action_id: 'ship', value: command.text, text: { type: 'plain_text', text: 'Ship' } }] },
-  ] });
+  await respond({
+    response_type: 'in_channel',
+    text: 'ship it?',
+    blocks: [
+      { type: 'section', text: { type: 'mrkdwn', text: 'ship it?' } },
+      {
+        type: 'actions',
+        elements: [
+          { type: 'button', action_id: 'ship', value: command.text, text: { type: 'plain_text', text: 'Ship' } },
+        ],
+      },
+    ],
+  });
 });
 
 app.action('ship', async ({ action, body, ack, client, respond }) => {
