@@ -51,13 +51,6 @@ void accounts_list_roles(const struct auth_rules *rules, uint64_t bits, struct b
     }
 }
 
-bool accounts_may_extend(const struct dispatch *dispatch)
-{
-    struct node_status status;
-    node_get_status(dispatch->node, &status);
-    return status.usable_format >= COMMAND_ATTENTION_FORMAT;
-}
-
 bool accounts_is_email(struct bytes email)
 {
     const char *text = email.data;
@@ -93,19 +86,19 @@ static void forget_form(struct normal_form *form)
     }
 }
 
-int accounts_hash_password(struct dispatch *dispatch, struct bytes password,
-                           char hash[AUTH_HASH_BYTES_MAX])
+int accounts_hash_password(struct bytes password, char hash[AUTH_HASH_BYTES_MAX])
 {
     struct normal_form form;
     int rc = normalize(password, &form);
     if (rc == 0) {
-        rc = auth_hash_password(accounts_may_extend(dispatch) ? form.text : password, hash);
+        rc = auth_hash_password(form.text, hash);
     }
     forget_form(&form);
     return rc;
 }
 
-/* How long a failure takes depends only on what was typed. */
+/* A stored hash may be that of the password as it was typed, from before passwords were normalized.
+ * How long a failure takes depends only on what was typed. */
 static int check_forms(const char *hash, struct bytes password)
 {
     struct normal_form form;

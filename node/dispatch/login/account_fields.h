@@ -19,15 +19,11 @@ void accounts_list_reserved(const struct auth_rules *rules, struct bytes id, str
 void accounts_fold(struct bytes text, size_t size_max, struct buf *out);
 /* Appends the names of the roles as a list. */
 void accounts_list_roles(const struct auth_rules *rules, uint64_t bits, struct buf *out);
-/* True if every voter is known to understand an extended change, and so normalizes passwords. */
-bool accounts_may_extend(const struct dispatch *dispatch);
 /* True for an address that an account can have. */
 bool accounts_is_email(struct bytes email);
 
-/* Hashes a new password, in Unicode's form NFKC. While an older member compares only what is typed,
- * it is hashed as it is typed. On the password thread. Errors: ERR_NOMEM. */
-int accounts_hash_password(struct dispatch *dispatch, struct bytes password,
-                           char hash[AUTH_HASH_BYTES_MAX]);
+/* Hashes a new password, in Unicode's form NFKC. On the password thread. Errors: ERR_NOMEM. */
+int accounts_hash_password(struct bytes password, char hash[AUTH_HASH_BYTES_MAX]);
 /* Checks an account's password, as it is typed and in that form, and copies the hash that it
  * matched. Takes as long for an unknown user. On the password thread. Errors: ERR_ACCESS,
  * ERR_NOMEM, those of the store. */

@@ -87,23 +87,6 @@ static void offer_email(struct dispatch *dispatch, struct enrolment *enrolment)
                    (int)email.size, email.size > 0 ? (const char *)email.data : "");
 }
 
-/* While a member is too old, logins go on without the address. Only one that could create a second
- * account for its person has to wait for the upgrade. */
-static bool needs_extension(struct dispatch *dispatch, const struct account_change *change)
-{
-    bool may_find_account = change->previous.size > 0 ||
-                            (change->email.size > 0 && (change->options & ACCOUNT_WITH_CLAIM) != 0);
-    if (accounts_may_extend(dispatch)) {
-        return may_find_account || change->email.size > 0;
-    }
-    struct buf memory = {0};
-    struct account account;
-    bool is_needed = may_find_account &&
-                     chat_find_external(dispatch->chat, change->proof.data, &memory, &account) != 0;
-    buf_finish(&memory);
-    return is_needed;
-}
-
 /* Returns false if the person is a newcomer who is refused. */
 static bool encode(struct dispatch *dispatch, const struct auth_rules *rules,
                    const struct enrolment *enrolment, struct buf *out)
@@ -147,7 +130,8 @@ static bool encode(struct dispatch *dispatch, const struct auth_rules *rules,
         change.email = find_unverified_email(enrolment);
         change.options |= ACCOUNT_WITH_UNVERIFIED_EMAIL;
     }
-    change.is_extended = enrolment->ticket.size > 0 || needs_extension(dispatch, &change);
+    change.is_extended =
+        enrolment->ticket.size > 0 || change.previous.size > 0 || change.email.size > 0;
     change.options = change.is_extended ? change.options : 0;
     account_change_append_command(&change, out);
     const bool is_admitted = !chat_refuses_newcomer(dispatch->chat, &change);

@@ -140,8 +140,7 @@ static bool verify_password(struct account_work *task, const char *password)
 
 static bool hash_password(struct account_work *task, const char *password)
 {
-    if (accounts_hash_password(task->work->dispatch, bytes_of_text(password), task->password) !=
-        0) {
+    if (accounts_hash_password(bytes_of_text(password), task->password) != 0) {
         work_finish_with_error(task->work, ERR_NOMEM);
         return false;
     }

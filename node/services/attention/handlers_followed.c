@@ -103,14 +103,6 @@ static int fill_page(struct followed_page *page, const struct inbox_position *af
     return rc == ERR_FULL ? 0 : rc;
 }
 
-/* A new cluster finalizes at its first follow, so until then nothing is missing. */
-static bool is_before_first_follow(const struct dispatch *dispatch)
-{
-    struct node_status node;
-    node_get_status(dispatch->node, &node);
-    return node.may_fence && !chat_has_seen_follow(dispatch->chat);
-}
-
 static void respond(struct work *work, struct followed_page *page)
 {
     struct page_token token = page->has_more ? page_token_of(&page->end) : (struct page_token){0};
@@ -118,7 +110,7 @@ static void respond(struct work *work, struct followed_page *page)
     response.n_threads = page->count;
     response.threads = page->list;
     response.next_page_token = token.text;
-    response.is_partial = page->all.is_partial && !is_before_first_follow(work->dispatch);
+    response.is_partial = page->all.is_partial;
     dispatch_finish_work(work, &response.base);
 }
 

@@ -2,29 +2,12 @@
 #include "dispatch/subscriptions/channel_rows.h"
 #include "services/attention/attend.h"
 
-#include <string.h>
-
-/* Only the id of an account can be found again later. So a cluster that may finalize by itself does
- * so with the first join of anybody else. */
-static bool is_first_to_index(const struct work *work, const char *reader_id)
-{
-    const struct principal *caller = work->call->caller.principal;
-    if (caller != NULL && caller->standing.has_account && strcmp(reader_id, caller->subject) == 0) {
-        return false;
-    }
-    struct node_status node;
-    node_get_status(work->dispatch->node, &node);
-    return node.may_fence;
-}
-
 static bool join_prepare(struct work *work)
 {
     const Raftogram__V1__JoinChannelRequest *request = (const void *)work->call->request;
     work->request.may_repeat = true;
-    return attend_prepare(
-        work, request->channel_id, request->reader_id,
-        (struct command){.operation = ATTENTION_JOIN,
-                         .is_indexed = is_first_to_index(work, request->reader_id)});
+    return attend_prepare(work, request->channel_id, request->reader_id,
+                          (struct command){.operation = ATTENTION_JOIN});
 }
 
 static bool leave_prepare(struct work *work)

@@ -12,7 +12,6 @@ bool bucket_call_prepare(struct work *work, const char *page_token)
         return work_refuse_field(work, "INVALID_FIELD", "page_token is not that of a response");
     }
     work->request.kind = NODE_REQUEST_READ;
-    work->request.needed_format = COMMAND_ATTENTION_FORMAT;
     return true;
 }
 

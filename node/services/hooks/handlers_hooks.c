@@ -635,8 +635,6 @@ static bool list_prepare(struct work *work)
     const struct principal *caller = work->call->caller.principal;
     const char *fault = dispatch_channel_id_fault(request->channel_id);
     work->request.kind = NODE_REQUEST_READ;
-    /* An older member would ignore the field, and list everybody's hooks. */
-    work->request.needed_format = request->creator_id[0] != '\0' ? COMMAND_SHARES_FORMAT : 0;
     if (request->channel_id[0] == '\0' && request->creator_id[0] != '\0') {
         work->is_privileged = caller != NULL && strcmp(request->creator_id, caller->subject) != 0;
         work->further_right = work->is_privileged ? AUTH_USERS : 0;

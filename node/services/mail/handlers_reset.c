@@ -212,7 +212,6 @@ static bool request_prepare(struct work *work)
     call->begin_ns = clock_monotonic_ns(clock_system());
     work_keep(work, call, free);
     work->request.kind = NODE_REQUEST_READ;
-    work->request.needed_format = COMMAND_TEAM_FORMAT;
     /* Not with the command, whose refusal would show that the account exists. */
     work->request.lifetime_ms = MAIL_RESET_TTL_MS;
     return (login_of(work).size > 0 && login_of(work).size <= ACCOUNT_EMAIL_BYTES_MAX) ||

@@ -2,7 +2,6 @@
 #include "services/notifications/missed_sender.h"
 
 #include "base/errors.h"
-#include "base/log.h"
 #include "base/random.h"
 #include "chat/notifications/notifications.h"
 #include "chat/records/record_queries.h"
@@ -80,19 +79,6 @@ static void end(void *context)
     set_bell(&sender->term, NULL);
 }
 
-/* The first position has the new format, though nobody has called anything new. */
-static void announce_format(const struct missed_sender *sender)
-{
-    struct node_status node;
-    node_get_status(sender->term.dispatch->node, &node);
-    if (node.used_format < COMMAND_TEAM_FORMAT && !node.may_fence) {
-        log_info("notifications",
-                 "mail is on: as soon as all voters know its format, the upgrade is final and "
-                 "cannot be rolled back",
-                 LOG_STR("event", "mail_ends_rollback"), LOG_U64("format", COMMAND_TEAM_FORMAT));
-    }
-}
-
 /* Without a position mail has been off, and has come on since the last poll, at `polled_ms`. If
  * that is 0, it has started this thread a moment ago. */
 static void resume(struct missed_sender *sender, uint64_t polled_ms, uint64_t now_ns)
@@ -104,7 +90,6 @@ static void resume(struct missed_sender *sender, uint64_t polled_ms, uint64_t no
         sender->scan = (struct missed_scan){.after_ms = is_new ? off_ms : sender->reported_ms};
         sender->pass_ns = now_ns + MIN(sender->term.options.delay_ns, TAKEOVER_MAX_NS);
         sender->is_unreported = is_new;
-        announce_format(sender);
     }
 }
 
