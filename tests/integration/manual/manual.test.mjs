@@ -54,33 +54,6 @@ function deadLinks(root, pages = pagesOf(root)) {
   return links.filter((link) => !resolves(link)).map(({ page, text }) => `${relative(root, page)}: ${text}`);
 }
 
-// What earlier releases print or ship in their configurations, units, alert rules and OpenAPI documents: the paths
-// below docs/, each with the sections that they quote. Copies of those outlive an upgrade, so a pointer page stays.
-const OLD_PATHS = {
-  'authentication.md': [],
-  'certificates.md': ['When an order fails'],
-  'clients/mcp.md': [],
-  'configuration.md': [],
-  'durability.md': [],
-  'files.md': [],
-  'http-api.md': [],
-  'identity-providers.md': [],
-  'install.md': [],
-  'irc.md': [],
-  'metrics.md': [],
-  'operating.md': ['Without a quorum'],
-  'people.md': [],
-  'private-channels.md': [],
-  'push.md': [],
-  'replicas.md': [],
-  'search.md': [],
-  'security.md': ['Rotation'],
-  'webhooks.md': [],
-};
-const pointerPages = Object.keys(OLD_PATHS)
-  .map((path) => join(ROOT, 'docs', path))
-  .sort();
-
 describe('the pages', () => {
   test('have no dead links or anchors', () => {
     const readmes = ['bench', 'clients', 'examples', 'tests'].flatMap((folder) =>
@@ -100,27 +73,12 @@ describe('the pages', () => {
     }
   });
 
-  test('can all be reached from the README, except the pointers at old paths', () => {
+  test('can all be reached from the README', () => {
     const reached = new Set([join(ROOT, 'README.md')]);
     for (const page of reached) {
       for (const { target } of linksOf(page)) if (target.endsWith('.md') && existsSync(target)) reached.add(target);
     }
-    assert.deepEqual(
-      filesBelow(join(ROOT, 'docs'), /\.md$/)
-        .filter((page) => !reached.has(page))
-        .sort(),
-      pointerPages,
-    );
-  });
-
-  test('can be found from the paths and sections that earlier releases name', () => {
-    for (const [path, sections] of Object.entries(OLD_PATHS)) {
-      const links = linksOf(join(ROOT, 'docs', path));
-      assert.ok(links.length > 0, `docs/${path} points nowhere`);
-      const missing = sections.filter((heading) => !links.some(({ anchor }) => anchor === anchorOf(heading)));
-      assert.deepEqual(missing, [], `docs/${path}`);
-    }
-    assert.ok(existsSync(join(ROOT, 'docs/design/chaos.md')), '`./do help` of earlier releases names it');
+    assertNone(filesBelow(join(ROOT, 'docs'), /\.md$/).filter((page) => !reached.has(page)));
   });
 
   test('exist wherever the code, a man page or an alert points to one', () => {
