@@ -47,7 +47,7 @@ function(flatten stage)
   foreach(script IN LISTS scripts)
     get_filename_component(folder ${stage}/${script} DIRECTORY)
     file(READ ${stage}/${script} text)
-    string(REGEX REPLACE "onDemand[(]([^\n]*isOptional)" "onDemand (\\1" text "${text}") # these stay apart
+    string(REGEX REPLACE "onDemand[(]([^;]*isOptional)" "onDemand (\\1" text "${text}") # these stay apart
     set(action "onDemand[(][(][)] => import[(]'[a-z_./]*/([a-z_]+)[.]js'[)]")
     collect(joined "${action}" "${text}" ${folder})
     file(RELATIVE_PATH path ${folder} ${stage}/lib/parts.js)

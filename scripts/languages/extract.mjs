@@ -10,7 +10,7 @@ const ORIGIN = {
   description: 'Never shown. Say in English who or what has translated this file.',
   other: 'Extracted from the sources.',
 };
-const JS_TEXT = String.raw`'((?:[^'\\\n]|\\.)*)'`;
+const JS_TEXT = String.raw`('(?:[^'\\\n]|\\.)*'|"(?:[^"\\\n]|\\.)*")`;
 const JS_CALL = new RegExp(String.raw`(?<![\w$])t(?:n(?:Parts)?\(\s*${JS_TEXT},|(?:Parts)?\()\s*${JS_TEXT}`, 'g');
 const C_TEXT = String.raw`((?:"(?:[^"\\]|\\.)*"\s*)+)`;
 const C_CALL = new RegExp(String.raw`\b(?:NN_\(\s*${C_TEXT},|N_\()\s*${C_TEXT}`, 'g');
@@ -20,11 +20,14 @@ const HTML_TEXT = />([^<]+)<| (?:aria-label|title|placeholder)="([^"]+)"/g;
 const inCalls = (source, call, toJson) =>
   [...source.matchAll(call)].map(([, one, other]) => [JSON.parse(toJson(other)), one && JSON.parse(toJson(one))]);
 
+/** @type {(literal: string) => string} */
+const withDoubleQuotes = (literal) =>
+  literal.startsWith('"') ? literal : `"${literal.slice(1, -1).replaceAll("\\'", "'").replaceAll('"', '\\"')}"`;
+
 /** @type {(path: string, source: string) => Found[]} */
 function textsOf(path, source) {
   if (path.endsWith('.c')) return inCalls(source, C_CALL, (literal) => literal.replace(/"\s+"/g, ''));
-  if (path.endsWith('.js'))
-    return inCalls(source, JS_CALL, (literal) => `"${literal.replaceAll("\\'", "'").replaceAll('"', '\\"')}"`);
+  if (path.endsWith('.js')) return inCalls(source, JS_CALL, withDoubleQuotes);
   const body = source.slice(source.indexOf('<body')).replace(/<noscript>.*/, '');
   return [...body.matchAll(HTML_TEXT)]
     .map(([, text, value]) => (text ?? value).trim())

@@ -179,7 +179,7 @@ export function channelsTab(admin, show) {
     });
     if (permits(channel, 'read')) head.element.append(open);
     show([head.element, ...managingSections(admin, channel, { redraw: showChannel, finish })]);
-    /** @type {HTMLElement | null} */ (document.getElementById(focusId)?.querySelector('button') ?? head).focus();
+    (document.getElementById(focusId)?.querySelector('button') ?? head).focus();
   };
   /** @param {Channel} channel */
   const rowOf = (channel) => {

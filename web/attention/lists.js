@@ -168,8 +168,8 @@ const shownDirects = new WeakMap();
 /** @type {(attention: Attention, cache: Cache, channelId: string) => Promise<Item & {isStale: boolean}>} */
 async function directItem({ parts: { client, channels } }, cache, channelId) {
   const { unread, lastSequence } = channels.get(channelId);
-  const { value, isStale } = cache.get(channelId, channels.stateOf([channelId]), `direct ${lastSequence}`, async () => {
-    // not translated: a key
+  const key = `direct ${lastSequence}`; // not translated: a key
+  const { value, isStale } = cache.get(channelId, channels.stateOf([channelId]), key, async () => {
     const { messages } = await new History(client, channelId)
       .before(lastSequence + 1, DIRECT_ROWS)
       .catch(() => ({ messages: [] }));

@@ -100,8 +100,7 @@ export class Details {
   }
 
   /** @param {TabName} first */
-  open(first = 'About') {
-    // not translated: an id
+  open(first = 'About' /* not translated: an id */) {
     return withPanel(({ openPanel }) => {
       this.close();
       if (this.channel) this.#panel = openPanel(this, this.channel, first);

@@ -47,14 +47,14 @@ function creationForm(client, channelId, onCreated) {
   );
   const name = input(
     'hook-name',
-    { required: '', autocomplete: 'off', placeholder: 'Alertmanager', dir: 'auto' },
+    { required: '', autocomplete: 'off', placeholder: 'Alertmanager', dir: 'auto' }, // not translated: a product
     { bytesMax: NAME_BYTES_MAX },
-  ); // not translated: a product
+  );
   const url = input(
     'hook-url',
-    { type: 'url', required: '', autocomplete: 'off', placeholder: 'https://', dir: 'ltr' },
+    { type: 'url', required: '', autocomplete: 'off', placeholder: 'https://', dir: 'ltr' }, // not translated: a URL
     { bytesMax: URL_BYTES_MAX },
-  ); // not translated: a URL
+  );
   const urlField = field(t('Receiver’s URL'), url, t('it gets all new messages of this channel'));
   const offerUrl = () => {
     url.disabled = kind.value === 'INCOMING';

@@ -66,8 +66,8 @@ function metadataItems(meta) {
     const { reader, version } = open([box], 'infe');
     const id = reader.number(version === 3 ? 4 : 2);
     const type = textAt(reader.take(6), 2, 4);
-    if (['Exif', 'mime', 'uri '].includes(type))
-      types.set(id, type); // not translated: item types
+    const isMetadata = ['Exif', 'mime', 'uri '].includes(type); // not translated: item types
+    if (isMetadata) types.set(id, type);
     else if (!PICTURES.test(type)) throw new RangeError('an unknown item');
   }
   return types;

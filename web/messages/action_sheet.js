@@ -76,10 +76,10 @@ export function chooseAction({ element, thread }, view, photo) {
             { class: 'sheet-pair' },
             button({ verb: 'Save' }, { class: 'sheet-item' }, icon('down'), t('Save photo')), // not translated: `verb` is a code
             canSharePhoto(photo)
-              ? button({ verb: 'Share' }, { class: 'sheet-item' }, icon('share'), t('Share photo'))
+              ? button({ verb: 'Share' }, { class: 'sheet-item' }, icon('share'), t('Share photo')) // not translated: `verb` is a code
               : null,
           )
-        : null, // not translated: `verb` is a code
+        : null,
       ...[...offered].map(([action, label]) =>
         partners.has(action)
           ? make('div', { class: 'sheet-pair' }, partners.get(action), item(action, label))

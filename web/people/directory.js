@@ -34,10 +34,7 @@ const OWN_WORDS = new Set(
     'here',
     'all',
     'everyone',
-    'Somebody',
-    'You',
-    'Notes to self',
-    'Reminder', // not translated: reserved in every language
+    ...['Somebody', 'You', 'Notes to self', 'Reminder'], // not translated: reserved in every language
     t('Somebody'),
     t('You'),
     t('Notes to self'),

@@ -62,14 +62,13 @@ const RULES = [
   ],
   // Google Docs puts a nested list beside its item.
   [
-    'ul ol',
+    'ul ol', // not translated: tags
     (content, node) => onOwnLines(node.parentElement.matches('ul, ol') ? content.replace(/^(?=.)/gm, '    ') : content),
-  ], // not translated: tags
+  ],
   ['li', item],
   [
-    'td th caption',
+    'td th caption', // not translated: tags
     (content, node) => {
-      // not translated: tags
       cellMarkup.set(node, content.replaceAll(BLANK_LINE, ''));
       return '';
     },

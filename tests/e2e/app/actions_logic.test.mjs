@@ -110,7 +110,9 @@ test('every write of the web UI is queued, held, or made in the background', () 
   const reads = /const READS = .*?\]/s.exec(read('raftogram.js'))[0];
   const methods = readdirSync(new URL('../../../web', import.meta.url), { recursive: true })
     .filter((path) => path.endsWith('.js'))
-    .flatMap((path) => [...read(path).matchAll(/(?:call\(|\(client, )'([A-Z][a-z]\w+)'/g)].map(([, method]) => method));
+    .flatMap((path) =>
+      [...read(path).matchAll(/(?:call\(|\(\s*client,)\s*'([A-Z][a-z]\w+)'/g)].map(([, method]) => method),
+    );
   const queued =
     'FollowThread JoinChannel LeaveChannel MarkRead OpenDirect SetChannelSettings SetNotifications SetPinned SetPreference SetStatus SetTopic';
   const background = 'DiscardUpload GetPushKey Logout OpenHome RegisterPush RenewSession SendSignal UnregisterPush';

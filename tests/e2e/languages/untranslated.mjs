@@ -10,7 +10,7 @@ const TEXTS_OF = new Map([
   ['tn', 2],
   ['tnParts', 2],
 ]);
-const EXEMPT = /\/\/ .*not translated: \S/;
+const EXEMPT = /\/[/*] .*not translated: \S/;
 const SHOWN_KEY = /^(aria-?([lL]abel|[dD]escription)|title|placeholder|alt|label|textContent|innerText|submit)$/;
 const CODE_KEY =
   /^(class|className|look|rel|style|autocomplete|aria-(describedby|labelledby|keyshortcuts)|rootMargin|authorization|d|viewBox)$/;
@@ -58,7 +58,7 @@ function useOf(node, key, index, use) {
 
 function problemOfCall({ arguments: all }, count) {
   const texts = all.slice(0, count);
-  if (!texts.every(({ raw }) => raw?.startsWith("'"))) return 'the text must be one literal in single quotes';
+  if (!texts.every(({ raw }) => /^['"]/.test(raw))) return 'the text must be one literal in quotes';
   const values = all[count === 2 ? 3 : 1] ?? { properties: [] };
   if (!values.properties?.every(({ key }) => key)) return '';
   const given = values.properties.map(({ key }) => nameOf(key));
