@@ -11,7 +11,7 @@ import { SMALL_PHONE, walkScreens } from './screens.mjs';
 
 const WEB = new URL('../../../web/', import.meta.url);
 const DECLARATION =
-  /(?:<dialog id="|openDialog\('|(?:make\('dialog', |(?:openTabbedDialog|askAndDo|openForm)\()\{\s*id: '|new Panel\(\{\s*name: ')([\w-]+)/g;
+  /(?:<dialog id="|openDialog\(\s*'|(?:make\(\s*'dialog',|(?:openTabbedDialog|askAndDo|openForm)\()\s*\{\s*id: '|new Panel\(\s*\{\s*name: ')([\w-]+)/g;
 // Debian's fallback, DejaVu Sans, is far wider than any phone's font.
 const needsFont = () =>
   needs(existsSync('/usr/share/fonts/truetype/noto/NotoSans-Regular.ttf'), 'fonts-noto-core is missing');
