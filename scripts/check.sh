@@ -220,7 +220,7 @@ check_tests() {
 set_up_check() {
     local group setup=setup_quick
     for group in "${TEST_GROUPS[@]}"; do
-        [[ $group != */* ]] || ! is_long_test "${group#*:}" || setup=do_setup
+        [[ $group != */* ]] || ! is_long_test "${group#*:}" || setup=setup_long
     done
     share_ccache
     ensure_packages "${DAEMON_PACKAGES[@]}" "${RUN_PACKAGES[@]}" "${BUILD_PACKAGES[@]}"

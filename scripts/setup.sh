@@ -18,9 +18,10 @@ QUICK_PACKAGES=(
     python3 python3-venv ca-certificates tzdata git chromium chromium-headless-shell jq util-linux mount openssl
 )
 COMPAT_PACKAGES=(libjwt-dev) # for the release 71b341c
+SANITIZER_PACKAGES=(clang libclang-rt-dev)
 TEST_PACKAGES=(
     "${BUILD_PACKAGES[@]}" "${COMPAT_PACKAGES[@]}"
-    clang libclang-rt-dev systemd strace groff-base zsh fish argon2 iproute2 apprise protobuf-compiler-grpc
+    systemd strace groff-base zsh fish argon2 iproute2 apprise protobuf-compiler-grpc
     weechat-headless weechat-plugins ii oathtool pebble firefox-esr python3-aiosmtpd zbar-tools zstd age
     debootstrap systemd-container openssh-client procps libvips-tools fonts-noto-core
 )
@@ -341,14 +342,20 @@ setup_common() {
     setup_packages tests/e2e
 }
 
+# setup_quick [PACKAGE...]
 setup_quick() {
-    setup_common
+    setup_common "$@"
     setup_quick_python
 }
 
-do_setup() {
-    setup_common "${TEST_PACKAGES[@]}" "${LINT_PACKAGES[@]}"
+# setup_long [PACKAGE...]: also the servers and clients that the long tests use.
+setup_long() {
+    setup_common "${TEST_PACKAGES[@]}" "$@"
     setup_tools
+}
+
+do_setup() {
+    setup_long "${SANITIZER_PACKAGES[@]}" "${LINT_PACKAGES[@]}"
     setup_lint
     say "setup: everything is installed"
 }

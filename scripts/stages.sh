@@ -6,8 +6,10 @@ set -euo pipefail
 # ./do test, with only what setup_quick installs.
 QUICK_STEPS=(format layers unit integration:quick clients:quick e2e:quick)
 # ./do test --rest. The steps that cannot fill the CPUs come first, so that the background has their idle time. Those
-# with the most to prepare come last.
-REST_STEPS=(chaos kubernetes clients:long compat integration:long e2e:long mutants asan tsan integration_asan package hosts lint)
+# with the most to prepare come last. Each also has a row in deep_stages.py, from which CI chooses.
+REST_STEPS=(chaos kubernetes clients:long compat integration:long e2e:long mutants asan tsan integration_asan package hosts
+    lint:scripts lint:code)
+SHARD=() # the option --shard and its value
 
 known_stages() {
     printf '%s\n' "${QUICK_STEPS[@]%:*}" "${REST_STEPS[@]%:*}" chart | awk '!seen[$0]++' | xargs
@@ -27,7 +29,7 @@ run_files() {
     local folder=$1 programs=$PWD/$2 part=$3
     shift 3
     [[ $part != quick && $part != long ]] || part=--$part
-    (cd "tests/$folder" && RAFTOGRAM_BUILD=$programs node ../run_files.mjs ${part:+"$part"} "$@")
+    (cd "tests/$folder" && RAFTOGRAM_BUILD=$programs node ../run_files.mjs ${part:+"$part"} "${SHARD[@]}" "$@")
 }
 
 # Unit tests, the fuzzers' corpora and a short simulation.
@@ -47,14 +49,14 @@ prepare_format() {
     was_checked format || clang_format --check
 }
 
+# The linters, and the tests of the scripts that run the checks.
 prepare_lint() {
-    if was_checked "lint, apart from clang-tidy"; then
-        do_lint --tidy-only
-    else
-        do_lint
+    local options=("${SHARD[@]}")
+    if [[ $1 != scripts ]]; then
+        ! was_checked "lint, apart from clang-tidy" || options+=(--tidy-only)
+        do_lint "${options[@]}"
     fi
-    python3 -B tests/lint/lint_test.py
-    python3 -B tests/lint/check_test.py
+    [[ $1 == code ]] || python3 -B -m unittest discover --start-directory tests/lint --pattern '*_test.py'
 }
 
 prepare_mutants() {

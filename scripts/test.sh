@@ -1,6 +1,6 @@
 # shellcheck shell=bash
 # ./do test: runs steps in order, and builds for the later ones in the background. A step is a stage of stages.sh,
-# or STAGE:PART, where the part is quick, long, or the name of a feature.
+# or STAGE:PART, where the part is one that stages.sh lists, or the name of a feature.
 set -euo pipefail
 
 PREPARED=$BUILD/prepared # has the output of each step's prepare_STAGE, as STEP.passed or STEP.failed
@@ -35,15 +35,6 @@ prepare_all() {
         attempt call_step prepare "$step" >"$PREPARED/$step" 2>&1
         mv "$PREPARED/$step" "$PREPARED/$step.$( ((STATUS == 0)) && echo passed || echo failed)"
     done
-    [[ -z ${RAFTOGRAM_REST_FOLLOWS:-} ]] || prepare_rest
-}
-
-# The quick steps have little to prepare, so their idle time fills the caches of `./do test --rest`. This may be ended
-# at any point, and what fails here is reported there.
-prepare_rest() {
-    renice -n 19 -p "$BASHPID"
-    prepare_compat || true
-    git ls-files -z '*.[ch]' | xargs -0 python3 -B scripts/lint/lint.py --build "$BUILD"
 }
 
 # In a process group of its own, so that it ends as a whole.
@@ -121,7 +112,7 @@ tell_times() {
             printf "%6d s  %s (%s)\n", $1, file, step
         }' || true # some stages have no files
     say "test: the stages"
-    printf '%s\n' "${STEP_TIMES[@]}"
+    printf '%s\n' "${STEP_TIMES[@]}" | tee "$BUILD/step_times" # for deep_stages.py
     # tests/run_files.mjs has noted these.
     [[ ! -s $RAFTOGRAM_SECOND_TRIES ]] || sed 's/^/    /' "$RAFTOGRAM_SECOND_TRIES"
 }
@@ -136,24 +127,40 @@ keep_sudo() {
     SUDO_KEEPER=$!
 }
 
+# setup_steps STEP...: installs what they need. A background job must not install anything, because apt runs only once
+# at a time, and sudo may ask for a password.
+setup_steps() {
+    local step packages=() needs_tools=0 needs_linters=0
+    for step in "$@"; do
+        [[ " ${QUICK_STEPS[*]} mutants " != *" $step "* ]] || continue
+        case $step in
+        lint | lint:*) needs_linters=1 ;;
+        asan | tsan) packages+=("${SANITIZER_PACKAGES[@]}") ;;
+        integration_asan) needs_tools=1 packages+=("${SANITIZER_PACKAGES[@]}") ;;
+        package | hosts) needs_tools=1 packages+=("${PACKAGE_PACKAGES[@]}") ;;
+        *) needs_tools=1 ;;
+        esac
+    done
+    if ((needs_tools)); then
+        setup_long "${packages[@]}"
+    else
+        setup_quick "${packages[@]}"
+    fi
+    ((!needs_linters)) || setup_lint
+    [[ " $* " != *" clients"* ]] || build_go_client
+}
+
 # set_up_and_build STEP...: setup mostly waits for downloads. If the build beside it fails, the next one reports it.
 set_up_and_build() {
-    local step setup=setup_quick
-    for step in "$@"; do
-        [[ " ${QUICK_STEPS[*]} mutants " == *" $step "* ]] || setup=do_setup
-    done
+    local status=0
     ensure_packages "${DAEMON_PACKAGES[@]}" "${RUN_PACKAGES[@]}" "${BUILD_PACKAGES[@]}"
     start_background do_build
-    "$setup"
-    # A background job must not install anything: apt runs only once at a time, and sudo may ask for a password.
-    [[ " $* " != *" package "* && " $* " != *" hosts "* ]] || ensure_packages "${PACKAGE_PACKAGES[@]}"
-    [[ -z ${RAFTOGRAM_REST_FOLLOWS:-} ]] || ensure_packages "${COMPAT_PACKAGES[@]}" "${LINT_PACKAGES[@]}"
+    setup_steps "$@"
     say "build: waiting for it"
-    wait "$BACKGROUND" || true
+    wait "$BACKGROUND" || status=$?
     BACKGROUND=
     keep_sudo
-    do_build
-    [[ " $* " != *" clients"* ]] || build_go_client
+    ((status == 0)) || do_build
 }
 
 # run_steps KEEPS_GOING STEP...
@@ -183,11 +190,10 @@ run_steps() {
 
 # Two runs, so that the first shows that it needs none of the second's clients and servers.
 run_both() {
-    local keeps_going=$1 part options=() failed=() rest_follows=1
+    local keeps_going=$1 part options=() failed=()
     ((!keeps_going)) || options=(--keep-going)
     for part in --quick --rest; do
-        RAFTOGRAM_REST_FOLLOWS=$rest_follows ./do test "${options[@]}" "$part" || failed+=("$part")
-        rest_follows=
+        ./do test "${options[@]}" "$part" || failed+=("$part")
         ((keeps_going || ${#failed[@]} == 0)) || break
     done
     ((${#failed[@]} == 0)) || fail "test: --all failed after $SECONDS s, in: ${failed[*]}"
@@ -203,10 +209,10 @@ features_of() {
     fi
 }
 
-# add_steps NAME: adds the steps of a stage or a feature to STEPS.
+# add_steps NAME: adds a step, or those of a stage or a feature, to STEPS.
 add_steps() {
     local name=$1 stage features known=() count=${#STEPS[@]}
-    if [[ " $(known_stages) " == *" $name "* ]]; then
+    if [[ " $(known_stages) ${QUICK_STEPS[*]} ${REST_STEPS[*]} " == *" $name "* ]]; then
         STEPS+=("$name")
         return
     fi
@@ -230,6 +236,12 @@ do_test() {
             release=$2
             shift
             ;;
+        --shard)
+            [[ ${2:-} =~ ^([1-9])/([1-9])$ && ${BASH_REMATCH[1]} -le ${BASH_REMATCH[2]} ]] ||
+                fail "test: --shard needs K/N, such as 1/3, with K at most N, and N at most 9"
+            SHARD=("$1" "$2") handed_on+=("$1" "$2")
+            shift
+            ;;
         --user) who=user ;;
         --keep-going) keeps_going=1 handed_on+=("$1") ;;
         --quick | --rest | --all)
@@ -244,7 +256,7 @@ do_test() {
         esac
         shift
     done
-    [[ -z $part || ${#STEPS[@]} == 0 ]] || fail "test: $part takes no stage or feature"
+    [[ -z $part || -z ${STEPS[*]}${SHARD[*]} ]] || fail "test: $part takes no stage, feature or shard"
     [[ -z $release ]] || exec tests/chroot "$release" "$who" "${handed_on[@]}"
     [[ $who == root ]] || fail "test: --user needs --in RELEASE"
     case $part in

@@ -1,6 +1,8 @@
 // Runs the test files of a folder and its subfolders side by side, the longest ones first.
 //
-//   node ../run_files.mjs [--jobs N] [--quick | --long] [FILE | FOLDER...]     in that folder; all its files by default
+//   node ../run_files.mjs [--jobs N] [--quick | --long] [--shard K/N] [FILE | FOLDER...]
+//
+// Run it in that folder. It takes all files by default, and with --shard every Nth of them by name, from the Kth on.
 //
 // A file is long if its opening comment has a line "// Long: REASON", and quick otherwise. `./do test` runs the quick
 // ones, which may use only what it installs. A file whose reason says that it "waits" needs little CPU time, so N - 1
@@ -195,12 +197,16 @@ process.on('exit', () => {
 for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, () => process.exit(1));
 
 const { values: options, positionals: paths } = parseArgs({
-  options: { jobs: { type: 'string', default: `${JOBS}` }, quick: { type: 'boolean' }, long: { type: 'boolean' } },
+  options: { jobs: { type: 'string', default: `${JOBS}` }, quick: { type: 'boolean' }, long: { type: 'boolean' },
+    shard: { type: 'string', default: '1/1' } },
   allowPositionals: true,
 });
-const files = (paths.length > 0 ? paths : ['.'])
+const chosen = (paths.length > 0 ? paths : ['.'])
   .flatMap((path) => (statSync(path).isDirectory() ? testFiles(path).sort(longestFirst) : [path]))
   .filter((file) => !(isLong(file) ? options.quick : options.long));
+const [shard, shards] = options.shard.split('/').map(Number);
+const names = [...chosen].sort();
+const files = chosen.filter((file) => names.indexOf(file) % shards === shard - 1);
 if (files.length === 0) {
   console.error(`no test files in ${process.cwd()} match: ${process.argv.slice(2).join(' ')}`);
   process.exit(1);

@@ -2,9 +2,11 @@
 on those of them that are not tests. Paths are relative to the root of the repository."""
 
 import argparse
+import math
 import os
 import sys
 import tempfile
+import time
 from collections import defaultdict
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
@@ -50,6 +52,18 @@ def format_javascript(files: list[Path]) -> int:
     return 1 if findings else 0
 
 
+def parse_shard(text: str) -> slice:
+    number, count = map(int, text.split("/"))
+    if not 1 <= number <= count:
+        raise ValueError
+    return slice(number - 1, None, count)
+
+
+def run_in_time(job: checkers.Job, tidy_end: float) -> str | None:
+    """Returns the findings, or None if it is too late to start clang-tidy."""
+    return None if job.tool == "clang-tidy" and time.monotonic() >= tidy_end else job.run()
+
+
 def main() -> int:
     parser = argparse.ArgumentParser(prog="./do lint", description=__doc__)
     parser.add_argument("--build", type=Path, required=True, help=argparse.SUPPRESS)
@@ -57,8 +71,13 @@ def main() -> int:
     parser.add_argument("--tidy-only", action="store_true", help="run only clang-tidy")
     parser.add_argument("--tidy-max", type=int, metavar="N",
                         help="run clang-tidy on only the first N files that have not passed before")
+    parser.add_argument("--tidy-seconds", type=int, default=math.inf, metavar="S",
+                        help="start clang-tidy on no further file after this time")
+    parser.add_argument("--shard", type=parse_shard, default=slice(None), metavar="K/N",
+                        help="check only every Nth file, from the Kth on")
     parser.add_argument("files", metavar="FILE", nargs="*", help="check only these files")
     arguments = parser.parse_args()
+    tidy_end = time.monotonic() + arguments.tidy_seconds
     named = [Path(os.path.relpath(name)) for name in arguments.files]
     for file in named:
         if not file.is_file():
@@ -78,6 +97,7 @@ def main() -> int:
         candidates = [file for file in candidates if sources.language(file) == "c"]
     if arguments.tidy_max == 0:
         candidates = [file for file in candidates if sources.language(file) != "c"]
+    candidates = candidates[arguments.shard]
     files = [file for file in candidates if file not in exempt_files]
     if arguments.format:
         return format_javascript(files)
@@ -86,8 +106,10 @@ def main() -> int:
         tidy = [job for job in jobs if job.tool == "clang-tidy"]
         analyzed = len(tidy[:arguments.tidy_max])
         jobs = [job for job in jobs if job.tool != "clang-tidy"] + tidy[:analyzed]
-        for job, findings in zip(jobs, pool.map(checkers.Job.run, jobs), strict=True):
-            if findings:
+        for job, findings in zip(jobs, pool.map(lambda job: run_in_time(job, tidy_end), jobs), strict=True):
+            if findings is None:
+                analyzed -= 1
+            elif findings:
                 print(f"--- {job.tool}\n{findings.rstrip()}", flush=True)
                 failed.add(job.tool)
 

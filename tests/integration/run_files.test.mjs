@@ -86,6 +86,13 @@ test('each file of a folder is either quick or long, by its opening comment', ()
   assert.deepEqual(ran(), ['marked', 'plain']);
 });
 
+test('the shards together run each long file once', () => {
+  mkdirSync(join(folder, 'shards'));
+  for (const name of 'abcdef') writeFileSync(join(folder, `shards/${name}.test.mjs`), name === 'b' ? '' : '// Long: it waits.\n');
+  const ran = (shard) => runner(['--long', '--shard', shard, 'shards']).stdout.match(/\w(?=\.test\.mjs)/g).sort().join('');
+  assert.deepEqual(['1/3', '2/3', '3/3'].map(ran), ['ae', 'cf', 'd']);
+});
+
 // Three files that each wait for the others, with two jobs, on one CPU without a quota that is idle for this share.
 function runTogether(reasons, idleShare) {
   const names = reasons.map((_, i) => `${idleShare}-${i}`);

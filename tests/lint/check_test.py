@@ -12,7 +12,8 @@ import unittest
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[2]
-COPIED = ["do", ".clang-format", ".clang-tidy", ".gitignore", "tests/run_files.mjs", "tests/sim/mutants.py",
+COPIED = ["do", ".clang-format", ".clang-tidy", ".gitignore", ".prettierignore", ".prettierrc.json",
+          "tests/run_files.mjs", "tests/sim/mutants.py",
           "tests/integration/package-lock.json", "tests/integration/requirements.txt",
           "tests/integration/requirements-indirect.txt", "tests/e2e/package-lock.json"]
 LINKED = ["build-tools", "build-lint", "node_modules", "scripts/lint/node_modules", "tests/integration/node_modules",
@@ -126,6 +127,12 @@ class Check(unittest.TestCase):
         self.run_in_tree(*stage, code=1)
         self.assertRegex(self.run_in_tree("./do", "check", "--tree", code=1), r"failed after \d+ s: clang-tidy\n")
         self.run_in_tree(*stage, code=1)
+
+    def test_a_shard_of_a_step_runs_and_leaves_its_time_for_ci(self):
+        output = self.run_in_tree("./do", "test", "integration:quick", "--shard", "2/4")
+        self.assertEqual(re.findall(r"^ok .* s  (\S+)", output, re.MULTILINE), ["files/quick.test.mjs"])
+        self.assertRegex((self.root / "build/step_times").read_text(), r"^ +\d+ s .* integration:quick\n$")
+        self.assertIn("--shard needs K/N", self.run_in_tree("./do", "test", "e2e", "--shard", "3/2", code=1))
 
     def test_nothing_is_compiled_again_when_ccache_arrives(self):
         without = Path(self.enterContext(tempfile.TemporaryDirectory()))

@@ -14,7 +14,7 @@ LINT = Path(__file__).resolve().parents[2] / "scripts/lint/lint.py"
 LIST = "scripts/lint/exempt.txt"
 
 NULL_DEREFERENCE = "static inline int get(void) { int *p = 0; return *p; }\n"
-UNTYPED_JS = "export function twice(n) { return 2 * n; }\n"
+UNTYPED_JS = "export function twice(n) {\n  return 2 * n;\n}\n"
 UNTYPED_PYTHON = "def twice(n):\n    return 2 * n\n"
 UNQUOTED_SHELL = "#!/bin/sh\nrm $1\n"
 
@@ -88,6 +88,16 @@ class Tools(Tree):
         self.write({"bad.sh": UNQUOTED_SHELL, "good.sh": "#!/bin/sh\n"})
         self.lint(0, "good.sh")
         self.lint(1, "./bad.sh")
+
+    def test_each_file_is_in_one_shard(self):
+        self.write(dict.fromkeys(["a.sh", "b.sh", "c.sh"], UNQUOTED_SHELL))
+        reported = [re.findall(r"^In (\S+)", self.lint(1, "--shard", shard), re.MULTILINE) for shard in ["1/2", "2/2"]]
+        self.assertEqual(reported, [["a.sh", "c.sh"], ["b.sh"]])
+
+    def test_files_that_clang_tidy_had_no_time_for_are_counted_and_have_not_passed(self):
+        self.write({"node/new.c": NULL_DEREFERENCE})
+        self.assertIn("clang-tidy ran on 0, and NOT on 1 more", self.lint(0, "--tidy-seconds=0"))
+        self.lint(1, "--tidy-seconds=600")
 
 
 class Cache(Tree):
