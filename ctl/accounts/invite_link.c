@@ -2,7 +2,8 @@
 #include "accounts/invite_link.h"
 
 #include "base/address.h"
-#include "base/hex.h"
+#include "base/loopback.h"
+#include "base/percent.h"
 #include "base/text_file.h"
 
 #include <stdlib.h>
@@ -16,13 +17,12 @@ static void take_parameter(const char *fragment, const char *name, struct buf *o
     while (at != NULL && strncmp(at + 1, name, strlen(name)) != 0) {
         at = strchr(at + 1, '&');
     }
-    for (at = at != NULL ? at + 1 + strlen(name) : ""; *at != '\0' && *at != '&'; at++) {
-        if (at[0] == '%' && hex_byte(at + 1) >= 0) {
-            buf_append_byte(out, (uint8_t)hex_byte(at + 1));
-            at += 2;
-        } else {
-            buf_append_byte(out, (uint8_t)*at);
-        }
+    at = at != NULL ? at + 1 + strlen(name) : "";
+    const struct bytes value = {at, strcspn(at, "&")};
+    for (size_t i = 0; i < value.size;) {
+        const int escaped = percent_escape_at(value, i);
+        buf_append_byte(out, escaped >= 0 ? (uint8_t)escaped : (uint8_t)at[i]);
+        i += escaped >= 0 ? PERCENT_ESCAPE_BYTES : 1;
     }
 }
 
@@ -65,16 +65,11 @@ void invite_link_finish(struct invite_link *link)
     buf_finish(&link->host);
 }
 
-static bool is_loopback(const char *host)
-{
-    return strcasecmp(host, "localhost") == 0 || strcmp(host, "127.0.0.1") == 0 ||
-           strcmp(host, "::1") == 0;
-}
-
 bool invite_link_is_for(struct invite_link *link, const char *address)
 {
     struct address parsed;
     const char *host = buf_text(&link->host);
     return address_split(address, &parsed, NULL) == 0 &&
-           (strcasecmp(host, parsed.host) == 0 || (is_loopback(host) && is_loopback(parsed.host)));
+           (strcasecmp(host, parsed.host) == 0 ||
+            (loopback_is_localhost(host) && loopback_is_localhost(parsed.host)));
 }

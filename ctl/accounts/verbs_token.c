@@ -5,6 +5,7 @@
 #include "base/clock.h"
 #include "base/errors.h"
 #include "base/text_file.h"
+#include "base/utc.h"
 #include "cli/complain.h"
 #include "cli/output.h"
 #include "client/credentials.h"
@@ -15,7 +16,6 @@
 #include <limits.h>
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 #include <unistd.h>
 
 #define AUDIENCE_DEFAULT "raftogram"
@@ -234,15 +234,11 @@ static void add_time(struct table *table, const json_t *claims, const char *name
     if (!json_is_number(value) || seconds < 0 || seconds > 253402300799.0) {
         return;
     }
-    time_t at = (time_t)seconds;
-    struct tm parts;
+    const int64_t at = (int64_t)seconds;
+    const int64_t left = at - now_s;
     char text[96];
-    size_t size = gmtime_r(&at, &parts) == NULL
-                      ? 0
-                      : strftime(text, sizeof(text), "%Y-%m-%dT%H:%M:%SZ", &parts);
-    int64_t left = (int64_t)at - now_s;
-    snprintf(text + size, sizeof(text) - size,
-             left < 0 ? ", %" PRId64 " s ago" : ", in %" PRId64 " s", left < 0 ? -left : left);
+    snprintf(text, sizeof(text), left < 0 ? "%s, %" PRId64 " s ago" : "%s, in %" PRId64 " s",
+             utc_format(at * 1000, UTC_SECONDS).text, left < 0 ? -left : left);
     add_row(table, name, text);
 }
 

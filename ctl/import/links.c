@@ -1,8 +1,8 @@
 /* The addresses are those of "Copy link" in the web UI (web/messages/message_rows.js). */
 #include "import/links.h"
 
+#include "base/percent.h"
 #include "cli/field.h"
-#include "fetch/fetch.h"
 #include "import/channels.h"
 #include "import/preview.h"
 
@@ -65,7 +65,7 @@ static void append_address(struct importer *importer, const struct source_link *
                            const struct target *target, struct buf *out)
 {
     buf_printf(out, "%s#", buf_text(&importer->web_url));
-    fetch_append_escaped(out, bytes_of_text(importer->channels[link->conversation->index].id));
+    percent_append(out, bytes_of_text(importer->channels[link->conversation->index].id));
     if (target->root_sequence != 0) {
         buf_printf(out, "/%" PRIu64 "/thread", target->root_sequence);
     }

@@ -1,6 +1,8 @@
 /* Finds the ends of parts, and follows the fences of code. */
 #include "import/parts.h"
 
+#include "base/utf8.h"
+
 #include <stdio.h>
 #include <string.h>
 
@@ -21,11 +23,8 @@ static size_t measure_part(struct bytes text, size_t size_max)
     if (end != NULL) {
         return (size_t)(end - data) + 1;
     }
-    size_t size = size_max;
-    while (size > 1 && (data[size] & 0xc0) == 0x80) {
-        size--;
-    }
-    return size;
+    const size_t size = utf8_fit(text, size_max);
+    return size > 0 ? size : 1;
 }
 
 /* Opens or closes the block in `fence`, if this line does. */

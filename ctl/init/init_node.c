@@ -1,6 +1,7 @@
 /* Parses and checks the nodes of `init`. */
 #include "init/init_node.h"
 
+#include "base/loopback.h"
 #include "cli/complain.h"
 
 #include <arpa/inet.h>
@@ -59,20 +60,17 @@ const char *init_host_read(const char *text, size_t size, struct init_host *out)
     struct in6_addr ipv6;
     if (inet_pton(AF_INET6, host.text, &ipv6) == 1 && !IN6_IS_ADDR_V4MAPPED(&ipv6)) {
         host.family = AF_INET6;
-        host.is_loopback = IN6_IS_ADDR_LOOPBACK(&ipv6);
         inet_ntop(AF_INET6, &ipv6, host.text, sizeof(host.text));
     } else if (!has_brackets && inet_pton(AF_INET, host.text, &ipv4) == 1) {
         host.family = AF_INET;
-        host.is_loopback = ntohl(ipv4.s_addr) >> 24 == IN_LOOPBACKNET;
-    } else if (!has_brackets && is_dns_name(host.text)) {
-        host.is_loopback = strcmp(host.text, "localhost") == 0;
-    } else {
+    } else if (has_brackets || !is_dns_name(host.text)) {
         return "the host is neither an IP address nor a DNS name; write it like 10.0.0.1, fd00::1 "
                "or chat1.example.com (letters, digits and hyphens between the dots)";
     }
     if (strcmp(host.text, "0.0.0.0") == 0 || strcmp(host.text, "::") == 0) {
         return "nobody can connect to that address; give the host's own address or name";
     }
+    host.is_loopback = loopback_is_host(host.text);
     bool is_ipv6 = host.family == AF_INET6;
     snprintf(host.in_url, sizeof(host.in_url), "%s%s%s", is_ipv6 ? "[" : "", host.text,
              is_ipv6 ? "]" : "");
@@ -87,8 +85,7 @@ static bool is_same_machine(const struct init_host *a, const struct init_host *b
 
 static bool may_be_localhost(const struct init_host *host)
 {
-    return strcmp(host->text, "localhost") == 0 || strcmp(host->text, "127.0.0.1") == 0 ||
-           strcmp(host->text, "::1") == 0;
+    return loopback_is_localhost(host->text);
 }
 
 /* Nodes on different loopback addresses each bind their own, so they can use the same ports. */

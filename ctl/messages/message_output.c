@@ -2,11 +2,11 @@
 #include "messages/message_output.h"
 
 #include "base/progress.h"
+#include "base/utc.h"
 #include "cli/text.h"
 #include "messages/speaker.h"
 
 #include <stdio.h>
-#include <time.h>
 
 static const char *const message_headers[] = {"SEQUENCE", "TIME", "AUTHOR", "MESSAGE"};
 
@@ -21,15 +21,11 @@ void message_output_init(struct message_output *output, bool is_json)
 /* Formats a time in UTC, as the daemon's logs do. */
 static void format_time(int64_t unix_ms, char *out, size_t size)
 {
-    time_t seconds = (time_t)(unix_ms / 1000);
-    struct tm tm;
-    if (unix_ms < 0 || gmtime_r(&seconds, &tm) == NULL) {
+    if (unix_ms < 0) {
         (void)snprintf(out, size, "%lld ms", (long long)unix_ms);
         return;
     }
-    char date[32];
-    (void)strftime(date, sizeof(date), "%Y-%m-%dT%H:%M:%S", &tm);
-    (void)snprintf(out, size, "%s.%03dZ", date, (int)(unix_ms % 1000));
+    (void)snprintf(out, size, "%s", utc_format(unix_ms, UTC_MILLISECONDS).text);
 }
 
 /* The author's column has an asterisk, so that no member's message looks the same. */

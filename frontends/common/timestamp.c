@@ -1,19 +1,16 @@
 /* Writes and reads times. */
 #include "common/timestamp.h"
 
-#include <stdio.h>
+#include "base/utc.h"
+
 #include <time.h>
 
 #define TIME_MS_MAX INT64_C(253402300799999)
 
 const char *timestamp_format(int64_t unix_ms, char out[TIMESTAMP_SIZE])
 {
-    uint64_t ms = unix_ms < 0 ? 0 : (uint64_t)(unix_ms < TIME_MS_MAX ? unix_ms : TIME_MS_MAX);
-    time_t seconds = (time_t)(ms / 1000);
-    struct tm date = {0};
-    (void)gmtime_r(&seconds, &date);
-    size_t size = strftime(out, TIMESTAMP_SIZE, "%Y-%m-%dT%H:%M:%S", &date);
-    snprintf(out + size, TIMESTAMP_SIZE - size, ".%03uZ", (unsigned)(ms % 1000));
+    const int64_t ms = unix_ms < 0 ? 0 : unix_ms < TIME_MS_MAX ? unix_ms : TIME_MS_MAX;
+    memcpy(out, utc_format(ms, UTC_MILLISECONDS).text, TIMESTAMP_SIZE);
     return out;
 }
 

@@ -1,7 +1,9 @@
 /* Files share their origin with the web UI, so a browser must never run one. */
 #include "file_headers.h"
 
-#include <ctype.h>
+#include "base/percent.h"
+#include "base/utf8.h"
+
 #include <string.h>
 #include <strings.h>
 
@@ -51,20 +53,8 @@ static bool may_be_inline(const char *type)
 static void append_plain_name(struct buf *out, const char *name)
 {
     for (const unsigned char *at = (const unsigned char *)name; *at != '\0'; at++) {
-        bool is_continuation = (*at & 0xc0) == 0x80;
-        if (!is_continuation) {
+        if (!utf8_is_continuation(*at)) {
             buf_append_byte(out, is_printable(*at) && strchr("\"\\/%;", *at) == NULL ? *at : '_');
-        }
-    }
-}
-
-static void append_encoded_name(struct buf *out, const char *name)
-{
-    for (const unsigned char *at = (const unsigned char *)name; *at != '\0'; at++) {
-        if (is_printable(*at) && (isalnum(*at) || strchr("-._~", *at) != NULL)) {
-            buf_append_byte(out, *at);
-        } else {
-            buf_printf(out, "%%%02X", *at);
         }
     }
 }
@@ -74,5 +64,5 @@ void file_headers_append_disposition(struct buf *out, const char *name, const ch
     buf_printf(out, "%s; filename=\"", may_be_inline(type) ? "inline" : "attachment");
     append_plain_name(out, name);
     buf_append_text(out, "\"; filename*=UTF-8''");
-    append_encoded_name(out, name);
+    percent_append(out, bytes_of_text(name));
 }

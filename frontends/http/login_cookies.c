@@ -1,6 +1,7 @@
 /* Reads Cookie headers, and writes Set-Cookie headers (RFC 6265). */
 #include "login_cookies.h"
 
+#include "base/ascii.h"
 #include "http1/http_head.h"
 
 #include <string.h>
@@ -46,20 +47,15 @@ static struct cursor cursor_of(const char *public_url, struct bytes request)
     return (struct cursor){.name = bytes_of_text(name_of(public_url)), .fields = request};
 }
 
-static struct bytes skip(struct bytes text, size_t size)
-{
-    return (struct bytes){(const char *)text.data + size, text.size - size};
-}
-
 static bool read_cookie(struct bytes name, struct bytes pair, struct cookie *out)
 {
     while (bytes_has_prefix(pair, bytes_of_text(" "))) {
-        pair = skip(pair, 1);
+        pair = ascii_skip(pair, 1);
     }
     if (!bytes_has_prefix(pair, name)) {
         return false;
     }
-    pair = skip(pair, name.size);
+    pair = ascii_skip(pair, name.size);
     *out = (struct cookie){0};
     size_t size = 0;
     if (pair.size >= sizeof(out->suffix) && bytes_has_prefix(pair, bytes_of_text("_"))) {
@@ -67,10 +63,10 @@ static bool read_cookie(struct bytes name, struct bytes pair, struct cookie *out
         memcpy(out->suffix, pair.data, size);
     }
     if (strspn(out->suffix, SUFFIX_ALPHABET) != size ||
-        !bytes_has_prefix(skip(pair, size), bytes_of_text("="))) {
+        !bytes_has_prefix(ascii_skip(pair, size), bytes_of_text("="))) {
         return false;
     }
-    out->value = skip(pair, size + 1);
+    out->value = ascii_skip(pair, size + 1);
     return true;
 }
 
@@ -81,7 +77,7 @@ static bool next(struct cursor *cursor, struct cookie *out)
         struct bytes pair = cursor->header;
         const char *end = pair.size > 0 ? memchr(pair.data, ';', pair.size) : NULL;
         pair.size = end != NULL ? (size_t)(end - (const char *)pair.data) : pair.size;
-        cursor->header = skip(cursor->header, pair.size + (end != NULL));
+        cursor->header = ascii_skip(cursor->header, pair.size + (end != NULL));
         if (read_cookie(cursor->name, pair, out)) {
             return true;
         }
@@ -92,7 +88,7 @@ static bool next(struct cursor *cursor, struct cookie *out)
 static bool has_state(const struct cookie *cookie, struct bytes state)
 {
     return state.size > 0 && bytes_has_prefix(cookie->value, state) &&
-           bytes_has_prefix(skip(cookie->value, state.size), bytes_of_text("."));
+           bytes_has_prefix(ascii_skip(cookie->value, state.size), bytes_of_text("."));
 }
 
 struct bytes login_cookies_find(const char *public_url, struct bytes request, struct bytes state)

@@ -1,6 +1,8 @@
 /* Checks Host and Origin of a request against the configuration. */
 #include "origin.h"
 
+#include "base/loopback.h"
+
 #include <arpa/inet.h>
 #include <ctype.h>
 #include <string.h>
@@ -117,13 +119,7 @@ static bool is_localhost(const struct authority *authority)
 
 bool authority_is_loopback(const struct authority *authority)
 {
-    static const uint8_t loopback6[16] = {[15] = 1};
-    uint8_t ip[16];
-    size_t size = read_ip(authority->host, ip);
-    if (size == 4) {
-        return ip[0] == 127;
-    }
-    return size == 16 ? memcmp(ip, loopback6, sizeof(loopback6)) == 0 : is_localhost(authority);
+    return loopback_is_url_host(authority->host);
 }
 
 /* ---- rules ---- */

@@ -2,6 +2,7 @@
 #include "redirect.h"
 
 #include "base/list.h"
+#include "base/percent.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -54,7 +55,7 @@ static void append_visible(struct buf *out, struct bytes text)
         if (byte > ' ' && byte <= '~') {
             buf_append_byte(out, byte);
         } else {
-            buf_printf(out, "%%%02X", byte);
+            percent_append_escape(out, byte);
         }
     }
 }

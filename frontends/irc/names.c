@@ -4,6 +4,7 @@
 #include "base/checksum.h"
 #include "base/errors.h"
 #include "base/hex.h"
+#include "base/percent.h"
 #include "base/sha256.h"
 #include "base/text.h"
 #include "common/namesakes.h"
@@ -127,13 +128,10 @@ static int decode(const struct name_rules *rules, const char *name, char *out)
     }
     uint8_t id[IRC_NAME_SIZE];
     size_t size = 0;
-    for (const uint8_t *at = text.data; *at != '\0'; at++) {
-        if (*at == '%' && hex_byte(at + 1) >= 0) {
-            id[size++] = (uint8_t)hex_byte(at + 1);
-            at += 2;
-        } else {
-            id[size++] = fold(*at);
-        }
+    for (size_t at = 0; at < text.size;) {
+        const int escaped = percent_escape_at(text, at);
+        id[size++] = escaped >= 0 ? (uint8_t)escaped : fold(((const uint8_t *)text.data)[at]);
+        at += escaped >= 0 ? PERCENT_ESCAPE_BYTES : 1;
     }
     if (memchr(id, '\0', size) != NULL || !bytes_is_utf8((struct bytes){id, size})) {
         return ERR_INVALID;

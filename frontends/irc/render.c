@@ -4,6 +4,7 @@
 
 #include "base/cluster_time.h"
 #include "base/text.h"
+#include "base/utf8.h"
 #include "common/namesakes.h"
 
 #include <inttypes.h>
@@ -146,11 +147,7 @@ static void append_mark(struct buf *out, const struct lines *lines, struct bytes
     }
     buf_append_text(out, lines->note);
     if (out->size > budget) {
-        size_t size = budget - strlen(cut_end);
-        while ((out->data[size] & 0xc0) == 0x80) {
-            size--;
-        }
-        buf_cut(out, size);
+        buf_cut(out, utf8_fit(buf_bytes(out), budget - strlen(cut_end)));
         buf_append_text(out, cut_end);
     }
 }

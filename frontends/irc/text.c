@@ -1,6 +1,7 @@
 /* Splits payloads into safe lines, and translates actions. */
 #include "irc/text.h"
 
+#include "base/ascii.h"
 #include "base/check.h"
 
 #include <ctype.h>
@@ -18,11 +19,6 @@
  */
 static const char kept_controls[] = "\t\x02\x03\x04\x0f\x11\x16\x1d\x1e\x1f";
 
-static struct bytes skip(struct bytes text, size_t size)
-{
-    return size == 0 ? text : (struct bytes){(const uint8_t *)text.data + size, text.size - size};
-}
-
 static bool begins_with_break(struct bytes text)
 {
     const char *first = text.data;
@@ -32,7 +28,7 @@ static bool begins_with_break(struct bytes text)
 static struct bytes skip_breaks(struct bytes text)
 {
     while (begins_with_break(text)) {
-        text = skip(text, 1);
+        text = ascii_skip(text, 1);
     }
     return text;
 }
@@ -64,7 +60,7 @@ static struct bytes append_line(struct buf *out, struct bytes text, size_t *budg
             break;
         }
         *budget -= cost;
-        text = skip(text, size);
+        text = ascii_skip(text, size);
         if (is_safe) {
             run.size += size;
         } else {
@@ -83,7 +79,7 @@ static bool unwrap_action(struct bytes *text)
     struct bytes inner = *text;
     inner.size -= inner.size > 1 && ((const char *)inner.data)[inner.size - 1] == CTCP_MARK;
     if (bytes_has_prefix(inner, bytes_of_text(ACTION_BEGIN))) {
-        *text = skip(inner, strlen(ACTION_BEGIN));
+        *text = ascii_skip(inner, strlen(ACTION_BEGIN));
         return true;
     }
     if (bytes_equal(inner, bytes_of_text("\001ACTION"))) {
@@ -100,7 +96,7 @@ void irc_text_init(struct irc_text *text, struct bytes payload)
         return;
     }
     if (bytes_has_prefix(payload, bytes_of_text(ACTION_STORED))) {
-        payload = skip(payload, strlen(ACTION_STORED));
+        payload = ascii_skip(payload, strlen(ACTION_STORED));
         text->is_action = true;
     } else {
         text->is_action = unwrap_action(&payload);
@@ -141,14 +137,14 @@ bool irc_text_next(struct irc_text *text, size_t budget, struct buf *out)
         struct bytes words = cut_at_word(text->rest, text->rest.size - rest.size);
         buf_cut(out, begin);
         (void)append_line(out, words, &budget);
-        rest = skip(text->rest, words.size);
+        rest = ascii_skip(text->rest, words.size);
     }
     if (text->is_action) {
         buf_append_byte(out, CTCP_MARK);
     }
     text->is_split = rest.size > 0 && !begins_with_break(rest);
     size_t break_size = bytes_has_prefix(rest, bytes_of_text("\r\n")) ? 2 : begins_with_break(rest);
-    text->rest = text->keeps_empty_lines ? skip(rest, break_size) : skip_breaks(rest);
+    text->rest = text->keeps_empty_lines ? ascii_skip(rest, break_size) : skip_breaks(rest);
     return text->rest.size > 0;
 }
 

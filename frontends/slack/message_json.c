@@ -2,6 +2,7 @@
 #include "slack/message_json.h"
 
 #include "base/errors.h"
+#include "base/utf8.h"
 #include "blocks/layout.h"
 #include "common/transcript.h"
 #include "markup/markup.h"
@@ -71,7 +72,7 @@ void slack_append_text(const Raftogram__V1__StoredMessage *entry, const json_t *
         entry->decision_case == RAFTOGRAM__V1__STORED_MESSAGE__DECISION_MENTIONED;
     struct referents referents = {is_decided ? entry->mentioned : NULL, channels};
     struct buf text = {0};
-    slack_append_utf8((struct bytes){entry->payload.data, entry->payload.len}, &text);
+    utf8_append_repaired(&text, (struct bytes){entry->payload.data, entry->payload.len});
     mrkdwn_from_markup(buf_bytes(&text), &(struct mrkdwn_references){append_reference, &referents},
                        out);
     out->failed |= buf_failed(&text);

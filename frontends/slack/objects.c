@@ -2,6 +2,8 @@
  */
 #include "slack/objects.h"
 
+#include "base/percent.h"
+#include "base/utf8.h"
 #include "markup/markup.h"
 
 #include <ctype.h>
@@ -9,34 +11,10 @@
 
 /* ---- strings ---- */
 
-size_t slack_count_characters(const char *text)
-{
-    size_t count = 0;
-    for (; *text != '\0'; text++) {
-        count += (*text & 0xc0) != 0x80;
-    }
-    return count;
-}
-
-void slack_append_utf8(struct bytes text, struct buf *out)
-{
-    if (bytes_is_utf8(text)) {
-        buf_append(out, text.data, text.size);
-        return;
-    }
-    const uint8_t *data = text.data;
-    for (size_t at = 0; at < text.size;) {
-        const size_t size = bytes_utf8_character((struct bytes){data + at, text.size - at});
-        buf_append(out, data + at, size);
-        buf_append_text(out, size == 0 ? "\uFFFD" : "");
-        at += size > 0 ? size : 1;
-    }
-}
-
 json_t *slack_string_json(struct bytes text)
 {
     struct buf valid = {0};
-    slack_append_utf8(text, &valid);
+    utf8_append_repaired(&valid, text);
     const char *data = buf_text(&valid);
     json_t *string = buf_failed(&valid) ? NULL : json_stringn_nocheck(data, valid.size);
     buf_finish(&valid);
@@ -300,9 +278,7 @@ static json_t *file_url_json(const Raftogram__V1__File *file, const char *base_u
 {
     struct buf url = {0};
     buf_printf(&url, "%s%s%s/", base_url, &SLACK_FILES_PATH[1], slack_id('F', file->file_id).text);
-    for (const uint8_t *at = (const uint8_t *)file->name; *at != '\0'; at++) {
-        buf_printf(&url, isalnum(*at) || strchr("-._", *at) != NULL ? "%c" : "%%%02X", *at);
-    }
+    percent_append(&url, bytes_of_text(file->name));
     return slack_take_string(&url);
 }
 

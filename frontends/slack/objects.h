@@ -39,9 +39,6 @@ json_t *slack_string_json(struct bytes text);
 /* A reaction's name, such as "+1::skin-tone-2". One that is no known emoji is its own name. */
 json_t *slack_reaction_json(struct bytes payload);
 
-size_t slack_count_characters(const char *text);
-/* The parts of these, on a buffer. */
-void slack_append_utf8(struct bytes text, struct buf *out);
 /* As slack_string_json(), and finishes the buffer. NULL if that has failed. */
 json_t *slack_take_string(struct buf *text);
 /* Adds the members of `more` to `object`, and returns it. Takes ownership of both, and returns NULL

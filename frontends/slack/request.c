@@ -1,12 +1,13 @@
 #include "slack/request.h"
 
+#include "base/ascii.h"
 #include "base/errors.h"
+#include "base/percent.h"
 #include "http1/http_form.h"
 #include "http1/http_head.h"
 #include "json/json_repair.h"
 
 #include <ctype.h>
-#include <strings.h>
 
 #define SIGN_WEIGHT 16 /* an empty object and its comma take about 250 bytes */
 #define NO_PROBLEM ((struct slack_problem){0})
@@ -19,11 +20,6 @@ static struct bytes drop(struct bytes text, size_t size)
 {
     return size < text.size ? (struct bytes){(const char *)text.data + size, text.size - size}
                             : (struct bytes){0};
-}
-
-static bool has_prefix(struct bytes text, const char *prefix)
-{
-    return text.size >= strlen(prefix) && strncasecmp(text.data, prefix, strlen(prefix)) == 0;
 }
 
 static struct bytes trim(struct bytes text)
@@ -57,7 +53,7 @@ static struct bytes take(struct bytes *text, const char *sign)
 static bool is_type(struct bytes content_type, const char *type)
 {
     const struct bytes name = trim(take(&content_type, ";"));
-    return name.size == strlen(type) && has_prefix(name, type);
+    return name.size == strlen(type) && ascii_has_prefix(name, type);
 }
 
 /* `name` ends with "=". */
@@ -65,9 +61,9 @@ static struct bytes find_parameter(struct bytes header, const char *name)
 {
     while (header.size > 0) {
         struct bytes value = trim(take(&header, ";"));
-        if (has_prefix(value, name)) {
+        if (ascii_has_prefix(value, name)) {
             value = drop(value, strlen(name));
-            if (has_prefix(value, "\"")) {
+            if (ascii_has_prefix(value, "\"")) {
                 value = drop(value, 1);
                 value = take(&value, "\"");
             }
@@ -95,7 +91,7 @@ static struct bytes delimiter_of(const struct form *form)
 static void open_form(struct form *form, struct bytes content_type, struct bytes text)
 {
     form->rest = text;
-    form->is_latin1 = has_prefix(find_parameter(content_type, "charset="), "iso-8859-1");
+    form->is_latin1 = ascii_has_prefix(find_parameter(content_type, "charset="), "iso-8859-1");
     form->is_multipart = text.size > 0 && http_form_is_type(content_type);
     form->is_malformed = false;
     if (form->is_multipart) {
@@ -110,14 +106,14 @@ static void open_form(struct form *form, struct bytes content_type, struct bytes
 /* RFC 7578. A last delimiter is followed by two hyphens. */
 static bool next_part(struct form *form, struct bytes *name, struct bytes *value)
 {
-    if (has_prefix(form->rest, "--")) {
+    if (ascii_has_prefix(form->rest, "--")) {
         return false;
     }
     *value = take_until(&form->rest, delimiter_of(form));
     *name = (struct bytes){0};
     for (struct bytes headers = take(value, "\r\n\r\n"); headers.size > 0;) {
         const struct bytes line = take(&headers, "\r\n");
-        if (has_prefix(line, "content-disposition:")) {
+        if (ascii_has_prefix(line, "content-disposition:")) {
             *name = find_parameter(line, "name=");
         }
     }
@@ -299,8 +295,8 @@ static struct slack_problem read_body(const struct slack_request *request, json_
     if (request->content_type.size == 0) {
         return (struct slack_problem){"missing_post_type", "the body has no Content-Type"};
     }
-    if (charset.size > 0 && !has_prefix(charset, "utf-8") && !has_prefix(charset, "utf8") &&
-        !has_prefix(charset, "iso-8859-1")) {
+    if (charset.size > 0 && !ascii_has_prefix(charset, "utf-8") &&
+        !ascii_has_prefix(charset, "utf8") && !ascii_has_prefix(charset, "iso-8859-1")) {
         return (struct slack_problem){"invalid_charset", "the charset must be utf-8"};
     }
     if (is_type(request->content_type, "application/json")) {
@@ -309,7 +305,7 @@ static struct slack_problem read_body(const struct slack_request *request, json_
     if (!is_form(request->content_type)) {
         return (struct slack_problem){"invalid_post_type", "the body must be a form or JSON"};
     }
-    if (has_prefix(content, "{")) {
+    if (ascii_has_prefix(content, "{")) {
         return (struct slack_problem){"invalid_form_data",
                                       "a JSON body needs Content-Type: application/json"};
     }
@@ -341,13 +337,8 @@ static size_t weigh(struct bytes text)
     const char *data = text.data;
     size_t signs = 0;
     for (size_t i = 0; i < text.size; i++) {
-        if (data[i] == '%' && i + 2 < text.size) {
-            const int high = (uint8_t)data[i + 1];
-            const int low = tolower((uint8_t)data[i + 2]);
-            signs += (high == '2' && low == 'c') || (high == '3' && low == 'a') ||
-                     ((high == '5' || high == '7') && low == 'b');
-        }
-        signs += data[i] == ',' || data[i] == ':' || data[i] == '[' || data[i] == '{';
+        const int sign = data[i] == '%' ? percent_escape_at(text, i) : data[i];
+        signs += sign == ',' || sign == ':' || sign == '[' || sign == '{';
     }
     return text.size + SIGN_WEIGHT * signs;
 }
@@ -360,7 +351,8 @@ size_t slack_request_weight(const struct slack_request *request)
 static void append_token(struct bytes token, struct buf *out)
 {
     token = trim(token);
-    if (has_prefix(token, "xoxb-") || has_prefix(token, "xapp-") || has_prefix(token, "xoxp-")) {
+    if (ascii_has_prefix(token, "xoxb-") || ascii_has_prefix(token, "xapp-") ||
+        ascii_has_prefix(token, "xoxp-")) {
         token = token.size > strlen("xoxb-") ? drop(token, strlen("xoxb-")) : token;
     }
     buf_append(out, token.data,
@@ -369,7 +361,7 @@ static void append_token(struct bytes token, struct buf *out)
 
 void slack_request_token(const struct slack_request *request, struct buf *out)
 {
-    if (has_prefix(request->authorization, "Bearer ")) {
+    if (ascii_has_prefix(request->authorization, "Bearer ")) {
         append_token(drop(request->authorization, strlen("Bearer ")), out);
         return;
     }

@@ -1,6 +1,7 @@
 #include "slack/target.h"
 
-#include <ctype.h>
+#include "base/percent.h"
+
 #include <inttypes.h>
 
 struct target {
@@ -66,13 +67,7 @@ void slack_put_permalink_of(struct slack_call *call, const Raftogram__V1__Stored
     const struct slack_place *place = slack_target(call);
     struct buf url = {0};
     buf_printf(&url, "%s#", call->base_url);
-    for (const char *at = place->channel->channel_id; *at != '\0'; at++) {
-        if (isalnum((uint8_t)*at) || strchr("-_.~", *at) != NULL) {
-            buf_append_byte(&url, (uint8_t)*at);
-        } else {
-            buf_printf(&url, "%%%02X", (uint8_t)*at);
-        }
-    }
+    percent_append(&url, bytes_of_text(place->channel->channel_id));
     if (message->place_case == RAFTOGRAM__V1__STORED_MESSAGE__PLACE_IS_THREAD_ONLY) {
         buf_printf(&url, "/%" PRIu64 "/thread", message->thread_sequence);
     }

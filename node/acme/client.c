@@ -5,6 +5,8 @@
 #include "base/clock.h"
 #include "base/errors.h"
 #include "base/thread.h"
+#include "base/utc.h"
+#include "fetch/fetch.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -84,7 +86,7 @@ static void take_response(struct acme_client *client, const struct fetch_respons
     fetch_copy_header(fetched, "Location", response->location, sizeof(response->location));
     fetch_copy_header(fetched, "Replay-Nonce", client->nonce, sizeof(client->nonce));
     fetch_copy_header(fetched, "Date", text, sizeof(text));
-    response->date_ms = acme_parse_date(text);
+    response->date_ms = utc_parse_http_ms(text);
     fetch_copy_header(fetched, "Retry-After", text, sizeof(text));
     response->retry_after_ms = acme_parse_retry_after(text, response->date_ms);
 }

@@ -4,7 +4,7 @@
 #include "acme/keys.h"
 #include "base/errors.h"
 #include "base/log.h"
-#include "storage/fs.h"
+#include "storage/whole_file.h"
 
 #include <jansson.h>
 #include <limits.h>
@@ -16,61 +16,11 @@
 #define BACKOFF_VERSION 1
 #define ORDER_VERSION 1
 
-static int write_new(struct fs *fs, const char *path, struct bytes contents)
-{
-    struct fs_file *file;
-    (void)fs->ops->remove(fs, path);
-    int rc = fs->ops->open(fs, path, FS_OPEN_CREATE, &file);
-    if (rc != 0) {
-        return rc;
-    }
-    rc = fs->ops->write_at(fs, file, 0, contents.data, contents.size);
-    if (rc == 0) {
-        rc = fs->ops->sync(fs, file);
-    }
-    fs->ops->close(fs, file);
-    return rc;
-}
-
-static int replace_file(const char *dir, const char *name, struct bytes contents)
-{
-    struct fs *fs = fs_posix();
-    char path[PATH_MAX];
-    char temporary[PATH_MAX];
-    snprintf(path, sizeof(path), "%s/%s", dir, name);
-    snprintf(temporary, sizeof(temporary), "%s/%s.new", dir, name);
-    int rc = write_new(fs, temporary, contents);
-    if (rc == 0) {
-        rc = fs->ops->rename(fs, temporary, path);
-    }
-    if (rc != 0) {
-        (void)fs->ops->remove(fs, temporary);
-        return rc;
-    }
-    return fs->ops->sync_dir(fs, dir);
-}
-
 static int read_file(const char *dir, const char *name, struct buf *out)
 {
-    struct fs *fs = fs_posix();
-    struct fs_file *file;
     char path[PATH_MAX];
-    uint64_t size = 0;
     snprintf(path, sizeof(path), "%s/%s", dir, name);
-    int rc = fs->ops->open(fs, path, FS_OPEN_READ, &file);
-    if (rc != 0) {
-        return rc;
-    }
-    rc = fs->ops->size(fs, file, &size);
-    if (rc == 0 && (size == 0 || size > FILE_BYTES_MAX)) {
-        rc = ERR_CORRUPT;
-    }
-    if (rc == 0) {
-        void *data = buf_extend(out, size);
-        rc = data != NULL ? fs->ops->read_at(fs, file, 0, data, size) : ERR_NOMEM;
-    }
-    fs->ops->close(fs, file);
-    return rc;
+    return whole_file_read(fs_posix(), path, 1, FILE_BYTES_MAX, out);
 }
 
 static int remove_file(const char *dir, const char *name)
@@ -86,7 +36,7 @@ static int write_record(const char *dir, const char *name, json_t *record)
     char *text = json_dumps(record, 0);
     int rc = ERR_NOMEM;
     if (text != NULL) {
-        rc = replace_file(dir, name, bytes_of_text(text));
+        rc = whole_file_replace(fs_posix(), dir, name, bytes_of_text(text));
         explicit_bzero(text, strlen(text));
     }
     free(text);
@@ -115,9 +65,9 @@ int acme_save_certificate(const struct acme_options *options, struct bytes pem)
     struct buf text = {0};
     append_heading(options, &text);
     buf_append(&text, pem.data, pem.size);
-    int rc = buf_failed(&text)
-                 ? ERR_NOMEM
-                 : replace_file(options->data_dir, ACME_CERTIFICATE_FILE, buf_bytes(&text));
+    int rc = buf_failed(&text) ? ERR_NOMEM
+                               : whole_file_replace(fs_posix(), options->data_dir,
+                                                    ACME_CERTIFICATE_FILE, buf_bytes(&text));
     acme_forget(&text);
     return rc;
 }

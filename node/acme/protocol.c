@@ -1,6 +1,8 @@
 /* Reads the JSON objects and the headers of RFC 8555. */
 #include "acme/protocol.h"
 
+#include "base/utc.h"
+
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
@@ -102,20 +104,12 @@ bool acme_read_window(const json_t *information, struct acme_validity *out)
     return true;
 }
 
-int64_t acme_parse_date(const char *text)
-{
-    struct tm parts = {0};
-    const char *end = strptime(text, "%a, %d %b %Y %H:%M:%S GMT", &parts);
-    int64_t seconds = end != NULL && *end == '\0' ? timegm(&parts) : 0;
-    return seconds > 0 ? seconds * 1000 : 0;
-}
-
 int64_t acme_parse_retry_after(const char *text, int64_t date_ms)
 {
     size_t digits = strspn(text, "0123456789");
     if (digits > 0 && text[digits] == '\0') {
         return digits <= SECONDS_DIGITS_MAX ? strtoll(text, NULL, 10) * 1000 : INT64_MAX;
     }
-    int64_t until_ms = acme_parse_date(text);
+    int64_t until_ms = utc_parse_http_ms(text);
     return date_ms != 0 && until_ms > date_ms ? until_ms - date_ms : 0;
 }

@@ -32,8 +32,6 @@ void acme_make_printable(char *text);
 /* Reads the suggested window of renewal information (RFC 9773, 4.2). False: it is invalid. */
 bool acme_read_window(const json_t *information, struct acme_validity *out);
 
-/* Parses a Date header (RFC 9110, 5.6.7) into milliseconds since 1970. 0: it is invalid. */
-int64_t acme_parse_date(const char *text);
 /* Parses a Retry-After header into milliseconds from `date_ms`, the response's Date. 0: it is
  * invalid or in the past. */
 int64_t acme_parse_retry_after(const char *text, int64_t date_ms);

@@ -6,6 +6,7 @@
 #include "base/errors.h"
 #include "base/list.h"
 #include "base/thread.h"
+#include "base/utc.h"
 #include "base/write.h"
 
 #include <errno.h>
@@ -18,7 +19,6 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
-#include <time.h>
 #include <unistd.h>
 
 struct audit_line {
@@ -80,17 +80,6 @@ int audit_open_file(const char *path, int *fd, char *error, size_t error_size)
 
 /* ---- lines ---- */
 
-static void format_time(int64_t time_ms, char out[static 40])
-{
-    time_t seconds = (time_t)(time_ms / 1000);
-    struct tm parts;
-    char text[24] = "";
-    if (gmtime_r(&seconds, &parts) != NULL) {
-        strftime(text, sizeof(text), "%Y-%m-%dT%H:%M:%S", &parts);
-    }
-    snprintf(out, 40, "%s.%03dZ", text, (int)(time_ms % 1000));
-}
-
 /* A JSON string of any bytes; NULL becomes null. */
 static json_t *text_value(struct bytes bytes)
 {
@@ -118,10 +107,9 @@ static struct bytes bytes_of(const char *text)
 /* NULL without memory. */
 static struct audit_line *make_line(const struct audit *audit, const struct audit_event *event)
 {
-    char time[40];
-    format_time(event->time_ms, time);
+    const struct utc_text time = utc_format(event->time_ms, UTC_MILLISECONDS);
     json_t *json = json_pack(
-        "{ss ss so so so so so}", "time", time, "node", audit->node_id, "subject",
+        "{ss ss so so so so so}", "time", time.text, "node", audit->node_id, "subject",
         text_value(bytes_of(event->subject)), "address", text_value(bytes_of(event->address)),
         "method", text_value(bytes_of(event->method)), "target", text_value(event->target),
         "result", text_value(bytes_of(event->result)));

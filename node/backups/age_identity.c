@@ -1,6 +1,7 @@
 /* age's key files: comments, and a secret key in Bech32 (BIP 173). */
 #include "auth/secret_file.h"
 #include "backups/age.h"
+#include "base/ascii.h"
 #include "base/errors.h"
 #include "base/random.h"
 #include "base/text_file.h"
@@ -97,11 +98,6 @@ static int compute_recipient(struct age_identity *identity)
     return is_done ? 0 : ERR_NOMEM;
 }
 
-static bool starts_with(struct bytes text, const char *start)
-{
-    return text.size >= strlen(start) && strncasecmp(text.data, start, strlen(start)) == 0;
-}
-
 /* Returns the line without its comment, and without spaces and quotes around it. */
 static struct bytes content_of(const char *line)
 {
@@ -116,12 +112,12 @@ static struct bytes content_of(const char *line)
 static const char *parse_key(struct bytes text, uint8_t *key)
 {
     for (size_t i = 0; i < sizeof(mistakes) / sizeof(mistakes[0]); i++) {
-        if (starts_with(text, mistakes[i].start)) {
+        if (ascii_has_prefix(text, mistakes[i].start)) {
             return mistakes[i].problem;
         }
     }
     const size_t start = strlen(SECRET_PREFIX "1");
-    if (!starts_with(text, SECRET_PREFIX "1")) {
+    if (!ascii_has_prefix(text, SECRET_PREFIX "1")) {
         return memmem(text.data, text.size, "AGE-SECRET-KEY-1", start) != NULL
                    ? "has other characters before the key; leave only the key on its line"
                    : "is neither an age key nor a # comment; " EXPECTED;
@@ -145,7 +141,7 @@ static int parse_lines(const char *path, char *rest, uint8_t *key, char *error, 
         const struct bytes text = content_of(line);
         has_public_key |= strstr(line, "age1") != NULL;
         /* age-keygen prints the latter on the terminal, from where it is copied with the rest. */
-        if (text.size == 0 || starts_with(text, "Public key: age1")) {
+        if (text.size == 0 || ascii_has_prefix(text, "Public key: age1")) {
             continue;
         }
         const char *problem = parse_key(text, key);
@@ -177,7 +173,7 @@ static void wipe(struct buf *buf)
 int age_parse_identity(const char *path, struct bytes saved, struct age_identity *out, char *error,
                        size_t error_size)
 {
-    if (starts_with(saved, "age-encryption.org/")) {
+    if (ascii_has_prefix(saved, "age-encryption.org/")) {
         snprintf(error, error_size, "%s: " IS_ENCRYPTED, path);
         return ERR_INVALID;
     }

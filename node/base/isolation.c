@@ -1,7 +1,6 @@
 /* One flag for the whole process. */
 #include "base/isolation.h"
 
-#include <arpa/inet.h>
 #include <stdlib.h>
 
 static bool is_on;
@@ -16,14 +15,4 @@ void isolation_begin(void)
 bool isolation_is_on(void)
 {
     return is_on;
-}
-
-bool isolation_is_loopback(const char *host)
-{
-    struct in_addr v4;
-    struct in6_addr v6;
-    if (inet_pton(AF_INET, host, &v4) == 1) {
-        return ntohl(v4.s_addr) >> IN_CLASSA_NSHIFT == IN_LOOPBACKNET;
-    }
-    return inet_pton(AF_INET6, host, &v6) == 1 && IN6_IS_ADDR_LOOPBACK(&v6);
 }

@@ -14,7 +14,4 @@
 void isolation_begin(void);
 bool isolation_is_on(void);
 
-/* True for a loopback address in numeric form. `host` has no brackets. */
-bool isolation_is_loopback(const char *host);
-
 #endif

@@ -3,6 +3,7 @@
 
 #include "base/errors.h"
 #include "base/isolation.h"
+#include "base/loopback.h"
 
 #include <errno.h>
 #include <netdb.h>
@@ -68,7 +69,7 @@ int listen_resolve(const char *text, struct listen_addresses *out, struct listen
         snprintf(fault->reason, sizeof(fault->reason), "it is not host:port");
         return ERR_INVALID;
     }
-    if (isolation_is_on() && !isolation_is_loopback(host)) {
+    if (isolation_is_on() && !loopback_is_ip(host)) {
         snprintf(fault->reason, sizeof(fault->reason), "it is not loopback, and " ISOLATION_REASON);
         return ERR_INVALID;
     }

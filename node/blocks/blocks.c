@@ -1,6 +1,7 @@
 /* Parses and checks blocks, and generates their missing ids. */
 #include "base/checksum.h"
 #include "base/errors.h"
+#include "base/utf8.h"
 #include "blocks/blocks_internal.h"
 
 #include <errno.h>
@@ -100,7 +101,7 @@ static int check_id(struct normalizer *normalizer, const json_t *id, json_t *cou
     const char *text = blocks_string(id);
     if (id != NULL && !json_is_null(id) &&
         (text != json_string_value(id) ||
-         blocks_count_characters(text) > BLOCKS_ID_CHARACTERS_MAX)) {
+         utf8_count(bytes_of_text(text)) > BLOCKS_ID_CHARACTERS_MAX)) {
         return refuse(normalizer,
                       "a block_id or action_id must be a string of at most 255 characters", NULL);
     }

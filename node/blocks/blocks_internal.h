@@ -34,7 +34,6 @@ struct element_type {
 /* Returns "" unless it is a string without NUL. */
 const char *blocks_string(const json_t *value);
 const char *blocks_member(const json_t *object, const char *key);
-size_t blocks_count_characters(const char *text);
 /* These read a list, or any other value as a list of one. Null is empty. */
 size_t blocks_item_count(const json_t *value);
 json_t *blocks_item(json_t *value, size_t position);

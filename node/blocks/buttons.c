@@ -4,6 +4,7 @@
  * docs/design/slack-text.md lists the action ids that are made up here. */
 #include "blocks/buttons.h"
 
+#include "base/utf8.h"
 #include "blocks/blocks_internal.h"
 #include "markup/markup.h"
 #include "markup/plain.h"
@@ -42,12 +43,12 @@ static void warn_of_loss(struct slack_content *content, const char *what)
 
 static void shorten(struct buf *text, size_t characters_max)
 {
-    if (blocks_count_characters(buf_text(text)) <= characters_max) {
+    if (utf8_count(bytes_of_text(buf_text(text))) <= characters_max) {
         return;
     }
     size_t size = 0;
     for (size_t count = 0; count < characters_max; size++) {
-        count += (text->data[size] & 0xc0) != 0x80;
+        count += !utf8_is_continuation(text->data[size]);
     }
     buf_cut(text, size - 1);
     buf_append_text(text, "…");
@@ -106,7 +107,7 @@ static bool append_value(struct slack_content *content, struct source *source, b
         buf_append_text(out, PACKED_PREFIX);
         json_append_value(out, packed);
         json_decref(packed);
-        if (blocks_count_characters(buf_text(out)) <= VALUE_CHARACTERS_MAX) {
+        if (utf8_count(bytes_of_text(buf_text(out))) <= VALUE_CHARACTERS_MAX) {
             return true;
         }
         warn_of_loss(content, is_renamed ? "action_id" : "block_id");
@@ -181,10 +182,10 @@ static bool take_button(struct slack_content *content, const json_t *button, con
     append_label(json_object_get(button, "text"), &source.label);
     const bool is_valid =
         source.label.size > 0 &&
-        blocks_count_characters(buf_text(&source.label)) <= LABEL_CHARACTERS_MAX &&
-        blocks_count_characters(buf_text(&source.block_id)) <= ID_CHARACTERS_MAX &&
-        blocks_count_characters(buf_text(&source.action_id)) <= ID_CHARACTERS_MAX &&
-        blocks_count_characters(buf_text(&source.value)) <= VALUE_CHARACTERS_MAX;
+        utf8_count(bytes_of_text(buf_text(&source.label))) <= LABEL_CHARACTERS_MAX &&
+        utf8_count(bytes_of_text(buf_text(&source.block_id))) <= ID_CHARACTERS_MAX &&
+        utf8_count(bytes_of_text(buf_text(&source.action_id))) <= ID_CHARACTERS_MAX &&
+        utf8_count(bytes_of_text(buf_text(&source.value))) <= VALUE_CHARACTERS_MAX;
     if (json_is_object(json_object_get(button, "confirm"))) {
         source.confirm = json_object_get(button, "confirm");
         warn_of_loss(content, "confirm");

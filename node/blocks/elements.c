@@ -52,15 +52,6 @@ const char *blocks_member(const json_t *object, const char *key)
     return blocks_string(json_object_get(object, key));
 }
 
-size_t blocks_count_characters(const char *text)
-{
-    size_t count = 0;
-    for (; *text != '\0'; text++) {
-        count += (*text & 0xc0) != 0x80;
-    }
-    return count;
-}
-
 size_t blocks_item_count(const json_t *value)
 {
     return json_is_array(value) ? json_array_size(value) : value != NULL && !json_is_null(value);

@@ -1,6 +1,8 @@
 /* What may be typed into each kind of input. */
 #include "blocks/blocks_internal.h"
 
+#include "base/utf8.h"
+
 #include <ctype.h>
 #include <math.h>
 #include <stdlib.h>
@@ -84,7 +86,7 @@ static const char *find_number_error(const json_t *element, const char *text)
 
 const char *element_find_format_error(const struct blocks_element *element, const char *text)
 {
-    const size_t length = blocks_count_characters(text);
+    const size_t length = utf8_count(bytes_of_text(text));
     const double length_max = limit_of(element->json, "max_length");
     if (length > BLOCKS_TEXT_CHARACTERS_MAX || (length_max > 0 && (double)length > length_max)) {
         return "the text is too long";

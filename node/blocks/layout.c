@@ -3,6 +3,7 @@
 
 #include "base/errors.h"
 #include "base/unconst.h"
+#include "base/utf8.h"
 #include "blocks/blocks.h"
 
 #define ELLIPSIS "…"
@@ -50,10 +51,8 @@ void layout_shorten(struct buf *text, size_t size_max)
     if (text->size <= size_max) {
         return;
     }
-    size_t size = size_max > strlen(ELLIPSIS) ? size_max - strlen(ELLIPSIS) : 0;
-    while (size > 0 && (text->data[size] & 0xc0) == 0x80) {
-        size--;
-    }
+    const size_t kept_max = size_max > strlen(ELLIPSIS) ? size_max - strlen(ELLIPSIS) : 0;
+    const size_t size = utf8_fit(buf_bytes(text), kept_max);
     buf_cut(text, size);
     buf_append_text(text, size > 0 ? ELLIPSIS : "");
 }

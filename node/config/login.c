@@ -1,11 +1,9 @@
 /* Rules between the keys of accounts, OpenID Connect, fetched keys and role mapping. */
 #include "base/clock.h"
+#include "base/loopback.h"
 #include "config/tables.h"
 
-#include <arpa/inet.h>
-#include <stdio.h>
 #include <string.h>
-#include <strings.h>
 
 #define FAIL(reader, field, key, ...) \
     config_reader_fail((reader), config_reader_line((reader), (field)), (key), __VA_ARGS__)
@@ -14,17 +12,9 @@
 
 static bool is_loopback(const char *authority)
 {
-    char host[INET6_ADDRSTRLEN + 1]; /* a longer name is cut to one that is no address */
-    bool is_ipv6 = authority[0] == '[';
-    (void)snprintf(host, sizeof(host), "%.*s",
-                   (int)strcspn(authority + is_ipv6, is_ipv6 ? "]" : ":/?"), authority + is_ipv6);
-    struct in_addr ipv4;
-    struct in6_addr ipv6;
-    if (is_ipv6) {
-        return inet_pton(AF_INET6, host, &ipv6) == 1 && IN6_IS_ADDR_LOOPBACK(&ipv6);
-    }
-    return strcasecmp(host, "localhost") == 0 ||
-           (inet_pton(AF_INET, host, &ipv4) == 1 && ntohl(ipv4.s_addr) >> 24 == IN_LOOPBACKNET);
+    const size_t size =
+        authority[0] == '[' ? strcspn(authority, "]") + 1 : strcspn(authority, ":/?");
+    return loopback_is_url_host((struct bytes){authority, strnlen(authority, size)});
 }
 
 static const char *find_url_problem(const char *url, bool is_issuer)

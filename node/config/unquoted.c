@@ -1,6 +1,8 @@
 /* Splits a line of YAML into keys and values as its author sees them. */
 #include "config/unquoted.h"
 
+#include "base/utf8.h"
+
 #include <ctype.h>
 #include <string.h>
 
@@ -101,7 +103,7 @@ static size_t offset_of_column(const struct scan *scan, size_t column)
     for (; column > 0 && at < scan->line.size; column--) {
         do {
             at++;
-        } while (((unsigned char)char_at(scan, at) & 0xc0) == 0x80);
+        } while (utf8_is_continuation((uint8_t)char_at(scan, at)));
     }
     return at;
 }

@@ -4,10 +4,10 @@
 #include "base/checksum.h"
 #include "base/clock.h"
 #include "base/log.h"
+#include "base/utc.h"
 #include "daemon/daemon_internal.h"
 
 #include <string.h>
-#include <time.h>
 
 #define DAY_S 86400
 #define NOTICE_MS (INT64_C(14000) * DAY_S) /* as in the alert RaftogramCertificateExpires */
@@ -15,15 +15,11 @@
 static void describe(const char *key, int64_t expires_ms, struct buf *lines)
 {
     const int64_t left_ms = expires_ms - clock_wall_ms(clock_system());
-    struct tm parts;
-    char date[32];
-    if (expires_ms == 0 || left_ms > NOTICE_MS ||
-        gmtime_r(&(time_t){expires_ms / 1000}, &parts) == NULL) {
+    if (expires_ms == 0 || left_ms > NOTICE_MS) {
         return;
     }
-    (void)strftime(date, sizeof(date), "%Y-%m-%d %H:%M UTC", &parts);
     buf_printf(lines, "CERTIFICATE %s %s: renew %s, or its CA's certificate\n",
-               left_ms > 0 ? "EXPIRES" : "EXPIRED", date, key);
+               left_ms > 0 ? "EXPIRES" : "EXPIRED", utc_format(expires_ms, UTC_MINUTES).text, key);
 }
 
 void daemon_describe_expiry(const struct daemon *daemon, struct buf *lines)

@@ -1,15 +1,13 @@
 /* Warns at the start of addresses that others on a network can use without being asked who they
  * are. */
 #include "base/log.h"
+#include "base/loopback.h"
 #include "daemon/daemon_internal.h"
-
-#include <string.h>
 
 static bool is_loopback(const char *text)
 {
     struct address address;
-    return address_split(text, &address, NULL) != 0 || strncmp(address.host, "127.", 4) == 0 ||
-           strcmp(address.host, "::1") == 0 || strcmp(address.host, "localhost") == 0;
+    return address_split(text, &address, NULL) != 0 || loopback_is_host(address.host);
 }
 
 void daemon_warn_of_exposure(const struct config *config)

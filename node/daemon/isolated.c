@@ -4,6 +4,7 @@
 #include "base/errors.h"
 #include "base/isolation.h"
 #include "base/log.h"
+#include "base/loopback.h"
 #include "base/unconst.h"
 #include "config/listeners.h"
 
@@ -17,7 +18,7 @@ static void isolate(struct config *config)
     for (size_t i = 0; i < listeners.count; i++) {
         char *text = unconst(listeners.items[i].text);
         struct address address;
-        if (address_split(text, &address, NULL) == 0 && !isolation_is_loopback(address.host)) {
+        if (address_split(text, &address, NULL) == 0 && !loopback_is_ip(address.host)) {
             (void)snprintf(text, ADDRESS_BYTES_MAX + 1, "127.0.0.1:%u", (unsigned)address.port);
         }
     }

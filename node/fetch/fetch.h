@@ -72,7 +72,4 @@ struct fetch_origin {
 /* As fetch_check_url(), but accepts plain HTTP to any host, and fills `out` if it returns NULL. */
 const char *fetch_find_origin(const char *url, struct fetch_origin *out);
 
-/* Appends `text` with everything but the unreserved characters of RFC 3986 percent-encoded. */
-void fetch_append_escaped(struct buf *out, struct bytes text);
-
 #endif

@@ -1,10 +1,9 @@
 /* Which URLs may be fetched. They are parsed by libcurl, so the check and the request agree. */
 #include "fetch/url.h"
 
+#include "base/loopback.h"
 #include "fetch/fetch.h"
 
-#include <arpa/inet.h>
-#include <ctype.h>
 #include <curl/curl.h>
 #include <stdio.h>
 #include <string.h>
@@ -33,12 +32,10 @@ bool url_is_loopback(const char *url)
 {
     CURLU *parsed = parse(url);
     char *host = NULL;
-    struct in_addr ipv4;
     /* libcurl resolves localhost itself, so DNS cannot send it elsewhere. */
     bool is_loopback = parsed != NULL &&
                        curl_url_get(parsed, CURLUPART_HOST, &host, 0) == CURLUE_OK &&
-                       (strcasecmp(host, "localhost") == 0 || strcmp(host, "[::1]") == 0 ||
-                        (inet_pton(AF_INET, host, &ipv4) == 1 && ntohl(ipv4.s_addr) >> 24 == 127));
+                       loopback_is_url_host(bytes_of_text(host));
     curl_free(host);
     curl_url_cleanup(parsed);
     return is_loopback;
@@ -133,16 +130,4 @@ const char *fetch_find_origin(const char *url, struct fetch_origin *out)
     snprintf(out->text, sizeof(out->text), "%s://%s%s%s%s", out->is_tls ? "https" : "http",
              address->is_ipv6 ? "[" : "", address->host, address->is_ipv6 ? "]" : "", port);
     return NULL;
-}
-
-void fetch_append_escaped(struct buf *out, struct bytes text)
-{
-    const unsigned char *data = text.data;
-    for (size_t i = 0; i < text.size; i++) {
-        if (isalnum(data[i]) || (data[i] != '\0' && strchr("-._~", data[i]) != NULL)) {
-            buf_append_byte(out, data[i]);
-        } else {
-            buf_printf(out, "%%%02X", data[i]);
-        }
-    }
 }

@@ -2,6 +2,7 @@
 #include "h2/h2_internal.h"
 
 #include "base/clock.h"
+#include "base/percent.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -11,27 +12,23 @@
 
 char *h2_percent_encode(const char *text)
 {
-    static const char digits[] = "0123456789ABCDEF";
-    size_t size = strlen(text);
-    char *out = malloc(3 * size + 1);
-    if (out == NULL) {
-        return NULL;
-    }
-    char *at = out;
+    const size_t size = strlen(text);
+    struct buf out = {0};
     for (size_t i = 0; i < size; i++) {
-        unsigned char c = (unsigned char)text[i];
+        const uint8_t c = (uint8_t)text[i];
         /* RFC 9113, 8.2.1: clients drop a value that begins or ends with a space. */
         const bool is_outer_space = c == ' ' && (i == 0 || i + 1 == size);
         if (c >= 0x20 && c <= 0x7E && c != '%' && !is_outer_space) {
-            *at++ = (char)c;
+            buf_append_byte(&out, c);
         } else {
-            *at++ = '%';
-            *at++ = digits[c >> 4];
-            *at++ = digits[c & 15];
+            percent_append_escape(&out, c);
         }
     }
-    *at = '\0';
-    return out;
+    buf_append_byte(&out, '\0');
+    if (buf_failed(&out)) {
+        buf_finish(&out);
+    }
+    return (char *)out.data;
 }
 
 bool h2_parse_timeout(struct bytes text, uint64_t *out_ns)

@@ -1,9 +1,10 @@
 /* Only the first byte of a delimiter is a CR, so a match that fails holds no start of another. */
 #include "http1/http_form.h"
 
-#include <ctype.h>
+#include "base/ascii.h"
+#include "base/percent.h"
+
 #include <string.h>
-#include <strings.h>
 
 #define LINE_END_BYTES 2
 #define MALFORMED "the form is malformed: "
@@ -14,32 +15,6 @@ struct sink {
 };
 
 /* ---- headers ---- */
-
-static struct bytes drop(struct bytes text, size_t size)
-{
-    return (struct bytes){(const char *)text.data + size, text.size - size};
-}
-
-static struct bytes trim(struct bytes text)
-{
-    while (text.size > 0 && isblank(*(const uint8_t *)text.data)) {
-        text = drop(text, 1);
-    }
-    while (text.size > 0 && isblank(((const uint8_t *)text.data)[text.size - 1])) {
-        text.size--;
-    }
-    return text;
-}
-
-static bool has_prefix(struct bytes text, const char *prefix)
-{
-    return text.size >= strlen(prefix) && strncasecmp(text.data, prefix, strlen(prefix)) == 0;
-}
-
-static bool is_word(struct bytes text, const char *word)
-{
-    return text.size == strlen(word) && has_prefix(text, word);
-}
 
 /* Takes what comes before the next `sign` outside quotes, and the sign. */
 static struct bytes take_until(struct bytes *text, char sign)
@@ -52,9 +27,9 @@ static struct bytes take_until(struct bytes *text, char sign)
         size += is_quoted && data[size] == '\\' && size + 1 < text->size;
     }
     if (text->size > 0) {
-        *text = drop(*text, size + (size < text->size));
+        *text = ascii_skip(*text, size + (size < text->size));
     }
-    return trim((struct bytes){data, size});
+    return ascii_trim((struct bytes){data, size});
 }
 
 /* Returns the value of a header's parameter without its quotes; nothing if it is absent. */
@@ -62,19 +37,14 @@ static struct bytes find_parameter(struct bytes header, const char *name)
 {
     while (header.size > 0) {
         struct bytes value = take_until(&header, ';');
-        if (is_word(take_until(&value, '='), name)) {
-            value = trim(value);
+        if (ascii_equal(take_until(&value, '='), name)) {
+            value = ascii_trim(value);
             const char *data = value.data;
             bool is_quoted = value.size >= 2 && data[0] == '"' && data[value.size - 1] == '"';
             return is_quoted ? (struct bytes){data + 1, value.size - 2} : value;
         }
     }
     return (struct bytes){0};
-}
-
-static int digit_of(uint8_t digit)
-{
-    return isdigit(digit) ? digit - '0' : tolower(digit) - 'a' + 10;
 }
 
 /* Browsers and curl write a quote as %22, and others as \". In `filename*`, any byte may be
@@ -85,11 +55,11 @@ static void read_name(struct http_form *form, struct bytes value, bool is_extend
     size_t size = 0;
     for (size_t at = 0; at < value.size; at++) {
         int byte = data[at];
+        const int escaped = percent_escape_at(value, at);
         if (byte == '\\' && at + 1 < value.size && (data[at + 1] == '"' || data[at + 1] == '\\')) {
             byte = data[++at];
-        } else if (byte == '%' && at + 2 < value.size && isxdigit(data[at + 1]) &&
-                   isxdigit(data[at + 2]) && (is_extended || has_prefix(drop(value, at), "%22"))) {
-            byte = digit_of(data[at + 1]) * 16 + digit_of(data[at + 2]);
+        } else if (escaped >= 0 && (is_extended || escaped == '"')) {
+            byte = escaped;
             at += 2;
         }
         if (byte == 0 || size == HTTP_FORM_VALUE_BYTES_MAX) {
@@ -105,8 +75,8 @@ static void read_name(struct http_form *form, struct bytes value, bool is_extend
 static void read_disposition(struct http_form *form, struct bytes value)
 {
     struct bytes name = find_parameter(value, "filename*");
-    const bool is_extended = has_prefix(name, "utf-8''");
-    name = is_extended ? drop(name, strlen("utf-8''")) : find_parameter(value, "filename");
+    const bool is_extended = ascii_has_prefix(name, "utf-8''");
+    name = is_extended ? ascii_skip(name, strlen("utf-8''")) : find_parameter(value, "filename");
     form->is_file = name.size > 0;
     if (form->is_file && form->has_file) {
         form->error = "the form has several files: upload each with a request of its own";
@@ -118,13 +88,13 @@ static void read_disposition(struct http_form *form, struct bytes value)
 static void read_header(struct http_form *form, struct bytes line)
 {
     const struct bytes name = take_until(&line, ':');
-    const struct bytes value = trim(line);
-    if (is_word(name, "content-disposition")) {
+    const struct bytes value = ascii_trim(line);
+    if (ascii_equal(name, "content-disposition")) {
         read_disposition(form, value);
-    } else if (is_word(name, "content-transfer-encoding")) {
-        form->is_encoded =
-            !is_word(value, "binary") && !is_word(value, "8bit") && !is_word(value, "7bit");
-    } else if (is_word(name, "content-type") && !form->has_file) {
+    } else if (ascii_equal(name, "content-transfer-encoding")) {
+        form->is_encoded = !ascii_equal(value, "binary") && !ascii_equal(value, "8bit") &&
+                           !ascii_equal(value, "7bit");
+    } else if (ascii_equal(name, "content-type") && !form->has_file) {
         if (value.size > HTTP_FORM_VALUE_BYTES_MAX) {
             form->error = "the content type of a part must be at most 255 bytes";
             return;
@@ -158,7 +128,7 @@ static void take_byte(struct http_form *form, char byte)
     }
     form->line[form->line_size++] = byte;
     struct bytes line = {form->line, form->line_size};
-    if (form->state == HTTP_FORM_BOUNDARY && is_word(line, "--")) {
+    if (form->state == HTTP_FORM_BOUNDARY && ascii_equal(line, "--")) {
         form->state = HTTP_FORM_DONE;
     }
     if (byte != '\n') {
@@ -171,7 +141,8 @@ static void take_byte(struct http_form *form, char byte)
     }
     line.size -= LINE_END_BYTES;
     if (form->state == HTTP_FORM_BOUNDARY) {
-        form->error = trim(line).size > 0 ? MALFORMED "its boundary occurs inside a part" : NULL;
+        form->error =
+            ascii_trim(line).size > 0 ? MALFORMED "its boundary occurs inside a part" : NULL;
         form->state = HTTP_FORM_HEADERS;
         form->is_file = false;
         form->is_encoded = false;
@@ -240,7 +211,7 @@ static bool take_content(struct http_form *form, const struct sink *sink, struct
 
 bool http_form_is_type(struct bytes content_type)
 {
-    return is_word(take_until(&content_type, ';'), "multipart/form-data");
+    return ascii_equal(take_until(&content_type, ';'), "multipart/form-data");
 }
 
 void http_form_init(struct http_form *form, struct bytes content_type)
@@ -267,7 +238,7 @@ size_t http_form_pour(struct http_form *form, struct bytes in,
     size_t taken = 0;
     bool has_room = true;
     while (taken < in.size && has_room && form->error == NULL && form->has_file == had_file) {
-        const struct bytes rest = drop(in, taken);
+        const struct bytes rest = ascii_skip(in, taken);
         const bool is_of_file = form->state == HTTP_FORM_FILE;
         size_t size = rest.size;
         if (form->state == HTTP_FORM_BOUNDARY || form->state == HTTP_FORM_HEADERS) {

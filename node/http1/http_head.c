@@ -1,7 +1,8 @@
 /* Parses and checks the head of a request. */
 #include "http_head.h"
 
-#include "base/hex.h"
+#include "base/ascii.h"
+#include "base/percent.h"
 
 #include <ctype.h>
 #include <stddef.h>
@@ -227,20 +228,6 @@ static void read_first_line(struct bytes line, struct http_head *out)
 
 /* ---- fields ---- */
 
-static struct bytes trim(struct bytes value)
-{
-    const char *data = value.data;
-    size_t size = value.size;
-    while (size > 0 && (data[size - 1] == ' ' || data[size - 1] == '\t')) {
-        size--;
-    }
-    while (size > 0 && (*data == ' ' || *data == '\t')) {
-        data++;
-        size--;
-    }
-    return (struct bytes){data, size};
-}
-
 static bool is_value(struct bytes value)
 {
     const unsigned char *data = value.data;
@@ -256,7 +243,7 @@ static bool is_value(struct bytes value)
 static bool list_has(struct bytes list, const char *token, bool is_case_sensitive)
 {
     while (list.size > 0) {
-        struct bytes item = trim(take_until(&list, ','));
+        struct bytes item = ascii_trim(take_until(&list, ','));
         if (is_case_sensitive ? has_text(item, token) : has_name(item, token)) {
             return true;
         }
@@ -268,8 +255,9 @@ bool http_list_accepts(struct bytes list, const char *token)
 {
     while (list.size > 0) {
         struct bytes item = take_until(&list, ',');
-        if (has_name(trim(take_until(&item, ';')), token)) {
-            struct bytes weight = trim(item); /* zero is "q=0" to "q=0.000": RFC 9110, 12.4.2 */
+        if (has_name(ascii_trim(take_until(&item, ';')), token)) {
+            struct bytes weight =
+                ascii_trim(item); /* zero is "q=0" to "q=0.000": RFC 9110, 12.4.2 */
             return weight.size < strlen("q=0") ||
                    strncasecmp(weight.data, "q=0.000", weight.size) != 0;
         }
@@ -314,7 +302,7 @@ static void read_encoding(struct bytes value, struct seen *seen, struct http_hea
 static void read_expectations(struct bytes list, struct http_head *out)
 {
     while (list.size > 0) {
-        struct bytes item = trim(take_until(&list, ','));
+        struct bytes item = ascii_trim(take_until(&list, ','));
         if (has_name(item, "100-continue")) {
             out->expects_continue = out->minor > 0;
         } else if (item.size > 0) {
@@ -418,7 +406,7 @@ static void read_line(struct bytes line, struct seen *seen, struct http_head *ou
         http_head_refuse(out, 400, "a header is to be: name, colon, value");
         return;
     }
-    struct bytes value = trim((struct bytes){colon + 1, line.size - size - 1});
+    struct bytes value = ascii_trim((struct bytes){colon + 1, line.size - size - 1});
     if (!is_value(value)) {
         http_head_refuse(out, 400, "a header has a control character");
         return;
@@ -465,7 +453,7 @@ bool http_head_next_value(struct bytes *fields, const char *name, struct bytes *
         struct bytes line = take_line(fields);
         const char *data = line.data;
         if (line.size > size && data[size] == ':' && has_name((struct bytes){data, size}, name)) {
-            *out = trim((struct bytes){data + size + 1, line.size - size - 1});
+            *out = ascii_trim((struct bytes){data + size + 1, line.size - size - 1});
             return true;
         }
     }
@@ -484,7 +472,7 @@ static enum match match_tags(struct bytes fields, const char *name, const char *
     while (http_head_next_value(&fields, name, &list)) {
         match = MATCH_NONE;
         while (list.size > 0) {
-            struct bytes tag = trim(take_until(&list, ','));
+            struct bytes tag = ascii_trim(take_until(&list, ','));
             if (is_weak && tag.size > 2 && memcmp(tag.data, "W/", 2) == 0) {
                 (void)take_until(&tag, '/');
             }
@@ -511,11 +499,8 @@ static int decode_byte(struct bytes text, size_t *at)
 {
     const unsigned char *data = text.data;
     size_t i = *at;
-    *at += data[i] == '%' ? 3 : 1;
-    if (data[i] != '%') {
-        return data[i];
-    }
-    return i + 2 < text.size ? hex_byte(data + i + 1) : -1;
+    *at += data[i] == '%' ? PERCENT_ESCAPE_BYTES : 1;
+    return data[i] == '%' ? percent_escape_at(text, i) : data[i];
 }
 
 bool http_decode(struct bytes text, struct buf *out)

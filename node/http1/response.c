@@ -2,6 +2,7 @@
 #include "http1/http1.h"
 
 #include "base/check.h"
+#include "base/utc.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -56,16 +57,7 @@ static const char *reason_of(int status)
 
 void http1_append_date(struct buf *out)
 {
-    static const char *const days[] = {"Sun", "Mon", "Tue", "Wed", "Thu", "Fri", "Sat"};
-    static const char *const months[] = {"Jan", "Feb", "Mar", "Apr", "May", "Jun",
-                                         "Jul", "Aug", "Sep", "Oct", "Nov", "Dec"};
-    time_t now = time(NULL);
-    struct tm parts;
-    if (gmtime_r(&now, &parts) != NULL) { /* RFC 9110, 5.6.7 */
-        buf_printf(out, "date: %s, %02d %s %04d %02d:%02d:%02d GMT\r\n", days[parts.tm_wday],
-                   parts.tm_mday, months[parts.tm_mon], parts.tm_year + 1900, parts.tm_hour,
-                   parts.tm_min, parts.tm_sec);
-    }
+    buf_printf(out, "date: %s\r\n", utc_format((int64_t)time(NULL) * 1000, UTC_HTTP).text);
 }
 
 static void append_head(const struct http1 *http, const struct http1_response *response,

@@ -4,10 +4,11 @@
 #include "base/base64.h"
 #include "base/hex.h"
 #include "base/text.h"
+#include "base/utc.h"
+#include "base/utf8.h"
 #include "mail/idn.h"
 
 #include <ctype.h>
-#include <time.h>
 #include <utf8proc.h>
 
 #define HEADER_VALUE_BYTES_MAX 900 /* RFC 5322, 2.1.1: a line has at most 998 */
@@ -105,10 +106,7 @@ static void append_encoded_words(struct buf *out, struct bytes text, size_t word
 {
     const uint8_t *data = text.data;
     for (size_t begin = 0, end; begin < text.size; begin = end) {
-        end = text.size - begin > word_bytes_max ? begin + word_bytes_max : text.size;
-        while (end < text.size && (data[end] & 0xC0) == 0x80) {
-            end--;
-        }
+        end = begin + utf8_fit((struct bytes){data + begin, text.size - begin}, word_bytes_max);
         buf_append_text(out, begin > 0 ? "\r\n =?UTF-8?B?" : "=?UTF-8?B?");
         base64_append(out, (struct bytes){data + begin, end - begin}, BASE64_PADDED);
         buf_append_text(out, "?=");
@@ -148,11 +146,7 @@ void format_headers(struct buf *out, const struct mail *mail, const struct mail_
 {
     const char *from = (const char *)relay->from_address.data;
     const char *domain = strchr(from, '@') + 1;
-    const time_t now = (time_t)(now_ms / 1000);
-    struct tm parts;
-    char date[64];
     char id[2 * MAIL_ID_BYTES + 1];
-    (void)strftime(date, sizeof(date), "%a, %d %b %Y %H:%M:%S +0000", gmtime_r(&now, &parts));
     hex_write(mail->id, MAIL_ID_BYTES, id);
     buf_append_text(out, "From: ");
     append_text(out, buf_bytes(&relay->from_name), true);
@@ -160,7 +154,7 @@ void format_headers(struct buf *out, const struct mail *mail, const struct mail_
     idn_append_address(out, bytes_of_text(mail->to));
     buf_printf(out, "%cSubject: ", 0);
     append_text(out, buf_bytes(&mail->subject), false);
-    buf_printf(out, "%cDate: %s%c", 0, date, 0);
+    buf_printf(out, "%cDate: %s%c", 0, utc_format(now_ms, UTC_MAIL).text, 0);
     buf_printf(out, "Message-ID: <%s@%s>%c", id, domain, 0);
     buf_printf(out, "Auto-Submitted: auto-generated%c", 0);
     buf_append(out, mail->headers.data, mail->headers.size);

@@ -4,8 +4,8 @@
 #include "auth/pem_file.h"
 #include "auth/secret_file.h"
 #include "base/errors.h"
+#include "base/percent.h"
 #include "base/text_file.h"
-#include "fetch/fetch.h"
 #include "fetch/url.h"
 #include "mail/ehlo.h"
 #include "mail/idn.h"
@@ -105,7 +105,7 @@ static void set_url(struct buf *out, const struct mail_relay_options *options)
         ehlo_append_default(&name, options->public_url, uname(&host) == 0 ? host.nodename : "");
     }
     buf_printf(out, "%s%s", options->url, options->url[strlen(options->url) - 1] == '/' ? "" : "/");
-    fetch_append_escaped(out, buf_bytes(&name));
+    percent_append(out, buf_bytes(&name));
     (void)buf_text(out);
     out->failed |= buf_failed(&name);
     buf_finish(&name);

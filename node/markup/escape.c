@@ -7,6 +7,7 @@
 #include "markup/markup_internal.h"
 
 #include "base/text.h"
+#include "base/utf8.h"
 
 #include <ctype.h>
 #include <string.h>
@@ -49,7 +50,7 @@ static uint32_t point_at(const char *at)
 static uint32_t point_before(const char *begin, const char *at)
 {
     at -= at > begin;
-    while (at > begin && (*at & 0xc0) == 0x80) {
+    while (at > begin && utf8_is_continuation((uint8_t)*at)) {
         at--;
     }
     return point_at(at);

@@ -1,6 +1,7 @@
 /* JSON values as text, and the pieces of the web UI's markup. */
 #include "markup/markup_internal.h"
 
+#include "base/percent.h"
 #include "base/text_file.h"
 #include "base/unconst.h"
 
@@ -125,12 +126,10 @@ void markup_wrap(size_t start, const char *before, const char *after, struct buf
 /* Escapes what would end the address early. */
 static void append_address(struct bytes url, struct buf *out)
 {
-    static const char digits[] = "0123456789ABCDEF"; /* printf is too slow for a megabyte */
     const uint8_t *data = url.data;
     for (size_t at = 0; at < url.size; at++) {
         if (data[at] <= ' ' || strchr("<>\"`", data[at]) != NULL) {
-            const char escape[] = {'%', digits[data[at] >> 4], digits[data[at] & 15]};
-            buf_append(out, escape, sizeof(escape));
+            percent_append_escape(out, data[at]);
         } else {
             buf_append_byte(out, data[at]);
         }

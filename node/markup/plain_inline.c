@@ -4,6 +4,7 @@
 
 #include "base/text.h"
 #include "base/text_file.h"
+#include "base/utf8.h"
 #include "markup/markup_internal.h"
 
 #include <ctype.h>
@@ -77,7 +78,7 @@ static uint32_t point_at(const char *at)
 static uint32_t point_before(const struct line *line, const char *at)
 {
     while (at > line->text) {
-        if ((*--at & 0xc0) != 0x80) {
+        if (!utf8_is_continuation(*--at)) {
             return point_at(at);
         }
     }
@@ -264,8 +265,9 @@ static bool has_address(const char *at)
 static bool ends_address(const char *at)
 {
     const uint32_t point = point_at(at);
-    return (*at & 0xc0) != 0x80 && (is_space(point) || is_in(point, "<>\"`") ||
-                                    utf8proc_category((int32_t)point) == UTF8PROC_CATEGORY_CF);
+    return !utf8_is_continuation(*at) &&
+           (is_space(point) || is_in(point, "<>\"`") ||
+            utf8proc_category((int32_t)point) == UTF8PROC_CATEGORY_CF);
 }
 
 /* Returns the ">" of an address in angle brackets, or NULL. */
@@ -521,7 +523,7 @@ static const char *take_channel(struct line *line, const char *at)
     const char *id = at + 1;
     const char *end = id;
     while (end - id <= ID_BYTES_MAX &&
-           ((*end & 0xc0) == 0x80 || is_of_channel(point_at(end)) ||
+           (utf8_is_continuation(*end) || is_of_channel(point_at(end)) ||
             (end > id && is_in((uint8_t)*end, "-.:/") && is_of_channel(point_at(end + 1))))) {
         end++;
     }

@@ -1,6 +1,8 @@
 /* Slack's messages: their blocks and attachments. */
 #include "markup/markup_internal.h"
 
+#include "base/utf8.h"
+
 #include <ctype.h>
 
 #define SEPARATOR " · "
@@ -232,7 +234,7 @@ static struct bytes take_word(const char **at, const char *end)
     const char *begin = *at;
     for (; *at < end; ++*at) {
         const uint8_t byte = (uint8_t) * *at;
-        const bool is_inside = (byte & 0xc0) == 0x80 && *at > begin;
+        const bool is_inside = utf8_is_continuation(byte) && *at > begin;
         if (!isalnum(byte) && !is_inside && (byte < 0xc3 || byte == 0xe2 || byte >= 0xef)) {
             if (*at > begin) {
                 break;

@@ -6,10 +6,12 @@
 #include "base/checksum.h"
 #include "base/errors.h"
 #include "provider/discovery.h"
+#include "storage/whole_file.h"
 
 #include <stdio.h>
 
 #define CACHE_VERSION 1
+#define CACHE_BYTES_MIN (sizeof(uint32_t) + sizeof(uint64_t))
 #define CACHE_BYTES_MAX (AUTH_JWKS_BYTES_MAX + DISCOVERY_BYTES_MAX + AUTH_URL_BYTES_MAX + 64)
 #define PART_COUNT 3
 
@@ -17,22 +19,6 @@ void documents_finish(struct documents *documents)
 {
     buf_finish(&documents->discovery);
     buf_finish(&documents->jwks);
-}
-
-static int write_file(struct fs *fs, const char *path, struct bytes contents)
-{
-    struct fs_file *file;
-    (void)fs->ops->remove(fs, path);
-    int rc = fs->ops->open(fs, path, FS_OPEN_CREATE, &file);
-    if (rc != 0) {
-        return rc;
-    }
-    rc = fs->ops->write_at(fs, file, 0, contents.data, contents.size);
-    if (rc == 0) {
-        rc = fs->ops->sync(fs, file);
-    }
-    fs->ops->close(fs, file);
-    return rc;
 }
 
 int cache_write(struct fs *fs, const char *dir, const char *name, const struct origin *origin,
@@ -48,39 +34,9 @@ int cache_write(struct fs *fs, const char *dir, const char *name, const struct o
     }
     buf_append_u64(&contents, checksum64(contents.data, contents.size));
 
-    char path[PATH_MAX];
-    char temporary[PATH_MAX];
-    snprintf(path, sizeof(path), "%s/%s", dir, name);
-    snprintf(temporary, sizeof(temporary), "%s/%s.new", dir, name);
-    int rc = buf_failed(&contents) ? ERR_NOMEM : write_file(fs, temporary, buf_bytes(&contents));
+    const int rc =
+        buf_failed(&contents) ? ERR_NOMEM : whole_file_replace(fs, dir, name, buf_bytes(&contents));
     buf_finish(&contents);
-    if (rc == 0) {
-        rc = fs->ops->rename(fs, temporary, path);
-    }
-    if (rc != 0) {
-        (void)fs->ops->remove(fs, temporary);
-        return rc;
-    }
-    return fs->ops->sync_dir(fs, dir);
-}
-
-static int read_file(struct fs *fs, const char *path, struct buf *out)
-{
-    struct fs_file *file;
-    uint64_t size = 0;
-    int rc = fs->ops->open(fs, path, FS_OPEN_READ, &file);
-    if (rc != 0) {
-        return rc;
-    }
-    rc = fs->ops->size(fs, file, &size);
-    if (rc == 0 && (size < sizeof(uint32_t) + sizeof(uint64_t) || size > CACHE_BYTES_MAX)) {
-        rc = ERR_CORRUPT;
-    }
-    if (rc == 0) {
-        void *data = buf_extend(out, size);
-        rc = data != NULL ? fs->ops->read_at(fs, file, 0, data, size) : ERR_NOMEM;
-    }
-    fs->ops->close(fs, file);
     return rc;
 }
 
@@ -123,7 +79,7 @@ int cache_read(struct fs *fs, const char *dir, const char *name, const struct or
     char path[PATH_MAX];
     snprintf(path, sizeof(path), "%s/%s", dir, name);
     struct buf contents = {0};
-    int rc = read_file(fs, path, &contents);
+    int rc = whole_file_read(fs, path, CACHE_BYTES_MIN, CACHE_BYTES_MAX, &contents);
     if (rc == 0) {
         rc = decode(&contents, origin, out);
     }

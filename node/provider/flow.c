@@ -4,6 +4,7 @@
 #include "auth/account.h"
 #include "base/base64.h"
 #include "base/errors.h"
+#include "base/percent.h"
 #include "base/random.h"
 
 #include <jansson.h>
@@ -45,7 +46,7 @@ bool flow_read_secrets(struct bytes text, struct flow_secrets *out)
 static void append_field(struct buf *out, const char *name, struct bytes value)
 {
     buf_printf(out, "&%s=", name);
-    fetch_append_escaped(out, value);
+    percent_append(out, value);
 }
 
 static bool is_configured(const struct auth_oidc *oidc, const char *scope)
@@ -69,7 +70,7 @@ void flow_append_authentication_url(const struct auth_oidc *oidc, const struct d
     append_field(out, "redirect_uri", bytes_of_text(redirect_uri));
     for (size_t i = 0; i < oidc->scope_count; i++) {
         buf_append_text(out, i == 0 ? "&scope=" : "%20");
-        fetch_append_escaped(out, bytes_of_text(oidc->scopes[i]));
+        percent_append(out, bytes_of_text(oidc->scopes[i]));
     }
     const bool needs_email = oidc->links_verified_email || (wants_email && discovery->offers_email);
     buf_append_text(out, needs_email && !is_configured(oidc, "email") ? "%20email" : "");
@@ -160,9 +161,9 @@ int flow_check_callback(const struct provider_callback *callback, const char *is
 static void append_basic(const struct provider_config *config, struct buf *header)
 {
     struct buf pair = {0};
-    fetch_append_escaped(&pair, bytes_of_text(config->oidc.client_id));
+    percent_append(&pair, bytes_of_text(config->oidc.client_id));
     buf_append_byte(&pair, ':');
-    fetch_append_escaped(&pair, buf_bytes(&config->client_secret));
+    percent_append(&pair, buf_bytes(&config->client_secret));
     buf_append_text(header, "Authorization: Basic ");
     base64_append(header, buf_bytes(&pair), BASE64_PADDED);
     header->failed |= buf_failed(&pair);

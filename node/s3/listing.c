@@ -1,5 +1,6 @@
 /* The request and the response of ListObjectsV2, for one object or a page. */
 #include "base/errors.h"
+#include "base/percent.h"
 #include "s3/s3_internal.h"
 
 #include <stdio.h>
@@ -9,34 +10,22 @@
 #define TOKEN_BYTES_MAX 8192
 #define REPEATED_TOKEN_PAGES 100 /* what a page counts as if it returns the token that it got */
 
-/* As SigV4 has it. */
-static void append_encoded(struct buf *out, const char *text, size_t size)
-{
-    for (size_t i = 0; i < size; i++) {
-        if (text[i] != '/' && strchr(S3_KEY_CHARACTERS ".~", text[i]) != NULL) {
-            buf_append(out, &text[i], 1);
-        } else {
-            buf_printf(out, "%%%02X", (uint8_t)text[i]);
-        }
-    }
-}
-
 void s3_listing_write_query(const struct s3_call *call, struct buf *out)
 {
     const struct s3_options *options = &call->s3->options;
     buf_append_byte(out, '?');
     if (call->token.size > 0) {
         buf_append_text(out, "continuation-token=");
-        append_encoded(out, (const char *)call->token.data, call->token.size);
+        percent_append(out, buf_bytes(&call->token));
         buf_append_byte(out, '&');
     }
     buf_printf(out, "list-type=2&max-keys=%d&prefix=", call->is_page ? S3_PAGE_OBJECTS : 1);
-    append_encoded(out, options->prefix, strlen(options->prefix));
-    append_encoded(out, call->key, call->size);
+    percent_append(out, bytes_of_text(options->prefix));
+    percent_append(out, (struct bytes){call->key, call->size});
     if (call->token.size == 0) {
         buf_append_text(out, "&start-after=");
-        append_encoded(out, options->prefix, strlen(options->prefix));
-        append_encoded(out, call->key, strlen(call->key));
+        percent_append(out, bytes_of_text(options->prefix));
+        percent_append(out, bytes_of_text(call->key));
     }
 }
 

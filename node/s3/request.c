@@ -8,6 +8,7 @@
 #include "base/clock.h"
 #include "base/errors.h"
 #include "base/hex.h"
+#include "base/utc.h"
 #include "fetch/easy.h"
 #include "s3/secrets.h"
 
@@ -195,7 +196,7 @@ static void find_detail(CURL *easy, long status, const char *code, const char *b
     if (region[0] == '\0') {
         copy_element(body, "<Region>", region, sizeof(region));
     }
-    const int64_t store_s = curl_getdate(s3_response_header(easy, "Date"), NULL);
+    const int64_t store_s = utc_parse_http_ms(s3_response_header(easy, "Date")) / 1000;
     const int64_t ahead_s = clock_wall_ms(clock_system()) / 1000 - store_s;
     out[0] = '\0';
     if (strcmp(code, "RequestTimeTooSkewed") == 0 && store_s > 0) {

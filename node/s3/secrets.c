@@ -3,13 +3,13 @@
 
 #include "auth/pem_file.h"
 #include "auth/secret_file.h"
+#include "base/ascii.h"
 #include "base/errors.h"
 #include "base/text_file.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <strings.h>
 
 #define BASE64 "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/="
 #define LAYOUT "the lines [default], aws_access_key_id = ... and aws_secret_access_key = ..."
@@ -29,11 +29,6 @@ static int fail(const struct parser *parser, const char *subject, const char *pr
     snprintf(parser->error, parser->error_size, "%s:%d: %s %s", parser->path, parser->line, subject,
              problem);
     return ERR_INVALID;
-}
-
-static bool is_word(struct bytes text, const char *word)
-{
-    return text.size == strlen(word) && strncasecmp(text.data, word, text.size) == 0;
 }
 
 static struct bytes trim_between(const char *begin, const char *end)
@@ -104,7 +99,7 @@ static int read_setting(const struct parser *parser, struct bytes name, struct b
         {"sso_start_url", NULL},
     };
     for (size_t i = 0; i < sizeof(settings) / sizeof(settings[0]); i++) {
-        if (is_word(name, settings[i].name)) {
+        if (ascii_equal(name, settings[i].name)) {
             return settings[i].field != NULL
                        ? set_value(parser, settings[i].name, bare_value(value), settings[i].field)
                        : fail(parser, settings[i].name,
@@ -127,7 +122,8 @@ static int read_line(struct parser *parser, struct bytes line)
             return fail(parser, "the profile's name", "has no closing bracket; add it");
         }
         const struct bytes name = trim_between(text + 1, bracket);
-        parser->is_in_default = is_word(name, "default") || is_word(name, "profile default");
+        parser->is_in_default =
+            ascii_equal(name, "default") || ascii_equal(name, "profile default");
         parser->has_default |= parser->is_in_default;
         return 0;
     }

@@ -2,6 +2,7 @@
 #include "tls/tls_internal.h"
 
 #include "base/errors.h"
+#include "base/utc.h"
 
 #include <openssl/x509v3.h>
 #include <stdio.h>
@@ -61,11 +62,8 @@ int tls_chain_check_time(const struct tls_chain *chain, const char *path, char *
         if (!is_expired && now >= begin) {
             continue;
         }
-        char date[64] = "";
-        struct tm parts;
-        if (gmtime_r(is_expired ? &end : &begin, &parts) != NULL) {
-            (void)strftime(date, sizeof(date), "%Y-%m-%d %H:%M UTC", &parts);
-        }
+        const struct utc_text date =
+            utc_format((int64_t)(is_expired ? end : begin) * 1000, UTC_MINUTES);
         char name[64];
         char subject[sizeof(name) + 32] = "the certificate";
         if (i > 0) {
@@ -73,7 +71,7 @@ int tls_chain_check_time(const struct tls_chain *chain, const char *path, char *
             snprintf(subject, sizeof(subject), "the CA \"%s\" of its chain", name);
         }
         snprintf(error, error_size, "%s: %s %s %s; %s", path, subject,
-                 is_expired ? "expired on" : "is not valid before", date,
+                 is_expired ? "expired on" : "is not valid before", date.text,
                  is_expired ? "renew it" : "wait, or correct the clock");
         return is_expired ? ERR_INVALID : ERR_BUSY;
     }

@@ -5,6 +5,7 @@
  * - Buttons are valid for SendMessage. */
 #include "base/check.h"
 #include "base/unconst.h"
+#include "base/utf8.h"
 #include "blocks/content.h"
 #include "slack/message_json.h"
 #include "slack/objects.h"
@@ -94,7 +95,7 @@ static void check_content(const char *name, struct bytes text)
     for (size_t i = 0; i < content.button_count; i++) {
         const Raftogram__V1__Button *button = &content.buttons[i];
         CHECK(button->action_id[0] != '\0' && button->label[0] != '\0');
-        CHECK(slack_count_characters(button->value) <= 2000);
+        CHECK(utf8_count(bytes_of_text(button->value)) <= 2000);
         for (size_t k = 0; k < i; k++) {
             CHECK(strcmp(content.buttons[k].action_id, button->action_id) != 0);
         }

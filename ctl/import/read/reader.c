@@ -5,6 +5,7 @@
 #include "base/checksum.h"
 #include "base/errors.h"
 #include "base/text_file.h"
+#include "base/utf8.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -291,10 +292,7 @@ void reader_fit_key(struct bytes key, char *out)
     const char *text = key.size > 0 ? key.data : "";
     size_t size = key.size;
     if (size > SOURCE_KEY_BYTES_MAX) {
-        size = SOURCE_KEY_BYTES_MAX - HASH_TEXT_BYTES;
-        while (size > 0 && ((uint8_t)text[size] & 0xc0) == 0x80) {
-            size--;
-        }
+        size = utf8_fit(key, SOURCE_KEY_BYTES_MAX - HASH_TEXT_BYTES);
     }
     memcpy(out, text, size);
     out[size] = '\0';

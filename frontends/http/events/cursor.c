@@ -2,6 +2,7 @@
 #include "cursor.h"
 
 #include "base/errors.h"
+#include "base/percent.h"
 #include "http1/http_head.h"
 
 #include <ctype.h>
@@ -45,19 +46,6 @@ static struct bytes take_part(struct bytes *rest, char separator)
 
 /* ---- channels ---- */
 
-/* Everything but RFC 3986's unreserved characters gets a percent sign. */
-static void append_encoded(struct buf *out, const char *text)
-{
-    for (const char *at = text; *at != '\0'; at++) {
-        unsigned char byte = (unsigned char)*at;
-        if (isalnum(byte) || strchr("-._~", byte) != NULL) {
-            buf_append_byte(out, byte);
-        } else {
-            buf_printf(out, "%%%02X", byte);
-        }
-    }
-}
-
 static struct cursor_channel *find(struct cursor *cursor, const char *channel_id)
 {
     for (size_t i = 0; i < cursor->count; i++) {
@@ -85,7 +73,7 @@ static int add_channel(struct cursor *cursor, struct bytes value, const char **f
     }
     if (rc == 0) {
         struct cursor_channel *channel = &cursor->channels[cursor->count];
-        append_encoded(&encoded, buf_text(&id));
+        percent_append(&encoded, bytes_of_text(buf_text(&id)));
         bool has_memory = !buf_failed(&id) && !buf_failed(&encoded);
         channel->channel_id = has_memory ? strdup(buf_text(&id)) : NULL;
         channel->encoded = has_memory ? strdup(buf_text(&encoded)) : NULL;

@@ -2,6 +2,7 @@
 #include "formats.h"
 
 #include "base/unconst.h"
+#include "base/utf8.h"
 
 #include <string.h>
 
@@ -58,11 +59,7 @@ void code_block_append(const json_t *root, size_t bytes_max, struct buf *out)
     buf_append_text(out, END);
     /* PostToHook would cut the closing fence off, and the contents would count as markup. */
     if (out->size > bytes_max && bytes_max > strlen(BEGIN CUT_END)) {
-        size_t size = bytes_max - strlen(CUT_END);
-        while ((out->data[size] & 0xc0) == 0x80) {
-            size--;
-        }
-        buf_cut(out, size);
+        buf_cut(out, utf8_fit(buf_bytes(out), bytes_max - strlen(CUT_END)));
         buf_append_text(out, CUT_END);
     }
 }

@@ -4,6 +4,7 @@
 #include "base/errors.h"
 #include "base/text_decoder.h"
 #include "base/text_file.h"
+#include "base/utf8.h"
 #include "body.h"
 #include "formats.h"
 
@@ -289,7 +290,7 @@ static void drop_excess(size_t text_bytes_max, struct buf *text)
 {
     if (text->size > text_bytes_max) {
         size_t size = text_bytes_max + 1;
-        while (size < text->size && (text->data[size] & 0xc0) == 0x80) {
+        while (size < text->size && utf8_is_continuation(text->data[size])) {
             size++;
         }
         buf_cut(text, size);

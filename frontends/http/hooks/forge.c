@@ -1,6 +1,7 @@
 /* The lines of a push, of an issue or its like, and of a pipeline. */
 #include "forge.h"
 
+#include "base/utf8.h"
 #include "forge_text.h"
 
 #include <string.h>
@@ -42,10 +43,8 @@ static bool shorten(size_t start, size_t bytes_max, struct buf *out)
     if (out->size - start <= bytes_max) {
         return false;
     }
-    size_t end = start + bytes_max;
-    while (end > start && (out->data[end] & 0xc0) == 0x80) {
-        end--;
-    }
+    const size_t end =
+        start + utf8_fit((struct bytes){out->data + start, out->size - start}, bytes_max);
     size_t word = end;
     while (word > start && out->data[word] > ' ') {
         word--;

@@ -1,5 +1,6 @@
 /* The conversations methods that are about one channel. history.c has those about its messages. */
 #include "base/unconst.h"
+#include "base/utf8.h"
 #include "blocks/content.h"
 #include "raftogram/v1/apps.pb-c.h"
 #include "slack/call.h"
@@ -233,7 +234,8 @@ static const char *check_name(const char *name)
             return "invalid_name_specials";
         }
     }
-    if (slack_count_characters(name) > NAME_CHARACTERS_MAX || strlen(name) > LOOKUP_ID_BYTES_MAX) {
+    if (utf8_count(bytes_of_text(name)) > NAME_CHARACTERS_MAX ||
+        strlen(name) > LOOKUP_ID_BYTES_MAX) {
         return "invalid_name_maxlength";
     }
     return name[0] == '\0'                    ? "invalid_name_required"
@@ -500,7 +502,7 @@ static void on_topic(struct slack_call *call)
     request.channel_id = channel_of(call)->channel_id;
     request.topic = unconst(buf_text(&topic->text));
     call->lacks_memory |= topic->lacks_memory || buf_failed(&topic->text);
-    if (slack_count_characters(request.topic) > TOPIC_CHARACTERS_MAX) {
+    if (utf8_count(bytes_of_text(request.topic)) > TOPIC_CHARACTERS_MAX) {
         slack_fail(call, "too_long", NULL);
     } else {
         slack_request(call, DISPATCH_SET_TOPIC, &request.base, end_with_changed);

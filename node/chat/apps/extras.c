@@ -1,6 +1,7 @@
 /* Checks what a bot adds to a message, before it is proposed and again in apply. */
 #include "chat/apps/extras.h"
 
+#include "base/utf8.h"
 #include "chat/command_fields.h"
 #include "store/message_extras.h"
 
@@ -16,10 +17,7 @@ static_assert(MESSAGE_BUTTONS_MAX *
 
 static bool has_characters(struct bytes text, size_t count_min, size_t count_max)
 {
-    size_t count = 0;
-    for (size_t i = 0; i < text.size; i++) {
-        count += (((const uint8_t *)text.data)[i] & 0xc0) != 0x80;
-    }
+    const size_t count = utf8_count(text);
     return count >= count_min && count <= count_max && bytes_is_utf8(text);
 }
 

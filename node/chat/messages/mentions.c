@@ -3,6 +3,7 @@
 
 #include "base/table_hash.h"
 #include "base/text.h"
+#include "base/utf8.h"
 
 #include <string.h>
 #include <strings.h>
@@ -49,7 +50,7 @@ static bool ends_with_name_character(struct bytes text)
     size_t begin = text.size;
     while (begin > 0 && text.size - begin < 4) {
         begin--;
-        if ((data[begin] & 0xc0) != 0x80) {
+        if (!utf8_is_continuation(data[begin])) {
             break;
         }
     }

@@ -1,6 +1,7 @@
 /* StartAssistantThread and SetAssistantThread. */
 #include "base/hex.h"
 #include "base/random.h"
+#include "base/utf8.h"
 #include "chat/assistants/assistant.h"
 #include "dispatch/access/sender_claims.h"
 #include "raftogram/v1/apps.pb-c.h"
@@ -91,11 +92,7 @@ static void start_applied(struct work *work)
 /* Apps use the person's whole question as the title, and give up if that fails. */
 static struct bytes line_of(const char *text)
 {
-    size_t size = strnlen(text, ASSISTANT_LINE_BYTES_MAX);
-    while (size > 0 && ((uint8_t)text[size] & 0xc0) == 0x80) {
-        size--;
-    }
-    return (struct bytes){text, size};
+    return (struct bytes){text, utf8_fit(bytes_of_text(text), ASSISTANT_LINE_BYTES_MAX)};
 }
 
 static void list_status(const Raftogram__V1__AssistantStatus *status, struct buf *out)

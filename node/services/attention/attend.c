@@ -3,6 +3,7 @@
 
 #include "base/errors.h"
 #include "base/hex.h"
+#include "base/utf8.h"
 #include "dispatch/subscriptions/extras_rows.h"
 
 #include <stdlib.h>
@@ -91,10 +92,7 @@ Raftogram__V1__Thread *thread_row_fill(struct thread_row *row, uint64_t root)
 static char *copy_text(struct bytes text, size_t size_max)
 {
     const char *data = text.data;
-    size_t size = text.size < size_max ? text.size : size_max;
-    while (size < text.size && size > 0 && (data[size] & 0xc0) == 0x80) {
-        size--;
-    }
+    const size_t size = utf8_fit(text, size_max);
     /* NOLINTNEXTLINE(clang-analyzer-optin.portability.UnixAPI): no text has SIZE_MAX bytes */
     char *copy = calloc(1, size + 1);
     for (size_t i = 0; copy != NULL && i < size; i++) {

@@ -2,6 +2,7 @@
  * DiscardUpload. */
 #include "base/errors.h"
 #include "base/hex.h"
+#include "base/utc.h"
 #include "chat/files/file_queries.h"
 #include "chat/messages/records.h"
 #include "dispatch/access/moved.h"
@@ -11,8 +12,6 @@
 #include "services/files/files.h"
 #include "services/files/files_state.h"
 #include "services/files/object_reader.h"
-
-#include <time.h>
 
 #define PIECE_CHUNKS (DISPATCH_DOWNLOAD_BYTES_MAX / FILE_CHUNK_BYTES)
 
@@ -105,16 +104,11 @@ static bool refuse_for_kept(struct work *work)
         return true;
     }
     const uint64_t keep_s = options->s3_keep_deleted_ns / NS_PER_S;
-    const time_t end =
-        (time_t)(kept.removed_ms / 1000 + keep_s + keep_s / DELETER_PASSES_PER_KEEP + 1);
-    struct tm fields = {0};
-    char text[32] = "";
-    (void)gmtime_r(&end, &fields);
-    (void)strftime(text, sizeof(text), "%Y-%m-%dT%H:%M:%SZ", &fields);
+    const uint64_t end_s = kept.removed_ms / 1000 + keep_s + keep_s / DELETER_PASSES_PER_KEEP + 1;
     dispatch_status_set(&work->call->status, DISPATCH_RESOURCE_EXHAUSTED, "FILE_QUOTA",
                         "too many deleted files are still kept (files.s3.keep_deleted): "
                         "wait until %s at most, or ask an operator to run raftogramctl compact",
-                        text);
+                        utc_format((int64_t)end_s * 1000, UTC_SECONDS).text);
     dispatch_finish_work(work, NULL);
     return true;
 }

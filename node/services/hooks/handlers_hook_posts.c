@@ -1,6 +1,7 @@
 /* Hooks.PostToHook. The secret stands in for the credential of the hook's creator. */
 #include "base/errors.h"
 #include "base/hex.h"
+#include "base/utf8.h"
 #include "chat/files/file.h"
 #include "services/attention/attention.h"
 #include "services/hooks/hook_calls.h"
@@ -44,10 +45,7 @@ static struct bytes fit_text(char *text, size_t bytes_max)
         return (struct bytes){text, size};
     }
     size_t note = bytes_max > 2 * strlen(CUT_NOTE) ? strlen(CUT_NOTE) : 0;
-    size = bytes_max - note;
-    while (size > 0 && ((uint8_t)text[size] & 0xc0) == 0x80) {
-        size--;
-    }
+    size = utf8_fit((struct bytes){text, size}, bytes_max - note);
     memcpy(text + size, CUT_NOTE, note);
     text[size + note] = '\0';
     return (struct bytes){text, size + note};

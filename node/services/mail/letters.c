@@ -2,6 +2,7 @@
  * the fragment, which a browser sends to no server. */
 #include "services/mail/letters.h"
 
+#include "base/utc.h"
 #include "chat/accounts/account_email.h"
 #include "chat/accounts/account_queries.h"
 #include "chat/mail/mail.h"
@@ -9,7 +10,6 @@
 #include "services/languages/languages.h"
 
 #include <stdio.h>
-#include <time.h>
 
 struct letter {
     struct mail *mail;
@@ -61,15 +61,12 @@ static void append_name(struct dispatch *dispatch, const char *subject, struct b
 
 static void add_expiry(struct mail *mail, int64_t expires_ms)
 {
-    const time_t expires = (time_t)(expires_ms / 1000);
-    struct tm parts;
-    char until[64] = "";
+    const struct utc_text until = utc_format(expires_ms, UTC_MINUTES);
     struct buf text = {0};
-    (void)strftime(until, sizeof(until), "%Y-%m-%d %H:%M UTC", gmtime_r(&expires, &parts));
     TRANSLATE(
         &text, mail->language,
         N_("The link works once, until {time}. It is only for you, so do not forward this mail."),
-        "time", until);
+        "time", until.text);
     mail_add_note(mail, buf_text(&text), NULL, NULL);
     mail->subject.failed |= buf_failed(&text);
     buf_finish(&text);

@@ -1,12 +1,12 @@
 /* Titles and bodies, in the words of the web UI's own notifications. */
 #include "auth/settings.h"
+#include "base/percent.h"
 #include "base/text.h"
 #include "base/text_file.h"
 #include "chat/accounts/account_queries.h"
 #include "chat/channels/conversation_queries.h"
 #include "chat/scheduled/reminder.h"
 #include "dispatch/handler.h"
-#include "fetch/fetch.h"
 #include "markup/plain.h"
 #include "services/accounts/accounts.h"
 #include "services/guests/guests.h"
@@ -327,7 +327,7 @@ void notice_append_fragment(const struct channel_info *channel, const struct mes
                             struct buf *out)
 {
     buf_append_byte(out, '#');
-    fetch_append_escaped(out, bytes_of_text(channel_plain_id(channel)));
+    percent_append(out, bytes_of_text(channel_plain_id(channel)));
     if (message->is_thread_only) {
         buf_printf(out, "/%" PRIu64 "/thread", message->thread_sequence);
     }

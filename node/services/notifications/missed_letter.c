@@ -3,8 +3,8 @@
 #include "services/notifications/missed_letter.h"
 
 #include "base/errors.h"
+#include "base/percent.h"
 #include "dispatch/handler.h"
-#include "fetch/fetch.h"
 #include "services/notifications/missed_subject.h"
 #include "services/notifications/notifications.h"
 #include "services/notifications/stop_code.h"
@@ -182,7 +182,7 @@ static void begin_section(struct letter *letter, const struct missed_message *fi
     const bool is_reply = section->is_thread && sequence != section->sequence;
     set_section_title(letter, channel, section);
     buf_printf(&letter->url, "%s#", letter->writer.dispatch->options.public_url);
-    fetch_append_escaped(&letter->url, bytes_of_text(channel_plain_id(channel)));
+    percent_append(&letter->url, bytes_of_text(channel_plain_id(channel)));
     if (section->is_thread) {
         buf_printf(&letter->url, "/%" PRIu64 "/thread", section->sequence);
     }

@@ -1,11 +1,11 @@
 /* BeginTotp, ConfirmTotp and RemoveTotp. */
 #include "base/errors.h"
+#include "base/percent.h"
 #include "base/random.h"
 #include "chat/organization/organization.h"
 #include "chat/records/record_queries.h"
 #include "chat/second_factor/second_factor.h"
 #include "dispatch/handler.h"
-#include "fetch/fetch.h"
 #include "raftogram/v1/accounts.pb-c.h"
 #include "services/accounts/accounts.h"
 #include "services/second_factor/notice.h"
@@ -124,7 +124,7 @@ static void append_label_part(struct bytes text, size_t size_max, struct buf *ou
     while ((size = bytes_utf8_character(text)) > 0 && size <= size_max) {
         const char *at = text.data;
         if (!bytes_has_prefix(text, bytes_of_text(": "))) {
-            fetch_append_escaped(out, (struct bytes){*at == ':' ? " " : at, size});
+            percent_append(out, (struct bytes){*at == ':' ? " " : at, size});
         }
         text = (struct bytes){at + size, text.size - size};
         size_max -= size;

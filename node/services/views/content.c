@@ -1,5 +1,6 @@
 /* Checks the JSON of a view, and takes out what the person must not get. */
 #include "base/errors.h"
+#include "base/utf8.h"
 #include "blocks/blocks.h"
 #include "services/views/views_internal.h"
 
@@ -25,11 +26,7 @@ static bool is_text(const json_t *value, size_t characters_max)
     if (text == NULL || strlen(text) != json_string_length(value)) {
         return false;
     }
-    size_t count = 0;
-    for (; *text != '\0'; text++) {
-        count += ((uint8_t)*text & 0xc0) != 0x80;
-    }
-    return count <= characters_max;
+    return utf8_count(bytes_of_text(text)) <= characters_max;
 }
 
 static bool is_label(const json_t *label)

@@ -1,6 +1,8 @@
 /* How the responses of a CA are read, also if they are malformed. */
 #include "acme/protocol.h"
 
+#include "base/utc.h"
+
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -68,9 +70,9 @@ static void test_problems_are_described_in_the_words_of_the_ca(void **state)
 
 static void test_dates_and_retry_after_are_parsed(void **state)
 {
-    assert_int_equal(acme_parse_date(DATE), DATE_MS);
-    assert_int_equal(acme_parse_date(DATE " and more"), 0);
-    assert_int_equal(acme_parse_date(""), 0);
+    assert_int_equal(utc_parse_http_ms(DATE), DATE_MS);
+    assert_int_equal(utc_parse_http_ms(DATE " and more"), 0);
+    assert_int_equal(utc_parse_http_ms(""), 0);
     assert_int_equal(acme_parse_retry_after("120", 0), 120000);
     assert_int_equal(acme_parse_retry_after("99999999999999999999", 0), INT64_MAX);
     assert_int_equal(acme_parse_retry_after(DATE, DATE_MS - 5000), 5000);

@@ -55,14 +55,6 @@ static void test_only_https_and_loopback_http_pass(void **state)
     assert_null(fetch_check_url(url));
 }
 
-static void test_escaping_leaves_only_unreserved_characters(void **state)
-{
-    struct buf out = {0};
-    fetch_append_escaped(&out, (struct bytes){"aZ9-._~ +&=%/\xc3\xa9", 16});
-    assert_string_equal(buf_text(&out), "aZ9-._~%20%2B%26%3D%25%2F%C3%A9%00");
-    buf_finish(&out);
-}
-
 /* Returns a socket that is never read. */
 static int listen_silently(char *url, size_t url_size)
 {
@@ -127,7 +119,6 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_only_https_and_loopback_http_pass),
-        cmocka_unit_test(test_escaping_leaves_only_unreserved_characters),
         cmocka_unit_test(test_requests_are_limited_in_number_and_time_and_end_with_the_client),
         cmocka_unit_test(test_a_header_with_a_line_break_is_refused),
     };
