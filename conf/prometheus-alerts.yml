@@ -98,6 +98,14 @@ groups:
           summary: "{{ $labels.instance }} refused changed files"
           description: Its log says which file or address is invalid. The node keeps running, but may not start again.
 
+      - alert: RaftogramUpgradeUnfinished
+        expr: max by (job) (raftogram_upgrade_unfinished) == 1
+        for: 1h
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.job }}: the upgrade is unfinished"
+          description: New features stay off until `raftogramctl upgrade finalize`, which ends the rollback.
+
       - alert: RaftogramRecovering
         expr: raftogram_recovering == 1
         for: 30m

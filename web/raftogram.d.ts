@@ -841,11 +841,12 @@ export interface Methods {
     nextOrderUnixMs: string; failures: number; error: string }; isReplica: boolean; isBucketUnowned: boolean;
     missingObjectCount?: string; commit: string; upgrade: { supportedFormat: number; usedFormat: number;
     requiredFormat: number; rollbackRelease: string; members: Array<{ nodeId: string; supportedFormat: number;
-    release: string }>; isLimited: boolean }; backups: { destination: string; lastSuccessUnixMs: string;
-    lastBackupId: string; everyMs: string; isRunning: boolean; error: string; isOnDataDisk: boolean; isUnowned: boolean;
-    series: string; isEncrypted: boolean; verifyEveryMs: string; lastVerifiedUnixMs: string; damagedCount: number;
-    histories: Array<{ backupId: string; unixMs: string; host: string }> }; configDifferences: Array<{ key: string;
-    groups: Array<{ nodeIds: Array<string> }> }>; warnings: Array<string> }];
+    release: string }>; isLimited: boolean; isUnfinished: boolean }; backups: { destination: string;
+    lastSuccessUnixMs: string; lastBackupId: string; everyMs: string; isRunning: boolean; error: string;
+    isOnDataDisk: boolean; isUnowned: boolean; series: string; isEncrypted: boolean; verifyEveryMs: string;
+    lastVerifiedUnixMs: string; damagedCount: number; histories: Array<{ backupId: string; unixMs: string;
+    host: string }> }; configDifferences: Array<{ key: string; groups: Array<{ nodeIds: Array<string> }> }>;
+    warnings: Array<string> }];
   TransferLeadership: [{ targetNodeId?: string }, { leaderId: string; term: string }];
   Compact: [Empty, { damagedFolders: Array<string>; deletedObjectCount?: string }];
   ListKeys: [{ afterKey?: string; limit?: number; prefix?: string }, { keys: Array<string>; hasMore: boolean }];

@@ -12,9 +12,7 @@ static void take_announcement(struct upgrade_node *node,
     size_t count = witness != NULL && witness->upgrade != NULL ? witness->upgrade->n_members : 0;
     for (size_t i = 0; i < count; i++) {
         const Raftogram__V1__MemberFormat *announced = witness->upgrade->members[i];
-        /* A node that was just rolled back may not have connected to the witness yet. */
-        bool is_outdated = node->status != NULL && announced->release[0] == '\0';
-        if (strcmp(announced->node_id, node->member->node_id) == 0 && !is_outdated) {
+        if (strcmp(announced->node_id, node->member->node_id) == 0) {
             node->supported_format = announced->supported_format;
             node->release = announced->release;
         }

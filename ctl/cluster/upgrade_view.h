@@ -8,7 +8,7 @@ struct upgrade_node {
     const Raftogram__V1__Member *member;
     const Raftogram__V1__StatusResponse *status; /* NULL: it has not responded */
     const char *error;                           /* why not */
-    /* NULL unless it has responded, and runs 0.2.0 or later. */
+    /* NULL unless it has responded. */
     const Raftogram__V1__UpgradeStatus *upgrade;
     /* Its own report, else what it last announced to another member; 0: unknown. */
     uint32_t supported_format;

@@ -228,16 +228,12 @@ static void print_backups(const struct node *nodes, size_t count)
     }
 }
 
-/* Each node compares all that it hears. One of an older release reports nothing, even as leader. */
-static const Raftogram__V1__StatusResponse *
-choose_comparison(const struct node *nodes, size_t count, const Raftogram__V1__StatusResponse *best)
+static void print_unfinished_upgrade(const Raftogram__V1__StatusResponse *status)
 {
-    for (size_t i = 0; i < count && best->n_config_differences == 0; i++) {
-        if (nodes[i].answer != NULL && nodes[i].answer->status != NULL) {
-            best = nodes[i].answer->status;
-        }
+    if (status->upgrade != NULL && status->upgrade->is_unfinished) {
+        puts("the upgrade is UNFINISHED: raftogramctl upgrade finalize enables the new features, "
+             "and ends the rollback");
     }
-    return best;
 }
 
 static void print_status(const struct node *nodes, size_t count,
@@ -269,7 +265,8 @@ static void print_status(const struct node *nodes, size_t count,
         warnings_print(nodes[i].id, nodes[i].answer, leader_id != NULL);
     }
     print_missing_replicas(nodes, count);
-    differences_print(choose_comparison(nodes, count, best));
+    differences_print(best);
+    print_unfinished_upgrade(best);
     print_missing_objects(nodes, count);
     if (best->is_bucket_unowned) {
         puts("removed files are NOT DELETED from S3: if no other cluster needs them, run "
@@ -332,7 +329,7 @@ static void print_status_json(const struct node *nodes, size_t count,
         append_node(&text, &nodes[i]);
     }
     buf_append_text(&text, "],\"configDifferences\":");
-    differences_append_json(choose_comparison(nodes, count, best), &text);
+    differences_append_json(best, &text);
     buf_append_text(&text, "}\n");
     output_json_text(buf_text(&text));
     buf_finish(&text);

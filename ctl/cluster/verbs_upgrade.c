@@ -71,7 +71,7 @@ static void print_table(const struct upgrade_view *view)
     table_finish(&table);
     putchar('\n');
     if (view->strictest == NULL) {
-        puts("rollback is unknown: no node that responds runs 0.2.0 or later");
+        puts("rollback is unknown: no node that responds reports its formats");
     } else if (!is_open(view->strictest)) {
         puts("rollback is closed: earlier releases refuse this cluster's data");
     } else {
@@ -291,9 +291,8 @@ const struct verb verb_upgrade = {
         "              upgraded and has no cluster.max_format. It may be repeated.\n"
         "  -dry-run    check the members, say what finalize would end, and change nothing\n"
         "\n"
-        "  SUPPORTS    the newest format that the node can read, or its cluster.max_format. Of a\n"
-        "              node before 0.2.0, or an unreachable one: what it last announced to an\n"
-        "              upgraded member.\n"
+        "  SUPPORTS    the newest format that the node can read, or its cluster.max_format. Of an\n"
+        "              unreachable node: what it last announced to another member.\n"
         "  USES        the newest format in its log or store\n"
         "  ROLLBACK    the oldest release that can run on its data_dir\n"
         "\n"

@@ -159,6 +159,11 @@ static void copy_meta(const struct chat *chat, const struct store_meta *from,
     pthread_mutex_unlock(lock);
 }
 
+unsigned chat_command_format(const struct chat *chat)
+{
+    return atomic_load(&chat->command_format);
+}
+
 void chat_get_meta(const struct chat *chat, struct store_meta *out)
 {
     copy_meta(chat, &chat->published, out);

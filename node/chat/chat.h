@@ -130,6 +130,8 @@ void chat_set_damaged(struct chat *chat);
 
 uint64_t chat_applied(const struct chat *chat);
 uint64_t chat_durable_applied(const struct chat *chat);
+/* The newest command format that was applied. 0: none, or the store does not record it. */
+unsigned chat_command_format(const struct chat *chat);
 /* Copies all fields as of the last chat_apply_end(). */
 void chat_get_meta(const struct chat *chat, struct store_meta *out);
 /* Copies the store's durable state as of the last change of chat_durable_applied(). */

@@ -138,7 +138,6 @@ struct chat {
     atomic_uint command_format; /* the newest that was applied */
     atomic_bool has_conversations;
     atomic_bool has_migrated_joins; /* the readers' cache of struct adoption */
-    atomic_bool has_seen_follow;    /* since the start */
     atomic_bool has_files;
     atomic_bool has_hooks;
     atomic_uint_fast64_t hooks_index;

@@ -49,6 +49,8 @@
  *
  * Version 12 adds the kinds 23 to 28 and 59 to 62. Once it is in use, older kinds follow further
  * rules and may have further options, which docs/design/formats.md lists.
+ *
+ * Version 13 adds the kind FINALIZE_13.
  */
 #ifndef RAFTOGRAM_CHAT_COMMAND_H
 #define RAFTOGRAM_CHAT_COMMAND_H
@@ -61,8 +63,10 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#define COMMAND_FORMAT_VERSION 12  /* the newest that this program understands */
-#define COMMAND_FORMAT_OLDEST 1    /* every node understands it */
+#define COMMAND_FORMAT_VERSION 13 /* the newest that this program understands */
+/* That of the previous release. Only apply meets a cluster that is below it. */
+#define COMMAND_FORMAT_FLOOR 12
+#define COMMAND_FORMAT_OLDEST 1
 #define COMMAND_RETENTION_FORMAT 3 /* of a command with a retention */
 #define COMMAND_TIME_FORMAT 4      /* of a command with expire_newest or resets_time */
 #define COMMAND_ACCOUNT_FORMAT 5   /* of an ACCOUNT, and of a command with a guard */
@@ -140,6 +144,7 @@ enum command_kind {
      * import_channel); options retention, reach */
     COMMAND_IMPORT_CHANNEL = 39,
     COMMAND_IMPORT_MESSAGES = 40,  /* channel_id, payload (each a struct import_message) */
+    COMMAND_FINALIZE_13 = 45,      /* value (cluster/finalize.h) */
     COMMAND_ACCOUNT_EXTENDED = 46, /* payload: a struct account_change with is_extended */
     COMMAND_FINALIZE_UPGRADE = 47, /* value (a struct finalize) */
     COMMAND_GUEST = 48,            /* value (guests/) */

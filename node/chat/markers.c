@@ -2,7 +2,6 @@
 #include "chat/markers.h"
 
 #include "base/errors.h"
-#include "chat/attention/attention.h"
 #include "chat/chat_internal.h"
 #include "chat/files/file.h"
 #include "chat/hooks/hook.h"
@@ -14,26 +13,6 @@ static int read_marker(struct store *store, struct store_read *read, struct reco
     int rc = store->ops->get_value(read, record_key_bytes(&key), &value);
     *out = rc == 0;
     return rc == ERR_NOT_FOUND ? 0 : rc;
-}
-
-/* Threads have no marker, but their records come last among those of their channel. A damaged row
- * may be one, and is left to its readers to report. */
-static bool may_have_threads(struct store *store, struct store_read *read)
-{
-    const struct record_key all = RECORD_PREFIX(thread_record);
-    for (struct record_key from = all;;) {
-        struct bytes key;
-        struct bytes value;
-        int rc = store->ops->seek_value(read, record_key_bytes(&from), false, &key, &value);
-        if (rc != 0 || !bytes_has_prefix(key, record_key_bytes(&all)) ||
-            key.size < all.size + sizeof(uint64_t)) {
-            return rc != 0 && rc != ERR_NOT_FOUND;
-        }
-        from = RECORD_PREFIX(thread_record, load_u64_be((const uint8_t *)key.data + all.size));
-        if (bytes_compare(key, record_key_bytes(&from)) >= 0) {
-            return true;
-        }
-    }
 }
 
 int markers_read(struct store *store, struct store_read *read, const struct store_meta *meta,
@@ -51,8 +30,6 @@ int markers_read(struct store *store, struct store_read *read, const struct stor
         rc = read_marker(store, read, RECORD_KEY(hook_counts_record), &out->has_hooks);
     }
     out->command_format = meta->command_format;
-    out->has_threads =
-        rc == 0 && meta->command_format < COMMAND_UPKEEP_FORMAT && may_have_threads(store, read);
     return rc;
 }
 
@@ -66,5 +43,4 @@ void markers_take(struct chat *chat, uint64_t index, const struct markers *marke
     atomic_store(&chat->has_files, markers->has_files);
     atomic_store(&chat->has_hooks, markers->has_hooks);
     atomic_store(&chat->hooks_index, index);
-    atomic_store(&chat->has_seen_follow, markers->has_threads);
 }

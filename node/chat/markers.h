@@ -13,7 +13,6 @@ struct markers {
     bool has_conversations;
     bool has_files;
     bool has_hooks;
-    bool has_threads; /* not looked for once follows are indexed */
 };
 
 /* Errors: those of the store. */

@@ -599,11 +599,11 @@ static void set_contacts(struct config_cluster *cluster)
 static int check_peers(struct config_reader *reader, struct config_cluster *cluster)
 {
     if (cluster->max_format != 0 && cluster->max_format < CONFIG_MAX_FORMAT_MIN) {
-        return config_reader_fail(reader, config_reader_line(reader, &cluster->max_format),
-                                  "cluster.max_format",
-                                  "must be at least %d, or 0 for no limit; 11 keeps the rollback "
-                                  "to 0.2.0",
-                                  CONFIG_MAX_FORMAT_MIN);
+        return config_reader_fail(
+            reader, config_reader_line(reader, &cluster->max_format), "cluster.max_format",
+            "must be at least %d, which keeps the rollback to 0.3.0; there is no "
+            "rollback to older releases, so raise or remove the key",
+            CONFIG_MAX_FORMAT_MIN);
     }
     int line = config_reader_line(reader, &cluster->peer_count);
     if (cluster->join_count > 0) {

@@ -210,6 +210,22 @@ static void set_no_quorum(const struct dispatch *dispatch, const struct node_req
     }
 }
 
+static void set_too_old(struct dispatch *dispatch, raft_member lagging,
+                        struct dispatch_status *status)
+{
+    if (lagging == RAFT_NO_MEMBER) {
+        dispatch_status_set(status, DISPATCH_UNAVAILABLE, "MEMBER_TOO_OLD",
+                            "this call needs a finished upgrade: nothing was done; upgrade all "
+                            "members, then run raftogramctl upgrade finalize");
+        return;
+    }
+    dispatch_status_set(status, DISPATCH_UNAVAILABLE, "MEMBER_TOO_OLD",
+                        "%s is not known to run a release that supports this call, or its "
+                        "cluster.max_format holds it back: nothing was done; upgrade all members, "
+                        "then run raftogramctl upgrade finalize",
+                        dispatch_member_record(dispatch, lagging)->node_id);
+}
+
 void dispatch_status_of_outcome(struct dispatch *dispatch, const struct node_request *request,
                                 struct dispatch_status *status)
 {
@@ -263,13 +279,7 @@ void dispatch_status_of_outcome(struct dispatch *dispatch, const struct node_req
                             "this node is shutting down: use another");
         break;
     case NODE_FORMAT_TOO_NEW:
-        dispatch_status_set(status, DISPATCH_UNAVAILABLE, "MEMBER_TOO_OLD",
-                            "%s is not known to run a version that has this method, or its "
-                            "cluster.max_format holds it back: nothing was done, try again once "
-                            "all members support it",
-                            request->lagging == RAFT_NO_MEMBER
-                                ? "a member"
-                                : dispatch_member_record(dispatch, request->lagging)->node_id);
+        set_too_old(dispatch, request->lagging, status);
         break;
     case NODE_CHANGE_IN_PROGRESS:
         dispatch_status_set(status, DISPATCH_FAILED_PRECONDITION, "CHANGE_IN_PROGRESS",

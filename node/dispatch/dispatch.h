@@ -551,9 +551,10 @@ struct dispatch_node_status {
     bool is_ready; /* it knows a leader, has caught up, and is neither draining nor far ahead */
     bool is_caught_up;
     /* Reasons why the node is not ready. */
-    bool is_learner;        /* it does not vote, or not yet; it may be ready */
-    bool is_replica;        /* a learner that stays one */
-    bool is_config_other;   /* the configuration's peers are not the members */
+    bool is_learner;            /* it does not vote, or not yet; it may be ready */
+    bool is_replica;            /* a learner that stays one */
+    bool is_upgrade_unfinished; /* all members are upgraded, and it is not finalized */
+    bool is_config_other;       /* the configuration's peers are not the members */
     bool is_recovering;     /* its data_dir is not admitted yet; it does not count for a quorum */
     bool is_diverged;       /* it applied something other than the majority */
     bool is_damaged;        /* its store is damaged */

@@ -165,6 +165,9 @@ struct method_row {
     enum channel_action action;          /* what it does in a channel, at the least */
     const char *judged_as; /* the leader asks for the permissions of this method instead */
     enum dispatch_request_size request_size;
+    /* A command format above COMMAND_FORMAT_FLOOR: until it is in use, calls fail with
+     * MEMBER_TOO_OLD. */
+    uint8_t format;
     const char *http_hint; /* see struct dispatch_method */
     /* For a method whose success is an admin event: if the command is such a change of this method,
      * sets the event's target and returns true. It gets unchecked commands of every kind. */

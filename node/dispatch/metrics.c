@@ -70,6 +70,8 @@ const struct metric dispatch_metric_rows[] = {
            "1 on a read replica: it serves clients, and does not count for a quorum."),
     ROW_AS(FLAG, node.is_config_other, "config_peers_differ", "config_peers_differ",
            "1 when cluster.peers of the configuration are not the members of the cluster."),
+    ROW_AS(FLAG, node.is_upgrade_unfinished, "upgrade_unfinished", "is_upgrade_unfinished",
+           "1 when all members are upgraded, and the upgrade is not finalized."),
     ROW_AS(FLAG, node.is_diverged, "diverged", "is_diverged",
            "1 when this node applied something else than the leader."),
     ROW_AS(OFFSET, clock_offset_ms, "clock_offset_seconds", NULL,

@@ -195,6 +195,7 @@ void dispatch_get_node_status(struct dispatch *dispatch, struct dispatch_node_st
             node.raft.config.is_founded && !node.raft.is_whole && !node.raft.is_learner,
         .is_learner = node.raft.is_learner,
         .is_replica = raft_has(node.raft.replicas, dispatch->options.self),
+        .is_upgrade_unfinished = node.is_upgrade_unfinished,
         .is_config_other = node.is_config_other,
         .is_diverged = node.is_diverged,
         .is_damaged = node.is_store_damaged,

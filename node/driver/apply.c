@@ -22,7 +22,6 @@ static int apply_config(struct node *node, const struct wal_entry *entry)
     if (rc != 0) {
         return rc;
     }
-    (void)node_note_change_format(node, entry->data);
     node_note_applied_members(node, &before);
     if (change.kind == RAFT_CHANGE_GENESIS) {
         node_founded(node);

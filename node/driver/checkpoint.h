@@ -13,8 +13,8 @@
 #define NODE_CONTRADICTION_TIMEOUTS 10
 
 /* The hashes of one checkpoint. `results` covers all results since the first entry. `contents`
- * covers what was written since the previous checkpoint. A node of an older version, or one that
- * started in between, does not know `contents`; 0 matches every value. */
+ * covers what was written since the previous checkpoint. A node that started in between
+ * does not know `contents`; 0 matches every value. */
 struct checkpoint {
     raft_index index;
     uint64_t hash;

@@ -238,6 +238,7 @@ int node_create(const struct node_options *options, struct node **out, char *err
         rc = create_core(node, error, error_size);
     }
     if (rc == 0) {
+        node_first_command_init(node);
         rc = node_formats_init(node, error, error_size);
     }
     if (rc != 0) {
@@ -260,7 +261,7 @@ void node_destroy(struct node *node)
     node_saves_finish(node);
     node_inbox_finish(node);
     node_requests_finish(node);
-    node_first_use_finish(node);
+    node_first_command_finish(node);
     node_reads_finish(node);
     node_snapshots_finish(node);
     node_core_finish(node);

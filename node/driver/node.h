@@ -67,10 +67,9 @@ enum node_outcome {
     NODE_DEADLINE = 6,       /* the caller's deadline passed */
     NODE_DRAINING = 7,       /* shutting down, and no node to forward to; nothing was proposed */
     /* 8 was CORRUPT, which was never sent. */
-    NODE_BAD_TARGET = 9,    /* TRANSFER: no such member, or not fit to lead */
-    NODE_STANDS_STILL = 10, /* READ: this node does not get committed entries; another node may */
-    NODE_FORMAT_TOO_NEW =
-        11, /* not all members are known to understand the command; nothing was proposed */
+    NODE_BAD_TARGET = 9,      /* TRANSFER: no such member, or not fit to lead */
+    NODE_STANDS_STILL = 10,   /* READ: this node does not get committed entries; another node may */
+    NODE_FORMAT_TOO_NEW = 11, /* it needs a format that is not in use; nothing was proposed */
     NODE_FORBIDDEN = 12,      /* COMMAND: the leader does not allow it to the caller */
     NODE_HIDDEN = 13,         /* the same, and the caller is told that there is no such channel */
     NODE_OVER_ALLOWANCE = 14, /* COMMAND: see node_charge.spare_bytes; nothing was proposed */
@@ -136,12 +135,12 @@ struct node_request {
     /* COMMAND, READ: that of a credential which the call issues, or which apply checks; 0: none, or
      * for ever. If log time may be behind by over half of it, the outcome is NODE_NO_QUORUM. */
     uint64_t lifetime_ms;
-    bool may_forward;    /* COMMAND: a follower sends it to the leader */
-    bool may_repeat;     /* COMMAND: it may be sent again if its response is lost (stranded.h) */
-    bool needs_learners; /* COMMAND that is not forwarded: they too must understand its format */
+    bool may_forward;   /* COMMAND: a follower sends it to the leader */
+    bool may_repeat;    /* COMMAND: it may be sent again if its response is lost (stranded.h) */
+    bool raises_format; /* COMMAND that is not forwarded: it may bring its format into use */
     /* READ: a follower answers NODE_NOT_LEADER; a failure is NODE_NO_QUORUM at once */
     bool is_leader_only;
-    uint8_t needed_format; /* READ: a command format that all members must understand; 0: none */
+    uint8_t needed_format; /* COMMAND, READ: a command format that must be in use; 0: none */
     /* COMMAND: encoded; the leader stamps it in place; must outlive the request */
     uint8_t *command;
     uint32_t command_size;
@@ -164,8 +163,7 @@ struct node_request {
     enum node_outcome outcome;
     struct command_result result;
     raft_member leader; /* NOT_LEADER: the leader, or RAFT_NO_MEMBER if unknown */
-    /* FORMAT_TOO_NEW: a member that is not known to understand the command; RAFT_NO_MEMBER: the
-     * leader has refused it. */
+    /* FORMAT_TOO_NEW: a member that has not announced the format, or RAFT_NO_MEMBER. */
     raft_member lagging;
 
     /* Private to the driver. */
@@ -187,7 +185,6 @@ struct node_request {
     uint64_t proposed_cost;      /* cost of everything proposed up to this request */
     uint64_t proposed_file_cost; /* the same of file commands */
     bool is_unsure;              /* sent to a leader that was lost; it may have been applied */
-    bool is_withheld;            /* its entry is empty, and `result` is its refusal (first_use.h) */
     bool may_recall;             /* while it is stranded (stranded.h) */
     bool is_watched;             /* forwarded; this node looks for its entry (repeats.c) */
     bool has_missed_entries;     /* a snapshot has replaced some since then */
@@ -254,8 +251,6 @@ struct node_options {
         trash_ms; /* until a channel in the trash is deleted, while this node leads; 0: never */
     uint64_t file_quota_bytes; /* while this node leads; 0: no uploads */
     unsigned max_format;       /* no newer command format comes into use; 0: no limit */
-    bool starts_finalized;     /* a new cluster begins with the newest command format */
-    bool tries_first_use;      /* a command that apply would refuse does not raise the format */
     /* Asks the store thread for a flush of the applied state; it calls node_wake() afterwards. May
      * be NULL. */
     void (*flush_store)(void *context);
@@ -392,13 +387,11 @@ struct node_status {
     bool is_config_other;                 /* the configuration's peers are not the members */
     uint8_t cluster_id[CLUSTER_ID_BYTES]; /* all zero: not founded */
     unsigned announced_format;            /* of commands: the newest that this node agrees to use */
-    unsigned usable_format;               /* the newest that all voters are known to agree to */
     unsigned used_format;                 /* the newest in the log or the store */
     unsigned required_format;             /* a release must support it to run on this data_dir */
     uint32_t member_formats[CLUSTER_MEMBERS_MAX]; /* as last announced by the others; 0: never */
-    bool may_fence; /* format 11 is not in use, and no release before it has a claim to the cluster
-                     */
-    uint64_t taken_ns; /* while a commit of the log is under way: its begin */
+    bool is_upgrade_unfinished; /* all members announce a format that is not in use */
+    uint64_t taken_ns;          /* while a commit of the log is under way: its begin */
     bool has_hung; /* it has lost leadership because the disk of its log hangs, and still does */
     raft_index first_index;
     raft_index applied_index;

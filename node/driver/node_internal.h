@@ -22,7 +22,7 @@
 #include "driver/requests/completion.h"
 #include "driver/requests/creation.h"
 #include "driver/requests/expiry.h"
-#include "driver/requests/first_use.h"
+#include "driver/requests/first_command.h"
 #include "driver/requests/formats.h"
 #include "driver/requests/forward.h"
 #include "driver/requests/inbox.h"
@@ -82,7 +82,7 @@ struct node {
     struct node_forwarding forwarding;
     struct node_stranded stranded;
     struct node_formats formats;
-    struct node_first_use first_use;
+    struct node_first_command first_command;
     struct node_clocks clocks;
     struct node_watch watch;
     struct node_reads reads;

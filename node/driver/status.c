@@ -21,7 +21,7 @@ static bool is_caught_up(const struct node *node, const struct raft_status *stat
         return false;
     }
     if (status->role == RAFT_LEADER) {
-        return status->is_ready &&
+        return status->is_ready && chat_command_format(node->chat) >= COMMAND_FORMAT_FLOOR &&
                node->applied_index + NODE_CAUGHT_UP_LAG_MAX >= status->commit_index;
     }
     raft_index lag_max = node->progress.is_unmatched ? 0 : NODE_CAUGHT_UP_LAG_MAX;

@@ -72,8 +72,7 @@ static void stage_entries(struct node *node, const struct raft_effects *effects)
             node_change_encode(node, from->change, &node->encode_scratch);
             entry.data = buf_bytes(&node->encode_scratch);
         }
-        int rc = from->type == RAFT_ENTRY_COMMAND ? node_note_format(node, entry.data)
-                                                  : node_note_change_format(node, entry.data);
+        int rc = from->type == RAFT_ENTRY_COMMAND ? node_note_format(node, entry.data) : 0;
         if (rc == 0) {
             rc = wal_stage_entry(node->wal, &entry);
         }
@@ -136,8 +135,11 @@ static void send_message(struct node *node, const struct raft_message *message)
         return; /* the disk hangs, and nobody has taken over: the others shall elect a leader */
     }
     struct peer_message out = {.kind = PEER_MESSAGE_RAFT, .raft = *message};
-    if (message->kind == RAFT_APPEND_REQUEST && message->append_request.count > 0 &&
-        !load_entries(node, &out.raft)) {
+    const bool has_entries =
+        message->kind == RAFT_APPEND_REQUEST && message->append_request.count > 0;
+    /* Without a stream from the peer, it may be of a release that must get no entries. */
+    if (has_entries &&
+        (!node->forwarding.streams[message->peer].is_up || !load_entries(node, &out.raft))) {
         return;
     }
     /* A message that cannot be sent is lost, as on the wire. The core repeats what matters. */

@@ -128,8 +128,9 @@ static void handle_raft_message(struct node *node, raft_member from, struct raft
     if (message->kind == RAFT_APPEND_REQUEST) {
         rc = check_commands(message);
         rc = rc == 0 ? decode_changes(node, &event.message) : rc;
-    } else if (message->kind == RAFT_APPEND_RESPONSE && node_is_learner_too_old(node, from)) {
-        event.message.append_response.cannot_lead = true; /* so it is not promoted */
+    } else if (message->kind == RAFT_APPEND_RESPONSE && node_is_member_too_old(node, from)) {
+        /* It responds to heartbeats as if it had caught up, but must not be promoted or lead. */
+        event.message.append_response.cannot_lead = true;
     }
     if (rc == 0) {
         rc = node_step(node, &event);
@@ -370,7 +371,7 @@ static uint64_t next_turn_ns(const struct node *node)
     if (node->erasure.step == ERASURE_SWEEP || node->erasure.step == ERASURE_LOG) {
         next = least(next, node->erasure.retry_ns);
     }
-    next = least(next, node_first_use_due_ns(node));
+    next = least(next, node_first_command_due_ns(node));
     next = least(next, node->snapshots.turn_ns);
     next = least(next, node->clocks.report_ns);
     next = least(next, node->members.look_ns);
@@ -447,7 +448,6 @@ uint64_t node_turn(struct node *node, uint64_t now_ns)
     node_look_at_space(node);
     node_erasure_turn(node);
     node_formats_turn(node);
-    node_first_use_turn(node);
     node_publish_status(node);
     node_mark_log(node);
     node_take_ready_reads(node);

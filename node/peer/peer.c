@@ -333,6 +333,7 @@ int peer_create(const struct peer_options *options, struct peer **out)
     peer->tls = options->tls;
     peer->tls_names = options->tls_names;
     peer->tls_name_count = options->tls_name_count;
+    peer->format_min = options->format_min;
     peer->command_format = options->command_format;
     peer->readable_format =
         options->readable_format > options->command_format ? options->readable_format : 0;

@@ -49,6 +49,7 @@ struct peer_options {
                                              a cluster is founded on it; 0: none */
     uint32_t command_format;              /* newest format of commands that this node announces */
     uint32_t readable_format;             /* and that it can read, if that is newer */
+    uint32_t format_min;                  /* a peer that cannot read this format is refused */
     uint32_t election_timeout_ms;         /* keepalive and dial timeouts derive from it */
     struct rpc_loop *loop;                /* shared, must outlive the peer; NULL: creates its own */
     struct peer_receiver receiver;

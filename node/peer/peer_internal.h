@@ -48,8 +48,9 @@ struct peer_receiving;
 /* Why a stream is refused. Code 0: it is accepted. */
 struct peer_refusal {
     int code;
-    bool wants_cluster_id;           /* nothing else is wrong */
-    char text[REASON_BYTES_MAX];     /* for the caller, who may be anybody */
+    bool is_too_old;             /* a member, but of a release that cannot run beside this one */
+    bool wants_cluster_id;       /* nothing else is wrong */
+    char text[REASON_BYTES_MAX]; /* for the caller, who may be anybody */
     char log_text[REASON_BYTES_MAX]; /* the same, with what the caller must not learn */
 };
 
@@ -102,6 +103,7 @@ struct peer {
     bool is_started;
     uint32_t command_format;
     uint32_t readable_format;
+    uint32_t format_min;
     uint32_t election_timeout_ms;
     void (*note_refusal)(void *context, const char *node_id, const char *address);
     void *refusal_context;

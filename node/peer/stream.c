@@ -31,7 +31,6 @@ struct peer_stream {
     bool is_probing;    /* a probe is being sent */
     uint64_t probed_ns; /* when the unanswered probe was sent; 0: none */
     struct buf challenge; /* its hello, while a stream of another process is in its place */
-    bool is_sealed;       /* its batches have checksums; one without is refused */
     uint64_t heard_ns;    /* when the last whole batch came */
 
     /* Guarded by incoming.lock. */
@@ -98,7 +97,8 @@ static void end_refused(struct peer_stream *stream, raft_member from,
     bool is_stranger = from == RAFT_NO_MEMBER;
     struct log_limit *limit =
         is_stranger ? &peer->stranger_refusals : &peer->incoming_sides[from].refusals;
-    peer_warn_refused(peer, limit, "peer_stream_refused", "refused a stream",
+    const char *event = refusal->is_too_old ? "peer_too_old" : "peer_stream_refused";
+    peer_warn_refused(peer, limit, event, "refused a stream",
                       is_stranger ? NULL : peer->members[from].node_id, stream->address,
                       refusal->log_text);
     peer_call_refuse(stream->incoming.call, refusal->code, refusal->text);
@@ -288,7 +288,7 @@ void peer_stream_check(struct peer_stream *stream, uint64_t now_ns, bool is_late
     if (is_late || is_paused) {
         stream->heard_ns = now_ns; /* what arrived meanwhile was not read yet */
     }
-    if (stream->is_over || !stream->is_sealed || now_ns < stream->heard_ns + STREAM_SILENCE_NS) {
+    if (stream->is_over || now_ns < stream->heard_ns + STREAM_SILENCE_NS) {
         return;
     }
     struct peer_refusal refusal = {.code = 0};
@@ -430,6 +430,11 @@ static void refuse_challenger(struct peer_stream *stream)
     end_refused(challenger, stream->from, &refusal);
 }
 
+static bool is_too_old(const struct peer *peer, const struct peer_header *header)
+{
+    return header->command_format < peer->format_min && header->readable_format < peer->format_min;
+}
+
 static void take_hello(struct peer_stream *stream, struct bytes wire,
                        const struct peer_header *header, raft_member *from,
                        struct peer_refusal *refusal)
@@ -443,13 +448,21 @@ static void take_hello(struct peer_stream *stream, struct bytes wire,
     if (refusal->code != 0 && !refusal->wants_cluster_id) {
         return;
     }
+    if (is_too_old(peer, header)) {
+        *refusal = (struct peer_refusal){.is_too_old = true};
+        peer_refuse(refusal, GRPC_STATUS_FAILED_PRECONDITION,
+                    "%s runs a release before 0.3.0, from which there is no rolling upgrade: stop "
+                    "all nodes, install the new release on each, and start them",
+                    peer->members[*from].node_id);
+        return;
+    }
     stream->incarnation = header->incarnation;
     stream->stream_id = header->stream_id;
     stream->process = header->process;
     struct peer_shown listen_addr = peer_show(header->listen_addr);
     memcpy(stream->listen_addr, listen_addr.text, sizeof(stream->listen_addr));
     const struct peer_stream *older = peer->incoming_sides[*from].stream;
-    bool is_same = older == NULL || (older->process != 0 && older->process == stream->process);
+    bool is_same = older == NULL || older->process == stream->process;
     if (!is_same && !is_silent(peer, older)) {
         /* The second process is reported, not the missing cluster id. */
         *refusal = (struct peer_refusal){.code = 0};
@@ -472,7 +485,7 @@ bool peer_stream_is_of_sender(struct peer *peer, raft_member from, const struct 
         memcmp(side->said_cluster_id, header->cluster_id, sizeof(header->cluster_id)) != 0;
     pthread_mutex_unlock(&peer->lock);
     return !is_other_cluster && stream->incarnation == header->incarnation &&
-           (stream->process == header->process || header->process == 0);
+           stream->process == header->process;
 }
 
 /* ---- the call's events ---- */
@@ -488,12 +501,14 @@ static void take_batch(struct peer_stream *stream, struct bytes wire, raft_membe
         return;
     }
     stream->heard_ns = clock_monotonic_ns(clock_system());
-    if (!peer_batch_is_sound(wire, &batch) || (stream->is_sealed && batch.checksum == 0)) {
+    /* The first release has no checksums. take_hello() refuses it with the better reason. */
+    const bool is_unsealed_hello = stream->from == RAFT_NO_MEMBER && batch.checksum == 0 &&
+                                   is_too_old(stream->incoming.peer, &batch.header);
+    if (!is_unsealed_hello && !peer_batch_is_sound(wire, &batch)) {
         peer_refuse(refusal, GRPC_STATUS_INVALID_ARGUMENT,
                     "malformed batch: its checksum is wrong, its bytes were changed in transit");
         return;
     }
-    stream->is_sealed = batch.checksum != 0;
     if (stream->from == RAFT_NO_MEMBER) {
         take_hello(stream, wire, &batch.header, from, refusal);
     } else {

@@ -28,7 +28,7 @@ enum peer_message_kind {
     PEER_MESSAGE_FORWARD_REQUEST,
     PEER_MESSAGE_FORWARD_RESPONSE,
     PEER_MESSAGE_APPLY_HASH,
-    PEER_MESSAGE_CLOCK, /* only for members of NODE_CLOCK_FORMAT: older ones refuse it */
+    PEER_MESSAGE_CLOCK,
 };
 
 /* A report of the sender's wall clock; see ClockReport in consensus.proto. */

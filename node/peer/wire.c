@@ -126,7 +126,7 @@ void peer_batch_seal(uint8_t *wire, size_t size, size_t header_size)
 
 bool peer_batch_is_sound(struct bytes wire, const struct peer_batch *batch)
 {
-    return batch->checksum == 0 ||
+    return batch->checksum != 0 &&
            batch->checksum == checksum_of(wire.data, wire.size, batch->checksum_offset);
 }
 
@@ -514,7 +514,6 @@ int peer_batch_scan(struct bytes wire, struct peer_batch *out)
 {
     struct peer_batch batch;
     memset(&batch, 0, sizeof(batch));
-    batch.header.command_format = 1; /* of a version that does not say */
     struct bytes_reader reader = bytes_reader_of(wire);
     struct protobuf_field field;
     int rc;

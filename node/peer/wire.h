@@ -27,12 +27,12 @@ struct peer_header {
     uint64_t incarnation;
     uint64_t membership_hash;
     uint64_t stream_id;
-    uint64_t process;         /* 0: an older version */
+    uint64_t process;
     struct bytes listen_addr; /* at most PEER_LISTEN_ADDR_BYTES_MAX */
     bool is_fresh;
     uint64_t
         restored; /* digest of the sender's backup, while no cluster is founded on it; 0: none */
-    uint32_t command_format;  /* newest one that the sender understands; older versions: 1 */
+    uint32_t command_format;  /* newest one that the sender agrees to use */
     uint32_t readable_format; /* newer than that if the sender announces less than it reads; or 0 */
     uint64_t joined; /* entry of the log that made the sender's data a member's; 0: not known */
 };
@@ -60,7 +60,7 @@ void peer_batch_seal(uint8_t *wire, size_t size, size_t header_size);
 /* The contents of a batch, without the fields of its messages. */
 struct peer_batch {
     struct peer_header header;
-    uint64_t checksum; /* 0: none (an older version, or not sealed) */
+    uint64_t checksum; /* 0: none */
     size_t checksum_offset;
     size_t message_count;
     size_t entry_count; /* over all append requests */
@@ -70,7 +70,7 @@ struct peer_batch {
 /* Errors: ERR_INVALID (malformed), ERR_FULL (over PEER_BATCH_MESSAGES_MAX, PEER_BATCH_ENTRIES_MAX
  * or RAFT_APPEND_ENTRIES_MAX). */
 int peer_batch_scan(struct bytes wire, struct peer_batch *out);
-/* Returns whether the batch is as it was sealed; true without a checksum. */
+/* Returns whether the batch is as it was sealed; false without a checksum. */
 bool peer_batch_is_sound(struct bytes wire, const struct peer_batch *batch);
 
 /* The sender of a batch. Messages that name another node are malformed. */

@@ -50,7 +50,6 @@ target_include_directories(raftogram-sim PRIVATE ${CMAKE_CURRENT_SOURCE_DIR}
 target_compile_options(raftogram-sim PRIVATE -include ${CMAKE_CURRENT_SOURCE_DIR}/node_sim_bounds.h)
 target_link_libraries(raftogram-sim PRIVATE raftogram_blocks raftogram_proto
                       PkgConfig::XXHASH PkgConfig::LMDB PkgConfig::LIBCRYPTO Threads::Threads)
-target_link_options(raftogram-sim PRIVATE LINKER:--wrap=node_try_first_use) # node_sim_withheld.c
 
 # The seeds that once failed, and 500 fixed ones. ./do sim takes new seeds each time.
 add_test(NAME node_sim COMMAND raftogram-sim --kept tests/sim/kept_seeds --seed 1 --runs 500

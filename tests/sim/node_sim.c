@@ -234,7 +234,7 @@ static void check_majority_serves(struct sim *sim)
         run_until(sim, sim->now_ns + 20 * MS);
     }
     struct node *leader = find_leader(sim);
-    if (leader == NULL || !node_members_understand(leader, COMMAND_FORMAT_VERSION)) {
+    if (leader == NULL || node_find_lagging(leader) != RAFT_NO_MEMBER) {
         sim_violation(sim, "liveness: a restarted majority %s",
                       leader == NULL ? "has no leader" : "refuses the newest command format");
     }
@@ -272,7 +272,6 @@ static void destroy(struct sim *sim)
     sim_team_destroy(sim);
     sim_clients_destroy(sim);
     sim_check_destroy(sim);
-    sim_withheld_forget();
 }
 
 static uint64_t run_seed(uint64_t seed, struct totals *totals)

@@ -166,8 +166,6 @@ struct sim_levels {
     bool has_team;     /* instead of those two, of uploads and of webhooks; all jobs run */
     bool has_absentee; /* one member is off until the healing, while the others move */
     bool has_compactions;
-    bool starts_finalized;
-    bool tries_first_use;
     bool has_late_flushes; /* also after a compaction has caught up with its journal */
     bool has_large_stores; /* they report SIM_LARGE_STORE_BYTES more; every snapshot is large */
     bool has_log_threads;
@@ -641,11 +639,5 @@ struct sim {
     uint64_t events;
     bool is_tracing;
 };
-
-/* ---- node_sim_withheld.c ---- */
-
-/* The command in whose place a leader has proposed this empty entry; empty if there is none. */
-struct bytes sim_withheld_find(raft_index index, raft_term term);
-void sim_withheld_forget(void);
 
 #endif

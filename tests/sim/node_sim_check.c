@@ -538,6 +538,7 @@ static void apply_command(struct sim *sim, raft_index index, struct bytes data)
     case COMMAND_ACCOUNT:
     case COMMAND_ACCOUNT_EXTENDED:
     case COMMAND_FINALIZE_12:
+    case COMMAND_FINALIZE_13:
         break;
     default:
         CHECK(!"a command that the clients send");
@@ -917,8 +918,7 @@ static bool commit_entry(struct sim_node *node, raft_index index, raft_term comm
         commit_change(node, index, &entry);
         return true;
     }
-    const struct bytes command =
-        entry.data.size > 0 ? entry.data : sim_withheld_find(index, entry.term);
+    const struct bytes command = entry.data;
     if (command.size > 0) {
         check_time(sim, index, command);
         apply_command(sim, index, command);

@@ -17,9 +17,6 @@
 #define PATIENCE_SEED_MIN 6000000000
 /* Lower seeds have no team, no absent member, and no flush at the end of a compaction. */
 #define TEAM_SEED_MIN 8000000000
-/* From this seed on, half of the clusters begin with the newest command format, and leaders
- * withhold refused commands of a newer one. */
-#define FINALIZED_SEED_MIN 9000000000
 
 static void choose_speeds(struct sim *sim, struct sim_levels *levels)
 {
@@ -104,9 +101,6 @@ void sim_levels_choose(struct sim *sim, struct sim_levels *levels)
     levels->has_private_channels = sim->seed % 17 >= 4 && sim->seed % 17 < 7 && !levels->has_team;
     levels->has_compactions = sim->seed % 5 == 3;
     levels->has_late_flushes = sim->seed >= TEAM_SEED_MIN;
-    levels->starts_finalized = sim->seed >= FINALIZED_SEED_MIN && sim->seed % 43 < 22;
-    /* The reference of a team would take a withheld command for the first use of its format. */
-    levels->tries_first_use = sim->seed >= FINALIZED_SEED_MIN && !levels->has_team;
     levels->has_large_stores = sim->seed >= LARGE_SEED_MIN && sim->seed % 37 < 25;
     levels->read_patience_ns = sim->seed >= PATIENCE_SEED_MIN ? (1 + sim->seed % 97) * MS : 0;
     levels->has_log_threads = sim->seed % 2 == 0;

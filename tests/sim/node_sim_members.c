@@ -134,9 +134,6 @@ void sim_members_check_replicas(struct sim_node *node, const struct raft_status 
     if (is_campaigning && raft_has(status->replicas & previous.replicas, node->file.self)) {
         sim_violation(node->sim, "%s campaigns, and knows that it is a replica", node->name);
     }
-    if (status->replicas != 0 && node->boot.dir.fence < NODE_REPLICAS_FORMAT) {
-        sim_violation(node->sim, "%s knows of a replica, and is not fenced", node->name);
-    }
 }
 
 /* ---- changes ---- */

@@ -476,8 +476,6 @@ static int create_node(struct sim_node *node, char *error, size_t error_size)
         .large_store_bytes = levels->has_large_stores ? 1 : 0,
         .file_quota_bytes = levels->file_quota_bytes + (uint64_t)node->id,
         .trash_ms = SIM_TRASH_MS,
-        .tries_first_use = levels->tries_first_use,
-        .starts_finalized = levels->starts_finalized,
         .flush_store = wake_store,
         .flush_store_context = node,
         .submit_job = submit_job,

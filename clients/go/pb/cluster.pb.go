@@ -923,9 +923,10 @@ type UpgradeStatus struct {
 	SupportedFormat uint32                 `protobuf:"varint,1,opt,name=supported_format,json=supportedFormat,proto3" json:"supported_format,omitempty"` // the newest that its program can read, or cluster.max_format
 	UsedFormat      uint32                 `protobuf:"varint,2,opt,name=used_format,json=usedFormat,proto3" json:"used_format,omitempty"`                // the newest in its log or store
 	RequiredFormat  uint32                 `protobuf:"varint,3,opt,name=required_format,json=requiredFormat,proto3" json:"required_format,omitempty"`    // a release must support it to run on this node's data_dir
-	RollbackRelease string                 `protobuf:"bytes,4,opt,name=rollback_release,json=rollbackRelease,proto3" json:"rollback_release,omitempty"`  // the oldest earlier release that does; empty: none
+	RollbackRelease string                 `protobuf:"bytes,4,opt,name=rollback_release,json=rollbackRelease,proto3" json:"rollback_release,omitempty"`  // the previous release, if it does; else empty
 	Members         []*MemberFormat        `protobuf:"bytes,5,rep,name=members,proto3" json:"members,omitempty"`                                         // the others, unless they have never connected to this node
 	IsLimited       bool                   `protobuf:"varint,6,opt,name=is_limited,json=isLimited,proto3" json:"is_limited,omitempty"`                   // cluster.max_format lowers supported_format
+	IsUnfinished    bool                   `protobuf:"varint,7,opt,name=is_unfinished,json=isUnfinished,proto3" json:"is_unfinished,omitempty"`          // all members support a newer format than the cluster uses: call FinalizeUpgrade
 	unknownFields   protoimpl.UnknownFields
 	sizeCache       protoimpl.SizeCache
 }
@@ -1002,12 +1003,19 @@ func (x *UpgradeStatus) GetIsLimited() bool {
 	return false
 }
 
+func (x *UpgradeStatus) GetIsUnfinished() bool {
+	if x != nil {
+		return x.IsUnfinished
+	}
+	return false
+}
+
 // What a member announced when it last connected.
 type MemberFormat struct {
 	state           protoimpl.MessageState `protogen:"open.v1"`
 	NodeId          string                 `protobuf:"bytes,1,opt,name=node_id,json=nodeId,proto3" json:"node_id,omitempty"`
 	SupportedFormat uint32                 `protobuf:"varint,2,opt,name=supported_format,json=supportedFormat,proto3" json:"supported_format,omitempty"`
-	Release         string                 `protobuf:"bytes,3,opt,name=release,proto3" json:"release,omitempty"` // the earlier release that introduced this format; empty: none
+	Release         string                 `protobuf:"bytes,3,opt,name=release,proto3" json:"release,omitempty"` // the previous release, if this is its newest format; else empty
 	unknownFields   protoimpl.UnknownFields
 	sizeCache       protoimpl.SizeCache
 }
@@ -2971,7 +2979,7 @@ const file_raftogram_v1_cluster_proto_rawDesc = "" +
 	"\tbackup_id\x18\x01 \x01(\tR\bbackupId\x12\x17\n" +
 	"\aunix_ms\x18\x02 \x01(\x03R\x06unixMs\x12!\n" +
 	"\fis_unchanged\x18\x03 \x01(\bR\visUnchanged\x12!\n" +
-	"\fstored_bytes\x18\x04 \x01(\x04R\vstoredBytes\"\x84\x02\n" +
+	"\fstored_bytes\x18\x04 \x01(\x04R\vstoredBytes\"\xa9\x02\n" +
 	"\rUpgradeStatus\x12)\n" +
 	"\x10supported_format\x18\x01 \x01(\rR\x0fsupportedFormat\x12\x1f\n" +
 	"\vused_format\x18\x02 \x01(\rR\n" +
@@ -2980,7 +2988,8 @@ const file_raftogram_v1_cluster_proto_rawDesc = "" +
 	"\x10rollback_release\x18\x04 \x01(\tR\x0frollbackRelease\x124\n" +
 	"\amembers\x18\x05 \x03(\v2\x1a.raftogram.v1.MemberFormatR\amembers\x12\x1d\n" +
 	"\n" +
-	"is_limited\x18\x06 \x01(\bR\tisLimited\"l\n" +
+	"is_limited\x18\x06 \x01(\bR\tisLimited\x12#\n" +
+	"\ris_unfinished\x18\a \x01(\bR\fisUnfinished\"l\n" +
 	"\fMemberFormat\x12\x17\n" +
 	"\anode_id\x18\x01 \x01(\tR\x06nodeId\x12)\n" +
 	"\x10supported_format\x18\x02 \x01(\rR\x0fsupportedFormat\x12\x18\n" +

@@ -108,7 +108,6 @@ void threads_follow(const struct attended *at, uint64_t root, const struct reade
     } else if (is_new) {
         attention_leave_to_backfill(at->records);
     }
-    atomic_store_explicit(&at->records->chat->has_seen_follow, true, memory_order_relaxed);
     if (is_new ? !set_pushed(at, root, reader, true) : moves_up) {
         list_crowded(at, root, reader, cause, &follower);
     }

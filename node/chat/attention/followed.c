@@ -9,11 +9,6 @@
 
 #include <stdlib.h>
 
-bool chat_has_seen_follow(const struct chat *chat)
-{
-    return atomic_load_explicit(&chat->has_seen_follow, memory_order_relaxed);
-}
-
 int followed_find_channel(struct followed_list *list, const struct followed_thread *thread,
                           const struct channel_info **out)
 {

@@ -41,8 +41,4 @@ void followed_list_finish(struct followed_list *list);
 int followed_find_channel(struct followed_list *list, const struct followed_thread *thread,
                           const struct channel_info **out);
 
-/* True if somebody has begun to follow a thread since this node started, or if its store had a
- * thread then, and no index of follows. */
-bool chat_has_seen_follow(const struct chat *chat);
-
 #endif

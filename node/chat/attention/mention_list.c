@@ -62,14 +62,6 @@ bool mention_list_has_here(struct bytes list)
     return list.size > 0 && memchr(list.data, HERE_MARK, list.size) != NULL;
 }
 
-void mention_list_drop_here(struct bytes list, struct buf *out)
-{
-    for (struct mention_entry entry; mention_list_next(&list, &entry);) {
-        entry.is_here = false;
-        mention_list_add(out, &entry);
-    }
-}
-
 bool mention_list_is_valid(struct bytes list, size_t count)
 {
     struct mention_entry entry;

@@ -30,8 +30,6 @@ static inline bool mention_list_names_anybody(struct bytes list)
 
 /* True if any entry has is_here. */
 bool mention_list_has_here(struct bytes list);
-/* Appends the entries without is_here. */
-void mention_list_drop_here(struct bytes list, struct buf *out);
 
 /* True if the list has exactly so many entries. */
 bool mention_list_is_valid(struct bytes list, size_t count);

@@ -7,7 +7,7 @@
 static int apply(struct chat *chat, const struct command *command, struct command_result *out)
 {
     struct finalize finalize;
-    const unsigned format = command->kind == COMMAND_FINALIZE_12 ? 12 : COMMAND_FINALIZE_FORMAT;
+    const unsigned format = command_type_find(command->kind)->format;
     bool is_valid = finalize_decode(command->value, &finalize) == 0 && finalize.format == format;
     out->outcome = is_valid ? COMMAND_OK : COMMAND_REFUSED;
     /* So a new cluster is complete at once, and its log stays still until somebody writes. */
@@ -29,26 +29,16 @@ static void describe(const struct command *command, struct buf *out)
     }
 }
 
+#define FINALIZE(number_, name_, format_)                                                      \
+    {                                                                                          \
+        .number = (number_), .name = (name_), .format = (format_),                             \
+        .fields = {COMMAND_FIELD(value, FINALIZE_BYTES_MAX)}, .check = command_check_in_apply, \
+        .apply = apply, .footprint = footprint, .describe = describe,                          \
+    }
+
 const struct command_type cluster_commands[] = {
-    {
-        .number = COMMAND_FINALIZE_UPGRADE,
-        .name = "finalize_upgrade",
-        .format = COMMAND_FINALIZE_FORMAT,
-        .fields = {COMMAND_FIELD(value, FINALIZE_BYTES_MAX)},
-        .check = command_check_in_apply,
-        .apply = apply,
-        .footprint = footprint,
-        .describe = describe,
-    },
-    {
-        .number = COMMAND_FINALIZE_12,
-        .name = "finalize_12",
-        .format = 12,
-        .fields = {COMMAND_FIELD(value, FINALIZE_BYTES_MAX)},
-        .check = command_check_in_apply,
-        .apply = apply,
-        .footprint = footprint,
-        .describe = describe,
-    },
+    FINALIZE(COMMAND_FINALIZE_UPGRADE, "finalize_upgrade", COMMAND_FINALIZE_FORMAT),
+    FINALIZE(COMMAND_FINALIZE_12, "finalize_12", 12),
+    FINALIZE(COMMAND_FINALIZE_13, "finalize_13", 13),
     {0},
 };

@@ -7,15 +7,16 @@
 
 #include <assert.h>
 
-static_assert(COMMAND_FORMAT_VERSION == 12,
+static_assert(COMMAND_FORMAT_VERSION == 13,
               "a newer format needs a finalize command of that format, or it fences nothing");
 
 void finalize_encode_command(unsigned format, struct buf *out)
 {
     CHECK(format >= COMMAND_FINALIZE_FORMAT);
     CHECK(format <= COMMAND_FORMAT_VERSION);
-    const enum command_kind kind =
-        format == COMMAND_FINALIZE_FORMAT ? COMMAND_FINALIZE_UPGRADE : COMMAND_FINALIZE_12;
+    const enum command_kind kind = format == 13   ? COMMAND_FINALIZE_13
+                                   : format == 12 ? COMMAND_FINALIZE_12
+                                                  : COMMAND_FINALIZE_UPGRADE;
     struct buf value = {0};
     finalize_encode(&(struct finalize){format}, &value);
     command_encode(&(struct command){.kind = kind, .value = buf_bytes(&value)}, out);

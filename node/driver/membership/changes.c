@@ -27,29 +27,6 @@ static raft_member find(const struct node *node, const char *node_id)
     return node_find_member(node, bytes_of_text(node_id));
 }
 
-/* Returns a member that is not known to be of a version that knows changes; one that goes need not.
- */
-static raft_member find_old_version(const struct node *node, raft_member leaving)
-{
-    const struct raft_config *newest = raft_newest_config(node->raft);
-    if (newest->has_addresses || node_used_format(node) >= NODE_CHANGES_FORMAT) {
-        return RAFT_NO_MEMBER;
-    }
-    RAFT_FOR_EACH (i, newest->voters) {
-        if (i != node->self && i != leaving && node_member_format(node, i) < NODE_CHANGES_FORMAT) {
-            return i;
-        }
-    }
-    return RAFT_NO_MEMBER;
-}
-
-/* Returns a voter that is not known to be of a release with replicas, if the change makes one. */
-static raft_member find_without_replicas(struct node *node, enum raft_request_kind kind)
-{
-    bool makes_replica = kind == RAFT_ADD_REPLICA || kind == RAFT_DEMOTE_MEMBER;
-    return makes_replica ? node_find_lagging(node, NODE_REPLICAS_FORMAT) : RAFT_NO_MEMBER;
-}
-
 /* Whether the membership with one more record can be stored. */
 static bool has_room(struct node *node, const struct cluster_member *who)
 {
@@ -190,15 +167,7 @@ static bool push(struct node *node, struct node_request *request)
     enum node_outcome outcome =
         must_wait(node) ? NODE_CHANGE_IN_PROGRESS : prepare(node, &request->change, &event.change);
     if (outcome == NODE_OK) {
-        raft_member leaving =
-            event.change.kind == RAFT_REMOVE_MEMBER ? event.change.member : event.change.replaces;
-        request->lagging = find_old_version(node, leaving);
-        if (request->lagging == RAFT_NO_MEMBER) {
-            request->lagging = find_without_replicas(node, event.change.kind);
-        }
-        outcome = request->lagging != RAFT_NO_MEMBER
-                      ? NODE_FORMAT_TOO_NEW
-                      : outcome_of(raft_check_change(node->raft, &event.change));
+        outcome = outcome_of(raft_check_change(node->raft, &event.change));
     }
     if (outcome == NODE_OK && !raft_is_change_confirmed(node->raft, &event.change)) {
         open_round(node, &request->change, &event.change);

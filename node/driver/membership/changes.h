@@ -4,8 +4,6 @@
 
 #include "driver/node.h"
 
-/* Format of commands from which on a version knows that members change. */
-#define NODE_CHANGES_FORMAT 3
 /* A change waits so long for an earlier one, in election timeouts: the leader makes some itself. */
 #define NODE_CHANGE_TIMEOUTS 4
 

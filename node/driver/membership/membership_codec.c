@@ -145,11 +145,6 @@ int node_config_of_genesis(struct bytes data, struct buf *out, uint8_t cluster_i
 
 /* ---- decoding ---- */
 
-bool node_config_has_replicas(struct bytes data)
-{
-    return data.size > 0 && *(const uint8_t *)data.data == FORMAT_REPLICAS;
-}
-
 static struct bytes take_text(struct bytes_reader *reader)
 {
     const uint8_t *size = bytes_reader_take(reader, 2);

@@ -14,8 +14,6 @@ int node_change_decode(struct node *node, struct bytes data, struct raft_change 
 /* Encodes and decodes the membership as the store keeps it. */
 void node_config_encode(const struct node *node, const struct raft_config *config, struct buf *out);
 int node_config_decode(struct node *node, struct bytes data, struct raft_config *out);
-/* Returns whether an encoded change or config names a replica. */
-bool node_config_has_replicas(struct bytes data);
 /* Turns the data of a GENESIS entry into the membership that the store keeps after it.
  * Errors: ERR_CORRUPT, ERR_NOMEM. */
 int node_config_of_genesis(struct bytes data, struct buf *out,

@@ -105,9 +105,6 @@ static void admit_through_window(struct node *node, struct node_request *request
 static void admit_read(struct node *node, struct node_request *request)
 {
     request->was_leader = node_leads(node);
-    if (request->needed_format != 0 && node_refuse_too_new(node, request)) {
-        return;
-    }
     if (request->is_leader_only && !node_leads(node)) {
         node_finish_request(node, request, NODE_NOT_LEADER);
         return;

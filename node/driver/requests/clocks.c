@@ -15,7 +15,6 @@ struct readings {
     int64_t own_ms;
     int64_t sorted_ms[CLUSTER_MEMBERS_MAX];
     int count;
-    int assumed; /* of them, voters too old to report: they stand in with own_ms */
     int majority;
 };
 
@@ -91,10 +90,6 @@ static void read_voters(const struct node *node, int64_t own_ms, struct readings
             add_reading(out, own_ms);
         } else if (is_heard(node, member)) {
             add_reading(out, read_member(node, member, own_ms));
-        } else if (is_connected(node, member) &&
-                   node->formats.members[member] < NODE_CLOCK_FORMAT) {
-            add_reading(out, own_ms);
-            out->assumed++;
         }
     }
 }
@@ -251,8 +246,7 @@ bool node_awaits_leader_clock(const struct node *node, const struct node_request
 {
     const raft_member leader = node->leadership.leader;
     return (request->valid_until_ms != 0 || request->lifetime_ms != 0) &&
-           !node->clocks.has_agreed && node->formats.members[leader] >= NODE_CLOCK_FORMAT &&
-           !is_heard(node, leader);
+           !node->clocks.has_agreed && !is_heard(node, leader);
 }
 
 void node_take_clock_report(struct node *node, raft_member from, const struct peer_clock *report)
@@ -428,7 +422,7 @@ static bool update_with_peers(struct node *node, int64_t own_ms)
     clocks->log_time_ms = choose(node, &readings);
     clocks->correction_ms = clocks->log_time_ms - own_ms;
     clocks->offset_ms = measure_offset(node, &readings);
-    int reported = count_agreeing(node, &readings, clocks->log_time_ms) - readings.assumed;
+    int reported = count_agreeing(node, &readings, clocks->log_time_ms);
     if (reported >= readings.majority) {
         clocks->has_agreed = true;
         clocks->agreed_ms = clocks->log_time_ms - ms_of(node->now_ns);
@@ -457,7 +451,7 @@ void node_clocks_turn(struct node *node)
     publish_rival(node, own_ms, elapsed_ms);
     /* Not only the members of this node's log, which may lag behind the leader's. */
     for (raft_member member = 0; member < CLUSTER_MEMBERS_MAX; member++) {
-        if (is_connected(node, member) && node->formats.members[member] >= NODE_CLOCK_FORMAT) {
+        if (is_connected(node, member)) {
             send_report(node, member, own_ms);
         }
         if (is_heard(node, member) && node->clocks.reports[member].has_transit) {

@@ -20,8 +20,6 @@
 
 #include "driver/node.h"
 
-/* Members with an older command format neither send nor get reports. */
-#define NODE_CLOCK_FORMAT 4
 #define NODE_CLOCK_REPORT_NS (500 * NS_PER_MS)
 #define NODE_CLOCK_LINGER_NS (2 * NS_PER_S)   /* how old a report may get after its stream ended */
 #define NODE_CLOCK_WARNING_NS (60 * NS_PER_S) /* between warnings about one clock */

@@ -6,27 +6,22 @@
 static bool add_default_retention(struct node *node, struct command *command)
 {
     static const struct store_retention none = {0};
-    struct store_retention retention = node->options.default_retention;
-    if (retention.expire_newest != 0 && !node_members_understand(node, COMMAND_TIME_FORMAT)) {
-        retention.expire_newest = 0;
-    }
-    if (command->has_retention || memcmp(&retention, &none, sizeof(none)) == 0 ||
-        !node_members_understand(node, COMMAND_RETENTION_FORMAT)) {
+    const struct store_retention *retention = &node->options.default_retention;
+    if (command->has_retention || memcmp(retention, &none, sizeof(none)) == 0) {
         return false;
     }
     command->has_retention = true;
-    command->retention = retention;
+    command->retention = *retention;
     return true;
 }
 
-/* Only where it matters: a command of the newer format rules out a downgrade. */
 static bool add_time_reset(struct node *node, struct command *command, int64_t log_time_ms)
 {
     int64_t last_ms;
     int64_t offset_ms = (int64_t)(node->options.max_clock_offset_ns / NS_PER_MS);
     if (command->resets_time ||
         chat_find_channel_time(node->chat, command->channel_id, &last_ms) != 0 ||
-        last_ms <= log_time_ms + offset_ms || !node_members_understand(node, COMMAND_TIME_FORMAT)) {
+        last_ms <= log_time_ms + offset_ms) {
         return false;
     }
     command->resets_time = true;

@@ -5,7 +5,7 @@
 #include "driver/node.h"
 
 /* Adds the default retention, and resets the time of a channel whose predecessor was dated after
- * `log_time_ms`. Leaves out what a member does not understand, and everything without memory. */
+ * `log_time_ms`. Leaves the command as it is if memory runs out. */
 void node_complete_creation(struct node *node, struct node_request *request, int64_t log_time_ms);
 
 #endif

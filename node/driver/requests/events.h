@@ -5,7 +5,6 @@
 
 #include "driver/node.h"
 
-/* Adds the event, unless the cluster records none yet. */
 bool node_add_event(struct node *node, struct node_request *request);
 /* For a command that is forwarded after this node has tried to propose it. */
 bool node_remove_event(struct node *node, struct node_request *request);

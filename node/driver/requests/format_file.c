@@ -1,21 +1,16 @@
-/* Little-endian numbers of 64 bits: flags, the members, and a checksum over both.
- *
- * The flags of a native file have its native_format, which also seeds the checksum.
- * So any older release that runs on the data_dir cannot read the file, and replaces it with one
- * that is not native. Flag 2 meant that 85894dbe had bootstrapped the cluster, and is ignored. */
+/* Little-endian numbers of 64 bits: flags, the members, and a checksum over both. The flags are
+ * written as 0. In the files of earlier releases, their upper bits seed the checksum. */
 #include "driver/requests/format_file.h"
 
 #include "base/checksum.h"
 #include "base/errors.h"
-#include "chat/command.h"
 
 #include <stdio.h>
 
 #define FILE_NAME "formats"
 
 enum {
-    HAS_WAY_BACK = 1,
-    NATIVE_FORMAT_SHIFT = 8,
+    SEED_SHIFT = 8,
     MEMBER_BYTES = 32,
     BODY_BYTES = 8 + CLUSTER_MEMBERS_MAX * MEMBER_BYTES,
     FILE_BYTES = BODY_BYTES + 8,
@@ -23,9 +18,7 @@ enum {
 
 static uint64_t checksum_of(const uint8_t *body)
 {
-    uint64_t native_format = load_u64(body) >> NATIVE_FORMAT_SHIFT;
-    return native_format != 0 ? checksum64_seed(native_format, body, BODY_BYTES)
-                              : checksum64(body, BODY_BYTES);
+    return checksum64_seed(load_u64(body) >> SEED_SHIFT, body, BODY_BYTES);
 }
 
 int format_file_read(struct data_dir *dir, struct format_file *out)
@@ -40,12 +33,6 @@ int format_file_read(struct data_dir *dir, struct format_file *out)
     if (size != FILE_BYTES || checksum_of(at) != load_u64(at + BODY_BYTES)) {
         return ERR_CORRUPT;
     }
-    uint64_t native_format = load_u64(at) >> NATIVE_FORMAT_SHIFT;
-    if (native_format > COMMAND_FORMAT_VERSION) {
-        return ERR_VERSION;
-    }
-    out->has_way_back = (load_u64(at) & HAS_WAY_BACK) != 0;
-    out->native_format = native_format >= FORMAT_FILE_NATIVE_MIN ? (unsigned)native_format : 0;
     at += 8;
     for (size_t i = 0; i < CLUSTER_MEMBERS_MAX; i++, at += MEMBER_BYTES) {
         out->members[i] = (struct member_format){load_u64(at), load_u64(at + 8), load_u64(at + 16),
@@ -59,8 +46,7 @@ int format_file_read(struct data_dir *dir, struct format_file *out)
 int format_file_write(struct data_dir *dir, const struct format_file *file)
 {
     uint8_t data[FILE_BYTES];
-    store_u64(data, (file->has_way_back ? HAS_WAY_BACK : 0) | (uint64_t)file->native_format
-                                                                  << NATIVE_FORMAT_SHIFT);
+    store_u64(data, 0);
     uint8_t *at = data + 8;
     for (size_t i = 0; i < CLUSTER_MEMBERS_MAX; i++, at += MEMBER_BYTES) {
         store_u64(at, file->members[i].name);

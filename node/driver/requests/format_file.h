@@ -6,8 +6,6 @@
 #include "base/cluster.h"
 #include "storage/data_dir.h"
 
-#define FORMAT_FILE_NATIVE_MIN 11
-
 struct member_format {
     uint64_t name;        /* a hash of the node id */
     uint64_t incarnation; /* that announced it */
@@ -16,14 +14,10 @@ struct member_format {
 };
 
 struct format_file {
-    bool has_way_back; /* to the release of NODE_UNFENCED_FORMAT, which has run here or beside */
-    /* This node took part in the bootstrap, and every release that has run here or beside since has
-     * announced at least this format. 0: not so for FORMAT_FILE_NATIVE_MIN. */
-    unsigned native_format;
     struct member_format members[CLUSTER_MEMBERS_MAX];
 };
 
-/* Errors: ERR_NOT_FOUND, ERR_CORRUPT, ERR_VERSION, those of fs. */
+/* Errors: ERR_NOT_FOUND, ERR_CORRUPT, those of fs. */
 int format_file_read(struct data_dir *dir, struct format_file *out);
 /* Errors: those of fs. The old contents are then removed if possible, as they may promise too much.
  */

@@ -2,7 +2,6 @@
 #include "base/errors.h"
 #include "driver/node_internal.h"
 #include "driver/requests/events.h"
-#include "driver/requests/senders.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -74,15 +73,9 @@ void node_forward_waiting(struct node *node)
             node_finish_request(node, request, NODE_OVERLOADED);
             continue;
         }
-        for (int i = 0; i < NODE_OPTIONAL_PARTS && request->may_forward &&
-                        !node_leader_understands(node, request);
-             i++) {
-            node_drop_newest_part(node, request);
-        }
         if (!request->may_forward) {
             node_finish_request(node, request, NODE_NOT_LEADER);
-        } else if (!node_leader_understands(node, request)) {
-            request->lagging = node->leadership.leader;
+        } else if (node_is_too_new_to_forward(node, request)) {
             node_finish_request(node, request, NODE_FORMAT_TOO_NEW);
         } else if (!forward(node, request)) {
             node_delay_forwards(node);

@@ -62,6 +62,12 @@ void node_inbox_close(struct node *node, struct list *last)
     pthread_mutex_unlock(&inbox->lock);
 }
 
+void node_force_room(struct node *node, uint32_t command_size)
+{
+    atomic_fetch_add(&node->inbox.requests_live, 1);
+    atomic_fetch_add(&node->inbox.requests_bytes, command_size);
+}
+
 bool node_take_room(struct node *node, uint32_t command_size)
 {
     uint64_t live = atomic_fetch_add(&node->inbox.requests_live, 1) + 1;

@@ -40,6 +40,8 @@ void node_inbox_close(struct node *node, struct list *last);
 /* Counts one more request. Returns false if there are too many, or if their commands are too large.
  */
 bool node_take_room(struct node *node, uint32_t command_size);
+/* The same beyond the limits, for a request that all others wait for. */
+void node_force_room(struct node *node, uint32_t command_size);
 /* Gives a request that is counted already another command, of about the same size. Without memory
  * it keeps the old one. */
 void node_replace_command(struct node *node, struct node_request *request,

@@ -1,6 +1,5 @@
-/* The rules for leavers need command format 10, whose first use rules out a downgrade. So it is the
- * leader that sets a command's minds_leavers: always once that format is in use, and before that
- * only if the command is about somebody who is disabled and all members understand it. */
+/* Apply follows the rules for leavers only in commands that have minds_leavers. The leader sets it,
+ * because the previous release forwards commands without it. */
 #ifndef RAFTOGRAM_DRIVER_LEAVERS_H
 #define RAFTOGRAM_DRIVER_LEAVERS_H
 

@@ -5,7 +5,6 @@
 #include "driver/requests/events.h"
 #include "driver/requests/file_admission.h"
 #include "driver/requests/leavers.h"
-#include "driver/requests/senders.h"
 
 /* ---- proposing ---- */
 
@@ -73,27 +72,17 @@ static void keep_result(struct node_request *request, const struct command_resul
     }
 }
 
-/* Stamps the command, and makes it entry `count` of the batch. Returns the verdict on its format.
- */
-static enum node_trial make_entry(struct node *node, struct node_request *request, uint32_t count,
-                                  int64_t wall_ms)
+/* Stamps the command, and makes it entry `count` of the batch. */
+static void make_entry(struct node *node, struct node_request *request, uint32_t count,
+                       int64_t wall_ms)
 {
     int rc = command_stamp(request->command, request->command_size, wall_ms);
     CHECK(rc == 0);
-    struct command_result refusal;
-    const enum node_trial trial =
-        node_try_first_use(node, (struct bytes){request->command, request->command_size},
-                           node->entry_scratch, count, &refusal);
-    request->is_withheld = trial == NODE_TRIAL_REFUSED;
-    if (request->is_withheld) {
-        keep_result(request, &refusal);
-    }
     node->entry_scratch[count] = (struct raft_entry){
         .type = RAFT_ENTRY_COMMAND,
         .data = request->command,
-        .size = request->is_withheld ? 0 : request->command_size,
+        .size = request->command_size,
     };
-    return trial;
 }
 
 /* Takes as many commands from `waiting` as fit in one batch, in order. */
@@ -107,6 +96,9 @@ static uint32_t fill_batch(struct node *node, raft_index first, int64_t wall_ms,
     while (!list_is_empty(&node->requests.waiting) && count < RAFT_APPEND_ENTRIES_MAX) {
         struct node_request *request =
             LIST_ENTRY(node->requests.waiting.next, struct node_request, link);
+        if (node_awaits_first_command(node, request)) {
+            break;
+        }
         if (node_hold_behind_stranded(node, request)) {
             continue;
         }
@@ -114,14 +106,16 @@ static uint32_t fill_batch(struct node *node, raft_index first, int64_t wall_ms,
             node_finish_request(node, request, NODE_NO_QUORUM);
             continue;
         }
-        if (!node_drop_early_here(node, request) ||
-            (request->event.size > 0 && !node_add_event(node, request))) {
+        if (request->event.size > 0 && !node_add_event(node, request)) {
             node_finish_request(node, request, NODE_OVERLOADED);
             continue;
         }
-        node_drop_needless_parts(node, request, first + count);
         node_mind_leavers(node, request);
-        if (node_stop_in_chain(node, request) || node_refuse_too_new(node, request)) {
+        if (node_stop_in_chain(node, request)) {
+            continue;
+        }
+        if (node_is_too_new(node, request)) {
+            node_finish_request(node, request, NODE_FORMAT_TOO_NEW);
             continue;
         }
         if (node_is_forward_too_heavy(node, request)) {
@@ -154,21 +148,11 @@ static uint32_t fill_batch(struct node *node, raft_index first, int64_t wall_ms,
         if (count > 0 && (bytes > NODE_PROPOSE_BYTES_MAX || cost > NODE_PENDING_BYTES_MAX)) {
             break;
         }
-        const enum node_trial trial = make_entry(node, request, count, wall_ms);
-        if (trial == NODE_TRIAL_FAILED) {
-            node_finish_request(node, request, NODE_OVERLOADED);
-            continue;
-        }
-        if (trial == NODE_TRIAL_LATER) {
-            break;
-        }
+        make_entry(node, request, count, wall_ms);
         node_chain_note_proposed(node, request, first + count++);
         list_remove(&request->link);
         list_push_back(batch, &request->link);
         node_admit_released(node);
-        if (trial == NODE_TRIAL_PASSED) {
-            break; /* the next commands may use the format once this one is in the log */
-        }
     }
     return count;
 }
@@ -281,9 +265,7 @@ void node_entry_applied(struct node *node, raft_index index, raft_term term,
             node->proposals.applied_file_cost = request->proposed_file_cost;
         }
         node_prefetch_request(&node->requests.pending, request->link.next);
-        if (!request->is_withheld) {
-            keep_result(request, result);
-        }
+        keep_result(request, result);
         node_finish_request(node, request,
                             buf_failed(&request->result_text) ? NODE_COMMIT_UNKNOWN : NODE_OK);
     }
@@ -340,7 +322,7 @@ uint64_t node_push_ns(const struct node *node)
     const struct node_request *first =
         LIST_ENTRY(node->requests.waiting.next, struct node_request, link);
     if (raft_can_propose(node->raft) == RAFT_PROPOSE_NOW) {
-        if (awaits_flush(node)) {
+        if (awaits_flush(node) || node_awaits_first_command(node, first)) {
             return node->now_ns + NODE_RETRY_NS;
         }
         if (node->space.is_holding) {
@@ -398,7 +380,7 @@ void node_push_requests(struct node *node)
     node_take_ready_reads(node);
     node_check_windows(node);
     node_admit_released(node);
-    node_finalize_new_cluster(node);
+    node_push_first_command(node);
     if (!list_is_empty(&node->requests.waiting)) {
         push_commands(node);
     }

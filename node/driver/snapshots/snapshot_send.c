@@ -39,20 +39,6 @@ static bool is_served_useful(const struct node *node)
            node->snapshots.served.index + 1 >= wal_first_index(node->wal);
 }
 
-/* Commands of a newer format leave rows in the store that only their release can read. */
-static uint32_t required_format(const struct node *node)
-{
-    unsigned used = node_used_format(node);
-    return used > NODE_SNAPSHOT_PEER_FORMAT ? used : NODE_SNAPSHOT_PEER_FORMAT;
-}
-
-/* An older release would receive the whole snapshot, and then take it for damaged. */
-static bool is_too_old(const struct node *node, raft_member peer)
-{
-    uint32_t format = node->formats.members[peer];
-    return format != 0 && format < required_format(node);
-}
-
 static void make(struct node *node)
 {
     struct node_job *job = node_job_create(NODE_JOB_MAKE, RAFT_NO_MEMBER, 0);
@@ -66,7 +52,7 @@ static void make(struct node *node)
      * when the copy is complete. */
     raft_index durable = chat_durable_applied(node->chat);
     for (raft_member i = 0; i < CLUSTER_MEMBERS_MAX; i++) {
-        if ((node->core.snapshot_wanted >> i & 1u) != 0 && !is_too_old(node, i)) {
+        if ((node->core.snapshot_wanted >> i & 1u) != 0 && !node_is_member_too_old(node, i)) {
             node_hold_log(node, i, durable, true);
         }
     }
@@ -99,6 +85,7 @@ static void open_to(struct node *node, raft_member peer, raft_term term)
              LOG_U64("bytes", node->snapshots.served.bytes));
 }
 
+/* Such a release would receive the whole snapshot, and then take it for damaged. */
 static void report_too_old(struct node *node, raft_member peer)
 {
     static const char text[] = "a peer needs a snapshot, but its release cannot read this node's "
@@ -107,8 +94,8 @@ static void report_too_old(struct node *node, raft_member peer)
     if (log_limit_passes(&node->snapshots.faults[peer], node->now_ns, text, &suppressed)) {
         log_error("node", text, LOG_STR("event", "snapshot_peer_too_old"),
                   LOG_STR("peer", name_of(node, peer)),
-                  LOG_U64("peer_format", node->formats.members[peer]),
-                  LOG_U64("required_format", required_format(node)));
+                  LOG_U64("peer_format", node->formats.readable[peer]),
+                  LOG_U64("required_format", node->formats.used));
     }
 }
 
@@ -124,7 +111,7 @@ static void start_sending(struct node *node)
         if (!is_due || node->snapshots.is_making) {
             continue;
         }
-        if (is_too_old(node, i)) {
+        if (node_is_member_too_old(node, i)) {
             report_too_old(node, i);
         } else if (is_served_useful(node)) {
             open_to(node, i, status.term);

@@ -15,10 +15,6 @@
 /* A large transfer that has had no chunk for so long gives way to another node's offer. */
 #define NODE_SNAPSHOT_YIELD_NS (5 * NS_PER_S)
 
-/* A snapshot is a copy of the store. Peers announce only their command format, so this is the
- * oldest one whose release reads today's store format. Raise it when that format changes. */
-#define NODE_SNAPSHOT_PEER_FORMAT 3u
-
 /* The snapshot that this node serves. */
 struct snapshot_served {
     bool is_known;

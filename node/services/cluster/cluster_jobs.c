@@ -3,4 +3,4 @@
 
 #include "services/job_list.h"
 
-const struct leader_job *const cluster_jobs[] = {&fence_job, &verify_job, NULL};
+const struct leader_job *const cluster_jobs[] = {&verify_job, NULL};

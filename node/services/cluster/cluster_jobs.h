@@ -4,7 +4,6 @@
 
 #include "driver/jobs/leader_job.h"
 
-extern const struct leader_job fence_job;
 /* On request, appends the entry at whose index all nodes report their hash (verify.c). */
 extern const struct leader_job verify_job;
 

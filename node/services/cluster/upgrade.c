@@ -4,52 +4,36 @@
 #include "base/unconst.h"
 #include "chat/cluster/finalize.h"
 
-struct release {
-    const char *name;
-    unsigned format; /* the newest command format that it supports */
-};
+#define PREVIOUS_RELEASE "0.3.0" /* whose newest format is COMMAND_FORMAT_FLOOR */
 
-/* The first release of each earlier format, oldest first. */
-static const struct release releases[] = {
-    {"e902af4", 1}, {"71b341c", 3}, {"9ad814d8", 8}, {"85894dbe", 10}, {"0.2.0", 11},
-};
-
-/* Returns the oldest earlier release that supports the format, or NULL. */
-static const struct release *find_release(unsigned format)
+/* Returns the earlier release whose newest format this is, or "". */
+static char *release_of(unsigned format)
 {
-    for (size_t i = 0; i < sizeof(releases) / sizeof(releases[0]); i++) {
-        if (releases[i].format >= format) {
-            return &releases[i];
-        }
-    }
-    return NULL;
+    return unconst(format == COMMAND_FORMAT_FLOOR ? PREVIOUS_RELEASE : "");
 }
 
 void upgrade_fill_report(const struct dispatch *dispatch, struct upgrade_report *out)
 {
     struct node_status node;
     node_get_status(dispatch->node, &node);
-    const struct release *oldest = find_release(node.required_format);
     out->message = (Raftogram__V1__UpgradeStatus)RAFTOGRAM__V1__UPGRADE_STATUS__INIT;
     out->message.supported_format = node.announced_format;
     out->message.is_limited = node.announced_format < COMMAND_FORMAT_VERSION;
     out->message.used_format = node.used_format;
     out->message.required_format = node.required_format;
-    out->message.rollback_release = unconst(oldest != NULL ? oldest->name : "");
+    out->message.rollback_release = release_of(node.required_format);
+    out->message.is_unfinished = node.is_upgrade_unfinished;
     out->message.members = out->list;
     RAFT_FOR_EACH (i, node.raft.voters | node.raft.learners) {
         unsigned format = node.member_formats[i];
         if (format == 0 || node.who[i] == NULL) {
             continue;
         }
-        const struct release *release = find_release(format);
         Raftogram__V1__MemberFormat *member = &out->members[i];
         *member = (Raftogram__V1__MemberFormat)RAFTOGRAM__V1__MEMBER_FORMAT__INIT;
         member->node_id = unconst(node.who[i]->node_id);
         member->supported_format = format;
-        if (release != NULL && release->format == format) {
-            member->release = unconst(release->name);
-        }
+        member->release = release_of(format);
         out->list[out->message.n_members++] = member;
     }
 }
@@ -57,7 +41,7 @@ void upgrade_fill_report(const struct dispatch *dispatch, struct upgrade_report 
 static bool finalize_prepare(struct work *work)
 {
     work->request.may_forward = false;
-    work->request.needs_learners = true;
+    work->request.raises_format = true;
     finalize_encode_command(COMMAND_FORMAT_VERSION, &work->command);
     return work_prepare_encoded(work);
 }

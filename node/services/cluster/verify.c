@@ -343,7 +343,7 @@ static void answer(struct work *work, uint64_t index)
         member->node_id = unconst(dispatch_member_record(dispatch, i)->node_id);
         list[response.n_members++] = member;
         if (report == NULL) {
-            member->error = unconst("no answer: the node is down, busy, or of an older version");
+            member->error = unconst("no answer: the node is down or busy");
             continue;
         }
         snprintf(hashes[i], sizeof(hashes[i]), "%016" PRIx64, report->hash);

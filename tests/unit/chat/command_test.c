@@ -141,6 +141,7 @@ static struct command example(enum command_kind kind)
     case COMMAND_ACCOUNT_EXTENDED:
     case COMMAND_FINALIZE_UPGRADE:
     case COMMAND_FINALIZE_12:
+    case COMMAND_FINALIZE_13:
         break; /* see private_format_test.c, guard_test.c, files_test.c and hooks_test.c */
     }
     return command;

@@ -150,20 +150,6 @@ static void test_a_clock_behind_the_log_loses_after_a_restart(void **state)
     assert_first_wins_after_restart(*state, 0, -YEAR_MS);
 }
 
-static void test_a_voter_too_old_to_report_agrees(void **state)
-{
-    struct scene *scene = *state;
-    net_isolate(scene->net, scene->third);
-    scene->net->nodes[scene->third].command_format = 3;
-    net_rejoin(scene->net, scene->third);
-    set_clock(scene, scene->leader, YEAR_MS);
-    net_run(scene->net, NS_PER_S);
-    assert_dated(scene, YEAR_MS);
-    net_isolate(scene->net, scene->third);
-    net_run(scene->net, 10 * NS_PER_MS);
-    assert_dated(scene, 0);
-}
-
 static void test_a_leader_proposes_nothing_before_it_hears_a_majority(void **state)
 {
     struct scene *scene = *state;
@@ -470,7 +456,6 @@ int main(void)
         TEST(test_of_two_clocks_the_last_agreed_time_picks_the_right_one),
         TEST(test_of_two_clocks_after_a_restart_the_earlier_one_wins),
         TEST(test_a_clock_behind_the_log_loses_after_a_restart),
-        TEST(test_a_voter_too_old_to_report_agrees),
         TEST(test_a_leader_proposes_nothing_before_it_hears_a_majority),
         TEST(test_delayed_reports_are_not_taken_for_slow_clocks),
     };

@@ -3,7 +3,6 @@
 #include "node_testing.h"
 
 #include "base/log.h"
-#include "chat/cluster/finalize.h"
 #include "driver/node_internal.h"
 
 static const struct command change = {
@@ -33,20 +32,12 @@ static enum node_outcome call_and_wait(struct net *net, int member, const struct
     return call.request.outcome;
 }
 
-static struct net *create(bool is_finalized, int *leader)
+static struct net *create(int *leader)
 {
     struct net *net = net_create();
     *leader = net_await_leader(net);
     for (int i = 0; i < NET_MEMBERS; i++) {
         net->nodes[i].node->options.judge = judge;
-    }
-    if (is_finalized) {
-        struct buf encoded = {0};
-        struct command command;
-        finalize_encode_command(COMMAND_FINALIZE_FORMAT, &encoded);
-        assert_int_equal(command_decode(buf_bytes(&encoded), &command), 0);
-        assert_int_equal(call_and_wait(net, *leader, &command), NODE_OK);
-        buf_finish(&encoded);
     }
     return net;
 }
@@ -60,25 +51,12 @@ static void assert_last_event(struct net *net, int member, const char *event)
     assert_int_equal(command_decode(entry.data, &command), 0);
     assert_int_equal(command.kind, change.kind);
     assert_true(bytes_equal(command.event, bytes_of_text(event)));
-    assert_int_equal(command_format(entry.data),
-                     event[0] != '\0' ? COMMAND_TEAM_FORMAT : COMMAND_FORMAT_OLDEST);
-}
-
-static void test_an_upgraded_cluster_has_no_events_until_it_is_finalized(void **state)
-{
-    int leader;
-    struct net *net = create(false, &leader);
-    for (int i = 0; i < NET_MEMBERS; i++) {
-        assert_int_equal(call_and_wait(net, i, &change), NODE_OK);
-        assert_last_event(net, leader, "");
-    }
-    net_destroy(net);
 }
 
 static void test_the_event_of_a_forwarded_command_is_the_leaders(void **state)
 {
     int leader;
-    struct net *net = create(true, &leader);
+    struct net *net = create(&leader);
     for (int i = 0; i < NET_MEMBERS; i++) {
         assert_int_equal(call_and_wait(net, i, &change), NODE_OK);
         assert_last_event(net, leader, i == leader ? "of the call" : "of the leader");
@@ -89,7 +67,7 @@ static void test_the_event_of_a_forwarded_command_is_the_leaders(void **state)
 static void test_a_forwarded_command_with_an_event_is_refused(void **state)
 {
     int leader;
-    struct net *net = create(true, &leader);
+    struct net *net = create(&leader);
     struct command forged = change;
     forged.event = bytes_of_text("of somebody else");
     struct net_call call;
@@ -103,7 +81,7 @@ static void test_a_forwarded_command_with_an_event_is_refused(void **state)
 static void test_a_former_leader_forwards_its_command_without_the_event(void **state)
 {
     int former;
-    struct net *net = create(true, &former);
+    struct net *net = create(&former);
     struct net_call call;
     net_isolate(net, former);
     submit(net, former, &call, &change);
@@ -123,7 +101,6 @@ int main(void)
 {
     log_init(false, LOG_LEVEL_ERROR);
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_an_upgraded_cluster_has_no_events_until_it_is_finalized),
         cmocka_unit_test(test_the_event_of_a_forwarded_command_is_the_leaders),
         cmocka_unit_test(test_a_forwarded_command_with_an_event_is_refused),
         cmocka_unit_test(test_a_former_leader_forwards_its_command_without_the_event),

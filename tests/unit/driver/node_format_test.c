@@ -1,7 +1,8 @@
-/* Which commands a leader proposes and a follower forwards, by what the members understand. */
+/* How a cluster goes from the floor to the newest format, and what is refused until then. */
 #include "node_testing.h"
 
 #include "base/log.h"
+#include "chat/cluster/finalize.h"
 
 struct scene {
     struct net *net;
@@ -10,9 +11,19 @@ struct scene {
     int third;
 };
 
+static void set_format(struct scene *scene, int member, unsigned format)
+{
+    net_set_format(scene->net, member, format);
+    net_run(scene->net, 100 * NS_PER_MS);
+}
+
+/* A cluster at the floor, all of whose members are upgraded. */
 static void begin(struct scene *scene)
 {
     *scene = (struct scene){.net = net_create()};
+    net_set_format(scene->net, 0, COMMAND_FORMAT_FLOOR);
+    (void)net_await_leader(scene->net);
+    set_format(scene, 0, COMMAND_FORMAT_VERSION);
     scene->leader = net_await_leader(scene->net);
     scene->follower = (scene->leader + 1) % NET_MEMBERS;
     scene->third = (scene->leader + 2) % NET_MEMBERS;
@@ -20,87 +31,128 @@ static void begin(struct scene *scene)
     net_run(scene->net, 100 * NS_PER_MS);
 }
 
-/* The member restarts as another version: its streams begin anew. */
-static void change_version(struct scene *scene, int member, unsigned format)
+static enum node_outcome await(struct scene *scene, struct net_call *call)
 {
-    net_isolate(scene->net, member);
-    net_run(scene->net, 10 * NS_PER_MS);
-    scene->net->nodes[member].command_format = format;
-    net_rejoin(scene->net, member);
-    net_run(scene->net, 100 * NS_PER_MS);
-}
-
-/* Sends a batch of two messages to a node; returns the outcome. */
-static enum node_outcome send_batch(struct scene *scene, int member, const char *id,
-                                    struct net_call *call)
-{
-    net_send_batch(scene->net, member, call, id, 2);
-    net_run(scene->net, 100 * NS_PER_MS);
+    net_run(scene->net, 200 * NS_PER_MS);
     net_finish_call(call);
     return call->request.outcome;
 }
 
-static void test_a_batch_waits_until_every_member_understands_it(void **state)
+/* Without `raises_format`, it stands for any command of the newest format. */
+static enum node_outcome send_newest(struct scene *scene, int member, bool raises_format,
+                                     struct net_call *call)
+{
+    struct buf encoded = {0};
+    struct command command;
+    finalize_encode_command(COMMAND_FORMAT_VERSION, &encoded);
+    assert_int_equal(command_decode(buf_bytes(&encoded), &command), 0);
+    net_call_command(scene->net, member, call, &command);
+    call->request.raises_format = raises_format;
+    buf_finish(&encoded);
+    return await(scene, call);
+}
+
+static enum node_outcome read_newest(struct scene *scene, int member)
+{
+    struct net_call call = {.request = {.kind = NODE_REQUEST_READ,
+                                        .deadline_ns = UINT64_MAX,
+                                        .needed_format = COMMAND_FORMAT_VERSION,
+                                        .done = net_done}};
+    assert_int_equal(node_submit(scene->net->nodes[member].node, &call.request), 0);
+    return await(scene, &call);
+}
+
+static void test_only_finalizing_raises_the_format(void **state)
 {
     struct scene scene;
     struct net_call call;
     begin(&scene);
-    change_version(&scene, scene.third, 1);
-    for (int i = 0; i < 2; i++) {
-        int member = i == 0 ? scene.leader : scene.follower;
-        assert_int_equal(send_batch(&scene, member, "m", &call), NODE_FORMAT_TOO_NEW);
-        assert_int_equal(call.request.lagging, i == 0 ? scene.third : RAFT_NO_MEMBER);
+    for (int i = 0; i < NET_MEMBERS; i++) {
+        assert_int_equal(send_newest(&scene, i, false, &call), NODE_FORMAT_TOO_NEW);
+        assert_int_equal(read_newest(&scene, i), NODE_FORMAT_TOO_NEW);
+        assert_int_equal(net_status(scene.net, i).required_format, COMMAND_FORMAT_FLOOR);
+        assert_true(net_status(scene.net, i).is_upgrade_unfinished);
     }
-    /* What is of the first format goes on. */
-    net_send_message(scene.net, scene.follower, &call, "single");
-    net_run(scene.net, 100 * NS_PER_MS);
-    assert_int_equal(call.request.outcome, NODE_OK);
-    assert_int_equal(call.request.result.sequence, 1);
-    net_finish_call(&call);
-    change_version(&scene, scene.third, COMMAND_FORMAT_VERSION);
-    assert_int_equal(send_batch(&scene, scene.follower, "m", &call), NODE_OK);
+    assert_int_equal(send_newest(&scene, scene.leader, true, &call), NODE_OK);
+    for (int i = 0; i < NET_MEMBERS; i++) {
+        assert_int_equal(send_newest(&scene, i, false, &call), NODE_OK);
+        assert_int_equal(read_newest(&scene, i), NODE_OK);
+        assert_int_equal(net_status(scene.net, i).required_format, COMMAND_FORMAT_VERSION);
+        assert_false(net_status(scene.net, i).is_upgrade_unfinished);
+    }
     net_destroy(scene.net);
 }
 
-static void test_a_batch_is_not_forwarded_to_a_leader_that_does_not_understand_it(void **state)
+static void test_a_write_of_an_older_format_may_need_the_newest(void **state)
 {
     struct scene scene;
     struct net_call call;
     begin(&scene);
-    struct net_node *leader = &scene.net->nodes[scene.leader];
+    for (int i = 0; i < NET_MEMBERS; i++) {
+        net_call(scene.net, i, &call, "v");
+        call.request.needed_format = COMMAND_FORMAT_VERSION;
+        assert_int_equal(await(&scene, &call), NODE_FORMAT_TOO_NEW);
+    }
+    net_destroy(scene.net);
+}
+
+static void test_finalizing_needs_every_member(void **state)
+{
+    struct scene scene;
+    struct net_call call;
+    begin(&scene);
+    set_format(&scene, scene.third, COMMAND_FORMAT_FLOOR);
+    assert_false(net_status(scene.net, scene.leader).is_upgrade_unfinished);
+    assert_int_equal(send_newest(&scene, scene.leader, true, &call), NODE_FORMAT_TOO_NEW);
+    assert_int_equal(call.request.lagging, scene.third);
+    set_format(&scene, scene.third, COMMAND_FORMAT_VERSION);
+    scene.net->nodes[scene.leader].node->options.max_format = COMMAND_FORMAT_FLOOR;
+    assert_int_equal(send_newest(&scene, scene.leader, true, &call), NODE_FORMAT_TOO_NEW);
+    assert_int_equal(call.request.lagging, scene.leader);
+    net_destroy(scene.net);
+}
+
+static void test_nothing_is_forwarded_to_a_leader_that_cannot_read_it(void **state)
+{
+    struct scene scene;
+    struct net_call call;
+    begin(&scene);
     net_cut(scene.net, scene.leader, scene.follower);
-    leader->command_format = 1;
+    scene.net->nodes[scene.leader].command_format = COMMAND_FORMAT_FLOOR;
     net_connect(scene.net, scene.leader, scene.follower);
     net_run(scene.net, 10 * NS_PER_MS);
-    unsigned forwards = scene.net->nodes[scene.follower].forwards_taken;
-    assert_int_equal(send_batch(&scene, scene.follower, "m", &call), NODE_FORMAT_TOO_NEW);
+    const uint64_t forwards = scene.net->nodes[scene.follower].forwards_taken;
+    assert_int_equal(send_newest(&scene, scene.follower, false, &call), NODE_FORMAT_TOO_NEW);
     assert_int_equal(call.request.lagging, scene.leader);
     assert_int_equal(scene.net->nodes[scene.follower].forwards_taken, forwards);
     net_destroy(scene.net);
 }
 
-/* Once a batch is in the log, no member can be without it. */
-static void test_a_cluster_that_has_used_a_format_goes_on_using_it(void **state)
+static void test_a_finalized_cluster_goes_on_beside_a_member_that_was_rolled_back(void **state)
 {
     struct scene scene;
     struct net_call call;
     begin(&scene);
-    assert_int_equal(send_batch(&scene, scene.leader, "first", &call), NODE_OK);
-    change_version(&scene, scene.third, 1);
-    assert_int_equal(send_batch(&scene, scene.leader, "second", &call), NODE_OK);
-    /* Both others restart while the third is down: their log knows. */
-    net_isolate(scene.net, scene.third);
-    net_stop_node(scene.net, scene.leader);
-    net_stop_node(scene.net, scene.follower);
-    net_start_node(scene.net, scene.leader);
-    net_start_node(scene.net, scene.follower);
-    net_connect(scene.net, scene.leader, scene.follower);
-    net_connect(scene.net, scene.follower, scene.leader);
-    net_run(scene.net, 5 * NS_PER_S);
-    net_send_batch(scene.net, scene.follower, &call, "third", 2);
-    net_run(scene.net, 500 * NS_PER_MS);
-    net_finish_call(&call);
-    assert_int_equal(call.request.outcome, NODE_OK);
+    assert_int_equal(send_newest(&scene, scene.leader, true, &call), NODE_OK);
+    set_format(&scene, scene.third, COMMAND_FORMAT_FLOOR);
+    assert_int_equal(send_newest(&scene, scene.follower, false, &call), NODE_OK);
+    net_destroy(scene.net);
+}
+
+/* The stream of a release that is too old is refused. */
+static void test_a_member_without_a_stream_gets_no_entries(void **state)
+{
+    struct scene scene;
+    struct net_call call;
+    begin(&scene);
+    net_cut(scene.net, scene.third, scene.leader);
+    const raft_index last = wal_last_index(scene.net->nodes[scene.third].wal);
+    net_call(scene.net, scene.leader, &call, "v");
+    assert_int_equal(await(&scene, &call), NODE_OK);
+    assert_int_equal(wal_last_index(scene.net->nodes[scene.third].wal), last);
+    net_connect(scene.net, scene.third, scene.leader);
+    net_run(scene.net, 100 * NS_PER_MS);
+    assert_int_equal(wal_last_index(scene.net->nodes[scene.third].wal), last + 1);
     net_destroy(scene.net);
 }
 
@@ -128,9 +180,12 @@ int main(void)
 {
     log_init(false, LOG_LEVEL_ERROR);
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_a_batch_waits_until_every_member_understands_it),
-        cmocka_unit_test(test_a_batch_is_not_forwarded_to_a_leader_that_does_not_understand_it),
-        cmocka_unit_test(test_a_cluster_that_has_used_a_format_goes_on_using_it),
+        cmocka_unit_test(test_only_finalizing_raises_the_format),
+        cmocka_unit_test(test_a_write_of_an_older_format_may_need_the_newest),
+        cmocka_unit_test(test_finalizing_needs_every_member),
+        cmocka_unit_test(test_nothing_is_forwarded_to_a_leader_that_cannot_read_it),
+        cmocka_unit_test(test_a_finalized_cluster_goes_on_beside_a_member_that_was_rolled_back),
+        cmocka_unit_test(test_a_member_without_a_stream_gets_no_entries),
         cmocka_unit_test(test_a_forwarded_batch_whose_answer_is_lost_answers_as_the_clients_first),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

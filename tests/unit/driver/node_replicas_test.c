@@ -34,27 +34,8 @@ static struct scene begin(void)
 
 static void change_version(struct net *net, int member, unsigned format)
 {
-    net_isolate(net, member);
-    net->nodes[member].command_format = format;
-    net_rejoin(net, member);
+    net_set_format(net, member, format);
     net_run(net, 100 * NS_PER_MS);
-}
-
-static void test_no_replica_is_made_beside_a_voter_of_an_older_release(void **state)
-{
-    (void)state;
-    struct scene scene = begin();
-    struct net_call call;
-    const int voters[] = {scene.voter, scene.replica};
-    for (int i = 0; i < 2; i++) {
-        change_version(scene.net, voters[i], COMMAND_ATTENTION_FORMAT - 1);
-        assert_int_equal(demote(&scene, &call), NODE_FORMAT_TOO_NEW);
-        assert_int_equal(call.request.lagging, voters[i]);
-        change_version(scene.net, voters[i], COMMAND_FORMAT_VERSION);
-    }
-    assert_int_equal(demote(&scene, &call), NODE_OK);
-    assert_int_equal(net_status(scene.net, scene.replica).raft.replicas, 1u << scene.replica);
-    net_destroy(scene.net);
 }
 
 /* It answers heartbeats, but would refuse the entry that makes it a voter. */
@@ -64,7 +45,7 @@ static void test_a_member_that_cannot_read_the_log_is_not_promoted(void **state)
     struct scene scene = begin();
     struct net_call call;
     assert_int_equal(demote(&scene, &call), NODE_OK);
-    change_version(scene.net, scene.replica, COMMAND_ATTENTION_FORMAT - 1);
+    change_version(scene.net, scene.replica, COMMAND_FORMAT_FLOOR);
     assert_int_equal(net_change(scene.net, scene.leader, &call, NODE_PROMOTE_MEMBER, scene.replica),
                      NODE_MEMBER_UNFIT);
     change_version(scene.net, scene.replica, COMMAND_FORMAT_VERSION);
@@ -207,7 +188,6 @@ int main(void)
 {
     log_init(false, LOG_LEVEL_ERROR);
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_no_replica_is_made_beside_a_voter_of_an_older_release),
         cmocka_unit_test(test_a_member_that_cannot_read_the_log_is_not_promoted),
         cmocka_unit_test(test_a_frozen_replica_holds_the_log_only_for_an_election_timeout),
         cmocka_unit_test(test_a_replica_holds_the_log_after_its_snapshot_while_it_gains),

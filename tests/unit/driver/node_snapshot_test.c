@@ -120,9 +120,7 @@ static void transfer(uint32_t first, uint32_t last, enum peer_snapshot_end how)
 
 static void reconnect_peer(unsigned format)
 {
-    net_isolate(scene.net, scene.peer);
-    scene.net->nodes[scene.peer].command_format = format;
-    net_rejoin(scene.net, scene.peer);
+    net_set_format(scene.net, scene.peer, format);
     net_run(scene.net, NS_PER_MS);
 }
 
@@ -181,24 +179,10 @@ static void test_a_snapshot_that_cannot_be_created_is_tried_ever_more_rarely(voi
 
 static void test_a_peer_that_cannot_read_the_store_gets_no_snapshot_until_it_can(void **state)
 {
-    reconnect_peer(COMMAND_FORMAT_OLDEST);
+    reconnect_peer(COMMAND_FORMAT_FLOOR);
     assert_int_equal(await_attempt(), NEVER);
     reconnect_peer(COMMAND_FORMAT_VERSION);
     await_first_transfer();
-}
-
-static void test_a_peer_gets_no_snapshot_once_the_log_has_a_format_that_it_lacks(void **state)
-{
-    struct net_call call;
-    const struct command command = {.kind = COMMAND_CREATE_CHANNEL,
-                                    .has_retention = true,
-                                    .retention = {.max_age_ms = 1000, .expire_newest = true}};
-    net_call_command(scene.net, scene.leader->self, &call, &command);
-    net_run(scene.net, STEP_NS);
-    assert_int_equal(call.request.outcome, NODE_OK);
-    net_finish_call(&call);
-    reconnect_peer(NODE_SNAPSHOT_PEER_FORMAT);
-    assert_int_equal(await_attempt(), NEVER);
 }
 
 /* ---- a change of leader ---- */
@@ -324,7 +308,6 @@ int main(void)
         TEST(test_a_peer_that_connects_again_ends_the_backoff),
         TEST(test_a_snapshot_that_cannot_be_created_is_tried_ever_more_rarely),
         TEST(test_a_peer_that_cannot_read_the_store_gets_no_snapshot_until_it_can),
-        TEST(test_a_peer_gets_no_snapshot_once_the_log_has_a_format_that_it_lacks),
         TEST(test_a_small_transfer_ends_with_the_leadership),
         TEST(test_a_large_transfer_outlasts_the_leadership_unless_its_store_is_suspect),
         TEST(test_a_large_snapshot_is_offered_often_while_the_peer_is_busy),

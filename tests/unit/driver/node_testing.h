@@ -142,11 +142,8 @@ static int net_send(struct transport *transport, raft_member to, const struct pe
             link->unsent.first = message->forward_request.id;
         }
     }
-    if (message->kind == PEER_MESSAGE_CLOCK) {
-        assert_true(from->net->nodes[to].command_format >= 4);
-        if (from->command_format < 4 || from->withholds_clock) {
-            return 0; /* an older version sends none */
-        }
+    if (message->kind == PEER_MESSAGE_CLOCK && from->withholds_clock) {
+        return 0;
     }
     struct peer_message odd = *message;
     if (message->kind == PEER_MESSAGE_APPLY_HASH &&
@@ -446,6 +443,15 @@ static void net_destroy(struct net *net)
     free(net);
 }
 
+/* The member's streams begin anew, as those of a release whose newest format this is. */
+static inline void net_set_format(struct net *net, int member, unsigned format)
+{
+    net_isolate(net, member);
+    net->nodes[member].command_format = format;
+    net->nodes[member].node->options.max_format = format;
+    net_rejoin(net, member);
+}
+
 /* ---- time ---- */
 
 static inline void net_turn(struct net *net, int member)
@@ -636,7 +642,7 @@ static inline enum node_outcome net_change(struct net *net, int leader, struct n
     return call->request.outcome;
 }
 
-/* The values of all commands in the log of the member, in order, separated by blanks. */
+/* The values of the clients' commands in the log of the member, in order, separated by blanks. */
 static inline void net_log_text(struct net *net, int member, char *out, size_t size)
 {
     struct wal *wal = net->nodes[member].wal;
@@ -647,7 +653,7 @@ static inline void net_log_text(struct net *net, int member, char *out, size_t s
         struct command command;
         assert_int_equal(wal_read(wal, index, &entry), 0);
         if (entry.type == RAFT_ENTRY_COMMAND && entry.data.size > 0 &&
-            command_decode(entry.data, &command) == 0) {
+            command_decode(entry.data, &command) == 0 && command.kind != COMMAND_FINALIZE_13) {
             used += (size_t)snprintf(out + used, size - used, "%s%.*s", used == 0 ? "" : " ",
                                      (int)command.value.size, (const char *)command.value.data);
         }

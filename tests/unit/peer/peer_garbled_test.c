@@ -43,22 +43,15 @@ static void test_any_flipped_bit_of_a_batch_is_noticed(void **state)
     assert_int_equal(peer_batch_scan(buf_bytes(&wire), &batch), 0);
     assert_true(batch.checksum != 0);
     assert_true(peer_batch_is_sound(buf_bytes(&wire), &batch));
-    unsigned unsealed = 0;
     for (size_t byte = 0; byte < wire.size; byte++) {
         for (unsigned bit = 0; bit < 8; bit++) {
             uint8_t *data = wire.data;
             data[byte] ^= (uint8_t)(1u << bit);
             int rc = peer_batch_scan(buf_bytes(&wire), &batch);
-            bool is_taken = rc == 0 && peer_batch_is_sound(buf_bytes(&wire), &batch);
-            if (is_taken) {
-                /* The field itself is gone: a stream that had it once must have it always. */
-                assert_int_equal(batch.checksum, 0);
-                unsealed++;
-            }
+            assert_false(rc == 0 && peer_batch_is_sound(buf_bytes(&wire), &batch));
             data[byte] ^= (uint8_t)(1u << bit);
         }
     }
-    assert_true(unsealed < 32);
     buf_finish(&wire);
     cluster_finish(&cluster);
 }
@@ -97,7 +90,7 @@ static void test_a_changed_batch_ends_its_stream(void **state)
     payload[0] ^= 1;
     expect_refused_batch(&cluster, buf_bytes(&wire));
     payload[0] ^= 1;
-    /* Without a checksum, on a stream that has them. */
+    /* Without a checksum. */
     memset((uint8_t *)wire.data + peer_header_size(&header) - 8, 0, 8);
     expect_refused_batch(&cluster, buf_bytes(&wire));
     buf_finish(&wire);

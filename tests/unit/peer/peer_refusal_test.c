@@ -72,6 +72,25 @@ static void test_a_hello_that_does_not_fit_is_refused_with_the_reason(void **sta
     cluster_finish(&cluster);
 }
 
+static void test_only_a_member_that_cannot_read_the_oldest_format_is_too_old(void **state)
+{
+    struct test_cluster cluster;
+    cluster_init(&cluster, 3);
+    cluster.nodes[0].options.format_min = 12;
+    node_start(&cluster.nodes[0]);
+    struct peer_header header = hello_of(&cluster, 1, 0);
+    header.command_format = 10;
+    header.readable_format = 11;
+    expect_refused(&cluster, &header, GRPC_STATUS_FAILED_PRECONDITION, "stop all nodes");
+    header.readable_format = 12;
+    struct bare_call bare;
+    bare_open(&bare, cluster.addresses[0], STREAM_PATH);
+    bare_send_batch(&bare, &header, NULL);
+    expect_event(&cluster.nodes[0], PEER_EVENT_HELLO, 1);
+    bare_finish(&bare);
+    cluster_finish(&cluster);
+}
+
 static void test_garbage_is_refused(void **state)
 {
     struct test_cluster cluster;
@@ -322,6 +341,7 @@ int main(void)
     log_init(true, LOG_LEVEL_ERROR);
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_a_hello_that_does_not_fit_is_refused_with_the_reason),
+        cmocka_unit_test(test_only_a_member_that_cannot_read_the_oldest_format_is_too_old),
         cmocka_unit_test(test_garbage_is_refused),
         cmocka_unit_test(test_a_stream_that_changes_its_mind_is_refused),
         cmocka_unit_test(test_a_cluster_id_that_is_learnt_later_is_no_change_of_mind),

@@ -379,6 +379,7 @@ static inline void bare_send_batch(struct bare_call *bare, const struct peer_hea
     if (message != NULL) {
         assert_int_equal(peer_message_append(message, header->from_node_id, &wire), 0);
     }
+    peer_batch_seal(wire.data, wire.size, peer_header_size(header));
     bare_send(bare, buf_bytes(&wire));
     buf_finish(&wire);
 }

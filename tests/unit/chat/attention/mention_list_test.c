@@ -22,7 +22,9 @@ static void test_only_a_command_with_here_has_format_11(void **state)
     const struct mention_entry entry = {
         .is_decided = true, .is_everyone = true, .is_here = true, .count = 1, .ids = {"bo", 3}};
     mention_list_add(&list, &entry);
-    mention_list_drop_here(buf_bytes(&list), &plain);
+    mention_list_add(&plain,
+                     &(struct mention_entry){
+                         .is_decided = true, .is_everyone = true, .count = 1, .ids = {"bo", 3}});
     assert_true(bytes_equal(buf_bytes(&list), (struct bytes){"\377\4bo", 5}));
     assert_true(bytes_equal(buf_bytes(&plain), (struct bytes){"\4bo", 4}));
     assert_int_equal(decode_as(11, buf_bytes(&list)), 0);

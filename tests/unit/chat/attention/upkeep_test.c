@@ -307,29 +307,6 @@ static void test_the_backfill_repeats_for_what_it_missed_while_the_format_was_lo
     }
 }
 
-static void test_a_restart_does_not_forget_a_follow_that_awaits_the_index(void **state)
-{
-    struct fixture f;
-    open_team(&f);
-    for (const char *id = "a\0b\0c\0"; *id != 0; id += 2) {
-        DONE(&f, create_command(id, ""));
-        const struct command join = {.kind = COMMAND_ATTEND,
-                                     .operation = ATTENTION_JOIN,
-                                     .channel_id = bytes_of_text(id),
-                                     .author_id = bytes_of_text("ann")};
-        DONE(&f, join);
-    }
-    const uint64_t root = post(&f, "c", "root", 0, true);
-    flush(&f);
-    fixture_restart(&f);
-    assert_false(chat_has_seen_follow(f.chat));
-    post(&f, "c", "ann", root, false);
-    flush(&f);
-    fixture_restart(&f);
-    assert_true(chat_has_seen_follow(f.chat));
-    fixture_close(&f);
-}
-
 static void test_a_malformed_or_needless_command_changes_nothing(void **state)
 {
     struct fixture f;
@@ -465,7 +442,6 @@ int main(void)
         cmocka_unit_test(test_a_refused_change_of_joins_adds_nobody),
         cmocka_unit_test(test_mentions_do_not_displace_chosen_threads),
         cmocka_unit_test(test_the_backfill_repeats_for_what_it_missed_while_the_format_was_lost),
-        cmocka_unit_test(test_a_restart_does_not_forget_a_follow_that_awaits_the_index),
         cmocka_unit_test(test_a_malformed_or_needless_command_changes_nothing),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -446,6 +446,7 @@ class UpgradeStatus(_message.Message):
     ROLLBACK_RELEASE_FIELD_NUMBER: _builtins.int
     MEMBERS_FIELD_NUMBER: _builtins.int
     IS_LIMITED_FIELD_NUMBER: _builtins.int
+    IS_UNFINISHED_FIELD_NUMBER: _builtins.int
     supported_format: _builtins.int
     """the newest that its program can read, or cluster.max_format"""
     used_format: _builtins.int
@@ -453,9 +454,11 @@ class UpgradeStatus(_message.Message):
     required_format: _builtins.int
     """a release must support it to run on this node's data_dir"""
     rollback_release: _builtins.str
-    """the oldest earlier release that does; empty: none"""
+    """the previous release, if it does; else empty"""
     is_limited: _builtins.bool
     """cluster.max_format lowers supported_format"""
+    is_unfinished: _builtins.bool
+    """all members support a newer format than the cluster uses: call FinalizeUpgrade"""
     @_builtins.property
     def members(self) -> _containers.RepeatedCompositeFieldContainer[Global___MemberFormat]:
         """the others, unless they have never connected to this node"""
@@ -469,10 +472,11 @@ class UpgradeStatus(_message.Message):
         rollback_release: _builtins.str = ...,
         members: _abc.Iterable[Global___MemberFormat] | None = ...,
         is_limited: _builtins.bool = ...,
+        is_unfinished: _builtins.bool = ...,
     ) -> None: ...
     _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["is_limited", b"is_limited", "members", b"members", "required_format", b"required_format", "rollback_release", b"rollback_release", "supported_format", b"supported_format", "used_format", b"used_format"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["is_limited", b"is_limited", "is_unfinished", b"is_unfinished", "members", b"members", "required_format", b"required_format", "rollback_release", b"rollback_release", "supported_format", b"supported_format", "used_format", b"used_format"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 
@@ -490,7 +494,7 @@ class MemberFormat(_message.Message):
     node_id: _builtins.str
     supported_format: _builtins.int
     release: _builtins.str
-    """the earlier release that introduced this format; empty: none"""
+    """the previous release, if this is its newest format; else empty"""
     def __init__(
         self,
         *,
