@@ -1,4 +1,4 @@
-"""Writes the Go and Python stubs in clients/, parts of web/raftogram.js and its types, and the API reference, from
+"""Writes the Go and Python stubs in clients/, parts of the JavaScript client and its types, and the API reference, from
 proto/ and the methods' rows. If the module path in clients/go/go.mod has changed, it is first replaced in all files
 that git tracks. Paths are relative to the root of the repository."""
 
@@ -19,7 +19,7 @@ PROTOS = [*sorted(Path("proto/raftogram/v1").glob("*.proto")), Path("proto/phala
 API = Path("docs/reference/api.md")
 JS_TYPES = Path("web/raftogram.d.ts")
 # One part of each of these files is generated.
-JS_PARTS = {Path("web/raftogram.js"): generate_js.script, JS_TYPES: generate_js.types}
+JS_PARTS = {Path("web/client/methods.js"): generate_js.script, JS_TYPES: generate_js.types}
 # Every file in these directories is generated.
 STUB_DIRECTORIES = [GO / "pb", GO / "phalanx", PYTHON / "v1", PYTHON / "phalanx"]
 

@@ -1,5 +1,5 @@
-"""The parts of web/raftogram.js and web/raftogram.d.ts that follow from proto/: which calls may be repeated, and the
-types of all calls."""
+"""The parts of web/client/methods.js and web/raftogram.d.ts that follow from proto/: which calls may be repeated, and
+the types of all calls."""
 
 import re
 import textwrap
@@ -87,7 +87,7 @@ def wrap(text: str, indent: str) -> str:
 
 def method_set(name: str, methods: list[MethodDescriptorProto], level: int) -> str:
     names = " ".join(sorted(f"'{method.name}'," for method in methods if method.options.idempotency_level == level))
-    return f"const {name} = new Set([\n{wrap(names, '  ')}]);\n"
+    return f"// prettier-ignore\nexport const {name} = new Set([\n{wrap(names, '  ')}]);\n"
 
 
 def script(schema: Schema) -> Iterator[str]:

@@ -14,7 +14,7 @@ const BODY_BYTES_MAX = 4096;
 const PUBLIC = fileURLToPath(new URL('public', import.meta.url));
 // A bundler would make this unnecessary.
 const PACKAGE = dirname(createRequire(import.meta.url).resolve('raftogram/package.json'));
-const PACKAGE_FILE = /^\/raftogram\/((?:web|clients\/js\/src)\/\w+\.js)$/;
+const PACKAGE_FILE = /^\/raftogram\/((?:web|web\/client|clients\/js\/src)\/\w+\.js)$/;
 
 const client = connect(CLUSTER, { token: () => signToken('backend', 'backend') });
 

@@ -1,7 +1,7 @@
-# bundle(WEB OUT HASH): makes OUT/index.html, OUT/static-VERSION/, the service worker and the
-# scripts of single sign-on of the modules in WEB, with ESBUILD. VERSION is a digest of that folder's
-# files, so they never change under their URLs. Sets HASH to the SHA-256 of the inline script of
-# index.html, in hexadecimal. docs/design/web.md has the rules that the sources follow for this.
+# bundle(WEB OUT HASH): makes OUT/index.html, OUT/static-VERSION/, OUT/raftogram.js, the service
+# worker and the scripts of single sign-on of the modules in WEB, with ESBUILD. VERSION is a digest of
+# that folder's files, so they never change under their URLs. Sets HASH to the SHA-256 of the inline
+# script of index.html, in hexadecimal. docs/design/web.md has the rules that the sources follow.
 
 # What a script may name. The second group of an asset is its file name.
 set(NAMED_ASSET "'[.][.]?/([a-z_]+/)*([a-z_]+[.]json|[a-z_]+_worker[.]js)'")
@@ -175,6 +175,8 @@ function(bundle web out hash_name)
   file(RENAME ${files} ${out}/${folder})
   bundle_sign_on(${stage} ${out})
   bundle_service_worker(${stage} ${out})
+  # Programs import or copy this one file. It is not minified, so that their stack traces have names.
+  esbuild(${stage} raftogram.js --bundle --format=esm --outfile=${out}/raftogram.js)
 
   file(WRITE ${stage}/inline.js
        "import './theme.js';\nimport './load_guard.js';\nimport './languages/preload.js';\n")

@@ -17,6 +17,7 @@ import sys
 
 # Lowest first. Parts of one layer do not know each other. The scripts at the top that are not listed come last.
 LAYERS = [
+    {"client"},
     {"languages", "raftogram.js", "vendor"},
     {"store"},
     {"lib", "references.js"},

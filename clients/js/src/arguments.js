@@ -1,22 +1,4 @@
-// Checks for arguments that JavaScript would otherwise take for the defaults.
-
-/**
- * Destructuring finds no options in a string or a number, so the call would go ahead without them. `false`, as
- * from `isUrgent && {timeoutMs}`, means none.
- * @template T
- * @param {T} options
- * @param {string} usage
- */
-export function checked(options, usage) {
-  if (
-    options === undefined ||
-    options === null ||
-    options === false ||
-    (typeof options === 'object' && !Array.isArray(options))
-  )
-    return options;
-  throw new TypeError(`expected an object, as in ${usage}`);
-}
+// Arguments that may be given in two forms.
 
 /** @param {string | string[]} ids */
 export const listOf = (ids) => (typeof ids === 'string' ? [ids] : ids);

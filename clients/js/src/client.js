@@ -1,9 +1,10 @@
 // The package's client: web/raftogram.js, plus what programs need and the web UI does not.
+import { requireObject } from '../../../web/client/requests.js';
 import { Client as Core, newClientMessageId } from '../../../web/raftogram.js';
 import { AddressPolicy, urlOf } from './addresses.js';
 import { streamAnswer } from './answer.js';
 import { serve } from './app.js';
-import { checked, jsonOf, listOf } from './arguments.js';
+import { jsonOf, listOf } from './arguments.js';
 import { Consumer } from './consumer.js';
 import { stands, withEdits } from './current.js';
 import { typed } from './errors.js';
@@ -112,7 +113,7 @@ export class Client extends Core {
 
   /** @param {string} method @param {any} [params] @param {CallOptions} [options] @returns {Promise<any>} */
   async call(method, params, options) {
-    checked(options, 'call(method, params, {timeoutMs})');
+    requireObject(options, 'call(method, params, {timeoutMs})');
     if (method === 'Login' || method === 'Register') this.#policy.requireSecrecy(this.nodes.map(({ url }) => url));
     try {
       return await super.call(method, params, { ...options, retry: options?.retry ?? true });
@@ -155,7 +156,7 @@ export class Client extends Core {
    */
   subscribe(channelId, options = {}, handlers = undefined) {
     if (handlers) return super.subscribe(channelId, options, handlers);
-    checked(options, 'subscribe(channelId, {afterSequence})');
+    requireObject(options, 'subscribe(channelId, {afterSequence})');
     return new MessageStream(this, channelId, options, (fail) =>
       this.#link.afterTimeout(options.timeoutMs ?? this.#timeoutMs, fail),
     );
@@ -163,7 +164,7 @@ export class Client extends Core {
 
   /** @param {import('./index.js').ConsumeOptions} [options] @returns {import('./index.js').Consumer} */
   consume(options = {}) {
-    checked(options, 'consume({name, channelId})');
+    requireObject(options, 'consume({name, channelId})');
     // Without a channel it reads all, so a misspelt option would mark messages as read that it was never meant to see.
     const unknown =
       options.channelId === undefined &&
@@ -179,12 +180,12 @@ export class Client extends Core {
 
   /** @type {import('./index.js').Client['serve']} */
   async serve(app) {
-    await serve(this.#host, checked(app, 'serve({commands, onPress})'));
+    await serve(this.#host, requireObject(app, 'serve({commands, onPress})'));
   }
 
   /** @type {import('./index.js').Client['runCommand']} */
   async runCommand(channelId, name, text = '', given = {}) {
-    const { clientMessageId, ...options } = checked(given, 'runCommand(channelId, name, text, {timeoutMs})');
+    const { clientMessageId, ...options } = requireObject(given, 'runCommand(channelId, name, text, {timeoutMs})');
     return this.call(
       'RunCommand',
       { channelId, name, text, clientMessageId: clientMessageId || newClientMessageId() },
@@ -194,7 +195,10 @@ export class Client extends Core {
 
   /** @type {import('./index.js').Client['pressButton']} */
   async pressButton(channelId, sequence, actionId, given = {}) {
-    const { clientMessageId, ...options } = checked(given, 'pressButton(channelId, sequence, actionId, {timeoutMs})');
+    const { clientMessageId, ...options } = requireObject(
+      given,
+      'pressButton(channelId, sequence, actionId, {timeoutMs})',
+    );
     return this.call(
       'PressButton',
       { channelId, sequence: String(sequence), actionId, clientMessageId: clientMessageId || newClientMessageId() },
@@ -208,7 +212,7 @@ export class Client extends Core {
       this,
       { channelId, sequence: String(sequence) },
       pieces,
-      checked(options, 'streamAnswer(channelId, sequence, pieces, {layout})'),
+      requireObject(options, 'streamAnswer(channelId, sequence, pieces, {layout})'),
     );
   }
 
@@ -231,7 +235,7 @@ export class Client extends Core {
       encoding = 'text',
       current,
       ...options
-    } = checked(given, 'history(channelId, {afterSequence})');
+    } = requireObject(given, 'history(channelId, {afterSequence})');
     const start = { afterSequence: afterSequence?.toString(), fromTimeUnixMs };
     const after = (/** @type {any} */ { sequence }) => ({ afterSequence: sequence, fromTimeUnixMs: undefined });
     if (!current)
@@ -255,7 +259,7 @@ export class Client extends Core {
       encoding = 'text',
       current,
       ...options
-    } = checked(given, 'historyBefore(channelId, {beforeSequence})');
+    } = requireObject(given, 'historyBefore(channelId, {beforeSequence})');
     // To the server, 0 means that there is no such limit, and it would start at the oldest message.
     const start = String(BigInt(beforeSequence) || 1n);
     const after = (/** @type {any} */ { sequence }) => ({ beforeSequence: sequence });
@@ -287,7 +291,7 @@ export class Client extends Core {
 
   /** @type {import('./index.js').Client['thread']} */
   thread(channelId, rootSequence, given = {}) {
-    const { encoding = 'text', ...options } = checked(given, 'thread(channelId, rootSequence, {encoding})');
+    const { encoding = 'text', ...options } = requireObject(given, 'thread(channelId, rootSequence, {encoding})');
     return paged(
       this,
       'ReadThread',
@@ -300,7 +304,7 @@ export class Client extends Core {
 
   /** @type {import('./index.js').Client['channels']} */
   channels(given = {}) {
-    const { prefix, query, joinedOnly, withPermissions, ...options } = checked(given, 'channels({prefix})');
+    const { prefix, query, joinedOnly, withPermissions, ...options } = requireObject(given, 'channels({prefix})');
     return paged(
       this,
       'ListChannels',
@@ -329,7 +333,7 @@ export class Client extends Core {
       name = channelId,
       retention,
       ...options
-    } = checked(Array.isArray(mapped) ? {} : given, 'createChannel(channelId, {name})');
+    } = requireObject(Array.isArray(mapped) ? {} : given, 'createChannel(channelId, {name})');
     return this.call('CreateChannel', { channelId, name, retention }, options);
   }
 

@@ -1,7 +1,8 @@
 // A named reader that continues at its read marks.
+import { cancelledError } from '../../../web/client/errors.js';
 import { ConnectionError, RpcError, Status, payloadBytes } from '../../../web/raftogram.js';
 import { isMentioned } from '../../../web/references.js';
-import { ClusterChangedError, cancelledError } from './errors.js';
+import { ClusterChangedError } from './errors.js';
 import { inbox } from './inbox.js';
 import { Marks } from './marks.js';
 import { allChannels, oneChannel } from './sources.js';

@@ -1,5 +1,5 @@
 // The three errors after which a reader cannot simply continue.
-import { ConnectionError, RaftogramError, Status } from '../../../web/raftogram.js';
+import { RaftogramError, Status } from '../../../web/raftogram.js';
 
 export class CursorTrimmedError extends RaftogramError {
   /** @param {string} channelId @param {string} firstSequence @param {string} lastSequence */
@@ -31,8 +31,6 @@ export class AccessLostError extends RaftogramError {
     this.movedTo = reason === 'CHANNEL_MOVED' ? String(data?.channelId ?? '') : '';
   }
 }
-
-export const cancelledError = () => new ConnectionError('the call was given up', Status.CANCELLED, 'CANCELLED');
 
 /**
  * Returns the error with its own type, if it has one.

@@ -1,5 +1,5 @@
 // The entry point for browsers and bundlers. Node.js gets node.js.
-import { checked } from './arguments.js';
+import { requireObject } from '../../../web/client/requests.js';
 import { Client } from './client.js';
 
 export {
@@ -28,7 +28,7 @@ const BROWSER = {
 
 /** @type {typeof import('./index.js').connect} */
 export function connect(addresses = /** @type {any} */ (globalThis).location, options = {}) {
-  if (checked(options, 'connect(addresses, {token})').tls)
+  if (requireObject(options, 'connect(addresses, {token})').tls)
     throw new TypeError('the option tls needs Node.js: a browser uses its own certificates');
   // The pages of many users are better spread over all nodes.
   return new Client(addresses, { preferLeader: false, ...options }, BROWSER);

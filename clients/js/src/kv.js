@@ -1,6 +1,6 @@
 // The key-value service, which reports most failures in the field `error` of a successful response.
+import { requireObject } from '../../../web/client/requests.js';
 import { RpcError, Status, base64FromBytes } from '../../../web/raftogram.js';
-import { checked } from './arguments.js';
 import { paged } from './paged.js';
 
 /** @typedef {import('./index.js').CallOptions} CallOptions */
@@ -48,7 +48,7 @@ export class KeyValue {
 
   /** @param {{prefix?: string} & CallOptions} [given] @returns {AsyncGenerator<string, void>} */
   keys(given = {}) {
-    const { prefix, ...options } = checked(given, 'kv.keys({prefix})');
+    const { prefix, ...options } = requireObject(given, 'kv.keys({prefix})');
     return paged(
       this.#client,
       'ListKeys',

@@ -1,6 +1,6 @@
 // The entry point for Node.js.
 import { createHash } from 'node:crypto';
-import { checked } from './arguments.js';
+import { requireObject } from '../../../web/client/requests.js';
 import { Client } from './client.js';
 import { fetchWith } from './node_fetch.js';
 import { socketClassWith } from './node_socket.js';
@@ -11,7 +11,7 @@ const CONNECT_TIMEOUT_MS = 3000; // the kernel still accepts the connections of 
 
 /** @type {typeof import('./index.js').connect} */
 export function connect(addresses = [], given = {}) {
-  const { tls, ...options } = checked(given, 'connect(addresses, {token})');
+  const { tls, ...options } = requireObject(given, 'connect(addresses, {token})');
   const remotes = new Map();
   return new Client(
     addresses,

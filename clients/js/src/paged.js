@@ -1,5 +1,6 @@
 // Lists as async iterators.
-import { ClusterChangedError, cancelledError } from './errors.js';
+import { cancelledError } from '../../../web/client/errors.js';
+import { ClusterChangedError } from './errors.js';
 
 const PAGE_ITEMS = 1000;
 

@@ -2,8 +2,9 @@
 //
 // A WebSocket cannot slow down one of its subscriptions. When the buffer is full, the subscription is closed, and it is
 // opened again when the caller has caught up.
+import { cancelledError } from '../../../web/client/errors.js';
 import { Client as Core } from '../../../web/raftogram.js';
-import { ClusterChangedError, cancelledError, gapAfterZero, typed } from './errors.js';
+import { ClusterChangedError, gapAfterZero, typed } from './errors.js';
 import { Wakeup } from './waiting.js';
 
 /** @typedef {import('./index.js').StoredMessage} StoredMessage */

@@ -107,7 +107,7 @@ test('an action that times out is deferred and repeated', async (t) => {
 
 test('every write of the web UI is queued, held, or made in the background', () => {
   const read = (path) => readFileSync(new URL(`../../../web/${path}`, import.meta.url), 'utf8');
-  const reads = /const READS = .*?\]/s.exec(read('raftogram.js'))[0];
+  const reads = /const READS = .*?\]/s.exec(read('client/methods.js'))[0];
   const methods = readdirSync(new URL('../../../web', import.meta.url), { recursive: true })
     .filter((path) => path.endsWith('.js'))
     .flatMap((path) =>

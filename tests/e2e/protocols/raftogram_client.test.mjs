@@ -839,14 +839,6 @@ for (const [how, data] of [['names it', (item) => ({ item: String(item) })], ['d
   });
 }
 
-test('a node that knows no batches gets every message by itself', async () => {
-  const { network, client } = await opened();
-  const stored = storing(network, (texts) => texts.length > 1 && { code: -32601, message: 'no such method' });
-  await Promise.all(sendMany(client, 4));
-  assert.deepEqual(stored, ['m0', 'm1', 'm2', 'm3']);
-  assert.equal(network.last.calls('SendMessages').length, 1);
-});
-
 test('a send that waits for a batch ends by its own signal, time and the end of the client', async () => {
   const { network, client } = await opened();
   const [flying] = sendMany(client, 1);
@@ -931,7 +923,7 @@ for (const cause of ['an error', 'a lost connection']) {
 test('an aborted send is left out when its batch is taken apart', async () => {
   const { network, sends, batch } = await batchInFlight();
   const stored = storing(network);
-  network.last.fail(batch, -32601, 'METHOD_NOT_FOUND');
+  network.last.fail(batch, Status.INVALID_ARGUMENT, 'INVALID_FIELD');
   await sends;
   assert.deepEqual(stored, ['a', 'c']);
 });

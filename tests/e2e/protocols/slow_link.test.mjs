@@ -100,9 +100,6 @@ test('a conditional read sends only a changed result, after all checks', async (
   const changed = await read(tag);
   assert.equal(changed.result.messages.length, 1);
   assert.deepEqual(await read('x'.repeat(1000)), changed);
-  client.hello.hasTags = false; // as in 0.2.0
-  assert.deepEqual(await read(changed.tag), { ...changed, tag: '' });
-  client.hello.hasTags = true;
   await root.call('DeleteChannel', params);
   await assert.rejects(read(changed.tag), { reason: 'CHANNEL_NOT_FOUND' });
   await assert.rejects(client.readIfChanged('CreateChannel', params, ''), TypeError);

@@ -217,7 +217,8 @@ describe('docs/reference/errors.md', () => {
 
   test('lists exactly the reasons that raftogram.js adds', () => {
     const daemon = reasonsOf(rowsOf('Reasons'));
-    const sources = ['web/raftogram.js', 'clients/js/src/consumer.js'].map((path) => read(join(ROOT, path)));
+    const modules = readdirSync(join(ROOT, 'web/client')).map((name) => `web/client/${name}`);
+    const sources = [...modules, 'clients/js/src/consumer.js'].map((path) => read(join(ROOT, path)));
     const added = [...sources.join('\n').matchAll(/Status\.(\w+),\s*'([A-Z_]+)'/g)]
       .filter(([, , reason]) => !daemon.includes(reason))
       .map(([, status, reason]) => `${reason} ${status}`);

@@ -252,6 +252,13 @@ describe('HTTP', () => {
     for (const event of ['push', 'fetch']) assert.ok(text.includes(`addEventListener("${event}"`), event);
   });
 
+  test('raftogram.js is one file, with the exports of its sources', async () => {
+    const { text } = await exchange(leader, '/raftogram.js');
+    const served = await import(`data:text/javascript,${encodeURIComponent(text)}`); // cannot import another file
+    assert.deepEqual(Object.keys(served), Object.keys(await import('../../../web/raftogram.js')));
+    assert.equal(new served.RpcError('refused').name, 'RpcError');
+  });
+
   test('a file that is known already is 304', async () => {
     const { headers } = await exchange(leader, '/raftogram.js');
     const agent = new Agent({ keepAlive: true, maxSockets: 1 });

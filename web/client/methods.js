@@ -1,0 +1,72 @@
+// What the client knows about each method: whether it only reads, may be repeated, or needs no token.
+
+// Generated from proto/ by ./do generate. DO NOT EDIT.
+// prettier-ignore
+export const READS = new Set([
+  'Discover', 'FindChannelName', 'FindImported', 'GetAssistantThreads', 'GetAvatar', 'GetEmoji', 'GetInteraction',
+  'GetLoginOptions', 'GetLogo', 'GetMailStatus', 'GetNotifications', 'GetOnline', 'GetOrganization', 'GetPresence',
+  'GetThreads', 'GetUsers', 'GetViews', 'ListAdminEvents', 'ListApps', 'ListChannelMembers', 'ListChannels',
+  'ListCommands', 'ListEmoji', 'ListFileUsage', 'ListGroups', 'ListHandovers', 'ListHooks', 'ListInbox', 'ListKeys',
+  'ListPins', 'ListPreferences', 'ListScheduled', 'ListThreads', 'ListTokens', 'ListTrash', 'ListUnread', 'ListUsers',
+  'Read', 'ReadHistory', 'ReadInteraction', 'ReadRelated', 'ReadReplies', 'ReadStreams', 'ReadThread', 'SearchMessages',
+  'Status', 'SuggestUserId', 'WhoAmI',
+]);
+// prettier-ignore
+export const IDEMPOTENT = new Set([
+  'DiscardUpload', 'FinalizeUpgrade', 'FollowThread', 'GetPushKey', 'ImportChannel', 'ImportMessages', 'ImportUser',
+  'JoinChannel', 'LeaveChannel', 'Login', 'MarkRead', 'OpenDirect', 'RegisterPush', 'SetChannelSettings',
+  'SetPreference', 'UnregisterPush',
+]);
+// End of the generated part.
+
+// A late repeat of these can undo a later change, but programs rely on their being repeated.
+const ALSO_REPEATED = new Set(['PurgeChannel', 'UpdateChannel']);
+const REPEATED_BY_ID = new Set([
+  'AppendStream',
+  'OpenHome',
+  'PressButton',
+  'RunCommand',
+  'RunShortcut',
+  'SendMessage',
+  'StartAssistantThread',
+  'StopStream',
+  'UseElement',
+  'UseView',
+]);
+export const WITHOUT_TOKEN = new Set(['Login', 'Register', 'SuggestUserId']);
+// These need no login either, but use the client's connection if it is open.
+export const ALSO_WITHOUT_TOKEN = new Set([
+  'ConfirmEmail',
+  'GetLoginOptions',
+  'GetLogo',
+  'GetOrganization',
+  'RequestPasswordReset',
+  'StopMail',
+]);
+
+/** @param {string} method */
+export const isReading = (method) => READS.has(method) || method === 'Subscribe' || method === 'WatchChannels';
+
+/**
+ * Returns whether this call may be repeated without a visible effect.
+ * @param {string} method
+ * @param {any} params
+ */
+export function isRepeatable(method, params) {
+  if (method === 'Login') return !(params?.secondFactor || params?.second_factor); // a code works only once
+  if (READS.has(method) || IDEMPOTENT.has(method) || ALSO_REPEATED.has(method)) return true;
+  if (REPEATED_BY_ID.has(method)) return Boolean(params?.clientMessageId);
+  if (method === 'ScheduleMessage') return Boolean(params?.message?.clientMessageId);
+  if (method === 'SendMessages')
+    return Boolean(params?.messages?.every?.((/** @type {any} */ message) => message?.clientMessageId));
+  if (method === 'SetView') return Boolean(params?.requestId);
+  if (method === 'PostToHook') return Boolean(params?.idempotencyKey);
+  if (method === 'CreateChannel') return Boolean(params?.channelId);
+  return false;
+}
+
+/**
+ * Returns how long a read asks the node to wait for a change.
+ * @param {any} params
+ */
+export const waitOf = (params) => Number(params?.waitMs) || 0;
