@@ -92,7 +92,7 @@ groups:
           description: Run `raftogramctl status` for the reason. See "When an order fails" in docs/operate/certificates.md.
 
       - alert: RaftogramReloadFailed
-        expr: raftogram_file_reload_rejected == 1 or (increase(raftogram_file_reloads_failed_total[1h]) > 0 unless raftogram_file_reload_rejected)
+        expr: raftogram_file_reload_rejected == 1
         labels: {severity: ticket}
         annotations:
           summary: "{{ $labels.instance }} refused changed files"

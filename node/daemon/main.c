@@ -455,30 +455,20 @@ static void give_up_reload(int signal)
     _exit(EXIT_FAILED);
 }
 
-/* Returns the exit code. `failure` begins the line of an error. */
-static int check_after_reload(const char *config_path, const char *success, const char *failure)
+/* Returns the exit code. */
+static int check_after_reload(const char *config_path, const char *success)
 {
     static char error[CONFIG_ERROR_BYTES_MAX];
     static char line[RELOAD_RESULT_BYTES_MAX];
     log_set_level(LOG_LEVEL_ERROR);
     if (daemon_check_beside_node(config_path, error, sizeof(error)) != 0) {
-        snprintf(line, sizeof(line), "%s: %s", failure, error);
+        snprintf(line, sizeof(line),
+                 "reloaded, but fix this before the next start with the unit's environment: %s",
+                 error);
         return fail(EXIT_FAILED, line);
     }
     puts(success);
     return 0;
-}
-
-/* Between an upgrade and the restart, the node reports no result. Returns the exit code. */
-static int reload_earlier_release(pid_t node, const char *config_path)
-{
-    if (!reload_request_send_sighup(node, config_path)) {
-        return fail(EXIT_FAILED, "no response, so the node was sent SIGHUP, and only its log has "
-                                 "the result. If it still runs 0.2.0 or earlier, restart it");
-    }
-    return check_after_reload(config_path,
-                              "sent SIGHUP, and the files are valid; the node's log has the result",
-                              "sent SIGHUP, but fix this before the next start");
 }
 
 /* systemd gives ExecReload the environment of the next start, which the node cannot see. If that
@@ -499,16 +489,11 @@ static int reload(const struct arguments *arguments)
     (void)sigaction(SIGALRM, &(struct sigaction){.sa_handler = give_up_reload}, NULL);
     alarm(RELOAD_TIMEOUT_S);
     const int rc = reload_request_send(arguments->reload_pid, path, text, sizeof(text));
-    if (rc == ERR_TIMEOUT) {
-        return reload_earlier_release(arguments->reload_pid, arguments->config_path);
-    }
     if (rc != 0) {
         return fail(EXIT_FAILED, text);
     }
     if (has_keys_from_unit(arguments)) {
-        return check_after_reload(
-            path[0] != '\0' ? path : NULL, text,
-            "reloaded, but fix this before the next start with the unit's environment");
+        return check_after_reload(path[0] != '\0' ? path : NULL, text);
     }
     puts(text);
     return 0;

@@ -10,7 +10,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/inotify.h>
 #include <sys/socket.h>
 #include <sys/un.h>
 #include <unistd.h>
@@ -18,7 +17,6 @@
 #define NAME_DIGITS 5 /* hexadecimal, after a NUL: see "Autobind feature" in unix(7) */
 #define ACCEPT_TIMEOUT_NS (10 * NS_PER_S)
 #define REPEAT_MS 250
-#define SIGHUP_TIMEOUT_MS 10000
 /* The first byte of the response, whose other bytes are text. */
 #define SUCCESS '+'
 #define FAILURE '-'
@@ -97,28 +95,17 @@ int reload_request_send(pid_t node, char config_path[static PATH_MAX], char *tex
     const int number = errno;
     close(listener);
     if (connection < 0) {
-        const int rc = fail(node, strerror(number), text, text_size);
-        return number == ETIMEDOUT ? ERR_TIMEOUT : rc;
+        const char *reason = number == ETIMEDOUT
+                                 ? "no response; check that it is a node of 0.3.0 or later, and "
+                                   "that it is not stopped"
+                                 : strerror(number);
+        return fail(node, reason, text, text_size);
     }
     const int rc = receive(connection, node, text, text_size);
     const ssize_t size = recv(connection, config_path, PATH_MAX - 1, 0);
     config_path[size > 0 ? size : 0] = '\0';
     close(connection);
     return rc;
-}
-
-bool reload_request_send_sighup(pid_t node, const char *config_path)
-{
-    const int watch = config_path != NULL ? inotify_init1(IN_CLOEXEC) : -1;
-    const bool is_watched =
-        watch >= 0 && inotify_add_watch(watch, config_path, IN_CLOSE_NOWRITE) >= 0;
-    const bool is_read =
-        kill(node, SIGHUP) == 0 && is_watched &&
-        poll(&(struct pollfd){.fd = watch, .events = POLLIN}, 1, SIGHUP_TIMEOUT_MS) > 0;
-    if (watch >= 0) {
-        close(watch);
-    }
-    return is_read;
 }
 
 /* ---- the node ---- */

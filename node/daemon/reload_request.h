@@ -16,20 +16,17 @@
 #include <sys/signalfd.h>
 #include <sys/types.h>
 
-/* A process ignores it by default, so it harms no earlier release. */
+/* A process ignores it by default, so it harms none that is not a node. */
 #define RELOAD_REQUEST_SIGNAL SIGURG
 #define RELOAD_REQUESTS_MAX 16 /* that wait for the next reload */
 #define RELOAD_RESULT_BYTES_MAX (CONFIG_ERROR_BYTES_MAX + 128)
 
 /* Blocks until the node has reloaded. `text` gets a line for the operator, also on error.
  * `config_path` gets the node's -config, or "" if it has none.
- * Errors: ERR_INVALID (the node has rejected a file, or would not start again), ERR_TIMEOUT (it
- * ignores the request), ERR_IO (there is no result). */
+ * Errors: ERR_INVALID (the node has rejected a file, or would not start again), ERR_IO (there is no
+ * result). */
 int reload_request_send(pid_t node, char config_path[static PATH_MAX], char *text,
                         size_t text_size);
-/* For 0.2.0 and earlier, which know only SIGHUP. Returns true if `config_path`, which may be NULL,
- * is then read: the only sign that such a node reloads. */
-bool reload_request_send_sighup(pid_t node, const char *config_path);
 
 /* True if the signal is such a request. */
 bool reload_request_is_signal(const struct signalfd_siginfo *signal);

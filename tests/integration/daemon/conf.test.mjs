@@ -182,15 +182,14 @@ test('one alert fires for settings that stay different, but none during a rollin
     exp_samples: [{ labels: '{alertname="RaftogramSettingsDiffer",job="left"}', value: 1 }] }] });
 });
 
-test('an alert fires for as long as a node rejects its files, and for an hour with a node of 0.2.0', has('promtool'), () => {
+test('an alert fires for as long as a node rejects its files', has('promtool'), () => {
   testAlerts({
     'raftogram_file_reload_rejected{job="broken"}': '0 1x120',
     'raftogram_file_reloads_failed_total{job="broken"}': '0 1x120',
     'raftogram_file_reload_rejected{job="fixed"}': '0x100 1 0x20',
     'raftogram_file_reloads_failed_total{job="fixed"}': '0x100 1x21',
-    'raftogram_file_reloads_failed_total{job="old"}': '0x100 1x21',
   }, { promql_expr_test: [{ expr: 'sum by (alertname, job) (ALERTS{alertstate="firing"})', eval_time: '120m',
-    exp_samples: ['broken', 'old'].map((job) => ({ labels: `{alertname="RaftogramReloadFailed",job="${job}"}`, value: 1 })) }] });
+    exp_samples: [{ labels: '{alertname="RaftogramReloadFailed",job="broken"}', value: 1 }] }] });
 });
 
 test('an alert fires for a job that keeps failing, but not for a single failure', has('promtool'), () => {

@@ -2,8 +2,7 @@
 // Long: it waits for timeouts, and needs strace.
 import assert from 'node:assert/strict';
 import { execFile, spawn } from 'node:child_process';
-import { once } from 'node:events';
-import { existsSync, mkdirSync, readFileSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, test } from 'node:test';
 import { promisify } from 'node:util';
@@ -52,36 +51,11 @@ describe('files that hang', { concurrency: true }, () => {
     },
   );
 
-  test('a process that knows only SIGHUP, as earlier releases do, survives a reload and gets SIGHUP', async (t) => {
-    const old = spawn('sh', ['-c', 'trap "echo reloaded" HUP; echo ready; read line; read line']);
-    t.after(() => old.kill('SIGKILL'));
-    let output = '';
-    old.stdout.on('data', (data) => {
-      output += data;
-    });
-    await once(old.stdout, 'data');
-    const { code, stderr } = await runDaemon(['-reload', `${old.pid}`]);
-    assert.deepEqual([code, /sent SIGHUP.*0\.2\.0/.test(stderr), old.signalCode], [1, true, null], stderr);
-    await until('the signal', () => output.includes('reloaded'));
-  });
-
-  test('the reload of such a process succeeds if it reads the configuration, and that is valid', async (t) => {
-    const reload = async (action, extra) => {
-      const cluster = await Cluster.create({ size: 1, extra });
-      t.after(() => cluster.destroy());
-      const [{ configPath, dataDir }] = cluster.nodes;
-      mkdirSync(dataDir, { recursive: true });
-      const old = spawn('sh', ['-c', `trap '${action} "$0"' HUP; echo ready; read line; read line`, configPath]);
-      t.after(() => old.kill('SIGKILL'));
-      await once(old.stdout, 'data');
-      const { code, stderr } = await runDaemon(['-reload', `${old.pid}`, '-config', configPath]);
-      return [code, /log\.levle|no response/.exec(stderr)?.[0] ?? stderr];
-    };
-    assert.deepEqual(await Promise.all([reload('cat'), reload('cat', 'log: {levle: debug}'), reload('true')]), [
-      [0, ''],
-      [1, 'log.levle'],
-      [1, 'no response'],
-    ]);
+  test('a process that is no node survives a reload, which fails', async (t) => {
+    const other = spawn('cat');
+    t.after(() => other.kill('SIGKILL'));
+    const { code, stderr } = await runDaemon(['-reload', `${other.pid}`]);
+    assert.deepEqual([code, /no response/.test(stderr), other.signalCode], [1, true, null], stderr);
   });
 
   test(
@@ -105,12 +79,11 @@ print(listener.accept()[0].recv(100))`;
     },
   );
 
-  test('a reload of a node that does not respond fails, and falls back to SIGHUP', async (t) => {
+  test('a reload of a node that does not respond fails', async (t) => {
     const [, node] = await start(t);
     await node.process.pause();
     const { code, stderr } = await runDaemon(['-reload', `${node.process.child.pid}`]);
     assert.deepEqual([code, /no response/.test(stderr)], [1, true], stderr);
     node.process.resume();
-    await node.process.event('reloaded');
   });
 });

@@ -17,7 +17,6 @@ let node;
 let manager;
 let credentials;
 
-// The node's -config is not the unit's, as with a drop-in.
 const reload = (env) =>
   runDaemon(COMMAND.replace('$MAINPID', node.process.child.pid).split(' '), {
     env: { MAINPID: node.process.child.pid, ...env },
