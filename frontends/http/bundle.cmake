@@ -116,7 +116,7 @@ function(bundle_sheets stage files page)
 endfunction()
 
 # The scripts of single sign-on import nothing, because during an upgrade the next request may reach
-# a node with other modules. session.js is for the signed_on.js of 9ad814d8, which imports it.
+# a node with other modules.
 function(bundle_sign_on stage out)
   file(READ ${stage}/accounts/session.js text)
   string(REPLACE "URL('../', import.meta.url)" "URL('./', import.meta.url)" text "${text}")
@@ -124,7 +124,7 @@ function(bundle_sign_on stage out)
   file(READ ${stage}/languages/translate.js text)
   string(REPLACE "URL(`" "URL(`languages/" text "${text}")
   file(WRITE ${stage}/languages/translate.js "${text}")
-  esbuild(${stage} signing_on.js signed_on.js accounts/session.js --bundle --minify --format=esm
+  esbuild(${stage} signing_on.js signed_on.js --bundle --minify --format=esm
           --entry-names=[name] --outdir=${out})
 endfunction()
 

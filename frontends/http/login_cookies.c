@@ -11,7 +11,7 @@
 #define SUFFIX_ALPHABET "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_"
 
 struct cookie {
-    char suffix[1 + SUFFIX_CHARS + 1]; /* with its "_", or empty */
+    char suffix[1 + SUFFIX_CHARS + 1]; /* with its "_" */
     struct bytes value;
 };
 
@@ -56,12 +56,12 @@ static bool read_cookie(struct bytes name, struct bytes pair, struct cookie *out
         return false;
     }
     pair = ascii_skip(pair, name.size);
-    *out = (struct cookie){0};
-    size_t size = 0;
-    if (pair.size >= sizeof(out->suffix) && bytes_has_prefix(pair, bytes_of_text("_"))) {
-        size = sizeof(out->suffix) - 1;
-        memcpy(out->suffix, pair.data, size);
+    const size_t size = sizeof(out->suffix) - 1;
+    if (pair.size <= size || !bytes_has_prefix(pair, bytes_of_text("_"))) {
+        return false;
     }
+    *out = (struct cookie){0};
+    memcpy(out->suffix, pair.data, size);
     if (strspn(out->suffix, SUFFIX_ALPHABET) != size ||
         !bytes_has_prefix(ascii_skip(pair, size), bytes_of_text("="))) {
         return false;
@@ -112,10 +112,10 @@ void login_cookies_remove(const char *public_url, struct bytes request, struct b
 {
     struct cursor cursor = cursor_of(public_url, request);
     struct cookie cookie;
-    for (size_t left = 2; left > 0 && next(&cursor, &cookie);) {
+    while (next(&cursor, &cookie)) {
         if (has_state(&cookie, state)) {
             set(public_url, cookie.suffix, "", out);
-            left--;
+            return;
         }
     }
 }
@@ -127,25 +127,19 @@ void login_cookies_make_room(const char *public_url, struct bytes request, struc
     struct cookie cookie;
     size_t count = 0;
     while (next(&cursor, &cookie)) {
-        count += cookie.suffix[0] != '\0';
+        count++;
     }
     count = count < 2 * (size_t)LOGIN_COOKIES_MAX ? count : 2 * (size_t)LOGIN_COOKIES_MAX;
     cursor = cursor_of(public_url, request);
     while (count >= LOGIN_COOKIES_MAX && next(&cursor, &cookie)) {
-        if (cookie.suffix[0] != '\0') {
-            set(public_url, cookie.suffix, "", out);
-            count--;
-        }
+        set(public_url, cookie.suffix, "", out);
+        count--;
     }
 }
 
-void login_cookies_add(const char *public_url, const char *secrets, bool is_connection,
-                       struct buf *out)
+void login_cookies_add(const char *public_url, const char *secrets, struct buf *out)
 {
     char suffix[1 + SUFFIX_CHARS + 1] = "_";
     memcpy(suffix + 1, secrets, SUFFIX_CHARS);
-    if (!is_connection) {
-        set(public_url, "", secrets, out);
-    }
     set(public_url, suffix, secrets, out);
 }

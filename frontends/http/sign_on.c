@@ -140,14 +140,12 @@ static void answer_status(struct pending *pending, const struct dispatch_status 
     answer_failure(&pending->answer, pending->is_connection, http_status, status->message);
 }
 
-/* A redirect that first lets the tab note that it has begun this login. During an upgrade, a node
- * without the script may be asked for it: the browser then follows the header. */
+/* A redirect that first lets the tab note that it has begun this login. */
 static void answer_departure(struct answer *answer, const char *url)
 {
     struct buf json = {0};
     append_member("url", url, &json);
     answer_document(answer, 200, &json, FIRST_SCRIPT);
-    buf_printf(&answer->fields, "refresh: 3; url=%s\r\n", url);
     buf_finish(&json);
 }
 
@@ -281,8 +279,7 @@ static void on_begun(void *context, const struct sign_on_result *result)
         answer_redirect(answer, result->location, "");
     }
     if (result->status.code == DISPATCH_OK) {
-        login_cookies_add(pending->public_url, result->secrets, pending->is_connection,
-                          &answer->fields);
+        login_cookies_add(pending->public_url, result->secrets, &answer->fields);
         buf_append(&answer->fields, pending->removals.data, pending->removals.size);
     }
     net_post(pending->session->client.loop, &pending->task);

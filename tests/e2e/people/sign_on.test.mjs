@@ -157,8 +157,6 @@ test('during an upgrade, a login needs no module that only some nodes have', asy
   await tab.goto(`${team.url}login/oidc`);
   await signIn(tab, 'id-eve');
   await tab.locator('#my-name', { hasText: 'Eve Evans' }).waitFor();
-  // What signed_on.js of 9ad814d8 imports.
-  assert.equal(await tab.evaluate(async () => (await import('/session.js')).loadSession().userId), 'eve');
   await tab.context().close();
 });
 

@@ -173,6 +173,7 @@ test('a callback that this browser did not start reaches no provider, and spoils
     { cookie: mine.cookie, query: theirs.query },
     { cookie: 'e=f', query: theirs.query },
     { cookie: mine.cookie.replace('__Host-', ''), query: mine.query },
+    { cookie: mine.cookie.replace(/_[\w-]{8}=/, '='), query: mine.query },
     { cookie: mine.cookie, query: { code: mine.query.code } },
     { cookie: mine.cookie, query: { error: 'call_this_number' } },
   ]) {

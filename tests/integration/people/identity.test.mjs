@@ -327,7 +327,7 @@ test('several logins of one browser end in any order, and its cookies are limite
   const tab = browser();
   const urls = [];
   for (let i = 0; i < 12; i++) urls.push(await tab.begin());
-  assert.equal(tab.cookies.size, 9);
+  assert.equal(tab.cookies.size, 8);
   assert.equal((await tab.finish(urls[3], person())).status, 400);
   for (const i of [4, 11, 7, 5, 6, 10, 9, 8]) assert.equal((await tab.finish(urls[i], person())).status, 200);
   assert.equal(tab.cookies.size, 0);
