@@ -55,13 +55,6 @@ static void post_event(void *context, struct peer_event *event)
     struct daemon *daemon = context;
     if (event->kind == PEER_EVENT_DIAL_UP) {
         keyring_greet(daemon->dispatch, event->peer); /* ahead of the node's first message */
-    } else if (event->kind == PEER_EVENT_HELLO) {
-        const uint32_t announced = event->hello.command_format;
-        const uint32_t readable = event->hello.readable_format;
-        keyring_note_format(daemon->dispatch, event->peer, event->epoch,
-                            readable > announced ? readable : announced);
-    } else if (event->kind == PEER_EVENT_STREAM_LOST) {
-        keyring_note_format(daemon->dispatch, event->peer, event->epoch, 0);
     }
     node_post_event(daemon->node, event);
 }

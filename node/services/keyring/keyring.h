@@ -14,17 +14,13 @@ extern const struct service keyring_service;
 
 /* Copies the keys, of which there is at least one. Seal with the first, and accept any. */
 void keyring_get(struct dispatch *dispatch, struct keyring *out);
-/* True while a member that runs 0.2.0 is connected. It issues and accepts URLs without a seal. */
-bool keyring_has_old_member(struct dispatch *dispatch);
 
 /* ---- for the daemon ---- */
 
 /* Saves and sends the keys if that is due. Called a few times a second, by one thread. */
 void keyring_exchange(struct dispatch *dispatch, uint64_t now_ns);
-/* These three do not block. Sends the keys on a stream that has just come up. */
+/* These two do not block. Sends the keys on a stream that has just come up. */
 void keyring_greet(struct dispatch *dispatch, int member);
-/* Notes the newest command format that a member can read; 0: its stream `epoch` has ended. */
-void keyring_note_format(struct dispatch *dispatch, int member, uint64_t epoch, uint32_t format);
 /* Returns false for a note that is about something else. */
 bool keyring_take_note(struct dispatch *dispatch, struct bytes note);
 

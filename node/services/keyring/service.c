@@ -1,6 +1,6 @@
 /* Keeps the keys in the file `keyring`, and sends them to all members in a note: when they connect,
- * after a change, and again every few seconds, because notes may be lost. Releases before 0.3.0
- * ignore both. Without accounts nothing is sealed, so nothing is saved or sent. */
+ * after a change, and again every few seconds, because notes may be lost. Without accounts
+ * nothing is sealed, so nothing is saved or sent. */
 #include "base/cluster_time.h"
 #include "base/errors.h"
 #include "base/log.h"
@@ -19,8 +19,6 @@ struct keyring_state {
     struct keyring ring;
     bool is_unsaved;
     uint64_t due_ns;
-    uint32_t old_members;
-    uint64_t epochs[CLUSTER_MEMBERS_MAX]; /* a stream may end after its successor has begun */
 };
 
 static struct keyring_state *lock_state(const struct dispatch *dispatch)
@@ -42,27 +40,6 @@ static uint32_t other_members(const struct dispatch *dispatch)
     struct node_status node;
     node_get_status(dispatch->node, &node);
     return (node.raft.voters | node.raft.learners) & ~(UINT32_C(1) << dispatch->options.self);
-}
-
-bool keyring_has_old_member(struct dispatch *dispatch)
-{
-    struct keyring_state *state = lock_state(dispatch);
-    const uint32_t old_members = state->old_members;
-    pthread_mutex_unlock(&state->lock);
-    return old_members != 0 && (old_members & other_members(dispatch)) != 0;
-}
-
-void keyring_note_format(struct dispatch *dispatch, int member, uint64_t epoch, uint32_t format)
-{
-    const uint32_t bit = UINT32_C(1) << member;
-    struct keyring_state *state = lock_state(dispatch);
-    if (format != 0 || epoch == state->epochs[member]) {
-        state->epochs[member] = epoch;
-        state->old_members =
-            (state->old_members & ~bit) | (format == COMMAND_TEAM_FORMAT ? bit : 0);
-    }
-    state->due_ns = 0;
-    pthread_mutex_unlock(&state->lock);
 }
 
 /* ---- exchanging ---- */

@@ -1,8 +1,6 @@
-/* Writes and reads the code of an unsubscribe link. That of 0.2.0 has the secret itself in place of
- * its seal, and is used while such a member is connected. */
+/* Writes and reads the code of an unsubscribe link. */
 #include "services/notifications/stop_code.h"
 
-#include "auth/hmac.h"
 #include "base/base64.h"
 #include "base/errors.h"
 #include "services/keyring/keyring.h"
@@ -21,10 +19,9 @@ void stop_code_append(struct dispatch *dispatch, struct bytes key, const struct 
     notifications_derive_secret(key, account, secret);
     out->failed |=
         keyring_seal(&ring.keys[0], PURPOSE, (struct bytes){secret, sizeof(secret)}, seal) != 0;
-    const uint8_t *shown = keyring_has_old_member(dispatch) ? secret : seal;
     buf_append(out, account->id.data, account->id.size);
     buf_append_byte(out, '.');
-    base64_append(out, (struct bytes){shown, ACCOUNT_KEY_BYTES}, BASE64_URL);
+    base64_append(out, (struct bytes){seal, ACCOUNT_KEY_BYTES}, BASE64_URL);
 }
 
 bool stop_code_parse(const char *text, struct stop_code *out)
@@ -50,9 +47,6 @@ int stop_code_check(struct dispatch *dispatch, struct bytes key, const struct ac
     keyring_get(dispatch, &ring);
     notifications_derive_secret(key, account, memory);
     int rc = keyring_check(&ring, PURPOSE, secret, (struct bytes){code->seal, sizeof(code->seal)});
-    if (hmac_is_equal(secret.data, code->seal, secret.size) && keyring_has_old_member(dispatch)) {
-        rc = 0;
-    }
     if (rc == 0) {
         account_subject_key(secret, proof);
     }

@@ -40,8 +40,7 @@ static bool sign(const struct ticket_signer *signer, struct bytes content,
     return hmac_sha256((struct bytes){signer->key, sizeof(signer->key)}, content, out) == 0;
 }
 
-/* The seal follows a 0 byte at the end of a field that has space for it. 0.2.0 reads that field as
- * a string, or not at all, and so accepts the ticket. */
+/* The seal follows a 0 byte at the end of a field that has space for it. */
 static struct bytes *carrier_of(struct wire *wire)
 {
     return wire->purpose == TICKET_UPLOAD ? &wire->about : &wire->first;

@@ -215,7 +215,7 @@ static int check_origin(const struct steps *steps)
     }
     struct keyring ring;
     keyring_get(steps->dispatch, &ring);
-    return keyring_has_old_member(steps->dispatch) ? 0 : ticket_check_seal(&ring, steps->text);
+    return ticket_check_seal(&ring, steps->text);
 }
 
 /* After the node has caught up, and so has heard other clocks. One that was ahead may have dated
