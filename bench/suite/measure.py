@@ -28,13 +28,6 @@ GAP_SECONDS_BEFORE = 0.6
 GAP_TRIES_PER_SECOND = 1000
 
 
-UNIMPLEMENTED = "status 12:"
-
-
-class Unimplemented(Failure):
-    """An earlier build does not have what is to be measured."""
-
-
 class Bench:
     def __init__(self, program, has_foreign=False):
         self.program = program
@@ -111,8 +104,6 @@ def load(bench, cluster, work, in_flight, seconds, size, messages=1):
     result = with_cpu(cluster, leader, lambda: bench.run(
         WORKS[work][kind_of(cluster)], "-to", to, "-in-flight", in_flight, "-seconds", seconds,
         "-warmup", min(0.4, seconds / 3), "-messages-per-frame", messages, "-size", size))
-    if result["outcomes"]["ok"] == 0 and result.get("firstError", "").startswith(UNIMPLEMENTED):
-        raise Unimplemented(f"{cluster.name} does not know {work}")
     if result["outcomes"]["ok"] == 0:
         raise Failure(f"nothing succeeded: {result.get('firstError', result['outcomes'])}")
     del result["gaps"]

@@ -155,7 +155,7 @@ static bool is_token(struct bytes secret)
 }
 
 /* Says where to get a token, if the cluster has single sign-on. Returns true if one can be had. A
- * node that is older or down says nothing, and the login goes on. */
+ * node that is down says nothing, and the login goes on. */
 static bool explain_sign_on(struct cluster *cluster)
 {
     const Raftogram__V1__GetLoginOptionsRequest request =

@@ -103,10 +103,9 @@ static int create_invite(struct cluster *cluster, const struct arguments *argume
         }
         return code;
     }
-    code = guests_check_invite(cluster, &request, response->token_id);
-    if (code == 0 && arguments->is_json) {
+    if (arguments->is_json) {
         output_json(&response->base, NULL);
-    } else if (code == 0) {
+    } else {
         char time[ACCOUNTS_TIME_BYTES];
         accounts_say(stdout, "%s", response->url[0] != '\0' ? response->url : response->code);
         accounts_say(stderr, "It expires at %s. To withdraw it: raftogramctl token revoke %s",
@@ -254,11 +253,6 @@ static int list(struct cluster *cluster, const struct arguments *arguments)
         Raftogram__V1__ListUsersResponse *page;
         code = cluster_call(cluster, &call, (ProtobufCMessage **)&page);
         if (code != 0) {
-            break;
-        }
-        code = arguments->filter != NULL ? guests_check_filter(cluster) : 0;
-        if (code != 0) {
-            protobuf_c_message_free_unpacked(&page->base, NULL);
             break;
         }
         if (arguments->is_json) {

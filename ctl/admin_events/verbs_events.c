@@ -40,11 +40,6 @@ static void add_event(struct listing *listing, const Raftogram__V1__AdminEvent *
     listing->count++;
 }
 
-static bool matches(const char *filter, const char *value)
-{
-    return filter[0] == '\0' || strcmp(filter, value) == 0;
-}
-
 static int add_page(struct cluster *cluster, uint64_t limit, struct listing *listing)
 {
     Raftogram__V1__ListAdminEventsRequest request = RAFTOGRAM__V1__LIST_ADMIN_EVENTS_REQUEST__INIT;
@@ -64,11 +59,7 @@ static int add_page(struct cluster *cluster, uint64_t limit, struct listing *lis
         return code;
     }
     for (size_t i = 0; i < page->n_events; i++) {
-        /* A node of release 0.2.0 ignores the filters. */
-        if (matches(request.actor_id, page->events[i]->actor_id) &&
-            matches(request.target, page->events[i]->target)) {
-            add_event(listing, page->events[i]);
-        }
+        add_event(listing, page->events[i]);
     }
     buf_reset(&listing->page_token);
     buf_append_text(&listing->page_token, page->next_page_token);

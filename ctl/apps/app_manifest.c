@@ -87,7 +87,7 @@ static int submit(const struct app_manifest *manifest, struct cluster *cluster,
     return EXIT_REFUSED;
 }
 
-/* A new app without features needs no new command format. */
+/* A new app has no features to remove. */
 static bool sets_features(const struct app_manifest *manifest)
 {
     return !manifest->is_new || manifest->features->features != NULL;
@@ -104,7 +104,7 @@ int app_manifest_check(const struct app_manifest *manifest, struct cluster *clus
     Raftogram__V1__SetCommandsRequest commands = *manifest->commands;
     Raftogram__V1__SetAppFeaturesRequest features = *manifest->features;
     commands.bot_id = features.bot_id = nobody;
-    commands.validate_only = true; /* an older node ignores it */
+    commands.validate_only = true;
     const int code = manifest->is_new ? submit(manifest, cluster, &commands.base, true) : 0;
     return code == 0 && sets_features(manifest) ? submit(manifest, cluster, &features.base, true)
                                                 : code;

@@ -215,17 +215,6 @@ static int run_info(struct cluster *cluster, const struct arguments *arguments)
 
 /* ---- create, update ---- */
 
-/* A leader that predates the field ignores it. */
-static int check_expire_newest(const Raftogram__V1__Channel *channel)
-{
-    if (channel->retention != NULL && channel->retention->expire_newest) {
-        return EXIT_DONE;
-    }
-    complain("-expire-newest was not stored, since the leader's version lacks it; upgrade all "
-             "nodes, then run channel update");
-    return EXIT_REFUSED;
-}
-
 static int run_create(struct cluster *cluster, const struct arguments *arguments)
 {
     if ((arguments->options & OPTION(PRIVATE)) != 0) {
@@ -254,14 +243,6 @@ static int run_create(struct cluster *cluster, const struct arguments *arguments
     } else {
         accounts_say(stdout, "%s %s", response->channel_id,
                      response->created ? "created" : "was there");
-    }
-    Raftogram__V1__ListChannelsResponse *page = NULL;
-    if (retention.expire_newest && response->created) {
-        code = channel_find(cluster, response->channel_id, &page);
-    }
-    if (page != NULL) {
-        code = check_expire_newest(page->channels[0]);
-        raftogram__v1__list_channels_response__free_unpacked(page, NULL);
     }
     raftogram__v1__create_channel_response__free_unpacked(response, NULL);
     return code;
@@ -325,7 +306,6 @@ static int run_update(struct cluster *cluster, const struct arguments *arguments
                      &raftogram__v1__update_channel_response__descriptor, &response);
     if (code == 0) {
         channel_show(arguments, response->channel);
-        code = retention.expire_newest ? check_expire_newest(response->channel) : EXIT_DONE;
         raftogram__v1__update_channel_response__free_unpacked(response, NULL);
     }
     protobuf_c_message_free_unpacked(owner, NULL);

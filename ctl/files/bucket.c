@@ -205,9 +205,6 @@ int bucket_own(struct cluster *cluster, const struct arguments *arguments)
     }
     if (response->check != NULL) {
         add_page(&verified, response->check);
-    } else {
-        complain("this node's release neither checks the files nor stops other clusters from "
-                 "deleting them: run file own again after the upgrade");
     }
     protobuf_c_message_free_unpacked(message, NULL);
     code = verified.token[0] != '\0' ? verify_rest(cluster, arguments, true, &verified) : 0;

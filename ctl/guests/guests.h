@@ -24,11 +24,4 @@ int guests_read_end(const struct arguments *arguments, int64_t *out_unix_ms);
 int guests_read_filter(const struct arguments *arguments,
                        Raftogram__V1__ListUsersRequest__Filter *out);
 
-/* An older node ignores the fields of these flags, and its response does not show that. So these
- * two are called after a response, and ask the node that gave it. */
-int guests_check_filter(struct cluster *cluster);
-/* Withdraws an invite that is not what `request` asked for. */
-int guests_check_invite(struct cluster *cluster, const Raftogram__V1__CreateInviteRequest *request,
-                        char *token_id);
-
 #endif

@@ -312,12 +312,7 @@ static void warn_of_late(const struct importer *importer,
 
 bool import_channels_warn_of_late(struct importer *importer)
 {
-    bool has_late = importer->may_miss_late;
-    if (has_late) {
-        complain(
-            "warning: a new message that is older than its channel's last one would get that "
-            "one's time. This node is too old to tell whether there are any; upgrade it first");
-    }
+    bool has_late = false;
     for (size_t i = 0; i < importer->contents->conversation_count; i++) {
         if (importer->channels[i].late_count > 0) {
             warn_of_late(importer, importer->contents->conversations[i]);
@@ -504,9 +499,7 @@ static int take_channel(struct importer *importer, const struct source_conversat
     importer->payload_bytes_max = response->max_payload_bytes;
     importer->file_bytes_max = response->max_file_bytes;
     channel->is_new = response->created;
-    /* An older node does not say what its quota is. */
-    const uint64_t quota =
-        response->file_quota_bytes != 0 ? response->file_quota_bytes : UINT64_MAX;
+    const uint64_t quota = response->file_quota_bytes;
     importer->file_bytes_left =
         quota > response->stored_file_bytes ? quota - response->stored_file_bytes : 0;
     if (importer->web_url.size == 0) {

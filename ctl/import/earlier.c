@@ -156,7 +156,7 @@ static int compare_members(struct comparison *with)
     return code;
 }
 
-/* Where the members are unknown, as with an older node, the accounts are all there is to go by. */
+/* Where the members are unknown, the accounts are all there is to go by. */
 static bool is_newcomer(const struct comparison *with, const struct source_person *person)
 {
     const struct import_account *account = &with->importer->accounts[person->index];

@@ -13,7 +13,6 @@
 #define LIST_BYTES_MAX (32u << 20)
 #define ALIAS "alias:"
 #define ALIAS_STEPS_MAX 8
-#define EMOJI_FORMAT 12
 
 /* The report has one example for each reason, so every name goes to stderr too. */
 static void skip(struct importer *importer, const char *name, const char *problem)
@@ -35,28 +34,6 @@ static int ensure(struct importer *importer, struct emoji_item item)
     } else if (code == 0) {
         importer->report.emoji++;
     }
-    return code;
-}
-
-/* An import also works on the previous release, so it must not end the rollback to that. */
-static int check_format(struct importer *importer, size_t count, bool *is_ready)
-{
-    const Raftogram__V1__StatusRequest request = RAFTOGRAM__V1__STATUS_REQUEST__INIT;
-    const struct cluster_call call = {
-        .kind = CALL_READ,
-        .path = "/raftogram.v1.Cluster/Status",
-        .may_be_forbidden = true,
-        .request = &request.base,
-        .response = &raftogram__v1__status_response__descriptor,
-    };
-    Raftogram__V1__StatusResponse *status = NULL;
-    const int code =
-        count > 0 ? cluster_call(importer->cluster, &call, (ProtobufCMessage **)&status) : 0;
-    *is_ready = code == 0 && (status == NULL || (status->upgrade != NULL &&
-                                                 status->upgrade->used_format >= EMOJI_FORMAT));
-    raftogram__v1__status_response__free_unpacked(status, NULL);
-    report_tally(&importer->report, &importer->report.skipped,
-                 "custom emoji, until the upgrade is finalized", *is_ready ? 0 : count, "");
     return code;
 }
 
@@ -147,11 +124,7 @@ static int import_alias(struct importer *importer, struct carrier *carrier, cons
 
 static int import_listed(struct importer *importer, struct carrier *carrier, json_t *list)
 {
-    bool is_ready;
-    int code = check_format(importer, json_object_size(list), &is_ready);
-    if (!is_ready) {
-        return code;
-    }
+    int code = 0;
     for (void *at = json_object_iter(list); at != NULL && code == 0;
          at = json_object_iter_next(list, at)) {
         const json_t *value = json_object_iter_value(at);
@@ -214,9 +187,8 @@ int import_emoji(struct importer *importer, struct carrier *carrier)
     if (strcmp(importer->format, "slack") == 0) {
         return import_from_slack(importer, carrier);
     }
-    bool is_ready;
-    int code = check_format(importer, importer->contents->emoji_count, &is_ready);
-    for (size_t i = 0; is_ready && i < importer->contents->emoji_count && code == 0; i++) {
+    int code = 0;
+    for (size_t i = 0; i < importer->contents->emoji_count && code == 0; i++) {
         code = import_packed(importer, &importer->contents->emoji[i]);
     }
     return code;

@@ -66,7 +66,6 @@ struct importer {
     bool may_be_other_server; /* than the one that an older release has imported */
     uint64_t fingerprints[IMPORT_FINGERPRINTS_MAX]; /* of the server: see identity.h */
     size_t fingerprint_count;
-    bool may_miss_late; /* a node is too old to tell which messages are late */
     bool needs_mapping; /* only -user can tell who somebody is */
     bool is_history_checked;
     bool has_history; /* the cluster has a message of this export */

@@ -96,8 +96,7 @@ int links_replace(struct importer *importer, struct batches *batches, const uint
             import_channel_tally(
                 importer, &importer->report.altered,
                 importer->web_url.size == 0
-                    ? "links that still lead to Slack, because the node lacks http.public_url or "
-                      "is too old"
+                    ? "links that still lead to Slack, because the node lacks http.public_url"
                     : "links that still lead to Slack, because their target was not found here",
                 1, conversation, message->unix_ms);
             continue;

@@ -29,7 +29,8 @@ int preview_find(struct importer *importer, const struct source_conversation *co
         .response = &raftogram__v1__find_imported_response__descriptor,
     };
     int code = cluster_call(importer->cluster, &call, (ProtobufCMessage **)out);
-    if (*out != NULL && (*out)->n_exists != request->n_source_keys) {
+    if (*out != NULL && ((*out)->n_exists != request->n_source_keys ||
+                         (*out)->n_is_complete != request->n_messages)) {
         raftogram__v1__find_imported_response__free_unpacked(*out, NULL);
         *out = NULL;
     }
@@ -76,8 +77,6 @@ int preview_batch(struct importer *importer, const struct source_conversation *c
     struct import_channel *channel = &importer->channels[conversation->index];
     Raftogram__V1__FindImportedResponse *found = NULL;
     int code = channel->is_new ? 0 : find_batch(importer, conversation, batch, &found);
-    /* An older node knows nothing of reactions, pins and times. */
-    const bool is_old_node = found != NULL && found->n_is_complete != batch->n_messages;
     channel->is_time_hidden |=
         found != NULL && !channel->is_public &&
         found->earliest_unix_ms > clock_wall_ms(clock_system()) - CLOCK_SKEW_MS_MAX;
@@ -86,12 +85,8 @@ int preview_batch(struct importer *importer, const struct source_conversation *c
         const Raftogram__V1__ImportedMessage *message = batch->messages[i];
         const bool is_reply = message->parent_key[0] != '\0';
         const bool has_parent = is_reply && found != NULL && found->exists[parent++];
-        bool exists = found != NULL && found->exists[i];
-        const bool is_complete = found != NULL && !is_old_node
-                                     ? found->is_complete[i]
-                                     : exists && message->n_reactions == 0 && !message->is_pinned;
-        exists = exists || is_complete;
-        importer->may_miss_late |= importer->is_dry_run && is_old_node && !exists;
+        const bool is_complete = found != NULL && found->is_complete[i];
+        const bool exists = is_complete || (found != NULL && found->exists[i]);
         Raftogram__V1__ImportResult *result = &out[i].result;
         raftogram__v1__import_result__init(result);
         result->outcome = exists ? OUTCOME(EXISTS) : OUTCOME(STORED);

@@ -4,7 +4,6 @@
 #include "base/clock.h"
 #include "cli/complain.h"
 #include "cli/field.h"
-#include "guests/guests.h"
 #include "mail/relay_calls.h"
 
 #include <poll.h>
@@ -34,7 +33,6 @@ struct run {
     size_t count;
     invite_row_fn print;
     bool is_mailing;
-    bool has_listed; /* any invite; a node of 0.2.0 lists none */
     size_t counts[STATES];
     struct buf ignored; /* the token ids of earlier invites that do not count */
     unsigned failures;  /* these two: since the last success */
@@ -144,7 +142,6 @@ static int refresh(struct run *run)
         if (code != 0) {
             return code;
         }
-        run->has_listed |= page->n_invites > 0;
         for (size_t i = 0; i < page->n_invites; i++) {
             note_invite(run, page->invites[i]);
         }
@@ -163,7 +160,7 @@ static int refresh(struct run *run)
 /* ---- one attempt ---- */
 
 /* A lost response may mean that the node died before it sent the mail. That is looked up before
- * the next mail, whose success would hide it before format 12. */
+ * the next mail. */
 static void await_result(struct run *run, struct invitee *person, bool is_response_lost)
 {
     person->losses++;
@@ -284,14 +281,10 @@ static int attempt(struct run *run, struct invitee *person)
     if (response == NULL) {
         return code != 0 ? code : note_refusal(run, person, &refusal);
     }
-    code = guests_check_invite(run->cluster, &request, response->token_id);
-    if (code == 0) {
-        move(run, person, request.is_mailed ? SENT : UNADDRESSED);
-        run->print(run->arguments, person->user, response,
-                   request.is_mailed ? "sent" : "no address");
-    }
+    move(run, person, request.is_mailed ? SENT : UNADDRESSED);
+    run->print(run->arguments, person->user, response, request.is_mailed ? "sent" : "no address");
     protobuf_c_message_free_unpacked(&response->base, NULL);
-    return code;
+    return 0;
 }
 
 /* ---- the run ---- */
@@ -338,7 +331,7 @@ static int step(struct run *run)
     return 0;
 }
 
-static void summarize(const struct run *run, bool is_node_old)
+static void summarize(const struct run *run)
 {
     const size_t *counts = run->counts;
     accounts_say(stderr, "Mailed: %zu. Failed: %zu. Without an address: %zu%s", counts[SENT],
@@ -353,11 +346,7 @@ static void summarize(const struct run *run, bool is_node_old)
     if (counts[UNKNOWN] > 0) {
         accounts_say(stderr, "Not confirmed by the relay: %zu.", counts[UNKNOWN]);
     }
-    if (is_node_old) {
-        accounts_say(stderr,
-                     "Left: %zu. Upgrade the nodes first, or another run mails everybody again.",
-                     count_left(run));
-    } else if (count_left(run) > 0) {
+    if (count_left(run) > 0) {
         accounts_say(stderr, "Left: %zu. Run invite -unclaimed -mail again to resume.",
                      count_left(run));
     }
@@ -381,8 +370,7 @@ int invite_run(struct cluster *cluster, const struct arguments *arguments, struc
         (void)fflush(stdout); /* the run may be interrupted */
     }
     if (run.is_mailing && count_left(&run) < count) {
-        const bool is_unlisted = code == EXIT_REFUSED && run.counts[SENT] > 0 && !run.has_listed;
-        summarize(&run, is_unlisted && refresh(&run) == 0 && !run.has_listed);
+        summarize(&run);
     } else if (code == 0) {
         accounts_say(stderr, "Whoever opens a link gets that account and its private "
                              "conversations. Send each person only their own.");

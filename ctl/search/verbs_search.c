@@ -21,7 +21,6 @@ struct results {
     uint64_t hits;
     bool is_partial;
     struct buf page_token; /* of the next page */
-    size_t checked_node;   /* its index: it knows the filters */
 };
 
 static void print_rows(struct results *results, const Raftogram__V1__SearchMessagesResponse *page)
@@ -79,7 +78,7 @@ static void print_end(struct results *results)
 }
 
 static int call_search(struct cluster *cluster, const Raftogram__V1__SearchMessagesRequest *request,
-                       struct answer *refusal, Raftogram__V1__SearchMessagesResponse **out)
+                       Raftogram__V1__SearchMessagesResponse **out)
 {
     const struct cluster_call call = {
         .kind = CALL_READ,
@@ -87,42 +86,10 @@ static int call_search(struct cluster *cluster, const Raftogram__V1__SearchMessa
         .what = request->channel_id[0] == '\0' ? NULL : "channel",
         .name = request->channel_id,
         .attempt_ms_min = ATTEMPT_MS_MIN,
-        .refusal = refusal,
         .request = &request->base,
         .response = &raftogram__v1__search_messages_response__descriptor,
     };
     return cluster_call(cluster, &call, (ProtobufCMessage **)out);
-}
-
-/* An older node ignores `excluded` and `has_file`, and its hits do not show that. But it refuses a
- * request that has only `has_file`, so the node that has just responded is sent one. */
-static int check_filters(struct cluster *cluster, struct results *results)
-{
-    const size_t node = cluster_current(cluster);
-    if (node == results->checked_node) {
-        return 0;
-    }
-    Raftogram__V1__SearchMessagesRequest probe = RAFTOGRAM__V1__SEARCH_MESSAGES_REQUEST__INIT;
-    Raftogram__V1__SearchMessagesResponse *page = NULL;
-    struct answer refusal = {0};
-    probe.has_file = true;
-    probe.before_unix_ms = 1;
-    probe.limit = 1;
-    int code = call_search(cluster, &probe, &refusal, &page);
-    if (code != 0) {
-        return code;
-    }
-    if (page == NULL) {
-        const bool is_old = refusal.code == GRPC_STATUS_INVALID_ARGUMENT;
-        cluster_note_error(cluster, &refusal);
-        complain("%s: %s", cluster_address(cluster, cluster_current(cluster)),
-                 is_old ? "the node is too old for -without and -has-file: upgrade it"
-                        : refusal.message);
-        return EXIT_REFUSED;
-    }
-    raftogram__v1__search_messages_response__free_unpacked(page, NULL);
-    results->checked_node = cluster_current(cluster);
-    return 0;
 }
 
 static int search_page(struct cluster *cluster, Raftogram__V1__SearchMessagesRequest *request,
@@ -130,13 +97,8 @@ static int search_page(struct cluster *cluster, Raftogram__V1__SearchMessagesReq
 {
     Raftogram__V1__SearchMessagesResponse *page;
     request->page_token = field_of_text(buf_text(&results->page_token));
-    int code = call_search(cluster, request, NULL, &page);
+    int code = call_search(cluster, request, &page);
     if (code != 0) {
-        return code;
-    }
-    code = request->excluded[0] != '\0' || request->has_file ? check_filters(cluster, results) : 0;
-    if (code != 0) {
-        raftogram__v1__search_messages_response__free_unpacked(page, NULL);
         return code;
     }
     if (results->is_json) {
@@ -198,8 +160,7 @@ static int run_search(struct cluster *cluster, const struct arguments *arguments
     request.has_file = has_file;
     set_times(arguments, &request);
     struct results results = {.is_json = arguments->is_json,
-                              .table = {.headers = headers, .columns = 5},
-                              .checked_node = SIZE_MAX};
+                              .table = {.headers = headers, .columns = 5}};
     buf_append_text(&results.page_token, field_of_text(arguments->page));
     uint64_t limit = arguments->limit != 0 ? arguments->limit : LIMIT_DEFAULT;
     limit = arguments->is_all ? UINT64_MAX : limit;
