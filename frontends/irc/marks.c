@@ -78,19 +78,6 @@ static bool note_received(struct irc_client *client)
     return is_received && (is_drained || client->feed.page == NULL);
 }
 
-/* While a member is too old for preferences, the read marks stand in, as in its release. */
-static void on_not_stored(struct irc_request *request)
-{
-    struct irc_client *client = request->client;
-    if (client_has_reason(&request->call.status, "MEMBER_TOO_OLD")) {
-        LIST_FOR_EACH (link, &client->channels) {
-            struct irc_channel *channel = LIST_ENTRY(link, struct irc_channel, link);
-            channel->spoken = irc_max(channel->spoken, channel->received);
-        }
-    }
-    request->stored(request);
-}
-
 /* Starts to store a mark that is behind. One that fails is not repeated: the next one covers it. */
 static bool store_one(struct irc_request *request, irc_step *then)
 {
@@ -123,8 +110,7 @@ static bool store_one(struct irc_request *request, irc_step *then)
         irc_tick_within(client, client->sent_due_ns - now_ns);
     } else if (client->sent.unstored != 0) {
         client->sent_due_ns = now_ns + sent_pause_ns(&client->sent);
-        request->stored = then;
-        sent_store(irc_then(request, then, on_not_stored), &client->sent);
+        sent_store(irc_then(request, then, then), &client->sent);
     }
     return request->is_pending;
 }

@@ -50,8 +50,7 @@ static void tell(struct slack_call *call)
     send.target_sequence = response->thread_sequence;
     send.is_private = strcmp(send.channel_id, response->interaction.direct_channel_id) == 0;
     send.only_for = send.is_private ? NULL : response->user_id;
-    /* 0.2.0 would not take an id with the mark for a repeat. */
-    if (send.is_private && send.client_message_id != NULL && slack_has_layouts(call)) {
+    if (send.is_private && send.client_message_id != NULL) {
         response->client_message_id[strlen(send.client_message_id)] = SLACK_PRIVATE_MARK;
     }
     slack_send(call, &send, slack_ok);
@@ -88,8 +87,7 @@ static void on_interaction(struct slack_call *call)
     if (response->thread_sequence == 0) {
         response->thread_sequence = typed_in(message);
     }
-    if (response->thread_sequence != 0 || response->interaction.sequence == 0 ||
-        !slack_has_layouts(call)) {
+    if (response->thread_sequence != 0 || response->interaction.sequence == 0) {
         tell(call);
         return;
     }
@@ -156,7 +154,7 @@ static void on_thread(struct slack_call *call)
         fall_back(call);
         return;
     }
-    response->thread_sequence = slack_has_layouts(call) ? response->place.sequence : 0;
+    response->thread_sequence = response->place.sequence;
     if (is_in_channel(call)) {
         send_in_channel(call,
                         response->place.message != NULL ? response->place.message->sequence : 0);
@@ -181,7 +179,7 @@ static void send_new(struct slack_call *call)
 {
     struct response *response = slack_state(call, &response_kind);
     const bool has_thread = slack_text(call, "thread_ts")[0] != '\0';
-    if (!is_in_channel(call) && !(has_thread && slack_has_layouts(call))) {
+    if (!is_in_channel(call) && !has_thread) {
         send_privately(call);
     } else if (!has_thread && response->interaction.sequence != 0) {
         send_in_channel(call, 0);

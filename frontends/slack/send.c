@@ -67,11 +67,6 @@ json_t *slack_sent_members(struct slack_call *call)
     return sending->layout.members;
 }
 
-bool slack_has_layouts(const struct slack_call *call)
-{
-    return blocks_are_in_use(call->session->host->dispatch);
-}
-
 static void submit(struct slack_call *call, const char *channel_id, const char *about_channel_id)
 {
     struct sending *sending = slack_state(call, &sending_kind);

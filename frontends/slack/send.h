@@ -15,7 +15,7 @@ struct slack_send {
     bool retains;
     bool is_broadcast; /* the reply also appears in the channel */
     /* Not NULL: the message goes to the direct channel with this user, and is about channel_id. A
-     * target_sequence is then a thread's root, and needs slack_has_layouts(). */
+     * target_sequence is then a thread's root. */
     const char *only_for;
     bool is_private; /* a private answer whose channel_id is that direct channel */
     char **file_ids; /* uploads to attach; with any, the message needs no text */
@@ -33,8 +33,6 @@ const char *slack_sent_channel_id(struct slack_call *call);
 /* Likewise: a view of the text, blocks, attachments and metadata as they are stored. NULL: only the
  * converted text and the buttons are. */
 json_t *slack_sent_members(struct slack_call *call);
-/* True once the cluster stores layouts, and the threads of private answers. */
-bool slack_has_layouts(const struct slack_call *call);
 
 #define SLACK_ACK_ID_PREFIX "ack-" /* before the id of a direct channel */
 #define SLACK_PRIVATE_MARK 'p'     /* ends the client message id of a private answer */

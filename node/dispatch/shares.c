@@ -9,7 +9,6 @@
 #include "dispatch/dispatch_internal.h"
 
 #include <stdlib.h>
-#include <string.h>
 
 struct shares {
     struct dispatch *dispatch;
@@ -23,7 +22,6 @@ struct waiter {
     struct list link;
     struct work *work;
     void (*next)(struct work *work);
-    bool needs_recount; /* false: it goes on without one while a member is too old */
 };
 
 int shares_create(struct dispatch *dispatch, struct shares **out)
@@ -106,8 +104,7 @@ static bool take_recount(struct shares *shares, struct dispatch_status *status)
 
 static void resume(struct waiter *waiter, const struct dispatch_status *recount)
 {
-    bool is_too_old = recount->reason != NULL && strcmp(recount->reason, "MEMBER_TOO_OLD") == 0;
-    if (recount->code == DISPATCH_OK || (is_too_old && !waiter->needs_recount)) {
+    if (recount->code == DISPATCH_OK) {
         waiter->next(waiter->work);
     } else {
         waiter->work->call->status = *recount;
@@ -144,7 +141,7 @@ static void serve(void *context)
     }
 }
 
-static void enqueue(struct work *work, void (*next)(struct work *work), bool needs_recount)
+void shares_run(struct work *work, void (*next)(struct work *work))
 {
     struct shares *shares = work->dispatch->core->shares;
     struct waiter *waiter = malloc(sizeof(*waiter));
@@ -152,7 +149,7 @@ static void enqueue(struct work *work, void (*next)(struct work *work), bool nee
         work_finish_with_error(work, ERR_NOMEM);
         return;
     }
-    *waiter = (struct waiter){.work = work, .next = next, .needs_recount = needs_recount};
+    *waiter = (struct waiter){.work = work, .next = next};
     pthread_mutex_lock(&shares->lock);
     int rc = shares->has_thread ? 0 : dispatch_run_apart(shares->dispatch, serve, shares);
     if (rc == 0) {
@@ -164,11 +161,6 @@ static void enqueue(struct work *work, void (*next)(struct work *work), bool nee
         free(waiter);
         work_finish_with_error(work, rc);
     }
-}
-
-void shares_run(struct work *work, void (*next)(struct work *work))
-{
-    enqueue(work, next, true);
 }
 
 /* ---- callers ---- */
@@ -199,6 +191,6 @@ void shares_prepare(struct work *work, enum share_kind kind, void (*next)(struct
     if (configured_limit(work, kind) == 0 || is_counted(work->dispatch->core->shares)) {
         next(work);
     } else {
-        enqueue(work, next, false);
+        shares_run(work, next);
     }
 }

@@ -17,8 +17,7 @@ void shares_destroy(struct shares *shares);
 /* Returns the `share` of the caller's command. 0: none is configured, the caller has `users`, or no
  * recount is complete. */
 uint64_t shares_limit(struct work *work, enum share_kind kind);
-/* Calls `next`, on any thread, when shares_limit() is ready. While a member is too old for a
- * recount, the call goes on without a share. Any other failure ends it. */
+/* Calls `next`, on any thread, when shares_limit() is ready. A failed recount ends the call. */
 void shares_prepare(struct work *work, enum share_kind kind, void (*next)(struct work *work));
 /* Calls `next` after a recount, on a thread that may wait, or ends the call. */
 void shares_run(struct work *work, void (*next)(struct work *work));

@@ -284,7 +284,7 @@ static void on_ephemeral_root(struct slack_call *call)
 static void tell(struct slack_call *call)
 {
     const char *thread_ts = slack_text(call, "thread_ts");
-    if (thread_ts[0] == '\0' || slack_target(call)->channel == NULL || !slack_has_layouts(call)) {
+    if (thread_ts[0] == '\0' || slack_target(call)->channel == NULL) {
         tell_in(call, 0);
         return;
     }

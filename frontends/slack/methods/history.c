@@ -338,18 +338,11 @@ static bool has_bound(const struct slack_call *call, const char *name)
     return slack_read_ts(slack_text(call, name), &moment) && moment.second != 0;
 }
 
-/* A node of 0.2.0 refuses a forward cursor. So until format 12, this only fetches one message. */
-static bool begins_at_oldest(struct slack_call *call, const struct history *history)
-{
-    const bool is_single = history->limit == 1 && slack_flag(call, "inclusive", false);
-    return has_bound(call, "oldest") && !has_bound(call, "latest") &&
-           (is_single || slack_has_layouts(call));
-}
-
 static void find_range(struct slack_call *call)
 {
     struct history *history = slack_state(call, &kind);
-    history->is_forward |= history->cursor == 0 && begins_at_oldest(call, history);
+    history->is_forward |=
+        history->cursor == 0 && has_bound(call, "oldest") && !has_bound(call, "latest");
     history->is_forward &= history->root == 0;
     find_bound(call, "oldest", "invalid_ts_oldest", slack_flag(call, "inclusive", false), 1,
                on_oldest);

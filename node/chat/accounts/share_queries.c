@@ -84,8 +84,3 @@ int chat_list_file_holders(struct chat *chat, struct buf *out)
     } while (rc == 0 && out->size > size_before);
     return rc;
 }
-
-bool chat_may_name_holder(const struct chat *chat)
-{
-    return atomic_load(&chat->command_format) >= COMMAND_RESTRICTIONS_FORMAT;
-}

@@ -26,7 +26,4 @@ struct held_files {
 /* Appends a struct held_files for each holder of files. */
 int chat_list_file_holders(struct chat *chat, struct buf *out);
 
-/* True if a struct share_change may have a user_id, which needs format 12 to be in use. */
-bool chat_may_name_holder(const struct chat *chat);
-
 #endif

@@ -11,11 +11,6 @@
 #define OFFSET_COUNT 500000
 #define OFFSET_STEP 309017
 
-bool chat_has_names(const struct chat *chat)
-{
-    return atomic_load(&chat->command_format) >= NAMES_FORMAT;
-}
-
 /* An id that is created again keeps its number and its sequences, so its ts goes on rising. */
 int chat_find_ts_offset(struct chat *chat, const struct channel_info *channel, uint32_t *out)
 {

@@ -4,8 +4,6 @@
 
 #include "chat/chat.h"
 
-/* True once NAMES_FORMAT is in use. */
-bool chat_has_names(const struct chat *chat);
 /* Finds what Slack's ts adds to the channel's sequences. */
 int chat_find_ts_offset(struct chat *chat, const struct channel_info *channel, uint32_t *out);
 

@@ -66,15 +66,11 @@ int chat_find_move(struct chat *chat, struct bytes former_id, struct private_id 
     return 0;
 }
 
-bool chat_reuses_former_ids(const struct chat *chat)
-{
-    return atomic_load(&chat->command_format) >= COMMAND_RESTRICTIONS_FORMAT;
-}
-
 int chat_find_first_life(struct chat *chat, struct bytes id, uint64_t *out)
 {
     struct id_row row = {0};
-    const int rc = chat_reuses_former_ids(chat) ? read_row(chat, id, &row) : 0;
+    const bool may_be_reused = atomic_load(&chat->command_format) >= COMMAND_RESTRICTIONS_FORMAT;
+    const int rc = may_be_reused ? read_row(chat, id, &row) : 0;
     if (rc == 0) {
         *out = row.first_life;
     }

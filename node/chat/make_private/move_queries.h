@@ -8,8 +8,6 @@
 /* Finds the stored id that the channel has got. It may have been deleted since. */
 int chat_find_move(struct chat *chat, struct bytes former_id, struct private_id *out);
 
-/* True once the format is in use in which a former id can be created again. */
-bool chat_reuses_former_ids(const struct chat *chat);
 /* Finds move_first_life() of the id, also if its channel is deleted. 0 without a row. */
 int chat_find_first_life(struct chat *chat, struct bytes id, uint64_t *out);
 

@@ -27,8 +27,6 @@ int renewal_change_decode(struct bytes value, struct renewal_change *out);
 void renewal_append_command(const struct renewal_change *change, struct buf *out);
 
 struct chat;
-/* True once the format in use can complete a renewal. Any thread. */
-bool chat_completes_renewals(struct chat *chat);
 /* True if the previous token of this session outlasts `until_ms`, and a command can end it. Reads
  * the store. Any thread. */
 bool chat_may_complete_renewal(struct chat *chat, struct bytes user_id,

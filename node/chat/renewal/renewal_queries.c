@@ -16,15 +16,10 @@ const uint8_t *renewal_find_previous(struct bytes list, const uint8_t id[ACCOUNT
     return NULL;
 }
 
-bool chat_completes_renewals(struct chat *chat)
-{
-    return atomic_load(&chat->command_format) >= COMMAND_RESTRICTIONS_FORMAT;
-}
-
 bool chat_may_complete_renewal(struct chat *chat, struct bytes user_id,
                                const uint8_t id[ACCOUNT_KEY_BYTES], uint64_t until_ms)
 {
-    if (!chat_completes_renewals(chat)) {
+    if (atomic_load(&chat->command_format) < COMMAND_RESTRICTIONS_FORMAT) {
         return false;
     }
     struct buf list = {0};

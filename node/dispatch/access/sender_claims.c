@@ -60,8 +60,7 @@ static bool may_be_private(const struct work *work, struct bytes id)
     return work->call->caller.principal != NULL && access_is_deferred(work->call->method, id);
 }
 
-/* Older members must still understand the commands of a private channel, so one is a creator's only
- * if the public channel is known. */
+/* Without `manage`, a command is a creator's only if the public channel is known. */
 static bool may_be_public(const struct work *work, const struct command *command,
                           struct claims claims)
 {
@@ -94,7 +93,7 @@ static struct claims gather(struct work *work, struct access_view *view,
     claims.names_other = command->author_id.size > 0 &&
                          !bytes_equal(command->author_id, bytes_of_text(caller->subject));
     claims.is_not_public = !may_be_public(work, command, claims);
-    /* An id is never both. Older members must still understand commands for the public channel. */
+    /* An id is never both. */
     claims.may_be_private = claims.is_not_public || chat_has_conversations(chat) ||
                             !is_public(chat, command->channel_id);
     work->is_privileged |= claims.may_be_private && (claims.grants & GRANTS_OF_OUTSIDERS) != 0;
@@ -105,24 +104,17 @@ static struct claims gather(struct work *work, struct access_view *view,
     return claims;
 }
 
-/* The first try may have failed on a leader of 0.2.0 whose roles grant less. */
-static bool may_have_policy(const struct work *work, struct bytes id)
-{
-    struct chat *chat = work->dispatch->chat;
-    return work->tries == 0 ? chat_may_have_policies(chat) : chat_has_policy(chat, id);
-}
-
 static bool approves_names(const struct work *work)
 {
     const struct dispatch_caller *caller = &work->call->caller;
-    return caller->principal != NULL && chat_has_names(work->dispatch->chat) &&
+    return caller->principal != NULL &&
            access_is_granted(work->dispatch, caller, AUTH_USERS, (struct bytes){0});
 }
 
 void sender_claims_write(struct work *work, struct access_view *view, struct command *command)
 {
     const bool may_be_restricted = claims_cover_policy(command);
-    const bool is_for_policy = may_be_restricted && may_have_policy(work, command->channel_id);
+    const bool is_for_policy = may_be_restricted && chat_may_have_policies(work->dispatch->chat);
     command->is_by_admin = claims_cover_naming(command) && approves_names(work);
     work->may_lack_claims |= may_be_restricted && !is_for_policy;
     if (!is_for_policy && !claims_cover_moderating(command) && !claims_cover_managing(command) &&

@@ -76,13 +76,10 @@ static struct bytes find_verified_email(const struct enrolment *enrolment)
     return !enrolment->keeps_email && accounts_is_email(email) ? email : (struct bytes){0};
 }
 
-static void offer_email(struct dispatch *dispatch, struct enrolment *enrolment)
+static void offer_email(struct enrolment *enrolment)
 {
     const struct bytes email = find_unverified_email(enrolment);
-    struct store_meta meta;
-    chat_get_meta(dispatch->chat, &meta);
-    enrolment->offers_email = meta.command_format >= COMMAND_RESTRICTIONS_FORMAT &&
-                              find_verified_email(enrolment).size == 0;
+    enrolment->offers_email = find_verified_email(enrolment).size == 0;
     (void)snprintf(enrolment->offered_email, sizeof(enrolment->offered_email), "%.*s",
                    (int)email.size, email.size > 0 ? (const char *)email.data : "");
 }
@@ -211,7 +208,7 @@ void enrol(struct dispatch *dispatch, struct enrolment *enrolment)
     const bool is_admitted = encode(dispatch, rules, enrolment, &own->command);
     const uint64_t lifetime_ms = auth_accounts_of(rules)->external_lifetime_ms;
     auth_release(rules);
-    offer_email(dispatch, enrolment);
+    offer_email(enrolment);
     access_describe(dispatch, &(struct dispatch_caller){0}, dispatch_method(DISPATCH_LOGIN),
                     &own->caller);
     own->dispatch = dispatch;

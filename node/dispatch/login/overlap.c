@@ -26,17 +26,11 @@ struct completion {
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
 static struct list in_flight = {&in_flight, &in_flight};
 
-static uint64_t short_overlap_ms(const struct auth_rules *rules)
+static uint64_t overlap_ms_of(const struct auth_rules *rules)
 {
     const uint64_t part_ms =
         auth_accounts_of(rules)->session_lifetime_ms / OVERLAPS_PER_LIFETIME_MIN;
     return part_ms < OVERLAP_MS_MAX ? part_ms : OVERLAP_MS_MAX;
-}
-
-uint64_t overlap_of_renewal(const struct dispatch *dispatch, const struct auth_rules *rules)
-{
-    return chat_completes_renewals(dispatch->chat) ? auth_accounts_of(rules)->session_lifetime_ms
-                                                   : short_overlap_ms(rules);
 }
 
 /* Returns NULL if the token has one in flight, at the limit, or without memory. */
@@ -78,7 +72,7 @@ void overlap_note_use(struct dispatch *dispatch, const struct auth_rules *rules,
         .session = {session->token, ACCOUNT_KEY_BYTES},
         .token = {session->token, ACCOUNT_HASH_BYTES},
         .ttl_ms = auth_accounts_of(rules)->session_lifetime_ms,
-        .overlap_ms = short_overlap_ms(rules),
+        .overlap_ms = overlap_ms_of(rules),
     };
     const uint64_t until_ms = (uint64_t)cluster_time_ms() + change.overlap_ms;
     if (session->standing.token_kind != ACCOUNT_SESSION ||

@@ -242,9 +242,6 @@ static uint64_t stored_bytes_of(const struct work *work)
     if (request->outcome != NODE_OK || request->result.outcome != COMMAND_OK) {
         return 0;
     }
-    if (cost->weight == 0) { /* a leader of an older release does not measure */
-        return request->charge.reserved_bytes;
-    }
     const uint64_t logged_bytes = (uint64_t)request->command_size + COST_ROW_BYTES;
     return cost->stored_bytes > logged_bytes ? cost->stored_bytes : logged_bytes;
 }

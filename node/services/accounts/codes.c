@@ -80,7 +80,7 @@ static bool add_code(struct work *work, struct bytes user_id, const char *code)
     return work_prepare_encoded(work);
 }
 
-/* Without a factor the code is ignored, so that the command keeps its older format. */
+/* Without a factor the code is ignored. */
 void accounts_submit_with_code(struct work *work, struct bytes user_id, const char *code)
 {
     struct buf memory = {0};

@@ -95,15 +95,6 @@ static bool is_caller_external(const struct work *work)
 /* Apply checks that the session is recent. */
 static void set_email_start_external(struct work *work)
 {
-    struct store_meta meta;
-    chat_get_meta(work->dispatch->chat, &meta);
-    if (meta.command_format < COMMAND_RESTRICTIONS_FORMAT) {
-        dispatch_status_set(&work->call->status, DISPATCH_FAILED_PRECONDITION, "EXTERNAL_ACCOUNT",
-                            "with single sign-on, you can confirm an address once an admin has "
-                            "finalized the upgrade");
-        dispatch_finish_work(work, NULL);
-        return;
-    }
     set_email_submit(work, (struct bytes){work->call->caller.principal->token, AUTH_DIGEST_BYTES});
 }
 

@@ -14,7 +14,7 @@
 #include <string.h>
 
 #define TOKEN_BYTES (EVENT_LISTS * sizeof(uint64_t)) /* a cursor, before its hex encoding */
-/* Without the lists of format 12, if those have ended. Release 0.2.0 knows only this form. */
+/* A node of 0.3.0 leaves the later lists out of its tokens if those have ended. */
 #define SHORT_TOKEN_LISTS EVENTS_OF_PEOPLE
 #define SLICE_EVENTS_MAX 256
 #define SLICES_MAX 400 /* of a call, whose page may then be short */
@@ -53,12 +53,10 @@ static bool read_token(const char *text, struct admin_event_cursor *out)
 static void write_token(const struct admin_event_cursor *cursor, char out[2 * TOKEN_BYTES + 1])
 {
     uint8_t token[TOKEN_BYTES];
-    size_t count = SHORT_TOKEN_LISTS;
     for (size_t i = 0; i < EVENT_LISTS; i++) {
         store_u64(token + i * sizeof(uint64_t), cursor->before[i]);
-        count = i >= count && cursor->before[i] != 1 ? EVENT_LISTS : count;
     }
-    hex_write(token, count * sizeof(uint64_t), out);
+    hex_write(token, sizeof(token), out);
 }
 
 static bool list_prepare(struct work *work)

@@ -1,5 +1,5 @@
 /* Each node sends all others a note with a digest for each of its keys: when they connect, after a
- * change, and again every few seconds, because notes may be lost. Releases before 0.3.0 ignore it.
+ * change, and again every few seconds, because notes may be lost.
  *
  * A note is its kind, a byte of flags, and for each key the hash of its name and the digest. So
  * releases with different keys compare those that both have. */

@@ -68,14 +68,6 @@ bool interactions_prepare(struct work *work, struct interaction interaction)
     return is_prepared;
 }
 
-/* 0.2.0 serves the command without its thread, so the thread must not raise the format. */
-static bool keeps_threads(const struct work *work)
-{
-    struct store_meta meta;
-    chat_get_meta(work->dispatch->chat, &meta);
-    return meta.command_format >= COMMAND_RESTRICTIONS_FORMAT;
-}
-
 static bool run_command_prepare(struct work *work)
 {
     const Raftogram__V1__RunCommandRequest *request = (const void *)work->call->request;
@@ -83,7 +75,7 @@ static bool run_command_prepare(struct work *work)
         .channel_id = bytes_of_text(request->channel_id),
         .command = bytes_of_text(request->name),
         .text = bytes_of_text(request->text),
-        .thread_sequence = keeps_threads(work) ? request->thread_sequence : 0,
+        .thread_sequence = request->thread_sequence,
         .client_message_id = bytes_of_text(request->client_message_id),
     };
     if (!interactions_check_request(work, request->channel_id, request->client_message_id)) {

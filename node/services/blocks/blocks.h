@@ -7,9 +7,7 @@
 
 extern const struct service blocks_service;
 
-/* True once a layout would not raise the cluster's format. */
-bool blocks_are_in_use(const struct dispatch *dispatch);
-/* True if, in addition, the caller is a bot. */
+/* True if the caller is a bot, whose messages are stored with their layouts. */
 bool blocks_are_kept(const struct dispatch *dispatch, const struct dispatch_caller *caller);
 /* Reads the latest version of one of the caller's own messages, as a StoredMessage that the caller
  * frees. Unlike ReadRelated, it reads no earlier edit and needs only the permission to send. It has

@@ -29,8 +29,7 @@ static struct interaction interaction_of(const struct work *work, uint64_t edit_
 static void refuse_unless_repeated(struct work *work, const struct dispatch_status *status)
 {
     const struct interaction probe = interaction_of(work, INTERACTION_NO_VERSION);
-    const bool may_be_repeat =
-        probe.client_message_id.size > 0 && blocks_are_in_use(work->dispatch);
+    const bool may_be_repeat = probe.client_message_id.size > 0;
     struct dispatch_status *kept = may_be_repeat ? malloc(sizeof(*kept)) : NULL;
     if (kept == NULL) {
         work->call->status = *status;

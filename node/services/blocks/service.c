@@ -10,17 +10,10 @@ extern const struct method_row blocks_element_methods[];
 
 const struct service blocks_service = {.methods = {blocks_element_methods}};
 
-bool blocks_are_in_use(const struct dispatch *dispatch)
-{
-    struct store_meta meta;
-    chat_get_meta(dispatch->chat, &meta);
-    return meta.command_format >= COMMAND_RESTRICTIONS_FORMAT;
-}
-
 bool blocks_are_kept(const struct dispatch *dispatch, const struct dispatch_caller *caller)
 {
     const struct principal *principal = caller->principal;
-    if (principal == NULL || !principal->standing.has_account || !blocks_are_in_use(dispatch)) {
+    if (principal == NULL || !principal->standing.has_account) {
         return false;
     }
     struct buf memory = {0};

@@ -128,8 +128,7 @@ static struct resolved_name resolve_anew(struct search *search, struct bytes nam
         !was_bound && !search->has_namesake && bytes_equal(bytes_of_text(found.stored_id), name);
     found.is_reserved = was_bound || search->usable_index != UINT64_MAX ||
                         (found.life != 0 && is_usable(search, found.stored_id));
-    found.needs_binding =
-        chat_has_names(search->chat) && !is_plain_id && !(is_id && search->id.is_trashed);
+    found.needs_binding = !is_plain_id && !(is_id && search->id.is_trashed);
     return found;
 }
 
@@ -241,7 +240,7 @@ int names_describe(struct chat *chat, const struct channel_lister *lister,
     const uint64_t life = channel_info_life(channel);
     struct resolved_name resolved = {0};
     int rc = find_default_name(chat, channel, out);
-    if (rc != 0 || out[0] == '\0' || !chat_has_names(chat)) {
+    if (rc != 0 || out[0] == '\0') {
         return rc;
     }
     if (strcmp(out, channel->name) != 0 && is_slack_name(channel->name)) {

@@ -44,11 +44,6 @@ static bool bind_prepare(struct work *work)
         return false;
     }
     work->further_right = is_admin || !caller->standing.has_account ? AUTH_USERS : 0;
-    /* Slack's API calls this unasked, which must not raise the format. */
-    work->is_local = !is_admin && !chat_has_names(work->dispatch->chat);
-    if (work->is_local) {
-        return true;
-    }
     struct buf value = {0};
     name_change_encode(&change, &value);
     buf_reset(&work->command);
@@ -63,7 +58,7 @@ static void bind_applied(struct work *work)
 {
     Raftogram__V1__BindChannelNameResponse response =
         RAFTOGRAM__V1__BIND_CHANNEL_NAME_RESPONSE__INIT;
-    if (work->is_local || !work_refuse_result(work)) {
+    if (!work_refuse_result(work)) {
         dispatch_finish_work(work, &response.base);
     }
 }

@@ -30,7 +30,7 @@ static void claim_former_id(struct work *work, struct command *command)
     if (!claims_allow_former_id(sender_claims_on(work, command->channel_id))) {
         return;
     }
-    if (chat_reuses_former_ids(chat) && chat_find_move(chat, command->channel_id, &moved) == 0) {
+    if (chat_find_move(chat, command->channel_id, &moved) == 0) {
         claims_write_former_id(command);
     } else {
         work->may_lack_claims = true;

@@ -212,7 +212,7 @@ static void delete_files(struct work *work)
     struct share share = {.kind = SHARE_FILES};
     struct id_page page = {0};
     account_subject_key(bytes_of_text(request->user_id), share.holder);
-    bool owes_event = chat_may_name_holder(work->dispatch->chat);
+    bool owes_event = true;
     do {
         struct id_page chosen = {0};
         int rc = chat_turn_id_page(

@@ -63,7 +63,6 @@ struct uploads {
     pthread_cond_t spool_changed; /* wakes the `spool` thread */
     pthread_t spool_thread;
     bool has_spool_thread;
-    bool has_warned; /* that a member is too old for S3 */
     bool is_stopping;
     struct list all; /* served in turn */
     size_t count;

@@ -106,28 +106,6 @@ static void note_success(const struct upload_step *step)
     tell_owner(upload);
 }
 
-/* A cluster that is being upgraded takes files as it did before. */
-static bool falls_back(const struct upload_step *step)
-{
-    struct dispatch_upload *upload = step->upload;
-    const char *reason = step->call.status.reason;
-    if (step->operation != FILE_BEGIN_OBJECT || reason == NULL ||
-        strcmp(reason, "MEMBER_TOO_OLD") != 0) {
-        return false;
-    }
-    if (!upload->uploads->has_warned) {
-        upload->uploads->has_warned = true;
-        log_warn("files", "new files go into the store until every member supports S3",
-                 LOG_STR("event", "s3_not_used"));
-    }
-    if (!upload_is_over(upload)) { /* or the `spool` thread may be letting go of it */
-        upload->phase = UPLOAD_IN_LOG;
-        upload->holds_spool = false;
-    }
-    upload->may_be_in_log = false;
-    return true;
-}
-
 /* Files are refused long before messages are, so the usual text would contradict `df`. */
 static void explain_disk_full(struct dispatch_status *status)
 {
@@ -178,7 +156,7 @@ static void call_done(struct dispatch_call *call)
     if (call->status.code == DISPATCH_OK) {
         note_success(step);
         end_step(step);
-    } else if (!falls_back(step) && note_failure(step, node.is_draining, now_ns)) {
+    } else if (note_failure(step, node.is_draining, now_ns)) {
         step->retry_ns = now_ns + UPLOAD_RETRY_NS;
         uploads->yield_until_ns = now_ns + UPLOAD_YIELD_NS;
         list_push_back(&uploads->retries, &step->link);

@@ -75,27 +75,9 @@ static void on_applied(struct node_request *request)
     end(awaited);
 }
 
-static void on_noted(struct node_request *request)
-{
-    end(CONTAINER_OF(request, struct awaited_mail, proposal.request));
-}
-
-/* Before format 12, nothing is canceled, and the time of the last success stands for settling. */
 static void end_after(struct awaited_mail *awaited, enum mail_operation operation)
 {
     struct dispatch *dispatch = awaited->state->dispatch;
-    struct store_meta meta;
-    chat_get_meta(dispatch->chat, &meta);
-    if (operation == MAIL_SETTLE_INVITE && meta.command_format < COMMAND_RESTRICTIONS_FORMAT) {
-        mail_encode_command(&(struct mail_change){.operation = MAIL_NOTE_SUCCESS},
-                            &awaited->proposal.command);
-        mail_propose(dispatch, &awaited->proposal, awaited->owner, on_noted);
-        return;
-    }
-    if (operation == MAIL_CANCEL_EMAIL && meta.command_format < COMMAND_RESTRICTIONS_FORMAT) {
-        end(awaited);
-        return;
-    }
     mail_encode_command(&(struct mail_change){.operation = operation,
                                               .user_id = bytes_of_text(awaited->user_id),
                                               .hash = {awaited->hash, ACCOUNT_HASH_BYTES}},

@@ -1,4 +1,4 @@
-/* Scans the owners' token lists, because the invite index exists only from format 12 on. */
+/* Scans the owners' token lists. */
 #include "services/mail/open_invites.h"
 
 #include "base/cluster_time.h"
@@ -39,33 +39,6 @@ static void destroy_page(void *kept)
     free(page);
 }
 
-/* Before format 12, an invite does not record its result. It is in doubt if no mail has been
- * accepted since, or if an invite for its account failed while it could be in flight. */
-static bool is_in_doubt(struct chat *chat, const struct account_token *invite)
-{
-    struct store_meta meta;
-    chat_get_meta(chat, &meta);
-    if (meta.command_format >= COMMAND_RESTRICTIONS_FORMAT) {
-        return false;
-    }
-    const struct record_key prefix = RECORD_PREFIX(mail_failure_record);
-    struct record_key key = {0};
-    struct buf memory = {0};
-    struct mail_success success;
-    struct mail_failure failure;
-    bool is_doubted = CHAT_FIND(chat, &memory, &success, mail_success_record) != 0 ||
-                      success.time_ms <= invite->created_ms;
-    while (!is_doubted && invite->user_id.size > 0 &&
-           chat_next_record(chat, &prefix, &key, &memory) == 0 &&
-           RECORD_DECODE(mail_failure_record, buf_bytes(&memory), &failure) == 0) {
-        is_doubted = bytes_equal(failure.user_id, invite->user_id) &&
-                     failure.time_ms > invite->created_ms &&
-                     failure.time_ms < invite->created_ms + 2 * MAIL_AWAITED_MAX_MS;
-    }
-    buf_finish(&memory);
-    return is_doubted;
-}
-
 static int add_invite(struct dispatch *dispatch, const uint8_t *id, struct page *page)
 {
     const uint64_t now_ms = (uint64_t)cluster_time_ms();
@@ -91,7 +64,7 @@ static int add_invite(struct dispatch *dispatch, const uint8_t *id, struct page 
     struct row row = {.message = RAFTOGRAM__V1__MAILED_INVITE__INIT};
     row.message.is_pending =
         is_awaited || (is_unsettled && now_ms < invite.created_ms + MAIL_AWAITED_MAX_MS);
-    row.message.is_sent = !is_awaited && !is_unsettled && !is_in_doubt(dispatch->chat, &invite);
+    row.message.is_sent = !is_awaited && !is_unsettled;
     row.message.is_guest = invite.is_guest != 0;
     hex_write(id, ACCOUNT_KEY_BYTES, row.token_id);
     if (account.id.size > 0) {

@@ -41,13 +41,6 @@ struct held {
     bool has_seen_link;
 };
 
-static bool has_records(const struct mail_state *state)
-{
-    struct store_meta meta;
-    chat_get_meta(state->dispatch->chat, &meta);
-    return meta.command_format >= COMMAND_RESTRICTIONS_FORMAT;
-}
-
 static struct mail_change change_of(const struct held *held, enum mail_operation operation)
 {
     return (struct mail_change){.operation = operation,
@@ -137,10 +130,8 @@ static void on_done(const struct mail *mail)
                              : mail->outcome == MAIL_REJECTED ? "it was refused permanently"
                                                               : "its attempts or its time ran out");
     }
-    if (has_records(state)) {
-        const struct mail_change change = change_of(held, MAIL_SETTLE_OWED);
-        mail_note(state, &change);
-    }
+    const struct mail_change change = change_of(held, MAIL_SETTLE_OWED);
+    mail_note(state, &change);
     release(held);
 }
 
@@ -204,7 +195,7 @@ void mail_outbox_send_reset(struct mail_state *state, struct mail *mail, const u
 {
     struct held *held = hold(state, mail, hash, NULL);
     if (held != NULL) {
-        held->is_stored = has_records(state);
+        held->is_stored = true;
         submit(held);
     }
 }
@@ -229,7 +220,7 @@ void mail_send_notice(struct work *work, struct mail *mail, void (*respond)(stru
     change.error = mail_plain_text(mail);
     struct bytes *items = &work->request.result.items;
     buf_append(&held->items, items->data, items->size);
-    if (has_records(held->state) && !buf_failed(&held->items) &&
+    if (!buf_failed(&held->items) &&
         change.email.size + change.error.size <= MAIL_NOTICE_BYTES_MAX) {
         *items = buf_bytes(&held->items);
         held->work = work;

@@ -1,4 +1,4 @@
-/* Resets and notices on their way. From format 12 on each has a record (struct mail_owed), whose
+/* Resets and notices on their way. Each has a record (struct mail_owed), whose
  * lease its node renews. The leader takes over those whose lease has ended. Any thread. */
 #ifndef RAFTOGRAM_SERVICES_MAIL_OUTBOX_H
 #define RAFTOGRAM_SERVICES_MAIL_OUTBOX_H

@@ -188,12 +188,6 @@ static bool set_prepare(struct work *work)
         !languages_check_tag(work, settings.language)) {
         return false;
     }
-    struct store_meta meta;
-    chat_get_meta(work->dispatch->chat, &meta);
-    if (request->is_language_suggestion && meta.command_format < NOTIFICATIONS_LANGUAGE_FORMAT) {
-        work->start = respond_later; /* nobody has asked, so it must not end a rollback */
-        return true;
-    }
     struct buf list = {0};
     for (size_t i = 0; i < settings.n_hours; i++) {
         const struct notification_hours hours = hours_of(settings.hours[i]);

@@ -1,7 +1,6 @@
 /* RenewSession. */
 #include "chat/renewal/renewal.h"
 #include "dispatch/command_rows.h"
-#include "dispatch/login/overlap.h"
 #include "services/accounts/accounts.h"
 #include "services/renewal/renewal.h"
 
@@ -20,10 +19,9 @@ static bool renew_prepare(struct work *work)
         .token = token,
         .ttl_ms = accounts->session_lifetime_ms,
         .max_ms = accounts->session_max_ms,
-        .overlap_ms = overlap_of_renewal(work->dispatch, rules),
+        .overlap_ms = accounts->session_lifetime_ms, /* until overlap_note_use() cuts it */
     };
     auth_release(rules);
-    /* Under a leader of 0.2.0, even a command that apply refuses would end a rollback. */
     if (change.max_ms == 0 || caller->standing.token_kind != ACCOUNT_SESSION) {
         return work_refuse(work, COMMAND_NOT_RENEWABLE);
     }

@@ -55,16 +55,6 @@ static void repeat_positions(struct relay *relay)
     }
 }
 
-/* Waiting does not help against this one. */
-static void refuse_streams(struct bot *bot, const struct node_request *request)
-{
-    struct dispatch_status status = {0};
-    dispatch_status_of_outcome(bot->relay->dispatch, request, &status);
-    LIST_FOR_EACH (link, &bot->streams) {
-        stream_end(LIST_ENTRY(link, struct slack_stream, link), &status);
-    }
-}
-
 static void settle(struct relay *relay, bool is_applied)
 {
     struct reports *reports = &relay->reports;
@@ -76,9 +66,6 @@ static void settle(struct relay *relay, bool is_applied)
     }
     for (struct list *link; (link = list_pop_front(&reports->claimed)) != NULL;) {
         struct bot *bot = LIST_ENTRY(link, struct bot, claim_link);
-        if (reports->request.outcome == NODE_FORMAT_TOO_NEW) {
-            refuse_streams(bot, &reports->request);
-        }
         lease_follow(bot, true);
         /* A claim that has had no effect is not repeated at once. */
         reports->pause_ns =

@@ -638,7 +638,6 @@ test('after an erasure, a provider that states no scopes admits newcomers while 
   });
   t.after(() => Promise.all([team.destroy(), provider.down()]));
   [node] = (await team.start()).cluster.nodes;
-  await admin('FinalizeUpgrade');
   const arrive = (sub) => new Browser(node, provider).logIn({ sub, preferred_username: sub, roles });
   await erase(await arrive('leaver'));
   assert.equal(sessionOf(await arrive('leaver')), undefined);

@@ -18,7 +18,7 @@ let kim; // a member who manages channels
 let chief; // an admin with conversations: [manage], which root lacks
 
 before(async () => {
-  team = await Team.create({ auth: ROLES, maxFormat: 11 });
+  team = await Team.create({ auth: ROLES });
   await team.start();
   leader = await team.cluster.leader();
   [follower, other] = team.cluster.followersOf(leader);
@@ -43,15 +43,14 @@ async function eventsOf(act, caller = chief) {
     .reverse();
 }
 
-test('a new cluster with format 11 as its newest records its first change, also through a follower', async () => {
-  assert.deepEqual(await list(), { events: [], nextPageToken: '' });
-  assert.ok(leader.process.events('data_dir_fenced').every(({ format }) => format < 11));
+test('a change through a follower is recorded with its time', async () => {
+  const earlier = (await list()).events;
   const start = Date.now();
   await call(team.root, 'SetRoles', { userId: 'ann', roles: ['reader'] });
   const {
     events: [event, ...rest],
   } = await list();
-  assert.deepEqual([brief(event), rest], ['root SetRoles ann', []]);
+  assert.deepEqual([brief(event), rest], ['root SetRoles ann', earlier]);
   assert.ok(Math.abs(Number(event.unixMs) - start) < 60000);
 });
 
@@ -92,7 +91,7 @@ test('each change is one event, on the leader and through a follower, over every
   }
 });
 
-test('refusals, invites and everyday writes are none, and a repeated erasure is one', async () => {
+test('refusals and everyday writes are none, and a repeated erasure is one', async () => {
   await team.join('bob');
   await call(team.root, 'SetDisabled', { userId: 'bob', isDisabled: true });
   assert.deepEqual(
@@ -106,7 +105,6 @@ test('refusals, invites and everyday writes are none, and a repeated erasure is 
       ]) {
         assert.notEqual(await outcomeOf(call(caller, method, request)), 'OK', method);
       }
-      await call(team.root, 'CreateInvite', { roles: ['member'] });
       await call(kim, 'SendMessage', { channelId: 'a', payload: Buffer.from('hello') });
       await call(kim, 'JoinChannel', { channelId: 'a' });
       await call(kim, 'SetProfile', { displayName: 'Kim' });
@@ -200,6 +198,7 @@ test('a page token works on any node, and later events do not disturb it', async
     });
   } while (pageToken);
   assert.deepEqual(found, events);
+  assert.equal(await outcomeOf(list({ pageToken: 'f'.repeat(32) })), 'OK', 'the short token of 0.3.0');
   for (const token of ['x', 'f'.repeat(31), 'F'.repeat(32)])
     assert.equal(await outcomeOf(list({ pageToken: token })), 'INVALID_ARGUMENT INVALID_FIELD');
   assert.equal(await outcomeOf(list({}, kim)), 'PERMISSION_DENIED FORBIDDEN');
@@ -216,7 +215,7 @@ test('raftogramctl events prints them, page by page or all', async () => {
   const { stdout } = await run();
   assert.match(stdout, /^TIME +ACTOR +METHOD +TARGET +DETAIL\n/);
   assert.match(stdout, /^\S+Z +kim +DeleteChannel +\(private\) +-$/m);
-  assert.match(stdout, /^\S+Z +root +SetRoles +ann +-\n$/m);
+  assert.match(stdout, /^\S+Z +root +SetRoles +ann +roles=reader$/m);
 });
 
 test('they outlive the leader, and the next one goes on', async () => {

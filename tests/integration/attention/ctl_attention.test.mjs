@@ -94,7 +94,6 @@ test('replies go to a thread, and history, tail and an export show that', async 
   await tail.runsUntil('the last message', () => tail.stdout.endsWith('thanks\n'));
   assert.deepEqual(rowsOf((await tail.stop()).stdout), rows);
 
-  await team.call(team.operator, 'FinalizeUpgrade', {});
   await team.call(team.root, 'SendMessage', {
     channelId: 't',
     payload: Buffer.from('@here'),

@@ -1,4 +1,4 @@
-// mentioned.isHere before and after format 11, in IRC, and in a backup. tests/integration/push has its effect.
+// mentioned.isHere in the API, in IRC, and in a backup. tests/integration/push has its effect.
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { Team, bearer, outcomeOf } from '../lib/accounts.mjs';
@@ -13,9 +13,8 @@ let ann;
 let follower;
 
 before(async () => {
-  team = await Team.create({ irc: true, maxFormat: 10 });
+  team = await Team.create({ irc: true });
   await team.start();
-  await team.cluster.liftMaxFormat();
   [follower] = team.cluster.followersOf(await team.cluster.leader());
   ann = await team.join('ann');
   await team.call(team.root, 'CreateChannel', { channelId: 'a' });
@@ -35,36 +34,7 @@ async function sendAll() {
   return newest(5);
 }
 
-test('before format 11 it is stored as a mention of everyone, and does not bring that format into use', async () => {
-  const expected = [
-    EVERYONE,
-    { ...EVERYONE, userIds: ['root'] },
-    EVERYONE,
-    { userIds: [], isEveryone: false, isHere: false, groupIds: [] },
-    EVERYONE,
-  ];
-  assert.deepEqual(await sendAll(), expected);
-  assert.deepEqual(await sendAll(), expected);
-  for (const node of team.cluster.nodes)
-    assert.ok(node.process.events('data_dir_fenced').every(({ format }) => format < 11));
-});
-
-for (const maxFormat of [0, 11]) {
-  test(`a new cluster with max_format ${maxFormat} stores it from its first message on`, async (t) => {
-    const fresh = await Team.create({ size: 1, maxFormat });
-    t.after(() => fresh.destroy());
-    await fresh.start();
-    const [node] = fresh.cluster.nodes;
-    await fresh.connect(node, fresh.root, 'SendMessage', message({ isHere: true }));
-    assert.deepEqual(
-      (await fresh.connect(node, fresh.root, 'ReadHistory', { channelId: 'a' })).messages[0].mentioned,
-      HERE,
-    );
-  });
-}
-
-test('once finalized it is stored, is never read from the text of a program, and outlasts a restart', async () => {
-  await team.call(team.operator, 'FinalizeUpgrade', {});
+test('it is stored, is never read from the text of a program, and outlasts a restart', async () => {
   const expected = [
     HERE,
     { ...HERE, userIds: ['root'] },

@@ -16,7 +16,7 @@ const at = (name) => `${name}@example.com`;
 
 /**
  * @param {import('node:test').TestContext} t
- * @param {{size: number, maxFormat?: number}} options
+ * @param {{size: number}} options
  * @param {string[]} people
  */
 async function open(t, options, people) {
@@ -24,7 +24,6 @@ async function open(t, options, people) {
   const team = await Team.create({ ...options, extra: `${HTTP_SECTION}${relay.section()}` });
   t.after(() => Promise.all([team.destroy(), relay.stop()]));
   await team.start();
-  if (!options.maxFormat) await team.call(team.operator, 'FinalizeUpgrade', {});
   const sessions = {};
   for (const userId of people) {
     await team.call(team.root, 'CreateInvite', { roles: ['member'], email: at(userId), isMailed: true });
@@ -207,16 +206,14 @@ describe('unsent resets and notices', { ...needsRelay(), concurrency: true }, ()
     );
   });
 
-  test('before format 12, a mail that is given up says so', async (t) => {
-    const { relay, team, node, call, request } = await open(t, { size: 1, maxFormat: 11 }, ['ann', 'bob']);
-    await relay.rule({ at: 'RCPT', to: at('bob'), reply: '550 5.1.1 unknown' }, DEFER);
-    for (const id of ['bob', 'ann']) await request(id);
+  test('a mail that is refused for good is listed as given up', async (t) => {
+    const { relay, team, call, request } = await open(t, { size: 1 }, ['bob']);
+    await relay.rule({ at: 'RCPT', to: at('bob'), reply: '550 5.1.1 unknown' });
+    await request('bob');
     await until('the failure', async () =>
       (await call(team.root, 'GetMailStatus')).failures?.some(
         ({ userId, error }) => userId === 'bob' && error.startsWith('given up: '),
       ),
     );
-    await team.cluster.stopNode(0);
-    await node.process.event('mail_given_up', { user: 'ann', error: 'given up: the node is shutting down' });
   });
 });

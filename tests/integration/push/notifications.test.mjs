@@ -138,7 +138,6 @@ test('everyone means those who have joined, and NONE lets only a mention by name
 });
 
 test('isHere reaches the inbox, and is pushed only to those whom the message concerns anyway', async () => {
-  await pushing.team.call(pushing.team.operator, 'FinalizeUpgrade', {});
   const channelId = await pushing.channel(bob, cy);
   const here = (text, more, userIds = []) =>
     pushing.send(channelId, text, { mentioned: { userIds, isHere: true }, ...more });

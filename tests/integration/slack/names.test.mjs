@@ -282,35 +282,6 @@ test('history has neither interactions nor private answers', async () => {
   assert.equal(await pagesOf('replies', { channel: channelId, ts: '0.000001' }), 'hello');
 });
 
-test('an upgrade keeps ids, cursors and timestamps, and a repeated import approves its names', async (t) => {
-  const old = await Team.create({ size: 1, extra: 'slack: {enabled: true}' });
-  t.after(() => old.destroy());
-  const { cluster } = old;
-  cluster.limitFormat(cluster.nodes[0], 11);
-  await old.start();
-  const admin = (method, request) => old.call(old.root, method, request);
-  await admin('CreateBot', { userId: 'app', roles: ['member'] });
-  const { token } = await admin('CreateToken', { name: 'slack', userId: 'app' });
-  const source = { sourceKey: 'k', channelId: 'from-slack', name: 'from_slack' };
-  await admin('ImportChannel', source);
-  const api = (method, args) => callSlack(cluster.nodes[0], token, method, { channel: '#from-slack', ...args });
-  const all = [];
-  for (const text of 'abcd') all.push((await api('chat.postMessage', { text })).ts);
-  const read = (more) => api('conversations.history', { oldest: all[0], limit: 1, ...more });
-  const indexOf = async (more) => all.indexOf((await read(more)).messages[0].ts);
-  assert.deepEqual([await indexOf(), await indexOf({ inclusive: true })], [3, 0]);
-  const cursor = (await read()).response_metadata.next_cursor;
-
-  await cluster.stopNode(0);
-  cluster.limitFormat(cluster.nodes[0], 12);
-  await cluster.ready(cluster.startNode(0));
-  await cluster.leader();
-  await admin('BindChannelName', { name: 'raises-the-format', botId: 'app' });
-  assert.deepEqual([await indexOf(), await indexOf({ cursor })], [1, 2]);
-  await admin('ImportChannel', source);
-  assert.equal(await indexOf({ channel: '#from_slack' }), 1);
-});
-
 test('a name and a ts outlast a restore', async (t) => {
   await closed('boss', 'saved');
   const ts = await post('#saved', 'kept');

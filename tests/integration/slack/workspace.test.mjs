@@ -36,18 +36,13 @@ function app({ cluster, root }, args, code = 0) {
   return ctl(['-addr', cluster.nodes[0].grpc, '-timeout', '30s', '-token-file', file, 'app', ...args], { code });
 }
 
-const start = async (options) =>
-  (
-    await Team.create({
-      size: 1,
-      extra: 'slack: {enabled: true}',
-      auth: '    bot: {channels: {"*": [read, send]}}',
-      ...options,
-    })
-  ).start();
-
 before(async () => {
-  team = await start();
+  team = await Team.create({
+    size: 1,
+    extra: 'slack: {enabled: true}',
+    auth: '    bot: {channels: {"*": [read, send]}}',
+  });
+  await team.start();
   [node] = team.cluster.nodes;
   ({ token } = JSON.parse((await app(team, ['add', 'helper', '-o', 'json'])).stdout));
 });
@@ -94,17 +89,6 @@ test('a manifest adds a whole app or none, and a changed one updates it', async 
   assert.equal((await asRoot('GetUsers', { userIds: ['heir'] })).users[0].displayName, "Søren's Shipper");
   for (const args of [['add'], ['set', '', '-manifest', MANIFEST], ['add', 'x', 'ship', '-manifest', MANIFEST]])
     await app(team, args, 2);
-});
-
-test('before format 12, a manifest with features creates no bot', async (t) => {
-  const older = await start({ maxFormat: 11 });
-  t.after(() => older.destroy());
-  assert.match((await app(older, ['add', '-manifest', MANIFEST, '-timeout', '2s'], 3)).stderr, /max_format/);
-  await app(older, [
-    'add',
-    '-manifest',
-    saveSecret(older.cluster.dir, 'bare.yaml', 'display_information: {name: Shipper}'),
-  ]);
 });
 
 test('a person is active while they are connected', async (t) => {

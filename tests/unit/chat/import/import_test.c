@@ -2,6 +2,7 @@
 #include "../private_fixture.h"
 
 #include "chat/attention/attention_queries.h"
+#include "chat/channel_names/names.h"
 #include "chat/channels/claims.h"
 #include "chat/import/import_queries.h"
 #include "chat/make_private/move.h"
@@ -621,6 +622,23 @@ static void test_a_command_without_memory_leaves_nothing_behind(void **state)
     assert_int_equal(metas[0].content_hash, metas[1].content_hash);
 }
 
+static void test_a_repeated_import_approves_a_name_from_before_format_12(void **state)
+{
+    struct fixture f;
+    struct channel_info info;
+    struct name_approval approval;
+    open_team(&f);
+    DONE(&f, CHANNEL(1, "old", 0));
+    assert_int_equal(chat_find_channel(f.chat, RAW("old"), &info), 0);
+    const uint64_t life = channel_info_life(&info);
+    DONE(&f, ((struct command){.kind = COMMAND_FINALIZE_12, .value = {"\14", 1}}));
+    assert_int_equal(CHAT_FIND(f.chat, NULL, &approval, name_approval_record, life), ERR_NOT_FOUND);
+    DONE(&f, CHANNEL(1, "old", 0));
+    assert_int_equal(CHAT_FIND(f.chat, NULL, &approval, name_approval_record, life), 0);
+    assert_true(approval.is_for_all);
+    fixture_close(&f);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -639,6 +657,7 @@ int main(void)
         cmocka_unit_test(test_a_source_that_became_private_leaves_its_public_channel),
         cmocka_unit_test(test_a_direct_channel_with_any_message_is_refused),
         cmocka_unit_test(test_an_erased_person_stays_out_of_a_direct_channel_after_a_salvage),
+        cmocka_unit_test(test_a_repeated_import_approves_a_name_from_before_format_12),
         cmocka_unit_test(test_malformed_commands_are_refused),
         cmocka_unit_test(test_a_command_without_memory_leaves_nothing_behind),
     };

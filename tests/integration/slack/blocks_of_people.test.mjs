@@ -1,7 +1,7 @@
-// Blocks in a cluster that does not use format 12 yet.
+// Blocks from a person's token, whose messages are stored without a layout.
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
-import { Team, outcomeOf } from '../lib/accounts.mjs';
+import { Team } from '../lib/accounts.mjs';
 import { callSlack, slackId } from '../lib/slack.mjs';
 
 const channel = slackId('C', 'a');
@@ -12,30 +12,23 @@ const call = (method, request) => team.connect(team.cluster.knownLeader, team.ro
 const slack = (method, args) => callSlack(team.cluster.knownLeader, token, method, args);
 
 before(async () => {
-  team = await (await Team.create({ size: 1, maxFormat: 11, extra: 'slack: {enabled: true}' })).start();
-  await call('CreateBot', { userId: 'bot', roles: ['admin'] });
-  await call('SetCommands', { botId: 'bot', commands: [] });
-  ({ token } = await call('CreateToken', { userId: 'bot', name: 'test' }));
+  team = await (await Team.create({ size: 1, extra: 'slack: {enabled: true}' })).start();
+  ({ token } = await call('CreateToken', { name: 'test' }));
 });
 after(() => team.destroy());
 
-test('blocks are stored as text and buttons, and nothing needs the format', async () => {
-  const elements = [
-    { type: 'button', action_id: 'go', text: { type: 'plain_text', text: 'Go' }, confirm: {} },
-    { type: 'datepicker' },
-  ];
-  const { ts, warning } = await slack('chat.postMessage', {
+test('blocks are stored as text, with a warning for what is lost', async () => {
+  const { warning } = await slack('chat.postMessage', {
     channel,
-    blocks: [{ type: 'actions', elements }],
+    blocks: [
+      { type: 'section', text: { type: 'plain_text', text: 'When?' } },
+      { type: 'actions', elements: [{ type: 'datepicker' }] },
+    ],
     metadata: { event_type: 'a' },
   });
-  assert.equal(warning, 'ignored_confirm,ignored_datepicker,ignored_metadata');
-  const [{ layout, buttons }] = (await call('ReadHistory', { channelId: 'a' })).messages;
-  assert.deepEqual([layout, buttons.map(({ actionId }) => actionId)], [undefined, ['button-1?']]);
-  const told = await slack('chat.postEphemeral', { channel, user: 'root', text: 'x', thread_ts: ts });
-  assert.deepEqual([told.error, told.warning], [undefined, 'ignored_thread_ts']);
-  const use = { channelId: 'a', sequence: 1, blockId: 'buttons', actionId: 'go', clientMessageId: 'i' };
-  assert.equal(await outcomeOf(call('UseElement', use)), 'NOT_FOUND BUTTON_NOT_FOUND');
+  assert.equal(warning, 'ignored_datepicker,ignored_metadata');
+  const [{ layout, payload }] = (await call('ReadHistory', { channelId: 'a' })).messages;
+  assert.deepEqual([layout, atob(payload)], [undefined, 'When?']);
 });
 
 test('an update warns where Slack would retain what it omits', async () => {
