@@ -67,3 +67,49 @@ int garbled_is_needed(struct importer *importer, const struct source_contents *c
     *out = code == 0 && survey.known != NULL && survey.obstacle == NULL;
     return code;
 }
+
+/* People come first, and then conversations. */
+static size_t count_keys(const struct source_contents *contents)
+{
+    return contents->person_count + contents->conversation_count;
+}
+
+static const char *key_at(const struct source_contents *contents, size_t index)
+{
+    return index < contents->person_count
+               ? contents->people[index]->key
+               : contents->conversations[index - contents->person_count]->key;
+}
+
+bool garbled_has_lost_bytes(const struct source_contents *contents)
+{
+    for (size_t i = 0; contents->invalid_file_count > 0 && i < count_keys(contents); i++) {
+        if (strstr(key_at(contents, i), "\uFFFD") != NULL) {
+            return true;
+        }
+    }
+    return false;
+}
+
+int garbled_has_earlier_names(struct importer *importer, const struct source_contents *contents,
+                              const struct source_contents *earlier, bool *out)
+{
+    json_t *keys = json_object();
+    int code = 0;
+    for (size_t i = 0; code == 0 && i < count_keys(contents); i++) {
+        if (json_object_set_new_nocheck(keys, key_at(contents, i), json_true()) != 0) {
+            code = importer_fail_without_memory();
+        }
+    }
+    *out = false;
+    for (size_t i = 0; code == 0 && !*out && i < count_keys(earlier); i++) {
+        const char *key = key_at(earlier, i);
+        key_finder *find = i < earlier->person_count ? identity_has_key : earlier_has_key;
+        char full[IMPORT_KEY_BYTES];
+        if (json_object_get(keys, key) == NULL) {
+            code = find(importer, importer_key(importer, key, full), out);
+        }
+    }
+    json_decref(keys);
+    return code;
+}

@@ -385,6 +385,15 @@ static bool follows_missing_namesake(const struct group *group, size_t index)
     return false;
 }
 
+/* FindImported knows a message's files by their names. An earlier import may have read this one's
+ * invalid bytes as letters, so the file may be there although it is not found. */
+static bool may_have_other_name(const struct history *history, const struct group *group,
+                                size_t index)
+{
+    return group->exists && history->importer->contents->invalid_file_count > 0 &&
+           strstr(group->files[index].name, "\uFFFD") != NULL;
+}
+
 /* Uploads the files that the cluster lacks, and writes a line for each that cannot be had. */
 static int carry_group(struct history *history, struct group *group, struct piece *piece)
 {
@@ -404,6 +413,13 @@ static int carry_group(struct history *history, struct group *group, struct piec
         }
         if (group->is_there[i]) {
             importer->report.files++;
+            continue;
+        }
+        if (may_have_other_name(history, group, i)) {
+            char name[UPLOAD_NAME_BYTES_MAX + 1];
+            report_tally(&importer->report, &importer->report.skipped,
+                         "files of imported messages whose names are not UTF-8; convert the export",
+                         1, carrier_name(&group->files[i], name));
             continue;
         }
         code = carrier_carry(history->carrier, importer->channels[history->conversation->index].id,

@@ -213,17 +213,22 @@ static int judge_lookalike(struct importer *importer, const struct source_person
     return code;
 }
 
-/* Also in the spelling of garbled.h. */
+static bool is_garbled_form(const char *garbled, const char *name)
+{
+    struct buf spelling = {0};
+    source_garble(name, &spelling);
+    const bool is_same = strcmp(buf_text(&spelling), garbled) == 0 && !buf_failed(&spelling);
+    buf_finish(&spelling);
+    return is_same;
+}
+
+/* Also if the earlier import or this one has U+FFFD for its accented letters: see garbled.h. */
 static bool has_name_of(const Raftogram__V1__User *user, const struct source_person *person)
 {
     char name[IMPORT_DISPLAY_NAME_BYTES_MAX + 1];
-    struct buf garbled = {0};
-    source_garble(importer_display_name(person, name), &garbled);
-    const bool is_same =
-        strcmp(user->display_name, name) == 0 ||
-        (!buf_failed(&garbled) && strcmp(user->display_name, buf_text(&garbled)) == 0);
-    buf_finish(&garbled);
-    return is_same;
+    importer_display_name(person, name);
+    return strcmp(user->display_name, name) == 0 || is_garbled_form(user->display_name, name) ||
+           is_garbled_form(name, user->display_name);
 }
 
 /* An account lacks the export's address after -user, single sign-on or an erasure. */

@@ -22,6 +22,7 @@
 #define SOURCE_CONVERSATIONS_MAX 200000 /* the same */
 #define SOURCE_HELD_MIB_MAX 256         /* the same, of names, topics and memberships */
 #define SOURCE_MENTIONS_MAX 64          /* of one message; later ones are only text */
+#define SOURCE_INVALID_FILES_MAX 100    /* further ones are only counted */
 #define SOURCE_LINKS_MAX 1000           /* of one message; later ones stay as they are */
 
 struct source_person {
@@ -145,6 +146,13 @@ struct source_skip {
     bool is_altered;     /* they are delivered */
 };
 
+/* A file with bytes that are neither UTF-8, nor UTF-16 after a byte order mark. */
+struct source_invalid_file {
+    const char *path;
+    const char *place;     /* of the first ones, with the text around them */
+    uint64_t record_count; /* that have such bytes */
+};
+
 /* Valid until source_close(). The order is the same for each run on the same export. */
 struct source_contents {
     const struct source_person *const *people; /* in the order of the export */
@@ -156,6 +164,8 @@ struct source_contents {
     size_t emoji_count;
     const struct source_skip *skips;
     size_t skip_count;
+    struct source_invalid_file invalid_files[SOURCE_INVALID_FILES_MAX];
+    size_t invalid_file_count;      /* may be above SOURCE_INVALID_FILES_MAX */
     struct export_archive *archive; /* for the paths of files; NULL for a backup */
 };
 
@@ -167,8 +177,9 @@ struct source_options {
      * source_open() with that result. */
     int (*on_progress)(void *context, uint64_t done, uint64_t total);
     void *context;
-    bool garbles_keys;   /* all keys are as source_garble() spells them */
-    size_t held_mib_max; /* for names, topics and memberships; 0: SOURCE_HELD_MIB_MAX */
+    bool garbles_keys;        /* all keys are as source_garble() spells them */
+    bool keeps_earlier_names; /* see read/earlier_names.h */
+    size_t held_mib_max;      /* for names, topics and memberships; 0: SOURCE_HELD_MIB_MAX */
 };
 
 /* What the importer has made of people and conversations. Each function returns an id that stays

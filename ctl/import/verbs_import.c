@@ -9,6 +9,7 @@
 #include "import/emoji.h"
 #include "import/garbled.h"
 #include "import/history.h"
+#include "import/invalid_text.h"
 #include "verbs.h"
 
 #include <inttypes.h>
@@ -18,7 +19,6 @@
 #include <strings.h>
 #include <unistd.h>
 
-#define QUESTION "Import them anyway? (yes/no)"
 #define ROLES_DEFAULT "member"
 /* Of each call, without -timeout. It leaves time for a restart of the cluster. */
 #define TIMEOUT_MS_DEFAULT 30000
@@ -36,19 +36,64 @@ static bool is_of_backup(const struct importer *importer)
     return strcmp(importer->format, "backup") == 0;
 }
 
-static int read_export(struct importer *importer, const char *path, bool garbles_keys)
+static bool has_yes(const struct importer *importer)
 {
-    const struct arguments *arguments = importer->arguments;
+    return (importer->arguments->options & OPTION(YES)) != 0;
+}
+
+/* A job in the background would be stopped if it read the terminal. */
+static bool can_ask(void)
+{
+    const pid_t foreground = tcgetpgrp(STDIN_FILENO);
+    return prompt_has_terminal() && (foreground < 0 || foreground == getpgrp());
+}
+
+/* `summary` stands in for the explanation on stderr, if that is not the terminal. */
+static int ask(const char *summary, const char *question)
+{
+    struct buf reply = {0};
+    if (isatty(STDERR_FILENO) != 1) { /* it may be a file that nobody is watching */
+        (void)dprintf(STDIN_FILENO, "%s; see the warnings on stderr. %s: ", summary, question);
+    }
+    int code = prompt_line(question, &reply);
+    if (code == 0 && strcasecmp(buf_text(&reply), "yes") != 0 &&
+        strcasecmp(buf_text(&reply), "y") != 0) {
+        complain("nothing was imported");
+        code = EXIT_REFUSED;
+    }
+    buf_finish(&reply);
+    return code;
+}
+
+/* A later import does not repair a text, so nothing is replaced without consent. */
+static int ask_about_invalid_text(const struct importer *importer, const char *path)
+{
+    if (source_contents(importer->source)->invalid_file_count == 0 || has_yes(importer)) {
+        return 0;
+    }
+    invalid_text_explain(importer, path);
+    if (can_ask()) {
+        return ask("The export is not UTF-8",
+                   "Import it as it is, with U+FFFD in place of those bytes? (yes/no)");
+    }
+    complain("nothing was imported; convert the export, or pass -yes to replace those bytes with "
+             "U+FFFD");
+    return EXIT_REFUSED;
+}
+
+/* `options` needs only the spelling of the keys. */
+static int read_export(const struct importer *importer, const char *path,
+                       struct source_options options, struct source **out)
+{
     struct progress progress;
-    const struct source_options options = {.format = importer->format,
-                                           .path = path,
-                                           .team = arguments->team,
-                                           .garbles_keys = garbles_keys,
-                                           .on_progress = show_reading,
-                                           .context = &progress};
+    options.format = importer->format;
+    options.path = path;
+    options.team = importer->arguments->team;
+    options.on_progress = show_reading;
+    options.context = &progress;
     struct export_error error;
     progress_begin(&progress, "reading", 0);
-    int rc = source_open(&options, &importer->source, &error);
+    int rc = source_open(&options, out, &error);
     progress_end(&progress);
     if (rc != 0) {
         complain("%s: %s", path, error.text);
@@ -57,19 +102,44 @@ static int read_export(struct importer *importer, const char *path, bool garbles
     return 0;
 }
 
-static int open_export(struct importer *importer, const char *path)
+/* Replaces the source if the cluster knows its keys as an earlier import has spelled them. */
+static int adopt_earlier_keys(struct importer *importer, const char *path)
 {
-    bool is_garbled = false;
-    int code = read_export(importer, path, false);
-    if (code == 0) {
-        code = garbled_is_needed(importer, source_contents(importer->source), &is_garbled);
+    const struct source_contents *contents = source_contents(importer->source);
+    struct source *earlier = NULL;
+    bool has_earlier_names = false;
+    int code = 0;
+    if (garbled_has_lost_bytes(contents)) {
+        code = read_export(importer, path, (struct source_options){.keeps_earlier_names = true},
+                           &earlier);
     }
+    if (earlier != NULL) {
+        code = garbled_has_earlier_names(importer, contents, source_contents(earlier),
+                                         &has_earlier_names);
+    }
+    if (has_earlier_names) {
+        source_close(importer->source);
+        importer->source = earlier;
+        return code;
+    }
+    source_close(earlier);
+
+    bool is_garbled = false;
+    code = code != 0 ? code : garbled_is_needed(importer, contents, &is_garbled);
     if (!is_garbled) {
         return code;
     }
     source_close(importer->source);
     importer->source = NULL;
-    return read_export(importer, path, true);
+    return read_export(importer, path, (struct source_options){.garbles_keys = true},
+                       &importer->source);
+}
+
+static int open_export(struct importer *importer, const char *path)
+{
+    int code = read_export(importer, path, (struct source_options){0}, &importer->source);
+    code = code != 0 ? code : ask_about_invalid_text(importer, path);
+    return code != 0 ? code : adopt_earlier_keys(importer, path);
 }
 
 static int open_source(struct importer *importer, const char *path)
@@ -140,13 +210,6 @@ static void finish_steps(struct importer *importer)
     report_finish(&importer->report);
 }
 
-/* A job in the background would be stopped if it read the terminal. */
-static bool can_ask(void)
-{
-    const pid_t foreground = tcgetpgrp(STDIN_FILENO);
-    return prompt_has_terminal() && (foreground < 0 || foreground == getpgrp());
-}
-
 /* Lost times cannot be repaired, so a person is asked first. Call it before run_steps(). */
 static int ask_about_late(const struct importer *importer, bool *has_asked)
 {
@@ -156,22 +219,7 @@ static int ask_about_late(const struct importer *importer, bool *has_asked)
     int code = run_steps(&rehearsal, NULL);
     *has_asked = code == 0 && import_channels_warn_of_late(&rehearsal);
     finish_steps(&rehearsal);
-    if (!*has_asked) {
-        return code;
-    }
-    struct buf reply = {0};
-    if (isatty(STDERR_FILENO) != 1) { /* it may be a file that nobody is watching */
-        (void)dprintf(STDIN_FILENO,
-                      "Messages may lose their dates; see the warnings on stderr. %s: ", QUESTION);
-    }
-    code = prompt_line(QUESTION, &reply);
-    if (code == 0 && strcasecmp(buf_text(&reply), "yes") != 0 &&
-        strcasecmp(buf_text(&reply), "y") != 0) {
-        complain("nothing was imported");
-        code = EXIT_REFUSED;
-    }
-    buf_finish(&reply);
-    return code;
+    return *has_asked ? ask("Messages may lose their dates", "Import them anyway? (yes/no)") : code;
 }
 
 /* Whatever can be wrong with the command is found before the first write. */
@@ -180,7 +228,8 @@ static int import_export(struct importer *importer, struct carrier *carrier, con
     bool has_asked = false;
     int code = import_accounts_probe(importer);
     code = code != 0 ? code : open_source(importer, path);
-    if (code == 0 && !importer->is_dry_run && !is_of_backup(importer) && can_ask()) {
+    if (code == 0 && !importer->is_dry_run && !is_of_backup(importer) && !has_yes(importer) &&
+        can_ask()) {
         code = ask_about_late(importer, &has_asked);
     }
     code = code != 0 ? code : run_steps(importer, carrier);
@@ -266,12 +315,14 @@ const struct verb verb_import = {
         "  -files-token-file FILE  a token for the files and emoji that are not in the export\n"
         "  -files-origin URL,...   the hosts that get this token\n"
         "                          (default https://files.slack.com)\n"
+        "  -yes                    do not ask; bytes that are not UTF-8 become U+FFFD\n"
         "\n"
         "It needs the permission users. A run that is repeated, also with a later export, adds "
         "only\n"
         "what is missing. -timeout limits each call (default 30s). Skipped records leave the exit\n"
         "code 0; it is 1 if a channel is refused. Afterwards, the verb invite lets people in.\n"
-        "On a terminal, it asks before messages would lose their dates.\n"
+        "On a terminal, it asks before messages would lose their dates. An export that is not\n"
+        "UTF-8, or UTF-16 with a byte order mark, needs a yes there, or -yes.\n"
         "\n"
         "Examples:\n"
         "  raftogramctl import slack export.zip -dry-run\n"
@@ -281,7 +332,7 @@ const struct verb verb_import = {
     .operands_min = 2,
     .operands_max = 2,
     .options = OPTION(DRY_RUN) | OPTION(RENAME) | OPTION(USER) | OPTION(ROLES) | OPTION(TEAM) |
-               OPTION(FILES_TOKEN_FILE) | OPTION(FILES_ORIGIN) | OPTION(CHANNEL),
+               OPTION(FILES_TOKEN_FILE) | OPTION(FILES_ORIGIN) | OPTION(CHANNEL) | OPTION(YES),
     .first_operand = "slack|mattermost|backup",
     .run = run_import,
 };

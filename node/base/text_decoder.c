@@ -1,9 +1,17 @@
 /* Converts saved text to UTF-8 as it arrives. */
 #include "base/text_decoder.h"
+#include "base/ascii.h"
+#include "base/check.h"
 
+#include "base/unconst.h"
+
+#include <errno.h>
+#include <iconv.h>
 #include <string.h>
 
 #define REMEDY "; save it as UTF-8"
+
+enum { UNIT_BYTES = 2, CONVERTED_BYTES = 4096 };
 
 static const char bad_utf16[] = "is UTF-16 with an incomplete character" REMEDY;
 
@@ -29,8 +37,8 @@ struct bytes text_line_content(struct bytes line)
     return line;
 }
 
-/* True for two Latin characters whose high bytes are at `high` and `high + 2`. */
-static bool looks_like_utf16(const uint8_t start[static 4], size_t high)
+/* True if the bytes at `high` and `high + 2` are NUL, and the others are not. No text begins so. */
+static bool has_alternate_nuls(const uint8_t start[static 4], size_t high)
 {
     return start[high] == 0 && start[high + 2] == 0 && start[1 - high] != 0 && start[3 - high] != 0;
 }
@@ -49,7 +57,7 @@ static const char *choose_encoding(struct text_decoder *decoder, struct buf *out
         return NULL;
     }
     if (start.size == 4 &&
-        (looks_like_utf16(decoder->pending, 0) || looks_like_utf16(decoder->pending, 1))) {
+        (has_alternate_nuls(decoder->pending, 0) || has_alternate_nuls(decoder->pending, 1))) {
         return "looks like UTF-16 without a byte order mark" REMEDY;
     }
     start = text_skip_bom(start);
@@ -59,43 +67,56 @@ static const char *choose_encoding(struct text_decoder *decoder, struct buf *out
     return NULL;
 }
 
-static void append_utf8(struct buf *out, uint32_t point)
+/* Leaves an incomplete character at the end of `input` pending, unless it `is_last`. */
+static const char *convert(struct text_decoder *decoder, iconv_t converter, struct bytes input,
+                           bool is_last, struct buf *out)
 {
-    static const uint8_t first_bits[] = {0x00, 0xc0, 0xe0, 0xf0};
-    unsigned more = (point >= 0x80) + (point >= 0x800) + (point >= 0x10000);
-    buf_append_byte(out, (uint8_t)(first_bits[more] | point >> (6 * more)));
-    while (more-- > 0) {
-        buf_append_byte(out, (uint8_t)(0x80 | ((point >> (6 * more)) & 0x3f)));
-    }
-}
-
-static uint32_t unit_at(const struct text_decoder *decoder, size_t offset)
-{
-    const uint8_t *unit = decoder->pending + offset;
-    size_t high = decoder->encoding == TEXT_UTF16_LE ? 1 : 0;
-    return (uint32_t)unit[high] << 8 | unit[1 - high];
-}
-
-/* Appends the pending UTF-16 character if it is complete (RFC 2781, 2.2). */
-static const char *convert_pending(struct text_decoder *decoder, struct buf *out)
-{
-    if (decoder->pending_size < 2) {
-        return NULL;
-    }
-    uint32_t point = unit_at(decoder, 0);
-    if ((point & 0xf800) == 0xd800) {
-        if (decoder->pending_size < 4) {
-            return NULL;
+    char *from = unconst(input.data);
+    size_t left = input.size;
+    decoder->pending_size = 0;
+    while (left > 0) {
+        char converted[CONVERTED_BYTES];
+        char *to = converted;
+        size_t space = sizeof(converted);
+        const int error = iconv(converter, &from, &left, &to, &space) == (size_t)-1 ? errno : 0;
+        buf_append(out, converted, sizeof(converted) - space);
+        if (error == 0 || error == E2BIG) {
+            continue;
         }
-        uint32_t low = unit_at(decoder, 2);
-        if (point >= 0xdc00 || (low & 0xfc00) != 0xdc00) {
+        if (error == EINVAL && !is_last) {
+            CHECK(left < sizeof(decoder->pending));
+            memcpy(decoder->pending, from, left);
+            decoder->pending_size = left;
+            break;
+        }
+        if (!decoder->marks_invalid) {
             return bad_utf16;
         }
-        point = 0x10000 + ((point & 0x3ff) << 10 | (low & 0x3ff));
+        const size_t size = left < UNIT_BYTES ? left : UNIT_BYTES;
+        buf_append_byte(out, TEXT_INVALID_MARK);
+        from += size;
+        left -= size;
     }
-    append_utf8(out, point);
-    decoder->pending_size = 0;
     return NULL;
+}
+
+static const char *feed_utf16(struct text_decoder *decoder, struct bytes chunk, bool is_last,
+                              struct buf *out)
+{
+    /* With the byte order named, the conversion has no state that the next chunk would need. */
+    iconv_t converter =
+        iconv_open("UTF-8", decoder->encoding == TEXT_UTF16_LE ? "UTF-16LE" : "UTF-16BE");
+    if ((intptr_t)converter == -1) {
+        return "is UTF-16, for which the C library cannot load its converter" REMEDY;
+    }
+    struct buf input = {0};
+    buf_append(&input, decoder->pending, decoder->pending_size);
+    buf_append(&input, chunk.data, chunk.size);
+    out->failed |= buf_failed(&input);
+    const char *problem = convert(decoder, converter, buf_bytes(&input), is_last, out);
+    buf_finish(&input);
+    iconv_close(converter);
+    return problem;
 }
 
 const char *text_decoder_feed(struct text_decoder *decoder, struct bytes chunk, bool is_last,
@@ -103,7 +124,6 @@ const char *text_decoder_feed(struct text_decoder *decoder, struct bytes chunk, 
 {
     const uint8_t *data = chunk.data;
     size_t at = 0;
-    const char *problem = NULL;
     if (decoder->encoding == TEXT_UNKNOWN) {
         while (at < chunk.size && decoder->pending_size < sizeof(decoder->pending)) {
             decoder->pending[decoder->pending_size++] = data[at++];
@@ -113,21 +133,15 @@ const char *text_decoder_feed(struct text_decoder *decoder, struct bytes chunk, 
         if (decoder->pending_size < sizeof(decoder->pending) && !is_last && !has_line) {
             return NULL;
         }
-        problem = choose_encoding(decoder, out);
+        const char *problem = choose_encoding(decoder, out);
         if (problem != NULL) {
             return problem;
         }
     }
-    if (decoder->encoding == TEXT_UTF8) {
-        if (at < chunk.size) {
-            buf_append(out, data + at, chunk.size - at);
-        }
-        return NULL;
+    chunk = ascii_skip(chunk, at);
+    if (decoder->encoding != TEXT_UTF8) {
+        return feed_utf16(decoder, chunk, is_last, out);
     }
-    problem = convert_pending(decoder, out);
-    while (problem == NULL && at < chunk.size) {
-        decoder->pending[decoder->pending_size++] = data[at++];
-        problem = convert_pending(decoder, out);
-    }
-    return is_last && decoder->pending_size > 0 ? bad_utf16 : problem;
+    buf_append(out, chunk.data, chunk.size);
+    return NULL;
 }

@@ -8,10 +8,13 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#define TEXT_INVALID_MARK 0xff /* a byte that UTF-8 never has */
+
 enum text_encoding { TEXT_UNKNOWN, TEXT_UTF8, TEXT_UTF16_LE, TEXT_UTF16_BE };
 
 /* Zeroed memory is a decoder at the start of its input. It owns no memory. */
 struct text_decoder {
+    bool marks_invalid; /* invalid UTF-16 is no problem, and becomes TEXT_INVALID_MARK */
     enum text_encoding encoding;
     uint8_t pending[4]; /* the first bytes of the input, or an incomplete UTF-16 character */
     size_t pending_size;

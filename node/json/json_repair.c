@@ -1,6 +1,7 @@
 #include "json/json_repair.h"
 
 #include "base/errors.h"
+#include "base/hex.h"
 
 #include <ctype.h>
 
@@ -20,7 +21,7 @@ static enum half surrogate_at(struct bytes text, size_t at)
 }
 
 /* Returns the size of the escape at `at`. */
-static size_t repair_escape(struct bytes text, size_t at, struct buf *out)
+static size_t repair_escape(struct bytes text, size_t at, struct buf *out, bool *has_replaced)
 {
     const uint8_t *escape = (const uint8_t *)text.data + at;
     const enum half half = surrogate_at(text, at);
@@ -29,6 +30,7 @@ static size_t repair_escape(struct bytes text, size_t at, struct buf *out)
         size = (size_t)2 * ESCAPE_BYTES;
     } else if (half != HALF_NONE) {
         buf_append_text(out, "\uFFFD");
+        *has_replaced = true;
         return ESCAPE_BYTES;
     } else if (at + 1 == text.size || escape[1] < ' ') {
         buf_append_text(out, "\\\\"); /* it ends a line of a pasted command */
@@ -39,26 +41,29 @@ static size_t repair_escape(struct bytes text, size_t at, struct buf *out)
 }
 
 /* A script pastes a program's output into a string, or cuts a text in the middle of an emoji. */
-static void repair(struct bytes text, struct buf *out)
+struct json_repairs json_repair(struct bytes text, struct buf *out)
 {
-    static const char digits[] = "0123456789abcdef";
+    struct json_repairs repairs = {.values_max = 1};
     const uint8_t *data = text.data;
     bool is_in_string = false;
     for (size_t at = 0; at < text.size;) {
         const uint8_t byte = data[at];
         if (is_in_string && byte == '\\') {
-            at += repair_escape(text, at, out);
+            at += repair_escape(text, at, out, &repairs.has_replaced);
             continue;
         }
         if (is_in_string && byte < ' ') {
-            const char escape[] = {'\\', 'u', '0', '0', digits[byte >> 4], digits[byte & 15]};
+            const char escape[] = {
+                '\\', 'u', '0', '0', HEX_DIGITS[byte >> 4], HEX_DIGITS[byte & 15]};
             buf_append(out, escape, sizeof(escape));
         } else {
             buf_append_byte(out, byte);
         }
         is_in_string ^= byte == '"';
+        repairs.values_max += !is_in_string && (byte == ',' || byte == '[' || byte == '{');
         at++;
     }
+    return repairs;
 }
 
 int json_parse_repaired(struct bytes text, json_t **out)
@@ -66,7 +71,7 @@ int json_parse_repaired(struct bytes text, json_t **out)
     int rc = json_parse(text, out, NULL);
     if (rc == ERR_INVALID) {
         struct buf repaired = {0};
-        repair(text, &repaired);
+        (void)json_repair(text, &repaired);
         if (buf_failed(&repaired)) {
             rc = ERR_NOMEM;
         } else if (!bytes_equal(buf_bytes(&repaired), text)) {

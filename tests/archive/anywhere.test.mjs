@@ -142,6 +142,12 @@ describe('an unpacked archive', () => {
     );
   });
 
+  test('reads UTF-16 with the converter of the archive', async () => {
+    host.write('/root/lines.txt', Buffer.from('\ufeffsaved as UTF-16: é😀\r\n', 'utf16le'));
+    await ctl('send general -lines <lines.txt');
+    assert.match(await ctl('history general'), /saved as UTF-16: é😀/);
+  });
+
   test('takes backups, and executes itself again after a needless restore', async () => {
     await ctl('backup now');
     await host.sh('raftogramctl backup drill -config /root/cluster/node3/raftogram.yaml');

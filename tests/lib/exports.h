@@ -7,6 +7,7 @@
 
 #include <fcntl.h>
 #include <ftw.h>
+#include <inttypes.h>
 #include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -126,6 +127,11 @@ static inline void exports_describe(const struct source_options *options, struct
         return;
     }
     const struct source_contents *contents = source_contents(source);
+    for (size_t i = 0; i < contents->invalid_file_count && i < SOURCE_INVALID_FILES_MAX; i++) {
+        const struct source_invalid_file *file = &contents->invalid_files[i];
+        buf_printf(out, "invalid %" PRIu64 " in %s, %s\n", file->record_count, file->path,
+                   file->place);
+    }
     for (size_t i = 0; i < contents->person_count; i++) {
         const struct source_person *person = contents->people[i];
         CHECK(person->name[0] != '\0');

@@ -1,6 +1,7 @@
 /* Collects the people, conversations and skipped records that a reader reports. */
 #include "import/read/source_internal.h"
 
+#include "base/ascii.h"
 #include "base/check.h"
 #include "base/checksum.h"
 #include "base/errors.h"
@@ -20,6 +21,7 @@
 #define PLAUSIBLE_US_MIN (946684800 * SECOND_US)
 #define PLAUSIBLE_US_MAX (4102444800 * SECOND_US)
 #define DETAIL_BYTES_MAX 200
+#define EXCERPT_BYTES 20 /* before and after an invalid byte */
 #define STRING_OVERHEAD_BYTES 32
 
 /* ---- failures and skipped records ---- */
@@ -47,6 +49,11 @@ bool reader_has_failed(const struct source *source)
     return source->failure != 0;
 }
 
+static const char *unit_of(const struct place *place)
+{
+    return place->layout == RECORDS_LINES ? "line" : "record";
+}
+
 static void report(struct source *source, const char *reason, const char *detail, bool is_altered)
 {
     struct source_skip *skip = source->skips;
@@ -60,8 +67,7 @@ static void report(struct source *source, const char *reason, const char *detail
     const struct place *place = &source->place;
     struct buf example = {0};
     if (place->path != NULL) {
-        buf_printf(&example, "%s, %s %" PRIu64 "%s", place->path,
-                   place->layout == RECORDS_LINES ? "line" : "record", place->number,
+        buf_printf(&example, "%s, %s %" PRIu64 "%s", place->path, unit_of(place), place->number,
                    detail[0] != '\0' ? ": " : "");
     }
     buf_printf(&example, "%.*s", DETAIL_BYTES_MAX, detail);
@@ -88,6 +94,8 @@ struct visit {
     struct source *source;
     void (*visit)(void *context, const json_t *record);
     void *context;
+    bool is_invalid;
+    struct source_invalid_file *listed; /* NULL if it is not, or the list was full */
 };
 
 static int on_record(void *context, uint64_t number, const json_t *record, const char *problem)
@@ -101,6 +109,52 @@ static int on_record(void *context, uint64_t number, const json_t *record, const
         visit->visit(visit->context, record);
     }
     return visit->source->failure;
+}
+
+/* Appends the surroundings of the first byte that is not UTF-8, with such bytes as \xNN. */
+static void append_excerpt(struct buf *out, struct bytes text)
+{
+    const uint8_t *data = text.data;
+    size_t first = 0;
+    for (size_t size; (size = bytes_utf8_character(ascii_skip(text, first))) > 0;) {
+        first += size;
+    }
+    size_t at = utf8_fit(text, first > EXCERPT_BYTES ? first - EXCERPT_BYTES : 0);
+    while (at < text.size && at <= first + EXCERPT_BYTES) {
+        const size_t size = bytes_utf8_character(ascii_skip(text, at));
+        if (size > 0) {
+            buf_append(out, data[at] < ' ' ? (const uint8_t *)" " : data + at, size);
+            at += size;
+        } else {
+            buf_printf(out, "\\x%02x", data[at++]);
+        }
+    }
+}
+
+static void on_invalid(void *context, uint64_t number, struct bytes text, const char *problem)
+{
+    struct visit *visit = context;
+    struct source *source = visit->source;
+    struct source_contents *contents = &source->contents;
+    if (!visit->is_invalid && contents->invalid_file_count < SOURCE_INVALID_FILES_MAX) {
+        struct buf place = {0};
+        if (problem != NULL) {
+            buf_printf(&place, "the whole file, which %s", problem);
+        } else {
+            buf_printf(&place, "%s %" PRIu64 ": ", unit_of(&source->place), number);
+            append_excerpt(&place, text);
+        }
+        visit->listed = &contents->invalid_files[contents->invalid_file_count];
+        visit->listed->path = reader_keep(source, source->place.path);
+        visit->listed->place = reader_keep(source, buf_text(&place));
+        reader_check_memory(source, !buf_failed(&place));
+        buf_finish(&place);
+    }
+    contents->invalid_file_count += !visit->is_invalid;
+    visit->is_invalid = true;
+    if (visit->listed != NULL) {
+        visit->listed->record_count++;
+    }
 }
 
 static int on_input(void *context, size_t size_bytes)
@@ -132,8 +186,14 @@ void reader_read(struct source *source, const char *path, enum records_layout la
         return;
     }
     const struct place outer = source->place;
-    struct visit state = {source, visit, context};
-    const struct records_handler handler = {on_record, on_input, &state};
+    struct visit state = {.source = source, .visit = visit, .context = context};
+    const struct records_handler handler = {
+        .on_record = on_record,
+        .on_invalid = on_invalid,
+        .on_input = on_input,
+        .context = &state,
+        .keeps_earlier_names = source->options.keeps_earlier_names,
+    };
     struct export_error error = {{0}};
     source->place = (struct place){path, layout, 0};
     int rc = records_read(source->contents.archive, path, layout, &handler, &error);

@@ -4,18 +4,17 @@
 #include "base/errors.h"
 #include "base/text_decoder.h"
 #include "base/text_file.h"
+#include "base/utf8.h"
+#include "import/read/earlier_names.h"
 #include "import/read/scratch.h"
-#include "json/json.h"
+#include "json/json_repair.h"
 
-#include <ctype.h>
 #include <stdlib.h>
 #include <string.h>
 
 /* Most files fit, so that their checksum is verified before their first record counts. */
 #define CHUNK_BYTES (256u << 10)
 #define ESCAPE_BYTES 6 /* \uXXXX */
-#define ACCENTS_IN_A_ROW_MAX 3
-#define AS_LATIN "records that are not UTF-8, and were read as Windows-1252"
 #define WITH_REPLACEMENTS "records with invalid characters, which became U+FFFD"
 
 struct splitter {
@@ -34,80 +33,6 @@ struct splitter {
 
 /* ---- one record ---- */
 
-/* Returns 'h' or 'l' if the text begins with the escape of a high or a low surrogate. */
-static int surrogate_at(const char *text, size_t size)
-{
-    if (size < ESCAPE_BYTES || text[0] != '\\' || text[1] != 'u' || (text[2] | 0x20) != 'd') {
-        return 0;
-    }
-    const int digit = tolower((uint8_t)text[3]);
-    if (digit == '8' || digit == '9' || digit == 'a' || digit == 'b') {
-        return 'h';
-    }
-    return digit >= 'c' && digit <= 'f' ? 'l' : 0;
-}
-
-/* Tells a Western code page from UTF-8 with a cut character, and from the code pages of other
- * scripts, whose words have no ASCII. */
-static bool looks_like_latin(const uint8_t *text, size_t size)
-{
-    size_t run = 0;
-    for (size_t at = 0; at < size; at++) {
-        run = text[at] >= 0x80 ? run + 1 : 0;
-        if (run > ACCENTS_IN_A_ROW_MAX ||
-            (run > 0 && bytes_utf8_character((struct bytes){text + at, size - at}) > 0) ||
-            (run > 1 && text[at - 1] == 0xf0 && text[at] == 0x9f)) { /* the start of an emoji */
-            return false;
-        }
-    }
-    return true;
-}
-
-static void append_latin(uint8_t byte, struct buf *out)
-{
-    /* From 0x80 to 0x9f. The rest is as in Unicode. */
-    static const uint16_t points[] = {
-        0x20ac, 0xfffd, 0x201a, 0x0192, 0x201e, 0x2026, 0x2020, 0x2021, 0x02c6, 0x2030, 0x0160,
-        0x2039, 0x0152, 0xfffd, 0x017d, 0xfffd, 0xfffd, 0x2018, 0x2019, 0x201c, 0x201d, 0x2022,
-        0x2013, 0x2014, 0x02dc, 0x2122, 0x0161, 0x203a, 0x0153, 0xfffd, 0x017e, 0x0178};
-    buf_printf(out, "\\u%04x", byte < 0xa0 ? (unsigned)points[byte - 0x80] : (unsigned)byte);
-}
-
-/* Copies a record with its strings repaired, and says in `*change` what that has cost. Returns an
- * upper limit for the number of its values. */
-static size_t repair(const char *text, size_t size, struct buf *out, const char **change)
-{
-    const bool is_latin = looks_like_latin((const uint8_t *)text, size);
-    bool is_in_string = false;
-    size_t value_count = 1;
-    for (size_t at = 0; at < size;) {
-        const size_t left = size - at;
-        size_t count = bytes_utf8_character((struct bytes){text + at, left});
-        const int half = surrogate_at(text + at, left);
-        if (half == 'h' && surrogate_at(text + at + ESCAPE_BYTES, left - ESCAPE_BYTES) == 'l') {
-            count = (size_t)2 * ESCAPE_BYTES;
-            buf_append(out, text + at, count);
-        } else if (count == 0 && is_latin) {
-            count = 1;
-            append_latin((uint8_t)text[at], out);
-            *change = *change != NULL ? *change : AS_LATIN;
-        } else if (half != 0 || count == 0) {
-            *change = WITH_REPLACEMENTS;
-            count = half != 0 ? ESCAPE_BYTES : 1;
-            buf_append_text(out, "\uFFFD");
-        } else if (is_in_string && (uint8_t)text[at] < ' ') {
-            buf_printf(out, "\\u%04x", (unsigned)text[at]);
-        } else {
-            count = text[at] == '\\' && left > 1 ? 2 : count;
-            is_in_string ^= text[at] == '"';
-            value_count += !is_in_string && (text[at] == ',' || text[at] == '[' || text[at] == '{');
-            buf_append(out, text + at, count);
-        }
-        at += count;
-    }
-    return value_count;
-}
-
 static bool has_nul(struct bytes text)
 {
     const char *end = (const char *)text.data + text.size;
@@ -123,27 +48,67 @@ static bool has_nul(struct bytes text)
     return memchr(text.data, '\0', text.size) != NULL;
 }
 
-/* Leaves `*out` NULL for a bad record. */
-static int parse(struct bytes text, json_t **out, bool *is_too_large, const char **change)
+/* `text` is UTF-8. Leaves `*out` NULL for a bad record. */
+static int parse(struct bytes text, json_t **out, bool *is_too_large, bool *has_replaced)
 {
-    if (has_nul(text)) { /* markup_value() replaces it */
-        *change = WITH_REPLACEMENTS;
-    }
+    *has_replaced |= has_nul(text); /* markup_value() replaces it */
     int rc = json_parse(text, out, NULL);
     if (rc != ERR_INVALID) {
         return rc;
     }
     struct buf repaired = {0};
-    const size_t value_count = repair(text.data, text.size, &repaired, change);
-    *is_too_large = value_count > RECORD_VALUES_MAX;
+    const struct json_repairs repairs = json_repair(text, &repaired);
+    *has_replaced |= repairs.has_replaced;
+    *is_too_large = repairs.values_max > RECORD_VALUES_MAX;
     rc = buf_failed(&repaired) ? ERR_NOMEM : 0;
-    if (rc == 0 && value_count <= JSON_VALUES_MAX) {
+    if (rc == 0 && repairs.values_max <= JSON_VALUES_MAX) {
         rc = json_parse(buf_bytes(&repaired), out, NULL);
     } else if (rc == 0 && !*is_too_large) { /* Mattermost has a whole thread in one record */
         *out = json_loadb((const char *)repaired.data, repaired.size, JSON_ALLOW_NUL, NULL);
     }
     buf_finish(&repaired);
     return rc == ERR_NOMEM ? rc : 0;
+}
+
+/* As parse(), after `repair` has made UTF-8 of the text. */
+static int parse_invalid(struct bytes text, void (*repair)(struct buf *out, struct bytes text),
+                         json_t **out, bool *is_too_large)
+{
+    struct buf valid = {0};
+    bool has_replaced = true;
+    repair(&valid, text);
+    const int rc =
+        buf_failed(&valid) ? ERR_NOMEM : parse(buf_bytes(&valid), out, is_too_large, &has_replaced);
+    buf_finish(&valid);
+    return rc;
+}
+
+static int parse_record(struct splitter *splitter, struct bytes text, json_t **out,
+                        bool *has_replaced)
+{
+    if (bytes_is_utf8(text)) {
+        return parse(text, out, &splitter->is_too_large, has_replaced);
+    }
+    *has_replaced = true;
+    int rc = parse_invalid(text, utf8_append_repaired, out, &splitter->is_too_large);
+    if (rc == 0 && *out != NULL && splitter->handler->keeps_earlier_names) {
+        json_t *earlier = NULL;
+        rc = parse_invalid(text, earlier_names_decode, &earlier, &splitter->is_too_large);
+        rc = rc != 0 ? rc : earlier_names_restore(*out, earlier);
+        json_decref(earlier);
+    }
+    return rc;
+}
+
+/* Reports the record that is being collected if it is not UTF-8. Its last character does not count:
+ * if that is incomplete, the file is only cut off. */
+static void check_encoding(const struct splitter *splitter)
+{
+    struct bytes text = buf_bytes(&splitter->record);
+    text.size = text.size > 0 ? utf8_fit(text, text.size - 1) : 0;
+    if (!bytes_is_utf8(text)) {
+        splitter->handler->on_invalid(splitter->handler->context, splitter->number + 1, text, NULL);
+    }
 }
 
 static void collect(struct splitter *splitter, const char *data, size_t size)
@@ -159,17 +124,20 @@ static int end_record(struct splitter *splitter, const char *syntax_problem)
     const struct records_handler *handler = splitter->handler;
     const struct bytes text = text_trim(text_skip_bom(buf_bytes(&splitter->record)));
     json_t *record = NULL;
-    const char *change = NULL;
+    bool has_replaced = false;
     int rc = buf_failed(&splitter->record) ? ERR_NOMEM : 0;
+    check_encoding(splitter);
     splitter->number++;
     if (rc == 0 && text.size > 0 && !splitter->is_too_large) {
-        rc = parse(text, &record, &splitter->is_too_large, &change);
+        rc = parse_record(splitter, text, &record, &has_replaced);
     }
     if (rc != 0) {
+        json_decref(record);
         return scratch_fail(SQLITE_NOMEM, splitter->error);
     }
     if (json_is_object(record)) {
-        rc = handler->on_record(handler->context, splitter->number, record, change);
+        rc = handler->on_record(handler->context, splitter->number, record,
+                                has_replaced ? WITH_REPLACEMENTS : NULL);
     } else if (splitter->is_too_large || text.size > 0) {
         rc = handler->on_record(handler->context, splitter->number, NULL,
                                 splitter->is_too_large ? "records over 16 MiB or 500,000 values"
@@ -265,6 +233,7 @@ static int end_file(struct splitter *splitter)
         return end_record(splitter, "the last line of a file that is cut off");
     }
     if (splitter->depth > 0) {
+        check_encoding(splitter); /* in Shift JIS, a character may end in a backslash */
         return export_fail(splitter->error, ERR_CORRUPT, "the file is cut off in record %llu",
                            (unsigned long long)splitter->number + 1);
     }
@@ -286,7 +255,7 @@ static int read_chunk(struct export_file *file, char *chunk, size_t *size,
 
 static int split_file(struct splitter *splitter, struct export_file *file, char *chunk)
 {
-    struct text_decoder decoder = {0};
+    struct text_decoder decoder = {.marks_invalid = true};
     struct buf text = {0};
     int rc = 0;
     for (size_t size = CHUNK_BYTES; rc == 0 && size == CHUNK_BYTES;) {
@@ -301,6 +270,8 @@ static int split_file(struct splitter *splitter, struct export_file *file, char 
         if (buf_failed(&text)) {
             rc = scratch_fail(SQLITE_NOMEM, splitter->error);
         } else if (problem != NULL) {
+            splitter->handler->on_invalid(splitter->handler->context, 1, (struct bytes){0},
+                                          problem);
             rc = export_fail(splitter->error, ERR_CORRUPT, "the file %s", problem);
         } else {
             rc = splitter->layout == RECORDS_LINES

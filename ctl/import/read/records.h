@@ -1,8 +1,7 @@
 /* Reads a JSON file of any size record by record, so that a bad record spoils only itself.
  *
- * The file is UTF-8, or UTF-16 with a byte order mark. A record that looks like Windows-1252 is
- * read as that. Other bytes that are not UTF-8, and halves of surrogate pairs, become U+FFFD. Raw
- * control characters in strings count as escaped ones. */
+ * The file is UTF-8, or UTF-16 with a byte order mark. Other bytes, and halves of surrogate pairs,
+ * become U+FFFD. Raw control characters in strings count as escaped ones. */
 #ifndef RAFTOGRAM_CTL_IMPORT_READ_RECORDS_H
 #define RAFTOGRAM_CTL_IMPORT_READ_RECORDS_H
 
@@ -23,8 +22,12 @@ struct records_handler {
     /* `number` is that of the element or the line, from 1. `record` is an object, or NULL with a
      * static phrase in `problem`. An object has a `problem` if its text was repaired. */
     int (*on_record)(void *context, uint64_t number, const json_t *record, const char *problem);
+    /* A record's `text` is not UTF-8, whether or not it is valid JSON. Or the whole file is
+     * unreadable, with a `problem` of text_decoder_feed(). */
+    void (*on_invalid)(void *context, uint64_t number, struct bytes text, const char *problem);
     int (*on_input)(void *context, size_t size_bytes);
     void *context;
+    bool keeps_earlier_names; /* see earlier_names.h */
 };
 
 /* The records before an error have been delivered.

@@ -96,6 +96,29 @@ static void test_chunk_boundaries_do_not_change_the_result(void **state)
     }
 }
 
+static void test_long_utf16_is_converted_whole(void **state)
+{
+    struct buf saved = {0};
+    struct buf text = {0};
+    buf_append_u16(&saved, 0xfeff);
+    for (size_t i = 0; i < 5000; i++) {
+        buf_append(&saved, "\xac\x20\x3d\xd8\0\xde", 6);
+        buf_append_text(&text, "€😀");
+    }
+    expect_text(buf_bytes(&saved), buf_text(&text));
+    buf_finish(&saved);
+    buf_finish(&text);
+}
+
+static void test_invalid_utf16_is_marked_on_request(void **state)
+{
+    struct text_decoder decoder = {.marks_invalid = true};
+    struct buf out = {0};
+    assert_null(text_decoder_feed(&decoder, SAVED("\xff\xfe\x3d\xd8x\0\x01\xdey\0z"), true, &out));
+    assert_string_equal(buf_text(&out), "\xffx\xffy\xff");
+    buf_finish(&out);
+}
+
 static void test_a_short_first_line_is_not_held_back(void **state)
 {
     struct text_decoder decoder = {0};
@@ -142,6 +165,8 @@ int main(void)
         cmocka_unit_test(test_line_ends_become_lf),
         cmocka_unit_test(test_byte_order_marks_are_dropped),
         cmocka_unit_test(test_utf16_is_converted),
+        cmocka_unit_test(test_long_utf16_is_converted_whole),
+        cmocka_unit_test(test_invalid_utf16_is_marked_on_request),
         cmocka_unit_test(test_chunk_boundaries_do_not_change_the_result),
         cmocka_unit_test(test_a_short_first_line_is_not_held_back),
         cmocka_unit_test(test_refusals_name_the_cause),

@@ -151,7 +151,7 @@ static void test_a_bad_record_spoils_only_itself(void **state)
     read_day("\xef\xbb\xbf[7,{'ts':'x','user':'U1','text':'a'},{'ts':'1.0','text':'a'},{'ts':oops},"
              "{'ts':'2.0','user':'U1','text':''},{'ts':'3.0','user':'U1','subtype':'channel_join'},"
              "{'ts':'4.0','user':'U1','text':'],\\\\\\' \\ud83d \\ud83d\\ude00 \xe9\nb'}]");
-    assert_has("  4.000000 ann: ],\\\" \uFFFD 😀 é\nb\n  8.000000 ann: kept\n"
+    assert_has("  4.000000 ann: ],\\\" \uFFFD 😀 \uFFFD\nb\n  8.000000 ann: kept\n"
                "skipped 1 records that are not JSON objects: ops/2024-01-01.json, record 1\n"
                "skipped 1 messages without a valid time: ops/2024-01-01.json, record 2\n"
                "skipped 1 messages without an author: ops/2024-01-01.json, record 3\n"
@@ -333,17 +333,41 @@ static void test_a_nul_is_replaced_and_reported(void **state)
     assert_has("altered 1 records with invalid characters");
 }
 
+static void test_files_that_are_not_utf8_are_listed(void **state)
+{
+    static const uint16_t half[] =
+        u"\ufeff[{\"ts\":\"3.0\",\"user\":\"U1\",\"text\":\"a\xd83dz\"}]";
+    exports_write(fixture.folder, "ops/2024-01-02.json", (struct bytes){half, sizeof(half) - 2});
+    exports_write(fixture.folder, "ops/2024-01-03.json",
+                  (struct bytes){half + 1, sizeof(half) - 4});
+    fixture_put("ops/2024-01-04.json", "[{'text':'\x95\x5c'}]"); /* Shift JIS */
+    read_day("[{'ts':'1.0','user':'U1','text':'é'},{'ts':'2.0','user':'U1','text':'Micha\xb3'},"
+             "{'not JSON':\xb3}]");
+    assert_has("invalid 2 in ops/2024-01-01.json, record 2: \":\"U1\",\"text\":\"Micha\\xb3\"\n");
+    assert_has("invalid 1 in ops/2024-01-02.json, record 1: ");
+    assert_has("invalid 1 in ops/2024-01-03.json, the whole file, which looks like UTF-16");
+    assert_has("invalid 1 in ops/2024-01-04.json, record 1: {\"text\":\"\\x95");
+    assert_has("ann: Micha\uFFFD\n");
+    assert_has("ann: a\uFFFDz\n");
+}
+
+static void test_a_cut_character_is_no_other_encoding(void **state)
+{
+    read_day("[{'ts':'1.0','user':'U1','text':'half \\ud83d'},{'text':'cut off \xf0\x9f");
+    assert_has("ann: half \uFFFD\n");
+    assert_lacks("invalid 1 in");
+}
+
 static void test_an_implausible_value_is_read_as_meant_and_reported(void **state)
 {
     read_day("[{'ts':'1600000000123','user':'U1','text':'Gr\xfc\xdf\x65 \x80'},"
              "{'ts':1600000001000002,'thread_ts':1600000000123,'user':'U1','text':'cut \xf0\x9f'},"
              "{'ts':'1600000002.0','thread_ts':'May 1','user':'U1','text':'c','files':{}},"
              "{'ts':'31600000000.0','user':'U1','text':'d'}]");
-    assert_has("  1600000000.123000 ann: Grüße €\n"
+    assert_has("  1600000000.123000 ann: Gr\uFFFD\uFFFDe \uFFFD\n"
                "  1600000001.000002 ^1600000000.123000 ann: cut \uFFFD\uFFFD\n");
     assert_has("ann: d\n"); /* exports_describe() checks that it has the last time */
-    assert_has("altered 1 records that are not UTF-8, and were read as Windows-1252");
-    assert_has("altered 1 records with invalid characters");
+    assert_has("altered 2 records with invalid characters");
     assert_has("altered 2 times in another unit");
     assert_has("altered 1 replies in no thread, because their thread_ts is invalid");
     assert_has("skipped 1 fields that are not lists");
@@ -376,6 +400,8 @@ int main(void)
         FIXTURE_TEST(test_links_from_the_address_bar_are_permalinks),
         FIXTURE_TEST(test_the_token_follows_a_redirect_only_within_its_domain),
         FIXTURE_TEST(test_a_nul_is_replaced_and_reported),
+        FIXTURE_TEST(test_files_that_are_not_utf8_are_listed),
+        FIXTURE_TEST(test_a_cut_character_is_no_other_encoding),
         FIXTURE_TEST(test_an_implausible_value_is_read_as_meant_and_reported),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
