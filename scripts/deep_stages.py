@@ -26,7 +26,7 @@ class Stage(NamedTuple):
 
 
 # All costs are seconds on 2 cores of an AMD EPYC with empty caches. Correct them from the table that a run prints.
-QUICK_SECONDS = 260  # ./do test after its build, which shows how much slower this machine is
+QUICK_SECONDS = 240  # ./do test after its build, which shows how much slower this machine is
 # What is installed or built for the first stage that needs it.
 SHARED_SECONDS = {"tools": 120, "clang": 20, "asan": 60, "release": 90, "predecessor": 30}
 PROGRAMS = "node/|frontends/|ctl/|proto/"
@@ -37,7 +37,7 @@ STAGES = [
     Stage("compat", 160, "tools predecessor", "tests/compat/|proto/|node/(driver|storage|store|chat|peer|backups?)/"),
     Stage("asan", 220, "clang asan", "tests/(unit|lib|fuzz|sim)/|node/|frontends/"),
     Stage("integration_asan", 140, "tools clang asan", "node/|frontends/"),
-    *(Stage(f"e2e:long --shard {n}/3", 180, "tools", "tests/e2e/|web/") for n in (1, 2, 3)),
+    *(Stage(f"e2e:long --shard {n}/3", 180, "tools", "tests/e2e/|web/|frontends/http/") for n in (1, 2, 3)),
     Stage("clients:long", 130, "tools", "tests/clients/|clients/|examples/|proto/|web/raftogram"),
     Stage("tsan", 150, "clang", "node/(base|net|tls|h2|rpc|peer|fetch|search|dispatch)/|frontends/"),
     Stage("package", 150, "tools release", "tests/(archive|packages|release|source_archive)|debian/|release/|cmake/"),

@@ -1,4 +1,5 @@
 // Two clusters under different path prefixes of one origin, with the same username and channel in both.
+// Long: it takes over 10 s of CPU time, and prefix.test.mjs is its quick test.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { until } from '../../integration/lib/cluster.mjs';
