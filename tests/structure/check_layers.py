@@ -107,8 +107,8 @@ SINGLE_METHODS_MAX = 8  # that dispatch names; all else about a method stands in
 # These modules know a kind of command only by its row, apart from sends, and build no key of a record.
 GENERIC_MODULES = ("driver", "dispatch", "daemon")
 SENDS = {"COMMAND_SEND_MESSAGE", "COMMAND_SEND_MESSAGES"}
-# They rewrite commands for the released formats that older members understand.
-REWRITES = {"node/driver/requests/leavers.c", "node/driver/requests/senders.c"}
+# It adds an option that the previous release's followers leave to the leader.
+REWRITES = {"node/driver/requests/leavers.c"}
 
 # What a command states about its sender, and the permissions that open private channels. channel_check() decides by
 # them, and other code asks it (docs/design/permissions.md).

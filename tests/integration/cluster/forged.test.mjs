@@ -8,6 +8,7 @@ import http2 from 'node:http2';
 import { after, before, describe, test } from 'node:test';
 import grpc from '@grpc/grpc-js';
 import loader from '@grpc/proto-loader';
+import { xxh3 } from '@node-rs/xxhash';
 import { join } from 'node:path';
 import { Cluster, delay, until } from '../lib/cluster.mjs';
 import { prefix } from '../lib/frames.mjs';
@@ -19,6 +20,15 @@ const MiB = 1 << 20;
 const { Consensus } = grpc.loadPackageDefinition(loader.loadSync('phalanx/consensus.proto', {
   includeDirs: [join(ROOT, 'proto')], keepCase: true, longs: String, enums: String, defaults: true,
 })).phalanx;
+
+// Serializes a batch with its checksum, as the last field.
+function seal(batch) {
+  const CHECKSUM_TAG = (12 << 3) | 1;
+  const head = Buffer.concat([Consensus.service.Stream.requestSerialize({ ...batch, checksum: undefined }), Buffer.of(CHECKSUM_TAG)]);
+  const checksum = Buffer.alloc(8);
+  checksum.writeBigUInt64LE([head, checksum, Buffer.alloc(0)].reduce((sum, part) => xxh3.xxh64(part, sum), 0n));
+  return Buffer.concat([head, checksum]);
+}
 
 // Listens where a dead node did, and hears what the others say there.
 class Ear {
@@ -40,10 +50,11 @@ class Ear {
 
 // One stream to `node` that begins with `header`; ends as the node ends it.
 class Forgery {
-  constructor(node) {
+  constructor(node, serialize = seal) {
+    const { path, responseDeserialize } = Consensus.service.Stream;
     this.stub = new Consensus(node.raft, grpc.credentials.createInsecure());
     this.ended = new Promise((done) => {
-      this.stream = this.stub.Stream((error, answer) => done({ error, answer }));
+      this.stream = this.stub.makeClientStreamRequest(path, serialize, responseDeserialize, (error, answer) => done({ error, answer }));
       this.stream.on('metadata', () => { this.isGreeted = true; });
       this.stream.on('error', () => {});
     });
@@ -85,9 +96,9 @@ describe('a forger on the Raft port', () => {
   });
   after(async () => { await cluster?.destroy(); });
 
-  // What the dead node would say to `node`, without the checksum that an older version does not know.
+  // What the dead node would say to `node`.
   const headerTo = (node, extra = {}) => ({
-    ...hello, checksum: '0', from_node_id: dead.id, to_node_id: node.id, incarnation: '4711', process: '4712', stream_id: '1', messages: [], ...extra,
+    ...hello, from_node_id: dead.id, to_node_id: node.id, incarnation: '4711', process: '4712', stream_id: '1', messages: [], ...extra,
   });
 
   const state = async () => Promise.all(nodes.map(async (node) => {
@@ -120,6 +131,21 @@ describe('a forger on the Raft port', () => {
     }
     assert.deepEqual(await state(), before);
     for (const node of nodes) assert.equal((await cluster.status(node)).lastIndex, lastIndex);
+  });
+
+  test('a release before 0.3.0 is told how to upgrade, and a batch without a checksum is refused', async () => {
+    const unsealed = (batch) => Consensus.service.Stream.requestSerialize({ ...batch, checksum: undefined });
+    const refusalOf = async (node, extra, serialize) => {
+      const forgery = new Forgery(node, serialize).send(headerTo(node, extra));
+      const { error } = await forgery.ended;
+      assert.ok(!forgery.isGreeted);
+      await forgery.close();
+      return error.details;
+    };
+    assert.match(await refusalOf(nodes[0], { command_format: 11 }), /stop all nodes/);
+    assert.match(await refusalOf(nodes[1], { command_format: 0 }, unsealed), /stop all nodes/);
+    for (const node of nodes) assert.match((await node.process.event('peer_too_old', { peer: dead.id })).reason, /stop all nodes/);
+    assert.match(await refusalOf(nodes[0], {}, unsealed), /checksum/);
   });
 
   const terms = [2n ** 62n, 2n ** 62n - 1n, 2n ** 62n + 1n, 2n ** 48n, 2n ** 40n, 2n ** 63n, 2n ** 64n - 1n].map(String);
@@ -182,7 +208,7 @@ describe('a forger on the Raft port', () => {
     const [node] = nodes;
     const residentBytes = () => Number(/RssAnon:\s+(\d+)/.exec(readFileSync(`/proc/${node.process.child.pid}/status`, 'utf8'))[1]) * 1024;
     const atFirst = residentBytes();
-    const greeting = frame(Consensus.service.Stream.requestSerialize(headerTo(node)));
+    const greeting = frame(seal(headerTo(node)));
     const half = Buffer.concat([prefix(16 * MiB), Buffer.alloc(15 * MiB)]);
     const streams = [];
     for (let i = 0; i < 20; i += 1) {

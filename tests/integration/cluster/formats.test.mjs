@@ -1,8 +1,7 @@
-// What brings a command format into use, and cluster.max_format. tests/compat/formats.test.mjs has the earlier releases.
+// What brings a command format into use, and cluster.max_format. tests/compat/ has the earlier releases.
 import assert from 'node:assert/strict';
 import { rmSync } from 'node:fs';
 import { test } from 'node:test';
-import { Team, outcomeOf } from '../lib/accounts.mjs';
 import { Cluster, runDaemon, until } from '../lib/cluster.mjs';
 import { ctl } from '../lib/ctl.mjs';
 
@@ -42,10 +41,10 @@ test('a new cluster uses the newest format before any write, and a node with a l
   for (const channelId of ['a', 'b', 'c']) await cluster.client(leader).createChannel({ channelId });
   for (const node of cluster.nodes) await run(node, 'compact');
   const [emptied] = cluster.followersOf(leader);
-  await restart(cluster, emptied, { maxFormat: 11, isEmptied: true });
+  await restart(cluster, emptied, { maxFormat: 12, isEmptied: true });
   await emptied.process.event('snapshot_installed');
   await leadAndWrite(cluster, emptied);
-  await restart(cluster, emptied, { maxFormat: 11 });
+  await restart(cluster, emptied, { maxFormat: 12 });
   await emptied.process.event('max_format_exceeded', { format: supportedFormat });
 });
 
@@ -53,7 +52,7 @@ test('one voter with max_format holds the cluster back under any leader, until t
   const cluster = await Cluster.create();
   t.after(() => cluster.destroy());
   const [limited, other, emptied] = cluster.nodes;
-  cluster.limitFormat(limited, 11);
+  cluster.limitFormat(limited, 12);
   cluster.startAll();
   for (const leader of [limited, other]) {
     await leadAndWrite(cluster, leader);
@@ -63,7 +62,7 @@ test('one voter with max_format holds the cluster back under any leader, until t
       new RegExp(`${limited.id} is not known.*max_format`),
     );
   }
-  assert.match((await run(other, 'upgrade status')).stdout, new RegExp(`^${limited.id} .* 11 \\(max_format\\) `, 'm'));
+  assert.match((await run(other, 'upgrade status')).stdout, new RegExp(`^${limited.id} .* 12 \\(max_format\\) `, 'm'));
   assert.match(
     (await run(other, 'upgrade finalize -dry-run', 1)).stderr,
     new RegExp(`${limited.id} has cluster.max_format`),
@@ -78,55 +77,18 @@ test('one voter with max_format holds the cluster back under any leader, until t
   await run(limited, `member replace ${other.id} ${added.id}=${added.raft},${added.grpc}`);
   for (const node of [limited, added]) {
     await leadAndWrite(cluster, node);
-    assert.ok((await upgradeOf(cluster, node)).usedFormat < 11);
+    assert.equal((await upgradeOf(cluster, node)).usedFormat, 12);
   }
   await run(limited, 'upgrade finalize');
-  for (const node of cluster.running) await node.process.event('data_dir_fenced', { format: 12 });
+  for (const node of cluster.running) await node.process.event('data_dir_fenced', { format: 13 });
 });
 
-test('refused calls of new methods keep the rollback, on the leader and through a follower', async (t) => {
-  const auth = '    keeper: {channels: {"*": [read, send, create]}, conversations: [create]}';
-  const team = await Team.create({ auth, maxFormat: 10 });
-  t.after(() => team.destroy());
-  await team.start();
-  const [ann, kim] = [await team.join('ann', ['keeper']), await team.join('kim', ['keeper'])];
-  await team.call(kim, 'CreateChannel', { channelId: 'b' });
-  await team.call(ann, 'SendMessage', { channelId: 'b', payload: Buffer.from('not by the creator') });
-  const { cluster } = team;
-  await cluster.liftMaxFormat();
-  const leader = await cluster.leader();
-  const refused = [
-    [ann, 'TrashChannel', { channelId: 'b' }],
-    [kim, 'TrashChannel', { channelId: 'b' }],
-    [kim, 'TrashChannel', { channelId: 'absent' }],
-    [kim, 'RestoreChannel', { channelId: 'absent' }],
-    [ann, 'MakeChannelPrivate', { channelId: 'b' }],
-    [kim, 'AddChannelMembers', { channelId: 'b', userIds: ['nobody'] }],
-    [team.root, 'SetGroup', { groupId: 'ann', memberIds: ['kim'] }],
-    [team.root, 'SetGuest', { userId: 'nobody', isGuest: true }],
-  ];
-  const outcomesAt = async (node) => {
-    const outcomes = [];
-    for (const [caller, method, request] of refused)
-      outcomes.push(await outcomeOf(team.grpc(node, caller, method, request, { isSteady: true })));
-    return outcomes;
-  };
-  const before = await outcomesAt(leader);
-  assert.deepEqual(await outcomesAt(cluster.followersOf(leader)[0]), before);
-  for (const node of cluster.nodes) assert.equal((await upgradeOf(cluster, node)).rollbackRelease, '85894dbe');
-
-  await team.call(kim, 'AddChannelMembers', { channelId: 'b', userIds: ['root'] });
-  assert.equal((await upgradeOf(cluster, leader)).rollbackRelease, '0.2.0');
-  assert.deepEqual(await outcomesAt(leader), before, 'apply refuses them alike');
-  assert.ok(!before.includes('OK'), `${before}`);
-});
-
-test('a max_format that would change the protocol between nodes is refused', async (t) => {
+test('a max_format below 12 is refused', async (t) => {
   const cluster = await Cluster.create({ size: 1 });
   t.after(() => cluster.destroy());
   const check = await runDaemon(['-config', cluster.nodes[0].configPath, '-check-config'], {
-    env: { RAFTOGRAM_CLUSTER__MAX_FORMAT: '9' },
+    env: { RAFTOGRAM_CLUSTER__MAX_FORMAT: '11' },
   });
   assert.equal(check.code, 2);
-  assert.match(check.stderr, /max_format.*at least 10/i);
+  assert.match(check.stderr, /max_format.*at least 12/i);
 });

@@ -1,6 +1,6 @@
 // Read replicas: they serve clients, and count for nothing until they are promoted.
 import assert from 'node:assert/strict';
-import { readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import { Cluster, runDaemon, until } from '../lib/cluster.mjs';
@@ -67,7 +67,7 @@ describe('two replicas beside one voter', () => {
     subscription.cancel();
   });
 
-  test('they are shown as replicas, and fence older releases out', async () => {
+  test('they are shown as replicas', async () => {
     assert.match((await member(['list'])).stdout, /node1 +VOTER .*\nnode2 +REPLICA .*\nnode3 +REPLICA /);
     const client = cluster.client(first);
     assert.equal((await client.status()).isReplica, true);
@@ -76,7 +76,6 @@ describe('two replicas beside one voter', () => {
       nodes.map((node) => node.isReplica),
       [false, true, true],
     );
-    for (const node of cluster.nodes) assert.match(readFileSync(join(node.dataDir, 'identity'), 'latin1'), /^.* 1\d\n/);
   });
 
   test('the last voter stays one, and does not hand over to a replica', async () => {

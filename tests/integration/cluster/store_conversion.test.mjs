@@ -61,7 +61,7 @@ async function assertServesAll() {
 }
 
 before(async () => {
-  cluster = await Cluster.start({ size: 1, maxFormat: 10 }); // so that its log has no newer command
+  cluster = await Cluster.start({ size: 1, maxFormat: 12 });
   [node] = cluster.nodes;
   // A backup flushes the first log entries, and so the membership, to the store.
   execFileSync(join(BUILD, 'raftogramctl'), ['backup', 'save', join(cluster.dir, 'backup'), '-addr', node.grpc]);
@@ -90,7 +90,7 @@ test('a store at 80 % of limits.store_size is converted, with progress lines', a
     [...new Set(events(node.process.stderr))],
     ['store_conversion_started', 'store_conversion_progress', 'store_conversion_finished'],
   );
-  assert.match(readFileSync(join(node.dataDir, 'identity'), 'utf8'), /^raftogram data_dir 2\n/);
+  assert.match(readFileSync(join(node.dataDir, 'identity'), 'utf8'), /^raftogram data_dir 12\n/);
   assert.deepEqual(readdirSync(join(node.dataDir, 'store')).sort(), ['data.mdb', 'lock.mdb']);
 });
 

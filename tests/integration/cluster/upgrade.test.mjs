@@ -1,4 +1,4 @@
-// The version and the commit, and raftogramctl upgrade. tests/compat/upgrade.test.mjs has the earlier releases.
+// The version and the commit, and raftogramctl upgrade. tests/compat/ has the earlier releases.
 import assert from 'node:assert/strict';
 import { execFileSync, spawnSync } from 'node:child_process';
 import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -25,7 +25,7 @@ async function startCluster(t, options) {
 }
 
 async function startUpgraded(t, options) {
-  const cluster = await startCluster(t, { ...options, maxFormat: 10 });
+  const cluster = await startCluster(t, { ...options, maxFormat: 12 });
   await cluster.liftMaxFormat();
   return cluster;
 }
@@ -83,21 +83,36 @@ test(
   },
 );
 
-test('upgrade status follows the formats in use, and shows a node that is down as it was last seen', async (t) => {
+test('status and a metric say that an upgrade is unfinished, from the last member until finalizing', async (t) => {
+  const cluster = await startCluster(t, { maxFormat: 12 });
+  const awaitUnfinished = async (isUnfinished) => {
+    for (const node of cluster.nodes) {
+      await until(`${node.id} to report it`, async () => {
+        const metrics = await (await fetch(`http://${node.http}/metrics`)).text();
+        return metrics.includes(`\nraftogram_upgrade_unfinished ${Number(isUnfinished)}\n`);
+      });
+      assert.equal((await cluster.client(node).status()).upgrade.isUnfinished, isUnfinished);
+    }
+    assert.equal((await run(cluster.nodes[0], 'status')).stdout.includes('upgrade is UNFINISHED'), isUnfinished);
+  };
+  await awaitUnfinished(false);
+  await cluster.liftMaxFormat();
+  await awaitUnfinished(true);
+  await run(cluster.nodes[0], 'upgrade finalize');
+  await awaitUnfinished(false);
+});
+
+test('upgrade status has the rollback, and shows a node that is down as it was last seen', async (t) => {
   const cluster = await startUpgraded(t);
   const leader = await cluster.leader();
   await run(leader, 'create a');
   await run(leader, 'send a hello');
   const fresh = await statusAt(leader);
-  assert.deepEqual([fresh.rollback, fresh.rollbackRelease], ['open', '71b341c']);
+  assert.deepEqual([fresh.rollback, fresh.rollbackRelease], ['open', '0.3.0']);
   assert.deepEqual(
     fresh.nodes.map(({ nodeId, version, commit, supportedFormat }) => [nodeId, version, commit, supportedFormat]),
     cluster.nodes.map(({ id }) => [id, VERSION, COMMIT, FORMAT]),
   );
-
-  // 9ad814d8 has topics, but refuses a data_dir with a fence.
-  await run(leader, 'channel topic a news');
-  assert.equal((await awaitStatus(leader, '85894dbe')).nodes[leader.index].usedFormat, 6);
 
   const [down] = cluster.followersOf(leader);
   await cluster.kill(down.index);
@@ -109,7 +124,7 @@ test('upgrade status follows the formats in use, and shows a node that is down a
   );
   const { stdout, stderr } = await run(leader, 'upgrade status', 3);
   assert.match(stdout, new RegExp(`^${down.id} +unreachable +- +${FORMAT} .*\\(last seen\\) +- +-$`, 'm'));
-  assert.match(stdout, /^rollback is open, as far back as 85894dbe, for the nodes that respond$/m);
+  assert.match(stdout, /^rollback is open, as far back as 0\.3\.0, for the nodes that respond$/m);
   assert.match(stderr, new RegExp(`${down.id} did not respond`));
   assert.equal((await run(down, 'upgrade status', 3)).stdout, '');
 });
@@ -118,7 +133,7 @@ test('upgrade finalize says what it ends, closes the rollback on every node, and
   const cluster = await startUpgraded(t);
   const leader = await cluster.leader();
   const [follower, down] = cluster.followersOf(leader);
-  const ending = /^finalizing ends the rollback as far back as 71b341c: /;
+  const ending = /^finalizing ends the rollback as far back as 0\.3\.0: /;
   assert.match((await run(follower, 'upgrade finalize -dry-run')).stderr, ending);
   assert.equal((await statusAt(leader)).rollback, 'open');
   const client = cluster.client(follower);

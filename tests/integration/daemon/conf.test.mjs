@@ -192,6 +192,15 @@ test('an alert fires for as long as a node rejects its files', has('promtool'), 
     exp_samples: [{ labels: '{alertname="RaftogramReloadFailed",job="broken"}', value: 1 }] }] });
 });
 
+test('one alert fires for an upgrade that stays unfinished', has('promtool'), () => {
+  testAlerts({
+    'raftogram_upgrade_unfinished{job="left",instance="a"}': '1x70',
+    'raftogram_upgrade_unfinished{job="left",instance="b"}': '1x70',
+    'raftogram_upgrade_unfinished{job="recent",instance="a"}': '0x50 1x20',
+  }, { promql_expr_test: [{ expr: 'sum by (alertname, job) (ALERTS{alertstate="firing"})', eval_time: '70m',
+    exp_samples: [{ labels: '{alertname="RaftogramUpgradeUnfinished",job="left"}', value: 1 }] }] });
+});
+
 test('an alert fires for a job that keeps failing, but not for a single failure', has('promtool'), () => {
   testAlerts({
     'raftogram_job_failures_total{name="retention"}': '0+12x30',

@@ -1,4 +1,4 @@
-// A cluster that was bootstrapped with format 11 as its newest fences itself under load, and then keeps client ids in tables.
+// Client ids that the store keeps in tables.
 import assert from 'node:assert/strict';
 import { rmSync } from 'node:fs';
 import { test } from 'node:test';
@@ -14,8 +14,8 @@ function sendBatch(client, batch) {
   return client.sendAll(messages);
 }
 
-test('ids from before and after the fence are known after a restart and a snapshot', async (t) => {
-  const cluster = await Cluster.create({ extra: 'raft: {trailing_logs: 1}', maxFormat: 11 });
+test('ids of several commits are known after a restart and a snapshot', async (t) => {
+  const cluster = await Cluster.create({ extra: 'raft: {trailing_logs: 1}' });
   t.after(() => cluster.destroy());
   cluster.startAll();
   const client = cluster.client(await cluster.leader());
@@ -23,12 +23,6 @@ test('ids from before and after the fence are known after a restart and a snapsh
   for (let batch = 0; batch < BATCHES; batch++) {
     await sendBatch(client, batch);
     if (batch === 1 || batch >= 10) await compact(client); // a commit, and so a table
-    if (batch === 1)
-      assert.deepEqual(
-        cluster.nodes.flatMap((node) => node.process.events('data_dir_fenced')),
-        [],
-      );
-    if (batch === 9) for (const node of cluster.nodes) await node.process.event('data_dir_fenced', { format: 11 });
   }
 
   for (const node of cluster.nodes) await compact(cluster.client(node));
