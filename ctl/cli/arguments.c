@@ -6,6 +6,7 @@
 #include "base/array.h"
 #include "base/check.h"
 #include "base/clock.h"
+#include "base/decimal.h"
 #include "base/duration.h"
 #include "base/home.h"
 #include "base/size.h"
@@ -46,27 +47,6 @@ static int usage_error(const struct arguments *arguments, const char *text, cons
 
 /* ---- values ---- */
 
-/* Reads a number of decimal digits only, at most `max`. */
-static bool read_number(const char *text, uint64_t max, uint64_t *out)
-{
-    uint64_t value = 0;
-    if (*text == '\0') {
-        return false;
-    }
-    for (; *text != '\0'; text++) {
-        if (*text < '0' || *text > '9') {
-            return false;
-        }
-        uint64_t digit = (uint64_t)(*text - '0');
-        if (value > (max - digit) / 10) {
-            return false;
-        }
-        value = value * 10 + digit;
-    }
-    *out = value;
-    return true;
-}
-
 /* Reads a duration of 1 to `max` ms. */
 static bool read_duration_ms(const char *text, uint64_t max, uint64_t *out)
 {
@@ -102,7 +82,7 @@ static int read_count(struct arguments *arguments, const char *value, const char
                       uint32_t *out)
 {
     uint64_t count;
-    if (!read_number(value, UINT32_MAX, &count) || count == 0) {
+    if (!decimal_parse(bytes_of_text(value), UINT32_MAX, &count) || count == 0) {
         return usage_error(arguments, error, value);
     }
     *out = (uint32_t)count;
@@ -111,7 +91,7 @@ static int read_count(struct arguments *arguments, const char *value, const char
 
 int arguments_read_sequence(const struct arguments *arguments, const char *text, uint64_t *out)
 {
-    if (!read_number(text, INT64_MAX, out) || *out == 0) {
+    if (!decimal_parse(bytes_of_text(text), INT64_MAX, out) || *out == 0) {
         return usage_error(arguments, "a message is named by its sequence, from 1, not by ", text);
     }
     return 0;
@@ -180,7 +160,7 @@ static int take_option(struct arguments *arguments, enum flag_id id, const char 
                    : usage_error(arguments,
                                  "-ttl is like 15m, 1h30m or 7d (366 days at most), not ", value);
     case FLAG_MAX_MESSAGES:
-        return read_number(value, UINT64_MAX, &arguments->max_messages)
+        return decimal_parse(bytes_of_text(value), UINT64_MAX, &arguments->max_messages)
                    ? 0
                    : usage_error(arguments, "-max-messages is a number, not ", value);
     case FLAG_MAX_BYTES:
@@ -202,7 +182,7 @@ static int take_option(struct arguments *arguments, enum flag_id id, const char 
                    ? 0
                    : usage_error(arguments, "-expire-newest is true or false, not ", value);
     case FLAG_AFTER:
-        return read_number(value, UINT64_MAX, &arguments->after)
+        return decimal_parse(bytes_of_text(value), UINT64_MAX, &arguments->after)
                    ? 0
                    : usage_error(arguments, "-after is a sequence number, not ", value);
     case FLAG_THREAD:

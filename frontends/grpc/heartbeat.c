@@ -3,6 +3,7 @@
 
 #include "base/clock.h"
 #include "base/container.h"
+#include "base/decimal.h"
 
 #define HEARTBEAT_KEY "raftogram-heartbeat-ms"
 
@@ -25,15 +26,8 @@ static void on_timer(struct net_timer *timer)
 /* Returns 0 unless `text` is a number within the limits. */
 static uint64_t parse_interval_ms(struct bytes text)
 {
-    const uint8_t *digits = text.data;
-    uint64_t value = 0;
-    for (size_t i = 0; i < text.size; i++) {
-        if (digits[i] < '0' || digits[i] > '9' || value > HEARTBEAT_MS_MAX) {
-            return 0;
-        }
-        value = value * 10 + (uint64_t)(digits[i] - '0');
-    }
-    return value >= HEARTBEAT_MS_MIN && value <= HEARTBEAT_MS_MAX ? value : 0;
+    uint64_t value;
+    return decimal_parse(text, HEARTBEAT_MS_MAX, &value) && value >= HEARTBEAT_MS_MIN ? value : 0;
 }
 
 bool heartbeat_init(struct heartbeat *heartbeat, struct call *call, struct dispatch_status *status)

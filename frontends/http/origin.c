@@ -1,6 +1,7 @@
 /* Checks Host and Origin of a request against the configuration. */
 #include "origin.h"
 
+#include "base/decimal.h"
 #include "base/loopback.h"
 
 #include <arpa/inet.h>
@@ -29,19 +30,15 @@ static bool is_host(struct bytes host)
 
 static bool read_port(struct bytes text, uint16_t *out)
 {
-    const char *data = text.data;
-    unsigned long port = 0;
+    uint64_t port = 0;
     if (text.size == 0 || text.size > PORT_DIGITS_MAX) {
         return text.size == 0; /* "host:" is allowed: RFC 3986, 3.2.3 */
     }
-    for (size_t i = 0; i < text.size; i++) {
-        if (!isdigit((unsigned char)data[i])) {
-            return false;
-        }
-        port = port * 10 + (unsigned long)(data[i] - '0');
+    if (!decimal_parse(text, UINT16_MAX, &port)) {
+        return false;
     }
     *out = (uint16_t)port;
-    return port > 0 && port <= UINT16_MAX;
+    return port > 0;
 }
 
 static bool is_bracketed(struct bytes host)

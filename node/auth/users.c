@@ -2,6 +2,7 @@
  * are skipped, and so is white space around a field or a role. */
 #include "auth/auth_internal.h"
 #include "auth/secret_file.h"
+#include "base/decimal.h"
 #include "base/sha256.h"
 #include "base/text_file.h"
 #include "base/unconst.h"
@@ -29,15 +30,14 @@ static bool read_number(const char **at, const char *name, char end, uint32_t mi
     if (strncmp(*at, name, size) != 0) {
         return false;
     }
-    uint32_t value = 0;
-    const char *digit = *at + size;
-    for (; *digit >= '0' && *digit <= '9' && value <= max; digit++) {
-        value = value * 10 + (uint32_t)(*digit - '0');
-    }
-    if (digit == *at + size || *digit != end || value < min || value > max) {
+    const char *digits = *at + size;
+    const size_t count = strspn(digits, "0123456789");
+    uint64_t value;
+    if (digits[count] != end || !decimal_parse((struct bytes){digits, count}, max, &value) ||
+        value < min) {
         return false;
     }
-    *at = digit + 1;
+    *at = digits + count + 1;
     return true;
 }
 

@@ -1,13 +1,12 @@
 /* Splits addresses into host and port, and says what is wrong with them. */
 #include "base/address.h"
 
+#include "base/decimal.h"
 #include "base/errors.h"
 
 #include <arpa/inet.h>
 #include <netinet/in.h>
 #include <string.h>
-
-enum { PORT_DIGITS_MAX = 5 };
 
 static const char no_port[] = "has no port; write host:port, such as 127.0.0.1:7000 or [::1]:7000";
 
@@ -24,17 +23,8 @@ static const char *read_port(const char *text, uint16_t *port)
     if (digits == 0) {
         return no_port;
     }
-    if (digits > PORT_DIGITS_MAX || text[0] == '0') {
-        return bad_port;
-    }
-    uint32_t value = 0;
-    for (; *text != '\0'; text++) {
-        if (!is_digit(*text)) {
-            return bad_port;
-        }
-        value = value * 10 + (uint32_t)(*text - '0');
-    }
-    if (value > UINT16_MAX) {
+    uint64_t value;
+    if (text[0] == '0' || !decimal_parse((struct bytes){text, digits}, UINT16_MAX, &value)) {
         return bad_port;
     }
     *port = (uint16_t)value;

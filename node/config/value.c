@@ -2,6 +2,7 @@
 #include "config/value.h"
 
 #include "base/clock.h"
+#include "base/decimal.h"
 #include "base/errors.h"
 #include "base/size.h"
 
@@ -38,16 +39,8 @@ static const char *read_digits(const char *text, uint64_t *out)
     if (!is_digit(text[0]) || (text[0] == '0' && is_digit(text[1]))) {
         return NULL;
     }
-    uint64_t value = 0;
-    for (; is_digit(*text); text++) {
-        uint64_t digit = (uint64_t)(*text - '0');
-        if (value > (UINT64_MAX - digit) / 10) {
-            return NULL;
-        }
-        value = value * 10 + digit;
-    }
-    *out = value;
-    return text;
+    const struct bytes digits = {text, strspn(text, "0123456789")};
+    return decimal_parse(digits, UINT64_MAX, out) ? text + digits.size : NULL;
 }
 
 int config_read_count(const char *text, uint64_t *out)

@@ -2,6 +2,7 @@
 #include "h2/h2_internal.h"
 
 #include "base/clock.h"
+#include "base/decimal.h"
 #include "base/percent.h"
 
 #include <stdlib.h>
@@ -37,12 +38,9 @@ bool h2_parse_timeout(struct bytes text, uint64_t *out_ns)
     if (text.size < 2 || text.size > TIMEOUT_DIGITS_MAX + 1) {
         return false;
     }
-    uint64_t value = 0;
-    for (size_t i = 0; i + 1 < text.size; i++) {
-        if (at[i] < '0' || at[i] > '9') {
-            return false;
-        }
-        value = value * 10 + (uint64_t)(at[i] - '0');
+    uint64_t value;
+    if (!decimal_parse((struct bytes){at, text.size - 1}, UINT64_MAX, &value)) {
+        return false;
     }
     switch (at[text.size - 1]) {
     case 'H':

@@ -2,6 +2,7 @@
 #include "http_head.h"
 
 #include "base/ascii.h"
+#include "base/decimal.h"
 #include "base/percent.h"
 
 #include <ctype.h>
@@ -272,14 +273,8 @@ struct seen {
 
 static void read_length(struct bytes value, struct http_head *out)
 {
-    const char *data = value.data;
     uint64_t size = 0;
-    bool is_number = value.size > 0;
-    for (size_t i = 0; i < value.size && is_number; i++) {
-        is_number = isdigit((unsigned char)data[i]) != 0 && size <= LENGTH_MAX / 10;
-        size = size * 10 + (uint64_t)(data[i] - '0');
-    }
-    if (!is_number) {
+    if (!decimal_parse(value, LENGTH_MAX, &size)) {
         http_head_refuse(out, 400, "content-length is to be one number");
     } else if (out->has_length) {
         http_head_refuse(out, 400, "more than one content-length");

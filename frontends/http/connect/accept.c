@@ -1,6 +1,8 @@
 /* Reads from the head of a request which call it is, and refuses what is none. */
 #include "connect.h"
 
+#include "base/decimal.h"
+
 #include <ctype.h>
 #include <stdio.h>
 #include <string.h>
@@ -165,13 +167,9 @@ static bool accept_encoding(const struct request *request, struct connect_reques
 
 static bool accept_timeout(struct bytes value, struct connect_request *out, struct answer *answer)
 {
-    const char *digits = value.data;
     uint64_t timeout_ms = 0;
-    bool is_number = value.size > 0 && value.size <= TIMEOUT_DIGITS_MAX;
-    for (size_t i = 0; i < value.size && is_number; i++) {
-        is_number = isdigit((unsigned char)digits[i]) != 0;
-        timeout_ms = timeout_ms * 10 + (uint64_t)(digits[i] - '0');
-    }
+    const bool is_number =
+        value.size <= TIMEOUT_DIGITS_MAX && decimal_parse(value, UINT64_MAX, &timeout_ms);
     if (value.data != NULL && !is_number) {
         connect_refuse(400, DISPATCH_INVALID_ARGUMENT,
                        "Connect-Timeout-Ms is to be a number of at most 10 digits", answer);

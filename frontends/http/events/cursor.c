@@ -1,6 +1,7 @@
 /* Reads and writes the cursors of event streams. */
 #include "cursor.h"
 
+#include "base/decimal.h"
 #include "base/errors.h"
 #include "base/percent.h"
 #include "http1/http_head.h"
@@ -16,21 +17,6 @@ static int refuse(const char *text, const char **fault)
 {
     *fault = text;
     return ERR_INVALID;
-}
-
-static bool read_sequence(struct bytes text, uint64_t *out)
-{
-    const char *digits = text.data;
-    uint64_t value = 0;
-    for (size_t i = 0; i < text.size; i++) {
-        uint64_t digit = (uint64_t)(digits[i] - '0');
-        if (!isdigit((unsigned char)digits[i]) || value > (UINT64_MAX - digit) / 10) {
-            return false;
-        }
-        value = value * 10 + digit;
-    }
-    *out = value;
-    return text.size > 0;
 }
 
 /* Takes the text up to the next separator. */
@@ -112,7 +98,7 @@ int cursor_parse(struct bytes query, struct cursor *out, const char **fault)
             if (!may_have_after) {
                 return refuse("after: must follow its channel, once", fault);
             }
-            if (!read_sequence(value, &out->channels[out->count - 1].sequence)) {
+            if (!decimal_parse(value, UINT64_MAX, &out->channels[out->count - 1].sequence)) {
                 return refuse("after: not a sequence", fault);
             }
             may_have_after = false;
@@ -133,7 +119,7 @@ static int resume_channel(struct cursor *cursor, struct bytes part, const char *
     struct bytes name = take_part(&part, '=');
     uint64_t sequence;
     struct buf id = {0};
-    bool is_valid = read_sequence(part, &sequence) && http_decode(name, &id);
+    bool is_valid = decimal_parse(part, UINT64_MAX, &sequence) && http_decode(name, &id);
     struct cursor_channel *channel =
         is_valid && !buf_failed(&id) ? find(cursor, buf_text(&id)) : NULL;
     bool has_failed = buf_failed(&id);

@@ -5,6 +5,7 @@
 #include "auth/web_push.h"
 #include "base/cluster_time.h"
 #include "base/errors.h"
+#include "base/hex.h"
 #include "dispatch/handler.h"
 #include "services/push/push_content.h"
 #include "json/json.h"
@@ -67,11 +68,9 @@ static int write_topic(const struct push_attempt *attempt, struct push_request *
     buf_printf(&text, "topic of %s", attempt->choice->channel.id);
     int rc = hmac_sha256(attempt->subscription->auth, buf_bytes(&text), digest);
     if (rc == 0 && !buf_failed(&text)) {
-        buf_reset(&text);
-        for (size_t i = 0; i < TOPIC_BYTES; i++) {
-            buf_printf(&text, "%02x", digest[i]);
-        }
-        snprintf(out->topic, sizeof(out->topic), "Topic: %s", buf_text(&text));
+        char topic[2 * TOPIC_BYTES + 1];
+        hex_write(digest, TOPIC_BYTES, topic);
+        snprintf(out->topic, sizeof(out->topic), "Topic: %s", topic);
     }
     rc = buf_failed(&text) ? ERR_NOMEM : rc;
     buf_finish(&text);
