@@ -50,6 +50,11 @@ target_include_directories(raftogram-sim PRIVATE ${CMAKE_CURRENT_SOURCE_DIR}
 target_compile_options(raftogram-sim PRIVATE -include ${CMAKE_CURRENT_SOURCE_DIR}/node_sim_bounds.h)
 target_link_libraries(raftogram-sim PRIVATE raftogram_blocks raftogram_proto
                       PkgConfig::XXHASH PkgConfig::LMDB PkgConfig::LIBCRYPTO Threads::Threads)
+# For node_sim_old_release.c.
+foreach(function first_command_due_ns push_first_command awaits_first_command is_too_new add_event
+                 mind_leavers)
+  target_link_options(raftogram-sim PRIVATE LINKER:--wrap=node_${function})
+endforeach()
 
 # The seeds that once failed, and 500 fixed ones. ./do sim takes new seeds each time.
 add_test(NAME node_sim COMMAND raftogram-sim --kept tests/sim/kept_seeds --seed 1 --runs 500
@@ -73,8 +78,8 @@ set_tests_properties(node_sim_reads PROPERTIES TIMEOUT 600 LABELS sim)
 # From 8000000000 on, a third have a team. These must exercise every kind of command and every job.
 add_test(NAME node_sim_team COMMAND raftogram-sim --team --coverage --seed 8000000000 --runs 432)
 set_tests_properties(node_sim_team PROPERTIES TIMEOUT 600 LABELS sim)
-# From 9000000000 on, half of the clusters begin with the newest command format, as the daemon's do.
-add_test(NAME node_sim_finalized COMMAND raftogram-sim --seed 9000000000 --runs 86)
-set_tests_properties(node_sim_finalized PROPERTIES TIMEOUT 600 LABELS sim)
+# Seeds as ./do sim draws them: any of the above may come together.
+add_test(NAME node_sim_mixed COMMAND raftogram-sim --seed 9000000000 --runs 86)
+set_tests_properties(node_sim_mixed PROPERTIES TIMEOUT 600 LABELS sim)
 add_test(NAME node_sim_repeats COMMAND raftogram-sim --seed 1 --runs 50 --twice)
 set_tests_properties(node_sim_repeats PROPERTIES TIMEOUT 300 LABELS sim)

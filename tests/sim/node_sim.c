@@ -48,6 +48,8 @@ struct totals {
     uint64_t operations;
     uint64_t entries;
     uint64_t virtual_ns;
+    uint64_t origins[ORIGIN_OLD_LOG + 1];
+    uint64_t newest_starts; /* the first command had the newest format */
 };
 
 /* ---- failing ---- */
@@ -111,6 +113,7 @@ static const char *unsettled(struct sim *sim)
 {
     const char *reason = sim_check_unsettled(sim);
     reason = reason != NULL ? reason : sim_members_open(sim);
+    reason = reason != NULL ? reason : sim_upgrade_open(sim);
     reason = reason != NULL ? reason : sim_clients_open(sim);
     reason = reason != NULL ? reason : sim_accounts_open(sim);
     reason = reason != NULL ? reason : sim_private_open(sim);
@@ -214,7 +217,8 @@ static struct node *find_leader(const struct sim *sim)
     return NULL;
 }
 
-/* After a power cut of all nodes, a bare majority must accept commands of every format. */
+/* After a power cut of all nodes, a bare majority must be able to finalize an upgrade,
+ * and to commit a command of the newest format. */
 static void check_majority_serves(struct sim *sim)
 {
     const int count = sim->levels.node_count;
@@ -238,6 +242,8 @@ static void check_majority_serves(struct sim *sim)
         sim_violation(sim, "liveness: a restarted majority %s",
                       leader == NULL ? "has no leader" : "refuses the newest command format");
     }
+    sim_upgrade_resume(sim);
+    await(sim, sim_upgrade_confirm);
     sim_faults_heal(sim);
     settle(sim);
 }
@@ -255,6 +261,7 @@ static void create(struct sim *sim, uint64_t seed)
         sim_node_init(sim, i);
     }
     sim_members_init(sim);
+    sim_upgrade_create(sim);
 }
 
 static void destroy(struct sim *sim)
@@ -264,6 +271,7 @@ static void destroy(struct sim *sim)
     }
     sim_network_finish(sim);
     sim_queue_finish(&sim->queue);
+    sim_upgrade_destroy(sim);
     sim_stream_destroy(sim);
     sim_accounts_destroy(sim);
     sim_private_destroy(sim);
@@ -299,6 +307,7 @@ static uint64_t run_seed(uint64_t seed, struct totals *totals)
     settle(&sim);
     check_stickiness(&sim);
     check_majority_serves(&sim);
+    sim_upgrade_resume(&sim);
     await(&sim, unfinished);
     sim_check_equal(&sim);
     sim_clients_check_end(&sim);
@@ -307,6 +316,8 @@ static uint64_t run_seed(uint64_t seed, struct totals *totals)
                sim.hash);
     }
     totals->runs++;
+    totals->origins[sim.levels.origin]++;
+    totals->newest_starts += sim_upgrade_first_format(&sim) == COMMAND_FORMAT_VERSION;
     totals->events += sim.events;
     totals->operations += sim_clients_operations(&sim);
     totals->entries += sim_check_committed(&sim);
@@ -363,6 +374,10 @@ static void print_totals(const struct totals *totals, double seconds)
            totals->runs, (double)totals->runs / seconds,
            (double)totals->virtual_ns / 1e9 / (double)totals->runs, totals->events / totals->runs,
            totals->entries / totals->runs, totals->operations / totals->runs);
+    printf("%" PRIu64 " new clusters, %" PRIu64 " held at format %d, %" PRIu64
+           " with an old log; %" PRIu64 " began with format %d\n",
+           totals->origins[ORIGIN_NEW], totals->origins[ORIGIN_FLOOR], COMMAND_FORMAT_FLOOR,
+           totals->origins[ORIGIN_OLD_LOG], totals->newest_starts, COMMAND_FORMAT_VERSION);
 }
 
 static noreturn void usage(void)

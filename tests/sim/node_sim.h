@@ -7,7 +7,8 @@
  *   node_sim_levels.c   what a seed makes of the knobs below
  *   node_sim_faults.c   what goes wrong, and the healing
  *   node_sim_members.c  the operator: adds, removes, replaces and moves members
- *   node_sim_node.c     one node's life: start, turns, its store and snapshot threads, death
+ *   node_sim_upgrade.c  the operator: upgrades and finalizes; node_sim_old_release.c writes old
+ * logs node_sim_node.c     one node's life: start, turns, its store and snapshot threads, death
  *   node_sim_log.c      its log's thread
  *   node_sim_disk.c     a file system that takes time and dies in the middle; damage
  *   node_sim_store.c    the store: rows in memory behind a file that survives as LMDB's does
@@ -123,7 +124,15 @@ enum sim_fault {
     FAULT_KINDS,
 };
 
+/* How a run's cluster begins. All end with the newest command format. */
+enum sim_origin {
+    ORIGIN_NEW,
+    ORIGIN_FLOOR,   /* some nodes announce COMMAND_FORMAT_FLOOR, until they are upgraded */
+    ORIGIN_OLD_LOG, /* all nodes run an old release, until they are stopped and upgraded */
+};
+
 struct sim_levels {
+    enum sim_origin origin;
     int node_count; /* with the spare ones */
     int founder_count;
     uint64_t election_timeout_ns;
@@ -315,10 +324,39 @@ void sim_members_note_entry(struct sim *sim, raft_index index, const struct raft
 int sim_members_fewest_voters(const struct sim *sim);
 /* Whether that entry, or a later one, may be the operator's wish that the node shall vote. */
 bool sim_members_is_promotion_asked(const struct sim *sim, int id, raft_index index);
-/* After a turn: a replica does not campaign, and no older release opens data that names one. */
+/* After a turn: a replica does not campaign. */
 void sim_members_check_replicas(struct sim_node *node, const struct raft_status *status);
 /* What is not done yet; NULL: all is. */
 const char *sim_members_open(const struct sim *sim);
+
+/* ---- node_sim_upgrade.c ---- */
+
+/* What a node runs. Zeroed: this release, without a limit. */
+struct sim_release {
+    unsigned max_format; /* the newest that it announces; 0: no limit */
+    bool reads_newest;   /* it says that it can read more than it announces */
+    bool is_old;         /* see node_sim_old_release.c */
+};
+
+struct sim_upgrade;
+void sim_upgrade_create(struct sim *sim);
+void sim_upgrade_destroy(struct sim *sim);
+/* Returns what the node runs from its next start on. */
+struct sim_release sim_upgrade_installed(const struct sim_node *node);
+/* Why the operator is not done yet; NULL: done, or finalizing is postponed. */
+const char *sim_upgrade_open(const struct sim *sim);
+/* Ends the postponement. */
+void sim_upgrade_resume(struct sim *sim);
+/* Asks to finalize. Returns NULL once a request has succeeded since sim_upgrade_resume(). */
+const char *sim_upgrade_confirm(struct sim *sim);
+/* Returns the format of the log's first command. */
+unsigned sim_upgrade_first_format(const struct sim *sim);
+/* The node's driver is created. Sets what it announces. */
+void sim_upgrade_note_start(struct sim_node *node);
+/* The node's log or store has this format. */
+void sim_upgrade_check_fence(struct sim_node *node, unsigned stored_format);
+/* Checks that a committed command may have its format. */
+void sim_upgrade_apply(struct sim *sim, raft_index index, raft_term term, struct bytes data);
 
 /* ---- node_sim_node.c ---- */
 
@@ -341,6 +379,8 @@ struct sim_node {
     bool is_removed;  /* it has said so, and starts no more */
     bool was_removed; /* its id, by some committed entry */
 
+    struct sim_release release; /* of this life */
+    unsigned announced_format;
     struct store_kind store_kind;
     bool is_up;
     bool is_damaged;   /* its files, since it was last known to be whole */
@@ -586,6 +626,9 @@ bool sim_check_find_message(const struct sim *sim, sim_operation operation, uint
                             raft_index *index);
 /* The last entry with the operation that found no channel; 0: none did. */
 raft_index sim_check_refused(const struct sim *sim, sim_operation operation);
+/* Whether an entry with the operation found no target. An earlier one may have been stored, if its
+ * client id was forgotten since. */
+bool sim_check_has_missed_target(const struct sim *sim, sim_operation operation);
 /* How often it is in the log. */
 unsigned sim_check_count(const struct sim *sim, sim_operation operation);
 /* The first index >= `from` as of which the key has the value (0: none); 0 if there is none. */
@@ -602,6 +645,8 @@ void sim_check_equal(struct sim *sim);
 
 void sim_faults_start(struct sim *sim);
 void sim_faults_heal(struct sim *sim);
+/* All nodes die at once, and start again soon. */
+void sim_faults_black_out(struct sim *sim);
 /* How many nodes besides `spared` have lost data, and do not count again yet. */
 int sim_faults_lost(struct sim *sim, const struct sim_node *spared);
 /* It died within a call: when does it come back? */
@@ -627,6 +672,8 @@ struct sim {
     struct list pipes;
     unsigned breaks_due; /* ends of streams that will find out that they are over */
     struct sim_members members;
+    struct sim_upgrade *upgrade;
+    raft_term old_release_term; /* the last in which an old release has proposed commands */
     struct sim_clients *clients;
     struct sim_stream *stream;
     struct sim_accounts *accounts;        /* NULL: the seed has none */

@@ -37,6 +37,7 @@ struct place {
 };
 
 struct effect {
+    bool has_missed_target;
     raft_index index;  /* 0: none yet */
     uint64_t sequence; /* of a message; CREATE_CHANNEL: who has created the channel */
     unsigned count;
@@ -422,6 +423,7 @@ static void apply_send(struct sim *sim, raft_index index, const struct command *
         return;
     }
     if (command->message_kind != MESSAGE_PLAIN && !has_target(channel, command)) {
+        effect->has_missed_target = true;
         return;
     }
     if (command->message_kind == MESSAGE_DELETE) {
@@ -654,6 +656,9 @@ static void check_entry(struct sim_node *node, raft_index index)
     struct wal_entry entry;
     if (!read_entry(node, index, &entry)) {
         return;
+    }
+    if (entry.type == RAFT_ENTRY_COMMAND && entry.data.size > 0) {
+        sim_upgrade_check_fence(node, command_format(entry.data));
     }
     struct place *place = place_at(node->sim->check, index);
     raft_term previous_term = wal_term(node->boot.wal, index - 1);
@@ -918,10 +923,10 @@ static bool commit_entry(struct sim_node *node, raft_index index, raft_term comm
         commit_change(node, index, &entry);
         return true;
     }
-    const struct bytes command = entry.data;
-    if (command.size > 0) {
-        check_time(sim, index, command);
-        apply_command(sim, index, command);
+    if (entry.data.size > 0) {
+        check_time(sim, index, entry.data);
+        sim_upgrade_apply(sim, index, entry.term, entry.data);
+        apply_command(sim, index, entry.data);
         place->message_count = check->message_count;
     }
     check_quorum(node, index, entry.term);
@@ -1107,6 +1112,7 @@ void sim_check_turn(struct sim_node *node)
     check_leader(node, own, &status.raft);
     check_commits(node, own, &status);
     check_applied(node, &status);
+    sim_upgrade_check_fence(node, chat_command_format(node->boot.chat));
     sim_coverage_note_turn(node, &status);
     sim_files_check_flight(node, &status);
     sim_members_check_replicas(node, &status.raft);
@@ -1303,6 +1309,12 @@ bool sim_check_find_message(const struct sim *sim, sim_operation operation, uint
 raft_index sim_check_refused(const struct sim *sim, sim_operation operation)
 {
     return operation < sim->check->effects_count ? sim->check->effects[operation].refused : 0;
+}
+
+bool sim_check_has_missed_target(const struct sim *sim, sim_operation operation)
+{
+    return operation < sim->check->effects_count &&
+           sim->check->effects[operation].has_missed_target;
 }
 
 unsigned sim_check_count(const struct sim *sim, sim_operation operation)

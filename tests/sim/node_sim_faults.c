@@ -103,7 +103,7 @@ static void run_compaction(struct sim *sim, struct sim_event *event)
     event->is_kept = true;
 }
 
-static void black_out(struct sim *sim)
+void sim_faults_black_out(struct sim *sim)
 {
     for (int i = 0; i < sim->levels.node_count; i++) {
         struct sim_node *node = &sim->nodes[i];
@@ -388,7 +388,7 @@ static void do_fault(struct sim *sim, enum sim_fault kind)
         break;
     case FAULT_BLACKOUT:
         if (sim_one_in(sim, 4)) {
-            black_out(sim);
+            sim_faults_black_out(sim);
         }
         break;
     case FAULT_PAUSE:

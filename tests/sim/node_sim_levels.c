@@ -65,6 +65,12 @@ static void choose_faults(struct sim *sim, struct sim_levels *levels)
     levels->fault_interval_ns = sim_between(sim, 20 * MS, 500 * MS);
 }
 
+static enum sim_origin origin_of(uint64_t seed)
+{
+    const uint64_t dice = seed % 43;
+    return dice < 6 ? ORIGIN_FLOOR : dice < 13 ? ORIGIN_OLD_LOG : ORIGIN_NEW;
+}
+
 bool sim_levels_has_changes(uint64_t seed)
 {
     return seed % 11 >= 8;
@@ -92,6 +98,12 @@ void sim_levels_choose(struct sim *sim, struct sim_levels *levels)
     choose_sizes(sim, levels);
     choose_faults(sim, levels);
     /* By the seed itself: the runs of all other seeds, kept ones among them, stay as they were. */
+    levels->origin = origin_of(sim->seed);
+    if (levels->origin != ORIGIN_NEW) {
+        /* The upgrade takes a few restarts, and faults and clients must outlast it. */
+        levels->faults_ns += 2 * NS_PER_S;
+        levels->operations_max *= 2;
+    }
     levels->has_batches = sim->seed % 5 < 2;
     levels->has_lives =
         sim->seed % 7 == 3 || (sim->seed % 7 > 4 && sim_levels_has_hooks(sim->seed));

@@ -33,6 +33,8 @@ struct packet {
     uint64_t incarnation;
     uint64_t joined;
     bool is_fresh;
+    uint32_t command_format;
+    uint32_t readable_format;
     raft_term term;
     uint32_t chunk;
     enum peer_snapshot_end end;
@@ -315,7 +317,8 @@ static void greet(struct sim_pipe *pipe, const struct packet *packet)
                                     .epoch = pipe->epochs[1],
                                     .hello = {.incarnation = packet->incarnation,
                                               .is_fresh = packet->is_fresh,
-                                              .command_format = COMMAND_FORMAT_VERSION}});
+                                              .command_format = packet->command_format,
+                                              .readable_format = packet->readable_format}});
     if (older != NULL) {
         close_end(older, 1, PEER_SNAPSHOT_BROKEN);
         send_packet(older, 0, PACKET_END, (struct bytes){0});
@@ -686,6 +689,8 @@ static void dial(struct sim_node *node, int to)
     hello->incarnation = node->incarnation;
     hello->joined = node->links[node->id].joined;
     hello->is_fresh = node->is_fresh;
+    hello->command_format = node->announced_format;
+    hello->readable_format = node->release.reads_newest ? COMMAND_FORMAT_VERSION : 0;
 }
 
 /* ---- the transport ---- */
@@ -710,7 +715,7 @@ static struct peer_header header_to(const struct sim_node *node, int to)
         .incarnation = node->incarnation,
         .joined = node->links[node->id].joined,
         .is_fresh = node->is_fresh,
-        .command_format = COMMAND_FORMAT_VERSION,
+        .command_format = node->announced_format,
     };
     memcpy(header.cluster_id, node->cluster_id, sizeof(header.cluster_id));
     return header;

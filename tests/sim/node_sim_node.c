@@ -476,6 +476,7 @@ static int create_node(struct sim_node *node, char *error, size_t error_size)
         .large_store_bytes = levels->has_large_stores ? 1 : 0,
         .file_quota_bytes = levels->file_quota_bytes + (uint64_t)node->id,
         .trash_ms = SIM_TRASH_MS,
+        .max_format = node->release.max_format,
         .flush_store = wake_store,
         .flush_store_context = node,
         .submit_job = submit_job,
@@ -540,6 +541,8 @@ void sim_node_start(struct sim_node *node)
         give_up_start(node, error);
         return;
     }
+    sim_upgrade_check_fence(node, chat_command_format(node->boot.chat));
+    node->release = sim_upgrade_installed(node);
     sim_log_start(node);
     rc = create_node(node, error, sizeof(error));
     if (node->is_dying || (rc == ERR_NO_SPACE && node->disk.is_limited)) {
@@ -553,6 +556,7 @@ void sim_node_start(struct sim_node *node)
         sim_violation(sim, "%s cannot begin: %s", node->name, error);
     }
     say_identity(node);
+    sim_upgrade_note_start(node);
     sim_trace(sim, "%s starts: log %llu..%llu, store at %llu, incarnation %llx%s", node->name,
               (unsigned long long)wal_first_index(node->boot.wal),
               (unsigned long long)wal_last_index(node->boot.wal),

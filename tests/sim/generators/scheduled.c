@@ -196,6 +196,11 @@ static void follow_sending(struct model *model, const struct team_entry *entry)
 static void follow(void *context, const struct team_entry *entry)
 {
     struct model *model = context;
+    if (entry->command.kind == COMMAND_FINALIZE_13) {
+        /* A bare majority may end the log with it, at a time that is ahead of the whole cluster's.
+         */
+        return;
+    }
     model->now_ms = entry->command.timestamp_ms > 0 ? (uint64_t)entry->command.timestamp_ms : 0;
     if (entry->command.kind == COMMAND_SCHEDULED && entry->result.outcome == COMMAND_OK) {
         follow_change(model, entry);

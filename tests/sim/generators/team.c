@@ -19,7 +19,6 @@ struct sim_team {
     struct team_state state;
     void *models[GENERATORS_MAX];
     raft_index changed; /* the team's last entry */
-    bool is_late;       /* until it begins, the cluster uses the formats of older releases */
     unsigned command_count;
     unsigned open_count;
 };
@@ -222,9 +221,6 @@ bool sim_team_apply(struct sim *sim, raft_index index, struct bytes data, uint64
     }
     struct team_entry entry = {.sim = sim, .index = index, .reference = team->reference};
     const uint64_t count_before = count_messages(team->reference);
-    if (team->is_late && chat_applied(team->reference) == 0) {
-        sim_faults_interrupt_leader(sim); /* or only the first leader would ever fence */
-    }
     CHECK(command_decode(data, &entry.command) == 0);
     apply_to_reference(team->reference, index, data, &entry.result);
     if (entry.result.outcome == COMMAND_OK) {
@@ -380,7 +376,8 @@ static void on_done(struct node_request *request)
 {
     struct call *call = CONTAINER_OF(request, struct call, request);
     struct sim_node *node = call->node;
-    call->is_answered = node->is_up && !node->is_dying && request->outcome == NODE_OK;
+    call->is_answered = node->is_up && !node->is_dying &&
+                        (request->outcome == NODE_OK || request->outcome == NODE_FORMAT_TOO_NEW);
     const uint64_t pause_ns = call->is_answered ? 1 * MS : 50 * MS;
     continue_after(node->sim, call, node->spent_ns + sim_between(node->sim, 1 * US, pause_ns));
 }
@@ -462,10 +459,8 @@ void sim_team_start(struct sim *sim)
         team->models[i] = calloc(1, team_generators[i]->model_bytes + 1);
         CHECK(team->models[i] != NULL);
     }
-    team->is_late = sim_one_in(sim, 3);
-    const uint64_t delay_ns = team->is_late ? sim->levels.faults_ns / 2 : 1 * MS;
     for (int i = 0; i < CLIENTS; i++) {
-        (void)sim_after(sim, delay_ns, NULL, sizeof(struct sim_event), run_next);
+        (void)sim_after(sim, 1 * MS, NULL, sizeof(struct sim_event), run_next);
     }
     (void)sim_after(sim, 1 * MS, NULL, sizeof(struct sim_event), run_comparison);
 }
