@@ -4,10 +4,17 @@
 #include "chat/cluster/finalize_value.h"
 #include "chat/command_type.h"
 
+static unsigned format_of(enum command_kind kind)
+{
+    return kind == COMMAND_FINALIZE_13   ? 13
+           : kind == COMMAND_FINALIZE_12 ? 12
+                                         : COMMAND_FINALIZE_FORMAT;
+}
+
 static int apply(struct chat *chat, const struct command *command, struct command_result *out)
 {
     struct finalize finalize;
-    const unsigned format = command_type_find(command->kind)->format;
+    const unsigned format = format_of(command->kind);
     bool is_valid = finalize_decode(command->value, &finalize) == 0 && finalize.format == format;
     out->outcome = is_valid ? COMMAND_OK : COMMAND_REFUSED;
     /* So a new cluster is complete at once, and its log stays still until somebody writes. */
