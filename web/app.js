@@ -161,7 +161,6 @@ const channels = new Channels({
   person,
   wantsJoined: () => attention.isOn,
   hasUnsentIn: (channelId) => outbox.entriesIn(channelId).length > 0,
-  isSendingIn: (channelId) => outbox.isSendingIn(channelId),
   onUpdate: (channelId) => conversations.updated(channelId),
   onLost: forget,
   onGone: withdraw,

@@ -39,7 +39,6 @@ export interface StoredMessage {
   /** The message that this one is about; "0": none. */
   targetSequence: string;
   isDeleted: boolean;
-  /** Absent on a node of a release without files. */
   files?: StoredFile[];
   /** Present only if an incoming webhook has posted it. No sender can set it. */
   isFromHook?: boolean;
@@ -125,7 +124,7 @@ export interface TransferOptions {
 export interface DownloadOptions extends TransferOptions {
   /**
    * Downloads an image scaled down to this longer side, or fails with NO_PREVIEW. `onFile` then describes the preview,
-   * which has no name. A node before 0.3.0 sends the file itself: abort in `onFile` if that is too large.
+   * which has no name.
    */
   preview?: 400 | 800 | 1600;
   /** Downloads at most this many bytes, of a file that is not empty. */
@@ -137,7 +136,7 @@ export interface DownloadOptions extends TransferOptions {
 export interface SearchParams {
   /** Whole words, "a phrase" and prefix*, all of which must occur. With `authorId` or `hasFile` it may be empty. */
   query: string;
-  /** Words, "phrases" and prefix* of which none may occur. A node of an earlier release ignores it, and `hasFile`. */
+  /** Words, "phrases" and prefix* of which none may occur. */
   excluded?: string;
   hasFile?: boolean;
   /** A single word without quotes also matches its inflections. */
@@ -280,7 +279,6 @@ export interface Channel {
   memberCount: number;
   /** Of a direct channel, sorted. */
   memberIds: string[];
-  /** These four are absent on a node of a release without joining. */
   isDefault?: boolean;
   isArchived?: boolean;
   creatorId?: string;
@@ -295,7 +293,7 @@ export interface Channel {
   hasGuests?: boolean;
   /** Present if it was made private: its id before that. */
   formerId?: string;
-  /** With `withPermissions`: what the caller may do here, such as "post". Older nodes leave it out. */
+  /** With `withPermissions`: what the caller may do here, such as "post". */
   permissions?: string[];
 }
 
@@ -368,7 +366,7 @@ export interface Hook {
   lastError: string;
   creatorId: string;
   isPaused: boolean;
-  /** Empty for a private channel whose hooks the caller may not manage. Absent on a node of an earlier release. */
+  /** Empty for a private channel whose hooks the caller may not manage. */
   channelId?: string;
 }
 
@@ -385,7 +383,7 @@ export interface User {
   roles: string[];
   /** The account belongs to the OpenID provider, which sets its roles. */
   isExternal: boolean;
-  /** Filled like `roles`. It and the next three are absent on a node of an earlier release. */
+  /** Filled like `roles`. */
   email?: string;
   /** Null if there is none. */
   status?: { text: string; untilUnixMs: string; isQuiet: boolean } | null;
@@ -396,7 +394,7 @@ export interface User {
   isErasing?: boolean;
   /** Only for admins: present for a person who has had no password or identity yet. */
   isUnclaimed?: boolean;
-  /** Another account's name or id looks the same as this one's. Absent on a node of an earlier release. */
+  /** Another account's name or id looks the same as this one's. */
   isNameShared?: boolean;
   hasSecondFactor?: boolean;
   needsSecondFactor?: boolean;
@@ -404,7 +402,7 @@ export interface User {
   /** Only from `GetUsers` with `withTimeZones`. */
   timeZone?: string;
   language?: string;
-  /** A guest uses only the channels that they are a member of. Absent on a node of an earlier release. */
+  /** A guest uses only the channels that they are a member of. */
   isGuest?: boolean;
   /** Filled like `roles`: when the guest's account is disabled; "0": never. */
   guestUntilUnixMs?: string;
@@ -524,7 +522,7 @@ export class Client {
   ): Promise<[Result][Result extends unknown ? 0 : never]>;
   /**
    * Calls a method that only reads, and gets no result if it is still the one that came with `tag`. Pass '' if you have
-   * none. A node before 0.3.0 always sends the result, with the tag ''.
+   * none.
    */
   readIfChanged<Method extends keyof Methods>(method: Method, params: Methods[Method][0], tag: string, options?: CallOptions):
     Promise<{ isChanged: true; tag: string; result: Methods[Method][1] } | { isChanged: false; tag: string; result?: undefined }>;
@@ -550,7 +548,7 @@ export class Client {
   subscribe(channelId: string, options?: SubscribeOptions, handlers?: SubscriptionHandlers): Subscription;
   /**
    * Follows the channels that `readerId` (default: the caller) may read. After a reconnect the list is read again, and
-   * what is missing from it is reported as gone. A node of a release without WatchChannels ends it with the code -32601.
+   * what is missing from it is reported as gone.
    * With `joinedOnly`, a channel that is left, archived or hidden is gone.
    * With `badgesOnly`, reactions, thread-only replies and the joins of others are not reported.
    * With `withHidden`, the changes of hidden direct channels come with `isHidden`. `channels` still leaves them out.

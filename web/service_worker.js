@@ -68,7 +68,7 @@ async function describe(response) {
 
 const hasAll = async (cache, urls) => (await Promise.all(urls.map((url) => cache.match(url, { ignoreVary: true })))).every(Boolean);
 
-// The worker of 0.2.0 may have kept a document without its files, or a login page.
+// The cache may be one that 0.2.0 has left, with a login page or a document without its files.
 async function keptDocument(cache) {
   const kept = await describe(await cache.match(ROOT, { ignoreVary: true }));
   return kept && await hasAll(cache, kept.files) ? kept : null;
@@ -84,7 +84,7 @@ async function keepDocument(cache, response) {
   }
   const tag = tagOf((await keptCatalogs(cache)).at(-1));
   const catalog = fresh.version && tag !== 'en' && kept?.version !== fresh.version ? [`${ROOT}${fresh.version}/${tag}.json`] : [];
-  if ((await Promise.all([...catalog, ...fresh.files].map((url) => renew(cache, url))))[0]?.status === 404) catalog.pop(); // an older release
+  await Promise.all([...catalog, ...fresh.files].map((url) => renew(cache, url)));
   if (kept && kept.version !== fresh.version) await keepWithNamed(cache, new Set(fresh.files), (url) => renew(cache, url));
   const isKept = await hasAll(cache, [...fresh.files, ...catalog]) && await cache.put(ROOT, response).then(() => true, () => false);
   if (isKept) await Promise.all([cache.delete(DOUBT), cache.delete(OUTDATED)]);
@@ -103,7 +103,7 @@ async function patienceFor(request, cache, kept) {
   return isReload ? RELOAD_PATIENCE_MS : 0;
 }
 
-// For lib/version_watch.js, also that of 0.2.0.
+// For lib/version_watch.js.
 async function answerVersionCheck(request) {
   const response = await fetch(request);
   const [served, kept] = await Promise.all([describe(response), caches.match(ROOT, { ignoreVary: true }).then(describe, () => null)]);

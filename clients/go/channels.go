@@ -53,7 +53,7 @@ type ChannelFilter struct {
 	Query      string // a word of the id, name or topic begins with it, regardless of case and accents
 	JoinedOnly bool   // what the caller has joined, without archived and hidden channels
 
-	// WithPermissions fills each channel's Permissions. Nodes before 0.3.0 leave it empty.
+	// WithPermissions fills each channel's Permissions.
 	WithPermissions bool
 }
 

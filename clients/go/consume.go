@@ -185,7 +185,7 @@ func (c *Client) consume(ctx context.Context, settings Consumer, handler func(co
 }
 
 // noAccounts are the responses where there are no accounts, or none for this caller.
-var noAccounts = []codes.Code{codes.FailedPrecondition, codes.InvalidArgument, codes.PermissionDenied, codes.Unimplemented}
+var noAccounts = []codes.Code{codes.FailedPrecondition, codes.InvalidArgument, codes.PermissionDenied}
 
 // findAccount learns whether stored mentions can name the reader, since they name only accounts.
 func (k *consumer) findAccount(ctx context.Context) error {

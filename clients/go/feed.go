@@ -57,7 +57,7 @@ func (f *feed[T]) openOn(a *attempt) error {
 		if _, err := stream.Recv(); err != nil {
 			return err
 		}
-		return &Error{Code: codes.Unavailable, Message: a.node.address + " is too old for this library; upgrade it"}
+		return &Error{Code: codes.Unavailable, Message: "the response of " + a.node.address + " lacks raftogram-cluster-id: a proxy may remove the header"}
 	}
 	if f.clusterID != "" && f.clusterID != id {
 		return clusterChanged(id)

@@ -66,12 +66,9 @@ func (s *sender) recover(a *attempt, r *retry, e *Error) {
 		suspects = s.frames[0]
 	}
 	s.requeue(e.mayBeStored())
-	isInTheWay := e.Reason == "MEMBER_TOO_OLD" && (len(suspects) > 1 || len(suspects) == 1 && s.holdsBack(suspects[0]))
 	s.mu.Unlock()
 
-	if isInTheWay {
-		a.end()
-	} else if e = r.failed(s.client.ctx, a, e); e == nil {
+	if e = r.failed(s.client.ctx, a, e); e == nil {
 		return
 	}
 	r.progressed()
@@ -80,16 +77,6 @@ func (s *sender) recover(a *attempt, r *retry, e *Error) {
 		return
 	}
 	s.reject(suspects, e)
-}
-
-// holdsBack reports whether a message that waits for an upgrade delays one that may not need it. It needs the lock.
-func (s *sender) holdsBack(refused *Pending) bool {
-	isPlain := func(p *Pending) bool {
-		return !p.isDone && p.request.Kind == 0 && p.request.TargetSequence == 0 && len(p.request.FileIds) == 0 &&
-			p.request.Mentioned == nil && len(p.request.Buttons) == 0 && p.request.AboutChannelId == "" &&
-			p.request.Layout == "" && !p.request.IsStreaming
-	}
-	return !refused.isDone && !isPlain(refused) && slices.ContainsFunc(s.waiting, isPlain)
 }
 
 // reject fails the messages of a frame that the error is about. The rest stay in the queue.

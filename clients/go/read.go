@@ -98,8 +98,7 @@ func (c *Client) Thread(ctx context.Context, channel string, root uint64) iter.S
 	})
 }
 
-// Query describes a search. It needs Text, Author or HasFile. Nodes up to release 85894dbe ignore Excluded and
-// HasFile.
+// Query describes a search. It needs Text, Author or HasFile.
 type Query struct {
 	Text          string // whole words, "a phrase" and prefix*, all of which must occur
 	Channel       string

@@ -97,36 +97,6 @@ func TestMessagesToAMissingChannelFailTogether(t *testing.T) {
 	})
 }
 
-func TestAMessageThatWaitsForAnUpgradeGivesWayToPlainOnes(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		upgrade := time.Now().Add(10 * time.Second)
-		client := connect(t, handlers{pb.Messenger_Publish_FullMethodName: func(stream grpc.ServerStream, _ int) error {
-			for {
-				frame, err := receive[pb.PublishRequest](stream)
-				if err != nil {
-					return err
-				}
-				if time.Now().Before(upgrade) && (len(frame.Messages) > 1 || frame.Messages[0].TargetSequence != 0) {
-					return rejection(codes.Unavailable, "MEMBER_TOO_OLD")
-				}
-				results := slices.Repeat([]*pb.SendMessageResponse{{}}, len(frame.Messages))
-				stream.SendMsg(&pb.PublishResponse{AckedFrame: frame.Frame, Results: results})
-			}
-		}})
-		var sends []*Pending
-		for _, target := range []uint64{0, 1, 1, 0, 0, 1, 1} {
-			sends = append(sends, client.SendAsync(t.Context(), Outgoing{Channel: "a", Target: target}))
-		}
-		for i, pending := range sends {
-			if _, err := pending.Wait(); i == 1 || i == 2 {
-				wantError(t, err, codes.Unavailable, false)
-			} else if err != nil || time.Now().Before(upgrade) != (i < 5) {
-				t.Fatalf("message %d: %v, %v before the upgrade", i, err, time.Until(upgrade))
-			}
-		}
-	})
-}
-
 func TestAMessageTooLargeForAFrameKeepsItsPlace(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		client := connect(t, store(new([]string)))

@@ -142,7 +142,7 @@ function loginSections(options, show) {
           t('You log in through your company’s login, which also manages your password and your roles.'),
         )
       : passwordSection(options),
-    user?.hasSecondFactor !== undefined && !isExternal ? ownFactorSection(client, user, factorChanged) : null,
+    user && !isExternal ? ownFactorSection(client, user, factorChanged) : null,
     !isExternal && client.hello?.hasSignOn ? connectSection(options) : null,
     user && mail.isOn && !isProvided ? addressSection(options, user) : shownAddress,
     section(
@@ -191,7 +191,7 @@ export async function openAccountDialog(options) {
       },
       {
         label: t('Notifications'),
-        isOffered: () => user?.hasSecondFactor !== undefined, // a node of an earlier release has neither
+        isOffered: () => Boolean(user),
         render: (show) => (user ? notificationsTab({ client, user, hasMail: mail.isOn }, show) : []),
       },
     ],

@@ -32,7 +32,7 @@ export function newUsernameInput(id, autocomplete) {
  */
 export function roleNote(all, role) {
   const grants = all.get(role);
-  return grants ? roleText(grants) : all.has(role) ? '' : t('No longer exists, and allows nothing.');
+  return grants ? roleText(grants) : t('No longer exists, and allows nothing.');
 }
 
 /**

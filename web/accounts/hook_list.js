@@ -159,8 +159,8 @@ export class HookList {
   }
 
   /** @param {Hook} hook */
-  #placeOf({ channelId }) {
-    if (this.#owner.channelId || channelId === undefined) return '';
+  #placeOf({ channelId = '' }) {
+    if (this.#owner.channelId) return '';
     return channelId === '' || isPrivateId(channelId)
       ? ` · ${t('in a private channel')}`
       : make('span', {}, ' · ', ...tParts('in #{channel}', { channel: make('bdi', {}, channelId) }));

@@ -225,7 +225,7 @@ export class Login {
     if (this.session) this.#renewal.check(identity.subject);
   }
 
-  // All configured roles by name, for admins only. A node of an earlier release does not tell their permissions.
+  // All configured roles by name, for admins only.
   get allRoles() { return new Map((this.#identity?.allRoles ?? []).map((name) => [name, this.#identity.roleGrants?.[name]])); }
 
   get #identity() { return /** @type {any} */ (known.identity); }

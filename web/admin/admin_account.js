@@ -268,9 +268,7 @@ export function showAccount(admin, listed, show, onBack) {
         button(isDisabled ? t('Enable, hand over or erase…') : t('Disable, hand over or erase…'), () => showLeaver()),
       ),
       hasPassword && !isUnclaimed ? passwordSection(admin, user) : null,
-      hasPassword && !isUnclaimed && user.hasSecondFactor !== undefined
-        ? adminFactorSection(admin, user, redraw)
-        : null,
+      hasPassword && !isUnclaimed ? adminFactorSection(admin, user, redraw) : null,
       hasPassword && client.hello?.hasSignOn ? linkSection(admin, user, redraw) : null,
       mail.isOn && !isBot && !isUnclaimed ? section(t('Missed messages'), mailText(user)) : null,
       avatarUrl ? pictureSection(admin, user, redraw) : null,

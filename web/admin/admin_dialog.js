@@ -78,16 +78,7 @@ function botTab(admin, show) {
 /** @param {Admin} admin */
 function rolesTab({ allRoles }) {
   const rows = [...allRoles.keys()].map((role) =>
-    make(
-      'li',
-      {},
-      make(
-        'div',
-        { class: 'row-text' },
-        make('b', {}, role),
-        roleNote(allRoles, role) || t('What it allows is shown once this server is upgraded.'),
-      ),
-    ),
+    make('li', {}, make('div', { class: 'row-text' }, make('b', {}, role), roleNote(allRoles, role))),
   );
   return [
     section(

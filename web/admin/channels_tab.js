@@ -96,9 +96,8 @@ function managingSections({ client, login }, channel, { redraw, finish }) {
     );
   };
   const trash = async () => {
-    const outcome = await trashChannel(client, { channelId, label });
-    if (outcome === 'trashed') await finish(t('{channel} is in the trash.', { channel: label }), undoTrash);
-    if (outcome === 'deleted') await finish(t('{channel} is deleted.', { channel: label }));
+    if (!(await trashChannel(client, { channelId, label }))) return;
+    await finish(t('{channel} is in the trash.', { channel: label }), undoTrash);
   };
   const maySetDefault = !isPrivate && login.manages(channel) && (isDefault || !isArchived);
   const sections = [

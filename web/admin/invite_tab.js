@@ -1,7 +1,6 @@
 // Creates invite links for members and guests or mails them, and lists the open ones.
 import { newRoleChoice } from '../accounts/account_fields.js';
 import { ChannelPicker } from '../people/channel_picker.js';
-import { directory } from '../people/directory.js';
 import { make, setText } from '../lib/dom.js';
 import { endDateField } from '../guests/end_date.js';
 import { CALL_OPTIONS, field, form, secret, select } from '../lib/forms.js';
@@ -12,20 +11,9 @@ import { mail } from '../mail/mail.js';
 import { section } from '../lib/tabbed_dialog.js';
 import { DAY_MS, timeText } from '../lib/times.js';
 import { TokenList } from '../accounts/token_list.js';
-import { held } from '../lib/held_calls.js';
 import { t, tn } from '../languages/translate.js';
 
 /** @typedef {import('./admin_account.js').Admin} Admin */
-
-/**
- * A node of an earlier release would ignore `isGuest` and `channelIds`.
- * @param {Admin['client']} client
- */
-async function requireGuests(client) {
-  const { user } = await held('CreateInvite', () => client.call('WhoAmI', {}, CALL_OPTIONS));
-  if (user.isGuest === undefined)
-    throw new Error(t('Guests and invites with channels work once the server is upgraded.'));
-}
 
 /**
  * @param {string} id
@@ -59,7 +47,7 @@ function kindOf(id, label, note) {
 
 /** @param {Admin} admin */
 export function inviteTab(admin) {
-  const { client, allRoles, ownUserId } = admin;
+  const { client, allRoles } = admin;
   const list = new TokenList(client, 'INVITE');
   const roles = newRoleChoice(allRoles, 'member');
   const uses = select(
@@ -97,15 +85,12 @@ export function inviteTab(admin) {
   colleagues.radio.checked = true;
   kinds.addEventListener('change', followKind);
   followKind();
-  const own = directory.account(ownUserId);
-  for (const element of [kinds, channels]) element.hidden = own !== null && own.isGuest === undefined;
   const action = async () => {
     const isGuest = guests.radio.checked;
     const { channelIds } = picker;
     if (isGuest && channelIds.length === 0) throw new Error(t('Choose a channel. A guest without one sees nothing.'));
     if (!isGuest && roles.read().length === 0)
       throw new Error(t('Choose a role. An account without one can do nothing.'));
-    if (channelIds.length > 0) await requireGuests(client);
     const kind = isGuest ? { isGuest, guestUntilUnixMs: end.read() } : { roles: roles.read() };
     const settings = { ...kind, ...(channelIds.length > 0 && { channelIds }), ttlMs: lifetime.value };
     if (addresses?.isUsed) return addresses.send(settings).finally(() => list.load());

@@ -1,10 +1,9 @@
 // The admin's list of who has changed accounts, groups and channels.
 import { isPrivateId, labelOf } from '../people/channel_names.js';
 import { findChannel, nameOfChannel } from '../people/channel_pages.js';
-import { confirmed } from '../lib/confirm.js';
 import { icon, make } from '../lib/dom.js';
 import { splitDetail, wordsOf } from './event_words.js';
-import { CALL_OPTIONS, form } from '../lib/forms.js';
+import { CALL_OPTIONS } from '../lib/forms.js';
 import { nameElement } from '../people/names.js';
 import { filterChoice, PagedList, ROWS_PER_STEP } from '../lib/paged_list.js';
 import { section } from '../lib/tabbed_dialog.js';
@@ -14,12 +13,7 @@ import { t, tn } from '../languages/translate.js';
 /** @typedef {import('../admin/admin_account.js').Admin} Admin */
 /** @typedef {import('../raftogram.js').Methods['ListAdminEvents'][1]['events'][number]} AdminEvent */
 
-const EVENTS_FORMAT = 11; // the command format from which events are recorded
 const LOOKUPS_AT_ONCE = 10;
-// Status does not say which of the two a cluster is.
-const NOT_FINALIZED = t(
-  'If your servers were upgraded or restored, they record no events yet, because the upgrade is not finalized. A new installation records them from the start.',
-);
 
 // The names of the channels that events refer to.
 class ChannelNames {
@@ -103,35 +97,10 @@ function rowOf(event, channels) {
   );
 }
 
-/**
- * @param {Admin} admin
- * @param {HTMLElement} place
- */
-async function explainUpgrade({ client, allows }, place) {
-  const status = allows('status') ? await client.call('Status', {}, CALL_OPTIONS).catch(() => null) : null;
-  const { supportedFormat = 0, usedFormat = 0 } = status?.upgrade ?? {};
-  if (supportedFormat < EVENTS_FORMAT || usedFormat >= EVENTS_FORMAT) return;
-  const action = async () => {
-    const text = t(
-      'Your servers can then no longer go back to the previous release. All of them must be upgraded and running.',
-    );
-    if (!(await confirmed({ title: t('Finalize the upgrade?'), text, action: t('Finalize') }))) return;
-    await client.call('FinalizeUpgrade', {}, CALL_OPTIONS);
-    const done = make('p', { class: 'outcome', tabindex: '-1' }, t('Events are recorded from now on.'));
-    place.replaceChildren(done);
-    done.focus();
-  };
-  place.replaceChildren(
-    make('p', { class: 'part-news' }, NOT_FINALIZED),
-    allows('operate') ? form({ id: 'finalize-form', submit: t('Finalize the upgrade…'), action, look: '' }) : '',
-  );
-}
-
 /** @param {Admin} admin */
 export function eventsTab(admin) {
   const { client } = admin;
   const channels = new ChannelNames(client);
-  const upgrade = make('div', { id: 'events-upgrade', role: 'status' });
   const side = filterChoice('event-side', { 'Done to': t('Done to'), 'Done by': t('Done by') });
   const list = new PagedList({
     id: 'event-list',
@@ -149,27 +118,19 @@ export function eventsTab(admin) {
         CALL_OPTIONS,
       );
       await channels.load(events.map(channelIdOf));
-      if (!pageToken && !id && events.length === 0) await explainUpgrade(admin, upgrade);
-      // A node of release 0.2.0 ignores the filter.
-      return { items: events.filter((event) => !id || event[field] === id), next: nextPageToken };
+      return { items: events, next: nextPageToken };
     },
     rowOf: (event) => rowOf(event, channels),
     countText: (count, isPartial) =>
       isPartial
         ? tn('The first {count} event', 'The first {count} events', count)
         : tn('{count} event', '{count} events', count),
-    emptyText: (text) =>
-      text
-        ? t('No events match this id.')
-        : admin.allows('status')
-          ? t('No events yet.')
-          : t('No events yet. After an upgrade of your servers, none are recorded until it is finalized.'),
+    emptyText: (text) => (text ? t('No events match this id.') : t('No events yet.')),
   });
   return [
     section(
       t('Events'),
       t('Who has changed accounts, groups and channels, newest first.'),
-      upgrade,
       make('div', { class: 'token-list' }, list.element),
     ),
   ];

@@ -1,6 +1,5 @@
 // Keeps the lists of bots' commands and shortcuts. The commands are read only when somebody types one.
 import { botCommands } from '../compose/commands.js';
-import { isTooOld } from '../lib/errors.js';
 import { memory } from '../lib/memory.js';
 import { session } from '../store/state.js';
 
@@ -79,7 +78,7 @@ export class BotCommands {
     const { commands } = await this.#client
       .call('ListCommands', {}, { retry: true, timeoutMs: TIMEOUT_MS })
       .catch((error) => {
-        if (!isTooOld(error) && error.reason !== 'FORBIDDEN') throw error;
+        if (error.reason !== 'FORBIDDEN') throw error;
         return { commands: [] };
       });
     botCommands.clear();

@@ -18,7 +18,6 @@ const TYPING_PAUSE_MS = 300;
 
 /** @type {Record<string, string>} */
 const PROBLEMS = {
-  unknown_method: t('This server is too old to read a manifest. List the commands instead.'),
   not_found: t('Reading a manifest needs Slack’s API, which is turned off on this server.'),
 };
 

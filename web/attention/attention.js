@@ -1,6 +1,6 @@
 // What an account follows and keeps: joined channels, the inbox, threads, pins, saved messages, levels and the theme.
-// This file has their state and their buttons; panels and dialogs load on demand. Without an account, or until all
-// nodes are upgraded, `isOn` is false: the sidebar then lists every channel, and settings stay in the browser.
+// This file has their state and their buttons; panels and dialogs load on demand. Without an account, or if its
+// preferences are refused, `isOn` is false: the sidebar then lists every channel, and settings stay in the browser.
 import { isPassing } from '../raftogram.js';
 import { t, tn } from '../languages/translate.js';
 import { part, setText } from '../lib/dom.js';
@@ -161,7 +161,7 @@ export class Attention {
     return undefined;
   }
 
-  /** Loads the preferences. The first write also shows whether all nodes can store them. */
+  /** Loads the preferences. The first write also shows whether this user can store any. */
   async refresh() {
     const { client, channels, onTheme } = this.parts;
     if (!this.#hasAccount || client.state !== 'open') return;
@@ -172,8 +172,7 @@ export class Attention {
       const theme = this.preferences.get('web.theme');
       if (!actions.get('theme', '') && (theme === 'light' || theme === 'dark')) onTheme(theme);
     } catch (/** @type {any} */ error) {
-      if (error.reason === 'MEMBER_TOO_OLD' || (!isPassing(error) && !this.preferences.has('web.visit')))
-        this.#isRefused.value = true;
+      if (!isPassing(error) && !this.preferences.has('web.visit')) this.#isRefused.value = true;
     }
     tab.threadChanges += 1; // another device may have read or followed one
     channels.refresh();

@@ -1,7 +1,7 @@
 // Where the panel's lists come from: the inbox, the followed threads and the saved messages.
 import { t, tn } from '../languages/translate.js';
 import { CALL_OPTIONS } from '../lib/forms.js';
-import { History, METHOD_NOT_FOUND } from '../messages/history.js';
+import { History } from '../messages/history.js';
 import { messageHash, threadHash } from '../messages/message_rows.js';
 import { Transcript } from '../messages/transcript.js';
 import { SAVED } from './attention.js';
@@ -51,7 +51,6 @@ const CUT = t('Busy threads fill this list. Older items are not shown.');
 const FLOODED = t(
   'You were mentioned very often in channels that you cannot read, so older items are not shown. Ask an admin to look into it.',
 );
-const NOT_YET = t('The list of threads will be here once all servers are updated. New replies still reach your inbox.');
 const PARTIAL = t(
   'Threads without recent replies may be missing until an administrator finishes the update of the servers.',
 );
@@ -241,7 +240,7 @@ const inbox = {
       else emptyPages += 1;
     } while (pageToken && cardsOf(found).length < limit && pages < PAGES_MAX && emptyPages < EMPTY_PAGES_MAX);
     const cards = cardsOf(found);
-    // One call names most threads. The others are read one by one, as all are from an older node.
+    // One call names most threads. The others are read one by one.
     const followed = cards.some(({ isThread }) => isThread)
       ? await client.call('ListThreads', { limit: PAGE }).catch(() => null)
       : null;
@@ -303,23 +302,18 @@ const threads = {
     const found = [];
     /** @type {import('../raftogram.js').Methods['ListThreads'][1]} */
     let page = { threads: [], nextPageToken: '', isPartial: false };
-    try {
-      do {
-        page = await attention.parts.client.call(
-          'ListThreads',
-          {
-            unreadOnly: unreadOnly && !session.overridden.some(({ root, isRead }) => root && isRead),
-            limit: limit - found.length,
-            pageToken: page.nextPageToken,
-          },
-          CALL_OPTIONS,
-        );
-        found.push(...page.threads);
-      } while (page.nextPageToken && found.length < limit);
-    } catch (/** @type {any} */ error) {
-      if (error.code !== METHOD_NOT_FOUND) throw error;
-      return { items: [], hasMore: false, remark: NOT_YET };
-    }
+    do {
+      page = await attention.parts.client.call(
+        'ListThreads',
+        {
+          unreadOnly: unreadOnly && !session.overridden.some(({ root, isRead }) => root && isRead),
+          limit: limit - found.length,
+          pageToken: page.nextPageToken,
+        },
+        CALL_OPTIONS,
+      );
+      found.push(...page.threads);
+    } while (page.nextPageToken && found.length < limit);
     const items = found
       .map((followed) => threadItem(attention, followed))
       .filter(({ isUnread }) => isUnread || !unreadOnly);

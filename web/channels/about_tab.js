@@ -108,7 +108,7 @@ function topicPart(details, { channelId }) {
   /** @param {Channel} channel */
   const follow = (channel) => {
     const { topic = '' } = channel;
-    edit.hidden = !channels.isWatched || !conversations.allows('curate', channelId);
+    edit.hidden = !channels.isLoaded || !conversations.allows('curate', channelId);
     setText(refusal, refusalOf(channel, 'curating'));
     element.hidden = edit.hidden && !topic;
   };

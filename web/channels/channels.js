@@ -1,5 +1,4 @@
-// Loads the channels into the store. WatchChannels keeps the list current. A node of an older release
-// lacks that method: its list is read again every few seconds, a limited number of pages in a round.
+// Loads the channels into the store. WatchChannels keeps the list current.
 // Public channels beyond CHANNELS_MAX are loaded when they are searched for or opened.
 // With an account the list has only the joined channels. Others are known by name, and the open one is watched too.
 import { isPassing } from '../raftogram.js';
@@ -23,20 +22,16 @@ import { t } from '../languages/translate.js';
 
 const withCounts = onDemand(() => import('./message_counts.js'), { isOptional: true });
 
-const POLL_MS = 2000;
-const POLL_HIDDEN_MS = 15000; // also while nobody touches the page
-const IDLE_MS = 5 * 60000; // since the last key or movement
-const PAGE = 1000;
-const PAGES_A_ROUND = 2;
-const COUNTS_A_PAGE = 8; // calls for the unread counts
+const POLL_MS = 15000; // for the views of channels that are not watched
+const PERIOD_MS = 5 * 60000;
 const CHANNELS_MAX = 20000;
 const OTHERS_MAX = 1000;
-const MENTIONED_MAX = 100; // look-ups of #names in texts, in IDLE_MS
+const MENTIONED_MAX = 100; // look-ups of #names in texts, in PERIOD_MS
 const MISSES_MAX = 1000; // the oldest are forgotten
 const MISS_MS = 15 * 60_000;
 const IMPORT_MIN = 20; // entries that arrive at once, and are not unread
 const IMPORT_PAUSE_MS = 1500; // after the last sign of an import
-const IMPORT_READS_MAX = 5; // in IDLE_MS, since any member can cause the signs
+const IMPORT_READS_MAX = 5; // in PERIOD_MS, since any member can cause the signs
 const IMPORT_LONG_PAUSE_MS = 60_000; // after those
 
 const { channels: listed, counts, otherChannels: others, levels } = slices;
@@ -45,9 +40,6 @@ const collator = new Intl.Collator(undefined, { numeric: true, sensitivity: 'bas
 
 // ListChannels shows a holder of `manage` private channels that it cannot read.
 const isPublic = ({ isPrivate }) => !isPrivate;
-
-// Marks a channel of a response to `withPermissions`. Null: the node is older. Undefined stays for "not known yet".
-const asListed = (row) => ({ permissions: null, ...row });
 
 // A command's result has no permissions. The known ones stay, with the state that they belong to, until the watch brings
 // both. Only archiving shows at once, since it takes a new watch to report that.
@@ -78,7 +70,7 @@ export function compareChannels(a, b) {
 export class Channels {
   #client;
   #memory;
-  #confirmed = new Map(); // channelId -> {sweep, isNew, resentMark}, for the listed channels that are not just restored
+  #confirmed = new Map(); // channelId -> {isNew, resentMark}, for the listed channels that are not just restored
   #order = [];
   #deferred = derive(() => new Map([
     ...tab.provisionalIds.map((channelId) => [channelId, true]),
@@ -97,32 +89,27 @@ export class Channels {
   #totals = computed(() => this.#sum());
   #slugs = computed(() => new Map([...others.values(), ...this.sorted].filter(isPublic).map(({ name, channelId }) => [slug(name), channelId])));
   #importTimer = null;
-  #importReads = 0; // in this IDLE_MS
+  #importReads = 0; // in this PERIOD_MS
   #current = '';
-  #after = ''; // begin of the next page
-  #isAsking = false;
-  #sweep = 0; // counts the rounds through all pages
-  #timer = null;
-  #touchedMs = 0; // when the user last did something here
 
   #marks; // what the cluster knows of reading
 
   #person;
   #counts; // where the cluster has none
   #overlaps;
-  #watch = null; // null: this node has refused it, and the list is polled
+  #watch = null; // null: not started yet, or refused
   #readerId = ''; // of the watch
   #preview = null; // {channelId, watch}: the open channel, if it is not listed
   #misses = new Map(); // when each #name was looked up that no channel had, or is being looked up
   #oldIds = new Set(); // #names that turned out to be of the user's private channels, from when they were public
-  #seeks = 0; // in this IDLE_MS
+  #seeks = 0; // in this PERIOD_MS
   inbox = new InboxCount();
 
   // onUpdate(channelId): the cluster reported a change of it. onLost(isLost): the private channels for whose id
   // isLost() is true can no longer be read. onGone(isGone): the same for public ones. onMoved(oldId, newId): one was
   // made private. onWatched(changes): as the watch reports them, also those of hidden channels.
   // wantsJoined(): whether to list only the joined ones. hasUnsentIn(channelId): whether the outbox has something for it.
-  constructor({ client, memory, marks, person, wantsJoined, hasUnsentIn, isSendingIn, onUpdate, onLost, onGone, onMoved, onWatched }) {
+  constructor({ client, memory, marks, person, wantsJoined, hasUnsentIn, onUpdate, onLost, onGone, onMoved, onWatched }) {
     this.onWatched = onWatched;
     this.onMoved = onMoved;
     this.wantsJoined = wantsJoined;
@@ -130,8 +117,8 @@ export class Channels {
     setInterval(() => {
       this.#seeks = 0;
       this.#importReads = 0;
-    }, IDLE_MS);
-    setInterval(() => { if (!document.hidden) tab.polls += 1; }, POLL_HIDDEN_MS);
+    }, PERIOD_MS);
+    setInterval(() => { if (!document.hidden) tab.polls += 1; }, POLL_MS);
     this.#person = person;
     this.onUpdate = onUpdate;
     this.onLost = onLost;
@@ -139,7 +126,6 @@ export class Channels {
     this.#marks = marks;
     this.#client = client;
     this.#memory = memory;
-    this.isSendingIn = isSendingIn;
     follow(() => { if (this.hasListedJoined) this.#overlaps.follow(this.#unread.value.filter(({ marks }) => marks?.unread > 0), this.inbox); });
     this.#overlaps = new CountOverlaps({
       client,
@@ -147,22 +133,15 @@ export class Channels {
       recount: (channelId) => this.recount(channelId),
       onRead: (channelId, sequence) => { if (!memory.unreadMarkIn(channelId)) marks.read(channelId, sequence); },
     });
-    document.addEventListener('visibilitychange', () => this.refresh());
-    for (const event of ['keydown', 'pointerdown', 'pointermove', 'wheel']) {
-      document.addEventListener(event, () => this.#touched(), { capture: true, passive: true });
-    }
     // Follows what was read and sent in another tab.
     window.addEventListener('storage', perFrame(() => this.#recountAll()));
-    client.on('hello', () => { if (!this.#watch) this.#startWatch(); }); // this may be a newer node
-    client.on('identity', () => { if (!this.#watch && client.state === 'open') this.#startWatch(); }); // or new roles
+    client.on('hello', () => { if (!this.#watch) this.#startWatch(); });
+    client.on('identity', () => { if (!this.#watch && client.state === 'open') this.#startWatch(); }); // new roles may allow it
     afterChange(() => directory.version, () => this.#renameDirects());
     client.on('leader', ({ hasQuorum }) => { if (hasQuorum) this.refresh(); });
   }
 
   get isLoaded() { return session.hasChannels; }
-
-  // Whether the node has WatchChannels, and with it topics and private channels.
-  get isWatched() { return session.hasWatch && session.hasChannels; }
 
   get isSwept() { return tab.isSwept; }
 
@@ -355,7 +334,7 @@ export class Channels {
       if (this.#takeMoves(changes)) return;
       const { channel, unread } = watch.channels.get(channelId) ?? {};
       if (channel) {
-        this.add(asListed(channel));
+        this.add(channel);
         this.#takeRow(this.get(channelId), unread);
       } else if (watch.isComplete && !isLost) {
         this.#lose(channelId);
@@ -416,13 +395,6 @@ export class Channels {
   // Updates the unread counts after a change of what was read or sent.
   recount(channelId) { this.saw(channelId, 0); }
 
-  #touched() {
-    const now = performance.now();
-    const wasIdle = now - this.#touchedMs > IDLE_MS;
-    this.#touchedMs = now;
-    if (wasIdle) this.refresh();
-  }
-
   // Resolves to the first channels whose ids begin so, in the order of ids: {channels, hasMore}. With an account, any
   // word of the id, name or topic may begin so.
   async find(prefix, limit) {
@@ -446,18 +418,12 @@ export class Channels {
     session.isJoinedOnly = this.wantsJoined();
     tab.isListed = false;
     others.replace([]);
-    session.hasWatch = true;
     this.#watchPreview();
     const hasAccount = session.isJoinedOnly || undefined; // without one, replies in threads count in the channel's badge
     this.#watch = this.#client.watchChannels({ readerId: this.#readerId, joinedOnly: hasAccount, badgesOnly: hasAccount, withHidden: hasAccount, withPermissions: true }, {
       onState: () => { tab.isListed = false; },
       onChanges: (changes, watch) => this.#takeChanges(changes, watch),
-      onEnd: () => {
-        this.#watch = null;
-        session.hasWatch = false;
-        session.isJoinedOnly = false;
-        this.refresh();
-      },
+      onEnd: () => { this.#watch = null; },
     });
   }
 
@@ -469,7 +435,7 @@ export class Channels {
       (listed.has(row.channel.channelId) || row.channel.isPrivate || (room -= 1) >= 0));
     const before = ids.map((channelId) => counts.get(channelId)?.marks);
     const hasNew = kept.some(({ channel }) => !channel.isDirect && !listed.has(channel.channelId));
-    this.#merge(kept.map(({ channel }) => asListed(channel)), (channel, i) => {
+    this.#merge(kept.map(({ channel }) => channel), (channel, i) => {
       this.#confirmed.get(channel.channelId).isNew ??= tab.isSwept;
       this.#takeRow(channel, kept[i].unread);
     });
@@ -495,61 +461,14 @@ export class Channels {
     batch(() => { for (const about of listed.values()) if (about.isDirect) listed.set(about.channelId, { ...about, name: titleOf(about, this.#person.name) }); });
   }
 
-  async refresh() {
-    clearTimeout(this.#timer);
+  // Watches anew if the reader, or the kind of list, has changed.
+  refresh() {
     if (this.#watch?.state === 'ended') return; // the client is closed
-    if (this.#watch && (this.#readerId !== this.#person.name || session.isJoinedOnly !== this.wantsJoined())) this.#startWatch();
-    if (this.#watch || this.#isAsking || this.#client.state === 'closed') return;
-    this.#isAsking = true;
-    try {
-      if (this.#client.state === 'open' && this.#client.leader?.hasQuorum) await this.#load();
-    } catch {
-      // the line above the channels says what is wrong; the next round asks again
-    }
-    this.#isAsking = false;
-    const isIdle = document.hidden || performance.now() - this.#touchedMs > IDLE_MS;
-    this.#timer = setTimeout(() => this.refresh(), isIdle ? POLL_HIDDEN_MS : POLL_MS);
+    if (!this.#watch && this.#client.state !== 'open') return;
+    if (!this.#watch || this.#readerId !== this.#person.name || session.isJoinedOnly !== this.wantsJoined()) this.#startWatch();
   }
 
-  // Reads the whole list the first time, while the connection lasts; later some pages in a round.
-  // The first list does not wait for counts. Later a page ends where its counts end.
-  async #load() {
-    await this.#lookUp(session.hasChannels ? [this.#current] : [this.#current, this.#memory.channel]);
-    for (let pages = 0; !tab.isSwept || pages < PAGES_A_ROUND; pages += 1) {
-      const afterChannelId = this.#after;
-      const { channels, hasMore } = await this.#list({ afterChannelId, limit: PAGE });
-      const marks = await this.#marks.page(afterChannelId, PAGE, { callsMax: tab.isSwept ? COUNTS_A_PAGE : 1 });
-      const counted = tab.isSwept && marks?.isCut ? channels.findLast(({ channelId }) => marks.rows.has(channelId)) : null;
-      const last = counted ?? channels.at(-1);
-      const isLast = !hasMore && last === channels.at(-1);
-      if (this.#watch) return; // a newer node has taken over
-      let room = CHANNELS_MAX - listed.size;
-      const kept = channels.filter(isPublic).filter(({ channelId }) => listed.has(channelId) || (room -= 1) >= 0);
-      const isEnd = isLast || kept.length === 0;
-      this.#merge(kept, (channel) => {
-        this.#confirmed.get(channel.channelId).sweep = this.#sweep;
-        this.#count({ ...channel, marks: marks?.rows.get(channel.channelId) ?? (marks?.isCut ? channel.marks : null) });
-      });
-      if (isLast) this.#forgetOthers();
-      session.hasChannels = true;
-      tab.isSwept ||= isEnd;
-      this.#after = isEnd ? '' : last.channelId;
-      if (isEnd) break;
-    }
-  }
-
-  // Removes the channels that were in no page of a whole round: they were deleted.
-  #forgetOthers() {
-    const gone = this.sorted.filter(({ channelId }) => (this.#confirmed.get(channelId)?.sweep ?? -1) < this.#sweep);
-    this.#erase(gone.filter(({ channelId }) => !this.#confirmed.has(channelId)));
-    this.#sweep += 1;
-    this.#drop(gone.filter(isPublic));
-  }
-
-  async #list(params) {
-    const { channels, hasMore } = await this.#client.call('ListChannels', { ...params, withPermissions: true });
-    return { channels: channels.map(asListed), hasMore };
-  }
+  #list(params) { return this.#client.call('ListChannels', { ...params, withPermissions: true }); }
 
   // Asks for single channels that are needed before their page arrives, or that are in no page.
   async #lookUp(channelIds, isReadable = false) {
@@ -559,7 +478,7 @@ export class Channels {
         const { channels } = await this.#list({ prefix: channelId, limit: 1 });
         if (channels[0]?.channelId === channelId && (isReadable || isPublic(channels[0]))) this.add(channels[0]);
       } catch {
-        // the next round asks again
+        // the next look-up asks again
       }
     }
   }
@@ -588,7 +507,7 @@ export class Channels {
       const known = this.#confirmed.has(row.channelId) ? this.get(row.channelId) : undefined;
       const channel = Object.assign({}, known, this.#record(row));
       if (known) for (const key of ['firstSequence', 'lastSequence', 'lastUnixMs']) channel[key] = Math.max(known[key], channel[key]);
-      else this.#confirmed.set(row.channelId, { sweep: this.#sweep });
+      else this.#confirmed.set(row.channelId, {});
       take(channel, i);
     }));
   }
@@ -617,7 +536,7 @@ export class Channels {
   #unreadIn({ channelId, lastSequence, marks }) {
     if (!marks) {
       const entries = this.#memory.unreadIn(channelId, lastSequence);
-      if (entries === 0 || !this.isWatched) return entries;
+      if (entries === 0 || !this.isLoaded) return entries;
       if (!this.#counts) this.#startCounts();
       return Math.min(entries, this.#counts?.count(channelId, this.#memory.readIn(channelId), lastSequence) ?? 0);
     }
@@ -647,12 +566,11 @@ export class Channels {
     });
   }
 
-  // Counts a copy of a channel, and stores it. Messages in the outbox may be among the new ones.
+  // Counts a copy of a channel, and stores it.
   #count(channel) {
-    const isSending = !channel.marks && !this.isWatched && this.isSendingIn(channel.channelId);
     channel.seenReplies = this.#seenRepliesIn(channel);
     const seen = [...channel.seenReplies?.values() ?? []];
-    channel.unread = Math.max(0, this.#unreadIn(channel) - (isSending ? 1 : 0) - seen.length);
+    channel.unread = Math.max(0, this.#unreadIn(channel) - seen.length);
     const isNewest = channel.marks && this.#memory.markIn(channel.channelId) <= channel.marks.read;
     channel.mentions = isNewest ? Math.min(Math.max(0, channel.marks.mentions - seen.filter(Boolean).length), channel.unread) : 0;
     if (channel.marks && !isNewest) this.#catchUp(channel);

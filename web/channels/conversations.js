@@ -96,7 +96,7 @@ export class Conversations {
       case 'delete':
         return this.#login.manages({ channelId, isPrivate });
       default:
-        if (channel?.permissions !== undefined) return permits(channel, action);
+        if (channel?.permissions) return permits(channel, action);
         // The list has not come yet. Only reading and writing do not wait for it: the outbox also works offline.
         return action === 'read'
           ? holds('read')
@@ -152,7 +152,7 @@ export class Conversations {
 
   // Whether the user may start direct messages.
   get mayCreate() {
-    return this.#channels.isWatched && this.#login.allowsOnConversations('create');
+    return this.#channels.isLoaded && this.#login.allowsOnConversations('create');
   }
 
   get mayCreatePrivate() {

@@ -118,7 +118,7 @@ export class Departures {
   /** Each move adds one. Undefined while the list is not complete. */
   get #privateIds() {
     const { channels, attention } = this.#parts;
-    const isReady = !tab.isLocked && (attention.isOn ? attention.isCurrent : channels.isWatched && !channels.isPartial);
+    const isReady = !tab.isLocked && (attention.isOn ? attention.isCurrent : !channels.isPartial);
     return isReady
       ? channels.sorted
           .filter(({ isPrivate, isDirect }) => isPrivate && !isDirect)

@@ -6,7 +6,6 @@ import { ACTIONS_MAX, DEFER_MS, actions, isTransient, markRead } from '../store/
 const SEND_MS = 400;
 const SENT_MAX = 50; // on their way
 const ASK_MS = 3000; // for the mark of a channel that is being opened
-const OVERLOAD_PAUSE_MS = 60000; // a node counts for seconds before it refuses
 
 // A text that comes directly before another one in the order of the cluster, as far as ids go.
 export function textBefore(text) {
@@ -23,8 +22,6 @@ export class ReadMarks {
   #sent = new Map(); // the same, on their way
   #readerId = ''; // of both
   #timer = null;
-  #overloadedAtMs = -Infinity; // when a node last refused to count
-  #isKnown = true; // nodes of older versions do not have the methods
 
   constructor({ client, person }) {
     this.#client = client;
@@ -38,7 +35,7 @@ export class ReadMarks {
   }
 
   read(channelId, sequence) {
-    if (!this.#person.name || !this.#isKnown) return;
+    if (!this.#person.name) return;
     this.#readerId = this.#person.name;
     this.#due.set(channelId, Math.max(sequence, this.#due.get(channelId) ?? 0));
     this.#timer ??= setTimeout(() => this.#send(), SEND_MS);
@@ -72,7 +69,7 @@ export class ReadMarks {
       const defer = () => sent === this.#sent && this.#defer(mark);
       const timer = setTimeout(defer, DEFER_MS);
       this.#client.call('MarkRead', mark, { retry: true })
-        .catch((error) => (isTransient(error) ? defer() : this.#failed(error)))
+        .catch((error) => isTransient(error) && defer())
         .finally(() => {
           clearTimeout(timer);
           sent.delete(channelId);
@@ -84,39 +81,17 @@ export class ReadMarks {
   // Returns whether the queue has taken it. Half of its capacity is left to other actions.
   #defer(mark) {
     if (actions.size >= ACTIONS_MAX / 2 || this.#client.state === 'closed') return false;
-    markRead(mark).catch((error) => this.#failed(error));
+    markRead(mark).catch(() => {}); // the next reading sends another
     return true;
   }
 
-  #failed(error) { if (error.code === -32601) this.#isKnown = false; }
-
   // How far one channel was read on any device, as rowOf() returns it; undefined: not known.
   async rowIn(channelId) {
-    const marks = await this.page(textBefore(channelId), 1, { timeoutMs: ASK_MS });
-    return marks?.rows.get(channelId);
-  }
-
-  // The rows of a page of channels: {rows by id, isCut}; null without a name. A node that has much to
-  // count answers with a part. `isCut`: rows are missing after `callsMax` calls, and are worth asking for.
-  async page(afterChannelId, limit, { callsMax = 1, timeoutMs } = {}) {
     const readerId = this.#person.name;
-    if (!readerId || !this.#isKnown) return null;
-    const rows = new Map();
-    try {
-      for (let calls = 0, after = afterChannelId; calls < callsMax; calls += 1) {
-        const answer = await this.#client.call('ListUnread',
-          { readerId, afterChannelId: after, limit: limit - rows.size }, { timeoutMs });
-        for (const row of answer.rows) rows.set(row.channelId, this.rowOf(row));
-        const isPaused = performance.now() - this.#overloadedAtMs < OVERLOAD_PAUSE_MS;
-        if (!answer.hasMore || rows.size >= limit || isPaused) return { rows, isCut: false };
-        after = answer.rows.at(-1).channelId;
-      }
-      return { rows, isCut: true };
-    } catch (error) {
-      this.#failed(error);
-      if (error.reason === 'OVERLOADED') this.#overloadedAtMs = performance.now();
-      return { rows, isCut: error.reason !== 'OVERLOADED' && rows.size > 0 };
-    }
+    if (!readerId) return undefined;
+    const params = { readerId, afterChannelId: textBefore(channelId), limit: 1 };
+    const page = await this.#client.call('ListUnread', params, { timeoutMs: ASK_MS }).catch(() => null);
+    return page?.rows[0]?.channelId === channelId ? this.rowOf(page.rows[0]) : undefined;
   }
 
   // A mark that the cluster does not have yet counts already.

@@ -32,12 +32,8 @@ export class RecentDirects {
   /** @param {Direct[]} directs */
   #rank(directs) {
     const since = Date.now() - RECENT_MS;
-    // A node of an older release tells no times. Then any conversation with a message may be recent.
     const latest = directs
-      .map(({ channelId, lastSequence, lastUnixMs }) => ({
-        channelId,
-        unixMs: lastUnixMs || (lastSequence > 0 ? since : 0),
-      }))
+      .map(({ channelId, lastUnixMs }) => ({ channelId, unixMs: lastUnixMs ?? 0 }))
       .sort((a, b) => b.unixMs - a.unixMs)
       .slice(0, SHOWN_MAX)
       .filter(({ unixMs }, i) => i < SHOWN_MIN || unixMs >= since);

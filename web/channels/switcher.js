@@ -85,7 +85,7 @@ function channelChoice(channel, { channels, timeline, person, goTo }) {
  * @returns {Choice}
  */
 function personChoice(userId, { login, channels, conversations, people }) {
-  const mayStart = channels.isWatched && login.allowsOnConversations('create');
+  const mayStart = channels.isLoaded && login.allowsOnConversations('create');
   return {
     key: `@${userId}`,
     names: [directory.account(userId)?.displayName || nameText(userId), userId],
@@ -208,8 +208,8 @@ class Switcher {
     const mayBeName = words.length <= NAME_MAX;
     this.#chosenKey = this.#isForMessages ? 'search' : '';
     this.#isEnterDue = false;
-    const { hasOthers, isWatched } = this.#parts.channels; // a list that is polled may be behind
-    this.#channelSearch.seek((hasOthers || !isWatched) && sign !== '@' && mayBeName ? words : '');
+    const { hasOthers } = this.#parts.channels;
+    this.#channelSearch.seek(hasOthers && sign !== '@' && mayBeName ? words : '');
     clearTimeout(this.#timer);
     this.#isAskingPeople = sign !== '#' && mayBeName && this.#parts.client.hello?.hasAccounts === true;
     if (this.#isAskingPeople)

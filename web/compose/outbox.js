@@ -171,8 +171,6 @@ export class Outbox {
 
   isInDoubt({ clientMessageId }) { return hasDoubt(this.#memory, clientMessageId); }
 
-  isSendingIn(channelId) { return this.#entries.some((entry) => entry.channelId === channelId && entry.controller); }
-
   // Adds a message with `files`, the Uploads of its draft. Returns false if the outbox is full.
   // The same reaction as one that still waits takes that one back.
   add({ channelId, authorId, kind, text, targetSequence = 0, files = [], inThread, alsoInChannel, sendUnixMs }) {
@@ -583,7 +581,7 @@ export class Outbox {
       if (error.reason === 'FILE_NOT_FOUND' && this.#uploadAgain(entry, about.fileIds)) return true;
       // The report of a change that is dropped does not replace that of one with the same error that needs a decision.
       const isRepeat = isMoot(entry, error) && this.#own.some((other) => other.kind && other.channelId === channelId && other.reason === error.reason);
-      const isFinal = needsWriter(error) || (sendUnixMs > 0 && error.reason === 'MEMBER_TOO_OLD'); // it would hold up the channel
+      const isFinal = needsWriter(error);
       if (isFinal && !isRepeat) this.#onRefused(entry, error);
       if (isMoot(entry, error)) this.#drop(entry);
       else if (isFinal) this.#fail(entry, error);

@@ -1,14 +1,13 @@
 // The messages that wait to be sent, in IndexedDB: they outlive the page, and the tabs of a browser
 // share them. Each is a row of its own, so the cost of adding one does not depend on the number that
 // wait. What a tab changes it tells the others once it is on the disk.
-// Unsent files are rows of the same store, so that earlier versions can still open the database, and erase them at
-// logout. Their bytes are ArrayBuffers: Safari refuses or loses Blobs.
+// Unsent files are rows of the same store. Their bytes are ArrayBuffers: Safari refuses or loses Blobs.
+import { fromRow, moveFromLocalStorage } from './old_outbox.js';
 import { STORAGE_NAME } from '../lib/storage_name.js';
 
 const DATABASE = STORAGE_NAME;
 const ROWS = 'outbox';
 const NEWS = `${STORAGE_NAME}.outbox`; // the BroadcastChannel
-const OLD_PREFIX = `${STORAGE_NAME}.outbox.`; // keys in localStorage, where earlier versions kept them
 const TEXTS = ['clientMessageId', 'channelId', 'authorId', 'text', 'clusterId', 'state', 'note'];
 const NUMBERS = ['order', 'createdMs', 'targetSequence'];
 const OPTIONAL = ['subject', 'kind', 'files', 'reason', 'inThread', 'alsoInChannel', 'sendUnixMs', 'uploads', 'followsFiles', 'undoes']; // not in rows of earlier versions
@@ -21,24 +20,6 @@ const withoutPieces = () => IDBKeyRange.upperBound(['piece']);
 
 const isWhole = (entry) => TEXTS.every((field) => typeof entry?.[field] === 'string') &&
   NUMBERS.every((field) => Number.isFinite(entry[field]));
-
-// A row with a kind, files or a thread has its text in `change`. A tab of an earlier version then ignores it, and does
-// not send it as a reply, or without its files. `caption` hides a row from 0.2.0 in the same way, also a text
-// that it would send ahead of the files before it. `later` hides one from every tab that would ignore its time.
-function toRow({ text, ...rest }) {
-  if (rest.sendUnixMs) return { ...rest, later: text };
-  if (rest.uploads || rest.followsFiles || rest.undoes) return { ...rest, caption: text };
-  return rest.kind || rest.files || rest.inThread ? { ...rest, change: text } : { ...rest, text };
-}
-const fromRow = ({ change, caption, later, ...rest } = {}) => ({ text: later ?? caption ?? change, ...rest });
-
-function parse(text) {
-  try {
-    return JSON.parse(text);
-  } catch {
-    return null;
-  }
-}
 
 function open(onClosed) {
   return new Promise((done, fail) => {
@@ -100,7 +81,7 @@ export class OutboxStore {
 
   // Resolves to all entries and the records of all files; none where storage is forbidden.
   async load() {
-    await this.#moveOld().catch(() => {});
+    await moveFromLocalStorage(async (entry) => !isWhole(entry) || this.put(entry)).catch(() => {});
     const all = await this.#run('readonly', (rows) => rows.getAll(withoutPieces())).catch(() => []);
     return { entries: all.map(fromRow).filter(isWhole), files: all.flatMap(({ file }) => file ?? []) };
   }
@@ -108,7 +89,7 @@ export class OutboxStore {
   // Resolves to whether it is kept; not when the storage is full or forbidden. An earlier state of the
   // entry then stays. `isUpdate`: only if it is there.
   async put(entry, { isUpdate = false } = {}) {
-    const row = toRow(Object.fromEntries([...TEXTS, ...NUMBERS, ...OPTIONAL].map((field) => [field, entry[field]])));
+    const row = Object.fromEntries([...TEXTS, ...NUMBERS, ...OPTIONAL].map((field) => [field, entry[field]]));
     try {
       const found = isUpdate ? await this.#ifPresent(row.clientMessageId, (rows) => rows.put(row)) : await this.#run('readwrite', (rows) => rows.put(row));
       if (!found) return false;
@@ -195,13 +176,5 @@ export class OutboxStore {
       transaction.onabort = () => fail(transaction.error);
       if (isLast) transaction.commit();
     });
-  }
-
-  async #moveOld() {
-    for (const key of Object.keys(localStorage)) {
-      if (!key.startsWith(OLD_PREFIX)) continue;
-      const entry = { targetSequence: 0, ...parse(localStorage.getItem(key)) };
-      if (!isWhole(entry) || await this.put(entry)) localStorage.removeItem(key);
-    }
   }
 }

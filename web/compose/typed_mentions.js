@@ -134,7 +134,7 @@ async function wholeNameIn(words, lookUps) {
     const owners = users.filter(({ userId, displayName }) =>
       [userId, displayName].some((other) => keyOf(other) === keyOf(name)),
     );
-    const hasMore = isRefused ? owners.some(({ isNameShared }) => isNameShared !== false) : found.hasMore;
+    const hasMore = isRefused ? owners.some(({ isNameShared }) => isNameShared) : found.hasMore;
     if (owners.length > 0 && name.length > parts[0].length) return { whole: { name, owners, hasMore }, isRefused };
   }
   return { isRefused };

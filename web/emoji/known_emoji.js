@@ -1,6 +1,5 @@
 // What the cluster has said about the names that this tab uses. docs/design/emoji.md says when it asks.
 import { promptly } from '../lib/connection.js';
-import { isTooOld } from '../lib/errors.js';
 import { CALL_OPTIONS } from '../lib/forms.js';
 import { directory } from '../people/directory.js';
 import { untracked } from '../store/effects.js';
@@ -21,18 +20,12 @@ const wanted = new Set();
 const learntAtMs = new Map();
 let isAsking = false;
 let failedAtMs = -Infinity;
-/** @type {unknown} of the connection to a node before 0.3.0 */
-let oldHello = null;
 
 export const client = () => /** @type {import('../raftogram.js').Client} */ (directory.client);
 
 /** False also for a while after a failure. */
 export const canAsk = () =>
-  session.hello?.hasAccounts === true &&
-  tab.isConnected &&
-  !tab.isLocked &&
-  client().hello !== oldHello &&
-  performance.now() - failedAtMs > FRESH_MS;
+  session.hello?.hasAccounts === true && tab.isConnected && !tab.isLocked && performance.now() - failedAtMs > FRESH_MS;
 
 /** @param {string} name Returns null if there is no such emoji, and undefined if that is unknown. */
 export const known = (name) => untracked(() => slices.emoji.get(name));
@@ -52,12 +45,7 @@ export function learn(name, emoji) {
 
 /** @param {{afterName?: string, limit?: number, names?: string[], query?: string}} request */
 export async function list(request) {
-  const page = await client()
-    .call('ListEmoji', request, CALL_OPTIONS)
-    .catch((error) => {
-      if (isTooOld(error)) oldHello = client().hello;
-      throw error;
-    });
+  const page = await client().call('ListEmoji', request, CALL_OPTIONS);
   const { afterName = '', query = '', names } = request;
   const listed = page.emoji.map(({ name }) => name);
   const isCovered = (/** @type {string} */ name) =>

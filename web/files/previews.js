@@ -29,8 +29,6 @@ export class OnlyOnRequest extends Error {}
 let client;
 /** @type {PreviewStorage | undefined} */
 let storage;
-/** @type {unknown} the hello of the connection during which a node has ignored `preview` */
-let helloOfOldNode;
 /** @type {Map<string, {blob: Blob, preview: Promise<Blob>, controller: AbortController}>} the user's uploads, the oldest first */
 const own = new Map();
 /** @type {Map<string, Promise<Blob | undefined>>} small images that are being downloaded */
@@ -100,13 +98,10 @@ async function downloadWhole({ fileId, size }, bytesMax, signal) {
  */
 async function downloadPreview(file, preview, bytesMax, signal) {
   signal.throwIfAborted();
-  if (client.hello && client.hello === helloOfOldNode && Number(file.size) > bytesMax) throw new OnlyOnRequest();
   const controller = new AbortController();
   signal.addEventListener('abort', () => controller.abort());
   const check = (/** @type {number} */ bytes) => {
-    if (bytes <= bytesMax) return;
-    if (bytes === Number(file.size)) helloOfOldNode = client.hello;
-    controller.abort();
+    if (bytes > bytesMax) controller.abort();
   };
   try {
     return await client.download(file.fileId, {

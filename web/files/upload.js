@@ -42,9 +42,6 @@ const UNATTACHED_MS = 60 * 60 * 1000; // after which the nodes drop an upload
 const LEASE_POLL_MS = 500;
 const RESTART_MS = 2000; // for an attempt to show progress after a reconnection
 const PAUSES_MS = [250, 500, 1000, 2000, 5000, 15000];
-// After attempts that sent every byte and got no response. A node of 0.2.0, which has no tags, also ignores `retryKey`.
-// There each may have left a copy, which takes quota for an hour.
-const UNANSWERED_PAUSES_MS = [250, 2000, 15000, 60000, 240000, 900000];
 
 const copies = new TaskQueue(2); // each holds a whole file in memory
 
@@ -246,8 +243,8 @@ export class Upload extends EventTarget {
 
   /** @param {AbortSignal} signal */
   async #repeat(signal) {
-    const { client, lease, enqueue, onWaiting } = this.#context;
-    const failures = { all: 0, unanswered: 0 };
+    const { lease, enqueue, onWaiting } = this.#context;
+    let failures = 0;
     await this.#data;
     while (!signal.aborted && !this.record.stored) {
       if (!lease.take(this.record.id)) {
@@ -262,17 +259,12 @@ export class Upload extends EventTarget {
       if (!error || signal.aborted || channelId !== this.record.channelId) continue;
       if (isRefusal(error)) throw error;
       if (this.#restarts > restarts) continue;
-      const isUnanswered =
-        this.sentBytes === this.record.size && ['CONNECTION_LOST', 'TIMEOUT', ''].includes(error.reason ?? '');
-      const [pauses, count] =
-        isUnanswered && !client.hello?.hasTags
-          ? [UNANSWERED_PAUSES_MS, failures.unanswered++]
-          : [PAUSES_MS, failures.all++];
       this.sentBytes = null;
       this.problem = error;
       onWaiting();
       this.#changed();
-      await this.#pause(pauses[Math.min(count, pauses.length - 1)]);
+      await this.#pause(PAUSES_MS[Math.min(failures, PAUSES_MS.length - 1)]);
+      failures += 1;
     }
   }
 

@@ -104,7 +104,7 @@ class KnownGroups {
   }
 
   /**
-   * A guest, and anybody on an earlier release, has no groups. Resolves to the last id if more follow.
+   * A guest has no groups. Resolves to the last id if more follow.
    * @param {string} afterGroupId
    * @param {number} limit
    */
@@ -118,7 +118,7 @@ class KnownGroups {
     const { groups, hasMore } = await client
       .call('ListGroups', { afterGroupId, limit }, { timeoutMs: CALL_MS })
       .catch((error) => {
-        if (isPassing(error) && error.reason !== 'MEMBER_TOO_OLD') throw error;
+        if (isPassing(error)) throw error;
         return { groups: /** @type {Group[]} */ ([]), hasMore: false };
       });
     const last = groups.at(-1)?.groupId ?? '';

@@ -206,7 +206,6 @@ function channelsSection({ client }, { userId }) {
 }
 
 /**
- * Empty on a node of a release without guests.
  * @param {Admin} admin
  * @param {User} user
  * @param {ChooseRoles} chooseRoles
@@ -220,7 +219,7 @@ export function guestSections(admin, user, chooseRoles, redraw) {
     asked.then(() => {
       if (directory.account(userId)?.isGuest !== isGuest) redraw();
     });
-  if (isGuest === undefined || (isBot && !isGuest)) return [];
+  if (isBot && !isGuest) return [];
   if (!isGuest) {
     return [
       section(

@@ -13,8 +13,7 @@ const BY_REASON = {
   CONNECTION_LOST: UNKNOWN_OUTCOME,
   COMMIT_UNKNOWN: UNKNOWN_OUTCOME,
   NO_QUORUM: t('Too few servers are running.'),
-  MEMBER_TOO_OLD: t('This works once all servers are upgraded.'),
-  NOT_PRIVATE: t('This works once all servers are upgraded.'),
+  MEMBER_TOO_OLD: t('This works once an admin has finalized the upgrade of all servers.'),
   CURSOR_TRIMMED: t('The oldest messages are not there any more.'),
   CHANNEL_NOT_FOUND: t('There is no such channel.'),
   CHANNEL_DELETED: t('The channel was deleted.'),
@@ -77,12 +76,6 @@ const BY_CODE = {
 const DETAILED_CODES = [undefined, 3, 5, 6, 8, 9, 11];
 const CODE_IN_TEXT =
   /[A-Z]{2,}_[A-Z]{2,}|\b(?:UNAVAILABLE|UNAUTHENTICATED|UNIMPLEMENTED|INTERNAL|ABORTED|CANCELLED|UNKNOWN)\b|^[A-Z]+$/;
-
-/**
- * Whether this node, or another one of its cluster, lacks the method.
- * @param {{reason?: string, code?: number}} error
- */
-export const isTooOld = ({ reason, code }) => reason === 'MEMBER_TOO_OLD' || code === 12 || code === -32601;
 
 /**
  * Whether a NO_QUORUM is due to the nodes' clocks. An upload's error has the metadata as Connect names it.

@@ -35,7 +35,7 @@ export async function mailedInvites(client) {
   let pageToken = '';
   do {
     const page = await client.call('GetMailStatus', { withInvites: true, pageToken }, OPTIONS);
-    invites.push(...(page.invites ?? [])); // an earlier release has none
+    invites.push(...page.invites);
     pageToken = page.nextPageToken;
   } while (pageToken);
   return invites;
@@ -174,7 +174,7 @@ export class InviteRun {
    */
   #noteError(task, error) {
     const isUnknown = error.message.startsWith('the mail may still arrive');
-    const isLost = UNANSWERED.includes(error.data?.status) && !['MAIL_FAILED', 'MEMBER_TOO_OLD'].includes(error.reason);
+    const isLost = UNANSWERED.includes(error.data?.status) && error.reason !== 'MAIL_FAILED';
     if (error.data?.retryAfterS) {
       this.#defer(task, error);
     } else if (isOfClocks(error)) {

@@ -1,4 +1,4 @@
-// Whether the server sends mail. A node of an earlier release does not.
+// Whether the server sends mail.
 import { CALL_OPTIONS } from '../lib/forms.js';
 import { session } from '../store/state.js';
 
@@ -12,7 +12,7 @@ export const mail = {
   /** @param {import('../raftogram.js').Client} client */
   async refresh(client) {
     const options = await client.call('GetLoginOptions', {}, CALL_OPTIONS).catch(() => null);
-    if (options) session.hasMail = options.hasMail === true;
+    if (options) session.hasMail = options.hasMail;
     this.isKnown ||= options !== null;
     return this.isOn;
   },

@@ -32,7 +32,7 @@ const TAGS = {
 };
 
 /**
- * A node of an earlier release would create the invite, and mail nothing.
+ * Mail may have been switched off since the form was drawn.
  * @param {Client} client
  */
 export async function requireMail(client) {

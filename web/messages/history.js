@@ -18,7 +18,6 @@ const SEEK_CALLS_MAX = 8; // to find the first unread message, or a reply
 const SEEK_FIRST = 50; // the limit of the first of these calls
 const RELATED_TARGETS_MAX = 100; // in one call
 const RELATED_CALLS_MAX = 200; // for one page of rows
-export const METHOD_NOT_FOUND = -32601;
 
 const decoder = new TextDecoder('utf-8', { fatal: true });
 
@@ -36,12 +35,6 @@ function withText(message) {
   } catch {
     return message;
   }
-}
-
-/** @param {any} error of a method that this node, or its cluster, may not have yet */
-export function ifTooOld(error) {
-  if (error.code !== METHOD_NOT_FOUND && error.reason !== 'MEMBER_TOO_OLD') throw error;
-  return null;
 }
 
 export class History {
@@ -124,8 +117,6 @@ export class History {
       yield /** @type {StoredMessage[]} */ (page.messages).map(withText);
       pageToken = page.nextPageToken || undefined;
       if (!page.hasMore) i += RELATED_TARGETS_MAX;
-      // A node of an older release has no token. It is asked again from the target in which its response ended.
-      else if (!pageToken) i = Math.max(i + 1, targets.indexOf(page.messages.at(-1).targetSequence));
     }
   }
 
@@ -145,7 +136,7 @@ export class History {
   }
 
   /**
-   * The replies in a thread's index. A node of an older release has none.
+   * The replies in a thread's index.
    * @param {number} root
    * @param {number} after
    * @param {number} limit
@@ -156,8 +147,8 @@ export class History {
       rootSequence: String(root),
       afterSequence: String(after),
       limit,
-    }).catch(ifTooOld);
-    return { messages: page?.messages.map(withText) ?? [], hasMore: page?.hasMore ?? false };
+    });
+    return { messages: page.messages.map(withText), hasMore: page.hasMore };
   }
 
   /**
@@ -169,8 +160,8 @@ export class History {
     for (let i = 0; i < roots.length; i += THREAD_ROOTS_MAX) {
       const page = await this.#call('GetThreads', {
         rootSequences: roots.slice(i, i + THREAD_ROOTS_MAX).map(String),
-      }).catch(ifTooOld);
-      threads.push(...(page?.threads ?? []));
+      });
+      threads.push(...page.threads);
     }
     return threads.map((thread) => overrides.thread(this.#channelId, thread));
   }
@@ -296,7 +287,7 @@ export class History {
         return response;
       } catch (/** @type {any} */ error) {
         if (this.#isClosed || error.reason === 'CLUSTER_CHANGED') break; // the page reloads
-        if (!isPassing(error) || error.reason === 'MEMBER_TOO_OLD') throw error;
+        if (!isPassing(error)) throw error;
         if (!signal?.aborted)
           await new Promise((done) => {
             setTimeout(done, RETRY_MS);

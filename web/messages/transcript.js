@@ -1,6 +1,6 @@
 // How the messages of one view of a channel read now: with their edits, reactions, quotes and numbers of replies.
 // The view passes in every live message, and reads its pages through this class.
-import { History, METHOD_NOT_FOUND } from './history.js';
+import { History } from './history.js';
 import { withPending } from './pending_changes.js';
 import { Story, isPlain } from '../lib/story.js';
 
@@ -292,11 +292,7 @@ export class Transcript {
     const targets = messages
       .filter((message) => isPlain(message) && !message.isDeleted)
       .map(({ sequence }) => sequence);
-    try {
-      for await (const related of this.history.related(targets)) this.take(related);
-    } catch (/** @type {any} */ error) {
-      if (error.code !== METHOD_NOT_FOUND) throw error;
-    }
+    for await (const related of this.history.related(targets)) this.take(related);
   }
 
   /**

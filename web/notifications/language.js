@@ -4,7 +4,7 @@ import { wantedLanguage } from '../languages/translate.js';
 import { CALL_OPTIONS } from '../lib/forms.js';
 import { loadSettings } from './hours.js';
 
-export const ONLY_HERE = '-x-local'; // ends a stored choice that the cluster was too old to take
+export const ONLY_HERE = '-x-local'; // ends a stored choice that was made without an account
 
 let isFollowed = false;
 
@@ -12,7 +12,7 @@ let isFollowed = false;
 export async function followLanguage(client) {
   if (isFollowed) return;
   const settings = await loadSettings(client, CALL_OPTIONS);
-  let tag = settings.language; // absent on a node before 0.3.0
+  let tag = settings.language;
   const stored = storedTag();
   const isUnsent = stored.endsWith(ONLY_HERE);
   if (tag === '' && stored && !isUnsent) {
@@ -25,7 +25,7 @@ export async function followLanguage(client) {
         { settings: { ...settings, language }, isLanguageSuggestion: !tag },
         CALL_OPTIONS,
       )
-    ).settings?.language;
+    ).settings.language;
   }
   isFollowed = true;
   if (

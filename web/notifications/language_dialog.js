@@ -5,23 +5,11 @@ import { catalogUrl, language, t } from '../languages/translate.js';
 import { openDialog } from '../lib/dialog.js';
 import { make } from '../lib/dom.js';
 import { download } from '../lib/download.js';
-import { isTooOld } from '../lib/errors.js';
 import { CALL_OPTIONS, field, form, select } from '../lib/forms.js';
 import { loadSettings } from './hours.js';
 import { ONLY_HERE } from './language.js';
 
 const CATALOG_PATIENCE_MS = 10000; // only the node that has served the page has it, and that may be down
-
-/** @type {(client: import('../raftogram.js').Client, tag: string) => Promise<boolean>} False during an upgrade. */
-async function storeInAccount(client, tag) {
-  try {
-    const settings = { ...(await loadSettings(client, CALL_OPTIONS)), language: tag };
-    return (await client.call('SetNotifications', { settings }, CALL_OPTIONS)).settings?.language !== undefined;
-  } catch (/** @type {any} */ error) {
-    if (isTooOld(error)) return false;
-    throw error;
-  }
-}
 
 /** @type {(client: import('../raftogram.js').Client, hasAccount: boolean) => void} */
 export function openLanguageDialog(client, hasAccount) {
@@ -30,8 +18,11 @@ export function openLanguageDialog(client, hasAccount) {
   choice.value = language;
   async function action() {
     const tag = choice.value;
-    const isShared = hasAccount && (await storeInAccount(client, tag));
-    if (!storeTag(isShared ? tag : tag + ONLY_HERE))
+    if (hasAccount) {
+      const settings = { ...(await loadSettings(client, CALL_OPTIONS)), language: tag };
+      await client.call('SetNotifications', { settings }, CALL_OPTIONS);
+    }
+    if (!storeTag(hasAccount ? tag : tag + ONLY_HERE))
       throw new Error(t('This browser does not let the site store the language. Allow site data and try again.'));
     // A node that refuses the catalog has been upgraded, and the reload gets its new one.
     const response =

@@ -1,5 +1,5 @@
 // The permission to keep an offline copy, and the key that encrypts it. It is in localStorage among the account's other
-// values, so a logout removes it at once and for all tabs, also a logout of release 0.2.0.
+// values, so a logout removes it at once and for all tabs.
 import { newClientMessageId } from '../raftogram.js';
 import { DAY_MS } from '../lib/times.js';
 

@@ -1,6 +1,5 @@
 // Reads a tail from the cluster again. The reads are conditional and go out together, so an unchanged tail costs one
 // round trip and a few hundred bytes.
-import { isTooOld } from '../lib/errors.js';
 import { ENTRIES, NO_PAGE, firstOf, lastOf, rootsOf } from './tail.js';
 
 /** @typedef {import('./tail.js').Tail} Tail */
@@ -103,7 +102,7 @@ export class TailReader {
    */
   async #page(method, params, page = NO_PAGE) {
     const response = await this.#call(method, params, page.tag);
-    if (!response?.isChanged) return page;
+    if (!response.isChanged) return page;
     const { messages, hasMore } = /** @type {Page} */ (response.result);
     this.deleted.push(...messages.filter(({ isDeleted }) => isDeleted));
     return { messages, hasMore, tag: response.tag };
@@ -113,14 +112,9 @@ export class TailReader {
    * @param {any} method
    * @param {object} params
    * @param {string} tag
-   * @returns {Promise<any>} null if the cluster lacks the method
+   * @returns {Promise<any>}
    */
   #call(method, params, tag) {
-    return this.#client
-      .readIfChanged(method, { channelId: this.#old.channelId, ...params }, tag, { retry: true })
-      .catch((error) => {
-        if (!isTooOld(error)) throw error;
-        return null;
-      });
+    return this.#client.readIfChanged(method, { channelId: this.#old.channelId, ...params }, tag, { retry: true });
   }
 }

@@ -48,7 +48,7 @@ class Organization {
           : { name: '', logoUrl: '' },
       );
     } catch {
-      // The node is of an earlier release, or the next connection asks again.
+      // The next connection asks again.
     }
   }
 

@@ -138,12 +138,9 @@ class Directory {
    */
   #needsId({ userId, isNameShared }, entry) {
     if (isNameShared || entry.isDeceptive) return true;
-    const isOfOlderNode = isNameShared === undefined;
-    if (isOfOlderNode && entry.name !== userId) return true;
     // This tab may have loaded a namesake since it asked. One without an account has a label instead.
     for (const skeleton of entry.skeletons) {
-      for (const other of this.#owners.get(skeleton) ?? [])
-        if (other !== userId && (isOfOlderNode || this.account(other))) return true;
+      for (const other of this.#owners.get(skeleton) ?? []) if (other !== userId && this.account(other)) return true;
     }
     return false;
   }
@@ -216,14 +213,8 @@ class Directory {
    * @param {{prefix?: string, afterUserId?: string, limit?: number, filter?: import('./people_search.js').Filter}} query
    */
   async search({ prefix, ...range }) {
-    /** @param {{prefix?: string, query?: string}} filter */
-    const list = async (filter) =>
-      (await this.#client?.call('ListUsers', { ...filter, ...range }, { retry: true })) ?? {
-        users: [],
-        hasMore: false,
-      };
-    let page = await list({ query: prefix });
-    if (prefix && page.users.some(({ isErased }) => isErased === undefined)) page = await list({ prefix }); // an earlier release ignores `query`
+    if (!this.#client) return { users: [], hasMore: false };
+    const page = await this.#client.call('ListUsers', { query: prefix, ...range }, { retry: true });
     this.learn(page.users);
     return page;
   }

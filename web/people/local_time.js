@@ -54,7 +54,7 @@ export function localTime(userId, isMe) {
         render();
       },
       () => {},
-    ); // a node before 0.3.0 refuses the field
+    ); // the card then has no time
   }
   return { element: make('div', {}, time, offer, problem), render };
 }

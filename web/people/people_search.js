@@ -8,17 +8,9 @@ import { PagedList, ROWS_PER_STEP } from '../lib/paged_list.js';
 import { t, tn } from '../languages/translate.js';
 
 /** @typedef {import('../raftogram.js').User} User */
-/** @typedef {keyof typeof FILTERS} Filter */
+/** @typedef {'EVERYBODY' | 'GUESTS' | 'UNCLAIMED' | 'DISABLED'} Filter */
 
 const FILTERED_PAGE = 200;
-
-// A node of an earlier release ignores a filter, so it is applied here too.
-const FILTERS = /** @satisfies {Record<string, (user: User) => unknown>} */ ({
-  EVERYBODY: () => true,
-  GUESTS: ({ isGuest }) => isGuest,
-  UNCLAIMED: ({ isUnclaimed }) => isUnclaimed,
-  DISABLED: ({ isDisabled }) => isDisabled,
-});
 
 /** @param {string} text */
 const withoutAt = (text) => text.replace(/^@/, '');
@@ -32,7 +24,7 @@ const withoutAt = (text) => text.replace(/^@/, '');
 export async function peoplePage(afterUserId, text, filter) {
   const range = filter === 'EVERYBODY' ? { limit: ROWS_PER_STEP } : { limit: FILTERED_PAGE, filter };
   const { users, hasMore } = await directory.search({ prefix: withoutAt(text), afterUserId, ...range });
-  return { items: users.filter(FILTERS[filter]), next: hasMore ? (users.at(-1)?.userId ?? '') : '' };
+  return { items: users, next: hasMore ? (users.at(-1)?.userId ?? '') : '' };
 }
 
 export class PeopleSearch {

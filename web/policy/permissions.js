@@ -5,14 +5,8 @@
  */
 /** @typedef {Partial<import('../raftogram.js').Channel>} Channel */
 
-const NOT_IN_DIRECT = ['add_members', 'remove_members', 'archive', 'set_policy', 'trash'];
-
 /**
- * An older node sends no list. Then every action that this kind of channel has is offered, and the node may refuse it.
  * @param {Channel} channel from a list or a watch with `withPermissions`
  * @param {Permission} name
  */
-export function permits({ permissions, isPrivate, isDirect }, name) {
-  if (permissions) return permissions.includes(name);
-  return name === 'make_private' ? !isPrivate : !(isDirect && NOT_IN_DIRECT.includes(name));
-}
+export const permits = ({ permissions }, name) => Boolean(permissions?.includes(name));

@@ -58,7 +58,7 @@ export function policyText(channel, rules = restrictedRules(channel)) {
  * @param {Rule} rule
  */
 export function refusalOf(channel, rule) {
-  const isRefused =
-    channel?.policy?.[rule] === 'RESTRICTED' && !channel.isArchived && !permits(channel, PERMISSIONS[rule]);
+  if (!channel?.permissions || channel.isArchived) return '';
+  const isRefused = channel.policy?.[rule] === 'RESTRICTED' && !permits(channel, PERMISSIONS[rule]);
   return isRefused ? policyText(channel, [rule]) : '';
 }

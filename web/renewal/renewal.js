@@ -1,13 +1,12 @@
 // Renews the session while the page is in view, each time a tenth of what was left of it has passed. The tabs take
 // turns, and the others get the new token from storage.
 import { CALL_OPTIONS } from '../lib/forms.js';
-import { isTooOld } from '../lib/errors.js';
 
 /** @typedef {import('../accounts/session.js').Session} Session */
 /** @typedef {{ load: () => Session | null, save: (session: Session) => boolean }} SessionStorage */
 
 const PARTS = 10;
-const RETRY_MS = 3000; // after a lost response before format 12, the old token works for only a minute more
+const RETRY_MS = 3000;
 const PAUSE_MS_MAX = 3600000;
 const OVERLAP_MS = 60000;
 const STORAGE_LAG_MS = 1000; // another tab could get the lock before it sees the new token, and would replace that
@@ -82,7 +81,7 @@ export class Renewal {
         previous: { token: session.token, untilUnixMs: Date.now() + OVERLAP_MS },
       };
     } catch (/** @type {any} */ error) {
-      if (error.reason !== 'NOT_RENEWABLE' && !isTooOld(error)) {
+      if (error.reason !== 'NOT_RENEWABLE') {
         if (!isInDoubt && !document.hidden) this.#inDoubtSince = Date.now();
         return RETRY_MS;
       }

@@ -5,7 +5,6 @@ import { fullTime } from '../lib/format.js';
 import { placeOf } from '../messages/message_rows.js';
 import { botButtons, dayAndTime, editorNote, hasBlocks } from '../messages/message_view.js';
 import { nameElement, senderNote } from '../people/names.js';
-import { phrasesToMark } from './search_marks.js';
 import { lineOf, snippetNodes } from './search_snippet.js';
 import { authorOf } from '../lib/story.js';
 import { t } from '../languages/translate.js';
@@ -19,7 +18,7 @@ function hasButtons(message) {
 }
 
 /**
- * @param {import('./search_editors.js').Hit} hit
+ * @param {import('../raftogram.js').SearchHit} hit
  * @param {Phrase[]} phrases
  * @param {import('../channels/channels.js').Channels} channels
  * @returns {HTMLElement}
@@ -33,13 +32,12 @@ export function hitElement({ channelId, message, text, editorId }, phrases, chan
       ? icon('lock', t('Private|channel'))
       : '#';
   const names = (message.files ?? []).map(({ name }) => plainName(name));
-  const marked = phrasesToMark([line, ...names], phrases);
   const files = names.map((name) =>
     make(
       'span',
       { class: 'hit-file' },
       icon('attach', t('File')),
-      make('span', { dir: 'ltr' }, ...snippetNodes(name, marked)),
+      make('span', { dir: 'ltr' }, ...snippetNodes(name, phrases)),
     ),
   );
   return make(
@@ -61,7 +59,7 @@ export function hitElement({ channelId, message, text, editorId }, phrases, chan
       senderNote(message),
       ' ',
       editorId ? make('span', { class: 'edited' }, ...editorNote(editorId)) : null,
-      line ? make('span', { class: 'hit-text', dir: 'auto' }, ...snippetNodes(line, marked, message.mentioned)) : null,
+      line ? make('span', { class: 'hit-text', dir: 'auto' }, ...snippetNodes(line, phrases, message.mentioned)) : null,
       ...files,
     ),
     hasButtons(message) ? botButtons.elementOf({ channelId, isCard: true }, message) : null,

@@ -73,25 +73,6 @@ export function phrasesOf(query) {
 }
 
 /**
- * Replaces a phrase that does not occur by its words: a node of an older release finds a term's parts in any order.
- * @param {string[]} texts
- * @param {Phrase[]} phrases
- * @returns {Phrase[]}
- */
-export function phrasesToMark(texts, phrases) {
-  /** @param {Phrase} phrase */
-  const isPlain = ({ words }) => words.length === 1 && !/[+#]$/.test(words[0]);
-  return phrases.flatMap((phrase) =>
-    isPlain(phrase) || texts.some((text) => matchesIn(text, [phrase]).length > 0)
-      ? [phrase]
-      : phrase.words.map((word, i, all) => ({
-          words: [word.replace(/[+#]+$/, '')],
-          isPrefix: phrase.isPrefix && i === all.length - 1,
-        })),
-  );
-}
-
-/**
  * Where the phrases occur: ascending, and not overlapping.
  * @param {string} text
  * @param {Phrase[]} phrases

@@ -2,14 +2,12 @@
 import { make, setText } from '../lib/dom.js';
 import { explain } from '../lib/format.js';
 import { catalog } from '../markup/emoji.js';
-import { withEditors } from './search_editors.js';
 import { hitElement } from './search_hit.js';
-import { matchesIn, phrasesOf } from './search_marks.js';
+import { phrasesOf } from './search_marks.js';
 import { promptly, whenConnected } from '../lib/connection.js';
 import { sentences, t, tn } from '../languages/translate.js';
 
 /** @typedef {import('../raftogram.js').SearchHit} SearchHit */
-/** @typedef {import('./search_editors.js').Hit} Hit */
 /** @typedef {import('../raftogram.js').SearchPage} SearchPage */
 
 const PAGE = 20;
@@ -24,29 +22,9 @@ const keyOf = ({ channelId, message }) => `${message.sequence} ${channelId}`;
 /** @param {SearchHit} hit */
 const timeOf = ({ message }) => Number(message.timestampUnixMs);
 
-/**
- * A node of an older release ignores `excluded` and `hasFile`.
- * @param {SearchHit[]} hits
- * @param {import('../raftogram.js').SearchParams} params
- */
-function narrowed(hits, { excluded = '', hasFile }) {
-  const phrases = phrasesOf(excluded);
-  return hits.filter(
-    ({ text, message: { files = [] } }) =>
-      (!hasFile || files.length > 0) &&
-      (phrases.length === 0 ||
-        [text, ...files.map(({ name }) => name)].every((words) => matchesIn(words, phrases).length === 0)),
-  );
-}
-
-/**
- * @param {any} error
- * @param {string} query
- */
-function problemOf(error, query) {
-  if (error.reason === 'INVALID_FIELD' && query === '') return t('Add a word to search for.'); // a node of an older release
+/** @param {any} error */
+function problemOf(error) {
   if (error.reason === 'SEARCH_DISABLED') return t('Search is switched off on this server. An admin can switch it on.');
-  if (error.code === -32601) return t('This server is too old to search.');
   return ['TIMEOUT', 'CONNECTION_LOST'].includes(error.reason)
     ? t('The search failed: no answer came.')
     : sentences(t('The search failed.'), explain(error));
@@ -58,7 +36,7 @@ export class SearchResults {
   #params;
   #status;
   #closing = new AbortController();
-  /** @type {Map<string, {hit: Hit, element: HTMLElement}>} newest first */
+  /** @type {Map<string, {hit: SearchHit, element: HTMLElement}>} newest first */
   #rows = new Map();
   #pageToken = '';
   #isPartial = false;
@@ -134,7 +112,7 @@ export class SearchResults {
     if (found.hits.some((/** @type {SearchHit} */ { text }) => EMOJI_CODE.test(text)))
       await promptly(() => catalog.load());
     signal.throwIfAborted();
-    return { ...found, hits: narrowed(found.hits, this.#params) };
+    return found;
   }
 
   /** @param {SearchPage} found */
@@ -156,12 +134,9 @@ export class SearchResults {
         const found = await whenConnected(this.#status, () =>
           this.#search({ limit: PAGE, pageToken: this.#pageToken }),
         );
-        const [hits] = await Promise.all([
-          withEditors(this.#client, found.hits),
-          this.#channels.learn(found.hits.map(({ channelId }) => channelId)),
-        ]);
+        await this.#channels.learn(found.hits.map(({ channelId }) => channelId));
         this.#closing.signal.throwIfAborted();
-        this.#append(found, hits);
+        this.#append(found);
         if (this.#rows.size > count || !this.#pageToken) break;
       }
       if (count === 0) this.#checked = this.#channelIds.map((channelId) => before.get(channelId)).join();
@@ -171,7 +146,7 @@ export class SearchResults {
       this.#describe();
     } catch (/** @type {any} */ error) {
       if (this.#closing.signal.aborted) return;
-      setText(this.#status, problemOf(error, this.#params.query));
+      setText(this.#status, problemOf(error));
       setText(this.#more, t('Try again'));
       this.#more.hidden = error.reason === 'SEARCH_DISABLED';
     } finally {
@@ -179,15 +154,12 @@ export class SearchResults {
     }
   }
 
-  /**
-   * @param {SearchPage} found
-   * @param {Hit[]} hits
-   */
-  #append(found, hits) {
+  /** @param {SearchPage} found */
+  #append(found) {
     const phrases = this.#phrasesIn(found);
     this.#pageToken = found.nextPageToken;
     this.#isPartial ||= found.isPartial;
-    for (const hit of hits.filter((other) => !this.#rows.has(keyOf(other)))) {
+    for (const hit of found.hits.filter((other) => !this.#rows.has(keyOf(other)))) {
       const element = hitElement(hit, phrases, this.#channels);
       this.#rows.set(keyOf(hit), { hit, element });
       this.#list.append(element);
@@ -233,13 +205,12 @@ export class SearchResults {
       return (
         before &&
         (hit.text !== before.text ||
-          (hit.editorId ?? '') !== before.editorId ||
+          hit.editorId !== before.editorId ||
           JSON.stringify(hit.message.buttons) !== JSON.stringify(before.message.buttons))
       );
     });
-    const hits = await withEditors(this.#client, reworded).catch(() => null);
-    if (hits) this.#checked = state;
-    for (const hit of hits ?? []) {
+    this.#checked = state;
+    for (const hit of reworded) {
       const row = this.#rows.get(keyOf(hit));
       if (!row) continue;
       row.hit = hit;
@@ -250,7 +221,7 @@ export class SearchResults {
     }
   }
 
-  /** @param {(hit: Hit) => boolean} isGone */
+  /** @param {(hit: SearchHit) => boolean} isGone */
   #remove(isGone) {
     const gone = [...this.#rows].filter(([, { hit }]) => isGone(hit));
     for (const [key, { element }] of gone) {

@@ -25,7 +25,6 @@ export const session = store.record(
     threadsUnread: 0,
     overridden: /** @type {import('./overrides.js').Item[]} */ ([]), // the inbox items that overrides concern
     hasChannels: false, // the first page of the list has arrived
-    hasWatch: false, // otherwise the list is polled
     isJoinedOnly: false, // of the list
   },
 );
@@ -91,6 +90,7 @@ export const tab = store.record(
       refusal: '',
     },
     health: /** @type {import('../cluster/cluster_health.js').Health | null} */ (null),
+    isUpgradeUnfinished: false,
     backups:
       /** @type {{status?: import('../backups/backup_health.js').BackupsStatus | null, atMs: number} | undefined} */ (
         undefined

@@ -1,7 +1,6 @@
 // Repeats a read that waits, for as long as its subject stays the same.
 import { Status } from '../raftogram.js';
 import { whenConnected } from '../lib/connection.js';
-import { isTooOld } from '../lib/errors.js';
 import { CALL_OPTIONS } from '../lib/forms.js';
 
 const WAIT_MS = 20000;
@@ -54,7 +53,7 @@ export class WaitingRead {
         pauseMs += (performance.now() - beginMs) * PACE_FACTOR;
         failures = 0;
       } catch (/** @type {any} */ error) {
-        if (isTooOld(error) || FINAL.includes(error.code)) return;
+        if (FINAL.includes(error.code)) return;
         failures += 1;
         pauseMs = Math.min(failures * PAUSE_MS, PAUSE_MAX_MS);
       }

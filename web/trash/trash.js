@@ -1,8 +1,8 @@
 // Moves a channel to the trash, and brings it back.
 import { confirmed } from '../lib/confirm.js';
-import { isTooOld, throwForManager } from '../lib/errors.js';
+import { throwForManager } from '../lib/errors.js';
 import { CALL_OPTIONS } from '../lib/forms.js';
-import { sentences, t } from '../languages/translate.js';
+import { t } from '../languages/translate.js';
 
 /** @typedef {import('../raftogram.js').Client} Client */
 /** @typedef {{channelId: string, label: string}} Labelled `label` is the name as it stands in a sentence */
@@ -26,14 +26,11 @@ const remove = (client, method, request) =>
  * Asks, and deletes at once, also from the trash.
  * @param {Client} client
  * @param {Labelled} channel
- * @param {{why?: string, onlyFromTrash?: boolean}} [options] `why` the trash cannot be used
+ * @param {{onlyFromTrash?: boolean}} [options]
  * @returns {Promise<'deleted' | 'missing' | ''>} empty if the user declines
  */
-export async function deleteForGood(client, { channelId, label }, { why = '', onlyFromTrash } = {}) {
-  const text = sentences(
-    why,
-    t('It goes with all its messages, files and webhooks, for everybody. Nothing of it comes back.'),
-  );
+export async function deleteForGood(client, { channelId, label }, { onlyFromTrash } = {}) {
+  const text = t('It goes with all its messages, files and webhooks, for everybody. Nothing of it comes back.');
   if (
     !(await confirmed({
       title: t('Delete {channel} permanently?', { channel: label }),
@@ -46,26 +43,19 @@ export async function deleteForGood(client, { channelId, label }, { why = '', on
 }
 
 /**
- * Asks, and moves a channel to the trash. Where the servers have none, it asks again before it deletes.
+ * Asks, and moves a channel to the trash.
  * @param {Client} client
  * @param {Labelled} channel
- * @returns {Promise<'trashed' | 'deleted' | ''>} empty if the user declines
+ * @returns {Promise<boolean>} false if the user declines
  */
 export async function trashChannel(client, channel) {
   const text = t(
     'It moves to the trash: it disappears for everybody, and its webhooks pause. You can restore it until its time there runs out.',
   );
   if (!(await confirmed({ title: t('Delete {channel}?', { channel: channel.label }), text, action: t('Delete') })))
-    return '';
-  try {
-    await remove(client, 'TrashChannel', { channelId: channel.channelId });
-    return 'trashed';
-  } catch (/** @type {any} */ error) {
-    if (!isTooOld(error)) throwForManager(error);
-    return (await deleteForGood(client, channel, { why: t('There is no trash until all servers are upgraded.') }))
-      ? 'deleted'
-      : '';
-  }
+    return false;
+  await remove(client, 'TrashChannel', { channelId: channel.channelId }).catch(throwForManager);
+  return true;
 }
 
 /**

@@ -45,15 +45,14 @@ export class TrashControls {
     const isPrivate = channels.isPrivate(channelId);
     const channel = { channelId, label: labelOf({ name: channels.nameOf(channelId), isPrivate }) };
     if (!conversations.allows('trash', channelId)) return (await deleteForGood(client, channel)) !== '';
-    const outcome = await trashChannel(client, channel);
+    if (!(await trashChannel(client, channel))) return false;
     const undo = () =>
       this.restore(channelId).catch((error) => tell(explainWrite(t('The channel was not restored.'), error), undo));
-    if (outcome === 'trashed')
-      tell(
-        isPrivate ? t('The channel is in the trash.') : t('{channel} is in the trash.', { channel: channel.label }),
-        undo,
-      );
-    return outcome !== '';
+    tell(
+      isPrivate ? t('The channel is in the trash.') : t('{channel} is in the trash.', { channel: channel.label }),
+      undo,
+    );
+    return true;
   }
 
   /** @param {string} channelId */

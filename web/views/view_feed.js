@@ -1,7 +1,6 @@
 // Follows a stack of modals or a Home, with reads that wait.
 import { Status } from '../raftogram.js';
 import { whenConnected } from '../lib/connection.js';
-import { isTooOld } from '../lib/errors.js';
 import { CALL_OPTIONS } from '../lib/forms.js';
 
 /** @typedef {import('../raftogram.js').Methods['GetViews']} GetViews */
@@ -31,7 +30,7 @@ export async function* viewFeed(client, subject, signal) {
       if (!signal.aborted) yield { views, version: Number(version) };
     } catch (/** @type {any} */ error) {
       if (signal.aborted) return;
-      if (isTooOld(error) || FINAL.includes(error.code)) throw error;
+      if (FINAL.includes(error.code)) throw error;
       failures += 1;
       const pauseMs = Math.min(failures * PAUSE_MS, PAUSE_MAX_MS);
       await new Promise((done) => {

@@ -27,14 +27,8 @@ const REPLY_ID_BYTES = 16;
 const PRIVATE_ID = /^pv[0-9a-f]{32}$/;
 const SERVED_KEY = 'raftogram.serve'; // a preference, whose value is the bot's id
 const FIRST_IDS_MAX = 1024;
-// What GetUsers responds where there are no accounts, or none for this caller. The last is JSON-RPC's unknown method.
-const NO_ACCOUNTS = [
-  Status.FAILED_PRECONDITION,
-  Status.INVALID_ARGUMENT,
-  Status.PERMISSION_DENIED,
-  Status.UNIMPLEMENTED,
-  -32601,
-];
+// What GetUsers responds where there are no accounts, or none for this caller.
+const NO_ACCOUNTS = [Status.FAILED_PRECONDITION, Status.INVALID_ARGUMENT, Status.PERMISSION_DENIED];
 
 /** @param {string} message */
 const invalidError = (message) => new ConnectionError(message, Status.INVALID_ARGUMENT, 'INVALID_FIELD');

@@ -77,7 +77,7 @@ export class Watchdog {
   async #probe() {
     this.#isProbing = true;
     this.#ticks = 0;
-    // An error is a sign of life too, and is all that a node of an older release sends.
+    // An error is a sign of life too.
     const found = await this.#client.call('Discover', {}, { retry: false }).catch(() => null);
     this.#isProbing = false;
     this.#discoveredAt = performance.now();

@@ -30,7 +30,6 @@ class Node(messaging_pb2_grpc.MessengerServicer, cluster_pb2_grpc.ClusterService
     def __init__(self):
         self.payloads = []
         self.mark = 0
-        self.is_upgraded = True  # If not, it refuses batches and replies.
         self.may_store = threading.Event()
         self.may_store.set()
         self.may_discover = threading.Event()
@@ -59,8 +58,6 @@ class Node(messaging_pb2_grpc.MessengerServicer, cluster_pb2_grpc.ClusterService
 
     def SendMessages(self, request, context):
         self.arrivals.put(request)
-        if not self.is_upgraded and (len(request.messages) > 1 or request.messages[0].target_sequence):
-            reject(context, grpc.StatusCode.UNAVAILABLE, "MEMBER_TOO_OLD")
         self.may_store.wait()
         if request.messages[0].channel_id == "missing":
             reject(context, grpc.StatusCode.NOT_FOUND, "CHANNEL_NOT_FOUND", item="0")

@@ -274,19 +274,6 @@ def test_a_deletion_and_a_message_with_files_need_no_payload(client):
     assert client.send("c", None, files=["id"]) == 2
 
 
-def test_a_message_that_waits_for_an_upgrade_gives_way_to_plain_ones(client, node):
-    node.is_upgraded = False
-    futures = [client.submit("c", target_sequence=target) for target in (0, 1, 1, 0, 0, 1, 1)]
-    assert [futures[i].result(PATIENCE_S) for i in (0, 3, 4)] == [1, 2, 3]
-    assert [(error.reason, error.outcome_unknown) for error in (futures[1].exception(), futures[2].exception())] == [
-        ("MEMBER_TOO_OLD", False)
-    ] * 2
-    for _ in range(node.arrivals.qsize() + 4):
-        node.await_send()
-    node.is_upgraded = True
-    assert [future.result(PATIENCE_S) for future in futures[5:]] == [4, 5]
-
-
 def test_a_certificate_must_be_pem():
     with pytest.raises(ValueError, match="not a PEM file"):
         raftogram.Client("127.0.0.1:1", tls=raftogram.TLS("/dev/null"))

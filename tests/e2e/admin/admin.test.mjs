@@ -5,7 +5,7 @@ import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { findings } from '../lib/axe.mjs';
-import { assertNoComplaints, launch, visit, WITHOUT_WORKER, textOfFrame } from '../lib/browser.mjs';
+import { assertNoComplaints, launch, visit, WITHOUT_WORKER } from '../lib/browser.mjs';
 import { fromAccountMenu } from '../lib/sidebar.mjs';
 import { PASSWORD, SETUP_CODE, Team, join } from '../lib/team.mjs';
 
@@ -22,8 +22,7 @@ let invite; // a code for members
 let page; // root's
 
 before(async () => {
-  [browser, team] = await Promise.all([launch(), Team.start(1, { maxFormat: 10 })]);
-  await team.cluster.liftMaxFormat();
+  [browser, team] = await Promise.all([launch(), Team.start(1)]);
   root = await team.register(SETUP_CODE, 'root', 'Ruth Root');
   ({ code: invite } = await root.call('CreateInvite', { roles: ['member'], maxUses: 25 }, RETRY));
   bob = await team.register(invite, 'bob', 'Bob Baker');
@@ -53,16 +52,6 @@ const assertAccessible = async (selector = '#admin-dialog') => assert.deepEqual(
 const channelsOf = async (client) =>
   (await client.call('ListChannels', { limit: 1000 }, RETRY)).channels.map(({ channelId }) => channelId);
 const codeOf = (link) => new URLSearchParams(new URL(link).hash.slice(1)).get('invite');
-
-test('the events say that none are recorded until the upgrade is finalized', async () => {
-  await open('Events');
-  await see('#events-upgrade', 'not finalized');
-  await click('Finalize the upgrade…');
-  await click('Finalize');
-  await see('#events-upgrade', 'recorded from now on');
-  const { upgrade } = await root.call('Status', {}, RETRY);
-  assert.equal(upgrade.usedFormat, upgrade.supportedFormat);
-});
 
 test('all unclaimed people get their links at once, also those beyond the first page', async () => {
   await root.call('SetDisabled', { userId: IMPORTED[1], isDisabled: true }, RETRY);
@@ -269,38 +258,4 @@ test('the events tell all this, newest first and in pages', async () => {
   await filter('Done by');
   await see('.part-note', 'No events match this id.');
   assertNoComplaints(page);
-});
-
-test('on a node of an earlier release the filters work, and nothing pretends to make a guest', async () => {
-  const old = await team.open(browser, root, 'favicon.svg', WITHOUT_WORKER);
-  await old.routeWebSocket(/\/ws$/, (socket) => {
-    const server = socket.connectToServer();
-    socket.onMessage((text) =>
-      server.send(
-        text
-          .replace(/"(ListGroups|ListTrash|ListAdminEvents|GetOrganization)"/, '"No$1"')
-          .replace(/,"filter":"\w+"/, ''),
-      ),
-    );
-    server.onMessage((text) =>
-      socket.send(
-        JSON.stringify(JSON.parse(textOfFrame(text), (key, value) => (key === 'isGuest' ? undefined : value))),
-      ),
-    );
-  });
-  await old.goto(`${team.url}#general`);
-  await fromAccountMenu(old, '#admin-button');
-  await filter('Disabled', old);
-  await see('#admin-dialog [role=status]', /^1 account$/, old);
-  await open('Invite', old);
-  assert.equal(await old.isVisible('#invite-guests'), false);
-  for (const name of ['Groups', 'Trash', 'Events', 'Organization']) {
-    await open(name, old);
-    await see('#admin-dialog', 'works once the server is upgraded', old);
-  }
-  assert.match(await old.title(), /raftogram$/);
-  assert.deepEqual(
-    old.complaints.filter((text) => !text.includes('favicon.ico') && !text.includes('404')),
-    [],
-  );
 });

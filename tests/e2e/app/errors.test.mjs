@@ -22,3 +22,7 @@ test('a message becomes a sentence, and a sentence keeps the username that begin
   assert.equal(explain(new Error('the name is too long')), 'The name is too long.');
   assert.equal(explain(new Error('cat has left.')), 'cat has left.');
 });
+
+test('a call that needs a finalized upgrade says so, and not that the server is unavailable', () => {
+  assert.match(explain({ reason: 'MEMBER_TOO_OLD', code: Status.UNAVAILABLE }), /finalized the upgrade/);
+});

@@ -360,7 +360,7 @@ test('@channel to many needs a confirmation, unless it is code', async () => {
   [page, admin].forEach(assertNoComplaints);
 });
 
-test('until all nodes are upgraded the web UI lists every channel, and has replies in the channel', async () => {
+test('while preferences are refused the web UI lists every channel, and has replies in the channel', async () => {
   const cat = await team.register(code, 'cat');
   await cat.call('SetChannelSettings', { channelId: 'saga', notify: 'NONE' }, RETRY);
   const context = await browser.newContext({
@@ -377,15 +377,14 @@ test('until all nodes are upgraded the web UI lists every channel, and has repli
     },
     ...WITHOUT_WORKER,
   });
-  let isMixed = true;
+  let isRefusing = true;
   let isHolding = false; // writes of preferences get no response
   await context.routeWebSocket(/\/ws$/, (socket) => {
     const server = socket.connectToServer();
     socket.onMessage((frame) => {
       const { id, method } = JSON.parse(frame);
-      const error = { code: 14, message: 'too old', data: { reason: 'MEMBER_TOO_OLD' } };
-      if (isMixed && ['SetPreference', 'GetThreads', 'ReadThread'].includes(method))
-        socket.send(JSON.stringify({ jsonrpc: '2.0', id, error }));
+      const error = { code: 7, message: 'refused', data: { reason: 'FORBIDDEN' } };
+      if (isRefusing && method === 'SetPreference') socket.send(JSON.stringify({ jsonrpc: '2.0', id, error }));
       else if (!isHolding || method !== 'SetPreference') server.send(frame);
     });
   });
@@ -412,7 +411,7 @@ test('until all nodes are upgraded the web UI lists every channel, and has repli
   await go('general', tab);
   await see('#messages .is-mention', 'in a thread', tab);
   await cat.call('SetPreference', { key: 'web.theme', value: 'light' }, RETRY);
-  isMixed = false;
+  isRefusing = false;
   await tab.evaluate(() => document.dispatchEvent(new Event('visibilitychange')));
   await see('#inbox-button', '', tab);
   await gone('#channel-list li', 'saga', tab);

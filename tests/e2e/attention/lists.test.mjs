@@ -131,10 +131,6 @@ test('during an upgrade the list says what it lacks, and the inbox still names t
   await see('#list-status', 'may be missing');
   await card('Lunch').waitFor();
 
-  changeResponse = ({ id }) => ({ jsonrpc: '2.0', id, error: { code: -32601, message: 'no such method' } });
-  await page.getByLabel('Only unread').check();
-  await see('#list-status', 'once all servers are updated');
-  await page.getByLabel('Only unread').uncheck();
   await page.keyboard.press('Escape');
   await page.click('#inbox-button');
   await card(/Lunch\?.*at noon/).waitFor();

@@ -1,4 +1,4 @@
-// Thousands of channels: the document stays small, the cluster is asked in small steps, none is denied,
+// Thousands of channels: the document stays small, none is denied,
 // and none is unread that is not.
 // Long: it lists thousands of channels.
 import assert from 'node:assert/strict';
@@ -126,19 +126,6 @@ test('channels with long ids leave room in the storage, and are counted while th
   assert.equal(unread, 2);
 });
 
-test('a round asks for two pages at most, however many channels there are', async () => {
-  many();
-  const page = await scene.person(0, { name: 'ann', hash: '#channel-000000' });
-  await listed(page, COUNT);
-  await page.clock.install(); // from here on the page's time stands still
-  const before = scene.cluster.lists;
-  await page.clock.runFor(2100);
-  await until('a round', () => scene.cluster.lists > before);
-  await page.waitForTimeout(300);
-  const asked = scene.cluster.lists - before;
-  assert.ok(asked <= 4, `${asked} pages in one round or two`);
-});
-
 test('with the arrows one goes through the list, also out of what is in the document', async () => {
   many(300);
   const page = await scene.person(0, { name: 'ann', hash: '#channel-000000' });
@@ -157,10 +144,10 @@ test('with the arrows one goes through the list, also out of what is in the docu
 });
 
 test('a channel that the page does not know is found by the beginning of its id', async () => {
-  many();
+  many(20000); // the list has no room for another
   const page = await scene.person(0, { name: 'ann', hash: '#channel-000000' });
-  await listed(page, COUNT);
-  await page.clock.install(); // it does not ask for the list again
+  await listed(page, 20000);
+  await page.clock.install();
   scene.cluster.create('uber-uns', 'Über uns');
   await find(page, 'Über u');
   await page.keyboard.press('Enter'); // before the answer: it opens what comes

@@ -97,29 +97,6 @@ test('people are added to a public channel and removed, and their open page foll
   await root.call('DeleteChannel', { channelId: 'lunch' }, RETRY);
 });
 
-test('while a server is not upgraded, /invite says what is missing', async () => {
-  const mine = await team.open(browser, root, '#general', WITHOUT_WORKER);
-  await mine.routeWebSocket(/\/ws$/, (socket) => {
-    const server = socket.connectToServer();
-    const error = {
-      code: 14,
-      message: 'node2 lacks format 11',
-      data: { status: 'UNAVAILABLE', reason: 'MEMBER_TOO_OLD' },
-    };
-    socket.onMessage((frame) =>
-      frame.includes('AddChannelMembers')
-        ? socket.send(JSON.stringify({ jsonrpc: '2.0', id: JSON.parse(frame).id, error }))
-        : server.send(frame),
-    );
-  });
-  await mine.reload();
-  await mine.getByRole('button', { name: /^\d members$/ }).waitFor();
-  await mine.fill('#composer-text', '/invite @bob ');
-  await mine.press('#composer-text', 'Enter');
-  await mine.getByText('once all servers are upgraded').first().waitFor();
-  await mine.close();
-});
-
 test('a topic is one line without its marks, its links work, and HTML stays text', async () => {
   await ann.call(
     'SetTopic',

@@ -1,4 +1,4 @@
-// The unread counts of the page while the cluster counts in steps.
+// The unread counts of the page.
 // Long: it opens a browser for each test.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
@@ -10,30 +10,16 @@ const scene = people();
 const idOf = (i) => `channel-${String(i).padStart(2, '0')}`;
 
 // Opens the page as ann, who has one unread message in each channel but the open one.
-function annWithUnread(rowsAnAnswer) {
+function annWithUncounted() {
   scene.cluster.create('a');
   for (let i = 0; i < COUNT; i += 1) scene.fill(idOf(i), 1);
-  scene.cluster.unreadRowsMax = rowsAnAnswer;
   return scene.person(0, { name: 'ann', hash: '#a' });
 }
 
-// Begins a round at once, unless one is on its way.
-const hurry = (page) => page.evaluate(() => document.dispatchEvent(new Event('visibilitychange')));
-
-const counted = (page, count) => until(`${count} in the title`, async () => {
-  await hurry(page);
-  return (await page.title()).startsWith(`(${count}) `);
-});
-
-test('every channel gets its count from answers that are cut short, and keeps it', async () => {
-  const page = await annWithUnread(2);
-  await counted(page, COUNT);
-  scene.fill(idOf(COUNT - 1), 1);
-  await counted(page, COUNT + 1);
-});
+const counted = (page, count) => until(`${count} in the title`, async () => (await page.title()).startsWith(`(${count}) `));
 
 test('a count that comes late is no reason for a notification', async () => {
-  const page = await annWithUnread(1);
+  const page = await annWithUncounted();
   await page.evaluate(() => {
     window.told = [];
     window.Notification = class {
@@ -44,6 +30,9 @@ test('a count that comes late is no reason for a notification', async () => {
     localStorage.setItem('raftogram.notices', 'true');
     document.hasFocus = () => false;
   });
+  await page.locator('#channel-list [data-channel-id="channel-00"]').waitFor();
+  scene.cluster.countsUnread = true;
+  for (let i = 0; i < COUNT; i += 1) scene.cluster.changed(idOf(i));
   await counted(page, COUNT);
   scene.fill(idOf(0), 1);
   await counted(page, COUNT + 1);
@@ -51,21 +40,9 @@ test('a count that comes late is no reason for a notification', async () => {
   assert.deepEqual(await page.evaluate(() => window.told), ['#channel-00']);
 });
 
-test('a channel that is too long to be counted is not asked for in every round', async () => {
-  scene.cluster.uncountable = idOf(5);
-  const page = await annWithUnread(1000);
-  await counted(page, 5);
-  const { lists } = scene.cluster;
-  await until('five rounds', async () => {
-    await hurry(page);
-    return scene.cluster.lists >= lists + 5;
-  });
-  assert.equal(scene.cluster.refusedCounts, 1);
-});
-
 test('new messages, and reading them, move no row', async () => {
   for (const channelId of ['a', 'b', 'c']) scene.cluster.create(channelId);
-  scene.cluster.unreadRowsMax = 1000;
+  scene.cluster.countsUnread = true;
   const page = await scene.person(0, { name: 'ann', hash: '#a' });
   const row = page.locator('#channel-list [data-channel-id="c"]');
   const box = await row.boundingBox();

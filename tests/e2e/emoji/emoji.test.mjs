@@ -151,12 +151,9 @@ test("the longest name shows in a text and a thread's subject, a port is none, a
     };
   });
   const asked = [];
-  await interceptCalls(page, ({ id, method, params }, socket) => {
-    if (!method.endsWith('ListEmoji')) return false;
-    asked.push(...params.names);
-    const isOld = params.names.includes('old'); // as 0.2.0 responds
-    if (isOld) socket.send(JSON.stringify({ jsonrpc: '2.0', id, error: { code: -32601, message: 'no such method' } }));
-    return isOld;
+  await interceptCalls(page, ({ method, params }) => {
+    if (method.endsWith('ListEmoji')) asked.push(...params.names);
+    return false;
   });
   await image(page, '#messages', long).waitFor();
   await image(page, 'header bdi', long).waitFor({ state: 'attached' });
@@ -175,14 +172,6 @@ test("the longest name shows in a text and a thread's subject, a port is none, a
   assert.deepEqual(await askedUntil('second'), ['second']);
   await page.keyboard.press('Shift');
   await until('a check at the next key', () => asked.includes(long));
-
-  await askedUntil('old');
-  for (const text of ['one', 'two']) {
-    await scene.root.send({ channelId: 'idle', text });
-    await see(page, '#messages .text', text);
-    await page.evaluate(() => window.pollAfter(20000));
-  }
-  assert.deepEqual(asked, []);
 });
 
 test('a word between colons keeps its italics unless there is such an emoji', async () => {

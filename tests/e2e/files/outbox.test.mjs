@@ -161,11 +161,6 @@ test('a photo from a tunnel frees the box, outlives its tab, stays before later 
     stored.flatMap((row) => row.bytes ?? []),
     ['ArrayBuffer', 'ArrayBuffer'],
   );
-  // A tab of 0.2.0 sends each row that has one of these.
-  assert.deepEqual(
-    stored.filter((row) => 'text' in row || 'change' in row),
-    [],
-  );
 });
 
 test('an upload whose packets were dropped starts again when the connection is back, not after its timeout', async () => {

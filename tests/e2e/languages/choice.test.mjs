@@ -122,30 +122,15 @@ test('a browser of another language gets English with English dates, and loads n
   );
 });
 
-test("a choice that the cluster is too old for holds in this browser, and later replaces another browser's language", async () => {
+test("a choice that was made before the login replaces another browser's language", async () => {
   const cyd = await scene.team.register(
     (await scene.root.call('CreateInvite', { roles: ['member'] }, RETRY)).code,
     'cyd',
   );
   const page = await scene.open(cyd, '', { locale: 'de' });
   await page.waitForFunction(() => localStorage.getItem('raftogram.language'));
-  await cyd.call('SetNotifications', { settings: { language: 'und' } }, RETRY);
-  let isOld = true;
-  await interceptCalls(
-    page,
-    ({ id, method }, socket) =>
-      isOld &&
-      method === 'SetNotifications' &&
-      !socket.send(
-        JSON.stringify({ jsonrpc: '2.0', id, error: { code: 14, message: 'old', data: { reason: 'MEMBER_TOO_OLD' } } }),
-      ),
-  );
-  await speaks(page, 'de');
-  await choose(page, 'Français');
-  await speaks(page, 'fr');
-  assert.equal(await languageOf(cyd), '');
-  isOld = false;
-  await cyd.call('SetNotifications', { settings: { language: 'es' }, isLanguageSuggestion: true }, RETRY);
+  await cyd.call('SetNotifications', { settings: { language: 'es' } }, RETRY);
+  await page.evaluate(() => localStorage.setItem('raftogram.language', 'fr-x-local'));
   await page.reload();
   await until('the stored language', async () => (await languageOf(cyd)) === 'fr');
   await page.waitForFunction(() => localStorage.getItem('raftogram.language') === 'fr');

@@ -13,6 +13,8 @@ import { BUNDLE } from './bundle.mjs';
 const WEB = resolve(dirname(fileURLToPath(import.meta.url)), '../../../web');
 const TYPES = { '.html': 'text/html; charset=utf-8', '.js': 'text/javascript', '.css': 'text/css', '.svg': 'image/svg+xml' };
 const HEARTBEAT_MS = 2000;
+const CHANGES_MAX = 1000; // in one notification
+const PERMISSIONS = ['read', 'post', 'reply', 'mention_everyone', 'curate', 'moderate', 'rename', 'archive', 'trash'];
 const [, INLINE_SCRIPT] = /<script>(.*?)<\/script>/s.exec(readFileSync(join(BUNDLE, 'index.html'), 'utf8'));
 const INLINE_HASH = createHash('sha256').update(INLINE_SCRIPT).digest('base64');
 
@@ -34,17 +36,15 @@ export class FakeCluster {
     this.damaged = new Set(); // ids of nodes whose disks have lost the messages
     this.loseAnswers = 0; // so many sends are stored and their connection cut before the answer
     this.contacts = {}; // nodeId -> lastContactMs, where it is not an ordinary one
-    this.unreadRowsMax = 0; // in an answer of ListUnread; 0: the nodes do not have the method
-    this.uncountable = ''; // id of a channel that is too long for ListUnread
-    this.refusedCounts = 0; // calls of ListUnread that began with that channel
+    this.countsUnread = false; // whether a watch has counts, in which nobody has read anything
     this.sends = 0;
     this.reads = 0; // of ReadHistory
-    this.lists = 0; // of ListChannels
     this.connections = 0; // WebSockets that were opened
   }
 
   create(channelId, name = '') {
     if (!this.channels.has(channelId)) this.channels.set(channelId, { name, messages: [], ids: new Map() });
+    this.changed(channelId);
     return this.channels.get(channelId);
   }
 
@@ -60,9 +60,11 @@ export class FakeCluster {
     };
     channel.messages.push(message);
     if (clientMessageId) channel.ids.set(clientMessageId, channel.messages.length);
-    for (const node of this.nodes) node.committed(channelId);
+    this.changed(channelId);
     return { sequence: message.sequence, deduplicated: false };
   }
+
+  changed(channelId) { for (const node of this.nodes) node.committed(channelId); }
 
   setQuorum(hasQuorum, leaderId = hasQuorum ? 'node2' : '') {
     this.hasQuorum = hasQuorum;
@@ -131,6 +133,7 @@ class FakeNode {
     this.sockets.add(socket);
     this.cluster.connections += 1;
     socket.subscriptions = new Map(); // id -> {channelId, cursor}
+    socket.watches = new Map(); // id -> {prefix, due: the ids of the channels to report, isComplete}
     const heartbeat = setInterval(() => this.write(socket, { jsonrpc: '2.0', method: 'heartbeat', params: {} }), HEARTBEAT_MS);
     socket.on('close', () => {
       clearInterval(heartbeat);
@@ -140,7 +143,7 @@ class FakeNode {
       jsonrpc: '2.0',
       method: 'hello',
       params: {
-        nodeId: this.nodeId, ...this.leader, clusterId: this.cluster.clusterId, version: '0.1.0', heartbeatMs: HEARTBEAT_MS,
+        nodeId: this.nodeId, ...this.leader, clusterId: this.cluster.clusterId, version: '0.3.0', heartbeatMs: HEARTBEAT_MS,
         maxPayloadBytes: 65536, maxFrameBytes: 1048576,
         peers: this.cluster.nodes.map((node) => ({ nodeId: node.nodeId, httpAddr: node.http })),
       },
@@ -160,21 +163,28 @@ class FakeNode {
     const channel = cluster.channels.get(params.channelId);
     if (method === 'Unsubscribe') {
       socket.subscriptions.delete(params.subscription);
+      socket.watches.delete(params.subscription);
       return {};
     }
     if (method === 'Status') return this.status();
     if (!cluster.hasQuorum) return { error: { code: 14, reason: 'NO_QUORUM' } };
     if (method === 'ListChannels') {
-      cluster.lists += 1;
       const { afterChannelId = '', prefix = '' } = params;
       const ids = [...cluster.channels.keys()].filter((id) => id > afterChannelId && id.startsWith(prefix)).sort();
       const page = ids.slice(0, params.limit || 100);
       return {
-        channels: page.map((id) => ({ channelId: id, name: cluster.channels.get(id).name, firstSequence: '1', lastSequence: String(cluster.channels.get(id).messages.length) })),
+        channels: page.map((id) => this.describe(id)),
         hasMore: ids.length > page.length,
       };
     }
-    if (method === 'ListUnread' && cluster.unreadRowsMax > 0) return this.listUnread(params);
+    if (method === 'WatchChannels') {
+      const id = `w${Math.random()}`;
+      const { prefix } = params;
+      socket.watches.set(id, { prefix, due: new Set([...cluster.channels.keys()].filter((each) => each.startsWith(prefix)).sort()) });
+      return { subscription: id };
+    }
+    if (method === 'ListUnread') return { rows: [], hasMore: false };
+    if (method === 'MarkRead') return { sequence: params.sequence };
     if (method === 'CreateChannel') {
       const created = !channel;
       const { name } = cluster.create(params.channelId, params.name);
@@ -194,7 +204,8 @@ class FakeNode {
       const messages = channel.messages.slice(after, after + limit);
       return { messages, hasMore: channel.messages.length > after + messages.length };
     }
-    if (method === 'ReadRelated') return { messages: [], hasMore: false };
+    if (['ReadRelated', 'ReadThread'].includes(method)) return { messages: [], hasMore: false };
+    if (method === 'GetThreads') return { threads: [] };
     if (method === 'SendMessage') {
       cluster.sends += 1;
       if (cluster.refuseSends) return { error: cluster.refuseSends };
@@ -216,25 +227,34 @@ class FakeNode {
     return { error: { code: -32601, reason: 'METHOD_NOT_FOUND' } };
   }
 
-  // Nobody has read anything.
-  listUnread({ afterChannelId, limit }) {
-    const { cluster } = this;
-    const ids = [...cluster.channels.keys()].filter((id) => id > afterChannelId).sort();
-    const countable = ids.includes(cluster.uncountable) ? ids.indexOf(cluster.uncountable) : Infinity;
-    if (countable === 0) {
-      cluster.refusedCounts += 1;
-      return { error: { code: 8, reason: 'OVERLOADED' } };
-    }
-    const rows = ids.slice(0, Math.min(limit, cluster.unreadRowsMax, countable)).map((channelId) => {
-      const count = String(cluster.channels.get(channelId).messages.length);
-      return { channelId, readSequence: '0', lastSequence: count, unread: count };
-    });
-    return { rows, hasMore: ids.length > rows.length };
+  describe(channelId) {
+    const { name, messages } = this.cluster.channels.get(channelId);
+    return { channelId, name, firstSequence: '1', lastSequence: String(messages.length), permissions: PERMISSIONS };
   }
 
-  committed() { for (const socket of this.sockets) setImmediate(() => this.pump(socket)); }
+  committed(channelId) {
+    for (const socket of this.sockets) {
+      for (const { prefix, due } of socket.watches.values()) if (channelId.startsWith(prefix)) due.add(channelId);
+      setImmediate(() => this.pump(socket));
+    }
+  }
+
+  pumpWatch(socket, id, watch) {
+    while (watch.due.size > 0 || !watch.isComplete) {
+      const changes = [...watch.due].slice(0, CHANGES_MAX).map((channelId) => {
+        watch.due.delete(channelId);
+        const channel = this.describe(channelId);
+        const unread = { channelId, readSequence: '0', lastSequence: channel.lastSequence, unread: channel.lastSequence };
+        return { channel, ...(this.cluster.countsUnread && { unread }) };
+      });
+      const isComplete = !watch.isComplete && watch.due.size === 0;
+      watch.isComplete ||= isComplete;
+      this.write(socket, { jsonrpc: '2.0', method: 'channels', params: { subscription: id, changes, isComplete } });
+    }
+  }
 
   pump(socket) {
+    for (const [id, watch] of socket.watches) this.pumpWatch(socket, id, watch);
     for (const [id, subscription] of socket.subscriptions) {
       const { messages } = this.cluster.channels.get(subscription.channelId);
       const fresh = messages.slice(subscription.cursor, subscription.cursor + 1000);
@@ -249,7 +269,8 @@ class FakeNode {
     const index = String(1840 + [...cluster.channels.values()].reduce((sum, channel) => sum + channel.messages.length, 0));
     return {
       nodeId: this.nodeId, ...this.leader, term: '7', commitIndex: index, appliedIndex: index, firstIndex: '1', lastIndex: index,
-      snapshotIndex: '1536', clusterId: cluster.clusterId, version: '0.1.0', uptimeSeconds: String(Math.floor((Date.now() - this.startedMs) / 1000) + 4210),
+      snapshotIndex: '1536', clusterId: cluster.clusterId, version: '0.3.0', uptimeSeconds: String(Math.floor((Date.now() - this.startedMs) / 1000) + 4210),
+      upgrade: { isUnfinished: false },
       members: cluster.nodes.map((node) => ({ nodeId: node.nodeId, raftAddr: '', grpcAddr: '', httpAddr: node.http, state: 'replicating', matchIndex: index, lastContactMs: cluster.contacts[node.nodeId] ?? '12' })),
     };
   }

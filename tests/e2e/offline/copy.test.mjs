@@ -317,7 +317,7 @@ test('a logout erases the copy, also offline and with another tab', async () => 
   await go('');
   await reload({ isOffline: 'yes' });
   await see('#sidebar-stale');
-  // The logout of release 0.2.0 removes the keys that begin with "raftogram.@ann/".
+  // A logout removes the keys that begin with "raftogram.@ann/".
   assert.ok(await page.evaluate(() => JSON.parse(localStorage['raftogram.@ann/copy/']).key));
   await fromAccountMenu(page, '#name-button');
   await Promise.all([

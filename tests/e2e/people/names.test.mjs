@@ -40,13 +40,6 @@ test('namesakes differ in colour, as far as the colours go', () => {
   assert.ok(ownTint('samz') < 8);
 });
 
-test('on an older node, every name but the id itself has the id', () => {
-  assert.deepEqual(
-    [shown('cy', 'Cy Young', {}), mentionText('cy'), shown('cy', 'cy', {})],
-    ['Cy Young (@cy)', '@Cy Young (@cy)', 'cy'],
-  );
-});
-
 test('a name that nobody shares still cannot pass for an id, a label, two people or words of the web UI', () => {
   const expected = {
     'Di ＠di': '@eve “Di ＠di”',

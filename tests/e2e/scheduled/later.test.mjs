@@ -7,6 +7,7 @@ import { RETRY, interceptCalls, office, press, see } from '../lib/office.mjs';
 import { checkScreen } from '../lib/screens.mjs';
 
 const scene = office();
+const REFUSAL = { code: 7, message: 'refused', data: { reason: 'FORBIDDEN' } };
 const FILE = { name: 'q3.txt', mimeType: 'text/plain', buffer: Buffer.from('numbers') };
 const listed = async () => (await scene.ann.call('ListScheduled', {}, RETRY)).scheduled;
 const gone = (page, selector, hasText) => page.locator(selector, { hasText }).waitFor({ state: 'hidden' });
@@ -109,7 +110,7 @@ test('reminders go by the clock of the server and the chosen zone, and alert; a 
   await checkScreen(page, 'later-list', '#scheduled-panel');
 });
 
-test('nothing is lost or doubled by an outage, a lost response or an old node', async () => {
+test('nothing is lost or doubled by an outage, a lost response or a refusal', async () => {
   const page = await scene.open(scene.ann, '#general', { viewport: LAPTOP });
   const link = { isDown: false, refusal: null, seen: new Set(), sockets: [] };
   await page.routeWebSocket(/\/ws$/, (socket) => {
@@ -144,15 +145,15 @@ test('nothing is lost or doubled by an outage, a lost response or an old node', 
   });
   await gone(page, '#outbox .message');
   assert.deepEqual((await listed()).map(({ message }) => atob(message.payload)).sort(), ['from a tunnel', 'surface']);
-  link.refusal = { code: -32601, message: 'no such method' };
+  link.refusal = REFUSAL;
   await enter(page, 'too new', 'Schedule for later', 'Schedule');
-  await see(page, '#outbox', 'once the server is upgraded');
+  await see(page, '#outbox', 'do not have permission');
   await enter(page, 'not held up', 'Send');
   await see(page, '#messages', 'not held up');
-  link.refusal = { code: 14, message: 'old', data: { reason: 'MEMBER_TOO_OLD' } };
+  link.refusal = { code: 5, message: 'gone', data: { reason: 'CHANNEL_NOT_FOUND' } };
   await page.reload();
   await press(page, 'Retry', '#outbox');
-  await see(page, '#outbox', 'once all servers are upgraded');
+  await see(page, '#outbox', 'no such channel');
   await press(page, 'Edit', '#outbox');
   assert.equal(await page.inputValue('#composer-text'), 'too new');
   await press(page, 'Send');
@@ -166,8 +167,7 @@ test('files without a text keep their time through a reload and an undo', async 
   await scene.channel('aside');
   const page = await scene.open(scene.ann, '#general', { viewport: LAPTOP });
   await interceptCalls(page, ({ id, method }, socket) => {
-    if (method === 'ScheduleMessage')
-      socket.send(JSON.stringify({ jsonrpc: '2.0', id, error: { code: -32601, message: 'no such method' } }));
+    if (method === 'ScheduleMessage') socket.send(JSON.stringify({ jsonrpc: '2.0', id, error: REFUSAL }));
     return method === 'ScheduleMessage';
   });
   await see(page, '#later-button');

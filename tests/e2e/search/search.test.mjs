@@ -100,29 +100,13 @@ test('filters choose a channel, a person and days, and a wrong one is explained'
   await page.getByLabel('Where').selectOption('');
 });
 
-test('-word and has:file narrow a search, also on a node that ignores them', async () => {
-  const narrow = async () => {
-    assert.deepEqual(await search('cafe -secret'), ['general', 'ops']);
-    assert.deepEqual(await search('cafe has:file'), ['general']);
-    assert.deepEqual(await search('cafe -menu -"a secret"'), ['ops']);
-  };
-  await narrow();
+test('-word and has:file narrow a search', async () => {
+  assert.deepEqual(await search('cafe -secret'), ['general', 'ops']);
+  assert.deepEqual(await search('cafe has:file'), ['general']);
+  assert.deepEqual(await search('cafe -menu -"a secret"'), ['ops']);
   assert.deepEqual(await search('cafe -opening'), ['Big launch', 'general']);
   assert.deepEqual(await search('has:file'), ['general']);
   await search('-cafe', 'Add a word');
-  await page.evaluate(async () => {
-    const { client } = await window.importApp();
-    client.call = (method, { excluded, hasFile, ...known } = {}, ...rest) =>
-      client.constructor.prototype.call.call(client, method, known, ...rest);
-  });
-  await narrow();
-  await page.evaluate(async () => delete (await window.importApp()).client.call);
-});
-
-test('a word also finds and marks its forms, unless it is quoted', async () => {
-  assert.deepEqual(await search('opening'), ['ops']);
-  assert.deepEqual(await hits().locator('mark').allTextContents(), ['opens']);
-  assert.deepEqual(await search('"opening"'), []);
 });
 
 test('more hits come on request, and a partial result says so', async () => {

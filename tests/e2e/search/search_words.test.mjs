@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import WebSocket from 'ws';
 import { connect } from '../../../web/raftogram.js';
-import { matchesIn, phrasesOf, phrasesToMark } from '../../../web/search/search_marks.js';
+import { matchesIn, phrasesOf } from '../../../web/search/search_marks.js';
 import { parseQuery, QueryError, timeBounds } from '../../../web/search/search_query.js';
 import { Shipped } from '../lib/shipped.mjs';
 
@@ -76,13 +76,6 @@ test('a text has marks for all parts of a query exactly if a node finds it', asy
     const expected = texts.filter((text) => phrasesOf(query).every((phrase) => matchesIn(text, [phrase]).length > 0));
     assert.deepEqual(hits.map(({ text }) => text).sort(), expected.sort(), query);
   }
-});
-
-test('a hit of an older node, which finds the parts of a term anywhere, has marks', () => {
-  const marks = (text) =>
-    matchesIn(text, phrasesToMark([text], phrasesOf('PROJ-12 C++'))).map((range) => text.slice(...range));
-  assert.deepEqual(marks('PROJ-7 has 12 parts in C'), ['PROJ', '12', 'C']);
-  assert.deepEqual(marks('PROJ-12 has 12 parts in C++, not C'), ['PROJ-12', 'C++']);
 });
 
 test('filters are taken out of a query, except within a phrase or a word', () => {

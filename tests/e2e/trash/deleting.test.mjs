@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { findings } from '../lib/axe.mjs';
 import { openDetails } from '../lib/details.mjs';
-import { RETRY, interceptCalls, office, press, see } from '../lib/office.mjs';
+import { RETRY, office, press, see } from '../lib/office.mjs';
 import { fromAccountMenu } from '../lib/sidebar.mjs';
 
 const scene = office();
@@ -62,21 +62,4 @@ test('whoever was writing in a trashed channel is offered their text, also in a 
     await page.evaluate(() => JSON.stringify([{ ...localStorage }, { ...sessionStorage }])),
     /draft for/,
   );
-});
-
-test('on a node without a trash, nothing is deleted before a second question', async () => {
-  await scene.channel('old');
-  const page = await scene.open(scene.root, '#old');
-  await interceptCalls(page, ({ id, method }, socket) => {
-    if (method.endsWith('TrashChannel'))
-      socket.send(JSON.stringify({ jsonrpc: '2.0', id, error: { code: -32601, message: 'no such method' } }));
-    return method.endsWith('TrashChannel');
-  });
-  await remove(page);
-  await see(page, '#confirm-dialog', 'There is no trash');
-  const exists = async () => (await scene.root.call('ListChannels', { prefix: 'old' }, RETRY)).channels.length > 0;
-  assert.ok(await exists());
-  await press(page, 'Delete permanently');
-  await see(page, '#channel-title', 'general');
-  assert.ok(!(await exists()));
 });

@@ -261,8 +261,7 @@ class AsyncClient:
     ) -> AsyncFeed[SearchPage]:
         """Yields pages of hits, newest first. With `match_forms`, words also match their inflections.
 
-        `excluded` is written like `query`, and none of its parts may occur. Nodes up to release 85894dbe ignore it, and
-        `has_file`.
+        `excluded` is written like `query`, and none of its parts may occur.
         """
         request = pb.SearchMessagesRequest(query=query, channel_id=channel_id, author_id=author_id, limit=page_size)
         request.after_unix_ms, request.before_unix_ms = _unix_ms(after), _unix_ms(before)
@@ -406,7 +405,7 @@ class AsyncClient:
     ) -> AsyncFeed[pb.Channel]:
         """Yields the channels that the caller may see, by id. A word of the id, name or topic begins with `query`.
 
-        `with_permissions` fills each channel's `permissions`. Nodes before 0.3.0 leave it empty.
+        `with_permissions` fills each channel's `permissions`.
         """
         request = pb.ListChannelsRequest(
             prefix=prefix, query=query, joined_only=joined_only, with_permissions=with_permissions, limit=_PAGE_ITEMS

@@ -35,7 +35,6 @@ _NO_ACCOUNTS = (
     StatusCode.FAILED_PRECONDITION,
     StatusCode.INVALID_ARGUMENT,
     StatusCode.PERMISSION_DENIED,
-    StatusCode.UNIMPLEMENTED,
 )
 _SERVED_KEY = "raftogram.serve"  # a preference, whose value is the bot's id
 

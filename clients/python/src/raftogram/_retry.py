@@ -192,7 +192,7 @@ class Stream:
         headers = {key: value for key, value in metadata if isinstance(value, str)}
         cluster_id = headers.get("raftogram-cluster-id")
         if cluster_id is None:
-            message = "the response lacks raftogram-cluster-id: the node is too old, or a proxy removes the header"
+            message = "the response lacks raftogram-cluster-id: a proxy may remove the header"
             raise Error(message, StatusCode.UNAVAILABLE)
         if self.cluster_id and self.cluster_id != cluster_id:
             raise ClusterChangedError()

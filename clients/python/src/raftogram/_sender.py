@@ -54,13 +54,6 @@ class _Pending:
         self.size = request.ByteSize() + _FRAMING_BYTES
         self.unknown_count = 0  # attempts that may have been stored, including one in flight
 
-    @property
-    def is_plain(self) -> bool:
-        request = self.request
-        if request.buttons or request.about_channel_id or request.layout or request.is_streaming:
-            return False
-        return not (request.kind or request.target_sequence or request.file_ids or request.HasField("mentioned"))
-
     def fail(self, error: Error) -> None:
         if not self.future.done():
             own = copy.copy(error)
@@ -279,8 +272,7 @@ class Sender:
             self._retry.succeeded()
             self._requeue()
             return
-        is_in_the_way = error.reason == "MEMBER_TOO_OLD" and (len(batch) > 1 or any(map(self._holds_back, batch)))
-        is_final = is_in_the_way or not await self._retry.recover(error)
+        is_final = not await self._retry.recover(error)
         rejected: list[_Pending] = []
         if is_final:
             self._retry.succeeded()
@@ -303,10 +295,6 @@ class Sender:
         elif len(rejected) == len(batch) > 0:
             self._batch_limit = min(2 * self._batch_limit, int(self._batch_ceiling))
         self._requeue()
-
-    def _holds_back(self, refused: _Pending) -> bool:
-        """Whether a message that waits for an upgrade delays one that may not need it."""
-        return not refused.is_plain and any(each.is_plain and not each.future.done() for each in self._unfinished())
 
     def _requeue(self) -> None:
         batch, self._batch = self._batch, []
