@@ -2,7 +2,7 @@
 import { mail } from '../mail/mail.js';
 import { onDemand } from '../lib/on_demand.js';
 import { watch } from '../store/effects.js';
-import { session } from '../store/state.js';
+import { session, tab } from '../store/state.js';
 
 const withAdminDialog = onDemand(() => import('./admin_dialog.js'), {
   sheet: [
@@ -24,7 +24,9 @@ export class AdminControls {
     this.#parts = parts;
     document
       .getElementById('admin-button')
-      ?.addEventListener('click', () => this.#show(parts.health.sign ? 'servers-tab' : 'people-tab'));
+      ?.addEventListener('click', () =>
+        this.#show(parts.health.sign || tab.isUpgradeUnfinished ? 'servers-tab' : 'people-tab'),
+      );
     for (const id of INVITE_BUTTONS)
       document.getElementById(id)?.addEventListener('click', () => this.#show('invite-tab'));
     watch(

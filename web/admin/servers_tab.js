@@ -6,6 +6,7 @@ import { button } from '../lib/forms.js';
 import { section } from '../lib/tabbed_dialog.js';
 import { afterChange } from '../store/effects.js';
 import { session, tab } from '../store/state.js';
+import { upgradeSection } from './upgrade_section.js';
 import { t } from '../languages/translate.js';
 
 /** @param {import('../cluster/cluster_health.js').Server} server */
@@ -31,19 +32,22 @@ export function serversTab(admin) {
   const summary = make('p', { id: 'servers-summary', role: 'status' });
   const list = make('ul', { class: 'rows', id: 'server-list' });
   const backups = backupsSection(admin);
+  const upgrade = upgradeSection(admin);
   const render = () => {
+    upgrade.render(tab.isUpgradeUnfinished);
     backups.render(tab.backups && backupHealthOf(tab.backups.status, tab.backups.atMs));
     setText(summary, tab.health?.text ?? t('Waiting for the server to respond…'));
     summary.className = tab.health?.sign ? 'part-news' : 'part-note';
     list.replaceChildren(...(tab.health?.servers.map(rowOf) ?? []));
   };
   const stop = afterChange(
-    () => [tab.health, tab.backups, session.identity],
+    () => [tab.health, tab.backups, tab.isUpgradeUnfinished, session.identity],
     () => (list.isConnected ? render() : stop()),
   );
   render();
   health.poll();
   return [
+    upgrade.element,
     section(
       t('Your servers'),
       '',

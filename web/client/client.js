@@ -59,7 +59,7 @@ export class Client {
     return this.#connection.isProxied;
   }
 
-  // For the modules in clients/js. It is not part of the API.
+  // For clients/js and the web UI. It is not part of the API.
   [Symbol.for('raftogram.link')]() {
     const connection = this.#connection;
     const { wire, calls, subscriptions, nodes } = connection;

@@ -108,6 +108,7 @@ export class ClusterHealth {
     if (round !== this.#round) return;
     tab.health = status?.members.length ? healthOf(status) : null;
     tab.backups = status && tab.health ? { status: status.backups, atMs: Date.now() } : undefined;
+    if (status) tab.isUpgradeUnfinished = status.upgrade.isUnfinished;
     this.#timer = window.setTimeout(() => this.poll(), tab.health?.sign ? POLL_WHILE_DOWN_MS : POLL_MS);
   }
 }
