@@ -110,7 +110,7 @@ test('the counts of twenty thousand channels survive a reload', async () => {
   for (const channelId of ['channel-000010', 'channel-019999', 'channel-020499']) scene.fill(channelId, 1);
   await page.reload();
   await listed(page, 20000);
-  assert.match(await page.title(), /^\(2\) /);
+  await until('both in the title', async () => (await page.title()).startsWith('(2) '));
   await found('channel-020499 1 new');
 });
 

@@ -10,7 +10,7 @@ const scene = people();
 const idOf = (i) => `channel-${String(i).padStart(2, '0')}`;
 
 // Opens the page as ann, who has one unread message in each channel but the open one.
-function annWithUncounted() {
+function annWithUnread() {
   scene.cluster.create('a');
   for (let i = 0; i < COUNT; i += 1) scene.fill(idOf(i), 1);
   return scene.person(0, { name: 'ann', hash: '#a' });
@@ -19,7 +19,7 @@ function annWithUncounted() {
 const counted = (page, count) => until(`${count} in the title`, async () => (await page.title()).startsWith(`(${count}) `));
 
 test('a count that comes late is no reason for a notification', async () => {
-  const page = await annWithUncounted();
+  const page = await annWithUnread();
   await page.evaluate(() => {
     window.told = [];
     window.Notification = class {
@@ -30,14 +30,19 @@ test('a count that comes late is no reason for a notification', async () => {
     localStorage.setItem('raftogram.notices', 'true');
     document.hasFocus = () => false;
   });
-  await page.locator('#channel-list [data-channel-id="channel-00"]').waitFor();
+  let total = COUNT;
+  await until('notifications to have loaded', () => {
+    scene.fill(idOf(1), 1);
+    total += 1;
+    return page.evaluate(() => window.told.length > 0);
+  });
   scene.cluster.countsUnread = true;
   for (let i = 0; i < COUNT; i += 1) scene.cluster.changed(idOf(i));
-  await counted(page, COUNT);
+  await counted(page, total);
   scene.fill(idOf(0), 1);
-  await counted(page, COUNT + 1);
+  await counted(page, total + 1);
   await page.waitForFunction(() => window.told.includes('#channel-00'));
-  assert.deepEqual(await page.evaluate(() => window.told), ['#channel-00']);
+  assert.deepEqual(new Set(await page.evaluate(() => window.told)), new Set(['#channel-01', '#channel-00']));
 });
 
 test('new messages, and reading them, move no row', async () => {

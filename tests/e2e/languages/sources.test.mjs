@@ -35,7 +35,7 @@ test('no visible text bypasses the catalog, and none is glued from parts', () =>
   ]) {
     assert.notDeepEqual(findUntranslated(source), [], source);
   }
-  assert.deepEqual(inSources(/^(?!vendor|raftogram|languages\/translate).*\.js$/, findUntranslated), []);
+  assert.deepEqual(inSources(/^(?!vendor|client\/|languages\/translate).*\.js$/, findUntranslated), []);
 });
 
 test('style sheets use logical properties, or say why not', () => {
