@@ -4,14 +4,13 @@ import { make, setText } from '../lib/dom.js';
 import { button, describe, field } from '../lib/forms.js';
 import { avatar } from '../people/names.js';
 import { askAndDo } from '../lib/question.js';
-import { MIDDLE, drawSquare, loadImage, sideOf } from '../people/square.js';
+import { MIDDLE, drawSquare, encodeSquare, loadImage, sideOf } from '../people/square.js';
 import { actions } from '../store/actions.js';
 import { queuedNote } from '../lib/connection.js';
 import { t } from '../languages/translate.js';
 
 /** @typedef {import('../people/square.js').Crop} Crop */
 
-const BYTES_MAX = 64 * 1024; // the limit of SetAvatar
 const QUALITIES = [0.85, 0.6, 0.3];
 const ZOOM_MAX = 5;
 const KEY_STEP = 0.05; // of the square's side
@@ -23,10 +22,11 @@ const KEY_MOVES = { ArrowLeft: [-1, 0], ArrowRight: [1, 0], ArrowUp: [0, -1], Ar
  * @returns {string} a JPEG, which every browser can write, in base64
  */
 function encode(canvas) {
-  for (const quality of QUALITIES) {
-    const [, image] = canvas.toDataURL('image/jpeg', quality).split(',');
-    if (atob(image).length <= BYTES_MAX) return image;
-  }
+  const image = encodeSquare(
+    canvas,
+    QUALITIES.map((quality) => ['image/jpeg', quality]),
+  );
+  if (image) return image;
   throw new Error(t('This picture has too much detail. Zoom in, or choose another one.'));
 }
 

@@ -7,6 +7,7 @@ import { memory } from '../lib/memory.js';
 import { Story, isPlain } from '../lib/story.js';
 import { DAY_MS } from '../lib/times.js';
 import { afterChange } from '../store/effects.js';
+import { sleep } from '../client/timing.js';
 
 /** @typedef {import('../raftogram.js').StoredMessage} StoredMessage */
 /**
@@ -148,10 +149,7 @@ export class Answers {
       this.#onRead(channelId, messages);
     } catch (/** @type {any} */ error) {
       if (error.reason === 'CURSOR_TRIMMED' && !isAfresh) feed.read = 0;
-      else if (isPassing(error))
-        await new Promise((done) => {
-          setTimeout(done, RETRY_MS);
-        });
+      else if (isPassing(error)) await sleep(RETRY_MS);
       else this.#feeds.delete(channelId);
       this.#onRead(channelId, []);
     }

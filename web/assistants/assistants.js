@@ -10,6 +10,7 @@ import { isEqual } from '../store/effects.js';
 import { WaitingRead } from '../streams/waiting_read.js';
 import { AssistantBar } from './assistant_bar.js';
 import { explainWrite } from '../lib/errors.js';
+import { byteLength } from '../lib/text.js';
 
 /** @typedef {import('../raftogram.js').Methods['GetAssistantThreads'][1]} Response */
 /** @typedef {import('../raftogram.js').StoredMessage} Message */
@@ -113,10 +114,7 @@ export class Assistants {
     const { channels } = this.#parts;
     const { previousId } = this.#visited;
     const channel = channels.about(previousId);
-    this.#contextId =
-      channel && !channel.isDirect && new TextEncoder().encode(previousId).length <= CONTEXT_BYTES_MAX
-        ? previousId
-        : '';
+    this.#contextId = channel && !channel.isDirect && byteLength(previousId) <= CONTEXT_BYTES_MAX ? previousId : '';
     this.#contextNote.hidden = !this.#contextId;
     setText(
       this.#contextNote,

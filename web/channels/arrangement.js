@@ -1,6 +1,7 @@
 // How an account has arranged its sidebar, as preferences: stars, sections of its own, and what is folded.
 // A change is a function from the preferences to what must be written. It can be applied to the newest ones, so that it
 // keeps what another device has changed meanwhile, and applying it twice does no harm.
+import { byteLength } from '../lib/text.js';
 import { t, tn } from '../languages/translate.js';
 
 /** @typedef {Map<string, string>} Preferences */
@@ -16,8 +17,6 @@ const SECTION = `${PREFIX}section/`;
 const SECTIONS_MAX = 20; // of an account's 256 preferences
 const VALUE_BYTES_MAX = 4096;
 const BUILT_IN = ['unread', 'starred', 'channels', 'directs'];
-
-const encoder = new TextEncoder();
 
 /** Any client can write a preference, so a value that is not ours counts as none. */
 function parse(text = '') {
@@ -85,7 +84,7 @@ export function group(channels, { starred, sections }) {
  */
 function fitted(channelIds, toText, isListed) {
   const text = [toText(channelIds), toText(channelIds.filter(isListed))].find(
-    (each) => encoder.encode(each).length <= VALUE_BYTES_MAX,
+    (each) => byteLength(each) <= VALUE_BYTES_MAX,
   );
   if (text === undefined) throw new Error(t('This section is full. Take a conversation out of it first.'));
   return text;

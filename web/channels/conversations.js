@@ -13,6 +13,7 @@ import { references } from '../references.js';
 import { follow, watch } from '../store/effects.js';
 import { place } from '../store/state.js';
 import { openDirect } from '../people/new_directs.js';
+import { sleep } from '../client/timing.js';
 import { sentences, t } from '../languages/translate.js';
 
 /** @typedef {import('../raftogram.js').Channel} Channel */
@@ -225,9 +226,7 @@ export class Conversations {
       if (!channel?.isPrivate || channel.isDirect) break;
       await this.#loadMembership(channel);
       place.memberChecks += 1;
-      await new Promise((done) => {
-        setTimeout(done, CHECK_PAUSE_MS);
-      });
+      await sleep(CHECK_PAUSE_MS);
     }
     this.#isChecking = false;
   }

@@ -18,6 +18,7 @@ import { isQuiet } from '../people/status.js';
 import { authorOf, isKnownTo, isReminder, staysInThread, threads } from '../lib/story.js';
 import '../push/sounded.js';
 import { slices } from '../store/state.js';
+import { sleep } from '../client/timing.js';
 import { t } from '../languages/translate.js';
 
 const TEXT_MAX = 200; // characters
@@ -27,7 +28,7 @@ const RECENT_MS = 5 * 60000; // in a channel that has just appeared, older messa
 
 // Loads the names and emoji that a text needs: a notification cannot be redrawn when they arrive.
 async function prepare({ text = '', mentioned }) {
-  const emoji = /:[\w+-]+:/.test(text) && Promise.race([catalog.load(), new Promise((done) => { setTimeout(done, EMOJI_WAIT_MS); })]);
+  const emoji = /:[\w+-]+:/.test(text) && Promise.race([catalog.load(), sleep(EMOJI_WAIT_MS)]);
   await Promise.all([emoji, ...(mentioned?.userIds ?? []).map((id) => directory.account(id) || directory.load(id))]);
 }
 

@@ -11,14 +11,6 @@ export const now = () => performance.now();
  */
 export const soon = /** @type {any} */ (globalThis).setImmediate ?? globalThis.queueMicrotask;
 
-// Unlike a timer, this is not throttled in a hidden page.
-export const nextTask = () =>
-  new Promise((done) => {
-    const { port1, port2 } = new MessageChannel();
-    port1.onmessage = () => done(port1.close());
-    port2.postMessage(null);
-  });
-
 /** @param {number} ms */
 export const sleep = (ms) => new Promise((done) => setTimeout(done, ms));
 
@@ -42,7 +34,7 @@ export function backoffMs(attempt, { backoffMinMs, backoffMaxMs, random }) {
 /**
  * Returns the pause before the next attempt of a call.
  * @param {number} attempt
- * @param {import('./options.js').Options} options
+ * @param {{backoffMinMs: number, repeatMaxMs: number, random: () => number}} options
  */
 export const repeatPauseMs = (attempt, { backoffMinMs, repeatMaxMs, random }) =>
   backoffMs(attempt, { backoffMinMs, backoffMaxMs: repeatMaxMs, random });

@@ -1,6 +1,6 @@
 // The WebSocket in use: writes frames, inflates those that are compressed, and reports its events in order.
 import { guarded } from './events.js';
-import { nextTask, now } from './timing.js';
+import { now } from './timing.js';
 
 export const CLOSE_NORMAL = 1000;
 const SOCKET_ENDED = [2, 3]; // CLOSING and CLOSED
@@ -15,6 +15,14 @@ const CERTIFICATE_CHOICE_MS = 60000; // the browser may ask the user
  * @property {(code: number) => void} onClose
  * @property {(message: string | undefined) => void} onError a close follows
  */
+
+// Unlike a timer, this is not throttled in a hidden page.
+const nextTask = () =>
+  new Promise((done) => {
+    const { port1, port2 } = new MessageChannel();
+    port1.onmessage = () => done(port1.close());
+    port2.postMessage(null);
+  });
 
 /**
  * Resolves to the text of a binary frame.

@@ -18,11 +18,11 @@ import { toTyped } from '../markup/typed.js';
 import { isInFence } from '../writing/lines.js';
 import { outgoing } from '../writing/marks.js';
 import { assistWriting } from '../writing/writing.js';
+import { byteLength } from '../lib/text.js';
 import { commaList, t, tn } from '../languages/translate.js';
 
 const BYTES_MAX = 65536; // until a node has reported its limit
 const isTouch = window.matchMedia('(pointer: coarse)');
-const encoder = new TextEncoder();
 
 export class Composer {
   #client;
@@ -415,7 +415,7 @@ export class Composer {
     this.#field.style.height = 'auto';
     if (this.#field.value !== '') this.#field.style.height = `${this.#field.scrollHeight}px`;
     this.#form.style.minHeight = '';
-    const bytes = encoder.encode(this.#field.value).length;
+    const bytes = byteLength(this.#field.value);
     const bytesMax = Number(this.#client.hello?.maxPayloadBytes) || BYTES_MAX;
     const isLong = bytes > bytesMax;
     this.#count.hidden = bytes < bytesMax * 0.8;

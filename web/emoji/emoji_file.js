@@ -2,6 +2,7 @@
 import { isAnimated } from '../files/animation.js';
 import { loadImage } from '../people/square.js';
 import { stillOf } from './emoji_images.js';
+import { base64FromBytes } from '../client/base64.js';
 import { t } from '../languages/translate.js';
 
 const BYTES_MAX = 256 << 10; // these two: the limits of SetEmoji
@@ -39,8 +40,7 @@ const moves = async (file) =>
     : isAnimated(file);
 
 /** @type {(blob: Blob) => Promise<string>} */
-const base64Of = async (blob) =>
-  btoa(Array.from(new Uint8Array(await blob.arrayBuffer()), (byte) => String.fromCharCode(byte)).join(''));
+const base64Of = async (blob) => base64FromBytes(new Uint8Array(await blob.arrayBuffer()));
 
 /**
  * A still picture is always drawn again, which also removes a photo's location.

@@ -5,6 +5,7 @@ import { pictureStorage } from '../people/picture_storage.js';
 import { loadImage } from '../people/square.js';
 import { tab } from '../store/state.js';
 import { ask, client } from './known_emoji.js';
+import { bytesFromBase64 } from '../client/base64.js';
 
 /** @typedef {{state: 'loading' | 'ready' | 'failed' | 'invalid', moving: string, still: string, bytes: number}} Entry */
 
@@ -44,9 +45,7 @@ async function download(url) {
     ask(name, 0);
     throw new Error('it has another image now'); // not translated: never shown
   }
-  const blob = new Blob([Uint8Array.from(atob(response.image), (sign) => sign.charCodeAt(0))], {
-    type: response.contentType,
-  });
+  const blob = new Blob([bytesFromBase64(response.image)], { type: response.contentType });
   pictureStorage()?.put(url, blob);
   return blob;
 }

@@ -4,6 +4,7 @@ import { CALL_OPTIONS } from '../lib/forms.js';
 import { directory } from '../people/directory.js';
 import { untracked } from '../store/effects.js';
 import { session, slices, tab } from '../store/state.js';
+import { sleep } from '../client/timing.js';
 
 /** @typedef {{name: string, url: string, aliasOf: string, creatorId: string}} Emoji */
 
@@ -68,9 +69,7 @@ export async function ask(name, freshMs = FRESH_MS) {
     await list({ names }).catch(() => {
       failedAtMs = performance.now();
     });
-    await new Promise((done) => {
-      setTimeout(done, PAUSE_MS);
-    });
+    await sleep(PAUSE_MS);
   }
   isAsking = false;
 }

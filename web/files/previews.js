@@ -6,6 +6,7 @@ import { ImageCache, isImage, isShowable, UNASKED_BYTES_MAX } from './image_cach
 import { essenceOf } from './media_types.js';
 import { scaled } from './scaling.js';
 import { TaskQueue } from '../lib/task_queue.js';
+import { sleep } from '../client/timing.js';
 
 /** @typedef {import('../raftogram.js').StoredFile} StoredFile */
 /** @typedef {{get(fileId: string): Promise<Blob | undefined>, put(fileId: string, blob: Blob): void}} PreviewStorage */
@@ -61,12 +62,7 @@ export function keepPreviewsIn(given) {
 async function readKept(fileId) {
   try {
     /** @type {Blob | undefined} */
-    const blob = await Promise.race([
-      storage?.get(fileId),
-      new Promise((done) => {
-        setTimeout(done, STORAGE_PATIENCE_MS);
-      }),
-    ]);
+    const blob = await Promise.race([storage?.get(fileId), sleep(STORAGE_PATIENCE_MS)]);
     return blob && (await isShowable(blob)) ? blob : undefined;
   } catch {
     return undefined;

@@ -5,7 +5,7 @@ import { isImage } from './image_cache.js';
 import { withoutLocation } from './photo_location.js';
 import { keepOwnImage } from './previews.js';
 import { TaskQueue } from '../lib/task_queue.js';
-import { cut } from '../lib/text.js';
+import { byteLength, cut } from '../lib/text.js';
 
 /**
  * @typedef {object} FileRecord
@@ -59,7 +59,7 @@ const isRefusal = (error) =>
  */
 function validName(name) {
   const [, stem, extension] = /^(.*?)(\.\w{1,16})?$/su.exec(name.replace(/\p{Cc}/gu, ' ')) ?? [];
-  const isLong = new TextEncoder().encode(name).length > NAME_BYTES_MAX;
+  const isLong = byteLength(name) > NAME_BYTES_MAX;
   return (isLong ? cut(stem, { bytesMax: NAME_BYTES_MAX - EXTENSION_BYTES_MAX }) : stem) + (extension ?? '') || 'file';
 }
 

@@ -10,7 +10,7 @@ import { withCustomEmoji } from '../markup/emoji_element.js';
 import { field, form } from '../lib/forms.js';
 import { authorOf } from '../lib/story.js';
 import { withEmoji } from '../markup/emoji.js';
-import { PREVIEWS_MAX, forwardQuery, publicRoot } from '../messages/message_links.js';
+import { PREVIEWS_MAX, forwardQuery, markdownUrl } from '../messages/message_links.js';
 import { placeOf } from '../messages/message_rows.js';
 import { attributedWords } from '../messages/message_view.js';
 import { nameElement } from '../people/names.js';
@@ -36,7 +36,7 @@ let unsent = { link: '', comment: '' }; // of the dialog that was closed last
 function linkTo({ channelId, view: { message } }) {
   const { text = '' } = message;
   const hash = (linksIn(text).length > 0 && BARE_FORWARD.exec(text)?.[1]) || placeOf(channelId, message);
-  return `[Forwarded message](${(publicRoot() + forwardQuery() + hash).replaceAll('(', '%28').replaceAll(')', '%29')})`; // not translated: BARE_FORWARD parses it
+  return `[Forwarded message](${markdownUrl(forwardQuery() + hash)})`; // not translated: BARE_FORWARD parses it
 }
 
 /**

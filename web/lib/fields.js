@@ -1,8 +1,6 @@
 // The fields of the dialogs, and their validation.
-import { wellFormed } from './text.js';
+import { byteLength, wellFormed } from './text.js';
 import { t, tn } from '../languages/translate.js';
-
-const encoder = new TextEncoder();
 
 // Validates a field: `required` accepts spaces, and `maxlength` does not count bytes. If it is
 // invalid, the browser shows the reason beside it.
@@ -10,7 +8,7 @@ export function isFilled(field, bytesMax = Infinity) {
   const text = field.value.trim();
   let problem = '';
   if (text === '') problem = t('Spaces alone will not do.');
-  else if (encoder.encode(text).length > bytesMax) problem = tn('At most {count} byte, please: this is too long.', 'At most {count} bytes, please: this is too long.', bytesMax, { count: bytesMax });
+  else if (byteLength(text) > bytesMax) problem = tn('At most {count} byte, please: this is too long.', 'At most {count} bytes, please: this is too long.', bytesMax, { count: bytesMax });
   field.setCustomValidity(problem);
   return field.reportValidity();
 }

@@ -1,13 +1,12 @@
 // Building blocks for the forms of accounts: fields, submission with error reporting, and secrets to copy.
 import { make, setText } from './dom.js';
 import { explain, isOfClocks, withNodeMessage } from './errors.js';
+import { byteLength } from './text.js';
 import { t, tn } from '../languages/translate.js';
 
 /** @typedef {Node | string | null} Child */
 
 export const CALL_OPTIONS = { retry: true, timeoutMs: 15000 };
-
-const encoder = new TextEncoder();
 
 /** @type {Record<string, string>} */
 const PROBLEMS = {
@@ -67,7 +66,7 @@ export function field(label, control, note = '', shown = control) {
 export function input(id, attributes, { bytesMin = 0, bytesMax = 128 } = {}) {
   const element = make('input', { id, spellcheck: 'false', ...attributes });
   element.addEventListener('input', () => {
-    const bytes = encoder.encode(element.value).length;
+    const bytes = byteLength(element.value);
     element.setCustomValidity(
       bytes > bytesMax
         ? tn('This is too long: use at most {count} byte.', 'This is too long: use at most {count} bytes.', bytesMax, {

@@ -5,6 +5,7 @@ import { DEFER_MS, isUnreachable } from '../store/actions.js';
 import { session, tab } from '../store/state.js';
 import { isOfClocks } from './errors.js';
 import { CALL_OPTIONS } from './forms.js';
+import { sleep } from '../client/timing.js';
 import { t } from '../languages/translate.js';
 
 /** @typedef {import('../raftogram.js').Client} Client */
@@ -132,9 +133,7 @@ export async function held(method, attempt, warning) {
       }
       if (error.outcomeUnknown) doubt = error;
       notice.show();
-      await new Promise((done) => {
-        setTimeout(done, PAUSE_MS);
-      });
+      await sleep(PAUSE_MS);
     }
   }
 }

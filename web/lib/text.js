@@ -12,6 +12,9 @@ export function* characters(text) {
 // Replaces each half of a surrogate pair that stands alone, which UTF-8 cannot carry, with U+FFFD.
 export const wellFormed = (text) => text.replace(/\p{Surrogate}/gu, '\ufffd');
 
+// Returns the size of a text in UTF-8.
+export const byteLength = (text) => encoder.encode(text).length;
+
 export function firstCharacter(text) { return characters(text).next().value ?? ''; }
 
 // Returns the beginning of a text in whole characters, limited in characters, UTF-16 units and
@@ -22,7 +25,7 @@ export function cut(text, { charactersMax = Infinity, unitsMax = Infinity, bytes
   let bytes = 0;
   for (const character of characters(text.slice(0, unitsMax + 2))) { // the next code point may continue a character
     count += 1;
-    bytes += encoder.encode(character).length;
+    bytes += byteLength(character);
     if (count > charactersMax || end + character.length > unitsMax || bytes > bytesMax) break;
     end += character.length;
   }

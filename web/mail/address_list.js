@@ -1,6 +1,7 @@
 // Reads a list of addresses as people copy it from a mail program or a spreadsheet. The time is linear in its length:
 // no expression may scan a run of characters again from each of its positions.
 import { readTable } from './address_table.js';
+import { byteLength } from '../lib/text.js';
 
 /**
  * @typedef {object} Entry
@@ -18,7 +19,6 @@ const LABEL = String.raw`[\p{L}\p{N}](?:[\p{L}\p{M}\p{N}-]*[\p{L}\p{M}\p{N}])?`;
 const ADDRESS = new RegExp(String.raw`^${ATOM}(?:\.${ATOM})*@${LABEL}(?:\.${LABEL})+$`, 'u');
 // A display name can look like an address, but the mail goes to the one in the brackets.
 const NAME = /("[^"<>\r\n]*"|(?<![^\s,;<>"])[^\s,;<>"]+)(?= *(?:<[^<>]*@|\[mailto:))/gi;
-const encoder = new TextEncoder();
 const HIDDEN_AT = '\ue000';
 
 /**
@@ -77,7 +77,7 @@ function splitAfterAddresses(text) {
 function readEntry(text) {
   const [word = ''] = wordsWithAt(text);
   const address = trimEnd(word.replace(/^['‘]+/, ''), "'’.").replaceAll('’', "'");
-  const isValid = encoder.encode(address).length <= ADDRESS_BYTES_MAX && ADDRESS.test(address);
+  const isValid = byteLength(address) <= ADDRESS_BYTES_MAX && ADDRESS.test(address);
   if (!isValid) return { address: '', text: tidy(text) };
   const beside = tidy(text.replace(word, ''));
   return { address, text: addressKey(beside) === addressKey(address) ? '' : beside };

@@ -1,6 +1,7 @@
 // Mails many invites through a relay that may throttle or be slow. ctl/mail/invite_run.c follows the same rules.
 import { addressKey } from './address_list.js';
 import { explain, isOfClocks } from '../lib/errors.js';
+import { sleep } from '../client/timing.js';
 import { t, tn } from '../languages/translate.js';
 
 /** @typedef {import('../raftogram.js').Client} Client */
@@ -98,10 +99,7 @@ export class InviteRun {
         this.#sentMs = Date.now();
         onProgress(t('Waiting for a connection.'));
       }
-      if (waitMs > 0)
-        await new Promise((resolve) => {
-          setTimeout(resolve, Math.min(waitMs, POLL_MS));
-        });
+      if (waitMs > 0) await sleep(Math.min(waitMs, POLL_MS));
     }
     return this.#whyStopped;
   }

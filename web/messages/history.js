@@ -4,6 +4,7 @@ import { isPassing, payloadBytes } from '../raftogram.js';
 import { outage } from '../lib/outage.js';
 import { hasRow, staysInThread } from '../lib/story.js';
 import { overrides } from '../store/overrides.js';
+import { sleep } from '../client/timing.js';
 
 /** @typedef {import('../raftogram.js').StoredMessage} StoredMessage */
 /** @typedef {{messages: StoredMessage[], hasMore: boolean}} Page */
@@ -288,10 +289,7 @@ export class History {
       } catch (/** @type {any} */ error) {
         if (this.#isClosed || error.reason === 'CLUSTER_CHANGED') break; // the page reloads
         if (!isPassing(error)) throw error;
-        if (!signal?.aborted)
-          await new Promise((done) => {
-            setTimeout(done, RETRY_MS);
-          });
+        if (!signal?.aborted) await sleep(RETRY_MS);
       }
     }
     return never();

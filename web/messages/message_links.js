@@ -13,6 +13,12 @@ export const forwardQuery = () => `?forward=${memory.clusterId.slice(0, 8)}`;
 
 export const publicRoot = () => new URL('.', String(session.hello?.publicUrl || window.location.href)).href;
 
+/**
+ * Returns the URL for a link in Markdown, which a parenthesis would end.
+ * @param {string} address a query or a fragment
+ */
+export const markdownUrl = (address) => (publicRoot() + address).replaceAll('(', '%28').replaceAll(')', '%29');
+
 /** @param {HTMLAnchorElement} link */
 export function leadsHere({ origin, host, pathname, search }) {
   const peers = /** @type {{httpAddr?: string}[]} */ (session.hello?.peers ?? []);

@@ -3,6 +3,7 @@
 import { History } from './history.js';
 import { withPending } from './pending_changes.js';
 import { Story, isPlain } from '../lib/story.js';
+import { sleep } from '../client/timing.js';
 
 /** @typedef {import('../raftogram.js').StoredMessage} StoredMessage */
 /**
@@ -117,9 +118,7 @@ export class Transcript {
       const due = [...this.#dueThreads];
       this.#dueThreads.clear();
       await this.#readThreads(due);
-      await new Promise((done) => {
-        setTimeout(done, COUNT_PAUSE_MS);
-      });
+      await sleep(COUNT_PAUSE_MS);
     }
     this.#isSumming = false;
   }

@@ -8,6 +8,7 @@ import { download } from '../lib/download.js';
 import { CALL_OPTIONS, field, form, select } from '../lib/forms.js';
 import { loadSettings } from './hours.js';
 import { ONLY_HERE } from './language.js';
+import { sleep } from '../client/timing.js';
 
 const CATALOG_PATIENCE_MS = 10000; // only the node that has served the page has it, and that may be down
 
@@ -25,15 +26,7 @@ export function openLanguageDialog(client, hasAccount) {
     if (!storeTag(hasAccount ? tag : tag + ONLY_HERE))
       throw new Error(t('This browser does not let the site store the language. Allow site data and try again.'));
     // A node that refuses the catalog has been upgraded, and the reload gets its new one.
-    const response =
-      tag === 'en'
-        ? ''
-        : await Promise.race([
-            download(catalogUrl(tag)),
-            new Promise((done) => {
-              setTimeout(done, CATALOG_PATIENCE_MS);
-            }),
-          ]);
+    const response = tag === 'en' ? '' : await Promise.race([download(catalogUrl(tag)), sleep(CATALOG_PATIENCE_MS)]);
     if (response === undefined)
       return t('Your choice is saved, but the language cannot be loaded right now. It applies at a later start.');
     if (dialog.open) window.location.reload();

@@ -4,6 +4,7 @@ import { keepPreviewsIn, prefetchPreview } from '../files/previews.js';
 import { keepPicturesIn } from '../people/picture_storage.js';
 import { slices, tab } from '../store/state.js';
 import { allOf } from './tail.js';
+import { sleep } from '../client/timing.js';
 
 const BYTES_MAX = { preview: 64 * 1024 * 1024, picture: 8 * 1024 * 1024 };
 const IMAGES_MAX = 1000; // of each kind
@@ -77,9 +78,7 @@ export class KeptImages {
   async prefetch() {
     if (this.#isPrefetching || /** @type {any} */ (navigator).connection?.saveData) return;
     this.#isPrefetching = true;
-    await new Promise((done) => {
-      setTimeout(done, PREFETCH_AFTER_MS);
-    });
+    await sleep(PREFETCH_AFTER_MS);
     for (let file = this.#next(); file && (await this.#vault.hasSpace()); file = this.#next())
       await prefetchPreview(file);
     this.#isPrefetching = false;

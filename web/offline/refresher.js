@@ -3,6 +3,7 @@ import { memory } from '../lib/memory.js';
 import { slices, tab } from '../store/state.js';
 import { allOf, firstOf, lastOf } from './tail.js';
 import { OPENED_MAX, UNREAD_MAX } from './tails.js';
+import { sleep } from '../client/timing.js';
 
 const TAILS_MAX = OPENED_MAX + UNREAD_MAX;
 const PAUSE_MS = 2000; // between two passes
@@ -69,9 +70,7 @@ export class Refresher {
       this.#isDue = !this.#hasPassed;
       await this.#pass();
       this.#hasPassed = true;
-      await new Promise((done) => {
-        setTimeout(done, PAUSE_MS);
-      });
+      await sleep(PAUSE_MS);
     }
     this.#isRunning = false;
   }

@@ -1,17 +1,12 @@
 // The tail of the open conversation, for the timeline: first as it was kept, and then as the cluster has it.
 import { outage } from '../lib/outage.js';
 import { lastOf, leadsTo, respond, rootsOf } from './tail.js';
+import { sleep } from '../client/timing.js';
 
 /** @typedef {import('./tail.js').Tail} Tail */
 
 const RETRY_MS = 500;
 const STORAGE_MS = 1000; // a slower storage does not hold up the read
-
-/** @param {number} ms */
-const pause = (ms) =>
-  new Promise((done) => {
-    setTimeout(done, ms);
-  });
 
 export class Visit {
   /** @type {Tail | null} responds to the timeline's reads while it opens */
@@ -35,7 +30,7 @@ export class Visit {
     this.onRead = onRead;
     tails.shown = this;
     this.kept = kept;
-    this.#reading = Promise.race([this.kept, pause(STORAGE_MS)]).then(() => this.#read(listedLast));
+    this.#reading = Promise.race([this.kept, sleep(STORAGE_MS)]).then(() => this.#read(listedLast));
   }
 
   close() {
@@ -96,7 +91,7 @@ export class Visit {
       try {
         return await this.#tails.read(this.channelId, listedLast, true);
       } catch {
-        await pause(RETRY_MS);
+        await sleep(RETRY_MS);
       }
     }
     return null;

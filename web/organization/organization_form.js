@@ -2,7 +2,7 @@
 import { make, setText } from '../lib/dom.js';
 import { CALL_OPTIONS, button, describe, field, form, input } from '../lib/forms.js';
 import { organization } from './organization.js';
-import { SIDE_PIXELS, loadImage } from '../people/square.js';
+import { SIDE_PIXELS, encodeSquare, loadImage } from '../people/square.js';
 import { section } from '../lib/tabbed_dialog.js';
 import { whenConnected } from '../lib/connection.js';
 import { held } from '../lib/held_calls.js';
@@ -10,7 +10,6 @@ import { sentences, t } from '../languages/translate.js';
 
 /** @typedef {import('../raftogram.js').Client} Client */
 
-const BYTES_MAX = 64 * 1024; // the limit of SetOrganization
 /** @type {[string, number?][]} */
 const ENCODINGS = [['image/png'], ['image/jpeg', 0.9], ['image/jpeg', 0.6], ['image/jpeg', 0.3]];
 
@@ -30,10 +29,8 @@ async function logoOf(file) {
     const context = Object.assign(canvas.getContext('2d'), { fillStyle: '#fff', imageSmoothingQuality: 'high' });
     context.fillRect(0, 0, SIDE_PIXELS, SIDE_PIXELS);
     context.drawImage(image, (SIDE_PIXELS - width) / 2, (SIDE_PIXELS - height) / 2, width, height);
-    for (const [type, quality] of ENCODINGS) {
-      const [, logo] = canvas.toDataURL(type, quality).split(',');
-      if (atob(logo).length <= BYTES_MAX) return logo;
-    }
+    const logo = encodeSquare(canvas, ENCODINGS);
+    if (logo) return logo;
     throw new Error(t('This image has too much detail. Choose another one.'));
   } finally {
     URL.revokeObjectURL(url);

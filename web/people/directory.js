@@ -4,6 +4,7 @@ import { withoutControls } from '../lib/bidi.js';
 import { isMisleading, skeletons } from '../lib/lookalike.js';
 import { afterChange, batch } from '../store/effects.js';
 import { session, slices, tab } from '../store/state.js';
+import { sleep } from '../client/timing.js';
 import { t } from '../languages/translate.js';
 
 /** @typedef {import('../raftogram.js').Client} Client */
@@ -200,12 +201,7 @@ class Directory {
    */
   async load(userId, freshMs = FRESH_MS) {
     this.refresh(userId, freshMs);
-    await Promise.race([
-      this.#loading,
-      new Promise((done) => {
-        setTimeout(done, LOAD_MS);
-      }),
-    ]);
+    await Promise.race([this.#loading, sleep(LOAD_MS)]);
   }
 
   /**
@@ -349,10 +345,7 @@ class Directory {
         break; // the next poll or connection asks again
       }
       batch(() => this.#loaded(userIds));
-      if (this.#due.size > 0)
-        await new Promise((done) => {
-          setTimeout(done, BATCH_PAUSE_MS);
-        });
+      if (this.#due.size > 0) await sleep(BATCH_PAUSE_MS);
     }
     this.#loading = null;
   }

@@ -1,8 +1,10 @@
 // Crops and scales an image to the square of an avatar.
+import { bytesFromBase64 } from '../client/base64.js';
 
 /** @typedef {{zoom: number, x: number, y: number}} Crop `x` and `y` go from 0 to 1, from one edge to the other */
 
 export const SIDE_PIXELS = 256;
+const BYTES_MAX = 64 * 1024; // the limit of SetAvatar and SetOrganization
 /** @type {Readonly<Crop>} */
 export const MIDDLE = { zoom: 1, x: 0.5, y: 0.5 };
 
@@ -51,4 +53,17 @@ export function drawSquare(image, crop, canvas = document.createElement('canvas'
     SIDE_PIXELS,
   );
   return canvas;
+}
+
+/**
+ * Returns the image in base64, in the first encoding that makes it small enough, or else ''.
+ * @param {HTMLCanvasElement} canvas
+ * @param {[type: string, quality?: number][]} encodings
+ */
+export function encodeSquare(canvas, encodings) {
+  for (const [type, quality] of encodings) {
+    const [, image] = canvas.toDataURL(type, quality).split(',');
+    if (bytesFromBase64(image).length <= BYTES_MAX) return image;
+  }
+  return '';
 }

@@ -6,6 +6,7 @@ import { memory } from '../lib/memory.js';
 import { ownRegistration, registerWorker } from '../lib/worker_registration.js';
 import { tab } from '../store/state.js';
 import { overrides } from '../store/overrides.js';
+import { base64FromBytes } from '../client/base64.js';
 import { sentences, t } from '../languages/translate.js';
 
 export const HOME_SCREEN = t(
@@ -31,7 +32,7 @@ export const needsHomeScreen = () =>
 
 /** @param {ArrayBuffer | null} bytes */
 const base64url = (bytes) =>
-  btoa(String.fromCharCode(...new Uint8Array(bytes ?? [])))
+  base64FromBytes(new Uint8Array(bytes ?? []))
     .replaceAll('+', '-')
     .replaceAll('/', '_')
     .replaceAll('=', '');

@@ -1,6 +1,7 @@
 // Renews the session while the page is in view, each time a tenth of what was left of it has passed. The tabs take
 // turns, and the others get the new token from storage.
 import { CALL_OPTIONS } from '../lib/forms.js';
+import { sleep } from '../client/timing.js';
 
 /** @typedef {import('../accounts/session.js').Session} Session */
 /** @typedef {{ load: () => Session | null, save: (session: Session) => boolean }} SessionStorage */
@@ -93,9 +94,7 @@ export class Renewal {
     if (!this.#storage.save(isAtLimit ? { ...next, renewAtUnixMs: Number.MAX_SAFE_INTEGER } : planned(next)))
       return Infinity;
     if (next !== session) this.#onRenewed();
-    await new Promise((done) => {
-      setTimeout(done, STORAGE_LAG_MS);
-    });
+    await sleep(STORAGE_LAG_MS);
     return 0;
   }
 }

@@ -6,7 +6,7 @@ import { icon, make, part, setText } from '../lib/dom.js';
 import { UNHELD } from '../lib/held_calls.js';
 import { wellFormed } from '../lib/text.js';
 import { withEmoji } from '../markup/emoji.js';
-import { publicRoot } from '../messages/message_links.js';
+import { markdownUrl } from '../messages/message_links.js';
 import { actions } from '../store/actions.js';
 import { follow } from '../store/effects.js';
 import { session, tab } from '../store/state.js';
@@ -94,7 +94,7 @@ export class Scheduler {
   /** @param {string} address of a message. The reminder has none of its text, which may be deleted meanwhile. */
   async remindOf(address) {
     const box = textBox(address, '');
-    const link = (publicRoot() + address).replaceAll('(', '%28').replaceAll(')', '%29');
+    const link = markdownUrl(address);
     const outcome = await askTime(
       this.parts.client,
       { title: t('Remind me about this message'), submit: t('Set reminder'), label: t('Note (optional)'), box },

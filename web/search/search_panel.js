@@ -6,7 +6,7 @@ import { authorIdOf, channelIdOf } from './search_filters.js';
 import { phrasesOf } from './search_marks.js';
 import { parseQuery, QueryError, timeBounds } from './search_query.js';
 import { SearchResults } from './search_results.js';
-import { wellFormed } from '../lib/text.js';
+import { byteLength, wellFormed } from '../lib/text.js';
 import { afterChange } from '../store/effects.js';
 import { numberText, t, tParts } from '../languages/translate.js';
 import { spokenAround } from '../lib/spoken.js';
@@ -156,7 +156,7 @@ export class SearchPanel {
     const typed = parseQuery(wellFormed(this.words));
     const wantsAll = typed.query === '' && (typed.from || typed.has);
     if (!wantsAll && phrasesOf(typed.query).length === 0) throw new QueryError(t('Add a word to search for.'));
-    if ([typed.query, typed.excluded].some((words) => new TextEncoder().encode(words).length > QUERY_BYTES_MAX)) {
+    if ([typed.query, typed.excluded].some((words) => byteLength(words) > QUERY_BYTES_MAX)) {
       throw new QueryError(t('This is too long to search for. Use fewer words.'));
     }
     return {

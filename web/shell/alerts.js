@@ -11,6 +11,7 @@ import { derive, follow, watch } from '../store/effects.js';
 import { place, session, slices, tab } from '../store/state.js';
 import { showList } from './navigation.js';
 import { Panel } from '../lib/panel.js';
+import { sleep } from '../client/timing.js';
 import { t, tn } from '../languages/translate.js';
 
 /** @typedef {import('../app.js').Parts} Parts */
@@ -84,9 +85,7 @@ class Alerts {
   async #tell() {
     if (this.#isBusy || this.#channelIds.size + this.#newItems === 0) return;
     this.#isBusy = true;
-    await new Promise((done) => {
-      setTimeout(done, GATHER_MS);
-    });
+    await sleep(GATHER_MS);
     const alerts = await this.#collect();
     if (alerts.length > 0) {
       this.#show(
@@ -101,9 +100,7 @@ class Alerts {
               ),
             },
       );
-      await new Promise((done) => {
-        setTimeout(done, SHOWN_MS);
-      });
+      await sleep(SHOWN_MS);
       this.#show();
     }
     this.#isBusy = false;

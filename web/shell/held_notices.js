@@ -11,6 +11,7 @@ import { watch } from '../store/effects.js';
 import { tab } from '../store/state.js';
 import { sentences, t } from '../languages/translate.js';
 import { explainWrite } from '../lib/errors.js';
+import { sleep } from '../client/timing.js';
 
 /** @typedef {{id: string, method?: string, label: string, isSent?: boolean}} Note all that is stored of a call; `label` is for other releases */
 
@@ -119,9 +120,7 @@ async function reportEnded() {
   if (suspects.size === 0) return;
   claimed.clear();
   tabs.postMessage(null);
-  await new Promise((done) => {
-    setTimeout(done, REPLY_MS);
-  });
+  await sleep(REPLY_MS);
   if (tab.isLocked) return;
   const isEnded = (/** @type {Note} */ { id }) => suspects.has(id) && !claimed.has(id);
   const texts = notes()

@@ -3,6 +3,7 @@
 import { Status, isPassing, newClientMessageId } from '../raftogram.js';
 import { beginAttempt, clearDoubt } from './attempts.js';
 import { Slice } from './store.js';
+import { sleep } from '../client/timing.js';
 import { t } from '../languages/translate.js';
 
 /** @typedef {{id: string, kind: string, key: string, args: any, clusterId: string, atMs: number, isDeferred?: boolean}} Action */
@@ -133,10 +134,7 @@ export class Actions {
         (problem) => problem,
       );
       const isInDoubt = error && endAttempt(error);
-      if (error && isTransient(error))
-        await new Promise((done) => {
-          setTimeout(done, RETRY_MS);
-        });
+      if (error && isTransient(error)) await sleep(RETRY_MS);
       else this.#finish(action, isInDoubt ? withDoubt(error) : error);
     }
     this.#isSending = false;

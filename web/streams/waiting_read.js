@@ -2,6 +2,7 @@
 import { Status } from '../raftogram.js';
 import { whenConnected } from '../lib/connection.js';
 import { CALL_OPTIONS } from '../lib/forms.js';
+import { sleep } from '../client/timing.js';
 
 const WAIT_MS = 20000;
 const PACE_MS = 80; // what arrives meanwhile is read together
@@ -57,9 +58,7 @@ export class WaitingRead {
         failures += 1;
         pauseMs = Math.min(failures * PAUSE_MS, PAUSE_MAX_MS);
       }
-      await new Promise((done) => {
-        setTimeout(done, pauseMs);
-      });
+      await sleep(pauseMs);
     }
   }
 }

@@ -2,6 +2,7 @@
 import { Status } from '../raftogram.js';
 import { whenConnected } from '../lib/connection.js';
 import { CALL_OPTIONS } from '../lib/forms.js';
+import { sleep } from '../client/timing.js';
 
 /** @typedef {import('../raftogram.js').Methods['GetViews']} GetViews */
 /** @typedef {GetViews[1]['views'][number]} View */
@@ -33,9 +34,7 @@ export async function* viewFeed(client, subject, signal) {
       if (FINAL.includes(error.code)) throw error;
       failures += 1;
       const pauseMs = Math.min(failures * PAUSE_MS, PAUSE_MAX_MS);
-      await new Promise((done) => {
-        setTimeout(done, pauseMs);
-      });
+      await sleep(pauseMs);
     }
   }
 }

@@ -2,6 +2,7 @@
 import { requireObject } from '../../../web/client/requests.js';
 import { RpcError, Status, base64FromBytes } from '../../../web/raftogram.js';
 import { paged } from './paged.js';
+import { sleep } from '../../../web/client/timing.js';
 
 /** @typedef {import('./index.js').CallOptions} CallOptions */
 
@@ -81,9 +82,7 @@ export class KeyValue {
       if (!response.error) return response;
       const error = errorOf(response.error);
       if (!retry || error.code !== Status.UNAVAILABLE || performance.now() + RETRY_PAUSE_MS >= deadline) throw error;
-      await new Promise((resolve) => {
-        setTimeout(resolve, RETRY_PAUSE_MS);
-      });
+      await sleep(RETRY_PAUSE_MS);
     }
   }
 }

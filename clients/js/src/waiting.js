@@ -1,5 +1,6 @@
 // Small tools for loops that wait.
 import { Status, isPassing } from '../../../web/raftogram.js';
+import { sleep } from '../../../web/client/timing.js';
 
 const RETRY_PAUSE_MS = 250;
 
@@ -26,9 +27,7 @@ export async function persist(call) {
       return await call();
     } catch (/** @type {any} */ error) {
       if (error.code === Status.CANCELLED || !isPassing(error)) throw error;
-      await new Promise((resolve) => {
-        setTimeout(resolve, RETRY_PAUSE_MS);
-      });
+      await sleep(RETRY_PAUSE_MS);
     }
   }
 }
