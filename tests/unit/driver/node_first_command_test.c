@@ -137,6 +137,28 @@ static void test_waiting_requests_cannot_crowd_the_command_out(void **state)
     net_destroy(net);
 }
 
+static void test_the_command_is_repeated_after_it_has_failed(void **state)
+{
+    raft_index last;
+    struct net *net = create_old(NULL, &last);
+    for (int i = 0; i < NET_MEMBERS; i++) {
+        net->nodes[i].withholds_clock = true; /* so the leader cannot date it */
+    }
+    rejoin_all(net);
+    net_run(net, 2 * NODE_LEADER_WAIT_NS);
+    assert_format(net, 0);
+    uint64_t failures = 0;
+    for (int i = 0; i < NET_MEMBERS; i++) {
+        failures += net_status(net, i).proposals_failed;
+        assert_false(net_status(net, i).is_ready && net_status(net, i).raft.role == RAFT_LEADER);
+        net->nodes[i].withholds_clock = false;
+    }
+    assert_true(failures > 0);
+    net_run(net, 2 * NS_PER_S);
+    assert_format(net, COMMAND_FORMAT_FLOOR);
+    net_destroy(net);
+}
+
 int main(void)
 {
     log_init(false, LOG_LEVEL_ERROR);
@@ -146,6 +168,7 @@ int main(void)
         cmocka_unit_test(test_an_old_cluster_is_raised_to_the_floor_and_no_further),
         cmocka_unit_test(test_the_floor_holds_whatever_the_members_announce),
         cmocka_unit_test(test_waiting_requests_cannot_crowd_the_command_out),
+        cmocka_unit_test(test_the_command_is_repeated_after_it_has_failed),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
