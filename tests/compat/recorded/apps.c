@@ -8,7 +8,6 @@
 #include "chat/slack/slack.h"
 #include "chat/slack/stale_reactions.h"
 #include "chat/slack/ticket.h"
-#include "store/message_extras.h"
 
 static struct command commands_of(const char *bot, bool is_by_admin, struct bytes list)
 {
@@ -33,10 +32,7 @@ static struct command with_button(const char *about_channel, struct command comm
     const struct message_extras extras = {.about_channel_id = about_channel,
                                           .button_count = 1,
                                           .buttons = {{"go", "Go", "value", BUTTON_PRIMARY}}};
-    struct buf value = {0};
-    message_extras_encode(&extras, &value);
-    command.extras = keep(&value);
-    return command;
+    return with_extras(&extras, command);
 }
 
 void record_apps(void)

@@ -3,6 +3,7 @@
 #include "scenes.h"
 
 #include "chat/attention/join_change.h"
+#include "chat/cluster/finalize.h"
 #include "chat/cluster/finalize_value.h"
 
 uint64_t converse(const char *channel)
@@ -81,6 +82,13 @@ void record_upgrade(void)
     finish_upkeep();
     DO(member_change(COMMAND_REMOVE_MEMBER, LEFT, "ann", TEXT("bob")));
     finish_upkeep();
+}
+
+void record_format_12(void)
+{
+    struct buf entry = {0};
+    finalize_encode_command(12, &entry);
+    DO(decoded(&entry));
 }
 
 void record_joins(void)

@@ -10,6 +10,7 @@
 #include "chat/hooks/hook.h"
 #include "chat/people/erasure.h"
 #include "chat/push/push.h"
+#include "store/message_extras.h"
 
 #define ROOM "pv00000000000000000000000000000001"
 #define DIRECT "pv00000000000000000000000000000002"
@@ -321,6 +322,16 @@ static inline struct command with_event(struct admin_event event, struct command
     struct buf value = {0};
     admin_event_encode(&event, &value);
     command.event = keep(&value);
+    return command;
+}
+
+static inline struct command with_extras(const struct message_extras *extras,
+                                         struct command command)
+{
+    struct buf value = {0};
+    message_extras_encode(extras, &value);
+    command.extras = keep(&value);
+    command.has_rich_extras = message_extras_are_rich(extras);
     return command;
 }
 

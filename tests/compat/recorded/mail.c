@@ -78,3 +78,63 @@ void record_notifications(void)
     DO(NOTIFICATIONS(SET, .user_id = TEXT("bob"), .is_mail_off = 1));
     DO(NOTIFICATIONS(PROGRESS, .position_ms = 0));
 }
+
+void record_unsent_mail(void)
+{
+    const struct bytes dee = TEXT("dee"), address = TEXT("dee@example.org");
+    const struct bytes first = hash("dee", "notice"), second = hash("dee", "taken");
+    log_time_ms += (int64_t)MAIL_HOUR_MS;
+    DO(MAIL(SET_EMAIL, .user_id = dee, .hash = hash("dee", "5"), .email = TEXT("e@example.org"),
+            .proof = TEXT("secret")));
+    DO(MAIL(CANCEL_EMAIL, .user_id = dee, .hash = hash("dee", "5")));
+    DO(MAIL(REQUEST_RESET, .user_id = dee, .hash = hash("dee", "unsent"), .email = address));
+    DO(MAIL(OWE_NOTICE, .user_id = dee, .hash = first, .email = address, .error = TEXT("notice")));
+    DO(MAIL(RENEW_OWED, .user_id = dee, .hash = first));
+    EXPECT(MAIL_CODE_INVALID, MAIL(TAKE_OWED, .user_id = dee, .hash = second, .proof = first));
+    log_time_ms += (int64_t)MAIL_LEASE_MAX_MS;
+    DO(MAIL(TAKE_OWED, .user_id = dee, .hash = second, .proof = first));
+    DO(MAIL(TAKE_OWED, .user_id = dee, .hash = hash("dee", "resent"),
+            .proof = hash("dee", "unsent")));
+    DO(MAIL(SETTLE_OWED, .user_id = dee, .hash = second));
+}
+
+static struct command mailed_invite(const char *name, const char *address)
+{
+    const struct admin_event event = {TEXT("root"), TEXT("CreateInvite"), .list = EVENTS_OF_ADMINS,
+                                      .is_conditional = 1};
+    return with_event(
+        event, from("root", OF_GUESTS(CREATE_INVITE, .actor = TEXT("root"), .uses = 1,
+                                      .token = hash("root", name), .options = ACCOUNT_WITH_MAIL,
+                                      .email = TEXT(address))));
+}
+
+void record_known_addresses(void)
+{
+    DO(mailed_invite("replaced", "wes@example.org"));
+    DO(MAIL(SETTLE_INVITE, .hash = hash("root", "replaced")));
+    DO(mailed_invite("settled", "wes@example.org"));
+    DO(MAIL(SETTLE_INVITE, .hash = hash("root", "settled")));
+    DO(ACCOUNT(REGISTER, .user_id = TEXT("wes"), .password = TEXT("secret"),
+               .proof = hash("root", "settled"), .token = hash("wes", "session")));
+    DO(disabling("wes"));
+    EXPECT(EMAIL_OF_DISABLED_USER, mailed_invite("refused", "wes@example.org"));
+    DO(mailed_invite("failed", "xia@example.org"));
+    DO(MAIL(REVOKE_INVITE, .hash = hash("root", "failed")));
+}
+
+static struct command language(const char *who, const char *tag, bool is_suggestion)
+{
+    const struct language_change change = {
+        {.operation = NOTIFICATIONS_SET, .user_id = TEXT(who)}, TEXT(tag), is_suggestion};
+    struct buf entry = {0};
+    language_encode_command(&change, &entry);
+    return decoded(&entry);
+}
+
+void record_languages(void)
+{
+    DO(language("bob", "de", true));
+    DO(language("bob", "fr", true));
+    DO(language("bob", "", false));
+    DO(language("cy", "ja", false));
+}

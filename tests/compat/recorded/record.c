@@ -1,8 +1,8 @@
 /* raftogram-record-log STORE: applies every kind, operation and option of a command to a new store,
  * and prints the log (format.h). `run` compiles it against a release.
  *
- * The log is that of an upgraded cluster: format 11 comes into use with record_upgrade(). Some work
- * of the leader's jobs is left undone at the end. */
+ * The log is that of an upgraded cluster: format 11 comes into use with record_upgrade(), and the
+ * next with record_format_12(). Some work of the leader's jobs is left undone at the end. */
 #include "recorder.h"
 #include "scenes.h"
 
@@ -39,6 +39,18 @@ int main(int argc, char **argv)
     record_apps();
     record_slack();
     record_unbound_files();
+    record_format_12();
+    record_replacements();
+    record_scheduled();
+    record_emoji();
+    record_app_events();
+    record_views();
+    record_streams();
+    record_assistants();
+    record_channel_names();
+    record_unsent_mail();
+    record_known_addresses();
+    record_languages();
     record_imports();
     record_people();
     record_removals();

@@ -47,6 +47,8 @@ def read_file(path: Path, root: Path) -> tuple[dict[str, str], list[Path]]:
     is_header = path.suffix == ".h"
     names = ["".join(groups) for groups in (EXTERN if is_header else STATIC).findall(code)]
     names += [f"tag {name}" for name in TAG.findall(code)]
+    # The C library and the kernel declare the same names for TCP.
+    names += ["<tcp.h>"] if "/tcp.h>" in text else []
     names += [name for body in ENUM.findall(code) for name in re.findall(r"(?:^|,)\s*(\w+)", body)]
     # The macros of a source end with it, so they can differ from those of other sources.
     owners = dict.fromkeys(names, str(path)) | dict.fromkeys(MACRO.findall(code), str(path) if is_header else "")

@@ -8,6 +8,7 @@
 #include "chat/attention/join_change.h"
 #include "chat/command_options.h"
 #include "chat/command_type.h"
+#include "chat/emoji/emoji.h"
 #include "chat/files/file.h"
 #include "chat/groups/group.h"
 #include "chat/hooks/hook.h"
@@ -18,7 +19,9 @@
 #include "chat/push/push.h"
 #include "chat/second_factor/second_factor.h"
 #include "chat/slack/slack.h"
+#include "chat/streams/stream.h"
 #include "chat/trash/trash.h"
+#include "chat/views/view.h"
 
 #include <glob.h>
 
@@ -121,6 +124,7 @@ static void test_each_command_is_encoded_as_it_was(void **state)
         return name##_change_decode(command->value, &change) == 0 ? change.operation : 0; \
     }
 
+OPERATION_OF_VALUE(emoji)
 OPERATION_OF_VALUE(erasure)
 OPERATION_OF_VALUE(file)
 OPERATION_OF_VALUE(group)
@@ -131,7 +135,9 @@ OPERATION_OF_VALUE(move)
 OPERATION_OF_VALUE(notifications)
 OPERATION_OF_VALUE(push)
 OPERATION_OF_VALUE(share)
+OPERATION_OF_VALUE(stream)
 OPERATION_OF_VALUE(trash)
+OPERATION_OF_VALUE(view)
 
 static uint64_t attend_operation_of(const struct command *command)
 {
@@ -177,12 +183,15 @@ static const struct {
     [COMMAND_ERASURE] = {erasure_operation_of, ERASURE_BEGIN, ERASURE_END},
     [COMMAND_PUSH] = {push_operation_of, PUSH_CREATE_KEY, PUSH_PROGRESS},
     [COMMAND_GROUP] = {group_operation_of, GROUP_SET, GROUP_DELETE},
-    [COMMAND_MAIL] = {mail_operation_of, MAIL_REQUEST_RESET, MAIL_REVOKE_INVITE},
+    [COMMAND_MAIL] = {mail_operation_of, MAIL_REQUEST_RESET, MAIL_SETTLE_OWED},
     [COMMAND_NOTIFICATIONS] = {notifications_operation_of, NOTIFICATIONS_SET,
                                NOTIFICATIONS_PROGRESS},
     [COMMAND_SECOND_FACTOR] = {second_factor_operation_of, SECOND_FACTOR_BEGIN,
                                SECOND_FACTOR_PROVE},
     [COMMAND_SLACK] = {slack_operation_of, SLACK_ACQUIRE, SLACK_ADVANCE},
+    [COMMAND_VIEW] = {view_operation_of, VIEW_OPEN, VIEW_SWEEP},
+    [COMMAND_STREAM] = {stream_operation_of, STREAM_APPEND, STREAM_SWEEP},
+    [COMMAND_EMOJI] = {emoji_operation_of, EMOJI_ADD_IMAGE, EMOJI_DELETE},
 };
 
 /* Of the recorded commands that have succeeded. */
