@@ -17,10 +17,9 @@ BUILD_PACKAGES=(ccache lld)
 QUICK_PACKAGES=(
     python3 python3-venv ca-certificates tzdata git chromium chromium-headless-shell jq util-linux mount openssl
 )
-COMPAT_PACKAGES=(libjwt-dev) # for the release 71b341c
 SANITIZER_PACKAGES=(clang libclang-rt-dev)
 TEST_PACKAGES=(
-    "${BUILD_PACKAGES[@]}" "${COMPAT_PACKAGES[@]}"
+    "${BUILD_PACKAGES[@]}"
     systemd strace groff-base zsh fish argon2 iproute2 apprise protobuf-compiler-grpc
     weechat-headless weechat-plugins ii oathtool pebble firefox-esr python3-aiosmtpd zbar-tools zstd age
     debootstrap systemd-container openssh-client procps libvips-tools fonts-noto-core

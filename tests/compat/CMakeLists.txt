@@ -1,4 +1,4 @@
-# Prints the hashes in the store of a stopped node, for replay.test.mjs.
+# Prints the hashes in the store of a stopped node, for the samples.
 add_executable(raftogram-store-hashes store_hashes.c)
 raftogram_target(raftogram-store-hashes)
 target_include_directories(raftogram-store-hashes PRIVATE ${CMAKE_SOURCE_DIR}/node)

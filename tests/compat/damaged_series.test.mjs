@@ -1,29 +1,66 @@
 // backup fetch -skip-damaged on a series of the first release that had them, which stores no spares.
 import assert from 'node:assert/strict';
+import { rmSync } from 'node:fs';
+import { join } from 'node:path';
 import { test } from 'node:test';
-import { Workspace } from '../integration/lib/damaged_series.mjs';
-import { RELEASES } from './lib/builds.mjs';
+import { chunksIn, whileDamaged } from '../integration/lib/damaged_series.mjs';
+import { PASSWORD, SETUP_CODE } from '../integration/lib/logins.mjs';
+import { RELEASES, start, stop } from './lib/builds.mjs';
+import { Sample } from './lib/sample.mjs';
+import { renewToken } from './lib/workload.mjs';
+
+const sample = new Sample(RELEASES.find(({ name }) => name === '0.2.0'));
+const PEOPLE = ['amy', 'ben', 'cat', 'gus', 'hal', 'lee', 'disabled', 'revoked'];
+
+// Restores a backup, and returns all that people can then read or do.
+async function accessAfter(site, backup) {
+  const { cluster, team } = site;
+  const { people, channels } = team;
+  rmSync(cluster.nodes[0].dataDir, { recursive: true, force: true });
+  await site.restore(backup, '-keep-credentials');
+  await start(cluster);
+  const access = [];
+  for (const who of PEOPLE) {
+    for (const channelId of Object.values(channels)) {
+      const { messages = [] } = await people[who].attempt('ReadHistory', { channelId });
+      for (const { sequence, payload } of messages) if (payload) access.push(`${who} reads ${sequence} ${payload}`);
+    }
+  }
+  for (const [who, method, request] of [
+    ['nobody', 'Register', { code: SETUP_CODE, userId: 'mallory', password: PASSWORD }],
+    ['nobody', 'Login', { userId: 'tess', password: PASSWORD }],
+    ['disabled', 'WhoAmI'],
+    ...['archived', 'trashed', 'former', 'open'].map((name) => ['cat', 'SendMessage', { channelId: channels[name] }]),
+    ['ben', 'SetChannelOwner', { channelId: channels.late, userId: 'ben' }],
+  ]) {
+    assert.ok((await people[who].attempt(method, request)).reason, `${method} ${JSON.stringify(request)}`);
+  }
+  await site.client.call('CreateChannel', { channelId: 'fresh' });
+  await stop(cluster);
+  return access;
+}
 
 test('no damaged object of a released series widens access, or costs messages beside its own', async (t) => {
-  const workspace = new Workspace();
-  t.after(() => workspace.destroy());
-  await workspace.create(RELEASES.find((release) => release.has('TakeBackup')).daemon);
-  for (const chunk of workspace.chunks) {
-    await t.test(chunk.kind, async () => {
-      const { lost, messageCount } = await workspace.fetch([chunk]);
-      assert.equal(messageCount, workspace.original.messageCount);
+  const site = await sample.prepare(t, 'node');
+  renewToken(site.cluster, site.clockErrorMs, 'auditor'); // it has left no trace, so no repair disables it
+  const offline = site.useSeries('series');
+  const fetched = join(site.cluster.dir, 'fetched');
+  const fetch = (damaged) => whileDamaged(damaged, () => offline('fetch', 'latest', fetched, '-skip-damaged'));
+  const whole = await fetch([]);
+  const allowed = new Set(await accessAfter(site, fetched));
+  assert.ok(allowed.size > 0);
+
+  for (const chunk of chunksIn(site.backups.dir)) {
+    const { kind = 'file' } = chunk; // one in the bucket has no kind
+    await t.test(kind, async () => {
+      const { lost, messageCount } = await fetch([chunk]);
+      assert.equal(messageCount, whole.messageCount);
       assert.equal(
-        lost.some(({ kind }) => kind === 'messages'),
-        chunk.kind === 'messages',
+        lost.some((loss) => loss.kind === 'messages'),
+        kind === 'messages',
       );
-      for (const [name, { bytes }] of Object.entries(workspace.files)) {
-        if (chunk.contents.includes(bytes))
-          assert.ok(
-            lost.some((loss) => loss.name === name),
-            name,
-          );
-      }
-      if (['channels', 'records', 'file'].includes(chunk.kind)) await workspace.restore();
+      if (!['channels', 'records', 'file'].includes(kind)) return;
+      assert.deepEqual((await accessAfter(site, fetched)).filter((each) => !allowed.has(each)), []);
     });
   }
 });

@@ -1,11 +1,13 @@
-// The JavaScript, Python and Go libraries of each release pass that release's own scenarios against today's daemon.
-// Long: it builds and runs the drivers of each release.
+// The JavaScript, Python and Go libraries of the last release pass that release's own scenarios against today's daemon.
+// Long: it builds and runs the release's drivers.
 import assert from 'node:assert/strict';
-import { existsSync, mkdtempSync, rmSync, symlinkSync } from 'node:fs';
+import { mkdtempSync, rmSync, symlinkSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { RELEASES, TODAY, execute } from './lib/builds.mjs';
+import { lastRelease, TODAY, execute } from './lib/builds.mjs';
+
+const release = lastRelease();
 
 // Parts of the scenarios' names, by file. The others test a library's own timers and handling of faults. They are slow,
 // and a release's test cannot be fixed if it turns out to be flaky.
@@ -20,8 +22,13 @@ const SCENARIOS = {
     'keys are set',
     'the generated stubs',
   ],
-  sending: ['a repeat gets the first sequence', 'a rejected message fails alone'],
-  subscribing: ['continues at the position', 'in a trimmed channel', 'ends an open subscription as lost access'],
+  sending: ['a repeat gets the first sequence', 'a rejected message fails alone', 'changes too many inbox items'],
+  subscribing: [
+    'continues at the position',
+    'in a trimmed channel',
+    'ends an open subscription as lost access',
+    'resumes the TLS session',
+  ],
   consumers: ['marks what is finished', 'takes up new ones', 'only with send_as', 'finds the same mentions'],
   attention: [
     'sends and reads threads',
@@ -31,73 +38,52 @@ const SCENARIOS = {
     'the inbox has mentions',
     'an item in an archived channel',
     'the inbox needs an account',
+    'follow edits and deletions',
+    'has each direct message once',
+    'a conversation that begins later',
+    'a reply takes files',
+    'an imported message has its flag',
+  ],
+  apps: ['an app handles commands and presses', 'no consumer marks the commands'],
+  managed_channels: [
+    'restricted messages fail alone',
+    'a restricted reply fails once',
+    'the former id of a private channel',
+    'a move ends a subscription',
+    'a move ends the consumer',
+    'comes again under the new id',
+    'is told the new id',
   ],
   speakers: ['names its sender'],
   replicas: ['leaves the voters alone'],
 };
 
-// Those that a release has added, which later releases have too.
-const ADDED = {
-  '0.2.0': {
-    attention: [
-      'follow edits and deletions',
-      'has each direct message once',
-      'a conversation that begins later',
-      'a reply takes files',
-      'an imported message has its flag',
-    ],
-    apps: ['an app handles commands and presses', 'no consumer marks the commands'],
-    managed_channels: [
-      'restricted messages fail alone',
-      'a restricted reply fails once',
-      'the former id of a private channel',
-      'a move ends a subscription',
-      'a move ends the consumer',
-      'comes again under the new id',
-      'is told the new id',
-    ],
-    sending: ['changes too many inbox items'],
-    subscribing: ['resumes the TLS session'],
-  },
-};
-
-function scenariosOf(release) {
-  const all = structuredClone(SCENARIOS);
-  for (const { name } of RELEASES.slice(0, RELEASES.indexOf(release) + 1)) {
-    for (const [file, names] of Object.entries(ADDED[name] ?? {})) all[file] = [...(all[file] ?? []), ...names];
+test(`the libraries of ${release.name}`, async (t) => {
+  // The scenarios build their Go driver next to the daemon, where today's driver is.
+  const programs = mkdtempSync(join(tmpdir(), 'raftogram-'));
+  t.after(() => rmSync(programs, { recursive: true }));
+  symlinkSync(TODAY.daemon, join(programs, 'raftogram'));
+  symlinkSync(TODAY.ctl, join(programs, 'raftogramctl'));
+  for (const installed of ['build-tools', 'node_modules', 'tests/integration/node_modules']) {
+    rmSync(join(release.source, installed), { force: true });
+    symlinkSync(join(TODAY.source, installed), join(release.source, installed));
   }
-  return all;
-}
 
-for (const release of RELEASES.filter(({ source }) => existsSync(join(source, 'tests/clients')))) {
-  test(`the libraries of ${release.name}`, async (t) => {
-    // The scenarios build their Go driver next to the daemon, where today's driver is.
-    const programs = mkdtempSync(join(tmpdir(), 'raftogram-'));
-    t.after(() => rmSync(programs, { recursive: true }));
-    symlinkSync(TODAY.daemon, join(programs, 'raftogram'));
-    symlinkSync(TODAY.ctl, join(programs, 'raftogramctl'));
-    for (const installed of ['build-tools', 'node_modules', 'tests/integration/node_modules']) {
-      rmSync(join(release.source, installed), { force: true });
-      symlinkSync(join(TODAY.source, installed), join(release.source, installed));
-    }
-
-    for (const [file, names] of Object.entries(scenariosOf(release))) {
-      if (!existsSync(join(release.source, `tests/clients/${file}.test.mjs`))) continue;
-      await t.test(file, async () => {
-        const args = ['--test-reporter=spec', `--test-name-pattern=${names.join('|')}`, `${file}.test.mjs`];
-        const { code, stdout, stderr } = await execute(process.execPath, args, {
-          cwd: join(release.source, 'tests/clients'),
-          timeoutMs: 480000,
-          env: {
-            ...process.env,
-            NODE_TEST_CONTEXT: undefined,
-            RAFTOGRAM_DRIVERS: undefined,
-            RAFTOGRAM_BUILD: programs,
-          },
-        });
-        assert.equal(code, 0, stdout + stderr);
-        for (const name of names) assert.match(stdout, new RegExp(`✔ .*${name}`));
+  for (const [file, names] of Object.entries(SCENARIOS)) {
+    await t.test(file, async () => {
+      const args = ['--test-reporter=spec', `--test-name-pattern=${names.join('|')}`, `${file}.test.mjs`];
+      const { code, stdout, stderr } = await execute(process.execPath, args, {
+        cwd: join(release.source, 'tests/clients'),
+        timeoutMs: 480000,
+        env: {
+          ...process.env,
+          NODE_TEST_CONTEXT: undefined,
+          RAFTOGRAM_DRIVERS: undefined,
+          RAFTOGRAM_BUILD: programs,
+        },
       });
-    }
-  });
-}
+      assert.equal(code, 0, stdout + stderr);
+      for (const name of names) assert.match(stdout, new RegExp(`✔ .*${name}`));
+    });
+  }
+});

@@ -3,8 +3,9 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { RELEASES, TODAY, createCluster, start, succeed } from './lib/builds.mjs';
 import { ReleaseClient } from './lib/client.mjs';
+import { Sample } from './lib/sample.mjs';
 
-const release = RELEASES.find(({ name }) => name === 'e902af4');
+const { release } = new Sample(RELEASES[0]);
 const [SAVE, RESTORE] = [...release.read('README.md').matchAll(/```sh\n([^`]*backup\/messages\.jsonl[^`]*)```/g)].map(
   ([, script]) => script,
 );
@@ -18,11 +19,8 @@ const MESSAGES = [
 ];
 
 test("the backup recipe of e902af4 works with today's raftogramctl, also for empty messages", async (t) => {
-  const [source, target] = await Promise.all(
-    [release, TODAY].map(
-      async (build) => new ReleaseClient(release, await start(await createCluster(t, build, { size: 1 }))),
-    ),
-  );
+  const startNode = async () => new ReleaseClient(release, await start(await createCluster(t, TODAY, { size: 1 })));
+  const [source, target] = await Promise.all([startNode(), startNode()]);
   await source.call('CreateChannel', { channelId: 'general', name: 'General' });
   for (const message of MESSAGES) await source.call('SendMessage', { channelId: 'general', ...message });
 

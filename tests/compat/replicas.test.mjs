@@ -1,10 +1,11 @@
-// The clients of each release, also those that know no read replicas, work when they are given only a replica's address.
+// The clients of the last release work when they are given only a replica's address.
 import assert from 'node:assert/strict';
-import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { Cluster, until } from '../integration/lib/cluster.mjs';
-import { RELEASES, require, succeed } from './lib/builds.mjs';
+import { lastRelease, require, succeed } from './lib/builds.mjs';
+
+const release = lastRelease();
 
 const PYTHON = `import raftogram, sys
 with raftogram.Client(sys.argv[1]) as client:
@@ -19,33 +20,30 @@ before(async () => {
 });
 after(() => cluster?.destroy());
 
-for (const release of RELEASES) {
-  test(`the clients of ${release.name} beside a replica`, async (t) => {
-    const channelId = `c${release.name}`;
-    const ctl = (...args) => succeed(release.ctl, ['-addr', replica.grpc, '-timeout', '30s', ...args]);
-    await ctl('create', channelId);
-    await ctl('send', channelId, 'by ctl', '-author', 'ann');
-    assert.match(await ctl('history', channelId), /by ctl/);
-    const { hasQuorum, nodes } = JSON.parse(await ctl('status', '-o', 'json'));
-    assert.deepEqual([hasQuorum, nodes.map(({ role }) => role)], [true, ['leader', 'follower']]);
+test(`the clients of ${release.name} beside a replica`, async (t) => {
+  const channelId = 'a';
+  const ctl = (...args) => succeed(release.ctl, ['-addr', replica.grpc, '-timeout', '30s', ...args]);
+  await ctl('create', channelId);
+  await ctl('send', channelId, 'by ctl', '-author', 'ann');
+  assert.match(await ctl('history', channelId), /by ctl/);
+  const { hasQuorum, nodes } = JSON.parse(await ctl('status', '-o', 'json'));
+  assert.deepEqual([hasQuorum, nodes.map(({ role }) => role)], [true, ['leader', 'follower']]);
 
-    const { connect } = await import(`data:text/javascript,${encodeURIComponent(release.read('web/raftogram.js'))}`);
-    const client = connect(`ws://${replica.http}/ws`, { WebSocket: require('ws') });
-    t.after(() => client.close());
-    const texts = [];
-    client.subscribe(
-      channelId,
-      { afterSequence: '0', encoding: 'text' },
-      { onMessages: (page) => texts.push(...page.map(({ text }) => text)) },
-    );
-    await client.call('SendMessage', { channelId, authorId: 'ann', text: 'by script' });
-    await until('both messages', () => texts.join() === 'by ctl,by script');
+  const { connect } = await import(`data:text/javascript,${encodeURIComponent(release.read('web/raftogram.js'))}`);
+  const client = connect(`ws://${replica.http}/ws`, { WebSocket: require('ws') });
+  t.after(() => client.close());
+  const texts = [];
+  client.subscribe(
+    channelId,
+    { afterSequence: '0', encoding: 'text' },
+    { onMessages: (page) => texts.push(...page.map(({ text }) => text)) },
+  );
+  await client.call('SendMessage', { channelId, authorId: 'ann', text: 'by script' });
+  await until('both messages', () => texts.join() === 'by ctl,by script');
 
-    const library = join(release.source, 'clients/python/src');
-    if (!existsSync(library)) return;
-    const shown = await succeed('python3', ['-B', '-c', PYTHON, replica.grpc, channelId], {
-      env: { PYTHONPATH: library },
-    });
-    assert.equal(shown, "['by ctl', 'by script', 'by python']\n");
+  const library = join(release.source, 'clients/python/src');
+  const shown = await succeed('python3', ['-B', '-c', PYTHON, replica.grpc, channelId], {
+    env: { PYTHONPATH: library },
   });
-}
+  assert.equal(shown, "['by ctl', 'by script', 'by python']\n");
+});

@@ -1,24 +1,18 @@
-// Until finalize, a release can take over what today's daemon has written, and can be a replica or a voter beside it.
-// Long: it runs the whole workload for each such release.
+// Until finalize, the last release can take over what today's daemon has written, and can be a replica or a voter beside it.
+// Long: it runs the whole workload.
 import assert from 'node:assert/strict';
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { until } from '../integration/lib/cluster.mjs';
 import { always } from '../integration/lib/faults.mjs';
-import {
-  ROLLBACK_RELEASES,
-  TODAY,
-  assertNothingQuarantined,
-  createCluster,
-  start,
-  stop,
-  succeed,
-} from './lib/builds.mjs';
+import { lastRelease, TODAY, assertNothingQuarantined, createCluster, start, stop, succeed } from './lib/builds.mjs';
 import { ReleaseClient } from './lib/client.mjs';
 import { readContents, writeHistory } from './lib/workload.mjs';
 
-async function rollBack(t, release) {
+const release = lastRelease();
+
+test(`the way back to ${release.name}`, async (t) => {
   // A cluster that today's build has bootstrapped starts finalized.
   const cluster = await start(await createCluster(t, release, { size: 1 }));
   const [voter] = cluster.nodes;
@@ -75,6 +69,4 @@ async function rollBack(t, release) {
     await cluster.ready(cluster.startNode(voter.index));
     await assertWhole();
   });
-}
-
-for (const release of ROLLBACK_RELEASES) test(`the way back to ${release.name}`, (t) => rollBack(t, release));
+});

@@ -1,13 +1,14 @@
-// Three hosts with the release 85894dbe: upgrading.md forth and back, and then what nodes.md and restore.md have for
+// Three hosts with the last release: upgrading.md forth and back, and then what nodes.md and restore.md have for
 // several nodes.
 import assert from 'node:assert/strict';
 import { until } from '../integration/lib/cluster.mjs';
 import { printed, recipe } from './lib/manual.mjs';
 import { Network, PASSWORD } from './lib/network.mjs';
-import { OLD_COMMIT, hasHistory, installOldRelease } from './lib/old_release.mjs';
+import { OLD_VERSION, hasHistory, installOldRelease } from './lib/old_release.mjs';
 import { VERSION, runningProgram, texts, upgradeCommands, waitUntilReady } from './lib/operator.mjs';
 
 const OWN_CA = { isAcme: false };
+const OLD_PROGRAM = new RegExp(`^/opt/raftogram/${OLD_VERSION}-local-\\w+/bin/raftogram$`);
 const [saveBackup, , checkResult, finalize] = recipe('operate/upgrading', 'Rolling upgrade');
 const [askHowFar, goBack] = recipe('operate/upgrading', 'Rolling back');
 const [moveAside, restoreFile, start] = recipe('operate/restore', 'Restoring a backup file');
@@ -74,14 +75,14 @@ network.step('a reload succeeds between install and the restart', async () => {
 
 network.step('upgrading.md: a rolling upgrade, and an open rollback', async () => {
   await upgrade();
-  assert.match(await shell.type(askHowFar), new RegExp(`rollback is open.*(${OLD_COMMIT}|0\\.1\\.0)`));
+  assert.match(await shell.type(askHowFar), new RegExp(`rollback is open.*${OLD_VERSION}`));
   for (const host of await leaderLast()) {
     await host.login().type(goBack);
     await waitUntilReady(host, OWN_CA);
   }
-  await assertAllRun(/^\/opt\/raftogram\/0\.1\.0-local-\w+\/bin\/raftogram$/);
+  await assertAllRun(OLD_PROGRAM);
   assert.equal((await texts(shell, 'general')).length, 4);
-  await shell.type('raftogramctl verify; test -f /usr/local/share/doc/raftogram/docs/operating.md');
+  await shell.type('raftogramctl verify; test -f /usr/local/share/doc/raftogram/docs/operate/upgrading.md');
   assert.deepEqual(await onAll((host) => host.property('UnitFileState')), ['enabled', 'enabled', 'enabled']);
 });
 
@@ -94,7 +95,7 @@ network.step('upgrading.md: once it is finalized, the backup leads back', async 
     await host.login().type(goBack.line('sudo /opt'));
   });
   await restoreOnAll(hosts[0].fileOfOperator('before-upgrade.backup'));
-  await assertAllRun(/0\.1\.0-local/);
+  await assertAllRun(OLD_PROGRAM);
   assert.equal((await texts(shell, 'general')).length, 4);
 });
 

@@ -1,16 +1,17 @@
-// The builds that the tests compare: today's, and each release that ../run has built.
+// The builds that the tests compare: today's, and the releases.
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
-import { readFileSync, readdirSync } from 'node:fs';
+import { cpSync, mkdtempSync, readFileSync, readdirSync, rmSync } from 'node:fs';
 import { createRequire } from 'node:module';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { BUILD, Cluster, ROOT } from '../../integration/lib/cluster.mjs';
+import { BUILD, Cluster, ROOT, until } from '../../integration/lib/cluster.mjs';
 
 // Loads a package of the integration tests.
 export const require = createRequire(join(ROOT, 'tests/integration/package.json'));
 const protobuf = require('protobufjs');
 
-class Build {
+export class Build {
   constructor(name, programs, source) {
     this.name = name;
     this.programs = programs;
@@ -62,16 +63,22 @@ class Build {
 
 export const TODAY = new Build('today', BUILD, ROOT);
 
+// The lines of ../releases.
 export const RELEASES = TODAY.read('tests/compat/releases')
   .match(/^[0-9a-f]{40}.*/gm)
   .map((line) => {
     const [commit, version] = line.split(' ');
-    const dir = join(ROOT, 'build-compat', commit.slice(0, 7));
-    return new Build(version ?? commit.slice(0, 7), dir, join(dir, 'source'));
+    return { commit: commit.slice(0, 7), name: version ?? commit.slice(0, 7) };
   });
 
-// The releases to which an upgraded cluster can return until it is finalized.
-export const ROLLBACK_RELEASES = RELEASES.filter(({ format }) => format >= 10);
+// A release that ../run has built.
+export function buildOf({ commit, name }) {
+  const dir = join(ROOT, 'build-compat', commit);
+  return new Build(name, dir, join(dir, 'source'));
+}
+
+// The only release that runs beside today's build.
+export const lastRelease = () => buildOf(RELEASES.at(-1));
 
 // A cluster of this build that is not started yet. It ends with the test `t`.
 export async function createCluster(t, build, options) {
@@ -92,6 +99,23 @@ export async function stop(cluster) {
   const results = await Promise.all(cluster.running.map((node) => cluster.stopNode(node.index)));
   for (const { code } of results) assert.equal(code, 0, cluster.logs());
   cluster.closeClients();
+}
+
+export async function restartAs(cluster, node, build) {
+  if (node.process.isRunning) assert.equal((await cluster.stopNode(node.index)).code, 0);
+  node.program = build.daemon;
+  cluster.startNode(node.index);
+  await cluster.leader();
+  await cluster.ready(node);
+  assertNothingQuarantined(node);
+}
+
+export function makeLeader(cluster, node) {
+  return until(`${node.id} to lead`, async () => {
+    const leader = await cluster.leader();
+    if (leader !== node) await cluster.client(leader).transfer(node.id);
+    return leader === node;
+  });
 }
 
 // A node that cannot read its data may replace it with that of its peers, which would hide the failure.
@@ -126,4 +150,15 @@ export async function succeed(program, args, options) {
   const { code, stdout, stderr } = await execute(program, args, options);
   assert.equal(code, 0, `${program} ${args.join(' ')}: ${stderr}`);
   return stdout;
+}
+
+// The applied index and the hashes in the store of a stopped node, which stays as it is.
+export async function hashesOf(dataDir) {
+  const copy = mkdtempSync(join(tmpdir(), 'raftogram-store-'));
+  try {
+    cpSync(join(dataDir, 'store'), copy, { recursive: true });
+    return JSON.parse(await succeed(join(TODAY.programs, 'raftogram-store-hashes'), [copy]));
+  } finally {
+    rmSync(copy, { recursive: true });
+  }
 }

@@ -1,6 +1,6 @@
 // Uses each interface as a program would, and notes the facts (facts.mjs). `release` says what there is to use.
 import assert from 'node:assert/strict';
-import { copyFileSync, writeFileSync } from 'node:fs';
+import { writeFileSync } from 'node:fs';
 import { generateKeyPairSync } from 'node:crypto';
 import { get } from 'node:http';
 import { join } from 'node:path';
@@ -101,7 +101,7 @@ export async function observeDaemon(facts, release, build, cluster) {
 }
 
 // [arguments, options]. `varies`: only the shape of the output is a fact. `text`: without -o json.
-function ctlSteps(closedAddr) {
+function ctlSteps(closedAddr, hasPeers) {
   const varies = { varies: true };
   return [
     ['status', varies],
@@ -171,7 +171,7 @@ function ctlSteps(closedAddr) {
     ['upgrade status', varies],
     ['upgrade finalize -dry-run', varies],
     ['upgrade finalize', varies],
-    ['transfer-leader', varies],
+    ...(hasPeers ? [['transfer-leader', varies]] : []),
   ];
 }
 
@@ -197,7 +197,7 @@ export async function observeCtl(facts, release, tools, cluster) {
   const { privateKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' });
   writeFileSync(join(cluster.dir, 'issuer.pem'), privateKey.export({ type: 'pkcs8', format: 'pem' }), { mode: 0o600 });
   const subcommands = await subcommandsOf(release);
-  const steps = ctlSteps(`127.0.0.1:${await freePorts(1)}`).filter(([line, options]) =>
+  const steps = ctlSteps(`127.0.0.1:${await freePorts(1)}`, cluster.nodes.length > 1).filter(([line, options]) =>
     subcommands.includes(options?.needs ?? line.split(' ')[0]),
   );
   for (const [line, options] of steps) await runCtl(facts, tools, cluster, line, options);
@@ -269,7 +269,6 @@ export async function observeHttp(facts, release, cluster) {
   // Some series appear only on the node that served the call.
   for (const node of cluster.nodes) observeMetrics(facts, (await request(node, '/metrics')).body);
   facts.set('GET / by an unlisted name', (await request(leader, '/', { host: 'chat.example' })).status);
-  if (!routes.includes('/openapi.json')) return;
   const call = async (method, body) => {
     const response = await fetch(`http://${leader.http}/raftogram.v1.Messenger/${method}`, {
       method: 'POST',
@@ -288,18 +287,19 @@ export async function observeHttp(facts, release, cluster) {
 
 // ---- raftogram.js ----
 
-// Uses the raftogram.js of `tools`.
-export async function observeScript(facts, tools, cluster) {
+// Uses the raftogram.js that has this source.
+export async function observeScript(facts, source, cluster) {
   const copy = join(cluster.dir, 'raftogram.mjs'); // the extension makes it a module
-  copyFileSync(join(tools.source, 'web/raftogram.js'), copy);
+  writeFileSync(copy, source);
   const script = await import(pathToFileURL(copy));
   for (const [name, value] of Object.entries(script)) facts.set(`raftogram.js exports ${name}`, typeof value);
   for (const name of Object.getOwnPropertyNames(script.Client.prototype).filter((key) => !key.startsWith('_')))
     facts.set(`raftogram.js Client.${name}`, true);
   facts.addValue('raftogram.js Status', script.Status);
 
-  const [follower] = cluster.followersOf(await cluster.leader());
-  const client = script.connect([`http://${follower.http}`], { WebSocket: require('ws') });
+  const leader = await cluster.leader();
+  const [node = leader] = cluster.followersOf(leader);
+  const client = script.connect([`http://${node.http}`], { WebSocket: require('ws') });
   const note = (name, promise) =>
     promise
       .then(

@@ -6,7 +6,6 @@ import { callSlack, slackId } from '../../integration/lib/slack.mjs';
 import { SlackSocket } from '../../integration/lib/slack_socket.mjs';
 import { pathOf } from './apps.mjs';
 
-// 0.2.0 returns all blocks in this form, and later versions return them as they were given.
 const SECTION = { type: 'section', block_id: 'text', text: { type: 'mrkdwn', text: '_choose_', verbatim: true } };
 const BUTTON = {
   type: 'actions',
@@ -16,7 +15,7 @@ const BUTTON = {
 
 // Members that are random, or depend on the time: only their types are facts.
 const VOLATILE =
-  /^(ts|\w+_ts|latest\w*|last_read|last_set|created|updated|timestamp|event_time|envelope_id|event_id|event_context|trigger_id|\w*url\w*|permalink\w*|file_id|image_\d+|\w*team(_id)?)$/;
+  /^(ts|\w+_ts|latest\w*|last_read|last_set|created|updated|timestamp|event_time|envelope_id|event_id|event_context|trigger_id|\w*url\w*|permalink\w*|file_id|hash|post_at|date_\w+|scheduled_message_id|\w*view_id|image_\d+|\w*team(_id)?)$/;
 const RANDOM_ID = /^[A-Z][A-Z0-9]{24,}$/;
 
 const steady = (value) =>
@@ -34,6 +33,35 @@ const methodsOf = (release) =>
     .flatMap((file) =>
       [...release.read(`frontends/slack/methods/${file}`).matchAll(/"(\w+(?:\.\w{2,})+)"/g)].map(([, name]) => name),
     );
+
+// Those of 0.3.0, apart from the modals'.
+async function callLaterMethods(call, channel, user) {
+  await call('users.profile.get', { user });
+  await call('users.getPresence', { user });
+  const { usergroups } = await call('usergroups.list');
+  await call('usergroups.users.list', { usergroup: usergroups[0].id });
+  await call('emoji.list');
+  await call('pins.list', { channel });
+  await call('bookmarks.add', { channel_id: channel, title: 'Docs', type: 'link', link: 'https://example.com/' });
+  await call('apps.manifest.validate', { manifest: JSON.stringify({ display_information: { name: 'Shipper' } }) });
+  await call('views.publish', { user_id: user, view: { type: 'home', blocks: [SECTION] } });
+
+  const later = { channel, text: 'later', post_at: Math.floor(Date.now() / 1000) + 86400 };
+  const { scheduled_message_id } = await call('chat.scheduleMessage', later);
+  await call('chat.scheduledMessages.list', { channel });
+  await call('chat.deleteScheduledMessage', { channel, scheduled_message_id });
+
+  const { ts } = await call('chat.startStream', { channel });
+  await call('chat.appendStream', { channel, ts, markdown_text: 'an answer' });
+  await call('chat.stopStream', { channel, ts });
+  const thread = { channel_id: channel, thread_ts: ts };
+  await call('assistant.threads.setStatus', { ...thread, status: 'is thinking' });
+  await call('assistant.threads.setTitle', { ...thread, title: 'A title' });
+  await call('assistant.threads.setSuggestedPrompts', { ...thread, prompts: [{ title: 'Help', message: 'Help me' }] });
+  await call('agents.sessions.setStatus', { ...thread, status: 'processing' });
+  await call('agents.sessions.rename', { ...thread, title: 'Another title' });
+  await call('conversations.rename', { channel, name: 'renamed' });
+}
 
 /** @param {import('./team.mjs').TeamWorkload} team */
 export async function observeSlack(facts, team) {
@@ -102,7 +130,7 @@ export async function observeSlack(facts, team) {
     });
     await socket.next('reaction_added');
     await ask('SendMessage', { kind: 'DELETE', targetSequence: reaction.sequence });
-    await ask('RunCommand', { name: 'ship', text: 'it' });
+    const trigger = await ask('RunCommand', { name: 'ship', text: 'it' });
     await ask('PressButton', { sequence, actionId: 'go' });
     for (const kind of [
       'message',
@@ -114,6 +142,14 @@ export async function observeSlack(facts, team) {
     ]) {
       facts.addValue(`Slack envelope ${kind}`, steady(await socket.next(kind)));
     }
+    const modal = { type: 'modal', title: { type: 'plain_text', text: 'Ship' }, blocks: [BUTTON] };
+    const { payload: command } = await socket.next('slash_commands');
+    const { view } = await call('views.open', { trigger_id: command.trigger_id, view: modal });
+    await call('views.update', { view_id: view.id, view: modal });
+    const [{ viewId }] = (await team.people.ben.call('GetViews', { trigger })).views;
+    await team.people.ben.call('UseView', { viewId, blockId: 'buttons', actionId: 'go' });
+    const { payload: use } = await socket.next('interactive', ({ payload }) => payload.view);
+    await call('views.push', { trigger_id: use.trigger_id, view: modal });
     facts.addShape('Slack hello', await until('the hello', () => socket.hello));
   } finally {
     await socket.close();
@@ -124,9 +160,8 @@ export async function observeSlack(facts, team) {
   await call('conversations.open', { users: user });
   await call('conversations.list', { limit: 2 });
   await call('users.conversations');
-  // The raftogramctl of 0.2.0 reads no backup with blocks. formats.test.mjs has its refusal.
-  assert.ok((await callSlack(node, token, 'chat.delete', { channel, ts })).ok);
-  await call('conversations.archive', { channel });
+  await callLaterMethods(call, channel, user);
+  for (const action of ['archive', 'unarchive']) await call(`conversations.${action}`, { channel });
   for (const [name, ...request] of [
     ['an unknown method', token, 'absent.method'],
     ['a wrong token', 'wrong', 'auth.test'],

@@ -15,12 +15,15 @@ import { ReleaseClient } from './client.mjs';
 import { RESTRICTED } from './managers.mjs';
 import { observeMetrics, runCtl } from './observe.mjs';
 import { observeSlack } from './observe_slack.mjs';
-import { PIXEL, TeamWorkload } from './team.mjs';
+import { PIXEL } from './team.mjs';
+import { configureLogins } from './workload.mjs';
+
+/** @typedef {import('./team.mjs').TeamWorkload} TeamWorkload */
 
 // Members that are random, or depend on the time or on a port: only their types are facts.
 const VOLATILE =
-  /^(token|tokenId|code|url|path|secret|uri|recoveryCodes|slackApiUrl|hookId|fileId|grpcAddrs|ticket|publicKey|time|lastReplyTime|timestamp|unixMs|\w+UnixMs)$/;
-const RANDOM_ID = /^(pv)?[0-9a-z]{32}$/;
+  /^(token|tokenId|code|url|path|secret|uri|recoveryCodes|slackApiUrl|hookId|fileId|scheduledId|hash|version|tsOffset|grpcAddrs|ticket|publicKey|time|lastReplyTime|timestamp|unixMs|\w+UnixMs)$/;
+const RANDOM_ID = /^(pv)?[0-9a-z]{32}$|\bV[0-9A-F]{40}\b|(?<=^new-chat:).*/;
 
 function steady(value) {
   return JSON.parse(
@@ -75,7 +78,6 @@ const LITERAL_CALLS = [
  * @param {TeamWorkload} team
  */
 async function observeMcp(facts, team) {
-  const { release } = team.client;
   const caller = [team.client.cluster.knownLeader, team.people.ben.metadata];
   const { tools } = (await request(...caller, 'tools/list')).json.result;
   for (const {
@@ -90,8 +92,7 @@ async function observeMcp(facts, team) {
       if (types.includes('null')) facts.addValue(`MCP tool ${name}: ${argument} takes null`, true);
     }
   }
-  const source = release.read('frontends/mcp/tools.c');
-  for (const [name, args] of Object.entries(TOOL_CALLS).filter(([tool]) => source.includes(`"${tool}"`))) {
+  for (const [name, args] of Object.entries(TOOL_CALLS)) {
     const result = await until(`a complete result of ${name}`, async () => {
       const content = await callTool(...caller, name, typeof args === 'function' ? args(team) : args);
       return !content.isPartial && content;
@@ -180,12 +181,6 @@ async function runFormat10Steps(run, team) {
       await succeed(`import ${source} ${folder}${flag}`, { name: `import ${source}${flag}` });
     await succeed(`history ${source}`);
   }
-
-  const replica = Object.assign(await cluster.enlist(), { program: cluster.nodes[0].program });
-  cluster.startNode(replica.index);
-  await succeed(`member add -replica ${replica.id}=${replica.raft},${replica.grpc}`, { name: 'member add -replica' });
-  await cluster.ready(replica);
-  for (const action of ['demote', 'promote']) await run(`member ${action} ${replica.id}`);
 }
 
 /**
@@ -197,18 +192,6 @@ async function runFormat11Steps(run, team) {
   const { cluster } = team.client;
   const succeed = succeeding(run);
   writeFileSync(join(cluster.dir, 'logo.png'), Buffer.from(PIXEL, 'base64'));
-  const relay = await Relay.start();
-  try {
-    Object.assign(team.settings, {
-      mail: { url: relay.url, from: 'chat@example.com' },
-      backups: { dir: join(cluster.dir, 'backups') },
-    });
-    await team.restart();
-    for (const line of ['mail test root@example.com', 'mail status', 'invite -email new@example.com -mail'])
-      await succeed(line);
-  } finally {
-    await relay.stop();
-  }
   for (const line of [
     'create managed',
     'channel add managed ben,cat',
@@ -243,14 +226,62 @@ async function runFormat11Steps(run, team) {
     'app token shipper -ttl 1h',
     'search attached -without draft -has-file',
     'file verify -quick',
-    'backup now',
-    'backup own',
   ])
     await succeed(line);
+}
+
+/**
+ * The subcommands that came with 0.3.0.
+ * @param {(line: string, options?: object) => Promise<any[]>} run
+ */
+async function runFormat12Steps(run) {
+  const succeed = succeeding(run);
+  const [scheduled] = await succeed('schedule team-public 3d later -id later');
+  await succeed(`scheduled cancel ${scheduled.scheduledId}`, { name: 'scheduled cancel' });
+  for (const line of [
+    'remind 3d call -id call',
+    'scheduled list',
+    'emoji add logo logo.png',
+    'emoji alias sign logo',
+    'emoji list',
+    'emoji delete sign',
+    'app bind shipper public team-public',
+    'events -actor root -target managed -limit 1',
+  ])
+    await succeed(line);
+}
+
+/**
+ * The subcommands that need further servers or another configuration.
+ * @param {(line: string, options?: object) => Promise<any[]>} run
+ * @param {TeamWorkload} team
+ */
+async function runOperatorSteps(run, team) {
+  const { cluster } = team.client;
+  const succeed = succeeding(run);
+  const relay = await Relay.start();
+  try {
+    Object.assign(team.settings, {
+      mail: { url: relay.url, from: 'chat@example.com' },
+      backups: { dir: join(cluster.dir, 'backups') },
+    });
+    await team.restart();
+    for (const line of ['mail test root@example.com', 'mail status', 'invite -email new@example.com -mail'])
+      await succeed(line);
+  } finally {
+    await relay.stop();
+  }
+  for (const line of ['now', 'own', 'series']) await succeed(`backup ${line}`);
   const config = `-config ${cluster.nodes[0].configPath}`;
   for (const line of ['list', 'verify', 'prune', 'fetch latest fetched.backup'])
     await succeed(`backup ${line} ${config}`, { name: `backup ${line} -config` });
   await succeed('import backup fetched.backup -channel team-shared -rename team-shared=returned');
+
+  const replica = Object.assign(await cluster.enlist(), { program: cluster.nodes[0].program });
+  cluster.startNode(replica.index);
+  await succeed(`member add -replica ${replica.id}=${replica.raft},${replica.grpc}`, { name: 'member add -replica' });
+  await cluster.ready(replica);
+  for (const action of ['demote', 'promote']) await run(`member ${action} ${replica.id}`);
 }
 
 /**
@@ -267,10 +298,11 @@ async function runTotpSteps(run, cluster) {
 }
 
 /**
- * Runs the raftogramctl of `tools`. It is logged in as root, apart from the steps that say otherwise.
+ * Runs those steps of the raftogramctl of `tools` whose requests can be replayed. Returns the function for further ones,
+ * which is logged in as root.
  * @param {TeamWorkload} team
  */
-async function observeCtl(facts, tools, team) {
+export async function observeTeamCtl(facts, tools, team) {
   const { cluster } = team.client;
   const env = { HOME: cluster.dir, RAFTOGRAM_ADDR: cluster.nodes[0].grpc };
   const run = (line, options) => runCtl(facts, tools, cluster, line, { env, varies: true, ...options });
@@ -325,42 +357,38 @@ async function observeCtl(facts, tools, team) {
   await run('hook list team-public');
   await run(`hook remove ${hookId}`, { name: 'hook remove' });
   if (team.client.release.format >= 11) await runFormat11Steps(run, team);
+  if (team.client.release.format >= 12) await runFormat12Steps(run);
   if (team.client.release.format >= 10) await runFormat10Steps(run, team);
-  if (team.client.release.has('BeginTotp')) await runTotpSteps(run, cluster);
-  await run('logout');
-  await run('whoami', { name: 'whoami without a login' });
-  await run('init new-cluster a=localhost -in-place', { text: true });
+  return run;
 }
 
 /** The release's gRPC client and the raftogramctl of `tools`, against the daemon of `build`. */
 export async function observeTeam(t, facts, release, tools, build) {
   const client = new ReleaseClient(release, await createCluster(t, build, { size: 1 }));
-  const team = await TeamWorkload.configure(t, client);
+  const team = await configureLogins(t, client);
   await start(client.cluster);
-  // Bots' tokens name their creator once format 10 is in use, and in a new cluster of today's build it is from the start.
-  if (release.has('ArchiveChannel')) {
-    for (const method of ['CreateChannel', 'ArchiveChannel'])
-      await client.call(method, { channelId: 'unused', isArchived: true });
-  }
   facts.addValue(
     'team',
     steady({ ...(await team.run()), ...(await team.readContents()), ...(await team.useCredentials()) }),
   );
-  if (release.hasMcp) {
-    const names = await observeMcp(facts, team);
-    if (build === release) {
-      const isCalled = (name) => [...facts.keys()].some((fact) => fact.startsWith(`MCP call ${name}.`));
-      assert.deepEqual(
-        names.filter((name) => !isCalled(name)),
-        [],
-        'tools without a call',
-      );
-    }
+  const names = await observeMcp(facts, team);
+  if (build === release) {
+    const isCalled = (name) => [...facts.keys()].some((fact) => fact.startsWith(`MCP call ${name}.`));
+    assert.deepEqual(
+      names.filter((name) => !isCalled(name)),
+      [],
+      'tools without a call',
+    );
   }
-  if (release.has('SetCommands')) await observeSlack(facts, team);
+  await observeSlack(facts, team);
   observeMetrics(
     facts,
     (await exchange(client.cluster.knownLeader, '/metrics', { headers: client.cluster.metadata })).text,
   );
-  await observeCtl(facts, tools, team);
+  const run = await observeTeamCtl(facts, tools, team);
+  await runOperatorSteps(run, team);
+  await runTotpSteps(run, client.cluster);
+  await run('logout');
+  await run('whoami', { name: 'whoami without a login' });
+  await run('init new-cluster a=localhost -in-place', { text: true });
 }

@@ -28,21 +28,26 @@ async function exceedShares(team) {
   for (let i = 0; i <= 20; i += 1) await team.attempt('dan', 'SendMessage', reaction(POPULAR_REACTIONS + i));
 }
 
+/** @param {import('./team.mjs').TeamWorkload} team */
+export function useBucket({ bucket, settings }) {
+  const s3 = {
+    endpoint: bucket.endpoint,
+    bucket: bucket.bucket,
+    credentials_file: bucket.credentialsFile,
+    prefix: 'chat/',
+  };
+  Object.assign(settings.files, { quota_per_user: SHARE_BYTES, s3 });
+  Object.assign(settings.webhooks, { max_incoming_per_user: 1, max_outgoing_per_user: 1 });
+}
+
 /**
  * Leaves files both in the store and in the bucket.
  * @param {import('./team.mjs').TeamWorkload} team
  */
 export async function writeStorage(team) {
   const { client, bucket, settings } = team;
-  const s3 = {
-    endpoint: bucket.endpoint,
-    bucket: bucket.bucket,
-    credentials_file: bucket.credentialsFile,
-    prefix: 'chat/',
-    keep_deleted: 0,
-  };
-  Object.assign(settings.files, { quota_per_user: SHARE_BYTES, s3 });
-  Object.assign(settings.webhooks, { max_incoming_per_user: 1, max_outgoing_per_user: 1 });
+  useBucket(team);
+  settings.files.s3.keep_deleted = 0;
   await team.restart();
   await team.call('root', 'CreateChannel', { channelId: CHANNEL });
   await exceedShares(team);
@@ -57,6 +62,6 @@ export async function writeStorage(team) {
   await team.attach('ben', CHANNEL, 'in the bucket');
   assert.equal(bucket.objects.size, 1);
   // With the default, the leader seldom renews the ownership marker, and the log comes to rest.
-  delete s3.keep_deleted;
+  delete settings.files.s3.keep_deleted;
   await team.restart();
 }

@@ -1,6 +1,7 @@
 // The part of the workload that needs accounts: people, private channels, files and webhooks.
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
+import { once } from 'node:events';
 import { bearer } from '../../integration/lib/accounts.mjs';
 import { until } from '../../integration/lib/cluster.mjs';
 import { download, sha256, upload } from '../../integration/lib/files.mjs';
@@ -10,7 +11,6 @@ import { PASSWORD, SETUP_CODE, saveSecret } from '../../integration/lib/logins.m
 import { MockProvider } from '../../integration/lib/mock_provider.mjs';
 import { MockS3 } from '../../integration/lib/s3.mjs';
 import { Browser } from '../../integration/lib/sign_on.mjs';
-import { Issuer, inSeconds } from '../../integration/lib/tokens.mjs';
 import { PushService } from '../../integration/lib/push_service.mjs';
 import { writeApps } from './apps.mjs';
 import { readAttention, writeAttention, writePush } from './attention.mjs';
@@ -19,15 +19,20 @@ import { writeMail } from './mail.mjs';
 import { beginTrashExpiry, endTrashExpiry, writeManagers } from './managers.mjs';
 import { awaitGuestEnd, readOrganization, writeOrganization } from './organization.mjs';
 import { readPeople, writeImport, writeLeaver } from './people.mjs';
+import { readSearch, writeSearch } from './search.mjs';
 import { writeSecondFactor } from './second_factor.mjs';
-import { writeStorage } from './storage.mjs';
+import { useBucket, writeStorage } from './storage.mjs';
+import { readViews, writeViews } from './views.mjs';
+import { readWriting, writeWriting } from './writing.mjs';
 
 const NEW_PASSWORD = 'another long password';
 const PUBLIC = 'team-public';
 const HOOKED = 'team-hooked';
 const PROXIED = { host: 'chat.example.com', 'x-forwarded-proto': 'https' };
 export const PIXEL = 'iVBORw0KGgoAAAANSUhEUgAAAAEAAAABCAYAAAAfFcSJAAAADUlEQVR42mNk+M9QDwADhgGAWjR9awAAAABJRU5ErkJggg==';
-const LARGE = createHash('shake256', { outputLength: 600000 }).digest(); // several chunks
+// Several chunks that differ, and compress well.
+const LARGE = Buffer.alloc(600000, createHash('shake256', { outputLength: 1009 }).digest());
+const DECOMPOSED_PASSWORD = 'Gru\u0308ße an alle'; // early releases hashed it as it is typed
 
 /** @typedef {import('./client.mjs').ReleaseClient} ReleaseClient */
 
@@ -35,6 +40,14 @@ class ProxiedBrowser extends Browser {
   fetch(path, options) {
     return super.fetch(path, { ...options, headers: { ...PROXIED, ...options?.headers } });
   }
+}
+
+// Moves a mock to the port that stored URLs name.
+async function listenAt(mock, port) {
+  await once(mock.server.close(), 'close');
+  await once(mock.server.listen(port, '127.0.0.1'), 'listening');
+  const host = `127.0.0.1:${port}`;
+  Object.assign(mock, { port, host, origin: `http://${host}`, url: `http://${host}` });
 }
 
 export class TeamWorkload {
@@ -52,8 +65,9 @@ export class TeamWorkload {
    * Switches on all that the workload uses, in a cluster that does not run. The servers that the nodes call end with `t`.
    * @param {import('node:test').TestContext} t
    * @param {ReleaseClient} client
+   * @param {number[]} [ports] for those servers whose URLs are stored
    */
-  static async configure(t, client) {
+  static async configure(t, client, ports) {
     const { cluster, release } = client;
     const [receiver, provider, pushService, bucket] = await Promise.all(
       [HookReceiver, MockProvider, PushService, MockS3].map((kind) => kind.start()),
@@ -63,9 +77,7 @@ export class TeamWorkload {
       pushService.close();
       return Promise.all([provider.down(), bucket.destroy()]);
     });
-    const issuer = new Issuer(cluster.dir);
-    cluster.token = issuer.token('admin', ['admin'], { exp: inSeconds(3600) });
-    cluster.metadata = bearer(cluster.token);
+    if (ports) await Promise.all([receiver, provider, pushService].map((mock, i) => listenAt(mock, ports[i])));
     const settings = {
       files: { quota: '16MiB' },
       webhooks: { allowed_hosts: [receiver.host] },
@@ -84,7 +96,7 @@ http: {public_url: "https://${PROXIED.host}/", trusted_proxies: [127.0.0.1]}
 search: {enabled: true}
 auth:
   mode: required
-  jwt: {keys_dir: ${issuer.dir}}
+  jwt: {keys_dir: ${cluster.issuer.dir}}
   accounts: {enabled: true, ${release.has('RenewSession') ? 'session_max: 365d, ' : ''}setup_code_file: ${saveSecret(cluster.dir, 'setup-code', SETUP_CODE)}}
   oidc: ${JSON.stringify(oidc)}
   roles:
@@ -101,6 +113,33 @@ auth:
         .join('');
     cluster.writeConfigs();
     return Object.assign(new TeamWorkload(), { client, receiver, provider, pushService, bucket, settings });
+  }
+
+  /** What load() needs to continue after run(), as JSON. */
+  save() {
+    const { channels, files, hookPosts, views, device, bucket } = this;
+    const encode = (objects) => [...objects].map(([key, bytes]) => [key, bytes.toString('base64')]);
+    return {
+      plain: { channels, files, hookPosts, views },
+      people: Object.entries(this.people).map(([name, { metadata }]) => [name, metadata]),
+      device: device && { subscription: device.subscription, key: device.privateKey.getPrivateKey('base64') },
+      bucket: { objects: encode(bucket.objects), markers: encode(bucket.markers) },
+    };
+  }
+
+  load({ plain, people, device, bucket }) {
+    Object.assign(this, plain);
+    for (const [name, metadata] of people) this.people[name] = this.client.as(metadata ?? undefined);
+    for (const [kind, objects] of Object.entries(bucket))
+      this.bucket[kind] = new Map(objects.map(([key, text]) => [key, Buffer.from(text, 'base64')]));
+    if (device) {
+      this.device = Object.assign(this.pushService.subscribe(), { subscription: device.subscription });
+      this.device.privateKey.setPrivateKey(device.key, 'base64');
+      this.pushService.devices.set(new URL(device.subscription.endpoint).pathname, this.device);
+    }
+    delete this.settings.defaults;
+    if (this.client.release.has('MoveFiles')) useBucket(this);
+    this.client.cluster.writeConfigs();
   }
 
   /** Puts changed `settings` into effect. */
@@ -133,6 +172,9 @@ auth:
     if (release.has('SetEmail')) await writeMail(this);
     if (release.has('RenewSession')) await this.renewal();
     if (release.has('SetCommands')) await writeApps(this);
+    if (release.has('SetView')) await writeViews(this);
+    if (release.has('ScheduleMessage')) await writeWriting(this, Buffer.from(PIXEL, 'base64'));
+    if (release.format >= 11) await writeSearch(this.client);
     if (release.has('RegisterPush')) await writePush(this);
     return this.outcomes;
   }
@@ -183,6 +225,8 @@ auth:
     const { code } = await this.call('root', 'CreateInvite', { roles: ['member'], maxUses: 3 });
     for (const userId of ['amy', 'ben', 'cat']) await register(userId, code);
     await this.attempt('nobody', 'Register', { code, userId: 'late', password: PASSWORD });
+    const invite = await this.call('root', 'CreateInvite', { roles: ['member'] });
+    await this.call('nobody', 'Register', { code: invite.code, userId: 'uwe', password: DECOMPOSED_PASSWORD });
     await this.call('amy', 'SetProfile', { displayName: 'Эми' });
     await this.call('ben', 'ChangePassword', { oldPassword: PASSWORD, newPassword: NEW_PASSWORD });
     await this.acquire('loggedOut', 'nobody', 'Login', { userId: 'ben', password: NEW_PASSWORD });
@@ -202,15 +246,16 @@ auth:
   }
 
   // The first login through the provider creates the account.
-  async signOn() {
+  async signOn(clockErrorMs = 0) {
     const get = (path, headers) =>
       exchange(this.client.cluster.knownLeader, path, { headers: { ...PROXIED, ...headers } });
     const { headers } = await until('the provider to be known', async () => {
       const response = await get('/login/oidc');
       return response.status === 302 && response;
     });
+    const iat = Math.floor((Date.now() + clockErrorMs) / 1000);
     const query = this.provider.authorize(headers.location, {
-      claims: { sub: 'subject-1', preferred_username: 'olga', roles: ['member'] },
+      claims: { sub: 'subject-1', preferred_username: 'olga', roles: ['member'], iat, exp: iat + 600 },
     });
     const { status, text } = await get(`/login/callback?${new URLSearchParams(query)}`, {
       cookie: headers['set-cookie'][0].split(';')[0],
@@ -354,6 +399,8 @@ auth:
     if (client.release.has('SetGuest')) contents.organization = await readOrganization(client);
     if (client.release.has('BeginTotp'))
       contents.secondFactor = await people.nobody.attempt('Login', { userId: 'tess', password: PASSWORD });
+    if (client.release.format >= 11) contents.search = await readSearch(client);
+    await people.nobody.call('Login', { userId: 'uwe', password: DECOMPOSED_PASSWORD });
     for (const [userId, password] of Object.entries({ ben: NEW_PASSWORD, cat: PASSWORD })) {
       const reader = client.as(bearer((await people.nobody.call('Login', { userId, password })).token));
       for (const [name, channelId] of Object.entries(this.channels)) {
@@ -373,6 +420,8 @@ auth:
       if (client.release.has('ListThreads')) contents[`threads of ${userId}`] = await reader.call('ListThreads');
       if (client.release.has('GetNotifications'))
         contents[`notifications of ${userId}`] = await reader.call('GetNotifications');
+      if (client.release.has('SetView') && userId === 'ben') contents.views = await readViews(this, reader);
+      if (client.release.has('ScheduleMessage')) contents[`writing of ${userId}`] = await readWriting(reader);
       const { rows } = await reader.call('ListUnread', { limit: 1000 });
       for (const [name, channelId] of Object.entries(this.channels))
         contents[`unread ${name} by ${userId}`] = rows.find((row) => row.channelId === channelId) ?? null;

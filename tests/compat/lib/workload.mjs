@@ -1,8 +1,9 @@
-// Writes every kind of command, with every option and outcome, that a release has. replay.test.mjs checks the kinds
-// and options against the release's source: extend the workload when a new release fails that check.
+// Writes every kind of command, with every option and outcome, that a release has. ../samples/make.mjs checks the kinds
+// against the release's source: extend the workload when a new release fails that check.
+import { bearer } from '../../integration/lib/accounts.mjs';
 import { DAY_MS, setClock } from '../../integration/lib/clock.mjs';
 import { until } from '../../integration/lib/cluster.mjs';
-import { Issuer, authSection } from '../../integration/lib/tokens.mjs';
+import { Issuer, authSection, inSeconds } from '../../integration/lib/tokens.mjs';
 import { start, stop } from './builds.mjs';
 import { TeamWorkload } from './team.mjs';
 
@@ -270,21 +271,36 @@ async function startAfterWrongClock(client) {
   for (const method of ['CreateChannel', 'SendMessage']) await client.call(method, { channelId });
 }
 
+// Switches logins on in a cluster that does not run, if the release has them. Returns the TeamWorkload, if it has
+// accounts. `ports`: see TeamWorkload.configure().
+export async function configureLogins(t, client, ports) {
+  const { cluster, release } = client;
+  if (!release.hasLogins) return undefined;
+  cluster.issuer = new Issuer(cluster.dir);
+  renewToken(cluster);
+  if (release.has('Register')) return TeamWorkload.configure(t, client, ports);
+  cluster.extra += `\n${authSection(cluster.issuer)}`;
+  cluster.writeConfigs();
+  return undefined;
+}
+
+// Gives the cluster's clients an admin's token that is valid by the nodes' clocks.
+export function renewToken(cluster, clockErrorMs = 0, subject = 'admin') {
+  cluster.token = cluster.issuer.token(subject, ['admin'], {
+    exp: inSeconds(Math.round((HOUR_MS + clockErrorMs) / 1000)),
+  });
+  cluster.metadata = bearer(cluster.token);
+  cluster.closeClients();
+}
+
 // Starts the cluster, and runs the workload before and after a restart. The second round has logins if the release
-// does, because they add options to commands. Returns the TeamWorkload, if the release has accounts.
-export async function writeHistory(t, client) {
+// does, because they add options to commands. Returns as configureLogins().
+export async function writeHistory(t, client, ports) {
   const { cluster, release } = client;
   await (release.format >= TIME_FORMAT ? startAfterWrongClock(client) : start(cluster));
   await runWorkload(client, ROUNDS[0]);
   await stop(cluster);
-  const team = release.has('Register') ? await TeamWorkload.configure(t, client) : undefined;
-  if (release.hasLogins && !team) {
-    const issuer = new Issuer(cluster.dir);
-    cluster.token = issuer.token('admin', ['admin']);
-    cluster.metadata = { authorization: `Bearer ${cluster.token}` };
-    cluster.extra += `\n${authSection(issuer)}`;
-    cluster.writeConfigs();
-  }
+  const team = await configureLogins(t, client, ports);
   await start(cluster);
   await team?.run();
   await runWorkload(client, ROUNDS[1], { withExpiry: false });
@@ -298,7 +314,7 @@ export async function readContents(client) {
   for (const channel of channels) {
     const { channelId } = channel;
     const messages = channel.isPrivate ? [] : await client.history(channelId); // see team.mjs
-    if (channel.lastSequence === '0') delete channel.firstSequence; // see ../exceptions.mjs
+    if (channel.lastSequence === '0') delete channel.firstSequence; // 0.1.0 returned 0
     contents[channelId] = { channel, messages };
     if (client.release.has('ReadRelated') && messages.length > 0) {
       const targetSequences = messages.slice(0, 100).map(({ sequence }) => sequence);

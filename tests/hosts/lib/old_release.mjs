@@ -1,12 +1,14 @@
-// The release 85894dbe, installed as its own manual said: its archive for Debian, unpacked into /usr/local.
+// The last release, installed from its archive for Debian, unpacked into /usr/local.
 import { spawnSync } from 'node:child_process';
-import { copyFileSync, cpSync, existsSync, mkdirSync } from 'node:fs';
+import { copyFileSync, cpSync, existsSync, mkdirSync, readFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { ROOT } from '../../integration/lib/paths.mjs';
 import { tool } from './host.mjs';
 
-export const OLD_COMMIT = '85894dbe';
-const BUILT = join(ROOT, 'build-compat', OLD_COMMIT.slice(0, 7)); // by tests/compat/run --build
+const LAST_RELEASE = readFileSync(join(ROOT, 'tests/compat/releases'), 'utf8').trim().split('\n').at(-1);
+const OLD_COMMIT = LAST_RELEASE.slice(0, 7);
+export const [, OLD_VERSION] = LAST_RELEASE.split(' ');
+const BUILT = join(ROOT, 'build-compat', OLD_COMMIT); // by tests/compat/run --build
 const PROGRAMS = ['raftogram', 'raftogramctl'];
 const SOURCES = {
   'conf/raftogram.service': 'lib/systemd/system/raftogram.service',
@@ -33,5 +35,6 @@ export async function installOldRelease(host) {
     ldconfig
     useradd --system --no-create-home --shell /usr/sbin/nologin raftogram
     mkdir /etc/raftogram
+    install -d -o raftogram -g raftogram -m 700 /var/lib/raftogram-backups
     systemctl daemon-reload && systemctl enable raftogram`);
 }

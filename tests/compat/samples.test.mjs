@@ -1,0 +1,195 @@
+// Today's daemon opens the data directories, backups and series of each release, and finds everything in them.
+import assert from 'node:assert/strict';
+import { rmSync } from 'node:fs';
+import { join } from 'node:path';
+import { describe, test } from 'node:test';
+import { DAY_MS, YEAR_MS } from '../integration/lib/clock.mjs';
+import { until } from '../integration/lib/cluster.mjs';
+import { always } from '../integration/lib/faults.mjs';
+import { PASSWORD, saveSecret } from '../integration/lib/logins.mjs';
+import { parseMetrics, valueOf } from '../integration/lib/prometheus.mjs';
+import { RELEASES, TODAY, assertNothingQuarantined, execute, hashesOf, start, stop, succeed } from './lib/builds.mjs';
+import { ReleaseClient } from './lib/client.mjs';
+import { Sample, readAll } from './lib/sample.mjs';
+import { readSearch, writeSearch } from './lib/search.mjs';
+import { sendAgain } from './lib/workload.mjs';
+import { WAITING_TEXT, WRITING } from './lib/writing.mjs';
+
+// Returns the state hash. The checker of records only warns.
+async function verifyBackup(path) {
+  const { code, stdout, stderr } = await execute(TODAY.ctl, ['backup', 'verify', path, '-o', 'json']);
+  assert.deepEqual({ code, stderr }, { code: 0, stderr: '' });
+  return JSON.parse(stdout).stateHash;
+}
+
+async function assertVerifies(cluster) {
+  const [node] = cluster.nodes;
+  const { isConsistent, members } = await until('the hashes of all members', async () => {
+    const response = await new ReleaseClient(TODAY, cluster).call('Verify');
+    return response.members.every(({ error }) => error === '') && response;
+  });
+  always(() => assert.deepEqual([isConsistent, members.length], [true, cluster.nodes.length]));
+  const credential = cluster.token ? ['-token-file', saveSecret(cluster.dir, 'token', cluster.token)] : [];
+  await succeed(TODAY.ctl, ['backup', 'save', join(cluster.dir, 'check'), '-addr', node.grpc, ...credential]);
+  await verifyBackup(join(cluster.dir, 'check'));
+}
+
+// Starts the nodes. They read as the release did, take writes, and keep all of it when they are finalized and restarted.
+async function assertWhole({ cluster, client, team, state, clockErrorMs }, { hasCredentials = true } = {}) {
+  const read = () => readAll(client, team, { hasCredentials });
+  const { credentials, ...withoutCredentials } = state.reads;
+  await start(cluster);
+  await team?.signOn(clockErrorMs); // a second account would be among the reads
+  await always(async () => {
+    cluster.nodes.forEach(assertNothingQuarantined);
+    assert.deepEqual(await read(), hasCredentials ? state.reads : withoutCredentials);
+    assert.deepEqual(await sendAgain(client), state.sends);
+  });
+  if (credentials && hasCredentials) await team.awaitDeliveries('after the upgrade');
+
+  const written = await read();
+  const today = new ReleaseClient(TODAY, cluster);
+  await until('the finalization', () => today.call('FinalizeUpgrade'));
+  await stop(cluster);
+  await start(cluster);
+  assert.equal((await today.call('Status')).upgrade.usedFormat, TODAY.format);
+  await always(async () => {
+    cluster.nodes.forEach(assertNothingQuarantined);
+    assert.deepEqual(await read(), written);
+  });
+  await assertVerifies(cluster);
+}
+
+function testDataDirs(sample) {
+  test('a stopped node opens whole', async (t) => assertWhole(await sample.prepare(t, 'node', ['stopped'])));
+
+  test('a killed node opens whole, with what was only in its log', async (t) => {
+    const site = await sample.prepare(t, 'node', ['killed']);
+    assert.ok((await hashesOf(site.cluster.nodes[0].dataDir)).appliedIndex < site.state.unstoredIndex);
+    await assertWhole(site);
+  });
+
+  // A salvage applies the log to the store, and adds no command of its own.
+  test('its whole log gives the state that the release has stored', async (t) => {
+    const site = await sample.prepare(t, 'node', ['killed']);
+    const [{ configPath, dataDir, env }] = site.cluster.nodes;
+    const salvage = async (name) => {
+      await succeed(TODAY.daemon, ['-config', configPath, '-salvage', join(site.cluster.dir, name)], { env });
+      return verifyBackup(join(site.cluster.dir, name));
+    };
+    const stored = await salvage('stored');
+    rmSync(join(dataDir, 'store'), { recursive: true });
+    assert.equal(await salvage('replayed'), stored);
+    await assertWhole(site);
+  });
+
+  if (sample.release.format < 11) return;
+  test('a cluster upgrades by stopping all nodes', async (t) =>
+    assertWhole(await sample.prepare(t, 'cluster', ['node1', 'node2', 'node3'])));
+}
+
+function testBackups(sample) {
+  const backup = sample.path('node/backup');
+
+  test('its backup verifies with the same state hash, and restores', async (t) => {
+    const site = await sample.prepare(t, 'node');
+    assert.equal(await verifyBackup(backup), site.state.backupHash);
+    await site.restore(backup);
+    await assertWhole(site, { hasCredentials: false });
+  });
+
+  if (!sample.release.has('Register')) return;
+  test('its backup restores with its tokens and hooks', async (t) => {
+    const site = await sample.prepare(t, 'node');
+    await site.restore(backup, '-keep-credentials');
+    await assertWhole(site);
+  });
+}
+
+function testSeries(sample, name) {
+  test(`its ${name} backups verify, and restore into an empty bucket`, async (t) => {
+    const site = await sample.prepare(t, 'node');
+    const { cluster, team } = site;
+    const offline = site.useSeries(name);
+    await offline('verify');
+    await offline('fetch', 'latest', join(cluster.dir, 'fetched'));
+    await verifyBackup(join(cluster.dir, 'fetched'));
+    for (const objects of [team.bucket.objects, team.bucket.markers]) objects.clear();
+    await site.restore(join(cluster.dir, 'fetched'), '-keep-credentials');
+    await assertWhole(site);
+  });
+
+  test(`an upgraded node continues its ${name} backups`, async (t) => {
+    const site = await sample.prepare(t, 'node', ['stopped']);
+    const offline = site.useSeries(name);
+    const list = async () => (await offline('list')).backups.map(({ id }) => id);
+    const before = await list();
+    site.team.settings.backups = site.backups;
+    site.cluster.writeConfigs();
+    await start(site.cluster);
+    await sendAgain(site.client);
+    const { backupId } = await site.client.call('TakeBackup');
+    const kept = (await list()).filter((id) => before.includes(id) || id === backupId);
+    assert.deepEqual(kept, [...before, backupId]);
+    await offline('verify');
+  });
+}
+
+function testSearchIndex(sample) {
+  test('its search index serves on, beside what is added', async (t) => {
+    const { cluster, client, state } = await sample.prepare(t, 'node', ['stopped']);
+    const once = state.reads.team.search;
+    assert.ok(once.every((count) => count > 0));
+    await start(cluster);
+    await writeSearch(client);
+    for (const restart of [async () => {}, () => stop(cluster).then(() => start(cluster))]) {
+      await restart();
+      assert.deepEqual(
+        await readSearch(client),
+        once.map((count) => 2 * count),
+      );
+      const metrics = await (
+        await fetch(`http://${cluster.nodes[0].http}/metrics`, { headers: cluster.metadata })
+      ).text();
+      assert.equal(valueOf(parseMetrics(metrics), 'raftogram_search_rebuilds_total'), 0);
+    }
+  });
+}
+
+function testLater(sample) {
+  if (sample.release.has('ScheduleMessage')) {
+    test('a scheduled message is sent at its time', async (t) => {
+      const site = await sample.prepare(t, 'node', ['stopped']);
+      site.setTime(site.state.unixMs + 30 * DAY_MS);
+      await start(site.cluster);
+      await until(
+        'the message',
+        async () => atob((await site.client.history(WRITING)).at(-1).payload) === WAITING_TEXT,
+      );
+    });
+  }
+
+  test('a stopped node opens ten years later', async (t) => {
+    const site = await sample.prepare(t, 'node', ['stopped']);
+    site.setTime(site.state.unixMs + 10 * YEAR_MS);
+    await start(site.cluster);
+    const messages = JSON.parse(JSON.stringify(await site.client.history('second-plain')));
+    assert.deepEqual(messages, site.state.reads['second-plain'].messages);
+    await site.team?.people.nobody.call('Login', { userId: 'cat', password: PASSWORD });
+    await assertVerifies(site.cluster);
+  });
+}
+
+describe('samples', { concurrency: 3 }, () => {
+  for (const release of RELEASES.toReversed()) {
+    describe(release.name, { concurrency: 1 }, () => {
+      const sample = new Sample(release);
+      testDataDirs(sample);
+      if (sample.release.has('Backup')) testBackups(sample);
+      if (sample.release.has('TakeBackup')) testSeries(sample, 'series');
+      if (sample.release.format >= 12) testSeries(sample, 'encrypted');
+      if (sample.release.format >= 11) testSearchIndex(sample);
+      testLater(sample);
+    });
+  }
+});
