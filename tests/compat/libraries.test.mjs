@@ -44,7 +44,7 @@ const SCENARIOS = {
     'a reply takes files',
     'an imported message has its flag',
   ],
-  apps: ['an app handles commands and presses', 'no consumer marks the commands'],
+  apps: ['an app handles commands and presses', 'an app uses layouts', 'no consumer marks the commands'],
   managed_channels: [
     'restricted messages fail alone',
     'a restricted reply fails once',
