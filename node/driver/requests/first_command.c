@@ -1,4 +1,5 @@
 /* Decides when a leader raises its cluster's format unasked, and to which. */
+#include "base/log.h"
 #include "chat/cluster/finalize.h"
 #include "driver/node_internal.h"
 
@@ -55,7 +56,15 @@ static void retry_later(struct node *node)
 /* After a success the command is not due again. */
 static void on_done(struct node_request *request)
 {
-    retry_later(CONTAINER_OF(request, struct node, first_command.request));
+    struct node *node = CONTAINER_OF(request, struct node, first_command.request);
+    static const char text[] = "no write can succeed: a majority lacks the space for one log "
+                               "entry that the upgrade needs; add disk space";
+    uint64_t suppressed;
+    if (request->outcome == NODE_DISK_FULL &&
+        log_limit_passes(&node->first_command.failures, node->now_ns, text, &suppressed)) {
+        log_error("node", text, LOG_STR("event", "format_not_raised"));
+    }
+    retry_later(node);
 }
 
 void node_push_first_command(struct node *node)

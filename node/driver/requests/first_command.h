@@ -5,6 +5,7 @@
 #ifndef RAFTOGRAM_DRIVER_FIRST_COMMAND_H
 #define RAFTOGRAM_DRIVER_FIRST_COMMAND_H
 
+#include "base/log.h"
 #include "driver/node.h"
 
 /* Written by first_command.c alone. */
@@ -13,6 +14,7 @@ struct node_first_command {
     struct node_request request;
     struct buf command; /* empty unless `request` is in flight */
     uint64_t retry_ns;
+    struct log_limit failures;
 };
 
 void node_first_command_init(struct node *node);

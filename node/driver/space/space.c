@@ -342,7 +342,8 @@ static enum node_space_verdict judge_freeing(struct node *node, const struct nod
     struct node_space *space = &node->space;
     uint64_t log_bytes = wal_staged_bytes(node->wal) + request->command_size +
                          WAL_ENTRY_OVERHEAD_BYTES + NODE_HARD_STATE_BYTES + NODE_LOG_SLACK_BYTES;
-    if (effect == FOOTPRINT_URGENT) {
+    /* Purges wait for the first command, so it must pass wherever they would. */
+    if (effect == FOOTPRINT_URGENT && request != &node->first_command.request) {
         log_bytes += NODE_LOG_SLACK_BYTES;
         if (headroom(space, LEVEL_LAST_COMMAND, space->cuttable_bytes) < 0) {
             return NODE_SPACE_REFUSE;

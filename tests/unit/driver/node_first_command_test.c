@@ -159,6 +159,43 @@ static void test_the_command_is_repeated_after_it_has_failed(void **state)
     net_destroy(net);
 }
 
+static bool measure_full(void *context, struct node_volume *out)
+{
+    *out = (struct node_volume){.total_bytes = 1u << 30, .free_bytes = 1u << 20};
+    return true;
+}
+
+/* On a full disk, a node applies only what its store can take at once. */
+static void run_with_flushes(struct net *net, uint64_t duration_ns)
+{
+    for (const uint64_t end_ns = net->now_ns + duration_ns; net->now_ns < end_ns;) {
+        net_run(net, 10 * NS_PER_MS);
+        for (int i = 0; i < NET_MEMBERS; i++) {
+            assert_int_equal(chat_flush(net->nodes[i].chat, CHAT_FLUSH_NOW, net->now_ns), 0);
+        }
+    }
+}
+
+static void test_an_old_cluster_on_full_disks_can_still_delete(void **state)
+{
+    raft_index last;
+    struct command command = {.kind = COMMAND_CREATE_CHANNEL, .channel_id = {"c", 1}};
+    struct net *net = create_old(&command, &last);
+    for (int i = 0; i < NET_MEMBERS; i++) {
+        node_set_volume(net->nodes[i].node, measure_full, NULL);
+    }
+    rejoin_all(net);
+    run_with_flushes(net, 5 * NS_PER_S);
+    struct net_call call;
+    command.kind = COMMAND_DELETE_CHANNEL;
+    net_call_command(net, 0, &call, &command);
+    run_with_flushes(net, NODE_REQUEST_MAX_NS);
+    net_finish_call(&call);
+    assert_int_equal(call.request.outcome, NODE_OK);
+    assert_int_equal(call.request.result.outcome, COMMAND_OK);
+    net_destroy(net);
+}
+
 int main(void)
 {
     log_init(false, LOG_LEVEL_ERROR);
@@ -169,6 +206,7 @@ int main(void)
         cmocka_unit_test(test_the_floor_holds_whatever_the_members_announce),
         cmocka_unit_test(test_waiting_requests_cannot_crowd_the_command_out),
         cmocka_unit_test(test_the_command_is_repeated_after_it_has_failed),
+        cmocka_unit_test(test_an_old_cluster_on_full_disks_can_still_delete),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
