@@ -9,16 +9,16 @@
 #include <stdio.h>
 
 /* It leaves out attachments, files with NUL, which are UTF-16, and those that are UTF-8. */
-#define CONVERT_FOLDER                                                                \
-    "  find . -name '*.json' ! -path '*/__uploads/*' ! -path '*/attachments/*' |\n"   \
-    "  while IFS= read -r f; do\n"                                                    \
-    "    LC_ALL=C grep -qI . \"$f\" || continue\n"                                    \
-    "    iconv -f UTF-8 -t UTF-8 \"$f\" >/dev/null 2>&1 && continue\n"                \
-    "    iconv -f WINDOWS-1252 -t UTF-8 \"$f\" >\"$f.new\" && mv \"$f.new\" \"$f\"\n" \
+#define CONVERT_FOLDER                                                                   \
+    "  find . -name '*.json' ! -path '*/__uploads/*' ! -path '*/attachments/*' |\n"      \
+    "  while IFS= read -r f; do\n"                                                       \
+    "    LC_ALL=C grep -qI . \"$f\" || continue\n"                                       \
+    "    iconv -f UTF-8 -t UTF-8 \"$f\" >/dev/null 2>&1 && continue\n"                   \
+    "    iconv -f WINDOWS-1252 -t UTF-8 \"$f\" >\"$f.new\" && mv -b \"$f.new\" \"$f\"\n" \
     "  done\n"
 #define CONVERT_FILE \
     "  f='%s'\n"     \
-    "  iconv -f WINDOWS-1252 -t UTF-8 \"./$f\" >\"./$f.new\" && mv \"./$f.new\" \"./$f\"\n"
+    "  iconv -f WINDOWS-1252 -t UTF-8 \"./$f\" >\"./$f.new\" && mv -b \"./$f.new\" \"./$f\"\n"
 
 /* The name comes from the export, and is pasted into a shell. */
 static const char *quotable(const char *name)
@@ -50,6 +50,17 @@ static void list_files(const struct source_contents *contents)
     }
 }
 
+/* Returns a file that a conversion from a code page would garble, or NULL. */
+static const char *find_unicode(const struct source_contents *contents)
+{
+    for (size_t i = 0; i < contents->invalid_file_count && i < SOURCE_INVALID_FILES_MAX; i++) {
+        if (contents->invalid_files[i].has_unicode) {
+            return contents->invalid_files[i].path;
+        }
+    }
+    return NULL;
+}
+
 void invalid_text_explain(const struct importer *importer, const char *export_path)
 {
     const struct source_contents *contents = source_contents(importer->source);
@@ -57,8 +68,17 @@ void invalid_text_explain(const struct importer *importer, const char *export_pa
     complain("%s: %zu file%s bytes that are not UTF-8:", export_path, count,
              count == 1 ? " has" : "s have");
     list_files(contents);
+    const char *unicode = find_unicode(contents);
+    if (unicode != NULL) {
+        complain("the rest of %s is valid Unicode, which converting the whole file would garble: "
+                 "correct "
+                 "those records, or convert only them with iconv",
+                 unicode);
+        return;
+    }
     (void)fputs(
-        "If the text is in another encoding, convert it. Unpack the export if it is a zip, run\n"
+        "If the text is in another encoding, convert it; the originals stay as FILE~.\n"
+        "Unpack the export if it is a zip, run\n"
         "this in its folder with that encoding in place of WINDOWS-1252, and import the result:\n",
         stderr);
     if (strcmp(importer->format, "slack") == 0) {

@@ -151,6 +151,7 @@ struct source_invalid_file {
     const char *path;
     const char *place;     /* of the first ones, with the text around them */
     uint64_t record_count; /* that have such bytes */
+    bool has_unicode;      /* it is UTF-16, or other records have UTF-8 beyond ASCII */
 };
 
 /* Valid until source_close(). The order is the same for each run on the same export. */

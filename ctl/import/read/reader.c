@@ -95,6 +95,7 @@ struct visit {
     void (*visit)(void *context, const json_t *record);
     void *context;
     bool is_invalid;
+    bool has_unicode;
     struct source_invalid_file *listed; /* NULL if it is not, or the list was full */
 };
 
@@ -139,7 +140,7 @@ static void on_invalid(void *context, uint64_t number, struct bytes text, const 
     if (!visit->is_invalid && contents->invalid_file_count < SOURCE_INVALID_FILES_MAX) {
         struct buf place = {0};
         if (problem != NULL) {
-            buf_printf(&place, "the whole file, which %s", problem);
+            buf_printf(&place, "which would be left out, since it %s", problem);
         } else {
             buf_printf(&place, "%s %" PRIu64 ": ", unit_of(&source->place), number);
             append_excerpt(&place, text);
@@ -155,6 +156,11 @@ static void on_invalid(void *context, uint64_t number, struct bytes text, const 
     if (visit->listed != NULL) {
         visit->listed->record_count++;
     }
+}
+
+static void on_unicode(void *context)
+{
+    ((struct visit *)context)->has_unicode = true;
 }
 
 static int on_input(void *context, size_t size_bytes)
@@ -190,6 +196,7 @@ void reader_read(struct source *source, const char *path, enum records_layout la
     const struct records_handler handler = {
         .on_record = on_record,
         .on_invalid = on_invalid,
+        .on_unicode = on_unicode,
         .on_input = on_input,
         .context = &state,
         .keeps_earlier_names = source->options.keeps_earlier_names,
@@ -197,6 +204,9 @@ void reader_read(struct source *source, const char *path, enum records_layout la
     struct export_error error = {{0}};
     source->place = (struct place){path, layout, 0};
     int rc = records_read(source->contents.archive, path, layout, &handler, &error);
+    if (state.listed != NULL) {
+        state.listed->has_unicode = state.has_unicode;
+    }
     if (rc != 0 && (is_required || rc == ERR_NOMEM)) {
         reader_fail(source, rc, "%s: %s", path, error.text);
     } else if (rc != 0) {

@@ -23,6 +23,7 @@ struct splitter {
     struct export_error *error;
     struct buf record;
     bool is_too_large;
+    bool has_unicode;
     uint64_t number;
     /* For an array: */
     size_t depth; /* 1 between its elements */
@@ -83,10 +84,21 @@ static int parse_invalid(struct bytes text, void (*repair)(struct buf *out, stru
     return rc;
 }
 
+static void note_unicode(struct splitter *splitter)
+{
+    if (!splitter->has_unicode) {
+        splitter->has_unicode = true;
+        splitter->handler->on_unicode(splitter->handler->context);
+    }
+}
+
 static int parse_record(struct splitter *splitter, struct bytes text, json_t **out,
                         bool *has_replaced)
 {
     if (bytes_is_utf8(text)) {
+        if (!splitter->has_unicode && utf8_count(text) < text.size) {
+            note_unicode(splitter);
+        }
         return parse(text, out, &splitter->is_too_large, has_replaced);
     }
     *has_replaced = true;
@@ -267,6 +279,9 @@ static int split_file(struct splitter *splitter, struct export_file *file, char 
         const char *problem =
             text_decoder_feed(&decoder, (struct bytes){chunk, size}, size < CHUNK_BYTES, &text);
         const char *begin = buf_text(&text);
+        if (decoder.encoding == TEXT_UTF16_LE || decoder.encoding == TEXT_UTF16_BE) {
+            note_unicode(splitter);
+        }
         if (buf_failed(&text)) {
             rc = scratch_fail(SQLITE_NOMEM, splitter->error);
         } else if (problem != NULL) {

@@ -25,6 +25,8 @@ struct records_handler {
     /* A record's `text` is not UTF-8, whether or not it is valid JSON. Or the whole file is
      * unreadable, with a `problem` of text_decoder_feed(). */
     void (*on_invalid)(void *context, uint64_t number, struct bytes text, const char *problem);
+    /* The file is UTF-16, or has a record of valid UTF-8 that is not all ASCII. Once at most. */
+    void (*on_unicode)(void *context);
     int (*on_input)(void *context, size_t size_bytes);
     void *context;
     bool keeps_earlier_names; /* see earlier_names.h */

@@ -77,6 +77,15 @@ test('an export in a code page writes nothing, and the printed command converts 
   assert.deepEqual(readFileSync(join(path, '__uploads/FDATA/data.json')), attachment);
 });
 
+test('no command is printed that would garble the valid text of a file', async () => {
+  const path = mattermostOf('mixed', 'utf8');
+  const file = join(path, 'import.jsonl');
+  writeFileSync(file, Buffer.concat([readFileSync(file), Buffer.from('\n{"type":"cut \xf0\x9f"}\n', 'latin1')]));
+  const { stderr } = await target.run(['import', 'mattermost', path], { code: 1 });
+  assert.match(stderr, /import\.jsonl is valid Unicode/);
+  assert.doesNotMatch(stderr, /WINDOWS-1252/);
+});
+
 test('with a yes on the terminal, or -yes, such bytes become U+FFFD', async () => {
   const exportOf = (name) =>
     target.slack({
