@@ -234,6 +234,23 @@ static bool is_unrestricted(struct work *work)
     return false;
 }
 
+/* The upgrade may just have been finalized. False: the call has been ended, or will be tried again.
+ */
+static bool is_format_in_use(struct work *work)
+{
+    if (work->call->method->row->format <= chat_command_format(work->dispatch->chat)) {
+        return true;
+    }
+    if (work->tries == 0 && work->request.chain == NULL && try_again(work)) {
+        return false;
+    }
+    work->request.outcome = NODE_FORMAT_TOO_NEW;
+    work->request.lagging = RAFT_NO_MEMBER;
+    work_end_admission(work);
+    work_finish_with_outcome(work);
+    return false;
+}
+
 static void try_call(struct work *work)
 {
     struct dispatch_call *call = work->call;
@@ -261,7 +278,8 @@ static void try_call(struct work *work)
         return;
     }
     bool may_lag = access_may_lag(&call->caller) || work->is_stranger;
-    if (!is_allowed(work, !is_first || work->request.chain != NULL || !may_lag)) {
+    if (!is_allowed(work, !is_first || work->request.chain != NULL || !may_lag) ||
+        !is_format_in_use(work)) {
         return;
     }
     work->is_admitted = true;

@@ -165,7 +165,7 @@ struct method_row {
     enum channel_action action;          /* what it does in a channel, at the least */
     const char *judged_as; /* the leader asks for the permissions of this method instead */
     enum dispatch_request_size request_size;
-    /* A command format above COMMAND_FORMAT_FLOOR: until it is in use, calls fail with
+    /* Of a unary method, a command format above the floor: until it is in use, calls fail with
      * MEMBER_TOO_OLD. */
     uint8_t format;
     const char *http_hint; /* see struct dispatch_method */

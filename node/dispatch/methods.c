@@ -33,6 +33,7 @@ static void add_method(const struct method_row *row)
     }
     CHECK(methods[row->id].row == NULL);
     CHECK(row->right != 0);
+    CHECK(row->format == 0 || (row->flags & (METHOD_STREAMS | METHOD_STREAMS_BOTH)) == 0);
     const bool is_in_channel = (row->right & AUTH_CHANNEL_RIGHTS) != 0 && row->right != AUTH_CREATE;
     CHECK(is_in_channel == (row->action != CHANNEL_NO_ACTION));
     char *path = method_paths[row->id];

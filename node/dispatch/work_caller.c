@@ -169,7 +169,6 @@ void work_submit(struct work *work)
     if (!work->call->method->is_open) {
         work->request.valid_until_ms = dispatch_valid_until_ms(&work->call->caller);
     }
-    work->request.needed_format = work->call->method->row->format;
     work_end_admission(work);
     int rc = node_submit(work->dispatch->node, &work->request);
     if (rc != 0) {

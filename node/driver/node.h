@@ -140,7 +140,6 @@ struct node_request {
     bool raises_format; /* COMMAND that is not forwarded: it may bring its format into use */
     /* READ: a follower answers NODE_NOT_LEADER; a failure is NODE_NO_QUORUM at once */
     bool is_leader_only;
-    uint8_t needed_format; /* COMMAND, READ: a command format that must be in use; 0: none */
     /* COMMAND: encoded; the leader stamps it in place; must outlive the request */
     uint8_t *command;
     uint32_t command_size;

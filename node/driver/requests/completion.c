@@ -70,10 +70,6 @@ void node_finish_request(struct node *node, struct node_request *request, enum n
         outcome = NODE_COMMIT_UNKNOWN;
     }
     if (request->kind == NODE_REQUEST_READ && outcome == NODE_OK &&
-        node_is_too_new(node, request)) {
-        outcome = NODE_FORMAT_TOO_NEW;
-    }
-    if (request->kind == NODE_REQUEST_READ && outcome == NODE_OK &&
         node_is_credential_in_doubt(node, request)) {
         outcome = NODE_NO_QUORUM;
     }

@@ -220,11 +220,7 @@ void node_report_formats(const struct node *node, struct node_status *status)
 
 static unsigned format_of(const struct node_request *request)
 {
-    const unsigned own =
-        request->kind == NODE_REQUEST_COMMAND
-            ? command_format((struct bytes){request->command, request->command_size})
-            : 0;
-    return MAX(own, request->needed_format);
+    return command_format((struct bytes){request->command, request->command_size});
 }
 
 bool node_is_too_new(const struct node *node, struct node_request *request)
@@ -239,9 +235,7 @@ bool node_is_too_new(const struct node *node, struct node_request *request)
 
 bool node_is_too_new_to_forward(const struct node *node, struct node_request *request)
 {
-    /* The leader knows sooner that the upgrade is finalized, but it sees only the command. */
-    const unsigned format = command_format((struct bytes){request->command, request->command_size});
-    const bool leader_decides = format >= request->needed_format &&
-                                format <= node->formats.readable[node->leadership.leader];
-    return !leader_decides && node_is_too_new(node, request);
+    const unsigned format = format_of(request);
+    request->lagging = node->leadership.leader;
+    return format > COMMAND_FORMAT_FLOOR && format > node->formats.readable[request->lagging];
 }

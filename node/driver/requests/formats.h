@@ -34,10 +34,10 @@ void node_report_formats(const struct node *node, struct node_status *status);
 raft_member node_find_lagging(const struct node *node);
 /* Returns whether the member is known to run a release that cannot read this node's data. */
 bool node_is_member_too_old(const struct node *node, raft_member member);
-/* Returns whether the request needs a format that is not in use, and may not raise it. Sets its
- * `lagging` then. For a read, ask after its barrier. */
+/* For the leader: whether the command has a format that is not in use, and may not raise it. Sets
+ * its `lagging`. */
 bool node_is_too_new(const struct node *node, struct node_request *request);
-/* The same for a follower, which leaves the decision to the leader where it can. */
+/* The same for a follower: whether the leader could not even read it. */
 bool node_is_too_new_to_forward(const struct node *node, struct node_request *request);
 
 #endif

@@ -1,6 +1,8 @@
 /* Unary calls: fields, then leadership, then the channel; each outcome's status; reads. */
 #include "dispatch_testing.h"
 
+#include "dispatch/handler.h"
+
 #define ID_257                                                         \
     "0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef" \
     "0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef" \
@@ -65,6 +67,35 @@ static void test_the_text_of_a_refusal_names_the_rule_that_is_broken(void **stat
         await_answer(&answered);
         assert_string_equal(answered.status.message, cases[i][1]);
         answered_finish(&answered);
+    }
+}
+
+static void test_a_method_that_needs_a_format_waits_for_what_the_leader_knows(void **state)
+{
+    struct testing *testing = *state;
+    struct dispatch_method method = *dispatch_method(DISPATCH_LIST_KEYS);
+    struct method_row row = *method.row;
+    row.format = COMMAND_FORMAT_VERSION;
+    method.row = &row;
+    for (int is_finalized = 0; is_finalized < 2; is_finalized++) {
+        struct answered answered = {
+            .call = {.method = &method, .deadline_ns = UINT64_MAX, .done = answered_done}};
+        struct dispatch_status status = {0};
+        assert_int_equal(
+            dispatch_decode(&method, bytes_of_text("{}"), &answered.call.request, &status), 0);
+        dispatch_submit(testing->dispatch, &answered.call);
+        struct node_request *catch_up = take_request(testing);
+        if (is_finalized) {
+            apply(&testing->chat,
+                  (struct command){.kind = COMMAND_FINALIZE_13, .value = {"\15", 1}});
+        }
+        end_request(catch_up, NODE_OK);
+        if (is_finalized) {
+            end_request(take_request(testing), NODE_OK);
+            free_message(assert_ok(&answered));
+        } else {
+            assert_refused(&answered, DISPATCH_UNAVAILABLE, "MEMBER_TOO_OLD");
+        }
     }
 }
 
@@ -504,6 +535,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(test_a_faulty_field_is_refused_before_the_node_is_asked),
         TEST(test_the_text_of_a_refusal_names_the_rule_that_is_broken),
+        TEST(test_a_method_that_needs_a_format_waits_for_what_the_leader_knows),
         TEST(test_a_payload_over_the_limit_is_too_large_and_one_at_the_limit_is_not),
         TEST(test_each_outcome_has_its_status),
         TEST(test_not_leader_names_the_leader_or_nobody),

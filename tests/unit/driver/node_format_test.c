@@ -52,16 +52,6 @@ static enum node_outcome send_newest(struct scene *scene, int member, bool raise
     return await(scene, call);
 }
 
-static enum node_outcome read_newest(struct scene *scene, int member)
-{
-    struct net_call call = {.request = {.kind = NODE_REQUEST_READ,
-                                        .deadline_ns = UINT64_MAX,
-                                        .needed_format = COMMAND_FORMAT_VERSION,
-                                        .done = net_done}};
-    assert_int_equal(node_submit(scene->net->nodes[member].node, &call.request), 0);
-    return await(scene, &call);
-}
-
 static void test_only_finalizing_raises_the_format(void **state)
 {
     struct scene scene;
@@ -69,29 +59,14 @@ static void test_only_finalizing_raises_the_format(void **state)
     begin(&scene);
     for (int i = 0; i < NET_MEMBERS; i++) {
         assert_int_equal(send_newest(&scene, i, false, &call), NODE_FORMAT_TOO_NEW);
-        assert_int_equal(read_newest(&scene, i), NODE_FORMAT_TOO_NEW);
         assert_int_equal(net_status(scene.net, i).required_format, COMMAND_FORMAT_FLOOR);
         assert_true(net_status(scene.net, i).is_upgrade_unfinished);
     }
     assert_int_equal(send_newest(&scene, scene.leader, true, &call), NODE_OK);
     for (int i = 0; i < NET_MEMBERS; i++) {
         assert_int_equal(send_newest(&scene, i, false, &call), NODE_OK);
-        assert_int_equal(read_newest(&scene, i), NODE_OK);
         assert_int_equal(net_status(scene.net, i).required_format, COMMAND_FORMAT_VERSION);
         assert_false(net_status(scene.net, i).is_upgrade_unfinished);
-    }
-    net_destroy(scene.net);
-}
-
-static void test_a_write_of_an_older_format_may_need_the_newest(void **state)
-{
-    struct scene scene;
-    struct net_call call;
-    begin(&scene);
-    for (int i = 0; i < NET_MEMBERS; i++) {
-        net_call(scene.net, i, &call, "v");
-        call.request.needed_format = COMMAND_FORMAT_VERSION;
-        assert_int_equal(await(&scene, &call), NODE_FORMAT_TOO_NEW);
     }
     net_destroy(scene.net);
 }
@@ -181,7 +156,6 @@ int main(void)
     log_init(false, LOG_LEVEL_ERROR);
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_only_finalizing_raises_the_format),
-        cmocka_unit_test(test_a_write_of_an_older_format_may_need_the_newest),
         cmocka_unit_test(test_finalizing_needs_every_member),
         cmocka_unit_test(test_nothing_is_forwarded_to_a_leader_that_cannot_read_it),
         cmocka_unit_test(test_a_finalized_cluster_goes_on_beside_a_member_that_was_rolled_back),
