@@ -39,15 +39,10 @@ static struct upgrade_node describe_node(const struct upgrade_view *view,
         node.supported_format = node.upgrade->supported_format;
         return node;
     }
-    take_announcement(&node, best);
-    for (size_t i = 0; i < view->answer_count && node.release[0] == '\0'; i++) {
-        /* A witness does not know its own release by name, but an upgraded one may. */
-        struct upgrade_node other = node;
-        take_announcement(&other, view->answers[i].status);
-        if (node.supported_format == 0 || other.supported_format == node.supported_format) {
-            node = other;
-        }
+    for (size_t i = 0; i < view->answer_count; i++) {
+        take_announcement(&node, view->answers[i].status);
     }
+    take_announcement(&node, best);
     return node;
 }
 

@@ -177,8 +177,9 @@ static bool is_finalized(const struct upgrade_view *view)
     return view->strictest != NULL && !is_open(view->strictest);
 }
 
-/* The leader decides in any case. This names every member that is in the way, and also works while
- * the leader is too old to know the method. Returns an exit code. */
+/* The leader decides in any case. This names every member that is in the way. It also stops the
+ * call to a leader of the previous release, which would finalize only its own format. Returns an
+ * exit code. */
 static int check_members(const struct upgrade_view *view)
 {
     const unsigned newest = view->newest_format;
@@ -189,8 +190,7 @@ static int check_members(const struct upgrade_view *view)
         if (is_limited(node)) {
             complain("%s has cluster.max_format: remove that key and restart the node first", id);
             code = EXIT_REFUSED;
-        } else if (node->status != NULL &&
-                   (node->upgrade == NULL || node->supported_format < newest)) {
+        } else if (node->status != NULL && node->supported_format < newest) {
             complain("%s still runs %s: upgrade it first", id, node->status->version);
             code = EXIT_REFUSED;
         } else if (node->status == NULL && node->supported_format < newest) {

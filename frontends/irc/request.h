@@ -47,7 +47,7 @@ struct irc_request {
     struct net_task turn; /* continues a long reply */
     struct net_timer timer;
     uint64_t awaited;          /* channels.c, deliver.c: a sequence */
-    uint64_t settled_until_ns; /* marks.c, as is `stored` */
+    uint64_t settled_until_ns; /* marks.c */
     /* reply.c */
     const char *label; /* NULL: none, or it is sent */
     struct buf held;   /* the first line of a labeled response */

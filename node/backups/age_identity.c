@@ -5,6 +5,7 @@
 #include "base/errors.h"
 #include "base/random.h"
 #include "base/text_file.h"
+#include "base/utc.h"
 
 #include <ctype.h>
 #include <openssl/err.h>
@@ -227,12 +228,10 @@ int age_generate_identity(struct buf *out)
     if (rc != 0) {
         return rc;
     }
-    char created[32] = "";
-    struct tm parts;
-    (void)strftime(created, sizeof(created), "%FT%TZ", gmtime_r(&(time_t){time(NULL)}, &parts));
+    const struct utc_text created = utc_format((int64_t)time(NULL) * 1000, UTC_SECONDS);
     char digits[DIGITS + 1] = "";
     encode("age", identity.recipient, digits);
-    buf_printf(out, "# created: %s\n# public key: age1%s\n", created, digits);
+    buf_printf(out, "# created: %s\n# public key: age1%s\n", created.text, digits);
     encode(SECRET_PREFIX, identity.secret, digits);
     for (size_t i = 0; i < DIGITS; i++) {
         digits[i] = (char)toupper((uint8_t)digits[i]);

@@ -67,7 +67,6 @@ const struct command_option command_options[] = {
     OPTION(42, "is_import", is_import, 1, 10, .kinds = KIND(FILE)),
     OPTION(43, "is_of_bucket", is_of_bucket, 1, 10, .kinds = KIND(FILE)),
     OPTION(44, "event", event.size, COMMAND_EVENT_BYTES_MAX, 11, ALL_KINDS),
-    /* A creation has it only once format 12 is in use, so no older release reads one. */
     OPTION(45, "claims", claims, (SENDER_HAS_CREATE << 1) - 1, 11,
            .kinds = KIND(SEND_MESSAGE) | KIND(SET_TOPIC) | KIND(ATTEND) | KIND(CREATE_CHANNEL),
            .is_valid = is_stated, .raises_batch = true),

@@ -452,7 +452,7 @@ void daemon_reload_and_respond(struct daemon *daemon, const struct signalfd_sigi
     struct daemon_reload *state = &daemon->reload;
     const int connection = reload_request_accept(signal);
     if (connection < 0) {
-        return; /* the client has given up, or will, and then sends SIGHUP */
+        return; /* the client has given up, or will */
     }
     pthread_mutex_lock(&state->lock);
     const bool is_full = state->requests.count == RELOAD_REQUESTS_MAX;

@@ -8,7 +8,7 @@
 
 #include <stdlib.h>
 
-/* Changes the stored settings once an index has segments, so that 0.2.0 rebuilds it. */
+/* Part of the stored settings of an index that has segments. */
 #define SEGMENTS_MARK UINT64_C(0x5e65)
 
 struct writer {

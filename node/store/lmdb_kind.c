@@ -46,7 +46,7 @@ static int open_store(struct store_kind *kind, const struct store_place *place, 
     if (rc != ERR_VERSION || place->is_read_only) {
         return rc;
     }
-    /* For example a snapshot from a leader that runs an older release. */
+    /* For example a snapshot that an older release has received, but not installed. */
     const struct store_conversion_hooks hooks = {.is_cancelled = is_cancelled,
                                                  .context = &kind_of(kind)->copying};
     rc = store_lmdb_convert(&options, &hooks, error, error_size);

@@ -244,7 +244,7 @@ enum {
     MESSAGE_MENTIONS_SIZE = 10, /* of the list that follows the files */
     MESSAGE_THREAD_SEQUENCE = 11,
     MESSAGE_EXTRAS_SIZE = 12, /* of what follows the mentions */
-    /* In its place. Release 0.2.0 then reports a newer version, not a damaged row. */
+    /* In its place, for extras of command format 12. */
     MESSAGE_RICH_EXTRAS_SIZE = 13,
     MESSAGE_FIELDS = 12, /* of one row */
 };

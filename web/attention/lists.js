@@ -51,9 +51,7 @@ const CUT = t('Busy threads fill this list. Older items are not shown.');
 const FLOODED = t(
   'You were mentioned very often in channels that you cannot read, so older items are not shown. Ask an admin to look into it.',
 );
-const PARTIAL = t(
-  'Threads without recent replies may be missing until an administrator finishes the update of the servers.',
-);
+const PARTIAL = t('Threads without recent replies may be missing while the servers index them.');
 
 /**
  * @param {import('../raftogram.js').Client} client

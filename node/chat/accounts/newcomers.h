@@ -16,7 +16,7 @@ struct chat;
     "enable " NEWCOMERS_SUBJECT
 
 /* True for an ACCOUNT_ENROL of an unknown identity during the block. Apply does not ask, because
- * nodes of 0.2.0 must get the same result from the command. Any thread. */
+ * a logged command must keep its result. Any thread. */
 bool chat_refuses_newcomer(struct chat *chat, const struct account_change *change);
 
 /* False if no address can restrict a newcomer. An erased identity counts, since its hash looks like

@@ -25,7 +25,7 @@ static inline struct attended attended_of(struct record_access *records,
                              channel->state.last_sequence};
 }
 
-/* Until then, commands write exactly what 85894dbe does, so that a cluster can return to it. */
+/* False only in the replay of older logs, whose commands keep their effects. */
 static inline bool attention_has_upkeep(const struct record_access *records)
 {
     return records->chat->applier.working.command_format >= COMMAND_UPKEEP_FORMAT;

@@ -10,8 +10,7 @@
 
 bool chat_may_have_policies(const struct chat *chat)
 {
-    return chat_has_conversations(chat) &&
-           atomic_load(&chat->command_format) >= COMMAND_TEAM_FORMAT;
+    return chat_has_conversations(chat);
 }
 
 bool chat_has_policy(struct chat *chat, struct bytes id)

@@ -5,6 +5,5 @@
 
 bool chat_may_have_scheduled(struct chat *chat)
 {
-    return atomic_load(&chat->account_changes.has_accounts) &&
-           atomic_load(&chat->command_format) >= COMMAND_RESTRICTIONS_FORMAT;
+    return atomic_load(&chat->account_changes.has_accounts);
 }

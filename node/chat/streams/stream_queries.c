@@ -9,8 +9,7 @@
 
 bool chat_may_have_streams(struct chat *chat)
 {
-    return atomic_load(&chat->account_changes.has_accounts) &&
-           atomic_load(&chat->command_format) >= STREAM_FORMAT;
+    return atomic_load(&chat->account_changes.has_accounts);
 }
 
 int chat_read_stream_log(struct chat *chat, uint64_t life, uint64_t sequence, uint64_t offset,

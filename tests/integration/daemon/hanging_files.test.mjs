@@ -85,5 +85,6 @@ print(listener.accept()[0].recv(100))`;
     const { code, stderr } = await runDaemon(['-reload', `${node.process.child.pid}`]);
     assert.deepEqual([code, /no response/.test(stderr)], [1, true], stderr);
     node.process.resume();
+    assert.equal((await runDaemon(['-reload', `${node.process.child.pid}`])).code, 0);
   });
 });

@@ -197,8 +197,8 @@ static void follow(void *context, const struct team_entry *entry)
 {
     struct model *model = context;
     if (entry->command.kind == COMMAND_FINALIZE_13) {
-        /* A bare majority may end the log with it, at a time that is ahead of the whole cluster's.
-         */
+        /* The last check finalizes with a bare majority, whose clocks may be ahead of the others'.
+         * Once those are back, log time is earlier again, so nothing is overdue by this time. */
         return;
     }
     model->now_ms = entry->command.timestamp_ms > 0 ? (uint64_t)entry->command.timestamp_ms : 0;
