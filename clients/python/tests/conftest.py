@@ -11,7 +11,7 @@ from google.protobuf import any_pb2
 from google.rpc import error_details_pb2, status_pb2
 
 import raftogram
-from raftogram.v1 import cluster_pb2, cluster_pb2_grpc, messaging_pb2_grpc
+from raftogram.v1 import accounts_pb2_grpc, cluster_pb2, cluster_pb2_grpc, messaging_pb2_grpc
 from raftogram.v1 import messaging_pb2 as pb
 
 PATIENCE_S = 20
@@ -24,7 +24,7 @@ def reject(context, code, reason, **metadata):
     context.abort(code, reason)
 
 
-class Node(messaging_pb2_grpc.MessengerServicer, cluster_pb2_grpc.ClusterServicer):
+class Node(messaging_pb2_grpc.MessengerServicer, cluster_pb2_grpc.ClusterServicer, accounts_pb2_grpc.AccountsServicer):
     """Has one channel. While `may_store` or `may_discover` is clear, those calls get no response."""
 
     def __init__(self):
@@ -48,6 +48,9 @@ class Node(messaging_pb2_grpc.MessengerServicer, cluster_pb2_grpc.ClusterService
     def Discover(self, request, context):
         self.may_discover.wait()
         return cluster_pb2.DiscoverResponse(node_id="a", leader_id="a", cluster_id="c", has_quorum=True)
+
+    def GetUsers(self, request, context):
+        reject(context, grpc.StatusCode.FAILED_PRECONDITION, "ACCOUNTS_DISABLED")
 
     def SearchMessages(self, request, context):
         self.arrivals.put(request)
@@ -111,6 +114,7 @@ def node(certificate):
     server = grpc.server(concurrent.futures.ThreadPoolExecutor(16))
     messaging_pb2_grpc.add_MessengerServicer_to_server(node, server)
     cluster_pb2_grpc.add_ClusterServicer_to_server(node, server)
+    accounts_pb2_grpc.add_AccountsServicer_to_server(node, server)
     node.address = f"127.0.0.1:{server.add_insecure_port('127.0.0.1:0')}"
     credentials = grpc.ssl_server_credentials([(certificate.read_bytes(), certificate.read_bytes())])
     node.tls_address = f"localhost:{server.add_secure_port('localhost:0', credentials)}"

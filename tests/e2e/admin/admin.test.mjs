@@ -251,8 +251,10 @@ test('the events tell all this, newest first and in pages', async () => {
   await see('#event-list li', 'Ruth Root moved #website to the trash');
   await see('#event-list li', 'Ruth Root set guest access for Gus Gray');
   await assertAccessible();
+  const early = page.locator('#event-list li', { hasText: `Ruth Root disabled ${IMPORTED[1]}` });
+  assert.equal(await early.count(), 0);
   await click('Show more');
-  await see('#event-list li:last-child', `Ruth Root disabled ${IMPORTED[1]}`);
+  await early.waitFor();
   await page.getByRole('searchbox', { name: 'Filter by the id' }).fill('#website');
   await see('#event-list li:first-child', '#website');
   await filter('Done by');

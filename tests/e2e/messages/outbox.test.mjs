@@ -376,6 +376,24 @@ test('what an earlier version of the page kept is sent', async () => {
   assert.deepEqual(await page.evaluate(() => Object.keys(localStorage).filter((key) => key.includes('outbox'))), []);
 });
 
+test('rows in which 0.3.0 kept the text under another name are sent', async () => {
+  scene.cluster.create('general');
+  const page = await scene.person(0, { name: 'ann', hash: '#general' });
+  await waitForLeader(page);
+  await page.evaluate((clusterId) => new Promise((done) => {
+    indexedDB.open('raftogram').onsuccess = ({ target: { result: database } }) => {
+      const transaction = database.transaction('outbox', 'readwrite');
+      ['change', 'caption', 'later'].forEach((name, order) => transaction.objectStore('outbox').put({
+        clientMessageId: name, channelId: 'general', authorId: 'ann', [name]: `in ${name}`, clusterId, state: 'sending', note: '', order, createdMs: 1, targetSequence: 0,
+      }));
+      transaction.oncomplete = () => done();
+    };
+  }), scene.cluster.clusterId);
+  await page.reload();
+  await waitForText(page, 'in later');
+  assert.deepEqual(scene.stored('general'), ['in change', 'in caption', 'in later']);
+});
+
 test('a full outbox takes no more and says so; what is written stays in the box', async () => {
   scene.cluster.create('general');
   const page = await scene.person(0, { name: 'ann' });
