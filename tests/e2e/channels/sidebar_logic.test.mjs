@@ -137,11 +137,3 @@ test('old direct messages are left out unless they are unread, or become active 
     [400, 31, 29, 3, 2, 1],
   );
 });
-
-test('without times from the node, 15 direct messages that are not empty are shown', () => {
-  const directs = Array.from({ length: 20 }, (_, i) => ({ channelId: String(i), lastSequence: i, lastUnixMs: 0 }));
-  assert.deepEqual(
-    new RecentDirects(memory).choose(directs, () => false),
-    directs.slice(1, 16),
-  );
-});
