@@ -4646,7 +4646,7 @@ func (x *NotificationSettings) GetLanguage() string {
 type SetNotificationsRequest struct {
 	state    protoimpl.MessageState `protogen:"open.v1"`
 	Settings *NotificationSettings  `protobuf:"bytes,1,opt,name=settings,proto3" json:"settings,omitempty"`
-	// Stores only the language, and only if the account has none and the cluster uses command format 12.
+	// Stores only the language, and only if the account has none.
 	IsLanguageSuggestion bool `protobuf:"varint,2,opt,name=is_language_suggestion,json=isLanguageSuggestion,proto3" json:"is_language_suggestion,omitempty"`
 	unknownFields        protoimpl.UnknownFields
 	sizeCache            protoimpl.SizeCache

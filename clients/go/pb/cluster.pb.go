@@ -272,9 +272,8 @@ type StatusResponse struct {
 	//	*StatusResponse_MissingObjectCount
 	Objects isStatusResponse_Objects `protobuf_oneof:"objects"`
 	// The commit that the node was built from: 9 hex digits, with ".changed" if the source differed; or "unknown".
-	// Empty before version 0.2.0.
 	Commit  string         `protobuf:"bytes,19,opt,name=commit,proto3" json:"commit,omitempty"`
-	Upgrade *UpgradeStatus `protobuf:"bytes,20,opt,name=upgrade,proto3" json:"upgrade,omitempty"` // absent before version 0.2.0
+	Upgrade *UpgradeStatus `protobuf:"bytes,20,opt,name=upgrade,proto3" json:"upgrade,omitempty"`
 	// Absent without a destination in the section `backups`. An isolated node has it with an empty destination.
 	Backups *BackupsStatus `protobuf:"bytes,21,opt,name=backups,proto3" json:"backups,omitempty"`
 	// Configuration keys that must be the same on all nodes, and are not. Compares the values in effect on this node and

@@ -100,7 +100,7 @@ type ClusterClient interface {
 	// Gives a member new addresses.
 	UpdateMember(ctx context.Context, in *UpdateMemberRequest, opts ...grpc.CallOption) (*MembersResponse, error)
 	// Adds a read replica that was started with cluster.join. It gets the whole log and serves clients, but does not
-	// vote, lead or count toward a quorum. Fails with MEMBER_TOO_OLD if a voter runs a release without replicas.
+	// vote, lead or count toward a quorum.
 	AddReplica(ctx context.Context, in *AddMemberRequest, opts ...grpc.CallOption) (*MembersResponse, error)
 	// Makes a replica or a learner a voter. Fails with TARGET_UNFIT if it has not caught up.
 	PromoteMember(ctx context.Context, in *PromoteMemberRequest, opts ...grpc.CallOption) (*MembersResponse, error)
@@ -375,7 +375,7 @@ type ClusterServer interface {
 	// Gives a member new addresses.
 	UpdateMember(context.Context, *UpdateMemberRequest) (*MembersResponse, error)
 	// Adds a read replica that was started with cluster.join. It gets the whole log and serves clients, but does not
-	// vote, lead or count toward a quorum. Fails with MEMBER_TOO_OLD if a voter runs a release without replicas.
+	// vote, lead or count toward a quorum.
 	AddReplica(context.Context, *AddMemberRequest) (*MembersResponse, error)
 	// Makes a replica or a learner a voter. Fails with TARGET_UNFIT if it has not caught up.
 	PromoteMember(context.Context, *PromoteMemberRequest) (*MembersResponse, error)

@@ -32,8 +32,7 @@ const (
 //
 // For semantics around ctx use and closing/ending streaming RPCs, please refer to https://pkg.go.dev/google.golang.org/grpc/?tab=doc#ClientConn.NewStream.
 //
-// People, channels and history from another chat system. Every method needs auth.accounts.enabled. It fails with
-// MEMBER_TOO_OLD if a member of the cluster does not support imports yet.
+// People, channels and history from another chat system. Every method needs auth.accounts.enabled.
 //
 // A call adds only what is missing, and undoes nothing that people have changed since. So an importer needs no state of
 // its own. It uploads files with UploadFile and is_import. ListUsers shows whose account is still unclaimed.
@@ -120,8 +119,7 @@ func (c *importClient) FindImported(ctx context.Context, in *FindImportedRequest
 // All implementations must embed UnimplementedImportServer
 // for forward compatibility.
 //
-// People, channels and history from another chat system. Every method needs auth.accounts.enabled. It fails with
-// MEMBER_TOO_OLD if a member of the cluster does not support imports yet.
+// People, channels and history from another chat system. Every method needs auth.accounts.enabled.
 //
 // A call adds only what is missing, and undoes nothing that people have changed since. So an importer needs no state of
 // its own. It uploads files with UploadFile and is_import. ListUsers shows whose account is still unclaimed.

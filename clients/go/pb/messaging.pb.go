@@ -622,7 +622,7 @@ type Mentioned struct {
 	UserIds    []string               `protobuf:"bytes,1,rep,name=user_ids,json=userIds,proto3" json:"user_ids,omitempty"` // at most 64; only accounts are stored
 	IsEveryone bool                   `protobuf:"varint,2,opt,name=is_everyone,json=isEveryone,proto3" json:"is_everyone,omitempty"`
 	// With is_everyone: "@here", which counts as a mention but sends no push or mail. The node never reads it from the
-	// text. It is stored only once the cluster uses format 11.
+	// text.
 	IsHere bool `protobuf:"varint,3,opt,name=is_here,json=isHere,proto3" json:"is_here,omitempty"`
 	// Groups, whose current members are mentioned: at most 1000 people in all. Ignored if a guest sends it.
 	GroupIds      []string `protobuf:"bytes,4,rep,name=group_ids,json=groupIds,proto3" json:"group_ids,omitempty"`
@@ -7301,7 +7301,7 @@ type ListThreadsResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Threads       []*FollowedThread      `protobuf:"bytes,1,rep,name=threads,proto3" json:"threads,omitempty"`                                    // may be fewer than the limit, also with a next page
 	NextPageToken string                 `protobuf:"bytes,2,opt,name=next_page_token,json=nextPageToken,proto3" json:"next_page_token,omitempty"` // empty: there are no more threads
-	// Follows are not indexed yet, as before an upgrade is finalized. Threads without an unread or a recent reply may
+	// Follows are not indexed yet, as shortly after an upgrade. Threads without an unread or a recent reply may
 	// be missing.
 	IsPartial     bool `protobuf:"varint,3,opt,name=is_partial,json=isPartial,proto3" json:"is_partial,omitempty"`
 	unknownFields protoimpl.UnknownFields

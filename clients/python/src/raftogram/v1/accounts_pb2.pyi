@@ -2088,7 +2088,7 @@ class SetNotificationsRequest(_message.Message):
     SETTINGS_FIELD_NUMBER: _builtins.int
     IS_LANGUAGE_SUGGESTION_FIELD_NUMBER: _builtins.int
     is_language_suggestion: _builtins.bool
-    """Stores only the language, and only if the account has none and the cluster uses command format 12."""
+    """Stores only the language, and only if the account has none."""
     @_builtins.property
     def settings(self) -> Global___NotificationSettings: ...
     def __init__(

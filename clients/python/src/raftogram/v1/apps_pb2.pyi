@@ -1256,7 +1256,7 @@ class BindChannelNameRequest(_message.Message):
     channel_id: _builtins.str
     """a private one must have the bot as a member; empty: an admin removes the binding"""
     bot_id: _builtins.str
-    """needs `users`; empty: the calling bot, which has no effect until format 12 is in use"""
+    """needs `users`; empty: the calling bot"""
     def __init__(
         self,
         *,

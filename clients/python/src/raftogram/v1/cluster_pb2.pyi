@@ -170,9 +170,7 @@ class StatusResponse(_message.Message):
     missing_object_count: _builtins.int
     """Files whose object was missing from S3 at this node's last check. Absent if none was."""
     commit: _builtins.str
-    """The commit that the node was built from: 9 hex digits, with ".changed" if the source differed; or "unknown".
-    Empty before version 0.2.0.
-    """
+    """The commit that the node was built from: 9 hex digits, with ".changed" if the source differed; or "unknown"."""
     @_builtins.property
     def members(self) -> _containers.RepeatedCompositeFieldContainer[Global___Member]: ...
     @_builtins.property
@@ -180,9 +178,7 @@ class StatusResponse(_message.Message):
         """absent unless tls.acme is configured"""
 
     @_builtins.property
-    def upgrade(self) -> Global___UpgradeStatus:
-        """absent before version 0.2.0"""
-
+    def upgrade(self) -> Global___UpgradeStatus: ...
     @_builtins.property
     def backups(self) -> Global___BackupsStatus:
         """Absent without a destination in the section `backups`. An isolated node has it with an empty destination."""

@@ -246,7 +246,7 @@ class ClusterServicer(object):
 
     def AddReplica(self, request, context):
         """Adds a read replica that was started with cluster.join. It gets the whole log and serves clients, but does not
-        vote, lead or count toward a quorum. Fails with MEMBER_TOO_OLD if a voter runs a release without replicas.
+        vote, lead or count toward a quorum.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')

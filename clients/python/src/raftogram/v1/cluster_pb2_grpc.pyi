@@ -99,7 +99,7 @@ class ClusterStub:
     """Gives a member new addresses."""
     AddReplica: _grpc.UnaryUnaryMultiCallable[_cluster_pb2.AddMemberRequest, _cluster_pb2.MembersResponse]
     """Adds a read replica that was started with cluster.join. It gets the whole log and serves clients, but does not
-    vote, lead or count toward a quorum. Fails with MEMBER_TOO_OLD if a voter runs a release without replicas.
+    vote, lead or count toward a quorum.
     """
     PromoteMember: _grpc.UnaryUnaryMultiCallable[_cluster_pb2.PromoteMemberRequest, _cluster_pb2.MembersResponse]
     """Makes a replica or a learner a voter. Fails with TARGET_UNFIT if it has not caught up."""
@@ -179,7 +179,7 @@ class ClusterAsyncStub(ClusterStub):
     """Gives a member new addresses."""
     AddReplica: _aio.UnaryUnaryMultiCallable[_cluster_pb2.AddMemberRequest, _cluster_pb2.MembersResponse]  # type: ignore[assignment]
     """Adds a read replica that was started with cluster.join. It gets the whole log and serves clients, but does not
-    vote, lead or count toward a quorum. Fails with MEMBER_TOO_OLD if a voter runs a release without replicas.
+    vote, lead or count toward a quorum.
     """
     PromoteMember: _aio.UnaryUnaryMultiCallable[_cluster_pb2.PromoteMemberRequest, _cluster_pb2.MembersResponse]  # type: ignore[assignment]
     """Makes a replica or a learner a voter. Fails with TARGET_UNFIT if it has not caught up."""
@@ -352,7 +352,7 @@ class ClusterServicer(metaclass=_abc_1.ABCMeta):
         context: _ServicerContext,
     ) -> _typing.Union[_cluster_pb2.MembersResponse, _abc.Awaitable[_cluster_pb2.MembersResponse]]:
         """Adds a read replica that was started with cluster.join. It gets the whole log and serves clients, but does not
-        vote, lead or count toward a quorum. Fails with MEMBER_TOO_OLD if a voter runs a release without replicas.
+        vote, lead or count toward a quorum.
         """
 
     @_abc_1.abstractmethod

@@ -6,8 +6,7 @@ from raftogram.v1 import import_pb2 as raftogram_dot_v1_dot_import__pb2
 
 
 class ImportStub(object):
-    """People, channels and history from another chat system. Every method needs auth.accounts.enabled. It fails with
-    MEMBER_TOO_OLD if a member of the cluster does not support imports yet.
+    """People, channels and history from another chat system. Every method needs auth.accounts.enabled.
 
     A call adds only what is missing, and undoes nothing that people have changed since. So an importer needs no state of
     its own. It uploads files with UploadFile and is_import. ListUsers shows whose account is still unclaimed.
@@ -46,8 +45,7 @@ class ImportStub(object):
 
 
 class ImportServicer(object):
-    """People, channels and history from another chat system. Every method needs auth.accounts.enabled. It fails with
-    MEMBER_TOO_OLD if a member of the cluster does not support imports yet.
+    """People, channels and history from another chat system. Every method needs auth.accounts.enabled.
 
     A call adds only what is missing, and undoes nothing that people have changed since. So an importer needs no state of
     its own. It uploads files with UploadFile and is_import. ListUsers shows whose account is still unclaimed.
@@ -132,8 +130,7 @@ def add_ImportServicer_to_server(servicer, server):
 
  # This class is part of an EXPERIMENTAL API.
 class Import(object):
-    """People, channels and history from another chat system. Every method needs auth.accounts.enabled. It fails with
-    MEMBER_TOO_OLD if a member of the cluster does not support imports yet.
+    """People, channels and history from another chat system. Every method needs auth.accounts.enabled.
 
     A call adds only what is missing, and undoes nothing that people have changed since. So an importer needs no state of
     its own. It uploads files with UploadFile and is_import. ListUsers shows whose account is still unclaimed.

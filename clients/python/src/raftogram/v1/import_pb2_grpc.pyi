@@ -29,8 +29,7 @@ GRPC_GENERATED_VERSION: str
 GRPC_VERSION: str
 
 class ImportStub:
-    """People, channels and history from another chat system. Every method needs auth.accounts.enabled. It fails with
-    MEMBER_TOO_OLD if a member of the cluster does not support imports yet.
+    """People, channels and history from another chat system. Every method needs auth.accounts.enabled.
 
     A call adds only what is missing, and undoes nothing that people have changed since. So an importer needs no state of
     its own. It uploads files with UploadFile and is_import. ListUsers shows whose account is still unclaimed.
@@ -74,8 +73,7 @@ class ImportStub:
 
 @_typing.type_check_only
 class ImportAsyncStub(ImportStub):
-    """People, channels and history from another chat system. Every method needs auth.accounts.enabled. It fails with
-    MEMBER_TOO_OLD if a member of the cluster does not support imports yet.
+    """People, channels and history from another chat system. Every method needs auth.accounts.enabled.
 
     A call adds only what is missing, and undoes nothing that people have changed since. So an importer needs no state of
     its own. It uploads files with UploadFile and is_import. ListUsers shows whose account is still unclaimed.
@@ -115,8 +113,7 @@ class ImportAsyncStub(ImportStub):
     """Says which messages are already imported, so that they and their files need not be sent again."""
 
 class ImportServicer(metaclass=_abc_1.ABCMeta):
-    """People, channels and history from another chat system. Every method needs auth.accounts.enabled. It fails with
-    MEMBER_TOO_OLD if a member of the cluster does not support imports yet.
+    """People, channels and history from another chat system. Every method needs auth.accounts.enabled.
 
     A call adds only what is missing, and undoes nothing that people have changed since. So an importer needs no state of
     its own. It uploads files with UploadFile and is_import. ListUsers shows whose account is still unclaimed.

@@ -232,7 +232,7 @@ class Mentioned(_message.Message):
     is_everyone: _builtins.bool
     is_here: _builtins.bool
     """With is_everyone: "@here", which counts as a mention but sends no push or mail. The node never reads it from the
-    text. It is stored only once the cluster uses format 11.
+    text.
     """
     @_builtins.property
     def user_ids(self) -> _containers.RepeatedScalarFieldContainer[_builtins.str]:
@@ -3150,7 +3150,7 @@ class ListThreadsResponse(_message.Message):
     next_page_token: _builtins.str
     """empty: there are no more threads"""
     is_partial: _builtins.bool
-    """Follows are not indexed yet, as before an upgrade is finalized. Threads without an unread or a recent reply may
+    """Follows are not indexed yet, as shortly after an upgrade. Threads without an unread or a recent reply may
     be missing.
     """
     @_builtins.property
