@@ -60,7 +60,10 @@ test('no damaged object of a released series widens access, or costs messages be
         kind === 'messages',
       );
       if (!['channels', 'records', 'file'].includes(kind)) return;
-      assert.deepEqual((await accessAfter(site, fetched)).filter((each) => !allowed.has(each)), []);
+      assert.deepEqual(
+        (await accessAfter(site, fetched)).filter((each) => !allowed.has(each)),
+        [],
+      );
     });
   }
 });

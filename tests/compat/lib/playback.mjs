@@ -10,7 +10,7 @@ import { openWebSocket, readGrpc, readHttp, readWebSocket } from './wire.mjs';
 const RANDOM = /^(token|tokenId|code|path|secret|hookId|fileId|clusterId|scheduledId|nextPageToken|cursor)$/;
 const CHOSEN_ID = /^(pv[0-9a-z]{32}|channel-\d+)$/;
 // These depend on the time, the log or the version, or are text for people. Only their types count.
-const VOLATILE = /^(\w*[uU]nixMs|\w*Index|deliveredSequence|url|version|commit)$/;
+const VOLATILE = /^(\w*[uU]nixMs|\w*Index|deliveredSequence|isErasing|url|version|commit)$/;
 // These responses describe one run of one build, or an index that may lag. Only their types count.
 const SHAPE_ONLY = /^\/(raftogram\.v1\.Cluster|phalanx\.Consensus)\/|SearchMessages/;
 // The node lists these by their random ids.

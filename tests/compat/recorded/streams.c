@@ -20,7 +20,7 @@ static struct command stream(struct stream_change change)
         const struct message_extras end = {.stream_part = STREAM_PART_END};
         change.bot_id = TEXT("app");
         change.mentions = mentions(LIST("bob"), false);
-        change.extras = with_extras(&end, (struct command){0}).extras;
+        change.extras = with_extras(&end, message("general", "app", "")).extras;
     }
     stream_change_encode(&change, &value);
     const struct command command = COMMAND(STREAM, .value = keep(&value));

@@ -101,7 +101,7 @@ async function useLibrary(driver, name, release, dir) {
     await driver.call('setArchived', { channel, isArchived: true });
   }
   if (release.has('RunCommand')) await driver.call('runCommand', { channel: 'team-apps', name: 'deploy', text: name });
-  await driver.call('deleteChannel', { channel });
+  await driver.call('deleteChannel', own); // it has no files, which a job would remove at no fixed time
 }
 
 /** raftogram.js and raftogramctl, on a new node without logins. */
