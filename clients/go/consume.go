@@ -23,8 +23,8 @@ type Consumer struct {
 	Channel string
 
 	// OnGap is called, between two messages, with a *TrimmedError before the consumer continues at the oldest message
-	// that is left. Without it, that error ends the consumer. A consumer of all channels also passes it an
-	// *AccessLostError for each channel that it drops.
+	// that is left. Without it, that error ends a consumer of one channel; one of all channels logs it and
+	// continues. The latter also passes it an *AccessLostError for each channel that it drops.
 	OnGap func(error)
 
 	// Inbox reads only the reader's unread mentions and the replies to it, oldest first, in place of whole channels.

@@ -3,6 +3,7 @@ package raftogram
 import (
 	"context"
 	"errors"
+	"log"
 	"sync"
 
 	"example.com/raftogram/clients/go/pb"
@@ -88,9 +89,10 @@ func (k *consumer) readAll(ctx context.Context) error {
 		case nil:
 		case *TrimmedError:
 			if k.OnGap == nil {
-				return err
+				log.Printf("raftogram: skipping a gap in %s: %v", channel, err)
+			} else {
+				k.OnGap(err)
 			}
-			k.OnGap(err)
 			positions[channel].sequence, hasMore = failure.First-1, true
 			k.marks.advance(place{channel: channel}, failure.First-1)
 		case *AccessLostError:

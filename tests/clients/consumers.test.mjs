@@ -136,16 +136,12 @@ describe('a consumer', { concurrency: 4 }, () => {
       assert.deepEqual(second.texts, ['m3', 'm4', 'm5']);
     });
 
-    scene.test(`${kind} ends at a trimmed mark, unless it has a gap handler`, async (driver) => {
+    scene.test(`${kind} tells its gap handler of a trimmed mark, and goes on`, async (driver) => {
       const { client, channel, scope } = await guest(driver, isOfAll);
       await scene.say(channel, ...numbered(5));
       await scene.call('MarkRead', { channelId: channel, readerId: client.subject, sequence: 1 });
       await scene.purge(channel, 3);
       const trimmed = { type: 'trimmed', channel, first: 4, last: 5 };
-      const strict = client.start('consume', scope);
-      assertError(await strict.error(), trimmed);
-      assert.deepEqual(strict.events, []);
-
       const lenient = client.start('consume', { ...scope, onGap: true });
       await lenient.received('m5');
       await lenient.cancel();
@@ -153,6 +149,25 @@ describe('a consumer', { concurrency: 4 }, () => {
       assert.deepEqual([lenient.gaps.length, lenient.texts], [1, ['m4', 'm5']]);
     });
   }
+
+  scene.test(
+    'without a gap handler, of one channel ends at a trimmed mark, and of all logs it and goes on',
+    async (driver) => {
+      const { client, channel, scope } = await guest(driver, false);
+      await scene.say(channel, ...numbered(5));
+      await scene.call('MarkRead', { channelId: channel, readerId: client.subject, sequence: 1 });
+      await scene.purge(channel, 3);
+      const one = client.start('consume', scope);
+      assertError(await one.error(), { type: 'trimmed', channel, first: 4, last: 5 });
+      assert.deepEqual(one.events, []);
+
+      const all = client.start('consume', {});
+      await all.received('m5');
+      await all.cancel();
+      assert.deepEqual(all.texts, ['m4', 'm5']);
+      await until('the gap to be logged', () => driver.stderr.includes(`skipping a gap in ${channel}`));
+    },
+  );
 
   scene.test('of one channel ends when it loses access', async (driver) => {
     const { client, channel, scope } = await guest(driver, false);

@@ -30,6 +30,9 @@ const FIRST_IDS_MAX = 1024;
 // What GetUsers responds where there are no accounts, or none for this caller.
 const NO_ACCOUNTS = [Status.FAILED_PRECONDITION, Status.INVALID_ARGUMENT, Status.PERMISSION_DENIED];
 
+/** @param {import('./errors.js').CursorTrimmedError} gap */
+const warnOfGap = ({ channelId, message }) => console.warn(`raftogram: skipping a gap in ${channelId}: ${message}`);
+
 /** @param {string} message */
 const invalidError = (message) => new ConnectionError(message, Status.INVALID_ARGUMENT, 'INVALID_FIELD');
 
@@ -176,8 +179,8 @@ export class Consumer {
       },
       replyId: (text) => this.#replyId(text),
       skip: async (error) => {
-        if (!onGap) throw error;
-        await onGap(error);
+        if (!onGap && channelId !== undefined) throw error;
+        await (onGap ?? warnOfGap)(error);
         const cursor = String(BigInt(error.firstSequence) - 1n);
         this.#marks.advance({ channelId: error.channelId }, cursor);
         return cursor;

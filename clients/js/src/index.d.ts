@@ -92,7 +92,10 @@ export interface ConsumeOptions {
   direct?: boolean;
   /** First marks all that there is as read. For a first start, or if what was missed does not matter. */
   fromNow?: boolean;
-  /** With it, the consumer continues after trimmed messages. It is also told when one of all channels is lost. */
+  /**
+   * Is told of trimmed messages, and when one of all channels is lost. Without it, trimmed messages end a consumer of
+   * one channel; one of all channels calls console.warn() and continues.
+   */
   onGap?(error: CursorTrimmedError | AccessLostError): unknown;
   /** Default: "text". */
   encoding?: '' | 'text' | 'base64';

@@ -169,6 +169,11 @@ export class Driver {
     });
   }
 
+  // The end of what the driver has written there.
+  get stderr() {
+    return this.#stderr;
+  }
+
   #take({ id, event, ...response }) {
     const call = this.#calls.get(id);
     if (event) {

@@ -191,7 +191,8 @@ class AsyncClient:
         """Yields the messages that `name` has not finished with, from one channel or from all that it may read.
 
         `name` is the caller's subject by default. With `on_gap`, the consumer reports trimmed messages and lost
-        channels to that function, and continues. `timeout` applies only to opening and closing.
+        channels to that function, and continues. Without it, trimmed messages end a consumer of one channel; one of
+        all channels logs a warning. `timeout` applies only to opening and closing.
 
         With `inbox`, it reads only the mentions of `name` and the replies to it, and with `direct` also all that
         others write in its direct channels. `from_now` first marks all that there is as read.

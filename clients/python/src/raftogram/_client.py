@@ -16,7 +16,6 @@ from raftogram._async_client import AsyncClient
 from raftogram._background import Background, in_thread
 from raftogram._consumer import BaseDelivery, Intake, close_timeout
 from raftogram._consumer_sources import Gap
-from raftogram._errors import CursorTrimmedError
 from raftogram._feed import AsyncFeed
 from raftogram._future import InterruptibleFuture
 from raftogram._messages import Json, Kind, Message
@@ -177,8 +176,8 @@ class Consumer:
             try:
                 if self._on_gap is not None:
                     self._on_gap(item)
-                elif isinstance(item, CursorTrimmedError):
-                    raise item
+                else:
+                    self._intake.take_unhandled(item)
             except BaseException as raised:
                 _run(self._intake.close_after, raised)
                 raise
@@ -406,7 +405,8 @@ class Client:
         """Opens a consumer of the messages that `name` has not finished with, in one channel or all that it may read.
 
         `name` is the caller's subject by default. With `on_gap`, the consumer reports trimmed messages and lost
-        channels to that function, and continues. `timeout` applies only to opening and closing.
+        channels to that function, and continues. Without it, trimmed messages end a consumer of one channel; one of
+        all channels logs a warning. `timeout` applies only to opening and closing.
 
         With `inbox`, it reads only the mentions of `name` and the replies to it, and with `direct` also all that
         others write in its direct channels. `from_now` first marks all that there is as read.

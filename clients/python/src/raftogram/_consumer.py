@@ -176,10 +176,18 @@ class Intake(AsyncFeed[Message | Gap]):
             raise InvalidArgumentError("direct is an option of the inbox", StatusCode.INVALID_ARGUMENT, "INVALID_FIELD")
         super().__init__(cluster, self._read(channel_id, name, inbox, direct, from_now))
         self.first_ids = FirstIds(cluster)
+        self._is_of_all = channel_id is None
         self._lanes = lanes
         self._opened = opened
         self._timeout = timeout
         self._held: tuple[Place, int] | None = None
+
+    def take_unhandled(self, gap: Gap) -> None:
+        """Without `on_gap`, trimmed messages end only a consumer of one channel."""
+        if isinstance(gap, CursorTrimmedError):
+            if not self._is_of_all:
+                raise gap
+            log.warning("skipping a gap in %s: %s", gap.channel_id, gap)
 
     def hold(self, item: Message | Gap) -> None:
         """Notes what the caller is working on."""
@@ -292,8 +300,8 @@ class AsyncConsumer:
                     result = self._on_gap(item)
                     if inspect.isawaitable(result):
                         await result
-                elif isinstance(item, CursorTrimmedError):
-                    raise item
+                else:
+                    self._intake.take_unhandled(item)
             except BaseException as raised:
                 await self._intake.close_after(raised)
                 raise
