@@ -2,12 +2,13 @@
 #
 #   podman build --format docker -t raftogram .        (OCI's format would lose the HEALTHCHECK)
 #   podman run --read-only -p 127.0.0.1:9000:9000 -p 127.0.0.1:8080:8080 -v raftogram:/var/lib/raftogram \
+#     -e RAFTOGRAM_AUTH__MODE=off -e RAFTOGRAM_PEER_TLS__MODE=off \
 #     -e RAFTOGRAM_CLUSTER__NODE_ID=node1 -e RAFTOGRAM_CLUSTER__PEERS='[{node_id: node1, raft_addr: "127.0.0.1:7000",
 #     grpc_addr: "127.0.0.1:9000", http_addr: "127.0.0.1:8080"}]' raftogram
 #
 # Every key of the configuration can come from the environment so. Or mount a file at /etc/raftogram/config.yaml.
 # For IRC, add -p 127.0.0.1:6667:6667 -e RAFTOGRAM_IRC__BIND_ADDR=0.0.0.0:6667.
-# compose.yaml has three nodes.
+# That node has no logins, so its ports are published on 127.0.0.1 only. compose.team.yaml has three with accounts.
 ARG BASE=docker.io/library/debian:bookworm-slim
 
 FROM ${BASE} AS build

@@ -11,6 +11,8 @@ x-node: &node
   volumes: ["team:/var/lib/raftogram"]
   entrypoint: [sh, -c, 'cd "/var/lib/raftogram/cluster/$$RAFTOGRAM_CLUSTER__NODE_ID" && exec raftogram -config raftogram.yaml']
   environment:
+    RAFTOGRAM_AUTH__MODE: required
+    RAFTOGRAM_PEER_TLS__MODE: required
     RAFTOGRAM_HTTP__PROBE_BIND_ADDR: "127.0.0.1:8090"
     # Backups go where compose.yaml says. For a bucket, also set RAFTOGRAM_BACKUPS__DIR: "" here.
     # For mail (docs/admin/mail.md), mount a file with USER:PASSWORD, and set:

@@ -24,13 +24,16 @@ x-peers: &peers
     [{node_id: node1, raft_addr: "node1:7000", grpc_addr: "127.0.0.1:9000", http_addr: "127.0.0.1:8080"},
      {node_id: node2, raft_addr: "node2:7000", grpc_addr: "127.0.0.1:9001", http_addr: "127.0.0.1:8081"},
      {node_id: node3, raft_addr: "node3:7000", grpc_addr: "127.0.0.1:9002", http_addr: "127.0.0.1:8082"}]
+  RAFTOGRAM_AUTH__MODE: "off" # so the ports are published on 127.0.0.1 only
+  RAFTOGRAM_PEER_TLS__MODE: "off"
   RAFTOGRAM_HTTP__ALLOWED_HOSTS: "[node1, node2, node3, nodes]" # for Prometheus and Alertmanager
   RAFTOGRAM_IRC__BIND_ADDR: "0.0.0.0:6667"
   # Hourly backups, each node's in a volume of its own, which is lost with this machine's disk. For a bucket, mount its
-  # credentials and replace this line with (docs/operate/backup.md):
+  # credentials and a key, and replace this line with (docs/operate/backup.md):
   #   RAFTOGRAM_BACKUPS__S3__ENDPOINT: https://s3.example.com
   #   RAFTOGRAM_BACKUPS__S3__BUCKET: chat-backups
   #   RAFTOGRAM_BACKUPS__S3__CREDENTIALS_FILE: /run/secrets/backups
+  #   RAFTOGRAM_BACKUPS__KEY_FILE: /run/secrets/backup.key
   RAFTOGRAM_BACKUPS__DIR: /var/lib/raftogram-backups
 
 services:

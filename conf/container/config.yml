@@ -1,5 +1,6 @@
 # /etc/raftogram/config.yaml of the container image. What is missing here, cluster.node_id and cluster.peers, comes from
 # the environment (RAFTOGRAM_CLUSTER__NODE_ID, RAFTOGRAM_CLUSTER__PEERS), or mount a file of your own in place of this.
+# The ports are open to the network, so the node starts only once auth.mode and peer_tls.mode are set too.
 cluster:
   raft_bind_addr: 0.0.0.0:7000
   grpc_bind_addr: 0.0.0.0:9000

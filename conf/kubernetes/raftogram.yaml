@@ -1,10 +1,11 @@
 # Three nodes in the namespace "raftogram":
 #
 #   kubectl apply -f conf/kubernetes/raftogram.yaml
+#   sh conf/kubernetes/secrets.sh | kubectl create -f -
 #
 # Put your image's name below first; the repository's Containerfile makes it. chart/ makes the same with
-# values of your own, and docs/start/install.md explains both. These manifests have no TLS and no logins; the chart
-# can switch both on.
+# values of your own, and docs/start/install.md explains both. The nodes have accounts, TLS between them, and hourly
+# backups on a second volume. Logins work through kubectl port-forward, or an Ingress in http.trusted_proxies.
 apiVersion: v1
 kind: Namespace
 metadata:
@@ -45,7 +46,7 @@ data:
         - raftogram.raftogram.svc.cluster.local
       probe_bind_addr: 0.0.0.0:8090
     limits:
-      per_client: {channels_per_day: 200, bytes_per_day: 512MiB} # with logins
+      per_client: {channels_per_day: 200, bytes_per_day: 512MiB}
     files:
       quota: 5GiB # a quarter of the volume: backups and snapshots copy the store
       quota_per_user: 1GiB
@@ -54,6 +55,28 @@ data:
       max_outgoing_per_user: 100
     search:
       enabled: true
+    slack:
+      enabled: true
+    backups:
+      dir: /var/lib/raftogram-backups
+    peer_tls:
+      mode: required
+      cert_file: /run/secrets/peer-tls/tls.crt
+      key_file: /run/secrets/peer-tls/tls.key
+      ca_file: /run/secrets/peer-tls/ca.crt
+    auth:
+      mode: required
+      accounts: {enabled: true, setup_code_file: /run/secrets/setup-code/setup-code}
+      roles:
+        admin:
+          channels: {"*": [read, send, create, send_as, moderate, manage]}
+          kv: {"*": [read, write]}
+          cluster: [status, operate, backup, users]
+          conversations: [create, manage]
+        member: {channels: {"*": [read, send, create]}, conversations: [create]}
+        bot: {channels: {"*": [read, send]}}
+        monitor: {cluster: [status]}
+        backup: {cluster: [backup]}
 ---
 # The name of each pod. Nodes look for each other before they are ready.
 apiVersion: v1
@@ -84,7 +107,7 @@ spec:
     - {name: grpc, port: 9000, targetPort: grpc}
     - {name: http, port: 8080, targetPort: http}
 ---
-# Only nodes reach the port where nodes talk. It asks for no certificate unless peer_tls is on.
+# Only nodes reach the port where nodes talk.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
@@ -186,11 +209,22 @@ spec:
           volumeMounts:
             - {name: config, mountPath: /etc/raftogram, readOnly: true}
             - {name: data, mountPath: /var/lib/raftogram}
+            - {name: backup-data, mountPath: /var/lib/raftogram-backups}
+            - {name: peer-tls, mountPath: /run/secrets/peer-tls, readOnly: true}
+            - {name: setup-code, mountPath: /run/secrets/setup-code, readOnly: true}
       volumes:
         - name: config
           configMap: {name: raftogram}
+        - name: peer-tls
+          secret: {secretName: raftogram-peer-tls, defaultMode: 0440}
+        - name: setup-code
+          secret: {secretName: raftogram-setup-code, defaultMode: 0440}
   volumeClaimTemplates:
     - metadata: {name: data}
+      spec:
+        accessModes: [ReadWriteOnce]
+        resources: {requests: {storage: 20Gi}}
+    - metadata: {name: backup-data}
       spec:
         accessModes: [ReadWriteOnce]
         resources: {requests: {storage: 20Gi}}

@@ -612,7 +612,7 @@ const struct verb verb_init = {
         "  -renew           renew the certificates of all nodes in DIR; the keys stay\n"
         "\n"
         "Each node takes hourly backups into a folder of its host, which are lost with that disk.\n"
-        "  -backup-s3 URL            store them in an existing bucket instead:\n"
+        "  -backup-s3 URL            store them in an existing bucket instead, with -backup-key:\n"
         "                            https://HOST/BUCKET[/FOLDER], or s3://BUCKET[/FOLDER] at AWS\n"
         "  -backup-credentials FILE  its credentials, in AWS's format; each node gets a copy\n"
         "  -backup-region REGION     its region (default us-east-1)\n"

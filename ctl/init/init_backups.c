@@ -135,8 +135,9 @@ int init_backups_take(struct init_backups *backups, const struct arguments *argu
                  "configuration of each node");
         return EXIT_USAGE;
     }
-    const int code =
-        (arguments->options & OPTION(BACKUP_KEY)) != 0 ? make_key(backups, cluster) : 0;
+    const bool needs_key =
+        arguments->backup_s3 != NULL || (arguments->options & OPTION(BACKUP_KEY)) != 0;
+    const int code = needs_key ? make_key(backups, cluster) : 0;
     return code == 0 && arguments->backup_s3 != NULL ? take_flags(backups, arguments) : code;
 }
 

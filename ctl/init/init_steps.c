@@ -230,9 +230,10 @@ static void print_trust(const struct init_result *result)
          "and phone.\n");
 }
 
-#define BACKUP_KEY_WARNING                                 \
-    "The backups are encrypted with " INIT_BACKUP_KEY_FILE \
-    " in each node's folder. They are lost without a copy of that key elsewhere."
+#define BACKUP_KEY_WARNING                                                          \
+    "The backups are encrypted with " INIT_BACKUP_KEY_FILE                          \
+    " in each node's folder. They are lost without a copy of that key elsewhere.\n" \
+    "Keep one now, such as in a password manager."
 
 static void print_backup_needs(const struct init_result *result)
 {
@@ -246,8 +247,7 @@ static void print_backup_needs(const struct init_result *result)
 static void print_backups(const struct init_result *result)
 {
     if (result->has_backup_bucket) {
-        printf("\nBackups go to the bucket every hour.%s\n",
-               result->has_backup_key ? "" : " Whoever can read it can read all messages.");
+        puts("\nBackups go to the bucket every hour.");
     } else {
         printf("\nEach node takes a backup every hour, into %s. A backup on the same disk does not "
                "survive\nthe loss of that disk: mount another one there, or use a bucket "

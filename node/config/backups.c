@@ -37,6 +37,13 @@ static const struct config_key keys[] = {
     NUMBER("verify_every", struct config_backups, verify_every_ns, CONFIG_DURATION, 0, 365 * DAY_NS,
            CONFIG_RESTART, CONFIG_ALL),
     PATH_AT("key_file", struct config_backups, key_file, false, CONFIG_RESTART, CONFIG_CONTENTS),
+    {
+        .name = "unencrypted",
+        .kind = CONFIG_BOOL,
+        .offset = offsetof(struct config_backups, allows_unencrypted),
+        .reload = CONFIG_RESTART,
+        .scope = CONFIG_FREE,
+    },
     {.name = "keep", .kind = CONFIG_SECTION, .section = &keep_section},
 };
 const struct config_section config_backups_section = SECTION_OF(keys);

@@ -889,6 +889,9 @@ static int check_config(struct config_reader *reader, struct config *config)
     if (rc == 0) {
         rc = config_check_acme(reader, config);
     }
+    if (rc == 0) {
+        config_note_choices(reader, config);
+    }
     return rc;
 }
 

@@ -178,6 +178,7 @@ struct config_backups {
     char dir[CONFIG_PATH_BYTES_MAX + 1];
     struct config_s3 s3;
     char key_file[CONFIG_PATH_BYTES_MAX + 1]; /* empty: no encryption */
+    bool allows_unencrypted;
     uint64_t every_ns;
     uint64_t verify_every_ns; /* 0: never */
     uint64_t keep_last;
@@ -274,9 +275,15 @@ struct config {
     struct auth_settings auth;
     struct config_log log;
     char audit_file[CONFIG_PATH_BYTES_MAX + 1]; /* "": none */
+    bool has_auth_mode;                         /* it is written, and not just the default */
+    /* "", or an error that names a key which must be written before a node may serve. Restoring
+     * and reading backups need no such choice. */
+    char missing_choice[CONFIG_ERROR_BYTES_MAX];
 };
 
 #define CONFIG_PATH_DEFAULT "config.yaml"
+#define CONFIG_AUTH_CHOICES \
+    "write required for logins, or off to let whoever connects read and change everything"
 
 /* Reads and checks the file, and the keys that the environment sets: RAFTOGRAM_CLUSTER__NODE_ID is
  * cluster.node_id, and wins over the file. A `path` of NULL is CONFIG_PATH_DEFAULT, which may be
@@ -301,6 +308,11 @@ void config_list_restart_keys(const struct config *running, const struct config 
  * the configuration of the start, and `latest` that of the last reload. */
 void config_walk_watched_files(const struct config *running, const struct config *latest,
                                void (*visit)(void *context, const char *path), void *context);
+
+/* Also true for "", which binds nothing. */
+bool config_is_loopback(const char *bind_addr);
+/* Returns the first address for clients that is not on loopback, or NULL. */
+const char *config_find_open_client_port(const struct config *config);
 
 /* Accepts NULL. */
 void config_destroy(struct config *config);

@@ -84,6 +84,11 @@ void config_set_security_defaults(struct config *config);
 /* Checks what the tables cannot say. Errors: ERR_INVALID, with the error written. */
 int config_check_security(struct config_reader *reader, struct config *config);
 
+/* ---- choices.c ---- */
+
+/* Fills has_auth_mode and missing_choice. */
+void config_note_choices(const struct config_reader *reader, struct config *config);
+
 /* ---- login.c ---- */
 
 /* Fails unless `name`, a field of `auth`, is a role. */

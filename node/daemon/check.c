@@ -11,6 +11,7 @@
 #include "base/listen.h"
 #include "base/log.h"
 #include "config/listeners.h"
+#include "daemon/daemon.h"
 #include "daemon/daemon_internal.h"
 #include "daemon/guard.h"
 #include "daemon/isolated.h"
@@ -334,6 +335,9 @@ int daemon_check_beside_node(const char *config_path, char *error, size_t error_
 {
     struct config *config = NULL;
     int rc = config_load(config_path, &config, error, error_size);
+    if (rc == 0) {
+        rc = daemon_check_choices(config, error, error_size);
+    }
     if (rc == 0) {
         rc = check_data_dir_exists(config->cluster.data_dir, error, error_size);
     }

@@ -508,6 +508,9 @@ static int open_modules(struct daemon *daemon, char *error, size_t error_size)
         return ERR_CLOSED;
     }
     if (rc == 0) {
+        rc = daemon_check_auth_mode(daemon, config, error, error_size);
+    }
+    if (rc == 0) {
         start_watch_step("the files of identity providers");
         rc = create_provider(daemon, error, error_size);
     }
@@ -715,7 +718,7 @@ static uint64_t turn_node(void *context)
     notice_removal(daemon);
     wipe_guard_note_bootstrap(&daemon->wipe_guard, daemon->node);
     notice_damage(daemon, now_ns); /* first, because a damaged row may be what ended the node */
-    if (node_fatal(daemon->node) != NULL) {
+    if (node_fatal(daemon->node) != NULL || daemon_finds_accounts_late(daemon)) {
         node_fail_all(
             daemon->node); /* else frontends that are being stopped would wait indefinitely */
         atomic_store(&daemon->is_node_over, true);
@@ -762,6 +765,9 @@ static int find_failure(struct daemon *daemon, uint64_t now_ns, char *error, siz
     int store_error = atomic_load(&daemon->store_error);
     uint64_t damage_since_ns = atomic_load(&daemon->damage_since_ns);
     if (atomic_load(&daemon->is_node_over)) {
+        if (atomic_load(&daemon->has_late_accounts)) {
+            return daemon_check_auth_mode(daemon, daemon->config, error, error_size);
+        }
         if (node_is_superseded(daemon->node)) {
             daemon_begin_again(daemon); /* returns only if it cannot */
         }

@@ -6,6 +6,10 @@
 
 #include <stddef.h>
 
+/* Refuses a configuration that would expose something without asking for it.
+ * Errors: ERR_INVALID, with the error written. */
+int daemon_check_choices(const struct config *config, char *error, size_t error_size);
+
 /* Runs until SIGTERM or SIGINT, or until it cannot go on. `config_path` is as config_load() was
  * given it, and is read again when it changes. Returns 0 after a clean stop; else a
  * negative ERR_* and one line in `error`. The calling thread starts all and stops it, and waits for

@@ -175,7 +175,9 @@ struct daemon {
 
     /* The main thread waits for signals and on this mailbox. */
     struct mailbox bell;
-    atomic_bool is_removed;           /* from the cluster: the process ends in order */
+    atomic_bool is_removed; /* from the cluster: the process ends in order */
+    bool was_ready;         /* these two: see daemon_finds_accounts_late() */
+    atomic_bool has_late_accounts;
     atomic_bool is_node_over;         /* node_fatal() has the reason; no turn follows */
     atomic_uint_least64_t leave_ns;   /* time limit for leaving; 0: not leaving */
     atomic_uint_least64_t give_up_ns; /* 0: not wanted */
@@ -255,6 +257,14 @@ bool daemon_stop_acme(struct daemon *daemon);
 void daemon_get_acme_status(void *context, struct dispatch_acme_status *out);
 
 /* exposure.c */
+
+/* Refuses `config`, that of the start or of a reload, if it lacks auth.mode although the data has
+ * accounts or a client port is open. Errors: ERR_INVALID, with the error written. */
+int daemon_check_auth_mode(const struct daemon *daemon, const struct config *config, char *error,
+                           size_t error_size);
+/* The accounts may be only in the log, or on other nodes, so a start without auth.mode looks for
+ * them until the node has caught up. True: the node must end. On the loop's thread. */
+bool daemon_finds_accounts_late(struct daemon *daemon);
 
 /* Main thread, after the start. */
 void daemon_warn_of_exposure(const struct config *config);

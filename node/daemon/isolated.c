@@ -24,6 +24,7 @@ static void isolate(struct config *config)
     }
     config->audit_file[0] = '\0';
     config->backups = (struct config_backups){0};
+    config->missing_choice[0] = '\0'; /* each is about something outside */
 }
 
 int daemon_load_config(const char *path, struct config **out, char *error, size_t error_size)

@@ -560,7 +560,11 @@ int main(int argc, char **argv)
     start_watch_step("the configuration file and http.web_root");
     int rc = daemon_load_config(arguments.config_path, &config, error, sizeof(error));
     start_watch_end();
+    if (rc == 0 && arguments.restore_path == NULL && arguments.salvage_path == NULL) {
+        rc = daemon_check_choices(config, error, sizeof(error));
+    }
     if (rc != 0) {
+        config_destroy(config);
         return fail(EXIT_USAGE, error);
     }
     rc = run(&arguments, config, error, sizeof(error));

@@ -11,6 +11,7 @@
 #include "base/log.h"
 #include "base/thread.h"
 #include "daemon/check.h"
+#include "daemon/daemon.h"
 #include "daemon/daemon_internal.h"
 #include "daemon/digests.h"
 #include "daemon/expiry.h"
@@ -170,8 +171,8 @@ static int check_doors(const struct daemon *daemon, const struct config *config,
         return 0;
     }
     snprintf(error, error_size,
-             "auth.mode is off now, which would let everybody in; send SIGHUP, or restart the "
-             "node, if that is meant");
+             "auth.mode is off now, which would let everybody in; if that is meant, write "
+             "auth.mode: off, and send SIGHUP or restart the node");
     return ERR_INVALID;
 }
 
@@ -187,6 +188,12 @@ static int prepare(struct daemon *daemon, bool is_asked, struct candidate *out, 
     }
     if (rc == 0 && !is_asked) {
         rc = check_doors(daemon, out->config, error, error_size);
+    }
+    if (rc == 0) {
+        rc = daemon_check_choices(out->config, error, error_size);
+    }
+    if (rc == 0) {
+        rc = daemon_check_auth_mode(daemon, out->config, error, error_size);
     }
     if (rc == 0 && daemon->tls != NULL) {
         rc = tls_prepare(&clients, &out->clients, error, error_size);

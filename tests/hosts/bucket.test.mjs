@@ -27,7 +27,7 @@ network.step('backup.md: a new cluster stores encrypted backups in the bucket', 
   [store] = await Promise.all([storing, prepareHost(1)]);
   await laptop.receive('backup.credentials', readFileSync(store.credentialsFile));
   const [init, , check] = backup('Setting up');
-  const steps = await shell.type(init.with(' init ', ` init -backup-key -acme admin@example.com ${acmeFlag} `));
+  const steps = await shell.type(init.with(' init ', ` init -acme admin@example.com ${acmeFlag} `));
   await shell.type(printed(steps, /^(tar|ssh) /));
   await host.event('acme_issued');
   await shell.type(

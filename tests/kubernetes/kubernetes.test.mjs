@@ -42,7 +42,7 @@ function validate(yaml) {
 
 // What differs although both say the same: the order of keys in the text of the configuration.
 function compared(yaml) {
-  const objects = parse(yaml).filter(({ kind }) => kind !== 'Namespace');
+  const objects = parse(yaml).filter(({ kind }) => kind !== 'Namespace' && kind !== 'Secret');
   for (const { kind, data, spec } of objects) {
     if (kind === 'ConfigMap') [data['config.yaml']] = parse(data['config.yaml']);
     if (kind === 'StatefulSet') delete spec.template.metadata.annotations;
@@ -53,11 +53,14 @@ function compared(yaml) {
 const SECRETS = { 'tls.secret': 'clients', 'peerTls.secret': 'nodes', 'auth.keysSecret': 'keys', 'auth.usersSecret': 'users',
   'auth.accounts.enabled': true, 'auth.accounts.setupCodeSecret': 'setup' };
 
-const REPLICAS = { 'readReplicas.enabled': true };
+const OPEN = { 'auth.mode': 'off' };
+const REPLICAS = { 'readReplicas.enabled': true, 'readReplicas.job.tokenSecret': 'token', 'readReplicas.job.caSecret': 'ca' };
+const SHIPPED = [['peer-tls', 'raftogram-peer-tls'], ['setup-code', 'raftogram-setup-code']];
+const withSecrets = (yaml) => parse(yaml + succeed('sh', [join(ROOT, 'conf/kubernetes/secrets.sh')]));
 const jobOf = (objects) => objects.find(({ kind }) => kind === 'Job');
 
 if (process.env.RAFTOGRAM_PODS_INSIDE === undefined) {
-  test('the schemas of Kubernetes take the manifests', hasSchemas, () => validate(plain));
+  test('the schemas of Kubernetes take the manifests', hasSchemas, () => validate(plain + succeed('sh', [join(ROOT, 'conf/kubernetes/secrets.sh')])));
 
   test('the chart says the same as the manifests', hasHelm, () => {
     succeed('helm', ['lint', '--strict', CHART]);
@@ -91,20 +94,21 @@ if (process.env.RAFTOGRAM_PODS_INSIDE === undefined) {
     assert.deepEqual(all['ConfigMap raftogram'].data['config.yaml'].files.s3,
       { endpoint: 'https://s3.example', bucket: 'chat', credentials_file: '/run/secrets/s3/credentials', ca_file: '/run/secrets/s3-ca/ca.crt' });
     const secrets = all['StatefulSet raftogram'].spec.template.spec.volumes.filter(({ secret }) => secret);
-    assert.deepEqual(secrets.map(({ name, secret }) => [name, secret.secretName]), [['s3', 'aws'], ['s3-ca', 'authority']]);
+    assert.deepEqual(secrets.map(({ name, secret }) => [name, secret.secretName]), [SHIPPED[0], ['s3', 'aws'], ['s3-ca', 'authority'], SHIPPED[1]]);
     assert.match(run('helm', ['template', 'x', CHART, ...set(store)]).stderr, /set s3\.credentialsSecret/);
   });
 
   test('the chart sends backups to a bucket or to a volume of each voter, and mounts the secrets for mail', hasHelm, () => {
     const store = { 'config.backups.s3.endpoint': 'https://s3.example', 'config.backups.s3.bucket': 'chat' };
-    const all = compared(render(...set({ ...store, 'backups.credentialsSecret': 'aws', 'backups.caSecret': 'authority',
+    const all = compared(render(...set({ ...store, 'backups.credentialsSecret': 'aws', 'backups.caSecret': 'authority', 'config.backups.unencrypted': true,
       'config.mail.url': 'smtp://relay.example:587', 'mail.credentialsSecret': 'smtp' })));
     const { backups, mail } = all['ConfigMap raftogram'].data['config.yaml'];
     assert.deepEqual(backups.s3, { endpoint: 'https://s3.example', bucket: 'chat',
       credentials_file: '/run/secrets/backups/credentials', ca_file: '/run/secrets/backups-ca/ca.crt' });
     assert.deepEqual(mail, { url: 'smtp://relay.example:587', credentials_file: '/run/secrets/mail/credentials' });
     const secrets = all['StatefulSet raftogram'].spec.template.spec.volumes.filter(({ secret }) => secret);
-    assert.deepEqual(secrets.map(({ name, secret }) => [name, secret.secretName]), [['backups', 'aws'], ['backups-ca', 'authority'], ['mail', 'smtp']]);
+    assert.deepEqual(secrets.map(({ name, secret }) => [name, secret.secretName]), [['backups', 'aws'], ['backups-ca', 'authority'], ['mail', 'smtp'], ...SHIPPED]);
+    assert.match(run('helm', ['template', 'x', CHART, ...set({ ...store, 'backups.credentialsSecret': 'aws' })]).stderr, /backups\.keySecret, or config\.backups\.unencrypted/);
     assert.match(run('helm', ['template', 'x', CHART, ...set(store)]).stderr, /set backups\.credentialsSecret/);
 
     const local = compared(render(...set({ ...REPLICAS, 'backups.storage.size': '5Gi', 'backups.keySecret': 'age' })));
@@ -134,7 +138,7 @@ if (process.env.RAFTOGRAM_PODS_INSIDE === undefined) {
 
     const paused = parse(render(...set({ ...REPLICAS, maintenance: true })));
     assert.deepEqual([paused.filter(({ kind }) => kind === 'StatefulSet').map(({ spec }) => spec.replicas), jobOf(paused)], [[3, 0], undefined]);
-    assert.match(run('helm', ['template', 'x', CHART, ...set({ ...REPLICAS, ...SECRETS })]).stderr, /readReplicas\.job\.tokenSecret/);
+    assert.match(run('helm', ['template', 'x', CHART, ...set({ 'readReplicas.enabled': true, ...SECRETS })]).stderr, /readReplicas\.job\.tokenSecret/);
   });
 
   test('with accounts the chart has the default roles, unless it is given its own', hasHelm, () => {
@@ -142,7 +146,7 @@ if (process.env.RAFTOGRAM_PODS_INSIDE === undefined) {
     const [roles] = parse(readFileSync(join(ROOT, 'conf/roles.yaml'), 'utf8'));
     assert.deepEqual(auth({}), { mode: 'required', accounts: { enabled: true }, roles });
     assert.deepEqual(auth({ 'config.auth.roles.member.channels.general[0]': 'read' }).roles, { member: { channels: { general: ['read'] } } });
-    assert.match(run('helm', ['template', 'x', CHART, ...set({ 'auth.accounts.setupCodeSecret': 'setup' })]).stderr, /auth\.accounts\.enabled=true/);
+    assert.match(run('helm', ['template', 'x', CHART, ...set({ 'auth.keysSecret': 'keys', 'auth.accounts.setupCodeSecret': 'setup' })]).stderr, /auth\.accounts\.enabled=true/);
   });
 
   test('the pods', needs(runs(...ROOT_RUNS, 'unshare', '--net', 'ip', 'link', 'add', 'pods', 'type', 'bridge') && runs('python3', '-c', 'import yaml'),
@@ -166,27 +170,34 @@ if (process.env.RAFTOGRAM_PODS_INSIDE === undefined) {
     });
 
     test('of the manifests found a cluster, and one that moves to another address finds the others', async () => {
-      const pods = new Pods(mkdtempSync(join(dir, 'plain-')), parse(plain));
+      const pods = new Pods(mkdtempSync(join(dir, 'plain-')), withSecrets(plain));
       for (const pod of pods.pods) pods.start(pod);
       for (const pod of pods.pods) await pods.ready(pod);
       const [first, second] = pods.pods;
       const client = new Client(`${first.address}:${pods.port('grpc')}`);
-      const { members } = await client.status();
+      await assert.rejects(client.status(), /UNAUTHENTICATED/);
+      client.close();
+      assert.match(first.log, /"tls":"on"/);
+      // Without TLS for clients, a login works on loopback.
+      const inPod = (pod, input, ...args) => {
+        const { status, stdout, stderr } = pods.exec(pod, input, 'env', 'XDG_CONFIG_HOME=/var/lib/raftogram-backups/login', 'raftogramctl', '-forward', '-timeout', '30s', ...args);
+        assert.equal(status, 0, String(stderr));
+        return stdout;
+      };
+      inPod(first, 'long enough for ann\n', 'login', 'ann', '-invite-file', '/run/secrets/setup-code/setup-code');
+      const { members } = JSON.parse(inPod(first, '', 'member', 'list', '-o', 'json'));
       assert.deepEqual(members.map(({ nodeId, grpcAddr }) => [nodeId, grpcAddr]),
         pods.pods.map(({ name }) => [name, `${name}.raftogram-nodes.raftogram.svc:9000`]));
-      assert.equal((await client.createChannel({ channelId: 'c' }, { metadata: { 'raftogram-forward': '1' } })).created, true);
-      client.close();
+      inPod(first, '', 'create', 'c');
+      assert.match(String(inPod(first, '', 'backup', 'now')), /stored backup/);
       const status = readFileSync(`/proc/${pods.pid(second)}/status`, 'utf8');
       for (const pattern of [/^Name:\s+raftogram$/m, /^Uid:\s+10001\s/m, /^CapEff:\s+0+$/m, /^NoNewPrivs:\s+1$/m]) assert.match(status, pattern);
       assert.deepEqual(await pods.stop(second), { code: 0, signal: null });
       pods.start(second);
       await pods.ready(second);
-      const moved = new Client(`${second.address}:${pods.port('grpc')}`);
-      assert.deepEqual((await moved.channels({})).channels.map(({ channelId }) => channelId), ['c']);
-      moved.close();
-      const saved = pods.exec(first, '', 'raftogramctl', 'backup', 'save', '-');
-      assert.equal(saved.status, 0, String(saved.stderr));
-      backup = saved.stdout;
+      inPod(second, 'long enough for ann\n', 'login', 'ann');
+      assert.deepEqual(JSON.parse(inPod(second, '', 'channel', 'list', '-o', 'json')).channels.map(({ channelId }) => channelId), ['c']);
+      backup = inPod(first, '', 'backup', 'save', '-');
       await pods.destroy();
     });
 
@@ -199,7 +210,7 @@ if (process.env.RAFTOGRAM_PODS_INSIDE === undefined) {
         assert.equal(status, 0, String(stderr));
         assert.deepEqual(await pods.stop(pod), { code: 0, signal: null });
       }
-      pods.apply(parse(render()));
+      pods.apply(parse(render(...set(OPEN))));
       for (const pod of pods.pods) pods.start(pod);
       for (const pod of pods.pods) await pods.ready(pod);
       const client = new Client(`${pods.pods[0].address}:${pods.port('grpc')}`);
@@ -209,9 +220,10 @@ if (process.env.RAFTOGRAM_PODS_INSIDE === undefined) {
     });
 
     test('of the chart become read replicas by its job, which also removes them, but never a voter', hasHelm, async () => {
-      const objects = (count) => parse(render(...set({ ...REPLICAS, replicas: 1, 'readReplicas.count': count })));
-      const voters = new Pods(mkdtempSync(join(dir, 'voters-')), objects(2));
-      const replicas = new Pods(mkdtempSync(join(dir, 'replicas-')), objects(2), {}, { name: 'raftogram-replica', beside: voters });
+      const objects = (count) => parse(render(...set({ ...OPEN, 'readReplicas.enabled': true, replicas: 1, 'readReplicas.count': count })));
+      const release = objects(2);
+      const voters = new Pods(mkdtempSync(join(dir, 'voters-')), release);
+      const replicas = new Pods(mkdtempSync(join(dir, 'replicas-')), release, {}, { name: 'raftogram-replica', beside: voters });
       const [voter] = voters.pods;
       voters.start(voter);
       for (const pod of replicas.pods) replicas.start(pod);

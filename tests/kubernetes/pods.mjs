@@ -2,7 +2,7 @@
 // read-only root, volumes, an environment and probes. Needs root, and a network namespace that was made for it.
 import assert from 'node:assert/strict';
 import { spawn, spawnSync } from 'node:child_process';
-import { chmodSync, chownSync, mkdirSync, mkdtempSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
+import { chmodSync, chownSync, existsSync, mkdirSync, mkdtempSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { BUILD, ROOT, until } from '../integration/lib/cluster.mjs';
 
@@ -81,14 +81,18 @@ export class Pods {
   // A new file system, with the pod's group.
   claim(pod, name) {
     const directory = join(this.dir, 'claims', `${name}-${pod.name}`);
-    if (!pod.hasClaim) {
+    if (!existsSync(directory)) {
       mkdirSync(join(directory, 'lost+found'), { recursive: true });
       chmodSync(join(directory, 'lost+found'), 0o700);
       chownSync(directory, 0, this.spec.securityContext.fsGroup);
       chmodSync(directory, 0o2775);
-      pod.hasClaim = true;
     }
     return directory;
+  }
+
+  secret(name) {
+    const object = this.objects.find(({ kind, metadata }) => kind === 'Secret' && metadata.name === name);
+    return this.secrets[name] ?? Object.fromEntries(Object.entries(object.data).map(([file, data]) => [file, Buffer.from(data, 'base64')]));
   }
 
   volume(pod, name) {
@@ -96,7 +100,7 @@ export class Pods {
     if (volume?.configMap) {
       return this.layFiles(this.objects.find(({ kind, metadata }) => kind === 'ConfigMap' && metadata.name === volume.configMap.name).data, 0o644);
     }
-    if (volume?.secret) return this.layFiles(this.secrets[volume.secret.secretName], volume.secret.defaultMode);
+    if (volume?.secret) return this.layFiles(this.secret(volume.secret.secretName), volume.secret.defaultMode);
     if (volume?.emptyDir) {
       const directory = mkdtempSync(join(this.dir, 'empty-'));
       chmodSync(directory, 0o777);

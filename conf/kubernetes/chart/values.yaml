@@ -33,20 +33,22 @@ resources:
 tls:
   secret: ""
 
-# A secret with tls.crt, tls.key and ca.crt: nodes then speak TLS with each other. The certificate is for all
+# A secret with tls.crt, tls.key and ca.crt, for TLS between the nodes. The certificate is for all
 # pods, with each of their names as DNS name (raftogram-0 ..., raftogram-replica-0 ...), for both server and client.
 peerTls:
-  secret: ""
-  mode: required # to switch a living cluster over, first "permissive" on all nodes
+  secret: "" # "": the chart generates one, for ten years
+  mode: required # or "off"; to switch a running cluster over, first "permissive" on all nodes
 
-# With one of them clients have to log in. The roles are in config.auth.roles.
+# Clients have to log in. Without one of these sources, a new release has accounts, and a generated setup code. The
+# roles are in config.auth.roles.
 auth:
+  mode: "" # "off": whoever reaches the service may do everything
   keysSecret: "" # public keys of tokens: KID.pem
   usersSecret: "" # the users file, under the key "users"
   # Passwords need tls.secret, or a proxy in config.http.trusted_proxies that terminates TLS. Unless
   # config.auth.roles is set, the roles are those of roles.yaml.
   accounts:
-    enabled: false
+    # enabled: true
     setupCodeSecret: "" # the code that creates the first admin, under the key "setup-code"
 
 # For files in S3: a secret with AWS's credentials file under the key "credentials", and optionally one with the store's
@@ -58,14 +60,16 @@ s3:
 # Hourly backups (docs/operate/backup.md), to a bucket or to a second volume of each voter. `every`, `verify_every`
 # and `keep` are in config.backups.
 backups:
+  mode: "" # "off": none
   # Encrypts them with this secret's `backup.key`, from age-keygen. They are lost without it, so keep a copy elsewhere.
+  # A bucket needs it, or config.backups.unencrypted.
   keySecret: ""
   # As for s3. Set endpoint, bucket and region in config.backups.s3.
   credentialsSecret: ""
   caSecret: ""
-  # Or a volume. Kubernetes adds none to an existing StatefulSet: first delete that with --cascade=orphan.
+  # Or a volume, which a new release without a bucket gets.
   storage:
-    size: "" # such as 20Gi; "": none
+    size: "" # "": as storage.size
     className: ""
 
 # For mail: a secret with USER:PASSWORD under the key "credentials", and optionally one with the relay's CAs under

@@ -136,7 +136,7 @@ auth:
       await lone.stopNode(0);
     };
     await start(lone.config(node), 'exposed_without_tls');
-    await start(lone.config(node).replace(/^auth:.*/m, ''), 'exposed_without_auth');
+    await start(lone.config(node).replace(/^auth:.*/m, 'auth: {mode: off}'), 'exposed_without_auth');
     await lone.destroy();
   });
 

@@ -35,7 +35,7 @@ after(async () => {
 });
 
 async function emptyNode(t, extra) {
-  const cluster = await Cluster.create({ size: 1, extra });
+  const cluster = await Cluster.create({ size: 1, extra: `${extra ?? ''}\nauth: {mode: off}` });
   t.after(() => cluster.destroy());
   return [cluster, cluster.nodes[0], ['-config', cluster.nodes[0].configPath, '-restore', path]];
 }

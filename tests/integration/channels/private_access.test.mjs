@@ -899,7 +899,9 @@ describe('a private channel', () => {
     for (const node of cluster.nodes)
       writeFileSync(
         node.configPath,
-        cluster.config(node).replace(/^auth:[^]*/m, 'mcp: {enabled: true}\nslack: {enabled: true}\n'),
+        cluster
+          .config(node)
+          .replace(/^auth:[^]*/m, 'auth: {mode: off}\nmcp: {enabled: true}\nslack: {enabled: true}\n'),
       );
     await team.start();
     [follower] = cluster.followersOf(cluster.knownLeader);

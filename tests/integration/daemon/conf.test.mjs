@@ -7,6 +7,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { DAEMON, ROOT, runDaemon } from '../lib/cluster.mjs';
+import { checkExample } from '../lib/examples.mjs';
 import { ROOT_RUNS, needs, runs } from '../lib/needs.mjs';
 
 const CONF = join(ROOT, 'conf');
@@ -16,7 +17,7 @@ const configurations = readdirSync(CONF, { recursive: true }).map(String).filter
 test('every example is a valid configuration', async () => {
   assert.ok(configurations.length >= 7, configurations.join());
   for (const name of configurations) {
-    const { code, stderr } = await runDaemon(['-config', join(CONF, name), '-check-config']);
+    const { code, stderr } = await checkExample(join(CONF, name));
     assert.equal(code, 0, `${name}: ${stderr}`);
   }
 });
@@ -30,6 +31,11 @@ test('the examples of one cluster differ in what is one node\'s own, and in noth
     assert.deepEqual(peers.map(({ file }) => file), peers.map(({ id }) => `${id}.yaml`));
     assert.equal(new Set(peers.map((node) => node.peers)).size, 1, folder);
   }
+});
+
+test('the example for three hosts has logins, TLS between nodes and backups', () => {
+  const text = readFileSync(join(CONF, 'three-hosts/node1.yaml'), 'utf8');
+  for (const pattern of [/^auth:\n  mode: required/m, /^peer_tls:\n  mode: required/m, /^backups:\n  dir: \//m]) assert.match(text, pattern);
 });
 
 // It wants to write below /run, which an ordinary user may only where systemd runs.
@@ -264,6 +270,12 @@ test('compose.yaml and the file of the image configure three nodes of one cluste
     assert.ok(environment.RAFTOGRAM_HTTP__ALLOWED_HOSTS.includes(name));
     const { code, stderr } = await runDaemon(['-config', image, '-check-config'], { env: environment });
     assert.equal(code, 0, `${name}: ${stderr}`);
+    for (const key of ['AUTH', 'PEER_TLS']) {
+      const { [`RAFTOGRAM_${key}__MODE`]: mode, ...env } = environment;
+      const bare = await runDaemon(['-config', image, '-check-config'], { env });
+      assert.deepEqual([mode, bare.code], ['off', 2], 'the image itself is not open');
+      assert.equal(readYaml(join(ROOT, 'compose.team.yaml')).services[name].environment[`RAFTOGRAM_${key}__MODE`], 'required');
+    }
   }
   for (const service of Object.values(services)) {
     for (const [path] of service.volumes.map((volume) => volume.split(':')).filter(([from]) => from.startsWith('./'))) {

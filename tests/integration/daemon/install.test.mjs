@@ -7,6 +7,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import { BUILD, ROOT } from '../lib/cluster.mjs';
+import { checkExample } from '../lib/examples.mjs';
 
 const run = (command, ...args) => spawnSync(command, args, { encoding: 'utf8' });
 
@@ -35,11 +36,10 @@ describe('an installation', () => {
     assert.doesNotMatch(unit, /\/usr\/local/);
   });
 
-  test('has example configurations that are right', () => {
+  test('has example configurations that are right', async () => {
     for (const name of ['config.yaml.dist', 'three-hosts/node1.yaml', 'three-hosts/node2.yaml', 'three-hosts/node3.yaml']) {
-      const { status, stderr } = run(join(prefix, 'bin/raftogram'), '-config',
-        join(prefix, 'share/doc/raftogram/examples', name), '-check-config');
-      assert.equal(status, 0, stderr);
+      const { code, stderr } = await checkExample(join(prefix, 'share/doc/raftogram/examples', name), { program: join(prefix, 'bin/raftogram') });
+      assert.equal(code, 0, stderr);
     }
   });
 

@@ -715,7 +715,7 @@ describe('restarts', () => {
   test('clients are told the addresses of peers, never the bind addresses', async () => {
     await Promise.all(cluster.nodes.map((node) => stopsCleanly(node.process, 'SIGTERM')));
     for (const node of cluster.nodes) {
-      writeFileSync(node.configPath, cluster.config(node).replace(/(bind_addr: )127\.0\.0\.1/g, '$10.0.0.0'));
+      writeFileSync(node.configPath, cluster.config(node).replace(/(bind_addr: )127\.0\.0\.1/g, '$10.0.0.0') + 'auth: {mode: off}\npeer_tls: {mode: off}\n');
     }
     cluster.startAll();
     const leader = await assertAllKept();

@@ -34,6 +34,8 @@ describe('bind addresses', () => {
   health_bind_addr: "${addresses[2]}"
   data_dir: ${join(dir, `data${count}`)}
   peers: [{node_id: n1, raft_addr: "127.0.0.1:7000", grpc_addr: "127.0.0.1:9000"}]
+auth: {mode: off}
+peer_tls: {mode: off}
 `);
     return path;
   }

@@ -30,7 +30,7 @@ before(async () => {
   [node] = cluster.nodes;
   credentials = join(cluster.dir, 'credentials');
   writeFileSync(credentials, '[default]\naws_access_key_id = id\naws_secret_access_key = secret\n', { mode: 0o600 });
-  cluster.extra = `backups: {s3: {endpoint: "http://127.0.0.1:${closed}", bucket: down, credentials_file: ${credentials}}}`;
+  cluster.extra = `backups: {unencrypted: true, s3: {endpoint: "http://127.0.0.1:${closed}", bucket: down, credentials_file: ${credentials}}}`;
   cluster.writeConfigs();
   manager = new Manager(cluster.dir);
   await manager.ready();
@@ -83,7 +83,7 @@ test('what only the next start would reject fails the reload', async () => {
     [cluster.config(node).replace(node.dataDir, '/var/lib/raftogram-mistyped'), /raftogram-mistyped does not exist/],
     [cluster.config(node).replaceAll('node_id: node1', 'node_id: other'), /belongs to node "node1"/],
     [
-      cluster.config(node).replace('health_bind_addr: 127.0.0.1', 'health_bind_addr: 192.0.2.1'),
+      `${cluster.config(node).replace('health_bind_addr: 127.0.0.1', 'health_bind_addr: 192.0.2.1')}auth: {mode: off}\n`,
       /cluster\.health_bind_addr/,
     ],
   ]) {
@@ -153,7 +153,7 @@ test('credentials for backups that others can read fail the reload', async () =>
 test('keys that need a restart are named, and the port that the node holds is no error', async () => {
   writeFileSync(
     node.configPath,
-    `${cluster.config(node).replace('health_bind_addr: 127.0.0.1', 'health_bind_addr: 0.0.0.0')}mcp: {enabled: true}\n`,
+    `${cluster.config(node).replace('health_bind_addr: 127.0.0.1', 'health_bind_addr: 0.0.0.0')}auth: {mode: off}\nmcp: {enabled: true}\n`,
   );
   const { code, stdout, stderr } = await reload();
   assert.equal(code, 0, stderr);

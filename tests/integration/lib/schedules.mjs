@@ -8,8 +8,9 @@ import { ctl } from './ctl.mjs';
 const call = (cluster, node, method, request) =>
   cluster.client(node).call(cluster.client(node).cluster, method, request, { patience: 0, deadline: 60000 });
 
-/** The section `backups` of a configuration. */
-export const section = (keys) => `backups: ${JSON.stringify(keys)}`;
+/** The section `backups` of a configuration. A bucket without a key is unencrypted. */
+export const section = (keys) =>
+  `backups: ${JSON.stringify({ ...(keys.s3 && !keys.key_file && { unencrypted: true }), ...keys })}`;
 
 export const bucketOf = (store, prefix) => ({
   endpoint: store.endpoint,

@@ -47,6 +47,7 @@ app.kubernetes.io/instance: {{ .Release.Name }}
 
 {{- /* config.yaml: the same for all voters. node_id, a pod's name, comes from its environment. */ -}}
 {{- define "raftogram.config" -}}
+{{- $choices := include "raftogram.choices" . | fromJson }}
 {{- $name := .Release.Name }}
 {{- $namespace := .Release.Namespace }}
 {{- $peers := list }}
@@ -68,10 +69,8 @@ app.kubernetes.io/instance: {{ .Release.Name }}
 {{- if .Values.tls.secret }}
 {{- $_ := set $config "tls" (dict "cert_file" "/run/secrets/tls/tls.crt" "key_file" "/run/secrets/tls/tls.key") }}
 {{- end }}
-{{- with .Values.peerTls }}
-{{- if .secret }}
-{{- $_ := set $config "peer_tls" (dict "mode" .mode "cert_file" "/run/secrets/peer-tls/tls.crt" "key_file" "/run/secrets/peer-tls/tls.key" "ca_file" "/run/secrets/peer-tls/ca.crt") }}
-{{- end }}
+{{- if $choices.peerSecret }}
+{{- $_ := set $config "peer_tls" (dict "cert_file" "/run/secrets/peer-tls/tls.crt" "key_file" "/run/secrets/peer-tls/tls.key" "ca_file" "/run/secrets/peer-tls/ca.crt") }}
 {{- end }}
 {{- $auth := dict }}
 {{- if .Values.auth.keysSecret }}
@@ -80,22 +79,19 @@ app.kubernetes.io/instance: {{ .Release.Name }}
 {{- if .Values.auth.usersSecret }}
 {{- $_ := set $auth "users_file" "/run/secrets/users/users" }}
 {{- end }}
-{{- $accounts := .Values.auth.accounts | default dict }}
-{{- if $accounts.enabled }}
+{{- if $choices.hasAccounts }}
 {{- $_ := set $auth "accounts" (dict "enabled" true) }}
-{{- if $accounts.setupCodeSecret }}
+{{- if $choices.setupCodeSecret }}
 {{- $_ := set $auth.accounts "setup_code_file" "/run/secrets/setup-code/setup-code" }}
 {{- end }}
 {{- /* Never merged with the given roles, which would gain permissions. */}}
 {{- if not (dig "auth" "roles" dict .Values.config) }}
 {{- $_ := set $auth "roles" (.Files.Get "roles.yaml" | fromYaml) }}
 {{- end }}
-{{- else if $accounts.setupCodeSecret }}
+{{- else if $choices.setupCodeSecret }}
 {{- fail "auth.accounts.setupCodeSecret is set, but accounts are off: set auth.accounts.enabled=true" }}
 {{- end }}
-{{- if $auth }}
-{{- $_ := set $config "auth" (set $auth "mode" "required") }}
-{{- end }}
+{{- $_ := set $config "auth" $auth }}
 {{- $s3 := .Values.s3 | default dict }}
 {{- if $s3.credentialsSecret }}
 {{- $_ := set $config "files" (dict "s3" (dict "credentials_file" "/run/secrets/s3/credentials")) }}
@@ -112,13 +108,16 @@ app.kubernetes.io/instance: {{ .Release.Name }}
 {{- if not (dig "backups" "s3" "endpoint" "" .Values.config) }}
 {{- fail "backups.credentialsSecret is set, but there is no bucket: set config.backups.s3.endpoint and bucket" }}
 {{- end }}
+{{- if not (or $backups.keySecret (dig "backups" "key_file" "" .Values.config) (dig "backups" "unencrypted" false .Values.config)) }}
+{{- fail "whoever can read the bucket of backups could read all messages: set backups.keySecret, or config.backups.unencrypted=true" }}
+{{- end }}
 {{- $_ := set $config "backups" (dict "s3" (dict "credentials_file" "/run/secrets/backups/credentials")) }}
 {{- if $backups.caSecret }}
 {{- $_ := set $config.backups.s3 "ca_file" "/run/secrets/backups-ca/ca.crt" }}
 {{- end }}
 {{- else if dig "backups" "s3" "endpoint" "" .Values.config }}
 {{- fail "config.backups.s3.endpoint is set, but there are no credentials: set backups.credentialsSecret" }}
-{{- else if dig "storage" "size" "" $backups }}
+{{- else if $choices.backupSize }}
 {{- $_ := set $config "backups" (dict "dir" "/var/lib/raftogram-backups") }}
 {{- end }}
 {{- if $backups.keySecret }}
@@ -134,7 +133,8 @@ app.kubernetes.io/instance: {{ .Release.Name }}
 {{- if $mail }}
 {{- $_ := set $config "mail" $mail }}
 {{- end }}
-{{- toYaml (mustMergeOverwrite $config (deepCopy .Values.config)) }}
+{{- $modes := dict "auth" (dict "mode" $choices.authMode) "peer_tls" (dict "mode" $choices.peerMode) }}
+{{- toYaml (mustMergeOverwrite $config (deepCopy .Values.config) $modes) }}
 {{- end }}
 
 {{- /* The port of config.irc.bind_addr, or "" without IRC. */ -}}
@@ -144,7 +144,8 @@ app.kubernetes.io/instance: {{ .Release.Name }}
 
 {{- /* Where each secret is mounted, by its volume's name. */ -}}
 {{- define "raftogram.secrets" -}}
-{{- $secrets := dict "tls" .Values.tls.secret "peer-tls" .Values.peerTls.secret "keys" .Values.auth.keysSecret "users" .Values.auth.usersSecret "setup-code" (dig "accounts" "setupCodeSecret" "" .Values.auth) }}
+{{- $choices := include "raftogram.choices" . | fromJson }}
+{{- $secrets := dict "tls" .Values.tls.secret "peer-tls" $choices.peerSecret "keys" .Values.auth.keysSecret "users" .Values.auth.usersSecret "setup-code" $choices.setupCodeSecret }}
 {{- $_ := set $secrets "backups-key" (dig "keySecret" "" (.Values.backups | default dict)) }}
 {{- range $name := list "s3" "backups" "mail" }}
 {{- with get $.Values $name }}

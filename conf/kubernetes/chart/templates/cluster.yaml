@@ -50,7 +50,7 @@ spec:
     - {name: irc, port: {{ . }}, targetPort: irc}
     {{- end }}
 ---
-# Only nodes reach the port where nodes talk. It asks for no certificate unless peerTls is on.
+# Only nodes reach the port where nodes talk.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:

@@ -1,3 +1,4 @@
+{{- $choices := include "raftogram.choices" . | fromJson }}
 {{- $secrets := include "raftogram.secrets" . | fromYaml }}
 {{- with lookup "apps/v1" "StatefulSet" .Release.Namespace .Release.Name }}
 {{- if and .spec.replicas (ne (int .spec.replicas) (int $.Values.replicas)) }}
@@ -12,7 +13,7 @@
 {{- $groups := include "raftogram.groups" . | fromJsonArray }}
 {{- range $group := $groups }}
 {{- with $ }}
-{{- $backups := ternary dict (dig "storage" dict (.Values.backups | default dict)) (eq (toString $group.isReplica) "true") }}
+{{- $backupSize := and (not $group.isReplica) $choices.backupSize }}
 ---
 apiVersion: apps/v1
 kind: StatefulSet
@@ -127,7 +128,7 @@ spec:
           volumeMounts:
             - {name: config, mountPath: /etc/raftogram, readOnly: true}
             - {name: data, mountPath: /var/lib/raftogram}
-            {{- if $backups.size }}
+            {{- if $backupSize }}
             - {name: backup-data, mountPath: /var/lib/raftogram-backups}
             {{- end }}
             {{- range $volume, $secret := $secrets }}
@@ -154,14 +155,14 @@ spec:
         storageClassName: {{ . }}
         {{- end }}
         resources: {requests: {storage: {{ .Values.storage.size }}}}
-    {{- if $backups.size }}
+    {{- if $backupSize }}
     - metadata: {name: backup-data}
       spec:
         accessModes: [ReadWriteOnce]
-        {{- with $backups.className }}
+        {{- with dig "storage" "className" "" (.Values.backups | default dict) }}
         storageClassName: {{ . }}
         {{- end }}
-        resources: {requests: {storage: {{ $backups.size }}}}
+        resources: {requests: {storage: {{ $backupSize }}}}
     {{- end }}
 {{- end }}
 {{- end }}
