@@ -5,7 +5,7 @@
 #ifndef RAFTOGRAM_DRIVER_FIRST_COMMAND_H
 #define RAFTOGRAM_DRIVER_FIRST_COMMAND_H
 
-#include "base/log.h"
+#include "base/log_limit.h"
 #include "driver/node.h"
 
 /* Written by first_command.c alone. */

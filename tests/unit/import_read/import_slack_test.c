@@ -345,7 +345,8 @@ static void test_files_that_are_not_utf8_are_listed(void **state)
              "{'not JSON':\xb3}]");
     assert_has("invalid 2 in ops/2024-01-01.json, record 2: \":\"U1\",\"text\":\"Micha\\xb3\"\n");
     assert_has("invalid 1 in ops/2024-01-02.json, record 1: ");
-    assert_has("invalid 1 in ops/2024-01-03.json, the whole file, which looks like UTF-16");
+    assert_has(
+        "invalid 1 in ops/2024-01-03.json, which would be left out, since it looks like UTF-16");
     assert_has("invalid 1 in ops/2024-01-04.json, record 1: {\"text\":\"\\x95");
     assert_has("ann: Micha\uFFFD\n");
     assert_has("ann: a\uFFFDz\n");

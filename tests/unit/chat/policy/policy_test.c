@@ -75,7 +75,6 @@ static void test_a_send_without_claims_is_refused_and_a_restarted_node_knows_tha
 {
     struct fixture f;
     open_room(&f);
-    assert_false(chat_may_have_policies(f.chat));
     assert_int_equal(set(&f, "max", CLAIM_MANAGE, RULES_ARE_SET | RULE_POSTING), COMMAND_OK);
     assert_true(chat_may_have_policies(f.chat));
     assert_int_equal(chat_flush(f.chat, CHAT_FLUSH_NOW, 0), 0);

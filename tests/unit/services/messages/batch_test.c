@@ -168,7 +168,7 @@ static void test_a_member_that_is_too_old_is_named(void **state)
         end_request(request, NODE_FORMAT_TOO_NEW);
         await_answer(&answered);
         assert_non_null(strstr(answered.status.message, lagging == RAFT_NO_MEMBER
-                                                            ? "a member"
+                                                            ? "upgrade finalize"
                                                             : member_addresses[lagging].node_id));
         assert_item_refused(&answered, DISPATCH_UNAVAILABLE, "MEMBER_TOO_OLD", -1);
     }
