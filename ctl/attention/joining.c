@@ -52,8 +52,8 @@ int joining_leave(struct cluster *cluster, const struct arguments *arguments)
     if (!is_public) {
         code = conversation_remove_member(cluster, arguments);
         if (code == 0 && is_last) {
-            accounts_say(stderr, "A channel that its last member leaves is deleted, with its "
-                                 "messages, files and hooks.");
+            accounts_say(stderr, "You were its last member, so it is in the trash. \"raftogramctl "
+                                 "channel restore\" brings it back.");
         } else if (code == 0 && has_owner) {
             accounts_say(stderr, "Any hooks of yours in it pause until its owner adopts them.");
         }

@@ -72,6 +72,7 @@ int channel_find_end(struct cluster *cluster, const struct arguments *arguments,
 
 void channel_set_retention(const struct arguments *arguments, Raftogram__V1__Retention *retention)
 {
+    const bool keeps_newest = retention->max_age_ms != 0 && !retention->expire_newest;
     if ((arguments->options & OPTION(MAX_MESSAGES)) != 0) {
         retention->max_messages = arguments->max_messages;
     }
@@ -84,9 +85,10 @@ void channel_set_retention(const struct arguments *arguments, Raftogram__V1__Ret
     if ((arguments->options & OPTION(DEDUPE_WINDOW)) != 0) {
         retention->dedupe_window_ms = arguments->dedupe_window_ms;
     }
-    if ((arguments->options & OPTION(EXPIRE_NEWEST)) != 0) {
-        retention->expire_newest = arguments->expire_newest;
-    }
+    retention->newest_case = RAFTOGRAM__V1__RETENTION__NEWEST_EXPIRE_NEWEST;
+    retention->expire_newest = (arguments->options & OPTION(EXPIRE_NEWEST)) != 0
+                                   ? arguments->expire_newest
+                                   : retention->max_age_ms != 0 && !keeps_newest;
 }
 
 static void add_number(struct table *table, const char *name, uint64_t value)
@@ -175,7 +177,10 @@ static void print_channel(const Raftogram__V1__Channel *channel)
     add_limit(&table, "max messages", retention->max_messages, "", "no limit");
     add_limit(&table, "max bytes", retention->max_bytes, "", "no limit");
     add_duration(&table, "max age", retention->max_age_ms, "no limit");
-    add_if_set(&table, "expire newest", retention->expire_newest);
+    if (retention->max_age_ms != 0) {
+        table_add_text(&table, "expire newest");
+        table_add_text(&table, retention->expire_newest ? "yes" : "no");
+    }
     add_duration(&table, "client ids known", retention->dedupe_window_ms, "for ever");
     if (channel->topic[0] != '\0') {
         table_add_text(&table, "topic");

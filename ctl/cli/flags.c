@@ -100,8 +100,8 @@ const struct flag flags[FLAGS_COUNT] = {
                             .value = "DURATION",
                             .summary = "how long it knows client message ids; 0: for ever"},
     [FLAG_EXPIRE_NEWEST] = {.name = "expire-newest",
-                            .summary = "let -max-age remove the newest message too",
-                            .note = "-expire-newest=false keeps it again"},
+                            .summary = "let -max-age remove the newest message too (the default)",
+                            .note = "-expire-newest=false keeps it"},
     [FLAG_INVITE] = {.name = "invite",
                      TEXT(invite),
                      .value = "CODE",
@@ -309,7 +309,7 @@ const struct flag flags[FLAGS_COUNT] = {
                       .summary = "only messages with none of these words",
                       .repeat = REPEAT_FAILS},
     [FLAG_HAS_FILE] = {.name = "has-file", .summary = "only messages with a file"},
-    [FLAG_YES] = {.name = "yes", .summary = "do not ask first on a terminal"},
+    [FLAG_YES] = {.name = "yes", .summary = "go on without asking"},
     [FLAG_REPLICA] = {.name = "replica", .summary = "the nodes serve clients, but do not vote"},
 };
 

@@ -73,6 +73,7 @@ static int export_channel(void *context, const struct store_channel *channel)
         retention.max_bytes = limits->max_bytes;
         retention.max_age_ms = limits->max_age_ms;
         retention.dedupe_window_ms = limits->dedupe_window_ms;
+        retention.newest_case = RAFTOGRAM__V1__RETENTION__NEWEST_EXPIRE_NEWEST;
         retention.expire_newest = limits->expire_newest != 0;
         row.last_sequence = state->last_sequence;
         row.first_sequence = state->trimmed_sequence + 1;

@@ -9,48 +9,17 @@
 #include "json/json.h"
 
 #include <stdio.h>
-#include <string.h>
+#include <unistd.h>
 
 #define SERVICE "/raftogram.v1.Messenger/"
 #define PAGE_CHANNELS_MAX 1000 /* of one ListTrash */
-#define FIND_TIMEOUT_MS 2000
-
-/* It only adds a remark, so it fails only if no node responds. */
-static int find_default(struct cluster *cluster, char *channel_id, bool *is_default)
-{
-    Raftogram__V1__ListChannelsRequest request = RAFTOGRAM__V1__LIST_CHANNELS_REQUEST__INIT;
-    struct answer answer;
-    request.prefix = channel_id;
-    request.limit = 1;
-    const struct cluster_call call = {
-        .kind = CALL_READ,
-        .path = SERVICE "ListChannels",
-        .request = &request.base,
-        .response = &raftogram__v1__list_channels_response__descriptor,
-    };
-    const int code = cluster_reach(cluster);
-    if (code != 0) {
-        return code;
-    }
-    Raftogram__V1__ListChannelsResponse *page =
-        (void *)cluster_call_at(cluster, cluster_current(cluster), &call, FIND_TIMEOUT_MS, &answer);
-    *is_default = page != NULL && page->n_channels > 0 && page->channels[0]->is_default &&
-                  strcmp(page->channels[0]->channel_id, channel_id) == 0;
-    raftogram__v1__list_channels_response__free_unpacked(page, NULL);
-    return 0;
-}
 
 int trash_put(struct cluster *cluster, const struct arguments *arguments)
 {
     Raftogram__V1__TrashChannelRequest request = RAFTOGRAM__V1__TRASH_CHANNEL_REQUEST__INIT;
     Raftogram__V1__TrashChannelResponse *response;
     request.channel_id = field_of_text(arguments->operands[1]);
-    bool was_default = false;
-    int code = find_default(cluster, request.channel_id, &was_default);
-    if (code != 0) {
-        return code;
-    }
-    code =
+    const int code =
         channel_call(cluster, CALL_ONCE, SERVICE "TrashChannel", request.channel_id, &request.base,
                      &raftogram__v1__trash_channel_response__descriptor, &response);
     if (code != 0) {
@@ -61,10 +30,6 @@ int trash_put(struct cluster *cluster, const struct arguments *arguments)
     } else {
         accounts_say(stdout, "%s is in the trash; channel restore brings it back",
                      request.channel_id);
-    }
-    if (was_default) {
-        accounts_say(arguments->is_json ? stderr : stdout,
-                     "It is no longer a default channel, also after a restore.");
     }
     accounts_say(stderr, "Any hooks in it are paused. \"raftogramctl channel trashed\" shows when "
                          "it is deleted for good.");
@@ -157,10 +122,15 @@ int trash_list(struct cluster *cluster, const struct arguments *arguments)
 
 int trash_confirm(const struct arguments *arguments, const char *what, const char *more)
 {
-    if (!prompt_is_attended(arguments)) {
+    if ((arguments->options & OPTION(YES)) != 0) {
         return 0;
     }
     accounts_say(stderr, "This removes %s %s for good%s.", what, arguments->operands[1], more);
     accounts_say(stderr, "\"raftogramctl channel trash\" hides a channel, and can be undone.");
+    if (!prompt_has_terminal() || isatty(STDERR_FILENO) != 1) {
+        complain("nothing was removed: without a terminal, channel %s needs -yes",
+                 arguments->operands[0]);
+        return EXIT_USAGE;
+    }
     return prompt_confirm("nothing was removed");
 }

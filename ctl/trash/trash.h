@@ -8,8 +8,8 @@ int trash_put(struct cluster *cluster, const struct arguments *arguments);
 int trash_restore(struct cluster *cluster, const struct arguments *arguments);
 int trash_list(struct cluster *cluster, const struct arguments *arguments);
 
-/* On a terminal and without -yes, asks before `what`, such as "messages of", and the channel in
- * the second operand are removed. `more` ends that sentence.
+/* Without -yes, asks before `what`, such as "messages of", and the channel in the second operand
+ * are removed, and refuses if there is no terminal. `more` ends that sentence.
  * Returns 0 to go on, or an exit code after a line on stderr. */
 int trash_confirm(const struct arguments *arguments, const char *what, const char *more);
 

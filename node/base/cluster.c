@@ -1,6 +1,7 @@
 /* The text form of a cluster's id, and the records of its members. */
 #include "base/cluster.h"
 
+#include "base/buf.h"
 #include "base/hex.h"
 
 #include <pthread.h>
@@ -77,6 +78,24 @@ bool cluster_records_are_scarce(void)
     bool are_scarce = record_count >= CLUSTER_RECORDS_MAX / 2;
     pthread_mutex_unlock(&records_lock);
     return are_scarce;
+}
+
+/* 64 bits: the time in ticks, and above it a mark that one random id in 16 million has too. */
+enum { RESTORED_TICK_MS = 4, RESTORED_TIME_BITS = 40, RESTORED_MARK = 0xed579e };
+#define RESTORED_TIME_MASK ((UINT64_C(1) << RESTORED_TIME_BITS) - 1)
+
+void cluster_id_mark_restored(uint8_t cluster_id[CLUSTER_ID_BYTES], uint64_t unix_ms)
+{
+    const uint64_t ticks = (unix_ms / RESTORED_TICK_MS) & RESTORED_TIME_MASK;
+    store_u64(cluster_id, (uint64_t)RESTORED_MARK << RESTORED_TIME_BITS | ticks);
+}
+
+uint64_t cluster_id_restored_ms(const uint8_t cluster_id[CLUSTER_ID_BYTES])
+{
+    const uint64_t half = load_u64(cluster_id);
+    return half >> RESTORED_TIME_BITS == RESTORED_MARK
+               ? (half & RESTORED_TIME_MASK) * RESTORED_TICK_MS
+               : 0;
 }
 
 void cluster_id_to_hex(const uint8_t cluster_id[CLUSTER_ID_BYTES],

@@ -40,6 +40,13 @@ static inline bool cluster_id_is_set(const uint8_t *cluster_id)
     return memcmp(cluster_id, none, sizeof(none)) != 0;
 }
 
+/* Writes the time of a restore into the first half of the new cluster's id. There every member has
+ * it in any command format, and the restored stores stay equal. It also tells two restores apart.
+ */
+void cluster_id_mark_restored(uint8_t cluster_id[CLUSTER_ID_BYTES], uint64_t unix_ms);
+/* Returns 0 for any other id. */
+uint64_t cluster_id_restored_ms(const uint8_t cluster_id[CLUSTER_ID_BYTES]);
+
 /* Writes the id in hexadecimal digits, with a NUL. */
 void cluster_id_to_hex(const uint8_t cluster_id[CLUSTER_ID_BYTES],
                        char out[CLUSTER_ID_HEX_BYTES + 1]);

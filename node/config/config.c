@@ -425,6 +425,7 @@ static void set_defaults(struct config *config)
         .memory_bytes = 512 * MIB,
         .per_client = {.connections = 64, .calls = 256, .subscriptions = 1000},
     };
+    config->default_retention.expire_newest = true;
     config->trash_ns = 30 * (86400 * NS_PER_S);
     config_set_security_defaults(config);
     config_set_files_defaults(&config->files);
@@ -924,6 +925,10 @@ static int parse_with(struct config_reader *reader, struct bytes text, struct co
     rc = config_environment_merge(reader, &config_root_section);
     if (rc == 0) {
         rc = config_reader_read(reader, &config_root_section, config);
+    }
+    /* Without an age it means nothing, and must not give new channels a retention. */
+    if (config->default_retention.max_age_ns == 0) {
+        config->default_retention.expire_newest = false;
     }
     if (rc == 0) {
         rc = reader->is_elsewhere ? check_elsewhere(reader, config) : check_config(reader, config);

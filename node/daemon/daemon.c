@@ -117,6 +117,7 @@ static int create_node(struct daemon *daemon, char *error, size_t error_size)
     uint64_t digest = node_restored_digest(daemon->boot.chat);
     if (digest != 0) {
         store_u64(options.new_cluster_id + NODE_DIGEST_OFFSET, digest);
+        cluster_id_mark_restored(options.new_cluster_id, (uint64_t)clock_wall_ms(clock_system()));
     }
     char reason[256] = "";
     int rc = node_create(&options, &daemon->node, reason, sizeof(reason));

@@ -2,6 +2,7 @@
 #include "base/errors.h"
 #include "base/protobuf.h"
 #include "dispatch/dispatch_internal.h"
+#include "dispatch/retention_echo.h"
 #include "json/json.h"
 
 #include <stdio.h>
@@ -58,6 +59,9 @@ static bool find_bad_string(const ProtobufCMessageDescriptor *descriptor, struct
  * times that. */
 static void drop_unknown_fields(ProtobufCMessage *message)
 {
+    if (message->descriptor == &raftogram__v1__retention__descriptor) {
+        retention_echo_read((Raftogram__V1__Retention *)message);
+    }
     for (unsigned i = 0; i < message->n_unknown_fields; i++) {
         free(message->unknown_fields[i].data);
     }

@@ -68,7 +68,8 @@ test(`programs written for ${release.name}`, async (t) => {
   );
 
   await t.test("today's interfaces include those of the release", async () => {
-    assert.deepEqual(then.brokenBy(await runs[1]), {});
+    // The one known break: this field has gained presence, and is the same on the wire.
+    assert.deepEqual(Object.keys(then.brokenBy(await runs[1])), ['proto raftogram.v1.Retention.expire_newest']);
   });
 
   await t.test("its raftogramctl and raftogram.js work against today's daemon", async () => {

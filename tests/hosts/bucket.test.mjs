@@ -72,7 +72,7 @@ network.step('without the old series, erased data leaves the bucket with the ear
   await onNode.type(recipe('operate/restore', 'Deleting the old backups')[0].with('OLD_ID', old));
   assert.deepEqual(await folders(), [series]);
 
-  await shell.type('raftogramctl channel delete general');
+  await shell.type('raftogramctl channel delete general -yes');
   await onNode.type('raftogramctl login alice -addr chat.example.com:9000 -ca system', { input: PASSWORD });
   assert.match(await onNode.type(backup('Erased data')[0]), /^removed [1-9]\d*, kept 1,/m);
   assert.ok((await store.list()).reduce((sum, { size }) => sum + size, 0) < PLAN.length);

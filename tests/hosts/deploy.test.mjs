@@ -46,7 +46,7 @@ async function bringChannelBack() {
   );
   await host.login().type(commands);
   assert.deepEqual(await texts(shell, 'old-plans'), ['Lost and found']);
-  await shell.type('for CHANNEL in plans old-plans; do raftogramctl channel delete $CHANNEL; done');
+  await shell.type('for CHANNEL in plans old-plans; do raftogramctl channel delete $CHANNEL -yes; done');
 }
 
 async function eraseFromBackups(options) {

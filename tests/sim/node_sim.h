@@ -351,6 +351,8 @@ void sim_upgrade_resume(struct sim *sim);
 const char *sim_upgrade_confirm(struct sim *sim);
 /* Returns the format of the log's first command. */
 unsigned sim_upgrade_first_format(const struct sim *sim);
+/* Returns the format that the committed commands have reached. */
+unsigned sim_upgrade_format(const struct sim *sim);
 /* The node's driver is created. Sets what it announces. */
 void sim_upgrade_note_start(struct sim_node *node);
 /* The node's log or store has this format. */
@@ -499,6 +501,9 @@ void sim_private_destroy(struct sim *sim);
 /* Applies a committed command of a private channel to the model, and adjusts `message_count`. */
 void sim_private_apply(struct sim *sim, raft_index index, const struct command *command,
                        uint64_t *message_count);
+/* For the leader's deletion of a channel that its last member has left. */
+void sim_private_expire(struct sim *sim, raft_index index, const struct command *command,
+                        uint64_t *message_count);
 /* Compares every membership on the node with the model. */
 void sim_private_compare(struct sim_node *node);
 

@@ -491,6 +491,10 @@ static void apply_command(struct sim *sim, raft_index index, struct bytes data)
         sim_private_apply(sim, index, &command, &check->message_count);
         return;
     }
+    if (command.kind == COMMAND_TRASH) {
+        sim_private_expire(sim, index, &command, &check->message_count);
+        return;
+    }
     if (!sim_accounts_apply(sim, index, &command)) {
         return;
     }

@@ -16,7 +16,9 @@ struct sim_room {
     raft_index index;
     unsigned number;
     unsigned flags;   /* enum conversation_flag */
-    unsigned members; /* a bit for each; none: it is deleted */
+    unsigned members; /* a bit for each; none: it is deleted, or in the trash */
+    unsigned trashed; /* the bit of the member with whom it is in the trash */
+    int64_t time_ms;  /* of its last message, or of the trashing */
     unsigned owner;   /* SIM_PEOPLE: nobody */
     uint64_t last_sequence;
     uint64_t floors[SIM_PEOPLE];
@@ -39,7 +41,8 @@ struct sim_private_effect {
 
 struct sim_private {
     /* The model. Each operation takes effect once at most. */
-    struct sim_room states[SIM_PRIVATE_OPERATIONS]; /* of all channels, in the order of the log */
+    struct sim_room
+        states[2 * SIM_PRIVATE_OPERATIONS]; /* of all channels, in the order of the log */
     size_t state_count;
     struct sim_private_message messages[SIM_PRIVATE_OPERATIONS * SIM_PEOPLE];
     size_t message_count;

@@ -5,6 +5,7 @@
 #include "base/check.h"
 #include "base/errors.h"
 #include "chat/channels/conversation_queries.h"
+#include "chat/trash/trash.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -83,8 +84,17 @@ struct entry {
     struct sim_private_effect *effect;
     struct sim_room room;
     unsigned sender;
+    unsigned format;
+    int64_t time_ms;
     bool is_changed;
 };
+
+static void touch(struct entry *entry)
+{
+    struct sim_room *room = &entry->room;
+    room->time_ms = entry->time_ms > room->time_ms ? entry->time_ms : room->time_ms;
+    entry->is_changed = true;
+}
 
 static void append(struct entry *entry, uint8_t kind, unsigned content)
 {
@@ -98,7 +108,7 @@ static void append(struct entry *entry, uint8_t kind, unsigned content)
         .author = entry->sender,
         .content = content,
     };
-    entry->is_changed = true;
+    touch(entry);
 }
 
 static void join(struct entry *entry, unsigned person, uint64_t floor)
@@ -199,7 +209,11 @@ static enum command_outcome remove_member(struct entry *entry)
     if (person != entry->sender && room->owner != entry->sender) {
         return COMMAND_FORBIDDEN;
     }
-    if (sim_room_has(room, person)) {
+    if (room->members == 1u << person && entry->format >= COMMAND_SAFE_FORMAT) {
+        room->trashed = room->members;
+        room->members = 0;
+        touch(entry);
+    } else if (sim_room_has(room, person)) {
         room->members &= ~(1u << person);
         room->owner = room->owner == person ? oldest_member(room) : room->owner;
         append(entry, MESSAGE_LEFT, person);
@@ -243,7 +257,28 @@ static enum command_outcome decide(struct entry *entry)
 
 static uint64_t stored_in(const struct sim_room *room)
 {
-    return room->members != 0 ? room->last_sequence : 0;
+    return room->members != 0 || room->trashed != 0 ? room->last_sequence : 0;
+}
+
+static void store_room(struct sim_private *model, raft_index index, struct sim_room room)
+{
+    CHECK(model->state_count < sizeof(model->states) / sizeof(model->states[0]));
+    room.index = index;
+    model->states[model->state_count++] = room;
+}
+
+void sim_private_expire(struct sim *sim, raft_index index, const struct command *command,
+                        uint64_t *message_count)
+{
+    struct trash_change change;
+    CHECK(trash_change_decode(command->value, &change) == 0);
+    struct sim_room room = sim_room_at(
+        sim->private_channels, sim_room_in(conversation_plain_id(change.channel_id)), index);
+    if (room.trashed != 0 && command->timestamp_ms - room.time_ms >= (int64_t)change.keep_ms) {
+        *message_count -= stored_in(&room);
+        room.trashed = 0;
+        store_room(sim->private_channels, index, room);
+    }
 }
 
 void sim_private_apply(struct sim *sim, raft_index index, const struct command *command,
@@ -251,6 +286,7 @@ void sim_private_apply(struct sim *sim, raft_index index, const struct command *
 {
     struct sim_private *model = sim->private_channels;
     unsigned sender = person_of_key((struct bytes){command->guard.subject, ACCOUNT_KEY_BYTES});
+    const int64_t time_ms = command->timestamp_ms;
     struct command message;
     CHECK(sender < SIM_PEOPLE);
     if (command->kind == COMMAND_SEND_MESSAGES) { /* of one message */
@@ -263,16 +299,16 @@ void sim_private_apply(struct sim *sim, raft_index index, const struct command *
                           .command = command,
                           .effect = &model->effects[command->sequence],
                           .room = before,
-                          .sender = sender};
+                          .sender = sender,
+                          .format = sim_upgrade_format(sim),
+                          .time_ms = time_ms};
     enum command_outcome outcome = decide(&entry);
     entry.effect->outcomes |= 1u << outcome;
     sim_trace(sim, "private entry %llu: operation %u of p%u, kind %d in channel %u, outcome %d",
               (unsigned long long)index, (unsigned)command->sequence, sender, (int)command->kind,
               before.number, (int)outcome);
     if (entry.is_changed) {
-        CHECK(model->state_count < sizeof(model->states) / sizeof(model->states[0]));
-        entry.room.index = index;
-        model->states[model->state_count++] = entry.room;
+        store_room(model, index, entry.room);
         *message_count += stored_in(&entry.room) - stored_in(&before);
     }
 }
@@ -310,7 +346,8 @@ struct sim_room sim_private_find(struct sim_node *node, unsigned number, unsigne
     bool is_member = sim_room_has(&room, person);
     bool is_listed = listed.size > 0;
     buf_finish(&listed);
-    if ((rc == 0 && out->is_member) != is_member || is_listed != is_member) {
+    if ((rc == 0 && out->is_member) != is_member ||
+        is_listed != (is_member || room.trashed == 1u << person)) {
         sim_violation(node->sim, "p%u is %s of private channel %u as of %llu, but not on %s",
                       person, is_member ? "a member" : "no member", number,
                       (unsigned long long)chat_applied(chat), node->name);

@@ -206,6 +206,11 @@ const char *sim_upgrade_confirm(struct sim *sim)
     return "a restarted majority does not finalize";
 }
 
+unsigned sim_upgrade_format(const struct sim *sim)
+{
+    return sim->upgrade->format;
+}
+
 unsigned sim_upgrade_first_format(const struct sim *sim)
 {
     return sim->upgrade->first_format;

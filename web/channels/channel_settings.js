@@ -70,13 +70,15 @@ export class ChannelSettings {
     maxAgeMs: new Limit({ id: 'settings-age', label: t('Age|of a message'), note: t('how many days to keep a message'), scale: 24 * 3600 * 1000 }),
   };
 
+  #expiresNewest = make('input', { type: 'checkbox', id: 'settings-newest' });
+  #newest = make('label', { class: 'check' }, this.#expiresNewest, t('The age limit also removes the newest message'));
   #facts = make('p', { class: 'cluster-summary' });
   #problem = make('p', { class: 'form-error', role: 'alert', hidden: '' });
   #name = make('input', { id: 'settings-name', dir: 'auto', maxlength: '200', required: '', autocomplete: 'off' });
   #managing = make('form', { id: 'settings-form' },
     make('div', { class: 'field' }, make('label', { for: 'settings-name' }, t('Name')), this.#name),
     make('fieldset', { class: 'limits' }, make('legend', {}, t('Remove old messages automatically')),
-      ...Object.values(this.#limits).map(({ element }) => element)),
+      ...Object.values(this.#limits).map(({ element }) => element), this.#newest),
     make('menu', {}, make('li', {}, make('button', { type: 'submit', class: 'button primary' }, t('Save')))));
 
   #hooks = make('div');
@@ -103,6 +105,7 @@ export class ChannelSettings {
     this.#onDeleted = onDeleted;
     this.#onDone = onDone;
     this.#managing.addEventListener('input', () => acquit(this.#managing));
+    this.#managing.addEventListener('input', () => this.#offerNewest());
     this.#on(this.#managing, () => this.#save());
     this.#on(this.#purging, () => this.#purge());
     this.#on(this.#ending, () => this.#delete());
@@ -136,7 +139,7 @@ export class ChannelSettings {
     this.#managing.hidden = this.#hasLoadFailed || !this.#allows('rename', channelId);
     this.#managing.querySelector('.limits').hidden = !this.#allows('manage', channelId);
     const mayTrash = this.#allows('trash', channelId);
-    this.#ending.hidden = !mayTrash && !this.#allows('delete', channelId);
+    this.#ending.hidden = !mayTrash && !(this.#channel?.isDirect && this.#allows('delete', channelId));
     setText(this.#ending.querySelector('p'), mayTrash ? t('It moves to the trash, from where you can restore it for a while.') : t('With all its messages, for everybody.'));
     this.#purging.hidden = !this.#allows('purge', channelId);
   }
@@ -146,6 +149,7 @@ export class ChannelSettings {
       const { channels } = await whenConnected(this.element.firstElementChild ? null : this.element, () => this.#call('ListChannels', { prefix: channelId, limit: 1 }));
       if (channels[0]?.channelId !== channelId) return; // deleted meanwhile: the page says so
       this.#show(channels[0]);
+      this.offer(channelId);
       if (this.#allows('manage', channelId) && !isGuest()) this.#hooks.replaceChildren(hookSettings(this.#client, channelId));
     } catch (error) {
       this.#show({ channelId, name: '', lastSequence: '0', firstSequence: '1', storedBytes: '0' });
@@ -160,6 +164,9 @@ export class ChannelSettings {
     this.#channel = { ...channel, name: channel.name || this.#nameOf(channel.channelId) };
     this.#name.value = this.#channel.name;
     for (const [key, limit] of Object.entries(this.#limits)) limit.show(channel.retention?.[key]);
+    this.#expiresNewest.defaultChecked = !this.#hasAge || Boolean(channel.retention.expireNewest);
+    this.#expiresNewest.checked = this.#expiresNewest.defaultChecked;
+    this.#offerNewest();
     const shown = this.#channel;
     const size = byteCount(Number(channel.storedBytes));
     setText(this.#facts, size);
@@ -167,6 +174,10 @@ export class ChannelSettings {
       if (this.#channel === shown && scan) setText(this.#facts, commaList([countText(scan), size]));
     });
   }
+
+  get #hasAge() { return this.#limits.maxAgeMs.value !== '0'; }
+
+  #offerNewest() { this.#newest.hidden = !this.#hasAge; }
 
   // Resolves to null if the user may not read the messages.
   #scanUpTo(sequence) {
@@ -181,8 +192,9 @@ export class ChannelSettings {
     const params = { channelId, name: this.#name.value.trim() };
     if (params.name === (name || channelId)) delete params.name;
     else if (!await isNameAgreed(this.#client, params, t('Rename anyway'))) return;
-    if (limits.some(([, limit]) => limit.isChanged)) {
-      params.retention = { ...retention, ...Object.fromEntries(limits.map(([key, limit]) => [key, limit.value])) };
+    const { checked, defaultChecked } = this.#expiresNewest;
+    if (limits.some(([, limit]) => limit.isChanged) || (this.#hasAge && checked !== defaultChecked)) {
+      params.retention = { ...retention, ...Object.fromEntries(limits.map(([key, limit]) => [key, limit.value])), expireNewest: this.#hasAge && checked };
       const isAgreed = await confirmed({
         title: t('Change what is kept?'), text: t('The oldest messages beyond the new limits are removed at once, for everybody. They do not come back.'), action: t('Change|verb'),
       });

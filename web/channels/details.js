@@ -168,7 +168,9 @@ export class Details {
         t('Any webhooks of yours in it pause until its owner adopts them.');
       const text =
         isPrivate && memberCount === 1
-          ? t('You are the last member, so the channel is deleted with all its messages.')
+          ? t(
+              'You are the last member, so the channel moves to the trash. Unless it is restored in time, it is deleted with all its messages.',
+            )
           : isPrivate
             ? sentences(t('You can no longer read its messages, until a member adds you again.'), hooks)
             : t(

@@ -37,14 +37,14 @@ export class TrashControls {
   }
 
   /**
-   * Resolves to false if the user declines. Only a channel's managers can use the trash, and a direct one has none.
+   * Resolves to false if the user declines. Only a direct channel, which has no trash, is deleted at once.
    * @param {string} channelId
    */
   async remove(channelId) {
-    const { client, channels, conversations, tell } = this.#parts;
+    const { client, channels, tell } = this.#parts;
     const isPrivate = channels.isPrivate(channelId);
     const channel = { channelId, label: labelOf({ name: channels.nameOf(channelId), isPrivate }) };
-    if (!conversations.allows('trash', channelId)) return (await deleteForGood(client, channel)) !== '';
+    if (channels.about(channelId)?.isDirect) return (await deleteForGood(client, channel)) !== '';
     if (!(await trashChannel(client, channel))) return false;
     const undo = () =>
       this.restore(channelId).catch((error) => tell(explainWrite(t('The channel was not restored.'), error), undo));

@@ -5339,7 +5339,7 @@ func (x *WatchChannelsResponse) GetInboxUnread() uint32 {
 	return 0
 }
 
-// What a channel keeps; 0: no limit. The newest message stays, unless expire_newest is set.
+// What a channel keeps; 0: no limit. Only max_age_ms can remove the newest message.
 type Retention struct {
 	state       protoimpl.MessageState `protogen:"open.v1"`
 	MaxMessages uint64                 `protobuf:"varint,1,opt,name=max_messages,json=maxMessages,proto3" json:"max_messages,omitempty"` // the oldest messages beyond this number are trimmed
@@ -5347,9 +5347,12 @@ type Retention struct {
 	MaxAgeMs    uint64                 `protobuf:"varint,3,opt,name=max_age_ms,json=maxAgeMs,proto3" json:"max_age_ms,omitempty"`        // older messages are trimmed
 	// How long a client_message_id is remembered. It is never forgotten while its message is kept.
 	DedupeWindowMs uint64 `protobuf:"varint,4,opt,name=dedupe_window_ms,json=dedupeWindowMs,proto3" json:"dedupe_window_ms,omitempty"`
-	ExpireNewest   bool   `protobuf:"varint,5,opt,name=expire_newest,json=expireNewest,proto3" json:"expire_newest,omitempty"` // max_age_ms removes the newest message too
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// Types that are valid to be assigned to Newest:
+	//
+	//	*Retention_ExpireNewest
+	Newest        isRetention_Newest `protobuf_oneof:"newest"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Retention) Reset() {
@@ -5410,12 +5413,33 @@ func (x *Retention) GetDedupeWindowMs() uint64 {
 	return 0
 }
 
+func (x *Retention) GetNewest() isRetention_Newest {
+	if x != nil {
+		return x.Newest
+	}
+	return nil
+}
+
 func (x *Retention) GetExpireNewest() bool {
 	if x != nil {
-		return x.ExpireNewest
+		if x, ok := x.Newest.(*Retention_ExpireNewest); ok {
+			return x.ExpireNewest
+		}
 	}
 	return false
 }
+
+type isRetention_Newest interface {
+	isRetention_Newest()
+}
+
+type Retention_ExpireNewest struct {
+	// Whether max_age_ms removes the newest message too. Absent: it does. A response always has it, but without a
+	// max_age_ms it has no meaning: leave it out when you add one.
+	ExpireNewest bool `protobuf:"varint,5,opt,name=expire_newest,json=expireNewest,proto3,oneof"`
+}
+
+func (*Retention_ExpireNewest) isRetention_Newest() {}
 
 type UpdateChannelRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -9515,14 +9539,15 @@ const file_raftogram_v1_messaging_proto_rawDesc = "" +
 	"\achanges\x18\x01 \x03(\v2\x1b.raftogram.v1.ChannelChangeR\achanges\x12\x1f\n" +
 	"\vis_complete\x18\x02 \x01(\bR\n" +
 	"isComplete\x12!\n" +
-	"\finbox_unread\x18\x03 \x01(\rR\vinboxUnread\"\xb8\x01\n" +
+	"\finbox_unread\x18\x03 \x01(\rR\vinboxUnread\"\xca\x01\n" +
 	"\tRetention\x12!\n" +
 	"\fmax_messages\x18\x01 \x01(\x04R\vmaxMessages\x12\x1b\n" +
 	"\tmax_bytes\x18\x02 \x01(\x04R\bmaxBytes\x12\x1c\n" +
 	"\n" +
 	"max_age_ms\x18\x03 \x01(\x04R\bmaxAgeMs\x12(\n" +
-	"\x10dedupe_window_ms\x18\x04 \x01(\x04R\x0ededupeWindowMs\x12#\n" +
-	"\rexpire_newest\x18\x05 \x01(\bR\fexpireNewest\"\x80\x01\n" +
+	"\x10dedupe_window_ms\x18\x04 \x01(\x04R\x0ededupeWindowMs\x12%\n" +
+	"\rexpire_newest\x18\x05 \x01(\bH\x00R\fexpireNewestB\b\n" +
+	"\x06newestJ\x04\b\x06\x10\a\"\x80\x01\n" +
 	"\x14UpdateChannelRequest\x12\x1d\n" +
 	"\n" +
 	"channel_id\x18\x01 \x01(\tR\tchannelId\x12\x12\n" +
@@ -10282,6 +10307,9 @@ func file_raftogram_v1_messaging_proto_init() {
 	file_raftogram_v1_messaging_proto_msgTypes[66].OneofWrappers = []any{
 		(*ChannelChange_MovedTo)(nil),
 		(*ChannelChange_IsHidden)(nil),
+	}
+	file_raftogram_v1_messaging_proto_msgTypes[68].OneofWrappers = []any{
+		(*Retention_ExpireNewest)(nil),
 	}
 	file_raftogram_v1_messaging_proto_msgTypes[87].OneofWrappers = []any{
 		(*UnreadRow_Mentions)(nil),

@@ -149,7 +149,7 @@ type MessengerClient interface {
 	//   - Adding a guest to a public channel needs `read` and `manage`.
 	AddChannelMembers(ctx context.Context, in *AddChannelMembersRequest, opts ...grpc.CallOption) (*ChannelResponse, error)
 	// Removes the caller or somebody else from a channel. Only the channel's managers may remove others. A private
-	// channel is deleted when its last member leaves; a public one stays.
+	// channel goes to the trash with its last member; a public one stays.
 	RemoveChannelMember(ctx context.Context, in *RemoveChannelMemberRequest, opts ...grpc.CallOption) (*RemoveChannelMemberResponse, error)
 	// Lists a channel's members, by id. The members of a public channel are those who have joined it.
 	ListChannelMembers(ctx context.Context, in *ListChannelMembersRequest, opts ...grpc.CallOption) (*ListChannelMembersResponse, error)
@@ -963,7 +963,7 @@ type MessengerServer interface {
 	//   - Adding a guest to a public channel needs `read` and `manage`.
 	AddChannelMembers(context.Context, *AddChannelMembersRequest) (*ChannelResponse, error)
 	// Removes the caller or somebody else from a channel. Only the channel's managers may remove others. A private
-	// channel is deleted when its last member leaves; a public one stays.
+	// channel goes to the trash with its last member; a public one stays.
 	RemoveChannelMember(context.Context, *RemoveChannelMemberRequest) (*RemoveChannelMemberResponse, error)
 	// Lists a channel's members, by id. The members of a public channel are those who have joined it.
 	ListChannelMembers(context.Context, *ListChannelMembersRequest) (*ListChannelMembersResponse, error)

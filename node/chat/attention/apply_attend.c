@@ -29,13 +29,13 @@ static void set_flag(const struct step *step, uint64_t flag)
 static bool is_default(struct record_access *records, struct bytes id)
 {
     struct overlay_channel *channel = NULL;
-    int rc = apply_find_live_channel(records->chat, id, &channel);
+    int rc = apply_find_kept_channel(records->chat, id, &channel);
     records_fail(records, rc == ERR_NOT_FOUND ? 0 : rc);
     return rc == 0 && (records_get_conversation(records, apply_life_of(channel)).flags &
                        CONVERSATION_IS_DEFAULT) != 0;
 }
 
-/* Deleted channels leave the list here. */
+/* Deleted channels leave the list here. Those in the trash keep their place. */
 static enum command_outcome set_default(const struct step *step)
 {
     struct record_access *records = step->at.records;

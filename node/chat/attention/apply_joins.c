@@ -298,7 +298,7 @@ void attention_note_account(struct record_access *records, struct bytes user_id,
     struct bytes ids = records_get(records, RECORD_KEY(default_channels_record));
     struct attended at;
     for (struct bytes id; joins_defaults && account_list_next(&ids, &id);) {
-        if (!joins_open_channel(records, id, &at)) {
+        if (!joins_open_kept_channel(records, id, &at)) {
             continue;
         }
         uint64_t flags = records_get_conversation(records, at.life).flags;

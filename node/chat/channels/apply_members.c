@@ -13,6 +13,7 @@
 #include "chat/hooks/apply_hooks.h"
 #include "chat/messages/apply_message.h"
 #include "chat/slack/members.h"
+#include "chat/trash/apply_trash.h"
 #include "chat/trash/apply_trashed.h"
 
 #include <stdlib.h>
@@ -314,6 +315,19 @@ static int finish(struct chat *chat, struct step *step, int rc, struct command_r
     return rc != 0 ? rc : records_rc;
 }
 
+/* The member stays in the trashed channel. One whom somebody else has removed cannot restore it. */
+static int end_with_last_member(struct chat *chat, struct step *step)
+{
+    const struct command *command = step->command;
+    if (chat->applier.working.command_format < COMMAND_SAFE_FORMAT || is_of_erasure(command)) {
+        return apply_remove_channel(chat, step->access.channel);
+    }
+    const bool is_own = memcmp(step->key, command->guard.subject, sizeof(step->key)) == 0;
+    trash_put_channel(&step->members.records, command, step->access.channel, command->author_id,
+                      is_own ? step->members.conversation.owner : (struct bytes){0});
+    return step->members.records.rc;
+}
+
 /* remove_member() and set_owner() ask for more. */
 static enum channel_action action_of(const struct command *command)
 {
@@ -343,7 +357,7 @@ int apply_change_conversation(struct chat *chat, const struct command *command,
     out->outcome = decide(&step);
     rc = step.members.records.rc;
     if (rc == 0 && step.is_last_leaving) {
-        rc = apply_remove_channel(chat, channel);
+        rc = end_with_last_member(chat, &step);
     } else if (rc == 0 && out->outcome == COMMAND_OK) {
         rc = store(chat, &step);
         if (rc == 0) {

@@ -123,15 +123,17 @@ bool channel_is_managed_by_role(const struct channel_facts *channel,
 
 static bool may_know(const struct channel_facts *channel, const struct caller_facts *caller)
 {
-    return channel->is_private ? caller->is_member || channel_is_managed_by_role(channel, caller)
+    const bool is_member = caller->is_member && !channel->is_trashed_by_manage;
+    return channel->is_private ? is_member || channel_is_managed_by_role(channel, caller)
                                : (caller->grants & GRANTS_PUBLIC) != 0;
 }
 
 static bool qualifies_in_public(const struct channel_facts *channel,
                                 const struct caller_facts *caller, const struct action_row *row)
 {
+    const bool is_default = channel->is_default && !channel->is_trashed;
     const bool is_creator = caller->is_owner && holds(caller, GRANT_CREATE) &&
-                            (!channel->is_default || has(row, ALSO_CREATOR_OF_DEFAULT));
+                            (!is_default || has(row, ALSO_CREATOR_OF_DEFAULT));
     const unsigned is = (holds(caller, GRANT_MANAGE) ? MANAGE : 0) | (is_creator ? CREATOR : 0);
     const unsigned wanted = row->who & (MANAGE | CREATOR);
     return holds(caller, row->grants) && (wanted == 0 || (is & wanted) != 0);

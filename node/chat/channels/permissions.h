@@ -36,8 +36,8 @@ struct channel_facts {
     bool is_archived;
     bool is_archived_by_manage;
     bool is_trashed;
-    bool is_trashed_by_manage;
-    uint8_t rules; /* enum policy_rule */
+    bool is_trashed_by_manage; /* it has no keeper (trash/trash.h) */
+    uint8_t rules;             /* enum policy_rule */
 };
 
 enum channel_action {

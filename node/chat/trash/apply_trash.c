@@ -50,6 +50,20 @@ static void move(struct record_access *records, struct overlay_channel *channel,
     }
 }
 
+void trash_put_channel(struct record_access *records, const struct command *command,
+                       struct overlay_channel *channel, struct bytes user_id, struct bytes keeper)
+{
+    const int64_t now_ms = apply_time_in(channel, command);
+    const struct trashed trashed = {
+        .stored_id = channel_id(channel),
+        .trashed_by = user_id,
+        .trashed_ms = now_ms > 0 ? (uint64_t)now_ms : 0,
+        .keeper = keeper,
+    };
+    records_put_trashed(records, apply_life_of(channel), &trashed, true);
+    move(records, channel, true);
+}
+
 static enum command_outcome put(struct record_access *records, const struct command *command,
                                 const struct trash_change *change,
                                 const struct channel_access *access)
@@ -65,18 +79,13 @@ static enum command_outcome put(struct record_access *records, const struct comm
     if (!is_by_role && is_full(records, access->sender)) {
         return COMMAND_TRASH_FULL;
     }
-    if ((conversation.flags & CONVERSATION_IS_DEFAULT) != 0) {
+    if ((conversation.flags & CONVERSATION_IS_DEFAULT) != 0 &&
+        records->chat->applier.working.command_format < COMMAND_SAFE_FORMAT) {
         end_default(records, channel, conversation);
     }
-    const int64_t now_ms = apply_time_in(channel, command);
-    const struct trashed trashed = {
-        .stored_id = channel_id(channel),
-        .trashed_by = change->user_id,
-        .trashed_ms = now_ms > 0 ? (uint64_t)now_ms : 0,
-        .keeper = is_by_role && !access->facts.is_private ? (struct bytes){0} : conversation.owner,
-    };
-    records_put_trashed(records, apply_life_of(channel), &trashed, true);
-    move(records, channel, true);
+    const bool needs_manage = is_by_role && !access->facts.is_private;
+    trash_put_channel(records, command, channel, change->user_id,
+                      needs_manage ? (struct bytes){0} : conversation.owner);
     return COMMAND_OK;
 }
 

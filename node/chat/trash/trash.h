@@ -59,6 +59,14 @@ static inline int64_t trash_delete_ms(const struct trashed *trashed, uint64_t ke
     return has_end ? (int64_t)(trashed->trashed_ms + keep_ms) : 0;
 }
 
+/* The time in the trash starts again when a backup is restored (cluster_id_restored_ms()). */
+static inline void trash_restart_time(struct trashed *trashed, uint64_t restored_ms)
+{
+    if (trashed->trashed_ms != 0 && trashed->trashed_ms < restored_ms) {
+        trashed->trashed_ms = restored_ms;
+    }
+}
+
 static inline bool trash_is_due(const struct trashed *trashed, uint64_t keep_ms, int64_t now_ms)
 {
     const int64_t delete_ms = trash_delete_ms(trashed, keep_ms);

@@ -16,7 +16,7 @@ static bool is_trashed(const void *value)
     return trashed->stored_id.size > 0 && conversation_is_key_or_none(trashed->keeper);
 }
 
-/* Every channel in the trash has a record, and a private one's names its owner. */
+/* Every channel in the trash has a record, and a private one's keeper is its owner or nobody. */
 static void reconcile_trashed(struct checker *checker)
 {
     const struct checked_channel *channel;
@@ -27,10 +27,12 @@ static void reconcile_trashed(struct checker *checker)
         const size_t mark = checker_mark(checker);
         struct trashed trashed;
         struct conversation conversation;
-        (void)CHECKER_FIND(checker, &trashed, trashed_record, channel->life);
+        const bool exists = CHECKER_FIND(checker, &trashed, trashed_record, channel->life);
         (void)CHECKER_FIND(checker, &conversation, conversation_record, channel->life);
         trashed.stored_id = channel->id;
-        trashed.keeper = conversation_is_marked(channel->id) ? conversation.owner : trashed.keeper;
+        if (conversation_is_marked(channel->id) && (!exists || trashed.keeper.size > 0)) {
+            trashed.keeper = conversation.owner;
+        }
         CHECKER_REQUIRE(checker, &trashed, trashed_record, channel->life);
         checker_release(checker, mark);
     }

@@ -8,6 +8,7 @@
 #include "chat/messages/records.h"
 #include "chat/policy/policy.h"
 #include "dispatch/dispatch_internal.h"
+#include "dispatch/retention_echo.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -20,12 +21,13 @@ struct store_retention channel_retention_of(const Raftogram__V1__Retention *rete
     if (retention == NULL) {
         return (struct store_retention){0};
     }
+    const bool is_given = retention->newest_case == RAFTOGRAM__V1__RETENTION__NEWEST_EXPIRE_NEWEST;
     return (struct store_retention){
         .max_messages = retention->max_messages,
         .max_bytes = retention->max_bytes,
         .max_age_ms = retention->max_age_ms,
         .dedupe_window_ms = retention->dedupe_window_ms,
-        .expire_newest = retention->expire_newest != 0,
+        .expire_newest = is_given ? retention->expire_newest != 0 : retention->max_age_ms != 0,
     };
 }
 
@@ -36,7 +38,9 @@ static void fill_retention(const struct store_retention *retention, Raftogram__V
     out->max_bytes = retention->max_bytes;
     out->max_age_ms = retention->max_age_ms;
     out->dedupe_window_ms = retention->dedupe_window_ms;
+    out->newest_case = RAFTOGRAM__V1__RETENTION__NEWEST_EXPIRE_NEWEST;
     out->expire_newest = retention->expire_newest != 0;
+    retention_echo_add(out);
 }
 
 /* Returns the end of the copy. */

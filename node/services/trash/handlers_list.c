@@ -168,7 +168,8 @@ static int read_source(struct listing *list)
 /* ---- the response ---- */
 
 /* Errors: also ERR_NOT_FOUND (it has left the trash meanwhile). */
-static int load_item(struct listing *list, struct bytes id, uint64_t keep_ms, struct item *item)
+static int load_item(struct listing *list, struct bytes id, const struct node_status *node,
+                     struct item *item)
 {
     struct channel_info *info = &item->info;
     struct trashed trashed;
@@ -188,7 +189,8 @@ static int load_item(struct listing *list, struct bytes id, uint64_t keep_ms, st
     raftogram__v1__trashed_channel__init(&item->message);
     item->message.channel = &item->row.channel;
     item->message.trashed_by = item->trashed_by;
-    item->message.delete_unix_ms = trash_delete_ms(&trashed, keep_ms);
+    trash_restart_time(&trashed, cluster_id_restored_ms(node->cluster_id));
+    item->message.delete_unix_ms = trash_delete_ms(&trashed, node->trash_ms);
     return 0;
 }
 
@@ -214,7 +216,7 @@ static int respond(struct work *work, struct listing *list)
     }
     for (size_t bytes = 0; rc == 0 && done < count && bytes < PAGE_BYTES_MAX; done++) {
         struct item *item = &items[response.n_channels];
-        rc = load_item(list, bytes_of_text(list->ids[done]), node.trash_ms, item);
+        rc = load_item(list, bytes_of_text(list->ids[done]), &node, item);
         if (rc == 0) {
             bytes += item->row.bytes + strlen(item->trashed_by);
             messages[response.n_channels++] = &item->message;

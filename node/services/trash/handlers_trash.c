@@ -1,7 +1,11 @@
 /* TrashChannel and RestoreChannel. */
+#include "chat/channels/conversation_queries.h"
 #include "chat/trash/trash.h"
 #include "dispatch/access/sender_claims.h"
 #include "dispatch/subscriptions/channel_rows.h"
+#include "services/trash/trash.h"
+
+#include <string.h>
 
 /* Neither is repeated when its outcome is unknown: it could undo the other. */
 static bool prepare(struct work *work, enum trash_operation operation, const char *channel_id)
@@ -21,6 +25,33 @@ static bool prepare(struct work *work, enum trash_operation operation, const cha
     work_name_sender(work, &command);
     trash_append_command(&change, command, &work->command);
     return work_prepare_encoded(work);
+}
+
+bool trash_replaces_leaving(const struct work *work, const char *channel_id, const char *user_id)
+{
+    const struct principal *caller = work->call->caller.principal;
+    struct chat *chat = work->dispatch->chat;
+    struct channel_info info;
+    if (chat_command_format(chat) >= COMMAND_SAFE_FORMAT || caller == NULL ||
+        strcmp(caller->subject, user_id) != 0 ||
+        !conversation_may_be_private(bytes_of_text(channel_id)) ||
+        chat_find_private(chat, bytes_of_text(channel_id), caller->standing.key, &info) != 0 ||
+        !info.is_member) {
+        return false;
+    }
+    struct buf value = {0};
+    struct conversation conversation;
+    const bool is_last =
+        chat_find_conversation(chat, &info, &value) == 0 &&
+        RECORD_DECODE(conversation_record, buf_bytes(&value), &conversation) == 0 &&
+        conversation.member_count == 1;
+    buf_finish(&value);
+    return is_last;
+}
+
+bool trash_prepare_put(struct work *work, const char *channel_id)
+{
+    return prepare(work, TRASH_PUT, channel_id);
 }
 
 static bool trash_prepare(struct work *work)

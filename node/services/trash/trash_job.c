@@ -21,8 +21,12 @@ static int look(void *context, struct bytes key, struct bytes value)
     int rc = record_key_copy(key, &emptying->after);
     step->has_more = rc == 0;
     rc = rc == 0 ? RECORD_DECODE(trashed_record, value, &trashed) : rc;
-    if (rc != 0 || !trash_is_due(&trashed, step->node->trash_ms, step->node->log_time_ms)) {
+    if (rc != 0) {
         return rc;
+    }
+    trash_restart_time(&trashed, cluster_id_restored_ms(step->node->cluster_id));
+    if (!trash_is_due(&trashed, step->node->trash_ms, step->node->log_time_ms)) {
+        return 0;
     }
     const struct trash_change change = {.operation = TRASH_EXPIRE,
                                         .channel_id = trashed.stored_id,

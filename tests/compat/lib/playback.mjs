@@ -43,6 +43,7 @@ class Playback {
     const difference = [`${path}: ${JSON.stringify(expected)} -> ${JSON.stringify(actual)}`];
     if (expected === null) return []; // an absent message, which may have been added since
     if (key === 'firstSequence' && expected === '0') return []; // of an empty channel, in 0.1.0
+    if (key === 'expireNewest' && actual === true) return []; // the default beside a maxAgeMs, since 0.4.0
     if (typeof expected !== typeof actual || actual === null) return difference;
     if (Array.isArray(expected) && isShapeOnly) return [];
     if (Array.isArray(expected) && expected.length !== actual.length) return difference;

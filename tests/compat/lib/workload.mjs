@@ -174,7 +174,7 @@ class Workload {
       count: { maxMessages: 3 },
       bytes: { maxBytes: 48 }, // exactly three messages
       tiny: { maxBytes: 1 },
-      young: { maxAgeMs: HOUR_MS },
+      young: { maxAgeMs: HOUR_MS, expireNewest: false },
       window: { maxMessages: 2, dedupeWindowMs: HOUR_MS },
       ...(this.client.release.format >= TIME_FORMAT && { expiring: { maxAgeMs: HOUR_MS, expireNewest: true } }),
     };
@@ -211,7 +211,10 @@ class Workload {
   // The outcomes depend on the clock, so they are not recorded. The channels no longer change afterwards.
   async expiry() {
     const { client } = this;
-    await client.call('CreateChannel', { channelId: this.id('aged'), retention: { maxAgeMs: 400 } });
+    await client.call('CreateChannel', {
+      channelId: this.id('aged'),
+      retention: { maxAgeMs: 400, expireNewest: false },
+    });
     await client.call('CreateChannel', {
       channelId: this.id('forgetful'),
       retention: { maxMessages: 1, dedupeWindowMs: 600 },

@@ -91,11 +91,12 @@ test('each part is offered to those whose roles allow it', TIMEOUT, async () => 
 
 test('a new name and new limits are stored, and a limit that nobody touched stays exactly', TIMEOUT, async () => {
   await fill('limits', 30);
-  await client.call(client.messenger, 'UpdateChannel', { channelId: 'limits', retention: { maxAgeMs: DAY_MS + 1, dedupeWindowMs: 12345 } });
+  await client.call(client.messenger, 'UpdateChannel', { channelId: 'limits', retention: { maxAgeMs: DAY_MS + 1, dedupeWindowMs: 12345, expireNewest: false } });
   const page = await person('admin', 'limits');
   await openDetails(page, 'Settings');
   const dialog = page.locator('#details-dialog-panel');
   await dialog.getByText('30 messages').waitFor();
+  assert.equal(await dialog.getByLabel('also removes the newest').isChecked(), false);
   await dialog.getByLabel('Name').fill('Limits, new');
   await dialog.getByLabel('Messages', { exact: true }).fill('10');
   assert.match(await dialog.locator('#settings-messages-note').textContent(), /edits, reactions/);
@@ -109,6 +110,22 @@ test('a new name and new limits are stored, and a limit that nobody touched stay
   assert.deepEqual([firstSequence, retention],
     ['21', { maxMessages: '10', maxBytes: '0', maxAgeMs: `${DAY_MS + 1}`, dedupeWindowMs: '12345', expireNewest: false }]);
   await until('what is left', async () => (await texts(page))[0] === 'word 21', PATIENCE);
+});
+
+test('a new age limit removes the newest message too, unless its box is cleared', TIMEOUT, async () => {
+  await fill('aging', 1);
+  const page = await person('admin', 'aging');
+  const dialog = page.locator('#details-dialog-panel');
+  for (const expireNewest of [true, false]) {
+    await openDetails(page, 'Settings');
+    await dialog.getByText('1 message').waitFor();
+    await dialog.getByLabel('Age', { exact: true }).fill('30');
+    if (!expireNewest) await dialog.getByLabel('also removes the newest').click();
+    await dialog.getByRole('button', { name: 'Save' }).click();
+    await confirm(page, 'Change');
+    await until('the setting', async () => (await info('aging')).retention.expireNewest === expireNewest, PATIENCE);
+    await page.reload();
+  }
 });
 
 test('messages are removed by keyboard alone, and the page shows what is left', TIMEOUT, async () => {

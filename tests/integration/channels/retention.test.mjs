@@ -153,7 +153,7 @@ describe('the life of a channel', () => {
   });
 
   test('by age, without any command of a client, within ten seconds', async () => {
-    await client.createChannel({ channelId: 'aged', retention: { maxAgeMs: 500 } });
+    await client.createChannel({ channelId: 'aged', retention: { maxAgeMs: 500, expireNewest: false } });
     await fill('aged', 20);
     await until('old messages to go', async () => (await info('aged')).firstSequence === '20', { timeout: 15000 });
     assert.equal((await client.history({ channelId: 'aged' })).messages.length, 1);
@@ -224,15 +224,15 @@ describe('the life of a channel', () => {
     };
     const json = (...words) => JSON.parse(ctl(...words, '-o', 'json').stdout);
     assert.equal(json('create', 'tool', '-max-age', '24h', '-max-messages', '5').created, true);
-    assert.deepEqual(json('info', 'tool').retention, { ...KEEPS_ALL, maxAgeMs: '86400000', maxMessages: '5' });
+    assert.deepEqual(json('info', 'tool').retention, { ...KEEPS_ALL, maxAgeMs: '86400000', maxMessages: '5', expireNewest: true });
     assert.deepEqual(json('update', 'tool', '-max-age', '0', '-max-bytes', '1KiB', '-name', 'Tool').channel ?? json('info', 'tool'),
       { channelId: 'tool', name: 'Tool', lastSequence: '0', firstSequence: '1', storedBytes: '0', ...PUBLIC,
         retention: { ...KEEPS_ALL, maxMessages: '5', maxBytes: '1024' } });
     assert.match(ctl('list', '-prefix', 'tool').stdout, /tool +Tool/);
     assert.match(ctl('info', 'tool').stdout, /max messages +5\n/);
     assert.match(ctl('update', 'tool', '-max-age', '90m').stdout, /max age +90m\n/);
-    assert.deepEqual(json('purge', 'tool', 'all'), { firstSequence: '1' });
-    assert.equal(ctl('delete', 'tool').status, 0);
+    assert.deepEqual(json('purge', 'tool', 'all', '-yes'), { firstSequence: '1' });
+    assert.equal(ctl('delete', 'tool', '-yes').status, 0);
     assert.equal(ctl('info', 'tool').status, 1);
     assert.equal(ctl('purge', 'tool').status, 2);
     assert.equal(ctl('info', 'tool', '-max-age', '1h').status, 2);

@@ -132,7 +132,7 @@ describe('one node', () => {
     assert.ok((await errorOfSend(node, 'a')) > 4 * YEAR_MS);
     setClock(node, 0);
     assert.ok((await errorOfSend(node, 'a')) > 4 * YEAR_MS, 'timestamps of a channel never decrease');
-    ctl(node, 'channel', 'delete', 'a');
+    ctl(node, 'channel', 'delete', 'a', '-yes');
     await cluster.stopNode(0);
     await cluster.ready(cluster.startNode(0));
     ctl(node, 'create', 'a');

@@ -26,8 +26,8 @@ describe('raftogramctl -forward', () => {
     await run(['send', 'c', 'one']);
     await run(['send', 'c', '-lines'], { input: 'two\nthree\n' });
     assert.match((await run(['history', 'c', '-last', '1'])).stdout, /"sequence":"3"/);
-    await run(['channel', 'purge', 'c', 'all']);
-    await run(['channel', 'delete', 'c']);
+    await run(['channel', 'purge', 'c', 'all', '-yes']);
+    await run(['channel', 'delete', 'c', '-yes']);
     await run(['put', 'k', 'v']);
     assert.equal((await json('get', 'k')).value, 'v');
     await run(['del', 'k']);

@@ -81,8 +81,8 @@ describe('with tokens', () => {
         (await run('manage', 'channel', 'update', 'a', '-max-age', '1h', '-o', 'json')).stdout,
       );
       assert.deepEqual([retention.maxMessages, retention.maxAgeMs], ['99', '3600000']);
-      await run('moderate', 'channel', 'purge', 'a', 'all');
-      await run('manage', 'channel', 'delete', 'a');
+      await run('moderate', 'channel', 'purge', 'a', 'all', '-yes');
+      await run('manage', 'channel', 'delete', 'a', '-yes');
 
       await run('kv_write', 'put', 'k1', 'v');
       await run('kv_read', 'get', 'k1');

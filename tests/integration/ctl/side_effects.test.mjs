@@ -67,16 +67,15 @@ test('a creator who may not list hooks is warned, and learns no names', async ()
 
 test('purge, trash, delete, owner and leave say what goes with them', async () => {
   await create('old', 'ann', 'eve');
-  await team.call(sessions.ann, 'SetChannelDefault', { channelId: 'old', isDefault: true });
   assert.match(await notesOf('channel purge old all -yes'), /for good/);
-  assert.match(await notesOf('channel trash old'), /no longer a default[^]*hooks in it are paused/);
+  assert.match(await notesOf('channel trash old'), /hooks in it are paused/);
   assert.match(await notesOf('channel delete old -yes'), /hooks are removed for good/);
   const {
     channel: { channelId },
   } = await team.call(sessions.ann, 'CreatePrivateChannel', { name: 'two', memberIds: ['bob'] });
   assert.match(await notesOf(`channel owner ${channelId} bob`), /hooks of the former owner pause/);
   assert.match((await run(`channel leave ${channelId}`, 'bob')).stderr, /hooks of yours/);
-  assert.match(await notesOf(`channel leave ${channelId}`), /is deleted/);
+  assert.match(await notesOf(`channel leave ${channelId}`), /is in the trash/);
 });
 
 test('roles, guest, disable and erase name the hooks of that person', async () => {

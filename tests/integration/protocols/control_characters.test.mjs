@@ -79,7 +79,7 @@ test('through raftogramctl', async () => {
     ['user', 'list'],
     ['user', 'show', 'ann'],
     ['channel', 'create', TEXT],
-    ['channel', 'delete', TEXT],
+    ['channel', 'delete', '-yes', TEXT],
   ]) {
     const { stdout, stderr } = await target.run(args);
     assert.doesNotMatch(stdout + stderr, CONTROL, args.join(' '));

@@ -121,7 +121,7 @@ function recipeTests(recipe, getNodes) {
         await ctl([...flags, 'send', channelId, text, '-id', text]);
         await until('the message', () => bytes.includes(`"${text}"`));
       }
-      await Promise.all([once(response, 'end'), ctl([...flags, 'channel', 'delete', channelId])]);
+      await Promise.all([once(response, 'end'), ctl([...flags, 'channel', 'delete', channelId, '-yes'])]);
       const seen = [];
       for (let at = 0; at < bytes.length; at += 5 + bytes.readUInt32BE(at + 1)) {
         const { messages = [], error } = JSON.parse(

@@ -291,7 +291,7 @@ test('a creator trashes only what nobody else has written in, and cannot undo a 
   await trash('max', channelId);
   assert.equal(await outcome('ann', 'RestoreChannel', channelId), FORBIDDEN);
   assert.ok(!(await listed('ann')).includes(channelId));
-  assert.equal((await restore('max', channelId)).channel.isDefault, false);
+  assert.equal((await restore('max', channelId)).channel.isDefault, true);
 
   await trash('max', channelId);
   await call('max', 'DeleteChannel', { channelId });
@@ -453,12 +453,6 @@ test('raftogramctl trashes, lists and restores, and on a terminal asks before it
     );
   const channelId = await create('by-ctl');
   await say('ann', channelId, 'text');
-  await call('max', 'SetChannelDefault', { channelId, isDefault: true });
-  assert.match(
-    await run('trash', channelId),
-    /by-ctl is in the trash.*\nIt is no longer a default channel, also after a restore/,
-  );
-  await run('restore', channelId);
   assert.match(await run('trash', channelId), /^by-ctl is in the trash.*\n$/);
   assert.match(await run('trashed'), /^by-ctl +1 +max +20\d\d-/m);
   assert.deepEqual(idsOf(JSON.parse(await run('trashed', '-o', 'json'))), [channelId]);
@@ -469,6 +463,7 @@ test('raftogramctl trashes, lists and restores, and on a terminal asks before it
   ]) {
     const { screen, code } = await type('no', ...args);
     assert.deepEqual([/channel trash/.test(screen), code], [true, 1]);
+    assert.match((await ctl([...flags, 'channel', ...args], { code: 2 })).stderr, /needs -yes/);
   }
   assert.equal((await call('ann', 'ReadHistory', { channelId })).messages.length, 1);
   assert.match((await type('no', 'purge', channelId, 'all', '-yes')).screen, /^by-ctl now begins at 2/);

@@ -370,7 +370,8 @@ static void follow(void *context, const struct team_entry *entry)
         if (team_is_new_life(entry, i)) {
             model->channels[i] = (struct channel){0};
         }
-        model->channels[i].is_default &= !info->is_trashed;
+        model->channels[i].is_default &=
+            !info->is_trashed || chat_command_format(entry->reference) >= COMMAND_SAFE_FORMAT;
         follow_people(&model->channels[i], entry, info->last_sequence);
         if (i == entry->channel && info->number != 0 &&
             entry->result.outcome != COMMAND_ACCOUNT_CHANGED) {

@@ -1,6 +1,7 @@
 /* The team's clients, which submit what the generators make, and the reference. */
 #include "chat/accounts/account_command.h"
 #include "chat/accounts/account_queries.h"
+#include "chat/trash/trash.h"
 #include "generators/admin_events.h"
 #include "generators/generator.h"
 #include "lib/store_memory.h"
@@ -184,6 +185,10 @@ static bool is_of_bot(const struct command *command)
 /* The other clients have the keys, and the channels "c0" and so on. They alone send batches. */
 static bool is_of_other_clients(const struct command *command)
 {
+    struct trash_change trash;
+    if (command->kind == COMMAND_TRASH && trash_change_decode(command->value, &trash) == 0) {
+        return team_find_channel(conversation_plain_id(trash.channel_id)) == TEAM_NONE;
+    }
     return command->kind == COMMAND_KV_SET || command->kind == COMMAND_KV_DELETE ||
            command->kind == COMMAND_SEND_MESSAGES ||
            (command->channel_id.size > 0 && team_find_channel(command->channel_id) == TEAM_NONE);

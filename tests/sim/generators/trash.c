@@ -5,9 +5,12 @@
 #include "chat/channels/conversation_queries.h"
 #include "generators/generator.h"
 
+#include <string.h>
+
 struct model {
     struct channel {
         bool is_trashed;
+        bool needs_manage; /* somebody else has removed its last member */
         int64_t since_ms;
     } channels[TEAM_CHANNELS];
 };
@@ -66,6 +69,16 @@ static enum command_outcome judge_sender(const struct team_entry *entry,
     return is_owner ? COMMAND_OK : info->is_trashed ? COMMAND_CHANNEL_NOT_FOUND : COMMAND_FORBIDDEN;
 }
 
+static void enter_trash(struct channel *channel, const struct team_entry *entry,
+                        const struct channel_info *info)
+{
+    const int64_t now_ms = entry->command.timestamp_ms;
+    int64_t last_ms;
+    CHECK(chat_find_channel_time(entry->reference, bytes_of_text(info->id), &last_ms) == 0);
+    *channel =
+        (struct channel){.is_trashed = true, .since_ms = now_ms > last_ms ? now_ms : last_ms};
+}
+
 static void follow_trash(struct model *model, const struct team_entry *entry)
 {
     struct trash_change change;
@@ -85,14 +98,14 @@ static void follow_trash(struct model *model, const struct team_entry *entry)
         return;
     }
     const bool is_put = change.operation == TRASH_PUT;
-    team_expect(entry, info->number == 0 || (is_put && channel->is_trashed)
+    const bool is_withheld = channel->needs_manage && (change.claims & REACH_MANAGE) == 0;
+    team_expect(entry, info->number == 0 || (is_put && channel->is_trashed) || is_withheld
                            ? COMMAND_CHANNEL_NOT_FOUND
                            : judge_sender(entry, info, change.claims));
-    if (entry->result.outcome == COMMAND_OK) {
-        CHECK(chat_find_channel_time(entry->reference, bytes_of_text(info->id),
-                                     &channel->since_ms) == 0);
-        channel->since_ms = now_ms > channel->since_ms ? now_ms : channel->since_ms;
-        channel->is_trashed = is_put;
+    if (entry->result.outcome == COMMAND_OK && is_put) {
+        enter_trash(channel, entry, info);
+    } else if (entry->result.outcome == COMMAND_OK) {
+        *channel = (struct channel){0};
     }
 }
 
@@ -108,6 +121,22 @@ static void follow_in_trash(const struct team_entry *entry)
     }
 }
 
+/* Only a channel's last member is still in it after being removed. */
+static void follow_removal(struct model *model, const struct team_entry *entry)
+{
+    const struct channel_info *info = &entry->before->channels[entry->channel];
+    uint8_t member[ACCOUNT_KEY_BYTES];
+    account_subject_key(entry->command.payload, member);
+    if (team_is_new_life(entry, entry->channel) ||
+        !team_is_found(chat_find_membership(entry->reference, member,
+                                            bytes_of_text(channel_plain_id(info))))) {
+        return;
+    }
+    struct channel *channel = &model->channels[entry->channel];
+    enter_trash(channel, entry, info);
+    channel->needs_manage = memcmp(member, entry->command.guard.subject, sizeof(member)) != 0;
+}
+
 static void follow(void *context, const struct team_entry *entry)
 {
     struct model *model = context;
@@ -118,6 +147,9 @@ static void follow(void *context, const struct team_entry *entry)
         follow_trash(model, entry);
     } else if (entry->channel != TEAM_NONE && model->channels[entry->channel].is_trashed) {
         follow_in_trash(entry);
+    }
+    if (entry->command.kind == COMMAND_REMOVE_MEMBER && entry->result.outcome == COMMAND_OK) {
+        follow_removal(model, entry);
     }
     for (int i = 0; i < TEAM_CHANNELS; i++) {
         if (team_is_new_life(entry, i)) {

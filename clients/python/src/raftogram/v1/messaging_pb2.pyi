@@ -2249,7 +2249,7 @@ Global___WatchChannelsResponse: _TypeAlias = WatchChannelsResponse  # noqa: Y015
 
 @_typing.final
 class Retention(_message.Message):
-    """What a channel keeps; 0: no limit. The newest message stays, unless expire_newest is set."""
+    """What a channel keeps; 0: no limit. Only max_age_ms can remove the newest message."""
 
     DESCRIPTOR: _descriptor.Descriptor
 
@@ -2267,7 +2267,9 @@ class Retention(_message.Message):
     dedupe_window_ms: _builtins.int
     """How long a client_message_id is remembered. It is never forgotten while its message is kept."""
     expire_newest: _builtins.bool
-    """max_age_ms removes the newest message too"""
+    """Whether max_age_ms removes the newest message too. Absent: it does. A response always has it, but without a
+    max_age_ms it has no meaning: leave it out when you add one.
+    """
     def __init__(
         self,
         *,
@@ -2277,11 +2279,13 @@ class Retention(_message.Message):
         dedupe_window_ms: _builtins.int = ...,
         expire_newest: _builtins.bool = ...,
     ) -> None: ...
-    _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
+    _HasFieldArgType: _TypeAlias = _typing.Literal["expire_newest", b"expire_newest", "newest", b"newest"]  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["dedupe_window_ms", b"dedupe_window_ms", "expire_newest", b"expire_newest", "max_age_ms", b"max_age_ms", "max_bytes", b"max_bytes", "max_messages", b"max_messages"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["dedupe_window_ms", b"dedupe_window_ms", "expire_newest", b"expire_newest", "max_age_ms", b"max_age_ms", "max_bytes", b"max_bytes", "max_messages", b"max_messages", "newest", b"newest"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
-    def WhichOneof(self, oneof_group: _Never) -> None: ...
+    _WhichOneofReturnType_newest: _TypeAlias = _typing.Literal["expire_newest"]  # noqa: Y015
+    _WhichOneofArgType_newest: _TypeAlias = _typing.Literal["newest", b"newest"]  # noqa: Y015
+    def WhichOneof(self, oneof_group: _WhichOneofArgType_newest) -> _WhichOneofReturnType_newest | None: ...
 
 Global___Retention: _TypeAlias = Retention  # noqa: Y015
 

@@ -494,7 +494,7 @@ class MessengerServicer(object):
 
     def RemoveChannelMember(self, request, context):
         """Removes the caller or somebody else from a channel. Only the channel's managers may remove others. A private
-        channel is deleted when its last member leaves; a public one stays.
+        channel goes to the trash with its last member; a public one stays.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')

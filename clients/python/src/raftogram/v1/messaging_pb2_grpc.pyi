@@ -106,7 +106,7 @@ class MessengerStub:
     """
     RemoveChannelMember: _grpc.UnaryUnaryMultiCallable[_messaging_pb2.RemoveChannelMemberRequest, _messaging_pb2.RemoveChannelMemberResponse]
     """Removes the caller or somebody else from a channel. Only the channel's managers may remove others. A private
-    channel is deleted when its last member leaves; a public one stays.
+    channel goes to the trash with its last member; a public one stays.
     """
     ListChannelMembers: _grpc.UnaryUnaryMultiCallable[_messaging_pb2.ListChannelMembersRequest, _messaging_pb2.ListChannelMembersResponse]
     """Lists a channel's members, by id. The members of a public channel are those who have joined it."""
@@ -290,7 +290,7 @@ class MessengerAsyncStub(MessengerStub):
     """
     RemoveChannelMember: _aio.UnaryUnaryMultiCallable[_messaging_pb2.RemoveChannelMemberRequest, _messaging_pb2.RemoveChannelMemberResponse]  # type: ignore[assignment]
     """Removes the caller or somebody else from a channel. Only the channel's managers may remove others. A private
-    channel is deleted when its last member leaves; a public one stays.
+    channel goes to the trash with its last member; a public one stays.
     """
     ListChannelMembers: _aio.UnaryUnaryMultiCallable[_messaging_pb2.ListChannelMembersRequest, _messaging_pb2.ListChannelMembersResponse]  # type: ignore[assignment]
     """Lists a channel's members, by id. The members of a public channel are those who have joined it."""
@@ -591,7 +591,7 @@ class MessengerServicer(metaclass=_abc_1.ABCMeta):
         context: _ServicerContext,
     ) -> _typing.Union[_messaging_pb2.RemoveChannelMemberResponse, _abc.Awaitable[_messaging_pb2.RemoveChannelMemberResponse]]:
         """Removes the caller or somebody else from a channel. Only the channel's managers may remove others. A private
-        channel is deleted when its last member leaves; a public one stays.
+        channel goes to the trash with its last member; a public one stays.
         """
 
     @_abc_1.abstractmethod
