@@ -2,6 +2,7 @@
 #include "cluster/upgrade_view.h"
 
 #include "cluster/statuses.h"
+#include "config/config.h"
 
 #include <string.h>
 
@@ -88,4 +89,11 @@ void upgrade_view_init(struct upgrade_view *view, struct cluster *cluster, uint6
 void upgrade_view_finish(struct upgrade_view *view)
 {
     cluster_free_answers(view->answers, view->answer_count);
+}
+
+bool upgrade_is_too_old(const Raftogram__V1__StatusResponse *status)
+{
+    const Raftogram__V1__UpgradeStatus *upgrade = status->upgrade;
+    return upgrade == NULL ||
+           (upgrade->supported_format < CONFIG_MAX_FORMAT_MIN && !upgrade->is_limited);
 }

@@ -4,6 +4,10 @@
 
 #include "client/cluster.h"
 
+#define UPGRADE_TOO_OLD_TEXT                                                                      \
+    "a release before 0.3.0 cannot run beside this one; stop all nodes, upgrade each, and start " \
+    "them"
+
 struct upgrade_node {
     const Raftogram__V1__Member *member;
     const Raftogram__V1__StatusResponse *status; /* NULL: it has not responded */
@@ -30,5 +34,8 @@ struct upgrade_view {
 /* Asks all members. It reports no error: see node_count, and cluster_report_failures(). */
 void upgrade_view_init(struct upgrade_view *view, struct cluster *cluster, uint64_t timeout_ms);
 void upgrade_view_finish(struct upgrade_view *view);
+
+/* True for a node from which there is no rolling upgrade. */
+bool upgrade_is_too_old(const Raftogram__V1__StatusResponse *status);
 
 #endif

@@ -154,6 +154,20 @@ static void warn_of_stuck_nodes(const struct upgrade_view *view)
     }
 }
 
+/* Returns the exit code. */
+static int report_too_old(const struct upgrade_view *view)
+{
+    int code = EXIT_DONE;
+    for (size_t i = 0; i < view->node_count; i++) {
+        const struct upgrade_node *node = &view->nodes[i];
+        if (node->status != NULL && upgrade_is_too_old(node->status)) {
+            complain("%s is too old: " UPGRADE_TOO_OLD_TEXT, node->member->node_id);
+            code = EXIT_REFUSED;
+        }
+    }
+    return code;
+}
+
 static int show_status(struct cluster *cluster, const struct arguments *arguments)
 {
     struct upgrade_view view;
@@ -165,6 +179,7 @@ static int show_status(struct cluster *cluster, const struct arguments *argument
         (arguments->is_json ? print_json : print_table)(&view);
         code = report_unreachable(&view);
         warn_of_stuck_nodes(&view);
+        code = report_too_old(&view) != EXIT_DONE ? EXIT_REFUSED : code;
     }
     upgrade_view_finish(&view);
     return code;

@@ -2,6 +2,7 @@
 #include "cluster/warnings.h"
 
 #include "cli/text.h"
+#include "cluster/upgrade_view.h"
 
 #include <stdio.h>
 
@@ -31,6 +32,9 @@ void warnings_print(const char *node_id, const struct node_answer *answer, bool 
     }
     if (answer == NULL || answer->status == NULL) {
         return;
+    }
+    if (upgrade_is_too_old(answer->status)) {
+        print_line(node_id, "TOO OLD: ", UPGRADE_TOO_OLD_TEXT);
     }
     /* The table shows such a node as an ordinary follower. */
     if (has_leader && !answer->status->has_quorum) {
