@@ -141,7 +141,8 @@ static int erase(struct cluster *cluster, const struct arguments *arguments)
     }
     if (code == 0) {
         accounts_say(arguments->is_json ? stderr : stdout,
-                     "To remove the data from the nodes' files, run: raftogramctl compact");
+                     "The nodes now remove the data from their disks, one after the other. Earlier "
+                     "backups keep it.");
     }
     raftogram__v1__erase_user_response__free_unpacked(response, NULL);
     return code;

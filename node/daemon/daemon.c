@@ -131,6 +131,7 @@ static int create_node(struct daemon *daemon, char *error, size_t error_size)
 static void take_note(void *context, raft_member from, struct bytes note)
 {
     if (!dispatch_verify_take_note(context, from, note) &&
+        !cluster_take_erasure_note(context, from, note) &&
         !agreement_take_note(context, from, note) && !keyring_take_note(context, note)) {
         dispatch_take_note(context, from, note);
     }

@@ -3,6 +3,7 @@
 #include "base/clock.h"
 #include "daemon/daemon_internal.h"
 #include "services/agreement/agreement.h"
+#include "services/cluster/cluster.h"
 #include "services/keyring/keyring.h"
 
 #include <stdio.h>
@@ -83,5 +84,6 @@ void daemon_watch_node(struct daemon *daemon, uint64_t now_ns)
     feed_watchdog(&daemon->watch, status.taken_ns, now_ns);
     tell_status(daemon);
     agreement_exchange(daemon->dispatch, now_ns);
+    cluster_erase_if_due(daemon->dispatch, now_ns);
     keyring_exchange(daemon->dispatch, now_ns);
 }

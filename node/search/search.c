@@ -9,6 +9,7 @@
 #include <stdlib.h>
 
 #define STOP_NS (3 * NS_PER_S)
+#define USUAL_LAG_MAX 1000 /* messages, under load */
 
 struct search_stats {
     uint64_t lag_messages;
@@ -49,6 +50,11 @@ static void warn(void *context, struct buf *lines)
     if (atomic_load(&search->is_paused)) {
         buf_append_text(lines, "SEARCH PAUSED: new messages are not found; its log says why\n");
     }
+}
+
+bool search_is_catching_up(const struct search *search)
+{
+    return atomic_load(&search->channels.lag) > USUAL_LAG_MAX && !atomic_load(&search->is_paused);
 }
 
 struct metric_source *search_metrics(struct search *search)

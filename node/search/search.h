@@ -50,6 +50,8 @@ int search_remove(const char *dir);
 /* Discards the index, so that no file has text that was deleted before the call. Waits for that,
  * but not for the rebuild. Errors: ERR_IO, ERR_CLOSED. */
 int search_erase(struct search *search);
+/* True while the indexer works on a backlog, as after search_erase(). Any thread. */
+bool search_is_catching_up(const struct search *search);
 struct metric_source *search_metrics(struct search *search);
 
 /* The order of hits, which is the same on all nodes: by these fields, descending. */

@@ -19,7 +19,7 @@ import { commaList, sentences, t, tn } from '../languages/translate.js';
 const ERASING_POLL_MS = 2000;
 const BOTS_NAMED_MAX = 10;
 const ERASED = t(
-  'This account is erased. Its data leaves the servers’ disks at their next clean-up (compaction), and stays in earlier backups.',
+  'This account is erased. The servers now remove its data from their disks. It stays in earlier backups.',
 );
 
 /**

@@ -200,6 +200,7 @@ static int go_on(struct step *step)
     if (change->operation != ERASURE_END) {
         remove_items(step);
     } else if (attention_forget_reader(&step->records, change->user_id)) {
+        atomic_store(&step->records.chat->erasure_index, step->records.index);
         set_erasing(step, false);
         records_put(&step->records, RECORD_KEY(erasure_record, change->user_id), (struct bytes){0});
     }

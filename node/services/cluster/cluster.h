@@ -18,4 +18,9 @@ void dispatch_note_scrub(struct dispatch *dispatch);
  * every second or so. */
 void dispatch_compare_if_due(struct dispatch *dispatch, uint64_t now_ns);
 
+/* Goes on removing erased accounts from this node's disk. The main thread, a few times a second. */
+void cluster_erase_if_due(struct dispatch *dispatch, uint64_t now_ns);
+/* Takes a note if it is about whose turn that is. Returns false for any other. Any thread. */
+bool cluster_take_erasure_note(struct dispatch *dispatch, int from, struct bytes note);
+
 #endif

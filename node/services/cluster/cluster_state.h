@@ -4,6 +4,7 @@
 
 #include "dispatch/handler.h"
 #include "services/cluster/cluster.h"
+#include "services/cluster/disk_erasure.h"
 
 /* The state of a member after one entry of the log. */
 struct state_report {
@@ -34,6 +35,7 @@ struct dispatch_verify {
 struct cluster_state {
     struct dispatch *dispatch;
     struct dispatch_verify verify;
+    struct disk_erasure disk_erasure;
     atomic_uint file_erasures; /* threads of Compact calls */
     atomic_bool is_backup_running;
     atomic_uint backup_copy_steps; /* odd while a backup has a file in the data_dir */

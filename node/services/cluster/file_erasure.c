@@ -6,18 +6,19 @@
 #include "dispatch/awaited.h"
 #include "dispatch/handler.h"
 
-static bool sweep(struct dispatch *dispatch, struct dispatch_call *call,
-                  const struct obsolete_files *found)
+static bool sweep(struct dispatch *dispatch, const struct dispatch_call *call,
+                  const struct obsolete_files *found, struct dispatch_status *status)
 {
     struct buf command = {0};
     int rc = obsolete_files_encode(found, &command);
     command.failed |= rc != 0;
-    bool is_done = awaited_propose(dispatch, call, &command, &call->status);
+    bool is_done = awaited_propose(dispatch, call, &command, status);
     buf_finish(&command);
     return is_done;
 }
 
-bool file_erasure_run(struct dispatch *dispatch, struct dispatch_call *call)
+bool file_erasure_run(struct dispatch *dispatch, const struct dispatch_call *call,
+                      struct dispatch_status *status)
 {
     /* A large file passes through the discarded state, so that one comes last. Expiry is no
      * deletion, and is left to the leader's clock. */
@@ -28,10 +29,10 @@ bool file_erasure_run(struct dispatch *dispatch, struct dispatch_call *call)
             found.count = 0;
             int rc = chat_find_obsolete_files(dispatch->chat, &walk, 0, &found);
             if (rc != 0) {
-                dispatch_status_of_error(rc, &call->status);
+                dispatch_status_of_error(rc, status);
                 return false;
             }
-            if (found.count > 0 && !sweep(dispatch, call, &found)) {
+            if (found.count > 0 && !sweep(dispatch, call, &found, status)) {
                 return false;
             }
         } while (found.count > 0 || walk.after.size > 0);

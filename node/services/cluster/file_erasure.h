@@ -1,4 +1,4 @@
-/* The first step of Compact. The leader removes obsolete files at its own pace
+/* The first step of an erasure. The leader removes obsolete files at its own pace
  * (services/files/sweep_job.c), but an erasure must not begin while any is left. */
 #ifndef RAFTOGRAM_SERVICES_FILE_ERASURE_H
 #define RAFTOGRAM_SERVICES_FILE_ERASURE_H
@@ -8,7 +8,8 @@
 #define FILE_ERASURES_MAX 16 /* at once */
 
 /* Has every file removed that this node knows to be obsolete, and waits until it has applied that.
- * On a thread that may wait. False: the call's status says why not. */
-bool file_erasure_run(struct dispatch *dispatch, struct dispatch_call *call);
+ * On a thread that may wait. False: `status` says why not. */
+bool file_erasure_run(struct dispatch *dispatch, const struct dispatch_call *call,
+                      struct dispatch_status *status);
 
 #endif

@@ -3,12 +3,12 @@
 #include "base/errors.h"
 #include "base/log.h"
 #include "chat/files/file_queries.h"
+#include "chat/people/erased_accounts.h"
 #include "chat/people/erasure_walk.h"
 #include "dispatch/handler.h"
 #include "driver/snapshots/backup_source.h"
-#include "search/search.h"
-#include "services/backups/backups.h"
 #include "services/cluster/cluster_state.h"
+#include "services/cluster/copy_erasure.h"
 #include "services/cluster/file_erasure.h"
 #include "services/files/files.h"
 #include "services/people/people.h"
@@ -16,12 +16,10 @@
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 
 #define DAMAGED_PREFIX "damaged-"
 #define DAMAGED_MAX 64 /* folders named in one response */
 #define PEOPLE_WAIT_NS (30 * NS_PER_S)
-#define BACKUP_POLL_NS (10 * NS_PER_MS)
 
 static bool compact_prepare(struct work *work)
 {
@@ -68,21 +66,18 @@ static void conclude(struct work *work)
     work->request.done(&work->request);
 }
 
-/* Erases what the driver does not know of: the search index, and the copy of the old store that a
- * backup has in the data_dir if it began before the store was replaced. */
+/* What the call keeps between its steps. */
+struct compaction {
+    uint64_t erasure_index; /* chat_erasure_index() before it began */
+    uint64_t deleted_objects;
+};
+
 static void erase_others(void *context)
 {
     struct work *work = context;
-    struct search *search = work->dispatch->options.search;
-    if (search != NULL && search_erase(search) != 0) {
+    if (copy_erasure_run(work->dispatch) != 0) {
         dispatch_status_set(&work->call->status, DISPATCH_INTERNAL, NULL,
                             "the search index cannot be removed, and may hold deleted text");
-    }
-    backups_drop_copy(work->dispatch);
-    unsigned steps = atomic_load(&cluster_state_of(work->dispatch)->backup_copy_steps);
-    while (steps % 2 == 1 &&
-           atomic_load(&cluster_state_of(work->dispatch)->backup_copy_steps) == steps) {
-        (void)nanosleep(&(struct timespec){.tv_nsec = BACKUP_POLL_NS}, NULL);
     }
     conclude(work);
 }
@@ -90,8 +85,7 @@ static void erase_others(void *context)
 static void erased(void *context, int rc, const char *reason)
 {
     struct work *work = context;
-    if (rc == 0 && (work->dispatch->options.search != NULL || backups_has_copy(work->dispatch) ||
-                    atomic_load(&cluster_state_of(work->dispatch)->backup_copy_steps) % 2 == 1)) {
+    if (rc == 0 && copy_erasure_is_needed(work->dispatch)) {
         rc = dispatch_run_apart(work->dispatch, erase_others, work);
         if (rc == 0) {
             return;
@@ -117,9 +111,11 @@ static void erase_after_deletions(void *context)
 {
     struct work *work = context;
     bool are_people_erased = people_await_erasure(work, "", PEOPLE_WAIT_NS);
-    bool is_swept = file_erasure_run(work->dispatch, work->call);
+    struct compaction *compaction = work->kept;
+    compaction->erasure_index = chat_erasure_index(work->dispatch->chat);
+    bool is_swept = file_erasure_run(work->dispatch, work->call, &work->call->status);
     if (is_swept) {
-        (void)files_delete_objects(work->dispatch, work->call, work->kept);
+        (void)files_delete_objects(work->dispatch, work->call, &compaction->deleted_objects);
     }
     atomic_fetch_sub(&cluster_state_of(work->dispatch)->file_erasures, 1);
     if (is_swept && !are_people_erased) {
@@ -137,14 +133,16 @@ static void erase_after_deletions(void *context)
 static void begin_erasure(struct work *work)
 {
     struct dispatch *dispatch = work->dispatch;
+    struct compaction *compaction = calloc(1, sizeof(*compaction));
+    work_keep(work, compaction, free);
+    if (compaction == NULL) {
+        erased(work, ERR_NOMEM, error_text(ERR_NOMEM));
+        return;
+    }
+    compaction->erasure_index = chat_erasure_index(dispatch->chat);
     if (!chat_has_files(dispatch->chat) &&
         chat_find_erasure(dispatch->chat, (struct bytes){0}) == ERR_NOT_FOUND) {
         erase(work);
-        return;
-    }
-    work_keep(work, calloc(1, sizeof(uint64_t)), free);
-    if (work->kept == NULL) {
-        erased(work, ERR_NOMEM, error_text(ERR_NOMEM));
         return;
     }
     int rc = atomic_fetch_add(&cluster_state_of(dispatch)->file_erasures, 1) < FILE_ERASURES_MAX
@@ -181,7 +179,7 @@ static int add_damaged(void *context, const char *name)
 
 static uint64_t count_deleted_objects(const struct work *work)
 {
-    return work->kept != NULL ? *(const uint64_t *)work->kept : 0;
+    return work->kept != NULL ? ((const struct compaction *)work->kept)->deleted_objects : 0;
 }
 
 /* The objects are gone although the call fails, and a repetition would not count them. */
@@ -256,6 +254,9 @@ static void compact_applied(struct work *work)
     } else if (work->call->status.code != DISPATCH_OK) {
         fail(work);
     } else {
+        const struct compaction *compaction = work->kept;
+        atomic_store(&cluster_state_of(work->dispatch)->disk_erasure.compacted_index,
+                     compaction->erasure_index);
         respond(work);
     }
 }

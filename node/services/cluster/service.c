@@ -15,12 +15,24 @@ static int start(struct dispatch *dispatch, void *state)
 {
     ((struct cluster_state *)state)->dispatch = dispatch;
     dispatch_verify_init(dispatch);
+    disk_erasure_init(&cluster_state_of(dispatch)->disk_erasure, dispatch);
     return 0;
 }
 
 static void finish(void *state)
 {
+    disk_erasure_finish(&((struct cluster_state *)state)->disk_erasure);
     dispatch_verify_finish(((struct cluster_state *)state)->dispatch);
+}
+
+void cluster_erase_if_due(struct dispatch *dispatch, uint64_t now_ns)
+{
+    disk_erasure_step(&cluster_state_of(dispatch)->disk_erasure, now_ns);
+}
+
+bool cluster_take_erasure_note(struct dispatch *dispatch, int from, struct bytes note)
+{
+    return erasure_turns_take_note(&cluster_state_of(dispatch)->disk_erasure.turns, from, note);
 }
 
 const struct service cluster_service = {

@@ -4,12 +4,14 @@
 #include "services/files/upload.h"
 #include "services/import/import.h"
 
-/* A moved node's report can only stop deletions from S3. */
-static bool only_checks_marker(const struct command *command)
+/* A moved node's report can only stop deletions from S3. Apply sweeps only files that are obsolete.
+ */
+static bool is_housekeeping(const struct command *command)
 {
     struct file_change change;
     return file_change_decode(command->value, &change) == 0 &&
-           change.operation == FILE_CHECK_MARKER && change.tag.size == 0;
+           (change.operation == FILE_SWEEP ||
+            (change.operation == FILE_CHECK_MARKER && change.tag.size == 0));
 }
 
 static enum node_outcome check(const struct leader_check *leader, const struct command *command)
@@ -23,7 +25,7 @@ static enum node_outcome check(const struct leader_check *leader, const struct c
 }
 
 const struct command_rule files_rules[] = {
-    {COMMAND_FILE, .check = check, .needs_no_caller = only_checks_marker},
+    {COMMAND_FILE, .check = check, .needs_no_caller = is_housekeeping},
     {0},
 };
 

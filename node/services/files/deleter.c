@@ -6,6 +6,7 @@
 #include "base/log.h"
 #include "base/thread.h"
 #include "chat/files/file_queries.h"
+#include "chat/people/erased_accounts.h"
 #include "driver/jobs/job_runner.h"
 #include "services/files/marker.h"
 #include "services/files/survey.h"
@@ -21,6 +22,7 @@ struct pass {
     uint64_t now_ms;                  /* log time; UINT64_MAX: all are due */
     uint64_t mark_ns; /* when the marker is to be advanced; 0: before the next deletion */
     bool has_waiting; /* some objects were never deleted */
+    struct erased_accounts erased; /* whose objects are not kept */
     uint64_t listed;
     struct record_key after;
     size_t seen; /* of one page */
@@ -52,7 +54,8 @@ static int note_object(void *context, struct bytes key, struct bytes value)
     pass->after = RECORD_KEY(removed_object_record, object.bytes);
     pass->seen++;
     pass->listed++;
-    if (removed_object_due_ms(&removed, keep_ms_of(pass->bucket)) <= pass->now_ms) {
+    const bool is_kept = !erased_accounts_have(&pass->erased, removed.owner);
+    if (removed_object_due_ms(&removed, is_kept ? keep_ms_of(pass->bucket) : 0) <= pass->now_ms) {
         pass->is_first[pass->count] = removed.deleted_ms == 0;
         pass->due[pass->count++] = object;
     }
@@ -221,10 +224,20 @@ static void lead(struct deleter *deleter, const struct node_status *node, struct
         return;
     }
     schedule->has_warned = false;
+    if (atomic_exchange(&deleter->is_hastened, false)) {
+        schedule->next_ms = 0;
+    }
     if (!keep_marker(&pass, schedule, deleter->health) || now_ms < schedule->next_ms) {
         return;
     }
-    run_pass(&pass);
+    const int rc =
+        pass.has_waiting ? erased_accounts_read(bucket->dispatch->chat, &pass.erased) : 0;
+    if (rc == 0) {
+        run_pass(&pass);
+    } else {
+        dispatch_status_of_error(rc, &pass.status);
+    }
+    erased_accounts_finish(&pass.erased);
     schedule->mark_ns = pass.mark_ns;
     if (pass.status.code == DISPATCH_OK) {
         const uint64_t part_ms = keep_ms_of(bucket) / DELETER_PASSES_PER_KEEP;

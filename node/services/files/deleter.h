@@ -20,8 +20,9 @@ struct deleter {
     struct dispatch_watcher watcher;
     pthread_t thread;
     bool has_thread;
-    atomic_bool is_unowned; /* at the last poll; for Status, which must not wait for the store */
-    pthread_mutex_t lock;   /* guards the rest */
+    atomic_bool is_unowned;  /* at the last poll; for Status, which must not wait for the store */
+    atomic_bool is_hastened; /* the next pass is due */
+    pthread_mutex_t lock;    /* guards the rest */
     pthread_cond_t changed;
     bool has_node; /* dispatch_attach() has run */
     bool is_stopping;

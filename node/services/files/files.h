@@ -36,6 +36,8 @@ int files_find_message(struct work *work, const char *file_id, struct channel_in
  * the call's status says why not. `deleted_count` is set then too. */
 bool files_delete_objects(struct dispatch *dispatch, struct dispatch_call *call,
                           uint64_t *deleted_count);
+/* If this node leads, it deletes the objects of erased accounts now. Never waits. */
+void files_hasten_deletions(struct dispatch *dispatch);
 /* True if the cluster has objects in S3, and deletes none before OwnFiles. Never waits. */
 bool files_is_bucket_unowned(const struct dispatch *dispatch);
 /* Files whose object was missing at this node's last check. Never waits. */

@@ -119,6 +119,11 @@ bool files_delete_objects(struct dispatch *dispatch, struct dispatch_call *call,
     return deleter_delete_all(&files_state_of(dispatch)->bucket, call, deleted_count);
 }
 
+void files_hasten_deletions(struct dispatch *dispatch)
+{
+    atomic_store(&files_state_of(dispatch)->deleter.is_hastened, true);
+}
+
 bool files_is_bucket_unowned(const struct dispatch *dispatch)
 {
     return atomic_load(&files_state_of(dispatch)->deleter.is_unowned);
