@@ -1,6 +1,6 @@
 /* TrashChannel and RestoreChannel. */
-#include "chat/channels/conversation_queries.h"
 #include "chat/trash/trash.h"
+#include "dispatch/access/channel_access.h"
 #include "dispatch/access/sender_claims.h"
 #include "dispatch/subscriptions/channel_rows.h"
 #include "services/trash/trash.h"
@@ -35,8 +35,8 @@ bool trash_replaces_leaving(const struct work *work, const char *channel_id, con
     if (chat_command_format(chat) >= COMMAND_SAFE_FORMAT || caller == NULL ||
         strcmp(caller->subject, user_id) != 0 ||
         !conversation_may_be_private(bytes_of_text(channel_id)) ||
-        chat_find_private(chat, bytes_of_text(channel_id), caller->standing.key, &info) != 0 ||
-        !info.is_member) {
+        channel_access_find_own(chat, bytes_of_text(channel_id), caller->standing.key, &info) !=
+            0) {
         return false;
     }
     struct buf value = {0};
