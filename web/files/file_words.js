@@ -68,7 +68,7 @@ export function explainFileError(error) {
     case 'FILE_LOST':
       return t('This browser could not keep the file. Attach it again.');
     case 'LOCATION_KEPT':
-      return t('This photo may tell where it was taken, and that could not be removed.');
+      return t('This photo or video may tell where it was taken, and that could not be removed.');
     case 'TIMEOUT':
     case 'CONNECTION_LOST':
     case 'UPLOAD_STALLED':

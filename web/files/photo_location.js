@@ -1,9 +1,10 @@
-// Removes what can tell where a photo was taken, without decoding or changing its pixels.
+// Removes what can tell where a photo or a video was taken, without decoding or changing its pixels.
 //
 // A location can be in Exif's GPS tags, its maker notes and its thumbnail, in XMP, in IPTC, and in the pictures and
 // videos that phones append. So all of these go, and Exif is replaced by one with only the orientation.
 import { ascii, orientationExif, textAt, viewOf } from './exif.js';
 import { cleanHeif } from './heif.js';
+import { cleanMatroska, cleanMp4 } from './video_location.js';
 
 /** @typedef {Uint8Array<ArrayBuffer>} Bytes */
 /** @typedef {(bytes: Bytes) => Bytes[]} Cleaner returns the parts of the new file; throws if the file is malformed */
@@ -126,7 +127,8 @@ function cleanWebp(bytes) {
   ];
 }
 
-// By the first bytes, because a name can be wrong. The last row is TIFF, the cameras' raw formats, and JPEG XL.
+// By the first bytes, because a name can be wrong. Those without a cleaner are TIFF, the cameras' raw formats and JPEG XL;
+// and AVI, WMV, FLV, MXF, Theora and the MPEG streams. Audio is left as it is.
 /** @type {[RegExp, Cleaner | null][]} */
 const FORMATS = [
   [/^\xff\xd8\xff/, cleanJpeg],
@@ -134,6 +136,11 @@ const FORMATS = [
   [/^RIFF....WEBP/s, cleanWebp],
   [/^....ftyp(?:....)*?(?:hei[cxms]|hev[cx]|m[is]f1|avi[fs])/s, cleanHeif],
   [/^(?:II[*+U]\0|MM\0[*+]|IIR[OS]|FUJIFILMCCD|....ftypcrx |....JXL )/s, null],
+  [/^(?:....ftyp(?!M4[ABP] )|\0...(?:moov|mdat|wide|free))/s, cleanMp4],
+  /* eslint-disable no-control-regex -- signatures are binary */
+  [/^\x1aE\xdf\xa3/, cleanMatroska],
+  [/^(?:RIFF....AVI |0&\xb2u|FLV\x01|\x06\x0e\+4|OggS.*(?:theora|fishead)|\0\0\x01\xba|(?:....)?G@[\0\x11])/s, null],
+  /* eslint-enable no-control-regex */
 ];
 
 /** @type {(parts: Bytes[], bytes: Bytes) => boolean} */
@@ -161,8 +168,8 @@ const read = (blob) =>
   );
 
 /**
- * Resolves to the file itself if it is no photo, or has nothing to remove. Rejects with the reason LOCATION_KEPT if it
- * is a photo that cannot be cleaned.
+ * Resolves to the file itself if it is no photo or video, or has nothing to remove. Rejects with the reason LOCATION_KEPT if it
+ * is one that cannot be cleaned.
  * @param {Blob} file
  */
 export async function withoutLocation(file) {

@@ -20,7 +20,7 @@ import { byteLength, cut } from '../lib/text.js';
  * @property {number} thread
  * @property {number} order
  * @property {number} [sendUnixMs] when its message was meant to be sent, before it became a draft again
- * @property {'removed' | 'kept' | 'allowed'} [location] of a photo; with 'kept' it waits for the user's consent
+ * @property {'removed' | 'kept' | 'allowed'} [location] of a photo or a video; with 'kept' it waits for the user's consent
  * @property {boolean} [isKept] the browser has stored all its bytes
  * @property {{fileId: string, channelId: string, atMs: number} | null} [stored] on the cluster
  */
