@@ -186,6 +186,7 @@ export class Login {
   #use(session) {
     this.#session = session;
     tabNotes.set('sessionUser', session.userId);
+    memory.release(session.userId);
     if (!tab.isIdentified) memory.subject = session.userId; // otherwise once a node has confirmed it
   }
 

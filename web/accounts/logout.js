@@ -1,12 +1,16 @@
 // Ends the session in this browser. The document is reloaded, so nothing of the user stays in memory.
 import { connect } from '../raftogram.js';
+import { t } from '../languages/translate.js';
+import { explainRefusal } from '../lib/errors.js';
 import { memory } from '../lib/memory.js';
 import { ownRegistration } from '../lib/worker_registration.js';
+import { isSharedComputer } from '../offline/lease.js';
 import { eraseCopy } from '../offline/vault.js';
 import { OutboxStore } from '../compose/outbox_store.js';
 import { forgetRegistration, showBadge, unsubscribe } from '../push/push.js';
 import { loadSession, removeSession, saveSession, tabNotes } from './session.js';
 import { eraseShares } from '../share/shares.js';
+import { hasDoubt } from '../store/attempts.js';
 
 /** @typedef {import('../raftogram.js').Client} Client */
 /** @typedef {import('./session.js').Session} Session */
@@ -50,13 +54,14 @@ function revoke(client, token) {
   });
 }
 
-/** @param {string} [subject] whose data to erase; everybody's if absent */
+/** @param {string} [subject] whose data to erase; everybody's if absent. What is held stays. */
 async function erase(subject) {
-  memory.erase(subject);
+  const spared = isSharedComputer() ? [] : memory.heldSubjects;
+  memory.erase(subject, spared);
   showBadge(0);
   tabNotes.set('erased', 'yes');
   window.history.replaceState(null, '', window.location.pathname); // the fragment names a channel
-  await Promise.all([OutboxStore.erase(subject), forgetRegistration(), eraseShares(subject !== undefined)]); // the tab may be closed before it reloads
+  await Promise.all([OutboxStore.erase(subject, spared), forgetRegistration(), eraseShares(subject !== undefined)]); // the tab may be closed before it reloads
 }
 
 /**
@@ -68,6 +73,7 @@ async function erase(subject) {
 export async function logOut(client, session, next) {
   client.close();
   eraseCopy();
+  memory.release(session.userId);
   const revoked = revoke(client, session.token);
   const erased = erase();
   if (next) saveSession(next);
@@ -79,8 +85,19 @@ export async function logOut(client, session, next) {
 }
 
 /**
+ * Keeps a user's drafts and unsent messages for their next login, which sends nothing unasked.
+ * @param {string} subject
+ */
+function hold(subject) {
+  memory.hold(subject);
+  return OutboxStore.hold(subject, (/** @type {string} */ id) =>
+    explainRefusal(t('Not sent.'), t('You were logged out in the meantime.'), hasDoubt(memory, id)),
+  );
+}
+
+/**
  * A node or another tab has ended the session. After an expiry, or if the user has a new session already,
- * drafts and unsent messages are kept for that user.
+ * all is kept for that user. After a logout from elsewhere, only drafts and unsent messages are.
  * @param {Client} client
  * @param {Session} session
  * @param {string} reason
@@ -88,6 +105,10 @@ export async function logOut(client, session, next) {
 export async function leaveSession(client, session, reason) {
   client.close();
   eraseCopy();
+  if (reason === 'USER_DISABLED') memory.release(session.userId);
+  // First, so that a page that is closed meanwhile meets the same refusal again.
+  const isReplaced = loadSession()?.userId === session.userId && loadSession()?.token !== session.token;
+  if (reason === 'TOKEN_INVALID' && !isReplaced && !isSharedComputer()) await hold(session.userId);
   removeSession(session, reason);
   const next = loadSession();
   if (!next) tabNotes.set('ended', reason);

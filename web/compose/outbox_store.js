@@ -38,6 +38,24 @@ function open(onClosed) {
   });
 }
 
+// Calls each(cursor, rows) for every message and file, in one transaction.
+async function visit(each, { clears = false } = {}) {
+  try {
+    const database = await open(() => {});
+    const transaction = database.transaction(ROWS, 'readwrite', { durability: 'strict' });
+    const rows = transaction.objectStore(ROWS);
+    if (clears) rows.clear();
+    rows.openCursor(withoutPieces()).onsuccess = ({ target: { result: cursor } }) => {
+      if (cursor) each(cursor, rows);
+      cursor?.continue();
+    };
+    await new Promise((done) => { transaction.oncomplete = transaction.onabort = done; });
+    database.close();
+  } catch {
+    // forbidden: nothing was stored
+  }
+}
+
 export class OutboxStore {
   static isErased = false; // no file is stored again until the page has reloaded
   #database = null; // the promise of one
@@ -57,26 +75,23 @@ export class OutboxStore {
     };
   }
 
-  // Removes the entries of one subject, or all.
-  static async erase(subject) {
+  // Removes the entries of one subject, or all, but not those of the subjects in `spared`.
+  static erase(subject, spared) {
     OutboxStore.isErased = true;
-    try {
-      const database = await open(() => {});
-      const transaction = database.transaction(ROWS, 'readwrite', { durability: 'strict' });
-      const rows = transaction.objectStore(ROWS);
-      if (!subject) rows.clear();
-      rows.openCursor(withoutPieces()).onsuccess = ({ target: { result: cursor } }) => {
-        if (cursor && cursor.value.subject === subject) {
-          if (cursor.value.file) rows.delete(piecesOf(cursor.value.file.id));
-          cursor.delete();
-        }
-        cursor?.continue();
-      };
-      await new Promise((done) => { transaction.oncomplete = transaction.onabort = done; });
-      database.close();
-    } catch {
-      // forbidden: nothing was stored
-    }
+    return visit((cursor, rows) => {
+      const { subject: owner, file } = cursor.value;
+      if (spared.includes(owner) || (subject && owner !== subject)) return;
+      if (file) rows.delete(piecesOf(file.id));
+      cursor.delete();
+    }, { clears: !subject && spared.length === 0 });
+  }
+
+  // Fails the messages of a subject that would be sent, so that they wait for Retry. noteOf(clientMessageId) says why.
+  static hold(subject, noteOf) {
+    return visit((cursor) => {
+      const row = cursor.value;
+      if (row.subject === subject && row.state === 'sending') cursor.update({ ...row, state: 'failed', reason: 'LOGGED_OUT', note: noteOf(row.clientMessageId) });
+    });
   }
 
   // Resolves to all entries and the records of all files; none where storage is forbidden.

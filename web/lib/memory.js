@@ -179,11 +179,16 @@ globalThis.addEventListener('storage', ({ key }) => {
 });
 
 // The draft of a tab that ends is left to the next one, unless another tab has left one there.
-globalThis.addEventListener('pagehide', () => {
+function leaveDrafts() {
   for (const key of keysIn('sessionStorage')) {
     if (isUnfinished(nameOf(key)) && !readKey('localStorage', key)) writeKey('localStorage', key, readKey('sessionStorage', key));
   }
-});
+}
+globalThis.addEventListener('pagehide', leaveDrafts);
+
+const HELD = 'held'; // the subject was logged out from elsewhere, and has not logged in here since
+const prefixOf = (owner) => `@${encodeURIComponent(owner)}/`;
+const isHeld = (key, owners) => owners.some((owner) => key.startsWith(prefixOf(owner))) && (isUnfinished(nameOf(key)) || [HELD, 'attempts'].includes(nameOf(key)));
 
 export const memory = {
   // Who last logged in in this tab; '': no login. It is known before a node answers.
@@ -209,13 +214,25 @@ export const memory = {
     for (const key of keysIn('sessionStorage')) if (!IMPERSONAL.test(key)) writeKey('sessionStorage', key, undefined);
   },
 
-  // Erases the values of one subject, or everybody's.
-  erase(owner) {
+  // The subjects whose drafts and unsent messages wait for their next login.
+  get heldSubjects() {
+    return keysIn('localStorage').filter((key) => key[0] === '@' && nameOf(key) === HELD).map((key) => decodeURIComponent(key.slice(1, key.indexOf('/'))));
+  },
+
+  hold(owner) {
+    leaveDrafts();
+    writeKey('localStorage', prefixOf(owner) + HELD, true);
+  },
+
+  release(owner) { writeKey('localStorage', prefixOf(owner) + HELD, undefined); },
+
+  // Erases the values of one subject, or everybody's, but not the drafts of those in `spared`.
+  erase(owner, spared) {
     isErased = true;
     this.forgetTab();
     for (const key of keysIn('localStorage')) {
-      const isMeant = owner ? key.startsWith(`@${encodeURIComponent(owner)}/`) : !IMPERSONAL.test(key);
-      if (isMeant) writeKey('localStorage', key, undefined);
+      const isMeant = owner ? key.startsWith(prefixOf(owner)) : !IMPERSONAL.test(key);
+      if (isMeant && !isHeld(key, spared)) writeKey('localStorage', key, undefined);
     }
   },
 

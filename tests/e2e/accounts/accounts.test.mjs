@@ -276,6 +276,56 @@ test('after an expiry, the unsent text waits for its author and reaches nobody e
   assert.equal(await page.inputValue('#composer-text'), 'drafted words');
 });
 
+test('after a logout from elsewhere, unsent messages wait for Retry by their author, and nobody else sees them', async () => {
+  const [hal, ida] = [await team.register(code, 'hal'), await team.register(code, 'ida')];
+  await admin.call('CreateChannel', { channelId: 'held' });
+  const page = await openAs(hal, '#held');
+  await page.setInputFiles('#attach-input', { name: 'words.txt', mimeType: 'text/plain', buffer: Buffer.from('A') });
+  await leaveUnsent(page);
+  await hal.call('Logout');
+  await seeLogin(page, 'somewhere else');
+  await logIn(page, 'ida');
+  await seeName(page, 'ida');
+  await page.goto(`${team.url}#held`);
+  assert.doesNotMatch(
+    (await page.locator('body').textContent()) + (await page.inputValue('#composer-text')),
+    /(unsent|drafted) words|words\.txt/,
+  );
+  await fromAccountMenu(page, '#name-button');
+  await click(page, 'Log out');
+  await seeLogin(page, 'You have logged out');
+
+  await logIn(page, 'hal');
+  await seeName(page, 'hal');
+  await page.goto(`${team.url}#held`);
+  await page.locator('#outbox > li', { hasText: 'logged out in the meantime' }).waitFor();
+  assert.equal(await page.inputValue('#composer-text'), 'drafted words');
+  assert.deepEqual((await ida.call('ReadHistory', { channelId: 'held' })).messages ?? [], []);
+  await page
+    .locator('#outbox')
+    .getByRole('button', { name: /^Retry/ })
+    .click();
+  await page.locator('#messages > li', { hasText: 'unsent words' }).getByText('words.txt').waitFor();
+});
+
+test('nothing unsent stays on a shared computer, or for an account that was disabled while the page was closed', async () => {
+  const jon = await team.register(code, 'jon');
+  const shared = await openAs(jon);
+  await shared.evaluate(() => localStorage.setItem('raftogram.sharedComputer', 'true'));
+  await leaveUnsent(shared);
+  await jon.call('Logout');
+  await seeLogin(shared, 'somewhere else');
+  assert.doesNotMatch(await traces(shared), /(unsent|drafted) words/);
+
+  const page = await openAs(await team.register(code, 'kim'));
+  await leaveUnsent(page);
+  await page.goto('about:blank');
+  await admin.call('SetDisabled', { userId: 'kim', isDisabled: true });
+  await page.goto(team.url);
+  await seeLogin(page, 'disabled');
+  assert.doesNotMatch(await traces(page), /(unsent|drafted) words/);
+});
+
 test('display names are text, appear everywhere, follow a change, and have the id beside them while they are shared', async () => {
   const gus = await team.register(code, 'gus', '<b>Gustav</b>');
   await admin.call('CreateChannel', { channelId: 'names' });
