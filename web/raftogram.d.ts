@@ -603,6 +603,7 @@ export interface Methods {
     expiresUnixMs: string; slackApiUrl?: string }];
   ListTokens: [{ userId?: string }, { tokens: Array<Token> }];
   RevokeToken: [{ tokenId?: string }, Empty];
+  AdoptToken: [{ userId?: string; tokenId?: string }, Empty];
   SuggestUserId: [{ name?: string }, { userId: string }];
   GetLoginOptions: [Empty, { signOnUrl: string; tokenLifetimeMs: string; hasMail: boolean }];
   CreateUser: [{ userId?: string; displayName?: string; roles?: ReadonlyArray<string>; email?: string },
@@ -616,7 +617,7 @@ export interface Methods {
   EraseUser: [{ userId?: string; eraseMessages?: boolean }, { isErasing: boolean }];
   ListHandovers: [{ userId?: string }, { channels: Array<{ channelId: string; name: string; memberCount: number;
     successorId: string }>; hiddenChannelCount: number; botTokens: Array<{ botId: string; token: Token;
-    isCreatorKnown: boolean }>; hasMore: boolean }];
+    isCreatorKnown: boolean; isPaused: boolean }>; hasMore: boolean }];
   SetGuest: [{ userId?: string; isGuest?: boolean; untilUnixMs?: string | number }, { user: User }];
   SetGroup: [{ groupId?: string; name?: string; memberIds?: ReadonlyArray<string> }, { group: { groupId: string;
     name: string; memberIds: Array<string> } }];

@@ -6,6 +6,7 @@
 #include "cli/complain.h"
 #include "cli/field.h"
 #include "cli/flags.h"
+#include "people/leavers.h"
 
 #include <string.h>
 
@@ -103,12 +104,30 @@ static int create(struct cluster *cluster, const struct arguments *arguments)
     return EXIT_DONE;
 }
 
+static bool refuses_secret(const char *action, const char *id)
+{
+    const bool is_secret = strncmp(id, "rgt_", 4) == 0 || strncmp(id, "rgi_", 4) == 0;
+    if (is_secret) {
+        complain("token %s takes an id from raftogramctl token list, not the secret itself",
+                 action);
+    }
+    return is_secret;
+}
+
+static int adopt(struct cluster *cluster, const struct arguments *arguments)
+{
+    if (refuses_secret("adopt", arguments->operands[2])) {
+        return EXIT_USAGE;
+    }
+    return leavers_adopt_token(cluster, arguments->operands[1], arguments->operands[2],
+                               arguments->is_json ? NULL : stdout);
+}
+
 static int revoke_token(struct cluster *cluster, const struct arguments *arguments)
 {
     Raftogram__V1__RevokeTokenRequest request = RAFTOGRAM__V1__REVOKE_TOKEN_REQUEST__INIT;
     request.token_id = arguments->operands[1];
-    if (strncmp(request.token_id, "rgt_", 4) == 0 || strncmp(request.token_id, "rgi_", 4) == 0) {
-        complain("token revoke takes an id from raftogramctl token list, not the secret itself");
+    if (refuses_secret("revoke", request.token_id)) {
         return EXIT_USAGE;
     }
     const struct cluster_call call = {
@@ -137,6 +156,7 @@ static const struct action actions[] = {
     {"list", "[USER]", 0, 1, 0, list},
     {"create", "NAME [BOT]", 1, 2, OPTION(TTL), create},
     {"revoke", "ID", 1, 1, 0, revoke_token},
+    {"adopt", "BOT ID", 2, 2, 0, adopt},
 };
 #define ACTIONS_COUNT (sizeof(actions) / sizeof(actions[0]))
 

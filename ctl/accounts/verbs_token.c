@@ -328,13 +328,14 @@ static int run_token(struct cluster *cluster, const struct arguments *arguments)
 
 const struct verb verb_token = {
     .name = "token",
-    .synopsis = "list|create|revoke|new|inspect [ARGUMENT]...",
+    .synopsis = "list|create|revoke|adopt|new|inspect [ARGUMENT]...",
     .summary = "Manages API tokens and sessions; signs or reads JWTs",
     .help =
         "  list [USER]                  sessions, API tokens and invites: yours, or a user's\n"
         "  create NAME [BOT] [-ttl D]   prints a new API token, for you or for a bot; it is shown\n"
         "                               only once, and never expires without -ttl\n"
         "  revoke ID                    ends a session, an API token or an invite\n"
+        "  adopt BOT ID                 takes over a bot's token whose creator is disabled\n"
         "  new SUBJECT -key FILE        prints a JWT; asks no cluster\n"
         "  inspect FILE|-               shows a JWT; asks no cluster\n"
         "\n"
@@ -358,6 +359,6 @@ const struct verb verb_token = {
     .options = OPTIONS_OF_NEW,
     .is_local = true,
     .needs_cluster = account_tokens_are_meant,
-    .first_operand = "list|create|revoke|new|inspect",
+    .first_operand = "list|create|revoke|adopt|new|inspect",
     .run = run_token,
 };

@@ -384,6 +384,8 @@ static int set_disabled(struct cluster *cluster, const struct arguments *argumen
                  request.user_id);
         return EXIT_REFUSED;
     }
+    const int adoption_code =
+        request.is_disabled ? leavers_offer_tokens(cluster, arguments, request.user_id) : EXIT_DONE;
     const struct cluster_call call = {
         .kind = CALL_ONCE,
         .path = ACCOUNTS_PATH("SetDisabled"),
@@ -410,7 +412,7 @@ static int set_disabled(struct cluster *cluster, const struct arguments *argumen
         leavers_report(cluster, arguments, request.user_id, (const void *)response);
     }
     protobuf_c_message_free_unpacked(response, NULL);
-    return EXIT_DONE;
+    return adoption_code;
 }
 
 static int create_bot(struct cluster *cluster, const struct arguments *arguments)
@@ -527,8 +529,8 @@ static int run_user(struct cluster *cluster, const struct arguments *arguments)
         {"roles", "USER ROLE[,...]", 2, 2, 0, set_roles},
         {"guest", "USER", 1, 1, OPTION(UNTIL), set_guest},
         {"unguest", "USER", 1, 1, 0, set_guest},
-        {"disable", "USER", 1, 1, 0, set_disabled},
-        {"block", "SUBJECT", 1, 1, 0, set_disabled},
+        {"disable", "USER", 1, 1, OPTION(ADOPT) | OPTION(YES), set_disabled},
+        {"block", "SUBJECT", 1, 1, OPTION(ADOPT) | OPTION(YES), set_disabled},
         {"enable", "USER", 1, 1, 0, set_disabled},
         {"erase", "USER", 1, 1, OPTION(MESSAGES), leavers_erase},
         {"bot", "USER", 1, 1, OPTION(NAME) | OPTION(ROLES), create_bot},
@@ -568,7 +570,8 @@ const struct verb verb_user = {
         "  guest USER [-until T]            makes a guest, who keeps the channels that they have\n"
         "                                   joined, or changes the end date: 2031-03-01, 30d\n"
         "  unguest USER                     lets a guest's roles count again\n"
-        "  disable USER                     locks an account out, and lists what to hand over\n"
+        "  disable USER [-adopt]            locks an account out, and lists what to hand over;\n"
+        "                                   -adopt: the tokens that they made for bots go on\n"
         "  block SUBJECT                    the same, but needs no account: for the subject of\n"
         "                                   a JWT, a certificate or the users file\n"
         "  enable USER                      undoes disable or block\n"
@@ -592,7 +595,8 @@ const struct verb verb_user = {
     .operands_max = ARGUMENTS_OPERANDS_MAX,
     .options = OPTION(CODE) | OPTION(PREFIX) | OPTION(QUERY) | OPTION(LIMIT) | OPTION(NAME) |
                OPTION(ROLES) | OPTION(TTL) | OPTION(PASSWORD_FILE) | OPTION(MESSAGES) |
-               OPTION(FILTER) | OPTION(UNTIL) | OPTION(EMAIL) | OPTION(MAIL),
+               OPTION(FILTER) | OPTION(UNTIL) | OPTION(EMAIL) | OPTION(MAIL) | OPTION(ADOPT) |
+               OPTION(YES),
     .first_operand =
         "list|show|roles|guest|unguest|disable|block|enable|erase|bot|create|link|reset|name|"
         "password",

@@ -182,6 +182,7 @@ const struct flag flags[FLAGS_COUNT] = {
                     .summary = "a word of the id, name or topic begins with WORD",
                     .repeat = REPEAT_FAILS},
     [FLAG_UNREAD] = {.name = "unread", .summary = "only unread items"},
+    [FLAG_ADOPT] = {.name = "adopt", .summary = "take over the tokens that they created for bots"},
     [FLAG_MESSAGES] = {.name = "messages", .summary = "also erase every text, reaction and file"},
     [FLAG_ACME] = {.name = "acme",
                    TEXT(acme),

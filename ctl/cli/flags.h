@@ -103,6 +103,7 @@ enum flag_id {
     FLAG_TARGET,
     FLAG_MANIFEST,
     FLAG_LANGUAGE,
+    FLAG_ADOPT,
     FLAGS_COUNT,
 };
 /* An abbreviation that fits a flag before one of these never means a later one, so that new flags

@@ -1,11 +1,13 @@
-/* Calls ListHandovers and EraseUser. */
+/* Calls ListHandovers, AdoptToken and EraseUser. */
 #include "people/leavers.h"
 
 #include "cli/complain.h"
 #include "cli/flags.h"
+#include "cli/prompt.h"
 #include "hooks/affected_hooks.h"
 
 #include <poll.h>
+#include <strings.h>
 
 #define ERASURE_POLL_MS 250
 
@@ -44,24 +46,15 @@ static void print_handovers(FILE *out, const Raftogram__V1__ListHandoversRespons
         accounts_say(out, "  %u that only their members and conversations: [manage] can see",
                      (unsigned)list->hidden_channel_count);
     }
-    if (list->n_bot_tokens > 0) {
-        accounts_say(out,
-                     "These tokens of bots still work. End one with: raftogramctl token revoke ID");
-    }
-    for (size_t i = 0; i < list->n_bot_tokens; i++) {
-        const Raftogram__V1__BotToken *item = list->bot_tokens[i];
-        if (item->token != NULL) {
-            accounts_say(out, "  %s  %s of %s%s", item->token->token_id, item->token->name,
-                         item->bot_id, item->is_creator_known ? "" : " (creator unknown)");
-        }
-    }
     if (list->has_more) {
         accounts_say(out, "There are more: run this again after handing these over.");
     }
 }
 
-void leavers_report(struct cluster *cluster, const struct arguments *arguments, char *user_id,
-                    const Raftogram__V1__SetDisabledResponse *response)
+/* Returns NULL if the call has failed. */
+static Raftogram__V1__ListHandoversResponse *list_handovers(struct cluster *cluster,
+                                                            const struct arguments *arguments,
+                                                            char *user_id, struct answer *answer)
 {
     Raftogram__V1__ListHandoversRequest request = RAFTOGRAM__V1__LIST_HANDOVERS_REQUEST__INIT;
     request.user_id = user_id;
@@ -70,11 +63,18 @@ void leavers_report(struct cluster *cluster, const struct arguments *arguments, 
         .request = &request.base,
         .response = &raftogram__v1__list_handovers_response__descriptor,
     };
+    return (void *)cluster_call_at(cluster, cluster_current(cluster), &call, arguments->timeout_ms,
+                                   answer);
+}
+
+void leavers_report(struct cluster *cluster, const struct arguments *arguments, char *user_id,
+                    const Raftogram__V1__SetDisabledResponse *response)
+{
     struct answer answer;
     FILE *out = arguments->is_json ? stderr : stdout;
     print_hooks(out, response);
-    Raftogram__V1__ListHandoversResponse *list = (void *)cluster_call_at(
-        cluster, cluster_current(cluster), &call, arguments->timeout_ms, &answer);
+    Raftogram__V1__ListHandoversResponse *list =
+        list_handovers(cluster, arguments, user_id, &answer);
     if (list != NULL) {
         print_handovers(out, list);
     } else {
@@ -83,6 +83,100 @@ void leavers_report(struct cluster *cluster, const struct arguments *arguments, 
                      answer.message);
     }
     raftogram__v1__list_handovers_response__free_unpacked(list, NULL);
+}
+
+/* ---- tokens of bots ---- */
+
+int leavers_adopt_token(struct cluster *cluster, char *bot_id, char *token_id, FILE *out)
+{
+    Raftogram__V1__AdoptTokenRequest request = RAFTOGRAM__V1__ADOPT_TOKEN_REQUEST__INIT;
+    request.user_id = bot_id;
+    request.token_id = token_id;
+    const struct cluster_call call = {
+        .kind = CALL_ONCE,
+        .path = ACCOUNTS_PATH("AdoptToken"),
+        .what = "token",
+        .name = token_id,
+        .request = &request.base,
+        .response = &raftogram__v1__adopt_token_response__descriptor,
+    };
+    ProtobufCMessage *response;
+    const int code = cluster_call(cluster, &call, &response);
+    if (code != 0) {
+        return code;
+    }
+    if (out == NULL) {
+        output_json(response, NULL);
+    } else {
+        accounts_say(out, "Adopted %s of %s.", token_id, bot_id);
+    }
+    protobuf_c_message_free_unpacked(response, NULL);
+    return EXIT_DONE;
+}
+
+/* Prints those whose creator is known, or the others. Returns their number. */
+static size_t print_tokens(FILE *out, const Raftogram__V1__ListHandoversResponse *list,
+                           bool is_creator_known, const char *title)
+{
+    size_t count = 0;
+    for (size_t i = 0; i < list->n_bot_tokens; i++) {
+        const Raftogram__V1__BotToken *item = list->bot_tokens[i];
+        if (item->token == NULL || (bool)item->is_creator_known != is_creator_known) {
+            continue;
+        }
+        if (count++ == 0) {
+            accounts_say(out, "%s", title);
+        }
+        accounts_say(out, "  %s  %s of %s", item->token->token_id, item->token->name, item->bot_id);
+    }
+    return count;
+}
+
+static bool wants_adoption(const struct arguments *arguments)
+{
+    const bool has_flag = (arguments->options & OPTION(ADOPT)) != 0;
+    if (has_flag || !prompt_is_attended(arguments)) {
+        return has_flag;
+    }
+    struct buf reply = {0};
+    (void)fflush(stdout);
+    const bool is_yes =
+        prompt_line("Adopt them? They keep working, also for whoever has a copy (yes/no)",
+                    &reply) == 0 &&
+        (strcasecmp(buf_text(&reply), "yes") == 0 || strcasecmp(buf_text(&reply), "y") == 0);
+    buf_finish(&reply);
+    return is_yes;
+}
+
+int leavers_offer_tokens(struct cluster *cluster, const struct arguments *arguments, char *user_id)
+{
+    struct answer answer;
+    FILE *out = arguments->is_json ? stderr : stdout;
+    Raftogram__V1__ListHandoversResponse *list =
+        list_handovers(cluster, arguments, user_id, &answer);
+    if (list == NULL) {
+        if ((arguments->options & OPTION(ADOPT)) == 0) {
+            return EXIT_DONE;
+        }
+        complain("no token is adopted: %s", answer.message);
+        return EXIT_REFUSED;
+    }
+    (void)print_tokens(out, list, false,
+                       "These tokens of bots have no known creator, and keep working. End one "
+                       "with: raftogramctl token revoke ID");
+    const size_t count = print_tokens(
+        out, list, true,
+        "These tokens of bots pause. Take one over with: raftogramctl token adopt BOT ID");
+    const bool is_adopting = count > 0 && wants_adoption(arguments);
+    int code = EXIT_DONE;
+    for (size_t i = 0; is_adopting && code == 0 && i < list->n_bot_tokens; i++) {
+        const Raftogram__V1__BotToken *item = list->bot_tokens[i];
+        if (item->token != NULL && item->is_creator_known) {
+            code = leavers_adopt_token(cluster, item->bot_id, item->token->token_id, out);
+        }
+    }
+    raftogram__v1__list_handovers_response__free_unpacked(list, NULL);
+    return code;
 }
 
 /* ---- erasure ---- */

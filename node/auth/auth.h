@@ -153,6 +153,7 @@ enum auth_result {
     AUTH_TOKEN_INVALID,
     AUTH_TOKEN_EXPIRED,
     AUTH_USER_DISABLED,
+    AUTH_TOKEN_PAUSED,           /* a bot's token whose creator is disabled */
     AUTH_SECOND_FACTOR_REQUIRED, /* the password is right, but does not suffice */
     /* No key has the token's kid, but the provider may have published one since the last fetch. */
     AUTH_KEY_UNKNOWN,

@@ -27,6 +27,7 @@ const char *auth_result_text(enum auth_result result)
     case AUTH_KEY_UNKNOWN:
         return "TOKEN_INVALID";
     case AUTH_USER_DISABLED:
+    case AUTH_TOKEN_PAUSED:
         return "USER_DISABLED";
     case AUTH_SECOND_FACTOR_REQUIRED:
         return "SECOND_FACTOR_REQUIRED";

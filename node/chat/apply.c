@@ -6,6 +6,7 @@
 #include "base/errors.h"
 #include "chat/accounts/apply_accounts.h"
 #include "chat/accounts/apply_addresses.h"
+#include "chat/accounts/apply_origins.h"
 #include "chat/admin_events/apply_events.h"
 #include "chat/apply_base.h"
 #include "chat/apply_record_access.h"
@@ -110,15 +111,21 @@ void chat_apply_begin(struct chat *chat)
 static int prepare_format(struct chat *chat, unsigned format, uint64_t now_ms)
 {
     struct store_meta *working = &chat->applier.working;
-    if (format < COMMAND_RESTRICTIONS_FORMAT ||
-        working->command_format >= COMMAND_RESTRICTIONS_FORMAT) {
+    const uint32_t format_before = working->command_format;
+    if (format < COMMAND_RESTRICTIONS_FORMAT || format <= format_before) {
         return 0;
     }
-    const uint32_t format_before = working->command_format;
     const bool has_accounts = atomic_load(&chat->account_changes.has_accounts);
     working->command_format = format;
-    int rc = has_accounts ? addresses_build_indexes(chat, now_ms) : 0;
-    rc = rc == 0 ? names_begin_offsets(chat) : rc;
+    int rc = 0;
+    if (format_before < COMMAND_RESTRICTIONS_FORMAT) {
+        rc = has_accounts ? addresses_build_indexes(chat, now_ms) : 0;
+        rc = rc == 0 ? names_begin_offsets(chat) : rc;
+    }
+    if (rc == 0 && has_accounts && format_before < COMMAND_SAFE_FORMAT &&
+        format >= COMMAND_SAFE_FORMAT) {
+        rc = origins_build_index(chat);
+    }
     if (!has_accounts) {
         working->command_format = format_before; /* a new cluster's first command is known by it */
     }

@@ -4,6 +4,7 @@
 #include "base/array.h"
 #include "base/errors.h"
 #include "chat/accounts/addresses.h"
+#include "chat/accounts/origins.h"
 #include "chat/guests/guest.h"
 #include "chat/push/push.h"
 
@@ -69,6 +70,23 @@ bool records_next(struct record_access *records, struct record_key prefix, struc
     buf_finish(&next);
     records_fail(records, rc == ERR_NOT_FOUND ? 0 : rc);
     return rc == 0;
+}
+
+int records_visit_all(struct chat *chat, uint64_t now_ms, struct record_key prefix,
+                      void (*each)(struct record_access *records, struct bytes value))
+{
+    struct record_key key = {0};
+    int rc = 0;
+    for (bool is_found = true; is_found && rc == 0;) {
+        struct record_access records = {.chat = chat, .index = apply_index(chat), .now_ms = now_ms};
+        struct bytes value;
+        is_found = records_next(&records, prefix, &key, &value);
+        if (is_found) {
+            each(&records, value);
+        }
+        rc = records_finish(&records);
+    }
+    return rc;
 }
 
 void records_put(struct record_access *records, struct record_key key, struct bytes value)
@@ -301,6 +319,25 @@ void records_restrict(struct record_access *records, struct bytes subject)
 
 /* ---- tokens ---- */
 
+void records_index_origins(struct record_access *records, const struct account_token *token,
+                           bool is_added)
+{
+    const struct origin_keys origins = origin_keys_of(token);
+    for (size_t i = 0; i < origins.count; i++) {
+        records_put(records, origins.keys[i], bytes_of_text(is_added ? "1" : ""));
+    }
+}
+
+static bool is_disabled(struct record_access *records, struct bytes subject)
+{
+    return subject.size > 0 && records_get_standing(records, subject).is_disabled != 0;
+}
+
+bool records_is_token_paused(struct record_access *records, const struct account_token *token)
+{
+    return is_disabled(records, token->creator) || is_disabled(records, token->sponsor);
+}
+
 bool records_get_token(struct record_access *records, const uint8_t id[ACCOUNT_KEY_BYTES],
                        struct account_token *out)
 {
@@ -332,10 +369,14 @@ static bool is_chosen(const struct account_owned *item, const struct records_cho
 
 static void remove_token(struct record_access *records, const struct account_owned *item)
 {
-    struct account_token invite;
+    struct account_token token;
     if (item->kind == ACCOUNT_INVITE && records_has_address_indexes(records) &&
-        records_get_token(records, item->id, &invite)) {
-        records_index_invite(records, &invite, false);
+        records_get_token(records, item->id, &token)) {
+        records_index_invite(records, &token, false);
+    }
+    if (item->kind == ACCOUNT_API && records_has_origins(records) &&
+        records_get_token(records, item->id, &token)) {
+        records_index_origins(records, &token, false);
     }
     records_put(records, RECORD_KEY(token_record, item->id), (struct bytes){0});
 }
@@ -464,6 +505,9 @@ bool records_add_token(struct record_access *records, const struct account_token
     records_put_buf(records, key_of_owner(token->owner), &list);
     records_put_token(records, token);
     records_index_invite(records, token, true);
+    if (records_has_origins(records)) {
+        records_index_origins(records, token, true);
+    }
     if (count >= limits[token->kind] && token->kind == ACCOUNT_SESSION) {
         records_end_tokens(records, token->owner, (struct records_choice){.only = oldest});
         return true;

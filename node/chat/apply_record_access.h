@@ -29,6 +29,10 @@ void records_fail(struct record_access *records, int rc);
  * before this command. `value` may be NULL. Returns false at the end. */
 bool records_next(struct record_access *records, struct record_key prefix, struct record_key *key,
                   struct bytes *value);
+/* Calls `each` for every record with the prefix, and frees what it has read after each. For the
+ * indexes that a new format adds. */
+int records_visit_all(struct chat *chat, uint64_t now_ms, struct record_key prefix,
+                      void (*each)(struct record_access *records, struct bytes value));
 /* Returns an empty value if there is no such record. */
 struct bytes records_get(struct record_access *records, struct record_key key);
 /* An empty value removes the record. */
@@ -96,6 +100,17 @@ static inline bool records_is_expired(const struct record_access *records, uint6
     return expires_ms != 0 && expires_ms <= records->now_ms;
 }
 
+/* True once tokens follow accounts/origins.h. */
+static inline bool records_has_origins(const struct record_access *records)
+{
+    return records->chat->applier.working.command_format >= COMMAND_SAFE_FORMAT;
+}
+
+/* Adding and ending a token do this by themselves. */
+void records_index_origins(struct record_access *records, const struct account_token *token,
+                           bool is_added);
+/* True while its creator or its sponsor is disabled. */
+bool records_is_token_paused(struct record_access *records, const struct account_token *token);
 /* Also finds an expired one. */
 bool records_get_token(struct record_access *records, const uint8_t id[ACCOUNT_KEY_BYTES],
                        struct account_token *out);

@@ -145,6 +145,7 @@ enum command_kind {
      * import_channel); options retention, reach */
     COMMAND_IMPORT_CHANNEL = 39,
     COMMAND_IMPORT_MESSAGES = 40,  /* channel_id, payload (each a struct import_message) */
+    COMMAND_ADOPT_TOKEN = 41,      /* value (accounts/origins.h) */
     COMMAND_FINALIZE_13 = 45,      /* value (cluster/finalize.h) */
     COMMAND_ACCOUNT_EXTENDED = 46, /* payload: a struct account_change with is_extended */
     COMMAND_FINALIZE_UPGRADE = 47, /* value (a struct finalize) */

@@ -397,6 +397,10 @@ void dispatch_status_of_login(const struct dispatch *dispatch, enum auth_result 
     case AUTH_USER_DISABLED:
         text = "this user is disabled: ask an admin";
         break;
+    case AUTH_TOKEN_PAUSED:
+        text = "whoever created this token is disabled: an admin can replace it, or take it over "
+               "with raftogramctl token adopt";
+        break;
     case AUTH_SECOND_FACTOR_REQUIRED:
         text = "this account needs a second factor, so its password alone does not work: use an "
                "API token instead";

@@ -38,6 +38,17 @@ function rowButton(label, what, action, look = '') {
   return element;
 }
 
+/** @param {BotToken} botToken */
+export const tokenLabel = ({ botId, token }) =>
+  t('{token} of {bot}', { token: withoutControls(token.name) || t('Unnamed token'), bot: botId });
+
+/**
+ * @param {Client} client
+ * @param {BotToken} botToken
+ */
+export const adoptToken = (client, { botId, token }) =>
+  client.call('AdoptToken', { userId: botId, tokenId: token.tokenId }, CALL_OPTIONS);
+
 export class Handovers {
   #client;
   #userId;
@@ -46,7 +57,9 @@ export class Handovers {
   #secrets = make('div'); // they outlast the rows
   tokenSection = section(
     t('Bots’ tokens that they created'),
-    t('These keep working, and the person may have a copy. Give the program a new token, then revoke the old one.'),
+    t(
+      'They pause while the person is disabled. The person may have a copy, so a new token is safer than adopting one.',
+    ),
     this.#tokens.element,
     this.#secrets,
   );
@@ -155,9 +168,9 @@ export class Handovers {
 
   /** @param {BotToken} botToken */
   #tokenRow(botToken) {
-    const { botId, token, isCreatorKnown } = botToken;
+    const { botId, token, isCreatorKnown, isPaused } = botToken;
     const name = withoutControls(token.name) || t('Unnamed token');
-    const what = t('{token} of {bot}', { token: name, bot: botId });
+    const what = tokenLabel(botToken);
     const time = timeText(token.createdUnixMs);
     return make(
       'li',
@@ -173,9 +186,21 @@ export class Handovers {
           isCreatorKnown ? t('Created {time}', { time }) : t('Created {time}, perhaps by somebody else', { time }),
         ),
       ),
+      isPaused ? make('span', { class: 'tag' }, t('Paused|webhook')) : null,
+      isPaused ? rowButton(t('Adopt'), what, () => this.#attempt(this.#tokens, () => this.#adopt(botToken))) : null,
       rowButton(t('New token'), what, () => this.#renew(botToken)),
       rowButton(t('Revoke'), what, () => this.#attempt(this.#tokens, () => this.#revoke(botToken, what)), 'is-warning'),
     );
+  }
+
+  /** @param {BotToken} botToken */
+  async #adopt(botToken) {
+    const question = {
+      title: t('Adopt {name}', { name: tokenLabel(botToken) }),
+      text: t('The token works again, also for anybody who has a copy.'),
+      action: t('Adopt'),
+    };
+    if (await confirmed(question)) await adoptToken(this.#client, botToken);
   }
 
   /**

@@ -3,7 +3,7 @@ import { confirmed } from '../lib/confirm.js';
 import { directory } from '../people/directory.js';
 import { make, setText } from '../lib/dom.js';
 import { CALL_OPTIONS, button, describe, field, form, input } from '../lib/forms.js';
-import { Handovers } from './handovers.js';
+import { Handovers, adoptToken, tokenLabel } from './handovers.js';
 import { HOOKS_MAX, HookList } from '../accounts/hook_list.js';
 import { nameText } from '../people/names.js';
 import { askAndDo } from '../lib/question.js';
@@ -23,25 +23,52 @@ const ERASED = t(
 );
 
 /**
+ * Lists the bots' tokens that will pause, and adopts the chosen ones, so that their programs do not stop.
+ * @param {Admin} admin
+ * @param {string} userId
+ */
+async function confirmDisabling({ client, ownUserId }, userId) {
+  const isOwn = userId === ownUserId;
+  const title = t('Disable {name}?', { name: nameText(userId) });
+  const text = isOwn
+    ? t('You are logged out at once, and only another admin can enable you again.')
+    : t(
+        'The account is locked out at once, and its webhooks pause until somebody adopts them. Its messages stay, and you can enable it again.',
+      );
+  const { botTokens } = await held('SetDisabled', () => client.call('ListHandovers', { userId }, CALL_OPTIONS));
+  const choices = botTokens
+    .filter(({ isCreatorKnown }) => isCreatorKnown)
+    .map((token) => ({ token, box: make('input', { type: 'checkbox' }) }));
+  if (choices.length === 0) return confirmed({ title, text, action: t('Disable') });
+  let isConfirmed = false;
+  const action = async () => {
+    for (const { token, box } of choices) if (box.checked) await adoptToken(client, token);
+    isConfirmed = true;
+  };
+  const note = sentences(
+    t('These tokens of bots pause too.'),
+    isOwn ? '' : t('Select those that you want to adopt. They keep working, also for anybody who has a copy.'),
+  );
+  await askAndDo(
+    { id: 'disable', title, text: sentences(text, note), submit: t('Disable'), look: 'danger', action },
+    ...choices.map(({ token, box }) =>
+      make(isOwn ? 'p' : 'label', { class: 'check' }, isOwn ? null : box, make('bdi', {}, tokenLabel(token))),
+    ),
+  );
+  return isConfirmed;
+}
+
+/**
  * @param {Admin} admin
  * @param {User} user
  * @param {Redraw} redraw
  * @param {string} news
  */
-function accessSection({ client, ownUserId }, user, redraw, news) {
+function accessSection(admin, user, redraw, news) {
+  const { client } = admin;
   const { userId, isDisabled } = user;
   const action = async () => {
-    const text =
-      userId === ownUserId
-        ? t('You are logged out at once, and only another admin can enable you again.')
-        : t(
-            'The account is locked out at once, and its webhooks pause until somebody adopts them. Its messages stay, and you can enable it again.',
-          );
-    if (
-      !isDisabled &&
-      !(await confirmed({ title: t('Disable {name}?', { name: nameText(userId) }), text, action: t('Disable') }))
-    )
-      return;
+    if (!isDisabled && !(await confirmDisabling(admin, userId))) return;
     const { pausedHooks = [], hasMore } = await client.call(
       'SetDisabled',
       { userId, isDisabled: !isDisabled },
@@ -90,7 +117,8 @@ async function leftoversOf(client, userId) {
         client.call('ListHandovers', { userId }, CALL_OPTIONS),
       ]),
     );
-    const bots = [...new Set(botTokens.map(({ botId }) => `@${botId}`))];
+    const working = botTokens.filter(({ isPaused }) => !isPaused);
+    const bots = [...new Set(working.map(({ botId }) => `@${botId}`))];
     const named = { bots: commaList(bots.slice(0, BOTS_NAMED_MAX)) };
     return sentences(
       hooks.length === 0
@@ -112,22 +140,20 @@ async function leftoversOf(client, userId) {
           ? tn(
               '{count} token that they may have a copy of will keep working, for {bots} and others.',
               '{count} tokens that they may have a copy of will keep working, for {bots} and others.',
-              botTokens.length,
+              working.length,
               named,
             )
           : tn(
               '{count} token that they may have a copy of will keep working, for {bots}.',
               '{count} tokens that they may have a copy of will keep working, for {bots}.',
-              botTokens.length,
+              working.length,
               named,
             ),
     );
   } catch (/** @type {any} */ error) {
     if (error.reason === 'CANCELLED') return null;
     return sentences(
-      t(
-        'It destroys the webhooks that nobody has adopted, and their bots’ tokens keep working. These could not be listed.',
-      ),
+      t('It destroys the webhooks that nobody has adopted. These could not be listed.'),
       describe(error),
     );
   }

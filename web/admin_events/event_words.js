@@ -37,6 +37,7 @@ const SENTENCES = {
   Register: ['self', (names) => tParts('{actor} created their account', names)],
   CreateToken: ['person', (names) => tParts('{actor} created an API token for {name}', names)],
   RevokeToken: ['person', (names) => tParts('{actor} revoked an API token of {name}', names)],
+  AdoptToken: ['person', (names) => tParts('{actor} adopted an API token of {name}', names)],
   Logout: ['person', (names) => tParts('{actor} revoked an API token of {name}', names)],
   DeleteUserFiles: ['person', (names) => tParts('{actor} deleted files of {name}', names)],
   AddChannelMembers: ['guest', (names) => tParts('{actor} added the guest {name} to {channel}', names)],

@@ -60,7 +60,7 @@ export const LABELS = new Map(
     CreateToken: t('Creating a token'),
     RevokeToken: t('Revoking access'),
     'CreateIncomingHook CreateOutgoingHook AdoptHook DeleteHook': t('Changing a webhook'),
-    'CreateBot SetCommands SetAppFeatures': t('Setting up a bot'),
+    'CreateBot AdoptToken SetCommands SetAppFeatures': t('Setting up a bot'),
     'SetGroup DeleteGroup': t('Changing a group'),
     'SetEmoji DeleteEmoji': t('Changing an emoji'),
     SetOrganization: t('Changing the organization'),

@@ -36,6 +36,7 @@ const FAILURES = {
   FILE_NOT_FOUND: t('It was not sent, because one of its files was deleted.'),
   BATCH_TOO_LARGE: t('It was not sent, because it mentions too many people.'),
   USER_DISABLED: t('It was not sent, because your account was disabled in the meantime.'),
+  REVOKED: t('It was not sent, because the login that scheduled it was revoked, or your way to log in changed.'),
   TOO_LATE: t('It was not sent, because the server was unavailable for over an hour.'),
   RESTORED: t('It is on hold, because the chat was restored from a backup. It may have been sent before that.'),
 };

@@ -2015,6 +2015,94 @@ func (*RevokeTokenResponse) Descriptor() ([]byte, []int) {
 	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{28}
 }
 
+type AdoptTokenRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"` // the bot, or the person for whom ListHandovers lists the token
+	TokenId       string                 `protobuf:"bytes,2,opt,name=token_id,json=tokenId,proto3" json:"token_id,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *AdoptTokenRequest) Reset() {
+	*x = AdoptTokenRequest{}
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[29]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *AdoptTokenRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*AdoptTokenRequest) ProtoMessage() {}
+
+func (x *AdoptTokenRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[29]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use AdoptTokenRequest.ProtoReflect.Descriptor instead.
+func (*AdoptTokenRequest) Descriptor() ([]byte, []int) {
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{29}
+}
+
+func (x *AdoptTokenRequest) GetUserId() string {
+	if x != nil {
+		return x.UserId
+	}
+	return ""
+}
+
+func (x *AdoptTokenRequest) GetTokenId() string {
+	if x != nil {
+		return x.TokenId
+	}
+	return ""
+}
+
+type AdoptTokenResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *AdoptTokenResponse) Reset() {
+	*x = AdoptTokenResponse{}
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[30]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *AdoptTokenResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*AdoptTokenResponse) ProtoMessage() {}
+
+func (x *AdoptTokenResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[30]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use AdoptTokenResponse.ProtoReflect.Descriptor instead.
+func (*AdoptTokenResponse) Descriptor() ([]byte, []int) {
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{30}
+}
+
 type SuggestUserIdRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"` // at most 256 bytes
@@ -2024,7 +2112,7 @@ type SuggestUserIdRequest struct {
 
 func (x *SuggestUserIdRequest) Reset() {
 	*x = SuggestUserIdRequest{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[29]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2036,7 +2124,7 @@ func (x *SuggestUserIdRequest) String() string {
 func (*SuggestUserIdRequest) ProtoMessage() {}
 
 func (x *SuggestUserIdRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[29]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2049,7 +2137,7 @@ func (x *SuggestUserIdRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SuggestUserIdRequest.ProtoReflect.Descriptor instead.
 func (*SuggestUserIdRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{29}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *SuggestUserIdRequest) GetName() string {
@@ -2068,7 +2156,7 @@ type SuggestUserIdResponse struct {
 
 func (x *SuggestUserIdResponse) Reset() {
 	*x = SuggestUserIdResponse{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[30]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2080,7 +2168,7 @@ func (x *SuggestUserIdResponse) String() string {
 func (*SuggestUserIdResponse) ProtoMessage() {}
 
 func (x *SuggestUserIdResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[30]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2093,7 +2181,7 @@ func (x *SuggestUserIdResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SuggestUserIdResponse.ProtoReflect.Descriptor instead.
 func (*SuggestUserIdResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{30}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *SuggestUserIdResponse) GetUserId() string {
@@ -2111,7 +2199,7 @@ type GetLoginOptionsRequest struct {
 
 func (x *GetLoginOptionsRequest) Reset() {
 	*x = GetLoginOptionsRequest{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[31]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2123,7 +2211,7 @@ func (x *GetLoginOptionsRequest) String() string {
 func (*GetLoginOptionsRequest) ProtoMessage() {}
 
 func (x *GetLoginOptionsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[31]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2136,7 +2224,7 @@ func (x *GetLoginOptionsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetLoginOptionsRequest.ProtoReflect.Descriptor instead.
 func (*GetLoginOptionsRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{31}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{33}
 }
 
 type GetLoginOptionsResponse struct {
@@ -2150,7 +2238,7 @@ type GetLoginOptionsResponse struct {
 
 func (x *GetLoginOptionsResponse) Reset() {
 	*x = GetLoginOptionsResponse{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[32]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2162,7 +2250,7 @@ func (x *GetLoginOptionsResponse) String() string {
 func (*GetLoginOptionsResponse) ProtoMessage() {}
 
 func (x *GetLoginOptionsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[32]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2175,7 +2263,7 @@ func (x *GetLoginOptionsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetLoginOptionsResponse.ProtoReflect.Descriptor instead.
 func (*GetLoginOptionsResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{32}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *GetLoginOptionsResponse) GetSignOnUrl() string {
@@ -2211,7 +2299,7 @@ type CreateUserRequest struct {
 
 func (x *CreateUserRequest) Reset() {
 	*x = CreateUserRequest{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[33]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2223,7 +2311,7 @@ func (x *CreateUserRequest) String() string {
 func (*CreateUserRequest) ProtoMessage() {}
 
 func (x *CreateUserRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[33]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2236,7 +2324,7 @@ func (x *CreateUserRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateUserRequest.ProtoReflect.Descriptor instead.
 func (*CreateUserRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{33}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *CreateUserRequest) GetUserId() string {
@@ -2277,7 +2365,7 @@ type LinkIdentityRequest struct {
 
 func (x *LinkIdentityRequest) Reset() {
 	*x = LinkIdentityRequest{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[34]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2289,7 +2377,7 @@ func (x *LinkIdentityRequest) String() string {
 func (*LinkIdentityRequest) ProtoMessage() {}
 
 func (x *LinkIdentityRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[34]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2302,7 +2390,7 @@ func (x *LinkIdentityRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LinkIdentityRequest.ProtoReflect.Descriptor instead.
 func (*LinkIdentityRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{34}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *LinkIdentityRequest) GetUserId() string {
@@ -2329,7 +2417,7 @@ type ConnectIdentityRequest struct {
 
 func (x *ConnectIdentityRequest) Reset() {
 	*x = ConnectIdentityRequest{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[35]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2341,7 +2429,7 @@ func (x *ConnectIdentityRequest) String() string {
 func (*ConnectIdentityRequest) ProtoMessage() {}
 
 func (x *ConnectIdentityRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[35]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2354,7 +2442,7 @@ func (x *ConnectIdentityRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConnectIdentityRequest.ProtoReflect.Descriptor instead.
 func (*ConnectIdentityRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{35}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *ConnectIdentityRequest) GetPassword() string {
@@ -2380,7 +2468,7 @@ type ConnectIdentityResponse struct {
 
 func (x *ConnectIdentityResponse) Reset() {
 	*x = ConnectIdentityResponse{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[36]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2392,7 +2480,7 @@ func (x *ConnectIdentityResponse) String() string {
 func (*ConnectIdentityResponse) ProtoMessage() {}
 
 func (x *ConnectIdentityResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[36]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2405,7 +2493,7 @@ func (x *ConnectIdentityResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConnectIdentityResponse.ProtoReflect.Descriptor instead.
 func (*ConnectIdentityResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{36}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *ConnectIdentityResponse) GetTicket() string {
@@ -2426,7 +2514,7 @@ type SetStatusRequest struct {
 
 func (x *SetStatusRequest) Reset() {
 	*x = SetStatusRequest{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[37]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2438,7 +2526,7 @@ func (x *SetStatusRequest) String() string {
 func (*SetStatusRequest) ProtoMessage() {}
 
 func (x *SetStatusRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[37]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2451,7 +2539,7 @@ func (x *SetStatusRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetStatusRequest.ProtoReflect.Descriptor instead.
 func (*SetStatusRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{37}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *SetStatusRequest) GetText() string {
@@ -2485,7 +2573,7 @@ type SetAvatarRequest struct {
 
 func (x *SetAvatarRequest) Reset() {
 	*x = SetAvatarRequest{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[38]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2497,7 +2585,7 @@ func (x *SetAvatarRequest) String() string {
 func (*SetAvatarRequest) ProtoMessage() {}
 
 func (x *SetAvatarRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[38]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2510,7 +2598,7 @@ func (x *SetAvatarRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetAvatarRequest.ProtoReflect.Descriptor instead.
 func (*SetAvatarRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{38}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *SetAvatarRequest) GetImage() []byte {
@@ -2536,7 +2624,7 @@ type GetAvatarRequest struct {
 
 func (x *GetAvatarRequest) Reset() {
 	*x = GetAvatarRequest{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[39]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2548,7 +2636,7 @@ func (x *GetAvatarRequest) String() string {
 func (*GetAvatarRequest) ProtoMessage() {}
 
 func (x *GetAvatarRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[39]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2561,7 +2649,7 @@ func (x *GetAvatarRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetAvatarRequest.ProtoReflect.Descriptor instead.
 func (*GetAvatarRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{39}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *GetAvatarRequest) GetUserId() string {
@@ -2582,7 +2670,7 @@ type GetAvatarResponse struct {
 
 func (x *GetAvatarResponse) Reset() {
 	*x = GetAvatarResponse{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[40]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2594,7 +2682,7 @@ func (x *GetAvatarResponse) String() string {
 func (*GetAvatarResponse) ProtoMessage() {}
 
 func (x *GetAvatarResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[40]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2607,7 +2695,7 @@ func (x *GetAvatarResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetAvatarResponse.ProtoReflect.Descriptor instead.
 func (*GetAvatarResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{40}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *GetAvatarResponse) GetImage() []byte {
@@ -2640,7 +2728,7 @@ type GetOnlineRequest struct {
 
 func (x *GetOnlineRequest) Reset() {
 	*x = GetOnlineRequest{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[41]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2652,7 +2740,7 @@ func (x *GetOnlineRequest) String() string {
 func (*GetOnlineRequest) ProtoMessage() {}
 
 func (x *GetOnlineRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[41]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2665,7 +2753,7 @@ func (x *GetOnlineRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetOnlineRequest.ProtoReflect.Descriptor instead.
 func (*GetOnlineRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{41}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *GetOnlineRequest) GetUserIds() []string {
@@ -2684,7 +2772,7 @@ type GetOnlineResponse struct {
 
 func (x *GetOnlineResponse) Reset() {
 	*x = GetOnlineResponse{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[42]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2696,7 +2784,7 @@ func (x *GetOnlineResponse) String() string {
 func (*GetOnlineResponse) ProtoMessage() {}
 
 func (x *GetOnlineResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[42]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2709,7 +2797,7 @@ func (x *GetOnlineResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetOnlineResponse.ProtoReflect.Descriptor instead.
 func (*GetOnlineResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{42}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *GetOnlineResponse) GetUserIds() []string {
@@ -2730,7 +2818,7 @@ type EraseUserRequest struct {
 
 func (x *EraseUserRequest) Reset() {
 	*x = EraseUserRequest{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[43]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2742,7 +2830,7 @@ func (x *EraseUserRequest) String() string {
 func (*EraseUserRequest) ProtoMessage() {}
 
 func (x *EraseUserRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[43]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2755,7 +2843,7 @@ func (x *EraseUserRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EraseUserRequest.ProtoReflect.Descriptor instead.
 func (*EraseUserRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{43}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *EraseUserRequest) GetUserId() string {
@@ -2781,7 +2869,7 @@ type EraseUserResponse struct {
 
 func (x *EraseUserResponse) Reset() {
 	*x = EraseUserResponse{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[44]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2793,7 +2881,7 @@ func (x *EraseUserResponse) String() string {
 func (*EraseUserResponse) ProtoMessage() {}
 
 func (x *EraseUserResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[44]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2806,7 +2894,7 @@ func (x *EraseUserResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EraseUserResponse.ProtoReflect.Descriptor instead.
 func (*EraseUserResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{44}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *EraseUserResponse) GetIsErasing() bool {
@@ -2825,7 +2913,7 @@ type ListHandoversRequest struct {
 
 func (x *ListHandoversRequest) Reset() {
 	*x = ListHandoversRequest{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[45]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2837,7 +2925,7 @@ func (x *ListHandoversRequest) String() string {
 func (*ListHandoversRequest) ProtoMessage() {}
 
 func (x *ListHandoversRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[45]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2850,7 +2938,7 @@ func (x *ListHandoversRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListHandoversRequest.ProtoReflect.Descriptor instead.
 func (*ListHandoversRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{45}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *ListHandoversRequest) GetUserId() string {
@@ -2874,7 +2962,7 @@ type OwnedChannel struct {
 
 func (x *OwnedChannel) Reset() {
 	*x = OwnedChannel{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[46]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2886,7 +2974,7 @@ func (x *OwnedChannel) String() string {
 func (*OwnedChannel) ProtoMessage() {}
 
 func (x *OwnedChannel) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[46]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2899,7 +2987,7 @@ func (x *OwnedChannel) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OwnedChannel.ProtoReflect.Descriptor instead.
 func (*OwnedChannel) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{46}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *OwnedChannel) GetChannelId() string {
@@ -2930,19 +3018,20 @@ func (x *OwnedChannel) GetSuccessorId() string {
 	return ""
 }
 
-// An API token of a bot, which the person may have seen. CreateToken and RevokeToken replace it.
+// An API token of a bot, which the person may have seen. AdoptToken takes it over.
 type BotToken struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	BotId          string                 `protobuf:"bytes,1,opt,name=bot_id,json=botId,proto3" json:"bot_id,omitempty"`
 	Token          *Token                 `protobuf:"bytes,2,opt,name=token,proto3" json:"token,omitempty"`
 	IsCreatorKnown bool                   `protobuf:"varint,3,opt,name=is_creator_known,json=isCreatorKnown,proto3" json:"is_creator_known,omitempty"` // false: it is from before creators were recorded, and is listed for everybody
+	IsPaused       bool                   `protobuf:"varint,4,opt,name=is_paused,json=isPaused,proto3" json:"is_paused,omitempty"`                     // it is refused, because its creator is disabled
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
 
 func (x *BotToken) Reset() {
 	*x = BotToken{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[47]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2954,7 +3043,7 @@ func (x *BotToken) String() string {
 func (*BotToken) ProtoMessage() {}
 
 func (x *BotToken) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[47]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2967,7 +3056,7 @@ func (x *BotToken) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BotToken.ProtoReflect.Descriptor instead.
 func (*BotToken) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{47}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *BotToken) GetBotId() string {
@@ -2991,6 +3080,13 @@ func (x *BotToken) GetIsCreatorKnown() bool {
 	return false
 }
 
+func (x *BotToken) GetIsPaused() bool {
+	if x != nil {
+		return x.IsPaused
+	}
+	return false
+}
+
 type ListHandoversResponse struct {
 	state              protoimpl.MessageState `protogen:"open.v1"`
 	Channels           []*OwnedChannel        `protobuf:"bytes,1,rep,name=channels,proto3" json:"channels,omitempty"`                                                  // those that the caller may see; at most 1000
@@ -3003,7 +3099,7 @@ type ListHandoversResponse struct {
 
 func (x *ListHandoversResponse) Reset() {
 	*x = ListHandoversResponse{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[48]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3015,7 +3111,7 @@ func (x *ListHandoversResponse) String() string {
 func (*ListHandoversResponse) ProtoMessage() {}
 
 func (x *ListHandoversResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[48]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3028,7 +3124,7 @@ func (x *ListHandoversResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListHandoversResponse.ProtoReflect.Descriptor instead.
 func (*ListHandoversResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{48}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *ListHandoversResponse) GetChannels() []*OwnedChannel {
@@ -3070,7 +3166,7 @@ type SetGuestRequest struct {
 
 func (x *SetGuestRequest) Reset() {
 	*x = SetGuestRequest{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[49]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3082,7 +3178,7 @@ func (x *SetGuestRequest) String() string {
 func (*SetGuestRequest) ProtoMessage() {}
 
 func (x *SetGuestRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[49]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3095,7 +3191,7 @@ func (x *SetGuestRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetGuestRequest.ProtoReflect.Descriptor instead.
 func (*SetGuestRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{49}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *SetGuestRequest) GetUserId() string {
@@ -3130,7 +3226,7 @@ type Group struct {
 
 func (x *Group) Reset() {
 	*x = Group{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[50]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3142,7 +3238,7 @@ func (x *Group) String() string {
 func (*Group) ProtoMessage() {}
 
 func (x *Group) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[50]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3155,7 +3251,7 @@ func (x *Group) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Group.ProtoReflect.Descriptor instead.
 func (*Group) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{50}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *Group) GetGroupId() string {
@@ -3188,7 +3284,7 @@ type GroupResponse struct {
 
 func (x *GroupResponse) Reset() {
 	*x = GroupResponse{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[51]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3200,7 +3296,7 @@ func (x *GroupResponse) String() string {
 func (*GroupResponse) ProtoMessage() {}
 
 func (x *GroupResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[51]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3213,7 +3309,7 @@ func (x *GroupResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GroupResponse.ProtoReflect.Descriptor instead.
 func (*GroupResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{51}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *GroupResponse) GetGroup() *Group {
@@ -3234,7 +3330,7 @@ type SetGroupRequest struct {
 
 func (x *SetGroupRequest) Reset() {
 	*x = SetGroupRequest{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[52]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3246,7 +3342,7 @@ func (x *SetGroupRequest) String() string {
 func (*SetGroupRequest) ProtoMessage() {}
 
 func (x *SetGroupRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[52]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3259,7 +3355,7 @@ func (x *SetGroupRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetGroupRequest.ProtoReflect.Descriptor instead.
 func (*SetGroupRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{52}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *SetGroupRequest) GetGroupId() string {
@@ -3292,7 +3388,7 @@ type DeleteGroupRequest struct {
 
 func (x *DeleteGroupRequest) Reset() {
 	*x = DeleteGroupRequest{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[53]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3304,7 +3400,7 @@ func (x *DeleteGroupRequest) String() string {
 func (*DeleteGroupRequest) ProtoMessage() {}
 
 func (x *DeleteGroupRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[53]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3317,7 +3413,7 @@ func (x *DeleteGroupRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteGroupRequest.ProtoReflect.Descriptor instead.
 func (*DeleteGroupRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{53}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *DeleteGroupRequest) GetGroupId() string {
@@ -3337,7 +3433,7 @@ type ListGroupsRequest struct {
 
 func (x *ListGroupsRequest) Reset() {
 	*x = ListGroupsRequest{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[54]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3349,7 +3445,7 @@ func (x *ListGroupsRequest) String() string {
 func (*ListGroupsRequest) ProtoMessage() {}
 
 func (x *ListGroupsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[54]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3362,7 +3458,7 @@ func (x *ListGroupsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListGroupsRequest.ProtoReflect.Descriptor instead.
 func (*ListGroupsRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{54}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *ListGroupsRequest) GetAfterGroupId() string {
@@ -3389,7 +3485,7 @@ type ListGroupsResponse struct {
 
 func (x *ListGroupsResponse) Reset() {
 	*x = ListGroupsResponse{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[55]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3401,7 +3497,7 @@ func (x *ListGroupsResponse) String() string {
 func (*ListGroupsResponse) ProtoMessage() {}
 
 func (x *ListGroupsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[55]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3414,7 +3510,7 @@ func (x *ListGroupsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListGroupsResponse.ProtoReflect.Descriptor instead.
 func (*ListGroupsResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{55}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *ListGroupsResponse) GetGroups() []*Group {
@@ -3441,7 +3537,7 @@ type SetOrganizationRequest struct {
 
 func (x *SetOrganizationRequest) Reset() {
 	*x = SetOrganizationRequest{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[56]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3453,7 +3549,7 @@ func (x *SetOrganizationRequest) String() string {
 func (*SetOrganizationRequest) ProtoMessage() {}
 
 func (x *SetOrganizationRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[56]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3466,7 +3562,7 @@ func (x *SetOrganizationRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetOrganizationRequest.ProtoReflect.Descriptor instead.
 func (*SetOrganizationRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{56}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *SetOrganizationRequest) GetName() string {
@@ -3491,7 +3587,7 @@ type GetOrganizationRequest struct {
 
 func (x *GetOrganizationRequest) Reset() {
 	*x = GetOrganizationRequest{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[57]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3503,7 +3599,7 @@ func (x *GetOrganizationRequest) String() string {
 func (*GetOrganizationRequest) ProtoMessage() {}
 
 func (x *GetOrganizationRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[57]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3516,7 +3612,7 @@ func (x *GetOrganizationRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetOrganizationRequest.ProtoReflect.Descriptor instead.
 func (*GetOrganizationRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{57}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{59}
 }
 
 type OrganizationResponse struct {
@@ -3529,7 +3625,7 @@ type OrganizationResponse struct {
 
 func (x *OrganizationResponse) Reset() {
 	*x = OrganizationResponse{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[58]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3541,7 +3637,7 @@ func (x *OrganizationResponse) String() string {
 func (*OrganizationResponse) ProtoMessage() {}
 
 func (x *OrganizationResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[58]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3554,7 +3650,7 @@ func (x *OrganizationResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OrganizationResponse.ProtoReflect.Descriptor instead.
 func (*OrganizationResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{58}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *OrganizationResponse) GetName() string {
@@ -3579,7 +3675,7 @@ type GetLogoRequest struct {
 
 func (x *GetLogoRequest) Reset() {
 	*x = GetLogoRequest{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[59]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3591,7 +3687,7 @@ func (x *GetLogoRequest) String() string {
 func (*GetLogoRequest) ProtoMessage() {}
 
 func (x *GetLogoRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[59]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3604,7 +3700,7 @@ func (x *GetLogoRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetLogoRequest.ProtoReflect.Descriptor instead.
 func (*GetLogoRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{59}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{61}
 }
 
 type GetLogoResponse struct {
@@ -3618,7 +3714,7 @@ type GetLogoResponse struct {
 
 func (x *GetLogoResponse) Reset() {
 	*x = GetLogoResponse{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[60]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3630,7 +3726,7 @@ func (x *GetLogoResponse) String() string {
 func (*GetLogoResponse) ProtoMessage() {}
 
 func (x *GetLogoResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[60]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3643,7 +3739,7 @@ func (x *GetLogoResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetLogoResponse.ProtoReflect.Descriptor instead.
 func (*GetLogoResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{60}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *GetLogoResponse) GetImage() []byte {
@@ -3679,7 +3775,7 @@ type ListAdminEventsRequest struct {
 
 func (x *ListAdminEventsRequest) Reset() {
 	*x = ListAdminEventsRequest{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[61]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3691,7 +3787,7 @@ func (x *ListAdminEventsRequest) String() string {
 func (*ListAdminEventsRequest) ProtoMessage() {}
 
 func (x *ListAdminEventsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[61]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3704,7 +3800,7 @@ func (x *ListAdminEventsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListAdminEventsRequest.ProtoReflect.Descriptor instead.
 func (*ListAdminEventsRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{61}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *ListAdminEventsRequest) GetLimit() uint32 {
@@ -3756,7 +3852,7 @@ type AdminEvent struct {
 
 func (x *AdminEvent) Reset() {
 	*x = AdminEvent{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[62]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3768,7 +3864,7 @@ func (x *AdminEvent) String() string {
 func (*AdminEvent) ProtoMessage() {}
 
 func (x *AdminEvent) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[62]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3781,7 +3877,7 @@ func (x *AdminEvent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AdminEvent.ProtoReflect.Descriptor instead.
 func (*AdminEvent) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{62}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *AdminEvent) GetUnixMs() int64 {
@@ -3848,7 +3944,7 @@ type ListAdminEventsResponse struct {
 
 func (x *ListAdminEventsResponse) Reset() {
 	*x = ListAdminEventsResponse{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[63]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3860,7 +3956,7 @@ func (x *ListAdminEventsResponse) String() string {
 func (*ListAdminEventsResponse) ProtoMessage() {}
 
 func (x *ListAdminEventsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[63]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3873,7 +3969,7 @@ func (x *ListAdminEventsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListAdminEventsResponse.ProtoReflect.Descriptor instead.
 func (*ListAdminEventsResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{63}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *ListAdminEventsResponse) GetEvents() []*AdminEvent {
@@ -3898,7 +3994,7 @@ type RenewSessionRequest struct {
 
 func (x *RenewSessionRequest) Reset() {
 	*x = RenewSessionRequest{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[64]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3910,7 +4006,7 @@ func (x *RenewSessionRequest) String() string {
 func (*RenewSessionRequest) ProtoMessage() {}
 
 func (x *RenewSessionRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[64]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3923,7 +4019,7 @@ func (x *RenewSessionRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RenewSessionRequest.ProtoReflect.Descriptor instead.
 func (*RenewSessionRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{64}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{66}
 }
 
 type RequestPasswordResetRequest struct {
@@ -3935,7 +4031,7 @@ type RequestPasswordResetRequest struct {
 
 func (x *RequestPasswordResetRequest) Reset() {
 	*x = RequestPasswordResetRequest{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[65]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3947,7 +4043,7 @@ func (x *RequestPasswordResetRequest) String() string {
 func (*RequestPasswordResetRequest) ProtoMessage() {}
 
 func (x *RequestPasswordResetRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[65]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3960,7 +4056,7 @@ func (x *RequestPasswordResetRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RequestPasswordResetRequest.ProtoReflect.Descriptor instead.
 func (*RequestPasswordResetRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{65}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *RequestPasswordResetRequest) GetLogin() string {
@@ -3978,7 +4074,7 @@ type RequestPasswordResetResponse struct {
 
 func (x *RequestPasswordResetResponse) Reset() {
 	*x = RequestPasswordResetResponse{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[66]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3990,7 +4086,7 @@ func (x *RequestPasswordResetResponse) String() string {
 func (*RequestPasswordResetResponse) ProtoMessage() {}
 
 func (x *RequestPasswordResetResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[66]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4003,7 +4099,7 @@ func (x *RequestPasswordResetResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RequestPasswordResetResponse.ProtoReflect.Descriptor instead.
 func (*RequestPasswordResetResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{66}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{68}
 }
 
 type SetEmailRequest struct {
@@ -4017,7 +4113,7 @@ type SetEmailRequest struct {
 
 func (x *SetEmailRequest) Reset() {
 	*x = SetEmailRequest{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[67]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4029,7 +4125,7 @@ func (x *SetEmailRequest) String() string {
 func (*SetEmailRequest) ProtoMessage() {}
 
 func (x *SetEmailRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[67]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4042,7 +4138,7 @@ func (x *SetEmailRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetEmailRequest.ProtoReflect.Descriptor instead.
 func (*SetEmailRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{67}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *SetEmailRequest) GetEmail() string {
@@ -4074,7 +4170,7 @@ type SetEmailResponse struct {
 
 func (x *SetEmailResponse) Reset() {
 	*x = SetEmailResponse{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[68]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4086,7 +4182,7 @@ func (x *SetEmailResponse) String() string {
 func (*SetEmailResponse) ProtoMessage() {}
 
 func (x *SetEmailResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[68]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4099,7 +4195,7 @@ func (x *SetEmailResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetEmailResponse.ProtoReflect.Descriptor instead.
 func (*SetEmailResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{68}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{70}
 }
 
 type ConfirmEmailRequest struct {
@@ -4111,7 +4207,7 @@ type ConfirmEmailRequest struct {
 
 func (x *ConfirmEmailRequest) Reset() {
 	*x = ConfirmEmailRequest{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[69]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4123,7 +4219,7 @@ func (x *ConfirmEmailRequest) String() string {
 func (*ConfirmEmailRequest) ProtoMessage() {}
 
 func (x *ConfirmEmailRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[69]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4136,7 +4232,7 @@ func (x *ConfirmEmailRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfirmEmailRequest.ProtoReflect.Descriptor instead.
 func (*ConfirmEmailRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{69}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *ConfirmEmailRequest) GetCode() string {
@@ -4155,7 +4251,7 @@ type TestMailRequest struct {
 
 func (x *TestMailRequest) Reset() {
 	*x = TestMailRequest{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[70]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4167,7 +4263,7 @@ func (x *TestMailRequest) String() string {
 func (*TestMailRequest) ProtoMessage() {}
 
 func (x *TestMailRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[70]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4180,7 +4276,7 @@ func (x *TestMailRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TestMailRequest.ProtoReflect.Descriptor instead.
 func (*TestMailRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{70}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *TestMailRequest) GetEmail() string {
@@ -4198,7 +4294,7 @@ type TestMailResponse struct {
 
 func (x *TestMailResponse) Reset() {
 	*x = TestMailResponse{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[71]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4210,7 +4306,7 @@ func (x *TestMailResponse) String() string {
 func (*TestMailResponse) ProtoMessage() {}
 
 func (x *TestMailResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[71]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4223,7 +4319,7 @@ func (x *TestMailResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TestMailResponse.ProtoReflect.Descriptor instead.
 func (*TestMailResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{71}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{73}
 }
 
 type GetMailStatusRequest struct {
@@ -4236,7 +4332,7 @@ type GetMailStatusRequest struct {
 
 func (x *GetMailStatusRequest) Reset() {
 	*x = GetMailStatusRequest{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[72]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4248,7 +4344,7 @@ func (x *GetMailStatusRequest) String() string {
 func (*GetMailStatusRequest) ProtoMessage() {}
 
 func (x *GetMailStatusRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[72]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4261,7 +4357,7 @@ func (x *GetMailStatusRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetMailStatusRequest.ProtoReflect.Descriptor instead.
 func (*GetMailStatusRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{72}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{74}
 }
 
 func (x *GetMailStatusRequest) GetWithInvites() bool {
@@ -4292,7 +4388,7 @@ type MailedInvite struct {
 
 func (x *MailedInvite) Reset() {
 	*x = MailedInvite{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[73]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4304,7 +4400,7 @@ func (x *MailedInvite) String() string {
 func (*MailedInvite) ProtoMessage() {}
 
 func (x *MailedInvite) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[73]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4317,7 +4413,7 @@ func (x *MailedInvite) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MailedInvite.ProtoReflect.Descriptor instead.
 func (*MailedInvite) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{73}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{75}
 }
 
 func (x *MailedInvite) GetTokenId() string {
@@ -4374,7 +4470,7 @@ type MailFailure struct {
 
 func (x *MailFailure) Reset() {
 	*x = MailFailure{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[74]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4386,7 +4482,7 @@ func (x *MailFailure) String() string {
 func (*MailFailure) ProtoMessage() {}
 
 func (x *MailFailure) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[74]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4399,7 +4495,7 @@ func (x *MailFailure) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MailFailure.ProtoReflect.Descriptor instead.
 func (*MailFailure) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{74}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *MailFailure) GetUnixMs() int64 {
@@ -4444,7 +4540,7 @@ type GetMailStatusResponse struct {
 
 func (x *GetMailStatusResponse) Reset() {
 	*x = GetMailStatusResponse{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[75]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4456,7 +4552,7 @@ func (x *GetMailStatusResponse) String() string {
 func (*GetMailStatusResponse) ProtoMessage() {}
 
 func (x *GetMailStatusResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[75]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4469,7 +4565,7 @@ func (x *GetMailStatusResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetMailStatusResponse.ProtoReflect.Descriptor instead.
 func (*GetMailStatusResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{75}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{77}
 }
 
 func (x *GetMailStatusResponse) GetIsEnabled() bool {
@@ -4525,7 +4621,7 @@ type NotificationHours struct {
 
 func (x *NotificationHours) Reset() {
 	*x = NotificationHours{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[76]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[78]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4537,7 +4633,7 @@ func (x *NotificationHours) String() string {
 func (*NotificationHours) ProtoMessage() {}
 
 func (x *NotificationHours) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[76]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[78]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4550,7 +4646,7 @@ func (x *NotificationHours) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NotificationHours.ProtoReflect.Descriptor instead.
 func (*NotificationHours) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{76}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{78}
 }
 
 func (x *NotificationHours) GetWeekday() uint32 {
@@ -4587,7 +4683,7 @@ type NotificationSettings struct {
 
 func (x *NotificationSettings) Reset() {
 	*x = NotificationSettings{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[77]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[79]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4599,7 +4695,7 @@ func (x *NotificationSettings) String() string {
 func (*NotificationSettings) ProtoMessage() {}
 
 func (x *NotificationSettings) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[77]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[79]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4612,7 +4708,7 @@ func (x *NotificationSettings) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NotificationSettings.ProtoReflect.Descriptor instead.
 func (*NotificationSettings) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{77}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{79}
 }
 
 func (x *NotificationSettings) GetIsMailOff() bool {
@@ -4654,7 +4750,7 @@ type SetNotificationsRequest struct {
 
 func (x *SetNotificationsRequest) Reset() {
 	*x = SetNotificationsRequest{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[78]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[80]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4666,7 +4762,7 @@ func (x *SetNotificationsRequest) String() string {
 func (*SetNotificationsRequest) ProtoMessage() {}
 
 func (x *SetNotificationsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[78]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[80]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4679,7 +4775,7 @@ func (x *SetNotificationsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetNotificationsRequest.ProtoReflect.Descriptor instead.
 func (*SetNotificationsRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{78}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{80}
 }
 
 func (x *SetNotificationsRequest) GetSettings() *NotificationSettings {
@@ -4704,7 +4800,7 @@ type GetNotificationsRequest struct {
 
 func (x *GetNotificationsRequest) Reset() {
 	*x = GetNotificationsRequest{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[79]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[81]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4716,7 +4812,7 @@ func (x *GetNotificationsRequest) String() string {
 func (*GetNotificationsRequest) ProtoMessage() {}
 
 func (x *GetNotificationsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[79]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[81]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4729,7 +4825,7 @@ func (x *GetNotificationsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetNotificationsRequest.ProtoReflect.Descriptor instead.
 func (*GetNotificationsRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{79}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{81}
 }
 
 type NotificationsResponse struct {
@@ -4741,7 +4837,7 @@ type NotificationsResponse struct {
 
 func (x *NotificationsResponse) Reset() {
 	*x = NotificationsResponse{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[80]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[82]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4753,7 +4849,7 @@ func (x *NotificationsResponse) String() string {
 func (*NotificationsResponse) ProtoMessage() {}
 
 func (x *NotificationsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[80]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[82]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4766,7 +4862,7 @@ func (x *NotificationsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NotificationsResponse.ProtoReflect.Descriptor instead.
 func (*NotificationsResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{80}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{82}
 }
 
 func (x *NotificationsResponse) GetSettings() *NotificationSettings {
@@ -4785,7 +4881,7 @@ type StopMailRequest struct {
 
 func (x *StopMailRequest) Reset() {
 	*x = StopMailRequest{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[81]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[83]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4797,7 +4893,7 @@ func (x *StopMailRequest) String() string {
 func (*StopMailRequest) ProtoMessage() {}
 
 func (x *StopMailRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[81]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[83]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4810,7 +4906,7 @@ func (x *StopMailRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StopMailRequest.ProtoReflect.Descriptor instead.
 func (*StopMailRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{81}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{83}
 }
 
 func (x *StopMailRequest) GetCode() string {
@@ -4828,7 +4924,7 @@ type StopMailResponse struct {
 
 func (x *StopMailResponse) Reset() {
 	*x = StopMailResponse{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[82]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[84]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4840,7 +4936,7 @@ func (x *StopMailResponse) String() string {
 func (*StopMailResponse) ProtoMessage() {}
 
 func (x *StopMailResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[82]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[84]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4853,7 +4949,7 @@ func (x *StopMailResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StopMailResponse.ProtoReflect.Descriptor instead.
 func (*StopMailResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{82}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{84}
 }
 
 type BeginTotpRequest struct {
@@ -4865,7 +4961,7 @@ type BeginTotpRequest struct {
 
 func (x *BeginTotpRequest) Reset() {
 	*x = BeginTotpRequest{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[83]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[85]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4877,7 +4973,7 @@ func (x *BeginTotpRequest) String() string {
 func (*BeginTotpRequest) ProtoMessage() {}
 
 func (x *BeginTotpRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[83]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[85]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4890,7 +4986,7 @@ func (x *BeginTotpRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BeginTotpRequest.ProtoReflect.Descriptor instead.
 func (*BeginTotpRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{83}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{85}
 }
 
 func (x *BeginTotpRequest) GetPassword() string {
@@ -4910,7 +5006,7 @@ type BeginTotpResponse struct {
 
 func (x *BeginTotpResponse) Reset() {
 	*x = BeginTotpResponse{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[84]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[86]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4922,7 +5018,7 @@ func (x *BeginTotpResponse) String() string {
 func (*BeginTotpResponse) ProtoMessage() {}
 
 func (x *BeginTotpResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[84]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[86]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4935,7 +5031,7 @@ func (x *BeginTotpResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BeginTotpResponse.ProtoReflect.Descriptor instead.
 func (*BeginTotpResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{84}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{86}
 }
 
 func (x *BeginTotpResponse) GetSecret() string {
@@ -4961,7 +5057,7 @@ type ConfirmTotpRequest struct {
 
 func (x *ConfirmTotpRequest) Reset() {
 	*x = ConfirmTotpRequest{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[85]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[87]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4973,7 +5069,7 @@ func (x *ConfirmTotpRequest) String() string {
 func (*ConfirmTotpRequest) ProtoMessage() {}
 
 func (x *ConfirmTotpRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[85]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[87]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4986,7 +5082,7 @@ func (x *ConfirmTotpRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfirmTotpRequest.ProtoReflect.Descriptor instead.
 func (*ConfirmTotpRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{85}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{87}
 }
 
 func (x *ConfirmTotpRequest) GetCode() string {
@@ -5005,7 +5101,7 @@ type ConfirmTotpResponse struct {
 
 func (x *ConfirmTotpResponse) Reset() {
 	*x = ConfirmTotpResponse{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[86]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[88]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5017,7 +5113,7 @@ func (x *ConfirmTotpResponse) String() string {
 func (*ConfirmTotpResponse) ProtoMessage() {}
 
 func (x *ConfirmTotpResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[86]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[88]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5030,7 +5126,7 @@ func (x *ConfirmTotpResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfirmTotpResponse.ProtoReflect.Descriptor instead.
 func (*ConfirmTotpResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{86}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{88}
 }
 
 func (x *ConfirmTotpResponse) GetRecoveryCodes() []string {
@@ -5051,7 +5147,7 @@ type RemoveTotpRequest struct {
 
 func (x *RemoveTotpRequest) Reset() {
 	*x = RemoveTotpRequest{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[87]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[89]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5063,7 +5159,7 @@ func (x *RemoveTotpRequest) String() string {
 func (*RemoveTotpRequest) ProtoMessage() {}
 
 func (x *RemoveTotpRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[87]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[89]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5076,7 +5172,7 @@ func (x *RemoveTotpRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveTotpRequest.ProtoReflect.Descriptor instead.
 func (*RemoveTotpRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{87}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{89}
 }
 
 func (x *RemoveTotpRequest) GetPassword() string {
@@ -5108,7 +5204,7 @@ type RemoveTotpResponse struct {
 
 func (x *RemoveTotpResponse) Reset() {
 	*x = RemoveTotpResponse{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[88]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[90]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5120,7 +5216,7 @@ func (x *RemoveTotpResponse) String() string {
 func (*RemoveTotpResponse) ProtoMessage() {}
 
 func (x *RemoveTotpResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[88]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[90]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5133,7 +5229,7 @@ func (x *RemoveTotpResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveTotpResponse.ProtoReflect.Descriptor instead.
 func (*RemoveTotpResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{88}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{90}
 }
 
 var File_raftogram_v1_accounts_proto protoreflect.FileDescriptor
@@ -5283,7 +5379,11 @@ const file_raftogram_v1_accounts_proto_rawDesc = "" +
 	"\x06tokens\x18\x01 \x03(\v2\x13.raftogram.v1.TokenR\x06tokens\"/\n" +
 	"\x12RevokeTokenRequest\x12\x19\n" +
 	"\btoken_id\x18\x01 \x01(\tR\atokenId\"\x15\n" +
-	"\x13RevokeTokenResponse\"*\n" +
+	"\x13RevokeTokenResponse\"G\n" +
+	"\x11AdoptTokenRequest\x12\x17\n" +
+	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x19\n" +
+	"\btoken_id\x18\x02 \x01(\tR\atokenId\"\x14\n" +
+	"\x12AdoptTokenResponse\"*\n" +
 	"\x14SuggestUserIdRequest\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\"0\n" +
 	"\x15SuggestUserIdResponse\x12\x17\n" +
@@ -5337,11 +5437,12 @@ const file_raftogram_v1_accounts_proto_rawDesc = "" +
 	"channel_id\x18\x01 \x01(\tR\tchannelId\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12!\n" +
 	"\fmember_count\x18\x03 \x01(\rR\vmemberCount\x12!\n" +
-	"\fsuccessor_id\x18\x04 \x01(\tR\vsuccessorId\"v\n" +
+	"\fsuccessor_id\x18\x04 \x01(\tR\vsuccessorId\"\x93\x01\n" +
 	"\bBotToken\x12\x15\n" +
 	"\x06bot_id\x18\x01 \x01(\tR\x05botId\x12)\n" +
 	"\x05token\x18\x02 \x01(\v2\x13.raftogram.v1.TokenR\x05token\x12(\n" +
-	"\x10is_creator_known\x18\x03 \x01(\bR\x0eisCreatorKnown\"\xd3\x01\n" +
+	"\x10is_creator_known\x18\x03 \x01(\bR\x0eisCreatorKnown\x12\x1b\n" +
+	"\tis_paused\x18\x04 \x01(\bR\bisPaused\"\xd3\x01\n" +
 	"\x15ListHandoversResponse\x126\n" +
 	"\bchannels\x18\x01 \x03(\v2\x1a.raftogram.v1.OwnedChannelR\bchannels\x120\n" +
 	"\x14hidden_channel_count\x18\x02 \x01(\rR\x12hiddenChannelCount\x125\n" +
@@ -5478,7 +5579,7 @@ const file_raftogram_v1_accounts_proto_rawDesc = "" +
 	"\aSESSION\x10\x01\x12\a\n" +
 	"\x03API\x10\x02\x12\n" +
 	"\n" +
-	"\x06INVITE\x10\x032\xf7\x1d\n" +
+	"\x06INVITE\x10\x032\xc8\x1e\n" +
 	"\bAccounts\x12F\n" +
 	"\bRegister\x12\x1d.raftogram.v1.RegisterRequest\x1a\x1b.raftogram.v1.LoginResponse\x12E\n" +
 	"\x05Login\x12\x1a.raftogram.v1.LoginRequest\x1a\x1b.raftogram.v1.LoginResponse\"\x03\x90\x02\x02\x12C\n" +
@@ -5496,7 +5597,9 @@ const file_raftogram_v1_accounts_proto_rawDesc = "" +
 	"\vCreateToken\x12 .raftogram.v1.CreateTokenRequest\x1a!.raftogram.v1.CreateTokenResponse\x12T\n" +
 	"\n" +
 	"ListTokens\x12\x1f.raftogram.v1.ListTokensRequest\x1a .raftogram.v1.ListTokensResponse\"\x03\x90\x02\x01\x12R\n" +
-	"\vRevokeToken\x12 .raftogram.v1.RevokeTokenRequest\x1a!.raftogram.v1.RevokeTokenResponse\x12]\n" +
+	"\vRevokeToken\x12 .raftogram.v1.RevokeTokenRequest\x1a!.raftogram.v1.RevokeTokenResponse\x12O\n" +
+	"\n" +
+	"AdoptToken\x12\x1f.raftogram.v1.AdoptTokenRequest\x1a .raftogram.v1.AdoptTokenResponse\x12]\n" +
 	"\rSuggestUserId\x12\".raftogram.v1.SuggestUserIdRequest\x1a#.raftogram.v1.SuggestUserIdResponse\"\x03\x90\x02\x01\x12c\n" +
 	"\x0fGetLoginOptions\x12$.raftogram.v1.GetLoginOptionsRequest\x1a%.raftogram.v1.GetLoginOptionsResponse\"\x03\x90\x02\x01\x12I\n" +
 	"\n" +
@@ -5546,7 +5649,7 @@ func file_raftogram_v1_accounts_proto_rawDescGZIP() []byte {
 }
 
 var file_raftogram_v1_accounts_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_raftogram_v1_accounts_proto_msgTypes = make([]protoimpl.MessageInfo, 89)
+var file_raftogram_v1_accounts_proto_msgTypes = make([]protoimpl.MessageInfo, 91)
 var file_raftogram_v1_accounts_proto_goTypes = []any{
 	(TokenKind)(0),                       // 0: raftogram.v1.TokenKind
 	(ListUsersRequest_Filter)(0),         // 1: raftogram.v1.ListUsersRequest.Filter
@@ -5579,67 +5682,69 @@ var file_raftogram_v1_accounts_proto_goTypes = []any{
 	(*ListTokensResponse)(nil),           // 28: raftogram.v1.ListTokensResponse
 	(*RevokeTokenRequest)(nil),           // 29: raftogram.v1.RevokeTokenRequest
 	(*RevokeTokenResponse)(nil),          // 30: raftogram.v1.RevokeTokenResponse
-	(*SuggestUserIdRequest)(nil),         // 31: raftogram.v1.SuggestUserIdRequest
-	(*SuggestUserIdResponse)(nil),        // 32: raftogram.v1.SuggestUserIdResponse
-	(*GetLoginOptionsRequest)(nil),       // 33: raftogram.v1.GetLoginOptionsRequest
-	(*GetLoginOptionsResponse)(nil),      // 34: raftogram.v1.GetLoginOptionsResponse
-	(*CreateUserRequest)(nil),            // 35: raftogram.v1.CreateUserRequest
-	(*LinkIdentityRequest)(nil),          // 36: raftogram.v1.LinkIdentityRequest
-	(*ConnectIdentityRequest)(nil),       // 37: raftogram.v1.ConnectIdentityRequest
-	(*ConnectIdentityResponse)(nil),      // 38: raftogram.v1.ConnectIdentityResponse
-	(*SetStatusRequest)(nil),             // 39: raftogram.v1.SetStatusRequest
-	(*SetAvatarRequest)(nil),             // 40: raftogram.v1.SetAvatarRequest
-	(*GetAvatarRequest)(nil),             // 41: raftogram.v1.GetAvatarRequest
-	(*GetAvatarResponse)(nil),            // 42: raftogram.v1.GetAvatarResponse
-	(*GetOnlineRequest)(nil),             // 43: raftogram.v1.GetOnlineRequest
-	(*GetOnlineResponse)(nil),            // 44: raftogram.v1.GetOnlineResponse
-	(*EraseUserRequest)(nil),             // 45: raftogram.v1.EraseUserRequest
-	(*EraseUserResponse)(nil),            // 46: raftogram.v1.EraseUserResponse
-	(*ListHandoversRequest)(nil),         // 47: raftogram.v1.ListHandoversRequest
-	(*OwnedChannel)(nil),                 // 48: raftogram.v1.OwnedChannel
-	(*BotToken)(nil),                     // 49: raftogram.v1.BotToken
-	(*ListHandoversResponse)(nil),        // 50: raftogram.v1.ListHandoversResponse
-	(*SetGuestRequest)(nil),              // 51: raftogram.v1.SetGuestRequest
-	(*Group)(nil),                        // 52: raftogram.v1.Group
-	(*GroupResponse)(nil),                // 53: raftogram.v1.GroupResponse
-	(*SetGroupRequest)(nil),              // 54: raftogram.v1.SetGroupRequest
-	(*DeleteGroupRequest)(nil),           // 55: raftogram.v1.DeleteGroupRequest
-	(*ListGroupsRequest)(nil),            // 56: raftogram.v1.ListGroupsRequest
-	(*ListGroupsResponse)(nil),           // 57: raftogram.v1.ListGroupsResponse
-	(*SetOrganizationRequest)(nil),       // 58: raftogram.v1.SetOrganizationRequest
-	(*GetOrganizationRequest)(nil),       // 59: raftogram.v1.GetOrganizationRequest
-	(*OrganizationResponse)(nil),         // 60: raftogram.v1.OrganizationResponse
-	(*GetLogoRequest)(nil),               // 61: raftogram.v1.GetLogoRequest
-	(*GetLogoResponse)(nil),              // 62: raftogram.v1.GetLogoResponse
-	(*ListAdminEventsRequest)(nil),       // 63: raftogram.v1.ListAdminEventsRequest
-	(*AdminEvent)(nil),                   // 64: raftogram.v1.AdminEvent
-	(*ListAdminEventsResponse)(nil),      // 65: raftogram.v1.ListAdminEventsResponse
-	(*RenewSessionRequest)(nil),          // 66: raftogram.v1.RenewSessionRequest
-	(*RequestPasswordResetRequest)(nil),  // 67: raftogram.v1.RequestPasswordResetRequest
-	(*RequestPasswordResetResponse)(nil), // 68: raftogram.v1.RequestPasswordResetResponse
-	(*SetEmailRequest)(nil),              // 69: raftogram.v1.SetEmailRequest
-	(*SetEmailResponse)(nil),             // 70: raftogram.v1.SetEmailResponse
-	(*ConfirmEmailRequest)(nil),          // 71: raftogram.v1.ConfirmEmailRequest
-	(*TestMailRequest)(nil),              // 72: raftogram.v1.TestMailRequest
-	(*TestMailResponse)(nil),             // 73: raftogram.v1.TestMailResponse
-	(*GetMailStatusRequest)(nil),         // 74: raftogram.v1.GetMailStatusRequest
-	(*MailedInvite)(nil),                 // 75: raftogram.v1.MailedInvite
-	(*MailFailure)(nil),                  // 76: raftogram.v1.MailFailure
-	(*GetMailStatusResponse)(nil),        // 77: raftogram.v1.GetMailStatusResponse
-	(*NotificationHours)(nil),            // 78: raftogram.v1.NotificationHours
-	(*NotificationSettings)(nil),         // 79: raftogram.v1.NotificationSettings
-	(*SetNotificationsRequest)(nil),      // 80: raftogram.v1.SetNotificationsRequest
-	(*GetNotificationsRequest)(nil),      // 81: raftogram.v1.GetNotificationsRequest
-	(*NotificationsResponse)(nil),        // 82: raftogram.v1.NotificationsResponse
-	(*StopMailRequest)(nil),              // 83: raftogram.v1.StopMailRequest
-	(*StopMailResponse)(nil),             // 84: raftogram.v1.StopMailResponse
-	(*BeginTotpRequest)(nil),             // 85: raftogram.v1.BeginTotpRequest
-	(*BeginTotpResponse)(nil),            // 86: raftogram.v1.BeginTotpResponse
-	(*ConfirmTotpRequest)(nil),           // 87: raftogram.v1.ConfirmTotpRequest
-	(*ConfirmTotpResponse)(nil),          // 88: raftogram.v1.ConfirmTotpResponse
-	(*RemoveTotpRequest)(nil),            // 89: raftogram.v1.RemoveTotpRequest
-	(*RemoveTotpResponse)(nil),           // 90: raftogram.v1.RemoveTotpResponse
-	(*Hook)(nil),                         // 91: raftogram.v1.Hook
+	(*AdoptTokenRequest)(nil),            // 31: raftogram.v1.AdoptTokenRequest
+	(*AdoptTokenResponse)(nil),           // 32: raftogram.v1.AdoptTokenResponse
+	(*SuggestUserIdRequest)(nil),         // 33: raftogram.v1.SuggestUserIdRequest
+	(*SuggestUserIdResponse)(nil),        // 34: raftogram.v1.SuggestUserIdResponse
+	(*GetLoginOptionsRequest)(nil),       // 35: raftogram.v1.GetLoginOptionsRequest
+	(*GetLoginOptionsResponse)(nil),      // 36: raftogram.v1.GetLoginOptionsResponse
+	(*CreateUserRequest)(nil),            // 37: raftogram.v1.CreateUserRequest
+	(*LinkIdentityRequest)(nil),          // 38: raftogram.v1.LinkIdentityRequest
+	(*ConnectIdentityRequest)(nil),       // 39: raftogram.v1.ConnectIdentityRequest
+	(*ConnectIdentityResponse)(nil),      // 40: raftogram.v1.ConnectIdentityResponse
+	(*SetStatusRequest)(nil),             // 41: raftogram.v1.SetStatusRequest
+	(*SetAvatarRequest)(nil),             // 42: raftogram.v1.SetAvatarRequest
+	(*GetAvatarRequest)(nil),             // 43: raftogram.v1.GetAvatarRequest
+	(*GetAvatarResponse)(nil),            // 44: raftogram.v1.GetAvatarResponse
+	(*GetOnlineRequest)(nil),             // 45: raftogram.v1.GetOnlineRequest
+	(*GetOnlineResponse)(nil),            // 46: raftogram.v1.GetOnlineResponse
+	(*EraseUserRequest)(nil),             // 47: raftogram.v1.EraseUserRequest
+	(*EraseUserResponse)(nil),            // 48: raftogram.v1.EraseUserResponse
+	(*ListHandoversRequest)(nil),         // 49: raftogram.v1.ListHandoversRequest
+	(*OwnedChannel)(nil),                 // 50: raftogram.v1.OwnedChannel
+	(*BotToken)(nil),                     // 51: raftogram.v1.BotToken
+	(*ListHandoversResponse)(nil),        // 52: raftogram.v1.ListHandoversResponse
+	(*SetGuestRequest)(nil),              // 53: raftogram.v1.SetGuestRequest
+	(*Group)(nil),                        // 54: raftogram.v1.Group
+	(*GroupResponse)(nil),                // 55: raftogram.v1.GroupResponse
+	(*SetGroupRequest)(nil),              // 56: raftogram.v1.SetGroupRequest
+	(*DeleteGroupRequest)(nil),           // 57: raftogram.v1.DeleteGroupRequest
+	(*ListGroupsRequest)(nil),            // 58: raftogram.v1.ListGroupsRequest
+	(*ListGroupsResponse)(nil),           // 59: raftogram.v1.ListGroupsResponse
+	(*SetOrganizationRequest)(nil),       // 60: raftogram.v1.SetOrganizationRequest
+	(*GetOrganizationRequest)(nil),       // 61: raftogram.v1.GetOrganizationRequest
+	(*OrganizationResponse)(nil),         // 62: raftogram.v1.OrganizationResponse
+	(*GetLogoRequest)(nil),               // 63: raftogram.v1.GetLogoRequest
+	(*GetLogoResponse)(nil),              // 64: raftogram.v1.GetLogoResponse
+	(*ListAdminEventsRequest)(nil),       // 65: raftogram.v1.ListAdminEventsRequest
+	(*AdminEvent)(nil),                   // 66: raftogram.v1.AdminEvent
+	(*ListAdminEventsResponse)(nil),      // 67: raftogram.v1.ListAdminEventsResponse
+	(*RenewSessionRequest)(nil),          // 68: raftogram.v1.RenewSessionRequest
+	(*RequestPasswordResetRequest)(nil),  // 69: raftogram.v1.RequestPasswordResetRequest
+	(*RequestPasswordResetResponse)(nil), // 70: raftogram.v1.RequestPasswordResetResponse
+	(*SetEmailRequest)(nil),              // 71: raftogram.v1.SetEmailRequest
+	(*SetEmailResponse)(nil),             // 72: raftogram.v1.SetEmailResponse
+	(*ConfirmEmailRequest)(nil),          // 73: raftogram.v1.ConfirmEmailRequest
+	(*TestMailRequest)(nil),              // 74: raftogram.v1.TestMailRequest
+	(*TestMailResponse)(nil),             // 75: raftogram.v1.TestMailResponse
+	(*GetMailStatusRequest)(nil),         // 76: raftogram.v1.GetMailStatusRequest
+	(*MailedInvite)(nil),                 // 77: raftogram.v1.MailedInvite
+	(*MailFailure)(nil),                  // 78: raftogram.v1.MailFailure
+	(*GetMailStatusResponse)(nil),        // 79: raftogram.v1.GetMailStatusResponse
+	(*NotificationHours)(nil),            // 80: raftogram.v1.NotificationHours
+	(*NotificationSettings)(nil),         // 81: raftogram.v1.NotificationSettings
+	(*SetNotificationsRequest)(nil),      // 82: raftogram.v1.SetNotificationsRequest
+	(*GetNotificationsRequest)(nil),      // 83: raftogram.v1.GetNotificationsRequest
+	(*NotificationsResponse)(nil),        // 84: raftogram.v1.NotificationsResponse
+	(*StopMailRequest)(nil),              // 85: raftogram.v1.StopMailRequest
+	(*StopMailResponse)(nil),             // 86: raftogram.v1.StopMailResponse
+	(*BeginTotpRequest)(nil),             // 87: raftogram.v1.BeginTotpRequest
+	(*BeginTotpResponse)(nil),            // 88: raftogram.v1.BeginTotpResponse
+	(*ConfirmTotpRequest)(nil),           // 89: raftogram.v1.ConfirmTotpRequest
+	(*ConfirmTotpResponse)(nil),          // 90: raftogram.v1.ConfirmTotpResponse
+	(*RemoveTotpRequest)(nil),            // 91: raftogram.v1.RemoveTotpRequest
+	(*RemoveTotpResponse)(nil),           // 92: raftogram.v1.RemoveTotpResponse
+	(*Hook)(nil),                         // 93: raftogram.v1.Hook
 }
 var file_raftogram_v1_accounts_proto_depIdxs = []int32{
 	3,  // 0: raftogram.v1.User.status:type_name -> raftogram.v1.UserStatus
@@ -5648,20 +5753,20 @@ var file_raftogram_v1_accounts_proto_depIdxs = []int32{
 	2,  // 3: raftogram.v1.GetUsersResponse.users:type_name -> raftogram.v1.User
 	1,  // 4: raftogram.v1.ListUsersRequest.filter:type_name -> raftogram.v1.ListUsersRequest.Filter
 	2,  // 5: raftogram.v1.ListUsersResponse.users:type_name -> raftogram.v1.User
-	91, // 6: raftogram.v1.SetDisabledResponse.paused_hooks:type_name -> raftogram.v1.Hook
+	93, // 6: raftogram.v1.SetDisabledResponse.paused_hooks:type_name -> raftogram.v1.Hook
 	0,  // 7: raftogram.v1.Token.kind:type_name -> raftogram.v1.TokenKind
 	27, // 8: raftogram.v1.ListTokensResponse.tokens:type_name -> raftogram.v1.Token
 	27, // 9: raftogram.v1.BotToken.token:type_name -> raftogram.v1.Token
-	48, // 10: raftogram.v1.ListHandoversResponse.channels:type_name -> raftogram.v1.OwnedChannel
-	49, // 11: raftogram.v1.ListHandoversResponse.bot_tokens:type_name -> raftogram.v1.BotToken
-	52, // 12: raftogram.v1.GroupResponse.group:type_name -> raftogram.v1.Group
-	52, // 13: raftogram.v1.ListGroupsResponse.groups:type_name -> raftogram.v1.Group
-	64, // 14: raftogram.v1.ListAdminEventsResponse.events:type_name -> raftogram.v1.AdminEvent
-	76, // 15: raftogram.v1.GetMailStatusResponse.failures:type_name -> raftogram.v1.MailFailure
-	75, // 16: raftogram.v1.GetMailStatusResponse.invites:type_name -> raftogram.v1.MailedInvite
-	78, // 17: raftogram.v1.NotificationSettings.hours:type_name -> raftogram.v1.NotificationHours
-	79, // 18: raftogram.v1.SetNotificationsRequest.settings:type_name -> raftogram.v1.NotificationSettings
-	79, // 19: raftogram.v1.NotificationsResponse.settings:type_name -> raftogram.v1.NotificationSettings
+	50, // 10: raftogram.v1.ListHandoversResponse.channels:type_name -> raftogram.v1.OwnedChannel
+	51, // 11: raftogram.v1.ListHandoversResponse.bot_tokens:type_name -> raftogram.v1.BotToken
+	54, // 12: raftogram.v1.GroupResponse.group:type_name -> raftogram.v1.Group
+	54, // 13: raftogram.v1.ListGroupsResponse.groups:type_name -> raftogram.v1.Group
+	66, // 14: raftogram.v1.ListAdminEventsResponse.events:type_name -> raftogram.v1.AdminEvent
+	78, // 15: raftogram.v1.GetMailStatusResponse.failures:type_name -> raftogram.v1.MailFailure
+	77, // 16: raftogram.v1.GetMailStatusResponse.invites:type_name -> raftogram.v1.MailedInvite
+	80, // 17: raftogram.v1.NotificationSettings.hours:type_name -> raftogram.v1.NotificationHours
+	81, // 18: raftogram.v1.SetNotificationsRequest.settings:type_name -> raftogram.v1.NotificationSettings
+	81, // 19: raftogram.v1.NotificationsResponse.settings:type_name -> raftogram.v1.NotificationSettings
 	5,  // 20: raftogram.v1.Accounts.Register:input_type -> raftogram.v1.RegisterRequest
 	6,  // 21: raftogram.v1.Accounts.Login:input_type -> raftogram.v1.LoginRequest
 	8,  // 22: raftogram.v1.Accounts.Logout:input_type -> raftogram.v1.LogoutRequest
@@ -5677,85 +5782,87 @@ var file_raftogram_v1_accounts_proto_depIdxs = []int32{
 	24, // 32: raftogram.v1.Accounts.CreateToken:input_type -> raftogram.v1.CreateTokenRequest
 	26, // 33: raftogram.v1.Accounts.ListTokens:input_type -> raftogram.v1.ListTokensRequest
 	29, // 34: raftogram.v1.Accounts.RevokeToken:input_type -> raftogram.v1.RevokeTokenRequest
-	31, // 35: raftogram.v1.Accounts.SuggestUserId:input_type -> raftogram.v1.SuggestUserIdRequest
-	33, // 36: raftogram.v1.Accounts.GetLoginOptions:input_type -> raftogram.v1.GetLoginOptionsRequest
-	35, // 37: raftogram.v1.Accounts.CreateUser:input_type -> raftogram.v1.CreateUserRequest
-	36, // 38: raftogram.v1.Accounts.LinkIdentity:input_type -> raftogram.v1.LinkIdentityRequest
-	37, // 39: raftogram.v1.Accounts.ConnectIdentity:input_type -> raftogram.v1.ConnectIdentityRequest
-	39, // 40: raftogram.v1.Accounts.SetStatus:input_type -> raftogram.v1.SetStatusRequest
-	40, // 41: raftogram.v1.Accounts.SetAvatar:input_type -> raftogram.v1.SetAvatarRequest
-	41, // 42: raftogram.v1.Accounts.GetAvatar:input_type -> raftogram.v1.GetAvatarRequest
-	43, // 43: raftogram.v1.Accounts.GetOnline:input_type -> raftogram.v1.GetOnlineRequest
-	45, // 44: raftogram.v1.Accounts.EraseUser:input_type -> raftogram.v1.EraseUserRequest
-	47, // 45: raftogram.v1.Accounts.ListHandovers:input_type -> raftogram.v1.ListHandoversRequest
-	51, // 46: raftogram.v1.Accounts.SetGuest:input_type -> raftogram.v1.SetGuestRequest
-	54, // 47: raftogram.v1.Accounts.SetGroup:input_type -> raftogram.v1.SetGroupRequest
-	55, // 48: raftogram.v1.Accounts.DeleteGroup:input_type -> raftogram.v1.DeleteGroupRequest
-	56, // 49: raftogram.v1.Accounts.ListGroups:input_type -> raftogram.v1.ListGroupsRequest
-	58, // 50: raftogram.v1.Accounts.SetOrganization:input_type -> raftogram.v1.SetOrganizationRequest
-	59, // 51: raftogram.v1.Accounts.GetOrganization:input_type -> raftogram.v1.GetOrganizationRequest
-	61, // 52: raftogram.v1.Accounts.GetLogo:input_type -> raftogram.v1.GetLogoRequest
-	63, // 53: raftogram.v1.Accounts.ListAdminEvents:input_type -> raftogram.v1.ListAdminEventsRequest
-	66, // 54: raftogram.v1.Accounts.RenewSession:input_type -> raftogram.v1.RenewSessionRequest
-	67, // 55: raftogram.v1.Accounts.RequestPasswordReset:input_type -> raftogram.v1.RequestPasswordResetRequest
-	69, // 56: raftogram.v1.Accounts.SetEmail:input_type -> raftogram.v1.SetEmailRequest
-	71, // 57: raftogram.v1.Accounts.ConfirmEmail:input_type -> raftogram.v1.ConfirmEmailRequest
-	72, // 58: raftogram.v1.Accounts.TestMail:input_type -> raftogram.v1.TestMailRequest
-	74, // 59: raftogram.v1.Accounts.GetMailStatus:input_type -> raftogram.v1.GetMailStatusRequest
-	80, // 60: raftogram.v1.Accounts.SetNotifications:input_type -> raftogram.v1.SetNotificationsRequest
-	81, // 61: raftogram.v1.Accounts.GetNotifications:input_type -> raftogram.v1.GetNotificationsRequest
-	83, // 62: raftogram.v1.Accounts.StopMail:input_type -> raftogram.v1.StopMailRequest
-	85, // 63: raftogram.v1.Accounts.BeginTotp:input_type -> raftogram.v1.BeginTotpRequest
-	87, // 64: raftogram.v1.Accounts.ConfirmTotp:input_type -> raftogram.v1.ConfirmTotpRequest
-	89, // 65: raftogram.v1.Accounts.RemoveTotp:input_type -> raftogram.v1.RemoveTotpRequest
-	7,  // 66: raftogram.v1.Accounts.Register:output_type -> raftogram.v1.LoginResponse
-	7,  // 67: raftogram.v1.Accounts.Login:output_type -> raftogram.v1.LoginResponse
-	9,  // 68: raftogram.v1.Accounts.Logout:output_type -> raftogram.v1.LogoutResponse
-	4,  // 69: raftogram.v1.Accounts.WhoAmI:output_type -> raftogram.v1.UserResponse
-	4,  // 70: raftogram.v1.Accounts.SetProfile:output_type -> raftogram.v1.UserResponse
-	13, // 71: raftogram.v1.Accounts.ChangePassword:output_type -> raftogram.v1.ChangePasswordResponse
-	15, // 72: raftogram.v1.Accounts.GetUsers:output_type -> raftogram.v1.GetUsersResponse
-	17, // 73: raftogram.v1.Accounts.ListUsers:output_type -> raftogram.v1.ListUsersResponse
-	19, // 74: raftogram.v1.Accounts.CreateInvite:output_type -> raftogram.v1.CreateInviteResponse
-	4,  // 75: raftogram.v1.Accounts.CreateBot:output_type -> raftogram.v1.UserResponse
-	4,  // 76: raftogram.v1.Accounts.SetRoles:output_type -> raftogram.v1.UserResponse
-	23, // 77: raftogram.v1.Accounts.SetDisabled:output_type -> raftogram.v1.SetDisabledResponse
-	25, // 78: raftogram.v1.Accounts.CreateToken:output_type -> raftogram.v1.CreateTokenResponse
-	28, // 79: raftogram.v1.Accounts.ListTokens:output_type -> raftogram.v1.ListTokensResponse
-	30, // 80: raftogram.v1.Accounts.RevokeToken:output_type -> raftogram.v1.RevokeTokenResponse
-	32, // 81: raftogram.v1.Accounts.SuggestUserId:output_type -> raftogram.v1.SuggestUserIdResponse
-	34, // 82: raftogram.v1.Accounts.GetLoginOptions:output_type -> raftogram.v1.GetLoginOptionsResponse
-	4,  // 83: raftogram.v1.Accounts.CreateUser:output_type -> raftogram.v1.UserResponse
-	4,  // 84: raftogram.v1.Accounts.LinkIdentity:output_type -> raftogram.v1.UserResponse
-	38, // 85: raftogram.v1.Accounts.ConnectIdentity:output_type -> raftogram.v1.ConnectIdentityResponse
-	4,  // 86: raftogram.v1.Accounts.SetStatus:output_type -> raftogram.v1.UserResponse
-	4,  // 87: raftogram.v1.Accounts.SetAvatar:output_type -> raftogram.v1.UserResponse
-	42, // 88: raftogram.v1.Accounts.GetAvatar:output_type -> raftogram.v1.GetAvatarResponse
-	44, // 89: raftogram.v1.Accounts.GetOnline:output_type -> raftogram.v1.GetOnlineResponse
-	46, // 90: raftogram.v1.Accounts.EraseUser:output_type -> raftogram.v1.EraseUserResponse
-	50, // 91: raftogram.v1.Accounts.ListHandovers:output_type -> raftogram.v1.ListHandoversResponse
-	4,  // 92: raftogram.v1.Accounts.SetGuest:output_type -> raftogram.v1.UserResponse
-	53, // 93: raftogram.v1.Accounts.SetGroup:output_type -> raftogram.v1.GroupResponse
-	53, // 94: raftogram.v1.Accounts.DeleteGroup:output_type -> raftogram.v1.GroupResponse
-	57, // 95: raftogram.v1.Accounts.ListGroups:output_type -> raftogram.v1.ListGroupsResponse
-	60, // 96: raftogram.v1.Accounts.SetOrganization:output_type -> raftogram.v1.OrganizationResponse
-	60, // 97: raftogram.v1.Accounts.GetOrganization:output_type -> raftogram.v1.OrganizationResponse
-	62, // 98: raftogram.v1.Accounts.GetLogo:output_type -> raftogram.v1.GetLogoResponse
-	65, // 99: raftogram.v1.Accounts.ListAdminEvents:output_type -> raftogram.v1.ListAdminEventsResponse
-	7,  // 100: raftogram.v1.Accounts.RenewSession:output_type -> raftogram.v1.LoginResponse
-	68, // 101: raftogram.v1.Accounts.RequestPasswordReset:output_type -> raftogram.v1.RequestPasswordResetResponse
-	70, // 102: raftogram.v1.Accounts.SetEmail:output_type -> raftogram.v1.SetEmailResponse
-	4,  // 103: raftogram.v1.Accounts.ConfirmEmail:output_type -> raftogram.v1.UserResponse
-	73, // 104: raftogram.v1.Accounts.TestMail:output_type -> raftogram.v1.TestMailResponse
-	77, // 105: raftogram.v1.Accounts.GetMailStatus:output_type -> raftogram.v1.GetMailStatusResponse
-	82, // 106: raftogram.v1.Accounts.SetNotifications:output_type -> raftogram.v1.NotificationsResponse
-	82, // 107: raftogram.v1.Accounts.GetNotifications:output_type -> raftogram.v1.NotificationsResponse
-	84, // 108: raftogram.v1.Accounts.StopMail:output_type -> raftogram.v1.StopMailResponse
-	86, // 109: raftogram.v1.Accounts.BeginTotp:output_type -> raftogram.v1.BeginTotpResponse
-	88, // 110: raftogram.v1.Accounts.ConfirmTotp:output_type -> raftogram.v1.ConfirmTotpResponse
-	90, // 111: raftogram.v1.Accounts.RemoveTotp:output_type -> raftogram.v1.RemoveTotpResponse
-	66, // [66:112] is the sub-list for method output_type
-	20, // [20:66] is the sub-list for method input_type
+	31, // 35: raftogram.v1.Accounts.AdoptToken:input_type -> raftogram.v1.AdoptTokenRequest
+	33, // 36: raftogram.v1.Accounts.SuggestUserId:input_type -> raftogram.v1.SuggestUserIdRequest
+	35, // 37: raftogram.v1.Accounts.GetLoginOptions:input_type -> raftogram.v1.GetLoginOptionsRequest
+	37, // 38: raftogram.v1.Accounts.CreateUser:input_type -> raftogram.v1.CreateUserRequest
+	38, // 39: raftogram.v1.Accounts.LinkIdentity:input_type -> raftogram.v1.LinkIdentityRequest
+	39, // 40: raftogram.v1.Accounts.ConnectIdentity:input_type -> raftogram.v1.ConnectIdentityRequest
+	41, // 41: raftogram.v1.Accounts.SetStatus:input_type -> raftogram.v1.SetStatusRequest
+	42, // 42: raftogram.v1.Accounts.SetAvatar:input_type -> raftogram.v1.SetAvatarRequest
+	43, // 43: raftogram.v1.Accounts.GetAvatar:input_type -> raftogram.v1.GetAvatarRequest
+	45, // 44: raftogram.v1.Accounts.GetOnline:input_type -> raftogram.v1.GetOnlineRequest
+	47, // 45: raftogram.v1.Accounts.EraseUser:input_type -> raftogram.v1.EraseUserRequest
+	49, // 46: raftogram.v1.Accounts.ListHandovers:input_type -> raftogram.v1.ListHandoversRequest
+	53, // 47: raftogram.v1.Accounts.SetGuest:input_type -> raftogram.v1.SetGuestRequest
+	56, // 48: raftogram.v1.Accounts.SetGroup:input_type -> raftogram.v1.SetGroupRequest
+	57, // 49: raftogram.v1.Accounts.DeleteGroup:input_type -> raftogram.v1.DeleteGroupRequest
+	58, // 50: raftogram.v1.Accounts.ListGroups:input_type -> raftogram.v1.ListGroupsRequest
+	60, // 51: raftogram.v1.Accounts.SetOrganization:input_type -> raftogram.v1.SetOrganizationRequest
+	61, // 52: raftogram.v1.Accounts.GetOrganization:input_type -> raftogram.v1.GetOrganizationRequest
+	63, // 53: raftogram.v1.Accounts.GetLogo:input_type -> raftogram.v1.GetLogoRequest
+	65, // 54: raftogram.v1.Accounts.ListAdminEvents:input_type -> raftogram.v1.ListAdminEventsRequest
+	68, // 55: raftogram.v1.Accounts.RenewSession:input_type -> raftogram.v1.RenewSessionRequest
+	69, // 56: raftogram.v1.Accounts.RequestPasswordReset:input_type -> raftogram.v1.RequestPasswordResetRequest
+	71, // 57: raftogram.v1.Accounts.SetEmail:input_type -> raftogram.v1.SetEmailRequest
+	73, // 58: raftogram.v1.Accounts.ConfirmEmail:input_type -> raftogram.v1.ConfirmEmailRequest
+	74, // 59: raftogram.v1.Accounts.TestMail:input_type -> raftogram.v1.TestMailRequest
+	76, // 60: raftogram.v1.Accounts.GetMailStatus:input_type -> raftogram.v1.GetMailStatusRequest
+	82, // 61: raftogram.v1.Accounts.SetNotifications:input_type -> raftogram.v1.SetNotificationsRequest
+	83, // 62: raftogram.v1.Accounts.GetNotifications:input_type -> raftogram.v1.GetNotificationsRequest
+	85, // 63: raftogram.v1.Accounts.StopMail:input_type -> raftogram.v1.StopMailRequest
+	87, // 64: raftogram.v1.Accounts.BeginTotp:input_type -> raftogram.v1.BeginTotpRequest
+	89, // 65: raftogram.v1.Accounts.ConfirmTotp:input_type -> raftogram.v1.ConfirmTotpRequest
+	91, // 66: raftogram.v1.Accounts.RemoveTotp:input_type -> raftogram.v1.RemoveTotpRequest
+	7,  // 67: raftogram.v1.Accounts.Register:output_type -> raftogram.v1.LoginResponse
+	7,  // 68: raftogram.v1.Accounts.Login:output_type -> raftogram.v1.LoginResponse
+	9,  // 69: raftogram.v1.Accounts.Logout:output_type -> raftogram.v1.LogoutResponse
+	4,  // 70: raftogram.v1.Accounts.WhoAmI:output_type -> raftogram.v1.UserResponse
+	4,  // 71: raftogram.v1.Accounts.SetProfile:output_type -> raftogram.v1.UserResponse
+	13, // 72: raftogram.v1.Accounts.ChangePassword:output_type -> raftogram.v1.ChangePasswordResponse
+	15, // 73: raftogram.v1.Accounts.GetUsers:output_type -> raftogram.v1.GetUsersResponse
+	17, // 74: raftogram.v1.Accounts.ListUsers:output_type -> raftogram.v1.ListUsersResponse
+	19, // 75: raftogram.v1.Accounts.CreateInvite:output_type -> raftogram.v1.CreateInviteResponse
+	4,  // 76: raftogram.v1.Accounts.CreateBot:output_type -> raftogram.v1.UserResponse
+	4,  // 77: raftogram.v1.Accounts.SetRoles:output_type -> raftogram.v1.UserResponse
+	23, // 78: raftogram.v1.Accounts.SetDisabled:output_type -> raftogram.v1.SetDisabledResponse
+	25, // 79: raftogram.v1.Accounts.CreateToken:output_type -> raftogram.v1.CreateTokenResponse
+	28, // 80: raftogram.v1.Accounts.ListTokens:output_type -> raftogram.v1.ListTokensResponse
+	30, // 81: raftogram.v1.Accounts.RevokeToken:output_type -> raftogram.v1.RevokeTokenResponse
+	32, // 82: raftogram.v1.Accounts.AdoptToken:output_type -> raftogram.v1.AdoptTokenResponse
+	34, // 83: raftogram.v1.Accounts.SuggestUserId:output_type -> raftogram.v1.SuggestUserIdResponse
+	36, // 84: raftogram.v1.Accounts.GetLoginOptions:output_type -> raftogram.v1.GetLoginOptionsResponse
+	4,  // 85: raftogram.v1.Accounts.CreateUser:output_type -> raftogram.v1.UserResponse
+	4,  // 86: raftogram.v1.Accounts.LinkIdentity:output_type -> raftogram.v1.UserResponse
+	40, // 87: raftogram.v1.Accounts.ConnectIdentity:output_type -> raftogram.v1.ConnectIdentityResponse
+	4,  // 88: raftogram.v1.Accounts.SetStatus:output_type -> raftogram.v1.UserResponse
+	4,  // 89: raftogram.v1.Accounts.SetAvatar:output_type -> raftogram.v1.UserResponse
+	44, // 90: raftogram.v1.Accounts.GetAvatar:output_type -> raftogram.v1.GetAvatarResponse
+	46, // 91: raftogram.v1.Accounts.GetOnline:output_type -> raftogram.v1.GetOnlineResponse
+	48, // 92: raftogram.v1.Accounts.EraseUser:output_type -> raftogram.v1.EraseUserResponse
+	52, // 93: raftogram.v1.Accounts.ListHandovers:output_type -> raftogram.v1.ListHandoversResponse
+	4,  // 94: raftogram.v1.Accounts.SetGuest:output_type -> raftogram.v1.UserResponse
+	55, // 95: raftogram.v1.Accounts.SetGroup:output_type -> raftogram.v1.GroupResponse
+	55, // 96: raftogram.v1.Accounts.DeleteGroup:output_type -> raftogram.v1.GroupResponse
+	59, // 97: raftogram.v1.Accounts.ListGroups:output_type -> raftogram.v1.ListGroupsResponse
+	62, // 98: raftogram.v1.Accounts.SetOrganization:output_type -> raftogram.v1.OrganizationResponse
+	62, // 99: raftogram.v1.Accounts.GetOrganization:output_type -> raftogram.v1.OrganizationResponse
+	64, // 100: raftogram.v1.Accounts.GetLogo:output_type -> raftogram.v1.GetLogoResponse
+	67, // 101: raftogram.v1.Accounts.ListAdminEvents:output_type -> raftogram.v1.ListAdminEventsResponse
+	7,  // 102: raftogram.v1.Accounts.RenewSession:output_type -> raftogram.v1.LoginResponse
+	70, // 103: raftogram.v1.Accounts.RequestPasswordReset:output_type -> raftogram.v1.RequestPasswordResetResponse
+	72, // 104: raftogram.v1.Accounts.SetEmail:output_type -> raftogram.v1.SetEmailResponse
+	4,  // 105: raftogram.v1.Accounts.ConfirmEmail:output_type -> raftogram.v1.UserResponse
+	75, // 106: raftogram.v1.Accounts.TestMail:output_type -> raftogram.v1.TestMailResponse
+	79, // 107: raftogram.v1.Accounts.GetMailStatus:output_type -> raftogram.v1.GetMailStatusResponse
+	84, // 108: raftogram.v1.Accounts.SetNotifications:output_type -> raftogram.v1.NotificationsResponse
+	84, // 109: raftogram.v1.Accounts.GetNotifications:output_type -> raftogram.v1.NotificationsResponse
+	86, // 110: raftogram.v1.Accounts.StopMail:output_type -> raftogram.v1.StopMailResponse
+	88, // 111: raftogram.v1.Accounts.BeginTotp:output_type -> raftogram.v1.BeginTotpResponse
+	90, // 112: raftogram.v1.Accounts.ConfirmTotp:output_type -> raftogram.v1.ConfirmTotpResponse
+	92, // 113: raftogram.v1.Accounts.RemoveTotp:output_type -> raftogram.v1.RemoveTotpResponse
+	67, // [67:114] is the sub-list for method output_type
+	20, // [20:67] is the sub-list for method input_type
 	20, // [20:20] is the sub-list for extension type_name
 	20, // [20:20] is the sub-list for extension extendee
 	0,  // [0:20] is the sub-list for field type_name
@@ -5775,7 +5882,7 @@ func file_raftogram_v1_accounts_proto_init() {
 	file_raftogram_v1_accounts_proto_msgTypes[23].OneofWrappers = []any{
 		(*CreateTokenResponse_SlackApiUrl)(nil),
 	}
-	file_raftogram_v1_accounts_proto_msgTypes[62].OneofWrappers = []any{
+	file_raftogram_v1_accounts_proto_msgTypes[64].OneofWrappers = []any{
 		(*AdminEvent_Detail)(nil),
 	}
 	type x struct{}
@@ -5784,7 +5891,7 @@ func file_raftogram_v1_accounts_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_raftogram_v1_accounts_proto_rawDesc), len(file_raftogram_v1_accounts_proto_rawDesc)),
 			NumEnums:      2,
-			NumMessages:   89,
+			NumMessages:   91,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

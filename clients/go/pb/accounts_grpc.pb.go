@@ -37,6 +37,7 @@ const (
 	Accounts_CreateToken_FullMethodName          = "/raftogram.v1.Accounts/CreateToken"
 	Accounts_ListTokens_FullMethodName           = "/raftogram.v1.Accounts/ListTokens"
 	Accounts_RevokeToken_FullMethodName          = "/raftogram.v1.Accounts/RevokeToken"
+	Accounts_AdoptToken_FullMethodName           = "/raftogram.v1.Accounts/AdoptToken"
 	Accounts_SuggestUserId_FullMethodName        = "/raftogram.v1.Accounts/SuggestUserId"
 	Accounts_GetLoginOptions_FullMethodName      = "/raftogram.v1.Accounts/GetLoginOptions"
 	Accounts_CreateUser_FullMethodName           = "/raftogram.v1.Accounts/CreateUser"
@@ -84,7 +85,7 @@ type AccountsClient interface {
 	Register(ctx context.Context, in *RegisterRequest, opts ...grpc.CallOption) (*LoginResponse, error)
 	// Exchanges a password for a session token. Fails with LOGIN_FAILED, SECOND_FACTOR_REQUIRED or TOO_MANY_ATTEMPTS.
 	Login(ctx context.Context, in *LoginRequest, opts ...grpc.CallOption) (*LoginResponse, error)
-	// Revokes the token of this call.
+	// Ends the token of this call. What it has scheduled is still posted.
 	Logout(ctx context.Context, in *LogoutRequest, opts ...grpc.CallOption) (*LogoutResponse, error)
 	// Describes the caller, with or without an account.
 	WhoAmI(ctx context.Context, in *WhoAmIRequest, opts ...grpc.CallOption) (*UserResponse, error)
@@ -111,7 +112,11 @@ type AccountsClient interface {
 	// Lists the caller's sessions, API tokens and invites, oldest first. Admins may list anybody's.
 	ListTokens(ctx context.Context, in *ListTokensRequest, opts ...grpc.CallOption) (*ListTokensResponse, error)
 	// Ends a session, an API token or an invite. Its owner or an admin may call it. Others get TOKEN_NOT_FOUND.
+	// What it has scheduled is not posted. The bots' tokens that an API token has created end with it.
 	RevokeToken(ctx context.Context, in *RevokeTokenRequest, opts ...grpc.CallOption) (*RevokeTokenResponse, error)
+	// Makes the caller the creator of a bot's token, so that it works although its former creator is disabled. Its secret
+	// stays the same. Fails with TOKEN_NOT_FOUND.
+	AdoptToken(ctx context.Context, in *AdoptTokenRequest, opts ...grpc.CallOption) (*AdoptTokenResponse, error)
 	// Turns a name or a mail address into a readable user id, for a sign-up form. It does not say whether the id is
 	// taken.
 	SuggestUserId(ctx context.Context, in *SuggestUserIdRequest, opts ...grpc.CallOption) (*SuggestUserIdResponse, error)
@@ -358,6 +363,16 @@ func (c *accountsClient) RevokeToken(ctx context.Context, in *RevokeTokenRequest
 	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
 	out := new(RevokeTokenResponse)
 	err := c.cc.Invoke(ctx, Accounts_RevokeToken_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *accountsClient) AdoptToken(ctx context.Context, in *AdoptTokenRequest, opts ...grpc.CallOption) (*AdoptTokenResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(AdoptTokenResponse)
+	err := c.cc.Invoke(ctx, Accounts_AdoptToken_FullMethodName, in, out, cOpts...)
 	if err != nil {
 		return nil, err
 	}
@@ -688,7 +703,7 @@ type AccountsServer interface {
 	Register(context.Context, *RegisterRequest) (*LoginResponse, error)
 	// Exchanges a password for a session token. Fails with LOGIN_FAILED, SECOND_FACTOR_REQUIRED or TOO_MANY_ATTEMPTS.
 	Login(context.Context, *LoginRequest) (*LoginResponse, error)
-	// Revokes the token of this call.
+	// Ends the token of this call. What it has scheduled is still posted.
 	Logout(context.Context, *LogoutRequest) (*LogoutResponse, error)
 	// Describes the caller, with or without an account.
 	WhoAmI(context.Context, *WhoAmIRequest) (*UserResponse, error)
@@ -715,7 +730,11 @@ type AccountsServer interface {
 	// Lists the caller's sessions, API tokens and invites, oldest first. Admins may list anybody's.
 	ListTokens(context.Context, *ListTokensRequest) (*ListTokensResponse, error)
 	// Ends a session, an API token or an invite. Its owner or an admin may call it. Others get TOKEN_NOT_FOUND.
+	// What it has scheduled is not posted. The bots' tokens that an API token has created end with it.
 	RevokeToken(context.Context, *RevokeTokenRequest) (*RevokeTokenResponse, error)
+	// Makes the caller the creator of a bot's token, so that it works although its former creator is disabled. Its secret
+	// stays the same. Fails with TOKEN_NOT_FOUND.
+	AdoptToken(context.Context, *AdoptTokenRequest) (*AdoptTokenResponse, error)
 	// Turns a name or a mail address into a readable user id, for a sign-up form. It does not say whether the id is
 	// taken.
 	SuggestUserId(context.Context, *SuggestUserIdRequest) (*SuggestUserIdResponse, error)
@@ -862,6 +881,9 @@ func (UnimplementedAccountsServer) ListTokens(context.Context, *ListTokensReques
 }
 func (UnimplementedAccountsServer) RevokeToken(context.Context, *RevokeTokenRequest) (*RevokeTokenResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method RevokeToken not implemented")
+}
+func (UnimplementedAccountsServer) AdoptToken(context.Context, *AdoptTokenRequest) (*AdoptTokenResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method AdoptToken not implemented")
 }
 func (UnimplementedAccountsServer) SuggestUserId(context.Context, *SuggestUserIdRequest) (*SuggestUserIdResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method SuggestUserId not implemented")
@@ -1243,6 +1265,24 @@ func _Accounts_RevokeToken_Handler(srv interface{}, ctx context.Context, dec fun
 	}
 	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
 		return srv.(AccountsServer).RevokeToken(ctx, req.(*RevokeTokenRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _Accounts_AdoptToken_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(AdoptTokenRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(AccountsServer).AdoptToken(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Accounts_AdoptToken_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(AccountsServer).AdoptToken(ctx, req.(*AdoptTokenRequest))
 	}
 	return interceptor(ctx, in, info, handler)
 }
@@ -1871,6 +1911,10 @@ var Accounts_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "RevokeToken",
 			Handler:    _Accounts_RevokeToken_Handler,
+		},
+		{
+			MethodName: "AdoptToken",
+			Handler:    _Accounts_AdoptToken_Handler,
 		},
 		{
 			MethodName: "SuggestUserId",

@@ -18,6 +18,7 @@
 #define ACCOUNT_KEY_BYTES 12           /* of a subject key or token id: the start of a SHA-256 */
 #define ACCOUNT_SESSIONS_MAX 100       /* of one account; then the oldest ends */
 #define ACCOUNT_API_TOKENS_MAX 100
+#define ACCOUNT_ANCESTORS_BYTES_MAX ((size_t)8 * ACCOUNT_KEY_BYTES)
 #define ACCOUNT_INVITES_MAX 1000 /* open ones of one admin */
 #define ACCOUNT_TTL_MS_MAX (UINT64_C(100) * 366 * 24 * 3600 * 1000)
 #define ACCOUNT_EMAIL_BYTES_MAX 254
@@ -190,6 +191,10 @@ struct account_token {
     struct bytes channels; /* for each: its life, little-endian, its stored id and a 0 byte */
     struct bytes email;    /* that the account gets */
     uint64_t mailing;      /* enum account_mailing */
+    /* Of a bot's token, since command format 13 (origins.h). Without them, the record ends before.
+     */
+    struct bytes ancestors; /* the ids of the API tokens that led to it; the last one created it */
+    struct bytes sponsor;   /* the creator of the first bot's token among those */
 };
 RECORD_TYPE(token_record, struct account_token, const uint8_t id[ACCOUNT_KEY_BYTES]);
 
@@ -242,7 +247,8 @@ enum account_operation {
     /* actor, user_id (for a reset), roles, uses, token, ttl_ms; ACCOUNT_WITH_CONFIGURED_ACTOR. If
      * of guests: channels, until_ms, email; ACCOUNT_WITH_GUEST, ACCOUNT_WITH_MAIL */
     ACCOUNT_CREATE_INVITE = 10,
-    ACCOUNT_REVOKE = 11, /* actor, proof (the token's id); ACCOUNT_WITH_ADMIN */
+    ACCOUNT_REVOKE =
+        11, /* actor, proof (the token's id); ACCOUNT_WITH_ADMIN, ACCOUNT_WITH_LOGOUT */
     /* These are always extended. */
     ACCOUNT_CREATE_USER = 12, /* user_id, name, roles, email */
     ACCOUNT_LINK = 13,        /* user_id, proof (as ENROL), previous, admin_roles */
@@ -277,6 +283,7 @@ enum account_option {
     /* Of ACCOUNT_ENROL, from format 12 on: `email` can only refuse a newcomer, and is not stored.
      */
     ACCOUNT_WITH_UNVERIFIED_EMAIL = 1 << 20,
+    ACCOUNT_WITH_LOGOUT = 1 << 24, /* what the token has scheduled is still sent */
 };
 
 /* Apply knows no configuration, so a change brings what it needs of it. */

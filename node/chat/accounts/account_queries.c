@@ -5,6 +5,7 @@
 #include "chat/accounts/account_email.h"
 #include "chat/accounts/addresses.h"
 #include "chat/accounts/newcomers.h"
+#include "chat/accounts/origins.h"
 #include "chat/chat_internal.h"
 #include "chat/records/record_queries.h"
 
@@ -106,6 +107,26 @@ int chat_find_token(struct chat *chat, const uint8_t id[ACCOUNT_KEY_BYTES], stru
                     struct account_token *out)
 {
     return CHAT_FIND(chat, memory, out, token_record, id);
+}
+
+int chat_find_token_pause(struct chat *chat, const struct account_token *token, bool *is_paused)
+{
+    const struct bytes people[] = {token->creator, token->sponsor};
+    const bool has_rule = atomic_load(&chat->command_format) >= COMMAND_SAFE_FORMAT;
+    struct account_standing standing = {0};
+    for (size_t i = 0; has_rule && i < RECORD_COUNT(people) && standing.is_disabled == 0; i++) {
+        if (people[i].size == 0) {
+            continue;
+        }
+        uint8_t subject[ACCOUNT_KEY_BYTES];
+        account_subject_key(people[i], subject);
+        const int rc = chat_find_standing(chat, subject, &standing);
+        if (rc != 0) {
+            return rc;
+        }
+    }
+    *is_paused = standing.is_disabled != 0;
+    return 0;
 }
 
 int chat_list_tokens(struct chat *chat, struct bytes owner, struct buf *out)

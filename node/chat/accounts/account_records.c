@@ -491,12 +491,14 @@ static const struct record_field token_fields[] = {
     RECORD_FIELD(account_token, channels, ACCOUNT_INVITE_CHANNELS_BYTES_MAX, MEANS_NUMBERED_NAMES),
     RECORD_FIELD(account_token, email, ACCOUNT_EMAIL_BYTES_MAX, MEANS_TEXT),
     RECORD_NUMBER(account_token, mailing),
+    RECORD_BYTES(account_token, ancestors, ACCOUNT_ANCESTORS_BYTES_MAX),
+    RECORD_FIELD(account_token, sponsor, ACCOUNT_SUBJECT_BYTES_MAX, MEANS_USER_ID),
 };
 
 static bool is_token(const void *value)
 {
     const struct account_token *token = value;
-    return token->hash.size == ACCOUNT_HASH_BYTES;
+    return token->hash.size == ACCOUNT_HASH_BYTES && token->ancestors.size % ACCOUNT_KEY_BYTES == 0;
 }
 
 /* A token that its owner's list lacks could never be revoked. */
@@ -520,8 +522,8 @@ const struct record_type token_record = {
     .name = "token",
     .format = 5,
     .key = {KEY_TAG("ct"), KEY_ID("id", ACCOUNT_KEY_BYTES)},
-    .value = {VALUE_STRUCT(account_token, token_fields), .optional_count = 6, .later_count = 5,
-              .is_valid = is_token},
+    .value = {VALUE_STRUCT(account_token, token_fields), .optional_count = 8, .later_count = 7,
+              .latest_count = 2, .is_valid = is_token},
     .on_export = NOT_EXPORTED,
     .if_lost = "left out; create it again",
     .on_erasure = POLICY_REMOVED,

@@ -1,7 +1,9 @@
 /* The commands of accounts, and of the shares that limit what each may hold. */
 #include "chat/accounts/account_command.h"
 #include "chat/accounts/apply_accounts.h"
+#include "chat/accounts/apply_origins.h"
 #include "chat/accounts/apply_shares.h"
+#include "chat/accounts/origins.h"
 #include "chat/accounts/shares.h"
 #include "chat/command_type.h"
 
@@ -28,6 +30,21 @@ static void describe_account(const struct command *command, struct buf *out)
     if (command_read_account(command, &change) == 0) {
         buf_printf(out, " operation=%s user_id=", account_change_name(&change));
         command_describe_text(change.user_id, out);
+    }
+}
+
+/* It goes with disabling, which cannot wait either. */
+static struct command_footprint adoption_footprint(const struct command *command)
+{
+    return command_footprint_of(FOOTPRINT_URGENT, 8);
+}
+
+static void describe_adoption(const struct command *command, struct buf *out)
+{
+    struct token_adoption adoption;
+    if (token_adoption_decode(command->value, &adoption) == 0) {
+        buf_append_text(out, " user_id=");
+        command_describe_text(adoption.user_id, out);
     }
 }
 
@@ -89,6 +106,16 @@ const struct command_type accounts_commands[] = {
         .apply = apply_shares,
         .footprint = shares_footprint,
         .describe = describe_shares,
+    },
+    {
+        .number = COMMAND_ADOPT_TOKEN,
+        .name = "adopt_token",
+        .format = COMMAND_SAFE_FORMAT,
+        .fields = {COMMAND_FIELD(value, TOKEN_ADOPTION_BYTES_MAX)},
+        .check = command_check_in_apply,
+        .apply = apply_adopt_token,
+        .footprint = adoption_footprint,
+        .describe = describe_adoption,
     },
     {0},
 };

@@ -5,6 +5,7 @@
 #include "chat/accounts/account_email.h"
 #include "chat/accounts/apply_addresses.h"
 #include "chat/accounts/apply_identities.h"
+#include "chat/accounts/apply_origins.h"
 #include "chat/accounts/newcomers.h"
 #include "chat/admin_events/apply_events.h"
 #include "chat/apply_record_access.h"
@@ -33,6 +34,7 @@ struct step {
     char id[ACCOUNT_ID_BYTES_MAX];
     uint8_t identities[ACCOUNT_IDENTITIES_BYTES_MAX];
     char roles[ACCOUNT_ROLES_BYTES_MAX];
+    uint8_t ancestors[ACCOUNT_ANCESTORS_BYTES_MAX];
     uint8_t avatar_version[ACCOUNT_KEY_BYTES];
     uint64_t guest_until_ms; /* of a new account */
     struct invite_notices notices;
@@ -169,6 +171,7 @@ static void replace_password(struct step *step, struct account *after, const uin
     after->password_index = step->records.index;
     after->flags &= ~(uint64_t)ACCOUNT_IS_UNCLAIMED;
     update_account(step, after);
+    origins_note_reset(&step->records, after->id, kept);
     records_end_tokens(&step->records, after->id, (struct records_choice){.except = kept});
     records_restrict(&step->records, after->id);
 }
@@ -406,8 +409,8 @@ static void follow_issuer(struct step *step, const uint8_t *earlier)
 }
 
 /* From here on the identity is the only way in. The password's index ends the invites that would
- * reset it. */
-static void link_identity(struct step *step)
+ * reset it. `session` is the id of the token that has asked for this, or NULL. */
+static void link_identity(struct step *step, const uint8_t *session)
 {
     struct account after = step->account;
     records_drop_identities(&step->records, &after);
@@ -417,6 +420,7 @@ static void link_identity(struct step *step)
     after.password_index = step->records.index;
     after.flags = (after.flags & ~(uint64_t)ACCOUNT_IS_UNCLAIMED) | ACCOUNT_IS_EXTERNAL;
     update_account(step, &after);
+    origins_note_reset(&step->records, after.id, session);
     records_end_tokens(&step->records, after.id, (struct records_choice){0});
     records_put(&step->records, RECORD_KEY(ticket_record, after.id), (struct bytes){0});
     records_restrict(&step->records, after.id);
@@ -468,7 +472,7 @@ static enum command_outcome admit_newcomer(struct step *step)
         if (change->token.size == 0) {
             return COMMAND_IDENTITY_TAKEN;
         }
-        link_identity(step);
+        link_identity(step, NULL);
         take_profile(step);
         return COMMAND_OK;
     }
@@ -563,7 +567,7 @@ static enum command_outcome apply_link(struct step *step)
         load_account(step, step->change->user_id) ? check_link(step) : COMMAND_USER_NOT_FOUND;
     if (outcome == COMMAND_OK) {
         drop_admin_roles(step);
-        link_identity(step);
+        link_identity(step, NULL);
     }
     return outcome;
 }
@@ -587,28 +591,29 @@ static enum command_outcome apply_create_ticket(struct step *step)
     return COMMAND_OK;
 }
 
-static bool has_ticket(struct step *step)
+static bool find_ticket(struct step *step, struct account_ticket *ticket)
 {
     const struct account_change *change = step->change;
     struct record_access *records = &step->records;
-    struct account_ticket ticket;
     struct account_token session;
-    return RECORDS_FIND(records, &ticket, ticket_record, change->user_id) &&
-           bytes_equal(ticket.hash, change->ticket) &&
-           !records_is_expired(records, ticket.expires_ms) &&
-           records_get_token(records, ticket.session.data, &session) &&
+    return RECORDS_FIND(records, ticket, ticket_record, change->user_id) &&
+           bytes_equal(ticket->hash, change->ticket) &&
+           !records_is_expired(records, ticket->expires_ms) &&
+           records_get_token(records, ticket->session.data, &session) &&
            !records_is_expired(records, session.expires_ms) &&
            load_account(step, change->user_id) &&
-           step->account.password_index == ticket.password_index;
+           step->account.password_index == ticket->password_index;
 }
 
 static enum command_outcome apply_connect(struct step *step)
 {
-    enum command_outcome outcome = has_ticket(step) ? check_link(step) : COMMAND_TICKET_INVALID;
+    struct account_ticket ticket = {0};
+    enum command_outcome outcome =
+        find_ticket(step, &ticket) ? check_link(step) : COMMAND_TICKET_INVALID;
     if (outcome != COMMAND_OK) {
         return outcome;
     }
-    link_identity(step);
+    link_identity(step, ticket.session.data);
     take_profile(step);
     return open_session(step);
 }
@@ -775,6 +780,9 @@ static enum command_outcome set_disabled(struct step *step, bool is_disabled)
     records_put_standing(&step->records, subject, &standing);
     end_invites(step, subject);
     records_end_push(&step->records, subject, (struct records_choice){0});
+    if (is_disabled) {
+        origins_note_disabling(&step->records, subject);
+    }
     return COMMAND_OK;
 }
 
@@ -852,6 +860,7 @@ static enum command_outcome apply_create_token(struct step *step)
     token.name = change->name;
     if (step->minds_leavers && has_flag(&step->account, ACCOUNT_IS_BOT)) {
         token.creator = change->actor;
+        origins_inherit(&step->records, &step->command->guard, &token, step->ancestors);
     }
     return records_add_token(&step->records, &token) ? COMMAND_OK : COMMAND_TOO_MANY_TOKENS;
 }
@@ -919,6 +928,7 @@ static enum command_outcome apply_revoke(struct step *step)
         ((change->options & ACCOUNT_WITH_ADMIN) == 0 && !bytes_equal(token.owner, change->actor))) {
         return COMMAND_TOKEN_NOT_FOUND;
     }
+    origins_note_revocation(&step->records, &token, (change->options & ACCOUNT_WITH_LOGOUT) != 0);
     records_end_tokens(&step->records, token.owner,
                        (struct records_choice){.only = change->proof.data});
     return COMMAND_OK;

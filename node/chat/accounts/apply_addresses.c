@@ -67,29 +67,12 @@ static void index_token_list(struct record_access *records, struct bytes value)
     }
 }
 
-/* Frees what it has read after each record. */
-static int index_each(struct chat *chat, uint64_t now_ms, struct record_key prefix,
-                      void (*each)(struct record_access *records, struct bytes value))
-{
-    struct record_key key = {0};
-    int rc = 0;
-    for (bool is_found = true; is_found && rc == 0;) {
-        struct record_access records = {.chat = chat, .index = apply_index(chat), .now_ms = now_ms};
-        struct bytes value;
-        is_found = records_next(&records, prefix, &key, &value);
-        if (is_found) {
-            each(&records, value);
-        }
-        rc = records_finish(&records);
-    }
-    return rc;
-}
-
 int addresses_build_indexes(struct chat *chat, uint64_t now_ms)
 {
-    const int rc = index_each(chat, now_ms, RECORD_PREFIX(account_record), index_account);
+    const int rc = records_visit_all(chat, now_ms, RECORD_PREFIX(account_record), index_account);
     return rc != 0 ? rc
-                   : index_each(chat, now_ms, RECORD_PREFIX(token_list_record), index_token_list);
+                   : records_visit_all(chat, now_ms, RECORD_PREFIX(token_list_record),
+                                       index_token_list);
 }
 
 /* ---- invites ---- */

@@ -4,6 +4,7 @@
 /* Each ends with NULL. */
 extern const struct record_type *const account_records[];
 extern const struct record_type *const address_records[];
+extern const struct record_type *const origin_records[];
 extern const struct record_type *const channel_records[];
 extern const struct record_type *const name_records[];
 extern const struct record_type *const member_records[];
@@ -56,7 +57,8 @@ static const struct record_type *const *const features[] = {
 const struct record_type *record_type_at(size_t index)
 {
     for (size_t i = 0; i < RECORD_COUNT(features); i++) {
-        for (const struct record_type *const *type = features[i]; *type != NULL; type++) {
+        for (const struct record_type *const *type = features[i]; *type != origin_records, NULL;
+             type++) {
             if (index-- == 0) {
                 return *type;
             }

@@ -16,11 +16,14 @@ void record_value_encode(const struct record_type *type, const void *value, stru
 {
     const struct record_value *row = &type->value;
     const size_t earlier_count = row->field_count - row->later_count;
+    const size_t later_count = row->field_count - row->latest_count;
     size_t count = row->field_count - row->optional_count;
     CHECK(row->fields != NULL);
     for (size_t i = count; i < row->field_count; i++) {
         if (!is_zero(&row->fields[i], value)) {
-            count = i < earlier_count ? earlier_count : row->field_count;
+            count = i < earlier_count ? earlier_count
+                    : i < later_count ? later_count
+                                      : row->field_count;
         }
     }
     record_encode(row->fields, count, value, out);
@@ -36,6 +39,9 @@ int record_value_decode(const struct record_type *type, struct bytes data, void 
                  : record_decode(row->fields, row->field_count - row->optional_count, data, out);
     if (rc != 0 && row->later_count > 0) {
         rc = record_decode(row->fields, row->field_count - row->later_count, data, out);
+    }
+    if (rc != 0 && row->latest_count > 0) {
+        rc = record_decode(row->fields, row->field_count - row->latest_count, data, out);
     }
     if (rc != 0 && row->optional_count > 0) {
         rc = record_decode(row->fields, row->field_count, data, out);

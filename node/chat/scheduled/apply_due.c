@@ -136,6 +136,29 @@ static bool is_enabled(struct record_access *records, struct bytes user_id)
            !records_is_expired(records, account.guest_until_ms);
 }
 
+static bool is_of_paused_token(struct record_access *records, const struct due_item *item,
+                               const struct scheduled *scheduled)
+{
+    struct account account;
+    if (!records_has_origins(records) ||
+        !records_get_account(records, scheduled->user_id, &account) ||
+        (account.flags & ACCOUNT_IS_BOT) == 0) {
+        return false;
+    }
+    const struct bytes list =
+        records_get(records, RECORD_KEY(token_list_record, item->subject.data));
+    const struct account_owned *owned = list.data;
+    for (size_t i = 0; i < list.size / sizeof(*owned); i++) {
+        struct account_token token;
+        if (records_get_token(records, owned[i].id, &token) &&
+            scheduled_may_be_of(scheduled, item->id, &token) &&
+            records_is_token_paused(records, &token)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* Returns as send_to(), and also an empty failure if a later command has to try again. */
 static struct bytes attempt(struct batch *batch, const struct due_item *item,
                             const struct scheduled *scheduled)
@@ -145,6 +168,9 @@ static struct bytes attempt(struct batch *batch, const struct due_item *item,
         scheduled_failure(scheduled, records->chat->applier.working.cluster_id);
     if (known.size > 0) {
         return known;
+    }
+    if (is_of_paused_token(records, item, scheduled)) {
+        return bytes_of_text("TOKEN_PAUSED");
     }
     if (scheduled_is_reminder(scheduled)) {
         struct overlay_channel *own =

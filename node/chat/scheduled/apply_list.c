@@ -54,7 +54,7 @@ void scheduled_fail(struct record_access *records, const uint8_t *subject, uint6
                 (struct bytes){0});
 }
 
-/* ---- leavers ---- */
+/* ---- leavers and revocations ---- */
 
 struct walk {
     uint8_t subject[ACCOUNT_KEY_BYTES];
@@ -77,15 +77,43 @@ static bool take_next(struct record_access *records, struct walk *walk)
     return records->rc == 0;
 }
 
-/* They stay in the index, so that somebody who is back by then is told at their time. */
+/* It stays in the index, so that its author is told at its time. */
+static void stop(struct record_access *records, struct walk *walk, const char *failure)
+{
+    if (walk->scheduled.failure.size == 0) {
+        walk->scheduled.failure = bytes_of_text(failure);
+        RECORDS_PUT(records, &walk->scheduled, scheduled_record, walk->subject, walk->id);
+    }
+}
+
 void scheduled_note_disabling(struct record_access *records, struct bytes user_id)
 {
     struct walk walk = {0};
     account_subject_key(user_id, walk.subject);
     while (take_next(records, &walk)) {
-        if (walk.scheduled.failure.size == 0) {
-            walk.scheduled.failure = bytes_of_text("USER_DISABLED");
-            RECORDS_PUT(records, &walk.scheduled, scheduled_record, walk.subject, walk.id);
+        stop(records, &walk, "USER_DISABLED");
+    }
+}
+
+void scheduled_note_revocation(struct record_access *records, const struct account_token *token)
+{
+    struct walk walk = {0};
+    account_subject_key(token->owner, walk.subject);
+    while (take_next(records, &walk)) {
+        if (scheduled_may_be_of(&walk.scheduled, walk.id, token)) {
+            stop(records, &walk, "REVOKED");
+        }
+    }
+}
+
+void scheduled_note_reset(struct record_access *records, struct bytes user_id,
+                          const struct account_token *kept)
+{
+    struct walk walk = {0};
+    account_subject_key(user_id, walk.subject);
+    while (take_next(records, &walk)) {
+        if (kept == NULL || walk.scheduled.credential != kept->created_index) {
+            stop(records, &walk, "REVOKED");
         }
     }
 }

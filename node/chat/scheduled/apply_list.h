@@ -21,6 +21,11 @@ void scheduled_fail(struct record_access *records, const uint8_t *subject, uint6
 
 /* None of the person's is sent any more, even if the account is enabled again. */
 void scheduled_note_disabling(struct record_access *records, struct bytes user_id);
+/* The same for what this API token or login has scheduled. */
+void scheduled_note_revocation(struct record_access *records, const struct account_token *token);
+/* The same for all but what `kept` has scheduled, which may be NULL. */
+void scheduled_note_reset(struct record_access *records, struct bytes user_id,
+                          const struct account_token *kept);
 void scheduled_note_erasure(struct record_access *records, struct bytes user_id);
 
 #endif

@@ -87,6 +87,17 @@ static enum command_outcome try_sending(struct step *step, struct overlay_channe
     return outcome;
 }
 
+static uint64_t find_credential(struct step *step)
+{
+    struct account_token token;
+    if (!records_has_origins(&step->records)) {
+        return 0;
+    }
+    return records_get_token(&step->records, step->command->guard.token, &token)
+               ? token.created_index
+               : SCHEDULED_NO_TOKEN;
+}
+
 static enum command_outcome add(struct step *step)
 {
     struct record_access *records = &step->records;
@@ -104,6 +115,7 @@ static enum command_outcome add(struct step *step)
         return COMMAND_INVALID_SEND_TIME;
     }
     added->cluster_id = (struct bytes){records->chat->applier.working.cluster_id, CLUSTER_ID_BYTES};
+    added->credential = find_credential(step);
     added->weight = 1 + (content->payload.size + content->extras.size) / WEIGHT_BYTES +
                     added->file_ids.size / FILE_ID_BYTES;
     struct overlay_channel *channel = NULL;

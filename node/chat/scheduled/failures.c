@@ -18,6 +18,8 @@ static const struct failure {
     {COMMAND_FILE_NOT_FOUND, "FILE_NOT_FOUND", "one of its files was deleted"},
     {COMMAND_TOO_MANY_ITEMS, "BATCH_TOO_LARGE", "it mentions too many people"},
     {COMMAND_USER_DISABLED, "USER_DISABLED", "your account was disabled in the meantime"},
+    {COMMAND_OK, "REVOKED", "the login or token that scheduled it was revoked"},
+    {COMMAND_OK, "TOKEN_PAUSED", "the creator of the token that scheduled it is disabled"},
     {COMMAND_OK, "TOO_LATE", "the server could not send it within an hour of its time"},
     {COMMAND_OK, "RESTORED",
      "the server was restored from a backup, so it may have been sent or cancelled before"},

@@ -78,6 +78,7 @@ static bool is_addition(const struct scheduled_change *change)
         return false;
     }
     return are_claims(&change->claims) && change->added.failure.size == 0 &&
+           change->added.credential == 0 &&
            message.payload.size + message.extras.size <= SCHEDULED_CONTENT_BYTES_MAX &&
            command_check_message(&message, SCHEDULED_CONTENT_BYTES_MAX) == COMMAND_FINE;
 }

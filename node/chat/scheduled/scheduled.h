@@ -3,6 +3,7 @@
 #ifndef RAFTOGRAM_CHAT_SCHEDULED_H
 #define RAFTOGRAM_CHAT_SCHEDULED_H
 
+#include "chat/accounts/account.h"
 #include "chat/command.h"
 #include "chat/records/record.h"
 
@@ -15,6 +16,7 @@
 #define SCHEDULED_CONTENT_BYTES_MAX (COMMAND_PAYLOAD_BYTES_MAX - 2 * SCHEDULED_HEAD_BYTES_MAX)
 #define SCHEDULED_FAILURE_BYTES_MAX 32
 #define SCHEDULED_SEED_BYTES 16
+#define SCHEDULED_NO_TOKEN UINT64_MAX /* a password or a JWT */
 
 /* ---- records ---- */
 
@@ -36,6 +38,9 @@ struct scheduled {
     struct bytes cluster_id; /* another one than the cluster's: it was restored */
     uint64_t weight;         /* what sending it costs, in short messages; 0: its time is over */
     struct bytes failure;    /* an error's reason */
+    /* Since command format 13: the created_index of the token that scheduled it, which a renewal
+     * keeps, or SCHEDULED_NO_TOKEN. 0: unknown, and the record ends before. */
+    uint64_t credential;
 };
 RECORD_TYPE(scheduled_record, struct scheduled, const uint8_t subject[ACCOUNT_KEY_BYTES],
             uint64_t id);
@@ -68,6 +73,14 @@ RECORD_TYPE(scheduled_receipt_record, struct scheduled_receipt,
 static inline bool scheduled_is_reminder(const struct scheduled *scheduled)
 {
     return scheduled->channel_id.size == 0;
+}
+
+/* One whose credential is unknown may be of any token that is older. */
+static inline bool scheduled_may_be_of(const struct scheduled *scheduled, uint64_t id,
+                                       const struct account_token *token)
+{
+    return scheduled->credential != 0 ? scheduled->credential == token->created_index
+                                      : token->created_index < id;
 }
 
 /* Returns why this cluster will not send it; empty if nothing is known. */

@@ -26,6 +26,7 @@ static const struct record_field fields[] = {
     RECORD_INTERNAL(scheduled, cluster_id, CLUSTER_ID_BYTES),
     RECORD_INTERNAL(scheduled, weight, 0),
     RECORD_FIELD(scheduled, failure, SCHEDULED_FAILURE_BYTES_MAX, MEANS_TEXT),
+    RECORD_INTERNAL(scheduled, credential, 0),
 };
 
 static bool is_scheduled(const void *value)
@@ -64,7 +65,7 @@ const struct record_type scheduled_record = {
     .name = "scheduled message",
     .format = 12,
     .key = {KEY_TAG("Lm"), KEY_SCHEDULED},
-    .value = {VALUE_STRUCT(scheduled, fields), .is_valid = is_scheduled},
+    .value = {VALUE_STRUCT(scheduled, fields), .optional_count = 1, .is_valid = is_scheduled},
     .on_export = EXPORTED,
     .if_lost = IF_LOST,
     .reconcile = release_stray_files,

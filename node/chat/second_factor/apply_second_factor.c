@@ -2,6 +2,7 @@
 #include "chat/second_factor/apply_second_factor.h"
 
 #include "base/checksum.h"
+#include "chat/accounts/apply_origins.h"
 #include "chat/command_type.h"
 #include "chat/messages/apply_kinds.h"
 #include "chat/second_factor/second_factor.h"
@@ -193,6 +194,7 @@ static void activate(struct step *step)
     records_put(records, RECORD_KEY(recovery_codes_record, after.id), step->change->recovery_codes);
     records_put(records, RECORD_KEY(factor_setup_record, after.id), none);
     records_put(records, RECORD_KEY(ticket_record, after.id), none);
+    origins_note_reset(records, after.id, step->change->session.data);
     records_end_tokens(
         records, after.id,
         (struct records_choice){.kind = ACCOUNT_SESSION, .except = step->change->session.data});

@@ -4,6 +4,7 @@
 #include "auth/guest.h"
 #include "base/cluster_time.h"
 #include "base/errors.h"
+#include "chat/accounts/origins.h"
 #include "chat/guests/guest.h"
 #include "dispatch/dispatch_internal.h"
 
@@ -233,6 +234,13 @@ static enum auth_result find_owner(struct dispatch *dispatch, const struct auth_
     return result;
 }
 
+static enum auth_result check_creators(struct dispatch *dispatch, const struct account_token *token)
+{
+    bool is_paused = false;
+    const int rc = chat_find_token_pause(dispatch->chat, token, &is_paused);
+    return is_paused ? AUTH_TOKEN_PAUSED : result_of(rc);
+}
+
 enum auth_result account_status_find_token(struct dispatch *dispatch, struct auth_rules *rules,
                                            const uint8_t digest[AUTH_DIGEST_BYTES],
                                            struct principal **out)
@@ -248,6 +256,9 @@ enum auth_result account_status_find_token(struct dispatch *dispatch, struct aut
     }
     if (result == AUTH_OK && cluster_time_ms() >= expires_ms) {
         result = AUTH_TOKEN_EXPIRED;
+    }
+    if (result == AUTH_OK) {
+        result = check_creators(dispatch, &token);
     }
     if (result == AUTH_OK) {
         result = find_owner(dispatch, rules, token.owner, NULL, expires_ms, out);

@@ -367,6 +367,7 @@ static void look_at_token(struct waiting_login *waiting, struct auth_rules *rule
     enum auth_result result = find_principal(waiting, rules, &principal);
     bool is_new_person = result == AUTH_TOKEN_MISSING;
     bool may_be_behind = is_new_person || result == AUTH_USER_DISABLED ||
+                         result == AUTH_TOKEN_PAUSED ||
                          (result == AUTH_TOKEN_INVALID && waiting->kind == LOGIN_TOKEN);
     if (may_be_behind && !waiting->has_caught_up) {
         catch_up(waiting);

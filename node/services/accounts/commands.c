@@ -2,6 +2,7 @@
 #include "chat/accounts/account_command.h"
 #include "chat/accounts/account_queries.h"
 #include "chat/accounts/newcomers.h"
+#include "chat/accounts/origins.h"
 #include "chat/accounts/shares.h"
 #include "dispatch/command_rows.h"
 
@@ -70,6 +71,16 @@ static enum node_outcome check_account(const struct leader_check *leader,
     return is_allowed ? NODE_OK : NODE_FORBIDDEN;
 }
 
+static enum node_outcome check_adoption(const struct leader_check *leader,
+                                        const struct command *command)
+{
+    struct token_adoption adoption;
+    const bool is_allowed = token_adoption_decode(command->value, &adoption) == 0 &&
+                            leader_check_is_caller(leader, adoption.actor) &&
+                            leader_check_has_rights(leader, AUTH_USERS);
+    return is_allowed ? NODE_OK : NODE_FORBIDDEN;
+}
+
 /* A recount only counts what is there. */
 static bool is_recount(const struct command *command)
 {
@@ -88,6 +99,7 @@ const struct command_rule accounts_rules[] = {
     {COMMAND_ACCOUNT, .check = check_account, .is_open = true, .is_of_accounts = true},
     {COMMAND_ACCOUNT_EXTENDED, .check = check_account, .is_open = true, .is_of_accounts = true},
     {COMMAND_GUEST, .check = check_account, .is_of_accounts = true},
+    {COMMAND_ADOPT_TOKEN, .check = check_adoption, .is_of_accounts = true},
     {COMMAND_SHARES, .check = check_shares, .needs_no_caller = is_recount},
     {0},
 };

@@ -1,9 +1,10 @@
-/* CreateInvite, CreateToken, GetLoginOptions, ListTokens, RevokeToken and Logout. */
+/* CreateInvite, CreateToken, GetLoginOptions, ListTokens, RevokeToken, Logout and AdoptToken. */
 #include "base/cluster_time.h"
 #include "base/errors.h"
 #include "base/hex.h"
 #include "base/text_file.h"
 #include "base/unconst.h"
+#include "chat/accounts/origins.h"
 #include "dispatch/handler.h"
 #include "dispatch/login/account_status.h"
 #include "services/accounts/account_calls.h"
@@ -414,6 +415,13 @@ static void list_tokens_read(struct work *work)
 
 /* ---- RevokeToken and Logout ---- */
 
+static bool read_token_id(struct work *work, const char *text, uint8_t out[ACCOUNT_KEY_BYTES])
+{
+    return hex_read(text, ACCOUNT_KEY_BYTES, out) ||
+           work_refuse_field(work, "INVALID_FIELD",
+                             "token_id must be 24 hexadecimal digits, as ListTokens shows it");
+}
+
 static bool revoke_token_prepare(struct work *work)
 {
     const Raftogram__V1__RevokeTokenRequest *request = (const void *)work->call->request;
@@ -421,9 +429,8 @@ static bool revoke_token_prepare(struct work *work)
     if (task == NULL) {
         return false;
     }
-    if (!hex_read(request->token_id, ACCOUNT_KEY_BYTES, task->proof)) {
-        return work_refuse_field(work, "INVALID_FIELD",
-                                 "token_id must be 24 hexadecimal digits, as ListTokens shows it");
+    if (!read_token_id(work, request->token_id, task->proof)) {
+        return false;
     }
     task->change.proof = (struct bytes){task->proof, ACCOUNT_KEY_BYTES};
     task->change.options = accounts_is_admin(work) ? ACCOUNT_WITH_ADMIN : 0;
@@ -452,6 +459,7 @@ static bool logout_prepare(struct work *work)
         return false;
     }
     task->change.proof = (struct bytes){task->caller->token, ACCOUNT_KEY_BYTES};
+    task->change.options = ACCOUNT_WITH_LOGOUT;
     return accounts_encode(task);
 }
 
@@ -461,6 +469,54 @@ static void logout_applied(struct work *work)
     if (!work_refuse_result(work)) {
         dispatch_finish_work(work, &response.base);
     }
+}
+
+/* ---- AdoptToken ---- */
+
+static bool adopt_token_prepare(struct work *work)
+{
+    const Raftogram__V1__AdoptTokenRequest *request = (const void *)work->call->request;
+    uint8_t id[ACCOUNT_KEY_BYTES];
+    if (!accounts_check_enabled(work) || !read_token_id(work, request->token_id, id)) {
+        return false;
+    }
+    const struct token_adoption adoption = {
+        .actor = bytes_of_text(work->call->caller.principal->subject),
+        .user_id = bytes_of_text(request->user_id),
+        .token_id = {id, sizeof(id)},
+    };
+    if (!auth_is_subject(adoption.user_id)) {
+        return work_refuse_field(work, "INVALID_FIELD",
+                                 "user_id must be 1 to 256 bytes without control characters");
+    }
+    struct buf value = {0};
+    token_adoption_encode(&adoption, &value);
+    command_encode(&(struct command){.kind = COMMAND_ADOPT_TOKEN, .value = buf_bytes(&value)},
+                   &work->command);
+    work->command.failed |= buf_failed(&value);
+    buf_finish(&value);
+    return work_prepare_encoded(work);
+}
+
+static void adopt_token_applied(struct work *work)
+{
+    Raftogram__V1__AdoptTokenResponse response = RAFTOGRAM__V1__ADOPT_TOKEN_RESPONSE__INIT;
+    if (work->request.outcome == NODE_OK && work->request.result.outcome == COMMAND_FORBIDDEN) {
+        accounts_forbid(work, "a bot cannot adopt its own token");
+    } else if (!work_refuse_result(work)) {
+        dispatch_finish_work(work, &response.base);
+    }
+}
+
+static bool adopt_token_event(const struct command *command, struct admin_event *out)
+{
+    struct token_adoption adoption;
+    if (command->kind != COMMAND_ADOPT_TOKEN ||
+        token_adoption_decode(command->value, &adoption) != 0) {
+        return false;
+    }
+    out->target = adoption.user_id;
+    return true;
 }
 
 static bool create_token_event(const struct command *command, struct admin_event *out)
@@ -485,6 +541,9 @@ const struct method_row token_methods[] = {
     METHOD(REVOKE_TOKEN, "RevokeToken", ANY_CALLER,
            METHOD_WRITES | METHOD_AUDITED | METHOD_NO_ALLOWANCE, revoke_token_prepare,
            revoke_token_applied, .event = revoke_event),
+    METHOD(ADOPT_TOKEN, "AdoptToken", AUTH_USERS, METHOD_WRITES | METHOD_AUDITED,
+           adopt_token_prepare, adopt_token_applied, .event = adopt_token_event,
+           .format = COMMAND_SAFE_FORMAT),
     METHOD(LOGOUT, "Logout", ANY_CALLER, METHOD_WRITES | METHOD_AUDITED | METHOD_NO_ALLOWANCE,
            logout_prepare, logout_applied, .event = revoke_event),
     {0},

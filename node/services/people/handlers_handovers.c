@@ -3,6 +3,7 @@
 #include "base/errors.h"
 #include "base/hex.h"
 #include "chat/accounts/account_queries.h"
+#include "chat/accounts/origins.h"
 #include "chat/channels/conversation_queries.h"
 #include "dispatch/handler.h"
 #include "raftogram/v1/accounts.pb-c.h"
@@ -129,7 +130,7 @@ static int add_token(struct handovers *list, struct bytes bot_id, const uint8_t 
     int rc = chat_find_token(list->chat, id, &list->memory[1], &token);
     if (rc != 0 || token.kind != ACCOUNT_API ||
         (token.expires_ms != 0 && (int64_t)token.expires_ms <= cluster_time_ms()) ||
-        (token.creator.size > 0 && !bytes_equal(token.creator, list->user_id))) {
+        (token.creator.size > 0 && !origin_has_person(&token, list->user_id))) {
         return rc == ERR_NOT_FOUND ? 0 : rc;
     }
     if (list->response.n_bot_tokens == PAGE_LIMIT_MAX) {
@@ -152,7 +153,10 @@ static int add_token(struct handovers *list, struct bytes bot_id, const uint8_t 
     item->token.kind = RAFTOGRAM__V1__TOKEN_KIND__API;
     item->token.created_unix_ms = (int64_t)token.created_ms;
     item->token.expires_unix_ms = (int64_t)token.expires_ms;
-    return 0;
+    bool is_paused = false;
+    rc = chat_find_token_pause(list->chat, &token, &is_paused);
+    item->message.is_paused = is_paused;
+    return rc;
 }
 
 static int add_tokens(struct handovers *list, struct bytes id)

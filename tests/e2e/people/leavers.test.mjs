@@ -53,6 +53,8 @@ before(async () => {
   await lea.call('CreateBot', { userId: 'builds', roles: ['bot'] });
   made.token = (await lea.call('CreateToken', { userId: 'builds', name: 'CI' })).token;
   await lea.call('CreateToken', { userId: 'builds', name: 'spare' });
+  for (const name of ['nightly', 'weekly'])
+    made[name] = (await lea.call('CreateToken', { userId: 'builds', name })).token;
   [admin, his] = await Promise.all([
     team.open(browser, root, '#general', WITHOUT_WORKER),
     team.open(browser, bob, `#${made.direct}`, WITHOUT_WORKER),
@@ -89,6 +91,9 @@ test('the dialog shows what depends on a person, and ends an invite that has use
 
 test('disabling names the paused hooks, which work again once they are adopted', async () => {
   await click(admin, 'Disable account');
+  await admin.locator('#disable-dialog').getByLabel('nightly of builds').check();
+  await shot(admin, 'people-disable');
+  assert.deepEqual(await findings(admin, '#disable-dialog'), []);
   await click(admin, 'Disable');
   await see(admin, '[role=alert]', '2 webhooks have paused');
   await see(admin, '#person-hooks li', /Alerts.*Paused/);
@@ -141,10 +146,20 @@ test('the admin hands a channel over, and its longest member takes another', asy
   await his.keyboard.press('Escape');
 });
 
-test("a bot's token is replaced without a gap", async () => {
+test("a bot's token pauses, unless it is adopted before or after", async () => {
+  const subjects = () => Promise.all([made.nightly, made.weekly].map((token) => team.subjectOf(token)));
+  await see(admin, '#leaver-tokens li', /weekly.*Paused/);
+  assert.deepEqual(await subjects(), ['builds', 'unauthenticated']);
+  await click(admin, 'Adopt: weekly of builds');
+  await click(admin, 'Adopt');
+  await admin.locator('#leaver-tokens li', { hasText: 'weekly' }).waitFor({ state: 'detached' });
+  assert.deepEqual(await subjects(), ['builds', 'builds']);
+});
+
+test("a bot's paused token is replaced", async () => {
   await click(admin, 'New token: CI of builds');
   const token = await admin.getByLabel('New token for CI of builds').inputValue();
-  assert.deepEqual([await team.subjectOf(token), await team.subjectOf(made.token)], ['builds', 'builds']);
+  assert.deepEqual([await team.subjectOf(token), await team.subjectOf(made.token)], ['builds', 'unauthenticated']);
   await click(admin, 'Revoke: CI of builds');
   await click(admin, 'Revoke');
   await admin.locator('#leaver-tokens li', { hasText: 'CI' }).waitFor({ state: 'detached' });
@@ -155,7 +170,7 @@ test('erasing needs the typed id, and takes the name and the messages off every 
   await his.goto(`${team.url}#${made.direct}`);
   await waitForText(his, 'Coffee?');
   await click(admin, 'Erase account…');
-  await see(admin, '#erase-dialog', /They have no webhooks\. 1 token .* for @builds/);
+  await see(admin, '#erase-dialog', /They have no webhooks\.(?!.*keep working)/);
   await admin.fill('#erase-username', 'bob');
   await admin.getByLabel('Also delete all their messages').check();
   await click(admin, 'Erase');

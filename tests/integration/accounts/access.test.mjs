@@ -146,6 +146,7 @@ const TABLE = {
     EraseUser: { right: 'users', request: { userId: 'nobody' }, on: unary },
     CreateToken: { right: 'users', request: { userId: 'robot' }, on: unary },
     ListTokens: { right: 'users', request: { userId: 'robot' }, on: unary },
+    AdoptToken: { right: 'users', request: { userId: 'robot', tokenId: '0'.repeat(24) }, on: unary },
     RevokeToken: { right: null, request: { tokenId: '0'.repeat(24) }, on: unary },
     SetGuest: { right: 'users', request: { userId: 'nobody' }, on: unary },
     SetGroup: { right: 'users', request: { groupId: 'team' }, on: unary },

@@ -249,6 +249,15 @@ describe('accounts on three nodes', () => {
       change: (_, userId) => team.call(team.root, 'SetDisabled', { userId, isDisabled: true }),
       outcome: 'UNAUTHENTICATED USER_DISABLED',
     },
+    "SetDisabled of a bot token's creator": {
+      async credential(userId) {
+        const creator = await team.join(`${userId}-creator`, ['admin']);
+        await team.call(creator, 'CreateBot', { userId, roles: ['member'] });
+        return bearer((await team.call(creator, 'CreateToken', { userId })).token);
+      },
+      change: (_, userId) => team.call(team.root, 'SetDisabled', { userId: `${userId}-creator`, isDisabled: true }),
+      outcome: 'UNAUTHENTICATED USER_DISABLED',
+    },
     'Register with the id of a JWT': {
       credential: (userId) => bearer(team.issuer.token(userId, ['member'])),
       change: (_, userId) => team.join(userId),

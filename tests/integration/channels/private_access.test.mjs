@@ -449,7 +449,8 @@ const UNRELATED =
   AddReplica PromoteMember DemoteMember FinalizeUpgrade TakeBackup
   Register Login RenewSession Logout WhoAmI SetProfile ChangePassword ListUsers CreateBot SetRoles
   SuggestUserId GetLoginOptions CreateUser LinkIdentity ConnectIdentity SetStatus SetAvatar GetAvatar GetOnline EraseUser
-  CreateToken ListTokens RevokeToken Propose Read Discover ListFileUsage DeleteUserFiles MoveFiles OwnFiles VerifyFiles
+  CreateToken ListTokens RevokeToken AdoptToken
+  Propose Read Discover ListFileUsage DeleteUserFiles MoveFiles OwnFiles VerifyFiles
   SetPreference ListPreferences GetPushKey RegisterPush UnregisterPush TestPush ImportUser SetNotifications GetNotifications StopMail
   RequestPasswordReset SetEmail ConfirmEmail TestMail GetMailStatus
   SetEmoji DeleteEmoji ListEmoji GetEmoji CancelScheduled

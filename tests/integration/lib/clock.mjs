@@ -15,5 +15,5 @@ export function setClock(node, errorMs) {
   // A running node has the file mapped, so it must not be truncated.
   const path = `${node.configPath}.clock`;
   writeFileSync(path, word, { flag: existsSync(path) ? 'r+' : 'w' });
-  node.env = { LD_PRELOAD: WRONG_CLOCK, RAFTOGRAM_CLOCK_ERROR: path };
+  node.env = { ...node.env, LD_PRELOAD: WRONG_CLOCK, RAFTOGRAM_CLOCK_ERROR: path };
 }

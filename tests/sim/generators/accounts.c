@@ -84,6 +84,9 @@ static void follow(void *context, const struct team_entry *entry)
         return;
     }
     CHECK(command_read_account(&entry->command, &change) == 0);
+    if (change.operation == ACCOUNT_CREATE_TOKEN) {
+        return; /* see tokens.c */
+    }
     const int person = team_find_person(change.user_id);
     if (change.operation == ACCOUNT_CREATE_USER) {
         team_expect(entry, entry->before->people[person].exists ? COMMAND_USER_EXISTS : COMMAND_OK);

@@ -28,18 +28,40 @@ extern const struct generator second_factor_generator;
 extern const struct generator shares_generator;
 extern const struct generator slack_generator;
 extern const struct generator streams_generator;
+extern const struct generator tokens_generator;
 extern const struct generator trash_generator;
 extern const struct generator views_generator;
 
 const struct generator *const team_generators[] = {
-    &accounts_generator,      &admin_events_generator,  &attention_generator,
-    &channels_generator,      &channel_names_generator, &cluster_generator,
-    &emoji_generator,         &erasure_generator,       &guests_generator,
-    &groups_generator,        &import_generator,        &mail_generator,
-    &make_private_generator,  &messages_generator,      &organization_generator,
-    &notifications_generator, &policy_generator,        &preferences_generator,
-    &push_generator,          &renewal_generator,       &scheduled_generator,
-    &second_factor_generator, &shares_generator,        &trash_generator,
-    &apps_generator,          &slack_generator,         &invites_generator,
-    &streams_generator,       &views_generator,         NULL,
+    &accounts_generator,
+    &admin_events_generator,
+    &attention_generator,
+    &channels_generator,
+    &channel_names_generator,
+    &cluster_generator,
+    &emoji_generator,
+    &erasure_generator,
+    &guests_generator,
+    &groups_generator,
+    &import_generator,
+    &mail_generator,
+    &make_private_generator,
+    &messages_generator,
+    &organization_generator,
+    &notifications_generator,
+    &policy_generator,
+    &preferences_generator,
+    &push_generator,
+    &renewal_generator,
+    &scheduled_generator,
+    &second_factor_generator,
+    &shares_generator,
+    &trash_generator,
+    &apps_generator,
+    &slack_generator,
+    &invites_generator,
+    &streams_generator,
+    &views_generator,
+    &tokens_generator,
+    NULL,
 };

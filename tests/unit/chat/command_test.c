@@ -124,6 +124,7 @@ static struct command example(enum command_kind kind)
     case COMMAND_EMOJI:
     case COMMAND_LANGUAGE:
     case COMMAND_RENEWAL:
+    case COMMAND_ADOPT_TOKEN:
     case COMMAND_SECOND_FACTOR:
     case COMMAND_MAIL:
     case COMMAND_NOTIFICATIONS:

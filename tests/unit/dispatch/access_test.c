@@ -99,6 +99,8 @@ static const struct method_case {
     {DISPATCH_CREATE_TOKEN, "", 0},
     {DISPATCH_LIST_TOKENS, "{}", 0},
     {DISPATCH_REVOKE_TOKEN, "{\"tokenId\":\"0123456789abcdef01234567\"}", 0},
+    {DISPATCH_ADOPT_TOKEN, "{\"userId\":\"ci\",\"tokenId\":\"0123456789abcdef01234567\"}",
+     AUTH_USERS},
     {DISPATCH_CREATE_PRIVATE_CHANNEL, "{}", AUTH_PRIVATE_CREATE},
     {DISPATCH_OPEN_DIRECT, "{}", AUTH_PRIVATE_CREATE},
     {DISPATCH_ADD_CHANNEL_MEMBERS, "{\"channelId\":\"a\",\"userIds\":[\"bob\"]}",

@@ -1,6 +1,7 @@
 /* Each row states its policies, and the manual's tables say what the rows say. */
 #include "base/text_file.h"
 #include "chat/accounts/addresses.h"
+#include "chat/accounts/origins.h"
 #include "chat/records/checker.h"
 #include "chat/records/record_restore.h"
 #include "chat/records/record_types.h"
@@ -33,7 +34,8 @@ static bool names_person(const struct record_type *type)
 /* Rows do not name their sources. record_fates_test runs the checker on a restored store. */
 static bool has_voided_source(const struct record_type *type)
 {
-    return type == &invite_index_record && token_record.on_restore == RESTORE_VOIDS;
+    return (type == &invite_index_record || type == &token_origin_record) &&
+           token_record.on_restore == RESTORE_VOIDS;
 }
 
 static const char *find_fault(const struct record_type *type)

@@ -890,6 +890,44 @@ class RevokeTokenResponse(_message.Message):
 Global___RevokeTokenResponse: _TypeAlias = RevokeTokenResponse  # noqa: Y015
 
 @_typing.final
+class AdoptTokenRequest(_message.Message):
+    DESCRIPTOR: _descriptor.Descriptor
+
+    USER_ID_FIELD_NUMBER: _builtins.int
+    TOKEN_ID_FIELD_NUMBER: _builtins.int
+    user_id: _builtins.str
+    """the bot, or the person for whom ListHandovers lists the token"""
+    token_id: _builtins.str
+    def __init__(
+        self,
+        *,
+        user_id: _builtins.str = ...,
+        token_id: _builtins.str = ...,
+    ) -> None: ...
+    _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
+    def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["token_id", b"token_id", "user_id", b"user_id"]  # noqa: Y015
+    def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
+    def WhichOneof(self, oneof_group: _Never) -> None: ...
+
+Global___AdoptTokenRequest: _TypeAlias = AdoptTokenRequest  # noqa: Y015
+
+@_typing.final
+class AdoptTokenResponse(_message.Message):
+    DESCRIPTOR: _descriptor.Descriptor
+
+    def __init__(
+        self,
+    ) -> None: ...
+    _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
+    def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
+    _ClearFieldArgType: _TypeAlias = _Never  # noqa: Y015
+    def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
+    def WhichOneof(self, oneof_group: _Never) -> None: ...
+
+Global___AdoptTokenResponse: _TypeAlias = AdoptTokenResponse  # noqa: Y015
+
+@_typing.final
 class SuggestUserIdRequest(_message.Message):
     DESCRIPTOR: _descriptor.Descriptor
 
@@ -1307,16 +1345,19 @@ Global___OwnedChannel: _TypeAlias = OwnedChannel  # noqa: Y015
 
 @_typing.final
 class BotToken(_message.Message):
-    """An API token of a bot, which the person may have seen. CreateToken and RevokeToken replace it."""
+    """An API token of a bot, which the person may have seen. AdoptToken takes it over."""
 
     DESCRIPTOR: _descriptor.Descriptor
 
     BOT_ID_FIELD_NUMBER: _builtins.int
     TOKEN_FIELD_NUMBER: _builtins.int
     IS_CREATOR_KNOWN_FIELD_NUMBER: _builtins.int
+    IS_PAUSED_FIELD_NUMBER: _builtins.int
     bot_id: _builtins.str
     is_creator_known: _builtins.bool
     """false: it is from before creators were recorded, and is listed for everybody"""
+    is_paused: _builtins.bool
+    """it is refused, because its creator is disabled"""
     @_builtins.property
     def token(self) -> Global___Token: ...
     def __init__(
@@ -1325,10 +1366,11 @@ class BotToken(_message.Message):
         bot_id: _builtins.str = ...,
         token: Global___Token | None = ...,
         is_creator_known: _builtins.bool = ...,
+        is_paused: _builtins.bool = ...,
     ) -> None: ...
     _HasFieldArgType: _TypeAlias = _typing.Literal["token", b"token"]  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["bot_id", b"bot_id", "is_creator_known", b"is_creator_known", "token", b"token"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["bot_id", b"bot_id", "is_creator_known", b"is_creator_known", "is_paused", b"is_paused", "token", b"token"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 

@@ -93,6 +93,11 @@ class AccountsStub(object):
                 request_serializer=raftogram_dot_v1_dot_accounts__pb2.RevokeTokenRequest.SerializeToString,
                 response_deserializer=raftogram_dot_v1_dot_accounts__pb2.RevokeTokenResponse.FromString,
                 )
+        self.AdoptToken = channel.unary_unary(
+                '/raftogram.v1.Accounts/AdoptToken',
+                request_serializer=raftogram_dot_v1_dot_accounts__pb2.AdoptTokenRequest.SerializeToString,
+                response_deserializer=raftogram_dot_v1_dot_accounts__pb2.AdoptTokenResponse.FromString,
+                )
         self.SuggestUserId = channel.unary_unary(
                 '/raftogram.v1.Accounts/SuggestUserId',
                 request_serializer=raftogram_dot_v1_dot_accounts__pb2.SuggestUserIdRequest.SerializeToString,
@@ -273,7 +278,7 @@ class AccountsServicer(object):
         raise NotImplementedError('Method not implemented!')
 
     def Logout(self, request, context):
-        """Revokes the token of this call.
+        """Ends the token of this call. What it has scheduled is still posted.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
@@ -360,6 +365,15 @@ class AccountsServicer(object):
 
     def RevokeToken(self, request, context):
         """Ends a session, an API token or an invite. Its owner or an admin may call it. Others get TOKEN_NOT_FOUND.
+        What it has scheduled is not posted. The bots' tokens that an API token has created end with it.
+        """
+        context.set_code(grpc.StatusCode.UNIMPLEMENTED)
+        context.set_details('Method not implemented!')
+        raise NotImplementedError('Method not implemented!')
+
+    def AdoptToken(self, request, context):
+        """Makes the caller the creator of a bot's token, so that it works although its former creator is disabled. Its secret
+        stays the same. Fails with TOKEN_NOT_FOUND.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
@@ -689,6 +703,11 @@ def add_AccountsServicer_to_server(servicer, server):
                     servicer.RevokeToken,
                     request_deserializer=raftogram_dot_v1_dot_accounts__pb2.RevokeTokenRequest.FromString,
                     response_serializer=raftogram_dot_v1_dot_accounts__pb2.RevokeTokenResponse.SerializeToString,
+            ),
+            'AdoptToken': grpc.unary_unary_rpc_method_handler(
+                    servicer.AdoptToken,
+                    request_deserializer=raftogram_dot_v1_dot_accounts__pb2.AdoptTokenRequest.FromString,
+                    response_serializer=raftogram_dot_v1_dot_accounts__pb2.AdoptTokenResponse.SerializeToString,
             ),
             'SuggestUserId': grpc.unary_unary_rpc_method_handler(
                     servicer.SuggestUserId,
@@ -1111,6 +1130,23 @@ class Accounts(object):
         return grpc.experimental.unary_unary(request, target, '/raftogram.v1.Accounts/RevokeToken',
             raftogram_dot_v1_dot_accounts__pb2.RevokeTokenRequest.SerializeToString,
             raftogram_dot_v1_dot_accounts__pb2.RevokeTokenResponse.FromString,
+            options, channel_credentials,
+            insecure, call_credentials, compression, wait_for_ready, timeout, metadata)
+
+    @staticmethod
+    def AdoptToken(request,
+            target,
+            options=(),
+            channel_credentials=None,
+            call_credentials=None,
+            insecure=False,
+            compression=None,
+            wait_for_ready=None,
+            timeout=None,
+            metadata=None):
+        return grpc.experimental.unary_unary(request, target, '/raftogram.v1.Accounts/AdoptToken',
+            raftogram_dot_v1_dot_accounts__pb2.AdoptTokenRequest.SerializeToString,
+            raftogram_dot_v1_dot_accounts__pb2.AdoptTokenResponse.FromString,
             options, channel_credentials,
             insecure, call_credentials, compression, wait_for_ready, timeout, metadata)
 

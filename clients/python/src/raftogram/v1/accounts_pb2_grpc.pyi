@@ -46,7 +46,7 @@ class AccountsStub:
     Login: _grpc.UnaryUnaryMultiCallable[_accounts_pb2.LoginRequest, _accounts_pb2.LoginResponse]
     """Exchanges a password for a session token. Fails with LOGIN_FAILED, SECOND_FACTOR_REQUIRED or TOO_MANY_ATTEMPTS."""
     Logout: _grpc.UnaryUnaryMultiCallable[_accounts_pb2.LogoutRequest, _accounts_pb2.LogoutResponse]
-    """Revokes the token of this call."""
+    """Ends the token of this call. What it has scheduled is still posted."""
     WhoAmI: _grpc.UnaryUnaryMultiCallable[_accounts_pb2.WhoAmIRequest, _accounts_pb2.UserResponse]
     """Describes the caller, with or without an account."""
     SetProfile: _grpc.UnaryUnaryMultiCallable[_accounts_pb2.SetProfileRequest, _accounts_pb2.UserResponse]
@@ -74,7 +74,13 @@ class AccountsStub:
     ListTokens: _grpc.UnaryUnaryMultiCallable[_accounts_pb2.ListTokensRequest, _accounts_pb2.ListTokensResponse]
     """Lists the caller's sessions, API tokens and invites, oldest first. Admins may list anybody's."""
     RevokeToken: _grpc.UnaryUnaryMultiCallable[_accounts_pb2.RevokeTokenRequest, _accounts_pb2.RevokeTokenResponse]
-    """Ends a session, an API token or an invite. Its owner or an admin may call it. Others get TOKEN_NOT_FOUND."""
+    """Ends a session, an API token or an invite. Its owner or an admin may call it. Others get TOKEN_NOT_FOUND.
+    What it has scheduled is not posted. The bots' tokens that an API token has created end with it.
+    """
+    AdoptToken: _grpc.UnaryUnaryMultiCallable[_accounts_pb2.AdoptTokenRequest, _accounts_pb2.AdoptTokenResponse]
+    """Makes the caller the creator of a bot's token, so that it works although its former creator is disabled. Its secret
+    stays the same. Fails with TOKEN_NOT_FOUND.
+    """
     SuggestUserId: _grpc.UnaryUnaryMultiCallable[_accounts_pb2.SuggestUserIdRequest, _accounts_pb2.SuggestUserIdResponse]
     """Turns a name or a mail address into a readable user id, for a sign-up form. It does not say whether the id is
     taken.
@@ -199,7 +205,7 @@ class AccountsAsyncStub(AccountsStub):
     Login: _aio.UnaryUnaryMultiCallable[_accounts_pb2.LoginRequest, _accounts_pb2.LoginResponse]  # type: ignore[assignment]
     """Exchanges a password for a session token. Fails with LOGIN_FAILED, SECOND_FACTOR_REQUIRED or TOO_MANY_ATTEMPTS."""
     Logout: _aio.UnaryUnaryMultiCallable[_accounts_pb2.LogoutRequest, _accounts_pb2.LogoutResponse]  # type: ignore[assignment]
-    """Revokes the token of this call."""
+    """Ends the token of this call. What it has scheduled is still posted."""
     WhoAmI: _aio.UnaryUnaryMultiCallable[_accounts_pb2.WhoAmIRequest, _accounts_pb2.UserResponse]  # type: ignore[assignment]
     """Describes the caller, with or without an account."""
     SetProfile: _aio.UnaryUnaryMultiCallable[_accounts_pb2.SetProfileRequest, _accounts_pb2.UserResponse]  # type: ignore[assignment]
@@ -227,7 +233,13 @@ class AccountsAsyncStub(AccountsStub):
     ListTokens: _aio.UnaryUnaryMultiCallable[_accounts_pb2.ListTokensRequest, _accounts_pb2.ListTokensResponse]  # type: ignore[assignment]
     """Lists the caller's sessions, API tokens and invites, oldest first. Admins may list anybody's."""
     RevokeToken: _aio.UnaryUnaryMultiCallable[_accounts_pb2.RevokeTokenRequest, _accounts_pb2.RevokeTokenResponse]  # type: ignore[assignment]
-    """Ends a session, an API token or an invite. Its owner or an admin may call it. Others get TOKEN_NOT_FOUND."""
+    """Ends a session, an API token or an invite. Its owner or an admin may call it. Others get TOKEN_NOT_FOUND.
+    What it has scheduled is not posted. The bots' tokens that an API token has created end with it.
+    """
+    AdoptToken: _aio.UnaryUnaryMultiCallable[_accounts_pb2.AdoptTokenRequest, _accounts_pb2.AdoptTokenResponse]  # type: ignore[assignment]
+    """Makes the caller the creator of a bot's token, so that it works although its former creator is disabled. Its secret
+    stays the same. Fails with TOKEN_NOT_FOUND.
+    """
     SuggestUserId: _aio.UnaryUnaryMultiCallable[_accounts_pb2.SuggestUserIdRequest, _accounts_pb2.SuggestUserIdResponse]  # type: ignore[assignment]
     """Turns a name or a mail address into a readable user id, for a sign-up form. It does not say whether the id is
     taken.
@@ -367,7 +379,7 @@ class AccountsServicer(metaclass=_abc_1.ABCMeta):
         request: _accounts_pb2.LogoutRequest,
         context: _ServicerContext,
     ) -> _typing.Union[_accounts_pb2.LogoutResponse, _abc.Awaitable[_accounts_pb2.LogoutResponse]]:
-        """Revokes the token of this call."""
+        """Ends the token of this call. What it has scheduled is still posted."""
 
     @_abc_1.abstractmethod
     def WhoAmI(
@@ -467,7 +479,19 @@ class AccountsServicer(metaclass=_abc_1.ABCMeta):
         request: _accounts_pb2.RevokeTokenRequest,
         context: _ServicerContext,
     ) -> _typing.Union[_accounts_pb2.RevokeTokenResponse, _abc.Awaitable[_accounts_pb2.RevokeTokenResponse]]:
-        """Ends a session, an API token or an invite. Its owner or an admin may call it. Others get TOKEN_NOT_FOUND."""
+        """Ends a session, an API token or an invite. Its owner or an admin may call it. Others get TOKEN_NOT_FOUND.
+        What it has scheduled is not posted. The bots' tokens that an API token has created end with it.
+        """
+
+    @_abc_1.abstractmethod
+    def AdoptToken(
+        self,
+        request: _accounts_pb2.AdoptTokenRequest,
+        context: _ServicerContext,
+    ) -> _typing.Union[_accounts_pb2.AdoptTokenResponse, _abc.Awaitable[_accounts_pb2.AdoptTokenResponse]]:
+        """Makes the caller the creator of a bot's token, so that it works although its former creator is disabled. Its secret
+        stays the same. Fails with TOKEN_NOT_FOUND.
+        """
 
     @_abc_1.abstractmethod
     def SuggestUserId(
