@@ -308,6 +308,22 @@ static inline void samples_take(struct chat *chat, struct buf *entry, int64_t no
     buf_finish(entry);
 }
 
+/* For the bot of samples_use_app(). */
+static inline void samples_create_bot_token(struct chat *chat, int64_t now_ms)
+{
+    static const uint8_t hash[ACCOUNT_HASH_BYTES] = "for the samples of origins";
+    struct buf entry = {0};
+    finalize_encode_command(COMMAND_SAFE_FORMAT, &entry);
+    samples_take(chat, &entry, now_ms);
+    account_change_append_command(&(struct account_change){.operation = ACCOUNT_CREATE_TOKEN,
+                                                           .actor = bytes_of_text("careful"),
+                                                           .user_id = bytes_of_text("shipper"),
+                                                           .token = {hash, sizeof(hash)},
+                                                           .is_extended = true},
+                                  &entry);
+    samples_take(chat, &entry, now_ms);
+}
+
 /* The app "shipper" is connected to Slack's API. In "visited", "careful" runs its command, and
  * takes back a reaction. */
 static inline void samples_use_app(struct chat *chat, int64_t now_ms)
@@ -619,6 +635,7 @@ static inline void samples_apply(struct samples *samples, struct store *store,
     samples_repeat_reaction(samples->chat, samples->now_ms);
     samples_add_emoji(samples->chat, samples->now_ms);
     samples_set_language(samples->chat, samples->now_ms);
+    samples_create_bot_token(samples->chat, samples->now_ms);
     assert_int_equal(chat_flush(samples->chat, CHAT_FLUSH_NOW, 0), 0);
 }
 
