@@ -51,14 +51,13 @@ static const struct record_type *const *const features[] = {
     second_factor_records, app_records,          slack_records,     ticket_records,
     interaction_records,   address_records,      scheduled_records, emoji_records,
     name_records,          app_features_records, views_records,     stream_records,
-    assistant_records,
+    assistant_records,     origin_records,
 };
 
 const struct record_type *record_type_at(size_t index)
 {
     for (size_t i = 0; i < RECORD_COUNT(features); i++) {
-        for (const struct record_type *const *type = features[i]; *type != origin_records, NULL;
-             type++) {
+        for (const struct record_type *const *type = features[i]; *type != NULL; type++) {
             if (index-- == 0) {
                 return *type;
             }
