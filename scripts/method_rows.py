@@ -29,6 +29,10 @@ class Row:
     route: str | None  # its own HTTP route
 
     def permission(self) -> str:
+        recent = "; a session may need a [recent login](account-rules.md#recent-logins)"
+        return self._permission() + recent * ("RECENT_LOGIN" in self.flags)
+
+    def _permission(self) -> str:
         if "OPEN" in self.flags:
             return "none, and no credential"
         if not self.permissions:

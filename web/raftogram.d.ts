@@ -649,6 +649,7 @@ export interface Methods {
   BeginTotp: [{ password?: string }, { secret: string; uri: string }];
   ConfirmTotp: [{ code?: string }, { recoveryCodes: Array<string> }];
   RemoveTotp: [{ password?: string; code?: string; userId?: string }, Empty];
+  ConfirmLogin: [{ password?: string; secondFactor?: string }, Empty];
   CreateChannel: [{ channelId?: string; name?: string; retention?: { maxMessages?: string | number;
     maxBytes?: string | number; maxAgeMs?: string | number; dedupeWindowMs?: string | number;
     expireNewest?: boolean } }, { channelId: string; name: string; created: boolean }];

@@ -30,3 +30,9 @@ int roles_split(const char *list, struct roles *out)
     }
     return 0;
 }
+
+const char *roles_of_newcomer(const struct arguments *arguments)
+{
+    const bool is_guest = (arguments->options & OPTION(GUEST)) != 0;
+    return arguments->roles != NULL || is_guest ? arguments->roles : ROLES_DEFAULT;
+}

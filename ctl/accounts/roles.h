@@ -2,8 +2,11 @@
 #ifndef RAFTOGRAM_CTL_ROLES_H
 #define RAFTOGRAM_CTL_ROLES_H
 
+#include "cli/arguments.h"
+
 #include <stddef.h>
 
+#define ROLES_DEFAULT "member"
 #define ROLES_MAX 64
 #define ROLES_BYTES_MAX 8192
 
@@ -15,5 +18,7 @@ struct roles {
 
 /* Splits a list with commas, which may be NULL. Returns 0, or EXIT_USAGE after a line on stderr. */
 int roles_split(const char *list, struct roles *out);
+/* The list for a new person: -roles, or else ROLES_DEFAULT unless they are a guest. */
+const char *roles_of_newcomer(const struct arguments *arguments);
 
 #endif

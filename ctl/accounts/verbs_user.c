@@ -61,7 +61,8 @@ static int create_invite(struct cluster *cluster, const struct arguments *argume
                          const char *user_id)
 {
     struct roles roles;
-    int code = roles_split(arguments->roles, &roles);
+    int code =
+        roles_split(user_id == NULL ? roles_of_newcomer(arguments) : arguments->roles, &roles);
     if (code != 0) {
         return code;
     }
@@ -115,9 +116,6 @@ static int create_invite(struct cluster *cluster, const struct arguments *argume
         } else {
             suggest_login(arguments, user_id == NULL);
         }
-        if (user_id == NULL && roles.count == 0 && !request.is_guest) {
-            accounts_say(stderr, "It grants no roles; give them with -roles.");
-        }
     }
     protobuf_c_message_free_unpacked(&response->base, NULL);
     return code;
@@ -158,7 +156,7 @@ const struct verb verb_invite = {
     .synopsis =
         "[-roles R] [-guest] [-channels C] [-uses N] [-ttl D] [-email A] [-mail] [-unclaimed]",
     .summary = "Prints a link that creates an account",
-    .help = "  -roles R   roles of the new account, with commas between them (default none)\n"
+    .help = "  -roles R   roles of the new account, with commas between them (default member)\n"
             "  -guest     the account is a guest, who sees only the channels of which they are a\n"
             "             member\n"
             "  -until T   with -guest: when the account is disabled: 2031-03-01, 30d\n"
@@ -179,11 +177,11 @@ const struct verb verb_invite = {
             "users. The verb token lists and revokes invites.\n"
             "\n"
             "Examples:\n"
-            "  raftogramctl invite -roles member\n"
-            "  raftogramctl invite -roles member -uses 20 -ttl 1d\n"
+            "  raftogramctl invite\n"
+            "  raftogramctl invite -uses 20 -ttl 1d\n"
             "  raftogramctl invite -guest -channels project-x -until 90d\n"
             "  raftogramctl invite -unclaimed -ttl 30d > invites.csv\n"
-            "  raftogramctl invite -roles member -email ann@example.com -mail\n"
+            "  raftogramctl invite -email ann@example.com -mail\n"
             "  raftogramctl invite -unclaimed -mail\n",
     .options = OPTION(ROLES) | OPTION(USES) | OPTION(TTL) | OPTION(UNCLAIMED) | OPTION(PREFIX) |
                OPTION(GUEST) | OPTION(CHANNELS) | OPTION(UNTIL) | OPTION(EMAIL) | OPTION(MAIL) |
@@ -434,7 +432,7 @@ static int create_bot(struct cluster *cluster, const struct arguments *arguments
 static int create_user(struct cluster *cluster, const struct arguments *arguments)
 {
     struct roles roles;
-    int code = roles_split(arguments->roles, &roles);
+    int code = roles_split(roles_of_newcomer(arguments), &roles);
     if (code != 0) {
         return code;
     }

@@ -31,7 +31,9 @@ static void add_event(struct listing *listing, const Raftogram__V1__AdminEvent *
         table_add_text(&listing->table, accounts_format_time(event->unix_ms, time));
         table_add_text(&listing->table, event->actor_id[0] != '\0' ? event->actor_id : "(server)");
         table_add_text(&listing->table, event->method);
-        const char *absent = strcmp(event->method, "CreateInvite") == 0 ? "-" : "(private)";
+        const bool has_no_target =
+            strcmp(event->method, "CreateInvite") == 0 || strcmp(event->method, "Backup") == 0;
+        const char *absent = has_no_target ? "-" : "(private)";
         table_add_text(&listing->table, event->target[0] != '\0' ? event->target : absent);
         table_add_text(
             &listing->table,

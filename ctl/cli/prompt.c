@@ -97,7 +97,8 @@ static int check_password(const struct password *password)
         complain("the password is not UTF-8 text; change the encoding of the terminal or file");
     } else if (text.size > PASSWORD_BYTES_MAX ||
                (password->is_new && text.size < PASSWORD_BYTES_MIN)) {
-        complain("a password has %d to %d bytes", PASSWORD_BYTES_MIN, PASSWORD_BYTES_MAX);
+        complain("a password has %d characters to %d bytes", PASSWORD_BYTES_MIN,
+                 PASSWORD_BYTES_MAX);
     } else {
         return 0;
     }

@@ -60,6 +60,7 @@ struct cluster {
     bool is_forwarding;
     bool has_connected; /* a call that failed has reached some node */
     struct answer last_error;
+    int (*confirm_login)(struct cluster *cluster);
 };
 
 static uint64_t now_ns(void)
@@ -1228,6 +1229,17 @@ static void report_retry(const struct cluster *cluster, size_t asked, const stru
     }
 }
 
+void cluster_set_confirmer(struct cluster *cluster, int (*confirm_login)(struct cluster *cluster))
+{
+    cluster->confirm_login = confirm_login;
+}
+
+bool cluster_confirm_login(struct cluster *cluster, const struct answer *answer)
+{
+    return strcmp(answer->reason, "LOGIN_NOT_RECENT") == 0 && cluster->confirm_login != NULL &&
+           cluster->confirm_login(cluster) == 0;
+}
+
 static int call_until_done(struct cluster *cluster, const struct cluster_call *call,
                            struct bytes request, ProtobufCMessage **out)
 {
@@ -1249,6 +1261,10 @@ static int call_until_done(struct cluster *cluster, const struct cluster_call *c
             (call->may_need_code && strcmp(answer.reason, "SECOND_FACTOR_REQUIRED") == 0) ||
             (call->may_be_forbidden && answer.code == GRPC_STATUS_PERMISSION_DENIED)) {
             return 0;
+        }
+        if (cluster_confirm_login(cluster, &answer)) {
+            attempts.deadline_ns = now_ns() + cluster->timeout_ms * NS_PER_MS;
+            continue;
         }
         /* A call that was not authenticated has done nothing, so any kind may be repeated. */
         if (cluster_renew_credentials(cluster) && answer.code == GRPC_STATUS_UNAUTHENTICATED &&

@@ -79,6 +79,11 @@ bool cluster_uses_tls(const struct cluster *cluster);
 /* Makes later calls carry this token. */
 void cluster_set_token(struct cluster *cluster, const char *token);
 
+/* Has a call that gets LOGIN_NOT_RECENT run this function, and go on if it returns 0. */
+void cluster_set_confirmer(struct cluster *cluster, int (*confirm_login)(struct cluster *cluster));
+/* The same for a stream. True: it has got that error, and may now be repeated. */
+bool cluster_confirm_login(struct cluster *cluster, const struct answer *answer);
+
 /* Waits until a node responds. Returns 0, or an exit code as cluster_call() does. */
 int cluster_reach(struct cluster *cluster);
 

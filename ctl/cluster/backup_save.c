@@ -151,9 +151,13 @@ static int read_cluster(struct save *save, struct cluster *cluster,
     bool has_begun = false;
     for (size_t i = 0; i < count && !has_begun && !stop_is_wanted(); i++) {
         if (answers[i].status != NULL || !answers[i].answer.is_unconnected) {
-            has_begun = read_node(save, cluster, i);
+            has_begun = read_node(save, cluster, i) ||
+                        (cluster_confirm_login(cluster, &save->end) && read_node(save, cluster, i));
             last = save->end;
             tried = i;
+            if (strcmp(last.reason, "LOGIN_NOT_RECENT") == 0) {
+                break; /* every node would say so */
+            }
         }
     }
     char address[ADDRESS_BYTES_MAX + 1];

@@ -19,7 +19,6 @@
 #include <strings.h>
 #include <unistd.h>
 
-#define ROLES_DEFAULT "member"
 /* Of each call, without -timeout. It leaves time for a restart of the cluster. */
 #define TIMEOUT_MS_DEFAULT 30000
 

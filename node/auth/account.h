@@ -6,7 +6,6 @@
 
 #include "auth/auth.h"
 
-#define AUTH_PASSWORD_BYTES_MIN 8
 #define AUTH_HASH_BYTES_MAX 128      /* of an encoded argon2id hash, terminated */
 #define AUTH_HASH_MEMORY_KIB 19456   /* with two passes, as OWASP recommends */
 #define AUTH_SETUP_CODE_BYTES_MIN 22 /* 128 bits in base64 */

@@ -4,6 +4,7 @@
 #include "base/prefetch.h"
 #include "dispatch/dispatch_internal.h"
 #include "dispatch/login/account_status.h"
+#include "dispatch/login/recent.h"
 
 #include <assert.h>
 #include <stdlib.h>
@@ -251,6 +252,24 @@ static bool is_format_in_use(struct work *work)
     return false;
 }
 
+/* The login may just have been confirmed on another node. False: the call has been ended, or will
+ * be tried again. */
+static bool has_recent_login(struct work *work)
+{
+    struct dispatch_call *call = work->call;
+    if ((call->method->row->flags & METHOD_RECENT_LOGIN) == 0 || work->waives_recent_login ||
+        recent_allows(work->dispatch, call->caller.principal)) {
+        return true;
+    }
+    if (work->tries == 0 && work->request.chain == NULL && try_again(work)) {
+        return false;
+    }
+    recent_refuse(&call->status);
+    work_end_admission(work);
+    dispatch_finish_work(work, NULL);
+    return false;
+}
+
 static void try_call(struct work *work)
 {
     struct dispatch_call *call = work->call;
@@ -279,7 +298,7 @@ static void try_call(struct work *work)
     }
     bool may_lag = access_may_lag(&call->caller) || work->is_stranger;
     if (!is_allowed(work, !is_first || work->request.chain != NULL || !may_lag) ||
-        !is_format_in_use(work)) {
+        !is_format_in_use(work) || !has_recent_login(work)) {
         return;
     }
     work->is_admitted = true;

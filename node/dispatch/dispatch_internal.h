@@ -119,8 +119,8 @@ struct dispatch_stream {
     /* Under the lock. */
     bool is_wanted; /* the next answer was asked for */
     bool is_closed;
-    bool is_read_done; /* the request of stream_await_read() has ended */
-    struct node_request read;
+    bool is_pending; /* the node has not ended the request */
+    struct node_request pending;
 };
 
 void dispatch_streams_init(struct dispatch *dispatch);

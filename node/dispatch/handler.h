@@ -91,6 +91,8 @@ struct work {
     uint32_t expected_rows;
     /* Set by prepare(): a right on the cluster that this request needs beside the method's. */
     uint32_t further_right;
+    /* Set by prepare() of a METHOD_RECENT_LOGIN: this request gives a thief nothing to keep. */
+    bool waives_recent_login;
     /* Set by prepare(), or NULL: for an admitted call that has more to do before its request is
      * ready. Ends the call, or calls work_submit(), on any thread. */
     void (*start)(struct work *work);
@@ -132,6 +134,8 @@ enum method_flag {
      * response may have a credential, or messages of more than one channel. */
     METHOD_COMPRESSIBLE = 1 << 25,
     METHOD_CANCELLABLE = 1 << 26, /* a long read that heeds dispatch_call.is_abandoned */
+    /* A session needs a recent login (login/recent.h), unless prepare() waives that. */
+    METHOD_RECENT_LOGIN = 1 << 27,
 };
 
 /* The functions of a method that answers with a stream (streams.c). Each call has a thread, so that
@@ -164,6 +168,8 @@ struct method_row {
     const char *forbidden;               /* says who may call it, if apply responds FORBIDDEN */
     enum channel_action action;          /* what it does in a channel, at the least */
     const char *judged_as; /* the leader asks for the permissions of this method instead */
+    /* The method that a forwarded command names instead, if the previous release lacks this one. */
+    const char *forwarded_as;
     enum dispatch_request_size request_size;
     /* Of a unary method, a command format above the floor: until it is in use, calls fail with
      * MEMBER_TOO_OLD. */
@@ -262,6 +268,8 @@ bool stream_answer(struct dispatch_stream *stream, const ProtobufCMessage *answe
 /* Waits for a linearizable read. Afterwards chat_applied() covers everything that was acknowledged
  * before. False: `status` says why not. */
 bool stream_await_read(struct dispatch_stream *stream, struct dispatch_status *status);
+/* Stores the admin event of the stream's row, if accounts are on. False: `status` says why not. */
+bool stream_store_event(struct dispatch_stream *stream, struct dispatch_status *status);
 
 /* ---- work.c: steps and refusals ---- */
 

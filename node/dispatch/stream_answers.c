@@ -1,8 +1,11 @@
 /* What a method does on the thread of its stream: waits, reads, answers. */
 #include "base/container.h"
 #include "base/errors.h"
+#include "base/log.h"
 #include "base/thread.h"
 #include "base/unconst.h"
+#include "chat/cluster/finalize.h"
+#include "dispatch/access/events.h"
 #include "dispatch/dispatch_internal.h"
 #include "dispatch/login/account_status.h"
 
@@ -68,37 +71,97 @@ bool stream_answer(struct dispatch_stream *stream, const ProtobufCMessage *answe
     return is_wanted;
 }
 
-/* ---- the linearizable read ---- */
+/* ---- requests to the node ---- */
 
-static void read_done(struct node_request *request)
+static void request_done(struct node_request *request)
 {
-    struct dispatch_stream *stream = CONTAINER_OF(request, struct dispatch_stream, read);
+    struct dispatch_stream *stream = CONTAINER_OF(request, struct dispatch_stream, pending);
     pthread_mutex_lock(&stream->lock);
-    stream->is_read_done = true;
+    stream->is_pending = false;
     pthread_cond_signal(&stream->changed);
+    pthread_mutex_unlock(&stream->lock);
+}
+
+/* Leaves the outcome in stream->pending. */
+static void await_request(struct dispatch_stream *stream, struct node_request request)
+{
+    request.deadline_ns = stream->deadline_ns;
+    request.valid_until_ms = dispatch_valid_until_ms(&stream->caller.caller);
+    request.done = request_done;
+    stream->pending = request;
+    stream->is_pending = true;
+    int rc = node_submit(stream->dispatch->node, &stream->pending);
+    if (rc != 0) {
+        stream->pending.outcome = rc == ERR_CLOSED ? NODE_DRAINING : NODE_OVERLOADED;
+        return;
+    }
+    pthread_mutex_lock(&stream->lock);
+    while (stream->is_pending) {
+        pthread_cond_wait(&stream->changed, &stream->lock);
+    }
     pthread_mutex_unlock(&stream->lock);
 }
 
 bool stream_await_read(struct dispatch_stream *stream, struct dispatch_status *status)
 {
-    struct node_request *read = &stream->read;
-    *read = (struct node_request){.kind = NODE_REQUEST_READ,
-                                  .deadline_ns = stream->deadline_ns,
-                                  .valid_until_ms = dispatch_valid_until_ms(&stream->caller.caller),
-                                  .done = read_done};
-    stream->is_read_done = false;
-    int rc = node_submit(stream->dispatch->node, read);
-    if (rc != 0) {
-        read->outcome = rc == ERR_CLOSED ? NODE_DRAINING : NODE_OVERLOADED;
-    } else {
-        pthread_mutex_lock(&stream->lock);
-        while (!stream->is_read_done) {
-            pthread_cond_wait(&stream->changed, &stream->lock);
-        }
-        pthread_mutex_unlock(&stream->lock);
+    await_request(stream, (struct node_request){.kind = NODE_REQUEST_READ});
+    if (stream->pending.outcome != NODE_OK) {
+        dispatch_status_of_outcome(stream->dispatch, &stream->pending, status);
     }
-    if (read->outcome != NODE_OK) {
-        dispatch_status_of_outcome(stream->dispatch, read, status);
+    return stream->pending.outcome == NODE_OK && !is_refused(stream);
+}
+
+/* An event needs a command. Finalizing the floor is one that every release applies to no effect. */
+static enum node_outcome propose_event(struct dispatch_stream *stream)
+{
+    const struct dispatch_call call = {.caller = stream->caller.caller, .method = stream->method};
+    struct buf command = {0};
+    struct buf caller = {0};
+    struct buf event = {0};
+    finalize_encode_command(COMMAND_FORMAT_FLOOR, &command);
+    struct command_guard guard;
+    if (account_status_make_guard(stream->dispatch, call.caller.principal, &guard)) {
+        command_set_guard(&command, &guard);
     }
-    return read->outcome == NODE_OK && !is_refused(stream);
+    access_describe(stream->dispatch, &call.caller, call.method, &caller);
+    events_describe_call(stream->dispatch, &call, buf_bytes(&command), &event);
+    stream->pending = (struct node_request){.outcome = NODE_OVERLOADED};
+    if (!buf_failed(&command) && !buf_failed(&caller) && !buf_failed(&event)) {
+        await_request(stream, (struct node_request){.kind = NODE_REQUEST_COMMAND,
+                                                    .command = command.data,
+                                                    .command_size = (uint32_t)command.size,
+                                                    .caller = buf_bytes(&caller),
+                                                    .event = buf_bytes(&event),
+                                                    .may_forward = true});
+    }
+    buf_finish(&event);
+    buf_finish(&caller);
+    buf_finish(&command);
+    return stream->pending.outcome;
+}
+
+bool stream_store_event(struct dispatch_stream *stream, struct dispatch_status *status)
+{
+    struct dispatch *dispatch = stream->dispatch;
+    if (!dispatch_has_accounts(dispatch)) {
+        return true;
+    }
+    const enum node_outcome outcome = propose_event(stream);
+    if (outcome == NODE_OK && stream->pending.result.outcome != COMMAND_OK) {
+        dispatch_status_of_refusal(stream->pending.result.outcome, status);
+        return false;
+    }
+    /* A full log must not keep an operator from rescuing the data, nor must a leader of the
+     * previous release, which refuses the command. */
+    const bool is_excused =
+        outcome == NODE_DISK_FULL ||
+        (outcome == NODE_FORBIDDEN && chat_command_format(dispatch->chat) < COMMAND_SAFE_FORMAT);
+    if (is_excused) {
+        log_warn("accounts", "an admin event could not be stored",
+                 LOG_STR("method", stream->method->name),
+                 LOG_STR("user", stream->caller.caller.principal->subject));
+    } else if (outcome != NODE_OK) {
+        dispatch_status_of_outcome(dispatch, &stream->pending, status);
+    }
+    return outcome == NODE_OK || is_excused;
 }

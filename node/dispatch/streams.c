@@ -4,6 +4,7 @@
 #include "base/errors.h"
 #include "base/thread.h"
 #include "dispatch/dispatch_internal.h"
+#include "dispatch/login/recent.h"
 
 #include <stdlib.h>
 
@@ -42,12 +43,35 @@ static void free_stream(struct dispatch_stream *stream)
     free(stream);
 }
 
+/* The login may just have been confirmed on another node. */
+static bool has_recent_login(struct dispatch_stream *stream, struct dispatch_status *status)
+{
+    const struct dispatch_caller *caller = &stream->caller.caller;
+    if ((stream->method->row->flags & METHOD_RECENT_LOGIN) == 0 ||
+        recent_allows(stream->dispatch, caller->principal)) {
+        return true;
+    }
+    if (!stream_await_read(stream, status)) {
+        return false;
+    }
+    if (recent_allows(stream->dispatch, caller->principal)) {
+        return true;
+    }
+    recent_refuse(status);
+    trail_note_refusal(stream->dispatch, caller, NULL, stream->method->name, (struct bytes){0},
+                       status->reason);
+    return false;
+}
+
 static void run_stream(void *context)
 {
     struct dispatch_stream *stream = context;
     struct dispatch *dispatch = stream->dispatch;
     struct dispatch_status status = {0};
-    stream->handler->run(stream, stream->request, &status);
+    if (has_recent_login(stream, &status)) {
+        trail_note_stream(dispatch, &stream->caller.caller, stream->method);
+        stream->handler->run(stream, stream->request, &status);
+    }
     if (stream->refusal.code != DISPATCH_OK) {
         status = stream->refusal;
     }
@@ -118,7 +142,6 @@ int dispatch_stream_open(struct dispatch *dispatch, const struct dispatch_caller
         protobuf_c_message_free_unpacked(request, NULL);
         return ERR_CLOSED;
     }
-    trail_note_stream(dispatch, caller, method);
     struct dispatch_stream *stream = calloc(1, sizeof(*stream));
     if (stream != NULL) {
         *stream = (struct dispatch_stream){.dispatch = dispatch,

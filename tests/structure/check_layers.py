@@ -166,6 +166,7 @@ FOREIGN = {
     "png.h": {"previews"},
     "webp/": {"previews"},
     "argon2.h": {"auth"},
+    "zxcvbn.h": {"dispatch"},
     "curl/": {"fetch", "mail", "s3"},
     "yaml.h": {"config", "manifest"},
     "ev.h": {"net"},

@@ -59,11 +59,8 @@ const NEEDS_HTTPS = t(
 /** @param {string} text */
 const lead = (text) => make('p', { id: 'login-why' }, text);
 
-/**
- * The choice is stored at once, so it also holds for single sign-on, and for the next person.
- * @param {Client} client
- */
-function sharedChoice({ hello }) {
+// The choice is stored at once, so it also holds for single sign-on, and for the next person.
+function sharedChoice() {
   const box = make('input', {
     type: 'checkbox',
     id: 'login-shared',
@@ -71,14 +68,12 @@ function sharedChoice({ hello }) {
     checked: isSharedComputer() ? '' : null,
   });
   box.addEventListener('change', () => setSharedComputer(box.checked));
-  return hello?.forbidsOfflineCopy
-    ? null
-    : make(
-        'div',
-        { class: 'login-shared' },
-        make('label', {}, box, t('This is a shared computer')),
-        make('small', { id: 'login-shared-note' }, t('Keeps no copy for reading offline. Remember to log out.')),
-      );
+  return make(
+    'div',
+    { class: 'login-shared' },
+    make('label', {}, box, t('This is a shared computer')),
+    make('small', { id: 'login-shared-note' }, t('Logs you out when the browser closes, and keeps no offline copy.')),
+  );
 }
 
 export class LoginScreen {
@@ -212,7 +207,7 @@ export class LoginScreen {
       make('span', {}, ...tParts('Log in to {organization}', { organization: organization.nameElement() })),
       lead(SESSION_ENDS[tabNotes.take('ended')] ?? window.location.host),
       alert(signOnError && sentences(t('Single sign-on failed.'), asSentence(signOnError))),
-      signOn && sharedChoice(client),
+      signOn && sharedChoice(),
       signOn,
       signOn && make('p', { class: 'part-note', id: 'login-hint' }, PASSWORD_FIRST),
       signOn && make('p', { class: 'login-or' }, t('or')),
@@ -221,7 +216,7 @@ export class LoginScreen {
         field(t('Username'), username, t('or your email address')),
         password.element,
         code.element,
-        signOn ? null : sharedChoice(client),
+        signOn ? null : sharedChoice(),
       ),
       make(
         'footer',
@@ -376,7 +371,7 @@ export class LoginScreen {
           ? sentences(purpose, t('Continuing logs {username} out of this browser.', { username: currentUserId }))
           : purpose,
       ),
-      module?.inviteForm(client, invite, (result) => this.#loggedIn(result), sharedChoice(client)) ?? alert(NOT_LOADED),
+      module?.inviteForm(client, invite, (result) => this.#loggedIn(result), sharedChoice()) ?? alert(NOT_LOADED),
       make(
         'footer',
         {},

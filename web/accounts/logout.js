@@ -8,7 +8,7 @@ import { isSharedComputer } from '../offline/lease.js';
 import { eraseCopy } from '../offline/vault.js';
 import { OutboxStore } from '../compose/outbox_store.js';
 import { forgetRegistration, showBadge, unsubscribe } from '../push/push.js';
-import { loadSession, removeSession, saveSession, tabNotes } from './session.js';
+import { loadSession, removeSession, saveSession, tabNotes, takeClosedLogin } from './session.js';
 import { eraseShares } from '../share/shares.js';
 import { hasDoubt } from '../store/attempts.js';
 
@@ -120,6 +120,7 @@ const REGISTRATION_WAIT_MS = 2000; // another tab may be registering the worker
 
 // The service worker's files are erased only after the reload, which needs them if the node is down.
 export async function finishLogout() {
+  if (takeClosedLogin() && !loadSession()) await erase();
   if (!tabNotes.take('erased') || loadSession()) return;
   showBadge(0);
   await unsubscribe().catch(() => {}); // also if no node has confirmed the logout

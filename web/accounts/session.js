@@ -1,6 +1,8 @@
-// Stores the session of an account. It is in localStorage, so all tabs share it and it survives reloads.
+// Stores the session of an account. It is in localStorage, so all tabs share it and it survives reloads. On a shared
+// computer, it is in each tab's sessionStorage instead, and the open tabs pass it on.
 // `tabNotes` carries small values from one document of a tab to the next.
 import { storeTag } from '../languages/choice.js';
+import { isSharedComputer } from '../offline/lease.js';
 
 /**
  * @typedef {object} Session
@@ -19,6 +21,19 @@ import { storeTag } from '../languages/choice.js';
 const BASE = new URL('../', import.meta.url).pathname;
 const KEY = `raftogram.session${BASE === '/' ? '' : BASE}`;
 const NOTE_PREFIX = 'raftogram.note.';
+// A browser restores sessionStorage with a closed tab, but drops this cookie when it closes.
+const OPEN_COOKIE = 'raftogram.open=1';
+const LEFT_KEY = `${KEY}/shared`; // a shared login may have left drafts
+
+/** @type {BroadcastChannel | undefined} */
+let channel;
+const tabs = () => (channel ??= new BroadcastChannel(KEY));
+const hasStayedOpen = () => document.cookie.split('; ').includes(OPEN_COOKIE);
+
+function sharedText() {
+  const text = globalThis.sessionStorage?.getItem(KEY);
+  return text && hasStayedOpen() ? text : null;
+}
 
 /** @param {string | null} text */
 function parse(text) {
@@ -32,7 +47,7 @@ function parse(text) {
 /** @returns {Session | null} */
 export function loadSession() {
   try {
-    const stored = parse(localStorage.getItem(KEY));
+    const stored = parse(sharedText() ?? localStorage.getItem(KEY));
     return typeof stored?.token === 'string' && typeof stored.userId === 'string' ? stored : null;
   } catch {
     return null;
@@ -54,26 +69,42 @@ export function saveSession({
   dismissedAddress,
   offeredEmail,
 }) {
-  if (loadSession()?.userId !== userId) storeTag('');
+  const before = loadSession();
+  if (before?.userId !== userId) storeTag('');
+  const text = JSON.stringify({
+    token,
+    userId,
+    expiresUnixMs,
+    replacedByUnixMs,
+    renewAtUnixMs,
+    isRenewed,
+    previous,
+    dismissedAddress,
+    offeredEmail,
+  });
   try {
-    localStorage.setItem(
-      KEY,
-      JSON.stringify({
-        token,
-        userId,
-        expiresUnixMs,
-        replacedByUnixMs,
-        renewAtUnixMs,
-        isRenewed,
-        previous,
-        dismissedAddress,
-        offeredEmail,
-      }),
-    );
+    const wasShared = sharedText() !== null;
+    const isSameLogin = before !== null && (before.token === token || isRenewed);
+    if (isSameLogin ? wasShared : isSharedComputer()) {
+      document.cookie = `${OPEN_COOKIE}; path=${BASE}; samesite=strict`;
+      sessionStorage.setItem(KEY, text);
+      localStorage.setItem(LEFT_KEY, 'true');
+      localStorage.removeItem(KEY);
+      tabs().postMessage({ text });
+    } else {
+      localStorage.setItem(KEY, text);
+      if (wasShared && before) removeShared(before.token, 'LOGGED_OUT');
+    }
     return true;
   } catch {
     return false;
   }
+}
+
+/** @type {(token: string, reason: string) => void} */
+function removeShared(token, reason) {
+  sessionStorage.removeItem(KEY);
+  tabs().postMessage({ ended: token, reason });
 }
 
 /**
@@ -84,10 +115,23 @@ export function saveSession({
 export function removeSession({ token }, reason) {
   if (loadSession()?.token !== token) return;
   storeTag(''); // the login screen follows the browser
+  if (sharedText()) removeShared(token, reason);
   try {
     localStorage.setItem(KEY, JSON.stringify({ reason }));
   } finally {
     localStorage.removeItem(KEY);
+  }
+}
+
+/** @returns {boolean} true once, after the closing of the browser has ended a login on a shared computer */
+export function takeClosedLogin() {
+  try {
+    if (localStorage.getItem(LEFT_KEY) === null || hasStayedOpen()) return false;
+    localStorage.removeItem(LEFT_KEY);
+    sessionStorage.removeItem(KEY);
+    return true;
+  } catch {
+    return false;
   }
 }
 
@@ -99,6 +143,17 @@ export function watchSession(handler) {
   window.addEventListener('pageshow', ({ persisted }) => {
     if (persisted) handler('LOGGED_OUT');
   });
+  tabs().onmessage = ({ data: { isWanted, text, ended, reason = 'LOGGED_OUT' } }) => {
+    const own = sharedText();
+    if (isWanted) {
+      if (own) tabs().postMessage({ text: own });
+      return;
+    }
+    if (text) sessionStorage.setItem(KEY, text);
+    else if (parse(own)?.token === ended) sessionStorage.removeItem(KEY);
+    handler(reason);
+  };
+  if (!loadSession()) tabs().postMessage({ isWanted: true });
 }
 
 export const tabNotes = {

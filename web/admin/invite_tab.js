@@ -11,7 +11,7 @@ import { mail } from '../mail/mail.js';
 import { section } from '../lib/tabbed_dialog.js';
 import { DAY_MS, timeText } from '../lib/times.js';
 import { TokenList } from '../accounts/token_list.js';
-import { t, tn } from '../languages/translate.js';
+import { commaList, sentences, t, tn } from '../languages/translate.js';
 
 /** @typedef {import('./admin_account.js').Admin} Admin */
 
@@ -85,6 +85,7 @@ export function inviteTab(admin) {
   colleagues.radio.checked = true;
   kinds.addEventListener('change', followKind);
   followKind();
+  let changes = 0;
   const action = async () => {
     const isGuest = guests.radio.checked;
     const { channelIds } = picker;
@@ -94,17 +95,22 @@ export function inviteTab(admin) {
     const kind = isGuest ? { isGuest, guestUntilUnixMs: end.read() } : { roles: roles.read() };
     const settings = { ...kind, ...(channelIds.length > 0 && { channelIds }), ttlMs: lifetime.value };
     if (addresses?.isUsed) return addresses.send(settings).finally(() => list.load());
+    const gift = isGuest
+      ? t('It gives access only to the chosen channels.')
+      : t('It gives these roles: {roles}.', { roles: commaList(roles.read()) });
+    const askedAt = changes;
     const { code, expiresUnixMs } = await client.call(
       'CreateInvite',
       { ...settings, maxUses: Number(uses.value) },
       CALL_OPTIONS,
     );
     list.load();
+    if (askedAt !== changes) return null;
     return secret(
       'invite-link',
       isGuest ? t('Invite link for guests') : t('Invite link'),
       inviteLink({ code, userId: '' }, client.hello?.publicUrl),
-      t('Copy it now. It works until {time}.', { time: timeText(expiresUnixMs) }),
+      sentences(gift, t('Copy it now. It works until {time}.', { time: timeText(expiresUnixMs) })),
     );
   };
   const usesField = field(t('Valid for|a number of people'), uses);
@@ -132,6 +138,11 @@ export function inviteTab(admin) {
     end.element,
     channels,
   );
+  // A link that stayed would seem to give what the form says now.
+  asking.addEventListener('change', () => {
+    changes += 1;
+    asking.querySelector('#invite-link')?.closest('.secret')?.remove();
+  });
   if (addresses?.restore()) {
     guests.radio.checked = true;
     kinds.dispatchEvent(new Event('change'));

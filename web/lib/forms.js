@@ -11,6 +11,8 @@ export const CALL_OPTIONS = { retry: true, timeoutMs: 15000 };
 /** @type {Record<string, string>} */
 const PROBLEMS = {
   LOGIN_FAILED: t('Wrong username or password.'),
+  LOGIN_NOT_RECENT: t('Nothing was done, because you did not confirm your login.'),
+  WEAK_PASSWORD: t('This password is too easy to guess. Try a few unrelated words.'),
   TOO_MANY_ATTEMPTS: t('Too many failed attempts. Wait a moment and try again.'),
   USER_DISABLED: t('This account is disabled. Ask an admin to enable it.'),
   USER_EXISTS: t('This username is taken. Choose another one.'),
@@ -57,13 +59,13 @@ export function field(label, control, note = '', shown = control) {
 }
 
 /**
- * A text input whose length is checked in bytes, as the nodes do.
+ * A text input whose length is checked as the nodes do.
  * @param {string} id
  * @param {Record<string, string | null>} attributes
- * @param {{bytesMin?: number, bytesMax?: number}} [limits]
+ * @param {{charactersMin?: number, bytesMax?: number}} [limits]
  * @returns {HTMLInputElement}
  */
-export function input(id, attributes, { bytesMin = 0, bytesMax = 128 } = {}) {
+export function input(id, attributes, { charactersMin = 0, bytesMax = 128 } = {}) {
   const element = make('input', { id, spellcheck: 'false', ...attributes });
   element.addEventListener('input', () => {
     const bytes = byteLength(element.value);
@@ -72,8 +74,8 @@ export function input(id, attributes, { bytesMin = 0, bytesMax = 128 } = {}) {
         ? tn('This is too long: use at most {count} byte.', 'This is too long: use at most {count} bytes.', bytesMax, {
             count: bytesMax,
           })
-        : bytes < bytesMin
-          ? tn('Use at least {count} character.', 'Use at least {count} characters.', bytesMin)
+        : [...element.value].length < charactersMin
+          ? tn('Use at least {count} character.', 'Use at least {count} characters.', charactersMin)
           : '',
     );
   });
@@ -91,7 +93,7 @@ export function passwordField(id, label, autocomplete) {
   const control = input(
     id,
     { type: 'password', name: autocomplete, autocomplete, required: '', autocapitalize: 'none' },
-    { bytesMin: isNew ? 8 : 0, bytesMax: 1024 },
+    { charactersMin: isNew ? 8 : 0, bytesMax: 1024 },
   );
   const toggle = button(
     t('Show|password'),

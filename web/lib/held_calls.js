@@ -55,7 +55,7 @@ export const LABELS = new Map(
     'ChangePassword RequestPasswordReset': t('Changing your password'),
     'SetEmail ConfirmEmail': t('Changing your email address'),
     'BeginTotp ConfirmTotp RemoveTotp': t('Changing a second factor'),
-    'Login Register': t('Logging in'),
+    'Login ConfirmLogin Register': t('Logging in'),
     CreateInvite: t('Creating an invite'),
     CreateToken: t('Creating a token'),
     RevokeToken: t('Revoking access'),

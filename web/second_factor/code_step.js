@@ -74,7 +74,7 @@ export class CodeStep {
 
   /**
    * Calls a method that takes `secondFactor`.
-   * @template {'Login' | 'Register' | 'ChangePassword' | 'SetEmail' | 'ConnectIdentity'} Method
+   * @template {'Login' | 'ConfirmLogin' | 'Register' | 'ChangePassword' | 'SetEmail' | 'ConnectIdentity'} Method
    * @param {import('../raftogram.js').Client} client
    * @param {Method} method
    * @param {Methods[Method][0]} params

@@ -5,6 +5,7 @@ import { confirmed } from '../lib/confirm.js';
 import { WAITING } from '../lib/connection.js';
 import { make } from '../lib/dom.js';
 import { button } from '../lib/forms.js';
+import { askForRecentLogin } from '../accounts/recent_login.js';
 import { EXPECTED_MS, LABELS, holdCalls } from '../lib/held_calls.js';
 import { memory } from '../lib/memory.js';
 import { watch } from '../store/effects.js';
@@ -140,6 +141,7 @@ async function reportEnded() {
 /** @param {import('../app.js').Parts} parts */
 export function startHeldCalls({ client }) {
   holdCalls(client, notify);
+  askForRecentLogin(client);
   tabs.onmessage = ({ data }) => {
     if (data) claimed.add(data);
     else for (const id of own.keys()) tabs.postMessage(id);

@@ -125,7 +125,7 @@ func (x ListUsersRequest_Filter) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use ListUsersRequest_Filter.Descriptor instead.
 func (ListUsersRequest_Filter) EnumDescriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{14, 0}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{16, 0}
 }
 
 type User struct {
@@ -510,7 +510,7 @@ type RegisterRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Code          string                 `protobuf:"bytes,1,opt,name=code,proto3" json:"code,omitempty"`                                     // of an invite, or the setup code
 	UserId        string                 `protobuf:"bytes,2,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`                   // may be empty if the invite resets a password
-	Password      string                 `protobuf:"bytes,3,opt,name=password,proto3" json:"password,omitempty"`                             // 8 to 1024 bytes
+	Password      string                 `protobuf:"bytes,3,opt,name=password,proto3" json:"password,omitempty"`                             // 8 characters to 1024 bytes; a short or common one fails with WEAK_PASSWORD
 	DisplayName   string                 `protobuf:"bytes,4,opt,name=display_name,json=displayName,proto3" json:"display_name,omitempty"`    // at most 128 bytes; empty: the user id, or unchanged by a reset
 	SecondFactor  string                 `protobuf:"bytes,5,opt,name=second_factor,json=secondFactor,proto3" json:"second_factor,omitempty"` // for a reset, as in `Login`
 	unknownFields protoimpl.UnknownFields
@@ -711,6 +711,94 @@ func (x *LoginResponse) GetGrpcAddrs() []string {
 	return nil
 }
 
+type ConfirmLoginRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Password      string                 `protobuf:"bytes,1,opt,name=password,proto3" json:"password,omitempty"`
+	SecondFactor  string                 `protobuf:"bytes,2,opt,name=second_factor,json=secondFactor,proto3" json:"second_factor,omitempty"` // as in `Login`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ConfirmLoginRequest) Reset() {
+	*x = ConfirmLoginRequest{}
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[6]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ConfirmLoginRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ConfirmLoginRequest) ProtoMessage() {}
+
+func (x *ConfirmLoginRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[6]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ConfirmLoginRequest.ProtoReflect.Descriptor instead.
+func (*ConfirmLoginRequest) Descriptor() ([]byte, []int) {
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{6}
+}
+
+func (x *ConfirmLoginRequest) GetPassword() string {
+	if x != nil {
+		return x.Password
+	}
+	return ""
+}
+
+func (x *ConfirmLoginRequest) GetSecondFactor() string {
+	if x != nil {
+		return x.SecondFactor
+	}
+	return ""
+}
+
+type ConfirmLoginResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ConfirmLoginResponse) Reset() {
+	*x = ConfirmLoginResponse{}
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[7]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ConfirmLoginResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ConfirmLoginResponse) ProtoMessage() {}
+
+func (x *ConfirmLoginResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[7]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ConfirmLoginResponse.ProtoReflect.Descriptor instead.
+func (*ConfirmLoginResponse) Descriptor() ([]byte, []int) {
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{7}
+}
+
 type LogoutRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
@@ -719,7 +807,7 @@ type LogoutRequest struct {
 
 func (x *LogoutRequest) Reset() {
 	*x = LogoutRequest{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[6]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -731,7 +819,7 @@ func (x *LogoutRequest) String() string {
 func (*LogoutRequest) ProtoMessage() {}
 
 func (x *LogoutRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[6]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -744,7 +832,7 @@ func (x *LogoutRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogoutRequest.ProtoReflect.Descriptor instead.
 func (*LogoutRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{6}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{8}
 }
 
 type LogoutResponse struct {
@@ -755,7 +843,7 @@ type LogoutResponse struct {
 
 func (x *LogoutResponse) Reset() {
 	*x = LogoutResponse{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[7]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -767,7 +855,7 @@ func (x *LogoutResponse) String() string {
 func (*LogoutResponse) ProtoMessage() {}
 
 func (x *LogoutResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[7]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -780,7 +868,7 @@ func (x *LogoutResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogoutResponse.ProtoReflect.Descriptor instead.
 func (*LogoutResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{7}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{9}
 }
 
 type WhoAmIRequest struct {
@@ -791,7 +879,7 @@ type WhoAmIRequest struct {
 
 func (x *WhoAmIRequest) Reset() {
 	*x = WhoAmIRequest{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[8]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -803,7 +891,7 @@ func (x *WhoAmIRequest) String() string {
 func (*WhoAmIRequest) ProtoMessage() {}
 
 func (x *WhoAmIRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[8]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -816,7 +904,7 @@ func (x *WhoAmIRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WhoAmIRequest.ProtoReflect.Descriptor instead.
 func (*WhoAmIRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{8}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{10}
 }
 
 type SetProfileRequest struct {
@@ -828,7 +916,7 @@ type SetProfileRequest struct {
 
 func (x *SetProfileRequest) Reset() {
 	*x = SetProfileRequest{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[9]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -840,7 +928,7 @@ func (x *SetProfileRequest) String() string {
 func (*SetProfileRequest) ProtoMessage() {}
 
 func (x *SetProfileRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[9]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -853,7 +941,7 @@ func (x *SetProfileRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetProfileRequest.ProtoReflect.Descriptor instead.
 func (*SetProfileRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{9}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *SetProfileRequest) GetDisplayName() string {
@@ -866,7 +954,7 @@ func (x *SetProfileRequest) GetDisplayName() string {
 type ChangePasswordRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	OldPassword   string                 `protobuf:"bytes,1,opt,name=old_password,json=oldPassword,proto3" json:"old_password,omitempty"`
-	NewPassword   string                 `protobuf:"bytes,2,opt,name=new_password,json=newPassword,proto3" json:"new_password,omitempty"`
+	NewPassword   string                 `protobuf:"bytes,2,opt,name=new_password,json=newPassword,proto3" json:"new_password,omitempty"`    // as in `Register`
 	SecondFactor  string                 `protobuf:"bytes,3,opt,name=second_factor,json=secondFactor,proto3" json:"second_factor,omitempty"` // as in `Login`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -874,7 +962,7 @@ type ChangePasswordRequest struct {
 
 func (x *ChangePasswordRequest) Reset() {
 	*x = ChangePasswordRequest{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[10]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -886,7 +974,7 @@ func (x *ChangePasswordRequest) String() string {
 func (*ChangePasswordRequest) ProtoMessage() {}
 
 func (x *ChangePasswordRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[10]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -899,7 +987,7 @@ func (x *ChangePasswordRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangePasswordRequest.ProtoReflect.Descriptor instead.
 func (*ChangePasswordRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{10}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *ChangePasswordRequest) GetOldPassword() string {
@@ -931,7 +1019,7 @@ type ChangePasswordResponse struct {
 
 func (x *ChangePasswordResponse) Reset() {
 	*x = ChangePasswordResponse{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[11]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -943,7 +1031,7 @@ func (x *ChangePasswordResponse) String() string {
 func (*ChangePasswordResponse) ProtoMessage() {}
 
 func (x *ChangePasswordResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[11]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -956,7 +1044,7 @@ func (x *ChangePasswordResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangePasswordResponse.ProtoReflect.Descriptor instead.
 func (*ChangePasswordResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{11}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{13}
 }
 
 type GetUsersRequest struct {
@@ -972,7 +1060,7 @@ type GetUsersRequest struct {
 
 func (x *GetUsersRequest) Reset() {
 	*x = GetUsersRequest{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[12]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -984,7 +1072,7 @@ func (x *GetUsersRequest) String() string {
 func (*GetUsersRequest) ProtoMessage() {}
 
 func (x *GetUsersRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[12]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -997,7 +1085,7 @@ func (x *GetUsersRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetUsersRequest.ProtoReflect.Descriptor instead.
 func (*GetUsersRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{12}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *GetUsersRequest) GetUserIds() []string {
@@ -1037,7 +1125,7 @@ type GetUsersResponse struct {
 
 func (x *GetUsersResponse) Reset() {
 	*x = GetUsersResponse{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[13]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1049,7 +1137,7 @@ func (x *GetUsersResponse) String() string {
 func (*GetUsersResponse) ProtoMessage() {}
 
 func (x *GetUsersResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[13]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1062,7 +1150,7 @@ func (x *GetUsersResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetUsersResponse.ProtoReflect.Descriptor instead.
 func (*GetUsersResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{13}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *GetUsersResponse) GetUsers() []*User {
@@ -1086,7 +1174,7 @@ type ListUsersRequest struct {
 
 func (x *ListUsersRequest) Reset() {
 	*x = ListUsersRequest{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[14]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1098,7 +1186,7 @@ func (x *ListUsersRequest) String() string {
 func (*ListUsersRequest) ProtoMessage() {}
 
 func (x *ListUsersRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[14]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1111,7 +1199,7 @@ func (x *ListUsersRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListUsersRequest.ProtoReflect.Descriptor instead.
 func (*ListUsersRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{14}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *ListUsersRequest) GetPrefix() string {
@@ -1159,7 +1247,7 @@ type ListUsersResponse struct {
 
 func (x *ListUsersResponse) Reset() {
 	*x = ListUsersResponse{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[15]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1171,7 +1259,7 @@ func (x *ListUsersResponse) String() string {
 func (*ListUsersResponse) ProtoMessage() {}
 
 func (x *ListUsersResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[15]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1184,7 +1272,7 @@ func (x *ListUsersResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListUsersResponse.ProtoReflect.Descriptor instead.
 func (*ListUsersResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{15}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *ListUsersResponse) GetUsers() []*User {
@@ -1221,7 +1309,7 @@ type CreateInviteRequest struct {
 
 func (x *CreateInviteRequest) Reset() {
 	*x = CreateInviteRequest{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[16]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1233,7 +1321,7 @@ func (x *CreateInviteRequest) String() string {
 func (*CreateInviteRequest) ProtoMessage() {}
 
 func (x *CreateInviteRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[16]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1246,7 +1334,7 @@ func (x *CreateInviteRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateInviteRequest.ProtoReflect.Descriptor instead.
 func (*CreateInviteRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{16}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *CreateInviteRequest) GetRoles() []string {
@@ -1331,7 +1419,7 @@ type CreateInviteResponse struct {
 
 func (x *CreateInviteResponse) Reset() {
 	*x = CreateInviteResponse{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[17]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1343,7 +1431,7 @@ func (x *CreateInviteResponse) String() string {
 func (*CreateInviteResponse) ProtoMessage() {}
 
 func (x *CreateInviteResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[17]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1356,7 +1444,7 @@ func (x *CreateInviteResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateInviteResponse.ProtoReflect.Descriptor instead.
 func (*CreateInviteResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{17}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *CreateInviteResponse) GetCode() string {
@@ -1398,7 +1486,7 @@ type CreateBotRequest struct {
 
 func (x *CreateBotRequest) Reset() {
 	*x = CreateBotRequest{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[18]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1410,7 +1498,7 @@ func (x *CreateBotRequest) String() string {
 func (*CreateBotRequest) ProtoMessage() {}
 
 func (x *CreateBotRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[18]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1423,7 +1511,7 @@ func (x *CreateBotRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateBotRequest.ProtoReflect.Descriptor instead.
 func (*CreateBotRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{18}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *CreateBotRequest) GetUserId() string {
@@ -1457,7 +1545,7 @@ type SetRolesRequest struct {
 
 func (x *SetRolesRequest) Reset() {
 	*x = SetRolesRequest{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[19]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1469,7 +1557,7 @@ func (x *SetRolesRequest) String() string {
 func (*SetRolesRequest) ProtoMessage() {}
 
 func (x *SetRolesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[19]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1482,7 +1570,7 @@ func (x *SetRolesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetRolesRequest.ProtoReflect.Descriptor instead.
 func (*SetRolesRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{19}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *SetRolesRequest) GetUserId() string {
@@ -1509,7 +1597,7 @@ type SetDisabledRequest struct {
 
 func (x *SetDisabledRequest) Reset() {
 	*x = SetDisabledRequest{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[20]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1521,7 +1609,7 @@ func (x *SetDisabledRequest) String() string {
 func (*SetDisabledRequest) ProtoMessage() {}
 
 func (x *SetDisabledRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[20]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1534,7 +1622,7 @@ func (x *SetDisabledRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetDisabledRequest.ProtoReflect.Descriptor instead.
 func (*SetDisabledRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{20}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *SetDisabledRequest) GetUserId() string {
@@ -1561,7 +1649,7 @@ type SetDisabledResponse struct {
 
 func (x *SetDisabledResponse) Reset() {
 	*x = SetDisabledResponse{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[21]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1573,7 +1661,7 @@ func (x *SetDisabledResponse) String() string {
 func (*SetDisabledResponse) ProtoMessage() {}
 
 func (x *SetDisabledResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[21]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1586,7 +1674,7 @@ func (x *SetDisabledResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetDisabledResponse.ProtoReflect.Descriptor instead.
 func (*SetDisabledResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{21}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *SetDisabledResponse) GetPausedHooks() []*Hook {
@@ -1614,7 +1702,7 @@ type CreateTokenRequest struct {
 
 func (x *CreateTokenRequest) Reset() {
 	*x = CreateTokenRequest{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[22]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1626,7 +1714,7 @@ func (x *CreateTokenRequest) String() string {
 func (*CreateTokenRequest) ProtoMessage() {}
 
 func (x *CreateTokenRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[22]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1639,7 +1727,7 @@ func (x *CreateTokenRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateTokenRequest.ProtoReflect.Descriptor instead.
 func (*CreateTokenRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{22}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *CreateTokenRequest) GetName() string {
@@ -1680,7 +1768,7 @@ type CreateTokenResponse struct {
 
 func (x *CreateTokenResponse) Reset() {
 	*x = CreateTokenResponse{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[23]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1692,7 +1780,7 @@ func (x *CreateTokenResponse) String() string {
 func (*CreateTokenResponse) ProtoMessage() {}
 
 func (x *CreateTokenResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[23]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1705,7 +1793,7 @@ func (x *CreateTokenResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateTokenResponse.ProtoReflect.Descriptor instead.
 func (*CreateTokenResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{23}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *CreateTokenResponse) GetToken() string {
@@ -1764,7 +1852,7 @@ type ListTokensRequest struct {
 
 func (x *ListTokensRequest) Reset() {
 	*x = ListTokensRequest{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[24]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1776,7 +1864,7 @@ func (x *ListTokensRequest) String() string {
 func (*ListTokensRequest) ProtoMessage() {}
 
 func (x *ListTokensRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[24]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1789,7 +1877,7 @@ func (x *ListTokensRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListTokensRequest.ProtoReflect.Descriptor instead.
 func (*ListTokensRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{24}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *ListTokensRequest) GetUserId() string {
@@ -1814,7 +1902,7 @@ type Token struct {
 
 func (x *Token) Reset() {
 	*x = Token{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[25]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1826,7 +1914,7 @@ func (x *Token) String() string {
 func (*Token) ProtoMessage() {}
 
 func (x *Token) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[25]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1839,7 +1927,7 @@ func (x *Token) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Token.ProtoReflect.Descriptor instead.
 func (*Token) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{25}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *Token) GetTokenId() string {
@@ -1900,7 +1988,7 @@ type ListTokensResponse struct {
 
 func (x *ListTokensResponse) Reset() {
 	*x = ListTokensResponse{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[26]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1912,7 +2000,7 @@ func (x *ListTokensResponse) String() string {
 func (*ListTokensResponse) ProtoMessage() {}
 
 func (x *ListTokensResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[26]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1925,7 +2013,7 @@ func (x *ListTokensResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListTokensResponse.ProtoReflect.Descriptor instead.
 func (*ListTokensResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{26}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *ListTokensResponse) GetTokens() []*Token {
@@ -1944,7 +2032,7 @@ type RevokeTokenRequest struct {
 
 func (x *RevokeTokenRequest) Reset() {
 	*x = RevokeTokenRequest{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[27]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1956,7 +2044,7 @@ func (x *RevokeTokenRequest) String() string {
 func (*RevokeTokenRequest) ProtoMessage() {}
 
 func (x *RevokeTokenRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[27]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1969,7 +2057,7 @@ func (x *RevokeTokenRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevokeTokenRequest.ProtoReflect.Descriptor instead.
 func (*RevokeTokenRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{27}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *RevokeTokenRequest) GetTokenId() string {
@@ -1987,7 +2075,7 @@ type RevokeTokenResponse struct {
 
 func (x *RevokeTokenResponse) Reset() {
 	*x = RevokeTokenResponse{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[28]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1999,7 +2087,7 @@ func (x *RevokeTokenResponse) String() string {
 func (*RevokeTokenResponse) ProtoMessage() {}
 
 func (x *RevokeTokenResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[28]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2012,7 +2100,7 @@ func (x *RevokeTokenResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevokeTokenResponse.ProtoReflect.Descriptor instead.
 func (*RevokeTokenResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{28}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{30}
 }
 
 type AdoptTokenRequest struct {
@@ -2025,7 +2113,7 @@ type AdoptTokenRequest struct {
 
 func (x *AdoptTokenRequest) Reset() {
 	*x = AdoptTokenRequest{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[29]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2037,7 +2125,7 @@ func (x *AdoptTokenRequest) String() string {
 func (*AdoptTokenRequest) ProtoMessage() {}
 
 func (x *AdoptTokenRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[29]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2050,7 +2138,7 @@ func (x *AdoptTokenRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AdoptTokenRequest.ProtoReflect.Descriptor instead.
 func (*AdoptTokenRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{29}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *AdoptTokenRequest) GetUserId() string {
@@ -2075,7 +2163,7 @@ type AdoptTokenResponse struct {
 
 func (x *AdoptTokenResponse) Reset() {
 	*x = AdoptTokenResponse{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[30]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2087,7 +2175,7 @@ func (x *AdoptTokenResponse) String() string {
 func (*AdoptTokenResponse) ProtoMessage() {}
 
 func (x *AdoptTokenResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[30]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2100,7 +2188,7 @@ func (x *AdoptTokenResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AdoptTokenResponse.ProtoReflect.Descriptor instead.
 func (*AdoptTokenResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{30}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{32}
 }
 
 type SuggestUserIdRequest struct {
@@ -2112,7 +2200,7 @@ type SuggestUserIdRequest struct {
 
 func (x *SuggestUserIdRequest) Reset() {
 	*x = SuggestUserIdRequest{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[31]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2124,7 +2212,7 @@ func (x *SuggestUserIdRequest) String() string {
 func (*SuggestUserIdRequest) ProtoMessage() {}
 
 func (x *SuggestUserIdRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[31]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2137,7 +2225,7 @@ func (x *SuggestUserIdRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SuggestUserIdRequest.ProtoReflect.Descriptor instead.
 func (*SuggestUserIdRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{31}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *SuggestUserIdRequest) GetName() string {
@@ -2156,7 +2244,7 @@ type SuggestUserIdResponse struct {
 
 func (x *SuggestUserIdResponse) Reset() {
 	*x = SuggestUserIdResponse{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[32]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2168,7 +2256,7 @@ func (x *SuggestUserIdResponse) String() string {
 func (*SuggestUserIdResponse) ProtoMessage() {}
 
 func (x *SuggestUserIdResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[32]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2181,7 +2269,7 @@ func (x *SuggestUserIdResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SuggestUserIdResponse.ProtoReflect.Descriptor instead.
 func (*SuggestUserIdResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{32}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *SuggestUserIdResponse) GetUserId() string {
@@ -2199,7 +2287,7 @@ type GetLoginOptionsRequest struct {
 
 func (x *GetLoginOptionsRequest) Reset() {
 	*x = GetLoginOptionsRequest{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[33]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2211,7 +2299,7 @@ func (x *GetLoginOptionsRequest) String() string {
 func (*GetLoginOptionsRequest) ProtoMessage() {}
 
 func (x *GetLoginOptionsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[33]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2224,7 +2312,7 @@ func (x *GetLoginOptionsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetLoginOptionsRequest.ProtoReflect.Descriptor instead.
 func (*GetLoginOptionsRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{33}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{35}
 }
 
 type GetLoginOptionsResponse struct {
@@ -2238,7 +2326,7 @@ type GetLoginOptionsResponse struct {
 
 func (x *GetLoginOptionsResponse) Reset() {
 	*x = GetLoginOptionsResponse{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[34]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2250,7 +2338,7 @@ func (x *GetLoginOptionsResponse) String() string {
 func (*GetLoginOptionsResponse) ProtoMessage() {}
 
 func (x *GetLoginOptionsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[34]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2263,7 +2351,7 @@ func (x *GetLoginOptionsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetLoginOptionsResponse.ProtoReflect.Descriptor instead.
 func (*GetLoginOptionsResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{34}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *GetLoginOptionsResponse) GetSignOnUrl() string {
@@ -2299,7 +2387,7 @@ type CreateUserRequest struct {
 
 func (x *CreateUserRequest) Reset() {
 	*x = CreateUserRequest{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[35]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2311,7 +2399,7 @@ func (x *CreateUserRequest) String() string {
 func (*CreateUserRequest) ProtoMessage() {}
 
 func (x *CreateUserRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[35]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2324,7 +2412,7 @@ func (x *CreateUserRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateUserRequest.ProtoReflect.Descriptor instead.
 func (*CreateUserRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{35}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *CreateUserRequest) GetUserId() string {
@@ -2365,7 +2453,7 @@ type LinkIdentityRequest struct {
 
 func (x *LinkIdentityRequest) Reset() {
 	*x = LinkIdentityRequest{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[36]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2377,7 +2465,7 @@ func (x *LinkIdentityRequest) String() string {
 func (*LinkIdentityRequest) ProtoMessage() {}
 
 func (x *LinkIdentityRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[36]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2390,7 +2478,7 @@ func (x *LinkIdentityRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LinkIdentityRequest.ProtoReflect.Descriptor instead.
 func (*LinkIdentityRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{36}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *LinkIdentityRequest) GetUserId() string {
@@ -2417,7 +2505,7 @@ type ConnectIdentityRequest struct {
 
 func (x *ConnectIdentityRequest) Reset() {
 	*x = ConnectIdentityRequest{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[37]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2429,7 +2517,7 @@ func (x *ConnectIdentityRequest) String() string {
 func (*ConnectIdentityRequest) ProtoMessage() {}
 
 func (x *ConnectIdentityRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[37]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2442,7 +2530,7 @@ func (x *ConnectIdentityRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConnectIdentityRequest.ProtoReflect.Descriptor instead.
 func (*ConnectIdentityRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{37}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *ConnectIdentityRequest) GetPassword() string {
@@ -2468,7 +2556,7 @@ type ConnectIdentityResponse struct {
 
 func (x *ConnectIdentityResponse) Reset() {
 	*x = ConnectIdentityResponse{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[38]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2480,7 +2568,7 @@ func (x *ConnectIdentityResponse) String() string {
 func (*ConnectIdentityResponse) ProtoMessage() {}
 
 func (x *ConnectIdentityResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[38]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2493,7 +2581,7 @@ func (x *ConnectIdentityResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConnectIdentityResponse.ProtoReflect.Descriptor instead.
 func (*ConnectIdentityResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{38}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *ConnectIdentityResponse) GetTicket() string {
@@ -2514,7 +2602,7 @@ type SetStatusRequest struct {
 
 func (x *SetStatusRequest) Reset() {
 	*x = SetStatusRequest{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[39]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2526,7 +2614,7 @@ func (x *SetStatusRequest) String() string {
 func (*SetStatusRequest) ProtoMessage() {}
 
 func (x *SetStatusRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[39]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2539,7 +2627,7 @@ func (x *SetStatusRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetStatusRequest.ProtoReflect.Descriptor instead.
 func (*SetStatusRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{39}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *SetStatusRequest) GetText() string {
@@ -2573,7 +2661,7 @@ type SetAvatarRequest struct {
 
 func (x *SetAvatarRequest) Reset() {
 	*x = SetAvatarRequest{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[40]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2585,7 +2673,7 @@ func (x *SetAvatarRequest) String() string {
 func (*SetAvatarRequest) ProtoMessage() {}
 
 func (x *SetAvatarRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[40]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2598,7 +2686,7 @@ func (x *SetAvatarRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetAvatarRequest.ProtoReflect.Descriptor instead.
 func (*SetAvatarRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{40}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *SetAvatarRequest) GetImage() []byte {
@@ -2624,7 +2712,7 @@ type GetAvatarRequest struct {
 
 func (x *GetAvatarRequest) Reset() {
 	*x = GetAvatarRequest{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[41]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2636,7 +2724,7 @@ func (x *GetAvatarRequest) String() string {
 func (*GetAvatarRequest) ProtoMessage() {}
 
 func (x *GetAvatarRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[41]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2649,7 +2737,7 @@ func (x *GetAvatarRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetAvatarRequest.ProtoReflect.Descriptor instead.
 func (*GetAvatarRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{41}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *GetAvatarRequest) GetUserId() string {
@@ -2670,7 +2758,7 @@ type GetAvatarResponse struct {
 
 func (x *GetAvatarResponse) Reset() {
 	*x = GetAvatarResponse{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[42]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2682,7 +2770,7 @@ func (x *GetAvatarResponse) String() string {
 func (*GetAvatarResponse) ProtoMessage() {}
 
 func (x *GetAvatarResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[42]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2695,7 +2783,7 @@ func (x *GetAvatarResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetAvatarResponse.ProtoReflect.Descriptor instead.
 func (*GetAvatarResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{42}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *GetAvatarResponse) GetImage() []byte {
@@ -2728,7 +2816,7 @@ type GetOnlineRequest struct {
 
 func (x *GetOnlineRequest) Reset() {
 	*x = GetOnlineRequest{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[43]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2740,7 +2828,7 @@ func (x *GetOnlineRequest) String() string {
 func (*GetOnlineRequest) ProtoMessage() {}
 
 func (x *GetOnlineRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[43]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2753,7 +2841,7 @@ func (x *GetOnlineRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetOnlineRequest.ProtoReflect.Descriptor instead.
 func (*GetOnlineRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{43}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *GetOnlineRequest) GetUserIds() []string {
@@ -2772,7 +2860,7 @@ type GetOnlineResponse struct {
 
 func (x *GetOnlineResponse) Reset() {
 	*x = GetOnlineResponse{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[44]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2784,7 +2872,7 @@ func (x *GetOnlineResponse) String() string {
 func (*GetOnlineResponse) ProtoMessage() {}
 
 func (x *GetOnlineResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[44]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2797,7 +2885,7 @@ func (x *GetOnlineResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetOnlineResponse.ProtoReflect.Descriptor instead.
 func (*GetOnlineResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{44}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *GetOnlineResponse) GetUserIds() []string {
@@ -2818,7 +2906,7 @@ type EraseUserRequest struct {
 
 func (x *EraseUserRequest) Reset() {
 	*x = EraseUserRequest{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[45]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2830,7 +2918,7 @@ func (x *EraseUserRequest) String() string {
 func (*EraseUserRequest) ProtoMessage() {}
 
 func (x *EraseUserRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[45]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2843,7 +2931,7 @@ func (x *EraseUserRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EraseUserRequest.ProtoReflect.Descriptor instead.
 func (*EraseUserRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{45}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *EraseUserRequest) GetUserId() string {
@@ -2869,7 +2957,7 @@ type EraseUserResponse struct {
 
 func (x *EraseUserResponse) Reset() {
 	*x = EraseUserResponse{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[46]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2881,7 +2969,7 @@ func (x *EraseUserResponse) String() string {
 func (*EraseUserResponse) ProtoMessage() {}
 
 func (x *EraseUserResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[46]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2894,7 +2982,7 @@ func (x *EraseUserResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EraseUserResponse.ProtoReflect.Descriptor instead.
 func (*EraseUserResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{46}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *EraseUserResponse) GetIsErasing() bool {
@@ -2913,7 +3001,7 @@ type ListHandoversRequest struct {
 
 func (x *ListHandoversRequest) Reset() {
 	*x = ListHandoversRequest{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[47]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2925,7 +3013,7 @@ func (x *ListHandoversRequest) String() string {
 func (*ListHandoversRequest) ProtoMessage() {}
 
 func (x *ListHandoversRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[47]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2938,7 +3026,7 @@ func (x *ListHandoversRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListHandoversRequest.ProtoReflect.Descriptor instead.
 func (*ListHandoversRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{47}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *ListHandoversRequest) GetUserId() string {
@@ -2962,7 +3050,7 @@ type OwnedChannel struct {
 
 func (x *OwnedChannel) Reset() {
 	*x = OwnedChannel{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[48]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2974,7 +3062,7 @@ func (x *OwnedChannel) String() string {
 func (*OwnedChannel) ProtoMessage() {}
 
 func (x *OwnedChannel) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[48]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2987,7 +3075,7 @@ func (x *OwnedChannel) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OwnedChannel.ProtoReflect.Descriptor instead.
 func (*OwnedChannel) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{48}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *OwnedChannel) GetChannelId() string {
@@ -3031,7 +3119,7 @@ type BotToken struct {
 
 func (x *BotToken) Reset() {
 	*x = BotToken{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[49]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3043,7 +3131,7 @@ func (x *BotToken) String() string {
 func (*BotToken) ProtoMessage() {}
 
 func (x *BotToken) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[49]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3056,7 +3144,7 @@ func (x *BotToken) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BotToken.ProtoReflect.Descriptor instead.
 func (*BotToken) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{49}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *BotToken) GetBotId() string {
@@ -3099,7 +3187,7 @@ type ListHandoversResponse struct {
 
 func (x *ListHandoversResponse) Reset() {
 	*x = ListHandoversResponse{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[50]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3111,7 +3199,7 @@ func (x *ListHandoversResponse) String() string {
 func (*ListHandoversResponse) ProtoMessage() {}
 
 func (x *ListHandoversResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[50]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3124,7 +3212,7 @@ func (x *ListHandoversResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListHandoversResponse.ProtoReflect.Descriptor instead.
 func (*ListHandoversResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{50}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *ListHandoversResponse) GetChannels() []*OwnedChannel {
@@ -3166,7 +3254,7 @@ type SetGuestRequest struct {
 
 func (x *SetGuestRequest) Reset() {
 	*x = SetGuestRequest{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[51]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3178,7 +3266,7 @@ func (x *SetGuestRequest) String() string {
 func (*SetGuestRequest) ProtoMessage() {}
 
 func (x *SetGuestRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[51]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3191,7 +3279,7 @@ func (x *SetGuestRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetGuestRequest.ProtoReflect.Descriptor instead.
 func (*SetGuestRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{51}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *SetGuestRequest) GetUserId() string {
@@ -3226,7 +3314,7 @@ type Group struct {
 
 func (x *Group) Reset() {
 	*x = Group{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[52]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3238,7 +3326,7 @@ func (x *Group) String() string {
 func (*Group) ProtoMessage() {}
 
 func (x *Group) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[52]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3251,7 +3339,7 @@ func (x *Group) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Group.ProtoReflect.Descriptor instead.
 func (*Group) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{52}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *Group) GetGroupId() string {
@@ -3284,7 +3372,7 @@ type GroupResponse struct {
 
 func (x *GroupResponse) Reset() {
 	*x = GroupResponse{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[53]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3296,7 +3384,7 @@ func (x *GroupResponse) String() string {
 func (*GroupResponse) ProtoMessage() {}
 
 func (x *GroupResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[53]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3309,7 +3397,7 @@ func (x *GroupResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GroupResponse.ProtoReflect.Descriptor instead.
 func (*GroupResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{53}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *GroupResponse) GetGroup() *Group {
@@ -3330,7 +3418,7 @@ type SetGroupRequest struct {
 
 func (x *SetGroupRequest) Reset() {
 	*x = SetGroupRequest{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[54]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3342,7 +3430,7 @@ func (x *SetGroupRequest) String() string {
 func (*SetGroupRequest) ProtoMessage() {}
 
 func (x *SetGroupRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[54]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3355,7 +3443,7 @@ func (x *SetGroupRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetGroupRequest.ProtoReflect.Descriptor instead.
 func (*SetGroupRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{54}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *SetGroupRequest) GetGroupId() string {
@@ -3388,7 +3476,7 @@ type DeleteGroupRequest struct {
 
 func (x *DeleteGroupRequest) Reset() {
 	*x = DeleteGroupRequest{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[55]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3400,7 +3488,7 @@ func (x *DeleteGroupRequest) String() string {
 func (*DeleteGroupRequest) ProtoMessage() {}
 
 func (x *DeleteGroupRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[55]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3413,7 +3501,7 @@ func (x *DeleteGroupRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteGroupRequest.ProtoReflect.Descriptor instead.
 func (*DeleteGroupRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{55}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *DeleteGroupRequest) GetGroupId() string {
@@ -3433,7 +3521,7 @@ type ListGroupsRequest struct {
 
 func (x *ListGroupsRequest) Reset() {
 	*x = ListGroupsRequest{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[56]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3445,7 +3533,7 @@ func (x *ListGroupsRequest) String() string {
 func (*ListGroupsRequest) ProtoMessage() {}
 
 func (x *ListGroupsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[56]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3458,7 +3546,7 @@ func (x *ListGroupsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListGroupsRequest.ProtoReflect.Descriptor instead.
 func (*ListGroupsRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{56}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *ListGroupsRequest) GetAfterGroupId() string {
@@ -3485,7 +3573,7 @@ type ListGroupsResponse struct {
 
 func (x *ListGroupsResponse) Reset() {
 	*x = ListGroupsResponse{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[57]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3497,7 +3585,7 @@ func (x *ListGroupsResponse) String() string {
 func (*ListGroupsResponse) ProtoMessage() {}
 
 func (x *ListGroupsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[57]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3510,7 +3598,7 @@ func (x *ListGroupsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListGroupsResponse.ProtoReflect.Descriptor instead.
 func (*ListGroupsResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{57}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *ListGroupsResponse) GetGroups() []*Group {
@@ -3537,7 +3625,7 @@ type SetOrganizationRequest struct {
 
 func (x *SetOrganizationRequest) Reset() {
 	*x = SetOrganizationRequest{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[58]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3549,7 +3637,7 @@ func (x *SetOrganizationRequest) String() string {
 func (*SetOrganizationRequest) ProtoMessage() {}
 
 func (x *SetOrganizationRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[58]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3562,7 +3650,7 @@ func (x *SetOrganizationRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetOrganizationRequest.ProtoReflect.Descriptor instead.
 func (*SetOrganizationRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{58}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *SetOrganizationRequest) GetName() string {
@@ -3587,7 +3675,7 @@ type GetOrganizationRequest struct {
 
 func (x *GetOrganizationRequest) Reset() {
 	*x = GetOrganizationRequest{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[59]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3599,7 +3687,7 @@ func (x *GetOrganizationRequest) String() string {
 func (*GetOrganizationRequest) ProtoMessage() {}
 
 func (x *GetOrganizationRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[59]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3612,7 +3700,7 @@ func (x *GetOrganizationRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetOrganizationRequest.ProtoReflect.Descriptor instead.
 func (*GetOrganizationRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{59}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{61}
 }
 
 type OrganizationResponse struct {
@@ -3625,7 +3713,7 @@ type OrganizationResponse struct {
 
 func (x *OrganizationResponse) Reset() {
 	*x = OrganizationResponse{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[60]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3637,7 +3725,7 @@ func (x *OrganizationResponse) String() string {
 func (*OrganizationResponse) ProtoMessage() {}
 
 func (x *OrganizationResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[60]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3650,7 +3738,7 @@ func (x *OrganizationResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OrganizationResponse.ProtoReflect.Descriptor instead.
 func (*OrganizationResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{60}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *OrganizationResponse) GetName() string {
@@ -3675,7 +3763,7 @@ type GetLogoRequest struct {
 
 func (x *GetLogoRequest) Reset() {
 	*x = GetLogoRequest{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[61]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3687,7 +3775,7 @@ func (x *GetLogoRequest) String() string {
 func (*GetLogoRequest) ProtoMessage() {}
 
 func (x *GetLogoRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[61]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3700,7 +3788,7 @@ func (x *GetLogoRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetLogoRequest.ProtoReflect.Descriptor instead.
 func (*GetLogoRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{61}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{63}
 }
 
 type GetLogoResponse struct {
@@ -3714,7 +3802,7 @@ type GetLogoResponse struct {
 
 func (x *GetLogoResponse) Reset() {
 	*x = GetLogoResponse{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[62]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3726,7 +3814,7 @@ func (x *GetLogoResponse) String() string {
 func (*GetLogoResponse) ProtoMessage() {}
 
 func (x *GetLogoResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[62]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3739,7 +3827,7 @@ func (x *GetLogoResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetLogoResponse.ProtoReflect.Descriptor instead.
 func (*GetLogoResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{62}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *GetLogoResponse) GetImage() []byte {
@@ -3775,7 +3863,7 @@ type ListAdminEventsRequest struct {
 
 func (x *ListAdminEventsRequest) Reset() {
 	*x = ListAdminEventsRequest{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[63]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3787,7 +3875,7 @@ func (x *ListAdminEventsRequest) String() string {
 func (*ListAdminEventsRequest) ProtoMessage() {}
 
 func (x *ListAdminEventsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[63]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3800,7 +3888,7 @@ func (x *ListAdminEventsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListAdminEventsRequest.ProtoReflect.Descriptor instead.
 func (*ListAdminEventsRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{63}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *ListAdminEventsRequest) GetLimit() uint32 {
@@ -3852,7 +3940,7 @@ type AdminEvent struct {
 
 func (x *AdminEvent) Reset() {
 	*x = AdminEvent{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[64]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3864,7 +3952,7 @@ func (x *AdminEvent) String() string {
 func (*AdminEvent) ProtoMessage() {}
 
 func (x *AdminEvent) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[64]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3877,7 +3965,7 @@ func (x *AdminEvent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AdminEvent.ProtoReflect.Descriptor instead.
 func (*AdminEvent) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{64}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *AdminEvent) GetUnixMs() int64 {
@@ -3944,7 +4032,7 @@ type ListAdminEventsResponse struct {
 
 func (x *ListAdminEventsResponse) Reset() {
 	*x = ListAdminEventsResponse{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[65]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3956,7 +4044,7 @@ func (x *ListAdminEventsResponse) String() string {
 func (*ListAdminEventsResponse) ProtoMessage() {}
 
 func (x *ListAdminEventsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[65]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3969,7 +4057,7 @@ func (x *ListAdminEventsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListAdminEventsResponse.ProtoReflect.Descriptor instead.
 func (*ListAdminEventsResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{65}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *ListAdminEventsResponse) GetEvents() []*AdminEvent {
@@ -3994,7 +4082,7 @@ type RenewSessionRequest struct {
 
 func (x *RenewSessionRequest) Reset() {
 	*x = RenewSessionRequest{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[66]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4006,7 +4094,7 @@ func (x *RenewSessionRequest) String() string {
 func (*RenewSessionRequest) ProtoMessage() {}
 
 func (x *RenewSessionRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[66]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4019,7 +4107,7 @@ func (x *RenewSessionRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RenewSessionRequest.ProtoReflect.Descriptor instead.
 func (*RenewSessionRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{66}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{68}
 }
 
 type RequestPasswordResetRequest struct {
@@ -4031,7 +4119,7 @@ type RequestPasswordResetRequest struct {
 
 func (x *RequestPasswordResetRequest) Reset() {
 	*x = RequestPasswordResetRequest{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[67]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4043,7 +4131,7 @@ func (x *RequestPasswordResetRequest) String() string {
 func (*RequestPasswordResetRequest) ProtoMessage() {}
 
 func (x *RequestPasswordResetRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[67]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4056,7 +4144,7 @@ func (x *RequestPasswordResetRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RequestPasswordResetRequest.ProtoReflect.Descriptor instead.
 func (*RequestPasswordResetRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{67}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *RequestPasswordResetRequest) GetLogin() string {
@@ -4074,7 +4162,7 @@ type RequestPasswordResetResponse struct {
 
 func (x *RequestPasswordResetResponse) Reset() {
 	*x = RequestPasswordResetResponse{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[68]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4086,7 +4174,7 @@ func (x *RequestPasswordResetResponse) String() string {
 func (*RequestPasswordResetResponse) ProtoMessage() {}
 
 func (x *RequestPasswordResetResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[68]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4099,7 +4187,7 @@ func (x *RequestPasswordResetResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RequestPasswordResetResponse.ProtoReflect.Descriptor instead.
 func (*RequestPasswordResetResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{68}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{70}
 }
 
 type SetEmailRequest struct {
@@ -4113,7 +4201,7 @@ type SetEmailRequest struct {
 
 func (x *SetEmailRequest) Reset() {
 	*x = SetEmailRequest{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[69]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4125,7 +4213,7 @@ func (x *SetEmailRequest) String() string {
 func (*SetEmailRequest) ProtoMessage() {}
 
 func (x *SetEmailRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[69]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4138,7 +4226,7 @@ func (x *SetEmailRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetEmailRequest.ProtoReflect.Descriptor instead.
 func (*SetEmailRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{69}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *SetEmailRequest) GetEmail() string {
@@ -4170,7 +4258,7 @@ type SetEmailResponse struct {
 
 func (x *SetEmailResponse) Reset() {
 	*x = SetEmailResponse{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[70]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4182,7 +4270,7 @@ func (x *SetEmailResponse) String() string {
 func (*SetEmailResponse) ProtoMessage() {}
 
 func (x *SetEmailResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[70]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4195,7 +4283,7 @@ func (x *SetEmailResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetEmailResponse.ProtoReflect.Descriptor instead.
 func (*SetEmailResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{70}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{72}
 }
 
 type ConfirmEmailRequest struct {
@@ -4207,7 +4295,7 @@ type ConfirmEmailRequest struct {
 
 func (x *ConfirmEmailRequest) Reset() {
 	*x = ConfirmEmailRequest{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[71]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4219,7 +4307,7 @@ func (x *ConfirmEmailRequest) String() string {
 func (*ConfirmEmailRequest) ProtoMessage() {}
 
 func (x *ConfirmEmailRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[71]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4232,7 +4320,7 @@ func (x *ConfirmEmailRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfirmEmailRequest.ProtoReflect.Descriptor instead.
 func (*ConfirmEmailRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{71}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{73}
 }
 
 func (x *ConfirmEmailRequest) GetCode() string {
@@ -4251,7 +4339,7 @@ type TestMailRequest struct {
 
 func (x *TestMailRequest) Reset() {
 	*x = TestMailRequest{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[72]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4263,7 +4351,7 @@ func (x *TestMailRequest) String() string {
 func (*TestMailRequest) ProtoMessage() {}
 
 func (x *TestMailRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[72]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4276,7 +4364,7 @@ func (x *TestMailRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TestMailRequest.ProtoReflect.Descriptor instead.
 func (*TestMailRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{72}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{74}
 }
 
 func (x *TestMailRequest) GetEmail() string {
@@ -4294,7 +4382,7 @@ type TestMailResponse struct {
 
 func (x *TestMailResponse) Reset() {
 	*x = TestMailResponse{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[73]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4306,7 +4394,7 @@ func (x *TestMailResponse) String() string {
 func (*TestMailResponse) ProtoMessage() {}
 
 func (x *TestMailResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[73]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4319,7 +4407,7 @@ func (x *TestMailResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TestMailResponse.ProtoReflect.Descriptor instead.
 func (*TestMailResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{73}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{75}
 }
 
 type GetMailStatusRequest struct {
@@ -4332,7 +4420,7 @@ type GetMailStatusRequest struct {
 
 func (x *GetMailStatusRequest) Reset() {
 	*x = GetMailStatusRequest{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[74]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4344,7 +4432,7 @@ func (x *GetMailStatusRequest) String() string {
 func (*GetMailStatusRequest) ProtoMessage() {}
 
 func (x *GetMailStatusRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[74]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4357,7 +4445,7 @@ func (x *GetMailStatusRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetMailStatusRequest.ProtoReflect.Descriptor instead.
 func (*GetMailStatusRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{74}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *GetMailStatusRequest) GetWithInvites() bool {
@@ -4388,7 +4476,7 @@ type MailedInvite struct {
 
 func (x *MailedInvite) Reset() {
 	*x = MailedInvite{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[75]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4400,7 +4488,7 @@ func (x *MailedInvite) String() string {
 func (*MailedInvite) ProtoMessage() {}
 
 func (x *MailedInvite) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[75]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4413,7 +4501,7 @@ func (x *MailedInvite) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MailedInvite.ProtoReflect.Descriptor instead.
 func (*MailedInvite) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{75}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{77}
 }
 
 func (x *MailedInvite) GetTokenId() string {
@@ -4470,7 +4558,7 @@ type MailFailure struct {
 
 func (x *MailFailure) Reset() {
 	*x = MailFailure{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[76]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[78]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4482,7 +4570,7 @@ func (x *MailFailure) String() string {
 func (*MailFailure) ProtoMessage() {}
 
 func (x *MailFailure) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[76]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[78]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4495,7 +4583,7 @@ func (x *MailFailure) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MailFailure.ProtoReflect.Descriptor instead.
 func (*MailFailure) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{76}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{78}
 }
 
 func (x *MailFailure) GetUnixMs() int64 {
@@ -4540,7 +4628,7 @@ type GetMailStatusResponse struct {
 
 func (x *GetMailStatusResponse) Reset() {
 	*x = GetMailStatusResponse{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[77]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[79]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4552,7 +4640,7 @@ func (x *GetMailStatusResponse) String() string {
 func (*GetMailStatusResponse) ProtoMessage() {}
 
 func (x *GetMailStatusResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[77]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[79]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4565,7 +4653,7 @@ func (x *GetMailStatusResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetMailStatusResponse.ProtoReflect.Descriptor instead.
 func (*GetMailStatusResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{77}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{79}
 }
 
 func (x *GetMailStatusResponse) GetIsEnabled() bool {
@@ -4621,7 +4709,7 @@ type NotificationHours struct {
 
 func (x *NotificationHours) Reset() {
 	*x = NotificationHours{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[78]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[80]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4633,7 +4721,7 @@ func (x *NotificationHours) String() string {
 func (*NotificationHours) ProtoMessage() {}
 
 func (x *NotificationHours) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[78]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[80]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4646,7 +4734,7 @@ func (x *NotificationHours) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NotificationHours.ProtoReflect.Descriptor instead.
 func (*NotificationHours) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{78}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{80}
 }
 
 func (x *NotificationHours) GetWeekday() uint32 {
@@ -4683,7 +4771,7 @@ type NotificationSettings struct {
 
 func (x *NotificationSettings) Reset() {
 	*x = NotificationSettings{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[79]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[81]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4695,7 +4783,7 @@ func (x *NotificationSettings) String() string {
 func (*NotificationSettings) ProtoMessage() {}
 
 func (x *NotificationSettings) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[79]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[81]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4708,7 +4796,7 @@ func (x *NotificationSettings) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NotificationSettings.ProtoReflect.Descriptor instead.
 func (*NotificationSettings) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{79}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{81}
 }
 
 func (x *NotificationSettings) GetIsMailOff() bool {
@@ -4750,7 +4838,7 @@ type SetNotificationsRequest struct {
 
 func (x *SetNotificationsRequest) Reset() {
 	*x = SetNotificationsRequest{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[80]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[82]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4762,7 +4850,7 @@ func (x *SetNotificationsRequest) String() string {
 func (*SetNotificationsRequest) ProtoMessage() {}
 
 func (x *SetNotificationsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[80]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[82]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4775,7 +4863,7 @@ func (x *SetNotificationsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetNotificationsRequest.ProtoReflect.Descriptor instead.
 func (*SetNotificationsRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{80}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{82}
 }
 
 func (x *SetNotificationsRequest) GetSettings() *NotificationSettings {
@@ -4800,7 +4888,7 @@ type GetNotificationsRequest struct {
 
 func (x *GetNotificationsRequest) Reset() {
 	*x = GetNotificationsRequest{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[81]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[83]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4812,7 +4900,7 @@ func (x *GetNotificationsRequest) String() string {
 func (*GetNotificationsRequest) ProtoMessage() {}
 
 func (x *GetNotificationsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[81]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[83]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4825,7 +4913,7 @@ func (x *GetNotificationsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetNotificationsRequest.ProtoReflect.Descriptor instead.
 func (*GetNotificationsRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{81}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{83}
 }
 
 type NotificationsResponse struct {
@@ -4837,7 +4925,7 @@ type NotificationsResponse struct {
 
 func (x *NotificationsResponse) Reset() {
 	*x = NotificationsResponse{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[82]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[84]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4849,7 +4937,7 @@ func (x *NotificationsResponse) String() string {
 func (*NotificationsResponse) ProtoMessage() {}
 
 func (x *NotificationsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[82]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[84]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4862,7 +4950,7 @@ func (x *NotificationsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NotificationsResponse.ProtoReflect.Descriptor instead.
 func (*NotificationsResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{82}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{84}
 }
 
 func (x *NotificationsResponse) GetSettings() *NotificationSettings {
@@ -4881,7 +4969,7 @@ type StopMailRequest struct {
 
 func (x *StopMailRequest) Reset() {
 	*x = StopMailRequest{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[83]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[85]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4893,7 +4981,7 @@ func (x *StopMailRequest) String() string {
 func (*StopMailRequest) ProtoMessage() {}
 
 func (x *StopMailRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[83]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[85]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4906,7 +4994,7 @@ func (x *StopMailRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StopMailRequest.ProtoReflect.Descriptor instead.
 func (*StopMailRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{83}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{85}
 }
 
 func (x *StopMailRequest) GetCode() string {
@@ -4924,7 +5012,7 @@ type StopMailResponse struct {
 
 func (x *StopMailResponse) Reset() {
 	*x = StopMailResponse{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[84]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[86]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4936,7 +5024,7 @@ func (x *StopMailResponse) String() string {
 func (*StopMailResponse) ProtoMessage() {}
 
 func (x *StopMailResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[84]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[86]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4949,7 +5037,7 @@ func (x *StopMailResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StopMailResponse.ProtoReflect.Descriptor instead.
 func (*StopMailResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{84}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{86}
 }
 
 type BeginTotpRequest struct {
@@ -4961,7 +5049,7 @@ type BeginTotpRequest struct {
 
 func (x *BeginTotpRequest) Reset() {
 	*x = BeginTotpRequest{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[85]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[87]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4973,7 +5061,7 @@ func (x *BeginTotpRequest) String() string {
 func (*BeginTotpRequest) ProtoMessage() {}
 
 func (x *BeginTotpRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[85]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[87]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4986,7 +5074,7 @@ func (x *BeginTotpRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BeginTotpRequest.ProtoReflect.Descriptor instead.
 func (*BeginTotpRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{85}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{87}
 }
 
 func (x *BeginTotpRequest) GetPassword() string {
@@ -5006,7 +5094,7 @@ type BeginTotpResponse struct {
 
 func (x *BeginTotpResponse) Reset() {
 	*x = BeginTotpResponse{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[86]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[88]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5018,7 +5106,7 @@ func (x *BeginTotpResponse) String() string {
 func (*BeginTotpResponse) ProtoMessage() {}
 
 func (x *BeginTotpResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[86]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[88]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5031,7 +5119,7 @@ func (x *BeginTotpResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BeginTotpResponse.ProtoReflect.Descriptor instead.
 func (*BeginTotpResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{86}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{88}
 }
 
 func (x *BeginTotpResponse) GetSecret() string {
@@ -5057,7 +5145,7 @@ type ConfirmTotpRequest struct {
 
 func (x *ConfirmTotpRequest) Reset() {
 	*x = ConfirmTotpRequest{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[87]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[89]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5069,7 +5157,7 @@ func (x *ConfirmTotpRequest) String() string {
 func (*ConfirmTotpRequest) ProtoMessage() {}
 
 func (x *ConfirmTotpRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[87]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[89]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5082,7 +5170,7 @@ func (x *ConfirmTotpRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfirmTotpRequest.ProtoReflect.Descriptor instead.
 func (*ConfirmTotpRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{87}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{89}
 }
 
 func (x *ConfirmTotpRequest) GetCode() string {
@@ -5101,7 +5189,7 @@ type ConfirmTotpResponse struct {
 
 func (x *ConfirmTotpResponse) Reset() {
 	*x = ConfirmTotpResponse{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[88]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[90]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5113,7 +5201,7 @@ func (x *ConfirmTotpResponse) String() string {
 func (*ConfirmTotpResponse) ProtoMessage() {}
 
 func (x *ConfirmTotpResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[88]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[90]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5126,7 +5214,7 @@ func (x *ConfirmTotpResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfirmTotpResponse.ProtoReflect.Descriptor instead.
 func (*ConfirmTotpResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{88}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{90}
 }
 
 func (x *ConfirmTotpResponse) GetRecoveryCodes() []string {
@@ -5147,7 +5235,7 @@ type RemoveTotpRequest struct {
 
 func (x *RemoveTotpRequest) Reset() {
 	*x = RemoveTotpRequest{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[89]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[91]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5159,7 +5247,7 @@ func (x *RemoveTotpRequest) String() string {
 func (*RemoveTotpRequest) ProtoMessage() {}
 
 func (x *RemoveTotpRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[89]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[91]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5172,7 +5260,7 @@ func (x *RemoveTotpRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveTotpRequest.ProtoReflect.Descriptor instead.
 func (*RemoveTotpRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{89}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{91}
 }
 
 func (x *RemoveTotpRequest) GetPassword() string {
@@ -5204,7 +5292,7 @@ type RemoveTotpResponse struct {
 
 func (x *RemoveTotpResponse) Reset() {
 	*x = RemoveTotpResponse{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[90]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[92]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5216,7 +5304,7 @@ func (x *RemoveTotpResponse) String() string {
 func (*RemoveTotpResponse) ProtoMessage() {}
 
 func (x *RemoveTotpResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[90]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[92]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5229,7 +5317,7 @@ func (x *RemoveTotpResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveTotpResponse.ProtoReflect.Descriptor instead.
 func (*RemoveTotpResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{90}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{92}
 }
 
 var File_raftogram_v1_accounts_proto protoreflect.FileDescriptor
@@ -5288,7 +5376,11 @@ const file_raftogram_v1_accounts_proto_rawDesc = "" +
 	"\x0fexpires_unix_ms\x18\x02 \x01(\x03R\rexpiresUnixMs\x12&\n" +
 	"\x04user\x18\x03 \x01(\v2\x12.raftogram.v1.UserR\x04user\x12\x1d\n" +
 	"\n" +
-	"grpc_addrs\x18\x04 \x03(\tR\tgrpcAddrs\"\x0f\n" +
+	"grpc_addrs\x18\x04 \x03(\tR\tgrpcAddrs\"V\n" +
+	"\x13ConfirmLoginRequest\x12\x1a\n" +
+	"\bpassword\x18\x01 \x01(\tR\bpassword\x12#\n" +
+	"\rsecond_factor\x18\x02 \x01(\tR\fsecondFactor\"\x16\n" +
+	"\x14ConfirmLoginResponse\"\x0f\n" +
 	"\rLogoutRequest\"\x10\n" +
 	"\x0eLogoutResponse\"\x0f\n" +
 	"\rWhoAmIRequest\"6\n" +
@@ -5579,7 +5671,7 @@ const file_raftogram_v1_accounts_proto_rawDesc = "" +
 	"\aSESSION\x10\x01\x12\a\n" +
 	"\x03API\x10\x02\x12\n" +
 	"\n" +
-	"\x06INVITE\x10\x032\xc8\x1e\n" +
+	"\x06INVITE\x10\x032\x9f\x1f\n" +
 	"\bAccounts\x12F\n" +
 	"\bRegister\x12\x1d.raftogram.v1.RegisterRequest\x1a\x1b.raftogram.v1.LoginResponse\x12E\n" +
 	"\x05Login\x12\x1a.raftogram.v1.LoginRequest\x1a\x1b.raftogram.v1.LoginResponse\"\x03\x90\x02\x02\x12C\n" +
@@ -5633,7 +5725,8 @@ const file_raftogram_v1_accounts_proto_rawDesc = "" +
 	"\tBeginTotp\x12\x1e.raftogram.v1.BeginTotpRequest\x1a\x1f.raftogram.v1.BeginTotpResponse\x12R\n" +
 	"\vConfirmTotp\x12 .raftogram.v1.ConfirmTotpRequest\x1a!.raftogram.v1.ConfirmTotpResponse\x12O\n" +
 	"\n" +
-	"RemoveTotp\x12\x1f.raftogram.v1.RemoveTotpRequest\x1a .raftogram.v1.RemoveTotpResponseB3\n" +
+	"RemoveTotp\x12\x1f.raftogram.v1.RemoveTotpRequest\x1a .raftogram.v1.RemoveTotpResponse\x12U\n" +
+	"\fConfirmLogin\x12!.raftogram.v1.ConfirmLoginRequest\x1a\".raftogram.v1.ConfirmLoginResponseB3\n" +
 	"\fraftogram.v1Z#example.com/raftogram/clients/go/pbb\x06proto3"
 
 var (
@@ -5649,7 +5742,7 @@ func file_raftogram_v1_accounts_proto_rawDescGZIP() []byte {
 }
 
 var file_raftogram_v1_accounts_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_raftogram_v1_accounts_proto_msgTypes = make([]protoimpl.MessageInfo, 91)
+var file_raftogram_v1_accounts_proto_msgTypes = make([]protoimpl.MessageInfo, 93)
 var file_raftogram_v1_accounts_proto_goTypes = []any{
 	(TokenKind)(0),                       // 0: raftogram.v1.TokenKind
 	(ListUsersRequest_Filter)(0),         // 1: raftogram.v1.ListUsersRequest.Filter
@@ -5659,92 +5752,94 @@ var file_raftogram_v1_accounts_proto_goTypes = []any{
 	(*RegisterRequest)(nil),              // 5: raftogram.v1.RegisterRequest
 	(*LoginRequest)(nil),                 // 6: raftogram.v1.LoginRequest
 	(*LoginResponse)(nil),                // 7: raftogram.v1.LoginResponse
-	(*LogoutRequest)(nil),                // 8: raftogram.v1.LogoutRequest
-	(*LogoutResponse)(nil),               // 9: raftogram.v1.LogoutResponse
-	(*WhoAmIRequest)(nil),                // 10: raftogram.v1.WhoAmIRequest
-	(*SetProfileRequest)(nil),            // 11: raftogram.v1.SetProfileRequest
-	(*ChangePasswordRequest)(nil),        // 12: raftogram.v1.ChangePasswordRequest
-	(*ChangePasswordResponse)(nil),       // 13: raftogram.v1.ChangePasswordResponse
-	(*GetUsersRequest)(nil),              // 14: raftogram.v1.GetUsersRequest
-	(*GetUsersResponse)(nil),             // 15: raftogram.v1.GetUsersResponse
-	(*ListUsersRequest)(nil),             // 16: raftogram.v1.ListUsersRequest
-	(*ListUsersResponse)(nil),            // 17: raftogram.v1.ListUsersResponse
-	(*CreateInviteRequest)(nil),          // 18: raftogram.v1.CreateInviteRequest
-	(*CreateInviteResponse)(nil),         // 19: raftogram.v1.CreateInviteResponse
-	(*CreateBotRequest)(nil),             // 20: raftogram.v1.CreateBotRequest
-	(*SetRolesRequest)(nil),              // 21: raftogram.v1.SetRolesRequest
-	(*SetDisabledRequest)(nil),           // 22: raftogram.v1.SetDisabledRequest
-	(*SetDisabledResponse)(nil),          // 23: raftogram.v1.SetDisabledResponse
-	(*CreateTokenRequest)(nil),           // 24: raftogram.v1.CreateTokenRequest
-	(*CreateTokenResponse)(nil),          // 25: raftogram.v1.CreateTokenResponse
-	(*ListTokensRequest)(nil),            // 26: raftogram.v1.ListTokensRequest
-	(*Token)(nil),                        // 27: raftogram.v1.Token
-	(*ListTokensResponse)(nil),           // 28: raftogram.v1.ListTokensResponse
-	(*RevokeTokenRequest)(nil),           // 29: raftogram.v1.RevokeTokenRequest
-	(*RevokeTokenResponse)(nil),          // 30: raftogram.v1.RevokeTokenResponse
-	(*AdoptTokenRequest)(nil),            // 31: raftogram.v1.AdoptTokenRequest
-	(*AdoptTokenResponse)(nil),           // 32: raftogram.v1.AdoptTokenResponse
-	(*SuggestUserIdRequest)(nil),         // 33: raftogram.v1.SuggestUserIdRequest
-	(*SuggestUserIdResponse)(nil),        // 34: raftogram.v1.SuggestUserIdResponse
-	(*GetLoginOptionsRequest)(nil),       // 35: raftogram.v1.GetLoginOptionsRequest
-	(*GetLoginOptionsResponse)(nil),      // 36: raftogram.v1.GetLoginOptionsResponse
-	(*CreateUserRequest)(nil),            // 37: raftogram.v1.CreateUserRequest
-	(*LinkIdentityRequest)(nil),          // 38: raftogram.v1.LinkIdentityRequest
-	(*ConnectIdentityRequest)(nil),       // 39: raftogram.v1.ConnectIdentityRequest
-	(*ConnectIdentityResponse)(nil),      // 40: raftogram.v1.ConnectIdentityResponse
-	(*SetStatusRequest)(nil),             // 41: raftogram.v1.SetStatusRequest
-	(*SetAvatarRequest)(nil),             // 42: raftogram.v1.SetAvatarRequest
-	(*GetAvatarRequest)(nil),             // 43: raftogram.v1.GetAvatarRequest
-	(*GetAvatarResponse)(nil),            // 44: raftogram.v1.GetAvatarResponse
-	(*GetOnlineRequest)(nil),             // 45: raftogram.v1.GetOnlineRequest
-	(*GetOnlineResponse)(nil),            // 46: raftogram.v1.GetOnlineResponse
-	(*EraseUserRequest)(nil),             // 47: raftogram.v1.EraseUserRequest
-	(*EraseUserResponse)(nil),            // 48: raftogram.v1.EraseUserResponse
-	(*ListHandoversRequest)(nil),         // 49: raftogram.v1.ListHandoversRequest
-	(*OwnedChannel)(nil),                 // 50: raftogram.v1.OwnedChannel
-	(*BotToken)(nil),                     // 51: raftogram.v1.BotToken
-	(*ListHandoversResponse)(nil),        // 52: raftogram.v1.ListHandoversResponse
-	(*SetGuestRequest)(nil),              // 53: raftogram.v1.SetGuestRequest
-	(*Group)(nil),                        // 54: raftogram.v1.Group
-	(*GroupResponse)(nil),                // 55: raftogram.v1.GroupResponse
-	(*SetGroupRequest)(nil),              // 56: raftogram.v1.SetGroupRequest
-	(*DeleteGroupRequest)(nil),           // 57: raftogram.v1.DeleteGroupRequest
-	(*ListGroupsRequest)(nil),            // 58: raftogram.v1.ListGroupsRequest
-	(*ListGroupsResponse)(nil),           // 59: raftogram.v1.ListGroupsResponse
-	(*SetOrganizationRequest)(nil),       // 60: raftogram.v1.SetOrganizationRequest
-	(*GetOrganizationRequest)(nil),       // 61: raftogram.v1.GetOrganizationRequest
-	(*OrganizationResponse)(nil),         // 62: raftogram.v1.OrganizationResponse
-	(*GetLogoRequest)(nil),               // 63: raftogram.v1.GetLogoRequest
-	(*GetLogoResponse)(nil),              // 64: raftogram.v1.GetLogoResponse
-	(*ListAdminEventsRequest)(nil),       // 65: raftogram.v1.ListAdminEventsRequest
-	(*AdminEvent)(nil),                   // 66: raftogram.v1.AdminEvent
-	(*ListAdminEventsResponse)(nil),      // 67: raftogram.v1.ListAdminEventsResponse
-	(*RenewSessionRequest)(nil),          // 68: raftogram.v1.RenewSessionRequest
-	(*RequestPasswordResetRequest)(nil),  // 69: raftogram.v1.RequestPasswordResetRequest
-	(*RequestPasswordResetResponse)(nil), // 70: raftogram.v1.RequestPasswordResetResponse
-	(*SetEmailRequest)(nil),              // 71: raftogram.v1.SetEmailRequest
-	(*SetEmailResponse)(nil),             // 72: raftogram.v1.SetEmailResponse
-	(*ConfirmEmailRequest)(nil),          // 73: raftogram.v1.ConfirmEmailRequest
-	(*TestMailRequest)(nil),              // 74: raftogram.v1.TestMailRequest
-	(*TestMailResponse)(nil),             // 75: raftogram.v1.TestMailResponse
-	(*GetMailStatusRequest)(nil),         // 76: raftogram.v1.GetMailStatusRequest
-	(*MailedInvite)(nil),                 // 77: raftogram.v1.MailedInvite
-	(*MailFailure)(nil),                  // 78: raftogram.v1.MailFailure
-	(*GetMailStatusResponse)(nil),        // 79: raftogram.v1.GetMailStatusResponse
-	(*NotificationHours)(nil),            // 80: raftogram.v1.NotificationHours
-	(*NotificationSettings)(nil),         // 81: raftogram.v1.NotificationSettings
-	(*SetNotificationsRequest)(nil),      // 82: raftogram.v1.SetNotificationsRequest
-	(*GetNotificationsRequest)(nil),      // 83: raftogram.v1.GetNotificationsRequest
-	(*NotificationsResponse)(nil),        // 84: raftogram.v1.NotificationsResponse
-	(*StopMailRequest)(nil),              // 85: raftogram.v1.StopMailRequest
-	(*StopMailResponse)(nil),             // 86: raftogram.v1.StopMailResponse
-	(*BeginTotpRequest)(nil),             // 87: raftogram.v1.BeginTotpRequest
-	(*BeginTotpResponse)(nil),            // 88: raftogram.v1.BeginTotpResponse
-	(*ConfirmTotpRequest)(nil),           // 89: raftogram.v1.ConfirmTotpRequest
-	(*ConfirmTotpResponse)(nil),          // 90: raftogram.v1.ConfirmTotpResponse
-	(*RemoveTotpRequest)(nil),            // 91: raftogram.v1.RemoveTotpRequest
-	(*RemoveTotpResponse)(nil),           // 92: raftogram.v1.RemoveTotpResponse
-	(*Hook)(nil),                         // 93: raftogram.v1.Hook
+	(*ConfirmLoginRequest)(nil),          // 8: raftogram.v1.ConfirmLoginRequest
+	(*ConfirmLoginResponse)(nil),         // 9: raftogram.v1.ConfirmLoginResponse
+	(*LogoutRequest)(nil),                // 10: raftogram.v1.LogoutRequest
+	(*LogoutResponse)(nil),               // 11: raftogram.v1.LogoutResponse
+	(*WhoAmIRequest)(nil),                // 12: raftogram.v1.WhoAmIRequest
+	(*SetProfileRequest)(nil),            // 13: raftogram.v1.SetProfileRequest
+	(*ChangePasswordRequest)(nil),        // 14: raftogram.v1.ChangePasswordRequest
+	(*ChangePasswordResponse)(nil),       // 15: raftogram.v1.ChangePasswordResponse
+	(*GetUsersRequest)(nil),              // 16: raftogram.v1.GetUsersRequest
+	(*GetUsersResponse)(nil),             // 17: raftogram.v1.GetUsersResponse
+	(*ListUsersRequest)(nil),             // 18: raftogram.v1.ListUsersRequest
+	(*ListUsersResponse)(nil),            // 19: raftogram.v1.ListUsersResponse
+	(*CreateInviteRequest)(nil),          // 20: raftogram.v1.CreateInviteRequest
+	(*CreateInviteResponse)(nil),         // 21: raftogram.v1.CreateInviteResponse
+	(*CreateBotRequest)(nil),             // 22: raftogram.v1.CreateBotRequest
+	(*SetRolesRequest)(nil),              // 23: raftogram.v1.SetRolesRequest
+	(*SetDisabledRequest)(nil),           // 24: raftogram.v1.SetDisabledRequest
+	(*SetDisabledResponse)(nil),          // 25: raftogram.v1.SetDisabledResponse
+	(*CreateTokenRequest)(nil),           // 26: raftogram.v1.CreateTokenRequest
+	(*CreateTokenResponse)(nil),          // 27: raftogram.v1.CreateTokenResponse
+	(*ListTokensRequest)(nil),            // 28: raftogram.v1.ListTokensRequest
+	(*Token)(nil),                        // 29: raftogram.v1.Token
+	(*ListTokensResponse)(nil),           // 30: raftogram.v1.ListTokensResponse
+	(*RevokeTokenRequest)(nil),           // 31: raftogram.v1.RevokeTokenRequest
+	(*RevokeTokenResponse)(nil),          // 32: raftogram.v1.RevokeTokenResponse
+	(*AdoptTokenRequest)(nil),            // 33: raftogram.v1.AdoptTokenRequest
+	(*AdoptTokenResponse)(nil),           // 34: raftogram.v1.AdoptTokenResponse
+	(*SuggestUserIdRequest)(nil),         // 35: raftogram.v1.SuggestUserIdRequest
+	(*SuggestUserIdResponse)(nil),        // 36: raftogram.v1.SuggestUserIdResponse
+	(*GetLoginOptionsRequest)(nil),       // 37: raftogram.v1.GetLoginOptionsRequest
+	(*GetLoginOptionsResponse)(nil),      // 38: raftogram.v1.GetLoginOptionsResponse
+	(*CreateUserRequest)(nil),            // 39: raftogram.v1.CreateUserRequest
+	(*LinkIdentityRequest)(nil),          // 40: raftogram.v1.LinkIdentityRequest
+	(*ConnectIdentityRequest)(nil),       // 41: raftogram.v1.ConnectIdentityRequest
+	(*ConnectIdentityResponse)(nil),      // 42: raftogram.v1.ConnectIdentityResponse
+	(*SetStatusRequest)(nil),             // 43: raftogram.v1.SetStatusRequest
+	(*SetAvatarRequest)(nil),             // 44: raftogram.v1.SetAvatarRequest
+	(*GetAvatarRequest)(nil),             // 45: raftogram.v1.GetAvatarRequest
+	(*GetAvatarResponse)(nil),            // 46: raftogram.v1.GetAvatarResponse
+	(*GetOnlineRequest)(nil),             // 47: raftogram.v1.GetOnlineRequest
+	(*GetOnlineResponse)(nil),            // 48: raftogram.v1.GetOnlineResponse
+	(*EraseUserRequest)(nil),             // 49: raftogram.v1.EraseUserRequest
+	(*EraseUserResponse)(nil),            // 50: raftogram.v1.EraseUserResponse
+	(*ListHandoversRequest)(nil),         // 51: raftogram.v1.ListHandoversRequest
+	(*OwnedChannel)(nil),                 // 52: raftogram.v1.OwnedChannel
+	(*BotToken)(nil),                     // 53: raftogram.v1.BotToken
+	(*ListHandoversResponse)(nil),        // 54: raftogram.v1.ListHandoversResponse
+	(*SetGuestRequest)(nil),              // 55: raftogram.v1.SetGuestRequest
+	(*Group)(nil),                        // 56: raftogram.v1.Group
+	(*GroupResponse)(nil),                // 57: raftogram.v1.GroupResponse
+	(*SetGroupRequest)(nil),              // 58: raftogram.v1.SetGroupRequest
+	(*DeleteGroupRequest)(nil),           // 59: raftogram.v1.DeleteGroupRequest
+	(*ListGroupsRequest)(nil),            // 60: raftogram.v1.ListGroupsRequest
+	(*ListGroupsResponse)(nil),           // 61: raftogram.v1.ListGroupsResponse
+	(*SetOrganizationRequest)(nil),       // 62: raftogram.v1.SetOrganizationRequest
+	(*GetOrganizationRequest)(nil),       // 63: raftogram.v1.GetOrganizationRequest
+	(*OrganizationResponse)(nil),         // 64: raftogram.v1.OrganizationResponse
+	(*GetLogoRequest)(nil),               // 65: raftogram.v1.GetLogoRequest
+	(*GetLogoResponse)(nil),              // 66: raftogram.v1.GetLogoResponse
+	(*ListAdminEventsRequest)(nil),       // 67: raftogram.v1.ListAdminEventsRequest
+	(*AdminEvent)(nil),                   // 68: raftogram.v1.AdminEvent
+	(*ListAdminEventsResponse)(nil),      // 69: raftogram.v1.ListAdminEventsResponse
+	(*RenewSessionRequest)(nil),          // 70: raftogram.v1.RenewSessionRequest
+	(*RequestPasswordResetRequest)(nil),  // 71: raftogram.v1.RequestPasswordResetRequest
+	(*RequestPasswordResetResponse)(nil), // 72: raftogram.v1.RequestPasswordResetResponse
+	(*SetEmailRequest)(nil),              // 73: raftogram.v1.SetEmailRequest
+	(*SetEmailResponse)(nil),             // 74: raftogram.v1.SetEmailResponse
+	(*ConfirmEmailRequest)(nil),          // 75: raftogram.v1.ConfirmEmailRequest
+	(*TestMailRequest)(nil),              // 76: raftogram.v1.TestMailRequest
+	(*TestMailResponse)(nil),             // 77: raftogram.v1.TestMailResponse
+	(*GetMailStatusRequest)(nil),         // 78: raftogram.v1.GetMailStatusRequest
+	(*MailedInvite)(nil),                 // 79: raftogram.v1.MailedInvite
+	(*MailFailure)(nil),                  // 80: raftogram.v1.MailFailure
+	(*GetMailStatusResponse)(nil),        // 81: raftogram.v1.GetMailStatusResponse
+	(*NotificationHours)(nil),            // 82: raftogram.v1.NotificationHours
+	(*NotificationSettings)(nil),         // 83: raftogram.v1.NotificationSettings
+	(*SetNotificationsRequest)(nil),      // 84: raftogram.v1.SetNotificationsRequest
+	(*GetNotificationsRequest)(nil),      // 85: raftogram.v1.GetNotificationsRequest
+	(*NotificationsResponse)(nil),        // 86: raftogram.v1.NotificationsResponse
+	(*StopMailRequest)(nil),              // 87: raftogram.v1.StopMailRequest
+	(*StopMailResponse)(nil),             // 88: raftogram.v1.StopMailResponse
+	(*BeginTotpRequest)(nil),             // 89: raftogram.v1.BeginTotpRequest
+	(*BeginTotpResponse)(nil),            // 90: raftogram.v1.BeginTotpResponse
+	(*ConfirmTotpRequest)(nil),           // 91: raftogram.v1.ConfirmTotpRequest
+	(*ConfirmTotpResponse)(nil),          // 92: raftogram.v1.ConfirmTotpResponse
+	(*RemoveTotpRequest)(nil),            // 93: raftogram.v1.RemoveTotpRequest
+	(*RemoveTotpResponse)(nil),           // 94: raftogram.v1.RemoveTotpResponse
+	(*Hook)(nil),                         // 95: raftogram.v1.Hook
 }
 var file_raftogram_v1_accounts_proto_depIdxs = []int32{
 	3,  // 0: raftogram.v1.User.status:type_name -> raftogram.v1.UserStatus
@@ -5753,116 +5848,118 @@ var file_raftogram_v1_accounts_proto_depIdxs = []int32{
 	2,  // 3: raftogram.v1.GetUsersResponse.users:type_name -> raftogram.v1.User
 	1,  // 4: raftogram.v1.ListUsersRequest.filter:type_name -> raftogram.v1.ListUsersRequest.Filter
 	2,  // 5: raftogram.v1.ListUsersResponse.users:type_name -> raftogram.v1.User
-	93, // 6: raftogram.v1.SetDisabledResponse.paused_hooks:type_name -> raftogram.v1.Hook
+	95, // 6: raftogram.v1.SetDisabledResponse.paused_hooks:type_name -> raftogram.v1.Hook
 	0,  // 7: raftogram.v1.Token.kind:type_name -> raftogram.v1.TokenKind
-	27, // 8: raftogram.v1.ListTokensResponse.tokens:type_name -> raftogram.v1.Token
-	27, // 9: raftogram.v1.BotToken.token:type_name -> raftogram.v1.Token
-	50, // 10: raftogram.v1.ListHandoversResponse.channels:type_name -> raftogram.v1.OwnedChannel
-	51, // 11: raftogram.v1.ListHandoversResponse.bot_tokens:type_name -> raftogram.v1.BotToken
-	54, // 12: raftogram.v1.GroupResponse.group:type_name -> raftogram.v1.Group
-	54, // 13: raftogram.v1.ListGroupsResponse.groups:type_name -> raftogram.v1.Group
-	66, // 14: raftogram.v1.ListAdminEventsResponse.events:type_name -> raftogram.v1.AdminEvent
-	78, // 15: raftogram.v1.GetMailStatusResponse.failures:type_name -> raftogram.v1.MailFailure
-	77, // 16: raftogram.v1.GetMailStatusResponse.invites:type_name -> raftogram.v1.MailedInvite
-	80, // 17: raftogram.v1.NotificationSettings.hours:type_name -> raftogram.v1.NotificationHours
-	81, // 18: raftogram.v1.SetNotificationsRequest.settings:type_name -> raftogram.v1.NotificationSettings
-	81, // 19: raftogram.v1.NotificationsResponse.settings:type_name -> raftogram.v1.NotificationSettings
+	29, // 8: raftogram.v1.ListTokensResponse.tokens:type_name -> raftogram.v1.Token
+	29, // 9: raftogram.v1.BotToken.token:type_name -> raftogram.v1.Token
+	52, // 10: raftogram.v1.ListHandoversResponse.channels:type_name -> raftogram.v1.OwnedChannel
+	53, // 11: raftogram.v1.ListHandoversResponse.bot_tokens:type_name -> raftogram.v1.BotToken
+	56, // 12: raftogram.v1.GroupResponse.group:type_name -> raftogram.v1.Group
+	56, // 13: raftogram.v1.ListGroupsResponse.groups:type_name -> raftogram.v1.Group
+	68, // 14: raftogram.v1.ListAdminEventsResponse.events:type_name -> raftogram.v1.AdminEvent
+	80, // 15: raftogram.v1.GetMailStatusResponse.failures:type_name -> raftogram.v1.MailFailure
+	79, // 16: raftogram.v1.GetMailStatusResponse.invites:type_name -> raftogram.v1.MailedInvite
+	82, // 17: raftogram.v1.NotificationSettings.hours:type_name -> raftogram.v1.NotificationHours
+	83, // 18: raftogram.v1.SetNotificationsRequest.settings:type_name -> raftogram.v1.NotificationSettings
+	83, // 19: raftogram.v1.NotificationsResponse.settings:type_name -> raftogram.v1.NotificationSettings
 	5,  // 20: raftogram.v1.Accounts.Register:input_type -> raftogram.v1.RegisterRequest
 	6,  // 21: raftogram.v1.Accounts.Login:input_type -> raftogram.v1.LoginRequest
-	8,  // 22: raftogram.v1.Accounts.Logout:input_type -> raftogram.v1.LogoutRequest
-	10, // 23: raftogram.v1.Accounts.WhoAmI:input_type -> raftogram.v1.WhoAmIRequest
-	11, // 24: raftogram.v1.Accounts.SetProfile:input_type -> raftogram.v1.SetProfileRequest
-	12, // 25: raftogram.v1.Accounts.ChangePassword:input_type -> raftogram.v1.ChangePasswordRequest
-	14, // 26: raftogram.v1.Accounts.GetUsers:input_type -> raftogram.v1.GetUsersRequest
-	16, // 27: raftogram.v1.Accounts.ListUsers:input_type -> raftogram.v1.ListUsersRequest
-	18, // 28: raftogram.v1.Accounts.CreateInvite:input_type -> raftogram.v1.CreateInviteRequest
-	20, // 29: raftogram.v1.Accounts.CreateBot:input_type -> raftogram.v1.CreateBotRequest
-	21, // 30: raftogram.v1.Accounts.SetRoles:input_type -> raftogram.v1.SetRolesRequest
-	22, // 31: raftogram.v1.Accounts.SetDisabled:input_type -> raftogram.v1.SetDisabledRequest
-	24, // 32: raftogram.v1.Accounts.CreateToken:input_type -> raftogram.v1.CreateTokenRequest
-	26, // 33: raftogram.v1.Accounts.ListTokens:input_type -> raftogram.v1.ListTokensRequest
-	29, // 34: raftogram.v1.Accounts.RevokeToken:input_type -> raftogram.v1.RevokeTokenRequest
-	31, // 35: raftogram.v1.Accounts.AdoptToken:input_type -> raftogram.v1.AdoptTokenRequest
-	33, // 36: raftogram.v1.Accounts.SuggestUserId:input_type -> raftogram.v1.SuggestUserIdRequest
-	35, // 37: raftogram.v1.Accounts.GetLoginOptions:input_type -> raftogram.v1.GetLoginOptionsRequest
-	37, // 38: raftogram.v1.Accounts.CreateUser:input_type -> raftogram.v1.CreateUserRequest
-	38, // 39: raftogram.v1.Accounts.LinkIdentity:input_type -> raftogram.v1.LinkIdentityRequest
-	39, // 40: raftogram.v1.Accounts.ConnectIdentity:input_type -> raftogram.v1.ConnectIdentityRequest
-	41, // 41: raftogram.v1.Accounts.SetStatus:input_type -> raftogram.v1.SetStatusRequest
-	42, // 42: raftogram.v1.Accounts.SetAvatar:input_type -> raftogram.v1.SetAvatarRequest
-	43, // 43: raftogram.v1.Accounts.GetAvatar:input_type -> raftogram.v1.GetAvatarRequest
-	45, // 44: raftogram.v1.Accounts.GetOnline:input_type -> raftogram.v1.GetOnlineRequest
-	47, // 45: raftogram.v1.Accounts.EraseUser:input_type -> raftogram.v1.EraseUserRequest
-	49, // 46: raftogram.v1.Accounts.ListHandovers:input_type -> raftogram.v1.ListHandoversRequest
-	53, // 47: raftogram.v1.Accounts.SetGuest:input_type -> raftogram.v1.SetGuestRequest
-	56, // 48: raftogram.v1.Accounts.SetGroup:input_type -> raftogram.v1.SetGroupRequest
-	57, // 49: raftogram.v1.Accounts.DeleteGroup:input_type -> raftogram.v1.DeleteGroupRequest
-	58, // 50: raftogram.v1.Accounts.ListGroups:input_type -> raftogram.v1.ListGroupsRequest
-	60, // 51: raftogram.v1.Accounts.SetOrganization:input_type -> raftogram.v1.SetOrganizationRequest
-	61, // 52: raftogram.v1.Accounts.GetOrganization:input_type -> raftogram.v1.GetOrganizationRequest
-	63, // 53: raftogram.v1.Accounts.GetLogo:input_type -> raftogram.v1.GetLogoRequest
-	65, // 54: raftogram.v1.Accounts.ListAdminEvents:input_type -> raftogram.v1.ListAdminEventsRequest
-	68, // 55: raftogram.v1.Accounts.RenewSession:input_type -> raftogram.v1.RenewSessionRequest
-	69, // 56: raftogram.v1.Accounts.RequestPasswordReset:input_type -> raftogram.v1.RequestPasswordResetRequest
-	71, // 57: raftogram.v1.Accounts.SetEmail:input_type -> raftogram.v1.SetEmailRequest
-	73, // 58: raftogram.v1.Accounts.ConfirmEmail:input_type -> raftogram.v1.ConfirmEmailRequest
-	74, // 59: raftogram.v1.Accounts.TestMail:input_type -> raftogram.v1.TestMailRequest
-	76, // 60: raftogram.v1.Accounts.GetMailStatus:input_type -> raftogram.v1.GetMailStatusRequest
-	82, // 61: raftogram.v1.Accounts.SetNotifications:input_type -> raftogram.v1.SetNotificationsRequest
-	83, // 62: raftogram.v1.Accounts.GetNotifications:input_type -> raftogram.v1.GetNotificationsRequest
-	85, // 63: raftogram.v1.Accounts.StopMail:input_type -> raftogram.v1.StopMailRequest
-	87, // 64: raftogram.v1.Accounts.BeginTotp:input_type -> raftogram.v1.BeginTotpRequest
-	89, // 65: raftogram.v1.Accounts.ConfirmTotp:input_type -> raftogram.v1.ConfirmTotpRequest
-	91, // 66: raftogram.v1.Accounts.RemoveTotp:input_type -> raftogram.v1.RemoveTotpRequest
-	7,  // 67: raftogram.v1.Accounts.Register:output_type -> raftogram.v1.LoginResponse
-	7,  // 68: raftogram.v1.Accounts.Login:output_type -> raftogram.v1.LoginResponse
-	9,  // 69: raftogram.v1.Accounts.Logout:output_type -> raftogram.v1.LogoutResponse
-	4,  // 70: raftogram.v1.Accounts.WhoAmI:output_type -> raftogram.v1.UserResponse
-	4,  // 71: raftogram.v1.Accounts.SetProfile:output_type -> raftogram.v1.UserResponse
-	13, // 72: raftogram.v1.Accounts.ChangePassword:output_type -> raftogram.v1.ChangePasswordResponse
-	15, // 73: raftogram.v1.Accounts.GetUsers:output_type -> raftogram.v1.GetUsersResponse
-	17, // 74: raftogram.v1.Accounts.ListUsers:output_type -> raftogram.v1.ListUsersResponse
-	19, // 75: raftogram.v1.Accounts.CreateInvite:output_type -> raftogram.v1.CreateInviteResponse
-	4,  // 76: raftogram.v1.Accounts.CreateBot:output_type -> raftogram.v1.UserResponse
-	4,  // 77: raftogram.v1.Accounts.SetRoles:output_type -> raftogram.v1.UserResponse
-	23, // 78: raftogram.v1.Accounts.SetDisabled:output_type -> raftogram.v1.SetDisabledResponse
-	25, // 79: raftogram.v1.Accounts.CreateToken:output_type -> raftogram.v1.CreateTokenResponse
-	28, // 80: raftogram.v1.Accounts.ListTokens:output_type -> raftogram.v1.ListTokensResponse
-	30, // 81: raftogram.v1.Accounts.RevokeToken:output_type -> raftogram.v1.RevokeTokenResponse
-	32, // 82: raftogram.v1.Accounts.AdoptToken:output_type -> raftogram.v1.AdoptTokenResponse
-	34, // 83: raftogram.v1.Accounts.SuggestUserId:output_type -> raftogram.v1.SuggestUserIdResponse
-	36, // 84: raftogram.v1.Accounts.GetLoginOptions:output_type -> raftogram.v1.GetLoginOptionsResponse
-	4,  // 85: raftogram.v1.Accounts.CreateUser:output_type -> raftogram.v1.UserResponse
-	4,  // 86: raftogram.v1.Accounts.LinkIdentity:output_type -> raftogram.v1.UserResponse
-	40, // 87: raftogram.v1.Accounts.ConnectIdentity:output_type -> raftogram.v1.ConnectIdentityResponse
-	4,  // 88: raftogram.v1.Accounts.SetStatus:output_type -> raftogram.v1.UserResponse
-	4,  // 89: raftogram.v1.Accounts.SetAvatar:output_type -> raftogram.v1.UserResponse
-	44, // 90: raftogram.v1.Accounts.GetAvatar:output_type -> raftogram.v1.GetAvatarResponse
-	46, // 91: raftogram.v1.Accounts.GetOnline:output_type -> raftogram.v1.GetOnlineResponse
-	48, // 92: raftogram.v1.Accounts.EraseUser:output_type -> raftogram.v1.EraseUserResponse
-	52, // 93: raftogram.v1.Accounts.ListHandovers:output_type -> raftogram.v1.ListHandoversResponse
-	4,  // 94: raftogram.v1.Accounts.SetGuest:output_type -> raftogram.v1.UserResponse
-	55, // 95: raftogram.v1.Accounts.SetGroup:output_type -> raftogram.v1.GroupResponse
-	55, // 96: raftogram.v1.Accounts.DeleteGroup:output_type -> raftogram.v1.GroupResponse
-	59, // 97: raftogram.v1.Accounts.ListGroups:output_type -> raftogram.v1.ListGroupsResponse
-	62, // 98: raftogram.v1.Accounts.SetOrganization:output_type -> raftogram.v1.OrganizationResponse
-	62, // 99: raftogram.v1.Accounts.GetOrganization:output_type -> raftogram.v1.OrganizationResponse
-	64, // 100: raftogram.v1.Accounts.GetLogo:output_type -> raftogram.v1.GetLogoResponse
-	67, // 101: raftogram.v1.Accounts.ListAdminEvents:output_type -> raftogram.v1.ListAdminEventsResponse
-	7,  // 102: raftogram.v1.Accounts.RenewSession:output_type -> raftogram.v1.LoginResponse
-	70, // 103: raftogram.v1.Accounts.RequestPasswordReset:output_type -> raftogram.v1.RequestPasswordResetResponse
-	72, // 104: raftogram.v1.Accounts.SetEmail:output_type -> raftogram.v1.SetEmailResponse
-	4,  // 105: raftogram.v1.Accounts.ConfirmEmail:output_type -> raftogram.v1.UserResponse
-	75, // 106: raftogram.v1.Accounts.TestMail:output_type -> raftogram.v1.TestMailResponse
-	79, // 107: raftogram.v1.Accounts.GetMailStatus:output_type -> raftogram.v1.GetMailStatusResponse
-	84, // 108: raftogram.v1.Accounts.SetNotifications:output_type -> raftogram.v1.NotificationsResponse
-	84, // 109: raftogram.v1.Accounts.GetNotifications:output_type -> raftogram.v1.NotificationsResponse
-	86, // 110: raftogram.v1.Accounts.StopMail:output_type -> raftogram.v1.StopMailResponse
-	88, // 111: raftogram.v1.Accounts.BeginTotp:output_type -> raftogram.v1.BeginTotpResponse
-	90, // 112: raftogram.v1.Accounts.ConfirmTotp:output_type -> raftogram.v1.ConfirmTotpResponse
-	92, // 113: raftogram.v1.Accounts.RemoveTotp:output_type -> raftogram.v1.RemoveTotpResponse
-	67, // [67:114] is the sub-list for method output_type
-	20, // [20:67] is the sub-list for method input_type
+	10, // 22: raftogram.v1.Accounts.Logout:input_type -> raftogram.v1.LogoutRequest
+	12, // 23: raftogram.v1.Accounts.WhoAmI:input_type -> raftogram.v1.WhoAmIRequest
+	13, // 24: raftogram.v1.Accounts.SetProfile:input_type -> raftogram.v1.SetProfileRequest
+	14, // 25: raftogram.v1.Accounts.ChangePassword:input_type -> raftogram.v1.ChangePasswordRequest
+	16, // 26: raftogram.v1.Accounts.GetUsers:input_type -> raftogram.v1.GetUsersRequest
+	18, // 27: raftogram.v1.Accounts.ListUsers:input_type -> raftogram.v1.ListUsersRequest
+	20, // 28: raftogram.v1.Accounts.CreateInvite:input_type -> raftogram.v1.CreateInviteRequest
+	22, // 29: raftogram.v1.Accounts.CreateBot:input_type -> raftogram.v1.CreateBotRequest
+	23, // 30: raftogram.v1.Accounts.SetRoles:input_type -> raftogram.v1.SetRolesRequest
+	24, // 31: raftogram.v1.Accounts.SetDisabled:input_type -> raftogram.v1.SetDisabledRequest
+	26, // 32: raftogram.v1.Accounts.CreateToken:input_type -> raftogram.v1.CreateTokenRequest
+	28, // 33: raftogram.v1.Accounts.ListTokens:input_type -> raftogram.v1.ListTokensRequest
+	31, // 34: raftogram.v1.Accounts.RevokeToken:input_type -> raftogram.v1.RevokeTokenRequest
+	33, // 35: raftogram.v1.Accounts.AdoptToken:input_type -> raftogram.v1.AdoptTokenRequest
+	35, // 36: raftogram.v1.Accounts.SuggestUserId:input_type -> raftogram.v1.SuggestUserIdRequest
+	37, // 37: raftogram.v1.Accounts.GetLoginOptions:input_type -> raftogram.v1.GetLoginOptionsRequest
+	39, // 38: raftogram.v1.Accounts.CreateUser:input_type -> raftogram.v1.CreateUserRequest
+	40, // 39: raftogram.v1.Accounts.LinkIdentity:input_type -> raftogram.v1.LinkIdentityRequest
+	41, // 40: raftogram.v1.Accounts.ConnectIdentity:input_type -> raftogram.v1.ConnectIdentityRequest
+	43, // 41: raftogram.v1.Accounts.SetStatus:input_type -> raftogram.v1.SetStatusRequest
+	44, // 42: raftogram.v1.Accounts.SetAvatar:input_type -> raftogram.v1.SetAvatarRequest
+	45, // 43: raftogram.v1.Accounts.GetAvatar:input_type -> raftogram.v1.GetAvatarRequest
+	47, // 44: raftogram.v1.Accounts.GetOnline:input_type -> raftogram.v1.GetOnlineRequest
+	49, // 45: raftogram.v1.Accounts.EraseUser:input_type -> raftogram.v1.EraseUserRequest
+	51, // 46: raftogram.v1.Accounts.ListHandovers:input_type -> raftogram.v1.ListHandoversRequest
+	55, // 47: raftogram.v1.Accounts.SetGuest:input_type -> raftogram.v1.SetGuestRequest
+	58, // 48: raftogram.v1.Accounts.SetGroup:input_type -> raftogram.v1.SetGroupRequest
+	59, // 49: raftogram.v1.Accounts.DeleteGroup:input_type -> raftogram.v1.DeleteGroupRequest
+	60, // 50: raftogram.v1.Accounts.ListGroups:input_type -> raftogram.v1.ListGroupsRequest
+	62, // 51: raftogram.v1.Accounts.SetOrganization:input_type -> raftogram.v1.SetOrganizationRequest
+	63, // 52: raftogram.v1.Accounts.GetOrganization:input_type -> raftogram.v1.GetOrganizationRequest
+	65, // 53: raftogram.v1.Accounts.GetLogo:input_type -> raftogram.v1.GetLogoRequest
+	67, // 54: raftogram.v1.Accounts.ListAdminEvents:input_type -> raftogram.v1.ListAdminEventsRequest
+	70, // 55: raftogram.v1.Accounts.RenewSession:input_type -> raftogram.v1.RenewSessionRequest
+	71, // 56: raftogram.v1.Accounts.RequestPasswordReset:input_type -> raftogram.v1.RequestPasswordResetRequest
+	73, // 57: raftogram.v1.Accounts.SetEmail:input_type -> raftogram.v1.SetEmailRequest
+	75, // 58: raftogram.v1.Accounts.ConfirmEmail:input_type -> raftogram.v1.ConfirmEmailRequest
+	76, // 59: raftogram.v1.Accounts.TestMail:input_type -> raftogram.v1.TestMailRequest
+	78, // 60: raftogram.v1.Accounts.GetMailStatus:input_type -> raftogram.v1.GetMailStatusRequest
+	84, // 61: raftogram.v1.Accounts.SetNotifications:input_type -> raftogram.v1.SetNotificationsRequest
+	85, // 62: raftogram.v1.Accounts.GetNotifications:input_type -> raftogram.v1.GetNotificationsRequest
+	87, // 63: raftogram.v1.Accounts.StopMail:input_type -> raftogram.v1.StopMailRequest
+	89, // 64: raftogram.v1.Accounts.BeginTotp:input_type -> raftogram.v1.BeginTotpRequest
+	91, // 65: raftogram.v1.Accounts.ConfirmTotp:input_type -> raftogram.v1.ConfirmTotpRequest
+	93, // 66: raftogram.v1.Accounts.RemoveTotp:input_type -> raftogram.v1.RemoveTotpRequest
+	8,  // 67: raftogram.v1.Accounts.ConfirmLogin:input_type -> raftogram.v1.ConfirmLoginRequest
+	7,  // 68: raftogram.v1.Accounts.Register:output_type -> raftogram.v1.LoginResponse
+	7,  // 69: raftogram.v1.Accounts.Login:output_type -> raftogram.v1.LoginResponse
+	11, // 70: raftogram.v1.Accounts.Logout:output_type -> raftogram.v1.LogoutResponse
+	4,  // 71: raftogram.v1.Accounts.WhoAmI:output_type -> raftogram.v1.UserResponse
+	4,  // 72: raftogram.v1.Accounts.SetProfile:output_type -> raftogram.v1.UserResponse
+	15, // 73: raftogram.v1.Accounts.ChangePassword:output_type -> raftogram.v1.ChangePasswordResponse
+	17, // 74: raftogram.v1.Accounts.GetUsers:output_type -> raftogram.v1.GetUsersResponse
+	19, // 75: raftogram.v1.Accounts.ListUsers:output_type -> raftogram.v1.ListUsersResponse
+	21, // 76: raftogram.v1.Accounts.CreateInvite:output_type -> raftogram.v1.CreateInviteResponse
+	4,  // 77: raftogram.v1.Accounts.CreateBot:output_type -> raftogram.v1.UserResponse
+	4,  // 78: raftogram.v1.Accounts.SetRoles:output_type -> raftogram.v1.UserResponse
+	25, // 79: raftogram.v1.Accounts.SetDisabled:output_type -> raftogram.v1.SetDisabledResponse
+	27, // 80: raftogram.v1.Accounts.CreateToken:output_type -> raftogram.v1.CreateTokenResponse
+	30, // 81: raftogram.v1.Accounts.ListTokens:output_type -> raftogram.v1.ListTokensResponse
+	32, // 82: raftogram.v1.Accounts.RevokeToken:output_type -> raftogram.v1.RevokeTokenResponse
+	34, // 83: raftogram.v1.Accounts.AdoptToken:output_type -> raftogram.v1.AdoptTokenResponse
+	36, // 84: raftogram.v1.Accounts.SuggestUserId:output_type -> raftogram.v1.SuggestUserIdResponse
+	38, // 85: raftogram.v1.Accounts.GetLoginOptions:output_type -> raftogram.v1.GetLoginOptionsResponse
+	4,  // 86: raftogram.v1.Accounts.CreateUser:output_type -> raftogram.v1.UserResponse
+	4,  // 87: raftogram.v1.Accounts.LinkIdentity:output_type -> raftogram.v1.UserResponse
+	42, // 88: raftogram.v1.Accounts.ConnectIdentity:output_type -> raftogram.v1.ConnectIdentityResponse
+	4,  // 89: raftogram.v1.Accounts.SetStatus:output_type -> raftogram.v1.UserResponse
+	4,  // 90: raftogram.v1.Accounts.SetAvatar:output_type -> raftogram.v1.UserResponse
+	46, // 91: raftogram.v1.Accounts.GetAvatar:output_type -> raftogram.v1.GetAvatarResponse
+	48, // 92: raftogram.v1.Accounts.GetOnline:output_type -> raftogram.v1.GetOnlineResponse
+	50, // 93: raftogram.v1.Accounts.EraseUser:output_type -> raftogram.v1.EraseUserResponse
+	54, // 94: raftogram.v1.Accounts.ListHandovers:output_type -> raftogram.v1.ListHandoversResponse
+	4,  // 95: raftogram.v1.Accounts.SetGuest:output_type -> raftogram.v1.UserResponse
+	57, // 96: raftogram.v1.Accounts.SetGroup:output_type -> raftogram.v1.GroupResponse
+	57, // 97: raftogram.v1.Accounts.DeleteGroup:output_type -> raftogram.v1.GroupResponse
+	61, // 98: raftogram.v1.Accounts.ListGroups:output_type -> raftogram.v1.ListGroupsResponse
+	64, // 99: raftogram.v1.Accounts.SetOrganization:output_type -> raftogram.v1.OrganizationResponse
+	64, // 100: raftogram.v1.Accounts.GetOrganization:output_type -> raftogram.v1.OrganizationResponse
+	66, // 101: raftogram.v1.Accounts.GetLogo:output_type -> raftogram.v1.GetLogoResponse
+	69, // 102: raftogram.v1.Accounts.ListAdminEvents:output_type -> raftogram.v1.ListAdminEventsResponse
+	7,  // 103: raftogram.v1.Accounts.RenewSession:output_type -> raftogram.v1.LoginResponse
+	72, // 104: raftogram.v1.Accounts.RequestPasswordReset:output_type -> raftogram.v1.RequestPasswordResetResponse
+	74, // 105: raftogram.v1.Accounts.SetEmail:output_type -> raftogram.v1.SetEmailResponse
+	4,  // 106: raftogram.v1.Accounts.ConfirmEmail:output_type -> raftogram.v1.UserResponse
+	77, // 107: raftogram.v1.Accounts.TestMail:output_type -> raftogram.v1.TestMailResponse
+	81, // 108: raftogram.v1.Accounts.GetMailStatus:output_type -> raftogram.v1.GetMailStatusResponse
+	86, // 109: raftogram.v1.Accounts.SetNotifications:output_type -> raftogram.v1.NotificationsResponse
+	86, // 110: raftogram.v1.Accounts.GetNotifications:output_type -> raftogram.v1.NotificationsResponse
+	88, // 111: raftogram.v1.Accounts.StopMail:output_type -> raftogram.v1.StopMailResponse
+	90, // 112: raftogram.v1.Accounts.BeginTotp:output_type -> raftogram.v1.BeginTotpResponse
+	92, // 113: raftogram.v1.Accounts.ConfirmTotp:output_type -> raftogram.v1.ConfirmTotpResponse
+	94, // 114: raftogram.v1.Accounts.RemoveTotp:output_type -> raftogram.v1.RemoveTotpResponse
+	9,  // 115: raftogram.v1.Accounts.ConfirmLogin:output_type -> raftogram.v1.ConfirmLoginResponse
+	68, // [68:116] is the sub-list for method output_type
+	20, // [20:68] is the sub-list for method input_type
 	20, // [20:20] is the sub-list for extension type_name
 	20, // [20:20] is the sub-list for extension extendee
 	0,  // [0:20] is the sub-list for field type_name
@@ -5879,10 +5976,10 @@ func file_raftogram_v1_accounts_proto_init() {
 		(*User_TimeZone)(nil),
 		(*User_Language)(nil),
 	}
-	file_raftogram_v1_accounts_proto_msgTypes[23].OneofWrappers = []any{
+	file_raftogram_v1_accounts_proto_msgTypes[25].OneofWrappers = []any{
 		(*CreateTokenResponse_SlackApiUrl)(nil),
 	}
-	file_raftogram_v1_accounts_proto_msgTypes[64].OneofWrappers = []any{
+	file_raftogram_v1_accounts_proto_msgTypes[66].OneofWrappers = []any{
 		(*AdminEvent_Detail)(nil),
 	}
 	type x struct{}
@@ -5891,7 +5988,7 @@ func file_raftogram_v1_accounts_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_raftogram_v1_accounts_proto_rawDesc), len(file_raftogram_v1_accounts_proto_rawDesc)),
 			NumEnums:      2,
-			NumMessages:   91,
+			NumMessages:   93,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -69,6 +69,7 @@ const (
 	Accounts_BeginTotp_FullMethodName            = "/raftogram.v1.Accounts/BeginTotp"
 	Accounts_ConfirmTotp_FullMethodName          = "/raftogram.v1.Accounts/ConfirmTotp"
 	Accounts_RemoveTotp_FullMethodName           = "/raftogram.v1.Accounts/RemoveTotp"
+	Accounts_ConfirmLogin_FullMethodName         = "/raftogram.v1.Accounts/ConfirmLogin"
 )
 
 // AccountsClient is the client API for Accounts service.
@@ -209,6 +210,9 @@ type AccountsClient interface {
 	ConfirmTotp(ctx context.Context, in *ConfirmTotpRequest, opts ...grpc.CallOption) (*ConfirmTotpResponse, error)
 	// Removes the caller's second factor. Admins may remove anybody's.
 	RemoveTotp(ctx context.Context, in *RemoveTotpRequest, opts ...grpc.CallOption) (*RemoveTotpResponse, error)
+	// Makes the caller's login recent for 10 minutes, after LOGIN_NOT_RECENT. It needs a session of an account with a
+	// password, and fails as Login does. With single sign-on it fails with EXTERNAL_ACCOUNT: log in again instead.
+	ConfirmLogin(ctx context.Context, in *ConfirmLoginRequest, opts ...grpc.CallOption) (*ConfirmLoginResponse, error)
 }
 
 type accountsClient struct {
@@ -689,6 +693,16 @@ func (c *accountsClient) RemoveTotp(ctx context.Context, in *RemoveTotpRequest, 
 	return out, nil
 }
 
+func (c *accountsClient) ConfirmLogin(ctx context.Context, in *ConfirmLoginRequest, opts ...grpc.CallOption) (*ConfirmLoginResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(ConfirmLoginResponse)
+	err := c.cc.Invoke(ctx, Accounts_ConfirmLogin_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
 // AccountsServer is the server API for Accounts service.
 // All implementations must embed UnimplementedAccountsServer
 // for forward compatibility.
@@ -827,6 +841,9 @@ type AccountsServer interface {
 	ConfirmTotp(context.Context, *ConfirmTotpRequest) (*ConfirmTotpResponse, error)
 	// Removes the caller's second factor. Admins may remove anybody's.
 	RemoveTotp(context.Context, *RemoveTotpRequest) (*RemoveTotpResponse, error)
+	// Makes the caller's login recent for 10 minutes, after LOGIN_NOT_RECENT. It needs a session of an account with a
+	// password, and fails as Login does. With single sign-on it fails with EXTERNAL_ACCOUNT: log in again instead.
+	ConfirmLogin(context.Context, *ConfirmLoginRequest) (*ConfirmLoginResponse, error)
 	mustEmbedUnimplementedAccountsServer()
 }
 
@@ -977,6 +994,9 @@ func (UnimplementedAccountsServer) ConfirmTotp(context.Context, *ConfirmTotpRequ
 }
 func (UnimplementedAccountsServer) RemoveTotp(context.Context, *RemoveTotpRequest) (*RemoveTotpResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method RemoveTotp not implemented")
+}
+func (UnimplementedAccountsServer) ConfirmLogin(context.Context, *ConfirmLoginRequest) (*ConfirmLoginResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method ConfirmLogin not implemented")
 }
 func (UnimplementedAccountsServer) mustEmbedUnimplementedAccountsServer() {}
 func (UnimplementedAccountsServer) testEmbeddedByValue()                  {}
@@ -1845,6 +1865,24 @@ func _Accounts_RemoveTotp_Handler(srv interface{}, ctx context.Context, dec func
 	return interceptor(ctx, in, info, handler)
 }
 
+func _Accounts_ConfirmLogin_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(ConfirmLoginRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(AccountsServer).ConfirmLogin(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Accounts_ConfirmLogin_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(AccountsServer).ConfirmLogin(ctx, req.(*ConfirmLoginRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
 // Accounts_ServiceDesc is the grpc.ServiceDesc for Accounts service.
 // It's only intended for direct use with grpc.RegisterService,
 // and not to be introspected or modified (even as a copy)
@@ -2039,6 +2077,10 @@ var Accounts_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "RemoveTotp",
 			Handler:    _Accounts_RemoveTotp_Handler,
+		},
+		{
+			MethodName: "ConfirmLogin",
+			Handler:    _Accounts_ConfirmLogin_Handler,
 		},
 	},
 	Streams:  []grpc.StreamDesc{},

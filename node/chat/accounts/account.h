@@ -21,6 +21,7 @@
 #define ACCOUNT_ANCESTORS_BYTES_MAX ((size_t)8 * ACCOUNT_KEY_BYTES)
 #define ACCOUNT_INVITES_MAX 1000 /* open ones of one admin */
 #define ACCOUNT_TTL_MS_MAX (UINT64_C(100) * 366 * 24 * 3600 * 1000)
+#define ACCOUNT_RECENT_LOGIN_MS (UINT64_C(10) * 60 * 1000) /* stored commands depend on it */
 #define ACCOUNT_EMAIL_BYTES_MAX 254
 #define ACCOUNT_STATUS_BYTES_MAX 256
 #define ACCOUNT_AVATAR_BYTES_MAX (64u << 10)

@@ -46,7 +46,7 @@ struct admin_event {
     uint64_t position; /* among the events of one command, which all go to one list */
     /* Only in a record: */
     struct bytes detail;     /* fixed words, numbers and names of roles; never a person's text */
-    struct bytes channel_id; /* that a guest has gained or lost */
+    struct bytes channel_id; /* that the target has gained or lost */
     uint64_t is_permanent;   /* it is in no share, and is never evicted */
     struct bytes holder;     /* the key of the share that it is in, if any */
     uint64_t merged_count;   /* later, identical events that this one stands for */

@@ -173,8 +173,14 @@ void events_note_membership(struct record_access *records, const struct command 
 {
     struct admin_event event;
     struct account account;
-    if (find_call(records, command, &event) && records_get_account(records, user_id, &account) &&
-        account_is_guest(&account)) {
+    if (!find_call(records, command, &event)) {
+        return;
+    }
+    const bool is_added_by_admin =
+        command->kind == COMMAND_ADD_MEMBERS && event.list == EVENTS_OF_ADMINS &&
+        records->chat->applier.working.command_format >= COMMAND_SAFE_FORMAT;
+    if (is_added_by_admin ||
+        (records_get_account(records, user_id, &account) && account_is_guest(&account))) {
         event.target = user_id;
         event.channel_id = conversation_plain_id(stored_id);
         event.position = (*count)++;

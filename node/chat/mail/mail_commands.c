@@ -9,8 +9,6 @@
 #include "chat/mail/mail.h"
 #include "chat/second_factor/apply_second_factor.h"
 
-#define RECENT_LOGIN_MS (UINT64_C(10) * 60 * 1000)
-
 /* One change in progress. */
 struct step {
     struct record_access records;
@@ -102,7 +100,7 @@ static bool has_proof(struct step *step)
         return false;
     }
     return session.kind == ACCOUNT_SESSION && bytes_equal(session.owner, step->account.id) &&
-           step->records.now_ms < session.created_ms + RECENT_LOGIN_MS;
+           step->records.now_ms < session.created_ms + ACCOUNT_RECENT_LOGIN_MS;
 }
 
 /* No admin has invited a person of the provider, so they must not take the address of a guest or a

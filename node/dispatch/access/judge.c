@@ -26,7 +26,8 @@ void access_describe(struct dispatch *dispatch, const struct dispatch_caller *ca
         message.n_roles = principal->role_count;
         message.roles = unconst(principal->roles);
     }
-    message.method = unconst(method->name);
+    const char *alias = method->row->forwarded_as;
+    message.method = unconst(alias != NULL ? alias : method->name);
     json_pack_protobuf(&message.base, out);
 }
 
@@ -135,6 +136,15 @@ static bool lacks_factor(const struct leader_check *leader, struct auth_rules *r
                                           &command->guard);
 }
 
+/* A stream proposes nothing but its admin event. */
+static bool may_propose(const struct dispatch_method *method, const struct command *command)
+{
+    const struct method_row *row = method->row;
+    struct admin_event event = {0};
+    return method->is_mutation ||
+           (row->stream != NULL && row->event != NULL && row->event(command, &event));
+}
+
 static enum node_outcome judge(struct dispatch *dispatch, struct auth_rules *rules,
                                const Phalanx__Caller *caller, struct bytes encoded,
                                struct buf *event)
@@ -152,7 +162,7 @@ static enum node_outcome judge(struct dispatch *dispatch, struct auth_rules *rul
     if (rule->needs_no_caller != NULL && rule->needs_no_caller(&command)) {
         return NODE_OK;
     }
-    if (leader.method == NULL || !leader.method->is_mutation) {
+    if (leader.method == NULL || !may_propose(leader.method, &command)) {
         return NODE_FORBIDDEN;
     }
     const struct dispatch_method *called = leader.method;

@@ -10,6 +10,12 @@
 #include <stdlib.h>
 #include <string.h>
 #include <utf8proc.h>
+#include <zxcvbn.h>
+
+#define PASSWORD_CHARACTERS_MIN 8
+/* What takes fewer guesses is as bad as the 10,000 passwords of zxcvbn's list. */
+#define PASSWORD_ENTROPY_BITS_MIN 13.3
+#define PASSWORD_RATED_BYTES_MAX 64 /* limits zxcvbn's CPU time */
 
 static_assert(AUTH_HASH_BYTES_MAX == ACCOUNT_PASSWORD_BYTES_MAX + 1, "a stored hash fits");
 
@@ -84,6 +90,45 @@ static void forget_form(struct normal_form *form)
         explicit_bzero(form->memory, malloc_usable_size(form->memory));
         free(form->memory);
     }
+}
+
+static size_t count_characters(struct bytes text)
+{
+    size_t count = 0;
+    for (size_t i = 0; i < text.size; i++) {
+        count += (((const uint8_t *)text.data)[i] & 0xc0) != 0x80;
+    }
+    return count;
+}
+
+/* A longer password is in no list. */
+static bool is_common(struct bytes password)
+{
+    char text[PASSWORD_RATED_BYTES_MAX + 1] = "";
+    if (password.size > PASSWORD_RATED_BYTES_MAX) {
+        return false;
+    }
+    memcpy(text, password.data, password.size);
+    const double entropy_bits = ZxcvbnMatch(text, NULL, NULL);
+    explicit_bzero(text, sizeof(text));
+    return entropy_bits < PASSWORD_ENTROPY_BITS_MIN;
+}
+
+/* Normalizing joins a letter with its accent, but also expands ligatures, so both forms count. */
+int accounts_find_weakness(struct bytes password, const char **out)
+{
+    struct normal_form form;
+    const int rc = normalize(password, &form);
+    if (count_characters(password) < PASSWORD_CHARACTERS_MIN ||
+        count_characters(form.text) < PASSWORD_CHARACTERS_MIN) {
+        *out = "a new password needs at least 8 characters";
+    } else {
+        *out = is_common(form.text) ? "this password is too common: choose another, such as a few "
+                                      "unrelated words"
+                                    : NULL;
+    }
+    forget_form(&form);
+    return rc;
 }
 
 int accounts_hash_password(struct bytes password, char hash[AUTH_HASH_BYTES_MAX])

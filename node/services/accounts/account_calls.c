@@ -103,6 +103,28 @@ bool accounts_take_display_name(struct account_work *task, const char *name)
     return true;
 }
 
+static bool are_powerful(const struct auth_rules *rules, uint64_t role_bits)
+{
+    return (role_bits & (auth_roles_with(rules, AUTH_USERS) | auth_roles_with(rules, AUTH_BACKUP) |
+                         auth_roles_with(rules, AUTH_OPERATE) |
+                         auth_roles_with(rules, AUTH_PRIVATE_ACCESS))) != 0;
+}
+
+bool accounts_has_powerful_roles(const struct account_work *task)
+{
+    struct buf memory = {0};
+    struct account account;
+    uint64_t bits = UINT64_MAX;
+    int rc = chat_find_account(task->work->dispatch->chat, task->change.user_id, &memory, &account);
+    if (rc == 0) {
+        bits = account_status_role_bits(task->rules, account.roles);
+    } else if (rc == ERR_NOT_FOUND) {
+        (void)auth_find_name(task->rules, task->change.user_id, &bits);
+    }
+    buf_finish(&memory);
+    return are_powerful(task->rules, bits);
+}
+
 bool accounts_take_roles(struct account_work *task, char *const *roles, size_t count)
 {
     uint64_t bits = 0;
@@ -120,6 +142,7 @@ bool accounts_take_roles(struct account_work *task, char *const *roles, size_t c
         bits |= bit;
     }
     accounts_list_roles(task->rules, bits, &task->roles);
+    task->work->waives_recent_login = !are_powerful(task->rules, bits);
     return true;
 }
 

@@ -8,6 +8,7 @@
 #include "dispatch/login/passwords.h"
 #include "raftogram/v1/accounts.pb-c.h"
 #include "services/accounts/accounts.h"
+#include "services/accounts/code_drift.h"
 #include "services/accounts/directory.h"
 #include "services/accounts/namesakes.h"
 
@@ -19,6 +20,8 @@
 struct account_indexes {
     struct directory directory;
     struct namesakes namesakes;
+    struct code_drift drift;
+    struct dispatch *dispatch;
 };
 
 static inline struct account_indexes *accounts_indexes_of(const struct work *work)
@@ -69,7 +72,10 @@ bool accounts_take_id(struct account_work *task, const char *user_id);
 bool accounts_take_subject(struct account_work *task, const char *subject);
 bool accounts_take_name(struct account_work *task, const char *field, const char *name);
 bool accounts_take_display_name(struct account_work *task, const char *name);
+/* Waives the recent login, unless a role has `users`, `backup`, `operate` or `access`. */
 bool accounts_take_roles(struct account_work *task, char *const *roles, size_t count);
+/* True if the change's user has such a role, which a change may bring back into effect. */
+bool accounts_has_powerful_roles(const struct account_work *task);
 bool accounts_take_ttl(struct account_work *task, uint64_t ttl_ms);
 /* Creates task->secret, as the change's token. */
 bool accounts_take_secret(struct account_work *task, const char *prefix);

@@ -17,6 +17,7 @@
 
 #define TYPED_BYTES_MAX 256  /* the rest of a code is ignored */
 #define EXPIRED_STEPS_MAX 20 /* so far back a code is recognized as expired */
+#define DRIFT_STEPS_MAX 130  /* so far a wrong clock is recognized: a good hour */
 /* Apply checks an app's code by log time, which must not be in doubt by more than a step. */
 #define CODE_LIFETIME_MS (UINT64_C(2) * TOTP_STEP_MS)
 
@@ -118,11 +119,25 @@ static const char *explain_code(const struct second_factor *factor, struct bytes
         }
         if (step + 1 < now) {
             return "the code has expired: if the app still shows it, the device's clock is behind "
-                   "the server's";
+                   "or the server's is ahead";
         }
     }
     return "the code is wrong: check that it is from the app's entry for this chat, and that the "
-           "device's clock is right";
+           "device's and the server's clocks are right";
+}
+
+static void note_drift(struct code_drift *drift, const struct second_factor *factor,
+                       struct bytes code)
+{
+    const int64_t now = cluster_time_ms() / TOTP_STEP_MS;
+    const bool is_of_app = code.size == TOTP_DIGITS && factor->secret.size > 0;
+    for (int64_t steps = -DRIFT_STEPS_MAX; is_of_app && steps <= DRIFT_STEPS_MAX; steps++) {
+        char expected[TOTP_DIGITS];
+        totp_write_code(factor->secret.data, (uint64_t)(now + steps), expected);
+        if ((steps < -1 || steps > 1) && memcmp(code.data, expected, sizeof(expected)) == 0) {
+            code_drift_note(drift, steps);
+        }
+    }
 }
 
 /* Only ConfirmTotp and RemoveTotp call it `code`. */
@@ -153,8 +168,10 @@ static void refuse_code(struct reader_job *job, struct reader *reader)
         CHAT_FIND(work->dispatch->chat, &memory, &factor, factor_setup_record, user_id) != 0) {
         factor = (struct second_factor){0};
     }
+    const struct bytes code = normalize(code_of(call->request), typed);
+    note_drift(&accounts_indexes_of(work)->drift, &factor, code);
     dispatch_status_set(&call->status, DISPATCH_UNAUTHENTICATED, "LOGIN_FAILED", "%s",
-                        explain_code(&factor, normalize(code_of(call->request), typed)));
+                        explain_code(&factor, code));
     buf_finish(&memory);
     dispatch_finish_work(work, NULL);
 }
@@ -171,6 +188,11 @@ bool accounts_refuse_result(struct work *work)
         work_post(work, refuse_code);
         return true;
     } else {
+        /* Only an app's code has this lifetime, and a recovery code says nothing of the clock. */
+        if (is_ours && result->outcome == COMMAND_OK &&
+            work->request.lifetime_ms == CODE_LIFETIME_MS) {
+            code_drift_clear(&accounts_indexes_of(work)->drift);
+        }
         return work_refuse_result(work);
     }
     dispatch_finish_work(work, NULL);

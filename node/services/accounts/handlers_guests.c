@@ -182,6 +182,7 @@ static bool set_guest_prepare(struct work *work)
         !take_guest(task, request->is_guest, "until_unix_ms", request->until_unix_ms)) {
         return false;
     }
+    work->waives_recent_login = request->is_guest || !accounts_has_powerful_roles(task);
     work->start = request->is_guest ? set_guest_start : NULL;
     return request->is_guest || accounts_encode(task);
 }
@@ -192,7 +193,7 @@ static bool set_guest_event(const struct command *command, struct admin_event *o
 }
 
 const struct method_row guest_methods[] = {
-    METHOD(SET_GUEST, "SetGuest", AUTH_USERS, METHOD_WRITES | METHOD_AUDITED, set_guest_prepare,
-           accounts_respond_user, .event = set_guest_event),
+    METHOD(SET_GUEST, "SetGuest", AUTH_USERS, METHOD_WRITES | METHOD_AUDITED | METHOD_RECENT_LOGIN,
+           set_guest_prepare, accounts_respond_user, .event = set_guest_event),
     {0},
 };

@@ -95,7 +95,8 @@ static bool import_event(const struct command *command, struct admin_event *out)
 }
 
 const struct method_row import_user_methods[] = {
-    METHOD(IMPORT_USER, "ImportUser", AUTH_USERS, METHOD_WRITES | METHOD_AUDITED, import_prepare,
-           import_applied, .event = import_event),
+    METHOD(IMPORT_USER, "ImportUser", AUTH_USERS,
+           METHOD_WRITES | METHOD_AUDITED | METHOD_RECENT_LOGIN, import_prepare, import_applied,
+           .event = import_event),
     {0},
 };

@@ -1,5 +1,6 @@
-/* Register, Login, ChangePassword and ConnectIdentity. Each catches up with the leader, hashes on
- * the password thread, and only then proposes its command: a refusal writes no log entry. */
+/* Register, Login, ConfirmLogin, ChangePassword and ConnectIdentity. Each catches up with the
+ * leader, hashes on the password thread, and only then proposes its command: a refusal writes no
+ * log entry. */
 #include "base/cluster_time.h"
 #include "base/errors.h"
 #include "base/log.h"
@@ -8,6 +9,7 @@
 #include "base/unconst.h"
 #include "dispatch/handler.h"
 #include "dispatch/login/account_status.h"
+#include "dispatch/login/recent.h"
 #include "services/accounts/account_calls.h"
 #include "services/mail/mail.h"
 
@@ -38,17 +40,28 @@ static bool check_private(struct work *work)
     return end(work);
 }
 
-static bool check_length(struct work *work, const char *field, const char *password,
-                         size_t size_min)
+static bool check_length(struct work *work, const char *field, const char *password)
 {
-    size_t size = strlen(password);
-    if (size >= size_min && size <= AUTH_PASSWORD_BYTES_MAX) {
+    if (strlen(password) <= AUTH_PASSWORD_BYTES_MAX) {
         return true;
     }
     char reason[64];
-    (void)snprintf(reason, sizeof(reason), "%s must be %d to %d bytes", field,
-                   AUTH_PASSWORD_BYTES_MIN, AUTH_PASSWORD_BYTES_MAX);
+    (void)snprintf(reason, sizeof(reason), "%s must be at most %d bytes", field,
+                   AUTH_PASSWORD_BYTES_MAX);
     return work_refuse_field(work, "INVALID_FIELD", reason);
+}
+
+static bool check_new(struct work *work, const char *field, const char *password)
+{
+    const char *weakness = NULL;
+    if (!check_length(work, field, password)) {
+        return false;
+    }
+    if (accounts_find_weakness(bytes_of_text(password), &weakness) != 0) {
+        work_finish_with_error(work, ERR_NOMEM);
+        return false;
+    }
+    return weakness == NULL || work_refuse_field(work, "WEAK_PASSWORD", weakness);
 }
 
 static bool check_attempts(struct account_work *task)
@@ -293,7 +306,7 @@ static void register_check(struct catch_up *catch_up, const struct dispatch_stat
         work_finish_with_error(work, rc);
     } else if (((is_reset && request->user_id[0] == '\0') ||
                 accounts_take_id(task, request->user_id)) &&
-               check_length(work, "password", request->password, AUTH_PASSWORD_BYTES_MIN) &&
+               check_new(work, "password", request->password) &&
                accounts_take_display_name(task, request->display_name) &&
                (is_reset || (accounts_check_free(task) && check_unclaimed(task)))) {
         queue_password(task);
@@ -385,7 +398,7 @@ static bool login_prepare(struct work *work)
     const Raftogram__V1__LoginRequest *request = (const void *)work->call->request;
     struct account_work *task = accounts_begin(work, ACCOUNT_LOGIN);
     if (task == NULL || !check_private(work) ||
-        !check_length(work, "password", request->password, 0)) {
+        !check_length(work, "password", request->password)) {
         return false;
     }
     task->change.user_id = bytes_of_text(request->user_id);
@@ -440,8 +453,8 @@ static bool change_password_prepare(struct work *work)
     const Raftogram__V1__ChangePasswordRequest *request = (const void *)work->call->request;
     struct account_work *task = accounts_begin(work, ACCOUNT_SET_PASSWORD);
     if (task == NULL || !check_private(work) ||
-        !check_length(work, "old_password", request->old_password, 0) ||
-        !check_length(work, "new_password", request->new_password, AUTH_PASSWORD_BYTES_MIN)) {
+        !check_length(work, "old_password", request->old_password) ||
+        !check_new(work, "new_password", request->new_password)) {
         return false;
     }
     const struct principal *caller = task->caller;
@@ -497,7 +510,7 @@ static bool connect_identity_prepare(struct work *work)
     const Raftogram__V1__ConnectIdentityRequest *request = (const void *)work->call->request;
     struct account_work *task = accounts_begin(work, ACCOUNT_CREATE_TICKET);
     if (task == NULL || !check_private(work) ||
-        !check_length(work, "password", request->password, 0) || !accounts_check_sign_on(task) ||
+        !check_length(work, "password", request->password) || !accounts_check_sign_on(task) ||
         !accounts_take_caller(task)) {
         return false;
     }
@@ -535,7 +548,7 @@ bool accounts_verify_own(struct work *work, const char *password,
                          void (*then)(struct work *work, struct bytes verified))
 {
     struct account_work *task = accounts_begin(work, ACCOUNT_LOGIN);
-    if (task == NULL || !check_private(work) || !check_length(work, "password", password, 0) ||
+    if (task == NULL || !check_private(work) || !check_length(work, "password", password) ||
         !accounts_take_caller(task)) {
         return false;
     }
@@ -547,6 +560,45 @@ bool accounts_verify_own(struct work *work, const char *password,
     return check_attempts(task);
 }
 
+/* ---- ConfirmLogin ---- */
+
+static void confirm_login_submit(struct work *work, struct bytes verified)
+{
+    const Raftogram__V1__ConfirmLoginRequest *request = (const void *)work->call->request;
+    struct account_work *task = accounts_work_of(work);
+    (void)verified; /* it is the change's proof */
+    task->change.ttl_ms = ACCOUNT_RECENT_LOGIN_MS;
+    const int rc = recent_make_confirmation(work->dispatch, task->caller, task->secret.digest);
+    if (rc == ERR_NOT_FOUND) {
+        work_refuse(work, COMMAND_ACCOUNT_CHANGED);
+    } else if (rc != 0) {
+        work_finish_with_error(work, rc);
+    } else if (accounts_encode(task)) {
+        accounts_submit_with_code(work, task->change.user_id, request->second_factor);
+    }
+}
+
+static bool confirm_login_prepare(struct work *work)
+{
+    const Raftogram__V1__ConfirmLoginRequest *request = (const void *)work->call->request;
+    if (!accounts_verify_own(work, request->password, confirm_login_submit)) {
+        return false;
+    }
+    struct account_work *task = accounts_work_of(work);
+    if (task->caller->standing.token_kind != ACCOUNT_SESSION) {
+        return accounts_forbid(work, "only a session has a login to confirm");
+    }
+    return accounts_take_secret(task, AUTH_TOKEN_PREFIX);
+}
+
+static void confirm_login_applied(struct work *work)
+{
+    Raftogram__V1__ConfirmLoginResponse response = RAFTOGRAM__V1__CONFIRM_LOGIN_RESPONSE__INIT;
+    if (!accounts_refuse_result(work)) {
+        dispatch_finish_work(work, &response.base);
+    }
+}
+
 const struct method_row password_methods[] = {
     METHOD(REGISTER, "Register", ANY_CALLER,
            METHOD_WRITES | METHOD_OPEN | METHOD_AUDITED | METHOD_NO_ALLOWANCE, register_prepare,
@@ -554,6 +606,9 @@ const struct method_row password_methods[] = {
     METHOD(LOGIN, "Login", ANY_CALLER,
            METHOD_WRITES | METHOD_OPEN | METHOD_AUDITED | METHOD_NO_ALLOWANCE, login_prepare,
            accounts_respond_session),
+    METHOD(CONFIRM_LOGIN, "ConfirmLogin", ANY_CALLER,
+           METHOD_WRITES | METHOD_AUDITED | METHOD_NO_ALLOWANCE, confirm_login_prepare,
+           confirm_login_applied, .forwarded_as = "Login"),
     METHOD(CHANGE_PASSWORD, "ChangePassword", ANY_CALLER,
            METHOD_WRITES | METHOD_AUDITED | METHOD_NO_ALLOWANCE, change_password_prepare,
            change_password_applied),

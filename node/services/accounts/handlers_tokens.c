@@ -7,6 +7,7 @@
 #include "chat/accounts/origins.h"
 #include "dispatch/handler.h"
 #include "dispatch/login/account_status.h"
+#include "dispatch/login/recent.h"
 #include "services/accounts/account_calls.h"
 #include "services/accounts/accounts.h"
 #include "services/languages/languages.h"
@@ -87,8 +88,11 @@ static bool create_invite_prepare(struct work *work)
     bool is_configured = kind == PRINCIPAL_USER || kind == PRINCIPAL_CERTIFICATE;
     task->change.options = is_configured ? ACCOUNT_WITH_CONFIGURED_ACTOR : 0;
     task->change.uses = request->max_uses > 0 ? request->max_uses : 1;
+    if (!accounts_take_roles(task, request->roles, request->n_roles)) {
+        return false;
+    }
+    work->waives_recent_login &= request->user_id[0] == '\0';
     return (request->user_id[0] == '\0' || accounts_take_subject(task, request->user_id)) &&
-           accounts_take_roles(task, request->roles, request->n_roles) &&
            accounts_take_invited_channels(task, request) && take_email(task, request) &&
            languages_check_tag(work, request->language) &&
            accounts_take_ttl(task,
@@ -118,6 +122,18 @@ static void append_invite_url(const struct work *work, struct buf *out)
     }
 }
 
+/* An invite for guests stops working at their end date. */
+static int64_t end_of_invite(uint64_t expires_ms, uint64_t guest_until_ms)
+{
+    const bool is_cut = guest_until_ms != 0 && guest_until_ms < expires_ms;
+    return (int64_t)(is_cut ? guest_until_ms : expires_ms);
+}
+
+static int64_t end_of_new_invite(const struct work *work)
+{
+    return end_of_invite(work->request.result.sequence, accounts_work_of(work)->change.until_ms);
+}
+
 static void create_invite_respond(struct work *work)
 {
     struct account_work *task = work->kept;
@@ -129,7 +145,7 @@ static void create_invite_respond(struct work *work)
     response.code = task->secret.text;
     response.url = unconst(buf_text(&url));
     response.token_id = token_id;
-    response.expires_unix_ms = (int64_t)work->request.result.sequence;
+    response.expires_unix_ms = end_of_new_invite(work);
     dispatch_finish_work(work, &response.base);
     buf_finish(&url);
 }
@@ -147,7 +163,7 @@ static void create_invite_send(struct reader_job *job, struct reader *reader)
                                        .user_id = request->user_id,
                                        .language = request->language,
                                        .is_unclaimed = task->is_unclaimed,
-                                       .expires_ms = (int64_t)work->request.result.sequence,
+                                       .expires_ms = end_of_new_invite(work),
                                        .hash = task->secret.digest};
     mail_send_invite(work, &invite, create_invite_respond);
     buf_finish(&url);
@@ -338,13 +354,16 @@ static void name_invite(struct chat *chat, const struct account_token *invite,
     }
 }
 
-/* Errors: ERR_NOT_FOUND (it has ended), those of the store. */
+/* Errors: ERR_NOT_FOUND (it has ended, or is no credential), those of the store. */
 static int fill_row(struct work *work, const struct account_owned *item, struct token_row *row)
 {
     const struct principal *caller = work->call->caller.principal;
     struct buf memory = {0};
     struct account_token token;
     int rc = chat_find_token(work->dispatch->chat, item->id, &memory, &token);
+    if (rc == 0 && recent_is_confirmation(&token)) {
+        rc = ERR_NOT_FOUND;
+    }
     if (rc == 0) {
         raftogram__v1__token__init(&row->token);
         row->created_index = token.created_index;
@@ -358,7 +377,7 @@ static int fill_row(struct work *work, const struct account_owned *item, struct 
         row->token.name = row->name;
         row->token.kind = (Raftogram__V1__TokenKind)token.kind;
         row->token.created_unix_ms = (int64_t)token.created_ms;
-        row->token.expires_unix_ms = (int64_t)token.expires_ms;
+        row->token.expires_unix_ms = end_of_invite(token.expires_ms, token.guest_until_ms);
         row->token.uses_left = (uint32_t)token.uses_left;
         row->token.is_current = memcmp(caller->token, token.hash.data, ACCOUNT_HASH_BYTES) == 0;
     }
@@ -530,10 +549,12 @@ static bool revoke_event(const struct command *command, struct admin_event *out)
 }
 
 const struct method_row token_methods[] = {
-    METHOD(CREATE_INVITE, "CreateInvite", AUTH_USERS, METHOD_WRITES | METHOD_AUDITED,
-           create_invite_prepare, create_invite_applied, .event = create_invite_event),
-    METHOD(CREATE_TOKEN, "CreateToken", ANY_CALLER, METHOD_WRITES | METHOD_AUDITED,
-           create_token_prepare, create_token_applied, .event = create_token_event),
+    METHOD(CREATE_INVITE, "CreateInvite", AUTH_USERS,
+           METHOD_WRITES | METHOD_AUDITED | METHOD_RECENT_LOGIN, create_invite_prepare,
+           create_invite_applied, .event = create_invite_event),
+    METHOD(CREATE_TOKEN, "CreateToken", ANY_CALLER,
+           METHOD_WRITES | METHOD_AUDITED | METHOD_RECENT_LOGIN, create_token_prepare,
+           create_token_applied, .event = create_token_event),
     METHOD(GET_LOGIN_OPTIONS, "GetLoginOptions", ANY_CALLER, METHOD_OPEN, get_login_options_prepare,
            get_login_options_applied),
     METHOD(LIST_TOKENS, "ListTokens", ANY_CALLER, 0, list_tokens_prepare, work_finish_with_outcome,

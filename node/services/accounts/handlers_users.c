@@ -560,6 +560,7 @@ static bool set_disabled_prepare(struct work *work)
         return false;
     }
     task->change.options = request->is_disabled ? ACCOUNT_WITH_DISABLED : 0;
+    work->waives_recent_login = request->is_disabled || !accounts_has_powerful_roles(task);
     return accounts_encode(task);
 }
 
@@ -642,15 +643,19 @@ const struct method_row user_methods[] = {
            list_users_read),
     METHOD(SUGGEST_USER_ID, "SuggestUserId", ANY_CALLER, METHOD_OPEN, suggest_user_id_prepare,
            suggest_user_id_applied),
-    METHOD(CREATE_USER, "CreateUser", AUTH_USERS, METHOD_WRITES | METHOD_AUDITED,
-           create_user_prepare, accounts_respond_user, .event = create_user_event),
-    METHOD(LINK_IDENTITY, "LinkIdentity", AUTH_USERS, METHOD_WRITES | METHOD_AUDITED,
-           link_identity_prepare, accounts_respond_user, .event = link_identity_event),
-    METHOD(CREATE_BOT, "CreateBot", AUTH_USERS, METHOD_WRITES | METHOD_AUDITED, create_bot_prepare,
+    METHOD(CREATE_USER, "CreateUser", AUTH_USERS,
+           METHOD_WRITES | METHOD_AUDITED | METHOD_RECENT_LOGIN, create_user_prepare,
+           accounts_respond_user, .event = create_user_event),
+    METHOD(LINK_IDENTITY, "LinkIdentity", AUTH_USERS,
+           METHOD_WRITES | METHOD_AUDITED | METHOD_RECENT_LOGIN, link_identity_prepare,
+           accounts_respond_user, .event = link_identity_event),
+    METHOD(CREATE_BOT, "CreateBot", AUTH_USERS,
+           METHOD_WRITES | METHOD_AUDITED | METHOD_RECENT_LOGIN, create_bot_prepare,
            accounts_respond_user, .event = create_bot_event),
-    METHOD(SET_ROLES, "SetRoles", AUTH_USERS, METHOD_WRITES | METHOD_AUDITED, set_roles_prepare,
-           accounts_respond_user, .event = set_roles_event),
-    METHOD(SET_DISABLED, "SetDisabled", AUTH_USERS, METHOD_WRITES | METHOD_AUDITED,
-           set_disabled_prepare, set_disabled_applied, .event = set_disabled_event),
+    METHOD(SET_ROLES, "SetRoles", AUTH_USERS, METHOD_WRITES | METHOD_AUDITED | METHOD_RECENT_LOGIN,
+           set_roles_prepare, accounts_respond_user, .event = set_roles_event),
+    METHOD(SET_DISABLED, "SetDisabled", AUTH_USERS,
+           METHOD_WRITES | METHOD_AUDITED | METHOD_RECENT_LOGIN, set_disabled_prepare,
+           set_disabled_applied, .event = set_disabled_event),
     {0},
 };

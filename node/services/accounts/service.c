@@ -19,12 +19,17 @@ static int start(struct dispatch *dispatch, void *state)
     struct account_indexes *indexes = state;
     directory_init(&indexes->directory, dispatch->chat);
     namesakes_init(&indexes->namesakes, dispatch->chat);
+    code_drift_init(&indexes->drift);
+    indexes->dispatch = dispatch;
+    dispatch_add_metrics(dispatch, &indexes->drift.source);
     return 0;
 }
 
 static void finish(void *state)
 {
     struct account_indexes *indexes = state;
+    dispatch_remove_metrics(indexes->dispatch, &indexes->drift.source);
+    code_drift_finish(&indexes->drift);
     directory_finish(&indexes->directory);
     namesakes_finish(&indexes->namesakes);
 }

@@ -3,6 +3,7 @@
 #include "base/log.h"
 #include "base/thread.h"
 #include "chat/files/file_queries.h"
+#include "dispatch/command_rows.h"
 #include "dispatch/handler.h"
 #include "driver/snapshots/backup_source.h"
 #include "services/cluster/cluster_state.h"
@@ -144,7 +145,7 @@ static void run(struct dispatch_stream *stream, const ProtobufCMessage *request,
     struct dispatch *dispatch = stream_dispatch(stream);
     /* Threads that answer clients come first. */
     thread_lower_priority(5);
-    if (!stream_await_read(stream, status)) {
+    if (!stream_await_read(stream, status) || !stream_store_event(stream, status)) {
         return;
     }
     struct backup_source source;
@@ -172,8 +173,26 @@ static void run(struct dispatch_stream *stream, const ProtobufCMessage *request,
 
 static const struct stream_handler stream_handler = {.begin = begin, .run = run, .end = end};
 
+/* See stream_store_event(). */
+static bool backup_event(const struct command *command, struct admin_event *out)
+{
+    (void)out;
+    return command->kind == COMMAND_FINALIZE_12;
+}
+
+static enum node_outcome check_event(const struct leader_check *leader,
+                                     const struct command *command)
+{
+    (void)command;
+    return leader->method->id == DISPATCH_BACKUP && leader_check_has_rights(leader, AUTH_BACKUP)
+               ? NODE_OK
+               : NODE_FORBIDDEN;
+}
+
+const struct command_rule backup_rules[] = {{COMMAND_FINALIZE_12, .check = check_event}, {0}};
+
 const struct method_row backup_methods[] = {
-    METHOD(BACKUP, "Backup", AUTH_BACKUP, METHOD_STREAMS | METHOD_AUDITED, NULL,
-           .stream = &stream_handler),
+    METHOD(BACKUP, "Backup", AUTH_BACKUP, METHOD_STREAMS | METHOD_AUDITED | METHOD_RECENT_LOGIN,
+           NULL, .stream = &stream_handler, .event = backup_event),
     {0},
 };

@@ -1,8 +1,10 @@
 /* The methods and the life of the service `cluster`. */
+#include "dispatch/command_rows.h"
 #include "dispatch/handler.h"
 #include "services/cluster/cluster.h"
 #include "services/cluster/cluster_state.h"
 
+extern const struct command_rule backup_rules[];
 extern const struct method_row backup_methods[];
 extern const struct method_row cluster_methods[];
 extern const struct method_row compact_methods[];
@@ -38,6 +40,7 @@ bool cluster_take_erasure_note(struct dispatch *dispatch, int from, struct bytes
 const struct service cluster_service = {
     .methods = {backup_methods, cluster_methods, compact_methods, discover_methods, member_methods,
                 upgrade_methods, verify_methods},
+    .rules = backup_rules,
     .state_size = sizeof(struct cluster_state),
     .start = start,
     .finish = finish,

@@ -294,6 +294,7 @@ static bool remove_prepare(struct work *work)
         return false;
     }
     if (user_id.size == 0 || strcmp(request->user_id, work->call->caller.principal->subject) == 0) {
+        work->waives_recent_login = true;
         return accounts_verify_own(work, request->password, remove_verified);
     }
     if (!account_is_id(user_id)) {
@@ -340,7 +341,8 @@ const struct method_row totp_methods[] = {
            begin_applied),
     METHOD(CONFIRM_TOTP, "ConfirmTotp", ANY_CALLER, METHOD_WRITES | METHOD_AUDITED, confirm_prepare,
            confirm_applied, .event = confirm_event),
-    METHOD(REMOVE_TOTP, "RemoveTotp", ANY_CALLER, METHOD_WRITES | METHOD_AUDITED, remove_prepare,
-           remove_applied, .event = remove_event),
+    METHOD(REMOVE_TOTP, "RemoveTotp", ANY_CALLER,
+           METHOD_WRITES | METHOD_AUDITED | METHOD_RECENT_LOGIN, remove_prepare, remove_applied,
+           .event = remove_event),
     {0},
 };

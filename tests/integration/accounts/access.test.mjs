@@ -120,6 +120,7 @@ const TABLE = {
     Register: { right: null, request: { code: 'unknown' }, on: unary },
     Login: { right: null, request: { userId: 'nobody', password: 'wrong' }, on: unary },
     RenewSession: { right: null, request: {}, on: unary },
+    ConfirmLogin: { right: null, request: {}, on: unary },
     Logout: { right: null, request: {}, on: unary },
     WhoAmI: { right: null, request: {}, on: unary },
     SetProfile: { right: null, request: {}, on: unary },

@@ -197,14 +197,10 @@ describe('accounts', () => {
       assert.equal(await register(wrong, 'root', { password: '' }), INVITE_INVALID);
     for (const id of ['', 'Upper', '1st', 'a.b', 'hook:a', 'é', 'x'.repeat(33)])
       assert.equal(await register(code, id), INVALID_FIELD, id);
-    for (const more of [
-      { password: '7 bytes' },
-      { password: 'x'.repeat(1025) },
-      { displayName: 'x'.repeat(129) },
-      { displayName: 'a\nb' },
-    ]) {
+    for (const more of [{ password: 'x'.repeat(1025) }, { displayName: 'x'.repeat(129) }, { displayName: 'a\nb' }]) {
       assert.equal(await register(code, 'valid', more), INVALID_FIELD);
     }
+    assert.equal(await register(code, 'valid', { password: '7 bytes' }), 'INVALID_ARGUMENT WEAK_PASSWORD');
     assert.equal(await register(code, 'ops'), USER_EXISTS, 'the users file has this name');
     assert.equal(await lastIndex(), index);
     assert.equal(await register(code, 'root'), USER_EXISTS);

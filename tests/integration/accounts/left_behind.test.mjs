@@ -17,6 +17,7 @@ let world, boss, root;
 
 /** Creates an API token, and returns a person who uses it. */
 async function tokenBy(creator, request = {}) {
+  if (!creator.tokenId) await creator.call('ConfirmLogin', { password: PASSWORD }); // the clock has moved on
   const { token, tokenId } = await creator.call('CreateToken', request);
   return Object.assign(world.as(bearer(token)), { tokenId });
 }

@@ -81,7 +81,7 @@ for (const [at, where] of ['the leader', 'a follower'].entries()) {
     const hidden = (await step('CreatePrivateChannel', { name: 'Secret', memberIds: [gus] }, `${gus} NEW`)).channel
       .channelId;
     await step('RemoveChannelMember', { channelId: hidden, userId: gus }, `${gus} ${hidden}`);
-    await step('AddChannelMembers', { channelId: hidden, userIds: [gus, 'kim'] }, `${gus} ${hidden}`);
+    await step('AddChannelMembers', { channelId: hidden, userIds: [gus, 'kim'] }, `${gus} ${hidden}`, `kim ${hidden}`);
     await step(
       'ImportChannel',
       { sourceKey: `old${at}`, name: `old${at}`, channelId: `old${at}`, memberIds: [gus, 'kim'] },

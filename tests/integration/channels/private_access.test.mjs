@@ -447,7 +447,7 @@ const ELSEWHERE = [
 const UNRELATED =
   `Status TransferLeadership Compact ListKeys Backup Verify AddMember RemoveMember ReplaceMember UpdateMember
   AddReplica PromoteMember DemoteMember FinalizeUpgrade TakeBackup
-  Register Login RenewSession Logout WhoAmI SetProfile ChangePassword ListUsers CreateBot SetRoles
+  Register Login ConfirmLogin RenewSession Logout WhoAmI SetProfile ChangePassword ListUsers CreateBot SetRoles
   SuggestUserId GetLoginOptions CreateUser LinkIdentity ConnectIdentity SetStatus SetAvatar GetAvatar GetOnline EraseUser
   CreateToken ListTokens RevokeToken AdoptToken
   Propose Read Discover ListFileUsage DeleteUserFiles MoveFiles OwnFiles VerifyFiles

@@ -2,7 +2,7 @@
 // Long: needs a mail relay, and restarts a cluster for each case.
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
-import { Team, bearer, outcomeOf } from '../lib/accounts.mjs';
+import { Team, basic, bearer, outcomeOf } from '../lib/accounts.mjs';
 import { DAY_MS, HOUR_MS, setClock } from '../lib/clock.mjs';
 import { until } from '../lib/cluster.mjs';
 import { withLeader } from '../lib/leading.mjs';
@@ -17,6 +17,7 @@ import { enableTotp, totp } from '../lib/totp.mjs';
 
 const RETRY = 'UNAVAILABLE NO_QUORUM';
 const GAP_MS = 20 * DAY_MS; // a session lasts 30
+const SCRIPT = basic('root', PASSWORD); // a session's login would not stay recent
 
 const connect = (team, ...call) => withLeader(() => team.connect(...call));
 
@@ -88,7 +89,7 @@ describe('two clocks', needsRelay(), () => {
   });
 
   test('a Slack URL that was dated ahead does not work when that date comes', async () => {
-    const { token } = await team.call(team.root, 'CreateToken', { userId: 'bot', name: 'test' });
+    const { token } = await team.call(SCRIPT, 'CreateToken', { userId: 'bot', name: 'test' });
     const issue = async () =>
       (await callSlack(fast, token, 'apps.connections.open')).url.replace(new URL(PUBLIC_URL).host, fast.http);
     await restart(team, [0, DAY_MS]);
@@ -113,7 +114,7 @@ describe('two clocks', needsRelay(), () => {
       [{}, 'RequestPasswordReset', { login: 'root' }],
       [{}, 'RequestPasswordReset', { login: 'nobody' }],
       [team.root, 'CreateInvite', { roles: ['member'] }],
-      [team.root, 'CreateToken', { userId: 'bot', name: 'brief', ttlMs: GAP_MS }],
+      [SCRIPT, 'CreateToken', { userId: 'bot', name: 'brief', ttlMs: GAP_MS }],
       [team.root, 'SetEmail', setEmail],
       [team.root, 'BeginTotp', { password: PASSWORD }],
       [team.root, 'RenewSession', {}],
@@ -127,7 +128,7 @@ describe('two clocks', needsRelay(), () => {
       const { status, error } = await signOn(node);
       assert.match(`${status} ${error}`, /^503 .*clocks differ/);
       for (const ttlMs of [0, 3 * GAP_MS]) {
-        const { token } = await connect(team, node, team.root, 'CreateToken', {
+        const { token } = await connect(team, node, SCRIPT, 'CreateToken', {
           userId: 'bot',
           name: 'lasting',
           ttlMs,
@@ -187,7 +188,7 @@ test('a read replica that remembers the agreed time decides between two clocks',
   for (const { id } of voters) await replica.process.event('clock_offset', { member: id });
   await restart(team, [0, GAP_MS], voters);
   const { token } = await until('a write', () =>
-    team.connect(replica, team.root, 'CreateToken', { name: 'brief', ttlMs: HOUR_MS }),
+    team.connect(replica, SCRIPT, 'CreateToken', { name: 'brief', ttlMs: HOUR_MS }),
   );
   assert.equal(await outcomeOf(connect(team, replica, bearer(token), 'WhoAmI')), 'OK');
 });
@@ -199,7 +200,7 @@ test('with a single voter, Slack URLs go by its clock, also after it was paused'
   setClock(voter, 0);
   const replica = await (await team.start()).cluster.addReadReplica();
   await team.call(team.root, 'CreateBot', { userId: 'bot', roles: ['member'] });
-  const { token } = await team.call(team.root, 'CreateToken', { userId: 'bot', name: 'test' });
+  const { token } = await team.call(SCRIPT, 'CreateToken', { userId: 'bot', name: 'test' });
   const issue = async (node) =>
     (await callSlack(node, token, 'apps.connections.open')).url.replace(voter.http, replica.http);
   async function restartReplica() {

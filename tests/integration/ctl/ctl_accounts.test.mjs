@@ -461,7 +461,7 @@ describe('against a server that records calls', () => {
       [['token', 'revoke', 'rgt_hunter22'], /takes an id/],
       [['login'], /wants USER/],
       [['login', 'ann'], /0 lines/],
-      [['login', 'ann', '-invite', 'code'], /8 to 1024 bytes/, 'short'],
+      [['login', 'ann', '-invite', 'code'], /8 characters to 1024 bytes/, 'short'],
       [['login', 'ann'], /not UTF-8/, Buffer.from([0xe9, 0x41])],
       [['login', 'ann', '-invite', 'http://localhost/'], /without #invite/],
       [['login', 'ann', '-name', 'Ann'], /needs an invite/],

@@ -142,6 +142,7 @@ const accounts = {
     await enableTotp((method, request) => member.call(method, request));
     return { request: { password: PASSWORD, code: 'wrong' }, calls: HASHING_CALLS, refusal: 'UNAUTHENTICATED' };
   },
+  ConfirmLogin: async () => ({ request: { password: PASSWORD }, calls: HASHING_CALLS }),
   async ChangePassword(member) {
     await Promise.all([tokens(member), devices(member)]);
     return {

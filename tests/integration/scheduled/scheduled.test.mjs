@@ -5,6 +5,7 @@ import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { bearer, outcomeOf } from '../lib/accounts.mjs';
+import { PASSWORD } from '../lib/logins.mjs';
 import { DAY_MS, HOUR_MS, YEAR_MS } from '../lib/clock.mjs';
 import { runDaemon, until } from '../lib/cluster.mjs';
 import { base64, textOf } from '../lib/conversations.mjs';
@@ -225,6 +226,7 @@ test('a reminder opens no channel for an account that may send nowhere', async (
 
 test('a bot schedules buttons and private answers, and can still take /remind', async () => {
   await boss.call('CreateBot', { userId: 'bot', roles: ['boss'] });
+  await boss.call('ConfirmLogin', { password: PASSWORD });
   const bot = world.as(bearer((await boss.call('CreateToken', { userId: 'bot', name: 't' })).token));
   await boss.call('SetCommands', { botId: 'bot', commands: [{ name: 'remind' }] });
   const { channelId } = (await bot.call('OpenDirect', { userIds: ['root'] })).channel;

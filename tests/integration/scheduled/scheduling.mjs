@@ -2,6 +2,7 @@
 import { Team, bearer } from '../lib/accounts.mjs';
 import { DAY_MS, setClock } from '../lib/clock.mjs';
 import { until } from '../lib/cluster.mjs';
+import { PASSWORD } from '../lib/logins.mjs';
 import { base64, textOf } from '../lib/conversations.mjs';
 import { upload } from '../lib/files.mjs';
 
@@ -40,6 +41,7 @@ export class Scheduling {
 
   /** @param {string} id @param {string[]} [roles] */
   async person(id, roles) {
+    if (roles) await this.team.call(this.team.root, 'ConfirmLogin', { password: PASSWORD });
     return this.as(await this.team.join(id, roles));
   }
 

@@ -90,6 +90,7 @@ static const struct method_case {
     {DISPATCH_WHO_AM_I, "{}", 0},
     {DISPATCH_SET_PROFILE, "", 0},
     {DISPATCH_CHANGE_PASSWORD, "", 0},
+    {DISPATCH_CONFIRM_LOGIN, "", 0},
     {DISPATCH_GET_USERS, "{\"userIds\":[\"bob\"]}", 0},
     {DISPATCH_LIST_USERS, "{}", AUTH_USERS | AUTH_PRIVATE_CREATE},
     {DISPATCH_CREATE_INVITE, "{}", AUTH_USERS},

@@ -208,7 +208,7 @@ class RegisterRequest(_message.Message):
     user_id: _builtins.str
     """may be empty if the invite resets a password"""
     password: _builtins.str
-    """8 to 1024 bytes"""
+    """8 characters to 1024 bytes; a short or common one fails with WEAK_PASSWORD"""
     display_name: _builtins.str
     """at most 128 bytes; empty: the user id, or unchanged by a reset"""
     second_factor: _builtins.str
@@ -291,6 +291,44 @@ class LoginResponse(_message.Message):
 Global___LoginResponse: _TypeAlias = LoginResponse  # noqa: Y015
 
 @_typing.final
+class ConfirmLoginRequest(_message.Message):
+    DESCRIPTOR: _descriptor.Descriptor
+
+    PASSWORD_FIELD_NUMBER: _builtins.int
+    SECOND_FACTOR_FIELD_NUMBER: _builtins.int
+    password: _builtins.str
+    second_factor: _builtins.str
+    """as in `Login`"""
+    def __init__(
+        self,
+        *,
+        password: _builtins.str = ...,
+        second_factor: _builtins.str = ...,
+    ) -> None: ...
+    _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
+    def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["password", b"password", "second_factor", b"second_factor"]  # noqa: Y015
+    def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
+    def WhichOneof(self, oneof_group: _Never) -> None: ...
+
+Global___ConfirmLoginRequest: _TypeAlias = ConfirmLoginRequest  # noqa: Y015
+
+@_typing.final
+class ConfirmLoginResponse(_message.Message):
+    DESCRIPTOR: _descriptor.Descriptor
+
+    def __init__(
+        self,
+    ) -> None: ...
+    _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
+    def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
+    _ClearFieldArgType: _TypeAlias = _Never  # noqa: Y015
+    def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
+    def WhichOneof(self, oneof_group: _Never) -> None: ...
+
+Global___ConfirmLoginResponse: _TypeAlias = ConfirmLoginResponse  # noqa: Y015
+
+@_typing.final
 class LogoutRequest(_message.Message):
     DESCRIPTOR: _descriptor.Descriptor
 
@@ -364,6 +402,7 @@ class ChangePasswordRequest(_message.Message):
     SECOND_FACTOR_FIELD_NUMBER: _builtins.int
     old_password: _builtins.str
     new_password: _builtins.str
+    """as in `Register`"""
     second_factor: _builtins.str
     """as in `Login`"""
     def __init__(

@@ -253,6 +253,11 @@ class AccountsStub(object):
                 request_serializer=raftogram_dot_v1_dot_accounts__pb2.RemoveTotpRequest.SerializeToString,
                 response_deserializer=raftogram_dot_v1_dot_accounts__pb2.RemoveTotpResponse.FromString,
                 )
+        self.ConfirmLogin = channel.unary_unary(
+                '/raftogram.v1.Accounts/ConfirmLogin',
+                request_serializer=raftogram_dot_v1_dot_accounts__pb2.ConfirmLoginRequest.SerializeToString,
+                response_deserializer=raftogram_dot_v1_dot_accounts__pb2.ConfirmLoginResponse.FromString,
+                )
 
 
 class AccountsServicer(object):
@@ -626,6 +631,14 @@ class AccountsServicer(object):
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
+    def ConfirmLogin(self, request, context):
+        """Makes the caller's login recent for 10 minutes, after LOGIN_NOT_RECENT. It needs a session of an account with a
+        password, and fails as Login does. With single sign-on it fails with EXTERNAL_ACCOUNT: log in again instead.
+        """
+        context.set_code(grpc.StatusCode.UNIMPLEMENTED)
+        context.set_details('Method not implemented!')
+        raise NotImplementedError('Method not implemented!')
+
 
 def add_AccountsServicer_to_server(servicer, server):
     rpc_method_handlers = {
@@ -863,6 +876,11 @@ def add_AccountsServicer_to_server(servicer, server):
                     servicer.RemoveTotp,
                     request_deserializer=raftogram_dot_v1_dot_accounts__pb2.RemoveTotpRequest.FromString,
                     response_serializer=raftogram_dot_v1_dot_accounts__pb2.RemoveTotpResponse.SerializeToString,
+            ),
+            'ConfirmLogin': grpc.unary_unary_rpc_method_handler(
+                    servicer.ConfirmLogin,
+                    request_deserializer=raftogram_dot_v1_dot_accounts__pb2.ConfirmLoginRequest.FromString,
+                    response_serializer=raftogram_dot_v1_dot_accounts__pb2.ConfirmLoginResponse.SerializeToString,
             ),
     }
     generic_handler = grpc.method_handlers_generic_handler(
@@ -1674,5 +1692,22 @@ class Accounts(object):
         return grpc.experimental.unary_unary(request, target, '/raftogram.v1.Accounts/RemoveTotp',
             raftogram_dot_v1_dot_accounts__pb2.RemoveTotpRequest.SerializeToString,
             raftogram_dot_v1_dot_accounts__pb2.RemoveTotpResponse.FromString,
+            options, channel_credentials,
+            insecure, call_credentials, compression, wait_for_ready, timeout, metadata)
+
+    @staticmethod
+    def ConfirmLogin(request,
+            target,
+            options=(),
+            channel_credentials=None,
+            call_credentials=None,
+            insecure=False,
+            compression=None,
+            wait_for_ready=None,
+            timeout=None,
+            metadata=None):
+        return grpc.experimental.unary_unary(request, target, '/raftogram.v1.Accounts/ConfirmLogin',
+            raftogram_dot_v1_dot_accounts__pb2.ConfirmLoginRequest.SerializeToString,
+            raftogram_dot_v1_dot_accounts__pb2.ConfirmLoginResponse.FromString,
             options, channel_credentials,
             insecure, call_credentials, compression, wait_for_ready, timeout, metadata)

@@ -188,6 +188,10 @@ class AccountsStub:
     """
     RemoveTotp: _grpc.UnaryUnaryMultiCallable[_accounts_pb2.RemoveTotpRequest, _accounts_pb2.RemoveTotpResponse]
     """Removes the caller's second factor. Admins may remove anybody's."""
+    ConfirmLogin: _grpc.UnaryUnaryMultiCallable[_accounts_pb2.ConfirmLoginRequest, _accounts_pb2.ConfirmLoginResponse]
+    """Makes the caller's login recent for 10 minutes, after LOGIN_NOT_RECENT. It needs a session of an account with a
+    password, and fails as Login does. With single sign-on it fails with EXTERNAL_ACCOUNT: log in again instead.
+    """
 
 @_typing.type_check_only
 class AccountsAsyncStub(AccountsStub):
@@ -347,6 +351,10 @@ class AccountsAsyncStub(AccountsStub):
     """
     RemoveTotp: _aio.UnaryUnaryMultiCallable[_accounts_pb2.RemoveTotpRequest, _accounts_pb2.RemoveTotpResponse]  # type: ignore[assignment]
     """Removes the caller's second factor. Admins may remove anybody's."""
+    ConfirmLogin: _aio.UnaryUnaryMultiCallable[_accounts_pb2.ConfirmLoginRequest, _accounts_pb2.ConfirmLoginResponse]  # type: ignore[assignment]
+    """Makes the caller's login recent for 10 minutes, after LOGIN_NOT_RECENT. It needs a session of an account with a
+    password, and fails as Login does. With single sign-on it fails with EXTERNAL_ACCOUNT: log in again instead.
+    """
 
 class AccountsServicer(metaclass=_abc_1.ABCMeta):
     """Logins, users, invites and tokens. An admin is a caller with the permission `cluster: [users]`.
@@ -785,5 +793,15 @@ class AccountsServicer(metaclass=_abc_1.ABCMeta):
         context: _ServicerContext,
     ) -> _typing.Union[_accounts_pb2.RemoveTotpResponse, _abc.Awaitable[_accounts_pb2.RemoveTotpResponse]]:
         """Removes the caller's second factor. Admins may remove anybody's."""
+
+    @_abc_1.abstractmethod
+    def ConfirmLogin(
+        self,
+        request: _accounts_pb2.ConfirmLoginRequest,
+        context: _ServicerContext,
+    ) -> _typing.Union[_accounts_pb2.ConfirmLoginResponse, _abc.Awaitable[_accounts_pb2.ConfirmLoginResponse]]:
+        """Makes the caller's login recent for 10 minutes, after LOGIN_NOT_RECENT. It needs a session of an account with a
+        password, and fails as Login does. With single sign-on it fails with EXTERNAL_ACCOUNT: log in again instead.
+        """
 
 def add_AccountsServicer_to_server(servicer: AccountsServicer, server: _typing.Union[_grpc.Server, _aio.Server]) -> None: ...
