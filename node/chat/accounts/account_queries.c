@@ -7,6 +7,7 @@
 #include "chat/accounts/newcomers.h"
 #include "chat/accounts/origins.h"
 #include "chat/chat_internal.h"
+#include "chat/record_codec.h"
 #include "chat/records/record_queries.h"
 
 const struct account_changes *chat_account_changes(const struct chat *chat)
