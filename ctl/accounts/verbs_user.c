@@ -357,7 +357,8 @@ static int set_guest(struct cluster *cluster, const struct arguments *arguments)
     }
     if (code == 0 && request.is_guest) {
         accounts_say(stderr, "A guest keeps only the channels that they are in. Their open invites "
-                             "end, and their hooks pause.");
+                             "end, their hooks pause, and the channels that they own pass to other "
+                             "members.");
     }
     return code;
 }

@@ -28,6 +28,8 @@ const struct auth_account_rules *auth_accounts_of(const struct auth_rules *rules
 
 /* Returns the role as a set of one, or 0 if these rules do not have it. */
 uint64_t auth_role_bit(const struct auth_rules *rules, struct bytes name);
+/* Returns auth.default_roles, or else the role `member` if there is one. */
+uint64_t auth_newcomer_roles(const struct auth_rules *rules);
 /* Returns NULL if there are not so many roles. */
 const char *auth_role_name(const struct auth_rules *rules, size_t role);
 /* Returns the roles that have a right on the cluster. */

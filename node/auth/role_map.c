@@ -1,4 +1,5 @@
 /* From the claims of a JWT to roles: auth.roles_claim, auth.role_map and auth.default_roles. */
+#include "auth/account.h"
 #include "auth/auth_internal.h"
 #include "base/unconst.h"
 
@@ -44,6 +45,12 @@ int auth_compile_role_map(struct auth_rules *rules, const struct auth_settings *
                                  &rules->role_map[i].role_bits, error);
     }
     return rc;
+}
+
+uint64_t auth_newcomer_roles(const struct auth_rules *rules)
+{
+    return rules->default_role_bits != 0 ? rules->default_role_bits
+                                         : auth_role_bit(rules, bytes_of_text("member"));
 }
 
 /* Follows one reference token of a JSON pointer (RFC 6901), and moves `*pointer` past it. */

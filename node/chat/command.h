@@ -240,6 +240,7 @@ struct command {
     uint8_t about_reach;
     bool has_rich_extras; /* SEND_MESSAGE: its extras have a part that version 11 lacks */
     bool is_by_admin;     /* the sender holds `users` (channel_names/) */
+    uint8_t adder;        /* enum adder (attention/additions.h) */
     bool is_import;       /* FILE: its channel takes imports, and the sender need not be a member */
     bool is_of_bucket;    /* FILE: its operation is about an object in S3 */
     /* FILE, for an upload without a channel, whose id was given out beforehand: a random number
@@ -486,8 +487,9 @@ enum command_outcome {
     COMMAND_TOO_MANY_CHANNEL_NAMES,
     /* An edit with a replaced_sequence. */
     COMMAND_MESSAGE_CHANGED,
+    COMMAND_MEMBER_IS_GUEST,
 };
-#define COMMAND_OUTCOME_LAST COMMAND_MESSAGE_CHANGED
+#define COMMAND_OUTCOME_LAST COMMAND_MEMBER_IS_GUEST
 
 /* A channel after an UPDATE_CHANNEL or a PURGE_CHANNEL. */
 struct command_channel {

@@ -2,6 +2,7 @@
 #include "chat/command_options.h"
 
 #include "base/errors.h"
+#include "chat/attention/additions.h"
 #include "chat/attention/attention.h"
 #include "chat/files/file.h"
 #include "chat/policy/policy.h"
@@ -84,6 +85,9 @@ const struct command_option command_options[] = {
                     KIND(ADD_MEMBERS) | KIND(REMOVE_MEMBER) | KIND(CHANGE_JOINS)),
     OPTION(53, "replaced_sequence", replaced_sequence, UINT64_MAX, 12, .kinds = KIND(SEND_MESSAGE),
            .raises_batch = true),
+    OPTION(54, "adder", adder, ADDER_IS_EXEMPT, 13,
+           .kinds =
+               KIND(CREATE_PRIVATE) | KIND(ADD_MEMBERS) | KIND(CHANGE_JOINS) | KIND(MAKE_PRIVATE)),
 };
 
 static inline uint64_t get(const struct command *command, const struct command_option *option)

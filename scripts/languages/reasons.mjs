@@ -16,6 +16,7 @@ export const REASONS = {
   FILE_TOO_LARGE: 'The file is too large.',
   HOOK_NOT_FOUND: 'That webhook is not there any more.',
   MEMBER_DISABLED: 'A disabled account cannot become the owner.',
+  MEMBER_IS_GUEST: 'A guest cannot become the owner.',
   MESSAGE_CHANGED: 'That message was changed in the meantime.',
   NOT_EDITABLE: 'That message cannot be edited.',
   NOT_MEMBER: 'That person is not a member. Add them first.',

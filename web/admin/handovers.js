@@ -129,7 +129,7 @@ export class Handovers {
       ),
       channel.successorId
         ? rowButton(t('Hand over'), name, () => this.#attempt(this.#channels, () => this.#handOver(channel, name)))
-        : make('span', { class: 'tag' }, t('No other enabled member')),
+        : make('span', { class: 'tag' }, t('No member who can own it')),
     );
   }
 
@@ -149,7 +149,7 @@ export class Handovers {
       'select',
       { id: 'handover-owner' },
       ...userIds
-        .filter((userId) => !directory.account(userId)?.isDisabled)
+        .filter((userId) => !directory.account(userId)?.isDisabled && !directory.account(userId)?.isGuest)
         .map((userId) => make('option', { value: userId }, nameText(userId))),
     );
     await askAndDo(

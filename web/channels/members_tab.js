@@ -233,7 +233,7 @@ class MemberList {
         'span',
         { class: 'member-actions' },
         isOwner ? make('span', { class: 'tag is-good' }, t('Owner')) : null,
-        isPrivate && (mayChange || !this.#orphaned.hidden) && !isOwner
+        isPrivate && (mayChange || !this.#orphaned.hidden) && !isOwner && !isGuest(userId)
           ? action(t('Make owner'), () => this.#makeOwner(userId))
           : null,
         mayChange && userId !== this.#context.me ? action(t('Remove'), () => this.#remove(userId)) : null,

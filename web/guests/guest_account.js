@@ -101,6 +101,7 @@ function makeGuest({ client, ownUserId }, { userId }) {
         : t('Their roles stop counting, also an admin’s.'),
       t('They find only the people in their channels, and cannot create channels or add anybody.'),
       t('Their open invites end, and their webhooks pause.'),
+      t('The private channels that they own pass to other members, for good.'),
       t('Others see the label “Guest” beside their name.'),
     ),
     end.element,
@@ -115,12 +116,16 @@ function makeGuest({ client, ownUserId }, { userId }) {
 function makeMember({ client }, { userId, roles, isExternal }, chooseRoles) {
   const choice = isExternal ? null : chooseRoles();
   const action = async () => {
-    if (choice?.read().length === 0)
-      throw new Error(t('Choose a role. A member without one loses all public channels.'));
+    if (choice?.read().length === 0) throw new Error(t('Choose a role. An account without one can do nothing.'));
     // A guest's roles count for nothing, so this order never gives them the wrong ones.
     if (choice && choice.read().join() !== roles.join())
       await client.call('SetRoles', { userId, roles: choice.read() }, CALL_OPTIONS);
-    directory.learn([(await client.call('SetGuest', { userId, isGuest: false }, CALL_OPTIONS)).user]);
+    const { user } = await client.call('SetGuest', { userId, isGuest: false }, CALL_OPTIONS).catch((error) => {
+      throw error.reason === 'CANNOT_READ'
+        ? new Error(t('These roles cannot read all of their channels. Choose others, or remove them from those first.'))
+        : error;
+    });
+    directory.learn([user]);
   };
   return askAndDo(
     {
@@ -137,6 +142,7 @@ function makeMember({ client }, { userId, roles, isExternal }, chooseRoles) {
             { roles: commaList(roles) || t('none|no roles') },
           )
         : t('They can read every public channel that their roles allow, with its history.'),
+      t('They keep their channels.'),
       t('They find everybody, and their account has no last day.'),
     ),
     choice?.element ?? null,

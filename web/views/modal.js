@@ -14,7 +14,8 @@ import { icon, make, setText } from '../lib/dom.js';
 import { button } from '../lib/forms.js';
 import { UNHELD } from '../lib/held_calls.js';
 import { memory } from '../lib/memory.js';
-import { tab } from '../store/state.js';
+import { afterChange } from '../store/effects.js';
+import { slices, tab } from '../store/state.js';
 
 /** @typedef {import('./view_feed.js').View} View */
 /** @typedef {import('../apps/interactions.js').Trigger} Trigger */
@@ -108,8 +109,13 @@ export class Modal {
       if (event.cancelable) this.#escape(event);
     });
     const timer = setInterval(() => this.#keep().catch(() => {}), KEEP_CHECK_MS);
+    const stopWatching = afterChange(
+      () => slices.channels.has(options.channelId),
+      () => this.#closeIfLost().catch(() => {}),
+    );
     this.#dialog.addEventListener('close', () => {
       clearInterval(timer);
+      stopWatching();
       options.controller.abort();
       if (this.#pages.length > 0) this.#close('CLEAR');
     });
@@ -154,6 +160,14 @@ export class Modal {
     this.#attempt = undefined;
     this.#draw();
     this.#complain(t('This form can no longer be sent. Copy what you want to keep.'));
+  }
+
+  /** Leaving a channel that stays readable does not end a form, so the cluster decides. */
+  async #closeIfLost() {
+    const { client, trigger, channelId } = this.#options;
+    if (slices.channels.has(channelId)) return;
+    const { views } = await whenConnected(null, () => client.call('GetViews', { trigger }, UNHELD));
+    if (views.length === 0) this.#dialog.close();
   }
 
   /** @param {View} view */

@@ -164,7 +164,9 @@ type AccountsClient interface {
 	ListHandovers(ctx context.Context, in *ListHandoversRequest, opts ...grpc.CallOption) (*ListHandoversResponse, error)
 	// Makes an account a guest, or a full member again. A guest reads and sends only in the channels of which they are a
 	// member, and their roles do not count. A new guest keeps the public channels that they have joined and may read now.
-	// Fails with LAST_ADMIN if no enabled admin would be left.
+	// The private channels that they own pass on. Fails with LAST_ADMIN if no enabled admin would be left.
+	// A guest who becomes a member keeps their channels. If they have no role, they get auth.default_roles, or else
+	// `member`. Fails with CANNOT_READ if their roles would not allow reading one of their channels.
 	SetGuest(ctx context.Context, in *SetGuestRequest, opts ...grpc.CallOption) (*UserResponse, error)
 	// Creates or replaces a group, which can be mentioned. Fails with USER_EXISTS if an account has the id.
 	SetGroup(ctx context.Context, in *SetGroupRequest, opts ...grpc.CallOption) (*GroupResponse, error)
@@ -795,7 +797,9 @@ type AccountsServer interface {
 	ListHandovers(context.Context, *ListHandoversRequest) (*ListHandoversResponse, error)
 	// Makes an account a guest, or a full member again. A guest reads and sends only in the channels of which they are a
 	// member, and their roles do not count. A new guest keeps the public channels that they have joined and may read now.
-	// Fails with LAST_ADMIN if no enabled admin would be left.
+	// The private channels that they own pass on. Fails with LAST_ADMIN if no enabled admin would be left.
+	// A guest who becomes a member keeps their channels. If they have no role, they get auth.default_roles, or else
+	// `member`. Fails with CANNOT_READ if their roles would not allow reading one of their channels.
 	SetGuest(context.Context, *SetGuestRequest) (*UserResponse, error)
 	// Creates or replaces a group, which can be mentioned. Fails with USER_EXISTS if an account has the id.
 	SetGroup(context.Context, *SetGroupRequest) (*GroupResponse, error)

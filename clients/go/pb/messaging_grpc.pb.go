@@ -154,7 +154,8 @@ type MessengerClient interface {
 	// Lists a channel's members, by id. The members of a public channel are those who have joined it.
 	ListChannelMembers(ctx context.Context, in *ListChannelMembersRequest, opts ...grpc.CallOption) (*ListChannelMembersResponse, error)
 	// Makes another member the owner of a private channel. The owner may call it. While the owner is disabled, so may the
-	// enabled member who joined first. Fails with MEMBER_DISABLED if the new owner is disabled and other members are not.
+	// enabled member who joined first. Fails with MEMBER_DISABLED if the new owner is disabled and other members are not,
+	// and with MEMBER_IS_GUEST for a guest.
 	SetChannelOwner(ctx context.Context, in *SetChannelOwnerRequest, opts ...grpc.CallOption) (*ChannelResponse, error)
 	// Sets the topic of a public or private channel.
 	SetTopic(ctx context.Context, in *SetTopicRequest, opts ...grpc.CallOption) (*ChannelResponse, error)
@@ -968,7 +969,8 @@ type MessengerServer interface {
 	// Lists a channel's members, by id. The members of a public channel are those who have joined it.
 	ListChannelMembers(context.Context, *ListChannelMembersRequest) (*ListChannelMembersResponse, error)
 	// Makes another member the owner of a private channel. The owner may call it. While the owner is disabled, so may the
-	// enabled member who joined first. Fails with MEMBER_DISABLED if the new owner is disabled and other members are not.
+	// enabled member who joined first. Fails with MEMBER_DISABLED if the new owner is disabled and other members are not,
+	// and with MEMBER_IS_GUEST for a guest.
 	SetChannelOwner(context.Context, *SetChannelOwnerRequest) (*ChannelResponse, error)
 	// Sets the topic of a public or private channel.
 	SetTopic(context.Context, *SetTopicRequest) (*ChannelResponse, error)

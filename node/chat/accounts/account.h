@@ -162,6 +162,23 @@ struct account_standing {
 /* Also for subjects without an account. */
 RECORD_TYPE(standing_record, struct account_standing, const uint8_t subject[ACCOUNT_KEY_BYTES]);
 
+/* When an account came to be. What its id had written before is not its own. An account from before
+ * command format 13 has none. */
+struct account_origin {
+    uint64_t index; /* of the log entry */
+    uint64_t time_ms;
+    uint64_t is_imported; /* an import has created it, or has matched a person with it */
+};
+RECORD_TYPE(account_origin_record, struct account_origin, const uint8_t subject[ACCOUNT_KEY_BYTES]);
+
+/* An origin in the future was dated by a clock that has since been corrected, and proves nothing.
+ */
+static inline bool account_is_later(const struct account_origin *origin, uint64_t written_ms,
+                                    uint64_t now_ms)
+{
+    return written_ms < origin->time_ms && origin->time_ms <= now_ms;
+}
+
 enum account_token_kind { ACCOUNT_SESSION = 1, ACCOUNT_API = 2, ACCOUNT_INVITE = 3 };
 
 /* How an invite has reached its person. */

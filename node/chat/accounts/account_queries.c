@@ -104,6 +104,12 @@ int chat_find_standing(struct chat *chat, const uint8_t subject[ACCOUNT_KEY_BYTE
     return CHAT_READ(chat, NULL, out, standing_record, subject);
 }
 
+int chat_find_account_origin(struct chat *chat, const uint8_t subject[ACCOUNT_KEY_BYTES],
+                             struct account_origin *out)
+{
+    return CHAT_READ(chat, NULL, out, account_origin_record, subject);
+}
+
 int chat_find_token(struct chat *chat, const uint8_t id[ACCOUNT_KEY_BYTES], struct buf *memory,
                     struct account_token *out)
 {

@@ -25,6 +25,9 @@ int chat_find_avatar(struct chat *chat, struct bytes id, struct buf *out);
 /* All zero for a subject to which nothing has happened. */
 int chat_find_standing(struct chat *chat, const uint8_t subject[ACCOUNT_KEY_BYTES],
                        struct account_standing *out);
+/* All zero for a subject that has none. */
+int chat_find_account_origin(struct chat *chat, const uint8_t subject[ACCOUNT_KEY_BYTES],
+                             struct account_origin *out);
 /* Also finds an expired one. */
 int chat_find_token(struct chat *chat, const uint8_t id[ACCOUNT_KEY_BYTES], struct buf *memory,
                     struct account_token *out);

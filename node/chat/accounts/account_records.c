@@ -471,6 +471,25 @@ const struct record_type imported_user_record = {
     .on_restore = RESTORE_KEEPS,
 };
 
+static const struct record_field origin_fields[] = {
+    RECORD_NUMBER(account_origin, index),
+    RECORD_NUMBER(account_origin, time_ms),
+    RECORD_NUMBER(account_origin, is_imported),
+};
+
+const struct record_type account_origin_record = {
+    .name = "origin of an account",
+    .format = COMMAND_SAFE_FORMAT,
+    .key = {KEY_TAG("ao"), KEY_SUBJECT},
+    .value = {VALUE_STRUCT(account_origin, origin_fields)},
+    .on_export = NOT_EXPORTED,
+    .if_lost = "left out; the account can now change what its id had written before it existed",
+    .has_spare = true,
+    .on_erasure = POLICY_REMOVED,
+    .on_channel_deletion = POLICY_UNRELATED,
+    .on_restore = RESTORE_KEEPS,
+};
+
 /* ---- credentials ---- */
 
 static const struct record_field token_fields[] = {
@@ -590,12 +609,21 @@ const struct record_type ticket_record = {
 };
 
 const struct record_type *const account_records[] = {
-    &account_record,         &standing_record,
-    &identity_record,        &name_index_record,
-    &role_count_record,      &used_setup_code_record,
-    &email_index_record,     &avatar_record,
-    &erased_identity_record, &hash_key_record,
-    &accounts_marker_record, &imported_user_record,
-    &token_record,           &token_list_record,
-    &ticket_record,          NULL,
+    &account_record,
+    &standing_record,
+    &identity_record,
+    &name_index_record,
+    &role_count_record,
+    &used_setup_code_record,
+    &email_index_record,
+    &avatar_record,
+    &erased_identity_record,
+    &hash_key_record,
+    &accounts_marker_record,
+    &imported_user_record,
+    &token_record,
+    &token_list_record,
+    &ticket_record,
+    &account_origin_record,
+    NULL,
 };

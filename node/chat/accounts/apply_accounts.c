@@ -107,6 +107,33 @@ static struct bytes trusted_email(const struct step *step)
     return is_unverified ? (struct bytes){0} : step->change->email;
 }
 
+static bool has_safe_rules(const struct step *step)
+{
+    return step->records.chat->applier.working.command_format >= COMMAND_SAFE_FORMAT;
+}
+
+static void note_origin(struct step *step)
+{
+    const struct account_origin origin = {.index = step->records.index,
+                                          .time_ms = step->records.now_ms};
+    uint8_t subject[ACCOUNT_KEY_BYTES];
+    account_subject_key(step->account.id, subject);
+    if (has_safe_rules(step)) {
+        RECORDS_PUT(&step->records, &origin, account_origin_record, subject);
+    }
+}
+
+static void note_import(struct step *step)
+{
+    uint8_t subject[ACCOUNT_KEY_BYTES];
+    account_subject_key(step->account.id, subject);
+    struct account_origin origin = records_get_origin(&step->records, subject);
+    if (origin.index != 0) {
+        origin.is_imported = true;
+        RECORDS_PUT(&step->records, &origin, account_origin_record, subject);
+    }
+}
+
 /* Other credentials that name the id stop working, and so do the invites made with them. */
 static void create_account(struct step *step, struct bytes id, struct bytes roles, unsigned flags)
 {
@@ -122,6 +149,7 @@ static void create_account(struct step *step, struct bytes id, struct bytes role
         .guest_until_ms = step->guest_until_ms,
     };
     records_put_account(&step->records, NULL, &step->account);
+    note_origin(step);
     events_note_new_account(&step->records, step->command, &step->account);
     slack_note_account(&step->records, &(struct account){0}, &step->account);
     attention_note_account(&step->records, id, (flags & (ACCOUNT_IS_BOT | ACCOUNT_IS_GUEST)) == 0);
@@ -692,6 +720,7 @@ static enum command_outcome apply_import(struct step *step)
         records_put_standing(records, step->account.id, &standing);
         addresses_end_invites(records, &step->account);
     }
+    note_import(step);
     records_put(records, source, step->account.id);
     return COMMAND_OK;
 }
@@ -815,6 +844,9 @@ static enum command_outcome apply_set_guest(struct step *step)
     /* Both ways can take a channel away. */
     records_restrict(&step->records, after.id);
     if (!is_guest) {
+        if (has_safe_rules(step) && after.roles.size == 0) {
+            replace_roles(step, &after);
+        }
         guests_end(&step->records, after.id);
         return COMMAND_OK;
     }

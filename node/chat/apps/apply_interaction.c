@@ -158,6 +158,34 @@ static enum command_outcome find_button(struct step *step)
     return COMMAND_BUTTON_NOT_FOUND;
 }
 
+/* True for a private answer about a channel that the person has lost since. The app would take a
+ * press as coming from there. */
+static bool is_about_lost_channel(struct step *step)
+{
+    struct chat *chat = step->records.chat;
+    struct message_extras extras;
+    if (chat->applier.working.command_format < COMMAND_SAFE_FORMAT ||
+        step->origin.channel != step->direct ||
+        !message_extras_decode(message_extras(step->original), &extras) ||
+        extras.about_channel_id == NULL) {
+        return false;
+    }
+    const struct bytes id = bytes_of_text(extras.about_channel_id);
+    struct private_id memory;
+    struct attended about;
+    const bool is_private =
+        conversation_may_be_private(id) &&
+        joins_open_kept_channel(&step->records, conversation_mark_id(id, &memory), &about);
+    if (!is_private && !joins_open_kept_channel(&step->records, id, &about)) {
+        return false;
+    }
+    const struct command place = {.reach = (uint8_t)step->interaction.reach};
+    const bool reads_all = claims_allow_in_private(&place, false, 0, CHANNEL_READ);
+    const bool is_lost = !reads_all && !items_may_read(&about, step->interaction.user_id);
+    about.channel->pins--;
+    return is_lost;
+}
+
 static enum command_outcome check_in_channel(struct step *step)
 {
     const struct interaction *interaction = &step->interaction;
@@ -168,7 +196,7 @@ static enum command_outcome check_in_channel(struct step *step)
         return outcome;
     }
     if (step->original != NULL && interaction->type != INTERACTION_MESSAGE_SHORTCUT) {
-        return find_button(step);
+        return is_about_lost_channel(step) ? COMMAND_TARGET_NOT_FOUND : find_button(step);
     }
     if (!guests_may_command(&step->origin, interaction->user_id, step->bot_id)) {
         return COMMAND_BOT_NOT_IN_CHANNEL;

@@ -8,6 +8,13 @@
 
 #define ADDITIONS_UNOPENED_MAX 50
 
+/* What a command says about its sender. The numbers are stored. */
+enum adder {
+    ADDER_IS_UNSTATED = 0,
+    ADDER_HAS_JWT = 1,   /* it counts as a person, even without an account */
+    ADDER_IS_EXEMPT = 2, /* it holds conversations: [manage] or [access] */
+};
+
 /* Numbers are little-endian. */
 struct addition {
     uint8_t life[sizeof(uint64_t)];
@@ -23,10 +30,10 @@ bool additions_note(const struct attended *at, struct bytes reader_id,
                     const uint8_t adder[ACCOUNT_KEY_BYTES]);
 
 struct record_access;
-/* The same for a private channel. Only a person's account counts as an adder: the back end of an
- * application opens rooms for users who may never store a read mark. */
+/* The same for a private channel. Only a person's account or a JWT's subject counts as an adder:
+ * the back end of an application opens rooms for users who may never store a read mark. */
 bool additions_note_private(struct record_access *records, uint64_t life, struct bytes reader_id,
-                            struct bytes adder_id);
+                            struct bytes adder_id, enum adder kind);
 /* The same for all `people` of a new direct channel, apart from bots, which have no sidebar. Two
  * people have only one such channel, so theirs never counts. Subjects without an account do count
  * here, since nobody can leave a direct channel. */

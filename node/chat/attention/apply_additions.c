@@ -60,11 +60,11 @@ static bool is_person(struct record_access *records, struct bytes id)
 }
 
 bool additions_note_private(struct record_access *records, uint64_t life, struct bytes reader_id,
-                            struct bytes adder_id)
+                            struct bytes adder_id, enum adder kind)
 {
     uint8_t adder[ACCOUNT_KEY_BYTES];
     if (!attention_has_upkeep(records) || bytes_equal(reader_id, adder_id) ||
-        !is_person(records, adder_id)) {
+        (kind != ADDER_HAS_JWT && !is_person(records, adder_id))) {
         return true;
     }
     account_subject_key(adder_id, adder);

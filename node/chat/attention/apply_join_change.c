@@ -53,7 +53,7 @@ static enum command_outcome add(const struct attended *at, const struct command 
         }
         const struct reader_key reader = reader_key_of(id);
         const bool is_counted = access->caller.is_owner && !channel_access_is_by_role(access) &&
-                                !is_sender(command, id) &&
+                                command->adder != ADDER_IS_EXEMPT && !is_sender(command, id) &&
                                 joins_get(at, &reader, is_migrating).state != JOIN_CURRENT;
         joins_add(at, id, is_migrating);
         if (command->is_by_admin) {

@@ -25,6 +25,28 @@ bool records_get_member(struct record_access *records, uint64_t life,
     return RECORDS_FIND(records, out, member_record, life, subject);
 }
 
+static bool has_safe_rules(const struct record_access *records)
+{
+    return records->chat->applier.working.command_format >= COMMAND_SAFE_FORMAT;
+}
+
+bool records_may_own(struct record_access *records, struct bytes subject)
+{
+    struct account account;
+    return !has_safe_rules(records) || !account_is_id(subject) ||
+           !records_get_account(records, subject, &account) || !account_is_guest(&account);
+}
+
+struct account_origin records_get_origin(struct record_access *records,
+                                         const uint8_t subject[ACCOUNT_KEY_BYTES])
+{
+    struct account_origin origin = {0};
+    if (has_safe_rules(records)) {
+        RECORDS_GET(records, &origin, account_origin_record, subject);
+    }
+    return origin;
+}
+
 /* ---- the facts ---- */
 
 static void begin(struct channel_access *access, const uint8_t sender[ACCOUNT_KEY_BYTES],
@@ -73,6 +95,19 @@ static void load_member(struct record_access *records, struct channel_access *ac
     }
 }
 
+/* For a sender whom the channel's record names. A guest may not have been replaced there yet. */
+static bool is_rightful_owner(struct record_access *records, const struct channel_access *access)
+{
+    const uint64_t life = apply_life_of(access->channel);
+    if (!access->facts.is_private) {
+        return records_get_origin(records, access->sender).index < life;
+    }
+    struct channel_member member;
+    return !has_safe_rules(records) ||
+           !records_get_member(records, life, access->sender, &member) ||
+           records_may_own(records, member.subject);
+}
+
 /* Returns the posters. */
 static struct bytes load_record(struct record_access *records, struct channel_access *access)
 {
@@ -81,7 +116,8 @@ static struct bytes load_record(struct record_access *records, struct channel_ac
     const struct conversation conversation = records_get_conversation(records, life);
     channel_facts_read(&access->facts, &conversation);
     access->caller.is_owner =
-        bytes_equal(conversation.owner, (struct bytes){access->sender, sizeof(access->sender)});
+        bytes_equal(conversation.owner, (struct bytes){access->sender, sizeof(access->sender)}) &&
+        is_rightful_owner(records, access);
     if (access->facts.is_trashed) {
         struct trashed trashed = {0};
         (void)RECORDS_FIND(records, &trashed, trashed_record, life);

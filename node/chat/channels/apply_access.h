@@ -50,5 +50,10 @@ uint64_t apply_life_of(const struct overlay_channel *channel);
 struct conversation records_get_conversation(struct record_access *records, uint64_t life);
 bool records_get_member(struct record_access *records, uint64_t life,
                         const uint8_t subject[ACCOUNT_KEY_BYTES], struct channel_member *out);
+/* False for a guest, from COMMAND_SAFE_FORMAT on. */
+bool records_may_own(struct record_access *records, struct bytes subject);
+/* Zeroed if the subject has none. */
+struct account_origin records_get_origin(struct record_access *records,
+                                         const uint8_t subject[ACCOUNT_KEY_BYTES]);
 
 #endif

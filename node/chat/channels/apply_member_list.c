@@ -2,6 +2,7 @@
 #include "chat/channels/apply_member_list.h"
 
 #include "base/errors.h"
+#include "chat/channels/apply_owners.h"
 #include "chat/guests/apply_guests.h"
 #include "chat/slack/members.h"
 
@@ -110,7 +111,8 @@ void members_remove(struct member_list *members, const uint8_t key[ACCOUNT_KEY_B
         conversation->newest = member->older;
     }
     if (bytes_equal(conversation->owner, key_bytes(key))) {
-        conversation->owner = conversation->oldest;
+        conversation->owner =
+            owners_find_next(&members->records, members->life, conversation->oldest, false);
     }
     conversation->member_count--;
     guests_note_departure(&members->records, members->life, member->subject, conversation);
@@ -119,15 +121,7 @@ void members_remove(struct member_list *members, const uint8_t key[ACCOUNT_KEY_B
 
 struct bytes members_find_enabled(struct member_list *members)
 {
-    struct channel_member member;
-    struct bytes next = members->conversation.oldest;
-    for (size_t i = 0; i < CONVERSATION_MEMBERS_MAX && get_neighbor(members, next, &member); i++) {
-        if (records_get_standing(&members->records, member.subject).is_disabled == 0) {
-            return next;
-        }
-        next = member.newer;
-    }
-    return (struct bytes){0};
+    return owners_find_next(&members->records, members->life, members->conversation.oldest, true);
 }
 
 void members_store(struct member_list *members)

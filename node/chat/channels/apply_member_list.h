@@ -21,10 +21,10 @@ struct members_entry {
 
 /* Appends subjects that are not members, each once. */
 void members_add(struct member_list *members, const struct members_entry *entries, size_t count);
-/* The member of longest standing takes over from an owner. */
+/* The member of longest standing who may own the channel takes over from an owner. */
 void members_remove(struct member_list *members, const uint8_t key[ACCOUNT_KEY_BYTES],
                     const struct channel_member *member);
-/* Returns the key of the enabled member of longest standing; empty if all are disabled. */
+/* Returns the key of the enabled member of longest standing who may own it; empty if none is. */
 struct bytes members_find_enabled(struct member_list *members);
 void members_store(struct member_list *members);
 

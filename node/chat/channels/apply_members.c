@@ -94,6 +94,9 @@ static enum command_outcome list_newcomers(struct step *step)
 /* `adder_id` is that of the command's sender. A direct channel needs none. */
 static enum command_outcome count_additions(struct step *step, struct bytes adder_id)
 {
+    if (step->command->adder == ADDER_IS_EXEMPT) {
+        return COMMAND_OK;
+    }
     if (has_flag(step, CONVERSATION_IS_DIRECT)) {
         return additions_note_direct(&step->members.records, step->members.life,
                                      step->command->payload, step->command->guard.subject)
@@ -105,7 +108,8 @@ static enum command_outcome count_additions(struct step *step, struct bytes adde
     }
     for (size_t i = 0; i < step->entry_count; i++) {
         if (!additions_note_private(&step->members.records, step->members.life,
-                                    step->entries[i].member.subject, adder_id)) {
+                                    step->entries[i].member.subject, adder_id,
+                                    step->command->adder)) {
             return COMMAND_TOO_MANY_ADDITIONS;
         }
     }
@@ -234,6 +238,9 @@ static enum command_outcome set_owner(struct step *step)
     }
     if (!find_named(step, &member)) {
         return COMMAND_NOT_MEMBER;
+    }
+    if (!records_may_own(&step->members.records, member.subject)) {
+        return COMMAND_MEMBER_IS_GUEST;
     }
     if (step->command->minds_leavers &&
         records_get_standing(&step->members.records, member.subject).is_disabled != 0 &&

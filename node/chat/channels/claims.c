@@ -85,6 +85,12 @@ bool claims_cover_naming(const struct command *command)
     }
 }
 
+bool claims_cover_adding(const struct command *command)
+{
+    return command->kind == COMMAND_CREATE_PRIVATE || command->kind == COMMAND_ADD_MEMBERS ||
+           command->kind == COMMAND_CHANGE_JOINS || command->kind == COMMAND_MAKE_PRIVATE;
+}
+
 bool claims_cover_policy(const struct command *command)
 {
     if (command->kind == COMMAND_SEND_MESSAGE) {

@@ -36,6 +36,8 @@ bool claims_cover_moderating(const struct command *command);
 bool claims_cover_managing(const struct command *command);
 /* True if it states that its sender is an admin, who may approve a name (channel_names/). */
 bool claims_cover_naming(const struct command *command);
+/* True if it may count toward the limit of unopened channels. */
+bool claims_cover_adding(const struct command *command);
 /* True if a policy may restrict it. */
 bool claims_cover_policy(const struct command *command);
 

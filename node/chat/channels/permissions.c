@@ -11,9 +11,8 @@ enum who {
     /* In a private channel. */
     MEMBER = 1 << 2,
     OWNER = 1 << 3,
-    OWNER_UNLESS_GUEST = 1 << 4,
-    HEIR = 1 << 5,
-    PRIVATE_MANAGE = 1 << 6,
+    HEIR = 1 << 4,
+    PRIVATE_MANAGE = 1 << 5,
 
     MANAGERS = MANAGE | CREATOR | OWNER | PRIVATE_MANAGE,
 };
@@ -89,11 +88,11 @@ static const struct action_row actions[CHANNEL_ACTION_COUNT] = {
     ACTION(RESTORE, "restore", 0, MANAGERS, NOT_DIRECT | ALSO_IN_TRASH | UNDOES_TRASHING),
     ACTION(DELETE, "delete", GRANT_MANAGE, OWNER | PRIVATE_MANAGE, ALSO_IN_TRASH),
 
-    ACTION(MANAGE_HOOKS, "list and delete hooks", GRANT_MANAGE, OWNER_UNLESS_GUEST),
-    ACTION(POST_BY_HOOK, "have an incoming hook", GRANT_MANAGE | GRANT_SEND, OWNER_UNLESS_GUEST),
-    ACTION(READ_BY_HOOK, "have an outgoing hook", GRANT_MANAGE | GRANT_READ, OWNER_UNLESS_GUEST),
+    ACTION(MANAGE_HOOKS, "list and delete hooks", GRANT_MANAGE, OWNER),
+    ACTION(POST_BY_HOOK, "have an incoming hook", GRANT_MANAGE | GRANT_SEND, OWNER),
+    ACTION(READ_BY_HOOK, "have an outgoing hook", GRANT_MANAGE | GRANT_READ, OWNER),
     /* An admin can remove a leaver's hook before a restore lets it post again. */
-    ACTION(DELETE_HOOK, NULL, GRANT_MANAGE, OWNER_UNLESS_GUEST, ALSO_IN_TRASH),
+    ACTION(DELETE_HOOK, NULL, GRANT_MANAGE, OWNER, ALSO_IN_TRASH),
 };
 
 /* ---- the caller ---- */
@@ -143,10 +142,10 @@ static bool qualifies_in_private(const struct caller_facts *caller, const struct
 {
     unsigned is = holds(caller, GRANT_PRIVATE_MANAGE) ? PRIVATE_MANAGE : 0;
     if (caller->is_member) {
-        is |= MEMBER | (caller->is_heir ? HEIR : 0);
+        is |= MEMBER;
     }
-    if (caller->is_member && caller->is_owner) {
-        is |= OWNER | (caller->is_guest ? 0 : OWNER_UNLESS_GUEST);
+    if (caller->is_member && !caller->is_guest) {
+        is |= (caller->is_owner ? OWNER : 0) | (caller->is_heir ? HEIR : 0);
     }
     return holds(caller, GRANT_PRIVATE_ACCESS) || (is & row->who) != 0;
 }
@@ -257,7 +256,7 @@ bool channel_action_needs_record(enum channel_action action, bool is_private)
     const struct action_row *row = &actions[action];
     const unsigned known = NO_GUESTS | ONLY_PUBLIC | ONLY_PRIVATE | ALSO_IN_TRASH;
     return (row->conditions & ~known) != 0 || row->rule != 0 ||
-           (row->who & (is_private ? OWNER | OWNER_UNLESS_GUEST : CREATOR)) != 0;
+           (row->who & (is_private ? OWNER : CREATOR)) != 0;
 }
 
 uint32_t channel_action_grants(enum channel_action action)

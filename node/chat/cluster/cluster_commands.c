@@ -3,6 +3,7 @@
 #include "chat/chat_internal.h"
 #include "chat/cluster/finalize_value.h"
 #include "chat/command_type.h"
+#include "chat/guests/apply_guests.h"
 
 static unsigned format_of(enum command_kind kind)
 {
@@ -20,7 +21,8 @@ static int apply(struct chat *chat, const struct command *command, struct comman
     /* So a new cluster is complete at once, and its log stays still until somebody writes. */
     const struct store_meta *meta = &chat->applier.working;
     const bool is_first = meta->command_format == 0 && meta->channel_count == 0;
-    return is_valid && is_first && format >= 12 ? attention_skip_backfill(chat) : 0;
+    const int rc = is_valid && is_first && format >= 12 ? attention_skip_backfill(chat) : 0;
+    return rc == 0 && is_valid && format == COMMAND_SAFE_FORMAT ? guests_mark_all(chat) : rc;
 }
 
 static struct command_footprint footprint(const struct command *command)

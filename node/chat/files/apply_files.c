@@ -136,6 +136,13 @@ static bool is_owner(const struct file *file, const uint8_t sender[ACCOUNT_KEY_B
     return bytes_equal(file->owner, (struct bytes){sender, ACCOUNT_KEY_BYTES});
 }
 
+/* True if it was uploaded under the id of an account that did not exist yet. */
+static bool is_inherited(struct record_access *records, const struct file *file)
+{
+    const struct account_origin origin = records_get_origin(records, file->owner.data);
+    return account_is_later(&origin, file->changed_ms, records->now_ms);
+}
+
 /* ---- uploads ---- */
 
 static bool fits(struct record_access *records, const struct command *command,
@@ -339,6 +346,19 @@ static enum command_outcome upload_object(struct record_access *records,
     return name_object(records, change, file);
 }
 
+/* In a public channel the roles decide, and dispatch checks those for each step. */
+static bool has_left(struct record_access *records, const struct command *command,
+                     const struct file *file)
+{
+    if (records->chat->applier.working.command_format < COMMAND_SAFE_FORMAT || command->is_import ||
+        !conversation_is_marked(file->channel_id)) {
+        return false;
+    }
+    struct channel_member member;
+    const bool is_member = records_get_member(records, file->life, command->guard.subject, &member);
+    return !claims_allow_in_private(command, is_member, 0, CHANNEL_WRITE);
+}
+
 static enum command_outcome continue_upload(struct record_access *records,
                                             const struct command *command,
                                             const struct file_change *change)
@@ -352,7 +372,8 @@ static enum command_outcome continue_upload(struct record_access *records,
             return outcome;
         }
     }
-    if (!get_file(records, id, &before) || !is_upload_of(&before, command)) {
+    if (!get_file(records, id, &before) || !is_upload_of(&before, command) ||
+        is_inherited(records, &before)) {
         return COMMAND_UPLOAD_LOST;
     }
     if (change->operation == FILE_ABORT && before.state < FILE_ATTACHED) {
@@ -361,6 +382,9 @@ static enum command_outcome continue_upload(struct record_access *records,
     }
     if (before.state != FILE_UPLOADING) {
         return COMMAND_OK; /* a repetition */
+    }
+    if (has_left(records, command, &before)) {
+        return COMMAND_CHANNEL_NOT_FOUND;
     }
     struct file after = before;
     enum command_outcome outcome = COMMAND_OK;
@@ -524,7 +548,8 @@ static bool get_unattached(struct record_access *records, const uint8_t *id,
                            const uint8_t sender[ACCOUNT_KEY_BYTES], struct file *out)
 {
     const struct file_home home = {.life = apply_life_of(channel)};
-    if (!get_file(records, id, out) || out->state != FILE_UNATTACHED || !is_owner(out, sender)) {
+    if (!get_file(records, id, out) || out->state != FILE_UNATTACHED || !is_owner(out, sender) ||
+        is_inherited(records, out)) {
         return false;
     }
     if (file_is_unbound(out)) {

@@ -3,6 +3,7 @@
 
 #include "base/errors.h"
 #include "chat/admin_events/apply_events.h"
+#include "chat/channels/apply_owners.h"
 
 static const struct bytes none = {0};
 
@@ -189,6 +190,7 @@ static void mark_after(struct record_access *records, struct bytes user_id, stru
         if (conversation_may_be_private(id) &&
             find_kept(records, conversation_mark_id(id, &memory), &at)) {
             (void)change_channel(&at, user_id, is_guest);
+            owners_replace_guest(&at, user_id);
         }
     }
     const struct guest_marking marking = {record_key_bytes(&key)};
@@ -203,6 +205,26 @@ void guests_mark_more(struct record_access *records, struct bytes user_id)
         records_fail(records, marking.after.size > 0 ? record_key_copy(marking.after, &key) : 0);
         mark_after(records, user_id, key);
     }
+}
+
+/* Frees what it has read after each account. */
+int guests_mark_all(struct chat *chat)
+{
+    struct record_key key = {0};
+    int rc = 0;
+    for (bool is_found = true; is_found && rc == 0;) {
+        struct record_access records = {.chat = chat};
+        struct bytes value;
+        struct account account;
+        is_found = records_next(&records, RECORD_PREFIX(account_record), &key, &value);
+        if (is_found && RECORD_DECODE(account_record, value, &account) == 0 &&
+            account_is_guest(&account)) {
+            const struct guest_marking marking = {0};
+            RECORDS_PUT(&records, &marking, guest_marking_record, account.id);
+        }
+        rc = records_finish(&records);
+    }
+    return rc;
 }
 
 enum command_outcome guests_begin(struct record_access *records, struct bytes user_id,

@@ -37,5 +37,7 @@ enum command_outcome guests_begin(struct record_access *records, struct bytes us
 void guests_end(struct record_access *records, struct bytes user_id);
 /* Takes the next step of marking the person's private channels, if there is one. */
 void guests_mark_more(struct record_access *records, struct bytes user_id);
+/* Has the leader mark every guest's private channels again, which passes on those that they own. */
+int guests_mark_all(struct chat *chat);
 
 #endif

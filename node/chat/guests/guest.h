@@ -3,7 +3,7 @@
  * A guest's *membership* of a public channel is their only access to it: a join gives none. In a
  * private channel the members decide as for anybody, and the membership only marks the channel as
  * one with guests. A person may be in any number of private channels, so the leader has those
- * *marked* in steps after the account has changed. */
+ * *marked* in steps after the account has changed. That also passes on those that a guest owns. */
 #ifndef RAFTOGRAM_CHAT_GUEST_H
 #define RAFTOGRAM_CHAT_GUEST_H
 

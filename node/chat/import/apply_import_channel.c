@@ -7,6 +7,7 @@
 #include "chat/channels/apply_channels.h"
 #include "chat/channels/apply_member_list.h"
 #include "chat/channels/apply_members.h"
+#include "chat/channels/apply_owners.h"
 #include "chat/guests/apply_guests.h"
 #include "chat/import/apply_import.h"
 #include "chat/import/apply_target.h"
@@ -146,13 +147,15 @@ static void list_newcomer(struct step *step, struct bytes id)
 
 static struct bytes choose_owner(struct step *step)
 {
+    struct member_list *members = &step->members;
     for (size_t i = 0; i < step->entry_count; i++) {
         const struct members_entry *entry = &step->entries[i];
-        if ((flags_of(step, entry->member.subject) & (ACCOUNT_IS_DISABLED | ACCOUNT_IS_BOT)) == 0) {
+        if ((flags_of(step, entry->member.subject) & (ACCOUNT_IS_DISABLED | ACCOUNT_IS_BOT)) == 0 &&
+            records_may_own(&members->records, entry->member.subject)) {
             return (struct bytes){entry->key, sizeof(entry->key)};
         }
     }
-    return step->members.conversation.oldest;
+    return owners_find_next(&members->records, members->life, members->conversation.oldest, false);
 }
 
 static void join_private(struct step *step)

@@ -103,11 +103,14 @@ static enum command_outcome list_members(struct step *step)
 static enum command_outcome count_additions(struct step *step)
 {
     const struct attended at = attended_of(&step->members.records, step->access.channel);
-    for (size_t i = 1; i < step->entry_count && !channel_access_is_by_role(&step->access); i++) {
+    const enum adder adder = step->command->adder;
+    const bool is_exempt = adder == ADDER_IS_EXEMPT || channel_access_is_by_role(&step->access);
+    for (size_t i = 1; i < step->entry_count && !is_exempt; i++) {
         const struct bytes id = step->entries[i].member.subject;
         const struct reader_key reader = reader_key_of(id);
         if (joins_get(&at, &reader, false).state != JOIN_CURRENT &&
-            !additions_note_private(at.records, at.life, id, step->entries[0].member.subject)) {
+            !additions_note_private(at.records, at.life, id, step->entries[0].member.subject,
+                                    adder)) {
             return COMMAND_TOO_MANY_ADDITIONS;
         }
     }

@@ -73,6 +73,29 @@ static int append_if_allowed(struct chat *chat, struct overlay_channel *channel,
     return rc;
 }
 
+/* Refuses an account's edit or deletion of what its id had written before the account existed. An
+ * imported message has the time of its source, so that says nothing. */
+static int refuse_inherited(struct chat *chat, const struct overlay_channel *channel,
+                            const uint8_t sender[ACCOUNT_KEY_BYTES], const struct command *command,
+                            const struct message *target, enum command_outcome *outcome)
+{
+    uint8_t author[ACCOUNT_KEY_BYTES];
+    account_subject_key(command->author_id, author);
+    if (command->is_moderator || memcmp(author, sender, sizeof(author)) != 0) {
+        return 0;
+    }
+    struct record_access records = {.chat = chat};
+    const struct account_origin origin = records_get_origin(&records, author);
+    const bool is_inherited = message_is_imported(target)
+                                  ? origin.is_imported == 0
+                                  : account_is_later(&origin, (uint64_t)target->timestamp_ms,
+                                                     (uint64_t)command->timestamp_ms);
+    if (is_inherited && apply_life_of(channel) < origin.index) {
+        *outcome = COMMAND_NOT_AUTHOR;
+    }
+    return records_finish(&records);
+}
+
 /* Sets `out` to the sequence: that of an earlier message with the same client id, or a new one.
  * Nothing is stored unless `*outcome` is COMMAND_OK. */
 static int store_message(struct chat *chat, struct overlay_channel *channel,
@@ -101,6 +124,9 @@ static int store_message(struct chat *chat, struct overlay_channel *channel,
                  : 0;
     if (rc == 0 && *outcome == COMMAND_OK) {
         rc = apply_prepare_kind(chat, channel, command, outcome, &repeated, &target);
+    }
+    if (target != NULL && rc == 0 && *outcome == COMMAND_OK && claims_cover_moderating(command)) {
+        rc = refuse_inherited(chat, channel, sender, command, target, outcome);
     }
     if ((command->extras.size > 0 || (target != NULL && target->extras_size > 0)) && rc == 0 &&
         *outcome == COMMAND_OK && repeated == 0) {

@@ -27,6 +27,11 @@ uint64_t view_trigger_of(struct bytes direct_id, uint64_t sequence)
     return view_digest_of(direct_id) + sequence;
 }
 
+uint64_t view_sequence_of(struct bytes direct_id, uint64_t trigger)
+{
+    return trigger - view_digest_of(direct_id);
+}
+
 struct record_key view_key_of(const struct view_pair *pair, uint64_t id)
 {
     return id == VIEW_HOME_ID ? RECORD_KEY(home_record, pair->bot, pair->person)

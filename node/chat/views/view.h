@@ -27,6 +27,8 @@ struct view_pair {
 struct view_pair view_pair_of(struct bytes bot_id, struct bytes user_id);
 /* Names an interaction within its pair. A modal has the id of its trigger. */
 uint64_t view_trigger_of(struct bytes direct_id, uint64_t sequence);
+/* The reverse. */
+uint64_t view_sequence_of(struct bytes direct_id, uint64_t trigger);
 uint64_t view_digest_of(struct bytes text);
 
 enum view_flag { VIEW_NOTIFIES_ON_CLOSE = 1 << 0, VIEW_CLEARS_ON_CLOSE = 1 << 1 };

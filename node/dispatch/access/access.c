@@ -423,7 +423,7 @@ bool access_is_granted(struct dispatch *dispatch, const struct dispatch_caller *
 bool access_open_view(struct dispatch *dispatch, const struct dispatch_caller *caller,
                       enum auth_right right, struct access_view *out)
 {
-    *out = (struct access_view){.right = right};
+    *out = (struct access_view){.right = right, .chat = dispatch->chat};
     if (!access_is_on(dispatch)) {
         return false;
     }

@@ -68,6 +68,7 @@ struct access_view {
     struct auth_rules *rules;
     struct principal *principal; /* NULL: nothing is seen */
     enum auth_right right;
+    struct chat *chat;
 };
 /* False with auth.mode off: everything is seen, and the view is of no use. */
 bool access_open_view(struct dispatch *dispatch, const struct dispatch_caller *caller,

@@ -2,6 +2,8 @@
 #include "dispatch/access/channel_access.h"
 
 #include "base/errors.h"
+#include "chat/accounts/account_queries.h"
+#include "chat/messages/records.h"
 #include "dispatch/dispatch_internal.h"
 #include "dispatch/fields.h"
 
@@ -89,6 +91,14 @@ int channel_access_load(struct chat *chat, const struct access_view *view, struc
                                    : ERR_NOT_FOUND;
 }
 
+/* An account has not created the channels that are older than it. */
+static bool is_older_than_caller(const struct access_view *view, const struct channel_info *channel)
+{
+    struct account_origin origin = {0};
+    const int rc = chat_find_account_origin(view->chat, view->principal->standing.key, &origin);
+    return rc != 0 || channel_info_life(channel) < origin.index;
+}
+
 struct caller_facts channel_access_describe_in(const struct access_view *view,
                                                const struct channel_info *channel,
                                                const struct conversation *conversation,
@@ -108,6 +118,9 @@ struct caller_facts channel_access_describe_in(const struct access_view *view,
     facts->is_private =
         channel_is_private(channel) || (conversation->flags & CONVERSATION_IS_PRIVATE) != 0;
     channel_facts_read(facts, conversation);
+    if (caller.is_owner && !facts->is_private && is_older_than_caller(view, channel)) {
+        caller.is_owner = false;
+    }
     return caller;
 }
 

@@ -177,7 +177,7 @@ static enum node_outcome judge(struct dispatch *dispatch, struct auth_rules *rul
                                     ? rule->check(&leader, &command)
                                     : NODE_FORBIDDEN;
     if (outcome == NODE_OK &&
-        (lacks_factor(&leader, rules, &command) ||
+        (lacks_factor(&leader, rules, &command) || !leader_check_adder(&leader, &command) ||
          (command.is_by_admin && !leader_check_has_rights(&leader, AUTH_USERS)))) {
         outcome = NODE_FORBIDDEN;
     }

@@ -2,6 +2,7 @@
 #include "dispatch/access/sender_claims.h"
 
 #include "base/errors.h"
+#include "chat/attention/additions.h"
 #include "chat/channel_names/name_queries.h"
 #include "chat/policy/policy_queries.h"
 
@@ -111,11 +112,24 @@ static bool approves_names(const struct work *work)
            access_is_granted(work->dispatch, caller, AUTH_USERS, (struct bytes){0});
 }
 
+static enum adder describe_adder(const struct work *work)
+{
+    const struct principal *caller = work->call->caller.principal;
+    if (caller == NULL || chat_command_format(work->dispatch->chat) < COMMAND_SAFE_FORMAT) {
+        return ADDER_IS_UNSTATED;
+    }
+    if (work_is_granted(work, AUTH_PRIVATE_MANAGE) || work_is_granted(work, AUTH_PRIVATE_ACCESS)) {
+        return ADDER_IS_EXEMPT;
+    }
+    return caller->kind == PRINCIPAL_TOKEN ? ADDER_HAS_JWT : ADDER_IS_UNSTATED;
+}
+
 void sender_claims_write(struct work *work, struct access_view *view, struct command *command)
 {
     const bool may_be_restricted = claims_cover_policy(command);
     const bool is_for_policy = may_be_restricted && chat_may_have_policies(work->dispatch->chat);
     command->is_by_admin = claims_cover_naming(command) && approves_names(work);
+    command->adder = claims_cover_adding(command) ? (uint8_t)describe_adder(work) : 0;
     work->may_lack_claims |= may_be_restricted && !is_for_policy;
     if (!is_for_policy && !claims_cover_moderating(command) && !claims_cover_managing(command) &&
         !may_be_private(work, command->channel_id)) {
@@ -192,4 +206,11 @@ enum node_outcome leader_check_claims(const struct leader_check *leader, struct 
     return lacking == 0 || (lacking & ~find_unused(leader->dispatch->chat, channel_id, claims)) == 0
                ? NODE_OK
                : NODE_FORBIDDEN;
+}
+
+bool leader_check_adder(const struct leader_check *leader, const struct command *command)
+{
+    return command->adder != ADDER_IS_EXEMPT ||
+           leader_check_has_rights(leader, AUTH_PRIVATE_MANAGE) ||
+           leader_check_has_rights(leader, AUTH_PRIVATE_ACCESS);
 }

@@ -232,6 +232,7 @@ bool channel_row_of_result(struct work *work, struct channel_info *info, struct 
     info->stored_bytes = result->channel.stored_bytes;
     info->retention = result->channel.retention;
     info->is_member = false;
+    info->created_index = UINT64_MAX; /* a result has no life: no account is newer than this */
     struct access_view view;
     (void)access_open_view(work->dispatch, &work->call->caller, AUTH_READ, &view);
     const int rc = fill_row(info, result->items, &(struct channel_viewer){.view = &view}, out);

@@ -2,6 +2,7 @@
 #include "base/cluster_time.h"
 #include "base/errors.h"
 #include "chat/attention/attention_queries.h"
+#include "chat/guests/guest.h"
 #include "dispatch/login/account_status.h"
 #include "services/accounts/account_calls.h"
 
@@ -146,6 +147,63 @@ static int open_survey(struct account_work *task, struct survey *survey)
     return rc == ERR_NOT_FOUND ? 0 : rc;
 }
 
+/* Returns the roles that a guest will have as a member. One who has none gets those of a newcomer,
+ * which the command then names. */
+static uint64_t choose_roles(struct account_work *task, const struct account *guest)
+{
+    if (guest->roles.size > 0 || (guest->flags & ACCOUNT_IS_BOT) != 0) {
+        return account_status_role_bits(task->rules, guest->roles);
+    }
+    const uint64_t bits = auth_newcomer_roles(task->rules);
+    const char *name;
+    for (size_t i = 0; (name = auth_role_name(task->rules, i)) != NULL; i++) {
+        if ((bits & auth_role_bit(task->rules, bytes_of_text(name))) != 0) {
+            account_list_add(&task->roles, bytes_of_text(name));
+        }
+    }
+    return bits;
+}
+
+/* Errors: ERR_ACCESS (the roles do not allow reading one of them), those of the store. */
+static int check_kept_channels(struct account_work *task, const struct account *guest)
+{
+    struct chat *chat = task->work->dispatch->chat;
+    struct principal *member = NULL;
+    struct buf channels = {0};
+    int rc = auth_from_account(task->rules, task->change.user_id, choose_roles(task, guest),
+                               PRINCIPAL_NEVER, &member);
+    rc = rc == 0 ? chat_list_guest_channels(chat, member->standing.key, &channels) : rc;
+    struct bytes rest = buf_bytes(&channels);
+    for (struct bytes id; rc == 0 && account_list_next(&rest, &id);) {
+        rc = auth_authorize(task->rules, member, AUTH_READ, id) == AUTH_ALLOWED ? 0 : ERR_ACCESS;
+    }
+    buf_finish(&channels);
+    principal_drop(member);
+    return rc;
+}
+
+/* A guest who becomes a member keeps their channels. Apply reports a missing account. */
+static void submit_membership(struct account_work *task)
+{
+    struct work *work = task->work;
+    struct chat *chat = work->dispatch->chat;
+    struct buf memory = {0};
+    struct account account;
+    int rc = chat_find_account(chat, task->change.user_id, &memory, &account);
+    if (rc == 0 && account_is_guest(&account) && chat_command_format(chat) >= COMMAND_SAFE_FORMAT) {
+        rc = check_kept_channels(task, &account);
+    }
+    buf_finish(&memory);
+    if (rc == ERR_ACCESS) {
+        dispatch_status_set(&work->call->status, DISPATCH_FAILED_PRECONDITION, "CANNOT_READ",
+                            "as a member, this guest could not read all of their channels: first "
+                            "give them a role that allows it, or remove them from those channels");
+        dispatch_finish_work(work, NULL);
+    } else {
+        end_survey(work, rc == ERR_NOT_FOUND ? 0 : rc);
+    }
+}
+
 static void begin_survey(struct catch_up *catch_up, const struct dispatch_status *status)
 {
     struct account_work *task = CONTAINER_OF(catch_up, struct account_work, catch_up);
@@ -153,6 +211,10 @@ static void begin_survey(struct catch_up *catch_up, const struct dispatch_status
     if (status->code != DISPATCH_OK) {
         work->call->status = *status;
         dispatch_finish_work(work, NULL);
+        return;
+    }
+    if ((task->change.options & ACCOUNT_WITH_GUEST) == 0) {
+        submit_membership(task);
         return;
     }
     struct survey *survey = work->progress = calloc(1, sizeof(*survey));
@@ -164,7 +226,7 @@ static void begin_survey(struct catch_up *catch_up, const struct dispatch_status
     }
 }
 
-/* Apply knows no roles, so the command names the channels that the person may read. */
+/* Apply knows no roles, so the command names the channels that a new guest may read. */
 static void set_guest_start(struct work *work)
 {
     accounts_work_of(work)->catch_up.done = begin_survey;
@@ -183,8 +245,8 @@ static bool set_guest_prepare(struct work *work)
         return false;
     }
     work->waives_recent_login = request->is_guest || !accounts_has_powerful_roles(task);
-    work->start = request->is_guest ? set_guest_start : NULL;
-    return request->is_guest || accounts_encode(task);
+    work->start = set_guest_start;
+    return true;
 }
 
 static bool set_guest_event(const struct command *command, struct admin_event *out)

@@ -48,6 +48,8 @@ const struct refusal_row channels_refusals[] = {
      "only a member can be the owner: add this user first"},
     {COMMAND_TOO_MANY_MEMBERS, DISPATCH_FAILED_PRECONDITION, "TOO_MANY_CHANNEL_MEMBERS",
      "members can be added to a channel until it has 10000"},
+    {COMMAND_MEMBER_IS_GUEST, DISPATCH_FAILED_PRECONDITION, "MEMBER_IS_GUEST",
+     "a guest cannot own a channel: choose another owner, or make the guest a member first"},
     {COMMAND_MEMBER_DISABLED, DISPATCH_FAILED_PRECONDITION, "MEMBER_DISABLED",
      "this member is disabled: choose an enabled one as the owner"},
     {0},

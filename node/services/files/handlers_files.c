@@ -1,8 +1,10 @@
 /* UploadFile and DownloadFile, as the unary calls that each of them is made of (files.h), and
  * DiscardUpload. */
+#include "base/cluster_time.h"
 #include "base/errors.h"
 #include "base/hex.h"
 #include "base/utc.h"
+#include "chat/accounts/account_queries.h"
 #include "chat/files/file_queries.h"
 #include "chat/messages/records.h"
 #include "dispatch/access/moved.h"
@@ -167,6 +169,16 @@ static bool download_prepare(struct work *work)
     return true;
 }
 
+/* Not if it was uploaded under the id of an account that did not exist yet. */
+static bool is_upload_of(struct chat *chat, const struct file *file,
+                         const uint8_t subject[ACCOUNT_KEY_BYTES])
+{
+    struct account_origin origin = {0};
+    return bytes_equal(file->owner, (struct bytes){subject, ACCOUNT_KEY_BYTES}) &&
+           chat_find_account_origin(chat, subject, &origin) == 0 &&
+           !account_is_later(&origin, file->changed_ms, (uint64_t)cluster_time_ms());
+}
+
 /* Errors: ERR_NOT_FOUND (also: the caller may not know of it), those of the store. */
 static int check_reader(struct work *work, const struct file *file, struct channel_info *channel)
 {
@@ -182,7 +194,7 @@ static int check_reader(struct work *work, const struct file *file, struct chann
         rc = moved_find_listed(dispatch->chat, &lister, file->channel_id, channel);
         work->is_privileged = rc == 0 && channel_is_private(channel) && !channel->is_member;
     } else if ((file->state == FILE_UNATTACHED || file->state == FILE_HELD) &&
-               bytes_equal(file->owner, (struct bytes){sender.guard.subject, ACCOUNT_KEY_BYTES})) {
+               is_upload_of(dispatch->chat, file, sender.guard.subject)) {
         rc = file_is_unbound(file) ? 0
                                    : chat_find_channel(dispatch->chat, file->channel_id, channel);
         rc = rc == ERR_NOT_FOUND

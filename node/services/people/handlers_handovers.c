@@ -5,6 +5,7 @@
 #include "chat/accounts/account_queries.h"
 #include "chat/accounts/origins.h"
 #include "chat/channels/conversation_queries.h"
+#include "chat/records/record_queries.h"
 #include "dispatch/handler.h"
 #include "raftogram/v1/accounts.pb-c.h"
 #include "services/accounts/accounts.h"
@@ -80,7 +81,15 @@ static int find_successor(struct handovers *list, const struct channel_info *cha
         if (rc != 0) {
             return rc == ERR_NOT_FOUND ? 0 : rc;
         }
-        if (standing.is_disabled == 0 && !bytes_equal(member.subject, list->user_id)) {
+        struct account account = {0};
+        rc = account_is_id(member.subject)
+                 ? CHAT_READ(list->chat, NULL, &account, account_record, member.subject)
+                 : 0;
+        if (rc != 0) {
+            return rc;
+        }
+        if (standing.is_disabled == 0 && !account_is_guest(&account) &&
+            !bytes_equal(member.subject, list->user_id)) {
             item->message.successor_id = COPY_TEXT(item->successor, member.subject);
             break;
         }

@@ -1,15 +1,11 @@
 /* GetViews. Every change of a pair wakes its waiting reads. */
-#include "auth/guest.h"
 #include "base/errors.h"
 #include "chat/records/record_queries.h"
 #include "dispatch/waits.h"
 #include "services/accounts/accounts.h"
-#include "services/guests/guests.h"
 #include "services/views/views_internal.h"
 
 #include <string.h>
-
-#define CONTACT_SLICES_MAX 8 /* about 3,000 channels of a guest */
 
 struct selection {
     enum view_side side;
@@ -35,18 +31,14 @@ static int select_stack(struct work *work, const Raftogram__V1__InteractionRespo
     const struct ledger_entry *stack = ledger_find(&out->ledger, LEDGER_TRIGGER, trigger.id);
     out->version = stack != NULL ? stack->version : 0;
     out->count = ledger_list_stack(&out->ledger, trigger.id, out->ids);
-    return rc;
-}
-
-static int find_in_own_channels(const struct work *work, char *bot_id)
-{
-    struct contact_cursor cursor = {.skips_direct = true};
-    size_t found_count = 0;
-    int rc = ERR_BUSY;
-    for (size_t i = 0; rc == ERR_BUSY && i < CONTACT_SLICES_MAX; i++) {
-        rc = contacts_find(work, &cursor, &bot_id, 1, &found_count);
+    if (rc == 0 && out->count > 0) {
+        rc = views_check_stack(work, &out->ledger, trigger.id);
+        if (rc == ERR_NOT_FOUND) { /* as if it had expired */
+            out->version = out->count = 0;
+            return 0;
+        }
     }
-    return (rc == 0 || rc == ERR_BUSY) && found_count == 0 ? ERR_NOT_FOUND : rc;
+    return rc;
 }
 
 /* A disabled app has no Home, nor has one outside a guest's channels. */
@@ -58,8 +50,8 @@ static int select_home(struct work *work, char *id, struct selection *out)
     struct account bot;
     out->pair = view_pair_of(bot_id, views_caller_id(work));
     int rc = views_find(chat, &out->pair, VIEW_HOME_ID, NULL, &home);
-    if (rc == 0 && principal_is_guest(work->call->caller.principal)) {
-        rc = find_in_own_channels(work, id);
+    if (rc == 0) {
+        rc = views_check_app(work, id);
     }
     if (rc == 0) {
         rc = CHAT_FIND(chat, NULL, &bot, account_record, bot_id);

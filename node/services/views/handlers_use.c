@@ -150,6 +150,13 @@ static bool is_repeat(const struct view_write *write)
     return false;
 }
 
+static int check_modal(struct view_write *write)
+{
+    const struct ledger_entry *modal =
+        ledger_find(&write->ledger, LEDGER_MODAL, write->change.view_id);
+    return modal != NULL ? views_check_stack(write->work, &write->ledger, modal->stack) : 0;
+}
+
 static bool plan(struct view_write *write)
 {
     struct work *work = write->work;
@@ -177,6 +184,9 @@ static bool plan(struct view_write *write)
     }
     const bool is_closing =
         change->operation == VIEW_USE_CLOSE || change->operation == VIEW_USE_CLEAR;
+    if (rc == 0) {
+        rc = check_modal(write);
+    }
     if (rc == 0) {
         rc = load_view(write, change->view_id);
     }

@@ -58,6 +58,13 @@ int views_find(struct chat *chat, const struct view_pair *pair, uint64_t id, str
 /* Ends the call, with `missing` for ERR_NOT_FOUND. Returns false. */
 bool views_fail(struct work *work, int rc, enum command_outcome missing);
 
+/* ---- access.c. Errors: ERR_NOT_FOUND (the caller may not), those of the store ---- */
+
+/* A guest may use only the apps that are in one of their channels. */
+int views_check_app(const struct work *work, char *bot_id);
+/* Checks that the caller could still do what has opened this stack of theirs. */
+int views_check_stack(const struct work *work, struct ledger *ledger, uint64_t stack);
+
 /* ---- writes.c ---- */
 
 /* It lasts as work->kept. */

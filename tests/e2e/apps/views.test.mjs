@@ -292,3 +292,13 @@ test('a modal is kept soon after the device wakes, and its text outlasts its exp
   await see(page, '.app-dialog', 'can no longer be sent');
   assert.equal(await field(page, 'Title').inputValue(), 'An hour of work');
 });
+
+test('a form closes when its person is removed from the channel', async () => {
+  const { channel } = await scene.bob.call('CreatePrivateChannel', { name: 'plans', memberIds: ['ann'] }, RETRY);
+  const page = await scene.open(scene.ann, `#${channel.channelId}`);
+  await say(page, '/ticket');
+  await setView('OPEN', { trigger: (await app.next()).trigger, content: modal('New ticket', FIELDS[0]) });
+  await field(page, 'Title').fill('Half');
+  await scene.bob.call('RemoveChannelMember', { channelId: channel.channelId, userId: 'ann' }, RETRY);
+  await closed(page);
+});

@@ -1,7 +1,7 @@
 // The members of public channels, through a follower of a new cluster.
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
-import { Team, outcomeOf } from '../lib/accounts.mjs';
+import { Team, bearer, outcomeOf } from '../lib/accounts.mjs';
 import { base64 } from '../lib/conversations.mjs';
 import { ctl } from '../lib/ctl.mjs';
 import { IrcClient } from '../lib/irc.mjs';
@@ -32,6 +32,7 @@ before(async () => {
     sender: {channels: {"*": [send, manage], "elsewhere": [read]}}
     host: {channels: {"*": [read, send, create]}, conversations: [create]}
     warden: {channels: {"*": [read, send]}, conversations: [create, manage]}
+    auditor: {channels: {"*": [read, send, create]}, conversations: [create, access]}
     keeper: {channels: {"*": [read, manage]}}
     outsider: {channels: {"elsewhere": [read]}}`,
     })
@@ -337,6 +338,29 @@ test('private channels count toward those 50, whether the person is added at cre
     ],
     ['OK', 'OK', FULL],
   );
+});
+
+test('those 50 bind the subject of a JWT, unless it holds manage or access of conversations', async () => {
+  await team.join('pia', ['member']);
+  const ofJwt = (...roles) => bearer(team.issuer.token('backend', roles));
+  const attempt = async (channelId, ...roles) => {
+    users.backend = ofJwt(...roles);
+    const { channel } = await call('backend', 'CreatePrivateChannel', {});
+    for (const id of [channelId, `${channelId}-moved`]) await call('backend', 'CreateChannel', { channelId: id });
+    const calls = [
+      call('backend', 'CreatePrivateChannel', { memberIds: ['pia'] }),
+      add('backend', channel.channelId, 'pia'),
+      add('backend', channelId, 'pia'),
+      call('backend', 'MakeChannelPrivate', { channelId: `${channelId}-moved`, memberIds: ['pia'] }),
+      call('backend', 'OpenDirect', { userIds: ['pia', roles.includes('auditor') ? 'cy' : 'max'] }),
+    ];
+    return Promise.all(calls.map(outcomeOf));
+  };
+  users.backend = ofJwt('host');
+  await Promise.all(Array.from({ length: 50 }, () => call('backend', 'CreatePrivateChannel', { memberIds: ['pia'] })));
+  assert.deepEqual(await attempt('jwt-bound', 'host'), Array(5).fill('RESOURCE_EXHAUSTED TOO_MANY_ADDITIONS'));
+  assert.deepEqual(await attempt('jwt-manage', 'host', 'warden'), Array(5).fill('OK'));
+  assert.deepEqual(await attempt('jwt-access', 'auditor'), Array(5).fill('OK'));
 });
 
 test('group chats count toward those 50 until they are read or hidden, except for bots', async () => {

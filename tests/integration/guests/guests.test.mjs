@@ -6,7 +6,7 @@ import { Team, basic, bearer, callOn, outcomeOf } from '../lib/accounts.mjs';
 import { until } from '../lib/cluster.mjs';
 import { base64, openStream, summaryOf } from '../lib/conversations.mjs';
 import { ctl } from '../lib/ctl.mjs';
-import { download, post, upload } from '../lib/files.mjs';
+import { beginUpload, download, post, upload } from '../lib/files.mjs';
 import { exchange } from '../lib/http.mjs';
 import { IrcClient } from '../lib/irc.mjs';
 import { PASSWORD, saveSecret } from '../lib/logins.mjs';
@@ -110,11 +110,14 @@ test('a guest reads and sends in their channels, and every other one is absent',
   assert.deepEqual(statuses, [200, true, 404, false]);
 });
 
-test('a guest adds nobody and creates nothing, not even as an owner', async () => {
+test('a guest adds nobody and creates nothing', async () => {
   const channelId = await create('adding');
   const secret = await createPrivate('boss', { name: 'owned' });
   await inviteGuest('gus', [channelId, secret]);
-  await call('boss', 'SetChannelOwner', { channelId: secret, userId: 'gus' });
+  assert.equal(
+    await outcome('boss', 'SetChannelOwner', { channelId: secret, userId: 'gus' }),
+    'FAILED_PRECONDITION MEMBER_IS_GUEST',
+  );
   for (const [method, request] of [
     ['AddChannelMembers', { channelId, userIds: ['ann'] }],
     ['AddChannelMembers', { channelId: secret, userIds: ['ann'] }],
@@ -173,6 +176,18 @@ test('only a holder of manage adds a guest, and leaving or removal ends access a
   await call('gil', 'LeaveChannel', { channelId: first });
   assert.equal(await outcome('gil', 'JoinChannel', { channelId: first }), ABSENT);
   await shown();
+});
+
+test('an upload does not outlast its channel', async () => {
+  const channelIds = [await create('uploading'), await createPrivate('boss', {})];
+  await inviteGuest('uma', channelIds);
+  for (const channelId of channelIds) {
+    const { body, opened, response } = beginUpload(follower, channelId, { headers: users.uma });
+    await opened;
+    await call('boss', 'RemoveChannelMember', { channelId, userId: 'uma' });
+    body.end('too late');
+    assert.equal((await response).status, 404);
+  }
 });
 
 test('a node that lags knows a change of a guest at once', async () => {
@@ -247,7 +262,10 @@ test('SetGuest keeps the joined channels that the person may read, and can be un
 
   await team.call(users.root, 'SetGuest', { userId: 'sam' });
   await say('sam', unjoined, 'a member again');
-  assert.deepEqual([await hasGuests('ann', secret), await hasGuests('ann', kept), await hook()], [false, false, 200]);
+  assert.deepEqual([await hasGuests('ann', secret), await hasGuests('ann', kept)], [false, false]);
+  assert.notEqual(await hook(), 200);
+  await call('ann', 'SetChannelOwner', { channelId: secret, userId: 'sam' });
+  assert.equal(await hook(), 200);
 });
 
 test('a guest is no admin, and their invites end', async () => {

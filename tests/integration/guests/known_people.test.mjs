@@ -52,7 +52,6 @@ before(async () => {
   for (const channelId of ['hidden', own, secret]) await say('boss', channelId, 'not for guests');
   await call('boss', 'RemoveChannelMember', { channelId: own });
   await call('cy', 'AddChannelMembers', { channelId: own, userIds: ['gia'] });
-  await call('cy', 'SetChannelOwner', { channelId: own, userId: 'gia' });
   await call('boss', 'TrashChannel', { channelId: await createPrivate('boss', { memberIds: ['gia'] }) });
 });
 after(() => team.destroy());

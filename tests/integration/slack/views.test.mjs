@@ -357,6 +357,47 @@ test('a guest uses only the apps in their channels', async () => {
   await socket.next('app_home_opened', ({ payload }) => payload.event.user === slackId('U', 'bob'));
 });
 
+test('a form and the buttons of a private answer end with the channel in which they were opened', async () => {
+  await call('root', 'CreateChannel', { channelId: 'annex' });
+  await call('app', 'JoinChannel', { channelId: 'annex' });
+  await call('ann', 'AddChannelMembers', { channelId: 'annex', userIds: ['bob'] });
+  users.cat = await team.join('cat', ['person']);
+  const secret = (await call('ann', 'CreatePrivateChannel', { memberIds: ['cat'] })).channel.channelId;
+  const openFrom = async (trigger) => {
+    const content = JSON.stringify(modal('Form', { notify_on_close: true }));
+    return { trigger, ...(await call('app', 'SetView', { operation: 'OPEN', trigger, content })).view };
+  };
+  for (const [who, channelId] of [
+    ['bob', 'annex'], // a guest, who still shares the hall with the app
+    ['cat', secret],
+  ]) {
+    const first = await openFrom(await call(who, 'RunCommand', { channelId, name: 'go' }));
+    const direct = first.trigger.channelId;
+    const buttons = [{ actionId: 'yes', label: 'Yes' }];
+    const answer = await call('app', 'SendMessage', { channelId: direct, aboutChannelId: channelId, buttons });
+    const pressed = { channelId: direct, sequence: answer.sequence, actionId: 'yes' };
+    const element = { blockId: 'row', actionId: 'more' };
+    const forms = [
+      first,
+      await openFrom(await call(who, 'UseView', { viewId: first.viewId, ...element })),
+      await openFrom(await call(who, 'PressButton', pressed)),
+    ];
+    for (const { trigger } of forms) assert.equal((await call(who, 'GetViews', { trigger })).views.length, 1);
+    const received = async () => (await call('app', 'ReadHistory', { channelId: direct, limit: 1000 })).messages.length;
+    const count = await received();
+
+    await call('ann', 'RemoveChannelMember', { channelId, userId: who });
+    for (const { trigger, viewId } of forms) {
+      for (const use of [{ operation: 'SUBMIT', values: named('Ada') }, { operation: 'KEEP' }, element])
+        assert.equal(await outcome(who, 'UseView', { viewId, ...use }), NO_VIEW);
+      assert.deepEqual((await call(who, 'GetViews', { trigger })).views, []);
+      await call(who, 'UseView', { viewId, operation: 'CLOSE', values: named('Ada') });
+    }
+    assert.equal(await outcome(who, 'PressButton', pressed), GONE);
+    assert.equal(await received(), count);
+  }
+});
+
 test('a modal of a disabled app can be closed, and views go with an erased person or app', async () => {
   const { view } = await slack('views.publish', { user_id: 'bob', view: HOME });
   await call('root', 'SetDisabled', { userId: 'bob', isDisabled: true });

@@ -596,6 +596,17 @@ static inline void samples_index_addresses(struct chat *chat, int64_t now_ms)
     samples_take(chat, &entry, now_ms);
 }
 
+/* From format 13 on, a new account has an origin. */
+static inline void samples_add_newcomer(struct chat *chat, int64_t now_ms)
+{
+    struct buf entry = {0};
+    account_change_append_command(&(struct account_change){.operation = ACCOUNT_CREATE_USER,
+                                                           .user_id = bytes_of_text("latecomer"),
+                                                           .is_extended = true},
+                                  &entry);
+    samples_take(chat, &entry, now_ms);
+}
+
 static inline void samples_apply(struct samples *samples, struct store *store,
                                  const char *tests_dir, enum samples_extent extent)
 {
@@ -636,6 +647,7 @@ static inline void samples_apply(struct samples *samples, struct store *store,
     samples_add_emoji(samples->chat, samples->now_ms);
     samples_set_language(samples->chat, samples->now_ms);
     samples_create_bot_token(samples->chat, samples->now_ms);
+    samples_add_newcomer(samples->chat, samples->now_ms);
     assert_int_equal(chat_flush(samples->chat, CHAT_FLUSH_NOW, 0), 0);
 }
 

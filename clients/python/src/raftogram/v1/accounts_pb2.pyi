@@ -1365,7 +1365,7 @@ class OwnedChannel(_message.Message):
     name: _builtins.str
     member_count: _builtins.int
     successor_id: _builtins.str
-    """the other enabled member of longest standing; empty if there is none"""
+    """the other enabled member of longest standing who is no guest; empty if there is none"""
     def __init__(
         self,
         *,

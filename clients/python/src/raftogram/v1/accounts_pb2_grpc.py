@@ -486,7 +486,9 @@ class AccountsServicer(object):
     def SetGuest(self, request, context):
         """Makes an account a guest, or a full member again. A guest reads and sends only in the channels of which they are a
         member, and their roles do not count. A new guest keeps the public channels that they have joined and may read now.
-        Fails with LAST_ADMIN if no enabled admin would be left.
+        The private channels that they own pass on. Fails with LAST_ADMIN if no enabled admin would be left.
+        A guest who becomes a member keeps their channels. If they have no role, they get auth.default_roles, or else
+        `member`. Fails with CANNOT_READ if their roles would not allow reading one of their channels.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')

@@ -136,7 +136,9 @@ class AccountsStub:
     SetGuest: _grpc.UnaryUnaryMultiCallable[_accounts_pb2.SetGuestRequest, _accounts_pb2.UserResponse]
     """Makes an account a guest, or a full member again. A guest reads and sends only in the channels of which they are a
     member, and their roles do not count. A new guest keeps the public channels that they have joined and may read now.
-    Fails with LAST_ADMIN if no enabled admin would be left.
+    The private channels that they own pass on. Fails with LAST_ADMIN if no enabled admin would be left.
+    A guest who becomes a member keeps their channels. If they have no role, they get auth.default_roles, or else
+    `member`. Fails with CANNOT_READ if their roles would not allow reading one of their channels.
     """
     SetGroup: _grpc.UnaryUnaryMultiCallable[_accounts_pb2.SetGroupRequest, _accounts_pb2.GroupResponse]
     """Creates or replaces a group, which can be mentioned. Fails with USER_EXISTS if an account has the id."""
@@ -299,7 +301,9 @@ class AccountsAsyncStub(AccountsStub):
     SetGuest: _aio.UnaryUnaryMultiCallable[_accounts_pb2.SetGuestRequest, _accounts_pb2.UserResponse]  # type: ignore[assignment]
     """Makes an account a guest, or a full member again. A guest reads and sends only in the channels of which they are a
     member, and their roles do not count. A new guest keeps the public channels that they have joined and may read now.
-    Fails with LAST_ADMIN if no enabled admin would be left.
+    The private channels that they own pass on. Fails with LAST_ADMIN if no enabled admin would be left.
+    A guest who becomes a member keeps their channels. If they have no role, they get auth.default_roles, or else
+    `member`. Fails with CANNOT_READ if their roles would not allow reading one of their channels.
     """
     SetGroup: _aio.UnaryUnaryMultiCallable[_accounts_pb2.SetGroupRequest, _accounts_pb2.GroupResponse]  # type: ignore[assignment]
     """Creates or replaces a group, which can be mentioned. Fails with USER_EXISTS if an account has the id."""
@@ -627,7 +631,9 @@ class AccountsServicer(metaclass=_abc_1.ABCMeta):
     ) -> _typing.Union[_accounts_pb2.UserResponse, _abc.Awaitable[_accounts_pb2.UserResponse]]:
         """Makes an account a guest, or a full member again. A guest reads and sends only in the channels of which they are a
         member, and their roles do not count. A new guest keeps the public channels that they have joined and may read now.
-        Fails with LAST_ADMIN if no enabled admin would be left.
+        The private channels that they own pass on. Fails with LAST_ADMIN if no enabled admin would be left.
+        A guest who becomes a member keeps their channels. If they have no role, they get auth.default_roles, or else
+        `member`. Fails with CANNOT_READ if their roles would not allow reading one of their channels.
         """
 
     @_abc_1.abstractmethod

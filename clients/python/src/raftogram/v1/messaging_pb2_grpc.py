@@ -509,7 +509,8 @@ class MessengerServicer(object):
 
     def SetChannelOwner(self, request, context):
         """Makes another member the owner of a private channel. The owner may call it. While the owner is disabled, so may the
-        enabled member who joined first. Fails with MEMBER_DISABLED if the new owner is disabled and other members are not.
+        enabled member who joined first. Fails with MEMBER_DISABLED if the new owner is disabled and other members are not,
+        and with MEMBER_IS_GUEST for a guest.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')

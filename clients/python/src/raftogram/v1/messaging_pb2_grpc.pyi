@@ -112,7 +112,8 @@ class MessengerStub:
     """Lists a channel's members, by id. The members of a public channel are those who have joined it."""
     SetChannelOwner: _grpc.UnaryUnaryMultiCallable[_messaging_pb2.SetChannelOwnerRequest, _messaging_pb2.ChannelResponse]
     """Makes another member the owner of a private channel. The owner may call it. While the owner is disabled, so may the
-    enabled member who joined first. Fails with MEMBER_DISABLED if the new owner is disabled and other members are not.
+    enabled member who joined first. Fails with MEMBER_DISABLED if the new owner is disabled and other members are not,
+    and with MEMBER_IS_GUEST for a guest.
     """
     SetTopic: _grpc.UnaryUnaryMultiCallable[_messaging_pb2.SetTopicRequest, _messaging_pb2.ChannelResponse]
     """Sets the topic of a public or private channel."""
@@ -296,7 +297,8 @@ class MessengerAsyncStub(MessengerStub):
     """Lists a channel's members, by id. The members of a public channel are those who have joined it."""
     SetChannelOwner: _aio.UnaryUnaryMultiCallable[_messaging_pb2.SetChannelOwnerRequest, _messaging_pb2.ChannelResponse]  # type: ignore[assignment]
     """Makes another member the owner of a private channel. The owner may call it. While the owner is disabled, so may the
-    enabled member who joined first. Fails with MEMBER_DISABLED if the new owner is disabled and other members are not.
+    enabled member who joined first. Fails with MEMBER_DISABLED if the new owner is disabled and other members are not,
+    and with MEMBER_IS_GUEST for a guest.
     """
     SetTopic: _aio.UnaryUnaryMultiCallable[_messaging_pb2.SetTopicRequest, _messaging_pb2.ChannelResponse]  # type: ignore[assignment]
     """Sets the topic of a public or private channel."""
@@ -609,7 +611,8 @@ class MessengerServicer(metaclass=_abc_1.ABCMeta):
         context: _ServicerContext,
     ) -> _typing.Union[_messaging_pb2.ChannelResponse, _abc.Awaitable[_messaging_pb2.ChannelResponse]]:
         """Makes another member the owner of a private channel. The owner may call it. While the owner is disabled, so may the
-        enabled member who joined first. Fails with MEMBER_DISABLED if the new owner is disabled and other members are not.
+        enabled member who joined first. Fails with MEMBER_DISABLED if the new owner is disabled and other members are not,
+        and with MEMBER_IS_GUEST for a guest.
         """
 
     @_abc_1.abstractmethod
