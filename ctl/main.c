@@ -1,6 +1,8 @@
 /* The command-line client: reads the words, opens the cluster, runs the verb. */
+#include "accounts/confirm_login.h"
 #include "cli/arguments.h"
 #include "cli/complain.h"
+#include "cli/prompt.h"
 #include "client/connection.h"
 #include "verbs.h"
 
@@ -18,6 +20,7 @@ static int run(struct arguments *arguments)
     if (code != 0) {
         return code;
     }
+    cluster_set_confirmer(connection.cluster, prompt_has_terminal() ? confirm_login : NULL);
     code = verb->run(connection.cluster, arguments);
     connection_explain(&connection, code);
     connection_close(&connection);

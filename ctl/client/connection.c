@@ -4,8 +4,6 @@
 #include "base/errors.h"
 #include "base/unconst.h"
 #include "cli/complain.h"
-#include "cli/prompt.h"
-#include "client/confirm_login.h"
 
 #include <string.h>
 
@@ -91,7 +89,6 @@ int connection_open(struct connection *connection, struct arguments *arguments,
         return code;
     }
     cluster_set_forwarding(connection->cluster, arguments->is_forwarding);
-    cluster_set_confirmer(connection->cluster, prompt_has_terminal() ? confirm_login : NULL);
     return 0;
 }
 

@@ -1,4 +1,6 @@
 /* What the roles of a caller allow, for a page that shows only that. */
+#include "dispatch/access/grants.h"
+
 #include "auth/guest.h"
 #include "dispatch/access/apps.h"
 #include "dispatch/dispatch_internal.h"
@@ -170,4 +172,11 @@ void dispatch_append_all_roles(struct dispatch *dispatch, const struct principal
         buf_append_byte(out, '}');
     }
     auth_release(rules);
+}
+
+bool grants_are_powerful(const struct auth_rules *rules, uint64_t role_bits)
+{
+    return (role_bits & (auth_roles_with(rules, AUTH_USERS) | auth_roles_with(rules, AUTH_BACKUP) |
+                         auth_roles_with(rules, AUTH_OPERATE) |
+                         auth_roles_with(rules, AUTH_PRIVATE_ACCESS))) != 0;
 }

@@ -8,6 +8,7 @@
 #include "base/text_file.h"
 #include "chat/accounts/account_command.h"
 #include "chat/mail/mail.h"
+#include "dispatch/access/grants.h"
 #include "dispatch/handler.h"
 #include "dispatch/login/account_status.h"
 #include "services/accounts/accounts.h"
@@ -103,13 +104,6 @@ bool accounts_take_display_name(struct account_work *task, const char *name)
     return true;
 }
 
-static bool are_powerful(const struct auth_rules *rules, uint64_t role_bits)
-{
-    return (role_bits & (auth_roles_with(rules, AUTH_USERS) | auth_roles_with(rules, AUTH_BACKUP) |
-                         auth_roles_with(rules, AUTH_OPERATE) |
-                         auth_roles_with(rules, AUTH_PRIVATE_ACCESS))) != 0;
-}
-
 bool accounts_has_powerful_roles(const struct account_work *task)
 {
     struct buf memory = {0};
@@ -122,7 +116,7 @@ bool accounts_has_powerful_roles(const struct account_work *task)
         (void)auth_find_name(task->rules, task->change.user_id, &bits);
     }
     buf_finish(&memory);
-    return are_powerful(task->rules, bits);
+    return grants_are_powerful(task->rules, bits);
 }
 
 bool accounts_take_roles(struct account_work *task, char *const *roles, size_t count)
@@ -142,7 +136,7 @@ bool accounts_take_roles(struct account_work *task, char *const *roles, size_t c
         bits |= bit;
     }
     accounts_list_roles(task->rules, bits, &task->roles);
-    task->work->waives_recent_login = !are_powerful(task->rules, bits);
+    task->work->waives_recent_login = !grants_are_powerful(task->rules, bits);
     return true;
 }
 

@@ -1,5 +1,5 @@
 /* Calls ConfirmLogin with what the user types. */
-#include "client/confirm_login.h"
+#include "accounts/confirm_login.h"
 
 #include "cli/complain.h"
 #include "cli/field.h"
