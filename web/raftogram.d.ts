@@ -889,11 +889,11 @@ export interface Methods {
     isGuest?: boolean }, { userId: string; created: boolean; isErased: boolean }];
   ImportChannel: [{ sourceKey?: string; kind?: 'PUBLIC' | 'PRIVATE' | 'DIRECT'; channelId?: string; name?: string;
     topic?: string; memberIds?: ReadonlyArray<string>; isArchived?: boolean; oldestUnixMs?: string | number;
-    messageCount?: string | number; messageBytes?: string | number; dryRun?: boolean; createdIndex?: string | number },
-    { channelId: string; kind: 'PUBLIC' | 'PRIVATE' | 'DIRECT'; created: boolean; isDeleted: boolean;
-    refusedMemberCount: number; maxPayloadBytes: number; maxFileBytes: string; isComplete: boolean; webUrl: string;
-    fileQuotaBytes: string; storedFileBytes: string; isTrashed: boolean; isMadePrivate: boolean;
-    privateChannelId: string }];
+    messageCount?: string | number; messageBytes?: string | number; dryRun?: boolean; createdIndex?: string | number;
+    removesMembers?: boolean }, { channelId: string; kind: 'PUBLIC' | 'PRIVATE' | 'DIRECT'; created: boolean;
+    isDeleted: boolean; refusedMemberCount: number; maxPayloadBytes: number; maxFileBytes: string; isComplete: boolean;
+    webUrl: string; fileQuotaBytes: string; storedFileBytes: string; isTrashed: boolean; isMadePrivate: boolean;
+    privateChannelId: string; hidesPrivateChannels: boolean }];
   ImportMessages: [{ channelId?: string; messages?: ReadonlyArray<{ sourceKey?: string; authorId?: string;
     timestampUnixMs?: string | number; payload?: string; parentKey?: string; alsoInChannel?: boolean;
     mentioned?: { userIds?: ReadonlyArray<string>; isEveryone?: boolean; isHere?: boolean;
@@ -906,9 +906,10 @@ export interface Methods {
     timestampUnixMs?: string | number; payload?: string; parentKey?: string; alsoInChannel?: boolean;
     mentioned?: { userIds?: ReadonlyArray<string>; isEveryone?: boolean; isHere?: boolean;
     groupIds?: ReadonlyArray<string> }; fileIds?: ReadonlyArray<string>; reactions?: ReadonlyArray<{ authorId?: string;
-    emoji?: string }>; isPinned?: boolean }> }, { exists: Array<boolean>; isFileMissing: Array<boolean>;
-    isMemberListed: Array<boolean>; listedMemberCount: number; hasImportedMessages: boolean; isComplete: Array<boolean>;
-    earliestUnixMs: string; sequences: Array<string> }];
+    emoji?: string }>; isPinned?: boolean }>; listsMembers?: boolean }, { exists: Array<boolean>;
+    isFileMissing: Array<boolean>; isMemberListed: Array<boolean>; listedMemberCount: number;
+    hasImportedMessages: boolean; isComplete: Array<boolean>; earliestUnixMs: string; sequences: Array<string>;
+    importedMemberIds: Array<string>; hasOtherMembers: boolean; canRemoveMembers: boolean }];
   GetPushKey: [Empty, { publicKey: string }];
   RegisterPush: [{ endpoint?: string; p256dh?: string; auth?: string }, Empty];
   UnregisterPush: [{ endpoint?: string }, Empty];

@@ -6,6 +6,7 @@
 #include "cli/complain.h"
 #include "cli/field.h"
 #include "import/earlier.h"
+#include "import/leavers.h"
 #include "raftogram/v1/import.pb-c.h"
 
 #include <inttypes.h>
@@ -525,14 +526,55 @@ static int find_other_history(struct importer *importer, struct draft *draft, bo
     return code;
 }
 
+static int remove_leavers(struct importer *importer, const struct source_conversation *conversation,
+                          struct roll roll, const Raftogram__V1__ImportChannelResponse *channel,
+                          bool *is_held)
+{
+    *is_held = false;
+    if (importer->comeback != NULL || channel->kind != KIND(PRIVATE) || channel->created ||
+        channel->is_deleted) {
+        return 0;
+    }
+    char label[IMPORT_LABEL_BYTES];
+    roll.conversation = conversation;
+    roll.label = import_channel_label(conversation, label);
+    roll.channel_id = channel->channel_id;
+    roll.refused_count = channel->refused_member_count;
+    return leavers_remove(importer, &roll, is_held);
+}
+
+/* It gets no messages, but an earlier run may have given it members. */
+static int skip_deserted(struct importer *importer, const struct source_conversation *conversation,
+                         char **members)
+{
+    char key[IMPORT_KEY_BYTES];
+    Raftogram__V1__ImportChannelResponse *channel = NULL;
+    bool is_held = false;
+    int code = 0;
+    /* Without an id or a message, nothing shows which channel is its own. */
+    if (importer->comeback == NULL && (conversation->has_id || conversation->message_count > 0)) {
+        code = earlier_choose_variant(importer, conversation, members, 0);
+        earlier_key(importer, conversation, importer->channels[conversation->index].variant, key);
+        code = code != 0 ? code : earlier_find_channel(importer, key, &channel);
+    }
+    if (channel != NULL) {
+        code = remove_leavers(importer, conversation, (struct roll){.source_key = key}, channel,
+                              &is_held);
+        protobuf_c_message_free_unpacked(&channel->base, NULL);
+    }
+    if (!is_held) {
+        skip_channel(importer, conversation, "private channels without members");
+    }
+    return code;
+}
+
 /* `members` has room for all people. */
 static int import_channel(struct importer *importer, const struct source_conversation *conversation,
                           char **members)
 {
     size_t count = list_members(importer, conversation, members);
     if (count == 0 && conversation->kind != SOURCE_PUBLIC) {
-        skip_channel(importer, conversation, "private channels without members");
-        return 0;
+        return skip_deserted(importer, conversation, members);
     }
     int code = importer->comeback == NULL
                    ? earlier_choose_variant(importer, conversation, members, count)
@@ -561,7 +603,11 @@ static int import_channel(struct importer *importer, const struct source_convers
         return code;
     }
     if (response != NULL) {
-        code = take_channel(importer, conversation, &draft, response);
+        const struct roll roll = {
+            .source_key = draft.key, .members = members, .member_count = count};
+        bool is_held;
+        code = remove_leavers(importer, conversation, roll, response, &is_held);
+        code = code != 0 || is_held ? code : take_channel(importer, conversation, &draft, response);
         protobuf_c_message_free_unpacked(&response->base, NULL);
     } else if (is_reason(&refusal, "NEWER_MESSAGES") ||
                is_reason(&refusal, "RETENTION_TOO_SHORT")) {

@@ -30,6 +30,7 @@ struct comparison {
     struct importer *importer;
     const struct source_conversation *conversation;
     const struct source_person *author; /* whose messages are proof; NULL: anybody's */
+    bool wants_missing;                 /* find_message() looks for one that is not there */
     char **members;
     size_t member_count;
     Channel *channel;
@@ -216,6 +217,9 @@ static const char *name_no_channel(void *context, const struct source_conversati
 /* A message of somebody who was never there can have its key only by chance. */
 static bool is_proof(const struct comparison *with, const struct source_person *author)
 {
+    if (with->wants_missing) {
+        return !with->importer->accounts[author->index].is_erased;
+    }
     return with->author != NULL ? author == with->author : !is_newcomer(with, author);
 }
 
@@ -246,13 +250,26 @@ static int find_message(const struct comparison *with, bool *out)
             Raftogram__V1__FindImportedResponse *found;
             code = call_find(with, &request, &found);
             for (size_t i = 0; found != NULL && i < found->n_exists; i++) {
-                *out = *out || found->exists[i];
+                *out = *out || (found->exists[i] != 0) != with->wants_missing;
             }
             raftogram__v1__find_imported_response__free_unpacked(found, NULL);
             request.n_source_keys = 0;
         }
     }
     return code;
+}
+
+int earlier_find_new_message(struct importer *importer,
+                             const struct source_conversation *conversation, char *channel_id,
+                             bool *out)
+{
+    Channel channel = RAFTOGRAM__V1__IMPORT_CHANNEL_RESPONSE__INIT;
+    channel.channel_id = channel_id;
+    const struct comparison with = {.importer = importer,
+                                    .conversation = conversation,
+                                    .wants_missing = true,
+                                    .channel = &channel};
+    return find_message(&with, out);
 }
 
 int earlier_find_history(struct importer *importer, const struct source_person *author, bool *out)
@@ -321,6 +338,9 @@ static int warn_of_channel(struct importer *importer, const struct source_person
 
 int earlier_warn_of_holder(struct importer *importer, const struct source_person *person)
 {
+    if (importer->is_rehearsal) {
+        return 0;
+    }
     int code = 0;
     for (size_t i = 0; code == 0 && i < importer->contents->conversation_count; i++) {
         const struct source_conversation *each = importer->contents->conversations[i];

@@ -34,4 +34,9 @@ int earlier_choose_variant(struct importer *importer,
                            const struct source_conversation *conversation, char **members,
                            size_t count);
 
+/* Finds whether the conversation has a message that its channel lacks. */
+int earlier_find_new_message(struct importer *importer,
+                             const struct source_conversation *conversation, char *channel_id,
+                             bool *out);
+
 #endif

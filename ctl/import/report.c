@@ -68,6 +68,24 @@ void report_add_member(struct report *report, const char *id)
     report->is_incomplete |= buf_failed(&report->members);
 }
 
+void report_add_removal(struct report *report, const char *user_id, const char *channel_id,
+                        const char *label)
+{
+    char example[REPORT_EXAMPLE_BYTES];
+    (void)snprintf(example, sizeof(example), "%s, from %s", user_id, label);
+    report_tally(report, &report->altered,
+                 "members removed from a private channel, whom the export no longer lists", 1,
+                 example);
+    report_plan(report, "member", label, user_id, "removed; the export no longer lists them");
+    struct buf *out = &report->removals;
+    buf_printf(out, "%s{\"channelId\":", out->size > 0 ? "," : "");
+    json_append_string(out, bytes_of_text(channel_id));
+    buf_append_text(out, ",\"userId\":");
+    json_append_string(out, bytes_of_text(user_id));
+    buf_append_byte(out, '}');
+    report->is_incomplete |= buf_failed(out);
+}
+
 static uint64_t text_space(const struct report *report)
 {
     return report->new_text_bytes + report->new_messages * MESSAGE_OVERHEAD_BYTES;
@@ -189,6 +207,10 @@ void report_print_json(const struct report *report, bool is_dry_run)
         buf_printf(&text, ",\"memberIds\":[%.*s]", (int)report->members.size,
                    report->members.size > 0 ? (const char *)report->members.data : "");
     }
+    if (report->removals.size > 0) {
+        buf_printf(&text, ",\"removedMembers\":[%.*s]", (int)report->removals.size,
+                   (const char *)report->removals.data);
+    }
     append_tallies(&text, "skipped", &report->skipped);
     if (report->altered.count > 0) {
         append_tallies(&text, "altered", &report->altered);
@@ -208,4 +230,5 @@ void report_finish(struct report *report)
     free(report->altered.rows);
     table_finish(&report->plan);
     buf_finish(&report->members);
+    buf_finish(&report->removals);
 }

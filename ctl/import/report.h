@@ -40,6 +40,7 @@ struct report {
     struct tallies skipped;
     struct tallies altered; /* imported, but not as it was */
     struct table plan;      /* people and channels */
+    struct buf removals;    /* JSON objects, with commas between them */
     bool is_incomplete;     /* for lack of memory */
 
     bool is_of_backup;    /* then it has the next two */
@@ -54,6 +55,9 @@ void report_tally(struct report *report, struct tallies *tallies, const char *re
 void report_plan(struct report *report, const char *kind, const char *source, const char *target,
                  const char *outcome);
 void report_add_member(struct report *report, const char *id);
+/* Says that a member leaves a private channel. */
+void report_add_removal(struct report *report, const char *user_id, const char *channel_id,
+                        const char *label);
 
 void report_print(struct report *report, bool is_dry_run, const char *web_url);
 void report_print_json(const struct report *report, bool is_dry_run);

@@ -218,7 +218,15 @@ static int ask_about_late(const struct importer *importer, bool *has_asked)
     int code = run_steps(&rehearsal, NULL);
     *has_asked = code == 0 && import_channels_warn_of_late(&rehearsal);
     finish_steps(&rehearsal);
-    return *has_asked ? ask("Messages may lose their dates", "Import them anyway? (yes/no)") : code;
+    if (!*has_asked) {
+        return code;
+    }
+    if (can_ask()) {
+        return ask("Messages may lose their dates", "Import them anyway? (yes/no)");
+    }
+    complain("nothing was imported; pass -yes to import these messages although they may lose "
+             "their dates");
+    return EXIT_REFUSED;
 }
 
 /* Whatever can be wrong with the command is found before the first write. */
@@ -227,8 +235,7 @@ static int import_export(struct importer *importer, struct carrier *carrier, con
     bool has_asked = false;
     int code = import_accounts_probe(importer);
     code = code != 0 ? code : open_source(importer, path);
-    if (code == 0 && !importer->is_dry_run && !is_of_backup(importer) && !has_yes(importer) &&
-        can_ask()) {
+    if (code == 0 && !importer->is_dry_run && !has_yes(importer)) {
         code = ask_about_late(importer, &has_asked);
     }
     code = code != 0 ? code : run_steps(importer, carrier);
@@ -317,12 +324,15 @@ const struct verb verb_import = {
         "  -yes                    do not ask: bytes that are not UTF-8 become U+FFFD, and\n"
         "                          late messages may lose their dates\n"
         "\n"
-        "It needs the permission users. A run that is repeated, also with a later export, adds "
-        "only\n"
-        "what is missing. -timeout limits each call (default 30s). Skipped records leave the exit\n"
+        "It needs the permission users. A run that is repeated, also with a later export, adds\n"
+        "what is missing. It first removes the imported members whom the export no longer lists "
+        "in\n"
+        "a private channel. -timeout limits each call (default 30s). Skipped records leave the "
+        "exit\n"
         "code 0; it is 1 if a channel is refused. Afterwards, the verb invite lets people in.\n"
-        "On a terminal, it asks before messages would lose their dates. An export that is not\n"
-        "UTF-8, or UTF-16 with a byte order mark, needs a yes there, or -yes.\n"
+        "Messages that would lose their dates need a yes on a terminal, or -yes. So does an "
+        "export\n"
+        "that is not UTF-8, or UTF-16 with a byte order mark.\n"
         "\n"
         "Examples:\n"
         "  raftogramctl import slack export.zip -dry-run\n"

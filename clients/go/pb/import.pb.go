@@ -333,9 +333,13 @@ type ImportChannelRequest struct {
 	DryRun       bool     `protobuf:"varint,11,opt,name=dry_run,json=dryRun,proto3" json:"dry_run,omitempty"`                    // as for ImportUser. Members need not exist yet.
 	// Only in a dry run, for a channel from a backup: the log index at which it was created. Then is_made_private and
 	// private_channel_id are about that channel, even if its id has been created again.
-	CreatedIndex  uint64 `protobuf:"varint,12,opt,name=created_index,json=createdIndex,proto3" json:"created_index,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	CreatedIndex uint64 `protobuf:"varint,12,opt,name=created_index,json=createdIndex,proto3" json:"created_index,omitempty"`
+	// With PRIVATE and without dry_run: removes member_ids from the source's private channel, and changes nothing else.
+	// It writes no LEFT message, and a later call can add them again. The last member, and whoever was added here, count
+	// as refused. Fails with MEMBER_TOO_OLD until an upgrade is finalized.
+	RemovesMembers bool `protobuf:"varint,13,opt,name=removes_members,json=removesMembers,proto3" json:"removes_members,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *ImportChannelRequest) Reset() {
@@ -452,6 +456,13 @@ func (x *ImportChannelRequest) GetCreatedIndex() uint64 {
 	return 0
 }
 
+func (x *ImportChannelRequest) GetRemovesMembers() bool {
+	if x != nil {
+		return x.RemovesMembers
+	}
+	return false
+}
+
 type ImportChannelResponse struct {
 	state     protoimpl.MessageState    `protogen:"open.v1"`
 	ChannelId string                    `protobuf:"bytes,1,opt,name=channel_id,json=channelId,proto3" json:"channel_id,omitempty"`                   // may differ from the request's. Empty with is_deleted, and if a dry run would create it.
@@ -472,9 +483,10 @@ type ImportChannelResponse struct {
 	IsTrashed          bool   `protobuf:"varint,12,opt,name=is_trashed,json=isTrashed,proto3" json:"is_trashed,omitempty"`                     // skip this channel: it is in the trash
 	IsMadePrivate      bool   `protobuf:"varint,13,opt,name=is_made_private,json=isMadePrivate,proto3" json:"is_made_private,omitempty"`       // skip this channel: it was made private here
 	// Only in a dry run: the id that it has now, for its members and for holders of `conversations: [manage]`.
-	PrivateChannelId string `protobuf:"bytes,14,opt,name=private_channel_id,json=privateChannelId,proto3" json:"private_channel_id,omitempty"`
-	unknownFields    protoimpl.UnknownFields
-	sizeCache        protoimpl.SizeCache
+	PrivateChannelId     string `protobuf:"bytes,14,opt,name=private_channel_id,json=privateChannelId,proto3" json:"private_channel_id,omitempty"`
+	HidesPrivateChannels bool   `protobuf:"varint,15,opt,name=hides_private_channels,json=hidesPrivateChannels,proto3" json:"hides_private_channels,omitempty"` // the caller sees only the private channels that it is a member of
+	unknownFields        protoimpl.UnknownFields
+	sizeCache            protoimpl.SizeCache
 }
 
 func (x *ImportChannelResponse) Reset() {
@@ -603,6 +615,13 @@ func (x *ImportChannelResponse) GetPrivateChannelId() string {
 		return x.PrivateChannelId
 	}
 	return ""
+}
+
+func (x *ImportChannelResponse) GetHidesPrivateChannels() bool {
+	if x != nil {
+		return x.HidesPrivateChannels
+	}
+	return false
 }
 
 type ImportedReaction struct {
@@ -962,6 +981,7 @@ type FindImportedRequest struct {
 	// A batch as for ImportMessages, within its limits. Only source_key, timestamp_unix_ms, `reactions` and is_pinned
 	// count.
 	Messages      []*ImportedMessage `protobuf:"bytes,5,rep,name=messages,proto3" json:"messages,omitempty"`
+	ListsMembers  bool               `protobuf:"varint,6,opt,name=lists_members,json=listsMembers,proto3" json:"lists_members,omitempty"` // of a private channel: asks for imported_member_ids and the two fields after it
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1031,6 +1051,13 @@ func (x *FindImportedRequest) GetMessages() []*ImportedMessage {
 	return nil
 }
 
+func (x *FindImportedRequest) GetListsMembers() bool {
+	if x != nil {
+		return x.ListsMembers
+	}
+	return false
+}
+
 // is_member_listed, listed_member_count and has_imported_messages tell apart two channels with the same source key.
 // They show only what imports have done. Only a private channel lists its members.
 type FindImportedResponse struct {
@@ -1047,8 +1074,13 @@ type FindImportedResponse struct {
 	// hidden, and reads as the present.
 	EarliestUnixMs int64    `protobuf:"varint,7,opt,name=earliest_unix_ms,json=earliestUnixMs,proto3" json:"earliest_unix_ms,omitempty"`
 	Sequences      []uint64 `protobuf:"varint,8,rep,packed,name=sequences,proto3" json:"sequences,omitempty"` // one for each key; 0: not there, purged, or hidden as for earliest_unix_ms
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// The members whom an import has added, and who are still there. The owner, if among them, comes first. Before
+	// sending messages, remove those whom the source no longer lists: see removes_members.
+	ImportedMemberIds []string `protobuf:"bytes,9,rep,name=imported_member_ids,json=importedMemberIds,proto3" json:"imported_member_ids,omitempty"`
+	HasOtherMembers   bool     `protobuf:"varint,10,opt,name=has_other_members,json=hasOtherMembers,proto3" json:"has_other_members,omitempty"`    // who were added here
+	CanRemoveMembers  bool     `protobuf:"varint,11,opt,name=can_remove_members,json=canRemoveMembers,proto3" json:"can_remove_members,omitempty"` // false until an upgrade is finalized
+	unknownFields     protoimpl.UnknownFields
+	sizeCache         protoimpl.SizeCache
 }
 
 func (x *FindImportedResponse) Reset() {
@@ -1137,6 +1169,27 @@ func (x *FindImportedResponse) GetSequences() []uint64 {
 	return nil
 }
 
+func (x *FindImportedResponse) GetImportedMemberIds() []string {
+	if x != nil {
+		return x.ImportedMemberIds
+	}
+	return nil
+}
+
+func (x *FindImportedResponse) GetHasOtherMembers() bool {
+	if x != nil {
+		return x.HasOtherMembers
+	}
+	return false
+}
+
+func (x *FindImportedResponse) GetCanRemoveMembers() bool {
+	if x != nil {
+		return x.CanRemoveMembers
+	}
+	return false
+}
+
 var File_raftogram_v1_import_proto protoreflect.FileDescriptor
 
 const file_raftogram_v1_import_proto_rawDesc = "" +
@@ -1159,7 +1212,7 @@ const file_raftogram_v1_import_proto_rawDesc = "" +
 	"\x12ImportUserResponse\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x18\n" +
 	"\acreated\x18\x02 \x01(\bR\acreated\x12\x1b\n" +
-	"\tis_erased\x18\x03 \x01(\bR\bisErased\"\xd6\x03\n" +
+	"\tis_erased\x18\x03 \x01(\bR\bisErased\"\xff\x03\n" +
 	"\x14ImportChannelRequest\x12\x1d\n" +
 	"\n" +
 	"source_key\x18\x01 \x01(\tR\tsourceKey\x12;\n" +
@@ -1177,13 +1230,14 @@ const file_raftogram_v1_import_proto_rawDesc = "" +
 	"\rmessage_bytes\x18\n" +
 	" \x01(\x04R\fmessageBytes\x12\x17\n" +
 	"\adry_run\x18\v \x01(\bR\x06dryRun\x12#\n" +
-	"\rcreated_index\x18\f \x01(\x04R\fcreatedIndex\"+\n" +
+	"\rcreated_index\x18\f \x01(\x04R\fcreatedIndex\x12'\n" +
+	"\x0fremoves_members\x18\r \x01(\bR\x0eremovesMembers\"+\n" +
 	"\x04Kind\x12\n" +
 	"\n" +
 	"\x06PUBLIC\x10\x00\x12\v\n" +
 	"\aPRIVATE\x10\x01\x12\n" +
 	"\n" +
-	"\x06DIRECT\x10\x02\"\xb5\x04\n" +
+	"\x06DIRECT\x10\x02\"\xeb\x04\n" +
 	"\x15ImportChannelResponse\x12\x1d\n" +
 	"\n" +
 	"channel_id\x18\x01 \x01(\tR\tchannelId\x12;\n" +
@@ -1203,7 +1257,8 @@ const file_raftogram_v1_import_proto_rawDesc = "" +
 	"\n" +
 	"is_trashed\x18\f \x01(\bR\tisTrashed\x12&\n" +
 	"\x0fis_made_private\x18\r \x01(\bR\risMadePrivate\x12,\n" +
-	"\x12private_channel_id\x18\x0e \x01(\tR\x10privateChannelId\"E\n" +
+	"\x12private_channel_id\x18\x0e \x01(\tR\x10privateChannelId\x124\n" +
+	"\x16hides_private_channels\x18\x0f \x01(\bR\x14hidesPrivateChannels\"E\n" +
 	"\x10ImportedReaction\x12\x1b\n" +
 	"\tauthor_id\x18\x01 \x01(\tR\bauthorId\x12\x14\n" +
 	"\x05emoji\x18\x02 \x01(\tR\x05emoji\"\x87\x03\n" +
@@ -1242,7 +1297,7 @@ const file_raftogram_v1_import_proto_rawDesc = "" +
 	"\rAUTHOR_ERASED\x10\x05\x12\x12\n" +
 	"\x0eFILE_NOT_FOUND\x10\x06\"N\n" +
 	"\x16ImportMessagesResponse\x124\n" +
-	"\aresults\x18\x01 \x03(\v2\x1a.raftogram.v1.ImportResultR\aresults\"\xce\x01\n" +
+	"\aresults\x18\x01 \x03(\v2\x1a.raftogram.v1.ImportResultR\aresults\"\xf3\x01\n" +
 	"\x13FindImportedRequest\x12\x1d\n" +
 	"\n" +
 	"channel_id\x18\x01 \x01(\tR\tchannelId\x12\x1f\n" +
@@ -1252,7 +1307,8 @@ const file_raftogram_v1_import_proto_rawDesc = "" +
 	"file_names\x18\x03 \x03(\tR\tfileNames\x12\x1d\n" +
 	"\n" +
 	"member_ids\x18\x04 \x03(\tR\tmemberIds\x129\n" +
-	"\bmessages\x18\x05 \x03(\v2\x1d.raftogram.v1.ImportedMessageR\bmessages\"\xcd\x02\n" +
+	"\bmessages\x18\x05 \x03(\v2\x1d.raftogram.v1.ImportedMessageR\bmessages\x12#\n" +
+	"\rlists_members\x18\x06 \x01(\bR\flistsMembers\"\xd7\x03\n" +
 	"\x14FindImportedResponse\x12\x16\n" +
 	"\x06exists\x18\x01 \x03(\bR\x06exists\x12&\n" +
 	"\x0fis_file_missing\x18\x02 \x03(\bR\risFileMissing\x12(\n" +
@@ -1262,7 +1318,11 @@ const file_raftogram_v1_import_proto_rawDesc = "" +
 	"\vis_complete\x18\x06 \x03(\bR\n" +
 	"isComplete\x12(\n" +
 	"\x10earliest_unix_ms\x18\a \x01(\x03R\x0eearliestUnixMs\x12\x1c\n" +
-	"\tsequences\x18\b \x03(\x04R\tsequences2\xfb\x02\n" +
+	"\tsequences\x18\b \x03(\x04R\tsequences\x12.\n" +
+	"\x13imported_member_ids\x18\t \x03(\tR\x11importedMemberIds\x12*\n" +
+	"\x11has_other_members\x18\n" +
+	" \x01(\bR\x0fhasOtherMembers\x12,\n" +
+	"\x12can_remove_members\x18\v \x01(\bR\x10canRemoveMembers2\xfb\x02\n" +
 	"\x06Import\x12T\n" +
 	"\n" +
 	"ImportUser\x12\x1f.raftogram.v1.ImportUserRequest\x1a .raftogram.v1.ImportUserResponse\"\x03\x90\x02\x02\x12]\n" +

@@ -185,6 +185,9 @@ static const struct source_person *add_member(struct channel_reader *reader, str
     const struct source_person *person = find_person(reader, id);
     if (person == NULL) {
         reader_skip(reader->source, "members who were erased", reader->conversation->name);
+    } else if (reader->query->has_left(reader->query->context, id, reader->trimmed_sequence + 1)) {
+        reader_skip(reader->source, "members who have left the channel since", person->name);
+        return NULL;
     }
     reader_add_member(reader->source, reader->conversation, person);
     return person;
@@ -487,9 +490,8 @@ static void add_conversation(struct channel_reader *reader, const struct store_c
     reader->last_sequence = channel->state.last_sequence;
     reader->facts.has_own_rules =
         retention->max_messages != 0 || retention->max_bytes != 0 || retention->max_age_ms != 0;
-    const int rc = reader->facts.was_public
-                       ? query->find_move(query->context, reader->life, &reader->move)
-                       : 0;
+    const int rc =
+        query->find_present(query->context, reader->life, reader->facts.was_public, &reader->move);
     if (rc != 0) {
         reader_fail(reader->source, rc, "the reading was stopped");
         return;

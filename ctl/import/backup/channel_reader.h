@@ -16,10 +16,11 @@ struct channel_move {
 struct channel_query {
     const char *channel_id;
     const char *new_name; /* from -rename, or "": part of the conversation's key */
-    /* Called if the channel is public in the backup. A result other than 0 ends the reading with
-     * that result. */
-    int (*find_move)(void *context, uint64_t life, struct channel_move *out);
-    /* Called once for each person, with the same kind of result. */
+    /* Called first. A result other than 0 ends the reading with that result. */
+    int (*find_present)(void *context, uint64_t life, bool was_public, struct channel_move *out);
+    /* Called for each member in the backup, whose oldest message there has this sequence. */
+    bool (*has_left)(void *context, struct bytes user_id, uint64_t first_sequence);
+    /* Called once for each person, with a result as that of find_present(). */
     int (*find_erased)(void *context, const char *user_id, bool *out);
     void *context;
 };

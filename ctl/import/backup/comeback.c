@@ -33,6 +33,7 @@ struct comeback {
     bool has_become_private; /* then these two are lists of its present members: */
     struct buf members;      /* the owner first */
     struct buf limited;
+    json_t *present; /* user id -> first sequence; NULL unless the channel exists as it was */
     bool is_callers; /* `members` is only the caller */
     int code;        /* of a call during the reading */
 };
@@ -140,9 +141,8 @@ static int add_caller(struct comeback *comeback)
 }
 
 /* The cluster remembers a move after the channel's deletion, and after its id is created again. */
-static int find_move(void *context, uint64_t life, struct channel_move *out)
+static int find_move(struct comeback *comeback, uint64_t life)
 {
-    struct comeback *comeback = context;
     Raftogram__V1__ImportChannelResponse *response = NULL;
     int code =
         probe_id(comeback->importer, comeback->importer->arguments->channel, life, &response);
@@ -154,10 +154,64 @@ static int find_move(void *context, uint64_t life, struct channel_move *out)
         code = add_caller(comeback);
     }
     raftogram__v1__import_channel_response__free_unpacked(response, NULL);
-    comeback->code =
-        code == 0 && buf_failed(&comeback->members) ? importer_fail_without_memory() : code;
+    return code == 0 && buf_failed(&comeback->members) ? importer_fail_without_memory() : code;
+}
+
+static int find_remaining(struct comeback *comeback)
+{
+    struct member_pages pages = {.channel_id = comeback->importer->arguments->channel,
+                                 .may_be_refused = true};
+    bool is_whole = true;
+    while (member_pages_next(comeback->importer->cluster, &pages)) {
+        comeback->present = comeback->present != NULL ? comeback->present : json_object();
+        is_whole &= comeback->present != NULL;
+        for (size_t i = 0; i < pages.page->n_members; i++) {
+            const Raftogram__V1__ChannelMember *member = pages.page->members[i];
+            json_t *first = json_integer((json_int_t)member->first_sequence);
+            is_whole &= json_object_set_new(comeback->present, member->user_id, first) == 0;
+        }
+    }
+    return pages.code == 0 && !is_whole ? importer_fail_without_memory() : pages.code;
+}
+
+/* A private channel that is hidden from the caller looks as if it were deleted. */
+static int check_absence(struct importer *importer)
+{
+    Raftogram__V1__ImportChannelResponse *response = NULL;
+    int code = probe_id(importer, UNUSED_KEY, 0, &response);
+    if (response != NULL && response->hides_private_channels) {
+        complain("nothing was imported: finding out who has left this private channel needs its "
+                 "membership, or the permission conversations: [manage]");
+        code = EXIT_REFUSED;
+    }
+    raftogram__v1__import_channel_response__free_unpacked(response, NULL);
+    return code;
+}
+
+static int find_present(void *context, uint64_t life, bool was_public, struct channel_move *out)
+{
+    struct comeback *comeback = context;
+    int code = was_public ? find_move(comeback, life) : 0;
+    if (code == 0 && !comeback->has_become_private) {
+        code = find_remaining(comeback);
+    }
+    if (code == 0 && !was_public && comeback->present == NULL) {
+        code = check_absence(comeback->importer);
+    }
+    comeback->code = code;
     *out = (struct channel_move){comeback->has_become_private, buf_bytes(&comeback->members)};
-    return comeback->code == 0 ? 0 : ERR_CLOSED;
+    return code == 0 ? 0 : ERR_CLOSED;
+}
+
+/* Whoever has come back without the earlier messages does not get them from the copy. */
+static bool has_left(void *context, struct bytes user_id, uint64_t first_sequence)
+{
+    const struct comeback *comeback = context;
+    if (comeback->present == NULL) {
+        return false;
+    }
+    const json_t *first = json_object_getn(comeback->present, user_id.data, user_id.size);
+    return first == NULL || (uint64_t)json_integer_value(first) > first_sequence;
 }
 
 int comeback_open(struct importer *importer, const char *path)
@@ -177,7 +231,8 @@ int comeback_open(struct importer *importer, const char *path)
         .new_name = arguments->renames.count > 0
                         ? importer_split_mapping(arguments->renames.values[0], &old)
                         : "",
-        .find_move = find_move,
+        .find_present = find_present,
+        .has_left = has_left,
         .find_erased = find_erased,
         .context = comeback,
     };
@@ -196,6 +251,7 @@ void comeback_close(struct comeback *comeback)
     if (comeback != NULL) {
         channel_reader_close(comeback->reader);
         json_decref(comeback->standings);
+        json_decref(comeback->present);
         buf_finish(&comeback->members);
         buf_finish(&comeback->limited);
         free(comeback);
@@ -251,9 +307,9 @@ static int check_id(struct importer *importer)
 /* ---- people ---- */
 
 /* Whoever has had no account keeps the id, as a hook does, and cannot be a member. */
-static int find_accounts(struct comeback *comeback)
+static int find_accounts(struct importer *importer)
 {
-    struct importer *importer = comeback->importer;
+    const struct comeback *comeback = importer->comeback;
     int code = 0;
     for (size_t i = 0; i < importer->contents->person_count && code == 0; i++) {
         const struct source_person *person = importer->contents->people[i];
@@ -276,13 +332,15 @@ static void leave_out(struct importer *importer, const char *reason, const char 
     char name[IMPORT_LABEL_BYTES];
     report_tally(&importer->report, &importer->report.skipped, reason, 1,
                  import_channel_label(importer->contents->conversations[0], label));
-    complain("%s is left out, as one of the %s", importer_fit(id, name, sizeof(name)), reason);
+    if (!importer->is_rehearsal) {
+        complain("%s is left out, as one of the %s", importer_fit(id, name, sizeof(name)), reason);
+    }
 }
 
 /* Returns how many members there are. */
-static size_t report_members(struct comeback *comeback, const struct channel_facts *facts)
+static size_t report_members(struct importer *importer, const struct channel_facts *facts)
 {
-    struct importer *importer = comeback->importer;
+    const struct comeback *comeback = importer->comeback;
     const struct source_conversation *conversation = importer->contents->conversations[0];
     struct bytes limited = facts->was_public ? buf_bytes(&comeback->limited) : facts->limited_ids;
     for (struct bytes id; account_list_next(&limited, &id);) {
@@ -315,8 +373,11 @@ static void warn(const struct comeback *comeback, const struct channel_facts *fa
     char time[32];
     output_format_time((uint64_t)facts->taken_ms, time, sizeof(time));
     complain("warning: the channel comes back as it was at %s. Later deletions of messages and "
-             "files, and removals of members, are undone in it",
-             time);
+             "files%s are undone in it",
+             time,
+             comeback->present == NULL && !comeback->has_become_private
+                 ? ", and removals of members,"
+                 : "");
     if (facts->was_public && comeback->has_become_private) {
         complain("the channel has become private since, so the new one is private, for %s",
                  comeback->is_callers
@@ -338,21 +399,24 @@ int comeback_prepare(struct importer *importer)
     bool is_continued = false;
     report->is_of_backup = true;
     int code = choose_variant(importer, &is_continued);
+    if (importer->is_rehearsal && !is_continued) { /* nothing is late in a new channel */
+        return code;
+    }
     code = code == 0 && is_public && !is_continued ? check_id(importer) : code;
     if (code != 0 || report->refused_channels > 0) {
         return code;
     }
-    code = find_accounts(comeback);
-    if (code == 0 && report_members(comeback, &facts) == 0 && !is_public) {
+    code = find_accounts(importer);
+    if (code == 0 && report_members(importer, &facts) == 0 && !is_public) {
         complain("nothing was imported: a private channel needs a member with an account and its "
                  "whole history, and none is left");
         report->users = 0;
         return EXIT_REFUSED;
     }
-    if (code == 0) {
+    if (code == 0 && !importer->is_rehearsal) {
         warn(comeback, &facts);
-        code = import_channels(importer);
     }
+    code = code != 0 ? code : import_channels(importer);
     const struct import_channel *channel = &importer->channels[0];
     if (code == 0 && channel->id == NULL) {
         report->refused_channels = 1;

@@ -11,6 +11,7 @@
 #include "chat/channels/apply_channels.h"
 #include "chat/channels/apply_member_list.h"
 #include "chat/hooks/apply_hooks.h"
+#include "chat/import/import.h"
 #include "chat/messages/apply_message.h"
 #include "chat/slack/members.h"
 #include "chat/trash/apply_trash.h"
@@ -29,6 +30,7 @@ struct step {
     enum message_kind notice; /* that each of them gets; MESSAGE_PLAIN: none */
     uint8_t key[ACCOUNT_KEY_BYTES];
     bool is_last_leaving;
+    bool is_of_import;
 };
 
 static bool has_flag(const struct step *step, unsigned flag)
@@ -116,6 +118,17 @@ static enum command_outcome count_additions(struct step *step, struct bytes adde
     return COMMAND_OK;
 }
 
+/* No later import removes somebody whom people have added here. */
+static void note_added_here(struct step *step, const uint8_t key[ACCOUNT_KEY_BYTES])
+{
+    struct record_access *records = &step->members.records;
+    const struct record_key listed = RECORD_KEY(imported_member_record, step->members.life, key);
+    if (records->chat->applier.working.command_format >= COMMAND_SAFE_FORMAT &&
+        !step->is_of_import && records_get(records, listed).size > 0) {
+        records_put(records, listed, bytes_of_text(IMPORT_ADDED_HERE));
+    }
+}
+
 /* Nobody can show a newcomer more than they see themselves. */
 static enum command_outcome add_members(struct step *step)
 {
@@ -137,6 +150,7 @@ static enum command_outcome add_members(struct step *step)
     }
     members_add(&step->members, step->entries, step->entry_count);
     for (size_t i = 0; i < step->entry_count; i++) {
+        note_added_here(step, step->entries[i].key);
         attention_note_member(&step->members.records, adder->channel,
                               step->entries[i].member.subject);
     }
@@ -347,10 +361,11 @@ static enum channel_action action_of(const struct command *command)
     return is_of_erasure(command) ? CHANNEL_REMOVE_ERASED : CHANNEL_SEE;
 }
 
-int apply_change_conversation(struct chat *chat, const struct command *command,
-                              struct command_result *out)
+static int change(struct chat *chat, const struct command *command, bool is_of_import,
+                  struct command_result *out)
 {
-    struct step step = {.members.records.chat = chat, .command = command};
+    struct step step = {
+        .members.records.chat = chat, .command = command, .is_of_import = is_of_import};
     int rc = apply_find_access(chat, command->guard.subject, command, action_of(command),
                                &step.access, &out->outcome);
     struct overlay_channel *channel = step.access.channel;
@@ -379,6 +394,17 @@ int apply_change_conversation(struct chat *chat, const struct command *command,
     rc = finish(chat, &step, rc, out);
     channel->pins--;
     return rc;
+}
+
+int apply_change_conversation(struct chat *chat, const struct command *command,
+                              struct command_result *out)
+{
+    return change(chat, command, false, out);
+}
+
+int apply_add_imported_members(struct chat *chat, const struct command *command)
+{
+    return change(chat, command, true, &(struct command_result){.kind = command->kind});
 }
 
 /* ---- creating ---- */

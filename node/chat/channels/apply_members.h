@@ -10,5 +10,7 @@ int apply_create_private(struct chat *chat, uint64_t index, const struct command
 /* ADD_MEMBERS, REMOVE_MEMBER, SET_OWNER and SET_TOPIC. */
 int apply_change_conversation(struct chat *chat, const struct command *command,
                               struct command_result *out);
+/* An ADD_MEMBERS within an import, which may later remove them again. */
+int apply_add_imported_members(struct chat *chat, const struct command *command);
 
 #endif

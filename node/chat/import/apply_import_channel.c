@@ -2,6 +2,7 @@
  * changes the channel last, so that an error leaves nothing behind. */
 #include "base/errors.h"
 #include "chat/admin_events/apply_events.h"
+#include "chat/attention/apply_attention.h"
 #include "chat/attention/apply_shared.h"
 #include "chat/channel_names/apply_names.h"
 #include "chat/channels/apply_channels.h"
@@ -12,6 +13,7 @@
 #include "chat/import/apply_import.h"
 #include "chat/import/apply_target.h"
 #include "chat/make_private/apply_former_ids.h"
+#include "chat/slack/members.h"
 
 #include <string.h>
 
@@ -58,6 +60,11 @@ static bool find_channel(struct import_view *view, struct bytes stored_id,
 }
 
 /* ---- members ---- */
+
+static bool has_safe_format(const struct record_access *records)
+{
+    return records->chat->applier.working.command_format >= COMMAND_SAFE_FORMAT;
+}
 
 /* Returns the account's flags; a missing one counts as erased. */
 static uint64_t flags_of(struct step *step, struct bytes id)
@@ -131,7 +138,8 @@ static void list_newcomer(struct step *step, struct bytes id)
     if (records_get(&members->records, listed).size > 0) {
         return;
     }
-    if (!records_get_member(&members->records, members->life, entry.key, &member)) {
+    const bool is_member = records_get_member(&members->records, members->life, entry.key, &member);
+    if (!is_member) {
         if ((flags_of(step, id) & ACCOUNT_IS_ERASED) != 0 || !may_add(step, &entry)) {
             step->refused_count++;
             return;
@@ -142,7 +150,9 @@ static void list_newcomer(struct step *step, struct bytes id)
                                    &step->event_count);
         }
     }
-    records_put(&members->records, listed, bytes_of_text("1"));
+    const char *added = is_member ? IMPORT_ADDED_HERE : IMPORT_ADDED_BY_IMPORT;
+    records_put(&members->records, listed,
+                bytes_of_text(has_safe_format(&members->records) ? added : IMPORT_ADDED_UNKNOWN));
 }
 
 static struct bytes choose_owner(struct step *step)
@@ -182,6 +192,61 @@ static void join_private(struct step *step)
         members->conversation.flags |= CONVERSATION_IS_PRIVATE;
         members->conversation.owner = choose_owner(step);
     }
+}
+
+/* Writes no LEFT, because all messages that are imported after it would get its time. */
+static void remove_imported(struct step *step, struct bytes id)
+{
+    struct member_list *members = &step->members;
+    struct record_access *records = &members->records;
+    uint8_t key[ACCOUNT_KEY_BYTES];
+    struct channel_member member;
+    account_subject_key(id, key);
+    if (!records_get_member(records, members->life, key, &member)) {
+        return;
+    }
+    const struct record_key listed = RECORD_KEY(imported_member_record, members->life, key);
+    const struct bytes added = records_get(records, listed);
+    if (added.size == 0 || bytes_equal(added, bytes_of_text(IMPORT_ADDED_HERE)) ||
+        members->conversation.member_count == 1) {
+        step->refused_count++;
+        return;
+    }
+    const bool is_owner =
+        bytes_equal(members->conversation.owner, (struct bytes){key, sizeof(key)});
+    slack_note_member(records, members->life, members->stored_id, id, false);
+    members_remove(members, key, &member);
+    attention_note_departure(records, id);
+    const struct bytes heir = is_owner ? members_find_enabled(members) : (struct bytes){0};
+    members->conversation.owner = heir.size > 0 ? heir : members->conversation.owner;
+    events_note_membership(records, step->command, members->stored_id, id, &step->event_count);
+    records_put(records, listed, (struct bytes){0});
+}
+
+static enum command_outcome remove_members(struct step *step)
+{
+    struct member_list *members = &step->members;
+    struct record_access *records = &members->records;
+    if (!step->plan.is_bound || step->plan.kind != IMPORT_PRIVATE) {
+        return COMMAND_NOT_PRIVATE;
+    }
+    records_fail(records,
+                 apply_find_live_channel(records->chat, step->plan.stored_id, &step->channel));
+    if (records->rc != 0) {
+        return COMMAND_OK;
+    }
+    step->channel->pins++;
+    members->life = step->plan.target.life;
+    members->stored_id = step->plan.stored_id;
+    members->conversation = records_get_conversation(records, members->life);
+    struct bytes list = step->change.members;
+    for (struct bytes id; account_list_next(&list, &id);) {
+        remove_imported(step, id);
+    }
+    members_store(members);
+    records_fail(records, records->rc == 0 ? apply_touch_channel(records->chat, step->channel) : 0);
+    step->channel->pins--;
+    return COMMAND_OK;
 }
 
 /* ---- the channel ---- */
@@ -268,7 +333,7 @@ static int change_channel(struct step *step)
                                        .payload = buf_bytes(&step->announced),
                                        .guard = command->guard,
                                        .reach = (uint8_t)claims_pack(CLAIMS_OF_MANAGER)};
-        return apply_change_conversation(chat, &adding, &ignored);
+        return apply_add_imported_members(chat, &adding);
     }
     if (step->channel != NULL) {
         return apply_touch_channel(chat, step->channel);
@@ -322,10 +387,18 @@ static enum command_outcome carry_out(struct step *step, uint64_t index)
 {
     struct record_access *records = &step->members.records;
     struct import_plan *plan = &step->plan;
+    const bool is_removal = step->change.kind == IMPORT_REMOVAL;
+    if (is_removal && !has_safe_format(records)) {
+        return COMMAND_REFUSED;
+    }
+    step->change.kind = is_removal ? IMPORT_PRIVATE : step->change.kind;
     enum command_outcome outcome =
         import_make_plan(&step->view, step->command, &step->change, plan);
     if (outcome != COMMAND_OK || plan->is_deleted || records->rc != 0) {
         return outcome;
+    }
+    if (is_removal) {
+        return remove_members(step);
     }
     if (plan->exists) {
         records_fail(records,

@@ -112,7 +112,7 @@ static bool has_valid_members(const struct import_channel *change)
 int import_channel_decode(struct bytes data, struct import_channel *out)
 {
     return record_decode(channel_fields, RECORD_COUNT(channel_fields), data, out) == 0 &&
-                   out->source.size == ACCOUNT_HASH_BYTES && out->kind <= IMPORT_DIRECT &&
+                   out->source.size == ACCOUNT_HASH_BYTES && out->kind <= IMPORT_REMOVAL &&
                    import_is_text(out->topic, CONVERSATION_TOPIC_BYTES_MAX) &&
                    out->is_archived <= 1 && out->oldest_ms <= INT64_MAX && has_valid_members(out)
                ? 0

@@ -59,7 +59,10 @@ struct import_state {
     uint64_t entry_count;   /* messages and reactions that were imported since */
 };
 RECORD_TYPE(import_state_record, struct import_state, uint64_t life);
-/* An import has listed this member of a private channel. */
+/* An import has listed this member of a private channel. The value says who added them last. */
+#define IMPORT_ADDED_UNKNOWN "1" /* before COMMAND_SAFE_FORMAT */
+#define IMPORT_ADDED_BY_IMPORT "i"
+#define IMPORT_ADDED_HERE "h"
 RECORD_TYPE(imported_member_record, struct bytes, uint64_t life,
             const uint8_t subject[ACCOUNT_KEY_BYTES]);
 /* An import has pinned the message. */
@@ -73,6 +76,9 @@ struct bytes import_stored_id(struct bytes channel_id, struct private_id *memory
 
 /* The numbers are stored, and are those of proto/. */
 enum import_kind { IMPORT_PUBLIC, IMPORT_PRIVATE, IMPORT_DIRECT };
+/* In place of a kind, from COMMAND_SAFE_FORMAT on: the members leave the source's private channel.
+ */
+#define IMPORT_REMOVAL 3
 
 struct import_channel {
     struct bytes source;

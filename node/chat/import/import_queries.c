@@ -15,6 +15,7 @@
 #include "chat/messages/records.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 static void copy_text(char *to, size_t room, struct bytes text)
@@ -235,7 +236,7 @@ int chat_preview_import_channel(struct chat *chat, const struct command *command
     struct import_channel change;
     struct import_plan plan;
     *out = (struct import_channel_preview){.outcome = COMMAND_REFUSED};
-    if (import_channel_decode(command->value, &change) != 0) {
+    if (import_channel_decode(command->value, &change) != 0 || change.kind == IMPORT_REMOVAL) {
         return 0;
     }
     out->outcome = import_make_plan(&reading.view, command, &change, &plan);
@@ -457,4 +458,138 @@ int chat_summarize_import(struct chat *chat, struct bytes channel_id, char *cons
         buf_finish(&value);
     }
     return rc;
+}
+
+/* A present member whom an import has listed. */
+struct listed_member {
+    char id[ACCOUNT_ID_BYTES_MAX + 1];
+    bool is_owner;
+    bool is_known; /* its record says who added it */
+    bool is_imported;
+};
+
+struct member_search {
+    struct chat *chat;
+    struct channel_info info;
+    struct bytes admin_roles;
+    struct buf members; /* struct listed_member; then sorted */
+    size_t count;
+    bool has_unknown;
+    struct buf memory;
+};
+
+static int compare_members(const void *a, const void *b)
+{
+    return strcmp(((const struct listed_member *)a)->id, ((const struct listed_member *)b)->id);
+}
+
+static int take_listed(void *context, struct bytes key, struct bytes value)
+{
+    struct buf *out = context;
+    buf_append(out, (const uint8_t *)key.data + key.size - ACCOUNT_KEY_BYTES, ACCOUNT_KEY_BYTES);
+    buf_append(out, value.data, 1);
+    return buf_failed(out) ? ERR_NOMEM : 0;
+}
+
+static int find_listed(struct member_search *search, struct bytes owner)
+{
+    const uint64_t life = channel_info_life(&search->info);
+    struct buf listed = {0}; /* each subject's key, and the value of its record */
+    int rc = chat_walk_records(search->chat, NULL, RECORD_PREFIX(imported_member_record, life),
+                               SIZE_MAX, take_listed, &listed);
+    for (size_t at = 0; rc == 0 && at < listed.size; at += ACCOUNT_KEY_BYTES + 1) {
+        const struct bytes key = {listed.data + at, ACCOUNT_KEY_BYTES};
+        const uint8_t added = listed.data[at + ACCOUNT_KEY_BYTES];
+        struct channel_member member;
+        rc = chat_find_member(search->chat, &search->info, key, &search->memory, &member);
+        if (rc == 0) {
+            struct listed_member found = {.is_owner = bytes_equal(key, owner),
+                                          .is_known = added != IMPORT_ADDED_UNKNOWN[0],
+                                          .is_imported = added != IMPORT_ADDED_HERE[0]};
+            copy_text(found.id, sizeof(found.id), member.subject);
+            buf_append(&search->members, &found, sizeof(found));
+            search->count++;
+            search->has_unknown |= !found.is_known;
+        }
+        rc = rc == ERR_NOT_FOUND ? 0 : rc;
+    }
+    buf_finish(&listed);
+    return rc == 0 && buf_failed(&search->members) ? ERR_NOMEM : rc;
+}
+
+/* An import adds members without a JOINED, or with one by the admin who runs it. */
+static int judge_joining(struct member_search *search, const struct message *joined)
+{
+    struct listed_member wanted = {0};
+    copy_text(wanted.id, sizeof(wanted.id), message_payload(joined));
+    struct listed_member *member =
+        bsearch(&wanted, search->members.data, search->count, sizeof(wanted), compare_members);
+    if (member == NULL || member->is_known) {
+        return 0;
+    }
+    struct account adder = {0};
+    const int rc =
+        chat_find_account(search->chat, message_author_id(joined), &search->memory, &adder);
+    /* An admin need not have an account. */
+    member->is_imported = rc != 0 || (adder.flags & ACCOUNT_IS_ERASED) != 0;
+    for (struct bytes role; rc == 0 && account_list_next(&adder.roles, &role);) {
+        member->is_imported |= account_list_has(search->admin_roles, role);
+    }
+    return rc == ERR_NOT_FOUND ? 0 : rc;
+}
+
+static int search_joinings(struct member_search *search)
+{
+    const struct channel_key key = channel_whole_key_of(&search->info);
+    const uint64_t last = search->info.last_sequence;
+    uint64_t after = search->info.first_sequence - 1;
+    after = last - after > IMPORT_SEARCHED_ENTRIES_MAX ? last - IMPORT_SEARCHED_ENTRIES_MAX : after;
+    qsort(search->members.data, search->count, sizeof(struct listed_member), compare_members);
+    int rc = 0;
+    while (rc == 0 && after < last) {
+        struct message_page *page = NULL;
+        rc = chat_read_page(search->chat, &key, after, PAGE_MESSAGES_MAX, &page);
+        after = rc == 0 && page->count > 0 ? after + page->count : last;
+        for (size_t i = 0; rc == 0 && i < page->count; i++) {
+            const struct message *message = page->messages[i];
+            rc = message->kind == MESSAGE_JOINED ? judge_joining(search, message) : 0;
+        }
+        page_unref(page);
+    }
+    return rc;
+}
+
+int chat_list_imported_members(struct chat *chat, struct bytes channel_id, struct bytes admin_roles,
+                               struct buf *ids, bool *has_others)
+{
+    struct member_search search = {.chat = chat, .admin_roles = admin_roles};
+    struct import_state state = {0};
+    struct conversation conversation = {0};
+    struct buf memory = {0};
+    int rc = find_state(chat, channel_id, &search.info, &state);
+    rc = rc == 0 ? CHAT_READ(chat, &memory, &conversation, conversation_record,
+                             channel_info_life(&search.info))
+                 : rc;
+    if (rc == 0 && import_kind_of(&conversation) == IMPORT_PRIVATE) {
+        rc = find_listed(&search, conversation.owner);
+    }
+    if (rc == 0 && search.has_unknown && search.info.last_sequence > state.entry_count) {
+        rc = search_joinings(&search);
+    }
+    const struct listed_member *members = (const void *)search.members.data;
+    size_t count = 0;
+    for (int pass = 0; rc == 0 && pass < 2; pass++) {
+        for (size_t i = 0; i < search.count; i++) {
+            if (members[i].is_imported && members[i].is_owner == (pass == 0)) {
+                account_list_add(ids, bytes_of_text(members[i].id));
+                count++;
+            }
+        }
+    }
+    *has_others =
+        import_kind_of(&conversation) == IMPORT_PRIVATE && count < conversation.member_count;
+    buf_finish(&search.members);
+    buf_finish(&search.memory);
+    buf_finish(&memory);
+    return rc == 0 && buf_failed(ids) ? ERR_NOMEM : rc;
 }

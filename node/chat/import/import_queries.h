@@ -70,4 +70,12 @@ struct import_summary {
 int chat_summarize_import(struct chat *chat, struct bytes channel_id, char *const *user_ids,
                           size_t count, bool *is_listed, struct import_summary *out);
 
+#define IMPORT_SEARCHED_ENTRIES_MAX 1000000
+
+/* Appends a list of a private channel's present members whom an import has added, the owner first.
+ * Older formats did not record who added a member, so for those it searches the newest entries for
+ * a JOINED by an account without any of `admin_roles`. Errors: as chat_begin_import_lookup(). */
+int chat_list_imported_members(struct chat *chat, struct bytes channel_id, struct bytes admin_roles,
+                               struct buf *ids, bool *has_others);
+
 #endif

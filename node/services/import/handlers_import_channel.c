@@ -25,6 +25,9 @@ static const char *find_fault(const Request *request)
     if (kind > IMPORT_DIRECT) {
         return "kind must be PUBLIC, PRIVATE or DIRECT";
     }
+    if (request->removes_members && (kind != IMPORT_PRIVATE || request->dry_run)) {
+        return "removes_members needs the kind PRIVATE, and has no dry run";
+    }
     if (kind == IMPORT_PUBLIC && conversation_may_be_private(bytes_of_text(request->channel_id))) {
         return "channel_id has the form of a private channel's: choose another";
     }
@@ -123,13 +126,22 @@ static bool channel_prepare(struct work *work)
     if (!accounts_check_enabled(work)) {
         return false;
     }
+    if (request->removes_members &&
+        chat_command_format(work->dispatch->chat) < COMMAND_SAFE_FORMAT) {
+        dispatch_status_set(&work->call->status, DISPATCH_UNAVAILABLE, "MEMBER_TOO_OLD",
+                            "an import removes members only after a finished upgrade: run "
+                            "raftogramctl upgrade finalize");
+        dispatch_finish_work(work, NULL);
+        return false;
+    }
+    const unsigned kind = request->removes_members ? IMPORT_REMOVAL : (unsigned)request->kind;
     uint8_t source[ACCOUNT_HASH_BYTES];
     struct buf members = {0};
     struct buf value = {0};
     import_hash_source(bytes_of_text(request->source_key), source);
     const size_t count = list_members(request, &members);
     import_channel_encode(&(struct import_channel){.source = {source, sizeof(source)},
-                                                   .kind = (unsigned)request->kind,
+                                                   .kind = kind,
                                                    .topic = bytes_of_text(request->topic),
                                                    .members = buf_bytes(&members),
                                                    .is_archived = request->is_archived != 0,
@@ -160,6 +172,7 @@ static void respond(struct work *work, const struct import_channel_preview *chan
     response.is_trashed = channel->result.skip == IMPORT_SKIPS_TRASHED;
     response.is_made_private = channel->result.skip == IMPORT_SKIPS_MADE_PRIVATE;
     response.private_channel_id = unconst(channel->private_id);
+    response.hides_private_channels = !channel_access_manages_private(work);
     response.refused_member_count = (uint32_t)channel->refused_count;
     response.is_complete = channel->is_complete;
     response.max_payload_bytes = options->max_payload_bytes < IMPORT_PAYLOAD_BYTES_MAX

@@ -2,12 +2,15 @@
 #include "base/cluster_time.h"
 #include "base/errors.h"
 #include "base/hex.h"
+#include "base/unconst.h"
 #include "chat/attention/mention_list.h"
 #include "chat/import/import_queries.h"
 #include "dispatch/handler.h"
+#include "dispatch/login/account_fields.h"
 #include "raftogram/v1/import.pb-c.h"
 #include "services/accounts/accounts.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 /* What applying a message or a reaction costs, in small messages; a reply costs it twice. So the
@@ -260,6 +263,40 @@ static int find_messages(struct chat *chat, const Raftogram__V1__FindImportedReq
     return rc;
 }
 
+static void respond_with_members(struct work *work, Raftogram__V1__FindImportedResponse *response)
+{
+    const Raftogram__V1__FindImportedRequest *request = (const void *)work->call->request;
+    struct chat *chat = work->dispatch->chat;
+    struct buf admin_roles = {0};
+    struct buf ids = {0};
+    bool has_others = false;
+    struct auth_rules *rules = auth_acquire(work->dispatch->options.auth);
+    accounts_list_roles(rules, auth_roles_with(rules, AUTH_USERS), &admin_roles);
+    auth_release(rules);
+    char **pointers = (char **)calloc(CONVERSATION_MEMBERS_MAX, sizeof(char *));
+    const int rc = pointers == NULL || buf_failed(&admin_roles)
+                       ? ERR_NOMEM
+                       : chat_list_imported_members(chat, bytes_of_text(request->channel_id),
+                                                    buf_bytes(&admin_roles), &ids, &has_others);
+    if (rc == 0) {
+        struct bytes list = buf_bytes(&ids);
+        size_t count = 0;
+        for (struct bytes id; count < CONVERSATION_MEMBERS_MAX && account_list_next(&list, &id);) {
+            pointers[count++] = unconst(id.data);
+        }
+        response->imported_member_ids = pointers;
+        response->n_imported_member_ids = count;
+        response->has_other_members = has_others;
+        response->can_remove_members = chat_command_format(chat) >= COMMAND_SAFE_FORMAT;
+        dispatch_finish_work(work, &response->base);
+    } else {
+        work_finish_with_error(work, rc);
+    }
+    free((void *)pointers);
+    buf_finish(&ids);
+    buf_finish(&admin_roles);
+}
+
 static void find_read(struct work *work)
 {
     const Raftogram__V1__FindImportedRequest *request = (const void *)work->call->request;
@@ -300,7 +337,11 @@ static void find_read(struct work *work)
     response.is_member_listed = findings.is_member_listed;
     response.listed_member_count = summary.member_count;
     response.has_imported_messages = summary.has_messages;
-    dispatch_finish_work(work, &response.base);
+    if (request->lists_members) {
+        respond_with_members(work, &response);
+    } else {
+        dispatch_finish_work(work, &response.base);
+    }
 }
 
 const struct method_row import_message_methods[] = {

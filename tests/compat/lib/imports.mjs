@@ -144,7 +144,7 @@ export const IMPORTS = {
       const { stderr } = await target.run([...commands[1], '-user', 'alex=alexa']);
       const tokenFile = target.saveToken('keeper', await target.team.join('keeper', ['keeper']));
       for (const [advice] of stderr.matchAll(/(?<=run: raftogramctl ).*/g))
-        await target.run(advice.split(' '), { tokenFile });
+        await target.run([...advice.split(' '), ...(advice.includes('delete') ? ['-yes'] : [])], { tokenFile });
       for (const command of commands) await target.run(command);
       assert.deepEqual(await target.secrets(await target.claim('alex')), ['secret c', 'secret c']);
       assert.deepEqual((await target.secrets(alexa)).join().match(/secret ./g), ['secret d', 'secret d']);

@@ -120,7 +120,7 @@ test('a workspace arrives, a second run adds nothing, and a later export only wh
   messages[1].reactions = [{ name: 'tada', users: [idOf('ann')], count: 1 }];
   messages.push(said('cy', 300000, 'Next week', { thread_ts: ts(0) }));
   contents.users.push('cy');
-  const later = await target.run(['import', 'slack', target.slack(contents)]);
+  const later = await target.run(['import', 'slack', target.slack(contents), '-yes']);
   assert.match(
     later.stdout,
     /6 accounts, 4 channels, 7 messages \(with 2 replies\), 2 reactions.*\n5 accounts were there already.\n6 messages were there already/,

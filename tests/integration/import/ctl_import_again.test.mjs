@@ -32,7 +32,7 @@ async function rehearse(path, format = 'slack') {
   });
   const [planned, report] = [
     await target.import(path, ['-dry-run'], { format }),
-    await target.import(path, [], { format }),
+    await target.import(path, ['-yes'], { format }),
   ];
   assert.deepEqual(outline(planned), outline(report));
   return report;
@@ -60,7 +60,7 @@ function onTerminal(path, replies, redirection = '') {
   );
 }
 
-test('older messages after a trial are announced with a remedy that works, and a terminal asks first', async () => {
+test('older messages after a trial are announced with a remedy that works, and need a terminal or -yes', async () => {
   const messages = [0, DAY, 900 * DAY].map((second) => said('ann', second, `At ${second}`));
   await target.import(target.slack({ users: ['ann'], channels: { trial: { messages: messages.slice(2) } } }));
   const whole = target.slack({ users: ['ann', 'newcomer'], channels: { trial: { messages } } });
@@ -68,6 +68,7 @@ test('older messages after a trial are announced with a remedy that works, and a
   assert.match(stdout, /^1 message was there already[^]*^2 +late additions/m);
   const [, remedy] = stderr.match(/"trial" has newer messages.* 2 .*2020-09-1.*: raftogramctl (.*)/);
 
+  assert.match((await target.run(['import', 'slack', whole], { code: 1 })).stderr, /nothing was imported; pass -yes/);
   const declined = onTerminal(whole, [['(yes/no)', '\n']]);
   assert.deepEqual(
     [declined.code, declined.screen.includes(remedy), await target.user('newcomer'), await seconds('trial')],
@@ -77,7 +78,7 @@ test('older messages after a trial are announced with a remedy that works, and a
   assert.equal(onTerminal(whole, [['(yes/no)', 'yes\n']]).code, 0);
   assert.deepEqual(await seconds('trial'), [900 * DAY, 900 * DAY, 900 * DAY]);
 
-  await target.run(remedy.split(' '), {
+  await target.run([...remedy.split(' '), '-yes'], {
     tokenFile: target.saveToken('keeper.token', await target.team.join('keeper', ['talker'])),
   });
   assert.equal(altered(await rehearse(whole), /late/), 0);

@@ -218,6 +218,23 @@ test('a private channel stays private, without the members whose history is limi
   assert.deepEqual(await target.texts((await bring(path, channelId)).channelId, as.ann), ['Before cyd']);
 });
 
+test('whoever has left a channel that still exists is left out', async () => {
+  const { channelId } = (await by('ann', 'CreatePrivateChannel', { name: 'Left', memberIds: ['bob', 'cyd'] })).channel;
+  await say('ann', channelId, 'Secret');
+  await create('left', 'ann', 'bob');
+  const path = await save();
+  for (const userId of ['bob', 'cyd']) await by('ann', 'RemoveChannelMember', { channelId, userId });
+  await by('boss', 'AddChannelMembers', { channelId, userIds: ['cyd'] });
+  await by('bob', 'RemoveChannelMember', { channelId: 'left' });
+
+  const tokenFile = target.saveToken('root.token', target.team.root);
+  const hidden = await target.run(['import', 'backup', path, '-channel', channelId], { tokenFile, code: 1 });
+  assert.match(hidden.stderr, /conversations: \[manage\]/);
+  const report = await bring(path, channelId);
+  assert.deepEqual([await membersOf(report.channelId), skipped(report, /have left/)], [['ann'], 2]);
+  assert.equal((await bring(path, 'left', ['-rename', 'left=kept'])).memberIds.includes('bob'), false);
+});
+
 test('a channel that has become private gets its present members, or else the caller', async () => {
   await create('open', 'ann', 'bob');
   await say('bob', 'open', 'Public then');

@@ -134,6 +134,7 @@ class ImportChannelRequest(_message.Message):
     MESSAGE_BYTES_FIELD_NUMBER: _builtins.int
     DRY_RUN_FIELD_NUMBER: _builtins.int
     CREATED_INDEX_FIELD_NUMBER: _builtins.int
+    REMOVES_MEMBERS_FIELD_NUMBER: _builtins.int
     source_key: _builtins.str
     kind: Global___ImportChannelRequest.Kind.ValueType
     channel_id: _builtins.str
@@ -155,6 +156,11 @@ class ImportChannelRequest(_message.Message):
     created_index: _builtins.int
     """Only in a dry run, for a channel from a backup: the log index at which it was created. Then is_made_private and
     private_channel_id are about that channel, even if its id has been created again.
+    """
+    removes_members: _builtins.bool
+    """With PRIVATE and without dry_run: removes member_ids from the source's private channel, and changes nothing else.
+    It writes no LEFT message, and a later call can add them again. The last member, and whoever was added here, count
+    as refused. Fails with MEMBER_TOO_OLD until an upgrade is finalized.
     """
     @_builtins.property
     def member_ids(self) -> _containers.RepeatedScalarFieldContainer[_builtins.str]:
@@ -182,10 +188,11 @@ class ImportChannelRequest(_message.Message):
         message_bytes: _builtins.int = ...,
         dry_run: _builtins.bool = ...,
         created_index: _builtins.int = ...,
+        removes_members: _builtins.bool = ...,
     ) -> None: ...
     _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["channel_id", b"channel_id", "created_index", b"created_index", "dry_run", b"dry_run", "is_archived", b"is_archived", "kind", b"kind", "member_ids", b"member_ids", "message_bytes", b"message_bytes", "message_count", b"message_count", "name", b"name", "oldest_unix_ms", b"oldest_unix_ms", "source_key", b"source_key", "topic", b"topic"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["channel_id", b"channel_id", "created_index", b"created_index", "dry_run", b"dry_run", "is_archived", b"is_archived", "kind", b"kind", "member_ids", b"member_ids", "message_bytes", b"message_bytes", "message_count", b"message_count", "name", b"name", "oldest_unix_ms", b"oldest_unix_ms", "removes_members", b"removes_members", "source_key", b"source_key", "topic", b"topic"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 
@@ -209,6 +216,7 @@ class ImportChannelResponse(_message.Message):
     IS_TRASHED_FIELD_NUMBER: _builtins.int
     IS_MADE_PRIVATE_FIELD_NUMBER: _builtins.int
     PRIVATE_CHANNEL_ID_FIELD_NUMBER: _builtins.int
+    HIDES_PRIVATE_CHANNELS_FIELD_NUMBER: _builtins.int
     channel_id: _builtins.str
     """may differ from the request's. Empty with is_deleted, and if a dry run would create it."""
     kind: Global___ImportChannelRequest.Kind.ValueType
@@ -240,6 +248,8 @@ class ImportChannelResponse(_message.Message):
     """skip this channel: it was made private here"""
     private_channel_id: _builtins.str
     """Only in a dry run: the id that it has now, for its members and for holders of `conversations: [manage]`."""
+    hides_private_channels: _builtins.bool
+    """the caller sees only the private channels that it is a member of"""
     def __init__(
         self,
         *,
@@ -257,10 +267,11 @@ class ImportChannelResponse(_message.Message):
         is_trashed: _builtins.bool = ...,
         is_made_private: _builtins.bool = ...,
         private_channel_id: _builtins.str = ...,
+        hides_private_channels: _builtins.bool = ...,
     ) -> None: ...
     _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["channel_id", b"channel_id", "created", b"created", "file_quota_bytes", b"file_quota_bytes", "is_complete", b"is_complete", "is_deleted", b"is_deleted", "is_made_private", b"is_made_private", "is_trashed", b"is_trashed", "kind", b"kind", "max_file_bytes", b"max_file_bytes", "max_payload_bytes", b"max_payload_bytes", "private_channel_id", b"private_channel_id", "refused_member_count", b"refused_member_count", "stored_file_bytes", b"stored_file_bytes", "web_url", b"web_url"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["channel_id", b"channel_id", "created", b"created", "file_quota_bytes", b"file_quota_bytes", "hides_private_channels", b"hides_private_channels", "is_complete", b"is_complete", "is_deleted", b"is_deleted", "is_made_private", b"is_made_private", "is_trashed", b"is_trashed", "kind", b"kind", "max_file_bytes", b"max_file_bytes", "max_payload_bytes", b"max_payload_bytes", "private_channel_id", b"private_channel_id", "refused_member_count", b"refused_member_count", "stored_file_bytes", b"stored_file_bytes", "web_url", b"web_url"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 
@@ -477,7 +488,10 @@ class FindImportedRequest(_message.Message):
     FILE_NAMES_FIELD_NUMBER: _builtins.int
     MEMBER_IDS_FIELD_NUMBER: _builtins.int
     MESSAGES_FIELD_NUMBER: _builtins.int
+    LISTS_MEMBERS_FIELD_NUMBER: _builtins.int
     channel_id: _builtins.str
+    lists_members: _builtins.bool
+    """of a private channel: asks for imported_member_ids and the two fields after it"""
     @_builtins.property
     def source_keys(self) -> _containers.RepeatedScalarFieldContainer[_builtins.str]:
         """of messages: 1 to 1000"""
@@ -504,10 +518,11 @@ class FindImportedRequest(_message.Message):
         file_names: _abc.Iterable[_builtins.str] | None = ...,
         member_ids: _abc.Iterable[_builtins.str] | None = ...,
         messages: _abc.Iterable[Global___ImportedMessage] | None = ...,
+        lists_members: _builtins.bool = ...,
     ) -> None: ...
     _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["channel_id", b"channel_id", "file_names", b"file_names", "member_ids", b"member_ids", "messages", b"messages", "source_keys", b"source_keys"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["channel_id", b"channel_id", "file_names", b"file_names", "lists_members", b"lists_members", "member_ids", b"member_ids", "messages", b"messages", "source_keys", b"source_keys"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 
@@ -529,6 +544,9 @@ class FindImportedResponse(_message.Message):
     IS_COMPLETE_FIELD_NUMBER: _builtins.int
     EARLIEST_UNIX_MS_FIELD_NUMBER: _builtins.int
     SEQUENCES_FIELD_NUMBER: _builtins.int
+    IMPORTED_MEMBER_IDS_FIELD_NUMBER: _builtins.int
+    HAS_OTHER_MEMBERS_FIELD_NUMBER: _builtins.int
+    CAN_REMOVE_MEMBERS_FIELD_NUMBER: _builtins.int
     listed_member_count: _builtins.int
     """all such members; 0 without member_ids"""
     has_imported_messages: _builtins.bool
@@ -537,6 +555,10 @@ class FindImportedResponse(_message.Message):
     """A new message from before this time would be late. Once people have used a private or direct channel here, it is
     hidden, and reads as the present.
     """
+    has_other_members: _builtins.bool
+    """who were added here"""
+    can_remove_members: _builtins.bool
+    """false until an upgrade is finalized"""
     @_builtins.property
     def exists(self) -> _containers.RepeatedScalarFieldContainer[_builtins.bool]:
         """one for each key"""
@@ -559,6 +581,12 @@ class FindImportedResponse(_message.Message):
     def sequences(self) -> _containers.RepeatedScalarFieldContainer[_builtins.int]:
         """one for each key; 0: not there, purged, or hidden as for earliest_unix_ms"""
 
+    @_builtins.property
+    def imported_member_ids(self) -> _containers.RepeatedScalarFieldContainer[_builtins.str]:
+        """The members whom an import has added, and who are still there. The owner, if among them, comes first. Before
+        sending messages, remove those whom the source no longer lists: see removes_members.
+        """
+
     def __init__(
         self,
         *,
@@ -570,10 +598,13 @@ class FindImportedResponse(_message.Message):
         is_complete: _abc.Iterable[_builtins.bool] | None = ...,
         earliest_unix_ms: _builtins.int = ...,
         sequences: _abc.Iterable[_builtins.int] | None = ...,
+        imported_member_ids: _abc.Iterable[_builtins.str] | None = ...,
+        has_other_members: _builtins.bool = ...,
+        can_remove_members: _builtins.bool = ...,
     ) -> None: ...
     _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["earliest_unix_ms", b"earliest_unix_ms", "exists", b"exists", "has_imported_messages", b"has_imported_messages", "is_complete", b"is_complete", "is_file_missing", b"is_file_missing", "is_member_listed", b"is_member_listed", "listed_member_count", b"listed_member_count", "sequences", b"sequences"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["can_remove_members", b"can_remove_members", "earliest_unix_ms", b"earliest_unix_ms", "exists", b"exists", "has_imported_messages", b"has_imported_messages", "has_other_members", b"has_other_members", "imported_member_ids", b"imported_member_ids", "is_complete", b"is_complete", "is_file_missing", b"is_file_missing", "is_member_listed", b"is_member_listed", "listed_member_count", b"listed_member_count", "sequences", b"sequences"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 

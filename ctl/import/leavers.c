@@ -1,0 +1,186 @@
+/* The cluster says whom imports have added, and the export who of them stays. */
+#include "import/leavers.h"
+
+#include "cli/complain.h"
+#include "import/earlier.h"
+#include "raftogram/v1/import.pb-c.h"
+
+#include <string.h>
+
+#define FIND_MEMBERS_MAX 1000
+#define CALL_MEMBERS_MAX 250
+
+typedef Raftogram__V1__FindImportedResponse Found;
+
+static int call_find(struct importer *importer, const struct roll *roll,
+                     Raftogram__V1__FindImportedRequest request, Found **out)
+{
+    char *key = roll->source_key; /* a call needs one, and any will do */
+    request.channel_id = roll->channel_id;
+    request.source_keys = &key;
+    request.n_source_keys = 1;
+    const struct cluster_call call = {
+        .kind = CALL_READ,
+        .path = IMPORT_PATH("FindImported"),
+        .what = "channel",
+        .name = roll->label,
+        .request = &request.base,
+        .response = &raftogram__v1__find_imported_response__descriptor,
+    };
+    *out = NULL;
+    return cluster_call(importer->cluster, &call, (ProtobufCMessage **)out);
+}
+
+/* Counts the export's members that imports have listed, and finds if they have listed others. */
+static int count_listed(struct importer *importer, const struct roll *roll, size_t *count,
+                        bool *has_unlisted)
+{
+    Raftogram__V1__FindImportedRequest request = RAFTOGRAM__V1__FIND_IMPORTED_REQUEST__INIT;
+    *count = 0;
+    *has_unlisted = true;
+    for (size_t done = 0; done < roll->member_count; done += FIND_MEMBERS_MAX) {
+        const size_t left = roll->member_count - done;
+        request.member_ids = roll->members + done;
+        request.n_member_ids = left < FIND_MEMBERS_MAX ? left : FIND_MEMBERS_MAX;
+        Found *found;
+        const int code = call_find(importer, roll, request, &found);
+        if (code != 0) {
+            return code;
+        }
+        for (size_t i = 0; i < found->n_is_member_listed; i++) {
+            *count += found->is_member_listed[i] != 0;
+        }
+        *has_unlisted = found->listed_member_count > *count;
+        protobuf_c_message_free_unpacked(&found->base, NULL);
+    }
+    return 0;
+}
+
+static bool is_exported(const struct roll *roll, const char *id)
+{
+    for (size_t i = 0; i < roll->member_count; i++) {
+        if (strcmp(roll->members[i], id) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Moves the leavers to the front, in their order, and returns their number. */
+static size_t select_leavers(const struct roll *roll, char **ids, size_t count)
+{
+    size_t leaver_count = 0;
+    for (size_t i = 0; i < count; i++) {
+        char *id = ids[i];
+        if (!is_exported(roll, id)) {
+            ids[i] = ids[leaver_count];
+            ids[leaver_count++] = id;
+        }
+    }
+    return leaver_count;
+}
+
+static int call_remove(struct importer *importer, const struct roll *roll, char **ids, size_t count)
+{
+    Raftogram__V1__ImportChannelRequest request = RAFTOGRAM__V1__IMPORT_CHANNEL_REQUEST__INIT;
+    request.source_key = roll->source_key;
+    request.kind = RAFTOGRAM__V1__IMPORT_CHANNEL_REQUEST__KIND__PRIVATE;
+    request.removes_members = true;
+    request.member_ids = ids;
+    request.n_member_ids = count;
+    const struct cluster_call call = {
+        .kind = CALL_REPEATABLE,
+        .path = IMPORT_PATH("ImportChannel"),
+        .what = "channel",
+        .name = roll->label,
+        .request = &request.base,
+        .response = &raftogram__v1__import_channel_response__descriptor,
+    };
+    Raftogram__V1__ImportChannelResponse *response = NULL;
+    int code = cluster_call(importer->cluster, &call, (ProtobufCMessage **)&response);
+    if (code == 0 && response->refused_member_count > 0) {
+        complain("channel \"%s\": its members have changed during the import", roll->label);
+        code = EXIT_REFUSED;
+    }
+    raftogram__v1__import_channel_response__free_unpacked(response, NULL);
+    return code;
+}
+
+static int remove_all(struct importer *importer, const struct roll *roll, char **ids, size_t count)
+{
+    int code = 0;
+    for (size_t done = 0; code == 0 && done < count; done += CALL_MEMBERS_MAX) {
+        const size_t size = count - done < CALL_MEMBERS_MAX ? count - done : CALL_MEMBERS_MAX;
+        code = importer->is_dry_run ? 0 : call_remove(importer, roll, ids + done, size);
+        for (size_t i = done; code == 0 && i < done + size; i++) {
+            report_add_removal(&importer->report, ids[i], roll->channel_id, roll->label);
+        }
+    }
+    return code;
+}
+
+/* Only RemoveChannelMember works until then, and later messages would get the time of its LEFT. */
+static int skip_until_finalized(struct importer *importer, const struct roll *roll,
+                                const char *example)
+{
+    struct report *report = &importer->report;
+    bool is_refused = false;
+    if (importer->is_rehearsal) {
+        return 0;
+    }
+    const int code =
+        earlier_find_new_message(importer, roll->conversation, roll->channel_id, &is_refused);
+    if (code != 0) {
+        return code;
+    }
+    report->refused_channels += is_refused;
+    report_tally(report, &report->skipped,
+                 is_refused ? "channels that were refused"
+                            : "private channels whose leavers cannot be removed yet",
+                 1, roll->label);
+    complain("channel \"%s\" is %s: the export no longer lists %s, and an import removes members "
+             "only after the upgrade is finalized (MEMBER_TOO_OLD); run raftogramctl upgrade "
+             "finalize, and then the import again",
+             roll->label, is_refused ? "refused" : "skipped", example);
+    return 0;
+}
+
+int leavers_remove(struct importer *importer, const struct roll *roll, bool *is_held)
+{
+    size_t listed_count;
+    bool has_unlisted;
+    Found *found;
+    *is_held = false;
+    int code = count_listed(importer, roll, &listed_count, &has_unlisted);
+    if (code != 0 || !has_unlisted) {
+        return code;
+    }
+    Raftogram__V1__FindImportedRequest request = RAFTOGRAM__V1__FIND_IMPORTED_REQUEST__INIT;
+    request.lists_members = true;
+    code = call_find(importer, roll, request, &found);
+    if (code != 0) {
+        return code;
+    }
+    char **ids = found->imported_member_ids;
+    const size_t count = select_leavers(roll, ids, found->n_imported_member_ids);
+    /* A channel has a member, unless the node is of the previous release, which names none. */
+    const bool is_unknown = found->n_imported_member_ids == 0 && !found->has_other_members;
+    const bool would_get_member =
+        importer->is_dry_run && roll->member_count > listed_count + roll->refused_count;
+    const bool would_be_empty =
+        count == found->n_imported_member_ids && !found->has_other_members && !would_get_member;
+    if (is_unknown || (count > 0 && !found->can_remove_members)) {
+        *is_held = true;
+        code = skip_until_finalized(importer, roll, is_unknown ? "some of its members" : ids[0]);
+    } else if (would_be_empty) {
+        *is_held = true;
+        report_tally(&importer->report, &importer->report.skipped,
+                     "private channels whose last member the export no longer lists", 1,
+                     roll->label);
+        code = remove_all(importer, roll, ids + 1, count - 1);
+    } else {
+        code = remove_all(importer, roll, ids, count);
+    }
+    protobuf_c_message_free_unpacked(&found->base, NULL);
+    return code;
+}
