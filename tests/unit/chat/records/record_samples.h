@@ -311,7 +311,7 @@ static inline void samples_take(struct chat *chat, struct buf *entry, int64_t no
 /* For the bot of samples_use_app(). */
 static inline void samples_create_bot_token(struct chat *chat, int64_t now_ms)
 {
-    static const uint8_t hash[ACCOUNT_HASH_BYTES] = "for the samples of origins";
+    static const uint8_t hash[ACCOUNT_HASH_BYTES] = "a token of the bot";
     struct buf entry = {0};
     finalize_encode_command(COMMAND_SAFE_FORMAT, &entry);
     samples_take(chat, &entry, now_ms);
