@@ -17,8 +17,12 @@ let world, boss, root;
 
 /** Creates an API token, and returns a person who uses it. */
 async function tokenBy(creator, request = {}) {
-  if (!creator.tokenId) await creator.call('ConfirmLogin', { password: PASSWORD }); // the clock has moved on
-  const { token, tokenId } = await creator.call('CreateToken', request);
+  const create = () => creator.call('CreateToken', request);
+  const { token, tokenId } = await create().catch(async (error) => {
+    if (!error.outcome.endsWith('LOGIN_NOT_RECENT')) throw error;
+    await creator.call('ConfirmLogin', { password: PASSWORD });
+    return create();
+  });
   return Object.assign(world.as(bearer(token)), { tokenId });
 }
 const login = async (userId, password = PASSWORD) =>

@@ -225,8 +225,8 @@ test('a reminder opens no channel for an account that may send nowhere', async (
 });
 
 test('a bot schedules buttons and private answers, and can still take /remind', async () => {
-  await boss.call('CreateBot', { userId: 'bot', roles: ['boss'] });
   await boss.call('ConfirmLogin', { password: PASSWORD });
+  await boss.call('CreateBot', { userId: 'bot', roles: ['boss'] });
   const bot = world.as(bearer((await boss.call('CreateToken', { userId: 'bot', name: 't' })).token));
   await boss.call('SetCommands', { botId: 'bot', commands: [{ name: 'remind' }] });
   const { channelId } = (await bot.call('OpenDirect', { userIds: ['root'] })).channel;
