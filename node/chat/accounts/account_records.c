@@ -5,6 +5,7 @@
 #include "chat/accounts/account.h"
 #include "chat/accounts/addresses.h"
 #include "chat/accounts/newcomers.h"
+#include "chat/command.h"
 #include "chat/records/checker.h"
 #include "chat/records/checking.h"
 
