@@ -316,7 +316,7 @@ static inline void samples_create_bot_token(struct chat *chat, int64_t now_ms)
     finalize_encode_command(COMMAND_SAFE_FORMAT, &entry);
     samples_take(chat, &entry, now_ms);
     account_change_append_command(&(struct account_change){.operation = ACCOUNT_CREATE_TOKEN,
-                                                           .actor = bytes_of_text("careful"),
+                                                           .actor = bytes_of_text("operator"),
                                                            .user_id = bytes_of_text("shipper"),
                                                            .token = {hash, sizeof(hash)},
                                                            .is_extended = true},
