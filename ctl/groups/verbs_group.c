@@ -7,6 +7,8 @@
 #include "verbs.h"
 #include "json/json.h"
 
+#include <string.h>
+
 #define PAGE_GROUPS_MAX 1000
 
 static struct table group_table(void)
@@ -15,18 +17,17 @@ static struct table group_table(void)
     return (struct table){.headers = headers, .columns = 3};
 }
 
-static void add_group(struct table *table, const Raftogram__V1__Group *group)
+static void add_group(void *table, const Raftogram__V1__Group *group)
 {
     table_add_text(table, group->group_id);
     table_add_text(table, group->name);
     conversation_add_users_cell(table, group->member_ids, group->n_member_ids);
 }
 
-/* With -o json, all pages together are one object. */
-static int run_list(struct cluster *cluster, const struct arguments *arguments)
+/* Calls `visit` with each group. Returns 0 or an exit code. */
+static int visit_groups(struct cluster *cluster, void *context,
+                        void (*visit)(void *context, const Raftogram__V1__Group *group))
 {
-    struct table table = group_table();
-    struct buf json = {0};
     char after[CLUSTER_ID_BYTES_MAX + 1] = "";
     Raftogram__V1__ListGroupsRequest request = RAFTOGRAM__V1__LIST_GROUPS_REQUEST__INIT;
     request.after_group_id = after;
@@ -37,25 +38,36 @@ static int run_list(struct cluster *cluster, const struct arguments *arguments)
         .request = &request.base,
         .response = &raftogram__v1__list_groups_response__descriptor,
     };
-    int code = 0;
     for (bool has_more = true; has_more;) {
         Raftogram__V1__ListGroupsResponse *page;
-        code = cluster_call(cluster, &call, (ProtobufCMessage **)&page);
+        const int code = cluster_call(cluster, &call, (ProtobufCMessage **)&page);
         if (code != 0) {
-            break;
+            return code;
         }
         for (size_t i = 0; i < page->n_groups; i++) {
-            if (arguments->is_json) {
-                buf_append_text(&json, json.size > 0 ? "," : "");
-                json_encode(&page->groups[i]->base, JSON_NAMES_CAMEL, &json);
-            } else {
-                add_group(&table, page->groups[i]);
-            }
+            visit(context, page->groups[i]);
             (void)snprintf(after, sizeof(after), "%s", page->groups[i]->group_id);
         }
         has_more = page->has_more && page->n_groups > 0;
         raftogram__v1__list_groups_response__free_unpacked(page, NULL);
     }
+    return 0;
+}
+
+static void append_group_json(void *json, const Raftogram__V1__Group *group)
+{
+    struct buf *out = json;
+    buf_append_text(out, out->size > 0 ? "," : "");
+    json_encode(&group->base, JSON_NAMES_CAMEL, out);
+}
+
+/* With -o json, all pages together are one object. */
+static int run_list(struct cluster *cluster, const struct arguments *arguments)
+{
+    struct table table = group_table();
+    struct buf json = {0};
+    const int code = arguments->is_json ? visit_groups(cluster, &json, append_group_json)
+                                        : visit_groups(cluster, &table, add_group);
     if (code == 0 && arguments->is_json) {
         fputs("{\"groups\":[", stdout);
         output_json_text(buf_text(&json));
@@ -99,20 +111,67 @@ static int change(struct cluster *cluster, const struct arguments *arguments, co
     return EXIT_DONE;
 }
 
-static int run_set(struct cluster *cluster, const struct arguments *arguments)
+struct former_group {
+    const char *id;
+    struct buf name;    /* empty: there is no such group */
+    struct buf members; /* with commas between them */
+};
+
+static void note_former_group(void *context, const Raftogram__V1__Group *group)
 {
-    Raftogram__V1__SetGroupRequest request = RAFTOGRAM__V1__SET_GROUP_REQUEST__INIT;
+    struct former_group *former = context;
+    if (strcmp(group->group_id, former->id) != 0) {
+        return;
+    }
+    buf_append_text(&former->name, group->name);
+    for (size_t i = 0; i < group->n_member_ids; i++) {
+        buf_printf(&former->members, "%s%s", i == 0 ? "" : ",", group->member_ids[i]);
+    }
+}
+
+static int set_group(struct cluster *cluster, const struct arguments *arguments,
+                     const struct former_group *former)
+{
+    char *former_members = field_of_text(buf_text(&former->members));
+    const bool has_members = arguments->operand_count > 2;
+    char *const *lists = has_members ? arguments->operands + 2 : &former_members;
+    const size_t count = has_members ? arguments->operand_count - 2 : 1;
+    const bool is_empty = count == 1 && lists[0][0] == '\0';
     struct users members;
-    int code =
-        conversation_read_users(arguments->operands + 2, arguments->operand_count - 2, &members);
+    int code = conversation_read_users(lists, is_empty ? 0 : count, &members);
+    Raftogram__V1__SetGroupRequest request = RAFTOGRAM__V1__SET_GROUP_REQUEST__INIT;
     request.group_id = arguments->operands[1];
-    request.name = field_of_text(arguments->name);
+    request.name =
+        field_of_text(arguments->name != NULL ? arguments->name : buf_text(&former->name));
     request.member_ids = members.ids;
     request.n_member_ids = members.count;
     if (code == 0) {
         code = change(cluster, arguments, ACCOUNTS_PATH("SetGroup"), &request.base, NULL);
     }
     buf_finish(&members.text);
+    return code;
+}
+
+/* What is not named stays: the service takes a group as a whole. */
+static int run_set(struct cluster *cluster, const struct arguments *arguments)
+{
+    struct former_group former = {.id = arguments->operands[1]};
+    const bool has_members = arguments->operand_count > 2;
+    const bool has_name = arguments->name != NULL;
+    int code = has_members && has_name ? 0 : visit_groups(cluster, &former, note_former_group);
+    if (code == 0 && (buf_failed(&former.name) || buf_failed(&former.members))) {
+        complain("out of memory");
+        code = EXIT_REFUSED;
+    }
+    if (code == 0 && !has_members && !has_name && former.members.size > 0) {
+        complain("%s has members; name the new ones, or '' to remove all", former.id);
+        code = EXIT_USAGE;
+    }
+    if (code == 0) {
+        code = set_group(cluster, arguments, &former);
+    }
+    buf_finish(&former.name);
+    buf_finish(&former.members);
     return code;
 }
 
@@ -146,16 +205,17 @@ const struct verb verb_group = {
     .name = "group",
     .synopsis = "list|set|delete [GROUP] [USER[,...]]",
     .summary = "Manages groups that can be mentioned",
-    .help = "  list                    shows the groups with their members\n"
-            "  set GROUP [USER[,...]]  creates a group, or replaces its members and its name\n"
-            "    -name NAME              the display name (default: the id)\n"
-            "  delete GROUP            deletes it\n"
-            "\n"
-            "@GROUP in a message mentions the members. Changes need the permission users.\n"
-            "\n"
-            "Examples:\n"
-            "  raftogramctl group set oncall ann,bob -name \"On call\"\n"
-            "  raftogramctl group list -o json | jq -r '.groups[].groupId'\n",
+    .help =
+        "  list                    shows the groups with their members\n"
+        "  set GROUP [USER[,...]]  creates a group, or replaces its members; '' removes all\n"
+        "    -name NAME              its display name, at first the id. What you leave out stays\n"
+        "  delete GROUP            deletes it\n"
+        "\n"
+        "@GROUP in a message mentions the members. Changes need the permission users.\n"
+        "\n"
+        "Examples:\n"
+        "  raftogramctl group set oncall ann,bob -name \"On call\"\n"
+        "  raftogramctl group list -o json | jq -r '.groups[].groupId'\n",
     .operands_min = 1,
     .operands_max = ARGUMENTS_OPERANDS_MAX,
     .options = OPTION(NAME),

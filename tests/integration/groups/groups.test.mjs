@@ -216,6 +216,24 @@ test("one message's groups reach at most 1000 people, also after a restart", asy
   assert.equal((await call('root', 'DeleteGroup', { groupId: 'big' })).group.memberIds.length, 1000);
 });
 
+test('raftogramctl group set keeps what it is not told to change', async () => {
+  const token = saveSecret(team.cluster.dir, 'set.token', team.root.authorization.slice('Bearer '.length));
+  const flags = ['-addr', follower.grpc, '-timeout', '30s', '-token-file', token, '-o', 'json'];
+  const run = async (...args) => {
+    const { group } = JSON.parse((await ctl([...flags, 'group', 'set', 'duty', ...args])).stdout);
+    return [group.name, group.memberIds];
+  };
+  assert.deepEqual(await run(), ['duty', []]);
+  await run('ann,bob', '-name', 'On call');
+  assert.deepEqual(await run('-name', 'On duty'), ['On duty', ['ann', 'bob']]);
+  assert.deepEqual(await run('cy'), ['On duty', ['cy']]);
+  assert.match((await ctl([...flags, 'group', 'set', 'duty'], { code: 2 })).stderr, /'' to remove all/);
+  assert.deepEqual(await membersOf('duty'), ['cy']);
+  assert.deepEqual(await run(''), ['On duty', []]);
+  assert.deepEqual(await run('-name', ''), ['duty', []]);
+  await call('root', 'DeleteGroup', { groupId: 'duty' });
+});
+
 test('raftogramctl sets, lists and deletes them, and a backup with them is sound', async () => {
   const token = saveSecret(team.cluster.dir, 'root.token', team.root.authorization.slice('Bearer '.length));
   const run = async (...args) =>
