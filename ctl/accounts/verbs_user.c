@@ -531,7 +531,7 @@ static int run_user(struct cluster *cluster, const struct arguments *arguments)
         {"disable", "USER", 1, 1, OPTION(ADOPT) | OPTION(YES), set_disabled},
         {"block", "SUBJECT", 1, 1, OPTION(ADOPT) | OPTION(YES), set_disabled},
         {"enable", "USER", 1, 1, 0, set_disabled},
-        {"erase", "USER", 1, 1, OPTION(MESSAGES), leavers_erase},
+        {"erase", "USER", 1, 1, OPTION(MESSAGES) | OPTION(YES), leavers_erase},
         {"bot", "USER", 1, 1, OPTION(NAME) | OPTION(ROLES), create_bot},
         {"create", "USER [EMAIL]", 1, 2, OPTION(NAME) | OPTION(ROLES), create_user},
         {"link", "USER SUBJECT", 2, 2, 0, link_identity},
@@ -574,7 +574,7 @@ const struct verb verb_user = {
         "  block SUBJECT                    the same, but needs no account: for the subject of\n"
         "                                   a JWT, a certificate or the users file\n"
         "  enable USER                      undoes disable or block\n"
-        "  erase USER [-messages]           erases a disabled account for good; -messages: also\n"
+        "  erase USER [-messages] [-yes]    erases a disabled account for good; -messages: also\n"
         "                                   every text, reaction and file\n"
         "  bot USER [-name N] [-roles R]    creates a bot; token create gives it a token\n"
         "  create USER [EMAIL] [-name N] [-roles R]\n"

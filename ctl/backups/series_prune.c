@@ -189,6 +189,22 @@ static void print_result(const struct arguments *arguments, const struct backups
     }
 }
 
+/* The newest backup stays in any case. */
+static int confirm_before(const struct pruning *pruning)
+{
+    const struct series_session *session = pruning->session;
+    size_t count = 0;
+    for (size_t i = 0; i + 1 < session->count; i++) {
+        count += session->entries[i].unix_ms < pruning->keep.before_ms;
+    }
+    if (count == 0 || !prompt_is_attended(session->arguments)) {
+        return 0;
+    }
+    complain("this removes up to %zu of the %zu backups for good, intact ones too", count,
+             session->count);
+    return prompt_confirm("nothing was removed");
+}
+
 static int remove_backups(const struct pruning *pruning, bool ends)
 {
     struct series_session *session = pruning->session;
@@ -248,6 +264,9 @@ static int prune(struct series_session *session)
     }
     if (code == 0 && has_time && session->count > 1 && session->entries[0].unix_ms == 0) {
         complain("the oldest backups have lost their dates, and count as older than -before");
+    }
+    if (code == 0 && has_time && !ends) {
+        code = confirm_before(&pruning);
     }
     if (code == 0) {
         code = series_prepare_writing(session);

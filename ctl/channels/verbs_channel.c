@@ -2,6 +2,7 @@
  * conversations.c. */
 #include "accounts/accounts.h"
 #include "attention/joining.h"
+#include "base/clock.h"
 #include "channels/channel.h"
 #include "channels/channel_watch.h"
 #include "channels/conversations.h"
@@ -9,6 +10,7 @@
 #include "cli/complain.h"
 #include "cli/field.h"
 #include "cli/output.h"
+#include "cli/prompt.h"
 #include "make_private/make_private.h"
 #include "policy/policy.h"
 #include "raftogram/v1/messaging.pb-c.h"
@@ -276,6 +278,37 @@ static int get_channel(struct cluster *cluster, const char *channel_id, Protobuf
     return code;
 }
 
+static bool is_tighter(uint64_t limit, uint64_t former)
+{
+    return limit != 0 && (former == 0 || limit < former);
+}
+
+/* An age is shown as a date, since -max-age 6m is easily taken for six months. */
+static int confirm_limits(const Raftogram__V1__Channel *channel,
+                          const Raftogram__V1__Retention *limits)
+{
+    static const Raftogram__V1__Retention none = RAFTOGRAM__V1__RETENTION__INIT;
+    const Raftogram__V1__Retention *former =
+        channel->retention != NULL ? channel->retention : &none;
+    const uint64_t count = channel->last_sequence + 1 - channel->first_sequence;
+    const uint64_t now_ms = (uint64_t)clock_wall_ms(clock_system());
+    const bool cuts_by_age = count > 0 && limits->max_age_ms < now_ms &&
+                             is_tighter(limits->max_age_ms, former->max_age_ms);
+    const bool cuts_by_count = limits->max_messages != 0 && limits->max_messages < count;
+    const bool cuts_by_size = limits->max_bytes != 0 && limits->max_bytes < channel->stored_bytes;
+    if (cuts_by_age) {
+        char date[64];
+        output_format_time(now_ms - limits->max_age_ms, date, sizeof(date));
+        accounts_say(stderr, "This removes the messages of %s from before %s for good.",
+                     channel->channel_id, date);
+    }
+    if (cuts_by_count || cuts_by_size) {
+        accounts_say(stderr, "%s is over that limit. This removes its oldest messages for good.",
+                     channel->channel_id);
+    }
+    return cuts_by_age || cuts_by_count || cuts_by_size ? prompt_confirm("nothing was changed") : 0;
+}
+
 /* Limits that are not named stay: the service takes a retention as a whole. */
 static int run_update(struct cluster *cluster, const struct arguments *arguments)
 {
@@ -296,6 +329,12 @@ static int run_update(struct cluster *cluster, const struct arguments *arguments
         retention = *channel->retention;
     }
     channel_set_retention(arguments, &retention);
+    code =
+        channel != NULL && prompt_is_attended(arguments) ? confirm_limits(channel, &retention) : 0;
+    if (code != 0) {
+        protobuf_c_message_free_unpacked(owner, NULL);
+        return code;
+    }
     Raftogram__V1__UpdateChannelRequest request = RAFTOGRAM__V1__UPDATE_CHANNEL_REQUEST__INIT;
     Raftogram__V1__UpdateChannelResponse *response;
     request.channel_id = field_of_text(channel_id);
@@ -385,7 +424,7 @@ static const struct action actions[] = {
     {"list", "no channel", 0, 0, OPTIONS_OF_LIST, run_channels},
     {"info", AN_ID, 1, 1, 0, run_info},
     {"create", AN_ID, 0, 1, OPTION(NAME) | OPTIONS_OF_RETENTION | OPTIONS_OF_PRIVATE, run_create},
-    {"update", AN_ID, 1, 1, OPTION(NAME) | OPTIONS_OF_RETENTION, run_update},
+    {"update", AN_ID, 1, 1, OPTION(NAME) | OPTIONS_OF_RETENTION | OPTION(YES), run_update},
     {"purge", AN_ID, 1, 2, OPTION(YES), run_purge},
     {"delete", AN_ID, 1, 1, OPTION(YES), run_delete},
     {"trash", AN_ID, 1, 1, 0, trash_put},
@@ -449,6 +488,7 @@ const struct verb verb_channel = {
         "    -topic TEXT               its topic\n"
         "    -history all|since-join   what later members can read (default: all)\n"
         "  update CHANNEL            changes its name or limits\n"
+        "    -yes                      does not ask on a terminal before a limit removes messages\n"
         "  purge CHANNEL N|all       removes the messages up to sequence N, or all\n"
         "  delete CHANNEL            removes it with all that is in it, also from the trash\n"
         "    -yes                      purge and delete do not ask; needed without a terminal\n"

@@ -168,7 +168,7 @@ const struct verb verb_backup = {
         "  -before TIME  prune also removes all earlier backups, except the newest intact one.\n"
         "                With -cluster, it offers to end that series entirely, if another series\n"
         "                there has a newer intact backup\n"
-        "  -yes          prune ends that series without asking\n"
+        "  -yes          prune does not ask on a terminal; with -cluster, it ends that series\n"
         "  -skip-damaged fetch writes all that can be read, names what is lost, and exits with 4\n"
         "  -all          export also prints accounts, members, preferences, read marks and the\n"
         "                like, but no passwords, tokens or other secrets\n"

@@ -2,6 +2,7 @@
 #include "cli/action.h"
 #include "cli/complain.h"
 #include "cli/output.h"
+#include "cli/prompt.h"
 #include "cli/text.h"
 #include "cluster/upgrade_view.h"
 #include "verbs.h"
@@ -272,6 +273,10 @@ static int finalize(struct cluster *cluster, const struct arguments *arguments)
     if (code == EXIT_DONE) {
         print_consequence(&view);
     }
+    const bool ends_rollback = code == EXIT_DONE && !is_dry_run && !is_finalized(&view);
+    if (ends_rollback && prompt_is_attended(arguments)) {
+        code = prompt_confirm("the upgrade was not finalized");
+    }
     upgrade_view_finish(&view);
     return code != EXIT_DONE || is_dry_run ? code : call_finalize(cluster, arguments);
 }
@@ -282,7 +287,7 @@ static int run_upgrade(struct cluster *cluster, const struct arguments *argument
 {
     static const struct action actions[] = {
         {"status", "no argument", 0, 0, 0, show_status},
-        {"finalize", "no argument", 0, 0, OPTION(DRY_RUN), finalize},
+        {"finalize", "no argument", 0, 0, OPTION(DRY_RUN) | OPTION(YES), finalize},
     };
     const struct action *action =
         action_find(actions, sizeof(actions) / sizeof(actions[0]), arguments);
@@ -305,6 +310,7 @@ const struct verb verb_upgrade = {
         "              new backup. It is refused until every member, replicas included, is\n"
         "              upgraded and has no cluster.max_format. It may be repeated.\n"
         "  -dry-run    check the members, say what finalize would end, and change nothing\n"
+        "  -yes        do not ask first on a terminal\n"
         "\n"
         "  SUPPORTS    the newest format that the node can read, or its cluster.max_format. Of an\n"
         "              unreachable node: what it last announced to another member.\n"
@@ -317,7 +323,7 @@ const struct verb verb_upgrade = {
         "  raftogramctl upgrade finalize\n",
     .operands_min = 1,
     .operands_max = 1,
-    .options = OPTION(DRY_RUN),
+    .options = OPTION(DRY_RUN) | OPTION(YES),
     .first_operand = "status|finalize",
     .run = run_upgrade,
 };

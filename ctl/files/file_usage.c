@@ -5,6 +5,7 @@
 #include "base/progress.h"
 #include "channels/channel.h"
 #include "cli/complain.h"
+#include "cli/prompt.h"
 #include "raftogram/v1/messaging.pb-c.h"
 
 #include <inttypes.h>
@@ -43,6 +44,20 @@ int file_usage_list(struct cluster *cluster, const struct arguments *arguments)
     return EXIT_DONE;
 }
 
+static int confirm_purge(const struct arguments *arguments)
+{
+    if (!prompt_is_attended(arguments)) {
+        return 0;
+    }
+    char since[64] = "";
+    if ((arguments->options & OPTION(SINCE)) != 0) {
+        output_format_time((uint64_t)arguments->since_unix_ms, since, sizeof(since));
+    }
+    accounts_say(stderr, "This deletes all files of %s%s%s for good, also in private channels.",
+                 arguments->operands[1], since[0] != '\0' ? " since " : "", since);
+    return prompt_confirm("nothing was deleted");
+}
+
 int file_usage_purge(struct cluster *cluster, const struct arguments *arguments)
 {
     Raftogram__V1__DeleteUserFilesRequest request = RAFTOGRAM__V1__DELETE_USER_FILES_REQUEST__INIT;
@@ -51,9 +66,13 @@ int file_usage_purge(struct cluster *cluster, const struct arguments *arguments)
     if ((arguments->options & OPTION(SINCE)) != 0) {
         request.after_unix_ms = arguments->since_unix_ms - 1;
     }
-    int code = channel_call(cluster, CALL_ONCE, "/raftogram.v1.Messenger/DeleteUserFiles", "",
-                            &request.base, &raftogram__v1__delete_user_files_response__descriptor,
-                            &response);
+    int code = confirm_purge(arguments);
+    if (code != 0) {
+        return code;
+    }
+    code = channel_call(cluster, CALL_ONCE, "/raftogram.v1.Messenger/DeleteUserFiles", "",
+                        &request.base, &raftogram__v1__delete_user_files_response__descriptor,
+                        &response);
     if (code != 0) {
         return code;
     }

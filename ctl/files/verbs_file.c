@@ -190,7 +190,7 @@ static int run_file(struct cluster *cluster, const struct arguments *arguments)
 {
     static const struct action actions[] = {
         {"usage", "no argument", 0, 0, OPTION(LIMIT), file_usage_list},
-        {"purge", "USER", 1, 1, OPTION(SINCE), file_usage_purge},
+        {"purge", "USER", 1, 1, OPTION(SINCE) | OPTION(YES), file_usage_purge},
         {"move", "s3 or store", 1, 1, 0, bucket_move},
         {"verify", "no argument", 0, 0, OPTION(QUICK), bucket_verify},
         {"own", "no argument", 0, 0, 0, bucket_own},
@@ -231,6 +231,7 @@ const struct verb verb_file = {
             "  usage       who holds the file quota, largest first (-limit N); needs `users`\n"
             "  purge USER  deletes a person's files in all channels, for good; their messages\n"
             "              stay. -since TIME spares earlier files. Needs `users`\n"
+            "  -yes        purge does not ask first on a terminal\n"
             "  move s3     moves all files from the store to the bucket of files.s3, while they\n"
             "              are served; `move store` moves them back. Run it again to resume\n"
             "  verify      reads every file in S3, and lists the missing and damaged ones\n"
@@ -248,7 +249,7 @@ const struct verb verb_file = {
             "  raftogramctl file get 5f0c9e1ab2d34c7788a1e6f09b3d2c41 - | tar -tz\n",
     .operands_min = 1,
     .operands_max = 3,
-    .options = OPTION(FORCE) | OPTION(LIMIT) | OPTION(SINCE) | OPTION(QUICK),
+    .options = OPTION(FORCE) | OPTION(LIMIT) | OPTION(SINCE) | OPTION(QUICK) | OPTION(YES),
     .first_operand = "get|info|usage|purge|move|verify|own",
     .run = run_file,
 };

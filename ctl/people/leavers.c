@@ -242,10 +242,24 @@ static int erase(struct cluster *cluster, const struct arguments *arguments)
     return code;
 }
 
+static int confirm_erasure(const struct arguments *arguments)
+{
+    if (!prompt_is_attended(arguments)) {
+        return 0;
+    }
+    accounts_say(
+        stderr, "This erases %s for good, with the private channels that have no other member%s.",
+        arguments->operands[1],
+        (arguments->options & OPTION(MESSAGES)) != 0 ? ", and all their texts, reactions and files"
+                                                     : "");
+    return prompt_confirm("nothing was erased");
+}
+
 int leavers_erase(struct cluster *cluster, const struct arguments *arguments)
 {
     struct affected_hooks hooks = {.creator_id = arguments->operands[1]};
     int code = affected_hooks_load(cluster, &hooks);
+    code = code == 0 ? confirm_erasure(arguments) : code;
     code = code == 0 ? erase(cluster, arguments) : code;
     if (code == 0) {
         affected_hooks_report(cluster, &hooks);
