@@ -130,7 +130,7 @@ static void note_former_group(void *context, const Raftogram__V1__Group *group)
 }
 
 static int set_group(struct cluster *cluster, const struct arguments *arguments,
-                     const struct former_group *former)
+                     struct former_group *former)
 {
     char *former_members = field_of_text(buf_text(&former->members));
     const bool has_members = arguments->operand_count > 2;
