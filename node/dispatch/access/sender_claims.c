@@ -207,10 +207,3 @@ enum node_outcome leader_check_claims(const struct leader_check *leader, struct 
                ? NODE_OK
                : NODE_FORBIDDEN;
 }
-
-bool leader_check_adder(const struct leader_check *leader, const struct command *command)
-{
-    return command->adder != ADDER_IS_EXEMPT ||
-           leader_check_has_rights(leader, AUTH_PRIVATE_MANAGE) ||
-           leader_check_has_rights(leader, AUTH_PRIVATE_ACCESS);
-}
