@@ -99,6 +99,8 @@ int team_find_channel(struct bytes id);
 
 /* Fails the run unless the entry has this outcome. */
 void team_expect(const struct team_entry *entry, enum command_outcome outcome);
+/* Whether the entry's sender owns the channel after the entry. From format 13 on, no guest does. */
+bool team_is_from_owner(const struct team_entry *entry, const struct channel_info *channel);
 /* Calls `each` for the channel's messages after `after`. */
 void team_walk_messages(struct chat *chat, const struct channel_info *channel, uint64_t after,
                         void (*each)(void *context, const struct message *message), void *context);

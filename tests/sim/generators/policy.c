@@ -68,16 +68,9 @@ static bool is_exempt(const struct channel *channel, const struct team_entry *en
     if (channel->poster != TEAM_NONE && is_subject_of(sender, team_person_id(channel->poster))) {
         return true;
     }
-    struct buf memory = {0};
-    struct conversation conversation;
-    CHECK(chat_find_conversation(entry->reference, info, &memory) == 0);
-    CHECK(RECORD_DECODE(conversation_record, buf_bytes(&memory), &conversation) == 0);
-    const bool is_manager =
-        channel_is_private(info) &&
-        ((entry->command.reach & (REACH_MANAGE | REACH_ACCESS)) != 0 ||
-         bytes_equal(conversation.owner, (struct bytes){sender, ACCOUNT_KEY_BYTES}));
-    buf_finish(&memory);
-    return is_manager;
+    return channel_is_private(info) &&
+           ((entry->command.reach & (REACH_MANAGE | REACH_ACCESS)) != 0 ||
+            team_is_from_owner(entry, info));
 }
 
 static void note_rules(void *context, const struct message *message)

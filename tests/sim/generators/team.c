@@ -1,6 +1,7 @@
 /* The team's clients, which submit what the generators make, and the reference. */
 #include "chat/accounts/account_command.h"
 #include "chat/accounts/account_queries.h"
+#include "chat/channels/conversation_queries.h"
 #include "chat/trash/trash.h"
 #include "generators/admin_events.h"
 #include "generators/generator.h"
@@ -93,6 +94,28 @@ void team_expect(const struct team_entry *entry, enum command_outcome outcome)
                       (unsigned long long)entry->index, (int)entry->command.kind,
                       (int)entry->result.outcome, (int)outcome);
     }
+}
+
+bool team_is_from_owner(const struct team_entry *entry, const struct channel_info *channel)
+{
+    const uint8_t *sender = entry->command.guard.subject;
+    for (int i = 0; i < TEAM_PEOPLE; i++) {
+        uint8_t subject[ACCOUNT_KEY_BYTES];
+        account_subject_key(team_person_id(i), subject);
+        if (memcmp(subject, sender, sizeof(subject)) == 0 &&
+            team_has_flag(entry->after, i, ACCOUNT_IS_GUEST) &&
+            chat_command_format(entry->reference) >= COMMAND_SAFE_FORMAT) {
+            return false;
+        }
+    }
+    struct buf memory = {0};
+    struct conversation conversation;
+    CHECK(chat_find_conversation(entry->reference, channel, &memory) == 0);
+    CHECK(RECORD_DECODE(conversation_record, buf_bytes(&memory), &conversation) == 0);
+    const bool is_owner =
+        bytes_equal(conversation.owner, (struct bytes){sender, ACCOUNT_KEY_BYTES});
+    buf_finish(&memory);
+    return is_owner;
 }
 
 void team_walk_messages(struct chat *chat, const struct channel_info *channel, uint64_t after,

@@ -59,13 +59,7 @@ static enum command_outcome judge_sender(const struct team_entry *entry,
                                             bytes_of_text(channel_plain_id(info))))) {
         return COMMAND_CHANNEL_NOT_FOUND;
     }
-    struct buf memory = {0};
-    struct conversation conversation;
-    CHECK(chat_find_conversation(entry->reference, info, &memory) == 0);
-    CHECK(RECORD_DECODE(conversation_record, buf_bytes(&memory), &conversation) == 0);
-    const bool is_owner =
-        bytes_equal(conversation.owner, (struct bytes){sender, ACCOUNT_KEY_BYTES});
-    buf_finish(&memory);
+    const bool is_owner = team_is_from_owner(entry, info);
     return is_owner ? COMMAND_OK : info->is_trashed ? COMMAND_CHANNEL_NOT_FOUND : COMMAND_FORBIDDEN;
 }
 
