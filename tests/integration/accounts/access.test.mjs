@@ -593,6 +593,7 @@ describe('access', () => {
     guest.close();
     await follower.process.event('reload_refused', { reason: /auth\.mode is off/ }, { timeout: 60000 });
     assert.equal(await grpcReason(), 'TOKEN_MISSING');
+    writeFileSync(follower.configPath, cluster.config(follower).replace(/^auth:[^]*/m, 'auth: {mode: off}\n'));
     follower.process.signal('SIGHUP'); // somebody means it
     const anybody = new Client(follower.grpc);
     await until('the open door', () => anybody.channels());
