@@ -3,7 +3,6 @@
 #include "base/errors.h"
 #include "base/unconst.h"
 #include "chat/accounts/account_queries.h"
-#include "chat/attention/additions.h"
 #include "dispatch/access/events.h"
 #include "dispatch/access/sender_claims.h"
 #include "dispatch/command_rows.h"
@@ -137,14 +136,6 @@ static bool lacks_factor(const struct leader_check *leader, struct auth_rules *r
                                           &command->guard);
 }
 
-/* An exemption from the limit of unopened channels needs one of these. */
-static bool lacks_adder_rights(const struct leader_check *leader, const struct command *command)
-{
-    return command->adder == ADDER_IS_EXEMPT &&
-           !leader_check_has_rights(leader, AUTH_PRIVATE_MANAGE) &&
-           !leader_check_has_rights(leader, AUTH_PRIVATE_ACCESS);
-}
-
 /* A stream proposes nothing but its admin event. */
 static bool may_propose(const struct dispatch_method *method, const struct command *command)
 {
@@ -186,7 +177,7 @@ static enum node_outcome judge(struct dispatch *dispatch, struct auth_rules *rul
                                     ? rule->check(&leader, &command)
                                     : NODE_FORBIDDEN;
     if (outcome == NODE_OK &&
-        (lacks_factor(&leader, rules, &command) || lacks_adder_rights(&leader, &command) ||
+        (lacks_factor(&leader, rules, &command) || !leader_check_adder(&leader, &command) ||
          (command.is_by_admin && !leader_check_has_rights(&leader, AUTH_USERS)))) {
         outcome = NODE_FORBIDDEN;
     }

@@ -207,3 +207,10 @@ enum node_outcome leader_check_claims(const struct leader_check *leader, struct 
                ? NODE_OK
                : NODE_FORBIDDEN;
 }
+
+bool leader_check_adder(const struct leader_check *leader, const struct command *command)
+{
+    return command->adder != ADDER_IS_EXEMPT ||
+           (auth_cluster_rights(leader->rules, leader->principal) &
+            (AUTH_PRIVATE_MANAGE | AUTH_PRIVATE_ACCESS)) != 0;
+}

@@ -27,5 +27,8 @@ bool sender_has_no_channel(struct dispatch *dispatch, struct principal *sender,
 /* The leader's check of the method's permission, and that its own roles grant what is stated. */
 enum node_outcome leader_check_claims(const struct leader_check *leader, struct bytes channel_id,
                                       struct claims claims);
+/* False if the command claims an exemption from the limit of unopened channels without the roles.
+ */
+bool leader_check_adder(const struct leader_check *leader, const struct command *command);
 
 #endif
