@@ -1,4 +1,5 @@
-// An upgrade of the chart switches neither logins, TLS between nodes nor backups on or off unless its values say so.
+// Unless its values say so, an upgrade of the chart removes no setting, and switches neither logins, TLS between nodes
+// nor backups on or off.
 // Long: it needs Helm.
 import assert from 'node:assert/strict';
 import { execFile, execFileSync } from 'node:child_process';
@@ -106,6 +107,49 @@ describe('an upgrade', runs('helm', 'version') ? {} : { skip: 'no helm; ./do tes
     const release = await install(...values);
     await assert.rejects(upgrade([...release, secret], 'image=newer'), /logins[^]*TLS between nodes/);
     assert.deepEqual(await upgrade([...release, secret], ...values), release);
+  });
+
+  // An upgrade with these values must fail for the loss of exactly these settings.
+  const assertLoses = (release, values, settings) =>
+    assert.rejects(upgrade(release, ...values), ({ stderr }) => {
+      assert.match(stderr, /--reset-then-reuse-values/);
+      assert.equal(stderr.match(/--set 'removeSettings=\{(.*)\}'/)?.[1], settings.join());
+      return true;
+    });
+
+  test('removes only the settings that it names', async () => {
+    const added = {
+      'auth.accounts.second_factor': 'config.auth.accounts.second_factor=required',
+      'auth.oidc': 'config.auth.oidc.issuer=https://login.example.com',
+      // The standard roles have this key too, with more permissions.
+      'auth.roles': 'config.auth.roles.member.channels.*={read}',
+      'backups.key_file': 'backups.keySecret=key',
+      'files.s3': 's3.credentialsSecret=aws,config.files.s3.endpoint=https://s3.example.com',
+      tls: 'tls.secret=tls',
+    };
+    const [settings, values] = [Object.keys(added), Object.values(added)];
+    const shipped = await install();
+    const release = await upgrade(shipped, ...values);
+    await assertLoses(release, ['image=newer'], settings);
+    await assertLoses(release, ['removeSettings={tls}'], settings.slice(0, -1));
+    assert.deepEqual(await upgrade(release, ...values), release);
+    assert.deepEqual(await upgrade(release, `removeSettings={${settings}}`), shipped);
+    const changed = await upgrade(release, ...values, 'config.auth.roles.member.channels.*={read,send}');
+    assert.deepEqual(configOf(changed).auth.roles, { member: { channels: { '*': ['read', 'send'] } } });
+  });
+
+  test('keeps the bucket of backups, and the settings of read replicas', async () => {
+    const replicas = ['readReplicas.enabled=true', 'readReplicas.job.enabled=false'];
+    const bucket = 'backups.credentialsSecret=aws,config.backups.s3.endpoint=https://s3.example.com';
+    const values = [...replicas, 'backups.keySecret=key'];
+    const release = await install(...values, bucket, 'readReplicas.config.audit.file=/dev/stdout');
+    const orphaned = release.filter(({ kind }) => kind !== 'StatefulSet');
+    await assertLoses(orphaned, [...values, 'backups.storage.size=5Gi'], ['audit', 'backups.s3']);
+  });
+
+  test('takes a mode that is off as the choice to remove its settings', async () => {
+    const orphaned = (await install()).filter(({ kind }) => kind !== 'StatefulSet');
+    assert.deepEqual(await upgrade(orphaned, ...OFF), await install(...OFF));
   });
 
   test('secures an open release in two steps', async () => {

@@ -90,6 +90,9 @@ config:
 #  irc: {bind_addr: "0.0.0.0:6697"} # the service gets this port; it speaks TLS with tls.secret
 #  http: {allowed_origins: ["https://chat.example.com"]}
 
+# An upgrade fails if the nodes' configuration would lose a setting that is not named here, such as tls or auth.oidc.
+removeSettings: []
+
 # More names under which clients reach HTTP, such as those of an Ingress.
 allowedHosts: []
 
