@@ -136,8 +136,9 @@ const FORMATS = [
   [/^RIFF....WEBP/s, cleanWebp],
   [/^....ftyp(?:....)*?(?:hei[cxms]|hev[cx]|m[is]f1|avi[fs])/s, cleanHeif],
   [/^(?:II[*+U]\0|MM\0[*+]|IIR[OS]|FUJIFILMCCD|....ftypcrx |....JXL )/s, null],
-  [/^(?:....ftyp(?!M4[ABP] )|\0...(?:moov|mdat|wide|free))/s, cleanMp4],
   /* eslint-disable no-control-regex -- signatures are binary */
+  // QuickTime needs no ftyp. It then begins with a size of at most FILE_BYTES_MAX, which tells it from a text.
+  [/^(?:....ftyp(?!M4[ABP] )|[\0-\x10]...(?:moov|mdat|pnot)|[\0-\x08]...(?:wide|free|skip|junk|uuid))/s, cleanMp4],
   [/^\x1aE\xdf\xa3/, cleanMatroska],
   [/^(?:RIFF....AVI |0&\xb2u|FLV\x01|\x06\x0e\+4|OggS.*(?:theora|fishead)|\0\0\x01\xba|(?:....)?G@[\0\x11])/s, null],
   /* eslint-enable no-control-regex */

@@ -75,3 +75,12 @@ test('subtitles, an unknown index and other formats are refused, and audio is no
   const song = bytesOf([box('ftyp', 'M4A '), box('moov', box('udta', 'A title'))]);
   assert.deepEqual(await cleaned(song), song);
 });
+
+test('a QuickTime file without ftyp loses its location, whichever box comes first, and a text is not touched', async () => {
+  const rest = box('moov', track('vide', []), box('udta', box('\xa9xyz', PLACE)));
+  for (const first of [box('mdat', Buffer.alloc(16 * 1024 * 1024)), box('skip'), box('pnot', numbers(0, 0, 0))]) {
+    const after = await cleaned(bytesOf([first, rest]));
+    assert.deepEqual([after.includes(PLACE), after.length], [false, first.length + rest.length]);
+  }
+  for (const text of ['The free lunch', '\nWe skip it']) assert.equal(String(await cleaned(text)), text);
+});
