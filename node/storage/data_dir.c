@@ -455,6 +455,14 @@ bool data_dir_is_removed(struct data_dir *dir)
 
 int data_dir_begin_install(struct data_dir *dir)
 {
+    if (data_dir_has_file(dir, DATA_DIR_ERASED_NAME)) {
+        char path[PATH_MAX];
+        snprintf(path, sizeof(path), "%s/" DATA_DIR_ERASED_NAME, dir->path);
+        const int rc = dir->fs->ops->remove(dir->fs, path); /* set_mark() syncs the directory */
+        if (rc != 0) {
+            return rc;
+        }
+    }
     return set_mark(dir, "install");
 }
 

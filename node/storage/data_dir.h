@@ -38,6 +38,8 @@
 #define DATA_DIR_FENCE_MIN 4
 
 #define DATA_DIR_RESTORED_NAME "restored"
+/* Says which erasures have reached this store. An installed one may lack them. */
+#define DATA_DIR_ERASED_NAME "erased"
 #define DATA_DIR_RESERVE_NAME "reserve"
 
 struct data_dir {

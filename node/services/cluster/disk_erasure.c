@@ -15,12 +15,15 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/param.h>
+#include <sys/statvfs.h>
 
-#define FILE_NAME "erased"
 #define MARK_BYTES_MAX 24
+#define UNFINISHED_MARK UINT64_MAX
 #define QUIET_NS (5 * NS_PER_S)          /* without an erasure, before the work begins */
 #define SETTLING_NS_MAX (600 * NS_PER_S) /* so that a stream of erasures does not put it off */
-#define REST_NS (15 * NS_PER_S)
+#define REST_NS_MIN (15 * NS_PER_S)
+#define REST_NS_MAX (3600 * NS_PER_S)
 #define INDEXING_NS_MIN NS_PER_S /* until the indexer has counted what it lacks */
 #define INDEXING_NS_MAX (3600 * NS_PER_S)
 
@@ -51,7 +54,8 @@ static uint64_t read_mark(const struct disk_erasure *erasure)
 {
     char text[MARK_BYTES_MAX];
     size_t size;
-    const int rc = data_dir_read_file(dir_of(erasure), FILE_NAME, text, sizeof(text), &size);
+    const int rc =
+        data_dir_read_file(dir_of(erasure), DATA_DIR_ERASED_NAME, text, sizeof(text), &size);
     return rc == 0 ? strtoull(text, NULL, 10) : 0;
 }
 
@@ -59,14 +63,24 @@ static void record_success(struct disk_erasure *erasure, enum disk_erasure_step 
 {
     char text[MARK_BYTES_MAX];
     snprintf(text, sizeof(text), "%" PRIu64 "\n", erasure->mark);
-    const int rc = data_dir_write_file(dir_of(erasure), FILE_NAME, bytes_of_text(text));
+    const int rc = data_dir_write_file(dir_of(erasure), DATA_DIR_ERASED_NAME, bytes_of_text(text));
     if (rc != 0) {
         fail(erasure, rc, error_text(rc));
         return;
     }
-    log_info("store", "the data of erased accounts has left this node's disk",
-             LOG_STR("event", "disk_erasure_finished"), LOG_U64("index", erasure->index));
     atomic_store(&erasure->error, 0);
+    erasure->rest_ns = 0;
+    if (erasure->mark == UNFINISHED_MARK) {
+        enter(erasure, next);
+        return;
+    }
+    struct buf paths = {0};
+    size_t damaged_count;
+    (void)copy_erasure_find_damaged(erasure->dispatch, &paths, &damaged_count);
+    buf_finish(&paths);
+    log_info("store", "the data of erased accounts has left this node's log, store and index",
+             LOG_STR("event", "disk_erasure_finished"), LOG_U64("index", erasure->index),
+             LOG_U64("damaged_folders", damaged_count));
     atomic_store(&erasure->is_pending, false);
     enter(erasure, next);
 }
@@ -83,11 +97,24 @@ static bool is_erasure_running(struct chat *chat)
     return chat_find_erasure(chat, (struct bytes){0}) != ERR_NOT_FOUND;
 }
 
+/* The driver finds out only after it has cut the log, which sends a lagging follower to a snapshot.
+ */
+static bool has_space(const struct disk_erasure *erasure)
+{
+    const struct dispatch_options *options = &erasure->dispatch->options;
+    struct dispatch_store_sizes store;
+    options->get_store_sizes(options->context, &store);
+    struct statvfs volume;
+    return statvfs(dir_of(erasure)->path, &volume) != 0 ||
+           (uint64_t)volume.f_bavail * volume.f_frsize > store.bytes - store.free_bytes;
+}
+
 static void prepare(void *context)
 {
     struct disk_erasure *erasure = context;
     struct dispatch *dispatch = erasure->dispatch;
     if (is_erasure_running(dispatch->chat) && !is_overdue(erasure, erasure->step_ns)) {
+        atomic_store(&erasure->is_pending, true);
         erasure->changed_ns = erasure->step_ns;
         enter(erasure, DISK_ERASURE_SETTLING);
         return;
@@ -102,7 +129,7 @@ static void prepare(void *context)
     }
     /* An erasure that is under way has its final mark already, but has more to remove. */
     if (is_erasure_running(dispatch->chat)) {
-        erasure->mark = UINT64_MAX;
+        erasure->mark = UNFINISHED_MARK;
     } else if (erasure->mark == 0 || erasure->mark == read_mark(erasure)) {
         atomic_store(&erasure->is_pending, false);
         enter(erasure, DISK_ERASURE_IDLE);
@@ -119,6 +146,10 @@ static void prepare(void *context)
         return;
     }
     files_hasten_deletions(dispatch);
+    if (!has_space(erasure)) {
+        fail(erasure, ERR_NO_SPACE, "the volume has no space for a copy of the store");
+        return;
+    }
     enter(erasure, DISK_ERASURE_WAITING);
 }
 
@@ -155,6 +186,8 @@ static void on_compacted(void *context, int rc, const char *reason)
 static void work(struct disk_erasure *erasure)
 {
     const struct dispatch_options *options = &erasure->dispatch->options;
+    /* An attempt costs a copy of the store, so they become rarer while they fail. */
+    erasure->rest_ns = MIN(MAX(2 * erasure->rest_ns, REST_NS_MIN), REST_NS_MAX);
     enter(erasure, DISK_ERASURE_WORKING);
     const int rc = options->compact(options->context, true, on_compacted, erasure);
     if (rc != 0) {
@@ -169,6 +202,10 @@ static void settle(struct disk_erasure *erasure, uint64_t now_ns)
     struct dispatch *dispatch = erasure->dispatch;
     const uint64_t index = chat_erasure_index(dispatch->chat);
     if (index != erasure->index) {
+        /* After a start, only the mark can tell. */
+        if (erasure->has_checked) {
+            atomic_store(&erasure->is_pending, true);
+        }
         erasure->index = index;
         erasure->changed_ns = now_ns;
     }
@@ -176,6 +213,7 @@ static void settle(struct disk_erasure *erasure, uint64_t now_ns)
     node_get_status(dispatch->node, &node);
     const bool is_quiet = now_ns >= erasure->changed_ns + QUIET_NS;
     if (node.is_ready && (is_quiet || is_overdue(erasure, now_ns))) {
+        erasure->has_checked = true;
         enter(erasure, DISK_ERASURE_PREPARING);
         run_apart(erasure, prepare);
     }
@@ -203,7 +241,8 @@ static void advance(struct disk_erasure *erasure, uint64_t now_ns)
         work(erasure);
     } else if (step == DISK_ERASURE_INDEXING && is_index_rebuilt(erasure, now_ns)) {
         enter(erasure, DISK_ERASURE_IDLE);
-    } else if (step == DISK_ERASURE_RESTING && now_ns >= erasure->step_ns + REST_NS) {
+    } else if (step == DISK_ERASURE_RESTING &&
+               now_ns >= erasure->step_ns + MAX(erasure->rest_ns, REST_NS_MIN)) {
         enter(erasure, DISK_ERASURE_SETTLING);
     }
 }

@@ -32,6 +32,8 @@ struct disk_erasure {
     uint64_t changed_ns;                  /* when `index` last changed */
     uint64_t index;                       /* chat_erasure_index() of this run */
     uint64_t mark;
+    uint64_t rest_ns;         /* after a failure */
+    bool has_checked;         /* the mark, since the start */
     enum erasure_claim claim; /* as last announced; the main thread's */
 };
 

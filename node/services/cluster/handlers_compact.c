@@ -1,12 +1,10 @@
 /* Cluster.Compact: a read barrier, so that the node knows of every acknowledged deletion, and then
  * the erasure (driver/space/erasure.h). */
 #include "base/errors.h"
-#include "base/log.h"
 #include "chat/files/file_queries.h"
 #include "chat/people/erased_accounts.h"
 #include "chat/people/erasure_walk.h"
 #include "dispatch/handler.h"
-#include "driver/snapshots/backup_source.h"
 #include "services/cluster/cluster_state.h"
 #include "services/cluster/copy_erasure.h"
 #include "services/cluster/file_erasure.h"
@@ -17,8 +15,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define DAMAGED_PREFIX "damaged-"
-#define DAMAGED_MAX 64 /* folders named in one response */
 #define PEOPLE_WAIT_NS (30 * NS_PER_S)
 
 static bool compact_prepare(struct work *work)
@@ -154,29 +150,6 @@ static void begin_erasure(struct work *work)
     }
 }
 
-struct damaged {
-    const char *data_dir;
-    struct buf *paths; /* each ends with a NUL */
-    size_t count;
-};
-
-static int add_damaged(void *context, const char *name)
-{
-    struct damaged *damaged = context;
-    if (strncmp(name, DAMAGED_PREFIX, strlen(DAMAGED_PREFIX)) != 0) {
-        return 0;
-    }
-    log_warn("store", "a quarantined folder may still hold deleted data: remove it by hand",
-             LOG_STR("event", "damaged_not_erased"), LOG_STR("data_dir", damaged->data_dir),
-             LOG_STR("folder", name));
-    if (damaged->count < DAMAGED_MAX) {
-        buf_printf(damaged->paths, "%s/%s", damaged->data_dir, name);
-        buf_append(damaged->paths, "", 1);
-        damaged->count++;
-    }
-    return buf_failed(damaged->paths) ? ERR_NOMEM : 0;
-}
-
 static uint64_t count_deleted_objects(const struct work *work)
 {
     return work->kept != NULL ? ((const struct compaction *)work->kept)->deleted_objects : 0;
@@ -196,26 +169,21 @@ static void fail(struct work *work)
 
 static void respond(struct work *work)
 {
-    const struct backup_place *place = work->dispatch->options.backups;
-    struct damaged damaged = {.paths = &work->command};
-    if (place != NULL) {
-        struct fs *fs = place->dir->fs;
-        damaged.data_dir = place->dir->path;
-        int rc = fs->ops->list_dir(fs, damaged.data_dir, add_damaged, &damaged);
-        if (rc != 0) {
-            dispatch_status_of_error(rc, &work->call->status);
-            fail(work);
-            return;
-        }
+    size_t damaged_count;
+    const int rc = copy_erasure_find_damaged(work->dispatch, &work->command, &damaged_count);
+    if (rc != 0) {
+        dispatch_status_of_error(rc, &work->call->status);
+        fail(work);
+        return;
     }
-    char *paths[DAMAGED_MAX];
+    char *paths[COPY_ERASURE_DAMAGED_MAX];
     char *at = (char *)work->command.data;
-    for (size_t i = 0; i < damaged.count; i++) {
+    for (size_t i = 0; i < damaged_count; i++) {
         paths[i] = at;
         at += strlen(at) + 1;
     }
     Raftogram__V1__CompactResponse response = RAFTOGRAM__V1__COMPACT_RESPONSE__INIT;
-    response.n_damaged_folders = damaged.count;
+    response.n_damaged_folders = damaged_count;
     response.damaged_folders = paths;
     response.deleted_object_count = count_deleted_objects(work);
     if (response.deleted_object_count > 0) {

@@ -1,10 +1,13 @@
 // After EraseUser, the nodes remove the person's data from their disks without a further command.
 // Long: it waits for the nodes' turns.
 import assert from 'node:assert/strict';
+import { mkdirSync, rmSync, statfsSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { test } from 'node:test';
 import { Team } from '../lib/accounts.mjs';
 import { until } from '../lib/cluster.mjs';
 import { upload } from '../lib/files.mjs';
+import { canMount, mountDisk, needs, unmountDisk } from '../lib/needs.mjs';
 import { MockS3 } from '../lib/s3.mjs';
 import { filesWith } from '../lib/space.mjs';
 
@@ -94,4 +97,52 @@ test("the person's objects leave S3, and those that others have deleted are kept
   await finished(team.cluster.nodes[0]);
   await until('her object to go', () => !store.objects.has(ofEve));
   assert.equal(store.objects.size, 1);
+});
+
+test(
+  'a node without the space says so, leaves its log alone, and erases once it has it',
+  needs(canMount(), 'may not mount'),
+  async (t) => {
+    const MiB = 1 << 20;
+    const team = await Team.create({ size: 1, extra: 'files: {quota: 64MiB}' });
+    const [node] = team.cluster.nodes;
+    mkdirSync(node.dataDir, { recursive: true });
+    assert.equal(mountDisk(node.dataDir, 256 * MiB).status, 0);
+    t.after(async () => {
+      await node.process.stop();
+      unmountDisk(node.dataDir);
+      await team.destroy();
+    });
+    await team.start();
+    for (let i = 0; i < 2; i++) await post(team, team.root, 'large', Buffer.alloc(24 * MiB, i));
+    await post(team, await team.join('eve', ['member']), 'xevetext', 'yevefile');
+    const client = team.cluster.client(node);
+    await client.call(client.cluster, 'Compact', {}); // the files are in the store then
+    const { bavail, bsize } = statfsSync(node.dataDir);
+    const filler = join(node.dataDir, 'filler');
+    writeFileSync(filler, Buffer.alloc(bavail * bsize - 40 * MiB));
+    await erase(team, 'eve');
+    await node.process.event('disk_erasure_failed');
+    const { warnings, snapshotIndex } = await client.status();
+    assert.match(warnings.join(), /ERASURE PENDING.*free space/);
+    assert.equal(Number(snapshotIndex), node.process.events('erased')[0].index);
+    rmSync(filler);
+    await finished(node);
+    assert.deepEqual(filesWith(node.dataDir, 'xevetext'), []);
+  },
+);
+
+test('a snapshot may come from a node that has not erased yet, so its receiver does it again', async (t) => {
+  const team = await start(t, { extra: 'raft: {trailing_logs: 1}' });
+  const { cluster } = team;
+  await team.join('eve', ['member']);
+  await erase(team, 'eve');
+  const [behind] = cluster.followersOf(await cluster.leader());
+  await finished(behind);
+  await cluster.stopNode(behind.index);
+  for (const channelId of ['b', 'c', 'd']) await team.call(team.root, 'CreateChannel', { channelId });
+  for (const client of cluster.running.map((node) => cluster.client(node)))
+    await client.call(client.cluster, 'Compact', {});
+  await cluster.startNode(behind.index).process.event('snapshot_installed');
+  await finished(behind);
 });
