@@ -779,6 +779,9 @@ static enum command_outcome set_disabled(struct step *step, bool is_disabled)
     if (is_disabled == (standing.is_disabled != 0)) {
         return COMMAND_OK;
     }
+    if (is_disabled && origins_would_lock_out(&step->records, subject, step->change->admin_roles)) {
+        return COMMAND_LAST_ADMIN;
+    }
     if (records_get_account(&step->records, subject, &step->account)) {
         if (has_flag(&step->account, ACCOUNT_IS_ERASED)) {
             return COMMAND_USER_NOT_FOUND;

@@ -72,6 +72,76 @@ void origins_note_disabling(struct record_access *records, struct bytes subject)
     }
 }
 
+/* What disabling a subject does to the admins who can act. */
+struct admin_survey {
+    struct bytes subject;
+    bool is_any_lost;
+    bool is_any_left;
+};
+
+static void survey_admin(struct record_access *records, const struct account *admin,
+                         struct admin_survey *survey)
+{
+    if (bytes_equal(admin->id, survey->subject)) {
+        survey->is_any_lost = true;
+        return;
+    }
+    if ((admin->flags & ACCOUNT_IS_BOT) == 0) {
+        survey->is_any_left = true;
+        return;
+    }
+    uint8_t owner[ACCOUNT_KEY_BYTES];
+    account_subject_key(admin->id, owner);
+    const struct bytes list = records_get(records, RECORD_KEY(token_list_record, owner));
+    const struct account_owned *items = list.data;
+    for (size_t i = 0; i < list.size / sizeof(*items); i++) {
+        struct account_token token;
+        if (items[i].kind == ACCOUNT_API && records_get_token(records, items[i].id, &token) &&
+            !records_is_expired(records, token.expires_ms) &&
+            !records_is_token_paused(records, &token)) {
+            const bool pauses = origin_has_person(&token, survey->subject);
+            survey->is_any_lost |= pauses;
+            survey->is_any_left |= !pauses;
+        }
+    }
+}
+
+static bool is_admin(const struct account *account, struct bytes admin_roles)
+{
+    return account_has_active_roles(account) && account_lists_meet(account->roles, admin_roles);
+}
+
+/* No index lists the admins, so this reads the accounts, but only for an admin or a creator. */
+bool origins_would_lock_out(struct record_access *records, struct bytes subject,
+                            struct bytes admin_roles)
+{
+    uint8_t origin[ACCOUNT_KEY_BYTES];
+    struct record_key key = {0};
+    struct account_token token;
+    struct account account;
+    account_subject_key(subject, origin);
+    if (!records_has_origins(records) || admin_roles.size == 0 ||
+        !((records_get_account(records, subject, &account) && is_admin(&account, admin_roles)) ||
+          next_token(records, origin, &key, &token))) {
+        return false;
+    }
+    struct admin_survey survey = {.subject = subject};
+    key = (struct record_key){0};
+    for (bool has_more = true; has_more && !survey.is_any_left;) {
+        struct record_access one = {
+            .chat = records->chat, .index = records->index, .now_ms = records->now_ms};
+        has_more = records_next(&one, RECORD_PREFIX(account_record), &key, NULL);
+        if (has_more && records_find_value(&one, &account_record, &account, key) &&
+            is_admin(&account, admin_roles)) {
+            survey_admin(&one, &account, &survey);
+        }
+        const int rc = records_finish(&one);
+        records_fail(records, rc);
+        has_more &= rc == 0;
+    }
+    return survey.is_any_lost && !survey.is_any_left;
+}
+
 static enum command_outcome adopt(struct record_access *records, const struct command_guard *guard,
                                   const struct token_adoption *adoption)
 {

@@ -15,6 +15,10 @@ void origins_inherit(struct record_access *records, const struct command_guard *
 /* Has every node check the tokens that the subject has created again, and fails their commands in
  * flight. */
 void origins_note_disabling(struct record_access *records, struct bytes subject);
+/* True if disabling the subject takes away the last admin who can act: a person, or a bot with a
+ * token that is neither expired nor paused. */
+bool origins_would_lock_out(struct record_access *records, struct bytes subject,
+                            struct bytes admin_roles);
 
 /* Call these two before ending the tokens. They end the tokens that those have created, at any
  * depth, and fail what any of them has scheduled. */

@@ -118,8 +118,7 @@ const struct refusal_row accounts_refusals[] = {
     {COMMAND_USER_DISABLED, DISPATCH_UNAUTHENTICATED, "USER_DISABLED",
      "this user is disabled: ask an admin"},
     {COMMAND_LAST_ADMIN, DISPATCH_FAILED_PRECONDITION, "LAST_ADMIN",
-     "this is the last enabled account with the permission users: give "
-     "it to another account first"},
+     "nobody with the permission users would be left: give it to another person first"},
     {COMMAND_EXTERNAL_ACCOUNT, DISPATCH_FAILED_PRECONDITION, "EXTERNAL_ACCOUNT",
      "the OpenID provider manages this account: it sets the "
      "roles, there is no password, and an API token needs "

@@ -1,0 +1,41 @@
+// Disabling never leaves a cluster with only such admins as cannot act.
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { Team, bearer, outcomeOf } from '../lib/accounts.mjs';
+
+const LAST_ADMIN = 'FAILED_PRECONDITION LAST_ADMIN';
+
+async function startWithBot(t, maxFormat) {
+  const team = await Team.create({ size: 1, maxFormat });
+  t.after(() => team.destroy());
+  await team.start();
+  await team.call(team.root, 'CreateBot', { userId: 'script', roles: ['admin'] });
+  const tokenBy = async (creator) => bearer((await team.call(creator, 'CreateToken', { userId: 'script' })).token);
+  const disable = (caller, userId) => outcomeOf(team.call(caller, 'SetDisabled', { userId, isDisabled: true }));
+  return { team, tokenBy, disable };
+}
+
+test('a bot counts as an admin only with a token that stays unpaused', async (t) => {
+  const { team, tokenBy, disable } = await startWithBot(t);
+  const { root, operator } = team;
+  assert.equal(await disable(root, 'root'), LAST_ADMIN, 'without a token');
+  const script = await tokenBy(root);
+  assert.deepEqual([await disable(root, 'root'), await disable(script, 'root')], [LAST_ADMIN, LAST_ADMIN]);
+
+  const ann = await team.join('ann', ['admin']);
+  await tokenBy(ann);
+  assert.equal(await disable(root, 'ann'), 'OK');
+  assert.equal(await disable(root, 'root'), LAST_ADMIN, 'the other token is paused already');
+
+  await team.call(root, 'SetRoles', { userId: 'root', roles: ['member'] });
+  assert.equal(await disable(script, 'root'), LAST_ADMIN, 'the creator is no admin any more');
+
+  const lasting = await tokenBy(operator);
+  assert.equal(await disable(lasting, 'root'), 'OK');
+  assert.equal(await disable(lasting, 'operator'), LAST_ADMIN, 'the creator has no account');
+});
+
+test('before format 13, no token pauses, and every bot counts', async (t) => {
+  const { team, tokenBy, disable } = await startWithBot(t, 12);
+  assert.equal(await disable(await tokenBy(team.root), 'root'), 'OK');
+});
