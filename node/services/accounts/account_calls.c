@@ -104,19 +104,22 @@ bool accounts_take_display_name(struct account_work *task, const char *name)
     return true;
 }
 
-bool accounts_has_powerful_roles(const struct account_work *task)
+bool accounts_has_powerful_roles(const struct work *work, struct bytes subject)
 {
+    struct auth_rules *rules = auth_acquire(work->dispatch->options.auth);
     struct buf memory = {0};
     struct account account;
     uint64_t bits = UINT64_MAX;
-    int rc = chat_find_account(task->work->dispatch->chat, task->change.user_id, &memory, &account);
+    int rc = chat_find_account(work->dispatch->chat, subject, &memory, &account);
     if (rc == 0) {
-        bits = account_status_role_bits(task->rules, account.roles);
+        bits = account_status_role_bits(rules, account.roles);
     } else if (rc == ERR_NOT_FOUND) {
-        (void)auth_find_name(task->rules, task->change.user_id, &bits);
+        (void)auth_find_name(rules, subject, &bits);
     }
     buf_finish(&memory);
-    return grants_are_powerful(task->rules, bits);
+    const bool is_powerful = grants_are_powerful(rules, bits);
+    auth_release(rules);
+    return is_powerful;
 }
 
 bool accounts_take_roles(struct account_work *task, char *const *roles, size_t count)

@@ -74,8 +74,8 @@ bool accounts_take_name(struct account_work *task, const char *field, const char
 bool accounts_take_display_name(struct account_work *task, const char *name);
 /* Waives the recent login, unless a role has `users`, `backup`, `operate` or `access`. */
 bool accounts_take_roles(struct account_work *task, char *const *roles, size_t count);
-/* True if the change's user has such a role, which a change may bring back into effect. */
-bool accounts_has_powerful_roles(const struct account_work *task);
+/* True if the subject has such a role, which a change may bring back into effect. */
+bool accounts_has_powerful_roles(const struct work *work, struct bytes subject);
 bool accounts_take_ttl(struct account_work *task, uint64_t ttl_ms);
 /* Creates task->secret, as the change's token. */
 bool accounts_take_secret(struct account_work *task, const char *prefix);

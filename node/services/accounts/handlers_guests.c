@@ -244,7 +244,8 @@ static bool set_guest_prepare(struct work *work)
         !take_guest(task, request->is_guest, "until_unix_ms", request->until_unix_ms)) {
         return false;
     }
-    work->waives_recent_login = request->is_guest || !accounts_has_powerful_roles(task);
+    work->waives_recent_login =
+        request->is_guest || !accounts_has_powerful_roles(work, task->change.user_id);
     work->start = set_guest_start;
     return true;
 }

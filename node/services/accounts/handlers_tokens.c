@@ -492,6 +492,17 @@ static void logout_applied(struct work *work)
 
 /* ---- AdoptToken ---- */
 
+/* The request may name the token's creator instead of its bot. */
+static bool is_harmless_token(const struct work *work, const uint8_t id[ACCOUNT_KEY_BYTES])
+{
+    struct buf memory = {0};
+    struct account_token token;
+    const bool is_harmless = chat_find_token(work->dispatch->chat, id, &memory, &token) == 0 &&
+                             !accounts_has_powerful_roles(work, token.owner);
+    buf_finish(&memory);
+    return is_harmless;
+}
+
 static bool adopt_token_prepare(struct work *work)
 {
     const Raftogram__V1__AdoptTokenRequest *request = (const void *)work->call->request;
@@ -508,6 +519,7 @@ static bool adopt_token_prepare(struct work *work)
         return work_refuse_field(work, "INVALID_FIELD",
                                  "user_id must be 1 to 256 bytes without control characters");
     }
+    work->waives_recent_login = is_harmless_token(work, id);
     struct buf value = {0};
     token_adoption_encode(&adoption, &value);
     command_encode(&(struct command){.kind = COMMAND_ADOPT_TOKEN, .value = buf_bytes(&value)},
@@ -562,9 +574,9 @@ const struct method_row token_methods[] = {
     METHOD(REVOKE_TOKEN, "RevokeToken", ANY_CALLER,
            METHOD_WRITES | METHOD_AUDITED | METHOD_NO_ALLOWANCE, revoke_token_prepare,
            revoke_token_applied, .event = revoke_event),
-    METHOD(ADOPT_TOKEN, "AdoptToken", AUTH_USERS, METHOD_WRITES | METHOD_AUDITED,
-           adopt_token_prepare, adopt_token_applied, .event = adopt_token_event,
-           .format = COMMAND_SAFE_FORMAT),
+    METHOD(ADOPT_TOKEN, "AdoptToken", AUTH_USERS,
+           METHOD_WRITES | METHOD_AUDITED | METHOD_RECENT_LOGIN, adopt_token_prepare,
+           adopt_token_applied, .event = adopt_token_event, .format = COMMAND_SAFE_FORMAT),
     METHOD(LOGOUT, "Logout", ANY_CALLER, METHOD_WRITES | METHOD_AUDITED | METHOD_NO_ALLOWANCE,
            logout_prepare, logout_applied, .event = revoke_event),
     {0},

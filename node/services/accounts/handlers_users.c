@@ -560,7 +560,8 @@ static bool set_disabled_prepare(struct work *work)
         return false;
     }
     task->change.options = request->is_disabled ? ACCOUNT_WITH_DISABLED : 0;
-    work->waives_recent_login = request->is_disabled || !accounts_has_powerful_roles(task);
+    work->waives_recent_login =
+        request->is_disabled || !accounts_has_powerful_roles(work, task->change.user_id);
     return accounts_encode(task);
 }
 

@@ -72,3 +72,25 @@ test('an old login is confirmed in place, and a link goes when its form changes'
   await page.locator('#invite-link').waitFor({ state: 'detached' });
   assertNoComplaints(page);
 });
+
+test("adopting an admin bot's token asks in place too, above the dialog that disables its creator", async () => {
+  await ann.call('ConfirmLogin', { password: PASSWORD }, { retry: true });
+  const lea = await team.register((await ann.call('CreateInvite', { roles: ['admin'] })).code, 'lea', 'Lea Lindqvist');
+  await lea.call('CreateBot', { userId: 'script', roles: ['admin'] });
+  const { token } = await lea.call('CreateToken', { userId: 'script', name: 'nightly' });
+  await team.cluster.stopNode(0);
+  setClock(team.cluster.nodes[0], 22 * 60000);
+  await team.cluster.ready(team.cluster.startNode(0));
+  const page = await team.open(browser, ann, '', WITHOUT_WORKER);
+  const click = (name) => page.getByRole('button', { name, exact: true }).last().click();
+  await fromAccountMenu(page, '#admin-button');
+  await page.locator('.row-button', { hasText: 'Lindqvist' }).click();
+  await click('Disable, hand over or erase…');
+  await click('Disable account');
+  await page.locator('#disable-dialog').getByLabel('nightly of script').check();
+  await click('Disable');
+  await page.locator('#confirm-login-dialog').getByLabel('Password', { exact: true }).fill(PASSWORD);
+  await page.keyboard.press('Enter');
+  await page.getByRole('button', { name: 'Erase account…' }).waitFor();
+  assert.equal(await team.subjectOf(token), 'script');
+});

@@ -176,7 +176,7 @@ test("a disabled person's tokens of bots are refused until they are enabled, or 
     [await world.person('fay'), { userId: 'three', tokenId: first.tokenId }, FORBIDDEN],
     [other, { userId: 'three', tokenId: first.tokenId }, FORBIDDEN],
     [root, { userId: 'two', tokenId: first.tokenId }, NOT_FOUND],
-    [boss, { userId: 'root', tokenId: root.tokenId }, NOT_FOUND],
+    [await tokenBy(boss), { userId: 'root', tokenId: root.tokenId }, NOT_FOUND],
     [root, { tokenId: first.tokenId }, 'INVALID_ARGUMENT INVALID_FIELD'],
     [root, { userId: 'eve', tokenId: first.tokenId }, 'OK'],
   ])

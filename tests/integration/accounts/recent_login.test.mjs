@@ -44,7 +44,8 @@ for (const maxFormat of [undefined, 12]) {
     const save = (caller, code) =>
       ctl([...flagsOf(caller), 'backup', 'save', join(team.cluster.dir, 'saved.backup')], { code });
 
-    let [ann, other, apiToken, recoveryCodes] = [];
+    let [ann, other, apiToken, recoveryCodes, adopter] = [];
+    const tokenIds = {}; // by the bot
     before(async () => {
       team = await Team.create({
         maxFormat,
@@ -64,6 +65,11 @@ for (const maxFormat of [undefined, 12]) {
       apiToken = bearer((await call(team.root, 'CreateToken')).token);
       await call(team.root, 'CreateUser', { userId: 'gone', roles: ['admin'] });
       await call(team.root, 'CreateUser', { userId: 'plain', roles: ['member'] });
+      adopter = await team.login('root');
+      for (const [userId, role] of Object.entries({ mighty: 'admin', humble: 'member' })) {
+        await call(team.root, 'CreateBot', { userId, roles: [role] });
+        tokenIds[userId] = (await call(team.root, 'CreateToken', { userId })).tokenId;
+      }
       await passTime();
     });
     after(() => team?.destroy());
@@ -100,6 +106,14 @@ for (const maxFormat of [undefined, 12]) {
       await call(basic('root', PASSWORD), 'CreateInvite', { roles: ['admin'] });
       assert.equal(await outcome(apiToken, 'ConfirmLogin', { password: PASSWORD }), 'PERMISSION_DENIED FORBIDDEN');
     });
+
+    if (!maxFormat) {
+      test('an old session adopts only the token of a bot without powerful roles', async () => {
+        const adopt = (userId, bot) => outcome(team.root, 'AdoptToken', { userId, tokenId: tokenIds[bot] });
+        assert.deepEqual([await adopt('mighty', 'mighty'), await adopt('root', 'mighty')], [NOT_RECENT, NOT_RECENT]);
+        assert.deepEqual([await adopt('humble', 'humble'), await adopt('root', 'humble')], ['OK', 'OK']);
+      });
+    }
 
     test('a renewal does not make a login recent', async () => {
       other = bearer((await call(other, 'RenewSession')).token);
@@ -138,6 +152,7 @@ for (const maxFormat of [undefined, 12]) {
       for (const [session, ...args] of [
         [team.root, 'backup', 'save', join(dir, 'asked.backup')],
         [other, 'invite', '-roles', 'admin'],
+        ...(maxFormat ? [] : [[adopter, 'token', 'adopt', 'mighty', tokenIds.mighty]]),
       ]) {
         const { stdout } = await promisify(execFile)('python3', [
           join(ROOT, 'tests/integration/lib/terminal.py'),
