@@ -354,10 +354,8 @@ static bool remove_member_prepare(struct work *work)
 {
     const Raftogram__V1__RemoveChannelMemberRequest *request = (const void *)work->call->request;
     const char *user_id = request->user_id[0] != '\0' ? request->user_id : subject_of(work);
-    if (trash_replaces_leaving(work, request->channel_id, user_id)) {
-        return trash_prepare_put(work, request->channel_id);
-    }
     if (!is_public(work, request->channel_id)) {
+        trash_watch_leaving(work, request->channel_id, user_id);
         return prepare_change(work, COMMAND_REMOVE_MEMBER, request->channel_id, user_id);
     }
     return !auth_is_subject(bytes_of_text(user_id))
