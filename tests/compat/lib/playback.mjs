@@ -16,6 +16,10 @@ const SHAPE_ONLY = /^\/(raftogram\.v1\.Cluster|phalanx\.Consensus)\/|SearchMessa
 // The node lists these by their random ids.
 const UNORDERED = /^(hooks|tokens)$/;
 
+// Since 0.4.0, an age limit also expires the newest message by default.
+const isNewDefault = (parent, name) =>
+  /^expire(N|_n)ewest$/.test(name) && parent[name] === true && Number(parent.maxAgeMs ?? parent.max_age_ms) > 0;
+
 const byName = (list) => list.toSorted((a, b) => a.name.localeCompare(b.name));
 
 class Playback {
@@ -43,15 +47,14 @@ class Playback {
     const difference = [`${path}: ${JSON.stringify(expected)} -> ${JSON.stringify(actual)}`];
     if (expected === null) return []; // an absent message, which may have been added since
     if (key === 'firstSequence' && expected === '0') return []; // of an empty channel, in 0.1.0
-    if (key === 'expireNewest' && actual === true) return []; // the default beside a maxAgeMs, since 0.4.0
     if (typeof expected !== typeof actual || actual === null) return difference;
     if (Array.isArray(expected) && isShapeOnly) return [];
     if (Array.isArray(expected) && expected.length !== actual.length) return difference;
     if (typeof expected === 'object') {
       const [then, now] = UNORDERED.test(key) ? [expected, actual].map(byName) : [expected, actual];
-      return Object.keys(then).flatMap((name) =>
-        this.#compare(then[name], now[name], `${path}.${name}`, { pairs, isShapeOnly }),
-      );
+      return Object.keys(then)
+        .filter((name) => !isNewDefault(now, name))
+        .flatMap((name) => this.#compare(then[name], now[name], `${path}.${name}`, { pairs, isShapeOnly }));
     }
     if (typeof expected === 'string' && this.#translate(expected) === actual) return [];
     const isRandom = typeof expected === 'string' && (RANDOM.test(key) || CHOSEN_ID.test(expected));
