@@ -909,7 +909,8 @@ export interface Methods {
     emoji?: string }>; isPinned?: boolean }>; listsMembers?: boolean }, { exists: Array<boolean>;
     isFileMissing: Array<boolean>; isMemberListed: Array<boolean>; listedMemberCount: number;
     hasImportedMessages: boolean; isComplete: Array<boolean>; earliestUnixMs: string; sequences: Array<string>;
-    importedMemberIds: Array<string>; hasOtherMembers: boolean; canRemoveMembers: boolean }];
+    importedMemberIds: Array<string>; hasOtherMembers: boolean; canRemoveMembers: boolean;
+    newestImportedUnixMs: string }];
   GetPushKey: [Empty, { publicKey: string }];
   RegisterPush: [{ endpoint?: string; p256dh?: string; auth?: string }, Empty];
   UnregisterPush: [{ endpoint?: string }, Empty];

@@ -535,6 +535,11 @@ static int remove_leavers(struct importer *importer, const struct source_convers
         channel->is_deleted) {
         return 0;
     }
+    if (roll.member_count == 0) { /* it is public in the export, and private here */
+        *is_held = true;
+        skip_channel(importer, conversation, "private channels without members");
+        return 0;
+    }
     char label[IMPORT_LABEL_BYTES];
     roll.conversation = conversation;
     roll.label = import_channel_label(conversation, label);
@@ -543,27 +548,24 @@ static int remove_leavers(struct importer *importer, const struct source_convers
     return leavers_remove(importer, &roll, is_held);
 }
 
-/* It gets no messages, but an earlier run may have given it members. */
-static int skip_deserted(struct importer *importer, const struct source_conversation *conversation,
-                         char **members)
+/* Sets `out` to the conversation's private channel if a later export has given it its members. */
+static int find_newer_channel(struct importer *importer,
+                              const struct source_conversation *conversation, struct roll roll,
+                              Raftogram__V1__ImportChannelResponse **out)
 {
-    char key[IMPORT_KEY_BYTES];
     Raftogram__V1__ImportChannelResponse *channel = NULL;
-    bool is_held = false;
-    int code = 0;
-    /* Without an id or a message, nothing shows which channel is its own. */
-    if (importer->comeback == NULL && (conversation->has_id || conversation->message_count > 0)) {
-        code = earlier_choose_variant(importer, conversation, members, 0);
-        earlier_key(importer, conversation, importer->channels[conversation->index].variant, key);
-        code = code != 0 ? code : earlier_find_channel(importer, key, &channel);
+    bool is_outdated = false;
+    int code = earlier_find_channel(importer, roll.source_key, &channel);
+    if (channel != NULL && channel->kind == KIND(PRIVATE) && !channel->is_deleted) {
+        char label[IMPORT_LABEL_BYTES];
+        roll.conversation = conversation;
+        roll.label = import_channel_label(conversation, label);
+        roll.channel_id = channel->channel_id;
+        code = leavers_check_age(importer, &roll, &is_outdated);
     }
-    if (channel != NULL) {
-        code = remove_leavers(importer, conversation, (struct roll){.source_key = key}, channel,
-                              &is_held);
-        protobuf_c_message_free_unpacked(&channel->base, NULL);
-    }
-    if (!is_held) {
-        skip_channel(importer, conversation, "private channels without members");
+    *out = code == 0 && is_outdated ? channel : NULL;
+    if (*out == NULL) {
+        raftogram__v1__import_channel_response__free_unpacked(channel, NULL);
     }
     return code;
 }
@@ -574,7 +576,8 @@ static int import_channel(struct importer *importer, const struct source_convers
 {
     size_t count = list_members(importer, conversation, members);
     if (count == 0 && conversation->kind != SOURCE_PUBLIC) {
-        return skip_deserted(importer, conversation, members);
+        skip_channel(importer, conversation, "private channels without members");
+        return 0;
     }
     int code = importer->comeback == NULL
                    ? earlier_choose_variant(importer, conversation, members, count)
@@ -590,9 +593,17 @@ static int import_channel(struct importer *importer, const struct source_convers
     }
     struct answer refusal;
     Raftogram__V1__ImportChannelResponse *response = NULL;
-    code = conversation->kind == SOURCE_PUBLIC && conversation->message_count > 0
+    const struct roll roll = {.source_key = draft.key, .members = members, .member_count = count};
+    code = importer->comeback == NULL ? find_newer_channel(importer, conversation, roll, &response)
+                                      : 0;
+    if (response != NULL) {
+        code = take_channel(importer, conversation, &draft, response);
+        protobuf_c_message_free_unpacked(&response->base, NULL);
+        return code;
+    }
+    code = code == 0 && conversation->kind == SOURCE_PUBLIC && conversation->message_count > 0
                ? find_other_history(importer, &draft, &draft.has_other_history)
-               : 0;
+               : code;
     code = code != 0 ? code
                      : import_with_members(importer, &draft, members, count, &refusal, &response);
     if (code == 0 && response == NULL && is_direct) {
@@ -603,8 +614,6 @@ static int import_channel(struct importer *importer, const struct source_convers
         return code;
     }
     if (response != NULL) {
-        const struct roll roll = {
-            .source_key = draft.key, .members = members, .member_count = count};
         bool is_held;
         code = remove_leavers(importer, conversation, roll, response, &is_held);
         code = code != 0 || is_held ? code : take_channel(importer, conversation, &draft, response);

@@ -13,7 +13,8 @@
 typedef Raftogram__V1__FindImportedResponse Found;
 
 static int call_find(struct importer *importer, const struct roll *roll,
-                     Raftogram__V1__FindImportedRequest request, Found **out)
+                     Raftogram__V1__FindImportedRequest request, struct answer *refusal,
+                     Found **out)
 {
     char *key = roll->source_key; /* a call needs one, and any will do */
     request.channel_id = roll->channel_id;
@@ -24,6 +25,8 @@ static int call_find(struct importer *importer, const struct roll *roll,
         .path = IMPORT_PATH("FindImported"),
         .what = "channel",
         .name = roll->label,
+        .may_be_forbidden = request.lists_members,
+        .refusal = refusal,
         .request = &request.base,
         .response = &raftogram__v1__find_imported_response__descriptor,
     };
@@ -43,7 +46,7 @@ static int count_listed(struct importer *importer, const struct roll *roll, size
         request.member_ids = roll->members + done;
         request.n_member_ids = left < FIND_MEMBERS_MAX ? left : FIND_MEMBERS_MAX;
         Found *found;
-        const int code = call_find(importer, roll, request, &found);
+        const int code = call_find(importer, roll, request, NULL, &found);
         if (code != 0) {
             return code;
         }
@@ -119,9 +122,9 @@ static int remove_all(struct importer *importer, const struct roll *roll, char *
     return code;
 }
 
-/* Only RemoveChannelMember works until then, and later messages would get the time of its LEFT. */
-static int skip_until_finalized(struct importer *importer, const struct roll *roll,
-                                const char *example)
+/* Skips a channel whose leavers have to stay for now, or refuses it if it has new messages. */
+static int hold(struct importer *importer, const struct roll *roll, const char *leavers,
+                const char *obstacle)
 {
     struct report *report = &importer->report;
     bool is_refused = false;
@@ -138,11 +141,49 @@ static int skip_until_finalized(struct importer *importer, const struct roll *ro
                  is_refused ? "channels that were refused"
                             : "private channels whose leavers cannot be removed yet",
                  1, roll->label);
-    complain("channel \"%s\" is %s: the export no longer lists %s, and an import removes members "
-             "only after the upgrade is finalized (MEMBER_TOO_OLD); run raftogramctl upgrade "
-             "finalize, and then the import again",
-             roll->label, is_refused ? "refused" : "skipped", example);
+    complain("channel \"%s\" is %s: the export no longer lists %s, and %s", roll->label,
+             is_refused ? "refused" : "skipped", leavers, obstacle);
     return 0;
+}
+
+/* A conversation without messages is as recent as the rest of its export. */
+static uint64_t end_of_export(const struct importer *importer, const struct roll *roll)
+{
+    uint64_t end_ms = 0;
+    if (roll->conversation->message_count > 0) {
+        return roll->conversation->last_unix_ms;
+    }
+    for (size_t i = 0; i < importer->contents->conversation_count; i++) {
+        const struct source_conversation *each = importer->contents->conversations[i];
+        end_ms = !each->is_undated && each->last_unix_ms > end_ms ? each->last_unix_ms : end_ms;
+    }
+    return end_ms;
+}
+
+int leavers_check_age(struct importer *importer, const struct roll *roll, bool *is_outdated)
+{
+    const Raftogram__V1__FindImportedRequest request = RAFTOGRAM__V1__FIND_IMPORTED_REQUEST__INIT;
+    struct answer refusal;
+    Found *found;
+    int code = call_find(importer, roll, request, &refusal, &found);
+    /* After a salvage, a channel may have lost its import's state. */
+    if (code == 0 && found == NULL && strcmp(refusal.reason, "CHANNEL_NOT_FOUND") != 0) {
+        complain("channel \"%s\": %s (%s)", roll->label, refusal.message, refusal.reason);
+        code = EXIT_REFUSED;
+    }
+    *is_outdated =
+        found != NULL && (uint64_t)found->newest_imported_unix_ms > end_of_export(importer, roll);
+    raftogram__v1__find_imported_response__free_unpacked(found, NULL);
+    if (!*is_outdated) {
+        return code;
+    }
+    size_t listed_count;
+    bool has_unlisted;
+    code = count_listed(importer, roll, &listed_count, &has_unlisted);
+    report_tally(&importer->report, &importer->report.skipped,
+                 "member lists older than the channel's imported messages",
+                 has_unlisted || listed_count < roll->member_count, roll->label);
+    return code;
 }
 
 int leavers_remove(struct importer *importer, const struct roll *roll, bool *is_held)
@@ -157,9 +198,15 @@ int leavers_remove(struct importer *importer, const struct roll *roll, bool *is_
     }
     Raftogram__V1__FindImportedRequest request = RAFTOGRAM__V1__FIND_IMPORTED_REQUEST__INIT;
     request.lists_members = true;
-    code = call_find(importer, roll, request, &found);
+    code = call_find(importer, roll, request, NULL, &found);
     if (code != 0) {
         return code;
+    }
+    if (found == NULL) {
+        *is_held = true;
+        return hold(importer, roll, "some of its members",
+                    "people have used it here (FORBIDDEN); run the import with the "
+                    "permission conversations: [manage]");
     }
     char **ids = found->imported_member_ids;
     const size_t count = select_leavers(roll, ids, found->n_imported_member_ids);
@@ -171,7 +218,11 @@ int leavers_remove(struct importer *importer, const struct roll *roll, bool *is_
         count == found->n_imported_member_ids && !found->has_other_members && !would_get_member;
     if (is_unknown || (count > 0 && !found->can_remove_members)) {
         *is_held = true;
-        code = skip_until_finalized(importer, roll, is_unknown ? "some of its members" : ids[0]);
+        /* RemoveChannelMember would work, but later messages would get the time of its LEFT. */
+        code =
+            hold(importer, roll, is_unknown ? "some of its members" : ids[0],
+                 "an import removes members only after the upgrade is finalized "
+                 "(MEMBER_TOO_OLD); run raftogramctl upgrade finalize, and then the import again");
     } else if (would_be_empty) {
         *is_held = true;
         report_tally(&importer->report, &importer->report.skipped,

@@ -336,7 +336,8 @@ type ImportChannelRequest struct {
 	CreatedIndex uint64 `protobuf:"varint,12,opt,name=created_index,json=createdIndex,proto3" json:"created_index,omitempty"`
 	// With PRIVATE and without dry_run: removes member_ids from the source's private channel, and changes nothing else.
 	// It writes no LEFT message, and a later call can add them again. The last member, and whoever was added here, count
-	// as refused. Fails with MEMBER_TOO_OLD until an upgrade is finalized.
+	// as refused. Fails with MEMBER_TOO_OLD until an upgrade is finalized. Once people have used the channel, it
+	// needs `conversations: [manage]`.
 	RemovesMembers bool `protobuf:"varint,13,opt,name=removes_members,json=removesMembers,proto3" json:"removes_members,omitempty"`
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
@@ -980,8 +981,10 @@ type FindImportedRequest struct {
 	MemberIds  []string               `protobuf:"bytes,4,rep,name=member_ids,json=memberIds,proto3" json:"member_ids,omitempty"`    // at most 1000
 	// A batch as for ImportMessages, within its limits. Only source_key, timestamp_unix_ms, `reactions` and is_pinned
 	// count.
-	Messages      []*ImportedMessage `protobuf:"bytes,5,rep,name=messages,proto3" json:"messages,omitempty"`
-	ListsMembers  bool               `protobuf:"varint,6,opt,name=lists_members,json=listsMembers,proto3" json:"lists_members,omitempty"` // of a private channel: asks for imported_member_ids and the two fields after it
+	Messages []*ImportedMessage `protobuf:"bytes,5,rep,name=messages,proto3" json:"messages,omitempty"`
+	// Of a private channel: asks for imported_member_ids and the two fields after it. Once people have used the channel,
+	// it needs `conversations: [manage]`.
+	ListsMembers  bool `protobuf:"varint,6,opt,name=lists_members,json=listsMembers,proto3" json:"lists_members,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1079,8 +1082,11 @@ type FindImportedResponse struct {
 	ImportedMemberIds []string `protobuf:"bytes,9,rep,name=imported_member_ids,json=importedMemberIds,proto3" json:"imported_member_ids,omitempty"`
 	HasOtherMembers   bool     `protobuf:"varint,10,opt,name=has_other_members,json=hasOtherMembers,proto3" json:"has_other_members,omitempty"`    // who were added here
 	CanRemoveMembers  bool     `protobuf:"varint,11,opt,name=can_remove_members,json=canRemoveMembers,proto3" json:"can_remove_members,omitempty"` // false until an upgrade is finalized
-	unknownFields     protoimpl.UnknownFields
-	sizeCache         protoimpl.SizeCache
+	// The source's time of a private channel's newest imported message; 0: unknown. An export that ends before it has an
+	// outdated list of members.
+	NewestImportedUnixMs int64 `protobuf:"varint,12,opt,name=newest_imported_unix_ms,json=newestImportedUnixMs,proto3" json:"newest_imported_unix_ms,omitempty"`
+	unknownFields        protoimpl.UnknownFields
+	sizeCache            protoimpl.SizeCache
 }
 
 func (x *FindImportedResponse) Reset() {
@@ -1188,6 +1194,13 @@ func (x *FindImportedResponse) GetCanRemoveMembers() bool {
 		return x.CanRemoveMembers
 	}
 	return false
+}
+
+func (x *FindImportedResponse) GetNewestImportedUnixMs() int64 {
+	if x != nil {
+		return x.NewestImportedUnixMs
+	}
+	return 0
 }
 
 var File_raftogram_v1_import_proto protoreflect.FileDescriptor
@@ -1308,7 +1321,7 @@ const file_raftogram_v1_import_proto_rawDesc = "" +
 	"\n" +
 	"member_ids\x18\x04 \x03(\tR\tmemberIds\x129\n" +
 	"\bmessages\x18\x05 \x03(\v2\x1d.raftogram.v1.ImportedMessageR\bmessages\x12#\n" +
-	"\rlists_members\x18\x06 \x01(\bR\flistsMembers\"\xd7\x03\n" +
+	"\rlists_members\x18\x06 \x01(\bR\flistsMembers\"\x8e\x04\n" +
 	"\x14FindImportedResponse\x12\x16\n" +
 	"\x06exists\x18\x01 \x03(\bR\x06exists\x12&\n" +
 	"\x0fis_file_missing\x18\x02 \x03(\bR\risFileMissing\x12(\n" +
@@ -1322,7 +1335,8 @@ const file_raftogram_v1_import_proto_rawDesc = "" +
 	"\x13imported_member_ids\x18\t \x03(\tR\x11importedMemberIds\x12*\n" +
 	"\x11has_other_members\x18\n" +
 	" \x01(\bR\x0fhasOtherMembers\x12,\n" +
-	"\x12can_remove_members\x18\v \x01(\bR\x10canRemoveMembers2\xfb\x02\n" +
+	"\x12can_remove_members\x18\v \x01(\bR\x10canRemoveMembers\x125\n" +
+	"\x17newest_imported_unix_ms\x18\f \x01(\x03R\x14newestImportedUnixMs2\xfb\x02\n" +
 	"\x06Import\x12T\n" +
 	"\n" +
 	"ImportUser\x12\x1f.raftogram.v1.ImportUserRequest\x1a .raftogram.v1.ImportUserResponse\"\x03\x90\x02\x02\x12]\n" +

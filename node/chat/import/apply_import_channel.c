@@ -230,6 +230,11 @@ static enum command_outcome remove_members(struct step *step)
     if (!step->plan.is_bound || step->plan.kind != IMPORT_PRIVATE) {
         return COMMAND_NOT_PRIVATE;
     }
+    /* As in may_add(). */
+    if (step->plan.target.last_sequence != step->plan.state.entry_count &&
+        !claims_allow_in_private(step->command, false, 0, CHANNEL_REMOVE_MEMBERS)) {
+        return COMMAND_FORBIDDEN;
+    }
     records_fail(records,
                  apply_find_live_channel(records->chat, step->plan.stored_id, &step->channel));
     if (records->rc != 0) {

@@ -14,6 +14,7 @@ struct step {
     const struct command *command;
     struct overlay_channel *channel; /* pinned */
     struct import_state state;
+    uint64_t newest_ms; /* of the messages that it has stored, in the source */
     struct buf mentions;
     struct buf files;
 };
@@ -114,6 +115,7 @@ static enum import_outcome add_message(struct step *step, const struct import_me
         return IMPORT_FILE_NOT_FOUND;
     }
     result->is_late = own_ms < earliest_ms;
+    step->newest_ms = (uint64_t)own_ms > step->newest_ms ? (uint64_t)own_ms : step->newest_ms;
     add_to_thread(step, message, &entry, result);
     append(step, &entry, digest);
     return IMPORT_STORED;
@@ -230,6 +232,21 @@ static bool is_too_old(struct step *step)
     return false;
 }
 
+static void note_progress(struct step *step)
+{
+    const uint64_t life = apply_life_of(step->channel);
+    struct import_progress progress = {0};
+    if (step->records.chat->applier.working.command_format < COMMAND_SAFE_FORMAT ||
+        (records_get_conversation(&step->records, life).flags & CONVERSATION_IS_PRIVATE) == 0) {
+        return;
+    }
+    RECORDS_GET(&step->records, &progress, import_progress_record, life);
+    if (step->newest_ms > progress.newest_ms) {
+        progress.newest_ms = step->newest_ms;
+        RECORDS_PUT(&step->records, &progress, import_progress_record, life);
+    }
+}
+
 static void import_all(struct step *step, struct buf *results)
 {
     struct chat *chat = step->records.chat;
@@ -246,6 +263,7 @@ static void import_all(struct step *step, struct buf *results)
     records_fail(&step->records, buf_failed(results) ? ERR_NOMEM : 0);
     if (channel->state.last_sequence > before.last_sequence) {
         RECORDS_PUT(&step->records, &step->state, import_state_record, apply_life_of(channel));
+        note_progress(step);
     }
     if (step->records.rc != 0) {
         for (uint64_t left = channel->state.last_sequence - before.last_sequence; left > 0;

@@ -59,6 +59,11 @@ struct import_state {
     uint64_t entry_count;   /* messages and reactions that were imported since */
 };
 RECORD_TYPE(import_state_record, struct import_state, uint64_t life);
+/* Of a private channel. Its messages do not show this, because a late one gets another time. */
+struct import_progress {
+    uint64_t newest_ms; /* the source's time of the newest imported message */
+};
+RECORD_TYPE(import_progress_record, struct import_progress, uint64_t life);
 /* An import has listed this member of a private channel. The value says who added them last. */
 #define IMPORT_ADDED_UNKNOWN "1" /* before COMMAND_SAFE_FORMAT */
 #define IMPORT_ADDED_BY_IMPORT "i"

@@ -343,9 +343,13 @@ int chat_begin_import_lookup(struct chat *chat, struct bytes channel_id, int64_t
                              struct import_lookup *out)
 {
     struct import_state state = {0};
+    struct import_progress progress = {0};
     struct store_channel_state channel = {0};
     int rc = find_state(chat, channel_id, &out->info, &state);
     rc = rc == 0 ? chat_find_channel_state(chat, bytes_of_text(out->info.id), &channel) : rc;
+    rc = rc == 0 ? CHAT_READ(chat, NULL, &progress, import_progress_record,
+                             channel_info_life(&out->info))
+                 : rc;
     if (rc != 0) {
         return rc;
     }
@@ -354,6 +358,10 @@ int chat_begin_import_lookup(struct chat *chat, struct bytes channel_id, int64_t
     out->forgotten_until_ms = import_forgotten_until(&channel, &state, now_ms);
     out->is_confidential =
         channel_is_private(&out->info) && out->info.last_sequence > state.entry_count;
+    /* Older formats have no record, but a channel with only imported entries shows the time. */
+    const bool is_only_imported =
+        channel_is_private(&out->info) && channel.last_sequence == state.entry_count;
+    out->newest_ms = is_only_imported ? out->earliest_ms : (int64_t)progress.newest_ms;
     return 0;
 }
 

@@ -37,6 +37,7 @@ struct import_lookup {
     uint64_t base_sequence;
     int64_t earliest_ms;        /* see import_earliest_time() */
     int64_t forgotten_until_ms; /* see import_forgotten_until() */
+    int64_t newest_ms;          /* see FindImportedResponse.newest_imported_unix_ms */
     bool is_confidential;       /* it is private, and people have used it here */
 };
 /* ERR_NOT_FOUND: no such channel takes imports. */

@@ -1,4 +1,5 @@
 /* The records of imports. */
+#include "chat/command.h"
 #include "chat/import/import.h"
 #include "chat/records/checking.h"
 
@@ -34,6 +35,22 @@ const struct record_type import_state_record = {
     .value = {VALUE_STRUCT(import_state, state_fields)},
     .on_export = NOT_EXPORTED,
     .if_lost = "left out; the channel takes no imported messages until the import is run again",
+    .on_erasure = POLICY_UNRELATED,
+    .on_channel_deletion = POLICY_REMOVED,
+    .on_restore = RESTORE_KEEPS,
+};
+
+static const struct record_field progress_fields[] = {
+    RECORD_NUMBER(import_progress, newest_ms),
+};
+
+const struct record_type import_progress_record = {
+    .name = "import progress",
+    .format = COMMAND_SAFE_FORMAT,
+    .key = {KEY_TAG("C"), KEY_LIFE, KEY_TAG("d")},
+    .value = {VALUE_STRUCT(import_progress, progress_fields)},
+    .on_export = NOT_EXPORTED,
+    .if_lost = "left out; an older export can change the members until new messages are imported",
     .on_erasure = POLICY_UNRELATED,
     .on_channel_deletion = POLICY_REMOVED,
     .on_restore = RESTORE_KEEPS,
@@ -75,9 +92,6 @@ const struct record_type imported_pin_record = {
 };
 
 const struct record_type *const import_records[] = {
-    &import_binding_record,
-    &import_state_record,
-    &imported_member_record,
-    &imported_pin_record,
-    NULL,
+    &import_binding_record,  &import_state_record, &import_progress_record,
+    &imported_member_record, &imported_pin_record, NULL,
 };

@@ -5,9 +5,11 @@
 #include "base/unconst.h"
 #include "chat/attention/mention_list.h"
 #include "chat/import/import_queries.h"
+#include "dispatch/access/channel_access.h"
 #include "dispatch/handler.h"
 #include "dispatch/login/account_fields.h"
 #include "raftogram/v1/import.pb-c.h"
+#include "services/accounts/account_calls.h"
 #include "services/accounts/accounts.h"
 
 #include <stdlib.h>
@@ -236,7 +238,7 @@ static int find_complete(struct chat *chat, const struct import_lookup *lookup,
 }
 
 static int find_messages(struct chat *chat, const Raftogram__V1__FindImportedRequest *request,
-                         Raftogram__V1__FindImportedResponse *response)
+                         Raftogram__V1__FindImportedResponse *response, bool *is_confidential)
 {
     const int64_t now_ms = cluster_time_ms();
     struct import_lookup lookup;
@@ -244,6 +246,8 @@ static int find_messages(struct chat *chat, const Raftogram__V1__FindImportedReq
     if (rc != 0) {
         return rc;
     }
+    *is_confidential = lookup.is_confidential;
+    response->newest_imported_unix_ms = lookup.newest_ms;
     response->earliest_unix_ms = lookup.is_confidential ? now_ms : lookup.earliest_ms;
     for (size_t i = 0; rc == 0 && i < request->n_source_keys; i++) {
         const struct import_id id = import_id_of_message(bytes_of_text(request->source_keys[i]));
@@ -308,7 +312,13 @@ static void find_read(struct work *work)
     response.sequences = findings.sequences;
     response.n_is_complete = request->n_messages;
     response.is_complete = findings.is_complete;
-    int rc = find_messages(chat, request, &response);
+    bool is_confidential = false;
+    int rc = find_messages(chat, request, &response, &is_confidential);
+    if (request->lists_members && is_confidential && !channel_access_manages_private(work)) {
+        (void)accounts_forbid(work, "listing the members of a private channel that people have "
+                                    "used needs the permission conversations: [manage]");
+        return;
+    }
     bool missing[MESSAGE_FILES_MAX] = {false};
     if (rc == 0 && request->n_file_names > 0 && findings.exists[0]) {
         const struct import_id id = import_id_of_message(bytes_of_text(request->source_keys[0]));

@@ -160,7 +160,8 @@ class ImportChannelRequest(_message.Message):
     removes_members: _builtins.bool
     """With PRIVATE and without dry_run: removes member_ids from the source's private channel, and changes nothing else.
     It writes no LEFT message, and a later call can add them again. The last member, and whoever was added here, count
-    as refused. Fails with MEMBER_TOO_OLD until an upgrade is finalized.
+    as refused. Fails with MEMBER_TOO_OLD until an upgrade is finalized. Once people have used the channel, it
+    needs `conversations: [manage]`.
     """
     @_builtins.property
     def member_ids(self) -> _containers.RepeatedScalarFieldContainer[_builtins.str]:
@@ -491,7 +492,9 @@ class FindImportedRequest(_message.Message):
     LISTS_MEMBERS_FIELD_NUMBER: _builtins.int
     channel_id: _builtins.str
     lists_members: _builtins.bool
-    """of a private channel: asks for imported_member_ids and the two fields after it"""
+    """Of a private channel: asks for imported_member_ids and the two fields after it. Once people have used the channel,
+    it needs `conversations: [manage]`.
+    """
     @_builtins.property
     def source_keys(self) -> _containers.RepeatedScalarFieldContainer[_builtins.str]:
         """of messages: 1 to 1000"""
@@ -547,6 +550,7 @@ class FindImportedResponse(_message.Message):
     IMPORTED_MEMBER_IDS_FIELD_NUMBER: _builtins.int
     HAS_OTHER_MEMBERS_FIELD_NUMBER: _builtins.int
     CAN_REMOVE_MEMBERS_FIELD_NUMBER: _builtins.int
+    NEWEST_IMPORTED_UNIX_MS_FIELD_NUMBER: _builtins.int
     listed_member_count: _builtins.int
     """all such members; 0 without member_ids"""
     has_imported_messages: _builtins.bool
@@ -559,6 +563,10 @@ class FindImportedResponse(_message.Message):
     """who were added here"""
     can_remove_members: _builtins.bool
     """false until an upgrade is finalized"""
+    newest_imported_unix_ms: _builtins.int
+    """The source's time of a private channel's newest imported message; 0: unknown. An export that ends before it has an
+    outdated list of members.
+    """
     @_builtins.property
     def exists(self) -> _containers.RepeatedScalarFieldContainer[_builtins.bool]:
         """one for each key"""
@@ -601,10 +609,11 @@ class FindImportedResponse(_message.Message):
         imported_member_ids: _abc.Iterable[_builtins.str] | None = ...,
         has_other_members: _builtins.bool = ...,
         can_remove_members: _builtins.bool = ...,
+        newest_imported_unix_ms: _builtins.int = ...,
     ) -> None: ...
     _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["can_remove_members", b"can_remove_members", "earliest_unix_ms", b"earliest_unix_ms", "exists", b"exists", "has_imported_messages", b"has_imported_messages", "has_other_members", b"has_other_members", "imported_member_ids", b"imported_member_ids", "is_complete", b"is_complete", "is_file_missing", b"is_file_missing", "is_member_listed", b"is_member_listed", "listed_member_count", b"listed_member_count", "sequences", b"sequences"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["can_remove_members", b"can_remove_members", "earliest_unix_ms", b"earliest_unix_ms", "exists", b"exists", "has_imported_messages", b"has_imported_messages", "has_other_members", b"has_other_members", "imported_member_ids", b"imported_member_ids", "is_complete", b"is_complete", "is_file_missing", b"is_file_missing", "is_member_listed", b"is_member_listed", "listed_member_count", b"listed_member_count", "newest_imported_unix_ms", b"newest_imported_unix_ms", "sequences", b"sequences"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 
