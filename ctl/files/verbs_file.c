@@ -221,8 +221,8 @@ static int run_file(struct cluster *cluster, const struct arguments *arguments)
 
 const struct verb verb_file = {
     .name = "file",
-    .synopsis = "get ID [PATH|-] [-force] | info ID | usage [-limit N] | purge USER [-since T] | "
-                "move TO | verify [-quick] | own",
+    .synopsis = "get ID [PATH|-] [-force] | info ID | usage [-limit N] | purge USER [-since T] "
+                "[-yes] | move TO | verify [-quick] | own",
     .summary = "Downloads a file, frees the quota, or moves files",
     .help = "  get ID      saves the file under its own name in the current directory\n"
             "  PATH        another directory, or the name to save it under; - writes to stdout\n"

@@ -143,6 +143,8 @@ class MemberList {
     watch(
       () => ({
         members: this.#members.value,
+        // Only so that the rows are drawn again once the directory knows their accounts.
+        guestCount: this.#members.value.filter(({ userId }) => isGuest(userId)).length,
         mayChange: conversations.allows('remove_members', channel.channelId),
         isOrphaned: this.#members.value.some(({ userId, isOwner }) => isOwner && directory.account(userId)?.isDisabled),
       }),

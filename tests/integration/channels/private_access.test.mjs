@@ -523,6 +523,14 @@ async function createChannel() {
   return channelId;
 }
 
+// Ann may add a person to only 50 channels that they have not opened.
+async function createOpenedChannel() {
+  const channelId = await createChannel();
+  const { sequence } = await team.say('ann', channelId, 'welcome');
+  for (const readerId of ['bob', 'late']) await team.by(readerId, 'MarkRead', { channelId, sequence });
+  return channelId;
+}
+
 async function overEvents(node, headers, { channelId, afterSequence = 0 }) {
   const reader = new EventReader(node, { channel: channelId, after: afterSequence }, { headers });
   await until('events or the end', () => reader.events.length > 0 || reader.isEnded, { every: 5 });
@@ -823,13 +831,14 @@ describe('a private channel', () => {
       const wrong = [];
       const calls = [];
       const channels = new Map();
+      let created = Promise.resolve();
       // The outsiders have used up the other follower's audit lines for refusals.
       const [node] = team.cluster.followersOf(leader).filter((other) => other !== follower);
       await Promise.all(
         casesOf({ ...ON_CHANNEL, ...TOOLS_ON_CHANNEL, ...SLACK_ON_CHANNEL }).map(async ({ method, row, protocol }) => {
           const [request, ...outcomes] = row;
           const key = outcomes[column] === OK && FINAL.includes(method) ? Symbol('its own') : row;
-          if (!channels.has(key)) channels.set(key, createChannel());
+          if (!channels.has(key)) channels.set(key, (created = created.then(createOpenedChannel)));
           const channelId = await channels.get(key);
           const { outcome, text } = await observe(protocol, node, insiders[column], method, request(channelId));
           const where = `${method} ${JSON.stringify(request('ID'))} over ${protocol}`;
