@@ -9,6 +9,7 @@
 #include "json/json.h"
 
 #include <stdio.h>
+#include <string.h>
 #include <unistd.h>
 
 #define SERVICE "/raftogram.v1.Messenger/"
@@ -71,6 +72,30 @@ static void add_row(struct table *table, const Raftogram__V1__TrashedChannel *it
     table_add_number(table, channel->last_sequence + 1 - channel->first_sequence);
     table_add_text(table, item->trashed_by);
     table_add_text(table, time);
+}
+
+int trash_find(struct cluster *cluster, const char *channel_id, bool *is_there)
+{
+    char after[CLUSTER_ID_BYTES_MAX + 1] = "";
+    *is_there = false;
+    for (bool has_more = true; has_more && !*is_there;) {
+        Raftogram__V1__ListTrashRequest request = RAFTOGRAM__V1__LIST_TRASH_REQUEST__INIT;
+        Raftogram__V1__ListTrashResponse *page;
+        request.after_channel_id = after;
+        request.limit = PAGE_CHANNELS_MAX;
+        const int code = channel_call(cluster, CALL_READ, SERVICE "ListTrash", "", &request.base,
+                                      &raftogram__v1__list_trash_response__descriptor, &page);
+        if (code != 0) {
+            return code;
+        }
+        for (size_t i = 0; i < page->n_channels && page->channels[i]->channel != NULL; i++) {
+            snprintf(after, sizeof(after), "%s", page->channels[i]->channel->channel_id);
+            *is_there |= strcmp(after, channel_id) == 0;
+        }
+        has_more = page->has_more && page->n_channels > 0;
+        raftogram__v1__list_trash_response__free_unpacked(page, NULL);
+    }
+    return 0;
 }
 
 int trash_list(struct cluster *cluster, const struct arguments *arguments)

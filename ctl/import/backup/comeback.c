@@ -12,6 +12,7 @@
 #include "import/channels.h"
 #include "import/earlier.h"
 #include "import/identity.h"
+#include "trash/trash.h"
 
 #include <errno.h>
 #include <jansson.h>
@@ -174,7 +175,8 @@ static int find_remaining(struct comeback *comeback)
     return pages.code == 0 && !is_whole ? importer_fail_without_memory() : pages.code;
 }
 
-/* A private channel that is hidden from the caller looks as if it were deleted. */
+/* A private channel that is hidden from the caller, or in the trash, looks as if it were deleted.
+ */
 static int check_absence(struct importer *importer)
 {
     Raftogram__V1__ImportChannelResponse *response = NULL;
@@ -185,6 +187,15 @@ static int check_absence(struct importer *importer)
         code = EXIT_REFUSED;
     }
     raftogram__v1__import_channel_response__free_unpacked(response, NULL);
+    bool is_trashed = false;
+    if (code == 0) {
+        code = trash_find(importer->cluster, importer->arguments->channel, &is_trashed);
+    }
+    if (is_trashed) {
+        complain("nothing was imported: the channel is in the trash, where nobody can see who has "
+                 "left it; first run raftogramctl channel restore");
+        code = EXIT_REFUSED;
+    }
     return code;
 }
 

@@ -233,6 +233,9 @@ test('whoever has left a channel that still exists is left out', async () => {
   const report = await bring(path, channelId);
   assert.deepEqual([await membersOf(report.channelId), skipped(report, /have left/)], [['ann'], 2]);
   assert.equal((await bring(path, 'left', ['-rename', 'left=kept'])).memberIds.includes('bob'), false);
+
+  await by('ann', 'TrashChannel', { channelId });
+  assert.match(await refusal(path, channelId), /in the trash.*channel restore/);
 });
 
 test('a channel that has become private gets its present members, or else the caller', async () => {
