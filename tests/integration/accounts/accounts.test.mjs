@@ -347,19 +347,15 @@ describe('accounts', () => {
     }
   });
 
-  test('a new account takes over its id from a JWT and the users file, with the messages', async () => {
+  test('a new account takes over its id from a JWT and the users file, but not the messages', async () => {
     const jwt = bearer(team.issuer.token('tina', ['member']));
     const { sequence } = await call(jwt, 'SendMessage', { channelId: 'a' });
     const ws = await WsClient.open(node.http, { headers: jwt });
     const session = await team.join('tina');
     assert.equal(await outcome(jwt, 'WhoAmI'), TOKEN_INVALID);
     assert.equal((await ws.closed).code, 4401);
-    await call(session, 'SendMessage', {
-      channelId: 'a',
-      kind: 'EDIT',
-      targetSequence: sequence,
-      payload: Buffer.from('mine'),
-    });
+    const edit = { channelId: 'a', kind: 'EDIT', targetSequence: sequence, payload: Buffer.from('mine') };
+    assert.match(await outcome(session, 'SendMessage', edit), /NOT_AUTHOR/);
 
     const users = join(team.cluster.dir, 'users');
     const line = readFileSync(users, 'utf8');
