@@ -300,7 +300,7 @@ static int run_upgrade(struct cluster *cluster, const struct arguments *argument
 
 const struct verb verb_upgrade = {
     .name = "upgrade",
-    .synopsis = "status|finalize [-dry-run]",
+    .synopsis = "status|finalize [-dry-run] [-yes]",
     .summary = "Shows what each node runs, or ends the rollback",
     .help =
         "  status      each node's version, commit and command formats, and whether the cluster\n"

@@ -9,7 +9,6 @@
 #include "dispatch/handler.h"
 #include "dispatch/login/account_fields.h"
 #include "raftogram/v1/import.pb-c.h"
-#include "services/accounts/account_calls.h"
 #include "services/accounts/accounts.h"
 
 #include <stdlib.h>
@@ -315,8 +314,10 @@ static void find_read(struct work *work)
     bool is_confidential = false;
     int rc = find_messages(chat, request, &response, &is_confidential);
     if (request->lists_members && is_confidential && !channel_access_manages_private(work)) {
-        (void)accounts_forbid(work, "listing the members of a private channel that people have "
-                                    "used needs the permission conversations: [manage]");
+        dispatch_status_set(&work->call->status, DISPATCH_PERMISSION_DENIED, "FORBIDDEN",
+                            "listing the members of a private channel that people have "
+                            "used needs the permission conversations: [manage]");
+        dispatch_finish_work(work, NULL);
         return;
     }
     bool missing[MESSAGE_FILES_MAX] = {false};

@@ -146,13 +146,13 @@ const PROVIDERS = {
       azp: 'K1AUPhZq8mRi',
       aud: ['https://chat.example.com/api', 'https://acme.eu.auth0.com/userinfo'],
       scope: 'openid profile',
-      'https://chat.example.com/roles': ['member'],
+      'https://chat.example.com/roles': ['chat-user'],
     },
     cases: [
       ['member', { azp: undefined, client_id: 'K1AUPhZq8mRi', jti: '73WakrfVbNJBaAmh' }, { typ: 'at+jwt' }],
       [
         'admin',
-        { sub: 'awZfdIir8YFd@clients', gty: 'client-credentials', 'https://chat.example.com/roles': ['admin'] },
+        { sub: 'awZfdIir8YFd@clients', gty: 'client-credentials', 'https://chat.example.com/roles': ['chat-admin'] },
       ],
       ['rejected', { iss: 'https://acme.eu.auth0.com' }],
     ],
@@ -224,7 +224,7 @@ const PROVIDERS = {
     claims: {
       ...times(3600),
       sub: randomUUID(),
-      'cognito:groups': ['member'],
+      'cognito:groups': ['chat-users'],
       version: 2,
       token_use: 'access',
       username: 'ann',

@@ -1,7 +1,7 @@
 // WatchChannels on every protocol, and what private channels have to do with accounts.
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
-import { Team, callOn, outcomeOf } from '../lib/accounts.mjs';
+import { bearer, Team, callOn, outcomeOf } from '../lib/accounts.mjs';
 import { until } from '../lib/cluster.mjs';
 import { Conversations, base64, openStream } from '../lib/conversations.mjs';
 
@@ -151,12 +151,10 @@ describe('WatchChannels', { concurrency: true }, () => {
   test('brings a client that has stalled up to date, and serves others meanwhile', async (t) => {
     const text = 'x'.repeat(1000);
     const ids = [];
-    for (let i = 0; i < 4; i += 1)
-      ids.push(
-        ...(await Promise.all(
-          Array.from({ length: 50 }, () => team.open('stan', ['sue'], { name: text, topic: text })),
-        )),
-      );
+    const unlimited = bearer(team.issuer.token('stan', ['starter', 'manager'])); // in unopened channels
+    const request = { memberIds: ['sue'], name: text, topic: text };
+    const open = async () => (await team.call(unlimited, 'CreatePrivateChannel', request)).channel.channelId;
+    for (let i = 0; i < 4; i += 1) ids.push(...(await Promise.all(Array.from({ length: 50 }, open))));
     const [stalled, reading] = [await watch(t, 'grpc', team.as('stan')), await watch(t, 'ws', team.as('sue'))];
     const listing = stalled.responses.slice(0, stalled.responses.findIndex(({ isComplete }) => isComplete) + 1);
     assert.ok(listing.length > 1);

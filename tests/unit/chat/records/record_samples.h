@@ -19,6 +19,7 @@
 #include "chat/files/file_queries.h"
 #include "chat/groups/group.h"
 #include "chat/guests/guest.h"
+#include "chat/import/import.h"
 #include "chat/mail/mail.h"
 #include "chat/make_private/move.h"
 #include "chat/make_private/move_queries.h"
@@ -607,6 +608,41 @@ static inline void samples_add_newcomer(struct chat *chat, int64_t now_ms)
     samples_take(chat, &entry, now_ms);
 }
 
+/* From format 13 on, a private channel records how far it has been imported. */
+static inline void samples_import_privately(struct chat *chat, int64_t now_ms)
+{
+    static const uint8_t source[ACCOUNT_HASH_BYTES] = "a later export";
+    const struct command head = {.channel_id = bytes_of_text("pv000000000000000000000000000000f1"),
+                                 .reach = REACH_PRIVATE | REACH_MANAGE};
+    struct buf value = {0};
+    struct buf entry = {0};
+    import_channel_encode(&(struct import_channel){.kind = IMPORT_PRIVATE,
+                                                   .source = {source, sizeof(source)},
+                                                   .members = {"ann\0bob\0latecomer", 18}},
+                          &value);
+    struct command command = head;
+    command.kind = COMMAND_IMPORT_CHANNEL;
+    command.name = bytes_of_text("late");
+    command.value = buf_bytes(&value);
+    command_encode(&command, &entry);
+    samples_take(chat, &entry, now_ms);
+
+    const struct import_id id = import_id_of_message(bytes_of_text("late"));
+    buf_reset(&value);
+    import_message_add(&value, &(struct import_message){.id = import_id_bytes(&id),
+                                                        .author_id = bytes_of_text("latecomer"),
+                                                        .time_ms = (uint64_t)now_ms,
+                                                        .payload = bytes_of_text("old"),
+                                                        .mentions = {"\1", 1}});
+    command = (struct command){.kind = COMMAND_IMPORT_MESSAGES,
+                               .channel_id = head.channel_id,
+                               .payload = buf_bytes(&value),
+                               .reach = REACH_PRIVATE};
+    command_encode(&command, &entry);
+    samples_take(chat, &entry, now_ms);
+    buf_finish(&value);
+}
+
 static inline void samples_apply(struct samples *samples, struct store *store,
                                  const char *tests_dir, enum samples_extent extent)
 {
@@ -648,6 +684,7 @@ static inline void samples_apply(struct samples *samples, struct store *store,
     samples_set_language(samples->chat, samples->now_ms);
     samples_create_bot_token(samples->chat, samples->now_ms);
     samples_add_newcomer(samples->chat, samples->now_ms);
+    samples_import_privately(samples->chat, samples->now_ms);
     assert_int_equal(chat_flush(samples->chat, CHAT_FLUSH_NOW, 0), 0);
 }
 
