@@ -37,7 +37,7 @@ stage_unit() {
     if [[ -n $1 ]]; then
         run_ctest "$BUILD" -L "^unit/$1\$"
     else
-        run_ctest "$BUILD" -LE '^layers$'
+        run_ctest "$BUILD" -LE '^(layers|sim_long)$'
     fi
 }
 
@@ -61,6 +61,11 @@ prepare_lint() {
 
 prepare_mutants() {
     tests/sim/mutants.py --build "$BUILD"
+}
+
+# The simulator's longer runs: one series of seeds for each of its features.
+stage_mutants() {
+    run_ctest "$BUILD" -L '^sim_long$'
 }
 
 prepare_asan() {

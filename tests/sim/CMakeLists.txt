@@ -60,26 +60,27 @@ endforeach()
 add_test(NAME node_sim COMMAND raftogram-sim --kept tests/sim/kept_seeds --seed 1 --runs 500
          WORKING_DIRECTORY ${CMAKE_SOURCE_DIR})
 set_tests_properties(node_sim PROPERTIES TIMEOUT 600 LABELS sim)
+# Those with the label sim_long run in the stage `mutants`.
 # Only seeds from 1000000000 on have uploads, about a third of them.
 add_test(NAME node_sim_files COMMAND raftogram-sim --files --seed 1000000000 --runs 450)
-set_tests_properties(node_sim_files PROPERTIES TIMEOUT 600 LABELS sim)
+set_tests_properties(node_sim_files PROPERTIES TIMEOUT 600 LABELS sim_long)
 # The same for webhooks, from 2000000000 on.
 add_test(NAME node_sim_hooks COMMAND raftogram-sim --hooks --seed 2000000000 --runs 240)
-set_tests_properties(node_sim_hooks PROPERTIES TIMEOUT 600 LABELS sim)
+set_tests_properties(node_sim_hooks PROPERTIES TIMEOUT 600 LABELS sim_long)
 # From 4000000000 on, two thirds have large stores: logs are kept, and former leaders send snapshots.
 add_test(NAME node_sim_outages COMMAND raftogram-sim --seed 4000000000 --runs 120)
-set_tests_properties(node_sim_outages PROPERTIES TIMEOUT 600 LABELS sim)
+set_tests_properties(node_sim_outages PROPERTIES TIMEOUT 600 LABELS sim_long)
 # And for replicas, from 5000000000 on.
 add_test(NAME node_sim_replicas COMMAND raftogram-sim --members --seed 5000000000 --runs 220)
-set_tests_properties(node_sim_replicas PROPERTIES TIMEOUT 600 LABELS sim)
+set_tests_properties(node_sim_replicas PROPERTIES TIMEOUT 600 LABELS sim_long)
 # From 6000000000 on, frequent read rounds ask only a majority.
 add_test(NAME node_sim_reads COMMAND raftogram-sim --seed 6000000000 --runs 60)
-set_tests_properties(node_sim_reads PROPERTIES TIMEOUT 600 LABELS sim)
+set_tests_properties(node_sim_reads PROPERTIES TIMEOUT 600 LABELS sim_long)
 # From 8000000000 on, a third have a team. These must exercise every kind of command and every job.
 add_test(NAME node_sim_team COMMAND raftogram-sim --team --coverage --seed 8000000000 --runs 432)
-set_tests_properties(node_sim_team PROPERTIES TIMEOUT 600 LABELS sim)
+set_tests_properties(node_sim_team PROPERTIES TIMEOUT 600 LABELS sim_long)
 # Seeds as ./do sim draws them: any of the above may come together.
 add_test(NAME node_sim_mixed COMMAND raftogram-sim --seed 9000000000 --runs 86)
-set_tests_properties(node_sim_mixed PROPERTIES TIMEOUT 600 LABELS sim)
+set_tests_properties(node_sim_mixed PROPERTIES TIMEOUT 600 LABELS sim_long)
 add_test(NAME node_sim_repeats COMMAND raftogram-sim --seed 1 --runs 50 --twice)
-set_tests_properties(node_sim_repeats PROPERTIES TIMEOUT 300 LABELS sim)
+set_tests_properties(node_sim_repeats PROPERTIES TIMEOUT 300 LABELS sim_long)

@@ -93,7 +93,7 @@ test('the server proposes a command again only for these writes', () => {
     .flatMap((path) =>
       read(path)
         .split('\n}\n')
-        .filter((body) => /request\.may_repeat &?=/.test(body))
+        .filter((body) => /request\.may_repeat &?=(?! false;)/.test(body))
         .flatMap((body) => {
           const place = `${path.split('/').at(-1)} ${captures(body, /^\w[\w ]* \**(\w+)\([^;{]*\)\n\{/gm)}`;
           return METHODS[place] ?? [place];

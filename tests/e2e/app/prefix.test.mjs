@@ -1,4 +1,5 @@
 // The page behind a proxy that serves it under a path prefix.
+// Long: the quick tests have no time left for it.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { assertNoComplaints, launchFull, say, visit } from '../lib/browser.mjs';

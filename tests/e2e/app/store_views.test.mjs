@@ -1,4 +1,5 @@
 // The views over the store: what a change redraws, and what a restored copy shows before and after a connection.
+// Long: the quick tests have no time left for it.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { until } from '../../integration/lib/cluster.mjs';

@@ -1,4 +1,5 @@
 // A message that stands in two places counts once, and not at all when it was read in either. The tests share ann's phone.
+// Long: the quick tests have no time left for it.
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { until } from '../../integration/lib/cluster.mjs';

@@ -1,4 +1,5 @@
 // The sidebar of an account: stars, sections, folding, the hints at its edges, and the search box.
+// Long: the quick tests have no time left for it.
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { until } from '../../integration/lib/cluster.mjs';

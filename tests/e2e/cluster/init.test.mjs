@@ -1,4 +1,5 @@
 // A cluster from raftogramctl init: its link creates the first admin, whose page survives its node.
+// Long: the quick tests have no time left for it.
 import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';

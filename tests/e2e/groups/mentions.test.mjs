@@ -1,4 +1,5 @@
 // Mentions of groups in the message box and in messages.
+// Long: the quick tests have no time left for it.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { findings } from '../lib/axe.mjs';

@@ -1,4 +1,5 @@
 // The HTTP API from a page of another site: Connect's own client, and the browser's EventSource.
+// Long: the quick tests have no time left for it.
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { createServer } from 'node:http';

@@ -1,4 +1,5 @@
 // Members, owners, direct channels and topics. private_access.test.mjs has who may call what.
+// Long: the quick tests have no time left for it.
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';

@@ -1,4 +1,5 @@
 // Previews: the route, the cache, the queue and the decoder's process. The files are in S3.
+// Long: the quick tests have no time left for it.
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { readFileSync, readdirSync } from 'node:fs';

@@ -1,4 +1,5 @@
 // Section 16 of the contract: edits, deletions, reactions, replies, read marks and unread counts.
+// Long: the quick tests have no time left for it.
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { after, before, describe, test } from 'node:test';

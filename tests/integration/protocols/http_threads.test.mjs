@@ -1,5 +1,6 @@
 // The HTTP port with four event loops. Connections are dealt out in turn, so eight in a row use each loop twice.
 // `./do test tsan` runs this file against a daemon with ThreadSanitizer.
+// Long: the quick tests have no time left for it.
 import assert from 'node:assert/strict';
 import { mkdtempSync, readFileSync, readdirSync } from 'node:fs';
 import { request } from 'node:http';

@@ -1,4 +1,5 @@
 // Push services that fail, and leaders that change.
+// Long: the quick tests have no time left for it.
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { outcomeOf } from '../lib/accounts.mjs';
