@@ -15,9 +15,9 @@ function signOnAgain() {
 
 /**
  * @param {import('../raftogram.js').Client} client
- * @returns {Promise<boolean>} whether the login is recent now
+ * @returns {Promise<boolean>}
  */
-export function confirmLogin(client) {
+function ask(client) {
   const userId = loadSession()?.userId ?? '';
   const account = directory.account(userId);
   const password = passwordField('confirm-login-password', t('Password'), 'current-password');
@@ -42,4 +42,18 @@ export function confirmLogin(client) {
   return new Promise((done) => {
     dialog.addEventListener('close', () => done(dialog.returnValue === 'yes'));
   });
+}
+
+/** @type {Promise<boolean> | null} calls that fail together share one dialog */
+let asked = null;
+
+/**
+ * @param {import('../raftogram.js').Client} client
+ * @returns {Promise<boolean>} whether the login is recent now
+ */
+export function confirmLogin(client) {
+  asked ??= ask(client).finally(() => {
+    asked = null;
+  });
+  return asked;
 }

@@ -8,6 +8,7 @@ import { button as makeButton } from '../lib/forms.js';
 import { isNameAgreed } from './namesakes.js';
 import { PeoplePicker } from '../people/people_picker.js';
 import { sentences, t } from '../languages/translate.js';
+import { restoreAndShow } from '../trash/trash_steps.js';
 import { explain, explainWrite } from '../lib/errors.js';
 
 const CALL_OPTIONS = { retry: true, timeoutMs: 20000 };
@@ -166,7 +167,7 @@ export class ChannelDialog {
   /** @param {string} channelId */
   async #restore(channelId) {
     try {
-      await this.#trash.restore(channelId);
+      await restoreAndShow(this.#trash, channelId);
       this.#dialog.close();
     } catch (/** @type {any} */ problem) {
       const isRefused = problem.reason === 'CHANNEL_NOT_FOUND' || problem.code === Status.PERMISSION_DENIED;

@@ -9,6 +9,7 @@ import { membersTab } from './members_tab.js';
 import { noticesTab } from './notices_tab.js';
 import { pinsTab } from './pins_tab.js';
 import { follow, scope } from '../store/effects.js';
+import { removeWithUndo } from '../trash/trash_steps.js';
 import { t, tParts } from '../languages/translate.js';
 
 /** @typedef {import('./details.js').Details} Details */
@@ -21,7 +22,7 @@ function settingsTab(details, { channelId }) {
   const settings = new ChannelSettings({
     client,
     allows: (/** @type {Parameters<typeof conversations.allows>[0]} */ right) => conversations.allows(right, channelId),
-    remove: () => trash.remove(channelId),
+    remove: () => removeWithUndo(trash, channelId),
     nameOf: () => channels.nameOf(channelId),
     onDone: () => {
       if (settings.element.isConnected) details.close();
