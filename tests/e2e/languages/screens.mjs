@@ -85,6 +85,18 @@ const offerSignOn = ({ page }) =>
   page.evaluate(async () => {
     (await window.importApp()).client.hello.hasSignOn = true;
   });
+// A node takes a login for old after 10 minutes. This refuses the next request for an invite in its place.
+const refuseAsOld = ({ page }) =>
+  page.evaluate(() => {
+    const { send } = WebSocket.prototype;
+    WebSocket.prototype.send = function (text) {
+      const { id, method } = JSON.parse(text);
+      if (method !== 'CreateInvite') return send.call(this, text);
+      WebSocket.prototype.send = send;
+      const error = { code: 7, message: 'log in again', data: { reason: 'LOGIN_NOT_RECENT' } };
+      this.dispatchEvent(new MessageEvent('message', { data: JSON.stringify({ jsonrpc: '2.0', id, error }) }));
+    };
+  });
 const visitNode =
   (start) =>
   async ({ page, company }) =>
@@ -243,6 +255,16 @@ const TOURS = [
     ['admin-adopt', '#adopt-dialog', menu('admin'), row('Борис'), press('Adopt')],
   ],
   [
+    [
+      'admin-disable-with-tokens',
+      '#disable-dialog',
+      menu('admin'),
+      row('Анна'),
+      press('Disable, hand over or erase…'),
+      submit('access'),
+    ],
+  ],
+  [
     ['admin-guest', '#guest-end-form', menu('admin'), row('Глеб')],
     ['admin-guest-channels', '#guest-add-dialog li', press('Add to channels…')],
     ['admin-make-member', '#make-member-dialog', close('guest-add'), press('Make a member…')],
@@ -254,7 +276,8 @@ const TOURS = [
   [
     ['admin-invite', '#new-invite-form', menu('admin'), tab('Invite|verb')],
     ['admin-invite-link', '#admin-dialog .secret', submit('new-invite')],
-    ['admin-invite-guests', '#invite-last-day', '#invite-guests'],
+    ['confirm-login', '#confirm-login-form', refuseAsOld, submit('new-invite')],
+    ['admin-invite-guests', '#invite-last-day', close('confirm-login'), '#invite-guests'],
   ],
   [
     ['admin-groups', row('Дежурные'), menu('admin'), tab('Groups')],
@@ -369,7 +392,8 @@ async function settled(page) {
         pending -= 1;
       });
     };
-    window.isWaiting = () => pending > 0 && client.state === 'open';
+    const waitsForUser = () => document.querySelector('#confirm-login-dialog[open]');
+    window.isWaiting = () => pending > 0 && client.state === 'open' && !waitsForUser();
   });
   await page.waitForFunction(() => {
     window.quietFrames = window.isWaiting() ? 0 : window.quietFrames + 1;
