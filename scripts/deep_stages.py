@@ -33,11 +33,11 @@ PROGRAMS = "node/|frontends/|ctl/|proto/"
 STAGES = [
     Stage("chaos", 140, "tools", "tests/chaos/|node/(raft|driver|storage|store|peer|backups?|s3)/"),
     *(Stage(f"integration:long --shard {n}/3", 190, "tools", f"tests/integration/|{PROGRAMS}") for n in (1, 2, 3)),
-    Stage("mutants", 70, "", "tests/sim/|node/(raft|driver|storage|store|chat)/"),
+    Stage("mutants", 100, "", "tests/sim/|node/(raft|driver|storage|store|chat)/"),
     Stage("compat", 160, "tools predecessor", "tests/compat/|proto/|node/(driver|storage|store|chat|peer|backups?)/"),
     Stage("asan", 220, "clang asan", "tests/(unit|lib|fuzz|sim)/|node/|frontends/"),
     Stage("integration_asan", 140, "tools clang asan", "node/|frontends/"),
-    *(Stage(f"e2e:long --shard {n}/3", 180, "tools", "tests/e2e/|web/|frontends/http/") for n in (1, 2, 3)),
+    *(Stage(f"e2e:long --shard {n}/3", 300, "tools", "tests/e2e/|web/|frontends/http/") for n in (1, 2, 3)),
     Stage("clients:long", 130, "tools", "tests/clients/|clients/|examples/|proto/|web/raftogram"),
     Stage("tsan", 150, "clang", "node/(base|net|tls|h2|rpc|peer|fetch|search|dispatch)/|frontends/"),
     Stage("package", 150, "tools release", "tests/(archive|packages|release|source_archive)|debian/|release/|cmake/"),
