@@ -130,8 +130,14 @@ test('search() yields one page after the other', async () => {
 });
 
 test('an upload starts again on another node when its node dies', async () => {
-  const mover = failing([(url, init) => Promise.all([hang(url, init), cluster.kill(0)])], { stallMs: 600000 });
+  let killed;
+  const die = (url, init) => {
+    killed = cluster.kill(0);
+    return hang(url, init);
+  };
+  const mover = failing([die], { stallMs: 600000 });
   const { sha256 } = await mover.upload(FILE);
+  await killed; // or the cluster could be destroyed first, and take the signal for a crash
   assert.equal(sha256, stored.sha256);
   assert.notEqual(new URL(mover.requests.at(-1).url).host, cluster.nodes[0].http);
 });
