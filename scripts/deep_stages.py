@@ -26,7 +26,7 @@ class Stage(NamedTuple):
 
 
 # All costs are seconds on 2 cores of an AMD EPYC with empty caches. Correct them from the table that a run prints.
-QUICK_SECONDS = 240  # ./do test after its build, which shows how much slower this machine is
+QUICK_SECONDS = 300  # ./do test after its build, which shows how much slower this machine is
 # What is installed or built for the first stage that needs it.
 SHARED_SECONDS = {"tools": 120, "clang": 20, "asan": 60, "release": 90, "predecessor": 30}
 PROGRAMS = "node/|frontends/|ctl/|proto/"
