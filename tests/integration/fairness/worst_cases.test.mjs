@@ -55,6 +55,7 @@ test('a member is denied every method that has no worst case', async () => {
     source_key: 'x',
     source_keys: ['x'],
     group_id: 'x',
+    token_id: '0'.repeat(24),
     messages: [{}],
     to: 's3',
     email: 'a@example.com',
