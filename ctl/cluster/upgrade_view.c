@@ -13,10 +13,15 @@ static void take_announcement(struct upgrade_node *node,
     size_t count = witness != NULL && witness->upgrade != NULL ? witness->upgrade->n_members : 0;
     for (size_t i = 0; i < count; i++) {
         const Raftogram__V1__MemberFormat *announced = witness->upgrade->members[i];
-        if (strcmp(announced->node_id, node->member->node_id) == 0) {
-            node->supported_format = announced->supported_format;
+        if (strcmp(announced->node_id, node->member->node_id) != 0) {
+            continue;
+        }
+        /* A witness has no name for the format of its own release. */
+        if (announced->release[0] != '\0' ||
+            announced->supported_format != node->supported_format) {
             node->release = announced->release;
         }
+        node->supported_format = announced->supported_format;
     }
 }
 
