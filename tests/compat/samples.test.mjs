@@ -34,15 +34,27 @@ async function assertVerifies(cluster) {
   await verifyBackup(join(cluster.dir, 'check'));
 }
 
+// A restore starts the trash's days again. Returns `expected` with the later deadlines of `actual`.
+function withRenewedTrash(expected, actual) {
+  if (typeof expected !== 'object' || expected === null) return expected;
+  if (Array.isArray(expected)) return expected.map((item, i) => withRenewedTrash(item, actual?.[i]));
+  const renew = ([key, value]) =>
+    key === 'deleteUnixMs' && Number(value) > 0 && Number(actual?.[key]) > Number(value)
+      ? [key, actual[key]]
+      : [key, withRenewedTrash(value, actual?.[key])];
+  return Object.fromEntries(Object.entries(expected).map(renew));
+}
+
 // Starts the nodes. They read as the release did, take writes, and keep all of it when they are finalized and restarted.
-async function assertWhole({ cluster, client, team, state, clockErrorMs }, { hasCredentials = true } = {}) {
+async function assertWhole({ cluster, client, team, state, clockErrorMs, isRestored }, { hasCredentials = true } = {}) {
   const read = () => readAll(client, team, { hasCredentials });
   const { credentials, ...withoutCredentials } = state.reads;
   await start(cluster);
   await team?.signOn(clockErrorMs); // a second account would be among the reads
   await always(async () => {
     cluster.nodes.forEach(assertNothingQuarantined);
-    assert.deepEqual(await read(), hasCredentials ? state.reads : withoutCredentials);
+    const [actual, expected] = [await read(), hasCredentials ? state.reads : withoutCredentials];
+    assert.deepEqual(actual, isRestored ? withRenewedTrash(expected, actual) : expected);
     assert.deepEqual(await sendAgain(client), state.sends);
   });
   if (credentials && hasCredentials) await team.awaitDeliveries('after the upgrade');

@@ -84,6 +84,7 @@ class Site {
 
   restore(backup, ...flags) {
     const [{ configPath, env }] = this.cluster.nodes;
+    this.isRestored = true;
     return succeed(TODAY.daemon, ['-config', configPath, '-restore', backup, ...flags], { env });
   }
 }
