@@ -79,6 +79,15 @@ static void end(void *context)
     set_bell(&sender->term, NULL);
 }
 
+/* What waited in a backup is not mailed: the original has done that, and may still be running. */
+static uint64_t skip_restored(const struct missed_sender *sender, uint64_t position_ms)
+{
+    struct node_status node;
+    node_get_status(sender->term.dispatch->node, &node);
+    const uint64_t restored_ms = cluster_id_restored_ms(node.cluster_id);
+    return restored_ms <= sender->term.now_ms ? MAX(position_ms, restored_ms) : position_ms;
+}
+
 /* Without a position mail has been off, and has come on since the last poll, at `polled_ms`. If
  * that is 0, it has started this thread a moment ago. */
 static void resume(struct missed_sender *sender, uint64_t polled_ms, uint64_t now_ns)
@@ -87,7 +96,8 @@ static void resume(struct missed_sender *sender, uint64_t polled_ms, uint64_t no
     const uint64_t off_ms = polled_ms != 0 ? polled_ms : now_ms - START_LAG_MS;
     const bool is_new = sender->reported_ms == 0;
     if (missed_people_create(&sender->term, &sender->people) == 0) {
-        sender->scan = (struct missed_scan){.after_ms = is_new ? off_ms : sender->reported_ms};
+        sender->scan = (struct missed_scan){
+            .after_ms = skip_restored(sender, is_new ? off_ms : sender->reported_ms)};
         sender->pass_ns = now_ns + MIN(sender->term.options.delay_ns, TAKEOVER_MAX_NS);
         sender->is_unreported = is_new;
     }
