@@ -406,6 +406,7 @@ struct node_status {
     int64_t clock_offset_ms; /* this node's wall clock minus the cluster's */
     uint32_t wrong_clocks;   /* as in node_clocks */
     bool is_far_ahead;       /* as in node_clocks */
+    bool is_expiry_held;     /* as in node_clocks */
     bool is_standing_still;  /* for NODE_STILL_TIMEOUTS: it is not ready and refuses reads */
     bool is_ready;           /* a leader is known; this node has caught up and is not draining */
     bool is_caught_up;

@@ -65,6 +65,7 @@ void node_publish_status(struct node *node)
         .clock_offset_ms = node->clocks.offset_ms,
         .wrong_clocks = node->clocks.wrong_clocks,
         .is_far_ahead = node->clocks.is_far_ahead,
+        .is_expiry_held = node->clocks.is_expiry_held,
         .is_standing_still = node->progress.is_still,
         .is_draining = node->drain.is_active,
         .is_store_damaged = node->leadership.is_store_damaged,

@@ -185,6 +185,10 @@ void node_clocks_init(struct node *node)
                  "that date until a majority is heard. Check the time synchronization",
                  LOG_STR("event", "clock_behind_log"), LOG_I64("offset_ms", -behind_ms));
     }
+    if (behind_ms < -NODE_CLOCK_PAUSE_MS) {
+        node->clocks.paused_ms = node->clocks.logged_ms;
+        node->clocks.hold_end_ns = clock_monotonic_ns(clock) + NODE_CLOCK_HOLD_NS;
+    }
     /* Calls that are admitted now run as soon as there is a leader. */
     if (node->options.on_log_time != NULL && behind_ms > 0) {
         node->options.on_log_time(node->clocks.logged_ms);
@@ -308,7 +312,12 @@ static void log_offset(struct node *node, raft_member member, int64_t offset_ms,
         return;
     }
     *warned_ns = node->now_ns;
-    if (member == node->self) {
+    if (member == node->self && node->clocks.is_expiry_held) {
+        log_warn("node",
+                 "the wall clock is a year or more after the last write; retention and the trash "
+                 "wait for a day after the start. Correct the clock if it is wrong",
+                 LOG_STR("event", "clock_jumped"), LOG_I64("offset_ms", offset_ms));
+    } else if (member == node->self) {
         log_warn("node",
                  "the wall clock jumped ahead; messages are dated by elapsed time until it "
                  "returns. If the new time is right, restart this node",
@@ -328,7 +337,11 @@ static void update_alone(struct node *node, int64_t own_ms)
     clocks->offset_ms = jump_ms(node, own_ms);
     clocks->log_time_ms = own_ms - clocks->offset_ms;
     clocks->correction_ms = -clocks->offset_ms;
-    log_offset(node, node->self, clocks->offset_ms, clocks->offset_ms != 0);
+    const int64_t pause_ms = clocks->log_time_ms - clocks->paused_ms;
+    clocks->is_expiry_held = clocks->paused_ms != 0 && pause_ms > NODE_CLOCK_PAUSE_MS &&
+                             node->now_ns < clocks->hold_end_ns;
+    const int64_t ahead_ms = clocks->is_expiry_held ? pause_ms : clocks->offset_ms;
+    log_offset(node, node->self, ahead_ms, ahead_ms != 0);
     /* It never decreases, so a clock that went back may return without counting as a jump. */
     int64_t booted_ms = clocks->log_time_ms - ms_of(clock_boot_ns(node->options.clock));
     clocks->booted_ms = booted_ms > clocks->booted_ms ? booted_ms : clocks->booted_ms;
@@ -439,6 +452,7 @@ void node_clocks_turn(struct node *node)
     }
     node->clocks.report_ns = node->now_ns + NODE_CLOCK_REPORT_NS;
     node->clocks.wrong_clocks = 0;
+    node->clocks.is_expiry_held = false;
     int64_t elapsed_ms;
     int64_t own_ms = read_own(node, &elapsed_ms);
     bool is_agreed = false;

@@ -14,7 +14,9 @@
  * the rival. A member that remembers an agreed time counts with that instead of its clock.
  *
  * A single voter has only its boot clock to compare with. After a forward jump of more than
- * NODE_CLOCK_JUMP_MS it goes by elapsed boot time, until the wall clock returns or it restarts. */
+ * NODE_CLOCK_JUMP_MS it goes by elapsed boot time, until the wall clock returns or it restarts.
+ * It cannot tell a jump before its start from a long pause, and takes that time. But if the log
+ * ends over NODE_CLOCK_PAUSE_MS earlier, the jobs that delete by age wait for a correction. */
 #ifndef RAFTOGRAM_DRIVER_CLOCKS_H
 #define RAFTOGRAM_DRIVER_CLOCKS_H
 
@@ -25,6 +27,8 @@
 #define NODE_CLOCK_WARNING_NS (60 * NS_PER_S) /* between warnings about one clock */
 #define NODE_CLOCK_TRANSIT_MAX_MS INT64_C(30000) /* of an offset, put down to a report's delay */
 #define NODE_CLOCK_JUMP_MS INT64_C(3600000)
+#define NODE_CLOCK_PAUSE_MS (360 * INT64_C(86400000)) /* so that a wrong year exceeds it */
+#define NODE_CLOCK_HOLD_NS (86400 * NS_PER_S)         /* how long those jobs wait */
 
 /* A member's latest report. */
 struct node_clock_report {
@@ -46,6 +50,8 @@ struct node_clocks {
     int64_t agreed_ms; /* the last time that a majority agreed on, minus the monotonic clock */
     int64_t logged_ms; /* of the newest command in the log, until has_agreed; 0: none */
     int64_t booted_ms; /* wall clock minus boot clock: the highest value that was no jump */
+    int64_t paused_ms; /* logged_ms at the start, if that was long before; otherwise 0 */
+    uint64_t hold_end_ns;
     /* As of the last reports that this node sent: */
     int64_t log_time_ms;   /* 0: unknown */
     int64_t correction_ms; /* log time minus this node's clock */
@@ -55,6 +61,7 @@ struct node_clocks {
     int64_t rival_ms;      /* 0: none */
     int64_t disputed_ms;   /* how far a guessed log time may be behind */
     bool is_far_ahead;     /* of log time, by over NODE_CLOCK_JUMP_MS, and it goes by its clock */
+    bool is_expiry_held;   /* the pause may be a wrong clock, so no job may delete by age */
 };
 
 void node_clocks_init(struct node *node);

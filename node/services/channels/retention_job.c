@@ -86,7 +86,8 @@ static bool look(const struct job_step *step, struct findings *found)
     }
     size_t done = 0;
     for (size_t i = 0; i < count && done == i && old < COMMAND_TRIMS_MAX; i++) {
-        if (is_over_age(&ageing->infos[i], step->node->log_time_ms)) {
+        if (!step->node->is_expiry_held &&
+            is_over_age(&ageing->infos[i], step->node->log_time_ms)) {
             command_trim_add(&found->channel_ids, bytes_of_text(ageing->infos[i].id));
             old++;
         }

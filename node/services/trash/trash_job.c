@@ -25,7 +25,8 @@ static int look(void *context, struct bytes key, struct bytes value)
         return rc;
     }
     trash_restart_time(&trashed, cluster_id_restored_ms(step->node->cluster_id));
-    if (!trash_is_due(&trashed, step->node->trash_ms, step->node->log_time_ms)) {
+    if (step->node->is_expiry_held ||
+        !trash_is_due(&trashed, step->node->trash_ms, step->node->log_time_ms)) {
         return 0;
     }
     const struct trash_change change = {.operation = TRASH_EXPIRE,

@@ -139,3 +139,34 @@ describe('one node', () => {
     await assertDatedNow(node, 'a');
   });
 });
+
+test('a single node that starts in the wrong year deletes nothing by age, until the clock is right', async (t) => {
+  const cluster = await start(1);
+  t.after(() => cluster.destroy());
+  const [node] = cluster.nodes;
+  ctl(node, 'channel', 'create', 'month', '-max-age', '720h');
+  ctl(node, 'send', 'month', 'fresh');
+  ctl(node, 'create', 'trashed');
+  await call(node, 'Messenger/TrashChannel', { channelId: 'trashed' });
+  ctl(node, 'channel', 'create', 'minute', '-max-age', '1m');
+  ctl(node, 'send', 'minute', 'brief');
+  await cluster.stopNode(0);
+  setClock(node, YEAR_MS);
+  await cluster.ready(cluster.startNode(0));
+  for (const name of ['retention', 'empty_trash']) {
+    await until(`a round of ${name}`, async () => {
+      const metrics = await (await fetch(`http://${node.http}/metrics`)).text();
+      return new RegExp(`job_last_success_timestamp_seconds{name="${name}"} [1-9]`).test(metrics);
+    });
+  }
+  const left = async () => [
+    (await history(node, 'month')).length,
+    (await call(node, 'Messenger/ListTrash', {})).json.channels.length,
+  ];
+  assert.deepEqual(await left(), [1, 1]);
+  assert.match(ctl(node, 'status'), /CLOCK JUMPED/);
+
+  setClock(node, HOUR_MS);
+  await until('retention to go on', async () => (await history(node, 'minute')).length === 0);
+  assert.deepEqual(await left(), [1, 1]);
+});
