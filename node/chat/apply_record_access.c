@@ -374,7 +374,7 @@ static void remove_token(struct record_access *records, const struct account_own
         records_get_token(records, item->id, &token)) {
         records_index_invite(records, &token, false);
     }
-    if (item->kind == ACCOUNT_API && records_has_origins(records) &&
+    if (item->kind != ACCOUNT_SESSION && records_has_origins(records) &&
         records_get_token(records, item->id, &token)) {
         records_index_origins(records, &token, false);
     }

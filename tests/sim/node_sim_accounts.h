@@ -29,6 +29,7 @@ struct sim_token {
     unsigned roles; /* of an invite, as all below */
     uint64_t uses;
     uint64_t uses_left;
+    uint64_t session; /* whose revocation ends it; 0: none */
 };
 
 struct sim_accounts {

@@ -131,9 +131,11 @@ static enum command_outcome change_user(struct sim_accounts *accounts, raft_inde
     return COMMAND_OK;
 }
 
-static enum command_outcome apply_change(struct sim_accounts *accounts, raft_index index,
+static enum command_outcome apply_change(struct sim *sim, raft_index index,
+                                         const struct command_guard *guard,
                                          const struct account_change *change)
 {
+    struct sim_accounts *accounts = sim->accounts;
     switch (change->operation) {
     case ACCOUNT_REGISTER:
     case ACCOUNT_LOGIN:
@@ -146,12 +148,17 @@ static enum command_outcome apply_change(struct sim_accounts *accounts, raft_ind
             .roles = sim_roles_in(change->roles),
             .uses = change->uses,
             .uses_left = change->uses,
+            .session = sim_upgrade_format(sim) >= COMMAND_SAFE_FORMAT ? load_u64(guard->token) : 0,
         };
         return COMMAND_OK;
     case ACCOUNT_REVOKE: {
         struct sim_token *token = &accounts->tokens[load_u64(change->proof.data)];
         bool was_valid = token->is_valid;
         token->is_valid = false;
+        for (unsigned i = 1; i <= accounts->operation_count; i++) {
+            accounts->tokens[i].is_valid &=
+                accounts->tokens[i].session != load_u64(change->proof.data);
+        }
         return was_valid ? COMMAND_OK : COMMAND_TOKEN_NOT_FOUND;
     }
     default:
@@ -198,7 +205,7 @@ bool sim_accounts_apply(struct sim *sim, raft_index index, const struct command 
     if (has_guard && !holds(sim, index, &command->guard, needed_roles)) {
         outcome = COMMAND_ACCOUNT_CHANGED;
     } else if (is_change) {
-        outcome = apply_change(accounts, index, &change);
+        outcome = apply_change(sim, index, &command->guard, &change);
     }
     unsigned operation = number_in(is_change ? change.reserved : command->client_message_id);
     sim_trace(sim, "account entry %llu: operation %u, %s %.*s, outcome %d",

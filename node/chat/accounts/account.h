@@ -209,9 +209,9 @@ struct account_token {
     struct bytes channels; /* for each: its life, little-endian, its stored id and a 0 byte */
     struct bytes email;    /* that the account gets */
     uint64_t mailing;      /* enum account_mailing */
-    /* Of a bot's token, since command format 13 (origins.h). Without them, the record ends before.
-     */
-    struct bytes ancestors; /* the ids of the API tokens that led to it; the last one created it */
+    /* Of a bot's token or an invite, since command format 13 (origins.h). Without them, the record
+     * ends before. An invite that a bot has made also has the creator of that bot's token. */
+    struct bytes ancestors; /* the ids of the credentials that led to it; the last one created it */
     struct bytes sponsor;   /* the creator of the first bot's token among those */
 };
 RECORD_TYPE(token_record, struct account_token, const uint8_t id[ACCOUNT_KEY_BYTES]);
@@ -301,7 +301,7 @@ enum account_option {
     /* Of ACCOUNT_ENROL, from format 12 on: `email` can only refuse a newcomer, and is not stored.
      */
     ACCOUNT_WITH_UNVERIFIED_EMAIL = 1 << 20,
-    ACCOUNT_WITH_LOGOUT = 1 << 24, /* what the token has scheduled is still sent */
+    ACCOUNT_WITH_LOGOUT = 1 << 24, /* the token's invites and scheduled messages stay */
 };
 
 /* Apply knows no configuration, so a change brings what it needs of it. */

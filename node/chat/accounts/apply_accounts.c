@@ -212,6 +212,9 @@ static bool is_last_admin(struct step *step)
     if (!account_has_active_roles(account) || !account_lists_meet(account->roles, roles)) {
         return false;
     }
+    if (has_safe_rules(step)) {
+        return origins_would_lock_out(&step->records, account->id, roles, false);
+    }
     while (account_list_next(&roles, &role)) {
         if (records_count_role(&step->records, role) > account_list_has(account->roles, role)) {
             return false;
@@ -779,7 +782,8 @@ static enum command_outcome set_disabled(struct step *step, bool is_disabled)
     if (is_disabled == (standing.is_disabled != 0)) {
         return COMMAND_OK;
     }
-    if (is_disabled && origins_would_lock_out(&step->records, subject, step->change->admin_roles)) {
+    if (is_disabled &&
+        origins_would_lock_out(&step->records, subject, step->change->admin_roles, true)) {
         return COMMAND_LAST_ADMIN;
     }
     if (records_get_account(&step->records, subject, &step->account)) {
@@ -913,6 +917,7 @@ static enum command_outcome apply_create_invite(struct step *step)
                                                         : COMMAND_EXTERNAL_ACCOUNT;
     }
     struct account_token invite = new_token(step, ACCOUNT_INVITE, change->actor);
+    origins_inherit(&step->records, &step->command->guard, &invite, step->ancestors);
     if (change->is_of_guests) {
         invite.email = change->email;
         invite.mailing =

@@ -20,6 +20,23 @@ static bool next_token(struct record_access *records, const uint8_t origin[ACCOU
     return false;
 }
 
+/* What stands for a credential in the index. The tokens of a renewed login share it. */
+static void name_credential(const struct account_token *token, uint8_t out[ACCOUNT_KEY_BYTES])
+{
+    if (token->kind == ACCOUNT_SESSION) {
+        memset(out, 0, ACCOUNT_KEY_BYTES);
+        store_u64(out, token->created_index);
+    } else {
+        memcpy(out, token->hash.data, ACCOUNT_KEY_BYTES);
+    }
+}
+
+static void end_token(struct record_access *records, const struct account_token *token)
+{
+    records_end_tokens(records, token->owner,
+                       (struct records_choice){.kind = token->kind, .only = token->hash.data});
+}
+
 /* ---- earlier formats ---- */
 
 static void index_token_list(struct record_access *records, struct bytes value)
@@ -47,17 +64,19 @@ void origins_inherit(struct record_access *records, const struct command_guard *
                      struct account_token *token, uint8_t memory[ACCOUNT_ANCESTORS_BYTES_MAX])
 {
     struct account_token caller;
+    const bool is_invite = token->kind == ACCOUNT_INVITE;
     if (records_has_origins(records) && records_get_token(records, guard->token, &caller) &&
-        caller.kind == ACCOUNT_API) {
+        (caller.kind == ACCOUNT_API || is_invite)) {
         /* In a full list, the caller takes the place of its own parent. */
         const size_t kept_max = ACCOUNT_ANCESTORS_BYTES_MAX - ACCOUNT_KEY_BYTES;
         const size_t kept = caller.ancestors.size < kept_max ? caller.ancestors.size : kept_max;
         if (kept > 0) {
             memcpy(memory, caller.ancestors.data, kept);
         }
-        memcpy(memory + kept, caller.hash.data, ACCOUNT_KEY_BYTES);
+        name_credential(&caller, memory + kept);
         token->ancestors = (struct bytes){memory, kept + ACCOUNT_KEY_BYTES};
         token->sponsor = caller.sponsor.size > 0 ? caller.sponsor : caller.creator;
+        token->creator = is_invite ? caller.creator : token->creator;
     }
 }
 
@@ -68,13 +87,18 @@ void origins_note_disabling(struct record_access *records, struct bytes subject)
     struct account_token token;
     account_subject_key(subject, origin);
     while (records_has_origins(records) && next_token(records, origin, &key, &token)) {
-        records_restrict(records, token.owner);
+        if (token.kind == ACCOUNT_INVITE) {
+            end_token(records, &token);
+        } else {
+            records_restrict(records, token.owner);
+        }
     }
 }
 
-/* What disabling a subject does to the admins who can act. */
+/* What the loss of a subject does to the admins who can act. */
 struct admin_survey {
     struct bytes subject;
+    bool is_disabled;
     bool is_any_lost;
     bool is_any_left;
 };
@@ -99,7 +123,7 @@ static void survey_admin(struct record_access *records, const struct account *ad
         if (items[i].kind == ACCOUNT_API && records_get_token(records, items[i].id, &token) &&
             !records_is_expired(records, token.expires_ms) &&
             !records_is_token_paused(records, &token)) {
-            const bool pauses = origin_has_person(&token, survey->subject);
+            const bool pauses = survey->is_disabled && origin_has_person(&token, survey->subject);
             survey->is_any_lost |= pauses;
             survey->is_any_left |= !pauses;
         }
@@ -113,7 +137,7 @@ static bool is_admin(const struct account *account, struct bytes admin_roles)
 
 /* No index lists the admins, so this reads the accounts, but only for an admin or a creator. */
 bool origins_would_lock_out(struct record_access *records, struct bytes subject,
-                            struct bytes admin_roles)
+                            struct bytes admin_roles, bool is_disabled)
 {
     uint8_t origin[ACCOUNT_KEY_BYTES];
     struct record_key key = {0};
@@ -125,7 +149,7 @@ bool origins_would_lock_out(struct record_access *records, struct bytes subject,
           next_token(records, origin, &key, &token))) {
         return false;
     }
-    struct admin_survey survey = {.subject = subject};
+    struct admin_survey survey = {.subject = subject, .is_disabled = is_disabled};
     key = (struct record_key){0};
     for (bool has_more = true; has_more && !survey.is_any_left;) {
         struct record_access one = {
@@ -183,9 +207,17 @@ int apply_adopt_token(struct chat *chat, const struct command *command, struct c
 
 /* ---- revocations ---- */
 
-/* Only admins create tokens for bots, so nobody else can make this long. An adoption can form a
- * cycle, which ends because an ended token is not found again. */
-static void end_descendants(struct record_access *records, const uint8_t id[ACCOUNT_KEY_BYTES])
+static bool is_made_by(const struct account_token *invite, const uint8_t id[ACCOUNT_KEY_BYTES])
+{
+    const struct bytes ids = invite->ancestors;
+    return ids.size > 0 && memcmp((const uint8_t *)ids.data + ids.size - ACCOUNT_KEY_BYTES, id,
+                                  ACCOUNT_KEY_BYTES) == 0;
+}
+
+/* Only admins create invites and tokens for bots, so nobody else can make this long. An adoption
+ * can form a cycle, which ends because an ended token is not found again. */
+static void end_descendants(struct record_access *records, const uint8_t id[ACCOUNT_KEY_BYTES],
+                            bool keeps_own_invites)
 {
     struct buf parents = {0};
     buf_append(&parents, id, ACCOUNT_KEY_BYTES);
@@ -193,17 +225,20 @@ static void end_descendants(struct record_access *records, const uint8_t id[ACCO
         struct record_key key = {0};
         struct account_token child;
         while (next_token(records, (const uint8_t *)parents.data + at, &key, &child)) {
-            scheduled_note_revocation(records, &child);
-            records_end_tokens(records, child.owner,
-                               (struct records_choice){.only = child.hash.data});
-            buf_append(&parents, child.hash.data, ACCOUNT_KEY_BYTES);
+            if (child.kind != ACCOUNT_INVITE) {
+                scheduled_note_revocation(records, &child);
+                end_token(records, &child);
+                buf_append(&parents, child.hash.data, ACCOUNT_KEY_BYTES);
+            } else if (!keeps_own_invites || !is_made_by(&child, id)) {
+                end_token(records, &child);
+            }
         }
     }
     records_fail(records, buf_failed(&parents) ? ERR_NOMEM : 0);
     buf_finish(&parents);
 }
 
-/* A logout ends the descendants too: afterwards nobody could end them by revoking their parent. */
+/* A logout ends bots' tokens too: afterwards nobody could end them by revoking their parent. */
 void origins_note_revocation(struct record_access *records, const struct account_token *token,
                              bool is_logout)
 {
@@ -213,9 +248,9 @@ void origins_note_revocation(struct record_access *records, const struct account
     if (!is_logout) {
         scheduled_note_revocation(records, token);
     }
-    if (token->kind == ACCOUNT_API) {
-        end_descendants(records, token->hash.data);
-    }
+    uint8_t id[ACCOUNT_KEY_BYTES];
+    name_credential(token, id);
+    end_descendants(records, id, is_logout);
 }
 
 void origins_note_reset(struct record_access *records, struct bytes user_id, const uint8_t *kept)
@@ -226,6 +261,10 @@ void origins_note_reset(struct record_access *records, struct bytes user_id, con
     struct account_token survivor;
     const bool has_survivor = kept != NULL && records_get_token(records, kept, &survivor);
     scheduled_note_reset(records, user_id, has_survivor ? &survivor : NULL);
+    uint8_t spared[ACCOUNT_KEY_BYTES] = {0};
+    if (has_survivor) {
+        name_credential(&survivor, spared);
+    }
     uint8_t subject[ACCOUNT_KEY_BYTES];
     account_subject_key(user_id, subject);
     const struct bytes list = records_get(records, RECORD_KEY(token_list_record, subject));
@@ -234,7 +273,12 @@ void origins_note_reset(struct record_access *records, struct bytes user_id, con
         const bool is_kept = kept != NULL && memcmp(items[i].id, kept, ACCOUNT_KEY_BYTES) == 0;
         if (items[i].kind == ACCOUNT_API && !is_kept &&
             !records_is_expired(records, load_u64(items[i].expires_ms))) {
-            end_descendants(records, items[i].id);
+            end_descendants(records, items[i].id, false);
+        }
+        struct account_token invite;
+        if (items[i].kind == ACCOUNT_INVITE && records_get_token(records, items[i].id, &invite) &&
+            !is_made_by(&invite, spared)) {
+            end_token(records, &invite);
         }
     }
 }

@@ -1,4 +1,4 @@
-/* The index of bots' tokens by their origins, and the value of an adoption. */
+/* The index of bots' tokens and invites by their origins, and the value of an adoption. */
 #include "base/errors.h"
 #include "chat/accounts/origins.h"
 #include "chat/command.h"

@@ -1,12 +1,13 @@
 /* Where a bot's token comes from, from command format 13 on. It is paused while its creator or its
  * sponsor is disabled, and ends when one of its ancestors is revoked. It records them all,
- * because one in between may expire. */
+ * because one in between may expire. An invite has origins too, and ends in both cases. */
 #ifndef RAFTOGRAM_CHAT_ACCOUNTS_ORIGINS_H
 #define RAFTOGRAM_CHAT_ACCOUNTS_ORIGINS_H
 
 #include "chat/accounts/account.h"
 
-/* An origin is the subject key of a creator or a sponsor, or the id of an ancestor. */
+/* An origin is the subject key of a creator or a sponsor, or the id of an ancestor. That of a
+ * login is its created_index, little-endian and padded with zeros. */
 RECORD_TYPE(token_origin_record, struct bytes, const uint8_t origin[ACCOUNT_KEY_BYTES],
             const uint8_t token_id[ACCOUNT_KEY_BYTES]);
 

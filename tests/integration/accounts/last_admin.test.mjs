@@ -1,4 +1,4 @@
-// Disabling never leaves a cluster with only such admins as cannot act.
+// No change of an account leaves a cluster with only such admins as cannot act.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Team, bearer, outcomeOf } from '../lib/accounts.mjs';
@@ -33,6 +33,15 @@ test('a bot counts as an admin only with a token that stays unpaused', async (t)
   const lasting = await tokenBy(operator);
   assert.equal(await disable(lasting, 'root'), 'OK');
   assert.equal(await disable(lasting, 'operator'), LAST_ADMIN, 'the creator has no account');
+});
+
+test('the last person cannot give up their roles to a bot without a token', async (t) => {
+  const { team, tokenBy } = await startWithBot(t);
+  const change = (method, request) => outcomeOf(team.call(team.root, method, { userId: 'root', ...request }));
+  assert.equal(await change('SetRoles', { roles: ['member'] }), LAST_ADMIN);
+  assert.equal(await change('SetGuest', { isGuest: true }), LAST_ADMIN);
+  await tokenBy(team.root);
+  assert.equal(await change('SetGuest', { isGuest: true }), 'OK');
 });
 
 test('before format 13, no token pauses, and every bot counts', async (t) => {

@@ -1,4 +1,4 @@
-// What becomes of the bots' tokens and scheduled messages of a credential that ends, or of a disabled person.
+// What becomes of the bots' tokens, invites and scheduled messages of a credential that ends, or of a disabled person.
 // Long: it waits for the leader's job in each test, and upgrades a node.
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
@@ -189,6 +189,50 @@ test("a disabled person's tokens of bots are refused until they are enabled, or 
   assert.deepEqual(await states(first, second), ['OK', PAUSED]);
   await run('token', 'adopt', 'three', second.tokenId);
   assert.deepEqual(await states(second), ['OK']);
+});
+
+let newcomers = 0;
+const inviteBy = async (maker, request = { roles: ['boss'] }) => (await maker.call('CreateInvite', request)).code;
+/** Uses the invites, and returns the names of those that have worked. */
+async function working(invites) {
+  const names = [];
+  for (const [name, code] of Object.entries(invites)) {
+    newcomers += 1;
+    const request = { code, userId: name === 'reset' ? '' : `new${newcomers}`, password: PASSWORD };
+    const outcome = await outcomeOf(world.team.call({}, 'Register', request));
+    assert.match(outcome, /^OK$|INVITE_INVALID$/);
+    if (outcome === 'OK') names.push(name);
+  }
+  return names;
+}
+
+test('invites and reset links end with a revoked credential, but not with a logout, renewal or expiry', async () => {
+  const [ida] = [await world.person('ida', ['boss']), await world.person('victim')];
+  const [stolen, left, renewed] = [await login('ida'), await login('ida'), await login('ida')];
+  const [api, leftApi, brief] = [await tokenBy(ida), await tokenBy(ida), await tokenBy(ida, { ttlMs: 300000 })];
+  const [bot, botOfLeft] = [await tokenBy(api, { userId: 'one' }), await tokenBy(leftApi, { userId: 'one' })];
+  const invites = { reset: await inviteBy(stolen, { userId: 'victim' }) };
+  for (const [name, maker] of Object.entries({ stolen, left, renewed, api, leftApi, brief, bot, botOfLeft }))
+    invites[name] = await inviteBy(maker);
+  const stolenId = await idOf(stolen);
+  invites.successor = await inviteBy(world.as(bearer((await stolen.call('RenewSession')).token)));
+  await renewed.call('RenewSession');
+  for (const person of [left, leftApi]) await person.call('Logout');
+  for (const tokenId of [stolenId, api.tokenId]) await ida.call('RevokeToken', { tokenId });
+  world.advance();
+  await tokenBy(ida); // removes the expired one
+  assert.deepEqual(await working(invites), ['left', 'renewed', 'leftApi', 'brief']);
+});
+
+test("disabling a person ends the invites that were made with their bots' tokens", async () => {
+  const first = await tokenBy(await world.person('jo', ['boss']), { userId: 'one' });
+  const invites = {
+    first: await inviteBy(first),
+    second: await inviteBy(await tokenBy(first, { userId: 'two' })),
+    other: await inviteBy(await tokenBy(root, { userId: 'one' })),
+  };
+  await disable('jo');
+  assert.deepEqual(await working(invites), ['other']);
 });
 
 test('user disable lists the tokens first, and adopts them with -adopt', async () => {

@@ -335,6 +335,17 @@ test('the leader restricts a session that a follower does not restrict yet', asy
   await demand('optional', [leader]);
 });
 
+test('a new factor ends the invites of all other credentials, also ended ones', async () => {
+  const own = await team.join('inviter', ['admin']);
+  const left = bearer((await call({}, 'Login', { userId: 'inviter', password: PASSWORD })).token);
+  const [kept, ended] = [await team.invite({}, own), await team.invite({}, left)];
+  await call(left, 'Logout');
+  await enableTotp((method, request) => call(own, method, request));
+  const register = (code) => outcome({}, 'Register', { code, userId: 'invited', password: PASSWORD });
+  assert.match(await register(ended), /INVITE_INVALID/);
+  assert.equal(await register(kept), 'OK');
+});
+
 test('where one is demanded, a session may only set it up', async () => {
   const [admin, member] = [await team.join('ida', ['admin']), await team.join('jon')];
   const api = bearer((await call(member, 'CreateToken', { name: 'x' })).token);
