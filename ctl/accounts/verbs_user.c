@@ -345,13 +345,27 @@ static int set_roles(struct cluster *cluster, const struct arguments *arguments)
     return change_permissions(cluster, arguments, ACCOUNTS_PATH("SetRoles"), &request.base);
 }
 
+/* SetGuest replaces the end date. Somebody who is no guest has none. */
+static int keep_guest_end(struct cluster *cluster, Raftogram__V1__SetGuestRequest *request)
+{
+    Raftogram__V1__GetUsersResponse *found;
+    const int code = get_user(cluster, request->user_id, &found);
+    if (code == 0) {
+        request->until_unix_ms = found->n_users > 0 ? found->users[0]->guest_until_unix_ms : 0;
+        protobuf_c_message_free_unpacked(&found->base, NULL);
+    }
+    return code;
+}
+
 /* guest and unguest. */
 static int set_guest(struct cluster *cluster, const struct arguments *arguments)
 {
     Raftogram__V1__SetGuestRequest request = RAFTOGRAM__V1__SET_GUEST_REQUEST__INIT;
     request.user_id = arguments->operands[1];
     request.is_guest = strcmp(arguments->operands[0], "guest") == 0;
-    int code = guests_read_end(arguments, &request.until_unix_ms);
+    int code = request.is_guest && arguments->until == NULL
+                   ? keep_guest_end(cluster, &request)
+                   : guests_read_end(arguments, &request.until_unix_ms);
     if (code == 0) {
         code = change_permissions(cluster, arguments, ACCOUNTS_PATH("SetGuest"), &request.base);
     }
@@ -567,7 +581,7 @@ const struct verb verb_user = {
         "  list -filter F                   only guests, unclaimed or disabled accounts\n"
         "  roles USER ROLE[,...]            replaces the roles; '' removes all\n"
         "  guest USER [-until T]            makes a guest, who keeps the channels that they have\n"
-        "                                   joined, or changes the end date: 2031-03-01, 30d\n"
+        "                                   joined, or sets the end: 2031-03-01, 30d, never\n"
         "  unguest USER                     lets a guest's roles count again\n"
         "  disable USER [-adopt]            locks an account out, and lists what to hand over;\n"
         "                                   -adopt: the tokens that they made for bots go on\n"

@@ -292,7 +292,7 @@ const struct flag flags[FLAGS_COUNT] = {
     [FLAG_UNTIL] = {.name = "until",
                     TEXT(until),
                     .value = "TIME",
-                    .summary = "when a guest is disabled (2031-03-01, 30d)"},
+                    .summary = "when a guest is disabled (2031-03-01, 30d, never)"},
     [FLAG_CODE] = {.name = "code",
                    TEXT(code),
                    .value = "CODE",

@@ -16,7 +16,7 @@ int guests_read_end(const struct arguments *arguments, int64_t *out_unix_ms)
     const int64_t now_ms = clock_wall_ms(clock_system());
     uint64_t duration_ns;
     *out_unix_ms = 0;
-    if (arguments->until == NULL) {
+    if (arguments->until == NULL || strcmp(arguments->until, "never") == 0) {
         return 0;
     }
     if (duration_parse(arguments->until, &duration_ns) == 0) {
@@ -25,8 +25,8 @@ int guests_read_end(const struct arguments *arguments, int64_t *out_unix_ms)
         *out_unix_ms = 0;
     }
     if (*out_unix_ms <= now_ms) {
-        complain("-until needs a future time, such as 2031-03-01 or 2031-03-01T17:00Z, or a "
-                 "duration, such as 30d");
+        complain("-until needs a future time, such as 2031-03-01 or 2031-03-01T17:00Z, a "
+                 "duration, such as 30d, or never");
         return EXIT_USAGE;
     }
     return 0;

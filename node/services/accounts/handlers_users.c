@@ -593,7 +593,8 @@ static void set_disabled_applied(struct work *work)
     const Raftogram__V1__SetDisabledRequest *request = (const void *)work->call->request;
     if (work->request.outcome == NODE_OK && work->request.result.outcome == COMMAND_USER_DISABLED) {
         dispatch_status_set(&work->call->status, DISPATCH_FAILED_PRECONDITION, "GUEST_ENDED",
-                            "the guest's end date has passed: first set a later one, or none");
+                            "the guest's end date has passed: first set a later one, or none "
+                            "(raftogramctl user guest USER -until never)");
         dispatch_finish_work(work, NULL);
         return;
     }

@@ -481,11 +481,12 @@ test('raftogramctl invites, makes and lists guests', async () => {
     [30, ['a', channelId]],
   );
   assert.match(await run('user', 'guest', 'zed', '-until', '2999-01-02'), /\nzed +guest +until 2999-01-02/);
+  assert.match(await run('user', 'guest', 'zed'), /\nzed +guest +until 2999-01-02/, 'what is left out stays');
   assert.match(await run('user', 'list', '-filter', 'guests', '-prefix', 'z'), /^USER.*\nzed +guest .*\n$/);
   await call('root', 'SetGuest', { userId: 'zed', isGuest: true, untilUnixMs: Date.now() + 200 });
   await until('the end', async () => (await userOf('zed')).isDisabled);
   assert.match((await ctl([...flags, 'user', 'enable', 'zed'], { code: 1 })).stderr, /end date has passed/);
-  await run('user', 'guest', 'zed');
+  await run('user', 'guest', 'zed', '-until', 'never');
   await run('user', 'enable', 'zed');
   assert.match(await run('user', 'unguest', 'zed'), /\nzed +user +enabled/);
   assert.match((await ctl([...flags, 'invite', '-until', '1d'], { code: 2 })).stderr, /-until needs -guest/);
