@@ -17,6 +17,7 @@ import { policyText, restrictedRules } from '../policy/rules.js';
 import { section } from '../lib/tabbed_dialog.js';
 import { restoreChannel, trashChannel } from '../trash/trash.js';
 import { trashList } from '../trash/trash_list.js';
+import { chooseOwner } from './choose_owner.js';
 import { t, tn } from '../languages/translate.js';
 
 /** @typedef {import('./admin_account.js').Admin} Admin */
@@ -101,6 +102,13 @@ function managingSections({ client, login }, channel, { redraw, finish }) {
   };
   const maySetDefault = !isPrivate && login.manages(channel) && (isDefault || !isArchived);
   const sections = [
+    isPrivate &&
+      permits(channel, 'remove_members') &&
+      setting(
+        t('Owner'),
+        t('A channel in which only guests were left has no owner until you choose one.'),
+        control('admin-owner', t('Choose an owner…'), () => chooseOwner(client, channel, label)),
+      ),
     permits(channel, 'set_policy') &&
       setting(
         t('Posting'),

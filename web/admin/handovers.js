@@ -1,15 +1,13 @@
 // The private channels that a leaver owns and the bots' tokens that they have seen: lists them, and hands each over.
 import { withoutControls } from '../lib/bidi.js';
 import { confirmed } from '../lib/confirm.js';
-import { directory } from '../people/directory.js';
 import { make, setText } from '../lib/dom.js';
-import { CALL_OPTIONS, button, describe, field, secret } from '../lib/forms.js';
-import { nameElement, nameText } from '../people/names.js';
-import { askAndDo } from '../lib/question.js';
+import { CALL_OPTIONS, button, describe, secret } from '../lib/forms.js';
+import { nameElement } from '../people/names.js';
 import { section } from '../lib/tabbed_dialog.js';
 import { timeText } from '../lib/times.js';
 import { whenConnected } from '../lib/connection.js';
-import { held } from '../lib/held_calls.js';
+import { chooseOwner } from './choose_owner.js';
 import { sentences, t, tn } from '../languages/translate.js';
 
 /** @typedef {import('../raftogram.js').Client} Client */
@@ -17,7 +15,6 @@ import { sentences, t, tn } from '../languages/translate.js';
 /** @typedef {Listing['channels'][number]} OwnedChannel */
 /** @typedef {Listing['botTokens'][number]} BotToken */
 
-const MEMBERS_MAX = 1000; // offered as a new owner, besides the member of longest standing
 const MORE = t('There are more, which appear as you hand these over.');
 
 /** @param {string} id */
@@ -128,41 +125,10 @@ export class Handovers {
         make('small', {}, tn('{count} member', '{count} members', channel.memberCount)),
       ),
       channel.successorId
-        ? rowButton(t('Hand over'), name, () => this.#attempt(this.#channels, () => this.#handOver(channel, name)))
+        ? rowButton(t('Hand over'), name, () =>
+            this.#attempt(this.#channels, () => chooseOwner(this.#client, channel, name)),
+          )
         : make('span', { class: 'tag' }, t('No member who can own it')),
-    );
-  }
-
-  /**
-   * @param {OwnedChannel} channel
-   * @param {string} name
-   */
-  async #handOver({ channelId, successorId }, name) {
-    const { members } = await held('SetChannelOwner', () =>
-      this.#client.call('ListChannelMembers', { channelId, limit: MEMBERS_MAX }, CALL_OPTIONS),
-    );
-    const userIds = [...new Set([successorId, ...members.map(({ userId }) => userId)])]
-      .filter((userId) => userId !== this.#userId)
-      .slice(0, MEMBERS_MAX);
-    directory.learn((await this.#client.call('GetUsers', { userIds }, CALL_OPTIONS)).users);
-    const owner = make(
-      'select',
-      { id: 'handover-owner' },
-      ...userIds
-        .filter((userId) => !directory.account(userId)?.isDisabled && !directory.account(userId)?.isGuest)
-        .map((userId) => make('option', { value: userId }, nameText(userId))),
-    );
-    await askAndDo(
-      {
-        id: 'handover',
-        title: t('Hand over {channel}', { channel: name }),
-        text: t(
-          'The owner can remove members and messages, and delete the channel. The former owner’s webhooks pause until the new one adopts them. The member who has been there longest is listed first.',
-        ),
-        submit: t('Make owner'),
-        action: () => this.#client.call('SetChannelOwner', { channelId, userId: owner.value }, CALL_OPTIONS),
-      },
-      field(t('New owner'), owner),
     );
   }
 

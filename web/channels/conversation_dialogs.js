@@ -52,7 +52,7 @@ export function openNewDirect(chosen, open, goTo) {
 
 /**
  * @param {import('../raftogram.js').Client} client
- * @param {Channel} channel
+ * @param {Pick<Channel, 'channelId' | 'isPrivate'>} channel
  * @param {string[]} memberIds
  */
 export function openAddMembers(client, channel, memberIds) {

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { findings } from '../lib/axe.mjs';
-import { say } from '../lib/browser.mjs';
+import { say, shot } from '../lib/browser.mjs';
 import { openDetails } from '../lib/details.mjs';
 import { RETRY, office, press, see } from '../lib/office.mjs';
 import { fromAccountMenu } from '../lib/sidebar.mjs';
@@ -88,4 +88,43 @@ test('a guest sees the name and picture of an author who has left', async () => 
   const guest = await scene.open(await scene.team.register(code, 'gwen', 'Gwen'), `#${channelId}`);
   await see(guest, '#messages .author', 'Robert Gone');
   await guest.locator('#messages .avatar[data-picture]').waitFor();
+});
+
+test('an admin names an owner for a channel of guests, and a guest is never offered as one', async () => {
+  const { root, ann } = scene;
+  await scene.team.register((await root.call('CreateInvite', { isGuest: true }, RETRY)).code, 'gita', 'Gita');
+  const { channelId } = (await root.call('CreatePrivateChannel', { name: 'clients' }, RETRY)).channel;
+  await root.call('AddChannelMembers', { channelId, userIds: ['gita'] }, RETRY);
+  await root.call('RemoveChannelMember', { channelId, userId: 'root' }, RETRY);
+
+  const admin = await scene.open(root, '#general');
+  await fromAccountMenu(admin, '#admin-button');
+  await admin.getByRole('tab', { name: 'Channels' }).click();
+  await admin.setViewportSize({ width: 360, height: 664 });
+  await admin.locator('#admin-channels .row-button', { hasText: 'clients' }).click();
+  await shot(admin, 'owner-setting');
+  await press(admin, 'Choose an owner…');
+  await see(admin, '#confirm-dialog', 'No member who can own it');
+  await shot(admin, 'owner-nobody');
+  await press(admin, 'Add people', '#confirm-dialog');
+  await admin.locator('#add-members-dialog input').first().fill('ann');
+  await admin.locator('#add-members-dialog .row-button', { hasText: 'ann' }).click();
+  await press(admin, 'Add', '#add-members-dialog');
+  await admin.locator('#add-members-dialog').waitFor({ state: 'hidden' });
+  await press(admin, 'Choose an owner…');
+  await admin.locator('#handover-owner').waitFor();
+  assert.deepEqual(await admin.locator('#handover-owner option').allTextContents(), ['ann']);
+  await shot(admin, 'owner-choice');
+  await press(admin, 'Make owner');
+  await admin.locator('#handover-dialog').waitFor({ state: 'hidden' });
+
+  await ann.call('AddChannelMembers', { channelId, userIds: ['bob'] }, RETRY);
+  const owner = await scene.open(ann, `#${channelId}`);
+  await openDetails(owner, 'Members');
+  await see(owner, '.members [data-user-id=ann]', 'Owner');
+  await see(owner, '.members [data-user-id=bob]', 'Make owner');
+  await see(owner, '.members [data-user-id=gita]', /Guest.*Remove/);
+  assert.doesNotMatch(await owner.locator('.members [data-user-id=gita]').textContent(), /Make owner/);
+  await owner.setViewportSize({ width: 360, height: 664 });
+  await shot(owner, 'owner-members');
 });
