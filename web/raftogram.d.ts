@@ -630,7 +630,7 @@ export interface Methods {
   ListAdminEvents: [{ limit?: number; pageToken?: string; actorId?: string; target?: string },
     { events: Array<{ unixMs: string; actorId: string; method: string; target: string; detail?: string }>;
     nextPageToken: string }];
-  RenewSession: [Empty, LoginResult];
+  RenewSession: [{ ttlMs?: string | number }, LoginResult];
   RequestPasswordReset: [{ login?: string }, Empty];
   SetEmail: [{ email?: string; password?: string; secondFactor?: string }, Empty];
   ConfirmEmail: [{ code?: string }, { user: User }];

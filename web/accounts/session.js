@@ -30,7 +30,7 @@ let channel;
 const tabs = () => (channel ??= new BroadcastChannel(KEY));
 const hasStayedOpen = () => document.cookie.split('; ').includes(OPEN_COOKIE);
 
-function sharedText() {
+export function sharedText() {
   const text = globalThis.sessionStorage?.getItem(KEY);
   return text && hasStayedOpen() ? text : null;
 }

@@ -1,5 +1,7 @@
 // Renews the session while the page is in view, each time a tenth of what was left of it has passed. The tabs take
-// turns, and the others get the new token from storage.
+// turns, and the others get the new token from storage. On a shared computer, hidden tabs renew too, and only for
+// an hour: a browser that closes cannot log out.
+import { sharedText } from '../accounts/session.js';
 import { CALL_OPTIONS } from '../lib/forms.js';
 import { sleep } from '../client/timing.js';
 
@@ -9,6 +11,7 @@ import { sleep } from '../client/timing.js';
 const PARTS = 10;
 const RETRY_MS = 3000;
 const PAUSE_MS_MAX = 3600000;
+const SHARED_TTL_MS = 3600000;
 const OVERLAP_MS = 60000;
 const STORAGE_LAG_MS = 1000; // another tab could get the lock before it sees the new token, and would replace that
 
@@ -19,7 +22,11 @@ const STORAGE_LAG_MS = 1000; // another tab could get the lock before it sees th
 function planned(session) {
   const leftMs = Number(session.expiresUnixMs) - Date.now();
   // With a clock that is far ahead, every session seems to be over, and would be renewed without a pause.
-  return { ...session, renewAtUnixMs: Date.now() + (leftMs > 0 ? Math.max(1000, leftMs / PARTS) : PAUSE_MS_MAX) };
+  const pauseMs = leftMs > 0 ? Math.max(1000, leftMs / PARTS) : PAUSE_MS_MAX;
+  return {
+    ...session,
+    renewAtUnixMs: Date.now() + (sharedText() ? Math.min(pauseMs, SHARED_TTL_MS / PARTS) : pauseMs),
+  };
 }
 
 export class Renewal {
@@ -65,15 +72,17 @@ export class Renewal {
   async #renewIfDue(userId) {
     const session = this.#storage.load();
     if (session?.userId !== userId || this.#client.state === 'closed') return Infinity;
-    if (session.renewAtUnixMs === undefined) return this.#storage.save(planned(session)) ? 0 : Infinity;
-    if (session.renewAtUnixMs > Date.now()) return session.renewAtUnixMs - Date.now();
+    const ttlMs = sharedText() ? SHARED_TTL_MS : 0;
+    if (session.renewAtUnixMs === undefined && !ttlMs) return this.#storage.save(planned(session)) ? 0 : Infinity;
+    const waitMs = (session.renewAtUnixMs ?? 0) - Date.now();
+    if (waitMs > 0) return waitMs;
     const isInDoubt = Date.now() - this.#inDoubtSince < OVERLAP_MS;
-    if (document.hidden && !isInDoubt) return Infinity; // a tab that comes into view checks
+    if (document.hidden && !isInDoubt && !ttlMs) return Infinity; // a tab that comes into view checks
     // Setting up a second factor and connecting single sign-on are tied to the token that began them.
     if (!isInDoubt && document.querySelector('#factor-dialog, #connect-confirm-form')) return RETRY_MS;
     let next = session;
     try {
-      const { token, expiresUnixMs } = await this.#client.call('RenewSession', {}, CALL_OPTIONS);
+      const { token, expiresUnixMs } = await this.#client.call('RenewSession', { ttlMs }, CALL_OPTIONS);
       next = {
         ...session,
         token,
@@ -90,7 +99,7 @@ export class Renewal {
     this.#inDoubtSince = 0;
     if (this.#storage.load()?.token !== session.token) return 0; // logged out meanwhile
     // At auth.accounts.session_max there is nothing more to gain.
-    const isAtLimit = next !== session && Number(next.expiresUnixMs) <= Number(session.expiresUnixMs);
+    const isAtLimit = !ttlMs && next !== session && Number(next.expiresUnixMs) <= Number(session.expiresUnixMs);
     if (!this.#storage.save(isAtLimit ? { ...next, renewAtUnixMs: Number.MAX_SAFE_INTEGER } : planned(next)))
       return Infinity;
     if (next !== session) this.#onRenewed();

@@ -4076,6 +4076,7 @@ func (x *ListAdminEventsResponse) GetNextPageToken() string {
 
 type RenewSessionRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
+	TtlMs         uint64                 `protobuf:"varint,1,opt,name=ttl_ms,json=ttlMs,proto3" json:"ttl_ms,omitempty"` // the login then ends after this time; 0, or more than auth.accounts.session_lifetime, means that
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4108,6 +4109,13 @@ func (x *RenewSessionRequest) ProtoReflect() protoreflect.Message {
 // Deprecated: Use RenewSessionRequest.ProtoReflect.Descriptor instead.
 func (*RenewSessionRequest) Descriptor() ([]byte, []int) {
 	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{68}
+}
+
+func (x *RenewSessionRequest) GetTtlMs() uint64 {
+	if x != nil {
+		return x.TtlMs
+	}
+	return 0
 }
 
 type RequestPasswordResetRequest struct {
@@ -5593,8 +5601,9 @@ const file_raftogram_v1_accounts_proto_rawDesc = "" +
 	"\x06change\"s\n" +
 	"\x17ListAdminEventsResponse\x120\n" +
 	"\x06events\x18\x01 \x03(\v2\x18.raftogram.v1.AdminEventR\x06events\x12&\n" +
-	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\"\x15\n" +
-	"\x13RenewSessionRequest\"3\n" +
+	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\",\n" +
+	"\x13RenewSessionRequest\x12\x15\n" +
+	"\x06ttl_ms\x18\x01 \x01(\x04R\x05ttlMs\"3\n" +
 	"\x1bRequestPasswordResetRequest\x12\x14\n" +
 	"\x05login\x18\x01 \x01(\tR\x05login\"\x1e\n" +
 	"\x1cRequestPasswordResetResponse\"h\n" +

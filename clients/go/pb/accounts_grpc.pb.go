@@ -183,7 +183,7 @@ type AccountsClient interface {
 	GetLogo(ctx context.Context, in *GetLogoRequest, opts ...grpc.CallOption) (*GetLogoResponse, error)
 	// Lists who has changed roles, accounts, groups and channels, newest first.
 	ListAdminEvents(ctx context.Context, in *ListAdminEventsRequest, opts ...grpc.CallOption) (*ListAdminEventsResponse, error)
-	// Exchanges the caller's session for a new one of full length. The session must have begun with a password. Its push
+	// Exchanges the caller's session for a new one. The session must have begun with a password. Its push
 	// subscriptions carry over. Renewal ends auth.accounts.session_max after the login.
 	RenewSession(ctx context.Context, in *RenewSessionRequest, opts ...grpc.CallOption) (*LoginResponse, error)
 	// Mails a link that resets the password, if the account has a confirmed address. The response is the same whether or
@@ -816,7 +816,7 @@ type AccountsServer interface {
 	GetLogo(context.Context, *GetLogoRequest) (*GetLogoResponse, error)
 	// Lists who has changed roles, accounts, groups and channels, newest first.
 	ListAdminEvents(context.Context, *ListAdminEventsRequest) (*ListAdminEventsResponse, error)
-	// Exchanges the caller's session for a new one of full length. The session must have begun with a password. Its push
+	// Exchanges the caller's session for a new one. The session must have begun with a password. Its push
 	// subscriptions carry over. Renewal ends auth.accounts.session_max after the login.
 	RenewSession(context.Context, *RenewSessionRequest) (*LoginResponse, error)
 	// Mails a link that resets the password, if the account has a confirmed address. The response is the same whether or

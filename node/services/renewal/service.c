@@ -1,6 +1,7 @@
 /* RenewSession. */
 #include "chat/renewal/renewal.h"
 #include "dispatch/command_rows.h"
+#include "raftogram/v1/accounts.pb-c.h"
 #include "services/accounts/accounts.h"
 #include "services/renewal/renewal.h"
 
@@ -13,13 +14,17 @@ static bool renew_prepare(struct work *work)
     const struct principal *caller = work->call->caller.principal;
     struct auth_rules *rules = auth_acquire(work->dispatch->options.auth);
     const struct auth_account_rules *accounts = auth_accounts_of(rules);
+    const Raftogram__V1__RenewSessionRequest *request = (const void *)work->call->request;
+    const uint64_t ttl_ms = request->ttl_ms > 0 && request->ttl_ms < accounts->session_lifetime_ms
+                                ? request->ttl_ms
+                                : accounts->session_lifetime_ms;
     const struct renewal_change change = {
         .user_id = bytes_of_text(caller->subject),
         .session = {caller->token, ACCOUNT_KEY_BYTES},
         .token = token,
-        .ttl_ms = accounts->session_lifetime_ms,
+        .ttl_ms = ttl_ms,
         .max_ms = accounts->session_max_ms,
-        .overlap_ms = accounts->session_lifetime_ms, /* until overlap_note_use() cuts it */
+        .overlap_ms = ttl_ms, /* until overlap_note_use() cuts it */
     };
     auth_release(rules);
     if (change.max_ms == 0 || caller->standing.token_kind != ACCOUNT_SESSION) {

@@ -93,3 +93,36 @@ test('two tabs outlive their first token without a reload, though a response is 
     assertNoComplaints(page);
   }
 });
+
+test('on a shared computer, the login lasts an hour at the node, and a hidden tab renews it', async (t) => {
+  const team = new Team();
+  team.cluster = await Shipped.create({ kind: 'team', size: 1 });
+  const browser = await launch();
+  t.after(async () => {
+    await browser.close();
+    await team.stop();
+  });
+  team.cluster.startAll();
+  team.url = team.cluster.urlOf(team.cluster.nodes[0]);
+  const ann = await team.register(SETUP_CODE, 'ann');
+  const page = await visit(browser, team.url, WITHOUT_WORKER);
+  await page.clock.install();
+  await page.getByLabel('Username', { exact: true }).fill('ann');
+  await page.getByLabel('Password', { exact: true }).fill(PASSWORD);
+  await page.getByLabel('This is a shared computer').check();
+  await page.getByRole('button', { name: 'Log in', exact: true }).click();
+  const stored = () => page.evaluate(() => JSON.parse(sessionStorage.getItem('raftogram.session')));
+  await until('the first renewal', async () => (await stored())?.isRenewed);
+  const others = (await ann.call('ListTokens', {})).tokens.filter(({ isCurrent }) => !isCurrent);
+  assert.deepEqual(
+    others.map(({ expiresUnixMs }) => Math.ceil((expiresUnixMs - Date.now()) / 3600000)),
+    [1],
+  );
+
+  const { token } = await stored();
+  await page.evaluate(() => Object.defineProperty(document, 'hidden', { value: true }));
+  await until('the next renewal', async () => {
+    await page.clock.fastForward('01:00');
+    return (await stored()).token !== token;
+  });
+});

@@ -1820,12 +1820,17 @@ Global___ListAdminEventsResponse: _TypeAlias = ListAdminEventsResponse  # noqa: 
 class RenewSessionRequest(_message.Message):
     DESCRIPTOR: _descriptor.Descriptor
 
+    TTL_MS_FIELD_NUMBER: _builtins.int
+    ttl_ms: _builtins.int
+    """the login then ends after this time; 0, or more than auth.accounts.session_lifetime, means that"""
     def __init__(
         self,
+        *,
+        ttl_ms: _builtins.int = ...,
     ) -> None: ...
     _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _Never  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["ttl_ms", b"ttl_ms"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 

@@ -545,7 +545,7 @@ class AccountsServicer(object):
         raise NotImplementedError('Method not implemented!')
 
     def RenewSession(self, request, context):
-        """Exchanges the caller's session for a new one of full length. The session must have begun with a password. Its push
+        """Exchanges the caller's session for a new one. The session must have begun with a password. Its push
         subscriptions carry over. Renewal ends auth.accounts.session_max after the login.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)

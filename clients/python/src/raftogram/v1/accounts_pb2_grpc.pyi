@@ -157,7 +157,7 @@ class AccountsStub:
     ListAdminEvents: _grpc.UnaryUnaryMultiCallable[_accounts_pb2.ListAdminEventsRequest, _accounts_pb2.ListAdminEventsResponse]
     """Lists who has changed roles, accounts, groups and channels, newest first."""
     RenewSession: _grpc.UnaryUnaryMultiCallable[_accounts_pb2.RenewSessionRequest, _accounts_pb2.LoginResponse]
-    """Exchanges the caller's session for a new one of full length. The session must have begun with a password. Its push
+    """Exchanges the caller's session for a new one. The session must have begun with a password. Its push
     subscriptions carry over. Renewal ends auth.accounts.session_max after the login.
     """
     RequestPasswordReset: _grpc.UnaryUnaryMultiCallable[_accounts_pb2.RequestPasswordResetRequest, _accounts_pb2.RequestPasswordResetResponse]
@@ -322,7 +322,7 @@ class AccountsAsyncStub(AccountsStub):
     ListAdminEvents: _aio.UnaryUnaryMultiCallable[_accounts_pb2.ListAdminEventsRequest, _accounts_pb2.ListAdminEventsResponse]  # type: ignore[assignment]
     """Lists who has changed roles, accounts, groups and channels, newest first."""
     RenewSession: _aio.UnaryUnaryMultiCallable[_accounts_pb2.RenewSessionRequest, _accounts_pb2.LoginResponse]  # type: ignore[assignment]
-    """Exchanges the caller's session for a new one of full length. The session must have begun with a password. Its push
+    """Exchanges the caller's session for a new one. The session must have begun with a password. Its push
     subscriptions carry over. Renewal ends auth.accounts.session_max after the login.
     """
     RequestPasswordReset: _aio.UnaryUnaryMultiCallable[_accounts_pb2.RequestPasswordResetRequest, _accounts_pb2.RequestPasswordResetResponse]  # type: ignore[assignment]
@@ -700,7 +700,7 @@ class AccountsServicer(metaclass=_abc_1.ABCMeta):
         request: _accounts_pb2.RenewSessionRequest,
         context: _ServicerContext,
     ) -> _typing.Union[_accounts_pb2.LoginResponse, _abc.Awaitable[_accounts_pb2.LoginResponse]]:
-        """Exchanges the caller's session for a new one of full length. The session must have begun with a password. Its push
+        """Exchanges the caller's session for a new one. The session must have begun with a password. Its push
         subscriptions carry over. Renewal ends auth.accounts.session_max after the login.
         """
 
