@@ -73,6 +73,29 @@ test('photos are stored without their location, and look the same', async () => 
   }
 });
 
+test('a video is stored without its location, or waits for Upload anyway', async () => {
+  // A Matroska tag with the name LOCATION.
+  const tag = Buffer.from(
+    '\x12\x54\xc3\x67\x9f\x73\x73\x9c\x67\xc8\x99\x45\xa3\x88LOCATION\x44\x87\x8bSecretville',
+    'latin1',
+  );
+  const webm = Buffer.concat([sample('clip.webm'), tag]);
+  const avi = Buffer.from('RIFF\0\0\0\0AVI LISTSecretville');
+  await page.setInputFiles('#attach-input', [
+    { name: 'located.webm', mimeType: 'video/webm', buffer: webm },
+    { name: 'drive.avi', mimeType: 'video/x-msvideo', buffer: avi },
+  ]);
+  await page.locator('.upload[data-state="failed"]', { hasText: 'drive.avi' }).getByText('Upload anyway').click();
+  await page.locator('.upload[data-state="stored"]').nth(1).waitFor();
+  await page.press('#composer-text', 'Enter');
+  await page.locator('.message:not(.is-sending)', { hasText: 'drive.avi' }).waitFor();
+  const [{ files }] = (await client.call('ReadHistory', { channelId: 'general' })).messages.slice(-1);
+  const [cleaned, kept] = await Promise.all(
+    files.map(async ({ fileId }) => Buffer.from(await (await client.download(fileId)).arrayBuffer())),
+  );
+  assert.deepEqual([cleaned.includes('Secretville'), cleaned.length, kept], [false, webm.length, avi]);
+});
+
 test('video and audio play until their message is deleted, and what cannot be played can be downloaded', async () => {
   for (const [kind, name, type, data] of [
     ['video', 'clip.webm', 'video/webm', sample('clip.webm')],

@@ -128,3 +128,18 @@ test('an admin names an owner for a channel of guests, and a guest is never offe
   await owner.setViewportSize({ width: 360, height: 664 });
   await shot(owner, 'owner-members');
 });
+
+test('a hand-over neither offers nor preselects a guest', async () => {
+  const { code } = await scene.root.call('CreateInvite', { isGuest: true }, RETRY);
+  await scene.team.register(code, 'greta', 'Greta');
+  const { channel } = await scene.ann.call('CreatePrivateChannel', { name: 'Launch', memberIds: ['greta'] }, RETRY);
+  await scene.ann.call('AddChannelMembers', { channelId: channel.channelId, userIds: ['bob'] }, RETRY);
+  await scene.ann.call('SetProfile', { displayName: 'Ann Archer' }, RETRY);
+  const admin = await scene.open(scene.root, '#general');
+  await fromAccountMenu(admin, '#admin-button');
+  for (const name of [/^Ann Archer/, /^Disable, hand over/, 'Hand over: Launch'])
+    await admin.locator('dialog[open]').getByRole('button', { name }).click();
+  const owner = admin.locator('#handover-owner');
+  assert.equal(await owner.inputValue(), 'bob');
+  assert.equal(await owner.locator('option').count(), 1);
+});

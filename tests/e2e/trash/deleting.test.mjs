@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { findings } from '../lib/axe.mjs';
 import { openDetails } from '../lib/details.mjs';
-import { RETRY, office, press, see } from '../lib/office.mjs';
+import { RETRY, interceptCalls, office, press, see } from '../lib/office.mjs';
 import { fromAccountMenu } from '../lib/sidebar.mjs';
 
 const scene = office();
@@ -62,4 +62,23 @@ test('whoever was writing in a trashed channel is offered their text, also in a 
     await page.evaluate(() => JSON.stringify([{ ...localStorage }, { ...sessionStorage }])),
     /draft for/,
   );
+});
+
+test('a new channel whose permissions arrive late is never deleted at once, and then goes to the trash', async () => {
+  const page = await scene.open(scene.root, '#general');
+  let isHeld = true;
+  const held = [];
+  const pass = await interceptCalls(page, (request) => isHeld && request.params?.withPermissions && held.push(request));
+  await page.click('#new-channel-button');
+  await page.fill('#channel-name', 'late');
+  await press(page, 'Create');
+  await see(page, '#channel-title', 'late');
+  await openDetails(page, 'Settings');
+  await see(page, '#details-dialog-panel', '0 messages');
+  assert.equal(await page.getByRole('button', { name: 'Delete…' }).isVisible(), false);
+  isHeld = false;
+  held.forEach(pass);
+  await press(page, 'Delete…');
+  await press(page, 'Delete', '#confirm-dialog');
+  await see(page, '#sidebar-note', '#late is in the trash');
 });

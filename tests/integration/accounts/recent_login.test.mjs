@@ -1,5 +1,5 @@
 // What a session may do once its login is old, and how it becomes recent again.
-// Long: it starts two clusters, and hashes many passwords.
+// Long: it starts three clusters, and hashes many passwords.
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
 import { execFile } from 'node:child_process';
@@ -11,6 +11,7 @@ import { until } from '../lib/cluster.mjs';
 import { ctl } from '../lib/ctl.mjs';
 import { PASSWORD, saveSecret } from '../lib/logins.mjs';
 import { BUILD, ROOT } from '../lib/paths.mjs';
+import { SignOnTeam } from '../lib/sign_on.mjs';
 import { enableTotp } from '../lib/totp.mjs';
 
 const NOT_RECENT = 'FAILED_PRECONDITION LOGIN_NOT_RECENT';
@@ -172,3 +173,23 @@ for (const maxFormat of [undefined, 12]) {
     });
   });
 }
+
+test('with single sign-on, a new login is recent', async (t) => {
+  const world = await SignOnTeam.start({ size: 1 });
+  t.after(() => world.destroy());
+  const { team } = world;
+  const [node] = world.nodes;
+  const exp = Math.floor(Date.now() / 1000) + 3000;
+  const logIn = async () =>
+    bearer((await world.browser().logIn({ preferred_username: 'sue', roles: ['admin'], exp })).token);
+  const inviteAdmin = (session) => outcomeOf(team.connect(node, session, 'CreateInvite', { roles: ['admin'] }));
+  const old = await logIn();
+  assert.equal(await inviteAdmin(old), 'OK');
+
+  await team.cluster.stopNode(0);
+  setClock(node, STEP_MS);
+  await team.cluster.ready(team.cluster.startNode(0));
+  await node.process.event('provider_keys_fetched');
+  assert.equal(await inviteAdmin(old), NOT_RECENT);
+  assert.deepEqual([await inviteAdmin(await logIn()), await inviteAdmin(old)], ['OK', NOT_RECENT]);
+});
