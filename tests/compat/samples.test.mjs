@@ -15,6 +15,8 @@ import { readSearch, writeSearch } from './lib/search.mjs';
 import { sendAgain } from './lib/workload.mjs';
 import { WAITING_TEXT, WRITING } from './lib/writing.mjs';
 
+const TRASH_MS = 30 * DAY_MS;
+
 // Returns the state hash. The checker of records only warns.
 async function verifyBackup(path) {
   const { code, stdout, stderr } = await execute(TODAY.ctl, ['backup', 'verify', path, '-o', 'json']);
@@ -34,19 +36,21 @@ async function assertVerifies(cluster) {
   await verifyBackup(join(cluster.dir, 'check'));
 }
 
-// A restore starts the trash's days again. Returns `expected` with the later deadlines of `actual`.
-function withRenewedTrash(expected, actual) {
+// A restore starts the trash's days again. Checks the new deadlines in `actual`, and returns `expected` with them.
+function withRenewedTrash(expected, actual, restored) {
   if (typeof expected !== 'object' || expected === null) return expected;
-  if (Array.isArray(expected)) return expected.map((item, i) => withRenewedTrash(item, actual?.[i]));
-  const renew = ([key, value]) =>
-    key === 'deleteUnixMs' && Number(value) > 0 && Number(actual?.[key]) > Number(value)
-      ? [key, actual[key]]
-      : [key, withRenewedTrash(value, actual?.[key])];
+  if (Array.isArray(expected)) return expected.map((item, i) => withRenewedTrash(item, actual?.[i], restored));
+  const renew = ([key, value]) => {
+    if (key !== 'deleteUnixMs' || Number(value) === 0) return [key, withRenewedTrash(value, actual?.[key], restored)];
+    const startMs = Number(actual?.[key]) - TRASH_MS;
+    assert.ok(startMs >= restored.fromMs && startMs <= restored.toMs, `the trash's days start at ${startMs}`);
+    return [key, actual[key]];
+  };
   return Object.fromEntries(Object.entries(expected).map(renew));
 }
 
 // Starts the nodes. They read as the release did, take writes, and keep all of it when they are finalized and restarted.
-async function assertWhole({ cluster, client, team, state, clockErrorMs, isRestored }, { hasCredentials = true } = {}) {
+async function assertWhole({ cluster, client, team, state, clockErrorMs, restored }, { hasCredentials = true } = {}) {
   const read = () => readAll(client, team, { hasCredentials });
   const { credentials, ...withoutCredentials } = state.reads;
   await start(cluster);
@@ -54,7 +58,7 @@ async function assertWhole({ cluster, client, team, state, clockErrorMs, isResto
   await always(async () => {
     cluster.nodes.forEach(assertNothingQuarantined);
     const [actual, expected] = [await read(), hasCredentials ? state.reads : withoutCredentials];
-    assert.deepEqual(actual, isRestored ? withRenewedTrash(expected, actual) : expected);
+    assert.deepEqual(actual, restored ? withRenewedTrash(expected, actual, restored) : expected);
     assert.deepEqual(await sendAgain(client), state.sends);
   });
   if (credentials && hasCredentials) await team.awaitDeliveries('after the upgrade');

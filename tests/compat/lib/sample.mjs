@@ -82,10 +82,12 @@ class Site {
     };
   }
 
-  restore(backup, ...flags) {
+  /** Sets `restored` to the times, by the node's clock, between which it happened. */
+  async restore(backup, ...flags) {
     const [{ configPath, env }] = this.cluster.nodes;
-    this.isRestored = true;
-    return succeed(TODAY.daemon, ['-config', configPath, '-restore', backup, ...flags], { env });
+    const fromMs = Date.now() + this.clockErrorMs;
+    await succeed(TODAY.daemon, ['-config', configPath, '-restore', backup, ...flags], { env });
+    this.restored = { fromMs, toMs: Date.now() + this.clockErrorMs };
   }
 }
 
