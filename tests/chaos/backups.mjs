@@ -9,7 +9,8 @@ import { ctl } from '../integration/lib/ctl.mjs';
 /** The section `backups`: the nodes take, verify and prune backups all the time. @param {Store} store @param {string} keyFile */
 export function backupsSection({ endpoint, bucket, credentialsFile }, keyFile) {
   const s3 = { endpoint, bucket, prefix: 'backups/', credentials_file: credentialsFile };
-  return `backups: ${JSON.stringify({ s3, key_file: keyFile, every: '1s', verify_every: '1s', keep: { last: 2, daily: 0, weekly: 0 } })}`;
+  const keep = { last: 2, daily: 0, weekly: 0 };
+  return `backups: ${JSON.stringify({ s3, key_file: keyFile, unencrypted: !keyFile, every: '1s', verify_every: '1s', keep })}`;
 }
 
 /** Resolves to the next node that lists a backup, which then begins to prune. @param {Cluster} cluster @param {number} timeout */
