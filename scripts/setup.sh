@@ -3,13 +3,12 @@
 set -euo pipefail
 
 DAEMON_PACKAGES=(
-    build-essential cmake ninja-build pkg-config esbuild
+    build-essential cmake ninja-build pkg-config esbuild libdeflate-tools
     liblmdb-dev libgrpc-dev libnghttp2-dev libprotobuf-c-dev protobuf-c-compiler protobuf-compiler
     libprotobuf-dev libwebsockets-dev liburing-dev libjansson-dev libyaml-dev libcmocka-dev libxxhash-dev
     libsystemd-dev libev-dev libcap-dev uthash-dev libargon2-dev libssl-dev libcurl4-openssl-dev libutf8proc-dev
     libsqlite3-dev libstemmer-dev libarchive-dev libzstd-dev libpsl-dev libidn2-dev libjpeg-dev libpng-dev libwebp-dev
-    libzxcvbn-dev
-    liblcms2-dev
+    liblcms2-dev libzxcvbn-dev
 )
 RUN_PACKAGES=(curl)
 # They only make the build of the tests faster.

@@ -31,7 +31,10 @@ add_custom_command(
 target_sources(raftogram_frontend_http PRIVATE ${GENERATED}/read_only.c)
 
 # The page is part of the program, bundled and compressed as well; so is the document.
-find_program(GZIP gzip REQUIRED)
+find_program(LIBDEFLATE_GZIP libdeflate-gzip)
+if(NOT LIBDEFLATE_GZIP)
+  message(FATAL_ERROR "libdeflate-gzip is missing; install it: apt-get install libdeflate-tools, or ./do setup")
+endif()
 find_program(ESBUILD esbuild)
 if(NOT ESBUILD)
   message(FATAL_ERROR "esbuild is missing; install it: apt-get install esbuild, or ./do setup")
@@ -41,7 +44,7 @@ set(EMBEDDED_FILES ${CMAKE_CURRENT_BINARY_DIR}/embedded_files.c)
 file(GLOB_RECURSE WEB_FILES CONFIGURE_DEPENDS ${WEB}/*)
 add_custom_command(
   OUTPUT ${EMBEDDED_FILES}
-  COMMAND ${CMAKE_COMMAND} -D ROOT=${WEB} -D MORE=${OPENAPI} -D GZIP=${GZIP}
+  COMMAND ${CMAKE_COMMAND} -D ROOT=${WEB} -D MORE=${OPENAPI} -D GZIP=${LIBDEFLATE_GZIP}
           -D ESBUILD=${ESBUILD} -D OUTPUT=${EMBEDDED_FILES}
           -P ${CMAKE_CURRENT_SOURCE_DIR}/embed.cmake
   DEPENDS ${WEB_FILES} ${OPENAPI} embed.cmake bundle.cmake

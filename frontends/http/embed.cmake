@@ -1,4 +1,4 @@
-# cmake -D ROOT=web -D MORE=openapi.json -D GZIP=gzip -D ESBUILD=esbuild
+# cmake -D ROOT=web -D MORE=openapi.json -D GZIP=libdeflate-gzip -D ESBUILD=esbuild
 #       -D OUTPUT=embedded_files.c -P embed.cmake
 # The files of a folder, their bundle, and one more file, as arrays of bytes: as they are, and
 # compressed where that makes them smaller. Hidden files, tests, notes and the English catalog stay out.
@@ -41,8 +41,8 @@ foreach(path IN LISTS files)
     continue()
   endif()
   embed_bytes(${file} bytes size)
-  # Without its name and time, so that each build makes the same.
-  execute_process(COMMAND ${GZIP} -9 -n -c ${file} OUTPUT_FILE ${OUTPUT}.gz
+  # It stores no name and time, so that each build makes the same.
+  execute_process(COMMAND ${GZIP} -12 -c ${file} OUTPUT_FILE ${OUTPUT}.gz
                   COMMAND_ERROR_IS_FATAL ANY)
   embed_bytes(${OUTPUT}.gz packed_bytes packed_size)
   if(NOT packed_size LESS size)
