@@ -10,6 +10,7 @@ import { ctl } from '../lib/ctl.mjs';
 import { download, upload } from '../lib/files.mjs';
 import { exchange } from '../lib/http.mjs';
 import { PASSWORD, saveSecret } from '../lib/logins.mjs';
+import { metric } from '../lib/prometheus.mjs';
 import { filesWith } from '../lib/space.mjs';
 import { PushService } from '../lib/push_service.mjs';
 
@@ -239,6 +240,9 @@ push: ${JSON.stringify(pushService.settings({ delay: '10m' }))}`,
       return Object.values(MARKS).filter((mark) => contents.some((bytes) => bytes.includes(mark)));
     };
     for (const each of team.cluster.nodes) {
+      // The erasures of the tests above replace the files that are read here.
+      const isSettled = async () => (await metric(each, 'raftogram_erasure_pending', team.root)) === 0;
+      await until(`${each.id} to finish its erasures`, isSettled, { timeout: 90000 });
       await until(`the index of ${each.id}`, async () => (await search(each, MARKS.archived)).length === 1);
       assert.deepEqual(marksIn(each.dataDir), Object.values(MARKS));
       assert.ok(
