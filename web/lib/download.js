@@ -10,6 +10,8 @@ const IS_BUNDLED = /\/static-\w+\/[^/]+$/.test(import.meta.url);
 /** @type {Map<string, Promise<string>>} */
 const running = new Map();
 const complete = new Set([import.meta.url]);
+/** @type {Promise<unknown>} */
+let lastImport = Promise.resolve();
 
 /** @param {number} failures */
 function pause(failures) {
@@ -63,5 +65,9 @@ export async function preload(url) {
 export async function imported(load) {
   if (IS_BUNDLED) await preload(new URL(/[\w-]+\.js/.exec(String(load))?.[0] ?? '', import.meta.url).href);
   else if (tab.disconnectedAtMs > 0 && !tab.isConnected) await download(import.meta.url);
-  return load();
+  // One at a time. Every part depends on the top-level await in translate.js, and WebKit resolves an import of such a
+  // module too early while another import is running it: https://bugs.webkit.org/show_bug.cgi?id=242740
+  const loading = lastImport.then(load);
+  lastImport = loading.catch(() => {});
+  return loading;
 }
