@@ -80,7 +80,7 @@ const login = new Login({ onLock: () => lock() });
 const ownSocket = new URL('ws', window.location.href.replace(/^http/, 'ws'));
 const followPeers = ownSocket.pathname === '/ws';
 export const client = connect([ownSocket, ...(followPeers ? memory.nodes : [])], {
-  followPeers, clusterId: memory.clusterId, getToken: login.getToken, compress: true, readsEarly: true, adaptsTimeouts: true,
+  followPeers, clusterId: memory.clusterId, getToken: login.getToken, compress: true, readsEarly: true, adaptsTimeouts: true, finishMs: 70000,
 });
 client.on('identity', identified);
 client.on('hello', ({ wantsToken }) => { if (!wantsToken) identified({ subject: '' }); });

@@ -459,6 +459,8 @@ export interface Options {
   sendTimeoutMs?: number;
   /** An upload or download that makes no progress for this long is tried again. */
   stallMs?: number;
+  /** An upload has this much longer after its last byte, for a proxy that scans or buffers it. */
+  finishMs?: number;
   [name: string]: unknown;
 }
 

@@ -12,7 +12,7 @@ import { Renewal } from '../renewal/renewal.js';
 import { loadSession, saveSession, tabNotes, watchSession } from './session.js';
 import { session as known, tab } from '../store/state.js';
 import { sentences, t } from '../languages/translate.js';
-import { asSentence } from '../lib/errors.js';
+import { explain } from '../lib/errors.js';
 import { STORAGE_NAME } from '../lib/storage_name.js';
 
 const withIdentityDialog = onDemand(() => import('./identity_dialog.js'));
@@ -118,7 +118,7 @@ export class Login {
         keep(fresh);
         return fresh;
       } catch (error) {
-        problem = sentences(t('The automatic login did not work.'), asSentence(error.message));
+        problem = sentences(t('The automatic login did not work.'), explain(error));
       }
     }
     if (reason === 'TOKEN_EXPIRING') return ''; // nobody is interrupted before it is over

@@ -2,6 +2,7 @@
 import { loadSession } from '../accounts/session.js';
 import { commaList, isolate, sentences, t } from '../languages/translate.js';
 import { make } from '../lib/dom.js';
+import { explain } from '../lib/errors.js';
 import { CALL_OPTIONS, button, field } from '../lib/forms.js';
 
 /**
@@ -120,7 +121,7 @@ export function manifestField(note, onRead) {
     return manifest;
   };
   /** @param {Error} error */
-  const showError = (error) => status.replaceChildren(make('p', { class: 'app-warning' }, error.message));
+  const showError = (error) => status.replaceChildren(make('p', { class: 'app-warning' }, explain(error)));
 
   control.addEventListener('input', () => {
     clearTimeout(timer);

@@ -37,7 +37,8 @@ function httpError(httpStatus, body) {
   } catch {
     const message = `the response has the HTTP status ${httpStatus}`;
     if (httpStatus === 413) return tooLargeError(message);
-    return new RpcError(message, { code: GATEWAY_STATUSES.includes(httpStatus) ? Status.UNAVAILABLE : Status.UNKNOWN });
+    const code = GATEWAY_STATUSES.includes(httpStatus) ? Status.UNAVAILABLE : Status.UNKNOWN;
+    return new RpcError(message, { code, data: { httpStatus } });
   }
 }
 
@@ -50,7 +51,7 @@ function postWithXhr({ url, headers, signal, progress }, blob) {
     const request = new XMLHttpRequest();
     request.open('POST', url);
     for (const [name, value] of Object.entries(headers)) request.setRequestHeader(name, value);
-    request.upload.onprogress = ({ loaded }) => progress(loaded, blob.size);
+    request.upload.onprogress = ({ loaded }) => progress(loaded, blob.size, loaded === blob.size);
     request.onload = () => resolve({ status: request.status, body: request.responseText });
     request.onloadend = () => reject(new Error('no response'));
     signal.addEventListener('abort', () => request.abort());
@@ -67,7 +68,7 @@ async function postWithFetch({ url, headers, signal, progress, fetch }, blob) {
       loaded += piece.byteLength;
       if (piece.byteLength > 0) stream.enqueue(new Uint8Array(piece));
       if (loaded === blob.size) stream.close();
-      progress(loaded, blob.size);
+      progress(loaded, blob.size, loaded === blob.size);
     },
   });
   /** @type {RequestInit & {duplex: 'half'}} */

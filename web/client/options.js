@@ -27,6 +27,7 @@ const DEFAULTS = {
   callTimeoutMs: 15000, // how long a call may wait for a connection and its answer
   sendTimeoutMs: 30000, // how long send() keeps trying
   stallMs: 20000, // an upload or download that makes no progress for this long is tried again
+  finishMs: 0, // an upload has this much longer after its last byte, for a proxy that scans or buffers it
   attemptTimeoutMs: 12000, // one attempt of a repeated call; a node answers within 10 s
   answerPatienceMs: 11000, // a node that leaves a call unanswered for this long is replaced by another
   backoffMinMs: 100,

@@ -20,7 +20,7 @@ import { deadlineTimer, now, repeatPauseMs, sleep } from './timing.js';
  * @property {Record<string, string>} headers
  * @property {AbortSignal} signal
  * @property {typeof fetch} fetch
- * @property {(loaded: number, total: number) => void} progress
+ * @property {(loaded: number, total: number, isSent?: boolean) => void} progress `isSent`: only the response is missing
  */
 
 /**
@@ -105,9 +105,9 @@ async function tryOnce(connection, { url, signal, progress }, run) {
   const stalled = new ConnectionError('the transfer has stalled', Status.DEADLINE_EXCEEDED, 'TIMEOUT');
   /** @type {import('./timing.js').Timer} */
   let timer;
-  const expectProgress = () => {
+  const expectProgress = (moreMs = 0) => {
     clearTimeout(timer);
-    timer = setTimeout(() => controller.abort(stalled), options.stallMs + speed.extraMs);
+    timer = setTimeout(() => controller.abort(stalled), options.stallMs + speed.extraMs + moreMs);
   };
   const cancel = () => controller.abort(cancelledError());
   const socketUrlAtStart = connection.url;
@@ -124,9 +124,9 @@ async function tryOnce(connection, { url, signal, progress }, run) {
       headers: login.token ? { authorization: `Bearer ${login.token}` } : {},
       signal: controller.signal,
       fetch: options.fetch ?? globalThis.fetch,
-      progress: (loaded, total) => {
+      progress: (loaded, total, isSent) => {
         if (controller.signal.aborted) return;
-        expectProgress();
+        expectProgress(isSent ? options.finishMs : 0);
         progress(loaded, total);
       },
     });

@@ -5,7 +5,8 @@
 // sends only its own messages; those of others stay in the store.
 // Edits, deletions and reactions are messages too: their entries have a `kind`. One that fails blocks nothing,
 // and none waits for a failed message: their targets are stored already.
-// A message with `uploads` waits for those, and its author's later messages in the channel wait with it.
+// A message with `uploads` waits for those, and its author's later messages in the channel wait with it, unless
+// one keeps failing.
 // One with `sendUnixMs` is scheduled instead of sent, and blocks nothing if that fails.
 import { Status, isPassing, newClientMessageId } from '../raftogram.js';
 import { explainFileError } from '../files/file_words.js';
@@ -145,7 +146,8 @@ export class Outbox {
       // In another cluster the target's sequence is that of another message.
       const canRetry = !entry.kind || entry.clusterId === this.#client.clusterId;
       const shown = { ...entry, canRetry, isHeld: blocked.has(this.#queueOf(entry)) && !entry.kind && entry.state === 'sending' };
-      if (isBlocking(entry) || this.#needsUpload(entry)) blocked.add(this.#queueOf(entry));
+      const isAwaited = this.#needsUpload(entry) && !this.files.of(entry).some(({ record }) => record.isStuck);
+      if (isBlocking(entry) || isAwaited) blocked.add(this.#queueOf(entry));
       return shown;
     });
   }
@@ -334,7 +336,7 @@ export class Outbox {
       this.#onChange();
     };
     const timer = setTimeout(begin, LOAD_MS);
-    const { entries, files } = await this.#store.load();
+    const { entries = [], files = [] } = await this.#store.load() ?? {};
     for (const record of files) this.files.adopt(record);
     if (this.#isIdentified) this.files.identified();
     for (const stored of entries) {
@@ -405,7 +407,8 @@ export class Outbox {
 
   // The page was suspended, and received no events.
   async #reload() {
-    const { entries: stored, files } = await this.#store.load();
+    const { entries: stored, files } = await this.#store.load() ?? {};
+    if (!stored) return; // what cannot be read is not gone
     this.files.reload(files);
     const ids = new Set(stored.map(({ clientMessageId }) => clientMessageId));
     for (const entry of this.#unsent) {

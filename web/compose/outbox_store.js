@@ -3,9 +3,9 @@
 // wait. What a tab changes it tells the others once it is on the disk.
 // Unsent files are rows of the same store. Their bytes are ArrayBuffers: Safari refuses or loses Blobs.
 import { fromRow, moveFromLocalStorage } from './old_outbox.js';
+import { Database, resultOf } from '../lib/database.js';
 import { STORAGE_NAME } from '../lib/storage_name.js';
 
-const DATABASE = STORAGE_NAME;
 const ROWS = 'outbox';
 const NEWS = `${STORAGE_NAME}.outbox`; // the BroadcastChannel
 const TEXTS = ['clientMessageId', 'channelId', 'authorId', 'text', 'clusterId', 'state', 'note'];
@@ -21,52 +21,26 @@ const withoutPieces = () => IDBKeyRange.upperBound(['piece']);
 const isWhole = (entry) => TEXTS.every((field) => typeof entry?.[field] === 'string') &&
   NUMBERS.every((field) => Number.isFinite(entry[field]));
 
-function open(onClosed) {
-  return new Promise((done, fail) => {
-    const request = indexedDB.open(DATABASE, 1);
-    request.onupgradeneeded = () => request.result.createObjectStore(ROWS, { keyPath: 'clientMessageId' });
-    request.onerror = () => fail(request.error);
-    request.onsuccess = () => {
-      const database = request.result;
-      database.onversionchange = () => {
-        database.close();
-        onClosed();
-      };
-      database.onclose = onClosed; // the user has cleared the site's data
-      done(database);
-    };
-  });
-}
+const databaseWith = (onClosed) => new Database({
+  name: STORAGE_NAME, store: ROWS, create: (database) => database.createObjectStore(ROWS, { keyPath: 'clientMessageId' }), onClosed, durability: 'strict',
+});
 
-// Calls each(cursor, rows) for every message and file, in one transaction.
-async function visit(each, { clears = false } = {}) {
-  try {
-    const database = await open(() => {});
-    const transaction = database.transaction(ROWS, 'readwrite', { durability: 'strict' });
-    const rows = transaction.objectStore(ROWS);
-    if (clears) rows.clear();
-    rows.openCursor(withoutPieces()).onsuccess = ({ target: { result: cursor } }) => {
-      if (cursor) each(cursor, rows);
-      cursor?.continue();
-    };
-    await new Promise((done) => { transaction.oncomplete = transaction.onabort = done; });
-    database.close();
-  } catch {
-    // forbidden: nothing was stored
-  }
-}
+// Calls each(row, rows) for every message and file, in one transaction.
+const visit = (each, { clears = false } = {}) => databaseWith().run('readwrite', async (rows) => {
+  if (clears) rows.clear();
+  for (const row of await resultOf(rows.getAll(withoutPieces()))) each(row, rows);
+}).catch(() => {}); // forbidden: nothing was stored
 
 export class OutboxStore {
   static isErased = false; // no file is stored again until the page has reloaded
-  #database = null; // the promise of one
+  #database;
   #news = 'BroadcastChannel' in globalThis ? new BroadcastChannel(NEWS) : null;
-  #onCleared;
   #removing = new Set(); // client message ids
 
   // Of other tabs: onPut(entry), onRemove(clientMessageId, fileIds), onFile(record, changes).
   // onCleared(): nothing is kept any more.
   constructor({ onPut, onRemove, onFile, onCleared }) {
-    this.#onCleared = onCleared;
+    this.#database = databaseWith(onCleared);
     if (!this.#news) return;
     this.#news.onmessage = ({ data }) => {
       if ('removed' in data) onRemove(data.removed, data.fileIds ?? []);
@@ -78,27 +52,25 @@ export class OutboxStore {
   // Removes the entries of one subject, or all, but not those of the subjects in `spared`.
   static erase(subject, spared) {
     OutboxStore.isErased = true;
-    return visit((cursor, rows) => {
-      const { subject: owner, file } = cursor.value;
+    return visit(({ clientMessageId, subject: owner, file }, rows) => {
       if (spared.includes(owner) || (subject && owner !== subject)) return;
       if (file) rows.delete(piecesOf(file.id));
-      cursor.delete();
+      rows.delete(clientMessageId);
     }, { clears: !subject && spared.length === 0 });
   }
 
   // Fails the messages of a subject that would be sent, so that they wait for Retry. noteOf(clientMessageId) says why.
   static hold(subject, noteOf) {
-    return visit((cursor) => {
-      const row = cursor.value;
-      if (row.subject === subject && row.state === 'sending') cursor.update({ ...row, state: 'failed', reason: 'LOGGED_OUT', note: noteOf(row.clientMessageId) });
+    return visit((row, rows) => {
+      if (row.subject === subject && row.state === 'sending') rows.put({ ...row, state: 'failed', reason: 'LOGGED_OUT', note: noteOf(row.clientMessageId) });
     });
   }
 
-  // Resolves to all entries and the records of all files; none where storage is forbidden.
+  // Resolves to all entries and the records of all files, or to null if they cannot be read.
   async load() {
     await moveFromLocalStorage(async (entry) => !isWhole(entry) || this.put(entry)).catch(() => {});
-    const all = await this.#run('readonly', (rows) => rows.getAll(withoutPieces())).catch(() => []);
-    return { entries: all.map(fromRow).filter(isWhole), files: all.flatMap(({ file }) => file ?? []) };
+    const all = await this.#read(withoutPieces()).catch(() => null);
+    return all && { entries: all.map(fromRow).filter(isWhole), files: all.flatMap(({ file }) => file ?? []) };
   }
 
   // Resolves to whether it is kept; not when the storage is full or forbidden. An earlier state of the
@@ -106,8 +78,8 @@ export class OutboxStore {
   async put(entry, { isUpdate = false } = {}) {
     const row = Object.fromEntries([...TEXTS, ...NUMBERS, ...OPTIONAL].map((field) => [field, entry[field]]));
     try {
-      const found = isUpdate ? await this.#ifPresent(row.clientMessageId, (rows) => rows.put(row)) : await this.#run('readwrite', (rows) => rows.put(row));
-      if (!found) return false;
+      if (!isUpdate) await this.#write((rows) => rows.put(row));
+      else if (!await this.#ifPresent(row.clientMessageId, (rows) => rows.put(row))) return false;
     } catch {
       return false;
     }
@@ -119,9 +91,9 @@ export class OutboxStore {
   async remove(clientMessageId, fileIds = /** @type {string[]} */ ([])) {
     this.#removing.add(clientMessageId);
     try {
-      await this.#run('readwrite', (rows) => {
+      await this.#write((rows) => {
         for (const key of fileIds.flatMap((id) => [fileKey(id), piecesOf(id)])) rows.delete(key);
-        return rows.delete(clientMessageId);
+        rows.delete(clientMessageId);
       });
     } catch {
       // forbidden: it was never there
@@ -133,7 +105,7 @@ export class OutboxStore {
   // Resolves to whether the record is kept.
   async putFile(file) {
     if (OutboxStore.isErased) return false;
-    return this.#run('readwrite', (rows) => rows.put({ clientMessageId: fileKey(file.id), subject: file.subject, file })).then(() => true, () => false);
+    return this.#write((rows) => rows.put({ clientMessageId: fileKey(file.id), subject: file.subject, file })).then(() => true, () => false);
   }
 
   async updateFile(id, changes) {
@@ -153,43 +125,32 @@ export class OutboxStore {
       }
       return true;
     } catch {
-      await this.#run('readwrite', (rows) => rows.delete(piecesOf(id))).catch(() => {});
+      await this.#write((rows) => rows.delete(piecesOf(id))).catch(() => {});
       return false;
     }
   }
 
-  // Resolves to a Blob, or null. Safari may have lost the connection while the app was in the background.
+  // Resolves to a Blob, or null.
   bytesOf(id) {
-    const read = () => this.#run('readonly', (rows) => rows.getAll(piecesOf(id)));
-    return read().catch(read).then((pieces) => new Blob(pieces.map(({ bytes }) => bytes)), () => null);
+    return this.#read(piecesOf(id)).then((pieces) => new Blob(pieces.map(({ bytes }) => bytes)), () => null);
+  }
+
+  #read(range) { return this.#database.run('readonly', (rows) => resultOf(rows.getAll(range))); }
+
+  // With the explicit commit, it is carried out even if the page ends.
+  #write(change) {
+    return this.#database.run('readwrite', (rows) => {
+      change(rows);
+      rows.transaction.commit();
+    });
   }
 
   // Resolves to the row, if it is there.
   #ifPresent(key, write) {
-    return this.#run('readwrite', (rows) => {
-      const request = rows.get(key);
-      request.onsuccess = () => { if (request.result) write(rows, request.result); };
-      return request;
-    }, { isLast: false });
-  }
-
-  // Resolves to the result of a request once it is on the disk. Transactions are carried out in the order of
-  // the calls. `isLast`: no other request follows; then they are carried out even if the page ends.
-  async #run(mode, action, { isLast = true } = {}) {
-    this.#database ??= open(() => {
-      this.#database = null;
-      this.#onCleared();
-    });
-    this.#database.catch(() => { this.#database = null; });
-    const database = await this.#database;
-    return new Promise((done, fail) => {
-      const transaction = database.transaction(ROWS, mode, { durability: 'strict' });
-      const request = action(transaction.objectStore(ROWS));
-      let result;
-      request.addEventListener('success', () => { result = request.result; });
-      transaction.oncomplete = () => done(result);
-      transaction.onabort = () => fail(transaction.error);
-      if (isLast) transaction.commit();
+    return this.#database.run('readwrite', async (rows) => {
+      const row = await resultOf(rows.get(key));
+      if (row) write(rows, row);
+      return row;
     });
   }
 }

@@ -73,7 +73,13 @@ export function explainFileError(error) {
     case 'CONNECTION_LOST':
     case 'UPLOAD_STALLED':
       return t('The connection was lost.');
+    case 'UPLOAD_BLOCKED':
+      return t('Messages reach the server, but uploads do not. Try another network, or tell an admin.');
     default:
-      return explain(error);
+      return error.data?.httpStatus
+        ? t('A proxy in front of the server has responded with the error {status}. If that continues, tell an admin.', {
+            status: String(error.data.httpStatus),
+          })
+        : explain(error);
   }
 }

@@ -1,6 +1,6 @@
 // One file on its way to the cluster: its copy in the browser, and its upload, which is repeated until a node takes or
-// refuses it. Each tab has an Upload of the same record, and the one with the lease does the work.
-import { Status, isPassing } from '../raftogram.js';
+// refuses it, or it keeps failing while the connection works. Each tab has an Upload of the same record, and the one with the lease does the work.
+import { ConnectionError, Status, isPassing } from '../raftogram.js';
 import { isImage } from './image_cache.js';
 import { withoutLocation } from './photo_location.js';
 import { keepOwnImage } from './previews.js';
@@ -22,6 +22,7 @@ import { byteLength, cut } from '../lib/text.js';
  * @property {number} [sendUnixMs] when its message was meant to be sent, before it became a draft again
  * @property {'removed' | 'kept' | 'allowed'} [location] of a photo or a video; with 'kept' it waits for the user's consent
  * @property {boolean} [isKept] the browser has stored all its bytes
+ * @property {boolean} [isStuck] it keeps failing, so later messages do not wait for it
  * @property {{fileId: string, channelId: string, atMs: number} | null} [stored] on the cluster
  */
 /**
@@ -42,6 +43,8 @@ const UNATTACHED_MS = 60 * 60 * 1000; // after which the nodes drop an upload
 const LEASE_POLL_MS = 500;
 const RESTART_MS = 2000; // for an attempt to show progress after a reconnection
 const PAUSES_MS = [250, 500, 1000, 2000, 5000, 15000];
+const STUCK_FAILURES = 4;
+const BLOCKED_FAILURES = 6; // on a connection that works; then it stops
 
 const copies = new TaskQueue(2); // each holds a whole file in memory
 
@@ -51,7 +54,15 @@ const failure = (reason) => Object.assign(new Error(reason), { reason });
 /** @param {any} error */
 const isRefusal = (error) =>
   ['FILE_QUOTA', 'DISK_FULL'].includes(error.reason) ||
-  !(isPassing(error) || error.reason === 'CLOSED' || error.code === Status.UNAUTHENTICATED);
+  !(
+    isPassing(error) ||
+    error.reason === 'CLOSED' ||
+    error.code === Status.UNAUTHENTICATED ||
+    error.data?.httpStatus >= 500 ||
+    [408, 429].includes(error.data?.httpStatus)
+  );
+
+const noFailures = () => ({ count: 0, blocked: 0, isChecking: false });
 
 /**
  * A name that the nodes accept, with the same extension.
@@ -79,6 +90,8 @@ export class Upload extends EventTarget {
   #job = null;
   #isClosed = false;
   #restarts = 0;
+  /** Of the attempts since the upload last got further. */
+  #failures = noFailures();
   #wake = () => {};
 
   /**
@@ -244,7 +257,8 @@ export class Upload extends EventTarget {
   /** @param {AbortSignal} signal */
   async #repeat(signal) {
     const { lease, enqueue, onWaiting } = this.#context;
-    let failures = 0;
+    let pauses = 0;
+    this.#failures = noFailures();
     await this.#data;
     while (!signal.aborted && !this.record.stored) {
       if (!lease.take(this.record.id)) {
@@ -258,13 +272,15 @@ export class Upload extends EventTarget {
       );
       if (!error || signal.aborted || channelId !== this.record.channelId) continue;
       if (isRefusal(error)) throw error;
+      if (this.#failures.blocked >= BLOCKED_FAILURES - 1)
+        throw error instanceof ConnectionError ? failure('UPLOAD_BLOCKED') : error;
       if (this.#restarts > restarts) continue;
       this.sentBytes = null;
       this.problem = error;
       onWaiting();
       this.#changed();
-      await this.#pause(PAUSES_MS[Math.min(failures, PAUSES_MS.length - 1)]);
-      failures += 1;
+      await this.#pause(PAUSES_MS[Math.min(pauses, PAUSES_MS.length - 1)]);
+      pauses += 1;
     }
   }
 
@@ -280,6 +296,7 @@ export class Upload extends EventTarget {
     const data = await this.data();
     if (signal.aborted) return;
     const attempt = this.#watch(signal);
+    const { hello } = client;
     /** @param {{loaded: number}} progress */
     const onProgress = ({ loaded }) => {
       attempt.progressed();
@@ -296,11 +313,34 @@ export class Upload extends EventTarget {
         { channelId, name: validName(name), contentType, data, retryKey: id },
         { signal: attempt.signal, onProgress, timeoutMs: 1 },
       )
+      .catch((error) => {
+        if (!signal.aborted && !isRefusal(error)) this.#count(error, hello);
+        throw error;
+      })
       .finally(attempt.end);
     const stored = { fileId, channelId, atMs: Date.now() };
     if (this.record.stored || this.#isClosed)
       this.discard(stored); // another tab took over while this one was suspended
     else await Promise.race([this.update({ stored }), this.#pause(LEASE_POLL_MS)]); // other tabs learn it before the lease is free
+  }
+
+  /**
+   * Counts a failed attempt, unless a read fails too. If that needs no new connection, the link is not to blame.
+   * @param {{reason: string}} error
+   * @param {unknown} hello of the connection on which the attempt began
+   */
+  async #count({ reason }, hello) {
+    const { client } = this.#context;
+    const failures = this.#failures;
+    if (failures.isChecking) return;
+    failures.isChecking = true;
+    const isReachable = await client.call('ListChannels', { limit: 1 }).then(Boolean, isRefusal);
+    failures.isChecking = false;
+    if (!isReachable) return;
+    const isBlocked = client.hello === hello;
+    failures.count += 1;
+    if (isBlocked) failures.blocked += 1;
+    if (failures.count >= STUCK_FAILURES || (isBlocked && reason === 'TIMEOUT')) this.update({ isStuck: true });
   }
 
   /**

@@ -123,9 +123,11 @@ function explainAllowance(message) {
 
 /**
  * Returns whole sentences. They may follow one that says what has failed.
- * @param {{reason?: string, code?: number, message?: string, data?: Record<string, unknown>}} error
+ * A plain Error has a message for people. That of an exception, such as a TypeError or a DOMException, is never shown.
+ * @param {{name?: string, reason?: string, code?: number, message?: string, data?: Record<string, unknown>}} error
  */
-export function explain({ reason = '', code, message = '', data }) {
+export function explain({ name = 'Error', reason = '', code, message = '', data }) {
+  if (name !== 'Error' && !data) return t('Something went wrong.'); // the client's errors have `data`
   if (isOfClocks({ data })) return t('The servers’ clocks differ. Try again later, or tell an admin.');
   if (Object.hasOwn(BY_REASON, reason)) return BY_REASON[reason];
   if (reason === 'RATE_LIMITED' && message.includes('_per_day')) return explainAllowance(message);

@@ -1,10 +1,11 @@
 // The storage of the offline copy: encrypted rows in IndexedDB, under hashed names. No method rejects, and what is
 // missing, damaged or too slow reads as absent.
 import { base64FromBytes } from '../raftogram.js';
+import { Database, resultOf } from '../lib/database.js';
 import { NAME, removeLeases } from './lease.js';
 
 /** @typedef {'state' | 'tail' | 'preview' | 'picture'} Kind */
-/** @typedef {{database: IDBDatabase, key: CryptoKey, secret: string}} Opened */
+/** @typedef {{database: Database, key: CryptoKey, secret: string}} Opened */
 /** @typedef {{iv: Uint8Array<ArrayBuffer>, data: ArrayBuffer, size: number, type: string}} Row */
 
 const DATABASE = `raftogram.${NAME}`;
@@ -15,24 +16,11 @@ const FREE_BYTES_MIN = 128 * 1024 * 1024; // images leave this to the outbox
 
 const encoder = new TextEncoder();
 
-/** @type {(request: IDBRequest) => Promise<any>} */
-const resultOf = (request) =>
-  new Promise((done, fail) => {
-    request.onsuccess = () => done(request.result);
-    request.onerror = () => fail(request.error);
-  });
-
 /** @type {(opened: Opened, change: (rows: IDBObjectStore) => unknown) => Promise<unknown>} */
-const write = ({ database }, change) =>
-  new Promise((done, fail) => {
-    const transaction = database.transaction(ROWS, 'readwrite');
-    transaction.oncomplete = done;
-    transaction.onabort = () => fail(transaction.error);
-    change(transaction.objectStore(ROWS));
-  });
+const write = ({ database }, change) => database.run('readwrite', change);
 
-/** @param {Opened} opened */
-const rowsOf = ({ database }) => database.transaction(ROWS).objectStore(ROWS);
+/** @type {(opened: Opened, request: (rows: IDBObjectStore) => IDBRequest) => Promise<any>} */
+const query = ({ database }, request) => database.run('readonly', (rows) => resultOf(request(rows)));
 
 /** @type {(opened: Opened, kind: Kind, name: string) => Promise<string>} */
 const idOf = async ({ secret }, kind, name) =>
@@ -41,7 +29,7 @@ const idOf = async ({ secret }, kind, name) =>
 /** @type {(opened: Opened, id: string) => Promise<any>} */
 async function readRow(opened, id) {
   /** @type {Row | undefined} */
-  const row = await resultOf(rowsOf(opened).get(id));
+  const row = await query(opened, (rows) => rows.get(id));
   if (!row) return undefined;
   const bytes = await crypto.subtle.decrypt(
     { name: 'AES-GCM', iv: row.iv, additionalData: encoder.encode(id) },
@@ -52,19 +40,15 @@ async function readRow(opened, id) {
 }
 
 /** @type {(opened: Opened, kind: Kind) => Promise<string[]>} */
-const idsOf = (opened, kind) => resultOf(rowsOf(opened).getAllKeys(IDBKeyRange.bound(`${kind}/`, `${kind}0`)));
+const idsOf = (opened, kind) => query(opened, (rows) => rows.getAllKeys(IDBKeyRange.bound(`${kind}/`, `${kind}0`)));
 
 /** @type {(opened: Opened) => Promise<Map<IDBValidKey, number>>} */
-const sizesOf = (opened) =>
-  new Promise((done, fail) => {
+const sizesOf = ({ database }) =>
+  database.run('readonly', async (rows) => {
     const sizes = new Map();
-    const request = rowsOf(opened).index('size').openKeyCursor();
-    request.onerror = () => fail(request.error);
-    request.onsuccess = () => {
-      if (!request.result) return done(sizes);
-      sizes.set(request.result.primaryKey, request.result.key);
-      return request.result.continue();
-    };
+    const request = rows.index('size').openKeyCursor();
+    for (let cursor; (cursor = await resultOf(request)); cursor.continue()) sizes.set(cursor.primaryKey, cursor.key);
+    return sizes;
   });
 
 /** The copy is unreadable as soon as this is called, even if the storage hangs or a frozen tab blocks the deletion. */
@@ -83,8 +67,14 @@ export class Vault {
   /** The rows may be gone. The owner resets this when it writes them again. */
   isEmptied = false;
   #secretOf;
-  /** @type {Promise<IDBDatabase> | null} */
-  #database = null;
+  #database = new Database({
+    name: DATABASE,
+    store: ROWS,
+    create: (database) => database.createObjectStore(ROWS).createIndex('size', 'size'),
+    onClosed: () => {
+      this.isEmptied = true;
+    },
+  });
   /** @type {Promise<unknown>} */
   #lastWrite = Promise.resolve();
   #writes = 0;
@@ -216,39 +206,11 @@ export class Vault {
     this.isBroken = true;
   }
 
-  /**
-   * Safari loses its connections in the background, so a second attempt has a new one.
-   * @param {(opened: Opened) => Promise<any>} action
-   */
-  #use(action) {
-    const attempt = async () => {
-      const secret = this.isBroken ? '' : this.#secretOf();
-      if (!secret) return undefined;
-      this.#database ??= this.#open();
-      const [database, key] = await Promise.all([
-        this.#database,
-        crypto.subtle.importKey('raw', encoder.encode(secret), 'AES-GCM', false, ['encrypt', 'decrypt']),
-      ]);
-      return action({ database, key, secret });
-    };
-    return attempt().catch(() => {
-      this.#database = null;
-      return attempt();
-    });
-  }
-
-  async #open() {
-    const request = indexedDB.open(DATABASE, 1);
-    request.onupgradeneeded = () => request.result.createObjectStore(ROWS).createIndex('size', 'size');
-    /** @type {IDBDatabase} */
-    const database = await resultOf(request);
-    const close = () => {
-      database.close();
-      this.#database = null;
-      this.isEmptied = true;
-    };
-    database.onversionchange = close;
-    database.onclose = close;
-    return database;
+  /** @param {(opened: Opened) => Promise<any>} action */
+  async #use(action) {
+    const secret = this.isBroken ? '' : this.#secretOf();
+    if (!secret) return undefined;
+    const key = await crypto.subtle.importKey('raw', encoder.encode(secret), 'AES-GCM', false, ['encrypt', 'decrypt']);
+    return action({ database: this.#database, key, secret });
   }
 }

@@ -36,7 +36,7 @@ export const isUnreachable = (error) =>
   ['NOT_CONNECTED', 'CONNECTION_LOST', 'TIMEOUT', 'NO_QUORUM', 'COMMIT_UNKNOWN'].includes(error.reason);
 
 /** @param {any} error A copy, since the client may give one error to several calls. */
-const withDoubt = (error) => Object.assign(new Error(error.message), error, { outcomeUnknown: true });
+const withDoubt = (error) => Object.assign(new Error(error.message), error, { name: error.name, outcomeUnknown: true });
 
 /** @param {{kind: string, key: string}} action */
 const slotOf = ({ kind, key }) => `${kind} ${key}`;

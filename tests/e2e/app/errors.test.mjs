@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { explain, explainWrite } from '../../../web/lib/errors.js';
-import { Status } from '../../../web/raftogram.js';
+import { RpcError, Status } from '../../../web/raftogram.js';
 
 test('a webhook to a host that is not listed is not blamed on the permissions of its creator', () => {
   assert.match(explain({ reason: 'HOST_NOT_ALLOWED', code: Status.PERMISSION_DENIED }), /webhooks\.allowed_hosts/);
@@ -21,6 +21,17 @@ test('a write that may have been stored is not said to have failed', () => {
 test('a message becomes a sentence, and a sentence keeps the username that begins it', () => {
   assert.equal(explain(new Error('the name is too long')), 'The name is too long.');
   assert.equal(explain(new Error('cat has left.')), 'cat has left.');
+});
+
+test('the text of an exception is never shown', () => {
+  for (const error of [
+    new TypeError("Cannot read properties of undefined (reading 'map')"),
+    new SyntaxError('Unexpected token <'),
+    new DOMException('The database connection is closing.', 'InvalidStateError'),
+    new DOMException('The file could not be read.', 'NotReadableError'),
+  ])
+    assert.equal(explain(error), 'Something went wrong.');
+  assert.equal(explain(new RpcError('name is too long', { code: Status.INVALID_ARGUMENT })), 'Name is too long.');
 });
 
 test('a call that needs a finalized upgrade says so, and not that the server is unavailable', () => {

@@ -163,6 +163,68 @@ test('a photo from a tunnel frees the box, outlives its tab, stays before later 
   );
 });
 
+// Chromium stores a value over 64 KiB apart from its row, and reads it later.
+test('a large file and a long text are read back after a restart', async () => {
+  const text = '日'.repeat(100) + 'x'.repeat(40000);
+  tunnel.enter();
+  await sendPhoto(200000);
+  await page.fill('#composer-text', text);
+  await press(page, 'Send');
+  await until('all rows', async () => (await rows()).length === 4);
+  await kept();
+  await page.reload();
+  await see(page, '#outbox .upload img');
+  await leave();
+  await assertArrived(['look dot.gif', Buffer.from(text).toString('latin1')]);
+});
+
+// Safari ends its connections to the storage while the app is in the background.
+test('what waits survives a lost connection to the storage, and a storage that cannot be read', async () => {
+  const failTransactions = (count) =>
+    page.evaluate((left) => {
+      window.begin ??= IDBDatabase.prototype.transaction;
+      window.failuresLeft = left;
+      IDBDatabase.prototype.transaction = function beginOrFail(store, mode, options) {
+        if (store === 'outbox' && options && (window.failuresLeft -= 1) >= 0)
+          throw new DOMException('', 'InvalidStateError');
+        return window.begin.call(this, store, mode, options);
+      };
+    }, count);
+  tunnel.enter();
+  await failTransactions(1);
+  await say(page, 'waits');
+  await until('its row', async () => (await rows()).length === 1);
+  await failTransactions(2);
+  await page.evaluate(() => window.dispatchEvent(new PageTransitionEvent('pageshow', { persisted: true })));
+  await page.waitForFunction(() => window.failuresLeft <= 0);
+  await leave();
+  await assertArrived(['waits']);
+});
+
+test('an upload that a proxy holds for 23 s arrives with its first attempt', async () => {
+  tunnel.faults = ['held'];
+  await sendPhoto();
+  await until('the message', async () => (await sent()).length === 1, { timeout: 60000 });
+  await assertArrived();
+  assert.equal(tunnel.uploads, 1);
+});
+
+for (const [what, end, cause] of [
+  ['ends with 502', (route) => route.fulfill({ status: 502, body: 'Bad Gateway' }), /A proxy .* the error 502/],
+  ['resets', (route) => route.abort(), 'Messages reach the server, but uploads do not'],
+])
+  test(`an upload that a proxy always ${what} stops and names the cause, and later messages go`, async () => {
+    await page.route(UPLOADS, end);
+    await sendPhoto();
+    await say(page, 'later');
+    await see(page, '#messages', 'later');
+    await until('its end', () => leave().then(() => page.isVisible('#outbox .is-failed')), { every: 200 });
+    await see(page, '#outbox .is-failed', cause);
+    await page.unroute(UPLOADS);
+    await press(page, 'Retry', '#outbox');
+    await assertArrived(['later', 'look dot.gif']);
+  });
+
 test('an upload whose packets were dropped starts again when the connection is back, not after its timeout', async () => {
   tunnel.faults = ['silent'];
   await sendPhoto();

@@ -3,10 +3,15 @@ import { once } from 'node:events';
 import { connect, createServer } from 'node:net';
 
 const CUT_BYTES = 2e6;
+const HELD_MS = 23000;
 
 export class Tunnel {
   isDown = false;
-  /** @type {Array<'silent' | 'cut' | 'unanswered'>} of the next uploads: no more bytes pass, only the phone's side ends midway, or the response is lost */
+  /**
+   * Of the next uploads: no more bytes pass, only the phone's side ends midway, the response is lost, or a proxy takes
+   * all bytes and holds them.
+   * @type {Array<'silent' | 'cut' | 'unanswered' | 'held'>}
+   */
   faults = [];
   isDeaf = false; // WebSockets receive nothing
   uploads = 0;
@@ -61,6 +66,10 @@ export class Tunnel {
         if (isUpload) {
           this.uploads += 1;
           link.fault = this.faults.shift();
+          if (link.fault === 'held') {
+            node.cork();
+            setTimeout(() => node.uncork(), HELD_MS).unref();
+          }
         }
         if (link.fault === 'cut' && (link.bytes += bytes.length) > CUT_BYTES) return phone.destroy();
         return link.fault === 'silent' ? phone.pause() : node.write(bytes);
