@@ -22,7 +22,7 @@ TEST_PACKAGES=(
     "${BUILD_PACKAGES[@]}"
     systemd strace groff-base zsh fish argon2 iproute2 apprise protobuf-compiler-grpc
     weechat-headless weechat-plugins ii oathtool pebble firefox-esr python3-aiosmtpd zbar-tools zstd age
-    debootstrap systemd-container openssh-client procps libvips-tools fonts-noto-core
+    debootstrap systemd-container openssh-client procps libvips-tools python3-tuspy fonts-noto-core
 )
 # The foreign clients of README's examples, which Debian has not, or too old; see setup_tools.
 GO_VERSION=1.26.8

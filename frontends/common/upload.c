@@ -55,7 +55,7 @@ static void on_deadline(struct net_timer *timer)
     }
     if (awaits_client(upload)) {
         dispatch_status_set(&status, DISPATCH_DEADLINE_EXCEEDED, "UPLOAD_STALLED",
-                            "the upload made no progress for %d s: send the file again",
+                            "the upload made no progress for %d s: try again",
                             (int)((net_now_ns(upload->loop) - upload->progress_ns) / NS_PER_S));
     } else {
         dispatch_status_set(&status, DISPATCH_UNAVAILABLE, NULL,

@@ -101,7 +101,12 @@ static void append_origin_fields(const struct session *session, struct buf *out)
         struct bytes origin = session->http.filter.head.origin;
         buf_append_text(out, "access-control-allow-origin: ");
         buf_append(out, origin.data, origin.size);
-        buf_append_text(out, "\r\naccess-control-expose-headers: *\r\n");
+        /* For a request with credentials, "*" is only a name. */
+        buf_printf(out, "\r\naccess-control-expose-headers: %s*\r\n",
+                   session->is_of_tus ? "location, tus-extension, tus-max-size, tus-resumable, "
+                                        "tus-version, upload-expires, upload-length, "
+                                        "upload-metadata, upload-offset, "
+                                      : "");
     }
     if (session->is_of_own_page) { /* or the browser would not present its certificate */
         buf_append_text(out, "access-control-allow-credentials: true\r\n");
@@ -132,6 +137,9 @@ static void append_fields(struct session *session, struct buf *out)
         buf_append_text(out, "content-encoding: gzip\r\n");
     }
     append_origin_fields(session, out);
+    if (session->is_of_tus) {
+        buf_append_text(out, "tus-resumable: " TUS_VERSION "\r\n");
+    }
     if (answer->allow != NULL) {
         buf_printf(out, "allow: %s\r\n", answer->allow);
     }

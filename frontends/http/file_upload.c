@@ -30,6 +30,7 @@ struct file_upload {
     struct form *form;                            /* NULL: the body is the file */
     const struct dispatch_upload_head *announced; /* NULL: the request describes the file */
     void (*done)(const struct dispatch_upload_head *announced);
+    file_upload_describe *describe; /* NULL: the request has the whole file */
     bool was_opened;
 };
 
@@ -88,7 +89,11 @@ static void on_ended(struct upload *upload, const Raftogram__V1__File *file,
 {
     struct file_upload *self = CONTAINER_OF(upload, struct file_upload, upload);
     struct answer answer = {.status = 200, .content_type = "application/json"};
-    if (file != NULL && self->announced != NULL) {
+    if (file != NULL && self->describe != NULL) {
+        self->describe(self->session, upload->dispatch, file, &answer);
+    } else if (self->describe != NULL && has_reason(status, "UPLOAD_STALLED")) {
+        connect_answer_status(status, &answer); /* tus clients give up after a 408 */
+    } else if (file != NULL && self->announced != NULL) {
         answer.content_type = "text/plain; charset=utf-8";
         buf_printf(&answer.body, "OK - %" PRIu64, file->size);
     } else if (file != NULL) {
@@ -115,7 +120,7 @@ static bool open_upload(struct file_upload *self, const struct dispatch_upload_h
         .writable = on_writable, .ended = on_ended, .closed = on_closed};
     struct session *session = self->session;
     struct dispatch_upload_head file = self->announced != NULL ? *self->announced : *head;
-    if (self->announced == NULL && self->form == NULL) {
+    if (self->announced == NULL && self->form == NULL && self->describe == NULL) {
         (void)http_find_argument(session->http.filter.head.query, "retryKey", &file.key);
     }
     self->upload = (struct upload){
@@ -298,31 +303,64 @@ static bool begin_form(struct file_upload *self, const struct http_head *head,
     return true;
 }
 
+/* NULL: `answer` refuses the request. */
+static struct file_upload *create(struct session *session, struct answer *answer)
+{
+    if (!accept_encoding(&session->http.filter.head, answer)) {
+        return NULL;
+    }
+    struct file_upload *self = malloc(sizeof(*self));
+    if (self == NULL) {
+        struct dispatch_status status;
+        client_set_overloaded(&status, "out of memory");
+        refuse(&status, answer);
+        return NULL;
+    }
+    *self = (struct file_upload){
+        .responder = {.body = on_body, .body_end = on_body_end, .late = on_late, .gone = on_gone},
+        .session = session,
+    };
+    return self;
+}
+
+bool file_upload_serve_resumable(struct session *session, const struct dispatch_upload_head *head,
+                                 file_upload_describe *describe, struct answer *answer)
+{
+    struct dispatch_status status;
+    struct file_upload *self = create(session, answer);
+    if (self == NULL) {
+        return false;
+    }
+    self->describe = describe;
+    if (!open_upload(self, head, &status)) {
+        destroy(self);
+        refuse(&status, answer);
+        return false;
+    }
+    if (head->action == DISPATCH_UPLOAD_APPEND) {
+        http1_read_body(&session->http, &self->responder);
+    } else {
+        http1_defer(&session->http, &self->responder, NET_NEVER);
+        upload_end(&self->upload);
+    }
+    return true;
+}
+
 bool file_upload_serve_announced(struct session *session, const struct dispatch_upload_head *file,
                                  void (*done)(const struct dispatch_upload_head *file),
                                  struct answer *answer)
 {
     const struct http_head *head = &session->http.filter.head;
     struct dispatch_status status;
-    struct file_upload *self = malloc(sizeof(*self));
+    struct file_upload *self = create(session, answer);
     if (self == NULL) {
-        client_set_overloaded(&status, "out of memory");
-        refuse(&status, answer);
         if (file != NULL) {
             done(file);
         }
         return false;
     }
-    *self = (struct file_upload){
-        .responder = {.body = on_body, .body_end = on_body_end, .late = on_late, .gone = on_gone},
-        .session = session,
-        .announced = file,
-        .done = done,
-    };
-    if (!accept_encoding(head, answer)) {
-        destroy(self);
-        return false;
-    }
+    self->announced = file;
+    self->done = done;
     bool has_begun = http_form_is_type(head->content_type) ? begin_form(self, head, &status)
                                                            : begin_plain(self, head, &status);
     if (!has_begun) {

@@ -25,6 +25,7 @@ bool files_has_path(const char *path)
 {
     size_t size = strlen(FILES_PATH);
     return is_of_avatar(path) || is_of_emoji(path) || files_is_of_logo(path) ||
+           tus_has_path(path) ||
            (strncmp(path, FILES_PATH, size) == 0 && (path[size] == '\0' || path[size] == '/'));
 }
 
@@ -36,6 +37,9 @@ bool files_serve(const struct request *request, struct answer *answer)
     if (request->is_over) {
         connect_refuse(503, DISPATCH_UNAVAILABLE, "too many connections: try again later", answer);
         return false;
+    }
+    if (tus_has_path(request->path)) {
+        return tus_serve(request, answer);
     }
     if (is_of_avatar(request->path)) {
         return avatar_serve(request, request->path + strlen(ACCOUNTS_AVATARS_PATH), answer);

@@ -1,14 +1,17 @@
-/* POST /v1/files, and GET and HEAD /v1/files/ID. Errors have Connect's form.
+/* POST /v1/files, GET and HEAD /v1/files/ID, and /v1/uploads. Errors have Connect's form.
  *
- * Reading order: files.c, file_upload.c, file_download.c, file_headers.c, file_preview.c. */
+ * Reading order: files.c, file_upload.c, tus.c, file_download.c, file_headers.c, file_preview.c. */
 #ifndef RAFTOGRAM_HTTP_FILES_H
 #define RAFTOGRAM_HTTP_FILES_H
 
 #include "http_internal.h"
 
 #define FILES_PATH "/v1/files"
+#define UPLOADS_PATH "/v1/uploads"
 
-/* True for FILES_PATH, the paths below it, and those of pictures. */
+/* True for UPLOADS_PATH and the paths below it. */
+bool tus_has_path(const char *path);
+/* True for those, FILES_PATH, the paths below it, and those of pictures. */
 bool files_has_path(const char *path);
 /* The only one of them that needs no credential. */
 bool files_is_of_logo(const char *path);
@@ -25,6 +28,15 @@ struct dispatch_upload_head;
 bool file_upload_serve_announced(struct session *session, const struct dispatch_upload_head *file,
                                  void (*done)(const struct dispatch_upload_head *file),
                                  struct answer *answer);
+struct dispatch_upload;
+struct Raftogram__V1__File;
+typedef void file_upload_describe(const struct session *session,
+                                  const struct dispatch_upload *upload,
+                                  const struct Raftogram__V1__File *file, struct answer *answer);
+/* For a request about an upload that can be continued. `describe` makes a successful response. */
+bool file_upload_serve_resumable(struct session *session, const struct dispatch_upload_head *head,
+                                 file_upload_describe *describe, struct answer *answer);
+bool tus_serve(const struct request *request, struct answer *answer);
 bool file_download_serve(const struct request *request, const char *file_id, struct answer *answer);
 bool file_preview_serve(const struct request *request, const char *file_id, const char *side,
                         struct answer *answer);

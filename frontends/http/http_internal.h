@@ -20,6 +20,8 @@
 
 #include <string.h>
 
+#define TUS_VERSION "1.0.0"
+
 enum http_phase {
     HTTP_SERVING,
     HTTP_CLOSING,  /* nothing new is accepted */
@@ -86,6 +88,7 @@ struct session {
     struct answer answer;         /* that is being sent */
     bool is_of_allowed_origin;    /* the request is that of a page that may read the answer */
     bool is_of_own_page;          /* it is for a file, and the page is that of any node */
+    bool is_of_tus;               /* it is for an upload that can be continued */
     bool has_awaited_login;       /* for this request: the principal is its result */
     uint32_t authorization_hash;  /* of the latest request; it decides only who is charged */
     bool is_peer_proxy;           /* the other end of the connection is a trusted proxy */

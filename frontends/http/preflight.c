@@ -14,6 +14,12 @@ void preflight_serve(const struct session *session, struct answer *answer)
         return;
     }
     answer->status = 204;
+    if (session->is_of_tus) {
+        buf_append_text(&answer->fields,
+                        "access-control-allow-methods: PATCH, DELETE\r\n"
+                        "access-control-allow-headers: tus-resumable, upload-length, "
+                        "upload-metadata, upload-offset, x-http-method-override, x-request-id\r\n");
+    }
     /* Libraries add headers of their own, such as Cache-Control. "*" does not cover Authorization,
      * and older browsers know only names. */
     buf_append_text(&answer->fields,

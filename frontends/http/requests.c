@@ -246,8 +246,9 @@ static void serve(struct session *session, const struct dispatch_status *login)
     bool is_deferred = false;
     const struct http_head *head = &session->http.filter.head;
     /* A page whose node is down transfers files with another node, like its WebSocket does. */
+    session->is_of_tus = bytes_has_prefix(head->path, bytes_of_text(UPLOADS_PATH));
     session->is_of_own_page =
-        (bytes_has_prefix(head->path, bytes_of_text(FILES_PATH)) ||
+        (session->is_of_tus || bytes_has_prefix(head->path, bytes_of_text(FILES_PATH)) ||
          bytes_has_prefix(head->path, bytes_of_text(ACCOUNTS_AVATARS_PATH)) ||
          bytes_has_prefix(head->path, bytes_of_text(EMOJI_PATH)) ||
          bytes_has_prefix(head->path, bytes_of_text(ORGANIZATION_LOGO_PATH))) &&
@@ -294,6 +295,12 @@ static size_t body_bytes_max(const struct request *request, struct answer *answe
 {
     struct session *session = request->session;
     struct connect_request call;
+    if (tus_has_path(request->path)) {
+        return HTTP1_STREAMED;
+    }
+    if (request->head->method != HTTP_METHOD_POST) {
+        return 0;
+    }
     if (hooks_has_path(request->path)) {
         return hooks_accept_body(request);
     }
@@ -329,7 +336,8 @@ static size_t on_head(struct http1 *http)
     struct answer answer = {0};
     struct buf path = {0};
     size_t bytes_max = 0;
-    if (session->port == HTTP_PORT_CLIENTS && head->method == HTTP_METHOD_POST &&
+    if (session->port == HTTP_PORT_CLIENTS &&
+        (head->method == HTTP_METHOD_POST || head->method == HTTP_METHOD_PATCH) &&
         frontend_allows_host(session->frontend, head, &answer) &&
         decode_path(head, &path, &answer)) {
         const struct request request = request_of(session, &path);

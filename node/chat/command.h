@@ -50,7 +50,7 @@
  * Version 12 adds the kinds 23 to 28 and 59 to 62. Once it is in use, older kinds follow further
  * rules and may have further options, which docs/design/formats.md lists.
  *
- * Version 13 adds the kind FINALIZE_13.
+ * Version 13 adds the kind FINALIZE_13. A FILE may have `resumption`.
  */
 #ifndef RAFTOGRAM_CHAT_COMMAND_H
 #define RAFTOGRAM_CHAT_COMMAND_H
@@ -246,7 +246,8 @@ struct command {
     /* FILE, for an upload without a channel, whose id was given out beforehand: a random number
      * that tells it from others with that id. */
     uint64_t attempt;
-    bool has_retention; /* CREATE_CHANNEL, CREATE_PRIVATE, UPDATE_CHANNEL */
+    uint64_t resumption; /* FILE, for an upload that can be continued: see files/file.h */
+    bool has_retention;  /* CREATE_CHANNEL, CREATE_PRIVATE, UPDATE_CHANNEL */
     struct store_retention retention;
     /* SEND_MESSAGE: store/message_extras.h; of a decoded SEND_MESSAGES: its last ones */
     struct bytes extras;
@@ -488,8 +489,11 @@ enum command_outcome {
     /* An edit with a replaced_sequence. */
     COMMAND_MESSAGE_CHANGED,
     COMMAND_MEMBER_IS_GUEST,
+    /* A FILE with a resumption. */
+    COMMAND_WRONG_OFFSET,
+    COMMAND_UPLOAD_TAKEN_OVER,
 };
-#define COMMAND_OUTCOME_LAST COMMAND_MEMBER_IS_GUEST
+#define COMMAND_OUTCOME_LAST COMMAND_UPLOAD_TAKEN_OVER
 
 /* A channel after an UPDATE_CHANNEL or a PURGE_CHANNEL. */
 struct command_channel {

@@ -88,6 +88,7 @@ const struct command_option command_options[] = {
     OPTION(54, "adder", adder, ADDER_IS_EXEMPT, 13,
            .kinds =
                KIND(CREATE_PRIVATE) | KIND(ADD_MEMBERS) | KIND(CHANGE_JOINS) | KIND(MAKE_PRIVATE)),
+    OPTION(55, "resumption", resumption, UINT64_MAX, 13, .kinds = KIND(FILE)),
 };
 
 static inline uint64_t get(const struct command *command, const struct command_option *option)

@@ -139,16 +139,16 @@ static bool has_name(struct bytes bytes, const char *name)
 }
 
 /* Methods are case-sensitive: RFC 9110, 9.1. */
-static enum http_method method_of(struct bytes name)
+enum http_method http_method_of(struct bytes name)
 {
     static const struct {
         const char *name;
         enum http_method method;
     } methods[] = {{"GET", HTTP_METHOD_GET},          {"HEAD", HTTP_METHOD_HEAD},
                    {"POST", HTTP_METHOD_POST},        {"OPTIONS", HTTP_METHOD_OPTIONS},
-                   {"PUT", HTTP_METHOD_UNSERVED},     {"DELETE", HTTP_METHOD_UNSERVED},
+                   {"PUT", HTTP_METHOD_UNSERVED},     {"DELETE", HTTP_METHOD_DELETE},
                    {"CONNECT", HTTP_METHOD_UNSERVED}, {"TRACE", HTTP_METHOD_UNSERVED},
-                   {"PATCH", HTTP_METHOD_UNSERVED}};
+                   {"PATCH", HTTP_METHOD_PATCH}};
     for (size_t i = 0; i < sizeof(methods) / sizeof(methods[0]); i++) {
         if (has_text(name, methods[i].name)) {
             return methods[i].method;
@@ -223,7 +223,7 @@ static void read_first_line(struct bytes line, struct http_head *out)
     } else if (!has_text(version, "HTTP/1.0")) {
         http_head_refuse(out, 505, "HTTP/1.1 is spoken here");
     }
-    out->method = method_of(method);
+    out->method = http_method_of(method);
     read_target(target, out);
 }
 

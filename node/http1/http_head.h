@@ -17,6 +17,8 @@ enum http_method {
     HTTP_METHOD_HEAD,
     HTTP_METHOD_POST,
     HTTP_METHOD_OPTIONS,
+    HTTP_METHOD_PATCH,
+    HTTP_METHOD_DELETE,
     HTTP_METHOD_UNSERVED, /* HTTP defines it, and no path has it */
 };
 
@@ -69,6 +71,7 @@ struct http_head_end {
 };
 void http_head_find_end(struct bytes text, struct http_head_end *end);
 
+enum http_method http_method_of(struct bytes name);
 /* Reads a whole head. Of a refused one, whatever is well-formed is filled in too. */
 void http_head_read(struct bytes text, struct http_head *out);
 /* Takes the next value of the field `name` from `*fields`, which begins as those of a head that was

@@ -88,6 +88,11 @@ static void put_file(struct record_access *records, const uint8_t *id, const str
     if (is_new_state && after->state == FILE_UNATTACHED) {
         put_unattached(records, after->uploader, 1);
     }
+    if (file_is_open(before) != file_is_open(after)) {
+        const struct file *open = file_is_open(after) ? after : before;
+        records_put(records, RECORD_KEY(open_upload_record, open->uploader, open->ordinal, id),
+                    open == after ? bytes_of_text("1") : (struct bytes){0});
+    }
     if (is_new_state || before->size_bytes != after->size_bytes) {
         put_usage(records, before, after);
         put_holding(records, id, before, after);
@@ -189,6 +194,28 @@ static bool is_upload_of(const struct file *file, const struct command *command)
            command->attempt == (file_is_unbound(file) ? file->sequence : 0);
 }
 
+/* Before the uploader gets another open or unattached upload: at the limit, ends the oldest open
+ * one. Returns the ordinal of the newest. */
+static uint64_t make_room(struct record_access *records, struct bytes uploader)
+{
+    if (records->chat->applier.working.command_format < COMMAND_SAFE_FORMAT) {
+        return 0;
+    }
+    uint64_t count = count_unattached(records, uploader);
+    struct record_key key = {0};
+    struct record_key oldest = {0};
+    struct key_parts newest = {0};
+    while (records_next(records, RECORD_PREFIX(open_upload_record, uploader), &key, NULL) &&
+           record_key_parse(&open_upload_record, record_key_bytes(&key), &newest)) {
+        oldest = oldest.size > 0 ? oldest : key;
+        count++;
+    }
+    if (oldest.size > 0 && count >= FILE_UNATTACHED_MAX) {
+        records_discard_file(records, oldest.data + oldest.size - FILE_ID_BYTES);
+    }
+    return newest.number;
+}
+
 /* `channel` is NULL for an unbound upload. */
 static enum command_outcome create(struct record_access *records, const struct command *command,
                                    const struct file_change *change,
@@ -204,6 +231,11 @@ static enum command_outcome create(struct record_access *records, const struct c
     if (count_unattached(records, change->uploader) >= FILE_UNATTACHED_MAX) {
         return COMMAND_TOO_MANY_UPLOADS;
     }
+    const bool is_open = command->resumption != 0;
+    if (is_open && (change->number == 0 || channel == NULL)) {
+        return COMMAND_REFUSED;
+    }
+    const uint64_t ordinal = is_open ? make_room(records, change->uploader) + 1 : 0;
     if (!fits(records, command, change, change->uploader, change->number)) {
         return COMMAND_FILE_QUOTA;
     }
@@ -214,10 +246,14 @@ static enum command_outcome create(struct record_access *records, const struct c
         .channel_id = channel != NULL ? channel_id(channel) : (struct bytes){0},
         .life = channel != NULL ? apply_life_of(channel) : 0,
         .sequence = command->attempt,
-        .size_bytes = change->number,
+        .size_bytes = is_open ? 0 : change->number,
         .changed_ms = records->now_ms,
         .name = change->name,
         .content_type = change->content_type,
+        .resumption = command->resumption,
+        .length_bytes = is_open ? change->number : 0,
+        .ordinal = ordinal,
+        .is_spooled = is_open && command->is_of_bucket,
     };
     put_file(records, change->ids.data, &no_file, &file);
     return COMMAND_OK;
@@ -272,17 +308,79 @@ static enum command_outcome write_chunk(struct record_access *records,
     return COMMAND_OK;
 }
 
+static void complete(struct file *file, struct bytes sha256)
+{
+    file->state = FILE_UNATTACHED;
+    file->sha256 = sha256;
+    file->length_bytes = 0;
+    file->ordinal = 0;
+    file->is_spooled = 0;
+}
+
+static void extend_chunk(struct record_access *records, const uint8_t *id, uint64_t offset,
+                         struct bytes data)
+{
+    const struct record_key key = RECORD_KEY(file_chunk_record, id, offset / FILE_CHUNK_BYTES);
+    if (offset % FILE_CHUNK_BYTES == 0) {
+        records_put(records, key, data);
+        return;
+    }
+    const struct bytes start = records_get(records, key);
+    struct buf chunk = {0};
+    buf_append(&chunk, start.data, start.size);
+    buf_append(&chunk, data.data, data.size);
+    records_put_buf(records, key, &chunk);
+}
+
+/* A FILE_WRITE of an open upload. `is_first`: of its request. */
+static enum command_outcome append(struct record_access *records, const struct command *command,
+                                   const struct file_change *change, bool is_first,
+                                   struct file *file)
+{
+    const struct bytes data = command->payload;
+    const uint64_t end = change->number + data.size;
+    const bool is_valid_data = file->is_spooled == 0 && change->sha256.size == FILE_HASH_BYTES &&
+                               change->number % FILE_CHUNK_BYTES + data.size <= FILE_CHUNK_BYTES;
+    if (end > file->length_bytes || (data.size > 0 && !is_valid_data)) {
+        return COMMAND_REFUSED;
+    }
+    const bool is_repeated = !is_first && end <= file->size_bytes;
+    if (file->is_spooled == 0 && !is_repeated && change->number != file->size_bytes) {
+        return COMMAND_WRONG_OFFSET;
+    }
+    if (end <= file->size_bytes) {
+        return COMMAND_OK;
+    }
+    if (!fits(records, command, change, file->uploader, end - file->size_bytes)) {
+        return COMMAND_FILE_QUOTA;
+    }
+    file->size_bytes = end;
+    if (data.size > 0) {
+        extend_chunk(records, change->ids.data, change->number, data);
+        file->stored_bytes = end;
+        file->chunk_count = file_count_chunks(end);
+        file->sha256 = change->sha256;
+    }
+    if (file->stored_bytes == file->length_bytes) {
+        complete(file, change->sha256);
+    }
+    return COMMAND_OK;
+}
+
 static enum command_outcome finish(struct record_access *records, const struct file_change *change,
                                    struct file *file)
 {
-    if (file->stored_bytes != change->number || file->size_bytes != change->number) {
+    if (file->stored_bytes != change->number || file->size_bytes != change->number ||
+        (file_is_open(file) && file->length_bytes != change->number)) {
         return COMMAND_UPLOAD_LOST;
     }
-    if (count_unattached(records, file->uploader) >= FILE_UNATTACHED_MAX) {
-        return COMMAND_TOO_MANY_UPLOADS;
+    if (!file_is_open(file)) {
+        if (count_unattached(records, file->uploader) >= FILE_UNATTACHED_MAX) {
+            return COMMAND_TOO_MANY_UPLOADS;
+        }
+        (void)make_room(records, file->uploader);
     }
-    file->state = FILE_UNATTACHED;
-    file->sha256 = change->sha256;
+    complete(file, change->sha256);
     return COMMAND_OK;
 }
 
@@ -328,7 +426,8 @@ static enum command_outcome upload_object(struct record_access *records,
                                           const struct command *command,
                                           const struct file_change *change, struct file *file)
 {
-    if (file->chunk_count > 0 || change->number < file->size_bytes) {
+    if (file->chunk_count > 0 || change->number < file->size_bytes ||
+        (file_is_open(file) && (file->is_spooled == 0 || change->number != file->length_bytes))) {
         return COMMAND_UPLOAD_LOST;
     }
     if (change->operation == FILE_FINISH_OBJECT) {
@@ -380,6 +479,11 @@ static enum command_outcome continue_upload(struct record_access *records,
         (void)discard(records, id, &before, FILE_SWEPT_CHUNKS_MAX);
         return COMMAND_OK;
     }
+    const bool takes_over = file_is_open(&before) && command->resumption > before.resumption;
+    if (command->resumption != before.resumption && !takes_over &&
+        change->operation != FILE_ABORT) {
+        return COMMAND_UPLOAD_TAKEN_OVER;
+    }
     if (before.state != FILE_UPLOADING) {
         return COMMAND_OK; /* a repetition */
     }
@@ -389,10 +493,13 @@ static enum command_outcome continue_upload(struct record_access *records,
     struct file after = before;
     enum command_outcome outcome = COMMAND_OK;
     after.changed_ms = records->now_ms;
+    after.resumption = command->resumption;
     if (command->is_of_bucket) {
         outcome = upload_object(records, command, change, &after);
     } else if (change->operation == FILE_FINISH) {
         outcome = finish(records, change, &after);
+    } else if (file_is_open(&before)) {
+        outcome = append(records, command, change, takes_over, &after);
     } else if (command->payload.size > 0) {
         outcome = write_chunk(records, command, change, &after);
     }

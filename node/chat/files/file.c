@@ -26,6 +26,9 @@ bool file_is_obsolete(const struct file *file, struct file_home home, uint64_t n
     if (file->state == FILE_ATTACHED) {
         return file->sequence < home.first_sequence;
     }
+    if (file_is_open(file)) {
+        return age_ms >= FILE_OPEN_MS;
+    }
     return file->state != FILE_HELD &&
            age_ms >= (file->state == FILE_UPLOADING ? FILE_SILENT_MS : FILE_UNATTACHED_MS);
 }
@@ -152,6 +155,24 @@ void file_hash_add(struct file_hash *hash, struct bytes data)
 void file_hash_end(struct file_hash *hash, uint8_t out[FILE_HASH_BYTES])
 {
     sha256_end(&hash->context, out);
+}
+
+void file_hash_save(const struct file_hash *hash, uint8_t out[FILE_HASH_BYTES])
+{
+    for (size_t i = 0; i < FILE_HASH_BYTES / sizeof(uint32_t); i++) {
+        store_u32(out + i * sizeof(uint32_t), hash->context.h[i]);
+    }
+}
+
+void file_hash_restore(struct file_hash *hash, const uint8_t saved[FILE_HASH_BYTES],
+                       uint64_t block_count)
+{
+    const uint64_t bits = block_count * FILE_HASH_BLOCK_BYTES * 8;
+    for (size_t i = 0; i < FILE_HASH_BYTES / sizeof(uint32_t); i++) {
+        hash->context.h[i] = load_u32(saved + i * sizeof(uint32_t));
+    }
+    hash->context.Nl = (uint32_t)bits;
+    hash->context.Nh = (uint32_t)(bits >> 32);
 }
 
 /* ---- text ---- */

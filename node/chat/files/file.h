@@ -13,6 +13,7 @@
 #define FILE_UNATTACHED_MAX 20     /* of one uploader */
 #define FILE_UNATTACHED_MS 3600000 /* until a file that is not attached is removed */
 #define FILE_SILENT_MS 7000        /* until an upload without a command is given up */
+#define FILE_OPEN_MS 86400000      /* the same for one that can be continued */
 #define FILE_SWEPT_MAX 64          /* files of one FILE_SWEEP, */
 #define FILE_SWEPT_CHUNKS_MAX 256  /*   and the chunks that it removes */
 #endif
@@ -46,13 +47,18 @@ struct file {
     uint64_t changed_ms;
     struct bytes name;
     struct bytes content_type;
-    struct bytes sha256; /* once it is complete */
-    /* Without a tag, the rest is zero. */
+    struct bytes sha256; /* once it is complete; while it is open, file_hash_save() of its bytes */
+    /* Without a tag, these three are zero. */
     struct bytes tag; /* of its object, which may not exist yet */
     /* The object is complete, and the file is read from it. Chunks are left over from a move, or
      * belong to one; they are the file's first ones. */
     uint64_t is_in_bucket;
-    uint64_t put_ms; /* when the object became complete */
+    uint64_t put_ms;     /* when the object became complete */
+    uint64_t resumption; /* the highest of its commands */
+    /* These three only while it is open. */
+    uint64_t length_bytes; /* that it will have */
+    uint64_t ordinal;      /* among its uploader's open uploads */
+    uint64_t is_spooled;   /* its bytes are on one node, on their way to the bucket */
 };
 RECORD_TYPE(file_record, struct file, const uint8_t id[FILE_ID_BYTES]);
 /* FILE_CHUNK_BYTES, or fewer in the last one. */
@@ -62,6 +68,14 @@ RECORD_TYPE(file_index_record, struct bytes, uint64_t state, uint64_t life, uint
             const uint8_t id[FILE_ID_BYTES]);
 /* How many unattached files the uploader has. */
 RECORD_TYPE(upload_count_record, struct bytes, struct bytes uploader);
+/* The uploader's open uploads, the oldest first. */
+RECORD_TYPE(open_upload_record, struct bytes, struct bytes uploader, uint64_t ordinal,
+            const uint8_t id[FILE_ID_BYTES]);
+/* True for an incomplete upload that a later request can continue. */
+static inline bool file_is_open(const struct file *file)
+{
+    return file->state == FILE_UPLOADING && file->length_bytes > 0;
+}
 /* True for an upload without a channel. The message that attaches it gives it one. */
 static inline bool file_is_unbound(const struct file *file)
 {
@@ -88,7 +102,13 @@ RECORD_TYPE(file_usage_record, struct file_usage, void);
 
 /* ---- commands ---- */
 
-/* The numbers are stored. Each may be applied twice, and chunks in any order. */
+/* The numbers are stored. Each may be applied twice, and chunks in any order.
+ *
+ * A beginning with the command's option `resumption` makes an open upload of the size `number`.
+ * Each request that continues it has a higher resumption, and its first command ends the others.
+ * The `number` of a FILE_WRITE is then an offset, which must be the end of what is stored. Its
+ * payload stays within one chunk, its `sha256` replaces the file's, and the last byte completes the
+ * file. For a spooled upload it has no payload, and `number` says how much the node holds. */
 enum file_operation {
     FILE_BEGIN = 1, /* number: the size, if it is known; uploader, name, content_type */
     FILE_WRITE = 2, /* number: of the chunk in the payload; without one, the upload is only alive */
@@ -151,6 +171,12 @@ struct file_hash;
 struct file_hash *file_hash_create(void);
 void file_hash_add(struct file_hash *hash, struct bytes data);
 void file_hash_end(struct file_hash *hash, uint8_t out[FILE_HASH_BYTES]);
+#define FILE_HASH_BLOCK_BYTES 64
+/* Writes the state after the last whole block (FIPS 180-4, 6.2.2). */
+void file_hash_save(const struct file_hash *hash, uint8_t out[FILE_HASH_BYTES]);
+/* Continues a new hash from a saved state, which covers so many blocks. */
+void file_hash_restore(struct file_hash *hash, const uint8_t saved[FILE_HASH_BYTES],
+                       uint64_t block_count);
 
 /* ---- keys ---- */
 

@@ -27,17 +27,24 @@ static const struct record_field file_fields[] = {
     RECORD_INTERNAL(file, tag, FILE_TAG_BYTES),
     RECORD_NUMBER(file, is_in_bucket),
     RECORD_INTERNAL(file, put_ms, 0),
+    RECORD_INTERNAL(file, resumption, 0),
+    RECORD_INTERNAL(file, length_bytes, 0),
+    RECORD_INTERNAL(file, ordinal, 0),
+    RECORD_INTERNAL(file, is_spooled, 0),
 };
 
 static bool is_file(const void *value)
 {
     const struct file *file = value;
     const bool is_plain = file->tag.size == 0 && file->is_in_bucket == 0 && file->put_ms == 0;
+    const bool has_hash =
+        file->state >= FILE_UNATTACHED || (file_is_open(file) && file->stored_bytes > 0);
     return (is_plain || file->tag.size == FILE_TAG_BYTES) && file->state >= FILE_DISCARDED &&
            file->state <= FILE_HELD &&
            (file->state != FILE_HELD || file->owner.size == ACCOUNT_KEY_BYTES) &&
-           file->size_bytes <= FILE_BYTES_MAX &&
-           (file->state < FILE_UNATTACHED || file->sha256.size == FILE_HASH_BYTES);
+           file->size_bytes <= FILE_BYTES_MAX && file->length_bytes <= FILE_BYTES_MAX &&
+           (!file_is_open(file) || file->uploader.size == ACCOUNT_KEY_BYTES) &&
+           (!has_hash || file->sha256.size == FILE_HASH_BYTES);
 }
 
 static void drop_file(struct checker *checker, const struct record *record, const struct file *file,
@@ -152,7 +159,7 @@ static void reconcile_files(struct checker *checker)
     CHECKER_EACH (checker, record, file_record) {
         struct file file;
         CHECKER_DECODE(file_record, record, &file);
-        if (file.state >= FILE_UNATTACHED) {
+        if (file.state >= FILE_UNATTACHED || file_is_open(&file)) {
             reconcile_file(checker, record, file);
         }
     }
@@ -175,7 +182,8 @@ const struct record_type file_record = {
     .name = "file",
     .format = 7,
     .key = {KEY_TAG("ff"), KEY_FILE},
-    .value = {VALUE_STRUCT(file, file_fields), .optional_count = 3, .is_valid = is_file},
+    .value = {VALUE_STRUCT(file, file_fields), .optional_count = 7, .later_count = 4,
+              .is_valid = is_file},
     .on_export = EXPORTED,
     .if_lost = "left out; its message stays, and so does an object in S3",
     .reconcile = reconcile_files,
@@ -262,6 +270,32 @@ const struct record_type upload_count_record = {
     .merge = record_merge_sum,
     .on_erasure = POLICY_REMOVED,
     .on_channel_deletion = POLICY_CHANGED("it follows the files and hooks that it counts"),
+    .on_restore = RESTORE_KEEPS,
+};
+
+static void derive_open_uploads(struct checker *checker)
+{
+    CHECKER_EACH (checker, record, file_record) {
+        struct file file;
+        CHECKER_DECODE(file_record, record, &file);
+        if (file_is_open(&file)) {
+            checker_expect(
+                checker,
+                RECORD_KEY(open_upload_record, file.uploader, file.ordinal, record->parts.id.data),
+                CHECKER_MARK);
+        }
+    }
+}
+
+const struct record_type open_upload_record = {
+    .name = "open upload",
+    .format = 13,
+    .key = {KEY_TAG("fo"), KEY_SUBJECT, KEY_NUMBER("ordinal", 8), KEY_FILE},
+    .value = {VALUE_MARK},
+    .on_export = NOT_EXPORTED,
+    .derive = derive_open_uploads,
+    .on_erasure = FILE_ON_ERASURE,
+    .on_channel_deletion = POLICY_CHANGED("it goes with its file"),
     .on_restore = RESTORE_KEEPS,
 };
 
@@ -441,9 +475,15 @@ const struct record_type kept_objects_record = {
 };
 
 const struct record_type *const file_records[] = {
-    &file_record,         &file_chunk_record,
-    &file_index_record,   &upload_count_record,
-    &file_usage_record,   &bucket_record,
-    &file_sums_record,    &removed_object_record,
-    &kept_objects_record, NULL,
+    &file_record,
+    &file_chunk_record,
+    &file_index_record,
+    &upload_count_record,
+    &file_usage_record,
+    &bucket_record,
+    &file_sums_record,
+    &removed_object_record,
+    &kept_objects_record,
+    &open_upload_record,
+    NULL,
 };

@@ -14,11 +14,12 @@ static uint64_t leave_room(uint64_t limit, uint64_t bytes)
 
 /* Apply reserves the size that a FILE_BEGIN announces, so a client could hold the quota without
  * sending anything. With no size and limits that are so much lower, apply makes the same check and
- * reserves nothing. A size above a limit stays, for apply to refuse. */
+ * reserves nothing. A size above a limit stays, for apply to refuse. Apply reserves nothing for an
+ * upload that can be continued. */
 static void drop_reservation(struct node *node, struct node_request *request,
                              struct command command, struct file_change change)
 {
-    if (change.number == 0 || change.number > change.quota_bytes ||
+    if (command.resumption != 0 || change.number == 0 || change.number > change.quota_bytes ||
         (command.share != 0 && change.number > command.share)) {
         return;
     }

@@ -48,5 +48,9 @@ const struct refusal_row files_refusals[] = {
     {COMMAND_UPLOAD_LOST, DISPATCH_ABORTED, "UPLOAD_LOST",
      "the upload was interrupted, and nothing of it is kept: upload "
      "the file again"},
+    {COMMAND_WRONG_OFFSET, DISPATCH_ABORTED, "WRONG_OFFSET",
+     "the upload is at another offset: ask for it with HEAD, and continue from there"},
+    {COMMAND_UPLOAD_TAKEN_OVER, DISPATCH_ABORTED, "UPLOAD_TAKEN_OVER",
+     "a newer request has continued this upload"},
     {0},
 };

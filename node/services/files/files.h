@@ -48,7 +48,21 @@ uint64_t files_count_missing(const struct dispatch *dispatch);
 struct dispatch_upload;
 struct Raftogram__V1__File;
 
+/* What a request does. All but the first are for uploads that several requests continue, on any
+ * node, and that outlive dispatch_upload_close(). Only an APPEND of them has bytes. */
+enum dispatch_upload_action {
+    DISPATCH_UPLOAD_WHOLE,
+    DISPATCH_UPLOAD_CREATE,  /* `size` is known, also if it is 0 */
+    DISPATCH_UPLOAD_INSPECT, /* these three name an `id`, and nothing else of the file */
+    DISPATCH_UPLOAD_APPEND,  /* ends earlier ones. `size` is that of its own bytes */
+    DISPATCH_UPLOAD_DELETE,
+};
+
 struct dispatch_upload_head {
+    enum dispatch_upload_action action;
+    const uint8_t *id;
+    uint64_t offset; /* APPEND */
+    uint64_t length; /* APPEND: of the file, if the request repeats it; else UINT64_MAX */
     struct bytes channel_id;
     struct bytes name;
     struct bytes content_type; /* may be empty */
@@ -93,15 +107,26 @@ enum dispatch_upload_state {
 enum dispatch_upload_state dispatch_upload_poll(struct dispatch_upload *upload,
                                                 const struct Raftogram__V1__File **file,
                                                 struct dispatch_status *status);
-/* Copies the next bytes of the file, also while it is opening. Returns how many it has taken; if
- * not all, `changed` follows. */
+/* Where an upload that can be continued stands. */
+struct dispatch_upload_position {
+    uint64_t offset;
+    uint64_t length;
+    uint64_t expires_ms;
+    const char *channel_id; /* valid as the file */
+};
+/* After DISPATCH_UPLOAD_STORED, which then says that the request is done. The file has its id, name
+ * and type. */
+struct dispatch_upload_position dispatch_upload_position(const struct dispatch_upload *upload);
+/* Copies the next bytes of the file, also while it is opening, except for an APPEND. Returns how
+ * many it has taken; if not all, `changed` follows. */
 size_t dispatch_upload_write(struct dispatch_upload *upload, struct bytes data);
 /* True if the upload takes space in the node's spool, and little of that is left. */
 bool dispatch_upload_is_pressed(struct dispatch_upload *upload);
 /* Says that all bytes have been written. */
 void dispatch_upload_end(struct dispatch_upload *upload);
-/* Removes what was stored of the file, unless dispatch_upload_poll() has returned it. False:
- * another upload has taken over its charge. */
+/* Removes what was stored of the file, unless dispatch_upload_poll() has returned it. An APPEND
+ * goes on to store the whole chunks that it has taken. False: another upload has taken over its
+ * charge. */
 bool dispatch_upload_close(struct dispatch_upload *upload);
 
 #endif

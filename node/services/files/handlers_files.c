@@ -1,10 +1,8 @@
 /* UploadFile and DownloadFile, as the unary calls that each of them is made of (files.h), and
  * DiscardUpload. */
-#include "base/cluster_time.h"
 #include "base/errors.h"
 #include "base/hex.h"
 #include "base/utc.h"
-#include "chat/accounts/account_queries.h"
 #include "chat/files/file_queries.h"
 #include "chat/messages/records.h"
 #include "dispatch/access/moved.h"
@@ -14,6 +12,7 @@
 #include "services/files/files.h"
 #include "services/files/files_state.h"
 #include "services/files/object_reader.h"
+#include "services/files/upload_resume.h"
 
 #define PIECE_CHUNKS (DISPATCH_DOWNLOAD_BYTES_MAX / FILE_CHUNK_BYTES)
 
@@ -23,7 +22,7 @@
 static bool may_grow(const struct command *command)
 {
     struct file_change change;
-    return command->payload.size > 0 ||
+    return command->payload.size > 0 || command->resumption != 0 ||
            (file_change_decode(command->value, &change) == 0 &&
             (file_operation_begins(change.operation) || change.operation == FILE_NAME_OBJECT));
 }
@@ -61,6 +60,10 @@ static bool upload_prepare(struct work *work)
     const struct command *command = work->call->command;
     if (command == NULL) {
         return work_refuse_field(work, "INVALID_FIELD", "this method is a stream");
+    }
+    if (command->kind != COMMAND_FILE) { /* UPLOAD_LOOK_UP */
+        work->request.kind = NODE_REQUEST_READ;
+        return true;
     }
     if (command->attempt != 0 &&
         !upload_may_be_unbound(work->dispatch, work->call->caller.principal)) {
@@ -118,7 +121,9 @@ static bool refuse_for_kept(struct work *work)
 static void upload_applied(struct work *work)
 {
     Raftogram__V1__File none = RAFTOGRAM__V1__FILE__INIT;
-    if (!refuse_for_kept(work) && !work_refuse_result(work)) {
+    if (work->request.kind == NODE_REQUEST_READ && work->request.outcome == NODE_OK) {
+        dispatch_finish_work(work, upload_look_up(work) ? &none.base : NULL);
+    } else if (!refuse_for_kept(work) && !work_refuse_result(work)) {
         dispatch_finish_work(work, &none.base);
     }
 }
@@ -169,24 +174,12 @@ static bool download_prepare(struct work *work)
     return true;
 }
 
-/* Not if it was uploaded under the id of an account that did not exist yet. */
-static bool is_upload_of(struct chat *chat, const struct file *file,
-                         const uint8_t subject[ACCOUNT_KEY_BYTES])
-{
-    struct account_origin origin = {0};
-    return bytes_equal(file->owner, (struct bytes){subject, ACCOUNT_KEY_BYTES}) &&
-           chat_find_account_origin(chat, subject, &origin) == 0 &&
-           !account_is_later(&origin, file->changed_ms, (uint64_t)cluster_time_ms());
-}
-
 /* Errors: ERR_NOT_FOUND (also: the caller may not know of it), those of the store. */
 static int check_reader(struct work *work, const struct file *file, struct channel_info *channel)
 {
     struct dispatch *dispatch = work->dispatch;
     const struct dispatch_caller *caller = &work->call->caller;
-    struct command sender = {.kind = COMMAND_FILE};
     int rc = ERR_NOT_FOUND;
-    work_name_sender(work, &sender);
     struct channel_lister lister;
     channel_lister_open(dispatch, caller, caller->principal ? caller->principal->subject : NULL,
                         &lister);
@@ -194,7 +187,7 @@ static int check_reader(struct work *work, const struct file *file, struct chann
         rc = moved_find_listed(dispatch->chat, &lister, file->channel_id, channel);
         work->is_privileged = rc == 0 && channel_is_private(channel) && !channel->is_member;
     } else if ((file->state == FILE_UNATTACHED || file->state == FILE_HELD) &&
-               is_upload_of(dispatch->chat, file, sender.guard.subject)) {
+               upload_is_of_caller(work, file)) {
         rc = file_is_unbound(file) ? 0
                                    : chat_find_channel(dispatch->chat, file->channel_id, channel);
         rc = rc == ERR_NOT_FOUND

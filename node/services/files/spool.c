@@ -13,6 +13,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/statvfs.h>
+#include <unistd.h>
 
 /* One connection can carry many uploads. They leave descriptors for new connections too. */
 #define KEPT_DESCRIPTORS (2 * ACCEPT_KEPT_BY_CLIENTS)
@@ -130,7 +131,7 @@ static bool charge(struct spool *spool, size_t size, struct dispatch_status *sta
     }
     pthread_mutex_unlock(&spools->lock);
     if (!fits) {
-        spool->shortage = fits_share ? SPOOL_LACKS_BYTES : SPOOL_LACKS_NOTHING;
+        spool->shortage = fits_share ? SPOOL_LACKS_BYTES : SPOOL_LACKS_SHARE;
         dispatch_status_set(status, DISPATCH_RESOURCE_EXHAUSTED, "OVERLOADED",
                             "%s uploads on this node hold too many bytes: try again later",
                             fits_share ? "the" : "your");
@@ -154,6 +155,27 @@ bool spool_append(struct spool *spool, struct bytes data, struct dispatch_status
     }
     int error = write_all(spool->fd, data.data, data.size);
     return error == 0 || fail(error, status);
+}
+
+bool spool_read(const struct spool *spool, uint64_t offset, void *out, size_t size,
+                struct dispatch_status *status)
+{
+    const ssize_t got = pread(spool->fd, out, size, (off_t)offset);
+    return got == (ssize_t)size || fail(got < 0 ? errno : EIO, status);
+}
+
+void spool_move(struct spool *to, struct spool *from)
+{
+    if (from->fd < 0) {
+        return;
+    }
+    pthread_mutex_lock(&from->spools->lock);
+    to->fd = from->fd;
+    to->size_bytes = from->size_bytes;
+    list_remove(&from->link);
+    list_push_back(&from->spools->open, &to->link);
+    pthread_mutex_unlock(&from->spools->lock);
+    from->fd = -1;
 }
 
 void spool_close(struct spool *spool)

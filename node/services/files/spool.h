@@ -19,7 +19,7 @@ struct spools {
 };
 
 /* What closing other spools would free. */
-enum spool_shortage { SPOOL_LACKS_NOTHING, SPOOL_LACKS_FILE, SPOOL_LACKS_BYTES };
+enum spool_shortage { SPOOL_LACKS_NOTHING, SPOOL_LACKS_FILE, SPOOL_LACKS_BYTES, SPOOL_LACKS_SHARE };
 
 /* One thread at a time. */
 struct spool {
@@ -40,6 +40,11 @@ void spools_finish(struct spools *spools);
 void spool_init(struct spool *spool, struct spools *spools, const struct dispatch_caller *caller);
 /* Opens the file with the first call, also without data. False: `status` says why not. */
 bool spool_append(struct spool *spool, struct bytes data, struct dispatch_status *status);
+/* False: `status` says why not. */
+bool spool_read(const struct spool *spool, uint64_t offset, void *out, size_t size,
+                struct dispatch_status *status);
+/* Gives the file of `from` to a spool that has none. */
+void spool_move(struct spool *to, struct spool *from);
 /* Frees the space, which may take a while. */
 void spool_close(struct spool *spool);
 

@@ -1,9 +1,11 @@
 /* An upload as its owner sees it: checks the request, and cuts the bytes into chunks. */
 #include "services/files/upload.h"
 
+#include "base/cluster_time.h"
 #include "base/errors.h"
 #include "base/random.h"
 #include "dispatch/access/sender_claims.h"
+#include "services/files/upload_resume.h"
 
 #include <assert.h>
 #include <inttypes.h>
@@ -68,9 +70,25 @@ static struct dispatch_upload *create(struct dispatch *dispatch,
         return NULL;
     }
     upload->uploads = dispatch_state_of(dispatch, &files_service);
-    upload->announced_bytes = head->size;
+    upload->action = head->action;
     upload->is_import = head->is_import;
+    upload->hashing = hashing;
+    upload->created_ns = clock_monotonic_ns(clock_system());
+    upload->is_ended =
+        head->action != DISPATCH_UPLOAD_WHOLE && head->action != DISPATCH_UPLOAD_APPEND;
     list_init(&upload->chunks);
+    if (head->id != NULL) {
+        memcpy(upload->id, head->id, sizeof(upload->id));
+        upload->start_offset = upload->size_bytes = head->offset;
+        upload->body_bytes = head->size;
+        upload->stated_length = head->length;
+        return upload;
+    }
+    upload->announced_bytes = head->size;
+    /* An empty file is complete at once, so it is an ordinary upload. */
+    upload->resumption = head->action == DISPATCH_UPLOAD_CREATE && head->size > 0;
+    upload->has_looked_up = head->action == DISPATCH_UPLOAD_WHOLE ||
+                            chat_command_format(dispatch->chat) >= COMMAND_SAFE_FORMAT;
     if (head->unbound_id != NULL) {
         memcpy(upload->id, head->unbound_id, sizeof(upload->id));
         random_bytes(&upload->attempt, sizeof(upload->attempt));
@@ -79,7 +97,6 @@ static struct dispatch_upload *create(struct dispatch *dispatch,
         memcpy(upload->channel_id, head->channel_id.data, head->channel_id.size);
         random_bytes(upload->id, sizeof(upload->id));
     }
-    upload->hashing = hashing;
     const struct message_file file = {upload->id, upload->sha256, 0, head->name,
                                       head->content_type.size > 0
                                           ? head->content_type
@@ -96,7 +113,7 @@ int dispatch_upload_open(struct dispatch *dispatch, const struct dispatch_caller
     struct client *client = NULL;
     struct client *uploader = NULL;
     if (!access_identify(dispatch, caller, dispatch_method(DISPATCH_UPLOAD_FILE), status) ||
-        !dispatch_upload_check(dispatch, head, status) ||
+        (head->id == NULL && !dispatch_upload_check(dispatch, head, status)) ||
         !clients_enter(dispatch->clients, caller, CLIENT_CALL, &client, status)) {
         goto refuse;
     }
@@ -118,8 +135,8 @@ int dispatch_upload_open(struct dispatch *dispatch, const struct dispatch_caller
         upload_set_key(upload, head->key);
     }
     if (upload->uploads->bucket->s3 != NULL) {
-        upload->phase = UPLOAD_SPOOLING;
-        upload->holds_spool = true;
+        upload->holds_spool = head->id == NULL;
+        upload->phase = upload->holds_spool ? UPLOAD_SPOOLING : UPLOAD_IN_LOG;
         random_bytes(upload->tag, sizeof(upload->tag));
         spool_init(&upload->spool, upload->uploads->spools, caller);
     }
@@ -152,6 +169,19 @@ enum dispatch_upload_state dispatch_upload_poll(struct dispatch_upload *upload,
     return state;
 }
 
+struct dispatch_upload_position dispatch_upload_position(const struct dispatch_upload *upload)
+{
+    const bool is_complete = upload->kept_bytes == upload->announced_bytes;
+    const bool has_written = upload->action == DISPATCH_UPLOAD_CREATE || upload->has_taken_over;
+    const uint64_t changed_ms =
+        has_written ? (uint64_t)cluster_time_ms() : upload->found.changed_ms;
+    return (struct dispatch_upload_position){
+        .offset = upload->kept_bytes,
+        .length = upload->announced_bytes,
+        .expires_ms = changed_ms + (is_complete ? FILE_UNATTACHED_MS : FILE_OPEN_MS),
+        .channel_id = upload->channel_id};
+}
+
 /* Under the lock. */
 static void queue_chunk(struct dispatch_upload *upload)
 {
@@ -170,6 +200,11 @@ static void check_size(struct dispatch_upload *upload, uint64_t size_bytes, bool
     if (size_bytes > upload->uploads->dispatch->options.file_bytes_max) {
         set_too_large(upload->uploads->dispatch, &status);
         upload_fail(upload, &status);
+    } else if (upload->action == DISPATCH_UPLOAD_APPEND) {
+        if (size_bytes > announced) {
+            upload_refuse_excess(upload, &status);
+            upload_fail(upload, &status);
+        }
     } else if (announced != 0 && (is_whole ? size_bytes != announced : size_bytes > announced)) {
         dispatch_status_set(&status, DISPATCH_INVALID_ARGUMENT, "INVALID_FIELD",
                             "size says %" PRIu64 " bytes, but %" PRIu64 " were sent", announced,
@@ -182,14 +217,15 @@ static void check_size(struct dispatch_upload *upload, uint64_t size_bytes, bool
 static size_t fill_chunk(struct dispatch_upload *upload, struct bytes data)
 {
     if (upload->filling == NULL) {
-        upload->filling = upload_step_create(
-            upload, FILE_WRITE, upload->size_bytes / FILE_CHUNK_BYTES, FILE_CHUNK_BYTES);
+        const uint64_t number =
+            upload->resumption != 0 ? upload->size_bytes : upload->size_bytes / FILE_CHUNK_BYTES;
+        upload->filling = upload_step_create(upload, FILE_WRITE, number, FILE_CHUNK_BYTES);
     }
     struct upload_step *chunk = upload->filling;
     if (chunk == NULL) {
         return 0;
     }
-    size_t size = FILE_CHUNK_BYTES - chunk->size;
+    size_t size = FILE_CHUNK_BYTES - upload->size_bytes % FILE_CHUNK_BYTES;
     size = data.size < size ? data.size : size;
     memcpy(chunk->data + chunk->size, data.data, size);
     chunk->size += size;
@@ -201,6 +237,10 @@ size_t dispatch_upload_write(struct dispatch_upload *upload, struct bytes data)
     struct uploads *uploads = upload->uploads;
     size_t taken = 0;
     pthread_mutex_lock(&uploads->lock);
+    if (upload->action == DISPATCH_UPLOAD_APPEND && upload->state != DISPATCH_UPLOAD_OPEN) {
+        pthread_mutex_unlock(&uploads->lock);
+        return 0;
+    }
     check_size(upload, upload->size_bytes + data.size, false);
     while (taken < data.size && upload->state != DISPATCH_UPLOAD_FAILED &&
            upload->chunk_count < UPLOAD_QUEUE_CHUNKS) {
@@ -214,7 +254,7 @@ size_t dispatch_upload_write(struct dispatch_upload *upload, struct bytes data)
             struct dispatch_status status;
             dispatch_status_of_error(ERR_NOMEM, &status);
             upload_fail(upload, &status);
-        } else if (upload->filling->size == FILE_CHUNK_BYTES) {
+        } else if (upload->size_bytes % FILE_CHUNK_BYTES == 0) {
             queue_chunk(upload);
         }
     }
@@ -231,7 +271,9 @@ bool dispatch_upload_is_pressed(struct dispatch_upload *upload)
 void dispatch_upload_end(struct dispatch_upload *upload)
 {
     pthread_mutex_lock(&upload->uploads->lock);
-    check_size(upload, upload->size_bytes, true);
+    if (upload->action == DISPATCH_UPLOAD_WHOLE) {
+        check_size(upload, upload->size_bytes, true);
+    }
     if (upload->filling != NULL) {
         queue_chunk(upload);
     }
@@ -240,11 +282,26 @@ void dispatch_upload_end(struct dispatch_upload *upload)
     pthread_mutex_unlock(&upload->uploads->lock);
 }
 
+/* Under the lock. The client of a cut request asks for the offset at once, perhaps on another node.
+ * So that it does not move after that, an incomplete chunk is stored only if it is all progress. */
+static void end_cut_request(struct dispatch_upload *upload)
+{
+    if (upload->filling != NULL && upload->filling->number == upload->start_offset) {
+        queue_chunk(upload);
+    } else if (upload->filling != NULL) {
+        upload->size_bytes = upload->filling->number;
+    }
+    upload->is_ended = true;
+}
+
 bool dispatch_upload_close(struct dispatch_upload *upload)
 {
     struct uploads *uploads = upload->uploads;
-    free(upload->filling);
     pthread_mutex_lock(&uploads->lock);
+    if (upload->action == DISPATCH_UPLOAD_APPEND && upload->state == DISPATCH_UPLOAD_OPEN) {
+        end_cut_request(upload);
+    }
+    free(upload->filling);
     upload->is_closed = true;
     if (upload->is_delivered || upload->state == DISPATCH_UPLOAD_FAILED) {
         dispatch_count_call(uploads->dispatch, DISPATCH_UPLOAD_FILE, upload->status.code);

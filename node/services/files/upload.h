@@ -3,7 +3,10 @@
  * all are acknowledged. It repeats a command whose outcome is unknown.
  *
  * With files.s3, the `spool` thread takes the chunks instead (upload_objects.c), and the commands
- * are FILE_BEGIN_OBJECT, FILE_NAME_OBJECT before the PUT, and FILE_FINISH_OBJECT after it. */
+ * are FILE_BEGIN_OBJECT, FILE_NAME_OBJECT before the PUT, and FILE_FINISH_OBJECT after it.
+ *
+ * Each request for an upload that can be continued is an upload of its own here
+ * (upload_resume.c). */
 #ifndef RAFTOGRAM_SERVICES_UPLOAD_H
 #define RAFTOGRAM_SERVICES_UPLOAD_H
 
@@ -27,6 +30,10 @@
 #define UPLOAD_PATIENCE_NS (6 * NS_PER_S) /* with one command */
 #define UPLOAD_RETRY_NS (5 * NS_PER_MS)
 #define UPLOAD_KEYS_MAX 4096
+/* A request waits so long for a running one of the same upload to store what it has received. */
+#define UPLOAD_SETTLE_NS (250 * NS_PER_MS)
+/* In place of an operation: a read of the upload's record, after a barrier. */
+#define UPLOAD_LOOK_UP ((enum file_operation)0)
 
 /* The attempts with one key. */
 struct keyed_upload {
@@ -86,6 +93,14 @@ enum upload_phase {
     UPLOAD_PUT,
 };
 
+/* What UPLOAD_LOOK_UP has found. */
+struct found_upload {
+    uint64_t offset;
+    uint64_t resumption;
+    uint64_t changed_ms;
+    bool is_spooled;
+};
+
 struct dispatch_upload {
     struct list link;
     struct uploads *uploads;
@@ -102,7 +117,15 @@ struct dispatch_upload {
     uint64_t attempt; /* see struct command */
     uint8_t id[FILE_ID_BYTES];
     uint8_t tag[FILE_TAG_BYTES];
+    enum dispatch_upload_action action;
+    uint64_t created_ns;
+    uint64_t start_offset; /* these three: of an APPEND, as in its head */
+    uint64_t body_bytes;
+    uint64_t stated_length;
+    /* Constant once it is open. UPLOAD_LOOK_UP also sets channel_id, the row and the hash. */
     uint64_t announced_bytes; /* 0: unknown */
+    uint64_t resumption;      /* see file.h; 0: it cannot be continued */
+    struct found_upload found;
     /* The owner's. */
     struct upload_step *filling;
     /* The thread's, until the upload is stored. Name and type are constant. */
@@ -116,16 +139,23 @@ struct dispatch_upload {
     /* Under the lock. */
     enum upload_phase phase;
     bool holds_spool; /* the `spool` thread has not let go of it */
+    bool keeps_spool; /* for the next request, also after this one is over */
+    bool is_spooling; /* the `spool` thread works on it, without the lock */
     bool has_put_news;
     enum dispatch_upload_state state;
     struct dispatch_status status;
     uint64_t size_bytes; /* taken so far */
     struct list chunks;  /* full, and not submitted */
     size_t chunk_count;
-    size_t running;    /* steps that are submitted, or wait to be again */
-    uint64_t alive_ns; /* when the last step was submitted */
+    uint64_t kept_bytes;     /* with a resumption: in the log or the spool */
+    uint64_t reported_bytes; /* those of the spool that the log knows of */
+    size_t retry_count;      /* of its steps, in uploads.retries */
+    size_t running;          /* steps that are submitted, or wait to be again */
+    uint64_t alive_ns;       /* when the last step was submitted */
     bool may_be_in_log;
     bool has_replaced;
+    bool has_looked_up;
+    bool has_taken_over; /* in the log; it may still wait for the spool */
     bool is_ended;
     bool is_delivered;
     bool has_passed_charge; /* of its pool, to the upload that evicted it */
@@ -147,10 +177,31 @@ bool uploads_add(struct uploads *uploads, struct dispatch_upload *upload, bool i
                  struct dispatch_status *status);
 /* Under the lock. The first failure counts. */
 void upload_fail(struct dispatch_upload *upload, const struct dispatch_status *status);
-/* These four: under the lock. */
+/* From here to uploads_end_turn(): under the lock. */
 static inline bool upload_is_over(const struct dispatch_upload *upload)
 {
-    return upload->is_closed || upload->state == DISPATCH_UPLOAD_FAILED;
+    const bool goes_on = upload->resumption != 0 && upload->state == DISPATCH_UPLOAD_OPEN;
+    return (upload->is_closed && !goes_on) || upload->state == DISPATCH_UPLOAD_FAILED;
+}
+/* True if it only keeps its spool for a later request. */
+static inline bool upload_is_parked(const struct dispatch_upload *upload)
+{
+    return upload->keeps_spool && upload_is_over(upload);
+}
+/* True if its owner has written the last byte of the file. */
+static inline bool upload_is_whole(const struct dispatch_upload *upload)
+{
+    return upload->is_ended &&
+           (upload->resumption == 0 || upload->size_bytes == upload->announced_bytes);
+}
+/* Nothing can continue it any more, so it removes its record unless it completes the file. */
+static inline void upload_give_up_spool(struct dispatch_upload *upload)
+{
+    if (upload->keeps_spool) {
+        upload->keeps_spool = false;
+        upload->may_be_in_log = true;
+        upload->is_delivered = false;
+    }
 }
 /* Wakes both threads. */
 void uploads_wake(struct uploads *uploads);

@@ -18,13 +18,22 @@ static void put_changed(void *context)
     pthread_mutex_unlock(&upload->uploads->lock);
 }
 
-static void spool_chunk(struct dispatch_upload *upload, const struct upload_step *chunk,
+static void spool_chunk(struct dispatch_upload *upload, struct upload_step *chunk,
                         struct dispatch_status *status)
 {
     const struct bytes data = {chunk->data, chunk->size};
-    if (spool_append(&upload->spool, data, status)) {
-        file_hash_add(upload->hashing, data);
-        file_sums_add(&upload->sums, data);
+    if (!spool_append(&upload->spool, data, status)) {
+        return;
+    }
+    file_hash_add(upload->hashing, data);
+    /* A chunk may arrive in several requests. The last of them reads it back. */
+    const uint64_t end = upload->spool.size_bytes;
+    const size_t size = (end - 1) % FILE_CHUNK_BYTES + 1;
+    if (upload->resumption != 0 && size < FILE_CHUNK_BYTES && end < upload->announced_bytes) {
+        return;
+    }
+    if (size == data.size || spool_read(&upload->spool, end - size, chunk->data, size, status)) {
+        file_sums_add(&upload->sums, (struct bytes){chunk->data, size});
     }
 }
 
@@ -56,7 +65,7 @@ static void start_put(struct dispatch_upload *upload, struct dispatch_status *st
 
 /* Does what the phase asks for, and returns the next one. */
 static enum upload_phase work_on(struct dispatch_upload *upload, enum upload_phase phase,
-                                 const struct upload_step *chunk, struct dispatch_status *status)
+                                 struct upload_step *chunk, struct dispatch_status *status)
 {
     if (chunk != NULL) {
         spool_chunk(upload, chunk, status);
@@ -81,7 +90,7 @@ static enum upload_phase work_on(struct dispatch_upload *upload, enum upload_pha
 
 static bool is_done(const struct dispatch_upload *upload)
 {
-    return upload_is_over(upload) || upload->phase == UPLOAD_PUT;
+    return (upload_is_over(upload) && !upload->keeps_spool) || upload->phase == UPLOAD_PUT;
 }
 
 static bool has_work(const struct dispatch_upload *upload)
@@ -91,7 +100,7 @@ static bool has_work(const struct dispatch_upload *upload)
     }
     if (upload->phase == UPLOAD_SPOOLING) {
         return upload->state == DISPATCH_UPLOAD_OPEN &&
-               (upload->chunk_count > 0 || upload->is_ended);
+               (upload->chunk_count > 0 || upload_is_whole(upload));
     }
     return upload->phase == UPLOAD_NAMED ||
            (upload->phase == UPLOAD_PUTTING && upload->has_put_news);
@@ -105,6 +114,20 @@ static void release(struct uploads *uploads, struct dispatch_upload *upload)
     pthread_mutex_lock(&uploads->lock);
     upload->holds_spool = false;
     pthread_cond_signal(&uploads->changed);
+}
+
+/* Returns the oldest upload of the same owner that no request continues, or NULL. */
+static struct dispatch_upload *find_own_parked(const struct dispatch_upload *upload)
+{
+    struct dispatch_upload *oldest = NULL;
+    LIST_FOR_EACH (link, &upload->uploads->all) {
+        struct dispatch_upload *other = LIST_ENTRY(link, struct dispatch_upload, link);
+        if (other->owner == upload->owner && upload_is_parked(other) && other->spool.fd >= 0 &&
+            (oldest == NULL || other->created_ns < oldest->created_ns)) {
+            oldest = other;
+        }
+    }
+    return oldest;
 }
 
 /* Closes another spool if this upload's lacks something. False: none may be closed. */
@@ -121,10 +144,14 @@ static bool relieve(struct uploads *uploads, const struct dispatch_upload *uploa
             return true;
         }
     }
-    struct dispatch_upload *evicted = shortage == SPOOL_LACKS_FILE
-                                          ? upload_evict_for(upload, UPLOAD_SPOOL_FILES, 1)
-                                          : upload_evict_for(upload, UPLOAD_SPOOL_BYTES, size);
+    struct dispatch_upload *evicted = NULL;
+    if (shortage != SPOOL_LACKS_SHARE) {
+        evicted = shortage == SPOOL_LACKS_FILE ? upload_evict_for(upload, UPLOAD_SPOOL_FILES, 1)
+                                               : upload_evict_for(upload, UPLOAD_SPOOL_BYTES, size);
+    }
+    evicted = evicted != NULL ? evicted : find_own_parked(upload);
     if (evicted != NULL) {
+        upload_give_up_spool(evicted);
         release(uploads, evicted);
     }
     return evicted != NULL;
@@ -137,6 +164,10 @@ static void advance(struct uploads *uploads, struct dispatch_upload *upload)
     const enum upload_phase phase = upload->phase;
     struct upload_step *chunk = upload->chunk_count > 0 ? upload_take_chunk(upload) : NULL;
     upload->has_put_news = false;
+    upload->is_spooling = true;
+    if (chunk == NULL) {
+        upload_give_up_spool(upload); /* it has all bytes */
+    }
     uploads_end_turn(uploads, upload);
     do {
         status = (struct dispatch_status){.code = DISPATCH_OK};
@@ -144,13 +175,20 @@ static void advance(struct uploads *uploads, struct dispatch_upload *upload)
         next = work_on(upload, phase, chunk, &status);
         pthread_mutex_lock(&uploads->lock);
     } while (relieve(uploads, upload, chunk != NULL ? chunk->size : 0));
-    free(chunk);
+    upload->is_spooling = false;
     if (status.code != DISPATCH_OK) {
+        if (upload->spool.shortage == SPOOL_LACKS_NOTHING) {
+            upload_give_up_spool(upload); /* it may hold a part of the chunk */
+        }
         upload_fail(upload, &status);
-    } else if (next != phase) {
-        upload->phase = next;
+    } else {
+        upload->kept_bytes += upload->resumption != 0 && chunk != NULL ? chunk->size : 0;
+        upload->phase = next != phase ? next : upload->phase;
+    }
+    if (next != phase || (upload->resumption != 0 && upload->chunk_count == 0)) {
         pthread_cond_signal(&uploads->changed);
     }
+    free(chunk);
 }
 
 static struct dispatch_upload *find_work(struct uploads *uploads)

@@ -36,10 +36,15 @@ static bool has_ended(const struct dispatch_upload *upload)
 
 /* The largest upload frees the most bytes. Any upload frees a slot, and the smallest loses least.
  * One that has ended keeps its slot until its last command. It is the last choice, and lets the
- * newcomer in early: otherwise an owner who cancels all uploads could never be evicted. */
+ * newcomer in early: otherwise an owner who cancels all uploads could never be evicted. One that no
+ * request continues is the first choice. */
 static bool is_better_victim(const struct dispatch_upload *upload,
                              const struct dispatch_upload *victim, enum upload_resource resource)
 {
+    if (upload_is_parked(upload) || (victim != NULL && upload_is_parked(victim))) {
+        return victim == NULL || !upload_is_parked(victim) ||
+               (upload_is_parked(upload) && upload->created_ns < victim->created_ns);
+    }
     if (has_ended(upload)) {
         return victim == NULL && resource == UPLOAD_NODE_SLOTS;
     }

@@ -4,7 +4,7 @@
 #include "base/hex.h"
 #include "base/log.h"
 #include "base/thread.h"
-#include "services/files/upload.h"
+#include "services/files/upload_resume.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -44,7 +44,9 @@ struct dispatch_upload *upload_evict_for(const struct dispatch_upload *asking,
         dispatch_status_set(&status, DISPATCH_RESOURCE_EXHAUSTED, "OVERLOADED",
                             "this node is at its limit for uploads, and yours hold the most, so "
                             "this one was evicted: send it again later, with fewer at once");
+        upload_give_up_spool(victim);
         upload_fail(victim, &status);
+        uploads_wake(victim->uploads);
     }
     return victim;
 }
@@ -76,16 +78,59 @@ static void end_step(struct upload_step *step)
     free(step);
 }
 
+static bool has_reason(const struct dispatch_status *status, const char *reason)
+{
+    return status->reason != NULL && strcmp(status->reason, reason) == 0;
+}
+
 static bool may_pass(const struct dispatch_status *status)
 {
     static const char *const reasons[] = {"NOT_LEADER", "NO_QUORUM", "COMMIT_UNKNOWN", "OVERLOADED",
                                           "ACCOUNT_CHANGED"};
-    for (size_t i = 0; i < sizeof(reasons) / sizeof(reasons[0]) && status->reason != NULL; i++) {
-        if (strcmp(status->reason, reasons[i]) == 0) {
+    for (size_t i = 0; i < sizeof(reasons) / sizeof(reasons[0]); i++) {
+        if (has_reason(status, reasons[i])) {
             return true;
         }
     }
     return status->code == DISPATCH_DEADLINE_EXCEEDED;
+}
+
+static void set_state(struct dispatch_upload *upload, enum dispatch_upload_state state)
+{
+    upload->state = state;
+    tell_owner(upload);
+}
+
+/* Ends this node's earlier requests for the same upload. Those on other nodes fail at their next
+ * command. */
+static void end_earlier(const struct dispatch_upload *upload)
+{
+    struct dispatch_status status;
+    const bool is_deleted = upload->action == DISPATCH_UPLOAD_DELETE;
+    if (is_deleted) {
+        upload_refuse_unknown(&status);
+    } else {
+        dispatch_status_of_refusal(COMMAND_UPLOAD_TAKEN_OVER, &status);
+    }
+    LIST_FOR_EACH (link, &upload->uploads->all) {
+        struct dispatch_upload *other = LIST_ENTRY(link, struct dispatch_upload, link);
+        if (upload_has_same_id(upload, other) && other->resumption != 0 &&
+            (is_deleted || other->resumption < upload->resumption)) {
+            other->keeps_spool &= !is_deleted;
+            upload_fail(other, &status);
+        }
+    }
+}
+
+static void note_found(struct dispatch_upload *upload)
+{
+    struct dispatch_status status;
+    if (!upload_accept_found(upload, &status)) {
+        upload_fail(upload, &status);
+    } else if (upload->has_looked_up && upload->action != DISPATCH_UPLOAD_CREATE &&
+               upload->action != DISPATCH_UPLOAD_DELETE && upload->resumption == 0) {
+        set_state(upload, DISPATCH_UPLOAD_STORED); /* it has nothing to write */
+    }
 }
 
 static void note_success(const struct upload_step *step)
@@ -94,10 +139,27 @@ static void note_success(const struct upload_step *step)
     if (upload_is_over(upload)) {
         return;
     }
-    if (file_operation_begins(step->operation)) {
-        upload->state = DISPATCH_UPLOAD_OPEN;
+    if (step->operation == UPLOAD_LOOK_UP) {
+        note_found(upload);
+        return;
+    }
+    if (upload->action == DISPATCH_UPLOAD_DELETE) {
+        end_earlier(upload);
+        upload->state = DISPATCH_UPLOAD_STORED;
+    } else if (file_operation_begins(step->operation)) {
+        upload->state = upload->resumption != 0 ? DISPATCH_UPLOAD_STORED : DISPATCH_UPLOAD_OPEN;
+        upload->keeps_spool = upload->resumption != 0 && upload->holds_spool;
+    } else if (upload->action == DISPATCH_UPLOAD_APPEND && !upload->has_taken_over) {
+        upload->has_taken_over = true;
+        end_earlier(upload);
+        return;
+    } else if (upload->resumption != 0 && step->size > 0) {
+        const uint64_t end = step->number + step->size;
+        upload->kept_bytes = end > upload->kept_bytes ? end : upload->kept_bytes;
+        return;
     } else if (step->operation == FILE_FINISH || step->operation == FILE_FINISH_OBJECT) {
         upload->state = DISPATCH_UPLOAD_STORED;
+        upload->may_be_in_log &= upload->resumption == 0; /* its client may ask again */
     } else if (step->operation == FILE_NAME_OBJECT) {
         upload->phase = UPLOAD_NAMED;
     } else if (upload->phase != UPLOAD_PUTTING) { /* a PUT may take long, and has its own limit */
@@ -109,8 +171,7 @@ static void note_success(const struct upload_step *step)
 /* Files are refused long before messages are, so the usual text would contradict `df`. */
 static void explain_disk_full(struct dispatch_status *status)
 {
-    if (status->code == DISPATCH_RESOURCE_EXHAUSTED && status->reason != NULL &&
-        strcmp(status->reason, "DISK_FULL") == 0) {
+    if (status->code == DISPATCH_RESOURCE_EXHAUSTED && has_reason(status, "DISK_FULL")) {
         dispatch_status_set(status, DISPATCH_RESOURCE_EXHAUSTED, "DISK_FULL",
                             "no space for this file: the disk must also keep space for a copy of "
                             "the store; purge or delete data, or add space");
@@ -125,7 +186,15 @@ static bool note_failure(struct upload_step *step, bool is_draining, uint64_t no
     if (step->is_replacing && !may_pass(status)) {
         return false; /* the earlier upload is gone, or FILE_BEGIN will be refused too */
     }
-    if (!may_pass(status)) {
+    if (upload->action == DISPATCH_UPLOAD_DELETE && has_reason(status, "UPLOAD_LOST")) {
+        note_success(step); /* a repetition */
+        return false;
+    }
+    /* An earlier chunk has failed, and is sent again. */
+    const bool is_early = step->size > 0 && has_reason(status, "WRONG_OFFSET");
+    if (upload->action == DISPATCH_UPLOAD_APPEND && has_reason(status, "UPLOAD_LOST")) {
+        upload_refuse_unknown(status);
+    } else if (!may_pass(status) && !is_early) {
         upload->may_be_in_log &= !file_operation_begins(step->operation);
         explain_disk_full(status);
     } else if (is_draining) {
@@ -136,6 +205,10 @@ static bool note_failure(struct upload_step *step, bool is_draining, uint64_t no
     } else if (status->code != DISPATCH_UNAVAILABLE &&
                status->code != DISPATCH_RESOURCE_EXHAUSTED) {
         dispatch_status_of_refusal(COMMAND_UPLOAD_LOST, status);
+        if (upload->action != DISPATCH_UPLOAD_WHOLE) {
+            dispatch_status_set(status, DISPATCH_UNAVAILABLE, NULL,
+                                "the cluster did not respond in time: try again");
+        }
     }
     upload_fail(upload, status);
     return false;
@@ -160,6 +233,7 @@ static void call_done(struct dispatch_call *call)
         step->retry_ns = now_ns + UPLOAD_RETRY_NS;
         uploads->yield_until_ns = now_ns + UPLOAD_YIELD_NS;
         list_push_back(&uploads->retries, &step->link);
+        step->upload->retry_count++;
     } else {
         end_step(step);
     }
@@ -226,6 +300,15 @@ static void make_command(struct upload_step *step)
         upload->row.message.size = step->number;
     } else if (step->size > 0) {
         file_hash_add(upload->hashing, payload);
+        if (upload->resumption != 0) {
+            const bool is_last = step->number + step->size == upload->announced_bytes;
+            is_last ? file_hash_end(upload->hashing, upload->sha256)
+                    : file_hash_save(upload->hashing, upload->sha256);
+            change.sha256 = (struct bytes){upload->sha256, sizeof(upload->sha256)};
+        }
+    }
+    if (step->operation == UPLOAD_LOOK_UP) {
+        return;
     }
     file_change_encode(&change, &step->change);
     step->command = (struct command){.kind = COMMAND_FILE,
@@ -234,7 +317,8 @@ static void make_command(struct upload_step *step)
                                      .payload = payload,
                                      .is_of_bucket = file_operation_is_of_bucket(step->operation),
                                      .is_import = upload->is_import,
-                                     .attempt = upload->attempt};
+                                     .attempt = upload->attempt,
+                                     .resumption = upload->resumption};
 }
 
 /* The request names the channel, for the check of the permission. An import needs `users` instead.
@@ -266,7 +350,7 @@ static void submit(struct upload_step *step, uint64_t now_ns)
         .caller = upload->caller.caller,
         .deadline_ns = UINT64_MAX,
         .may_forward = true,
-        .is_continued = true,
+        .is_continued = step->operation != UPLOAD_LOOK_UP, /* which needs a barrier */
         .command = &step->command,
         .done = call_done,
         .ready = call_ready,
@@ -294,11 +378,16 @@ static struct upload_step *create_or_fail(struct dispatch_upload *upload,
 }
 
 /* The abort is tried once: if it fails, the leader removes the upload a few seconds later. */
-static struct upload_step *wind_up(struct dispatch_upload *upload)
+static struct upload_step *wind_up(struct dispatch_upload *upload, uint64_t now_ns)
 {
     struct list *link;
     while ((link = list_pop_front(&upload->chunks)) != NULL) {
         free(LIST_ENTRY(link, struct upload_step, link));
+    }
+    if (upload->keeps_spool && now_ns >= upload->alive_ns + UPLOAD_PATIENCE_NS) {
+        upload->alive_ns = now_ns;
+        upload->keeps_spool = upload_is_in_store(upload);
+        pthread_cond_signal(&upload->uploads->spool_changed);
     }
     if (upload->running > 0 || !upload->may_be_in_log || upload->is_delivered) {
         return NULL;
@@ -383,27 +472,80 @@ static struct upload_step *next_opening_step(struct dispatch_upload *upload)
                           upload->announced_bytes);
 }
 
+/* For a request that names its upload, once that is found. */
+static struct upload_step *next_resuming_step(struct dispatch_upload *upload)
+{
+    if (upload->action == DISPATCH_UPLOAD_DELETE) {
+        return create_or_fail(upload, FILE_ABORT, 0);
+    }
+    if (!upload->has_taken_over) {
+        return create_or_fail(upload, FILE_WRITE, upload->start_offset);
+    }
+    struct dispatch_status status = {.code = DISPATCH_OK};
+    if (!upload->found.is_spooled || upload_take_spool(upload, &status)) {
+        set_state(upload, DISPATCH_UPLOAD_OPEN);
+    } else if (status.code != DISPATCH_OK) {
+        upload_fail(upload, &status);
+    }
+    return NULL;
+}
+
+/* Tells the cluster that the upload is alive, and how much its spool holds. */
+static struct upload_step *report(struct dispatch_upload *upload)
+{
+    upload->reported_bytes = upload->kept_bytes;
+    return create_or_fail(upload, FILE_WRITE, upload->kept_bytes);
+}
+
+/* True if an APPEND has stored all of its bytes, and they do not go on to the bucket. */
+static bool has_appended(const struct dispatch_upload *upload)
+{
+    return upload->resumption != 0 && upload->is_ended && upload->running == 0 &&
+           upload->kept_bytes == upload->size_bytes &&
+           (upload->phase == UPLOAD_IN_LOG || !upload_is_whole(upload));
+}
+
 static struct upload_step *next_step_of(struct dispatch_upload *upload, uint64_t now_ns)
 {
     fail_if_replaced(upload);
     if (upload_is_over(upload)) {
-        return wind_up(upload);
+        return wind_up(upload, now_ns);
     }
     if (upload->state == DISPATCH_UPLOAD_OPENING && upload->running == 0) {
-        return next_opening_step(upload);
+        if (!upload->has_looked_up) {
+            return upload_awaits_earlier(upload, now_ns)
+                       ? NULL
+                       : create_or_fail(upload, UPLOAD_LOOK_UP, 0);
+        }
+        if (upload->action <= DISPATCH_UPLOAD_CREATE) {
+            return next_opening_step(upload);
+        }
+        struct upload_step *step = next_resuming_step(upload);
+        if (step != NULL) {
+            return step;
+        }
     }
     if (upload->state != DISPATCH_UPLOAD_OPEN) {
+        return NULL;
+    }
+    if (has_appended(upload)) {
+        if (upload->phase != UPLOAD_IN_LOG && upload->reported_bytes < upload->kept_bytes) {
+            return report(upload);
+        }
+        set_state(upload, DISPATCH_UPLOAD_STORED);
         return NULL;
     }
     if (upload->phase == UPLOAD_SPOOLED) {
         upload->phase = UPLOAD_NAMING;
         return create_or_fail(upload, FILE_NAME_OBJECT, upload->size_bytes);
     }
+    const bool has_gap = upload->resumption != 0 && upload->retry_count > 0;
     if (upload->phase == UPLOAD_PUT) {
         return upload->running == 0 ? create_or_fail(upload, FILE_FINISH_OBJECT, upload->size_bytes)
                                     : NULL;
     }
-    if (upload->phase == UPLOAD_IN_LOG && upload->chunk_count > 0 && has_window(upload, now_ns)) {
+    if (upload->phase == UPLOAD_IN_LOG && upload->chunk_count > 0 && !has_gap &&
+        has_window(upload, now_ns)) {
         upload->uploads->window_chunks++;
         upload->uploads->chunk_ns = now_ns;
         return upload_take_chunk(upload);
@@ -412,8 +554,7 @@ static struct upload_step *next_step_of(struct dispatch_upload *upload, uint64_t
         return upload->running == 0 ? create_or_fail(upload, FILE_FINISH, upload->size_bytes)
                                     : NULL;
     }
-    return now_ns >= upload->alive_ns + UPLOAD_ALIVE_NS ? create_or_fail(upload, FILE_WRITE, 0)
-                                                        : NULL;
+    return now_ns >= upload->alive_ns + UPLOAD_ALIVE_NS ? report(upload) : NULL;
 }
 
 void uploads_end_turn(struct uploads *uploads, struct dispatch_upload *served)
@@ -434,15 +575,38 @@ void uploads_end_turn(struct uploads *uploads, struct dispatch_upload *served)
     list_splice_back(&uploads->all, &own);
 }
 
+/* Apply takes the chunks of an APPEND only in order, so each waits for the one before it. */
+static struct upload_step *next_retry(struct uploads *uploads, uint64_t now_ns)
+{
+    for (struct list *link = uploads->retries.next; link != &uploads->retries;) {
+        struct upload_step *step = LIST_ENTRY(link, struct upload_step, link);
+        struct dispatch_upload *upload = step->upload;
+        link = link->next;
+        if (step->retry_ns > now_ns) {
+            break;
+        }
+        const bool is_early =
+            upload->resumption != 0 && step->size > 0 && step->number > upload->kept_bytes;
+        if (is_early && !upload_is_over(upload)) {
+            step->begin_ns = now_ns; /* the one before has the patience */
+            continue;
+        }
+        list_remove(&step->link);
+        upload->retry_count--;
+        if (!is_early) {
+            return step;
+        }
+        end_step(step);
+    }
+    return NULL;
+}
+
 /* Also frees the uploads that have nothing left to do. */
 static struct upload_step *next_step(struct uploads *uploads, uint64_t now_ns)
 {
-    if (!list_is_empty(&uploads->retries)) {
-        struct upload_step *step = LIST_ENTRY(uploads->retries.next, struct upload_step, link);
-        if (step->retry_ns <= now_ns) {
-            list_remove(&step->link);
-            return step;
-        }
+    struct upload_step *retry = next_retry(uploads, now_ns);
+    if (retry != NULL) {
+        return retry;
     }
     notice_messages(uploads, now_ns);
     for (struct list *link = uploads->all.next; link != &uploads->all;) {
@@ -455,7 +619,8 @@ static struct upload_step *next_step(struct uploads *uploads, uint64_t now_ns)
             uploads_end_turn(uploads, upload);
             return step;
         }
-        if (upload->is_closed && upload->running == 0 && !upload->holds_spool) {
+        if (upload->is_closed && upload_is_over(upload) && upload->running == 0 &&
+            !upload->holds_spool) {
             list_remove(&upload->link);
             uploads->count--;
             upload_destroy(upload);
@@ -561,7 +726,10 @@ void uploads_stop(struct uploads *uploads)
 {
     pthread_mutex_lock(&uploads->lock);
     LIST_FOR_EACH (link, &uploads->all) {
-        CHECK(LIST_ENTRY(link, struct dispatch_upload, link)->is_closed);
+        struct dispatch_upload *upload = LIST_ENTRY(link, struct dispatch_upload, link);
+        CHECK(upload->is_closed);
+        upload->keeps_spool = false;
+        upload->state = DISPATCH_UPLOAD_FAILED;
     }
     uploads->is_stopping = true;
     uploads_wake(uploads);

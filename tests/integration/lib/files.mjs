@@ -12,7 +12,7 @@ export const uploadPath = (channel, name) => `/v1/files?${new URLSearchParams({ 
 
 /** "200", or the status and reason of an error: "413 FILE_TOO_LARGE". */
 export const verdictOf = ({ status, bytes }) =>
-  `${status} ${status >= 400 ? (JSON.parse(bytes).details[0]?.debug.reason ?? '') : ''}`.trim();
+  `${status} ${status >= 400 ? (JSON.parse(bytes).details?.[0]?.debug.reason ?? '') : ''}`.trim();
 
 /** Resolves to the response, whatever its status. */
 export const post = (node, channel, body, { name = 'file.bin', headers = {} } = {}) =>
