@@ -70,6 +70,7 @@ import { actions } from './store/actions.js';
 import { forgetUnread, startUnread } from './unread/unread.js';
 import { scheduledChanged, startScheduled, withScheduler } from './scheduled/scheduled.js';
 import { startViews, withViews } from './views/views_start.js';
+import { showUnsentLink } from './shell/unsent_link.js';
 import { commaList, t } from './languages/translate.js';
 
 export { memory, restore, store };
@@ -418,6 +419,7 @@ function outboxChanged() {
   showBanner(parts);
   composer.isFull = outbox.isFull;
   showStorageWarning(parts);
+  showUnsentLink(parts);
 }
 
 byId('change-error-button').addEventListener('click', () => { byId('change-error').hidden = true; });

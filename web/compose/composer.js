@@ -12,6 +12,7 @@ import { alertAbout } from './send_alerts.js';
 import { directTypingTo } from '../lib/typing_focus.js';
 import { UploadTray } from '../files/upload_tray.js';
 import { afterChange } from '../store/effects.js';
+import { forgetTakenBack, noteTakenBack } from '../store/attempts.js';
 import { commandIn } from './commands.js';
 import { mentionFinder } from './typed_mentions.js';
 import { toTyped } from '../markup/typed.js';
@@ -71,6 +72,7 @@ export class Composer {
     this.#field.after(new ComposeTools(this.#field, this.#uploads.button).element);
     this.#field.addEventListener('input', () => {
       if (!this.#drafts) return;
+      if (this.#drafts.text === '') forgetTakenBack(memory, this.#channelId); // the same words, typed anew, are a new message
       this.#drafts.text = this.#field.value;
       this.#status.withdrawQuestion();
       this.#changed();
@@ -194,7 +196,9 @@ export class Composer {
   }
 
   // Takes back an entry of the outbox, with its target if that still exists.
-  rewrite({ kind, text, targetSequence, reason, uploads, sendUnixMs, files = [] }) {
+  rewrite(entry) {
+    const { kind, text, targetSequence, reason, uploads, sendUnixMs, isInDoubt, files = [] } = entry;
+    if (isInDoubt && !kind) noteTakenBack(this.#memory, entry);
     const hasTarget = targetSequence > 0 && !['TARGET_NOT_FOUND', 'CLUSTER_CHANGED'].includes(reason);
     const isEdit = kind === 'EDIT' && hasTarget && !this.#drafts.has(targetSequence);
     if (isEdit && this.#drafts.beginEdit({ sequence: targetSequence, text: '', stored: text })) {
@@ -210,9 +214,11 @@ export class Composer {
     this.#status.notify(files.length > 0 ? t('Attach again: {files}', { files: commaList(files.map(({ name }) => name)) }) : '');
   }
 
-  // Offers to take back an entry that has just been discarded. `copies`: the promise of its files.
-  offerRewrite(entry, copies) {
-    this.#status.notify(entry.uploads ? t('The unsent message was discarded.') : t('The unsent text was discarded.'), [t('Undo'), async () => {
+  // Reports that an entry has been discarded. With `copies`, the promise of its files, it offers to take that back.
+  discarded(entry, copies) {
+    const doubt = entry.isInDoubt ? t('It will not be sent again, but it may have arrived already.') : '';
+    if (!copies) this.#status.notify(doubt);
+    else this.#status.notify(doubt || (entry.uploads ? t('The unsent message was discarded.') : t('The unsent text was discarded.')), [t('Undo'), async () => {
       this.rewrite(entry);
       this.#uploads.add({ ...this.place, sendUnixMs: entry.sendUnixMs }, await copies);
     }]);
@@ -327,6 +333,7 @@ export class Composer {
       this.tell(place, t('Your message was not sent: too many others are waiting.'));
       return;
     }
+    forgetTakenBack(this.#memory, place.channelId);
     if (place.thread) this.#thread.onSent();
     this.#clear(place, draft, { withTarget: true });
   }

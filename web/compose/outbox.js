@@ -18,7 +18,7 @@ import { wellFormed } from '../lib/text.js';
 import { UnsentFiles, copiesOf } from './unsent_files.js';
 import { isProvisional } from '../people/new_directs.js';
 import { UNHELD } from '../lib/held_calls.js';
-import { beginAttempt, clearDoubt, hasDoubt } from '../store/attempts.js';
+import { beginAttempt, clearDoubt, hasDoubt, reclaimId } from '../store/attempts.js';
 import { t } from '../languages/translate.js';
 
 const ENTRIES_MAX = 200;
@@ -115,8 +115,11 @@ export class Outbox {
 
   get isFull() { return this.#own.filter(({ state }) => state !== 'sent').length >= ENTRIES_MAX; }
 
+  // Those that wait or have failed, without edits, deletions and reactions.
+  get unsentMessages() { return this.#own.filter(({ kind, state }) => !kind && state !== 'sent'); }
+
   // Messages that are sent without an action of the user.
-  get waitingCount() { return this.#own.filter(({ kind, state }) => !kind && state === 'sending').length; }
+  get waitingCount() { return this.unsentMessages.filter(({ state }) => state === 'sending').length; }
 
   // Messages, and drafts with files, that would be lost with a logout.
   get unsentCount() {
@@ -179,8 +182,10 @@ export class Outbox {
     if (this.isFull) return false;
     const same = kind === 'REACTION' && this.entriesIn(channelId).findLast((other) => other.kind === kind && other.state === 'sending' &&
       other.authorId === authorId && other.targetSequence === targetSequence && other.text === text);
+    const uploads = files.length > 0 ? files.map(({ record }) => ({ ...record })) : undefined;
+    const earlierId = !kind && reclaimId(this.#memory, { channelId, text, targetSequence, sendUnixMs, uploads });
     const entry = this.#adopt({
-      clientMessageId: `${this.#memory.browserId}-${newClientMessageId()}`,
+      clientMessageId: earlierId || `${this.#memory.browserId}-${newClientMessageId()}`,
       order: Math.max(Date.now(), (this.#entries.at(-1)?.order ?? 0) + 1), // after those that are not loaded yet
       createdMs: Date.now(),
       clusterId: this.#client.clusterId || this.#memory.clusterId,
@@ -190,7 +195,7 @@ export class Outbox {
       kind,
       text,
       // Only rows of 0.2.0 have `files` instead, which are uploaded: [{fileId, name, contentType, size}].
-      uploads: files.length > 0 ? files.map(({ record }) => ({ ...record })) : undefined,
+      uploads,
       followsFiles: !kind && this.#unsent.some((other) => other.channelId === channelId && (other.uploads || other.followsFiles)),
       undoes: same && !same.undoes ? same.clientMessageId : undefined,
       targetSequence, // of the message that it is about; 0: none

@@ -154,8 +154,10 @@ export class OutboxView {
       this.#outbox.retry(entry.clientMessageId);
       return;
     }
-    if (verb === 'edit') this.#composer.rewrite(entry);
-    else if (hasText(entry) || entry.uploads) this.#composer.offerRewrite(entry, copiesOf(this.#outbox.files.of(entry)));
+    const taken = { ...entry, isInDoubt: this.#outbox.isInDoubt(entry) };
+    const copies = verb === 'edit' ? null : copiesOf(this.#outbox.files.of(entry));
     this.#outbox.discard(entry.clientMessageId, { keepsFiles: verb === 'edit' });
+    if (verb === 'edit') this.#composer.rewrite(taken);
+    else this.#composer.discarded(taken, hasText(entry) || entry.uploads ? copies : null);
   }
 }

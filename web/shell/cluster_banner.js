@@ -1,6 +1,7 @@
 // The sign and the banner for the state of the connection, and what follows when the cluster is another.
 import { make, part, setText } from '../lib/dom.js';
 import { memory } from '../lib/memory.js';
+import { showUnsentLink } from './unsent_link.js';
 import { follow } from '../store/effects.js';
 import { tab } from '../store/state.js';
 import { sentences, t, tParts, tn, tnParts } from '../languages/translate.js';
@@ -69,6 +70,7 @@ export function startClusterBanner(parts) {
   const { client, outbox, panel } = parts;
   follow(() => showSign(parts));
   follow(() => showBanner(parts));
+  follow(() => showUnsentLink(parts));
   client.on('hello', (hello) => {
     if (hello.clusterId) memory.clusterId = hello.clusterId;
     memory.nodes = client.isProxied ? [] : client.nodes.map(({ url }) => url);

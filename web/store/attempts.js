@@ -6,6 +6,20 @@
 const ATTEMPTS_MAX = 400; // the oldest are forgotten
 const UNANSWERED = '?'; // follows the id of a write that no later refusal clears
 
+/** @typedef {{channelId: string, text: string, targetSequence?: number, sendUnixMs?: number, uploads?: {name: string, size: number}[]}} Content */
+
+/** @param {unknown} value */
+const digestOf = (value) =>
+  [...JSON.stringify(value)].reduce((sum, sign) => (sum * 65599 + Number(sign.codePointAt(0))) % (2 ** 36 - 5), 0);
+
+/** @param {string} channelId follows the id of a message that was taken back there */
+const markOf = (channelId) => ` ${digestOf(channelId)} `;
+
+/** @param {Content} content */
+const endOf = ({ channelId, text, targetSequence, sendUnixMs, uploads = [] }) =>
+  markOf(channelId) +
+  digestOf([text, Number(targetSequence), sendUnixMs, uploads.map(({ name, size }) => [name, size])]);
+
 /** @type {(storage: Attempts, id: string) => boolean} */
 export const hasDoubt = (storage, id) => storage.attempts.some((other) => other.startsWith(id));
 
@@ -17,6 +31,31 @@ export function clearDoubt(storage, id) {
 /** @type {(storage: Attempts, note: string) => void} */
 function add(storage, note) {
   if (!storage.attempts.includes(note)) storage.attempts = [...storage.attempts, note].slice(-ATTEMPTS_MAX);
+}
+
+/**
+ * Notes that a message in doubt has become a draft again.
+ * @type {(storage: Attempts, message: Content & {clientMessageId: string}) => void}
+ */
+export const noteTakenBack = (storage, message) => add(storage, message.clientMessageId + endOf(message));
+
+/** @type {(storage: Attempts, channelId: string) => void} */
+export function forgetTakenBack(storage, channelId) {
+  const others = storage.attempts.filter((note) => !note.includes(markOf(channelId)));
+  if (others.length < storage.attempts.length) storage.attempts = others;
+}
+
+/**
+ * Returns the id of the message that was taken back, if this one is the same. Under that id it is stored once.
+ * @type {(storage: Attempts, message: Content) => string | undefined}
+ */
+export function reclaimId(storage, message) {
+  const end = endOf(message);
+  const id = storage.attempts.find((note) => note.endsWith(end))?.slice(0, -end.length);
+  if (!id) return undefined;
+  clearDoubt(storage, id);
+  add(storage, id + UNANSWERED);
+  return id;
 }
 
 /**

@@ -264,6 +264,61 @@ test('a message arrives once if the responses to its upload and to itself are lo
   assert.equal(tunnel.uploads, 2);
 });
 
+// The node has the message, and the page is in a tunnel without knowing that.
+async function discardUnanswered(send, verb = 'Discard') {
+  const count = (await sent()).length;
+  tunnel.isDeaf = true;
+  await send();
+  await until('the message', async () => (await sent()).length > count);
+  tunnel.enter();
+  await press(page, verb, '#outbox');
+  await see(page, '#composer-notice', 'may have arrived already');
+  await press(page, 'Undo');
+}
+
+test('a discarded message that may have arrived says so, and is stored once after Undo, a restart and Send', async () => {
+  await discardUnanswered(() => say(page, 'once'));
+  await page.reload();
+  await leave();
+  await see(page, '#messages', 'once');
+  await press(page, 'Send');
+  await discardUnanswered(sendPhoto, 'Cancel');
+  await see(page, '#upload-tray .upload');
+  await press(page, 'Send');
+  await say(page, 'end');
+  await leave();
+  await assertArrived(['once', 'look dot.gif', 'end']);
+});
+
+test('after Undo, a text that is changed or typed anew is another message', async () => {
+  await discardUnanswered(() => say(page, 'ok'));
+  await page.fill('#composer-text', '');
+  await say(page, 'ok');
+  await leave();
+  await assertArrived(['ok', 'ok']);
+  await discardUnanswered(() => say(page, 'yes'));
+  await say(page, 'yes!');
+  await leave();
+  await assertArrived(['ok', 'ok', 'yes', 'yes!']);
+});
+
+test('the list of conversations leads to messages that wait or have failed, also after a restart', async () => {
+  tunnel.enter();
+  await say(page, 'waits');
+  await until('its row', async () => (await rows()).length === 1);
+  await page.click('#back-button');
+  await page.reload();
+  await see(page, '#unsent-link', '1 message waits.');
+  await root.call('ArchiveChannel', { channelId, isArchived: true }, RETRY);
+  await leave();
+  await see(page, '#unsent-link', '1 message was not sent.');
+  await page.locator('#send-alerts').getByRole('button', { name: 'Dismiss' }).click();
+  await page.click('#unsent-link');
+  await press(page, 'Discard', '#outbox');
+  await page.click('#back-button');
+  await page.locator('#unsent-link').waitFor({ state: 'hidden' });
+});
+
 test('an upload that is cut again and again leaves one file', async () => {
   const usage = () =>
     metric(team.cluster.nodes[0], 'raftogram_files_bytes', { authorization: `Bearer ${root.session.token}` });
