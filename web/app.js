@@ -55,6 +55,8 @@ import { startFileCache } from './shell/file_cache.js';
 import { startKeys } from './shell/keys.js';
 import { goTo, isNarrow, placeInAddress, showChannel, startNavigation } from './shell/navigation.js';
 import { notices, startNotifying } from './shell/notifying.js';
+import { startNoticeRows } from './shell/notice_rows.js';
+import { startObstacleNotice } from './shell/obstacle_notice.js';
 import { startOpenChannel } from './shell/open_channel.js';
 import { showStorageWarning } from './shell/storage_warning.js';
 import { setTheme, startThemeSwitch } from './shell/theme_switch.js';
@@ -75,7 +77,7 @@ import { commaList, t } from './languages/translate.js';
 
 export { memory, restore, store };
 
-const login = new Login({ onLock: () => lock() });
+const login = new Login({ onLock: () => lock(), onResume: () => resume() });
 // Under a path prefix the page is behind a proxy, which is then its only way to the cluster. The client
 // recognises http.public_url by itself.
 const ownSocket = new URL('ws', window.location.href.replace(/^http/, 'ws'));
@@ -272,6 +274,13 @@ function identified(identity) {
   if (isOther || wasLocked || placeInAddress().fileId !== undefined) queueMicrotask(showChannel); // after personChanged()
 }
 
+// Shows the chat of the same user again, before a node has confirmed the login.
+function resume() {
+  tab.isLocked = false;
+  byId('app').hidden = false;
+  showChannel();
+}
+
 // Takes the chat off the screen until a node has accepted a login.
 export function lock() {
   for (const dialog of document.querySelectorAll('dialog:modal')) dialog.close();
@@ -460,7 +469,7 @@ const parts = {
   client, login, health, panel, person, people, channels, conversations, attention, sidebar, timeline, composer, outbox, outboxView, search, goTo, openSearchBox,
   noticeSettings, details, departures, apps,
 };
-for (const start of [startActions, startHeldCalls, startProvisional, startAlerts, startInvitation, startUnread]) start(parts);
+for (const start of [startActions, startHeldCalls, startProvisional, startAlerts, startInvitation, startObstacleNotice, startUnread]) start(parts);
 for (const start of [startNavigation, startOpenChannel, startTitle, startClusterBanner, startNotifying, startKeys, startThemeSwitch, startFileCache]) start(parts);
 afterChange(() => tab.connection.shown, () => outboxView.render());
 timeline.addEventListener('messages', ({ detail }) => { if (detail.some(({ isImported }) => isImported)) channels.suspectImport(); });
@@ -472,5 +481,6 @@ startViews(parts);
 watchVersion(client);
 watchShares(composer);
 followViewport();
+startNoticeRows();
 login.start(client);
 showChannel();

@@ -22,7 +22,7 @@ const TRIES_MAX = 8; // behind a load balancer, the next request may reach a nod
 const isOwnFile = (url) => url.startsWith(ROOT) && FILE.test(url.slice(ROOT.length).replace(/[?#].*/, ''));
 const keyOf = ({ url }) => url.replace(/[?#].*/, '');
 const versionOf = (url) => /^static-\w+(?=\/)/.exec(url.slice(ROOT.length))?.[0];
-const isDown = ({ status }) => status >= 500 || status === 408 || status === 429; // says a proxy, in the node's place
+const isDown = ({ status }) => (status >= 500 && status !== 511) || status === 408 || status === 429; // says a proxy, in the node's place; 511 is a network's login
 const isFile = ({ ok, redirected, headers }) => ok && !redirected && !headers.get('content-type')?.startsWith('text/html');
 const after = (ms, value) => new Promise((done) => { setTimeout(done, ms, value); });
 
@@ -103,11 +103,12 @@ async function patienceFor(request, cache, kept) {
   return isReload ? RELOAD_PATIENCE_MS : 0;
 }
 
-// For lib/version_watch.js.
+// For lib/version_watch.js and lib/obstacle.js. After a proxy's login page, a reload must reach that.
 async function answerVersionCheck(request) {
   const response = await fetch(request);
   const [served, kept] = await Promise.all([describe(response), caches.match(ROOT, { ignoreVary: true }).then(describe, () => null)]);
   if (served && kept && served.version !== kept.version) await markOutdated();
+  if (!served && !isDown(response)) await caches.open(CACHE).then(markInDoubt).catch(() => {});
   return response;
 }
 

@@ -4,6 +4,7 @@ import { CodeStep } from '../second_factor/code_step.js';
 import { directory } from '../people/directory.js';
 import { make } from '../lib/dom.js';
 import { CALL_OPTIONS, button, form, passwordField, usernameHint } from '../lib/forms.js';
+import { reportObstacle } from '../lib/obstacle.js';
 import { loadSession, saveSession, tabNotes } from './session.js';
 import { section } from '../lib/tabbed_dialog.js';
 import { commaList, sentences, t, tParts } from '../languages/translate.js';
@@ -26,7 +27,12 @@ async function providerUrl(client, ticket, identity) {
   const { url, error } = await fetch(new URL('../login/connect', import.meta.url), request)
     .then((response) => response.json())
     .catch(() => ({}));
-  if (!url) throw new Error(error || t('The server of this page could not be reached. Try again in a moment.'));
+  if (!url)
+    throw new Error(
+      error ||
+        (await reportObstacle(true)) ||
+        t('The server of this page could not be reached. Try again in a moment.'),
+    );
   return url;
 }
 

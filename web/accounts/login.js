@@ -6,9 +6,11 @@ import { forgetInvite, hasPendingLink, pendingInvite } from './invite_link.js';
 import { LoginScreen } from './login_screen.js';
 import { leaveSession, logOut } from './logout.js';
 import { memory } from '../lib/memory.js';
+import { reportObstacle } from '../lib/obstacle.js';
 import { onDemand } from '../lib/on_demand.js';
 import { eraseCopy } from '../offline/vault.js';
 import { Renewal } from '../renewal/renewal.js';
+import { resumeRevocations } from './revocations.js';
 import { loadSession, saveSession, tabNotes, watchSession } from './session.js';
 import { session as known, tab } from '../store/state.js';
 import { sentences, t } from '../languages/translate.js';
@@ -42,9 +44,11 @@ function keep(token) {
 async function fetchToken(url, slackMs) {
   const response = await fetch(url, {
     credentials: 'include', cache: 'no-store', headers: { accept: 'application/json' }, signal: AbortSignal.timeout(FETCH_MS + slackMs),
+  }).catch(() => {
+    throw new Error(t('{url} could not be reached.', { url }));
   });
   if (!response.ok) throw new Error(t('{url} answered {status}.', { url, status: response.status }));
-  const { token } = await response.json();
+  const token = await response.json().then((body) => body?.token, () => '');
   if (typeof token !== 'string' || token === '') throw new Error(t('{url} answered without a token.', { url }));
   return token;
 }
@@ -57,6 +61,7 @@ function rank(pattern, name) {
 
 export class Login {
   #onLock;
+  #onResume;
   #client = null;
   #session = null; // the one that this page uses
   #isEnding = false; // the page is about to reload
@@ -66,9 +71,10 @@ export class Login {
   #screen = new LoginScreen();
   #renewal = null;
 
-  // onLock(): the chat must not be readable until the next learn().
-  constructor({ onLock }) {
+  // onLock(): the chat must not be readable until the next learn(), or onResume().
+  constructor({ onLock, onResume }) {
     this.#onLock = onLock;
+    this.#onResume = onResume;
     const session = kept() ? null : loadSession();
     const previousUserId = tabNotes.take('sessionUser');
     if (previousUserId && previousUserId !== session?.userId) memory.forgetTab();
@@ -76,12 +82,14 @@ export class Login {
     watchSession((reason) => this.#sessionChanged(reason));
   }
 
-  // Where a login is expected, nothing can be written before it: it would pass to whoever logs in next.
+  // Where a login is expected, nothing can be written before it: it would pass to whoever logs in next. Somebody who is
+  // logged in is asked about a link only once a node responds.
   start(client) {
     this.#client = client;
     this.#renewal = new Renewal(client, { load: loadSession, save: saveSession }, () => this.#adoptRenewed());
     client.on('state', ({ state }) => { if (state === 'waiting') this.#screen.explainWait(t('Waiting for the server…')); });
-    if (!hasPendingLink() && (this.#session || kept() || !memory.hasAccounts)) return;
+    resumeRevocations(client);
+    if (this.#session || kept() || (!hasPendingLink() && !memory.hasAccounts)) return;
     this.#onLock();
     this.#screen.wait();
   }
@@ -119,6 +127,7 @@ export class Login {
         return fresh;
       } catch (error) {
         problem = sentences(t('The automatic login did not work.'), explain(error));
+        reportObstacle();
       }
     }
     if (reason === 'TOKEN_EXPIRING') return ''; // nobody is interrupted before it is over
@@ -142,12 +151,17 @@ export class Login {
   }
 
   async #ask(wanted, tokenProblem) {
+    const { sessionUserId } = this;
     this.#onLock();
     this.#asked ??= this.#screen.ask({
       client: this.#client, reason: wanted.reason, tokenProblem, invite: pendingInvite(), currentUserId: this.#session?.userId ?? '',
     }).finally(() => { this.#asked = null; });
     const answer = await this.#asked;
     this.#screen.wait();
+    if (!answer && sessionUserId) { // a link was dismissed, and the connection may have gone meanwhile
+      this.#screen.close();
+      this.#onResume();
+    }
     if (!answer) return this.getToken({ ...wanted, reason: 'TOKEN_MISSING' });
     const { token, session, needsSecondFactor } = answer;
     keep(session ? '' : token);

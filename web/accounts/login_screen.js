@@ -35,9 +35,7 @@ const TOKEN_REASONS = {
 /** @type {Record<string, string>} */
 const SESSION_ENDS = {
   LOGGED_OUT: t('You have logged out.'),
-  NOT_REVOKED: t(
-    'You are logged out in this browser, but the server could not confirm it. To be safe, log in later and revoke the old session in your account, under “Sessions”.',
-  ),
+  NOT_REVOKED: t('You are logged out in this browser.'),
   TOKEN_EXPIRED: t('Your login has expired. Log in again to continue.'),
   TOKEN_INVALID: t('You were logged out from somewhere else. Log in again to continue.'),
   USER_DISABLED: t('Your account was disabled. Ask an admin to enable it.'),
@@ -91,7 +89,9 @@ export class LoginScreen {
     if (!this.#element.isConnected || this.#element.querySelector('form')) return;
     setText(
       this.#element.querySelector('#login-why'),
-      tabNotes.get('ended') === 'NOT_REVOKED' ? sentences(t('You are logged out in this browser.'), text) : text,
+      tabNotes.get('ended') === 'NOT_REVOKED'
+        ? sentences(SESSION_ENDS.NOT_REVOKED, t('The server ends your session at the next connection.'))
+        : text,
     );
   }
 

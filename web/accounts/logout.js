@@ -1,5 +1,4 @@
 // Ends the session in this browser. The document is reloaded, so nothing of the user stays in memory.
-import { connect } from '../raftogram.js';
 import { t } from '../languages/translate.js';
 import { explainRefusal } from '../lib/errors.js';
 import { memory } from '../lib/memory.js';
@@ -8,51 +7,13 @@ import { isSharedComputer } from '../offline/lease.js';
 import { eraseCopy } from '../offline/vault.js';
 import { OutboxStore } from '../compose/outbox_store.js';
 import { forgetRegistration, showBadge, unsubscribe } from '../push/push.js';
+import { revoke } from './revocations.js';
 import { loadSession, removeSession, saveSession, tabNotes, takeClosedLogin } from './session.js';
 import { eraseShares } from '../share/shares.js';
 import { hasDoubt } from '../store/attempts.js';
 
 /** @typedef {import('../raftogram.js').Client} Client */
 /** @typedef {import('./session.js').Session} Session */
-
-const REVOKE_MS = 4000;
-
-/**
- * Revokes a token over a connection of its own.
- * @param {Client} client
- * @param {string} token
- * @returns {Promise<boolean>} whether a node confirmed it in time
- */
-function revoke(client, token) {
-  const patienceMs = REVOKE_MS + 3 * client.slackMs; // it takes up to six round trips
-  return new Promise((done) => {
-    /** @param {boolean} isRevoked */
-    const finish = (isRevoked) => {
-      revoker.close();
-      done(isRevoked);
-    };
-    const revoker = connect([client.url, ...client.nodes.map(({ url }) => url)], {
-      followPeers: false,
-      connectTimeoutMs: patienceMs,
-      getToken: (_, rejectedToken) => {
-        if (rejectedToken) finish(true);
-        return token;
-      },
-    });
-    const deadline = performance.now() + patienceMs;
-    // The client does not repeat Logout, which could then end a newer session. This one has only the one token.
-    const attempt = () => {
-      revoker.call('Logout', {}, { retry: true, timeoutMs: deadline - performance.now() }).then(
-        () => finish(true),
-        (error) => {
-          if (error.status === 'ABORTED' && performance.now() < deadline) attempt();
-          else finish(false);
-        },
-      );
-    };
-    attempt();
-  });
-}
 
 /** @param {string} [subject] whose data to erase; everybody's if absent. What is held stays. */
 async function erase(subject) {

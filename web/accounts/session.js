@@ -20,6 +20,7 @@ import { isSharedComputer } from '../offline/lease.js';
 // Clusters under different path prefixes of one origin must not receive each other's tokens.
 const BASE = new URL('../', import.meta.url).pathname;
 const KEY = `raftogram.session${BASE === '/' ? '' : BASE}`;
+export { KEY as SESSION_KEY };
 const NOTE_PREFIX = 'raftogram.note.';
 // A browser restores sessionStorage with a closed tab, but drops this cookie when it closes.
 const OPEN_COOKIE = 'raftogram.open=1';

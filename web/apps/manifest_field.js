@@ -4,6 +4,7 @@ import { commaList, isolate, sentences, t } from '../languages/translate.js';
 import { make } from '../lib/dom.js';
 import { explain } from '../lib/errors.js';
 import { CALL_OPTIONS, button, field } from '../lib/forms.js';
+import { reportObstacle } from '../lib/obstacle.js';
 
 /**
  * @typedef {object} Manifest as node/manifest/manifest.h describes it
@@ -43,7 +44,7 @@ async function validate(manifest) {
     PROBLEMS[result.error] ??
       (detail
         ? sentences(t('This manifest cannot be read.'), isolate(detail))
-        : t('Reading a manifest needs a connection. Try again in a moment.')),
+        : (await reportObstacle(!result.error)) || t('Reading a manifest needs a connection. Try again in a moment.')),
   );
 }
 

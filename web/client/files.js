@@ -148,9 +148,13 @@ async function receiveFile({ url, headers, signal, progress, fetch }, received, 
   const response = await fetch(url, {
     headers: isPartial ? { ...headers, range } : headers,
     cache: 'no-store',
+    redirect: 'manual',
     signal,
   });
-  if (!response.ok) throw httpError(response.status, await response.text());
+  // A node sends each file with Content-Disposition. A proxy's login page must not be saved in its place.
+  const isPage =
+    /^text\/html/.test(response.headers.get('content-type') ?? '') && !response.headers.has('content-disposition');
+  if (!response.ok || isPage) throw httpError(response.status, await response.text());
   if (response.status !== 206) startOver();
   const total = received.size + Number(response.headers.get('content-length'));
   if (onFile) guarded(onFile, describeFile(response.headers, total));

@@ -1,4 +1,4 @@
-// Tells of a problem with a message that was written elsewhere, on top of whatever is on the screen. An alert names no
+// Tells of a problem with a message that was written elsewhere, above whatever is on the screen. An alert names no
 // channel and quotes no message, so it may outlast the access to them.
 import { make, part } from '../lib/dom.js';
 import { button } from '../lib/forms.js';
@@ -8,7 +8,7 @@ import { t } from '../languages/translate.js';
 const SHOWN_MAX = 5; // the newest; the others' messages stay drafts or unsent in their channels
 
 const list = make('div', { class: 'send-alerts', id: 'send-alerts', role: 'alert' });
-part('app').append(list);
+part('notice-rows').append(list);
 
 /**
  * @param {import('../files/upload_tray.js').Place} place

@@ -46,6 +46,7 @@ export function filesExcerpt(files) {
  * @returns {string}
  */
 export function explainFileError(error) {
+  if (error.obstacle) return error.obstacle; // shell/obstacle_notice.js has found the cause
   switch (error.reason) {
     case 'FILES_DISABLED':
       return t('Files are switched off on this server.');

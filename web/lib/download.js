@@ -1,10 +1,12 @@
 // Downloads the web UI's own files over a link that may fail. Not every browser repeats an import that has failed, so a
 // part is imported only once the browser's cache or the service worker has all its files.
+import { reportObstacle } from './obstacle.js';
 import { afterChange } from '../store/effects.js';
 import { tab } from '../store/state.js';
 
 const ATTEMPT_MS = 15000; // times the number of attempts that have timed out, so that a slow link still finishes
 const PAUSES_MS = [250, 1000, 3000, 10000, 30000];
+const FAILURES_MIN = 3; // of one file beside a working connection, before the page looks for a cause
 const IS_BUNDLED = /\/static-\w+\/[^/]+$/.test(import.meta.url);
 
 /** @type {Map<string, Promise<string>>} */
@@ -33,10 +35,15 @@ async function repeat(url) {
     const signal = AbortSignal.timeout(limitMs);
     try {
       const response = await fetch(url, { signal, redirect: 'manual' });
-      if (![408, 429, 502, 503, 504].includes(response.status)) return response.ok ? await response.text() : '';
+      if (response.ok && !response.headers.get('content-type')?.startsWith('text/html')) return await response.text();
+      if (![408, 429, 502, 503, 504].includes(response.status)) {
+        if (response.status !== 404) reportObstacle(true); // another version lacks the file
+        return '';
+      }
     } catch {
       if (signal.aborted) limitMs += ATTEMPT_MS;
     }
+    if (failures === FAILURES_MIN && tab.isConnected && limitMs === ATTEMPT_MS) reportObstacle(true);
     await pause(failures);
   }
 }

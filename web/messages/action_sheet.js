@@ -1,6 +1,6 @@
 // The actions of a message on a touch screen: a long press opens them as a sheet at the bottom of the screen.
 import { canSharePhoto } from '../files/attachments.js';
-import { icon, make } from '../lib/dom.js';
+import { icon, make, part } from '../lib/dom.js';
 import { withCustomEmoji } from '../markup/emoji_element.js';
 import { attributedWords } from './message_view.js';
 import { nameElement } from '../people/names.js';
@@ -118,6 +118,6 @@ export function chooseAction({ element, thread }, view, photo) {
  */
 export function toast(text) {
   const element = make('p', { class: 'toast', role: 'alert' }, text);
-  document.body.append(element);
+  part('notice-rows').append(element);
   setTimeout(() => element.remove(), TOAST_MS);
 }

@@ -147,7 +147,7 @@ export class Timeline extends EventTarget {
     });
     document.addEventListener('visibilitychange', settle);
     onReturn(settle);
-    showTopDay(this.#region);
+    showTopDay(this.#region, byId('timeline-stale'));
     outage.addEventListener('change', settle);
     window.addEventListener('pagehide', () => this.#savePlace());
     window.addEventListener('storage', settle); // another tab may have read further

@@ -1,12 +1,15 @@
-// Names the day of the topmost message in view, for when its own time has scrolled away or is not shown.
+// A line above the messages, which names the day of the topmost one once they are scrolled.
 import { make, perFrame } from '../lib/dom.js';
-import { dayName, dayNumber } from '../lib/format.js';
+import { dayName } from '../lib/format.js';
 
-/** @param {HTMLElement} region the scrolled messages */
-export function showTopDay(region) {
+/**
+ * @param {HTMLElement} region the scrolled messages
+ * @param {HTMLElement | null} [mark] shares the line
+ */
+export function showTopDay(region, mark) {
   const label = make('div', { class: 'top-day', 'aria-hidden': 'true' });
   const show = perFrame(() => {
-    const { top, bottom } = region.getBoundingClientRect();
+    const { top } = region.getBoundingClientRect();
     const rows = [...region.getElementsByClassName('message')];
     let low = 0;
     for (let high = rows.length; low < high;) {
@@ -14,20 +17,11 @@ export function showTopDay(region) {
       if (rows[middle].getBoundingClientRect().bottom > top) high = middle;
       else low = middle + 1;
     }
-    const dateOf = (/** @type {Element | undefined} */ row) =>
-      new Date(row?.querySelector('time')?.dateTime ?? Date.now());
-    const date = dateOf(rows[low]);
-    const dated = rows
-      .slice(low)
-      .find((row) => !row.classList.contains('is-continued') && row.getBoundingClientRect().top >= top);
-    const isSaid =
-      dated &&
-      Number(dated.querySelector('time')?.getBoundingClientRect().bottom) < bottom &&
-      dayNumber(dateOf(dated)) === dayNumber(date);
-    const day = isSaid || dayNumber(date) === dayNumber(new Date()) ? '' : dayName(date);
+    const time = region.scrollTop > 0 && rows[low]?.querySelector('time')?.dateTime;
+    const day = time ? dayName(new Date(time)) : '';
     if (day !== (label.dataset.day ?? '')) label.dataset.day = day;
   });
-  region.before(label);
+  region.before(make('div', { class: 'top-line' }, label, mark));
   region.addEventListener('scroll', show, { passive: true });
   const observer = new ResizeObserver(show);
   for (const element of [region, ...region.children]) observer.observe(element);

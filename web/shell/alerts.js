@@ -36,7 +36,8 @@ class Alerts {
   /** @param {Parts} parts */
   constructor(parts) {
     this.#parts = parts;
-    part('app').append(this.#link, this.#spoken);
+    part('notice-rows').append(this.#link);
+    part('app').append(this.#spoken);
     this.#link.addEventListener('click', (/** @type {Event} */ event) => {
       if (this.#link.hash !== '') return;
       event.preventDefault();

@@ -2,6 +2,7 @@
 import { make, part, setText } from '../lib/dom.js';
 import { memory } from '../lib/memory.js';
 import { showUnsentLink } from './unsent_link.js';
+import { OBSTACLES } from '../lib/obstacle.js';
 import { follow } from '../store/effects.js';
 import { tab } from '../store/state.js';
 import { sentences, t, tParts, tn, tnParts } from '../languages/translate.js';
@@ -26,7 +27,7 @@ function showSign({ health, login }) {
   for (const id of ['cluster-dot', 'cluster-chip-dot']) part(id).dataset.level = level;
   for (const id of ['cluster-sign', 'cluster-chip-line']) setText(part(id), sign);
   setText(part('cluster-line'), line);
-  setText(part('cluster-detail'), detail);
+  setText(part('cluster-detail'), tab.obstacle && !tab.isConnected ? OBSTACLES[tab.obstacle] : detail);
   for (const id of BUTTONS) part(id).toggleAttribute('disabled', !login.allowsOnCluster('status'));
 }
 

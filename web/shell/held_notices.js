@@ -8,6 +8,7 @@ import { button } from '../lib/forms.js';
 import { askForRecentLogin } from '../accounts/recent_login.js';
 import { EXPECTED_MS, LABELS, holdCalls } from '../lib/held_calls.js';
 import { memory } from '../lib/memory.js';
+import { reportObstacle } from '../lib/obstacle.js';
 import { watch } from '../store/effects.js';
 import { tab } from '../store/state.js';
 import { sentences, t } from '../languages/translate.js';
@@ -80,6 +81,7 @@ function notify({ method, label, isOfBot, isAnonymous, cancel }) {
   return {
     show() {
       if (element?.isConnected) return;
+      if (isAnonymous) reportObstacle(); // the page's own connection waits for this login, and dials no more
       element = isOfBot ? alertWith(about(label, WAITING), t('Cancel'), cancel) : showDialog(label, cancel);
       if (isOfBot) element.lastChild?.remove(); // “Dismiss” would be taken for cancelling
     },

@@ -89,6 +89,7 @@ export const tab = store.record(
       detail: '',
       refusal: '',
     },
+    obstacle: /** @type {import('../lib/obstacle.js').Obstacle} */ (''),
     health: /** @type {import('../cluster/cluster_health.js').Health | null} */ (null),
     isUpgradeUnfinished: false,
     backups:

@@ -70,6 +70,9 @@ async function start(program, initScripts, more) {
 // which takes a third of such a test's CPU time. Tests of logins, reloads and failover on real clusters keep it.
 export const WITHOUT_WORKER = { serviceWorkers: 'block' };
 
+// In an outage the web UI makes these requests to learn why they fail (web/lib/obstacle.js).
+const PROBE = /\/(index\.html|raftogram\.v1\.Accounts\/GetLoginOptions)$/;
+
 // A person at a node's page: a context of its own, so its own storage, or a tab more of `context`.
 // What the browser complains about (an exception, a policy, a missing file) is kept in `complaints`.
 export async function visit(browser, url, { name, session, context: given, ...options } = {}) {
@@ -86,7 +89,8 @@ export async function visit(browser, url, { name, session, context: given, ...op
   await exposeApp(page);
   page.complaints = [];
   page.on('pageerror', (error) => page.complaints.push(String(error)));
-  page.on('console', (message) => { if (message.type() === 'error') page.complaints.push(message.text()); });
+  const isProbe = (message) => PROBE.test(message.location().url) && message.text().startsWith('Failed to load resource');
+  page.on('console', (message) => { if (message.type() === 'error' && !isProbe(message)) page.complaints.push(message.text()); });
   // For the first document only. Playwright's storageState would start another renderer.
   const login = session && !given && await page.addInitScript((value) => {
     if (window.location.origin !== 'null') localStorage.setItem('raftogram.session', value);

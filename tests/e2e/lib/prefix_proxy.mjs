@@ -6,10 +6,13 @@ import { connect } from 'node:net';
 const PREFIX = '/chat';
 
 // Serves `node` at `url`, and `others` by their prefixes, which it strips. Paths outside them are collected in `strays`,
-// and get no response.
+// and get no response. `intercept(request, response)` returns true if it has dealt with a request, and gets no
+// `response` for a WebSocket, which is then refused. cutSockets() ends the open ones.
 export async function startProxy(t, node, others = {}) {
   const routes = Object.entries({ [PREFIX]: node, ...others });
   const strays = [];
+  const sockets = [];
+  const proxy = { strays, intercept: null, cutSockets: () => sockets.splice(0).forEach((socket) => socket.destroy()) };
   const inner = ({ url, socket }) => {
     for (const [prefix, { http }] of routes) {
       const [host, port] = http.split(':');
@@ -20,6 +23,7 @@ export async function startProxy(t, node, others = {}) {
     return null;
   };
   const server = createServer((incoming, response) => {
+    if (proxy.intercept?.(incoming, response)) return;
     const target = inner(incoming);
     if (!target) return;
     const upstream = request({ ...target, method: incoming.method, headers: incoming.headers }, (reply) =>
@@ -28,6 +32,8 @@ export async function startProxy(t, node, others = {}) {
     incoming.pipe(upstream.on('error', () => response.destroy()));
   });
   server.on('upgrade', (incoming, socket) => {
+    if (proxy.intercept?.(incoming)) return void socket.destroy();
+    sockets.push(socket);
     const target = inner(incoming);
     if (!target) return;
     const upstream = connect(target.port, target.host);
@@ -45,5 +51,5 @@ export async function startProxy(t, node, others = {}) {
     server.close();
     server.closeAllConnections();
   });
-  return { url: `http://${host}:${server.address().port}${PREFIX}/`, strays };
+  return Object.assign(proxy, { url: `http://${host}:${server.address().port}${PREFIX}/` });
 }
