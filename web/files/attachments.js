@@ -1,5 +1,4 @@
 // The files of a message. Each has its final size from the start, so the timeline does not move when an image loads.
-import '../lib/back_step.js'; // for the viewer; it must listen before app.js does
 import { icon, make, setText } from '../lib/dom.js';
 import { fileNameElement, plainName } from './file_words.js';
 import { byteCount } from '../lib/format.js';

@@ -1,36 +1,68 @@
-// Gives a dialog an entry in the browser's history, so that the back gesture closes it. The rest of the page does not
-// learn of that step: it would scroll to the message that the address names.
-import { part } from './dom.js';
-import { pushAddress } from './trail.js';
+// Makes Back close the topmost dialog, or else the panel that covers the conversation. Where the browser has close
+// requests, as on Android, it closes dialogs by itself, and a CloseWatcher does the rest. Elsewhere Back only moves
+// through the history, so the present entry gets a guard while something is open.
+import { guardEntry } from './trail.js';
 
-/** @type {HTMLDialogElement | null} */
-let current = null;
-let address = '';
-let isReturning = false;
+// The swipe of iOS, which `standalone` identifies, is no close request.
+const hasCloseRequests = 'CloseWatcher' in window && !('standalone' in navigator);
 
-const isAtEntry = () => window.history.state?.isDialog === true;
+/** @type {HTMLDialogElement[]} the modal ones, in the order of opening */
+let dialogs = [];
+/** @type {(() => void) | undefined} */
+let closePanel;
+/** @type {(EventTarget & {destroy: () => void}) | undefined} */
+let watcher;
 
-function addEntry() {
-  address = window.location.href;
-  if (!isAtEntry()) pushAddress(address, { ...window.history.state, isDialog: true }); // one may be left from before a reload
+const openDialogs = () => dialogs.filter((dialog) => dialog.open && dialog.isConnected);
+const isPanelGuarded = () => closePanel !== undefined && !hasCloseRequests;
+
+function closeTopmost() {
+  const dialog = openDialogs().at(-1);
+  if (!dialog && !isPanelGuarded()) return false;
+  if (!dialog) closePanel?.();
+  else if (dialog.dispatchEvent(new Event('cancel', { cancelable: true }))) dialog.close(); // as for Escape
+  guard();
+  return true;
 }
 
-window.addEventListener('popstate', (event) => {
-  if ((current || isReturning) && window.location.href === address) event.stopImmediatePropagation();
-  if (current && isReturning) addEntry();
-  else current?.close();
-  isReturning = false;
-});
+function guard() {
+  dialogs = openDialogs();
+  if (dialogs.length > 0 || isPanelGuarded()) guardEntry(closeTopmost);
+}
 
-/** @param {HTMLDialogElement} dialog an open one; one at a time */
+/** @param {HTMLDialogElement} dialog */
+function opened(dialog) {
+  dialogs = [...dialogs.filter((other) => other !== dialog), dialog];
+  guard();
+}
+
+/** @param {HTMLDialogElement} dialog an open one, which then closes with any step in the history, in every browser */
 export function closeOnBack(dialog) {
-  current = dialog;
-  if (!isReturning) addEntry();
-  dialog.addEventListener('close', () => {
-    if (current !== dialog) return;
-    current = null;
-    if (isReturning || !isAtEntry() || part('app').hidden) return; // going back could cancel the reload of a logout
-    isReturning = true;
-    window.history.back();
-  });
+  opened(dialog);
+  window.addEventListener('popstate', () => dialog.close(), { once: true });
 }
+
+/** @param {(() => void) | undefined} close what Back does while no dialog is open */
+export function closePanelOnBack(close) {
+  closePanel = close;
+  if (!hasCloseRequests) {
+    guard();
+  } else if (!close) {
+    watcher?.destroy();
+    watcher = undefined;
+  } else if (!watcher) {
+    watcher = new /** @type {any} */ (window).CloseWatcher();
+    watcher?.addEventListener('close', () => {
+      watcher = undefined;
+      closePanel?.();
+    });
+  }
+}
+
+if (!hasCloseRequests) {
+  new MutationObserver((changes) => {
+    for (const { target } of changes)
+      if (target instanceof HTMLDialogElement && target.matches(':modal')) opened(target);
+  }).observe(document.body, { subtree: true, attributeFilter: ['open'] });
+}
+window.addEventListener('popstate', () => setTimeout(guard)); // once the page has followed the address

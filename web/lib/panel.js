@@ -1,6 +1,7 @@
 // The frame of all that opens to the right of the conversation: the lists, search results, details and a thread. One
 // is open at a time, except that a thread opens beside a list. On a phone a panel fills the screen. It steps aside for
 // what it leads to, and returns with Back.
+import { closePanelOnBack } from './back_step.js';
 import { isOfInputMethod } from './composition.js';
 import { icon, make, part } from './dom.js';
 import { replaceAddress } from './trail.js';
@@ -22,8 +23,6 @@ const CLOSE_LABELS = {
 /** @type {Panel[]} in the order of opening */
 let opened = [];
 let seenPlace = '';
-/** @type {(EventTarget & {destroy: () => void}) | undefined} */
-let backWatcher;
 
 const place = () => `${window.history.state?.panel} ${window.location.hash}`;
 const inView = () => opened.filter(({ isAside }) => !isAside);
@@ -32,23 +31,6 @@ const inView = () => opened.filter(({ isAside }) => !isAside);
 export const threadCovers = () =>
   isPhone.matches || (!hasRoomForTwo.matches && opened.some(({ kind }) => kind === 'list'));
 
-/**
- * Opening a panel adds nothing to the history, so Android's Back would leave what lies below it, or the app.
- * @param {boolean} isWanted
- */
-function watchBack(isWanted) {
-  if (!isWanted) {
-    backWatcher?.destroy();
-    backWatcher = undefined;
-  } else if (!backWatcher && 'CloseWatcher' in window) {
-    backWatcher = new /** @type {any} */ (window.CloseWatcher)();
-    backWatcher?.addEventListener('close', () => {
-      backWatcher = undefined;
-      inView().at(-1)?.dismiss();
-    });
-  }
-}
-
 function arrange() {
   const shown = inView();
   const isCovered = isPhone.matches ? shown.length > 0 : shown.length > 1 && threadCovers();
@@ -56,7 +38,8 @@ function arrange() {
   part('app').classList.toggle('is-covered', isCovered);
   part('conversation').inert = isCovered;
   part('sidebar').inert = isCovered && isPhone.matches;
-  watchBack(isCovered && isPhone.matches && shown.every(({ kind }) => kind !== 'thread')); // a thread has an address
+  const lacksAddress = isCovered && isPhone.matches && shown.every(({ kind }) => kind !== 'thread');
+  closePanelOnBack(lacksAddress ? shown.at(-1)?.dismiss : undefined);
 }
 
 export class Panel {

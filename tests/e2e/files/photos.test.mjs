@@ -94,7 +94,6 @@ async function enter(channelId, fill) {
 
 async function viewerClosed() {
   await page.locator('#image-dialog').waitFor({ state: 'detached' });
-  await until('its history entry to go', () => page.evaluate(() => !window.history.state?.isDialog));
 }
 
 test('a large photo loads small, then at 1600 in the same place, and whole only at a zoom', async () => {
