@@ -29,7 +29,7 @@ const after = (ms, value) => new Promise((done) => { setTimeout(done, ms, value)
 const markOutdated = () => caches.open(CACHE).then((cache) => cache.put(OUTDATED, new Response(''))).catch(() => {});
 const markInDoubt = (cache) => cache.put(DOUBT, new Response('')).catch(() => cache.delete(ROOT, { ignoreVary: true })); // the disk is full
 
-self.importScripts('./languages/worker.js', './push/sounded.js', './push/worker.js', './share/worker.js');
+self.importScripts('./languages/worker.js', './push/shown.js', './push/sounded.js', './push/worker.js', './share/worker.js');
 
 self.addEventListener('install', () => self.skipWaiting());
 self.addEventListener('activate', (event) => event.waitUntil(self.clients.claim()));

@@ -87,7 +87,7 @@ export async function finishLogout() {
   await unsubscribe().catch(() => {}); // also if no node has confirmed the logout
   try {
     const registration = await ownRegistration(REGISTRATION_WAIT_MS);
-    for (const notification of (await registration?.getNotifications?.()) ?? []) notification.close();
+    /** @type {any} */ (globalThis).closeNotices(registration, () => true).catch(() => {}); // from push/shown.js
     await registration?.unregister();
     await caches.delete('raftogram');
   } catch {

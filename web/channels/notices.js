@@ -16,6 +16,7 @@ import { areNoticesOn } from './notice_settings.js';
 import { isAddressed } from '../references.js';
 import { isQuiet } from '../people/status.js';
 import { authorOf, isKnownTo, isReminder, staysInThread, threads } from '../lib/story.js';
+import '../push/shown.js';
 import '../push/sounded.js';
 import { slices } from '../store/state.js';
 import { sleep } from '../client/timing.js';
@@ -233,6 +234,7 @@ export class Notices {
   #notify(title, content) {
     const options = { ...content, icon: 'push/icon-192.png', badge: 'push/badge.png' };
     try {
+      this.#shown.get(options.tag)?.notice?.close?.(); // Safari ignores the tag
       const notice = new Notification(title, options);
       notice.onclick = () => {
         window.focus();
@@ -241,7 +243,10 @@ export class Notices {
       return notice;
     } catch {
       // Phones want it from the service worker.
-      navigator.serviceWorker?.ready.then((registration) => registration.showNotification(title, options)).catch(() => {});
+      navigator.serviceWorker?.ready.then(async (registration) => {
+        await globalThis.showNotice(registration, title, { ...options, data: { place: options.data } });
+        await globalThis.closeNotices(registration, globalThis.isReplaced);
+      }).catch(() => {});
       return null;
     }
   }
@@ -251,7 +256,6 @@ export class Notices {
       this.#shown.get(channelId).notice?.close?.();
       this.#shown.delete(channelId);
     }
-    const registration = await ownRegistration();
-    for (const notice of await registration?.getNotifications?.() ?? []) if (isMeant(notice.tag)) notice.close();
+    globalThis.closeNotices(await ownRegistration(), ({ tag, data }) => isMeant(data?.tag ?? tag));
   }
 }

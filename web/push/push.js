@@ -7,6 +7,7 @@ import { ownRegistration, registerWorker } from '../lib/worker_registration.js';
 import { tab } from '../store/state.js';
 import { overrides } from '../store/overrides.js';
 import { base64FromBytes } from '../client/base64.js';
+import './shown.js';
 import { sentences, t } from '../languages/translate.js';
 
 export const HOME_SCREEN = t(
@@ -140,12 +141,13 @@ export class Push {
    */
   async review(channels) {
     if (!memory.pushUserId) return;
-    for (const notice of (await (await ownRegistration())?.getNotifications?.()) ?? []) {
+    const { closeNotices, isReplaced } = /** @type {any} */ (globalThis);
+    closeNotices(await ownRegistration(), (/** @type {Notification} */ notice, /** @type {Notification[]} */ later) => {
       const { channelId, sequence, isThreadOnly } = notice.data ?? {};
       const marks = isThreadOnly ? null : channels.get(channelId)?.marks;
       const isDone = marks ? sequence <= (marks.unread === 0 ? marks.last : marks.read) : channels.inbox.unread === 0;
-      if (channelId && (isDone || overrides.isOpened(notice.data))) notice.close();
-    }
+      return isReplaced(notice, later) || (channelId && (isDone || overrides.isOpened(notice.data)));
+    });
   }
 
   /**

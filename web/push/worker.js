@@ -63,7 +63,7 @@ async function showPush({ channelId = '', sequence: digits, title = 'raftogram',
   const tabs = await worker.clients.matchAll({ type: 'window' });
   // A tab that has the focus decides by itself what is worth a sound.
   const silent = channelId !== '' && (earlierTag !== '' || tabs.some(({ focused }) => focused));
-  await worker.registration.showNotification(title, {
+  await worker.showNotice(worker.registration, title, {
     body,
     tag: earlierTag || channelId || '/test',
     silent,
@@ -72,11 +72,14 @@ async function showPush({ channelId = '', sequence: digits, title = 'raftogram',
     badge: 'push/badge.png',
     data: { place: url, channelId, sequence, isThreadOnly },
   });
-  if (inboxUnread === undefined || channelId === '') return;
-  const count = await navigator.locks
-    .request('raftogram.badge', () => countBadge(channelId, sequence, inboxUnread))
-    .catch(() => inboxUnread);
-  await navigator.setAppBadge?.(count).catch(() => {});
+  const closing = worker.closeNotices(worker.registration, worker.isReplaced).catch(() => {});
+  if (inboxUnread !== undefined && channelId !== '') {
+    const count = await navigator.locks
+      .request('raftogram.badge', () => countBadge(channelId, sequence, inboxUnread))
+      .catch(() => inboxUnread);
+    await navigator.setAppBadge?.(count).catch(() => {});
+  }
+  await closing;
 }
 
 const RETRY_WAITS_MS = [1000, 4000, 12000]; // browsers stop a worker after about 30 s
