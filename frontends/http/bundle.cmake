@@ -8,8 +8,11 @@ set(NAMED_ASSET "'[.][.]?/([a-z_]+/)*([a-z_]+[.]json|[a-z_]+_worker[.]js)'")
 set(NAMED_SHEET "'[.][.]?/[a-z_/]+[.]css'")
 set(NAMED_PART "import[(]'[.][a-z_./]+'")
 
+# The oldest supported browser. scripts/lint/browser_support.mjs checks what esbuild cannot lower.
+set(OLDEST_IOS 16.4)
+
 function(esbuild folder)
-  execute_process(COMMAND ${ESBUILD} --charset=utf8 --log-level=warning ${ARGN}
+  execute_process(COMMAND ${ESBUILD} --target=ios${OLDEST_IOS} --charset=utf8 --log-level=warning ${ARGN}
                   WORKING_DIRECTORY ${folder} COMMAND_ERROR_IS_FATAL ANY)
 endfunction()
 

@@ -19,6 +19,7 @@ HERE = Path(__file__).resolve().parent
 ROOT = HERE.parent.parent
 NODE_MODULES = HERE / "node_modules"
 PYTHON_BIN = ROOT / "build-lint/python/bin"
+GUARDED = Path("scripts/lint/guarded.txt")
 CLANG_TIDY = "clang-tidy-19"
 INCLUDED = re.compile(r"^\.+ (.+)\n", re.MULTILINE)  # what -H prints
 # The flags for warnings, debug information and code generation. clang-tidy does not get them, so that all kinds of
@@ -102,6 +103,13 @@ def prettier(files: list[Path], *, rewrites: bool = False) -> list[Job]:
     options = [f"--config={ROOT}/.prettierrc.json", f"--ignore-path={ROOT}/.prettierignore", "--parser=babel",
                "--log-level=warn", "--write" if rewrites else "--check"]
     return [Job("prettier", [NODE_MODULES / ".bin/prettier", *options, *files])] if files else []
+
+
+def browser_support(files: list[Path]) -> list[Job]:
+    """Exempt and vendored files are checked too. If the list is among `files`, all of web/ is."""
+    web = [file for file in files if file.parts[0] == "web" and file.suffix in (".js", ".css")]
+    command: list[str | Path] = ["node", HERE / "browser_support.mjs", GUARDED, *([] if GUARDED in files else web)]
+    return [Job("browser support", command)] if (web or GUARDED in files) and GUARDED.exists() else []
 
 
 def ruff(files: list[Path]) -> list[Job]:

@@ -18,6 +18,18 @@ export default [
     },
   },
   { ignores: ['web/**', 'examples/*/public/**'], languageOptions: { globals: globals.nodeBuiltin } },
+  {
+    files: ['web/**'],
+    rules: {
+      'no-restricted-syntax': [
+        'error',
+        {
+          selector: 'ImportExpression:not(CallExpression[callee.name=/^(onDemand|imported)$/] *)',
+          message: 'Import through onDemand() or imported(): simultaneous imports fail in WebKit.',
+        },
+      ],
+    },
+  },
   // The end-to-end tests pass functions to the browser.
-  { files: ['web/**', 'examples/*/public/**', 'tests/e2e/**'], languageOptions: { globals: globals.browser } },
+  { files: ['web/**', 'examples/*/public/**', 'tests/{e2e,webkit}/**'], languageOptions: { globals: globals.browser } },
 ];

@@ -103,6 +103,8 @@ def main() -> int:
         return format_javascript(files)
     with tempfile.TemporaryDirectory() as scratch, ThreadPoolExecutor(len(os.sched_getaffinity(0))) as pool:
         jobs = plan_jobs(files, exempt_files, arguments.build, Path(scratch))
+        if not arguments.tidy_only and arguments.shard.start in (None, 0):
+            jobs = checkers.browser_support(named or [checkers.GUARDED]) + jobs
         tidy = [job for job in jobs if job.tool == "clang-tidy"]
         analyzed = len(tidy[:arguments.tidy_max])
         jobs = [job for job in jobs if job.tool != "clang-tidy"] + tidy[:analyzed]

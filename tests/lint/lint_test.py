@@ -41,6 +41,30 @@ class Tree(unittest.TestCase):
         return result.stdout
 
 
+class BrowserSupport(Tree):
+    def test_what_the_oldest_ios_lacks_is_reported_unless_it_is_listed(self):
+        self.write({
+            "web/a.css": "a { color: light-dark(red, blue); user-select: none; cursor: pointer; b { top: 0 } }\n"
+                         "p { -webkit-hyphens: auto; hyphens: auto; color: color-mix(in srgb, red, blue) }\n"
+                         "@starting-style { :popover-open { top: 1rcap } }\n",
+            "web/a.js": "document.body.checkVisibility();\nURL.canParse('');\nrequestIdleCallback(() => {});\n"
+                        "new Set().union(new Set());\nObject.groupBy([], String);\n"
+                        "export const show = (untyped) => untyped.showPopover();\n"
+                        "document.addEventListener('scrollend', show);\n"
+                        "new Response('').json();\n[].findLast(show);\n({ union() {} }).union();\n",
+            "web/b.js": "requestIdleCallback(() => {});\n",
+            "scripts/lint/guarded.txt": "css.properties.cursor: no mouse\napi.Gone: unused\n"
+                                        "api.Window.requestIdleCallback in web/b.js: tested for\n",
+        })
+        self.assertIn("light-dark", self.lint(1, "web/a.css"))
+        output = self.lint(1, "scripts/lint/guarded.txt")
+        self.assertCountEqual(re.findall(r"web/a\.\w+:\d+: iOS 16.4 lacks \S+\.([\w-]+);", output), [
+            "light-dark", "user-select", "nesting", "starting-style", "popover-open", "rcap", "checkVisibility",
+            "canParse_static", "requestIdleCallback", "union", "groupBy", "showPopover", "scrollend_event"])
+        self.assertNotIn("web/b.js", output)
+        self.assertIn("remove api.Gone", output)
+
+
 class Tools(Tree):
     def test_each_tool_reports_its_mistake(self):
         mistakes = [

@@ -12,7 +12,7 @@ import { slotOf, takeLost } from './override_writes.js';
 
 /** @typedef {import('../app.js').Parts} Parts */
 
-const load = () => import('./unread_panel.js');
+const load = () => import('./unread_panel.js'); // eslint-disable-line no-restricted-syntax -- for onDemand()
 const withPanel = onDemand(load, { sheet: new URL('./unread.css', import.meta.url) });
 const withCheck = onDemand(load, { isOptional: true });
 
