@@ -38,13 +38,13 @@ usage: ./do COMMAND [ARGUMENT...]
   test [--quick]   the quick tests, in about 5 minutes after the build: unit tests, structure, a short
                    simulation, and real clusters for each feature, frontend and library, and the web UI.
                    Installs only what these need
-  test --rest      all other tests: long files, compat, chaos, mutants, sanitizers, packages, hosts, lint
-  test --all       both, one after the other: run it before a release. CI runs the quick tests, and then those
-                   of the others that fit into 45 minutes, as scripts/deep_stages.py chooses
+  test --rest      all other tests: long files, WebKit, compat, chaos, mutants, sanitizers, packages, hosts, lint
+  test --all       both, one after the other: run it before a release. CI runs webkit, the quick tests, and
+                   those of the others that fit into 45 minutes, as scripts/deep_stages.py chooses
   test FEATURE...  the unit, integration and browser tests of a feature, long ones included: messages
                    channels attention accounts people files hooks push search import presence cluster kv, or another folder
-  test STAGE...    whole stages: unit layers format integration clients e2e compat kubernetes chaos
-                   mutants asan tsan integration_asan package hosts lint; only on request: chart.
+  test STAGE...    whole stages: unit layers format integration clients e2e webkit compat kubernetes
+                   chaos mutants asan tsan integration_asan package hosts lint; only on request: chart.
                    Or a part of one: integration, clients or e2e with :quick or :long; lint:code, lint:scripts
   test --shard K/N STAGE...
                    of the files of integration, clients, e2e or lint, only every Nth, from the Kth on

@@ -18,6 +18,8 @@ QUICK_PACKAGES=(
     python3 python3-venv ca-certificates tzdata git chromium chromium-headless-shell jq util-linux mount openssl
 )
 SANITIZER_PACKAGES=(clang libclang-rt-dev)
+# The driver of Debian 13 would also accept the library for GTK 4; see tests/webkit/webkit.mjs.
+WEBKIT_PACKAGES=(webkit2gtk-driver libwebkit2gtk-4.1-0 xvfb)
 TEST_PACKAGES=(
     "${BUILD_PACKAGES[@]}"
     systemd strace groff-base zsh fish argon2 iproute2 apprise protobuf-compiler-grpc
@@ -354,7 +356,7 @@ setup_long() {
 }
 
 do_setup() {
-    setup_long "${SANITIZER_PACKAGES[@]}" "${LINT_PACKAGES[@]}"
+    setup_long "${SANITIZER_PACKAGES[@]}" "${WEBKIT_PACKAGES[@]}" "${LINT_PACKAGES[@]}"
     setup_lint
     say "setup: everything is installed"
 }

@@ -6,8 +6,8 @@ set -euo pipefail
 # ./do test, with only what setup_quick installs.
 QUICK_STEPS=(format layers unit integration:quick clients:quick e2e:quick)
 # ./do test --rest. The steps that cannot fill the CPUs come first, so that the background has their idle time. Those
-# with the most to prepare come last. Each also has a row in deep_stages.py, from which CI chooses.
-REST_STEPS=(chaos kubernetes clients:long compat integration:long e2e:long mutants asan tsan integration_asan package hosts
+# with the most to prepare come last. CI always runs webkit, and chooses among the others by their rows in deep_stages.py.
+REST_STEPS=(webkit chaos kubernetes clients:long compat integration:long e2e:long mutants asan tsan integration_asan package hosts
     lint:scripts lint:code)
 SHARD=() # the option --shard and its value
 
@@ -129,6 +129,11 @@ stage_chaos() {
 # The web UI in Chromium, and once in Firefox.
 stage_e2e() {
     run_files e2e "$BUILD" "$1" --jobs 2
+}
+
+# The main jobs of the web UI in Safari's engine, on a slow link.
+stage_webkit() {
+    run_files webkit "$BUILD" ''
 }
 
 # What needs no cluster.

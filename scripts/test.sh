@@ -135,6 +135,7 @@ setup_steps() {
         [[ " ${QUICK_STEPS[*]} mutants " != *" $step "* ]] || continue
         case $step in
         lint | lint:*) needs_linters=1 ;;
+        webkit) packages+=("${WEBKIT_PACKAGES[@]}") ;;
         asan | tsan) packages+=("${SANITIZER_PACKAGES[@]}") ;;
         integration_asan) needs_tools=1 packages+=("${SANITIZER_PACKAGES[@]}") ;;
         package | hosts) needs_tools=1 packages+=("${PACKAGE_PACKAGES[@]}") ;;

@@ -15,6 +15,7 @@ from deep_stages import END_SECONDS, QUICK_SECONDS, SHARED_SECONDS, STAGES, Run 
 from sources import find_files  # noqa: E402
 
 FIXED_SECONDS = 750  # setup, build, static checks and quick tests, in the table's units
+WEBKIT_SECONDS = 100  # it mostly waits for its slow link, so a slow machine adds little
 NAMES = [stage.name for stage in STAGES]
 with contextlib.chdir(ROOT):
     EVERYTHING = [str(path) for path in find_files()]
@@ -24,7 +25,7 @@ class Machine:
     """Takes as long as the table says, times `slowness` and `error`. clang-tidy takes all the time that it gets."""
 
     def __init__(self, changed, commits, slowness=1, error=1):
-        self.now = slowness * FIXED_SECONDS
+        self.now = slowness * FIXED_SECONDS + WEBKIT_SECONDS
         self.factor = slowness * error
         self.ran = []
         self.provided = set()
@@ -49,6 +50,9 @@ class Choice(unittest.TestCase):
     def test_the_table_has_every_step_and_every_shard(self):
         steps = subprocess.run(["bash", "-c", 'source scripts/stages.sh; echo "${REST_STEPS[@]}"'], cwd=ROOT,
                                capture_output=True, text=True, check=True).stdout.split()
+        always = re.findall(r"^\./do test (\w+)$", (ROOT / ".ci/run").read_text(), flags=re.MULTILINE)
+        self.assertEqual(always, ["webkit"])
+        steps.remove("webkit")
         expected = []
         for step in steps:
             count = sum(name.startswith(f"{step} --shard ") for name in NAMES)
@@ -76,7 +80,7 @@ class Choice(unittest.TestCase):
 
     def test_the_time_that_warm_caches_save_goes_to_further_stages(self):
         self.assertLess(len(Machine([], 0).ran), len(STAGES))
-        self.assertCountEqual(Machine([], 0, error=0.4).ran, NAMES)
+        self.assertCountEqual(Machine([], 0, error=0.35).ran, NAMES)
 
     def test_changed_stages_come_right_after_the_one_whose_turn_it_is(self):
         ran = Machine(["debian/rules", "clients/go/go.mod"], NAMES.index("mutants")).ran
