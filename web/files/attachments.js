@@ -2,10 +2,19 @@
 import { icon, make, setText } from '../lib/dom.js';
 import { fileNameElement, plainName } from './file_words.js';
 import { byteCount } from '../lib/format.js';
-import { isImage, NotShowable } from './image_cache.js';
-import { essenceOf, playerOf } from './media_types.js';
+import { chooseGround, isTall, NotShowable } from './image_cache.js';
+import { essenceOf, isImage, isUnknown, playerOf } from './media_types.js';
 import { onDemand } from '../lib/on_demand.js';
-import { forgetImages, images, OnlyOnRequest, retrying, startPreviews } from './previews.js';
+import {
+  forgetImages,
+  holdSharper,
+  images,
+  isOriginal,
+  OnlyOnRequest,
+  probe,
+  retrying,
+  startPreviews,
+} from './previews.js';
 import { t } from '../languages/translate.js';
 
 /** @typedef {import('../raftogram.js').StoredFile} StoredFile */
@@ -71,7 +80,7 @@ class ImageBox extends HTMLElement {
       });
     });
     this.append(button);
-    if (images.small.urlOf(file.fileId)) this.#show(images.small.urlOf(file.fileId));
+    this.#show(images.small.loaded(file.fileId));
   }
 
   connectedCallback() {
@@ -121,21 +130,23 @@ class ImageBox extends HTMLElement {
     );
     if (!image) return;
     delete this.dataset.state;
-    this.#show(image.url);
+    this.#show(image);
+    if (!isTall(image) || isOriginal(this.file, image.blob)) return;
+    const keepBlurred = () => {};
+    this.#show(await retrying(() => holdSharper(this.file, signal), signal, keepBlurred));
   }
 
-  /** @param {string} url */
-  #show(url) {
-    if (this.#frame.firstChild?.src === url) return;
-    const image = make('img', { src: url, alt: '', decoding: 'async', draggable: 'false' });
+  /** @param {import('./image_cache.js').Loaded} [image] */
+  #show(image) {
+    if (!image || this.#frame.firstChild?.src === image.url) return;
+    const { url, blob, width, height } = image;
     // The box keeps its height, so no message moves. The button in it takes the shape of the image, except on a phone.
-    image.addEventListener('load', () => {
-      this.style.setProperty('--ratio', String(image.naturalWidth / image.naturalHeight));
-      this.style.setProperty('--width', `${image.naturalWidth}px`);
-      this.classList.add('is-measured');
-    });
+    if (!isTall(image)) this.style.setProperty('--ratio', String(width / height));
+    if (!isTall(image) || isOriginal(this.file, blob)) this.style.setProperty('--width', `${width}px`);
+    this.classList.add(isTall(image) ? 'is-tall' : 'is-measured');
+    chooseGround(this, images.small.loaded(this.file.fileId)?.blob ?? blob);
     this.#frame.style.setProperty('--image', `url("${url}")`);
-    this.#frame.replaceChildren(image);
+    this.#frame.replaceChildren(make('img', { src: url, alt: '', decoding: 'async', draggable: 'false' }));
   }
 }
 customElements.define('image-box', ImageBox);
@@ -232,12 +243,20 @@ function fileCard(file) {
  */
 export function attachmentsElement(files) {
   const boxes = files.filter(isImage).map((file) => new ImageBox(file));
-  return make(
+  const element = make(
     'div',
     { class: 'attachments' },
     boxes.length > 0 ? make('div', { class: 'images' }, ...boxes) : null,
     ...files.filter((file) => !isImage(file)).map(fileCard),
   );
+  const unknown = files.filter(isUnknown);
+  Promise.all(unknown.map(probe)).then(() => {
+    if (!unknown.some(isImage)) return;
+    const redraw = () => element.replaceChildren(...attachmentsElement(files).children);
+    if (timeline) timeline.keepingPlace(redraw);
+    else redraw();
+  });
+  return element;
 }
 
 /**

@@ -4,6 +4,7 @@
 
 const ORIENTATION = 0x0112;
 const ENTRY_BYTES = 12;
+const LONG = 4;
 
 /** @param {Bytes} bytes */
 export const viewOf = (bytes) => new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
@@ -18,7 +19,7 @@ export const ascii = (text) => new TextEncoder().encode(text);
  * 1, which is upright, also if the data is malformed: viewers ignore it then.
  * @param {Bytes} exif
  */
-function orientationIn(exif) {
+export function orientationIn(exif) {
   const tiff = exif.subarray(textAt(exif, 0, 4) === 'Exif' ? 6 : 0);
   const view = viewOf(tiff);
   const isLittleEndian = textAt(tiff, 0, 2) === 'II';
@@ -26,7 +27,8 @@ function orientationIn(exif) {
     const directory = view.getUint32(4, isLittleEndian);
     for (let i = 0; i < view.getUint16(directory, isLittleEndian); i += 1) {
       const at = directory + 2 + i * ENTRY_BYTES;
-      if (view.getUint16(at, isLittleEndian) === ORIENTATION) return view.getUint16(at + 8, isLittleEndian);
+      if (view.getUint16(at, isLittleEndian) !== ORIENTATION) continue;
+      return view[view.getUint16(at + 2, isLittleEndian) === LONG ? 'getUint32' : 'getUint16'](at + 8, isLittleEndian);
     }
   } catch {
     // an offset is outside the data

@@ -6,12 +6,13 @@ import { byteCount } from '../lib/format.js';
 import { button } from '../lib/forms.js';
 import { saveBlob } from './file_saves.js';
 import { explainFileError, fileNameElement, plainName } from './file_words.js';
-import { imageUrl, isImage } from './image_cache.js';
-import { essenceOf, playerOf } from './media_types.js';
+import { chooseGround, isTall, openImage } from './image_cache.js';
+import { essenceOf, isImage, isUnknown, playerOf, recognize } from './media_types.js';
+import { hasVideoTrack } from './video_tracks.js';
 import { sentences, t } from '../languages/translate.js';
 
 /** @typedef {import('../raftogram.js').Client} Client */
-/** @typedef {{name: string, contentType: string}} Described */
+/** @typedef {{fileId: string, name: string, contentType: string}} Described */
 
 const FILE_ID = /^[\da-f]+$/i;
 // A node does not tell these apart, so that an id reveals nothing.
@@ -67,7 +68,7 @@ class FileDialog {
           button(t('Download|verb'), () => saveBlob(blob, file.name)),
         ),
       );
-      await this.#show(blob, file);
+      await this.#show(blob, { ...file, fileId });
     } catch (error) {
       const { reason } = /** @type {any} */ (error);
       this.#warn(
@@ -84,26 +85,55 @@ class FileDialog {
    * @param {Described} file
    */
   async #show(blob, file) {
+    if (isUnknown(file)) await recognize(file.fileId, blob);
     const kind = playerOf(file);
     if (kind) {
       this.#url = URL.createObjectURL(blob.slice(0, blob.size, essenceOf(file)));
-      const player = make(kind, {
-        src: this.#url,
-        controls: '',
-        autoplay: '',
-        playsinline: '',
-        'aria-label': plainName(file.name),
-      });
-      player.addEventListener('error', () => {
-        player.remove();
-        this.#warn(t('This browser cannot play the file. Download it instead.'));
-      });
-      this.#stage.append(player);
-      player.focus();
+      this.#play(kind, blob, plainName(file.name));
     } else if (isImage(file)) {
-      this.#url = await imageUrl(blob, file.contentType).catch(() => '');
-      if (this.#url) this.#stage.append(make('img', { src: this.#url, alt: plainName(file.name) }));
+      await this.#showImage(blob, file);
     }
+  }
+
+  /**
+   * @param {string} kind
+   * @param {Blob} blob
+   * @param {string} name
+   */
+  #play(kind, blob, name) {
+    const player = make(kind, { src: this.#url, controls: '', autoplay: '', playsinline: '', 'aria-label': name });
+    const giveUp = () => {
+      player.remove();
+      this.#warn(t('This browser cannot play the file. Download it instead.'));
+      this.#actions.querySelector('button')?.focus();
+    };
+    player.addEventListener('error', giveUp);
+    // A browser that lacks the codec of the frames, such as HEVC, plays the sound and reports no error.
+    player.addEventListener('loadeddata', async () => {
+      if (player.videoWidth !== 0) return;
+      if (await hasVideoTrack(blob)) giveUp();
+      else if (player.isConnected) this.#play('audio', blob, name);
+    });
+    this.#stage.replaceChildren(player);
+    player.focus();
+  }
+
+  /**
+   * @param {Blob} blob
+   * @param {Described} file
+   */
+  async #showImage(blob, file) {
+    const image = await openImage(blob, essenceOf(file)).catch(() => null);
+    if (!image) {
+      this.#warn(
+        t('This image is damaged, too large, or in a format that this browser cannot show. You can download it.'),
+      );
+      return;
+    }
+    this.#url = image.url;
+    chooseGround(this.#stage, blob);
+    if (isTall(image)) Object.assign(this.#stage, { className: 'is-tall', tabIndex: 0 });
+    this.#stage.append(make('img', { src: image.url, alt: plainName(file.name) }));
   }
 
   /** @param {string} words */

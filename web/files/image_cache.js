@@ -1,20 +1,38 @@
 // The images of messages, as blob URLs. An <img> cannot send the user's token, so they are fetched.
-import { essenceOf } from './media_types.js';
+import { needsDarkGround, upright } from './canvas.js';
+import { essenceOf, isImage } from './media_types.js';
+
+export { isImage };
 
 /** @typedef {import('../raftogram.js').StoredFile} StoredFile */
-/** @typedef {{url: string, blob: Blob, width: number, height: number}} Loaded */
+/** @typedef {{url: string, blob: Blob, width: number, height: number}} Loaded `url` shows `blob`, upright */
 /** @typedef {{image?: Loaded, loaded: Promise<Loaded>, controller: AbortController, users: number}} Entry */
 
-// A browser runs no script in these, even if their URL is opened and the bytes are something else.
-const TYPES = ['image/png', 'image/jpeg', 'image/gif', 'image/webp'];
+const TALL_RATIO_MIN = 2.5; // more than a phone's screen
 export const UNASKED_BYTES_MAX = 10 * 1024 * 1024; // a larger original is loaded only on request
 const PIXELS_MAX = 64e6; // a small file can take gigabytes when it is decoded
 const UNUSED_BYTES_MAX = 32 * 1024 * 1024;
 const UNUSED_IMAGES_MAX = 100;
 const TRIM_PAUSE_MS = 300; // a message that is drawn again keeps its download
 
-/** @param {{contentType: string}} file */
-export const isImage = (file) => TYPES.includes(essenceOf(file));
+/**
+ * A tall image, such as a scrolling screenshot, is shown from its top, at full width.
+ * @param {Loaded} image
+ */
+export const isTall = ({ width, height }) => height > width * TALL_RATIO_MIN;
+
+/** @type {WeakMap<Blob, Promise<boolean>>} */
+const grounds = new WeakMap();
+
+/**
+ * Gives the images in `element` the ground on which `blob` can be read.
+ * @param {Element} element
+ * @param {Blob} blob that is showable
+ */
+export async function chooseGround(element, blob) {
+  if (!grounds.has(blob)) grounds.set(blob, needsDarkGround(blob));
+  element.classList.toggle('has-dark-ground', await grounds.get(blob));
+}
 
 /** @param {{contentType: string, size: string | number}} file */
 export const isPreviewed = (file) => isImage(file) && Number(file.size) <= UNASKED_BYTES_MAX;
@@ -22,15 +40,15 @@ export const isPreviewed = (file) => isImage(file) && Number(file.size) <= UNASK
 export class NotShowable extends Error {}
 
 /**
- * The caller must revoke the URL. Rejects with NotShowable.
+ * Browsers tell the formats apart by their bytes, but for SVG, which they show only under its own type.
  * @param {Blob} blob
- * @param {string} contentType
+ * @param {string} [contentType]
  * @returns {Promise<Loaded>}
  */
-async function openImage(blob, contentType) {
-  if (!isImage({ contentType })) throw new NotShowable();
+async function measure(blob, contentType = '') {
+  const type = isImage({ contentType }) ? essenceOf({ contentType }) : 'image/png';
   const image = new Image();
-  image.src = URL.createObjectURL(blob.slice(0, blob.size, essenceOf({ contentType })));
+  image.src = URL.createObjectURL(blob.slice(0, blob.size, type));
   await new Promise((done) => {
     // reads the dimensions, and decodes nothing
     image.onload = done;
@@ -42,15 +60,23 @@ async function openImage(blob, contentType) {
   throw new NotShowable();
 }
 
-/** @type {(blob: Blob, contentType: string) => Promise<string>} */
-export const imageUrl = async (blob, contentType) => (await openImage(blob, contentType)).url;
-
 /**
- * Browsers tell the formats in TYPES apart by their bytes.
+ * The caller must revoke the URL. Rejects with NotShowable.
  * @param {Blob} blob
+ * @param {string} contentType
+ * @returns {Promise<Loaded>}
  */
+export async function openImage(blob, contentType) {
+  const image = await measure(blob, contentType);
+  const turned = await upright(blob);
+  if (turned === blob) return image;
+  URL.revokeObjectURL(image.url);
+  return { ...(await measure(turned)), blob };
+}
+
+/** @param {Blob} blob */
 export async function isShowable(blob) {
-  const url = await imageUrl(blob, TYPES[0]).catch(() => '');
+  const { url } = await measure(blob).catch(() => ({ url: '' }));
   URL.revokeObjectURL(url);
   return url !== '';
 }
@@ -71,12 +97,12 @@ export class ImageCache {
    * @param {string} fileId
    */
   urlOf(fileId) {
-    return this.#entries.get(fileId)?.image?.url ?? '';
+    return this.loaded(fileId)?.url ?? '';
   }
 
   /** @param {string} fileId */
-  blobOf(fileId) {
-    return this.#entries.get(fileId)?.image?.blob;
+  loaded(fileId) {
+    return this.#entries.get(fileId)?.image;
   }
 
   /**
@@ -117,7 +143,7 @@ export class ImageCache {
     const controller = new AbortController();
     const { signal } = controller;
     const loaded = this.#download(file, signal).then(async (blob) => {
-      const image = await openImage(blob, file.contentType);
+      const image = await openImage(blob, essenceOf(file));
       if (signal.aborted) URL.revokeObjectURL(image.url);
       signal.throwIfAborted();
       entry.image = image;

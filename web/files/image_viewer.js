@@ -6,7 +6,7 @@ import { icon, make, setText } from '../lib/dom.js';
 import { explainFileError, fileNameElement, plainName } from './file_words.js';
 import { byteCount, explain } from '../lib/format.js';
 import { button as textButton } from '../lib/forms.js';
-import { NotShowable } from './image_cache.js';
+import { chooseGround, isTall, NotShowable, UNASKED_BYTES_MAX } from './image_cache.js';
 import { images, isOriginal, LARGE_SIDE, OnlyOnRequest, retrying } from './previews.js';
 import { onSwipe } from './swipe.js';
 import { isRightToLeft, sentences, t } from '../languages/translate.js';
@@ -17,6 +17,9 @@ import { isRightToLeft, sentences, t } from '../languages/translate.js';
 
 const SIZES = ['small', 'large', 'original'];
 const PINCHED_SCALE_MIN = 1.05;
+const TALL_WIDTH = 1080; // assumed until the original is there
+const TALL_WIDTH_MIN = 320; // a narrower one is no screenshot, and is shown whole
+const TINY_SIDE = 192; // an image of at most half that is enlarged
 const DIRECTION = isRightToLeft ? -1 : 1;
 
 const isPinched = () => (window.visualViewport?.scale ?? 1) > PINCHED_SCALE_MIN;
@@ -146,12 +149,10 @@ class Viewer {
   #keepingCenter(resize) {
     const stage = this.#stage;
     const x = (stage.scrollLeft + (DIRECTION * stage.clientWidth) / 2) / stage.scrollWidth;
-    const y = (stage.scrollTop + stage.clientHeight / 2) / stage.scrollHeight;
+    const above = stage.classList.contains('is-tall') ? 0 : stage.clientHeight / 2; // that is read from its top
+    const y = (stage.scrollTop + above) / stage.scrollHeight;
     resize();
-    stage.scrollTo(
-      x * stage.scrollWidth - (DIRECTION * stage.clientWidth) / 2,
-      y * stage.scrollHeight - stage.clientHeight / 2,
-    );
+    stage.scrollTo(x * stage.scrollWidth - (DIRECTION * stage.clientWidth) / 2, y * stage.scrollHeight - above);
   }
 
   /** @param {number} step -1 or 1 */
@@ -227,6 +228,7 @@ class Viewer {
     const following = step !== 0 && this.#album.beside(file, step);
     if (following) images.small.hold(following, signal);
     if (hasLargerPreview(file, small)) this.#load('large');
+    if (isTall(small) && (step === 0 || Number(file.size) <= UNASKED_BYTES_MAX)) this.#loadOriginal();
   }
 
   #offerOriginal() {
@@ -274,11 +276,17 @@ class Viewer {
     const rank = SIZES.indexOf(isOriginal(file, image.blob) ? 'original' : size);
     if (signal.aborted || rank <= this.#rank) return undefined;
     if (this.#wantsOriginal ? SIZES[rank] === 'original' : size === 'small') setText(this.#status, '');
+    chooseGround(element, images.small.loaded(file.fileId)?.blob ?? image.blob);
     this.#rank = rank;
     // A small preview takes the place that the large one will.
     const factor =
       size === 'small' && hasLargerPreview(file, image) ? LARGE_SIDE / Math.max(image.width, image.height) : 1;
-    element.style.setProperty('--width', `${image.width * factor}px`);
+    const width = isTall(image) && SIZES[rank] !== 'original' ? TALL_WIDTH : image.width * factor;
+    const scale = Math.floor(TINY_SIDE / Math.max(image.width, image.height));
+    element.style.setProperty('--width', `${width}px`);
+    if (scale > 1) element.style.setProperty('--scale', String(scale));
+    element.classList.toggle('is-tiny', scale > 1);
+    this.#stage.classList.toggle('is-tall', isTall(image) && width >= TALL_WIDTH_MIN);
     element.style.setProperty('--ratio', String(image.width / image.height));
     this.#keepingCenter(() => this.#zoom.replaceChildren(element));
     if (!this.#zoom.isConnected) this.#stage.replaceChildren(this.#zoom);

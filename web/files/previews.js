@@ -3,7 +3,7 @@
 import { Status, isPassing } from '../raftogram.js';
 import { HEAD_BYTES, isAnimated } from './animation.js';
 import { ImageCache, isImage, isShowable, UNASKED_BYTES_MAX } from './image_cache.js';
-import { essenceOf } from './media_types.js';
+import { essenceOf, recognize, SIGNATURE_BYTES } from './media_types.js';
 import { scaled } from './scaling.js';
 import { TaskQueue } from '../lib/task_queue.js';
 import { sleep } from '../client/timing.js';
@@ -15,6 +15,7 @@ export const LARGE_SIDE = 1600;
 const PHONE_PX_MAX = 600; // the shorter side of the screen
 const TINY_BYTES_MAX = 32 * 1024; // a preview would save nothing
 const KEPT_BYTES_MAX = 2 * 1024 * 1024;
+const TALL_BYTES_MAX = 4 * 1024 * 1024;
 const PREFETCH_BYTES_MAX = 512 * 1024;
 const PREFETCHES_MAX = 1000;
 const OWN_BYTES_MAX = 128 * 1024 * 1024;
@@ -38,6 +39,8 @@ const running = new Map();
 const prefetches = new Map();
 const downloadQueue = new TaskQueue(3);
 const prefetchQueue = new TaskQueue(1);
+const sharperQueue = new TaskQueue(1);
+const probeQueue = new TaskQueue(1);
 
 export const smallSide = () => (Math.min(window.screen.width, window.screen.height) <= PHONE_PX_MAX ? 400 : 800);
 
@@ -120,7 +123,7 @@ async function downloadPreview(file, preview, bytesMax, signal) {
 async function downloadSmall(file, bytesMax, signal) {
   const type = essenceOf(file);
   const mayPlay = type !== 'image/jpeg' && Number(file.size) <= UNASKED_BYTES_MAX;
-  if (Number(file.size) <= TINY_BYTES_MAX || (mayPlay && type === 'image/gif')) {
+  if (Number(file.size) <= TINY_BYTES_MAX || (mayPlay && /gif|avif|bmp/.test(type))) {
     const whole = await downloadWhole(file, bytesMax, signal);
     if (type !== 'image/jpeg' || (await isShowable(whole))) return whole; // a node also reads arithmetic coding
   }
@@ -179,13 +182,38 @@ export const images = {
 };
 
 /**
+ * A preview limits the longer side, so that of a tall image is a few pixels wide. This loads a sharper one.
+ * @param {StoredFile} file
+ * @param {AbortSignal} signal
+ */
+export async function holdSharper(file, signal) {
+  const cache = Number(file.size) <= TALL_BYTES_MAX || own.has(file.fileId) ? images.original : images.large;
+  const image = await (cache.urlOf(file.fileId)
+    ? cache.hold(file, signal)
+    : sharperQueue.run(signal, () => cache.hold(file, signal)));
+  if (cache === images.original) keep(file.fileId, image.blob, signal);
+  return image;
+}
+
+/**
+ * Reads the first bytes of a file that has neither a type nor an extension. It never rejects.
+ * @param {StoredFile} file
+ */
+export const probe = ({ fileId }) =>
+  probeQueue
+    .run(new AbortController().signal, async () =>
+      recognize(fileId, await client.download(fileId, { firstBytes: SIGNATURE_BYTES })),
+    )
+    .catch(() => {});
+
+/**
  * Downloads a file, unless the page has it. The result has the type application/octet-stream.
  * @param {StoredFile} file
  * @param {import('../raftogram.js').TransferOptions} options
  * @returns {Promise<Blob>}
  */
 export async function loadOriginal(file, options) {
-  const held = [own.get(file.fileId)?.blob, images.original.blobOf(file.fileId)].find(Boolean);
+  const held = [own.get(file.fileId)?.blob, images.original.loaded(file.fileId)?.blob].find(Boolean);
   const isReadable = await held
     ?.slice(0, 1)
     .arrayBuffer()
@@ -206,7 +234,7 @@ export async function prefetchPreview(file) {
   const { signal } = new AbortController();
   const prefetch = async () => {
     if (!storage || (await storage.get(fileId))) return;
-    const held = own.get(fileId)?.preview ?? images.small.blobOf(fileId);
+    const held = own.get(fileId)?.preview ?? images.small.loaded(fileId)?.blob;
     await (held ? keep(fileId, held, signal) : downloadAndKeep(file, PREFETCH_BYTES_MAX, signal));
   };
   if (isImage(file) && !prefetches.has(fileId) && prefetches.size < PREFETCHES_MAX) {

@@ -2,7 +2,7 @@
 import { icon, make, setText } from '../lib/dom.js';
 import { explainFileError, fileNameElement, plainName } from './file_words.js';
 import { byteCount } from '../lib/format.js';
-import { imageUrl, isPreviewed } from './image_cache.js';
+import { chooseGround, isPreviewed, openImage } from './image_cache.js';
 import { playerOf } from './media_types.js';
 import { onDemand } from '../lib/on_demand.js';
 import { sentences, t } from '../languages/translate.js';
@@ -89,7 +89,11 @@ export class UploadRow {
     this.#previewUrl = '';
     this.#previewUrl = await this.#upload
       .data()
-      .then((data) => imageUrl(data, this.#upload.record.contentType))
+      .then((data) => openImage(data, this.#upload.record.contentType))
+      .then(({ url, blob }) => {
+        chooseGround(this.#picture, blob);
+        return url;
+      })
       .catch(() => '');
     if (this.#closing.signal.aborted) this.close();
     else if (this.#previewUrl)

@@ -1,5 +1,6 @@
 // The previews and pictures of the offline copy. One is kept only while a kept message, account or emoji has it,
 // because only those are checked against the cluster.
+import { isImage } from '../files/media_types.js';
 import { keepPreviewsIn, prefetchPreview } from '../files/previews.js';
 import { keepPicturesIn } from '../people/picture_storage.js';
 import { slices, tab } from '../store/state.js';
@@ -16,7 +17,7 @@ const PREFETCH_AFTER_MS = 2000; // what is on the screen goes first
 const imagesOf = (tail) =>
   allOf(tail)
     .flatMap(({ files }) => files ?? [])
-    .filter(({ contentType }) => /^image\//i.test(contentType))
+    .filter(isImage)
     .reverse();
 
 const pictureUrls = () => [
