@@ -37,7 +37,7 @@ const PEOPLE_MAX = 20; // asked of the cluster
 const TYPING_PAUSE_MS = 120;
 
 /** @param {string} text */
-const hint = (text) => make('span', { class: 'switcher-hint' }, text);
+const hint = (text) => make('span', { class: 'switcher-hint', dir: 'auto' }, text);
 
 /** @type {(unread: number, mentions: number) => string} */
 const badgeText = (unread, mentions) =>

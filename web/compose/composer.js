@@ -20,7 +20,7 @@ import { isInFence } from '../writing/lines.js';
 import { outgoing } from '../writing/marks.js';
 import { assistWriting } from '../writing/writing.js';
 import { byteLength } from '../lib/text.js';
-import { commaList, t, tn } from '../languages/translate.js';
+import { commaList, t, tn, tParts } from '../languages/translate.js';
 
 const BYTES_MAX = 65536; // until a node has reported its limit
 const isTouch = window.matchMedia('(pointer: coarse)');
@@ -40,7 +40,7 @@ export class Composer {
   #button = byId('send-button');
   #count = byId('composer-count');
   #box = make('div', { class: 'compose', id: 'compose' });
-  #standIn = make('button', { type: 'button', class: 'compose-stand-in', hidden: '' }); // while the box is in a thread
+  #standIn = make('button', { type: 'button', class: 'compose-stand-in line', hidden: '' }); // while the box is in a thread
   #audience = make('p', { class: 'compose-audience', id: 'composer-audience', role: 'status' });
   #refusal = make('p', { class: 'compose-refusal', id: 'composer-refusal', role: 'status' });
   #status;
@@ -247,7 +247,7 @@ export class Composer {
   allow({ isAllowed, label, reason = '', refusals = {}, audience = '' }) {
     const wasAllowed = this.isAllowed;
     this.#terms = { isAllowed, label, reason, refusals };
-    setText(this.#standIn, (isAllowed ? !refusals.channel && t('Message {conversation}|verb', { conversation: label }) : reason) || t('Close the thread'));
+    this.#standIn.replaceChildren(...(isAllowed && !refusals.channel ? tParts('Message {conversation}|verb', { conversation: make('bdi', {}, label) }) : [(!isAllowed && reason) || t('Close the thread')]));
     setText(this.#audience, audience);
     this.#label();
     if (this.isAllowed !== wasAllowed) this.#changed();

@@ -57,7 +57,7 @@ export function chooseAction({ element, thread }, view, photo) {
       { class: 'sheet-body' },
       make(
         'p',
-        { class: 'sheet-subject' },
+        { class: 'sheet-subject line' },
         nameElement(authorOf(message)),
         ' ',
         make('bdi', {}, ...withCustomEmoji(attributedWords(view))),

@@ -17,7 +17,7 @@ export function aliasElement({ layout }) {
   if (!name && !code) return null;
   return make(
     'div',
-    { class: 'alias' },
+    { class: 'alias line' },
     ...(code ? markedNodes(`:${code}:`, {}) : []),
     ...(name ? [' ', ...tParts('as {name}|the alias under which a bot writes', { name: make('bdi', {}, name) })] : []),
   );

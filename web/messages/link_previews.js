@@ -283,7 +283,7 @@ function cardElement({ href, authorId, unixMs, label, words, isReply, photos }) 
       ' ',
       make(
         'span',
-        { class: 'link-preview-place', title: fullTime(new Date(unixMs)) },
+        { class: 'link-preview-place line', title: fullTime(new Date(unixMs)) },
         make('bdi', {}, label),
         ` · ${dayAndTime(unixMs)}`,
         isReply ? ` · ${t('In a thread')}` : null,

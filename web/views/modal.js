@@ -73,7 +73,7 @@ export class Modal {
   #status = make('p', { class: 'bot-progress', role: 'status' });
   #problem = make('p', { class: 'block-error', role: 'alert', dir: 'auto', hidden: '' });
   #cancel = button('', () => this.#back());
-  #submit = make('button', { type: 'submit', class: 'button primary' });
+  #submit = make('button', { type: 'submit', class: 'button primary', dir: 'auto' });
   #dialog;
   #isInterrupting = isBusyElsewhere();
 

@@ -6,12 +6,16 @@ import { after, before, test } from 'node:test';
 import { needs } from '../../integration/lib/needs.mjs';
 import { needsRelay } from '../../integration/lib/relay.mjs';
 import { launch } from '../lib/browser.mjs';
+import { cutBeginnings } from './beginnings.mjs';
 import { inspect, pseudoCatalog, pseudoText } from './pseudo.mjs';
 import { SMALL_PHONE, walkScreens } from './screens.mjs';
 
 const WEB = new URL('../../../web/', import.meta.url);
 const DECLARATION =
   /(?:<dialog id="|openDialog\(\s*'|(?:make\(\s*'dialog',|(?:openTabbedDialog|askAndDo|openForm)\()\s*\{\s*id: '|new Panel\(\s*\{\s*name: ')([\w-]+)/g;
+// There a label may end in an ellipsis, but every control must be whole.
+const NARROWEST = { ...SMALL_PHONE.viewport, width: 320 };
+const OUT_OF_SIGHT = /: (the control$|outside the viewport|overflows)/;
 // Debian's fallback, DejaVu Sans, is far wider than any phone's font.
 const needsFont = () =>
   needs(existsSync('/usr/share/fonts/truetype/noto/NotoSans-Regular.ttf'), 'fonts-noto-core is missing');
@@ -62,10 +66,14 @@ test('no screen has English or a text that is cut off', { ...needsRelay(), ...ne
   const visited = new Set();
   const failures = await walkScreens(
     browser,
-    { tag: 'de', catalog: pseudoCatalog(), device: SMALL_PHONE },
+    { tag: 'de', catalog: pseudoCatalog(), device: { ...SMALL_PHONE, viewport: NARROWEST } },
     async (name, page) => {
       await page.evaluate(() => document.documentElement.style.setProperty('--font', '"Noto Sans"'));
-      for (const finding of await inspect(page)) if (!firstScreenOf.has(finding)) firstScreenOf.set(finding, name);
+      const findings = (await inspect(page)).filter((finding) => OUT_OF_SIGHT.test(finding));
+      await page.setViewportSize(SMALL_PHONE.viewport);
+      findings.push(...(await inspect(page)), ...(await cutBeginnings(page)));
+      await page.setViewportSize(NARROWEST);
+      for (const finding of findings) if (!firstScreenOf.has(finding)) firstScreenOf.set(finding, name);
       const [tabs, open] = await page.evaluate(
         (selectors) => selectors.map((selector) => [...document.querySelectorAll(selector)].map(({ id }) => id)),
         ['[role=tab]', 'dialog[open], .side-panel:not([hidden]), [role=tab][aria-selected=true]'],
