@@ -2,6 +2,7 @@
 of its own."""
 
 import argparse
+import base64
 import concurrent.futures
 import contextlib
 import json
@@ -22,7 +23,7 @@ from goals import Amount, Comparison, alternating
 from plain_clients import Client, Service, running
 from private_clients import Signer
 
-ROWS = ("sends", "upload", "download", "memory")
+ROWS = ("sends", "upload", "tus", "download", "memory")
 FILE_MIB = 25
 QUICK_FILE_MIB = 1
 CHANNEL = "files"
@@ -47,6 +48,23 @@ def upload(client: Client, content: bytes) -> str:
     if int(stored["size"]) != len(content):
         raise Failure(f"{stored['size']} of {len(content)} bytes were stored")
     return str(stored["fileId"])
+
+
+def upload_resumably(client: Client, content: bytes) -> str:
+    """With the two requests of a tus client."""
+    def send(method: str, path: str, headers: dict[str, str], body: bytes, status: int) -> str:
+        client.connection.request(method, path, body, {**client.headers, "tus-resumable": "1.0.0", **headers})
+        response = client.connection.getresponse()
+        text = response.read()
+        if response.status != status:
+            raise Failure(f"{method} {path}: {response.status} {text!r}")
+        return response.headers.get("location", path)
+
+    channel = base64.b64encode(CHANNEL.encode()).decode()
+    path = send("POST", "/v1/uploads", {"upload-length": str(len(content)),
+                                        "upload-metadata": f"channel {channel},filename {channel}"}, b"", 201)
+    send("PATCH", path, {"upload-offset": "0", "content-type": "application/offset+octet-stream"}, content, 204)
+    return path.rpartition("/")[2]
 
 
 def attach(client: Client, file_id: str) -> str:
@@ -154,6 +172,19 @@ class Section(goals.Section):
                      ("upload", lambda: unattached.append(upload(client, self.content))))
             return [time_pair(cases, UPLOADS_PER_ROUND, clean_up) for _ in range(self.arguments.rounds)]
 
+    def tus(self) -> list[Result]:
+        with self.service("tus") as (service, client):
+            unattached: list[str] = []
+
+            def clean_up() -> None:
+                attach(client, unattached.pop())
+                service.await_flush()
+
+            cases = (("whole", lambda: unattached.append(upload(client, self.content))),
+                     ("tus", lambda: unattached.append(upload_resumably(client, self.content))))
+            rounds = [time_pair(cases, UPLOADS_PER_ROUND, clean_up) for _ in range(self.arguments.rounds)]
+            return [{case: len(self.content) / seconds for case, seconds in each.items()} for each in rounds]
+
     def download(self) -> list[Result]:
         assert self.nginx is not None
         size = len(self.content)
@@ -203,9 +234,9 @@ class Section(goals.Section):
 
 def title(document: Result) -> str:
     return (f"Files have {document['fileBytes'] >> 20} MiB. `sends` compares {SEND_RATE} sends a second beside "
-            f"continuous uploads to without them, `upload` an upload to {clusters.NODES} synced local copies, and "
-            f"`download` a node to nginx. `memory` has {BUSY_UPLOADS} uploads and {STALLED_DOWNLOADS} stalled "
-            "downloads")
+            f"continuous uploads to without them, `upload` an upload to {clusters.NODES} synced local copies, "
+            f"`tus` /v1/uploads to /v1/files, and `download` a node to nginx. `memory` has {BUSY_UPLOADS} uploads and "
+            f"{STALLED_DOWNLOADS} stalled downloads")
 
 
 REPORT = goals.Report("files", title, [
@@ -213,6 +244,7 @@ REPORT = goals.Report("files", title, [
     Amount("sends", "elections", "elections", 0, 0, is_once=True, relation="at most"),
     Amount("sends", "uploaded meanwhile, MiB/s", "busyBytesPerSecond", digits=0, unit=2**20),
     Comparison("upload", "ms", lambda run: (run["copies"] * 1000, run["upload"] * 1000), 3, 0),
+    Comparison("tus", "MiB/s", lambda run: (run["whole"] / 2**20, run["tus"] / 2**20), 0.9, 0, relation="at least"),
     Comparison("download", "MiB/s", lambda run: (run["nginx"] / 2**20, run["download"] / 2**20), 0.5, 0,
                relation="at least"),
     Comparison("memory", "`limits.memory` and peak anonymous memory, MiB",

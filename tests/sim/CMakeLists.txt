@@ -64,6 +64,9 @@ set_tests_properties(node_sim PROPERTIES TIMEOUT 600 LABELS sim)
 # Only seeds from 1000000000 on have uploads, about a third of them.
 add_test(NAME node_sim_files COMMAND raftogram-sim --files --seed 1000000000 --runs 450)
 set_tests_properties(node_sim_files PROPERTIES TIMEOUT 600 LABELS sim_long)
+# Open uploads, from 10000000000 on.
+add_test(NAME node_sim_open_uploads COMMAND raftogram-sim --files --seed 10000000000 --runs 300)
+set_tests_properties(node_sim_open_uploads PROPERTIES TIMEOUT 600 LABELS sim_long)
 # The same for webhooks, from 2000000000 on.
 add_test(NAME node_sim_hooks COMMAND raftogram-sim --hooks --seed 2000000000 --runs 240)
 set_tests_properties(node_sim_hooks PROPERTIES TIMEOUT 600 LABELS sim_long)

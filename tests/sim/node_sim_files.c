@@ -1,6 +1,6 @@
 /* Clients that upload files, attach them and delete their messages. They propose the commands that
  * dispatch would, but worse: chunks in any order, any command once more at a later time, and some
- * uploads cut off or finished too early. */
+ * uploads cut off or finished too early. Several clients may continue an open upload at once. */
 #include "node_sim_files.h"
 
 #include "base/check.h"
@@ -14,6 +14,7 @@
 #define TRIES_MAX 30
 #define ATTACHED_MAX 3 /* by one command */
 #define RECENT_UPLOADS 8
+#define OPEN_SEED_MIN 10000000000 /* lower seeds have no open uploads, and keep their course */
 
 /* One command, repeated until it is answered. */
 struct call {
@@ -24,9 +25,11 @@ struct call {
     bool is_echo; /* a late copy: nothing follows from it */
     unsigned tries;
 
-    unsigned number;  /* of the upload */
-    unsigned step;    /* enum file_operation; 0: a message */
-    unsigned missing; /* a bit for each chunk that is still to be sent */
+    unsigned number;     /* of the upload */
+    unsigned step;       /* enum file_operation; 0: a message */
+    unsigned missing;    /* a bit for each chunk that is still to be sent */
+    uint64_t resumption; /* these two: for an open upload */
+    uint64_t offset;
     sim_operation operation;
     unsigned attached[ATTACHED_MAX];
     size_t attached_count;
@@ -104,6 +107,18 @@ static struct bytes take_chunk(struct sim *sim, struct call *call, struct bytes 
                           left < FILE_CHUNK_BYTES ? left : FILE_CHUNK_BYTES};
 }
 
+/* The next bytes of an open upload, up to the end of a chunk. Sometimes none, or later ones. */
+static struct bytes take_piece(struct sim *sim, struct call *call, struct bytes contents,
+                               uint64_t *offset)
+{
+    *offset = call->offset + (sim_one_in(sim, 20) && call->offset < contents.size);
+    const size_t to_chunk = FILE_CHUNK_BYTES - *offset % FILE_CHUNK_BYTES;
+    size_t size = contents.size - *offset < to_chunk ? contents.size - *offset : to_chunk;
+    size = sim_one_in(sim, 3) ? sim_below(sim, size + 1) : size;
+    call->offset = *offset + size;
+    return (struct bytes){(const uint8_t *)contents.data + *offset, size};
+}
+
 static void start_step(struct sim *sim, struct call *call, enum file_operation step)
 {
     const struct sim_upload *upload = &sim->files->uploads[call->number];
@@ -116,11 +131,16 @@ static void start_step(struct sim *sim, struct call *call, enum file_operation s
     struct file_change change = {.operation = step, .ids = {id.data, sizeof(id.data)}};
     sim_file_contents(call->number, data);
     sim_uploader_key(upload->owner, command.guard.subject);
+    command.resumption = step != FILE_ABORT ? call->resumption : 0;
     if (step == FILE_BEGIN) {
-        change.number = upload->is_announced ? upload->size_bytes : 0;
+        change.number = upload->is_announced || call->resumption != 0 ? upload->size_bytes : 0;
         change.uploader = (struct bytes){command.guard.subject, ACCOUNT_KEY_BYTES};
         change.name = bytes_of_text("a.txt");
         change.content_type = bytes_of_text("text/plain");
+    } else if (step == FILE_WRITE && call->resumption != 0) {
+        command.payload = take_piece(sim, call, contents, &change.number);
+        sha256((struct bytes){data, call->offset}, hash);
+        change.sha256 = (struct bytes){hash, sizeof(hash)};
     } else if (step == FILE_WRITE) {
         command.payload = take_chunk(sim, call, contents, &change.number);
     } else if (step == FILE_FINISH) {
@@ -150,7 +170,17 @@ static void start_upload(struct sim *sim, struct call *call)
         upload->size_bytes -= upload->size_bytes % FILE_CHUNK_BYTES;
     }
     call->missing = (1u << (upload->size_bytes + FILE_CHUNK_BYTES - 1) / FILE_CHUNK_BYTES) - 1;
+    call->resumption = upload->resumption = sim->seed >= OPEN_SEED_MIN &&
+                                            sim_upgrade_format(sim) >= COMMAND_SAFE_FORMAT &&
+                                            upload->size_bytes > 0 && sim_one_in(sim, 2);
     start_step(sim, call, FILE_BEGIN);
+}
+
+static void resume_upload(struct sim *sim, struct call *call)
+{
+    call->resumption = ++sim->files->uploads[call->number].resumption;
+    call->offset = sim_file_at(sim->files, call->number, UINT64_MAX).size_bytes;
+    start_step(sim, call, FILE_WRITE);
 }
 
 /* ---- messages; clients know what is committed ---- */
@@ -259,7 +289,7 @@ static bool is_possible(const struct sim *sim, const struct call *call,
     raft_index index;
     bool was_missed = false;
     if (call->step != 0) {
-        return (sim->files->uploads[call->number].outcomes[call->step] & 1u << outcome) != 0;
+        return sim->files->uploads[call->number].outcomes[call->step][outcome];
     }
     switch (outcome) {
     case COMMAND_OK:
@@ -280,12 +310,16 @@ static void go_on(struct sim *sim, struct call *call, bool is_ok)
 {
     bool is_over = call->is_echo || call->step == 0 || call->step == FILE_ABORT;
     bool is_cut_off = sim_one_in(sim, call->step == FILE_FINISH ? 3 : 30);
-    if (is_over || is_cut_off) {
+    const bool is_resumed = call->resumption != 0;
+    if (is_over || is_cut_off || (is_resumed && (!is_ok || sim_one_in(sim, 6)))) {
         end_call(sim, call);
     } else if (!is_ok || sim_one_in(sim, 40)) {
         start_step(sim, call, FILE_ABORT);
-    } else if (call->step == FILE_FINISH) {
+    } else if (call->step == FILE_FINISH ||
+               (is_resumed && call->offset == sim->files->uploads[call->number].size_bytes)) {
         start_message(sim, call);
+    } else if (is_resumed) {
+        start_step(sim, call, FILE_WRITE);
     } else {
         start_step(sim, call, call->missing == 0 || sim_one_in(sim, 40) ? FILE_FINISH : FILE_WRITE);
     }
@@ -363,7 +397,12 @@ static void run_next(struct sim *sim, struct sim_event *event)
     struct call *call = calloc(1, sizeof(*call));
     CHECK(call != NULL);
     sim->files->open_count++;
-    if (sim->files->upload_count > 0 && sim_one_in(sim, 4)) {
+    if (sim->seed >= OPEN_SEED_MIN && sim->files->upload_count > 0) {
+        call->number = choose_upload(sim);
+    }
+    if (sim_file_at(sim->files, call->number, UINT64_MAX).opened_index != 0) {
+        resume_upload(sim, call);
+    } else if (sim->files->upload_count > 0 && sim_one_in(sim, 4)) {
         call->number = choose_upload(sim);
         start_message(sim, call);
     } else {

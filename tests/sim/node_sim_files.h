@@ -25,6 +25,8 @@ struct sim_file_state {
     unsigned chunks; /* a bit for each that is stored */
     unsigned chunk_count;
     int64_t changed_ms;
+    uint64_t resumption;
+    raft_index opened_index; /* 0: it is not open */
 };
 
 struct sim_upload {
@@ -33,13 +35,14 @@ struct sim_upload {
     unsigned owner;
     uint32_t size_bytes;
     bool is_announced;
+    uint64_t resumption; /* of its newest request; 0: it cannot be continued */
 
     /* The model. */
-    size_t newest;                     /* position in `states` */
-    uint32_t outcomes[FILE_ABORT + 1]; /* by operation: a bit for each that an entry has had */
-    raft_index claimed_index;          /* the last entry that wanted to attach it, */
-    sim_operation claimed_by;          /*   and its message */
-    bool was_missed;                   /* by a message */
+    size_t newest;                                           /* position in `states` */
+    bool outcomes[FILE_ABORT + 1][COMMAND_OUTCOME_LAST + 1]; /* that its entries have had */
+    raft_index claimed_index; /* the last entry that wanted to attach it, */
+    sim_operation claimed_by; /*   and its message */
+    bool was_missed;          /* by a message */
 };
 
 struct sim_chunk_entry {

@@ -96,11 +96,36 @@ static bool is_obsolete(const struct sim *sim, unsigned number, int64_t now_ms)
         return file.state != 0;
     }
     int64_t patience_ms = file.state == FILE_UPLOADING ? FILE_SILENT_MS : FILE_UNATTACHED_MS;
+    patience_ms = file.opened_index != 0 ? FILE_OPEN_MS : patience_ms;
     return file.state == FILE_ATTACHED ? file.sequence <= sim_check_trimmed(sim, channel)
                                        : now_ms - file.changed_ms >= patience_ms;
 }
 
 /* ---- uploads ---- */
+
+/* Returns the open upload that another one of the owner would end, or 0. */
+static unsigned find_displaced(const struct sim_files *files, unsigned owner)
+{
+    unsigned count = count_unattached(files, owner, NOW);
+    unsigned oldest = 0;
+    raft_index oldest_index = NOW;
+    for (unsigned i = 1; i <= files->upload_count; i++) {
+        const raft_index opened = sim_file_at(files, i, NOW).opened_index;
+        if (files->uploads[i].owner == owner && opened != 0) {
+            count++;
+            oldest = opened < oldest_index ? i : oldest;
+            oldest_index = opened < oldest_index ? opened : oldest_index;
+        }
+    }
+    return count >= FILE_UNATTACHED_MAX ? oldest : 0;
+}
+
+static void displace(struct sim_files *files, unsigned number, raft_index index)
+{
+    if (number != 0) {
+        (void)discard(files, number, index, 0);
+    }
+}
 
 static enum command_outcome begin(struct sim *sim, raft_index index, const struct command *command,
                                   const struct file_change *change)
@@ -117,13 +142,20 @@ static enum command_outcome begin(struct sim *sim, raft_index index, const struc
     if (count_unattached(sim->files, upload->owner, NOW) >= FILE_UNATTACHED_MAX) {
         return COMMAND_TOO_MANY_UPLOADS;
     }
-    if (!fits(sim->files, change, change->number)) {
+    const bool is_open = command->resumption != 0;
+    const unsigned displaced = is_open ? find_displaced(sim->files, upload->owner) : 0;
+    struct file_change freed = *change;
+    freed.quota_bytes += sim_file_at(sim->files, displaced, NOW).size_bytes;
+    if (!fits(sim->files, &freed, change->number)) {
         return COMMAND_FILE_QUOTA;
     }
+    displace(sim->files, displaced, index);
     put(sim->files, number, index,
         (struct sim_file_state){.state = FILE_UPLOADING,
                                 .life = sim_check_life(sim, upload->channel),
-                                .size_bytes = change->number,
+                                .size_bytes = is_open ? 0 : change->number,
+                                .resumption = command->resumption,
+                                .opened_index = is_open ? index : 0,
                                 .changed_ms = command->timestamp_ms});
     return COMMAND_OK;
 }
@@ -142,6 +174,31 @@ static enum command_outcome write_chunk(const struct sim_files *files,
     }
     file->chunks |= 1u << chunk;
     file->chunk_count = chunk < file->chunk_count ? file->chunk_count : chunk + 1;
+    return COMMAND_OK;
+}
+
+static enum command_outcome append(const struct sim_files *files, const struct command *command,
+                                   const struct file_change *change, struct sim_file_state *file)
+{
+    const size_t size = command->payload.size;
+    const uint64_t end = change->number + size;
+    if (command->resumption == file->resumption && end <= file->size_bytes) {
+        return COMMAND_OK;
+    }
+    if (change->number != file->size_bytes) {
+        return COMMAND_WRONG_OFFSET;
+    }
+    if (size > 0 && !fits(files, change, size)) {
+        return COMMAND_FILE_QUOTA;
+    }
+    file->resumption = command->resumption;
+    file->size_bytes = end;
+    file->chunk_count = (unsigned)((end + FILE_CHUNK_BYTES - 1) / FILE_CHUNK_BYTES);
+    file->chunks = (1u << file->chunk_count) - 1;
+    if (end == files->uploads[number_at(change->ids, 0)].size_bytes) {
+        file->state = FILE_UNATTACHED;
+        file->opened_index = 0;
+    }
     return COMMAND_OK;
 }
 
@@ -172,11 +229,21 @@ static enum command_outcome go_on(struct sim_files *files, raft_index index,
         (void)discard(files, number, index, FILE_SWEPT_CHUNKS_MAX);
         return COMMAND_OK;
     }
+    const bool is_current = file.opened_index != 0 ? command->resumption >= file.resumption
+                                                   : command->resumption == file.resumption;
+    if (!is_current && change->operation != FILE_ABORT) {
+        return COMMAND_UPLOAD_TAKEN_OVER;
+    }
     if (file.state != FILE_UPLOADING) {
         return COMMAND_OK;
     }
-    if (change->operation == FILE_FINISH) {
+    if (file.opened_index != 0) {
+        outcome = append(files, command, change, &file);
+    } else if (change->operation == FILE_FINISH) {
         outcome = finish(files, &files->uploads[number], &file);
+        if (outcome == COMMAND_OK) {
+            displace(files, find_displaced(files, files->uploads[number].owner), index);
+        }
     } else if (command->payload.size > 0) {
         outcome = write_chunk(files, change, command->payload.size, &file);
     }
@@ -222,7 +289,7 @@ void sim_files_apply(struct sim *sim, raft_index index, const struct command *co
                sim_check_is_there(sim, sim->files->uploads[number].channel)) {
         outcome = go_on(sim->files, index, command, &change);
     }
-    sim->files->uploads[number].outcomes[change.operation] |= 1u << outcome;
+    sim->files->uploads[number].outcomes[change.operation][outcome] = true;
     sim_trace(sim, "file entry %llu: %s of %u, outcome %d", (unsigned long long)index,
               file_change_name(&change), number, (int)outcome);
 }
@@ -383,7 +450,7 @@ static size_t compare_file(struct sim_node *node, unsigned number, struct file_u
     int rc = chat_find_file(chat, sim_file_id(number).data, &memory, &record);
     CHECK(rc == 0 || rc == ERR_NOT_FOUND);
     if (record.state != file.state || record.size_bytes != file.size_bytes ||
-        record.sequence != file.sequence) {
+        record.sequence != file.sequence || record.resumption != file.resumption) {
         sim_violation(node->sim, "file %u on %s has state %u and %u bytes, the model %u and %u",
                       number, node->name, (unsigned)record.state, (unsigned)record.size_bytes,
                       file.state, (unsigned)file.size_bytes);
@@ -397,7 +464,8 @@ static size_t compare_file(struct sim_node *node, unsigned number, struct file_u
     buf_finish(&memory);
     usage->count += file.state > FILE_DISCARDED;
     usage->bytes += file.size_bytes;
-    return file.state == 0 ? 0 : 2 + (size_t)__builtin_popcount(file.chunks);
+    return file.state == 0 ? 0
+                           : 2 + (file.opened_index != 0) + (size_t)__builtin_popcount(file.chunks);
 }
 
 static int count_record(void *context, struct bytes key, struct bytes value)

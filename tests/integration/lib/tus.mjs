@@ -5,8 +5,8 @@ import { request } from 'node:http';
 import { buffer } from 'node:stream/consumers';
 import { exchange } from './http.mjs';
 
-const TUS = { 'tus-resumable': '1.0.0' };
-const PATCH = { ...TUS, 'content-type': 'application/offset+octet-stream' };
+export const TUS = { 'tus-resumable': '1.0.0' };
+export const PATCH = { ...TUS, 'content-type': 'application/offset+octet-stream' };
 
 export const metadataOf = (pairs) =>
   Object.entries(pairs)

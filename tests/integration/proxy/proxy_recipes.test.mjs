@@ -21,6 +21,7 @@ import { InitCluster } from '../lib/init.mjs';
 import { Client, grpc } from '../lib/messenger.mjs';
 import { RECIPES, publicUrlOf, startBehind, startProxy } from '../lib/recipes.mjs';
 import { Issuer, authSection } from '../lib/tokens.mjs';
+import { PATCH, TUS, metadataOf } from '../lib/tus.mjs';
 import { WsClient } from '../lib/websocket.mjs';
 
 const MESSENGER = 'raftogram.v1.Messenger';
@@ -61,13 +62,13 @@ function recipeTests(recipe) {
   after(() => site?.stop());
 
   // Resolves when the response's headers have arrived.
-  async function send(path, { body, headers, localAddress } = {}) {
+  async function send(path, { body, headers, localAddress, method = body ? 'POST' : 'GET' } = {}) {
     const outgoing = request({
       ...tls,
       host: '127.0.0.1',
       port: site.url.port,
       path: site.url.pathname + path,
-      method: body ? 'POST' : 'GET',
+      method,
       headers: { host: site.url.host, ...bearer, ...headers },
       localAddress,
       agent: false,
@@ -213,6 +214,28 @@ function recipeTests(recipe) {
     const refusal = await send(path, { body: 'only the beginning', headers: { 'content-length': 26 << 20 } });
     assert.equal(refusal.statusCode, 413);
     assert.match(await textOf(refusal), /FILE_TOO_LARGE/);
+  });
+
+  test('the requests of an upload that continues go to one node, which gets the bytes as they arrive', async () => {
+    await call('CreateChannel', { channelId: 'tus' });
+    const callsAt = async (node) =>
+      (await exchange(node, '/metrics', { headers: bearer })).text.match(/^.*"UploadFile".*$/gm)?.join();
+    const earlier = await Promise.all(site.cluster.nodes.map(callsAt));
+    const bytes = randomBytes(1500000);
+    const metadata = metadataOf({ channel: 'tus', filename: 'a' });
+    const created = await send('v1/uploads', {
+      method: 'POST',
+      headers: { ...TUS, 'upload-length': bytes.length, 'upload-metadata': metadata },
+    });
+    assert.ok(created.headers.location.startsWith(`${site.url.pathname}v1/uploads/`), created.headers.location);
+    const path = created.headers.location.slice(site.url.pathname.length);
+    const patch = async (body, headers) =>
+      (await send(path, { method: 'PATCH', body, headers: { ...PATCH, ...headers } })).statusCode;
+    assert.equal(await patch('only the beginning', { 'upload-offset': 1, 'content-length': 1000 }), 409);
+    assert.equal(await patch(bytes, { 'upload-offset': 0 }), 204);
+    assert.ok(bytes.equals(await buffer(await send(path.replace('uploads', 'files')))));
+    const later = await Promise.all(site.cluster.nodes.map(callsAt));
+    assert.equal(later.filter((calls, i) => calls !== earlier[i]).length, 1);
   });
 
   test('the OpenAPI document names the public URL', async () => {

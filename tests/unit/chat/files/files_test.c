@@ -1,6 +1,7 @@
 /* The life of files in the state machine. */
 #include "unit/chat/private_fixture.h"
 
+#include "chat/cluster/finalize.h"
 #include "chat/files/file_queries.h"
 
 #define QUOTA_BYTES (400 * (uint64_t)FILE_CHUNK_BYTES)
@@ -15,13 +16,14 @@ struct upload {
     uint8_t tag[FILE_TAG_BYTES];
     const char *bucket;
     uint64_t attempt;
+    uint64_t resumption;
 };
 
 static const uint8_t hash[FILE_HASH_BYTES] = {7};
 
 static struct upload upload_of(const char *sender, uint8_t id, uint64_t size)
 {
-    return (struct upload){sender, "c", {id}, size, NOW_MS, {1}, "bucket/", 0};
+    return (struct upload){sender, "c", {id}, size, NOW_MS, {1}, "bucket/", 0, 0};
 }
 
 static enum command_outcome step(struct fixture *f, const struct upload *upload,
@@ -47,6 +49,7 @@ static enum command_outcome step(struct fixture *f, const struct upload *upload,
     command.channel_id = bytes_of_text(upload->channel);
     command.timestamp_ms = upload->now_ms;
     command.attempt = upload->attempt;
+    command.resumption = upload->resumption;
     enum command_outcome outcome = apply(f, command).outcome;
     buf_finish(&value);
     return outcome;
@@ -114,7 +117,7 @@ static void assert_nothing_left(struct fixture *f)
 {
     assert_usage(f, 0, 0);
     assert_int_equal(count_records(f, "ff") + count_records(f, "fc") + count_records(f, "fi") +
-                         count_records(f, "fu"),
+                         count_records(f, "fu") + count_records(f, "fo"),
                      0);
 }
 
@@ -650,6 +653,62 @@ static void test_the_bytes_of_format_7(void **state)
     buf_finish(&encoded);
 }
 
+/* ---- open uploads ---- */
+
+static struct upload open_upload(struct fixture *f, uint64_t size)
+{
+    struct upload upload = upload_of("ann", 1, size);
+    struct buf encoded = {0};
+    struct command finalize;
+    finalize_encode_command(COMMAND_SAFE_FORMAT, &encoded);
+    assert_int_equal(command_decode(buf_bytes(&encoded), &finalize), 0);
+    DONE(f, finalize);
+    buf_finish(&encoded);
+    upload.resumption = 1;
+    assert_int_equal(step(f, &upload, FILE_BEGIN, size, 0), COMMAND_OK);
+    return upload;
+}
+
+static void test_an_open_upload_takes_bytes_in_order_from_its_newest_request(void **state)
+{
+    struct fixture *f = *state;
+    const struct upload older = open_upload(f, FILE_CHUNK_BYTES + 5);
+    struct upload newer = older;
+    newer.resumption = 2;
+    assert_usage(f, 1, 0);
+    assert_int_equal(step(f, &older, FILE_WRITE, 10, 10), COMMAND_WRONG_OFFSET);
+    assert_int_equal(step(f, &older, FILE_WRITE, 0, 10), COMMAND_OK);
+    assert_int_equal(step(f, &newer, FILE_WRITE, 0, 0), COMMAND_WRONG_OFFSET);
+    assert_int_equal(step(f, &older, FILE_WRITE, 0, 10), COMMAND_OK); /* a repetition */
+    assert_int_equal(step(f, &newer, FILE_WRITE, 10, 0), COMMAND_OK);
+    assert_int_equal(step(f, &older, FILE_WRITE, 10, 10), COMMAND_UPLOAD_TAKEN_OVER);
+    assert_int_equal(step(f, &newer, FILE_WRITE, 10, FILE_CHUNK_BYTES - 9), COMMAND_REFUSED);
+    assert_int_equal(step(f, &newer, FILE_FINISH, 10, 0), COMMAND_UPLOAD_LOST);
+    assert_usage(f, 1, 10);
+    assert_int_equal(step(f, &newer, FILE_WRITE, 10, FILE_CHUNK_BYTES - 10), COMMAND_OK);
+    assert_int_equal(step(f, &newer, FILE_WRITE, FILE_CHUNK_BYTES, 6), COMMAND_REFUSED);
+    assert_int_equal(apply(f, attaching(&newer)).outcome, COMMAND_FILE_NOT_FOUND);
+    for (int i = 0; i < 2; i++) {
+        assert_int_equal(step(f, &newer, FILE_WRITE, FILE_CHUNK_BYTES, 5), COMMAND_OK);
+    }
+    assert_int_equal(step(f, &older, FILE_WRITE, FILE_CHUNK_BYTES, 5), COMMAND_UPLOAD_TAKEN_OVER);
+    assert_int_equal(count_records(f, "fo"), 0);
+    DONE(f, attaching(&newer));
+}
+
+static void test_an_open_upload_expires_a_day_after_its_last_command(void **state)
+{
+    struct fixture *f = *state;
+    const int64_t day_ms = INT64_C(24) * 3600 * 1000;
+    struct upload upload = open_upload(f, 100);
+    upload.now_ms += day_ms - 1;
+    assert_int_equal(sweep(f, upload.now_ms), 0);
+    assert_int_equal(step(f, &upload, FILE_WRITE, 0, 10), COMMAND_OK);
+    assert_int_equal(sweep(f, upload.now_ms + day_ms - 1), 0);
+    assert_int_equal(sweep(f, upload.now_ms + day_ms), 1);
+    assert_nothing_left(f);
+}
+
 #define WITH_CHAT(test) cmocka_unit_test_setup_teardown(test, open_chat, close_chat)
 
 int main(void)
@@ -664,6 +723,8 @@ int main(void)
         WITH_CHAT(test_the_quota_holds_for_known_and_unknown_sizes),
         WITH_CHAT(test_a_caller_has_twenty_unattached_files),
         WITH_CHAT(test_uploads_expire_by_log_time),
+        WITH_CHAT(test_an_open_upload_takes_bytes_in_order_from_its_newest_request),
+        WITH_CHAT(test_an_open_upload_expires_a_day_after_its_last_command),
         WITH_CHAT(test_apply_sweeps_no_file_that_is_needed),
         WITH_CHAT(test_a_deleted_file_frees_its_quota_at_once_and_its_space_in_steps),
         WITH_CHAT(test_files_go_with_trimmed_messages_and_deleted_channels),

@@ -643,6 +643,27 @@ static inline void samples_import_privately(struct chat *chat, int64_t now_ms)
     buf_finish(&value);
 }
 
+static inline void samples_open_upload(struct chat *chat, int64_t now_ms)
+{
+    static const uint8_t id[FILE_ID_BYTES] = {0x0b};
+    struct command command = {.kind = COMMAND_FILE, .channel_id = {"visited", 7}, .resumption = 1};
+    struct buf value = {0};
+    struct buf entry = {0};
+    account_subject_key(bytes_of_text("visitor"), command.guard.subject);
+    file_change_encode(&(struct file_change){.quota_bytes = FILE_BYTES_MAX,
+                                             .operation = FILE_BEGIN,
+                                             .ids = {id, sizeof(id)},
+                                             .number = 10,
+                                             .uploader = {command.guard.subject, ACCOUNT_KEY_BYTES},
+                                             .name = bytes_of_text("photo.jpg"),
+                                             .content_type = bytes_of_text("image/jpeg")},
+                       &value);
+    command.value = buf_bytes(&value);
+    command_encode(&command, &entry);
+    samples_take(chat, &entry, now_ms);
+    buf_finish(&value);
+}
+
 static inline void samples_apply(struct samples *samples, struct store *store,
                                  const char *tests_dir, enum samples_extent extent)
 {
@@ -685,6 +706,7 @@ static inline void samples_apply(struct samples *samples, struct store *store,
     samples_create_bot_token(samples->chat, samples->now_ms);
     samples_add_newcomer(samples->chat, samples->now_ms);
     samples_import_privately(samples->chat, samples->now_ms);
+    samples_open_upload(samples->chat, samples->now_ms);
     assert_int_equal(chat_flush(samples->chat, CHAT_FLUSH_NOW, 0), 0);
 }
 

@@ -1,0 +1,111 @@
+// Uploads that continue, with files in S3: the bytes wait in one node's spool.
+import assert from 'node:assert/strict';
+import { randomBytes } from 'node:crypto';
+import { after, afterEach, before, describe, test } from 'node:test';
+import { Cluster, until } from '../lib/cluster.mjs';
+import { download, sha256, verdictOf } from '../lib/files.mjs';
+import { call } from '../lib/http.mjs';
+import { metric } from '../lib/prometheus.mjs';
+import { MockS3 } from '../lib/s3.mjs';
+import { Upload } from '../lib/tus.mjs';
+
+const CHUNK = 65472;
+const BYTES = randomBytes(9 * CHUNK + 77);
+
+describe('/v1/uploads with files.s3', () => {
+  let store;
+  let cluster;
+  let node; // a follower
+  let other;
+
+  const create = (length = BYTES.length) => Upload.create(node, 'a', length);
+  const reaches = (name, value) => until(name, async () => (await metric(node, `raftogram_${name}`)) === value);
+
+  async function assertStored({ fileId }, bytes) {
+    const response = await download(other, fileId);
+    assert.ok(response.bytes.equals(bytes));
+    assert.equal(response.headers.etag, `"${sha256(bytes)}"`);
+    assert.ok([...store.objects.keys()].some((key) => key.includes(fileId)));
+  }
+
+  before(async () => {
+    store = await MockS3.start();
+    cluster = await Cluster.start({ extra: store.section({}, { quota: '1GiB' }) });
+    other = await cluster.leader();
+    [node] = cluster.followersOf(other);
+    await call(other, 'Messenger/CreateChannel', { channelId: 'a' });
+  });
+  afterEach(() => {
+    store.intercept = undefined;
+  });
+  after(async () => {
+    await cluster?.destroy();
+    await store?.destroy();
+  });
+
+  test('the bytes count toward the quota, and DELETE on any node frees it and the spool', async () => {
+    const upload = await create();
+    await upload.append(node, BYTES, 0, 1000);
+    await reaches('files_bytes', 1000);
+    await reaches('files_spool_bytes', 1000);
+    assert.equal(verdictOf(await upload.send(other, 'DELETE')), '204');
+    assert.equal(await upload.offset(node), '404');
+    await reaches('files_bytes', 0);
+    await reaches('files_spool_bytes', 0);
+  });
+
+  test('requests of any size continue on one node, and others know only the complete file', async () => {
+    const upload = await create();
+    let offset = 0;
+    for (const end of [0, 1, 1000, CHUNK, 3 * CHUNK + 128, 9 * CHUNK + 1, BYTES.length]) {
+      assert.equal(await upload.offset(other), '404');
+      assert.equal(verdictOf(await upload.patch(other, offset, 'x')), '404 FILE_NOT_FOUND');
+      assert.equal(verdictOf(await upload.patch(node, offset + 1, 'x')), '409 WRONG_OFFSET');
+      await upload.append(node, BYTES, offset, end);
+      offset = await upload.offset(node);
+      assert.equal(offset, end);
+    }
+    assert.equal(await upload.offset(other), BYTES.length);
+    await assertStored(upload, BYTES);
+    await assertStored(await create(0), Buffer.alloc(0));
+    await reaches('files_spool_bytes', 0);
+  });
+
+  test('a newer PATCH takes the spool from an older one, and from a cut one', async () => {
+    const upload = await create();
+    const older = await upload.begin(node, 0);
+    older.body.write(BYTES.subarray(0, 2 * CHUNK + 5));
+    await until('two chunks', async () => (await upload.offset(node)) === 2 * CHUNK);
+    const newer = await upload.begin(node, 2 * CHUNK);
+    assert.equal(verdictOf(await older.response), '409 UPLOAD_TAKEN_OVER');
+    newer.body.write(BYTES.subarray(2 * CHUNK, 4 * CHUNK + 5), () => newer.body.socket.end());
+    await newer.response;
+    assert.equal(await upload.offset(node), 4 * CHUNK);
+    await upload.append(node, BYTES, 4 * CHUNK);
+    await assertStored(upload, BYTES);
+  });
+
+  test('if the last request is cut during the PUT, HEAD waits for the object', async () => {
+    const upload = await create();
+    let release;
+    store.intercept = ({ method }) => method === 'PUT' && new Promise((resolve) => (release = resolve));
+    const last = await upload.begin(node, 0);
+    last.body.end(BYTES);
+    await until('the PUT', () => release);
+    last.body.socket.resetAndDestroy();
+    const offset = upload.offset(node);
+    assert.equal(await upload.offset(other), '404');
+    release();
+    assert.equal(await offset, BYTES.length);
+    await assertStored(upload, BYTES);
+  });
+
+  test('after a restart, the node responds 404', async () => {
+    const upload = await create();
+    await upload.append(node, BYTES, 0, 1000);
+    await cluster.stopNode(node.index);
+    cluster.startNode(node.index);
+    await cluster.ready(node);
+    assert.equal(await upload.offset(node), '404');
+  });
+});
