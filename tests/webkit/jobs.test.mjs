@@ -21,6 +21,7 @@ let link;
 let ann;
 let app;
 let question;
+let notes;
 let hasFailed = false;
 
 // The node names only the link as its address, so that the page cannot go round it.
@@ -49,6 +50,8 @@ before(async () => {
     targetSequence: question.sequence,
     text: 'Who takes the early **train**?',
   });
+  notes = await ann.upload({ channelId, name: 'notes.txt', contentType: 'text/plain', data: 'Platform 4' });
+  await ann.send({ channelId, text: 'The notes', fileIds: [notes.fileId] });
   app = await addApp({ root: ann, team }, { hasHome: true });
 });
 
@@ -93,6 +96,7 @@ function job(name, steps) {
 }
 
 const back = () => page.evaluate(() => window.history.back());
+const photoPath = (kind) => joinPath(team.cluster.dir, `${kind}.png`);
 const storedSession = () => page.evaluate(() => localStorage.getItem('raftogram.session'));
 const stored = async (text) =>
   (await ann.call('ReadHistory', { channelId }, RETRY)).messages.filter(({ payload }) => payload === btoa(text));
@@ -112,7 +116,7 @@ async function showList() {
   await page.see('#inbox-button');
 }
 
-// ---- steps: a selector to click, with or without its words, or a function ---------------------------
+// ---- steps: a selector to click, or a function ------------------------------------------------------
 
 // For a button that only a hovering mouse reveals.
 const trigger = (selector) => () =>
@@ -124,6 +128,10 @@ const hold = () =>
     const event = new PointerEvent('pointerdown', { bubbles: true, pointerType: 'touch', isPrimary: true });
     document.querySelector(selector).dispatchEvent(event);
   }, `${QUESTION} .text`);
+const press = (selector, words) => () => page.click(selector, words);
+const type = (selector, text) => () => page.type(selector, text);
+const choosePhoto = (selector) => () => page.chooseFile(selector, photoPath('cold'));
+const openFile = () => page.evaluate((id) => location.replace(`#file=${id}`), notes.fileId);
 const menu = (name) => ['#account-button', `#${name}-button`];
 
 // The views that load on demand: what each must show, and the steps that lead there.
@@ -140,6 +148,15 @@ const FROM_LIST = [
   ['#apps-dialog li', '#apps-button'],
   ['#sidebar-menu', trigger('#channel-list .menu-button')],
   ['#profile-form', ...menu('name')],
+  ['#picture-dialog', ...menu('name'), () => page.see('#profile-form'), choosePhoto('#picture-file')],
+  [
+    '#factor-secret',
+    ...menu('name'),
+    press('[role=tab]', 'Login'),
+    '#factor-button',
+    type('#factor-password', PASSWORD),
+    '#factor-begin-form [type=submit]',
+  ],
   ['#language-dialog', ...menu('language')],
   ['#keys-dialog', '#account-button', trigger('#keys-button')],
   ['#trash-dialog', ...menu('trash')],
@@ -149,14 +166,19 @@ const FROM_CHANNEL = [
   ['#details-jump', '#details-button'],
   ['#action-sheet', hold],
   ['#emoji-list button', act('react')],
+  ['#emoji-manager', act('react'), press('dialog button', 'Add or delete')],
   ['#schedule-dialog', act('remind')],
   ['#forward-dialog', act('forward')],
   ['#versions-list time', act('versions')],
   ['#jump-dialog', trigger('#messages [data-action=jump]')],
   ['#person-dialog', '#messages .author'],
   ['#group-card li', '#messages [data-group]'],
+  ['#file-dialog menu button', openFile],
   ['#image-dialog img', '#messages .image-button'],
 ];
+
+// Runs in the page.
+const countOpen = () => document.querySelectorAll('dialog:modal, .side-panel:not([hidden])').length;
 
 async function openEach(views) {
   const address = await page.evaluate(() => location.hash);
@@ -164,8 +186,10 @@ async function openEach(views) {
     for (const step of steps) await (typeof step === 'string' ? page.click(step) : step());
     await page.see(sign);
     await shot(sign);
-    await back();
-    await page.seeNo('dialog:modal, .side-panel');
+    for (let count = await page.evaluate(countOpen); count > 0; count -= 1) {
+      await back();
+      await page.until(`Back from ${sign}`, async () => (await page.evaluate(countOpen)) === count - 1);
+    }
     assert.equal(await page.evaluate(() => location.hash), address, `Back from ${sign}`);
   }
 }
@@ -193,7 +217,7 @@ function dailyJobs(kind) {
   });
 
   job('a photo is sent', async () => {
-    const path = joinPath(team.cluster.dir, `${kind}.png`);
+    const path = photoPath(kind);
     const photo = png(400, 300, () => randomBytes(400 * 3), { type: 2 });
     writeFileSync(path, photo);
     await page.chooseFile('#attach-input', path);
@@ -218,10 +242,14 @@ function dailyJobs(kind) {
 
   job('each view that loads on demand opens, and Back closes it', async () => {
     await openEach(FROM_CHANNEL);
-    await page.type('#composer-text', '@an');
+    await page.type('#composer-text', '@an'); // and leaves a draft
     await page.see('#suggestions li', 'Ann');
     await showList();
     await openEach(FROM_LIST);
+    await page.click('#apps-button');
+    await page.click('#apps-dialog li button');
+    await page.see('#app-home', 'No open tickets');
+    await back();
     await openChannel();
     await page.evaluate(() => document.getElementById('composer-text').select());
   });

@@ -117,9 +117,11 @@ export class WebKit {
   // The driver refuses an element that is covered or has been redrawn.
   #use(selector, words, command, body) {
     return this.until(`to use ${selector} ${words}`, async () => {
-      const [id] = Object.values((await this.evaluate(findShown, selector, words)) ?? {});
-      if (id) await this.#call('POST', `/element/${id}/${command}`, body);
-      return id;
+      const element = await this.evaluate(findShown, selector, words);
+      if (!element) return false;
+      await this.evaluate((found) => found.scrollIntoView({ block: 'nearest' }), element);
+      await this.#call('POST', `/element/${Object.values(element)[0]}/${command}`, body);
+      return true;
     });
   }
 
