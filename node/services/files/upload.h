@@ -34,6 +34,8 @@
 #define UPLOAD_SETTLE_NS (250 * NS_PER_MS)
 /* In place of an operation: a read of the upload's record, after a barrier. */
 #define UPLOAD_LOOK_UP ((enum file_operation)0)
+/* An upload proposes no sweep. This step frees the spool of a parked one whose record has gone. */
+#define UPLOAD_SWEEP_SPOOL FILE_SWEEP
 
 /* The attempts with one key. */
 struct keyed_upload {
@@ -213,11 +215,12 @@ void uploads_end_turn(struct uploads *uploads, struct dispatch_upload *served);
 enum upload_resource {
     UPLOAD_NODE_SLOTS,
     UPLOAD_POOL_SLOTS,
-    UPLOAD_SPOOL_FILES, /* these two: only on the `spool` thread */
+    UPLOAD_SPOOL_FILES, /* these three: only on the `spool` thread */
     UPLOAD_SPOOL_BYTES,
+    UPLOAD_SPOOL_SHARE, /* of the asking owner */
 };
 /* Under the lock. Returns an upload of the owner who holds the most of `resource`. NULL: with
- * `wanted` more, the owner of `asking` would hold as much. */
+ * `wanted` more, the owner of `asking` would hold as much, and no upload is parked. */
 struct dispatch_upload *upload_choose_victim(const struct dispatch_upload *asking,
                                              enum upload_resource resource, uint64_t wanted);
 /* The same, and fails that upload. */

@@ -116,20 +116,6 @@ static void release(struct uploads *uploads, struct dispatch_upload *upload)
     pthread_cond_signal(&uploads->changed);
 }
 
-/* Returns the oldest upload of the same owner that no request continues, or NULL. */
-static struct dispatch_upload *find_own_parked(const struct dispatch_upload *upload)
-{
-    struct dispatch_upload *oldest = NULL;
-    LIST_FOR_EACH (link, &upload->uploads->all) {
-        struct dispatch_upload *other = LIST_ENTRY(link, struct dispatch_upload, link);
-        if (other->owner == upload->owner && upload_is_parked(other) && other->spool.fd >= 0 &&
-            (oldest == NULL || other->created_ns < oldest->created_ns)) {
-            oldest = other;
-        }
-    }
-    return oldest;
-}
-
 /* Closes another spool if this upload's lacks something. False: none may be closed. */
 static bool relieve(struct uploads *uploads, const struct dispatch_upload *upload, size_t size)
 {
@@ -144,14 +130,12 @@ static bool relieve(struct uploads *uploads, const struct dispatch_upload *uploa
             return true;
         }
     }
-    struct dispatch_upload *evicted = NULL;
-    if (shortage != SPOOL_LACKS_SHARE) {
-        evicted = shortage == SPOOL_LACKS_FILE ? upload_evict_for(upload, UPLOAD_SPOOL_FILES, 1)
-                                               : upload_evict_for(upload, UPLOAD_SPOOL_BYTES, size);
-    }
-    evicted = evicted != NULL ? evicted : find_own_parked(upload);
+    const enum upload_resource resource = shortage == SPOOL_LACKS_FILE    ? UPLOAD_SPOOL_FILES
+                                          : shortage == SPOOL_LACKS_BYTES ? UPLOAD_SPOOL_BYTES
+                                                                          : UPLOAD_SPOOL_SHARE;
+    struct dispatch_upload *evicted =
+        upload_evict_for(upload, resource, resource == UPLOAD_SPOOL_FILES ? 1 : size);
     if (evicted != NULL) {
-        upload_give_up_spool(evicted);
         release(uploads, evicted);
     }
     return evicted != NULL;

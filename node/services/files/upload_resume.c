@@ -158,9 +158,13 @@ bool upload_awaits_earlier(const struct dispatch_upload *upload, uint64_t now_ns
     const bool is_patient = now_ns < upload->created_ns + UPLOAD_SETTLE_NS;
     LIST_FOR_EACH (link, &upload->uploads->all) {
         const struct dispatch_upload *other = LIST_ENTRY(link, struct dispatch_upload, link);
-        const bool is_busy = other->running > 0 || other->chunk_count > 0 || other->is_spooling;
-        if (other->action == DISPATCH_UPLOAD_APPEND && other->state == DISPATCH_UPLOAD_OPEN &&
-            (other->is_ended || (is_busy && is_patient)) && upload_has_same_id(upload, other)) {
+        const bool is_storing = other->running > 0 || other->is_spooling;
+        /* One that has failed may still have chunks on their way. */
+        const bool is_awaited =
+            other->state == DISPATCH_UPLOAD_OPEN
+                ? other->is_ended || (is_patient && (is_storing || other->chunk_count > 0))
+                : other->state == DISPATCH_UPLOAD_FAILED && is_storing;
+        if (other->has_taken_over && is_awaited && upload_has_same_id(upload, other)) {
             return true;
         }
     }

@@ -14,6 +14,8 @@ void upload_refuse_excess(const struct dispatch_upload *upload, struct dispatch_
 bool upload_is_of_caller(const struct work *work, const struct file *file);
 /* Does a step's UPLOAD_LOOK_UP after its barrier. False: the call's status says why not. */
 bool upload_look_up(struct work *work);
+/* False if the record has gone from this node's store. */
+bool upload_is_in_store(const struct dispatch_upload *upload);
 
 /* ---- under the lock ---- */
 
@@ -26,7 +28,5 @@ bool upload_awaits_earlier(const struct dispatch_upload *upload, uint64_t now_ns
 bool upload_accept_found(struct dispatch_upload *upload, struct dispatch_status *status);
 /* False: `status` says why not, or is untouched if it is too early. */
 bool upload_take_spool(struct dispatch_upload *upload, struct dispatch_status *status);
-/* False if the record has gone from this node's store. */
-bool upload_is_in_store(const struct dispatch_upload *upload);
 
 #endif

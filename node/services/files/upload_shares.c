@@ -3,7 +3,7 @@
  * A share is not a fixed amount, because one address may be a proxy for everybody, and a few fixed
  * shares add up to the whole. Whoever holds the most gives way, so nobody is evicted or refused who
  * holds less than an equal part. */
-#include "services/files/upload.h"
+#include "services/files/upload_resume.h"
 
 #include <stdlib.h>
 
@@ -25,6 +25,8 @@ static uint64_t amount_of(const struct dispatch_upload *upload, enum upload_reso
         return upload->holds_spool && upload->spool.fd >= 0;
     case UPLOAD_SPOOL_BYTES:
         return upload->holds_spool ? upload->spool.size_bytes : 0;
+    case UPLOAD_SPOOL_SHARE:
+        return upload->holds_spool && upload->owner == asking->owner ? upload->spool.size_bytes : 0;
     }
     return 0;
 }
@@ -64,10 +66,31 @@ static struct holder *find_holder(struct holder *table, size_t size, uint32_t ow
     return &table[i];
 }
 
+/* What nobody continues must not keep a running upload out for a day. Returns the oldest such
+ * upload of the asking owner, or else of anybody. */
+static struct dispatch_upload *find_parked(const struct dispatch_upload *asking,
+                                           enum upload_resource resource)
+{
+    struct dispatch_upload *oldest[2] = {NULL, NULL};
+    LIST_FOR_EACH (link, &asking->uploads->all) {
+        struct dispatch_upload *upload = LIST_ENTRY(link, struct dispatch_upload, link);
+        struct dispatch_upload **found = &oldest[upload->owner != asking->owner];
+        if (upload_is_parked(upload) && amount_of(upload, resource, asking) > 0 &&
+            !upload_has_same_id(asking, upload) &&
+            (*found == NULL || upload->created_ns < (*found)->created_ns)) {
+            *found = upload;
+        }
+    }
+    return oldest[0] != NULL ? oldest[0] : oldest[1];
+}
+
 struct dispatch_upload *upload_choose_victim(const struct dispatch_upload *asking,
                                              enum upload_resource resource, uint64_t wanted)
 {
     struct uploads *uploads = asking->uploads;
+    if (resource == UPLOAD_SPOOL_SHARE) {
+        return find_parked(asking, resource);
+    }
     const size_t size = 2 * uploads->count + 1;
     struct holder *table = calloc(size, sizeof(*table));
     if (table == NULL) {
@@ -91,5 +114,5 @@ struct dispatch_upload *upload_choose_victim(const struct dispatch_upload *askin
         }
     }
     free(table);
-    return largest.victim;
+    return largest.victim != NULL ? largest.victim : find_parked(asking, resource);
 }

@@ -363,6 +363,17 @@ static void submit(struct upload_step *step, uint64_t now_ns)
     }
 }
 
+static void sweep_spool(struct upload_step *step)
+{
+    struct dispatch_upload *upload = step->upload;
+    const bool is_open = upload_is_in_store(upload);
+    pthread_mutex_lock(&upload->uploads->lock);
+    upload->keeps_spool &= is_open;
+    end_step(step);
+    uploads_wake(upload->uploads);
+    pthread_mutex_unlock(&upload->uploads->lock);
+}
+
 /* ---- the thread; under the lock ---- */
 
 static struct upload_step *create_or_fail(struct dispatch_upload *upload,
@@ -385,9 +396,7 @@ static struct upload_step *wind_up(struct dispatch_upload *upload, uint64_t now_
         free(LIST_ENTRY(link, struct upload_step, link));
     }
     if (upload->keeps_spool && now_ns >= upload->alive_ns + UPLOAD_PATIENCE_NS) {
-        upload->alive_ns = now_ns;
-        upload->keeps_spool = upload_is_in_store(upload);
-        pthread_cond_signal(&upload->uploads->spool_changed);
+        return create_or_fail(upload, UPLOAD_SWEEP_SPOOL, 0);
     }
     if (upload->running > 0 || !upload->may_be_in_log || upload->is_delivered) {
         return NULL;
@@ -658,6 +667,8 @@ static void *run(void *context)
         pthread_mutex_unlock(&uploads->lock);
         if (completed != NULL) {
             dispatch_complete(&step->call);
+        } else if (step->operation == UPLOAD_SWEEP_SPOOL) {
+            sweep_spool(step);
         } else {
             submit(step, now_ns);
         }
