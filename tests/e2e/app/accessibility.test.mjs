@@ -55,6 +55,7 @@ test('axe finds nothing, and nothing is too wide, on every screen and in both th
       await shot(page, `looks-${width}-${colorScheme}`);
       assert.equal(await page.evaluate(() => document.documentElement.scrollWidth), width);
       await item(page, 'half an hour').first().getByRole('button', { name: 'React' }).click();
+      await page.locator('dialog[open]').waitFor();
       assert.deepEqual(await findings(page, 'dialog[open]'), []);
       await page.keyboard.press('Escape');
       if (width < 1280) {
