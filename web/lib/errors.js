@@ -126,8 +126,8 @@ function explainAllowance(message) {
  * A plain Error has a message for people. That of an exception, such as a TypeError or a DOMException, is never shown.
  * @param {{name?: string, reason?: string, code?: number, message?: string, data?: Record<string, unknown>}} error
  */
-export function explain({ name = 'Error', reason = '', code, message = '', data }) {
-  if (name !== 'Error' && !data) return t('Something went wrong.'); // the client's errors have `data`
+export function explain({ name = Error.name, reason = '', code, message = '', data }) {
+  if (name !== Error.name && !data) return t('Something went wrong.'); // the client's errors have `data`
   if (isOfClocks({ data })) return t('The servers’ clocks differ. Try again later, or tell an admin.');
   if (Object.hasOwn(BY_REASON, reason)) return BY_REASON[reason];
   if (reason === 'RATE_LIMITED' && message.includes('_per_day')) return explainAllowance(message);
