@@ -3,7 +3,7 @@
 import { Connection } from './connection.js';
 import { closedError } from './errors.js';
 import { ChannelWatch, Subscription } from './feeds.js';
-import { download, upload } from './files.js';
+import { download, exchange, upload } from './files.js';
 import { ALSO_WITHOUT_TOKEN, READS, WITHOUT_TOKEN } from './methods.js';
 import { withDefaults } from './options.js';
 import { callRepeatedly } from './repeats.js';
@@ -74,6 +74,7 @@ export class Client {
       },
       /** @param {number} ms @param {(error: Error) => void} fail */
       afterTimeout: (ms, fail) => deadlineTimer(() => fail(connection.notConnectedError()), ms),
+      request: exchange.bind(null, connection),
       leave: () => connection.leave(),
       wantsReplica: () => nodes.wantsReplica,
       /** @param {string} url */

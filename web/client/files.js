@@ -12,7 +12,8 @@ const GATEWAY_STATUSES = [502, 503, 504];
  * @typedef {import('./connection.js').Connection} Connection
  * @typedef {import('./transfers.js').HttpRequest} HttpRequest
  * @typedef {import('../raftogram.js').DownloadOptions} DownloadOptions
- * @typedef {(request: HttpRequest, blob: Blob) => Promise<{status: number, body: string}>} Post
+ * @typedef {{method: string, path: string, headers?: Record<string, string>, body?: Blob}} Request
+ * @typedef {{status: number, body: string, headers: string}} HttpResponse
  */
 
 /** @param {string} message @param {object} [data] */
@@ -44,22 +45,23 @@ function httpError(httpStatus, body) {
 
 /**
  * In a browser only XMLHttpRequest reports the progress of an upload over HTTP/1.1.
- * @type {Post}
+ * @type {(request: HttpRequest, blob: Blob, method?: string) => Promise<HttpResponse>}
  */
-function postWithXhr({ url, headers, signal, progress }, blob) {
+function sendWithXhr({ url, headers, signal, progress }, blob, method = 'POST') {
   return new Promise((resolve, reject) => {
     const request = new XMLHttpRequest();
-    request.open('POST', url);
+    request.open(method, url);
     for (const [name, value] of Object.entries(headers)) request.setRequestHeader(name, value);
     request.upload.onprogress = ({ loaded }) => progress(loaded, blob.size, loaded === blob.size);
-    request.onload = () => resolve({ status: request.status, body: request.responseText });
+    request.onload = () =>
+      resolve({ status: request.status, body: request.responseText, headers: request.getAllResponseHeaders() });
     request.onloadend = () => reject(new Error('no response'));
     signal.addEventListener('abort', () => request.abort());
     request.send(blob);
   });
 }
 
-/** @type {Post} */
+/** @type {(request: HttpRequest, blob: Blob) => Promise<{status: number, body: string}>} */
 async function postWithFetch({ url, headers, signal, progress, fetch }, blob) {
   let loaded = 0;
   const body = new ReadableStream({
@@ -112,7 +114,7 @@ export async function upload(connection, file, options) {
   const blob = data instanceof Blob ? data : new Blob([/** @type {BlobPart} */ (data)]);
   const type = String(new Headers({ type: contentType || OCTETS }).get('type')); // throws if no header can hold it
   const query = new URLSearchParams({ channel: channelId, name, ...(retryKey && { retryKey }) });
-  const post = globalThis.XMLHttpRequest && !connection.options.fetch ? postWithXhr : postWithFetch;
+  const post = globalThis.XMLHttpRequest && !connection.options.fetch ? sendWithXhr : postWithFetch;
   return transfer(connection, `v1/files?${String(query).replaceAll('+', '%20')}`, options, async (request) => {
     const bytesMax = Number(connection.hello?.maxFileBytes) || Infinity;
     if (blob.size > bytesMax)
@@ -126,6 +128,19 @@ export async function upload(connection, file, options) {
     return JSON.parse(body);
   });
 }
+
+/**
+ * Any request of the web UI, with the node, the login and the time limits of an upload.
+ * @param {Connection} connection
+ * @param {Request} request
+ * @param {import('../raftogram.js').TransferOptions} options
+ */
+export const exchange = (connection, { method, path, headers, body = new Blob() }, options) =>
+  transfer(connection, path, options, async (attempt) => {
+    const response = await sendWithXhr({ ...attempt, headers: { ...attempt.headers, ...headers } }, body, method);
+    if (response.status >= 300) throw httpError(response.status, response.body);
+    return response;
+  });
 
 /** @param {Headers} headers @param {number} size */
 function describeFile(headers, size) {

@@ -55,7 +55,7 @@ export async function transfer(connection, path, given, run) {
       const isRenewed = error.code === Status.UNAUTHENTICATED && login.token !== token;
       const isRepeated = isDamaged || isRenewed || isWorthRepeating(error, true);
       const pauseMs = repeatPauseMs(attempt, options);
-      if (now() + pauseMs >= deadline || !isRepeated) throw error;
+      if (timeoutMs === 0 || now() + pauseMs >= deadline || !isRepeated) throw error;
       losses = isDamaged ? losses + 1 : 0;
       await sleep(pauseMs);
     }

@@ -1,12 +1,14 @@
 // One file on its way to the cluster: its copy in the browser, and its upload, which is repeated until a node takes or
 // refuses it, or it keeps failing while the connection works. Each tab has an Upload of the same record, and the one with the lease does the work.
-import { ConnectionError, Status, isPassing } from '../raftogram.js';
+import { RpcError, Status, isPassing } from '../raftogram.js';
 import { isImage } from './image_cache.js';
 import { withoutLocation } from './photo_location.js';
 import { keepOwnImage } from './previews.js';
+import { onDemand } from '../lib/on_demand.js';
 import { TaskQueue } from '../lib/task_queue.js';
 import { byteLength, cut } from '../lib/text.js';
 
+/** @typedef {{fileId: string, channelId: string}} Opened an upload that can be continued */
 /**
  * @typedef {object} FileRecord
  * @property {string} id
@@ -23,6 +25,7 @@ import { byteLength, cut } from '../lib/text.js';
  * @property {'removed' | 'kept' | 'allowed'} [location] of a photo or a video; with 'kept' it waits for the user's consent
  * @property {boolean} [isKept] the browser has stored all its bytes
  * @property {boolean} [isStuck] it keeps failing, so later messages do not wait for it
+ * @property {Opened | null} [opened]
  * @property {{fileId: string, channelId: string, atMs: number} | null} [stored] on the cluster
  */
 /**
@@ -39,12 +42,15 @@ import { byteLength, cut } from '../lib/text.js';
 const NAME_BYTES_MAX = 255;
 const EXTENSION_BYTES_MAX = 17;
 const FILE_BYTES_MAX = 256 * 1024 * 1024; // no node accepts more
+const RESUMED_BYTES_MIN = 256 * 1024; // a smaller file is not worth further round trips
 const UNATTACHED_MS = 60 * 60 * 1000; // after which the nodes drop an upload
 const LEASE_POLL_MS = 500;
 const RESTART_MS = 2000; // for an attempt to show progress after a reconnection
 const PAUSES_MS = [250, 500, 1000, 2000, 5000, 15000];
 const STUCK_FAILURES = 4;
 const BLOCKED_FAILURES = 6; // on a connection that works; then it stops
+
+const withResumable = onDemand(() => import('./resumable.js'), { isOptional: true });
 
 const copies = new TaskQueue(2); // each holds a whole file in memory
 
@@ -62,7 +68,7 @@ const isRefusal = (error) =>
     [408, 429].includes(error.data?.httpStatus)
   );
 
-const noFailures = () => ({ count: 0, blocked: 0, isChecking: false });
+const noFailures = () => ({ pauses: 0, count: 0, blocked: 0, isChecking: false });
 
 /**
  * A name that the nodes accept, with the same extension.
@@ -93,6 +99,8 @@ export class Upload extends EventTarget {
   /** Of the attempts since the upload last got further. */
   #failures = noFailures();
   #wake = () => {};
+  /** @type {import('./resumable.js').Resumable | undefined} */
+  #resumable;
 
   /**
    * @param {FileRecord} record
@@ -242,10 +250,19 @@ export class Upload extends EventTarget {
 
   /** Frees its quota. A file that a message has attached stays. */
   discard(stored = this.record.stored) {
+    this.terminate();
     if (stored)
       this.#context.client
         .call('DiscardUpload', { channelId: stored.channelId, fileId: stored.fileId }, { retry: true })
         .catch(() => {});
+  }
+
+  /** Ends the upload that could be continued. */
+  terminate() {
+    const { opened } = this.record;
+    if (!opened) return;
+    this.update({ opened: null });
+    withResumable(({ terminate }) => terminate(this.#context.client, opened));
   }
 
   close() {
@@ -257,7 +274,6 @@ export class Upload extends EventTarget {
   /** @param {AbortSignal} signal */
   async #repeat(signal) {
     const { lease, enqueue, onWaiting } = this.#context;
-    let pauses = 0;
     this.#failures = noFailures();
     await this.#data;
     while (!signal.aborted && !this.record.stored) {
@@ -273,14 +289,14 @@ export class Upload extends EventTarget {
       if (!error || signal.aborted || channelId !== this.record.channelId) continue;
       if (isRefusal(error)) throw error;
       if (this.#failures.blocked >= BLOCKED_FAILURES - 1)
-        throw error instanceof ConnectionError ? failure('UPLOAD_BLOCKED') : error;
+        throw error instanceof RpcError ? error : failure('UPLOAD_BLOCKED');
       if (this.#restarts > restarts) continue;
       this.sentBytes = null;
       this.problem = error;
       onWaiting();
       this.#changed();
-      await this.#pause(PAUSES_MS[Math.min(pauses, PAUSES_MS.length - 1)]);
-      pauses += 1;
+      await this.#pause(PAUSES_MS[Math.min(this.#failures.pauses, PAUSES_MS.length - 1)]);
+      this.#failures.pauses += 1;
     }
   }
 
@@ -290,7 +306,7 @@ export class Upload extends EventTarget {
    */
   async #attempt(channelId, signal) {
     const { client } = this.#context;
-    const { id, name, contentType, location } = this.record;
+    const { name, contentType, location } = this.record;
     if (location === 'kept') throw failure('LOCATION_KEPT');
     if (client.state !== 'open') throw Object.assign(failure('NOT_CONNECTED'), { code: Status.UNAVAILABLE });
     const data = await this.data();
@@ -307,21 +323,41 @@ export class Upload extends EventTarget {
       }
       this.dispatchEvent(new Event('change'));
     };
-    // The timeout leaves the client no time for repetitions of its own. It does not limit an attempt.
-    const { fileId } = await client
-      .upload(
-        { channelId, name: validName(name), contentType, data, retryKey: id },
-        { signal: attempt.signal, onProgress, timeoutMs: 1 },
-      )
+    const fileId = await this.#send(
+      { channelId, name: validName(name), contentType, data },
+      { signal: attempt.signal, onProgress },
+    )
       .catch((error) => {
         if (!signal.aborted && !isRefusal(error)) this.#count(error, hello);
         throw error;
       })
       .finally(attempt.end);
     const stored = { fileId, channelId, atMs: Date.now() };
+    if (this.record.stored?.fileId === fileId) return;
     if (this.record.stored || this.#isClosed)
       this.discard(stored); // another tab took over while this one was suspended
-    else await Promise.race([this.update({ stored }), this.#pause(LEASE_POLL_MS)]); // other tabs learn it before the lease is free
+    else await Promise.race([this.update({ stored, opened: null }), this.#pause(LEASE_POLL_MS)]); // other tabs learn it before the lease is free
+  }
+
+  /**
+   * Resolves to the file's id. If tus has moved no byte in several attempts, every other one tries /v1/files.
+   * @param {import('./resumable.js').NewFile} file
+   * @param {import('./resumable.js').Attempt} attempt
+   */
+  async #send(file, attempt) {
+    const { client } = this.#context;
+    const onAdvance = () => {
+      this.#failures = noFailures();
+    };
+    const isResumed = file.data.size >= RESUMED_BYTES_MIN && file.data.size <= Number(client.hello?.maxFileBytes);
+    if (isResumed) await withResumable(({ Resumable }) => (this.#resumable ??= new Resumable(client, this, onAdvance)));
+    const { blocked, pauses } = this.#failures;
+    const skipsTus = blocked >= BLOCKED_FAILURES / 2 && pauses % 2 === 1 && !this.#resumable?.furthest;
+    const resumedId = isResumed && !skipsTus && (await this.#resumable?.send(file, attempt));
+    if (resumedId) return resumedId;
+    const { fileId } = await client.upload({ ...file, retryKey: this.record.id }, { ...attempt, timeoutMs: 0 });
+    this.terminate();
+    return fileId;
   }
 
   /**

@@ -319,7 +319,9 @@ test('the list of conversations leads to messages that wait or have failed, also
   await page.locator('#unsent-link').waitFor({ state: 'hidden' });
 });
 
-test('an upload that is cut again and again leaves one file', async () => {
+test('an upload to /v1/files that is cut again and again leaves one file', async (t) => {
+  await page.route('**/v1/uploads', (route) => route.fulfill({ status: 404 }));
+  t.after(() => page.unroute('**/v1/uploads'));
   const usage = () =>
     metric(team.cluster.nodes[0], 'raftogram_files_bytes', { authorization: `Bearer ${root.session.token}` });
   const earlier = await usage();

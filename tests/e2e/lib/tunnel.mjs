@@ -59,7 +59,7 @@ export class Tunnel {
       .on('close', left)
       .on('data', (bytes) => {
         const line = bytes.toString('latin1', 0, 40);
-        const isUpload = line.startsWith('POST /v1/files');
+        const isUpload = /^(POST \/v1\/files|PATCH )/.test(line);
         link.isWebSocket ||= /^GET \S*\/ws\b/.test(line);
         if (this.isDown && (isUpload || link.isWebSocket)) return end();
         if (line.startsWith('GET /v1/files')) this.downloads += 1;
