@@ -225,6 +225,7 @@ function dailyJobs(kind) {
     await send(`The view, ${kind}`);
     const { files } = await page.until('the photo', async () => (await stored(`The view, ${kind}`))[0]);
     assert.equal(files[0].sha256, createHash('sha256').update(photo).digest('hex'));
+    assert.ok(link.requests.includes(`PATCH /v1/uploads/${files[0].fileId}`));
     await page.see('#messages .message:last-child', `The view, ${kind}`);
     await page.until('its preview', () =>
       page.evaluate(() => document.querySelector('#messages .message:last-child .image-button img').naturalWidth),
