@@ -1,4 +1,4 @@
-// A link below the list of conversations, to the messages that are unsent outside the open one. Failed ones come first.
+// A row below the list of conversations, which leads to unsent messages outside the open one. Failed ones come first.
 import { icon, part } from '../lib/dom.js';
 import { place, tab } from '../store/state.js';
 import { tn } from '../languages/translate.js';
@@ -16,6 +16,8 @@ export function showUnsentLink({ outbox }) {
     failed.length > 0
       ? tn('{count} message was not sent.', '{count} messages were not sent.', failed.length)
       : tn('{count} message waits.', '{count} messages wait.', elsewhere.length);
-  link.setAttribute('href', `#${encodeURIComponent(first.channelId)}`);
+  link.onclick = () => {
+    window.location.hash = encodeURIComponent(first.channelId);
+  };
   if (link.textContent !== text) link.replaceChildren(icon(failed.length > 0 ? 'alert' : 'clock'), text);
 }
