@@ -11,7 +11,7 @@ import { onDemand } from '../lib/on_demand.js';
 import { eraseCopy } from '../offline/vault.js';
 import { Renewal } from '../renewal/renewal.js';
 import { resumeRevocations } from './revocations.js';
-import { loadSession, saveSession, tabNotes, watchSession } from './session.js';
+import { loadSession, saveSession, sharedText, tabNotes, watchSession } from './session.js';
 import { session as known, tab } from '../store/state.js';
 import { sentences, t } from '../languages/translate.js';
 import { explain } from '../lib/errors.js';
@@ -86,7 +86,8 @@ export class Login {
   // logged in is asked about a link only once a node responds.
   start(client) {
     this.#client = client;
-    this.#renewal = new Renewal(client, { load: loadSession, save: saveSession }, () => this.#adoptRenewed());
+    const storage = { load: loadSession, save: saveSession, isShared: () => sharedText() !== null };
+    this.#renewal = new Renewal(client, storage, () => this.#adoptRenewed());
     client.on('state', ({ state }) => { if (state === 'waiting') this.#screen.explainWait(t('Waiting for the server…')); });
     resumeRevocations(client);
     if (this.#session || kept() || (!hasPendingLink() && !memory.hasAccounts)) return;

@@ -1,12 +1,11 @@
 // Renews the session while the page is in view, each time a tenth of what was left of it has passed. The tabs take
 // turns, and the others get the new token from storage. On a shared computer, hidden tabs renew too, and only for
 // an hour: a browser that closes cannot log out.
-import { sharedText } from '../accounts/session.js';
 import { CALL_OPTIONS } from '../lib/forms.js';
 import { sleep } from '../client/timing.js';
 
 /** @typedef {import('../accounts/session.js').Session} Session */
-/** @typedef {{ load: () => Session | null, save: (session: Session) => boolean }} SessionStorage */
+/** @typedef {{ load: () => Session | null, save: (session: Session) => boolean, isShared: () => boolean }} SessionStorage */
 
 const PARTS = 10;
 const RETRY_MS = 3000;
@@ -17,15 +16,16 @@ const STORAGE_LAG_MS = 1000; // another tab could get the lock before it sees th
 
 /**
  * @param {Session} session
+ * @param {number} ttlMs 0: as long as the node allows
  * @returns {Session}
  */
-function planned(session) {
+function planned(session, ttlMs) {
   const leftMs = Number(session.expiresUnixMs) - Date.now();
   // With a clock that is far ahead, every session seems to be over, and would be renewed without a pause.
   const pauseMs = leftMs > 0 ? Math.max(1000, leftMs / PARTS) : PAUSE_MS_MAX;
   return {
     ...session,
-    renewAtUnixMs: Date.now() + (sharedText() ? Math.min(pauseMs, SHARED_TTL_MS / PARTS) : pauseMs),
+    renewAtUnixMs: Date.now() + (ttlMs ? Math.min(pauseMs, ttlMs / PARTS) : pauseMs),
   };
 }
 
@@ -72,8 +72,8 @@ export class Renewal {
   async #renewIfDue(userId) {
     const session = this.#storage.load();
     if (session?.userId !== userId || this.#client.state === 'closed') return Infinity;
-    const ttlMs = sharedText() ? SHARED_TTL_MS : 0;
-    if (session.renewAtUnixMs === undefined && !ttlMs) return this.#storage.save(planned(session)) ? 0 : Infinity;
+    const ttlMs = this.#storage.isShared() ? SHARED_TTL_MS : 0;
+    if (session.renewAtUnixMs === undefined && !ttlMs) return this.#storage.save(planned(session, 0)) ? 0 : Infinity;
     const waitMs = (session.renewAtUnixMs ?? 0) - Date.now();
     if (waitMs > 0) return waitMs;
     const isInDoubt = Date.now() - this.#inDoubtSince < OVERLAP_MS;
@@ -100,7 +100,7 @@ export class Renewal {
     if (this.#storage.load()?.token !== session.token) return 0; // logged out meanwhile
     // At auth.accounts.session_max there is nothing more to gain.
     const isAtLimit = !ttlMs && next !== session && Number(next.expiresUnixMs) <= Number(session.expiresUnixMs);
-    if (!this.#storage.save(isAtLimit ? { ...next, renewAtUnixMs: Number.MAX_SAFE_INTEGER } : planned(next)))
+    if (!this.#storage.save(isAtLimit ? { ...next, renewAtUnixMs: Number.MAX_SAFE_INTEGER } : planned(next, ttlMs)))
       return Infinity;
     if (next !== session) this.#onRenewed();
     await sleep(STORAGE_LAG_MS);
