@@ -249,7 +249,7 @@ export function attachmentsElement(files) {
     boxes.length > 0 ? make('div', { class: 'images' }, ...boxes) : null,
     ...files.filter((file) => !isImage(file)).map(fileCard),
   );
-  const unknown = files.filter(isUnknown);
+  const unknown = files.filter((file) => isUnknown(file) && Number(file.size) > 0);
   Promise.all(unknown.map(probe)).then(() => {
     if (!unknown.some(isImage)) return;
     const redraw = () => element.replaceChildren(...attachmentsElement(files).children);

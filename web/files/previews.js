@@ -41,6 +41,8 @@ const downloadQueue = new TaskQueue(3);
 const prefetchQueue = new TaskQueue(1);
 const sharperQueue = new TaskQueue(1);
 const probeQueue = new TaskQueue(1);
+/** @type {Map<string, Promise<void>>} Those that wait or run, by file id. */
+const probes = new Map();
 
 export const smallSide = () => (Math.min(window.screen.width, window.screen.height) <= PHONE_PX_MAX ? 400 : 800);
 
@@ -199,12 +201,17 @@ export async function holdSharper(file, signal) {
  * Reads the first bytes of a file that has neither a type nor an extension. It never rejects.
  * @param {StoredFile} file
  */
-export const probe = ({ fileId }) =>
-  probeQueue
-    .run(new AbortController().signal, async () =>
-      recognize(fileId, await client.download(fileId, { firstBytes: SIGNATURE_BYTES })),
-    )
-    .catch(() => {});
+export function probe({ fileId }) {
+  const read = async () => recognize(fileId, await client.download(fileId, { firstBytes: SIGNATURE_BYTES }));
+  const running =
+    probes.get(fileId) ??
+    probeQueue
+      .run(new AbortController().signal, read)
+      .catch(() => {})
+      .finally(() => probes.delete(fileId));
+  probes.set(fileId, running);
+  return running;
+}
 
 /**
  * Downloads a file, unless the page has it. The result has the type application/octet-stream.
