@@ -88,8 +88,10 @@ ${readFileSync(`${ROOT}/conf/roles.yaml`, 'utf8').replace(/^/gm, '    ')}`;
       userId: 'admin',
       password: PASSWORD,
     });
-    this.admin = new Person(this, 'admin', token);
     this.methods = await listMethods(this.node, token);
+    // A slow machine takes longer than a session's login stays recent.
+    const lasting = await new Person(this, 'admin', token).call('CreateToken', { name: 'tests' });
+    this.admin = new Person(this, 'admin', lasting.token);
   }
 
   /** The allocator keeps what a flood has freed, and would hide the next one's memory in it. */
