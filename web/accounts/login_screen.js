@@ -35,7 +35,10 @@ const TOKEN_REASONS = {
 /** @type {Record<string, string>} */
 const SESSION_ENDS = {
   LOGGED_OUT: t('You have logged out.'),
-  NOT_REVOKED: t('You are logged out in this browser.'),
+  REVOKING: t('You are logged out in this browser.'),
+  NOT_REVOKED: t(
+    'You are logged out in this browser, but the server could not confirm it. To be safe, log in later and revoke the old session in your account, under “Sessions”.',
+  ),
   TOKEN_EXPIRED: t('Your login has expired. Log in again to continue.'),
   TOKEN_INVALID: t('You were logged out from somewhere else. Log in again to continue.'),
   USER_DISABLED: t('Your account was disabled. Ask an admin to enable it.'),
@@ -87,12 +90,12 @@ export class LoginScreen {
   /** @param {string} text replaces the text of wait(); a form stays as it is */
   explainWait(text) {
     if (!this.#element.isConnected || this.#element.querySelector('form')) return;
-    setText(
-      this.#element.querySelector('#login-why'),
-      tabNotes.get('ended') === 'NOT_REVOKED'
-        ? sentences(SESSION_ENDS.NOT_REVOKED, t('The server ends your session at the next connection.'))
-        : text,
-    );
+    /** @type {Record<string, string>} */
+    const afterLogout = {
+      REVOKING: sentences(SESSION_ENDS.REVOKING, t('The server ends your session at the next connection.')),
+      NOT_REVOKED: SESSION_ENDS.NOT_REVOKED,
+    };
+    setText(this.#element.querySelector('#login-why'), afterLogout[tabNotes.get('ended')] ?? text);
   }
 
   /**

@@ -40,7 +40,7 @@ export async function logOut(client, session, next) {
   if (next) saveSession(next);
   else removeSession(session, 'LOGGED_OUT');
   await erased;
-  const reason = (await revoked) ? 'LOGGED_OUT' : 'NOT_REVOKED';
+  const reason = await revoked;
   if (!next) tabNotes.set('ended', reason);
   window.location.reload();
 }

@@ -9,20 +9,18 @@ const KEY = `${SESSION_KEY}/ended`;
 const TOKENS_MAX = 20;
 const REVOKE_MS = 4000;
 const RETRY_MS = 5000;
-const STORAGES = /** @type {const} */ (['localStorage', 'sessionStorage']);
 
 /**
- * Returns the tokens in a storage, after `change`.
- * @param {(typeof STORAGES)[number]} name
+ * Returns the stored tokens, after `change`.
  * @param {(tokens: string[]) => string[]} [change]
  * @returns {string[]}
  */
-function stored(name, change) {
+function stored(change) {
   try {
-    const before = window[name].getItem(KEY)?.split(' ') ?? [];
+    const before = localStorage.getItem(KEY)?.split(' ') ?? [];
     const tokens = change?.(before).slice(-TOKENS_MAX) ?? before;
-    if (tokens.length === 0) window[name].removeItem(KEY);
-    else if (change) window[name].setItem(KEY, tokens.join(' '));
+    if (tokens.length === 0) localStorage.removeItem(KEY);
+    else if (change) localStorage.setItem(KEY, tokens.join(' '));
     return tokens;
   } catch {
     return []; // full or forbidden
@@ -41,7 +39,7 @@ function send(client, token) {
     /** @param {boolean} isRevoked */
     const finish = (isRevoked) => {
       revoker.close();
-      if (isRevoked) for (const name of STORAGES) stored(name, (tokens) => tokens.filter((other) => other !== token));
+      if (isRevoked) stored((tokens) => tokens.filter((other) => other !== token));
       done(isRevoked);
     };
     const revoker = connect([client.url, ...client.nodes.map(({ url }) => url)], {
@@ -68,13 +66,14 @@ function send(client, token) {
 }
 
 /**
- * Resolves to whether a node has confirmed it in time. On a shared computer the token must not outlive the tab.
+ * Resolves to the reason for the login screen. A shared computer keeps no token, which the next person could read.
  * @param {Client} client
  * @param {string} token
  */
-export function revoke(client, token) {
-  stored(isSharedComputer() ? 'sessionStorage' : 'localStorage', (tokens) => [...tokens, token]);
-  return send(client, token);
+export async function revoke(client, token) {
+  const isKept = !isSharedComputer() && stored((tokens) => [...tokens, token]).length > 0;
+  if (await send(client, token)) return 'LOGGED_OUT';
+  return isKept ? 'REVOKING' : 'NOT_REVOKED';
 }
 
 /** @param {Client} client Revokes the stored tokens whenever a node has greeted it. */
@@ -83,7 +82,7 @@ export function resumeRevocations(client) {
   const resume = async () => {
     if (isRunning || !client.hello?.hasAccounts || !['login', 'open'].includes(client.state)) return;
     isRunning = true;
-    const results = await Promise.all(STORAGES.flatMap((name) => stored(name)).map((token) => send(client, token)));
+    const results = await Promise.all(stored().map((token) => send(client, token)));
     isRunning = false;
     if (results.includes(false)) setTimeout(resume, RETRY_MS);
   };

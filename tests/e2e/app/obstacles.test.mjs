@@ -161,6 +161,18 @@ test('a logout without a network is revoked at the next connection, also by a la
   }
 });
 
+test('a logout without a network leaves no token on a shared computer, and says what to do', async (t) => {
+  const { page, block } = await openKept(t);
+  await page.evaluate(() => localStorage.setItem('raftogram.sharedComputer', 'true'));
+  await page.click('#back-button');
+  await fromAccountMenu(page, '#name-button');
+  await see(page, 'dialog button', 'Log out');
+  block((request, response) => !response && down(request, response));
+  await press(page, 'Log out');
+  await see(page, '#login-why', 'revoke the old session');
+  assert.doesNotMatch(await page.evaluate(() => JSON.stringify([localStorage, sessionStorage])), /rgt_/);
+});
+
 test('a member who opens an invite link offline gets the offline copy, and can dismiss the invite offline', async (t) => {
   const { page, url, block } = await openKept(t);
   block(down);
