@@ -163,21 +163,6 @@ test('a photo from a tunnel frees the box, outlives its tab, stays before later 
   );
 });
 
-// Chromium stores a value over 64 KiB apart from its row, and reads it later.
-test('a large file and a long text are read back after a restart', async () => {
-  const text = '日'.repeat(100) + 'x'.repeat(40000);
-  tunnel.enter();
-  await sendPhoto(200000);
-  await page.fill('#composer-text', text);
-  await press(page, 'Send');
-  await until('all rows', async () => (await rows()).length === 4);
-  await kept();
-  await page.reload();
-  await see(page, '#outbox .upload img');
-  await leave();
-  await assertArrived(['look dot.gif', Buffer.from(text).toString('latin1')]);
-});
-
 // Safari ends its connections to the storage while the app is in the background.
 test('what waits survives a lost connection to the storage, and a storage that cannot be read', async () => {
   const failTransactions = (count) =>

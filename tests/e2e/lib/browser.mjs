@@ -48,15 +48,23 @@ export const launch = (...more) => start('/usr/bin/chromium-headless-shell', [st
 // For measurements, pictures, and what the headless shell lacks: real notifications, tab icons, installation.
 export const launchFull = (...more) => start('/usr/bin/chromium', [stayAtDesk], more);
 
-async function start(program, initScripts, more) {
-  const browser = await chromium.launch({
+// A context whose storage is on the disk, and outlives it. That of all others is in memory.
+export const launchProfile = (folder, options) =>
+  chromium.launchPersistentContext(folder, { ...optionsOf('/usr/bin/chromium-headless-shell', [SHORT_LIVED]), ...options });
+
+function optionsOf(program, more) {
+  return {
     executablePath: RUN_CHROMIUM,
     env: { CHROMIUM: program, ...process.env },
     args: ['--no-sandbox', '--disable-gpu', '--disable-quic', '--no-first-run', '--disable-background-networking',
       '--disable-component-update', '--disable-sync', '--disable-dev-shm-usage', '--disable-software-rasterizer',
       '--in-process-gpu', '--enable-features=CDPScreenshotNewSurface,NetworkServiceInProcess2',
       `--disable-features=${[...PLAYWRIGHT_DISABLED, ...UNUSED]}`, ...more],
-  });
+  };
+}
+
+async function start(program, initScripts, more) {
+  const browser = await chromium.launch(optionsOf(program, more));
   const newContext = browser.newContext.bind(browser);
   browser.newContext = async (options) => {
     const context = await newContext(options);
