@@ -33,7 +33,7 @@
 /* A request waits so long for a running one of the same upload to store what it has received. */
 #define UPLOAD_SETTLE_NS (250 * NS_PER_MS)
 /* In place of an operation: a read of the upload's record, after a barrier. */
-#define UPLOAD_LOOK_UP ((enum file_operation)0)
+#define UPLOAD_LOOK_UP 0
 /* An upload proposes no sweep. This step frees the spool of a parked one whose record has gone. */
 #define UPLOAD_SWEEP_SPOOL FILE_SWEEP
 
@@ -51,8 +51,8 @@ struct upload_step {
     struct dispatch_call call;
     struct command command;
     struct buf change;
-    enum file_operation operation;
-    bool is_replacing; /* a FILE_ABORT of the earlier upload whose id is in `data` */
+    uint64_t operation; /* enum file_operation, or UPLOAD_LOOK_UP */
+    bool is_replacing;  /* a FILE_ABORT of the earlier upload whose id is in `data` */
     uint64_t number;
     uint64_t begin_ns; /* 0: not submitted yet */
     uint64_t retry_ns;
@@ -169,9 +169,8 @@ void upload_set_key(struct dispatch_upload *upload, struct bytes key);
 /* True if the caller could send to some channel, which an unbound upload needs. */
 bool upload_may_be_unbound(struct dispatch *dispatch, struct principal *caller);
 /* Returns NULL without memory. */
-struct upload_step *upload_step_create(struct dispatch_upload *upload,
-                                       enum file_operation operation, uint64_t number,
-                                       size_t capacity);
+struct upload_step *upload_step_create(struct dispatch_upload *upload, uint64_t operation,
+                                       uint64_t number, size_t capacity);
 /* Frees an upload that has no steps. */
 void upload_destroy(struct dispatch_upload *upload);
 /* Takes ownership. False: `status` says why not. */

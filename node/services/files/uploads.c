@@ -51,9 +51,8 @@ struct dispatch_upload *upload_evict_for(const struct dispatch_upload *asking,
     return victim;
 }
 
-struct upload_step *upload_step_create(struct dispatch_upload *upload,
-                                       enum file_operation operation, uint64_t number,
-                                       size_t capacity)
+struct upload_step *upload_step_create(struct dispatch_upload *upload, uint64_t operation,
+                                       uint64_t number, size_t capacity)
 {
     struct upload_step *step = malloc(sizeof(*step) + capacity);
     if (step != NULL) {
@@ -376,8 +375,8 @@ static void sweep_spool(struct upload_step *step)
 
 /* ---- the thread; under the lock ---- */
 
-static struct upload_step *create_or_fail(struct dispatch_upload *upload,
-                                          enum file_operation operation, uint64_t number)
+static struct upload_step *create_or_fail(struct dispatch_upload *upload, uint64_t operation,
+                                          uint64_t number)
 {
     struct upload_step *step = upload_step_create(upload, operation, number, 0);
     if (step == NULL) {
