@@ -115,7 +115,7 @@ export class Resumable {
     const type = contentType && `,filetype ${encoded(contentType)}`;
     const headers = {
       'upload-length': String(data.size),
-      'upload-metadata': `channel ${encoded(channelId)},filename ${encoded(name)}${type}`,
+      'upload-metadata': `channel ${encoded(channelId)},filename ${encoded(name)}${type}`, // not translated: a header
     };
     const response = await ask(this.#client, '', { method: 'POST', headers }, { signal });
     // Only the id is kept: the next request may go to another node.
