@@ -6,6 +6,7 @@ const HEX = Array.from({ length: 256 }, (_, byte) => byte.toString(16).padStart(
 // Node.js 18 has no global crypto. The name is computed, so that bundlers do not look for the module.
 const crypto =
   globalThis.crypto ??
+  // eslint-disable-next-line no-restricted-syntax -- browsers have crypto, and never get here
   (await import(/* @vite-ignore */ /* webpackIgnore: true */ ['node', 'crypto'].join(':'))).webcrypto;
 const randomBytes = new Uint8Array(4096); // drawn for many ids at once
 let randomUsed = 0;
