@@ -1,6 +1,6 @@
 /* Answers: their memory, their compression, and the headers that all of them have. */
 #include "base/gzip.h"
-#include "http_internal.h"
+#include "files.h"
 #include "json/json.h"
 
 #include <stdio.h>
@@ -162,6 +162,9 @@ void session_answer(struct session *session, struct answer *answer)
     }
     if (buf_failed(&answer->body) || buf_failed(&answer->policy)) {
         answer_error(answer, 503, "out of memory: try again later");
+    }
+    if (session->is_of_tus && session->http.filter.head.status == 0) {
+        answer->status = tus_status_of(&session->http.filter.head, answer);
     }
     struct buf fields = {0};
     session->answer = *answer;

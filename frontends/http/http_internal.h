@@ -67,7 +67,8 @@ struct answer {
     bool is_file;          /* a user has uploaded it */
     bool is_packed;        /* the body is gzip */
     bool is_upgrade_required;
-    bool is_last; /* the connection ends with it */
+    bool is_last;       /* the connection ends with it */
+    bool is_overloaded; /* a refusal with the reason OVERLOADED */
     struct buf body;
     struct budget_claim claim; /* of the body, once it waits for the client */
     bool is_admitted;          /* it comes from dispatch, and is not refused for its size */

@@ -108,6 +108,7 @@ void connect_answer_status(const struct dispatch_status *status, struct answer *
     buf_reset(&answer->body);
     connect_append_error(status, &answer->body);
     answer->status = codes[status->code].http_status;
+    answer->is_overloaded = status->reason != NULL && strcmp(status->reason, "OVERLOADED") == 0;
     answer_challenge(status, answer);
 }
 

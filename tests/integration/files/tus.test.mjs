@@ -7,7 +7,7 @@ import { Cluster, until } from '../lib/cluster.mjs';
 import { Conversations } from '../lib/conversations.mjs';
 import { download, post, sha256, upload as uploadWhole, verdictOf } from '../lib/files.mjs';
 import { call, exchange } from '../lib/http.mjs';
-import { Upload, metadataOf, postUpload } from '../lib/tus.mjs';
+import { PATCH, Upload, metadataOf, postUpload } from '../lib/tus.mjs';
 
 const CHUNK = 65472;
 const BYTES = randomBytes(9 * CHUNK + 77);
@@ -247,4 +247,19 @@ test('until an upgrade is finalized, only /v1/files takes uploads', async (t) =>
   await call(node, 'Messenger/CreateChannel', { channelId: 'a' });
   for (const length of [0, 1]) assert.equal(verdictOf(await postUpload(node, 'a', length)), '503 MEMBER_TOO_OLD');
   assert.equal(verdictOf(await post(node, 'a', 'x')), '200');
+});
+
+test('beyond the rate limit, HEAD and PATCH get 423, which tus clients repeat', async (t) => {
+  const extra = 'files: {quota: 1GiB}\nlimits: {per_client: {requests_per_second: 1, burst: 5}}\n';
+  const cluster = await Cluster.start({ size: 1, extra });
+  t.after(() => cluster.destroy());
+  const [node] = cluster.nodes;
+  await call(node, 'Messenger/CreateChannel', { channelId: 'a' });
+  const upload = await Upload.create(node, 'a', 10);
+  const refusalOf = (send) => until('a refusal', () => send().then((response) => response.status >= 400 && response));
+  const overridden = { ...PATCH, 'upload-offset': 0, 'x-http-method-override': 'PATCH' };
+  assert.equal((await refusalOf(() => upload.send(node, 'HEAD'))).status, 423);
+  assert.equal(verdictOf(await refusalOf(() => upload.patch(node, 0, ''))), '423 OVERLOADED');
+  assert.equal(verdictOf(await refusalOf(() => upload.send(node, 'POST', overridden, ''))), '423 OVERLOADED');
+  assert.equal(verdictOf(await refusalOf(() => postUpload(node, 'a', 1))), '429 OVERLOADED');
 });

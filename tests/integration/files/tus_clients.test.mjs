@@ -94,6 +94,26 @@ describe('stock tus clients', () => {
     assert.ok((await download(replica, url.split('/').at(-1))).bytes.equals(SMALL));
   });
 
+  test('tus-js-client keeps its upload while the cluster has no leader', async () => {
+    const [node, ...others] = cluster.nodes;
+    const upload = await Upload.create(node, 'a', SMALL.length);
+    await upload.append(node, SMALL, 0, 1000);
+    await Promise.all(others.map(({ index }) => cluster.kill(index)));
+    const statuses = [];
+    const { ended } = start(node, SMALL, {
+      uploadUrl: originOf(node) + upload.path,
+      retryDelays: Array(300).fill(100),
+      onAfterResponse: (_, response) => statuses.push(response.getStatus()),
+    });
+    await until('a refusal', () => statuses.length > 0);
+    for (const { index } of others) cluster.startNode(index);
+    const url = await ended;
+    await Promise.all(cluster.nodes.map((each) => cluster.ready(each)));
+    assert.equal(url, originOf(node) + upload.path);
+    assert.equal(statuses[0], 423);
+    await assertAttachable(url, SMALL);
+  });
+
   test('100 MB go on through a kill of their node and of the leader, in little memory', async () => {
     const leader = await cluster.leader();
     const [first, second] = cluster.followersOf(leader);
