@@ -262,10 +262,22 @@ size_t dispatch_upload_write(struct dispatch_upload *upload, struct bytes data)
     return taken;
 }
 
+/* Parked uploads give way to any running one, so their bytes press nobody. */
 bool dispatch_upload_is_pressed(struct dispatch_upload *upload)
 {
-    return upload->size_bytes >= FILE_CHUNK_BYTES &&
-           atomic_load(&upload->uploads->spools->bytes) > SPOOL_SHORT_BYTES;
+    struct uploads *uploads = upload->uploads;
+    const uint64_t spooled_bytes = atomic_load(&uploads->spools->bytes);
+    if (upload->size_bytes < FILE_CHUNK_BYTES || spooled_bytes <= SPOOL_SHORT_BYTES) {
+        return false;
+    }
+    uint64_t parked_bytes = 0;
+    pthread_mutex_lock(&uploads->lock);
+    LIST_FOR_EACH (link, &uploads->all) {
+        const struct dispatch_upload *other = LIST_ENTRY(link, struct dispatch_upload, link);
+        parked_bytes += upload_is_parked(other) ? other->kept_bytes : 0;
+    }
+    pthread_mutex_unlock(&uploads->lock);
+    return spooled_bytes > SPOOL_SHORT_BYTES + parked_bytes;
 }
 
 void dispatch_upload_end(struct dispatch_upload *upload)

@@ -177,6 +177,18 @@ static void explain_disk_full(struct dispatch_status *status)
     }
 }
 
+/* A spool must not keep bytes that the quota has refused. */
+static void give_up_refused_spool(const struct dispatch_upload *refused)
+{
+    LIST_FOR_EACH (link, &refused->uploads->all) {
+        struct dispatch_upload *upload = LIST_ENTRY(link, struct dispatch_upload, link);
+        if (upload == refused ||
+            (upload_is_parked(upload) && upload_has_same_id(refused, upload))) {
+            upload_give_up_spool(upload);
+        }
+    }
+}
+
 /* Returns true if the step is to be repeated. */
 static bool note_failure(struct upload_step *step, bool is_draining, uint64_t now_ns)
 {
@@ -188,6 +200,9 @@ static bool note_failure(struct upload_step *step, bool is_draining, uint64_t no
     if (upload->action == DISPATCH_UPLOAD_DELETE && has_reason(status, "UPLOAD_LOST")) {
         note_success(step); /* a repetition */
         return false;
+    }
+    if (has_reason(status, "FILE_QUOTA")) {
+        give_up_refused_spool(upload);
     }
     /* An earlier chunk has failed, and is sent again. */
     const bool is_early = step->size > 0 && has_reason(status, "WRONG_OFFSET");
@@ -387,12 +402,22 @@ static struct upload_step *create_or_fail(struct dispatch_upload *upload, uint64
     return step;
 }
 
+/* Tells the cluster that the upload is alive, and how much its spool holds. */
+static struct upload_step *report(struct dispatch_upload *upload)
+{
+    upload->reported_bytes = upload->kept_bytes;
+    return create_or_fail(upload, FILE_WRITE, upload->kept_bytes);
+}
+
 /* The abort is tried once: if it fails, the leader removes the upload a few seconds later. */
 static struct upload_step *wind_up(struct dispatch_upload *upload, uint64_t now_ns)
 {
     struct list *link;
     while ((link = list_pop_front(&upload->chunks)) != NULL) {
         free(LIST_ENTRY(link, struct upload_step, link));
+    }
+    if (upload->keeps_spool && upload->reported_bytes < upload->kept_bytes) {
+        return report(upload); /* its request has failed */
     }
     if (upload->keeps_spool && now_ns >= upload->alive_ns + UPLOAD_PATIENCE_NS) {
         return create_or_fail(upload, UPLOAD_SWEEP_SPOOL, 0);
@@ -496,13 +521,6 @@ static struct upload_step *next_resuming_step(struct dispatch_upload *upload)
         upload_fail(upload, &status);
     }
     return NULL;
-}
-
-/* Tells the cluster that the upload is alive, and how much its spool holds. */
-static struct upload_step *report(struct dispatch_upload *upload)
-{
-    upload->reported_bytes = upload->kept_bytes;
-    return create_or_fail(upload, FILE_WRITE, upload->kept_bytes);
 }
 
 /* True if an APPEND has stored all of its bytes, and they do not go on to the bucket. */

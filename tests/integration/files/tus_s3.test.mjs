@@ -109,3 +109,30 @@ describe('/v1/uploads with files.s3', () => {
     assert.equal(await upload.offset(node), '404');
   });
 });
+
+/** Resolves to a cluster of one node, with the channel `a`. */
+async function startAlone(t, files, extra = '') {
+  const store = await MockS3.start();
+  t.after(() => store.destroy());
+  const cluster = await Cluster.start({ size: 1, extra: `${store.section({}, files)}\n${extra}` });
+  t.after(() => cluster.destroy());
+  await call(cluster.nodes[0], 'Messenger/CreateChannel', { channelId: 'a' });
+  return cluster;
+}
+
+test('the spool keeps no bytes that the quota lacks', async (t) => {
+  const [node] = (await startAlone(t, { quota: '1MiB', max_bytes: '1MiB' })).nodes;
+  const holds = (name, value) => until(name, async () => (await metric(node, `raftogram_${name}`)) === value);
+  const [first, second] = [await Upload.create(node, 'a', BYTES.length), await Upload.create(node, 'a', BYTES.length)];
+
+  const failing = await first.begin(node, 0);
+  failing.body.write(BYTES.subarray(0, 9 * CHUNK));
+  await holds('files_spool_bytes', 9 * CHUNK);
+  failing.body.end(BYTES);
+  assert.equal(verdictOf(await failing.response), '413 FILE_TOO_LARGE');
+  await holds('files_bytes', 9 * CHUNK);
+
+  assert.equal(verdictOf(await second.patch(node, 0, BYTES.subarray(1))), '429 FILE_QUOTA');
+  assert.equal(await second.offset(node), '404');
+  await holds('files_spool_bytes', 9 * CHUNK);
+});

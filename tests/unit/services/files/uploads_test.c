@@ -287,6 +287,23 @@ static void test_an_upload_is_pressed_while_the_spool_is_short(void **state)
     assert_aborted(testing);
 }
 
+static void test_the_spool_of_a_parked_upload_presses_nobody(void **state)
+{
+    (void)state;
+    static struct spools spools = {.bytes = SPOOL_SHORT_BYTES + 100};
+    static struct uploads uploads = {.spools = &spools, .lock = PTHREAD_MUTEX_INITIALIZER};
+    struct dispatch_upload running = {.uploads = &uploads, .size_bytes = FILE_CHUNK_BYTES};
+    struct dispatch_upload other = {.keeps_spool = true, .kept_bytes = 100};
+    list_init(&uploads.all);
+    list_push_back(&uploads.all, &other.link);
+    assert_true(dispatch_upload_is_pressed(&running));
+    other.is_closed = true;
+    assert_false(dispatch_upload_is_pressed(&running));
+    other.kept_bytes--;
+    assert_true(dispatch_upload_is_pressed(&running));
+    list_remove(&other.link);
+}
+
 /* Uploads that no thread serves. Each letter of `owners` is one, of as many bytes as its position.
  * The last one asks. Returns the position of the evicted one, or 0. */
 static size_t evict(const char *owners, enum upload_resource resource, uint64_t wanted)
@@ -408,6 +425,7 @@ int main(void)
         WITH_NODE(test_a_refused_chunk_ends_the_upload),
         WITH_NODE(test_a_body_that_is_shorter_than_announced_is_refused),
         WITH_NODE(test_an_upload_is_pressed_while_the_spool_is_short),
+        cmocka_unit_test(test_the_spool_of_a_parked_upload_presses_nobody),
         cmocka_unit_test(test_only_the_owner_who_holds_the_most_is_evicted),
         cmocka_unit_test(test_cancelled_uploads_do_not_keep_others_from_a_slot),
         cmocka_unit_test(test_uploads_do_not_keep_a_move_out_of_the_spool),
