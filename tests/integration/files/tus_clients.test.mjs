@@ -114,10 +114,13 @@ describe('stock tus clients', () => {
     await assertAttachable(url, SMALL);
   });
 
-  test('100 MB go on through a kill of their node and of the leader, in little memory', async () => {
+  test('100 MB go on through a kill of their node and of the leader, in little memory', async (t) => {
     const leader = await cluster.leader();
     const [first, second] = cluster.followersOf(leader);
     const idle = memoryOf(second);
+    let peak = idle;
+    const sampling = setInterval(() => (peak = Math.max(peak, memoryOf(second))), 10);
+    t.after(() => clearInterval(sampling));
     const upload = await Upload.create(first, 'a', LARGE.length);
     const resumeAt = (node, options) => start(node, LARGE, { uploadUrl: originOf(node) + upload.path, ...options });
     const passes = (bytes) => until(`${bytes} bytes`, async () => (await upload.offset(second)) >= bytes);
@@ -140,7 +143,8 @@ describe('stock tus clients', () => {
     assert.equal((await surviving.response).status, 204);
 
     const url = await resumeAt(second).ended;
-    assert.ok(memoryOf(second) - idle < 50 * MB, `it has grown by ${memoryOf(second) - idle} bytes`);
+    assert.equal(url, originOf(second) + upload.path);
+    assert.ok(peak - idle < 50 * MB, `it has grown by ${peak - idle} bytes`);
     await assertAttachable(url, LARGE);
   });
 });
