@@ -4,6 +4,7 @@
 #include "base/log.h"
 #include "daemon/daemon_internal.h"
 #include "fetch/fetch.h"
+#include "services/files/files.h"
 #include "services/hooks/hooks.h"
 #include "services/notifications/notifications.h"
 
@@ -155,6 +156,7 @@ void daemon_begin_stop(struct daemon *daemon, uint64_t now_ns)
         dispatch_close_hooks(daemon->dispatch);
         dispatch_close_push(daemon->dispatch);
         dispatch_close_missed(daemon->dispatch);
+        dispatch_close_uploads(daemon->dispatch);
         node_drain(daemon->node);
         daemon->requests_seen_ns = now_ns;
         enter_phase(daemon, PHASE_DRAINING, now_ns);

@@ -128,5 +128,8 @@ void dispatch_upload_end(struct dispatch_upload *upload);
  * goes on to store the whole chunks that it has taken. False: another upload has taken over its
  * charge. */
 bool dispatch_upload_close(struct dispatch_upload *upload);
+/* Removes the open uploads whose bytes are in this node's spool, which frees their quota. It waits
+ * for that for up to a second: call it before node_drain(). */
+void dispatch_close_uploads(struct dispatch *dispatch);
 
 #endif

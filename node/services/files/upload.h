@@ -29,6 +29,7 @@
 #define UPLOAD_ALIVE_NS (2 * NS_PER_S)    /* well within FILE_SILENT_MS */
 #define UPLOAD_PATIENCE_NS (6 * NS_PER_S) /* with one command */
 #define UPLOAD_RETRY_NS (5 * NS_PER_MS)
+#define UPLOAD_CLOSE_NS (1 * NS_PER_S) /* for dispatch_close_uploads() */
 #define UPLOAD_KEYS_MAX 4096
 /* A request waits so long for a running one of the same upload to store what it has received. */
 #define UPLOAD_SETTLE_NS (250 * NS_PER_MS)
@@ -72,6 +73,8 @@ struct uploads {
     pthread_cond_t spool_changed; /* wakes the `spool` thread */
     pthread_t spool_thread;
     bool has_spool_thread;
+    pthread_cond_t step_ended; /* wakes dispatch_close_uploads() */
+    bool is_closing;           /* no spool is kept for a later request */
     bool is_stopping;
     struct list all; /* served in turn */
     size_t count;

@@ -189,6 +189,14 @@ static void give_up_refused_spool(const struct dispatch_upload *refused)
     }
 }
 
+/* The leader removes a silent upload after a few seconds, but an open one only after a day. */
+static bool is_needed(const struct upload_step *step)
+{
+    const struct dispatch_upload *upload = step->upload;
+    return !upload_is_over(upload) || (step->operation == FILE_ABORT && upload->resumption != 0 &&
+                                       !upload->uploads->is_stopping);
+}
+
 /* Returns true if the step is to be repeated. */
 static bool note_failure(struct upload_step *step, bool is_draining, uint64_t now_ns)
 {
@@ -214,7 +222,7 @@ static bool note_failure(struct upload_step *step, bool is_draining, uint64_t no
     } else if (is_draining) {
         const struct node_request request = {.outcome = NODE_DRAINING};
         dispatch_status_of_outcome(upload->uploads->dispatch, &request, status);
-    } else if (now_ns < step->begin_ns + UPLOAD_PATIENCE_NS && !upload_is_over(upload)) {
+    } else if (now_ns < step->begin_ns + UPLOAD_PATIENCE_NS && is_needed(step)) {
         return true;
     } else if (status->code != DISPATCH_UNAVAILABLE &&
                status->code != DISPATCH_RESOURCE_EXHAUSTED) {
@@ -252,6 +260,7 @@ static void call_done(struct dispatch_call *call)
         end_step(step);
     }
     uploads_wake(uploads);
+    pthread_cond_signal(&uploads->step_ended);
     pthread_mutex_unlock(&uploads->lock);
 }
 
@@ -409,12 +418,15 @@ static struct upload_step *report(struct dispatch_upload *upload)
     return create_or_fail(upload, FILE_WRITE, upload->kept_bytes);
 }
 
-/* The abort is tried once: if it fails, the leader removes the upload a few seconds later. */
 static struct upload_step *wind_up(struct dispatch_upload *upload, uint64_t now_ns)
 {
     struct list *link;
     while ((link = list_pop_front(&upload->chunks)) != NULL) {
         free(LIST_ENTRY(link, struct upload_step, link));
+    }
+    if (upload->keeps_spool && upload->uploads->is_closing) {
+        upload_give_up_spool(upload);
+        uploads_wake(upload->uploads);
     }
     if (upload->keeps_spool && upload->reported_bytes < upload->kept_bytes) {
         return report(upload); /* its request has failed */
@@ -745,9 +757,45 @@ void uploads_start(struct uploads *uploads, struct bucket *bucket, struct spools
     pthread_mutex_init(&uploads->lock, NULL);
     pthread_cond_init(&uploads->changed, NULL);
     pthread_cond_init(&uploads->spool_changed, NULL);
+    pthread_cond_init(&uploads->step_ended, NULL);
     list_init(&uploads->all);
     list_init(&uploads->completed);
     list_init(&uploads->retries);
+}
+
+/* Under the lock. */
+static bool has_open_to_remove(const struct uploads *uploads)
+{
+    LIST_FOR_EACH (link, &uploads->all) {
+        const struct dispatch_upload *upload = LIST_ENTRY(link, struct dispatch_upload, link);
+        if (upload->resumption != 0 && upload->phase != UPLOAD_IN_LOG && upload_is_over(upload) &&
+            (upload->keeps_spool || upload->running > 0 ||
+             (upload->may_be_in_log && !upload->is_delivered))) {
+            return true;
+        }
+    }
+    return false;
+}
+
+void dispatch_close_uploads(struct dispatch *dispatch)
+{
+    struct uploads *uploads = dispatch_state_of(dispatch, &files_service);
+    const uint64_t end_ns = clock_monotonic_ns(clock_system()) + UPLOAD_CLOSE_NS;
+    struct dispatch_status status;
+    dispatch_status_of_outcome(dispatch, &(struct node_request){.outcome = NODE_DRAINING}, &status);
+    pthread_mutex_lock(&uploads->lock);
+    uploads->is_closing = true;
+    LIST_FOR_EACH (link, &uploads->all) {
+        struct dispatch_upload *upload = LIST_ENTRY(link, struct dispatch_upload, link);
+        if (upload->keeps_spool && !upload_is_whole(upload)) {
+            upload_fail(upload, &status);
+        }
+    }
+    uploads_wake(uploads);
+    while (has_open_to_remove(uploads) && clock_monotonic_ns(clock_system()) < end_ns) {
+        (void)thread_wait_until(&uploads->step_ended, &uploads->lock, end_ns);
+    }
+    pthread_mutex_unlock(&uploads->lock);
 }
 
 void uploads_stop(struct uploads *uploads)
@@ -768,6 +816,7 @@ void uploads_stop(struct uploads *uploads)
     if (uploads->has_spool_thread) {
         pthread_join(uploads->spool_thread, NULL);
     }
+    pthread_cond_destroy(&uploads->step_ended);
     pthread_cond_destroy(&uploads->spool_changed);
     pthread_cond_destroy(&uploads->changed);
     pthread_mutex_destroy(&uploads->lock);

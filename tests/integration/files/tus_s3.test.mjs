@@ -103,7 +103,7 @@ describe('/v1/uploads with files.s3', () => {
   test('after a restart, the node responds 404', async () => {
     const upload = await create();
     await upload.append(node, BYTES, 0, 1000);
-    await cluster.stopNode(node.index);
+    await cluster.kill(node.index);
     cluster.startNode(node.index);
     await cluster.ready(node);
     assert.equal(await upload.offset(node), '404');
@@ -135,4 +135,19 @@ test('the spool keeps no bytes that the quota lacks', async (t) => {
   assert.equal(verdictOf(await second.patch(node, 0, BYTES.subarray(1))), '429 FILE_QUOTA');
   assert.equal(await second.offset(node), '404');
   await holds('files_spool_bytes', 9 * CHUNK);
+});
+
+test('a node that stops frees the quota of the uploads in its spool', async (t) => {
+  const cluster = await startAlone(t, {});
+  const [node] = cluster.nodes;
+  const [parked, running] = [await Upload.create(node, 'a', 2000), await Upload.create(node, 'a', 2000)];
+  await parked.append(node, BYTES, 0, 1000);
+  await running.append(node, BYTES, 0, 1000);
+  const { body, response } = await running.begin(node, 1000);
+  response.finally(() => body.destroy()).catch(() => {});
+  await cluster.stopNode(0);
+  cluster.startNode(0);
+  await cluster.ready(node);
+  assert.equal(await parked.offset(node), '404');
+  assert.equal(await metric(node, 'raftogram_files_bytes'), 0);
 });

@@ -3,6 +3,7 @@
 
 #include "base/hex.h"
 #include "base/sha256.h"
+#include "chat/cluster/finalize.h"
 #include "chat/files/file_queries.h"
 #include "services/files/files_state.h"
 
@@ -272,6 +273,32 @@ static void test_a_body_that_is_shorter_than_announced_is_refused(void **state)
     dispatch_upload_close(upload);
 }
 
+static void test_the_removal_of_an_open_upload_is_repeated(void **state)
+{
+    struct testing *testing = *state;
+    const struct dispatch_upload_head head = {.action = DISPATCH_UPLOAD_CREATE,
+                                              .channel_id = bytes_of_text("c"),
+                                              .name = bytes_of_text("a.bin"),
+                                              .size = SIZE};
+    struct dispatch_upload *upload;
+    struct dispatch_status status;
+    struct buf encoded = {0};
+    struct command finalize;
+    finalize_encode_command(COMMAND_SAFE_FORMAT, &encoded);
+    assert_int_equal(command_decode(buf_bytes(&encoded), &finalize), 0);
+    assert_int_equal(apply(&testing->chat, finalize).outcome, COMMAND_OK);
+    buf_finish(&encoded);
+    assert_int_equal(dispatch_upload_open(testing->dispatch, &nobody, &head,
+                                          &(struct dispatch_upload_events){changed, NULL}, &upload,
+                                          &status),
+                     0);
+    struct node_request *beginning = take(testing, FILE_BEGIN);
+    dispatch_upload_close(upload);
+    apply_request(testing, beginning);
+    end_request(take(testing, FILE_ABORT), NODE_COMMIT_UNKNOWN);
+    assert_aborted(testing);
+}
+
 static void test_an_upload_is_pressed_while_the_spool_is_short(void **state)
 {
     struct testing *testing = *state;
@@ -424,6 +451,7 @@ int main(void)
         WITH_NODE(test_an_attempt_that_begins_after_its_replacement_removes_itself),
         WITH_NODE(test_a_refused_chunk_ends_the_upload),
         WITH_NODE(test_a_body_that_is_shorter_than_announced_is_refused),
+        WITH_NODE(test_the_removal_of_an_open_upload_is_repeated),
         WITH_NODE(test_an_upload_is_pressed_while_the_spool_is_short),
         cmocka_unit_test(test_the_spool_of_a_parked_upload_presses_nobody),
         cmocka_unit_test(test_only_the_owner_who_holds_the_most_is_evicted),
