@@ -198,12 +198,13 @@ static inline bool upload_is_whole(const struct dispatch_upload *upload)
     return upload->is_ended &&
            (upload->resumption == 0 || upload->size_bytes == upload->announced_bytes);
 }
-/* Nothing can continue it any more, so it removes its record unless it completes the file. */
+/* Nothing can continue it any more, so it removes its record. Not after the PUT: the file may be
+ * complete, and its client may know that. */
 static inline void upload_give_up_spool(struct dispatch_upload *upload)
 {
     if (upload->keeps_spool) {
         upload->keeps_spool = false;
-        upload->may_be_in_log = true;
+        upload->may_be_in_log = upload->phase != UPLOAD_PUT;
         upload->is_delivered = false;
     }
 }

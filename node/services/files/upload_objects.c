@@ -90,7 +90,7 @@ static enum upload_phase work_on(struct dispatch_upload *upload, enum upload_pha
 
 static bool is_done(const struct dispatch_upload *upload)
 {
-    return (upload_is_over(upload) && !upload->keeps_spool) || upload->phase == UPLOAD_PUT;
+    return !upload->keeps_spool && (upload_is_over(upload) || upload->phase == UPLOAD_PUT);
 }
 
 static bool has_work(const struct dispatch_upload *upload)
@@ -98,12 +98,27 @@ static bool has_work(const struct dispatch_upload *upload)
     if (!upload->holds_spool || is_done(upload)) {
         return upload->holds_spool;
     }
+    if (upload_is_over(upload)) {
+        return upload->put != NULL;
+    }
     if (upload->phase == UPLOAD_SPOOLING) {
         return upload->state == DISPATCH_UPLOAD_OPEN &&
                (upload->chunk_count > 0 || upload_is_whole(upload));
     }
     return upload->phase == UPLOAD_NAMED ||
            (upload->phase == UPLOAD_PUTTING && upload->has_put_news);
+}
+
+/* A parked upload keeps its spool, and the next request makes a PUT of its own. */
+static void end_put(struct uploads *uploads, struct dispatch_upload *upload)
+{
+    upload->is_spooling = true;
+    pthread_mutex_unlock(&uploads->lock);
+    s3_close(upload->put);
+    pthread_mutex_lock(&uploads->lock);
+    upload->put = NULL;
+    upload->is_spooling = false;
+    pthread_cond_signal(&uploads->changed);
 }
 
 static void release(struct uploads *uploads, struct dispatch_upload *upload)
@@ -149,9 +164,6 @@ static void advance(struct uploads *uploads, struct dispatch_upload *upload)
     struct upload_step *chunk = upload->chunk_count > 0 ? upload_take_chunk(upload) : NULL;
     upload->has_put_news = false;
     upload->is_spooling = true;
-    if (chunk == NULL) {
-        upload_give_up_spool(upload); /* it has all bytes */
-    }
     uploads_end_turn(uploads, upload);
     do {
         status = (struct dispatch_status){.code = DISPATCH_OK};
@@ -161,7 +173,7 @@ static void advance(struct uploads *uploads, struct dispatch_upload *upload)
     } while (relieve(uploads, upload, chunk != NULL ? chunk->size : 0));
     upload->is_spooling = false;
     if (status.code != DISPATCH_OK) {
-        if (upload->spool.shortage == SPOOL_LACKS_NOTHING) {
+        if (phase == UPLOAD_SPOOLING && upload->spool.shortage == SPOOL_LACKS_NOTHING) {
             upload_give_up_spool(upload); /* it may hold a part of the chunk */
         }
         upload_fail(upload, &status);
@@ -193,7 +205,9 @@ static void *run(void *context)
     for (;;) {
         struct dispatch_upload *upload = find_work(uploads);
         if (upload != NULL) {
-            (is_done(upload) ? release : advance)(uploads, upload);
+            (is_done(upload)          ? release
+             : upload_is_over(upload) ? end_put
+                                      : advance)(uploads, upload);
         } else if (uploads->is_stopping) {
             break;
         } else {

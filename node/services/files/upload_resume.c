@@ -183,6 +183,14 @@ static struct dispatch_upload *find_keeper(const struct dispatch_upload *upload)
     return NULL;
 }
 
+/* Of two requests that have found the same record, the random half decides. */
+static void choose_resumption(struct dispatch_upload *upload)
+{
+    uint32_t lower;
+    random_bytes(&lower, sizeof(lower));
+    upload->resumption = ((upload->found.resumption >> 32) + 1) << 32 | lower;
+}
+
 static bool accept_append(struct dispatch_upload *upload, struct dispatch_status *status)
 {
     const uint64_t length = upload->announced_bytes;
@@ -199,11 +207,8 @@ static bool accept_append(struct dispatch_upload *upload, struct dispatch_status
         upload_refuse_excess(upload, status);
         return false;
     }
-    /* Of two requests that have found the same record, the random half decides. */
-    if (upload->start_offset < length) {
-        uint32_t lower;
-        random_bytes(&lower, sizeof(lower));
-        upload->resumption = ((upload->found.resumption >> 32) + 1) << 32 | lower;
+    if (upload->start_offset < length || upload->found.is_spooled) {
+        choose_resumption(upload);
     }
     return true;
 }
@@ -222,11 +227,17 @@ bool upload_accept_found(struct dispatch_upload *upload, struct dispatch_status 
             upload->has_looked_up = false;
             return true;
         }
-        if (keeper == NULL || keeper->kept_bytes == upload->announced_bytes) {
+        if (keeper == NULL) {
             upload_refuse_unknown(status);
             return false;
         }
         upload->kept_bytes = upload->reported_bytes = keeper->kept_bytes;
+        /* The last request has failed after its last byte, so this one stores the object. */
+        if (upload->action == DISPATCH_UPLOAD_INSPECT &&
+            upload->kept_bytes == upload->announced_bytes) {
+            upload->start_offset = upload->size_bytes = upload->kept_bytes;
+            choose_resumption(upload);
+        }
     }
     return upload->action == DISPATCH_UPLOAD_INSPECT || accept_append(upload, status);
 }
@@ -234,7 +245,9 @@ bool upload_accept_found(struct dispatch_upload *upload, struct dispatch_status 
 bool upload_take_spool(struct dispatch_upload *upload, struct dispatch_status *status)
 {
     struct dispatch_upload *keeper = find_keeper(upload);
-    if (keeper != NULL && keeper->is_spooling) {
+    /* Its PUT reads the spool, and its FILE_FINISH_OBJECT the sums. */
+    if (keeper != NULL && (keeper->is_spooling || keeper->put != NULL ||
+                           (keeper->phase == UPLOAD_PUT && keeper->running > 0))) {
         return false;
     }
     if (keeper == NULL || keeper->kept_bytes != upload->start_offset) {
@@ -246,7 +259,8 @@ bool upload_take_spool(struct dispatch_upload *upload, struct dispatch_status *s
     upload->hashing = keeper->hashing;
     upload->sums = keeper->sums;
     upload->holds_spool = upload->keeps_spool = true;
-    upload->phase = UPLOAD_SPOOLING;
+    upload->phase = keeper->phase == UPLOAD_SPOOLING ? UPLOAD_SPOOLING : UPLOAD_SPOOLED;
+    memcpy(upload->sha256, keeper->sha256, sizeof(upload->sha256));
     keeper->hashing = unused;
     keeper->sums = (struct buf){0};
     keeper->holds_spool = keeper->keeps_spool = false;

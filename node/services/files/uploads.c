@@ -44,7 +44,9 @@ struct dispatch_upload *upload_evict_for(const struct dispatch_upload *asking,
         dispatch_status_set(&status, DISPATCH_RESOURCE_EXHAUSTED, "OVERLOADED",
                             "this node is at its limit for uploads, and yours hold the most, so "
                             "this one was evicted: send it again later, with fewer at once");
-        upload_give_up_spool(victim);
+        if (resource != UPLOAD_POOL_SLOTS) { /* a parked upload takes none of those */
+            upload_give_up_spool(victim);
+        }
         upload_fail(victim, &status);
         uploads_wake(victim->uploads);
     }
@@ -121,13 +123,18 @@ static void end_earlier(const struct dispatch_upload *upload)
     }
 }
 
+/* A HEAD writes too if it finds all bytes in the spool, and no object. */
+static bool is_continuing(const struct dispatch_upload *upload)
+{
+    return upload->action == DISPATCH_UPLOAD_APPEND || upload->action == DISPATCH_UPLOAD_INSPECT;
+}
+
 static void note_found(struct dispatch_upload *upload)
 {
     struct dispatch_status status;
     if (!upload_accept_found(upload, &status)) {
         upload_fail(upload, &status);
-    } else if (upload->has_looked_up && upload->action != DISPATCH_UPLOAD_CREATE &&
-               upload->action != DISPATCH_UPLOAD_DELETE && upload->resumption == 0) {
+    } else if (upload->has_looked_up && is_continuing(upload) && upload->resumption == 0) {
         set_state(upload, DISPATCH_UPLOAD_STORED); /* it has nothing to write */
     }
 }
@@ -148,7 +155,7 @@ static void note_success(const struct upload_step *step)
     } else if (file_operation_begins(step->operation)) {
         upload->state = upload->resumption != 0 ? DISPATCH_UPLOAD_STORED : DISPATCH_UPLOAD_OPEN;
         upload->keeps_spool = upload->resumption != 0 && upload->holds_spool;
-    } else if (upload->action == DISPATCH_UPLOAD_APPEND && !upload->has_taken_over) {
+    } else if (is_continuing(upload) && !upload->has_taken_over) {
         upload->has_taken_over = true;
         end_earlier(upload);
         return;
@@ -158,6 +165,7 @@ static void note_success(const struct upload_step *step)
         return;
     } else if (step->operation == FILE_FINISH || step->operation == FILE_FINISH_OBJECT) {
         upload->state = DISPATCH_UPLOAD_STORED;
+        upload->keeps_spool = false;
         upload->may_be_in_log &= upload->resumption == 0; /* its client may ask again */
     } else if (step->operation == FILE_NAME_OBJECT) {
         upload->phase = UPLOAD_NAMED;
@@ -214,7 +222,7 @@ static bool note_failure(struct upload_step *step, bool is_draining, uint64_t no
     }
     /* An earlier chunk has failed, and is sent again. */
     const bool is_early = step->size > 0 && has_reason(status, "WRONG_OFFSET");
-    if (upload->action == DISPATCH_UPLOAD_APPEND && has_reason(status, "UPLOAD_LOST")) {
+    if (is_continuing(upload) && has_reason(status, "UPLOAD_LOST")) {
         upload_refuse_unknown(status);
     } else if (!may_pass(status) && !is_early) {
         upload->may_be_in_log &= !file_operation_begins(step->operation);

@@ -3,10 +3,10 @@ import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { after, afterEach, before, describe, test } from 'node:test';
 import { Cluster, until } from '../lib/cluster.mjs';
-import { download, sha256, verdictOf } from '../lib/files.mjs';
+import { beginUpload, download, post, sha256, verdictOf } from '../lib/files.mjs';
 import { call } from '../lib/http.mjs';
 import { metric } from '../lib/prometheus.mjs';
-import { MockS3 } from '../lib/s3.mjs';
+import { MockS3, refuse } from '../lib/s3.mjs';
 import { Upload } from '../lib/tus.mjs';
 
 const CHUNK = 65472;
@@ -100,6 +100,20 @@ describe('/v1/uploads with files.s3', () => {
     await assertStored(upload, BYTES);
   });
 
+  test('after a failed PUT, the next HEAD or PATCH stores the object', async () => {
+    for (const isPatched of [false, true]) {
+      const upload = await create();
+      store.intercept = ({ method }, response) => method === 'PUT' && (refuse(response, 403, 'AccessDenied') ?? true);
+      assert.equal(verdictOf(await upload.patch(node, 0, BYTES)), '503 FILE_STORE_UNAVAILABLE');
+      assert.equal(await upload.offset(node), '423');
+      store.intercept = undefined;
+      if (isPatched) await upload.append(node, BYTES, BYTES.length);
+      assert.equal(await upload.offset(isPatched ? other : node), BYTES.length);
+      await assertStored(upload, BYTES);
+      await reaches('files_spool_bytes', 0);
+    }
+  });
+
   test('after a restart, the node responds 404', async () => {
     const upload = await create();
     await upload.append(node, BYTES, 0, 1000);
@@ -150,4 +164,23 @@ test('a node that stops frees the quota of the uploads in its spool', async (t) 
   await cluster.ready(node);
   assert.equal(await parked.offset(node), '404');
   assert.equal(await metric(node, 'raftogram_files_bytes'), 0);
+});
+
+test('a PATCH that is evicted for its memory leaves its bytes for the next', async (t) => {
+  const [node] = (await startAlone(t, {}, 'limits: {memory: 64MiB}\nhttp: {trusted_proxies: [127.0.0.1]}')).nodes;
+  const upload = await Upload.create(node, 'a', BYTES.length);
+  await upload.append(node, BYTES, 0, 1000);
+  const evicted = await upload.begin(node, 1000);
+  const larger = Array.from({ length: 63 }, () => beginUpload(node, 'a'));
+  try {
+    await Promise.all(larger.map(({ opened }) => opened));
+    for (const { body } of larger) body.write(BYTES.subarray(0, CHUNK));
+    const spooled = 1000 + larger.length * CHUNK;
+    await until('their chunks', async () => (await metric(node, 'raftogram_files_spool_bytes')) === spooled);
+    assert.equal(verdictOf(await post(node, 'a', 'x', { headers: { 'x-forwarded-for': '192.0.2.1' } })), '200');
+    assert.equal(verdictOf(await evicted.response), '423 OVERLOADED');
+    assert.equal(await upload.offset(node), 1000);
+  } finally {
+    for (const { body } of [evicted, ...larger]) body.destroy();
+  }
 });
