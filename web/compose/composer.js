@@ -72,7 +72,7 @@ export class Composer {
     this.#field.after(new ComposeTools(this.#field, this.#uploads.button).element);
     this.#field.addEventListener('input', () => {
       if (!this.#drafts) return;
-      if (this.#drafts.text === '') forgetTakenBack(memory, this.#channelId); // the same words, typed anew, are a new message
+      if (this.#drafts.text === '' && !this.#drafts.edit) forgetTakenBack(memory, this.place); // the same words, typed anew, are a new message
       this.#drafts.text = this.#field.value;
       this.#status.withdrawQuestion();
       this.#changed();
@@ -198,7 +198,6 @@ export class Composer {
   // Takes back an entry of the outbox, with its target if that still exists.
   rewrite(entry) {
     const { kind, text, targetSequence, reason, uploads, sendUnixMs, isInDoubt, files = [] } = entry;
-    if (isInDoubt && !kind) noteTakenBack(this.#memory, entry);
     const hasTarget = targetSequence > 0 && !['TARGET_NOT_FOUND', 'CLUSTER_CHANGED'].includes(reason);
     const isEdit = kind === 'EDIT' && hasTarget && !this.#drafts.has(targetSequence);
     if (isEdit && this.#drafts.beginEdit({ sequence: targetSequence, text: '', stored: text })) {
@@ -210,6 +209,7 @@ export class Composer {
       this.insert(toTyped(text));
       if (sendUnixMs) this.#drafts.sendUnixMs = sendUnixMs;
     }
+    if (isInDoubt && !kind) noteTakenBack(this.#memory, { ...entry, ...this.place });
     for (const upload of this.#files.of({ uploads })) upload.update({ ...this.place, sendUnixMs, clusterId: this.#memory.clusterId });
     this.#status.notify(files.length > 0 ? t('Attach again: {files}', { files: commaList(files.map(({ name }) => name)) }) : '');
   }
@@ -329,11 +329,11 @@ export class Composer {
     this.#status.notify('');
     this.#field.focus();
     if (!this.#uploads.check()) return;
-    if (!this.#onSend({ ...message, sendUnixMs, files: this.#files.at(place) })) {
+    if (!this.#onSend({ ...message, thread: place.thread, sendUnixMs, files: this.#files.at(place) })) {
       this.tell(place, t('Your message was not sent: too many others are waiting.'));
       return;
     }
-    forgetTakenBack(this.#memory, place.channelId);
+    forgetTakenBack(this.#memory, place);
     if (place.thread) this.#thread.onSent();
     this.#clear(place, draft, { withTarget: true });
   }

@@ -176,14 +176,14 @@ export class Outbox {
 
   isInDoubt({ clientMessageId }) { return hasDoubt(this.#memory, clientMessageId); }
 
-  // Adds a message with `files`, the Uploads of its draft. Returns false if the outbox is full.
+  // Adds a message with `files`, the Uploads of its draft, which is that of `thread`. Returns false if the outbox is full.
   // The same reaction as one that still waits takes that one back.
-  add({ channelId, authorId, kind, text, targetSequence = 0, files = [], inThread, alsoInChannel, sendUnixMs }) {
+  add({ channelId, thread, authorId, kind, text, targetSequence = 0, files = [], inThread, alsoInChannel, sendUnixMs }) {
     if (this.isFull) return false;
     const same = kind === 'REACTION' && this.entriesIn(channelId).findLast((other) => other.kind === kind && other.state === 'sending' &&
       other.authorId === authorId && other.targetSequence === targetSequence && other.text === text);
     const uploads = files.length > 0 ? files.map(({ record }) => ({ ...record })) : undefined;
-    const earlierId = !kind && reclaimId(this.#memory, { channelId, text, targetSequence, sendUnixMs, uploads });
+    const earlierId = !kind && reclaimId(this.#memory, { channelId, thread, text, targetSequence, sendUnixMs, uploads });
     const entry = this.#adopt({
       clientMessageId: earlierId || `${this.#memory.browserId}-${newClientMessageId()}`,
       order: Math.max(Date.now(), (this.#entries.at(-1)?.order ?? 0) + 1), // after those that are not loaded yet

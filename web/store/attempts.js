@@ -6,19 +6,19 @@
 const ATTEMPTS_MAX = 400; // the oldest are forgotten
 const UNANSWERED = '?'; // follows the id of a write that no later refusal clears
 
-/** @typedef {{channelId: string, text: string, targetSequence?: number, sendUnixMs?: number, uploads?: {name: string, size: number}[]}} Content */
+/** @typedef {{channelId: string, thread?: number}} Place of a draft */
+/** @typedef {Place & {text: string, targetSequence?: number, sendUnixMs?: number, uploads?: {name: string, size: number}[]}} Content */
 
 /** @param {unknown} value */
 const digestOf = (value) =>
   [...JSON.stringify(value)].reduce((sum, sign) => (sum * 65599 + Number(sign.codePointAt(0))) % (2 ** 36 - 5), 0);
 
-/** @param {string} channelId follows the id of a message that was taken back there */
-const markOf = (channelId) => ` ${digestOf(channelId)} `;
+/** @param {Place} place follows the id of a message that was taken back there */
+const markOf = ({ channelId, thread = 0 }) => ` ${digestOf([channelId, Number(thread)])} `;
 
 /** @param {Content} content */
-const endOf = ({ channelId, text, targetSequence, sendUnixMs, uploads = [] }) =>
-  markOf(channelId) +
-  digestOf([text, Number(targetSequence), sendUnixMs, uploads.map(({ name, size }) => [name, size])]);
+const endOf = ({ text, targetSequence, sendUnixMs, uploads = [], ...place }) =>
+  markOf(place) + digestOf([text, Number(targetSequence), sendUnixMs, uploads.map(({ name, size }) => [name, size])]);
 
 /** @type {(storage: Attempts, id: string) => boolean} */
 export const hasDoubt = (storage, id) => storage.attempts.some((other) => other.startsWith(id));
@@ -39,9 +39,9 @@ function add(storage, note) {
  */
 export const noteTakenBack = (storage, message) => add(storage, message.clientMessageId + endOf(message));
 
-/** @type {(storage: Attempts, channelId: string) => void} */
-export function forgetTakenBack(storage, channelId) {
-  const others = storage.attempts.filter((note) => !note.includes(markOf(channelId)));
+/** @type {(storage: Attempts, place: Place) => void} */
+export function forgetTakenBack(storage, place) {
+  const others = storage.attempts.filter((note) => !note.includes(markOf(place)));
   if (others.length < storage.attempts.length) storage.attempts = others;
 }
 
