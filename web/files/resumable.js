@@ -1,5 +1,6 @@
 // Uploads a file with tus, from where the cluster has it. upload.js repeats the attempts.
-import { Status, base64FromBytes } from '../raftogram.js';
+import { RpcError, Status, base64FromBytes } from '../raftogram.js';
+import { isOfNode } from './upload.js';
 
 /**
  * @typedef {import('./upload.js').Opened} Opened
@@ -8,6 +9,7 @@ import { Status, base64FromBytes } from '../raftogram.js';
  * @typedef {{signal: AbortSignal, onProgress: (progress: {loaded: number}) => void}} Attempt
  */
 
+const LOCKED = 423; // a node's status for "try again later": the upload stays
 const PROBE_MS = 2000; // of silence, after which the node is asked what it has received
 const SILENCE_MS = 6000;
 const PIECE_BYTES_MIN = 128 * 1024;
@@ -20,6 +22,12 @@ const encoded = (text) => base64FromBytes(new TextEncoder().encode(text));
 /** @param {string} reason */
 const interrupted = (reason) => Object.assign(new Error(reason), { reason, code: Status.ABORTED });
 
+/** @type {(error: any) => never} The response to a HEAD has no body that would mark it as a node's. */
+function rethrow(error) {
+  if (error.data?.httpStatus !== LOCKED) throw error;
+  throw new RpcError(error.message, { code: Status.UNAVAILABLE, data: { reason: 'FILE_STORE_UNAVAILABLE' } });
+}
+
 /**
  * @param {any} client
  * @param {string} fileId empty to create one
@@ -28,10 +36,12 @@ const interrupted = (reason) => Object.assign(new Error(reason), { reason, code:
  * @returns {Promise<import('../client/files.js').HttpResponse>}
  */
 const ask = (client, fileId, { headers, ...request }, options) =>
-  client[Symbol.for('raftogram.link')]().request(
-    { ...request, path: `v1/uploads${fileId && '/'}${fileId}`, headers: { ...headers, 'tus-resumable': '1.0.0' } },
-    { timeoutMs: 0, ...options },
-  );
+  client[Symbol.for('raftogram.link')]()
+    .request(
+      { ...request, path: `v1/uploads${fileId && '/'}${fileId}`, headers: { ...headers, 'tus-resumable': '1.0.0' } },
+      { timeoutMs: 0, ...options },
+    )
+    .catch(rethrow);
 
 /** @param {import('../client/files.js').HttpResponse} response which may be a proxy's login page */
 function offsetIn(response) {
@@ -96,6 +106,7 @@ export class Resumable {
       const end = Math.min(data.size, offset + this.#pieceBytes); // WebKit slices nothing up to Infinity
       offset = await this.#patch(fileId, offset, data.slice(offset, end), attempt).catch((error) => {
         if (error.reason === 'FILE_TOO_LARGE' && this.#shrink(data)) return this.#patchedFrom; // a proxy's limit
+        if (isOfNode(error)) this.#patchedFrom = -1; // smaller requests would not help
         throw error;
       });
     }
@@ -135,6 +146,7 @@ export class Resumable {
       this.#silentHeads = 0;
       return offset;
     } catch (/** @type {any} */ error) {
+      if (isOfNode(error)) throw error;
       const status = error.data?.httpStatus;
       if ([403, 404, 405, 410].includes(status)) return null;
       this.#silentHeads += 1;

@@ -4,6 +4,7 @@ import { RpcError, Status, isPassing } from '../raftogram.js';
 import { isImage } from './image_cache.js';
 import { withoutLocation } from './photo_location.js';
 import { keepOwnImage } from './previews.js';
+import { reportObstacle } from '../lib/obstacle.js';
 import { onDemand } from '../lib/on_demand.js';
 import { TaskQueue } from '../lib/task_queue.js';
 import { byteLength, cut } from '../lib/text.js';
@@ -67,6 +68,9 @@ const isRefusal = (error) =>
     error.data?.httpStatus >= 500 ||
     [408, 429].includes(error.data?.httpStatus)
   );
+
+/** @param {any} error Returns whether a node has responded, so that nothing blocks the way to it. */
+export const isOfNode = (error) => error instanceof RpcError && !error.data.httpStatus;
 
 const noFailures = () => ({ pauses: 0, count: 0, blocked: 0, isChecking: false });
 
@@ -217,8 +221,10 @@ export class Upload extends EventTarget {
     const controller = new AbortController();
     const { signal } = controller;
     const done = this.#repeat(signal)
-      .catch((error) => {
-        if (!signal.aborted) this.error = error;
+      .catch(async (error) => {
+        // An open WebSocket outlives a proxy's session, so an upload may be the first to fail.
+        if (error.data?.httpStatus || error.reason === 'UPLOAD_BLOCKED') error.obstacle = await reportObstacle();
+        if (!signal.aborted && !this.record.stored) this.error = error;
       })
       .then(() => {
         if (!signal.aborted) this.stop();
@@ -235,6 +241,7 @@ export class Upload extends EventTarget {
     this.#job = null;
     this.sentBytes = null;
     this.problem = null;
+    this.#forgetFailures();
     this.#wake();
     this.#changed();
   }
@@ -274,7 +281,6 @@ export class Upload extends EventTarget {
   /** @param {AbortSignal} signal */
   async #repeat(signal) {
     const { lease, enqueue, onWaiting } = this.#context;
-    this.#failures = noFailures();
     await this.#data;
     while (!signal.aborted && !this.record.stored) {
       if (!lease.take(this.record.id)) {
@@ -288,7 +294,7 @@ export class Upload extends EventTarget {
       );
       if (!error || signal.aborted || channelId !== this.record.channelId) continue;
       if (isRefusal(error)) throw error;
-      if (this.#failures.blocked >= BLOCKED_FAILURES - 1)
+      if (!isOfNode(error) && this.#failures.blocked >= BLOCKED_FAILURES - 1)
         throw error instanceof RpcError ? error : failure('UPLOAD_BLOCKED');
       if (this.#restarts > restarts) continue;
       this.sentBytes = null;
@@ -296,7 +302,7 @@ export class Upload extends EventTarget {
       onWaiting();
       this.#changed();
       await this.#pause(PAUSES_MS[Math.min(this.#failures.pauses, PAUSES_MS.length - 1)]);
-      this.#failures.pauses += 1;
+      if (!signal.aborted) this.#failures.pauses += 1;
     }
   }
 
@@ -336,7 +342,7 @@ export class Upload extends EventTarget {
     if (this.record.stored?.fileId === fileId) return;
     if (this.record.stored || this.#isClosed)
       this.discard(stored); // another tab took over while this one was suspended
-    else await Promise.race([this.update({ stored, opened: null }), this.#pause(LEASE_POLL_MS)]); // other tabs learn it before the lease is free
+    else await Promise.race([this.update({ stored, opened: null, isStuck: false }), this.#pause(LEASE_POLL_MS)]); // other tabs learn it before the lease is free
   }
 
   /**
@@ -346,9 +352,7 @@ export class Upload extends EventTarget {
    */
   async #send(file, attempt) {
     const { client } = this.#context;
-    const onAdvance = () => {
-      this.#failures = noFailures();
-    };
+    const onAdvance = () => this.#forgetFailures();
     const isResumed = file.data.size >= RESUMED_BYTES_MIN && file.data.size <= Number(client.hello?.maxFileBytes);
     if (isResumed) await withResumable(({ Resumable }) => (this.#resumable ??= new Resumable(client, this, onAdvance)));
     const { blocked, pauses } = this.#failures;
@@ -360,23 +364,28 @@ export class Upload extends EventTarget {
     return fileId;
   }
 
+  #forgetFailures() {
+    this.#failures = noFailures();
+    if (this.record.isStuck && !this.#isClosed) this.update({ isStuck: false });
+  }
+
   /**
    * Counts a failed attempt, unless a read fails too. If that needs no new connection, the link is not to blame.
    * @param {{reason: string}} error
    * @param {unknown} hello of the connection on which the attempt began
    */
-  async #count({ reason }, hello) {
+  async #count(error, hello) {
     const { client } = this.#context;
     const failures = this.#failures;
     if (failures.isChecking) return;
     failures.isChecking = true;
     const isReachable = await client.call('ListChannels', { limit: 1 }).then(Boolean, isRefusal);
     failures.isChecking = false;
-    if (!isReachable) return;
-    const isBlocked = client.hello === hello;
+    if (!isReachable || failures !== this.#failures) return;
+    const isBlocked = client.hello === hello && !isOfNode(error);
     failures.count += 1;
     if (isBlocked) failures.blocked += 1;
-    if (failures.count >= STUCK_FAILURES || (isBlocked && reason === 'TIMEOUT')) this.update({ isStuck: true });
+    if (failures.count >= STUCK_FAILURES || (isBlocked && error.reason === 'TIMEOUT')) this.update({ isStuck: true });
   }
 
   /**

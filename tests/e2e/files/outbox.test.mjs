@@ -70,6 +70,10 @@ async function leave() {
   await page.evaluate(() => window.dispatchEvent(new Event('online')));
 }
 
+// Each `online` event ends the pause between two attempts.
+const hurry = (what, check) => until(what, () => leave().then(check), { every: 200 });
+const failed = () => hurry('its end', () => page.isVisible('#outbox .is-failed'));
+
 // A picture, filled up to `size`.
 const attach = (size = PIXEL.length) =>
   page.evaluate(
@@ -203,11 +207,59 @@ for (const [what, end, cause] of [
     await sendPhoto();
     await say(page, 'later');
     await see(page, '#messages', 'later');
-    await until('its end', () => leave().then(() => page.isVisible('#outbox .is-failed')), { every: 200 });
+    await failed();
     await see(page, '#outbox .is-failed', cause);
     await page.unroute(UPLOADS);
     await press(page, 'Retry', '#outbox');
     await assertArrived(['later', 'look dot.gif']);
+  });
+
+test('an upload outlasts a node’s transient errors, and later messages go', async () => {
+  const details = [{ type: 'google.rpc.ErrorInfo', debug: { reason: 'FILE_STORE_UNAVAILABLE' } }];
+  let attempts = 0;
+  await page.route(UPLOADS, (route) => {
+    attempts += 1;
+    return route.fulfill({ status: 503, json: { code: 'unavailable', details } });
+  });
+  await sendPhoto();
+  await say(page, 'later');
+  await hurry('many attempts', async () => attempts >= 12 || page.isVisible('#outbox .is-failed'));
+  await see(page, '#messages', 'later');
+  assert.equal(await page.isVisible('#outbox .is-failed'), false);
+  await page.unroute(UPLOADS);
+  await hurry('the message', async () => (await sent()).length === 2);
+  await assertArrived(['later', 'look dot.gif']);
+});
+
+test('after Retry, later messages wait for an upload again', async () => {
+  await page.route(UPLOADS, (route) => route.abort());
+  await sendPhoto();
+  await failed();
+  await page.unroute(UPLOADS);
+  tunnel.faults = ['silent'];
+  await press(page, 'Retry', '#outbox');
+  await say(page, 'later');
+  await see(page, '#outbox', 'Waiting for the message before it');
+  await press(page, 'Cancel', '#outbox');
+  await assertArrived(['later']);
+});
+
+for (const [what, end] of [
+  ['401', (route) => route.fulfill({ status: 401, body: 'Log in' })],
+  ['a login page', (route) => route.fulfill({ contentType: 'text/html', body: 'Log in' })],
+])
+  test(`an upload that gets ${what} from a proxy whose session has ended leads to its login`, async () => {
+    const gated = /\/v1\/files\?|\/index\.html$/;
+    await page.route(gated, end);
+    tunnel.enter(); // so that it fails as a message, not as a draft
+    await see(page, '#banner');
+    await sendPhoto();
+    await failed();
+    assert.match(await page.textContent('#outbox .is-failed'), /asks you to log in/);
+    await page.unroute(gated);
+    await Promise.all([page.waitForEvent('load'), press(page, 'Log in', '#obstacle')]);
+    await press(page, 'Retry', '#outbox');
+    await assertArrived();
   });
 
 test('an upload whose packets were dropped starts again when the connection is back, not after its timeout', async () => {
@@ -273,6 +325,29 @@ test('a discarded message that may have arrived says so, and is stored once afte
   await say(page, 'end');
   await leave();
   await assertArrived(['once', 'look dot.gif', 'end']);
+});
+
+test('after Undo, a draft is stored once although another one was sent in between', async () => {
+  const enterThread = async () => {
+    await page.locator('#messages > li', { hasText: 'this is' }).hover();
+    await press(page, 'Reply in thread', '#messages > li:has-text("this is")');
+  };
+  await discardUnanswered(() => say(page, 'once'));
+  await leave();
+  await see(page, '#messages', 'once');
+  await enterThread();
+  await say(page, 'reply');
+  await assertArrived(['once', 'reply']);
+  await discardUnanswered(() => say(page, 'inside'));
+  await leave();
+  await page.goBack();
+  await until('the channel’s draft', async () => (await page.inputValue('#composer-text')) === 'once');
+  await press(page, 'Send');
+  await enterThread();
+  await until('the thread’s draft', async () => (await page.inputValue('#composer-text')) === 'inside');
+  await press(page, 'Send');
+  await say(page, 'end');
+  await assertArrived(['once', 'reply', 'inside', 'end']);
 });
 
 test('after Undo, a text that is changed or typed anew is another message', async () => {

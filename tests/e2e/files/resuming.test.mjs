@@ -172,6 +172,32 @@ for (const status of [405, 502])
     await until('the end of the open one', async () => (await offset()) === '404');
   });
 
+// Each `online` event ends the pause between two attempts.
+const hurry = (page, what, check) =>
+  until(what, () => page.evaluate(() => window.dispatchEvent(new Event('online'))).then(check), { every: 200 });
+
+test('an upload outlasts 423 to its PATCH and to its HEAD, and stays whole', async (t) => {
+  let locked = 0;
+  const statusOf = ({ method }) =>
+    (locked < 10 ? method === 'PATCH' : locked < 20 && method === 'HEAD') && (locked += 1) && 423;
+  const { page, proxy, assertArrived, posts } = await sendPhoto(t, { statusOf });
+  await hurry(page, 'its bytes', () => proxy.bytes > 0 || page.isVisible('#outbox .is-failed'));
+  assert.deepEqual([locked, posts()], [20, ['uploads']]);
+  await assertArrived();
+  assert.equal(proxy.requests.filter((line) => line.startsWith('PATCH')).length, 11);
+});
+
+test('later messages wait again once a failing upload gets further', async (t) => {
+  const { page, proxy } = await sendPhoto(t, { cutBytes: 700000, statusOf: ({ method }) => method === 'PATCH' && 423 });
+  await say(page, 'passes');
+  await see(page, '#messages', 'passes');
+  proxy.statusOf = ({ headers }) =>
+    void (headers['upload-offset'] > 0 && Object.assign(proxy, { cutBytes: 1, isSilent: true }));
+  await hurry(page, 'its second part', () => proxy.isSilent);
+  await say(page, 'waits');
+  await see(page, '#outbox', 'Waiting for the message before it');
+});
+
 test('until an upgrade is finalized, /v1/files takes it', async (t) => {
   const team = await startTeam({ maxFormat: 12 });
   t.after(() => team.stop());
