@@ -23,7 +23,7 @@ static void follow(const char *text, size_t piece, char *out, size_t out_size)
         if (filter.state == HTTP_FILTER_REQUEST) {
             size_t length = strlen(out);
             snprintf(out + length, out_size - length, "%d%c ", filter.head.status,
-                     "?GHPOU"[filter.head.method]);
+                     "?GHPOADU"[filter.head.method]);
             assert_int_equal(http_filter_take(&filter, bytes_of_text("more")), 0);
             if (http_filter_is_last(&filter)) {
                 break;
