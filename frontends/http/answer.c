@@ -1,6 +1,6 @@
 /* Answers: their memory, their compression, and the headers that all of them have. */
 #include "base/gzip.h"
-#include "files.h"
+#include "http_internal.h"
 #include "json/json.h"
 
 #include <stdio.h>
@@ -154,6 +154,14 @@ static void append_fields(struct session *session, struct buf *out)
     buf_append_text(out, "x-content-type-options: nosniff\r\n");
 }
 
+/* tus-js-client takes every error of a HEAD but 423 for a lost upload, and repeats no 429. */
+static bool is_passing_for_tus(enum http_method method, const struct answer *answer)
+{
+    return method == HTTP_METHOD_HEAD
+               ? answer->status == 409 || answer->status == 429 || answer->status >= 503
+               : method == HTTP_METHOD_PATCH && answer->is_overloaded;
+}
+
 void session_answer(struct session *session, struct answer *answer)
 {
     /* Small answers, such as those of probes, always fit. */
@@ -163,8 +171,9 @@ void session_answer(struct session *session, struct answer *answer)
     if (buf_failed(&answer->body) || buf_failed(&answer->policy)) {
         answer_error(answer, 503, "out of memory: try again later");
     }
-    if (session->is_of_tus && session->http.filter.head.status == 0) {
-        answer->status = tus_status_of(&session->http.filter.head, answer);
+    if (session->is_of_tus && session->http.filter.head.status == 0 &&
+        is_passing_for_tus(session->tus_method, answer)) {
+        answer->status = 423;
     }
     struct buf fields = {0};
     session->answer = *answer;

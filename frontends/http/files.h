@@ -37,9 +37,7 @@ typedef void file_upload_describe(const struct session *session,
 bool file_upload_serve_resumable(struct session *session, const struct dispatch_upload_head *head,
                                  file_upload_describe *describe, struct answer *answer);
 bool tus_serve(const struct request *request, struct answer *answer);
-/* Returns the status of any response on that route: 423 for a passing refusal, after which a tus
- * client would otherwise start again or give up. */
-int tus_status_of(const struct http_head *head, const struct answer *answer);
+enum http_method tus_method_of(const struct http_head *head);
 bool file_download_serve(const struct request *request, const char *file_id, struct answer *answer);
 bool file_preview_serve(const struct request *request, const char *file_id, const char *side,
                         struct answer *answer);

@@ -90,6 +90,7 @@ struct session {
     bool is_of_allowed_origin;    /* the request is that of a page that may read the answer */
     bool is_of_own_page;          /* it is for a file, and the page is that of any node */
     bool is_of_tus;               /* it is for an upload that can be continued */
+    enum http_method tus_method;  /* if so: after X-HTTP-Method-Override */
     bool has_awaited_login;       /* for this request: the principal is its result */
     uint32_t authorization_hash;  /* of the latest request; it decides only who is charged */
     bool is_peer_proxy;           /* the other end of the connection is a trusted proxy */

@@ -247,6 +247,9 @@ static void serve(struct session *session, const struct dispatch_status *login)
     const struct http_head *head = &session->http.filter.head;
     /* A page whose node is down transfers files with another node, like its WebSocket does. */
     session->is_of_tus = bytes_has_prefix(head->path, bytes_of_text(UPLOADS_PATH));
+    if (session->is_of_tus && head->status == 0) {
+        session->tus_method = tus_method_of(head);
+    }
     session->is_of_own_page =
         (session->is_of_tus || bytes_has_prefix(head->path, bytes_of_text(FILES_PATH)) ||
          bytes_has_prefix(head->path, bytes_of_text(ACCOUNTS_AVATARS_PATH)) ||

@@ -193,7 +193,7 @@ static bool serve_patch(const struct request *request, const uint8_t *id, struct
 }
 
 /* Only a POST may stand for another method: the others are exempt from checks that it has. */
-static enum http_method method_of(const struct http_head *head)
+enum http_method tus_method_of(const struct http_head *head)
 {
     struct bytes fields = head->fields;
     struct bytes name;
@@ -203,23 +203,12 @@ static enum http_method method_of(const struct http_head *head)
                : head->method;
 }
 
-/* tus-js-client takes every other error of a HEAD for a lost upload, and repeats no 429. */
-int tus_status_of(const struct http_head *head, const struct answer *answer)
-{
-    const enum http_method method = method_of(head);
-    const bool is_passing =
-        method == HTTP_METHOD_HEAD
-            ? answer->status == 409 || answer->status == 429 || answer->status >= 503
-            : method == HTTP_METHOD_PATCH && answer->is_overloaded;
-    return is_passing ? 423 : answer->status;
-}
-
 bool tus_serve(const struct request *request, struct answer *answer)
 {
     const char *rest = request->path + strlen(UPLOADS_PATH);
     const char *id_text = rest + (rest[0] == '/');
     const bool has_id = id_text[0] != '\0';
-    const enum http_method method = method_of(request->head);
+    const enum http_method method = tus_method_of(request->head);
     const bool is_served = has_id ? method == HTTP_METHOD_HEAD || method == HTTP_METHOD_PATCH ||
                                         method == HTTP_METHOD_DELETE
                                   : method == HTTP_METHOD_POST;
