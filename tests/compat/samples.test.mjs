@@ -50,10 +50,11 @@ function withRenewedTrash(expected, actual, restored) {
 }
 
 // Starts the nodes. They read as the release did, take writes, and keep all of it when they are finalized and restarted.
-async function assertWhole({ cluster, client, team, state, clockErrorMs, restored }, { hasCredentials = true } = {}) {
+async function assertWhole({ cluster, client, team, state, clockErrorMs, restoredMs }, { hasCredentials = true } = {}) {
   const read = () => readAll(client, team, { hasCredentials });
   const { credentials, ...withoutCredentials } = state.reads;
   await start(cluster);
+  const restored = restoredMs && { fromMs: restoredMs, toMs: Date.now() + clockErrorMs }; // it ends with the bootstrap
   await team?.signOn(clockErrorMs); // a second account would be among the reads
   await always(async () => {
     cluster.nodes.forEach(assertNothingQuarantined);

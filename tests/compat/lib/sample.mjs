@@ -82,12 +82,11 @@ class Site {
     };
   }
 
-  /** Sets `restored` to the times, by the node's clock, between which it happened. */
-  async restore(backup, ...flags) {
+  /** Sets `restoredMs`, by the node's clock. */
+  restore(backup, ...flags) {
     const [{ configPath, env }] = this.cluster.nodes;
-    const fromMs = Date.now() + this.clockErrorMs;
-    await succeed(TODAY.daemon, ['-config', configPath, '-restore', backup, ...flags], { env });
-    this.restored = { fromMs, toMs: Date.now() + this.clockErrorMs };
+    this.restoredMs = Date.now() + this.clockErrorMs;
+    return succeed(TODAY.daemon, ['-config', configPath, '-restore', backup, ...flags], { env });
   }
 }
 
