@@ -109,7 +109,7 @@ prepare_integration_asan() {
 stage_integration_asan() {
     run_files integration "$BUILD_ASAN" '' --jobs 2 \
         protocols/{bounds,connect,connection_limits,encodings,errors,http,http_smuggling,http_threads}.test.mjs \
-        cluster/{kill,peer_tls}.test.mjs messages/publish.test.mjs files/{files,previews,shares}.test.mjs \
+        cluster/{kill,peer_tls}.test.mjs messages/publish.test.mjs files/{files,previews,shares,tus}.test.mjs \
         accounts/{accounts,secure,sign_on}.test.mjs channels/{private_channels,watch_channels}.test.mjs \
         hooks/hooks_{incoming,outgoing}.test.mjs search/search.test.mjs daemon/tls.test.mjs manual/walk.test.mjs \
         protocols/{irc,irc_logins,parser_queue,wire,ws_protocol}.test.mjs slack/web_api.test.mjs

@@ -18,6 +18,7 @@ import { callSlack, slackId } from '../lib/slack.mjs';
 import { SlackSocket, kindOf } from '../lib/slack_socket.mjs';
 import { WsClient } from '../lib/websocket.mjs';
 import { callTool, request as requestMcp } from '../lib/mcp.mjs';
+import { postUpload } from '../lib/tus.mjs';
 
 const NEVER = `pv${'0123456789abcdef'.repeat(2)}`;
 const NAME = 'Unlisted name';
@@ -478,6 +479,7 @@ const ROUTES = {
   '/v1/events': 'protocol',
   '/v1/files': 'protocol',
   '/v1/logo/': 'protocol',
+  '/v1/uploads': 'protocol',
   '/ws': 'protocol',
 };
 
@@ -494,7 +496,8 @@ function protocolsOf(method) {
   if (!METHODS.has(method)) return [method.includes('.') ? 'slack' : 'mcp'];
   const { methodKind, idempotency } = METHODS.get(method);
   if (methodKind === 'bidi_streaming') return ['grpc'];
-  if (method === 'UploadFile' || method === 'DownloadFile') return ['grpc', 'http'];
+  if (method === 'UploadFile') return ['grpc', 'http', 'tus'];
+  if (method === 'DownloadFile') return ['grpc', 'http'];
   return [
     'grpc',
     'connect',
@@ -562,6 +565,12 @@ async function overDownload(protocol, node, headers, request) {
   return response.text;
 }
 
+async function overTus(node, headers, { channelId }) {
+  const response = await postUpload(node, channelId, 0, headers);
+  if (response.status !== 201) throw Refusal.ofConnect(response.json);
+  return { location: response.headers.location };
+}
+
 async function overSlack(node, { authorization = '' }, method, request) {
   const response = await callSlack(node, authorization.replace('Bearer ', ''), method, request);
   if (!response.ok) throw new Refusal('slack', response.error, JSON.stringify(response));
@@ -573,6 +582,7 @@ async function call(protocol, node, headers, method, request) {
   if (protocol === 'mcp') return callTool(node, headers, method, request);
   if (protocol === 'slack') return overSlack(node, headers, method, request);
   if (protocol === 'events') return overEvents(node, headers, request);
+  if (protocol === 'tus') return overTus(node, headers, request);
   if (method === 'DownloadFile') return overDownload(protocol, node, headers, request);
   if (protocol === 'http') return upload(node, request.channelId, 'x', { name: request.name, headers });
   if (method === 'UploadFile')
