@@ -8,7 +8,7 @@ import { make } from '../lib/dom.js';
 import { byteCount } from '../lib/format.js';
 import { CALL_OPTIONS, button, form } from '../lib/forms.js';
 import { openMakePrivate } from '../make_private/make_private_dialog.js';
-import { plainText } from '../markup/markdown.js';
+import { plainText } from '../markup/excerpt.js';
 import { Outcome } from '../lib/outcome.js';
 import { PagedList, filterChoice } from '../lib/paged_list.js';
 import { permits } from '../policy/permissions.js';

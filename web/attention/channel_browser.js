@@ -5,7 +5,7 @@ import { withoutControls } from '../lib/bidi.js';
 import { icon, make, setText } from '../lib/dom.js';
 import { CALL_OPTIONS, button, describe } from '../lib/forms.js';
 import { skeletons } from '../lib/lookalike.js';
-import { plainText } from '../markup/markdown.js';
+import { plainText } from '../markup/excerpt.js';
 import { signOf, titleOf } from '../people/channel_names.js';
 import { whenConnected } from '../lib/connection.js';
 

@@ -3,19 +3,23 @@ import { t } from '../languages/translate.js';
 import { icon, make } from '../lib/dom.js';
 import { button } from '../lib/forms.js';
 import { hitElement } from '../search/search_hit.js';
-import { lineOf, snippetNodes } from '../search/search_snippet.js';
+import { excerptNodes } from '../markup/excerpt.js';
+import { excerptOf } from '../messages/excerpts.js';
 import { plainName } from '../files/file_words.js';
 
 export const GONE = t('This message is no longer available.');
 
 /** @param {import('./lists.js').Item['root']} root */
 function titleOf(root) {
-  const line = lineOf(root?.text ?? '') || plainName(root?.message.files?.[0]?.name ?? '');
+  const runs = excerptOf(root?.text || plainName(root?.message.files?.[0]?.name ?? ''), {
+    mentioned: root?.message.mentioned,
+    isLiteral: !root?.text,
+  });
   return make(
     'span',
     { class: 'item-title' },
     icon('thread', t('Thread:')),
-    make('span', { dir: 'auto' }, ...(root ? snippetNodes(line, [], root.message.mentioned) : [GONE])),
+    make('span', { dir: 'auto' }, ...(root ? excerptNodes(runs) : [GONE])),
   );
 }
 

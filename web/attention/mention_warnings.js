@@ -1,8 +1,9 @@
 // Warns the writer of a mention or a message link that will not reach somebody, and of a mention of very many people.
 import { commandIn } from '../compose/commands.js';
 import { alertAbout } from '../compose/send_alerts.js';
-import { excerptOf } from '../messages/message_view.js';
-import { t, tn } from '../languages/translate.js';
+import { excerptNodes } from '../markup/excerpt.js';
+import { excerptOf } from '../messages/excerpts.js';
+import { t, tParts, tn } from '../languages/translate.js';
 import { confirmed } from '../lib/confirm.js';
 import { make, part } from '../lib/dom.js';
 import { button } from '../lib/forms.js';
@@ -319,20 +320,12 @@ export class BoxWarnings extends MentionWarnings {
         },
         'text-button',
       );
-      const excerpt = excerptOf(
-        text,
-        EXCERPT_MAX,
-        /** @type {any} */ ({ userIds: found.flatMap(({ userIds = [] }) => userIds) }),
-      );
+      const mentioned = { userIds: found.flatMap(({ userIds = [] }) => userIds), isEveryone: false };
+      const excerpt = make('bdi', {}, ...excerptNodes(excerptOf(text, { length: EXCERPT_MAX, mentioned })));
       entry.view = make(
         'div',
         {},
-        make(
-          'header',
-          {},
-          make('span', {}, t('You wrote “{excerpt}”', { excerpt: `\u2068${excerpt}\u2069` })),
-          dismiss,
-        ),
+        make('header', {}, make('span', {}, ...tParts('You wrote “{excerpt}”', { excerpt })), dismiss),
         ...lines,
       );
       this.#show();

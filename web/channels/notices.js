@@ -9,7 +9,8 @@ import { isOutsideHours } from '../notifications/hours.js';
 import { scanHistory } from '../messages/history_scan.js';
 import { catalog } from '../markup/emoji.js';
 import { placeOf, threadInAddress } from '../messages/message_rows.js';
-import { attributedWords } from '../messages/message_view.js';
+import { excerptText } from '../markup/excerpt.js';
+import { messageExcerpt } from '../messages/excerpts.js';
 import { nameText } from '../people/names.js';
 import { NoticeClaims } from './notice_claims.js';
 import { areNoticesOn } from './notice_settings.js';
@@ -101,7 +102,7 @@ export class Notices {
     if (document.getElementById('app').hidden) return;
     const author = nameText(authorOf(message));
     const label = labelOf({ name: channels.nameOf(channelId), isPrivate: channels.isPrivate(channelId) });
-    const body = bodyOf(author, attributedWords({ message: { ...message, text }, editorId }, TEXT_MAX));
+    const body = bodyOf(author, excerptText(messageExcerpt({ message: { ...message, text }, editorId }, TEXT_MAX)));
     const title = reason === 'REPLY' ? t('{name} replies in {channel}', { name: author, channel: label }) : t('{name} mentions you in {channel}', { name: author, channel: label });
     const notice = this.#notify(title, { body, tag: place, data: place });
     this.#inboxShown.set(place, { channelId, notice, text });
@@ -225,7 +226,7 @@ export class Notices {
     if (isReminder(chosen)) title = t('Reminder');
     else if (isDirect) title = channel.memberIds.length > 2 ? t('{name} writes to you and others', { name: author }) : t('{name} writes to you', { name: author });
     else if (entry === mention) title = t('{name} mentions you in {channel}', { name: author, channel: title });
-    const words = attributedWords({ message: chosen, editorId: chosen.editorId }, TEXT_MAX);
+    const words = excerptText(messageExcerpt({ message: chosen, editorId: chosen.editorId }, TEXT_MAX));
     const notice = this.#notify(title, { body: bodyOf(author, words), tag: channelId, data: placeOf(channelId, chosen), renotify: true });
     this.#shown.set(channelId, { notice, sequence: Number(chosen.sequence), checked, isChecking: false, isThreadOnly: chosen.isThreadOnly });
     this.#review(channel);

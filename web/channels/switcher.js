@@ -4,7 +4,7 @@ import { ChannelSearch } from './channel_search.js';
 import { isOfInputMethod } from '../lib/composition.js';
 import { directory } from '../people/directory.js';
 import { icon, make, setText } from '../lib/dom.js';
-import { plainText } from '../markup/markdown.js';
+import { plainText } from '../markup/excerpt.js';
 import { avatar, nameElement, nameText } from '../people/names.js';
 import { references } from '../references.js';
 import { ranked } from './switcher_rank.js';

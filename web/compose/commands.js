@@ -5,6 +5,9 @@ import { TOPIC_BYTES_MAX } from '../lib/format.js';
 import { isGuest } from '../guests/guests.js';
 import { nameText } from '../people/names.js';
 import { STATUS_BYTES_MAX, statusOf } from '../people/status.js';
+import { make } from '../lib/dom.js';
+import { excerptNodes } from '../markup/excerpt.js';
+import { excerptOf } from '../messages/excerpts.js';
 import { cut } from '../lib/text.js';
 import { CommandLookUps, mentionAt, typedMentions } from './typed_mentions.js';
 import { actions } from '../store/actions.js';
@@ -104,7 +107,7 @@ async function sendDirect(rest, { client, channels, send, goTo, isStillOpen }) {
     text &&
     !(await confirmed({
       title: t('Send to {names}?', { names: listOf(userIds) }),
-      quote: cut(text, { charactersMax: QUOTED_MAX }),
+      quote: make('span', {}, ...excerptNodes(excerptOf(text, { length: QUOTED_MAX, isUnsent: true }))),
       text: t('They will all read it, in one conversation. To write only to {name}, put a colon after that name.', {
         name: nameText(userIds[0]),
       }),

@@ -1,7 +1,7 @@
 // The lines above the message box: what its text edits or replies to, the unfinished edits, and a notice.
 import { byId, make, setText } from '../lib/dom.js';
-import { setExcerpt } from '../markup/emoji_element.js';
-import { excerptOf, quoteWords } from '../messages/message_view.js';
+import { excerptNodes, setExcerpt } from '../markup/excerpt.js';
+import { excerptOf, quoteExcerpt } from '../messages/excerpts.js';
 import { nameText } from '../people/names.js';
 import { authorOf, threads } from '../lib/story.js';
 import { QUEUED, queuedNote } from '../lib/connection.js';
@@ -26,7 +26,7 @@ function buttonOf([label, action]) {
  */
 function stateOf(quote) {
   return {
-    excerpt: quoteWords(quote),
+    excerpt: quoteExcerpt(quote),
     authorId: authorOf(quote.view?.message ?? {}),
     isGone: quote.isGone || quote.view?.isDeleted,
   };
@@ -60,12 +60,14 @@ export class ComposeStatus {
   render(drafts) {
     const { edit, replyTo, pausedEdits = [] } = drafts ?? {};
     const name = part('about-who');
-    let [what, who, text] = [/** @type {(string | Node)[]} */ ([]), '', ''];
+    let [what, who] = [/** @type {(string | Node)[]} */ ([]), ''];
+    /** @type {import('../markup/excerpt.js').Run[]} */
+    let text = [];
     if (edit) {
       const { authorId, isGone } = stateOf(this.#timeline.quoteOf(edit.sequence));
       who = authorId && authorId !== this.#person.name ? nameText(authorId) : '';
       what = who ? tParts('Editing the message of {name}', { name }) : [t('Editing your message'), name];
-      text = isGone ? t('It has been deleted.') : '';
+      text = isGone ? [{ text: t('It has been deleted.') }] : [];
     } else if (replyTo) {
       const { authorId, excerpt } = stateOf(this.#timeline.quoteOf(replyTo.sequence));
       what = threads.areApart() ? tParts('Quoting {name}', { name }) : tParts('Replying to {name}', { name });
@@ -88,7 +90,7 @@ export class ComposeStatus {
           'div',
           { class: 'about is-paused' },
           make('span', {}, t('Unfinished edit')),
-          make('bdi', { class: 'about-text' }, excerptOf(paused.text)),
+          make('bdi', { class: 'about-text' }, ...excerptNodes(excerptOf(paused.text))),
           ...this.#actionsOf(paused).map(buttonOf),
         ),
       ),

@@ -1,16 +1,15 @@
 // The panel that lists the drafts. One whose conversation is gone shows its whole text, to be read and copied.
-import { withNames } from '../compose/named_text.js';
 import { copiesOf } from '../compose/unsent_files.js';
 import { plainName } from '../files/file_words.js';
 import { saveCopy } from '../files/upload_row.js';
 import { icon, make, setText } from '../lib/dom.js';
-import { withCustomEmoji } from '../markup/emoji_element.js';
+import { excerptNodes, excerptText } from '../markup/excerpt.js';
 import { button } from '../lib/forms.js';
 import { Panel } from '../lib/panel.js';
 import { readLinked } from '../messages/link_previews.js';
 import { copyBy } from '../messages/message_actions.js';
 import { threadHash } from '../messages/message_rows.js';
-import { attributedWords } from '../messages/message_view.js';
+import { excerptOf, messageExcerpt } from '../messages/excerpts.js';
 import { directory } from '../people/directory.js';
 import { isProvisional } from '../people/new_directs.js';
 import { isTransient } from '../store/actions.js';
@@ -19,7 +18,7 @@ import { tab } from '../store/state.js';
 import { t } from '../languages/translate.js';
 
 /** @typedef {import('./draft_list.js').Draft} Draft */
-/** @typedef {{note: string, isGone?: boolean}} Context what the cluster says of a draft's place */
+/** @typedef {{note: string | import('../markup/excerpt.js').Run[], isGone?: boolean}} Context what the cluster says of a draft's place */
 
 const STEP = 50; // rows
 const UNDO_MAX = 20;
@@ -29,6 +28,9 @@ const keyOf = ({ channelId, thread, edit }) => `${channelId} ${thread} ${edit?.s
 
 /** @type {(label: string, action: () => unknown) => HTMLElement} */
 const textButton = (label, action) => button(label, action, 'text-button');
+
+/** @param {string} text */
+const draftExcerpt = (text) => excerptOf(text, { length: Infinity, hasLines: true, isUnsent: true });
 
 export class DraftsPanel {
   #drafts;
@@ -113,7 +115,7 @@ export class DraftsPanel {
           keyOf(draft),
           draft.name,
           draft.text,
-          withNames(draft.text),
+          excerptText(draftExcerpt(draft.text)),
           draft.uploads.map(({ record }) => record.id),
           context?.note,
         ]);
@@ -172,7 +174,7 @@ export class DraftsPanel {
           ? t('The message is no longer available.')
           : t('The message that began this thread is no longer available.'),
       };
-    return { note: attributedWords(view) };
+    return { note: messageExcerpt(view) };
   }
 
   /** @type {(draft: Draft & {name: string}, context?: Context) => HTMLElement} */
@@ -196,9 +198,15 @@ export class DraftsPanel {
         edit ? t('Unfinished edit') : thread ? t('In a thread') : '',
       ),
       ' ',
-      note ? make('span', { class: 'draft-context', dir: 'auto' }, ...withCustomEmoji(note)) : null,
+      note
+        ? make(
+            'span',
+            { class: 'draft-context', dir: 'auto' },
+            ...(typeof note === 'string' ? [note] : excerptNodes(note)),
+          )
+        : null,
       ' ',
-      make('span', { class: 'hit-text', dir: 'auto' }, withNames(text)),
+      make('span', { class: 'hit-text', dir: 'auto' }, ...excerptNodes(draftExcerpt(text))),
       ...uploads.map(({ record }) =>
         make('span', { class: 'hit-file' }, icon('attach', t('File')), make('bdi', {}, plainName(record.name))),
       ),

@@ -6,13 +6,13 @@ import { mentionFinder } from '../compose/typed_mentions.js';
 import { isOfInputMethod } from '../lib/composition.js';
 import { openDialog } from '../lib/dialog.js';
 import { make, setText } from '../lib/dom.js';
-import { withCustomEmoji } from '../markup/emoji_element.js';
+import { excerptNodes } from '../markup/excerpt.js';
 import { field, form } from '../lib/forms.js';
 import { authorOf } from '../lib/story.js';
 import { withEmoji } from '../markup/emoji.js';
 import { PREVIEWS_MAX, forwardQuery, markdownUrl } from '../messages/message_links.js';
 import { placeOf } from '../messages/message_rows.js';
-import { attributedWords } from '../messages/message_view.js';
+import { messageExcerpt } from '../messages/excerpts.js';
 import { nameElement } from '../people/names.js';
 import { afterChange, scope } from '../store/effects.js';
 import { tab } from '../store/state.js';
@@ -96,7 +96,7 @@ export function openForward(parts, subject, send, typed) {
     { class: 'forward-quote' },
     nameElement(authorOf(subject.view.message)),
     ' ',
-    make('bdi', {}, ...withCustomEmoji(attributedWords(subject.view))),
+    make('bdi', {}, ...excerptNodes(messageExcerpt(subject.view))),
   );
   const audience = make('p', { class: 'part-note', role: 'status' });
   const [host, closed] = [make('div', { class: 'forward-aids' }), new AbortController()];

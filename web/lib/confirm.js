@@ -3,7 +3,7 @@ import { make } from './dom.js';
 import { t } from '../languages/translate.js';
 
 /**
- * @param {{title: string, text: string, quote?: string, action: string}} question `quote` shows what it is about, and
+ * @param {{title: string, text: string, quote?: string | Node, action: string}} question `quote` shows what it is about, and
  *   `action` labels the button that confirms
  * @param {AbortSignal} [signal] withdraws it
  * @returns {Promise<boolean>}

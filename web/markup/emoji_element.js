@@ -42,24 +42,15 @@ export function emojiElement(code) {
   return element;
 }
 
-/** @param {string} text without markup, such as an excerpt or a reaction. Only the part in this range is drawn. */
-export function withCustomEmoji(text, from = 0, to = text.length) {
+/** @param {string} text without markup, such as a reaction */
+export function withCustomEmoji(text) {
   const nodes = [];
-  let end = from;
-  for (let index = text.indexOf(':', from); index >= 0 && index < to; index = text.indexOf(':', index + 1)) {
+  let end = 0;
+  for (let index = text.indexOf(':'); index >= 0; index = text.indexOf(':', index + 1)) {
     const name = index >= end && shortCodeAt(text, index);
-    if (!name || index + name.length + 2 > to) continue;
+    if (!name) continue;
     nodes.push(text.slice(end, index), customElement(name));
     end = index + name.length + 2;
   }
-  return [...nodes, text.slice(end, to)];
-}
-
-/** @type {WeakMap<Element, string>} */
-const excerpts = new WeakMap();
-
-/** @type {(element: Element, text: string) => void} As setText(), with custom emoji. */
-export function setExcerpt(element, text) {
-  if ((excerpts.get(element) ?? element.textContent) !== text) element.replaceChildren(...withCustomEmoji(text));
-  excerpts.set(element, text);
+  return [...nodes, text.slice(end)];
 }

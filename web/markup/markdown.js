@@ -1,7 +1,6 @@
 // Shows a message's Markdown, from the tokens of parser.js. Nodes are created one by one, and nothing is parsed as
 // HTML, so no text can do more than look different.
 import { make } from '../lib/dom.js';
-import { catalog } from './emoji.js';
 import { emojiElement } from './emoji_element.js';
 import { Parser } from './parser.js';
 import { imported } from '../lib/download.js';
@@ -57,9 +56,6 @@ export function codeBlock({ content, info: language }) {
     make('button', { type: 'button', class: 'text-button copy', 'data-copies': 'code' }, t('Copy|verb')),
   );
 }
-
-/** @param {string} code */
-const emojiText = (code) => catalog.get(code)?.text ?? `:${code}:`;
 
 /** @type {(token: Token) => [name: string, attributes: Record<string, string | null>]} */
 function elementOf({ type, tag, info }) {
@@ -229,35 +225,4 @@ export function lineNodes(text) {
       return draw(type === 'table' ? meta.rows.flat().join(' ') : content);
     });
   return parser.action ? draw(parser.action) : lines.flatMap((pieces) => [' ', ...pieces]).slice(1);
-}
-
-/**
- * Returns a short text without its marks, for excerpts and notifications. A link keeps its host.
- * node/markup/plain.h does the same for Web Push.
- * @param {string} text
- * @param {{isCut?: boolean, mentioned?: import('./parser.js').Mentioned, refer?: (found: any) => string}} options
- */
-export function plainText(text, { refer = (found) => found.text, ...options } = {}) {
-  const parser = new Parser(text, options);
-  let quoteDepth = 0;
-  let isQuiet = false;
-  /** @type {(line: string, isLabel?: boolean) => string} */
-  const words = (line, isLabel = false) =>
-    parser
-      .inline(line, { isLabel, isQuiet })
-      .map(({ type, content, meta }) => {
-        if (type === 'labelled') return `${words(meta.label, true)} (${meta.host})`;
-        return type === 'emoji' ? emojiText(content) : type === 'reference' ? refer(meta) : content;
-      })
-      .join('');
-  const lines = parser.blocks.map(({ type, content, info, markup, meta, nesting }) => {
-    if (type.startsWith('blockquote_')) quoteDepth += nesting;
-    isQuiet = quoteDepth > 0 || meta?.isQuiet === true;
-    if (type === 'list_item_open' && info === '') return '• ';
-    if (type === 'list_item_open' || type === 'blockquote_open') return `${info}${markup} `;
-    if (type === 'table')
-      return `${meta.rows.map((/** @type {string[]} */ cells) => words(cells.join(' | '))).join('\n')}\n`;
-    return nesting !== 0 ? '' : `${type === 'code_block' ? content : words(content)}\n`;
-  });
-  return (words(parser.action) + lines.join('')).replace(/\p{Bidi_Control}|\n$/gu, '');
 }

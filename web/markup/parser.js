@@ -43,6 +43,12 @@ const library = { block: new ParserBlock(), inline: new ParserInline(), options:
 chatBlocks(library);
 chatInline(library);
 
+/**
+ * Limits the combining marks of a character to 30, as Unicode's stream-safe format does. Their layout takes quadratic time.
+ * @param {string} text
+ */
+export const withFewMarks = (text) => text.replace(/([\p{M}\p{Cf}]{30})[\p{M}\p{Cf}]+/gu, '$1');
+
 export class Parser {
   /** @type {Token[]} */
   blocks = [];

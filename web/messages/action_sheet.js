@@ -1,8 +1,8 @@
 // The actions of a message on a touch screen: a long press opens them as a sheet at the bottom of the screen.
 import { canSharePhoto } from '../files/attachments.js';
 import { icon, make, part } from '../lib/dom.js';
-import { withCustomEmoji } from '../markup/emoji_element.js';
-import { attributedWords } from './message_view.js';
+import { excerptNodes } from '../markup/excerpt.js';
+import { messageExcerpt } from './excerpts.js';
 import { nameElement } from '../people/names.js';
 import { authorOf } from '../lib/story.js';
 import { t } from '../languages/translate.js';
@@ -60,7 +60,7 @@ export function chooseAction({ element, thread }, view, photo) {
         { class: 'sheet-subject line' },
         nameElement(authorOf(message)),
         ' ',
-        make('bdi', {}, ...withCustomEmoji(attributedWords(view))),
+        make('bdi', {}, ...excerptNodes(messageExcerpt(view))),
       ),
       mayReact
         ? make(

@@ -5,7 +5,7 @@ import { filesExcerpt } from '../files/file_words.js';
 import { isImage } from '../files/image_cache.js';
 import { withoutControls } from '../lib/bidi.js';
 import { make } from '../lib/dom.js';
-import { withCustomEmoji } from '../markup/emoji_element.js';
+import { excerptNodes } from '../markup/excerpt.js';
 import { fullTime } from '../lib/format.js';
 import { Story, authorOf, isPlain } from '../lib/story.js';
 import { outage } from '../lib/outage.js';
@@ -19,10 +19,11 @@ import { avatar, nameElement } from '../people/names.js';
 import { History } from './history.js';
 import { PREVIEWS_MAX, keyOf, linkedPlaces } from './message_links.js';
 import { placeOf } from './message_rows.js';
-import { attributedWords, dayAndTime } from './message_view.js';
+import { messageExcerpt } from './excerpts.js';
+import { dayAndTime } from './message_view.js';
 import { t } from '../languages/translate.js';
 
-/** @typedef {{href: string, authorId: string, unixMs: number, label: string, words: string, isReply: boolean, photos: StoredFile[]}} Card */
+/** @typedef {{href: string, authorId: string, unixMs: number, label: string, words: import('../markup/excerpt.js').Run[], isReply: boolean, photos: StoredFile[]}} Card */
 /** @typedef {import('../raftogram.js').StoredFile} StoredFile */
 /** @typedef {import('./message_links.js').LinkedPlace} LinkedPlace */
 /**
@@ -240,7 +241,7 @@ export class LinkPreviews {
       authorId: authorOf(message),
       unixMs: Number(message.timestampUnixMs),
       label: labelOf({ name: this.#channels.nameOf(channelId), isPrivate: this.#channels.isPrivate(channelId) }),
-      words: attributedWords(view, WORDS_MAX) + files,
+      words: [...messageExcerpt(view, WORDS_MAX), { text: files }],
       isReply: Boolean(message.isThreadOnly),
       photos: (message.files ?? []).filter(isImage).slice(0, PHOTOS_MAX),
     };
@@ -290,7 +291,7 @@ function cardElement({ href, authorId, unixMs, label, words, isReply, photos }) 
       ),
     ),
     ' ',
-    make('span', { class: 'link-preview-words', dir: 'auto' }, ...withCustomEmoji(words)),
+    make('span', { class: 'link-preview-words', dir: 'auto' }, ...excerptNodes(words)),
     photos.length > 0 ? make('div', { inert: '' }, attachmentsElement(photos)) : null,
   ); // a click leads to the message
 }

@@ -8,7 +8,8 @@ import { pickEmoji } from '../markup/emoji_picker.js';
 import { onLongPress } from '../lib/long_press.js';
 import { leadsHere } from './message_links.js';
 import { placeOf, threadHash, threadInAddress } from './message_rows.js';
-import { attributedWords } from './message_view.js';
+import { excerptNodes, excerptText } from '../markup/excerpt.js';
+import { messageExcerpt } from './excerpts.js';
 import { nameText } from '../people/names.js';
 import { onDemand } from '../lib/on_demand.js';
 import { withPending } from './pending_changes.js';
@@ -164,7 +165,7 @@ export class MessageActions {
     else if (action === 'copy') copyBy(button, linkTo(row));
     else if (action === 'forward') this.#onForward({ channelId: row.transcript.channelId, view: viewOf(row), isCurrent: () => this.#isCurrent(row) });
     else if (action === 'remind') this.#onRemind(placeOf(row.transcript.channelId, row.message));
-    else if (action === 'shortcut') this.#withViews(({ shortcuts }) => this.#asking(row, 'shortcuts-dialog', shortcuts.offer({ channelId: row.transcript.channelId, sequence }, attributedWords(viewOf(row)))));
+    else if (action === 'shortcut') this.#withViews(({ shortcuts }) => this.#asking(row, 'shortcuts-dialog', shortcuts.offer({ channelId: row.transcript.channelId, sequence }, excerptText(messageExcerpt(viewOf(row))))));
     else if (action === 'unread') this.#timeline.markUnread(row);
     else if (action === 'pin' || action === 'save') this.#onFlag(action, sequence);
     else if (action === 'jump') askWhereToJump(this.#timeline);
@@ -219,7 +220,7 @@ export class MessageActions {
     const isConfirmed = await this.#asking(row, 'confirm-dialog', confirmed({
       title: isOwn ? t('Delete your message?') : t('Delete the message of {name}?', { name: nameText(authorOf(message)) }),
       text: message.files?.length > 0 ? t('It is deleted for everybody, with its files. This cannot be undone.') : t('It is deleted for everybody. This cannot be undone.'),
-      quote: attributedWords(viewOf(row)),
+      quote: make('span', {}, ...excerptNodes(messageExcerpt(viewOf(row)))),
       action: t('Delete'),
     }));
     if (!isConfirmed) return;

@@ -1,20 +1,21 @@
 // One message as an element of the list: author, time, text, and the state of those that are on their way.
 import { payloadBytes } from '../raftogram.js';
 import { attachmentsElement } from '../files/attachments.js';
-import { hasDirectionControls, withoutControls } from '../lib/bidi.js';
+import { hasDirectionControls } from '../lib/bidi.js';
 import { directory } from '../people/directory.js';
 import { icon, make, perFrame, setText } from '../lib/dom.js';
-import { setExcerpt, withCustomEmoji } from '../markup/emoji_element.js';
-import { filesExcerpt } from '../files/file_words.js';
+import { excerptNodes, excerptText, setExcerpt } from '../markup/excerpt.js';
 import { byteCount, clockTime, dayName, dayNumber, fullTime } from '../lib/format.js';
 import { groupMention } from '../groups/group_mentions.js';
 import { isGuest } from '../guests/guests.js';
-import { markedNodes, plainText } from '../markup/markdown.js';
-import { avatar, mentionText, nameElement, nameText, senderNote } from '../people/names.js';
+import { markedNodes } from '../markup/markdown.js';
+import { withFewMarks } from '../markup/parser.js';
+import { avatar, mentionText, nameElement, senderNote } from '../people/names.js';
 import { aliasElement, mayHaveAlias } from './alias.js';
+import { quoteExcerpt, readableText } from './excerpts.js';
 import { showReactions } from './reactions_view.js';
 import { EVERYONE, isAddressed, isMentioned, references } from '../references.js';
-import { authorOf, isMemberChange, isReminder } from '../lib/story.js';
+import { authorOf, isMemberChange } from '../lib/story.js';
 import { cut } from '../lib/text.js';
 import { placeFocus } from '../lib/typing_focus.js';
 import { afterChange } from '../store/effects.js';
@@ -22,9 +23,6 @@ import { tab } from '../store/state.js';
 import { isRightToLeft, locale, t, tParts, tn } from '../languages/translate.js';
 
 const GROUP_MS = 5 * 60 * 1000; // consecutive messages of one author within this time are grouped
-const QUOTED_MAX = 120; // characters of a quoted message
-const EXCERPT_MAX = 1000; // UTF-16 units of an excerpt: one character may have any number
-const EXCERPT_SOURCE_MAX = 65536; // UTF-16 units that it is made of: a mark may end far beyond it
 const TEXT_MAX = 4000; // UTF-16 units shown of a long message until it is expanded
 const NOTE_DIR = isRightToLeft ? 'rtl' : null; // keeps a note in a text from deciding its direction
 const LINK_WITH_PLACE = /#[^\s/#]+\/\d/; // a first sieve for links to messages
@@ -45,7 +43,7 @@ export const botButtons = {
 export const hasBlocks = ({ layout = '' }) => /"(blocks|attachments)"\s*:\s*\[\s*\{/.test(layout);
 
 function textOf(message) {
-  if (typeof message.text === 'string') return message.text;
+  if (typeof message.text === 'string') return readableText(message, message.text);
   if (!message.payload) return '';
   return null;
 }
@@ -78,10 +76,6 @@ export function linkChannels() {
     if (address) link.setAttribute('href', address);
   }
 }
-
-// Limits the combining marks of a character to 30, as Unicode's stream-safe format does. Their layout takes
-// quadratic time.
-export const withFewMarks = (text) => text.replace(/([\p{M}\p{Cf}]{30})[\p{M}\p{Cf}]+/gu, '$1');
 
 // The nodes of a text as the person `me` sees it.
 export function textNodes(text, me, options = {}) {
@@ -121,50 +115,20 @@ function tombstone(isErased) {
   return content;
 }
 
-// Returns the beginning of a text in one line, without the marks of markdown.js.
-export function excerptOf(text, charactersMax = QUOTED_MAX, mentioned = undefined) {
-  const isCut = text.length > EXCERPT_SOURCE_MAX;
-  const refer = (found) => (found.userId ? mentionText(found.userId) : found.text);
-  const plain = plainText(withFewMarks(text.slice(0, EXCERPT_SOURCE_MAX)), { isCut, mentioned, refer });
-  const line = withoutControls(plain.replace(/\s+/gu, ' ')).trim();
-  const excerpt = cut(line, { charactersMax, unitsMax: EXCERPT_MAX });
-  return !isCut && excerpt === line ? excerpt : `${excerpt}…`;
-}
-
-// Returns the beginning of a message in one line: of its text, or else of the names of its files.
-export function wordsOf(message, charactersMax = QUOTED_MAX) {
-  const text = textOf(message) ?? t('data|a message that is not text');
-  return text === '' && message.files?.length > 0 ? withoutControls(filesExcerpt(message.files)) : excerptOf(text, charactersMax, message.mentioned);
-}
-
-// The same for a place that names the author: it also names anybody else who has sent or edited the text.
-export function attributedWords({ message, editorId }, charactersMax = QUOTED_MAX) {
-  const words = wordsOf(message, charactersMax);
-  const text = editorId ? t('(edited by {name}) {text}', { name: nameText(editorId), text: words }) : words;
-  return !isReminder(message) && message.senderId ? t('(sent by {name}) {text}', { name: nameText(message.senderId), text }) : text;
-}
-
-// The same of a Quote of transcript.js.
-export function quoteWords({ view, isGone }) {
-  if (!view) return isGone ? t('a message that is no longer available') : t('an earlier message');
-  if (view.isDeleted) return t('a deleted message');
-  return attributedWords(view);
-}
-
 const quotes = new WeakMap(); // the element with a quote's words -> the quote
 
 // The names in an excerpt may load after it is drawn.
 afterChange(() => directory.version, perFrame(() => {
   for (const element of document.querySelectorAll('.quote > bdi:last-child')) {
-    if (quotes.has(element)) setExcerpt(element, quoteWords(quotes.get(element)));
+    if (quotes.has(element)) setExcerpt(element, quoteExcerpt(quotes.get(element)));
   }
 }));
 
 // What a reply is about: a link to it, with its beginning.
-function quoteOf(quote, words) {
+function quoteOf(quote, runs) {
   const { link, view, isThread } = quote;
-  const excerpt = make('bdi', {}, ...withCustomEmoji(words));
-  if (words.includes('@') || view?.editorId || view?.message.senderId) quotes.set(excerpt, quote);
+  const excerpt = make('bdi', {}, ...excerptNodes(runs));
+  if (excerptText(runs).includes('@') || view?.editorId || view?.message.senderId) quotes.set(excerpt, quote);
   const author = view && !view.isDeleted && !isThread ? nameElement(authorOf(view.message), { className: 'quote-author' }) : null;
   return make('a', { class: 'quote', href: link }, isThread ? t('In a thread:') : author, ' ', excerpt);
 }
@@ -313,13 +277,13 @@ export function fillMessage(element, { view, place, isOwn, may, me, quote, threa
   element.classList.toggle('is-deleting', Boolean(pending?.isDeletion));
   const asRead = directory.asReadBy(message, me);
   element.classList.toggle('is-mention', !isDeleted && !isOwn && isAddressed(asRead, me));
-  const quoted = quote !== null && quoteWords(quote);
+  const quoted = quote !== null && quoteExcerpt(quote);
   const version = `${versions.at(-1)?.sequence} ${pending?.editId} ${!asRead.mentioned}`;
   let previews = null;
   const isRich = hasBlocks(message);
   const shown = setParts(body.firstChild, [
     ['alias', mayHaveAlias(message) && version, () => aliasElement(message)],
-    ['quote', quoted, () => quoteOf(quote, quoted)],
+    ['quote', quoted && excerptText(quoted), () => quoteOf(quote, quoted)],
     ['text', isDeleted ? `deleted-${isErased}` : !isRich && !message.isStreaming && version, () => (isDeleted ? tombstone(isErased) : editedContent(view, me))],
     ['stream', Boolean(message.isStreaming), () => streamBox(place, message, me)],
     ['blocks', isRich, () => make('div', { class: 'bot-layout' })], // it outlasts edits, with what was typed into it
@@ -376,7 +340,7 @@ const CHANGES = {
 // Says in the element of a failed change which message it is about. `quote`: a Quote of transcript.js.
 export function showTarget(element, { kind }, quote) {
   const link = element.querySelector('.quote');
-  const line = make('span', {}, ...CHANGES[kind](make('bdi', {}, quoteWords(quote)), quote.view && !quote.view.isDeleted));
+  const line = make('span', {}, ...CHANGES[kind](make('bdi', {}, ...excerptNodes(quoteExcerpt(quote))), quote.view && !quote.view.isDeleted));
   if (link.textContent !== line.textContent) link.replaceChildren(...line.childNodes);
 }
 

@@ -3,10 +3,10 @@
 // It opens at the reply that the address names, or else at what is new.
 import { isAttended, onReturn } from '../lib/attendance.js';
 import { make, part, setText } from '../lib/dom.js';
-import { setExcerpt } from '../markup/emoji_element.js';
+import { setExcerpt } from '../markup/excerpt.js';
 import { explain } from '../lib/format.js';
 import { messageBox, replyInAddress, scrollUpFor, threadInAddress } from './message_rows.js';
-import { attributedWords } from './message_view.js';
+import { messageExcerpt } from './excerpts.js';
 import { Thread } from './thread.js';
 import { ThreadReading } from './thread_reading.js';
 import { TimelineBar } from './timeline_bar.js';
@@ -479,7 +479,7 @@ export class ThreadPanel {
     this.#content.replaceChildren();
     this.#timeline.scheduleSettle(); // it takes its asides back
     setText(this.#channel, '');
-    setExcerpt(this.#subject, '');
+    setExcerpt(this.#subject, []);
     this.#composer.leaveThread();
     if (hadFocus) placeFocus(first instanceof HTMLElement ? first : part('timeline'));
   }
@@ -503,12 +503,9 @@ export class ThreadPanel {
       labelOf({ name: this.#channels.nameOf(channelId), isPrivate: this.#channels.isPrivate(channelId) }),
     );
     const [first] = thread.rows;
-    setExcerpt(
-      this.#subject,
-      thread.hasFirst
-        ? this.#timeline.rows.titleOf(first.sequence) || attributedWords(first.transcript.viewOf(first.message))
-        : '',
-    );
+    const title = thread.hasFirst && this.#timeline.rows.titleOf(first.sequence);
+    const runs = thread.hasFirst ? messageExcerpt(first.transcript.viewOf(first.message)) : [];
+    setExcerpt(this.#subject, title ? [{ text: title }] : runs);
     this.#lookForBots(thread);
     setText(
       this.#note,

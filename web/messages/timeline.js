@@ -12,7 +12,9 @@ import { byId, make, perFrame, setText } from '../lib/dom.js';
 import { dayNumber, explain } from '../lib/format.js';
 import { movedTo } from '../make_private/moves.js';
 import { MessageRows, placeOf, scrollUpFor, messageBox, threadInAddress } from './message_rows.js';
-import { arrange, attributedWords } from './message_view.js';
+import { excerptText } from '../markup/excerpt.js';
+import { messageExcerpt } from './excerpts.js';
+import { arrange } from './message_view.js';
 import { nameText } from '../people/names.js';
 import { viewerClosed } from '../files/attachments.js';
 import { outage } from '../lib/outage.js';
@@ -666,7 +668,7 @@ export class Timeline extends EventTarget {
 
   #announce(messages) {
     for (const message of messages.filter(({ isImported }) => !isImported).slice(-ANNOUNCED_MAX)) {
-      this.#say(make('bdi', {}, nameText(authorOf(message))), ': ', make('bdi', {}, attributedWords({ message }, Infinity)));
+      this.#say(make('bdi', {}, nameText(authorOf(message))), ': ', make('bdi', {}, excerptText(messageExcerpt({ message }, Infinity))));
     }
   }
 

@@ -1,5 +1,4 @@
 // The panel that lists scheduled messages and reminders. A cancelled one stays in it, to be brought back.
-import { withNames } from '../compose/named_text.js';
 import { plainName } from '../files/file_words.js';
 import { commaList, t } from '../languages/translate.js';
 import { confirmed } from '../lib/confirm.js';
@@ -8,11 +7,11 @@ import { icon, make, setText } from '../lib/dom.js';
 import { button, describe } from '../lib/forms.js';
 import { held } from '../lib/held_calls.js';
 import { Panel } from '../lib/panel.js';
-import { withCustomEmoji } from '../markup/emoji_element.js';
+import { excerptNodes, excerptText } from '../markup/excerpt.js';
 import { toTyped } from '../markup/typed.js';
 import { copyBy } from '../messages/message_actions.js';
 import { threadHash } from '../messages/message_rows.js';
-import { excerptOf } from '../messages/message_view.js';
+import { excerptOf } from '../messages/excerpts.js';
 import { afterChange, flush, follow, signal } from '../store/effects.js';
 import { tab } from '../store/state.js';
 import { nowMs } from './clock.js';
@@ -22,7 +21,7 @@ import { fullText } from './zoned_time.js';
 /** @typedef {import('./scheduled_list.js').Item} Item */
 
 const CANCELLED_MAX = 10;
-const EXCERPT_MAX = 300; // characters
+const EXCERPT = { length: 300, isUnsent: true };
 const SETTLE_MS = 1000; // a tap that was aimed before a row moved has ended by then
 const COPY_MS = 10000; // for which its files may delay a cancellation
 
@@ -138,7 +137,7 @@ export class ScheduledPanel {
           item.message.channelId,
           name,
           noteOf(item),
-          withNames(excerptOf(item.text, EXCERPT_MAX)),
+          excerptText(excerptOf(item.text, EXCERPT)),
         ]);
         return [look, this.#rows.get(look) ?? this.#rowOf(item, name)];
       }),
@@ -199,7 +198,7 @@ export class ScheduledPanel {
       ' ',
       make('time', { datetime: new Date(item.unixMs).toISOString() }, fullText(item.unixMs)),
       ' ',
-      make('span', { class: 'hit-text', dir: 'auto' }, ...withCustomEmoji(withNames(excerptOf(text, EXCERPT_MAX)))),
+      make('span', { class: 'hit-text', dir: 'auto' }, ...excerptNodes(excerptOf(text, EXCERPT))),
       ...item.files.map((file) =>
         make('span', { class: 'hit-file' }, icon('attach', t('File')), make('bdi', {}, plainName(file.name))),
       ),

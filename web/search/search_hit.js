@@ -5,11 +5,15 @@ import { fullTime } from '../lib/format.js';
 import { placeOf } from '../messages/message_rows.js';
 import { botButtons, dayAndTime, editorNote, hasBlocks } from '../messages/message_view.js';
 import { nameElement, senderNote } from '../people/names.js';
-import { lineOf, snippetNodes } from './search_snippet.js';
+import { excerptNodes } from '../markup/excerpt.js';
+import { excerptOf, readableText } from '../messages/excerpts.js';
+import { matchesIn } from './search_marks.js';
 import { authorOf } from '../lib/story.js';
 import { t } from '../languages/translate.js';
 
 /** @typedef {import('./search_marks.js').Phrase} Phrase */
+
+const SNIPPET_MAX = 260; // UTF-16 units
 
 /** @param {import('../raftogram.js').StoredMessage} message Without their rows, a poll's buttons cannot be told apart. */
 function hasButtons(message) {
@@ -25,7 +29,9 @@ function hasButtons(message) {
  */
 export function hitElement({ channelId, message, text, editorId }, phrases, channels) {
   const date = new Date(Number(message.timestampUnixMs));
-  const line = lineOf(text);
+  const find = (/** @type {string} */ line) => matchesIn(line, phrases);
+  const options = { length: SNIPPET_MAX, find: phrases.length > 0 ? find : undefined };
+  const runs = excerptOf(readableText(message, text), { ...options, mentioned: message.mentioned });
   const sign = channels.get(channelId)?.isDirect
     ? icon('people', t('Direct messages'))
     : channels.isPrivate(channelId)
@@ -37,7 +43,7 @@ export function hitElement({ channelId, message, text, editorId }, phrases, chan
       'span',
       { class: 'hit-file' },
       icon('attach', t('File')),
-      make('span', { dir: 'ltr' }, ...snippetNodes(name, phrases)),
+      make('span', { dir: 'ltr' }, ...excerptNodes(excerptOf(name, { ...options, isLiteral: true }))),
     ),
   );
   return make(
@@ -59,7 +65,7 @@ export function hitElement({ channelId, message, text, editorId }, phrases, chan
       senderNote(message),
       ' ',
       editorId ? make('span', { class: 'edited' }, ...editorNote(editorId)) : null,
-      line ? make('span', { class: 'hit-text', dir: 'auto' }, ...snippetNodes(line, phrases, message.mentioned)) : null,
+      runs.length > 0 ? make('span', { class: 'hit-text', dir: 'auto' }, ...excerptNodes(runs)) : null,
       ...files,
     ),
     hasButtons(message) ? botButtons.elementOf({ channelId, isCard: true }, message) : null,

@@ -1,7 +1,7 @@
 // Makes a table of cells, from HTML or from tab-separated text.
 import { CELLS_MAX } from '../markup/parser.js';
 import { COLUMNS_MAX } from '../markup/tables.js';
-import { plainText } from '../markup/markdown.js';
+import { plainText } from '../markup/excerpt.js';
 import { fenced, literal } from './literal.js';
 
 const GRID_MAX = 20000; // cells, with those that merged ones cover

@@ -6,8 +6,9 @@ import { begunStoredReference, mentionChoices } from '../../../web/compose/menti
 import { directory } from '../../../web/people/directory.js';
 import { mentionText } from '../../../web/people/names.js';
 import { ALL } from '../../../web/references.js';
-import { phrasesOf } from '../../../web/search/search_marks.js';
-import { lineOf, snippetNodes } from '../../../web/search/search_snippet.js';
+import { matchesIn, phrasesOf } from '../../../web/search/search_marks.js';
+import { excerptNodes } from '../../../web/markup/excerpt.js';
+import { excerptOf } from '../../../web/messages/excerpts.js';
 
 const NAMES = {
   'bob-smith': 'Bob Smith',
@@ -74,10 +75,12 @@ test('a mention may begin directly after a script without spaces', () => {
 });
 
 test('a hit names its stored mentions, also where a match touches them', () => {
-  const nodes = snippetNodes('ask @bob today, or @jm, not @ko', phrasesOf('"bob today"'), {
-    userIds: ['bob', 'jm'],
-    isEveryone: false,
-  });
+  const nodes = excerptNodes(
+    excerptOf('ask @bob today, or @jm, not @ko', {
+      find: (line) => matchesIn(line, phrasesOf('"bob today"')),
+      mentioned: { userIds: ['bob', 'jm'], isEveryone: false },
+    }),
+  );
   assert.equal(textOf(nodes), 'ask @Bob Baker today, or @Jürgen Müller, not @ko');
   assert.equal(textOf([...elements(nodes)].filter(({ name }) => name === 'mark')), '@Bob Baker today');
 });
@@ -85,5 +88,10 @@ test('a hit names its stored mentions, also where a match touches them', () => {
 test('a hit shows no Markdown, and keeps its mentions', () => {
   const text =
     '# Plan\n> _old_ ~~idea~~\n- ask **@bob** in #general\n- run `a*b`\n```sh\nmake\n```\n[the docs](https://example.com/x)';
-  assert.equal(lineOf(text), 'Plan old idea • ask @bob in #general • run a*b make the docs (example.com)');
+  const nodes = excerptNodes(excerptOf(text));
+  assert.equal(textOf(nodes), 'Plan > old idea — - ask @bob in #general - run a*b make the docs (example.com)');
+  assert.deepEqual(
+    [...elements(nodes)].map((element) => `${element.name} ${textOf([element])}`),
+    ['s idea', 'code a*b', 'code make'],
+  );
 });

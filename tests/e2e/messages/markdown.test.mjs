@@ -4,7 +4,8 @@ import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { elements, textOf } from '../lib/fake_dom.mjs';
 import { catalog } from '../../../web/markup/emoji.js';
-import { markedNodes, plainText } from '../../../web/markup/markdown.js';
+import { plainText } from '../../../web/markup/excerpt.js';
+import { markedNodes } from '../../../web/markup/markdown.js';
 import { isMentioned, referenceAt, references } from '../../../web/references.js';
 
 catalog.fill(JSON.parse(readFileSync(new URL('../../../web/vendor/emoji/emoji.json', import.meta.url), 'utf8')));
@@ -147,7 +148,7 @@ test('pasted paths, globs, patterns and logs stay as they were written', () => {
 });
 
 test('an excerpt has the words without the marks', () => {
-  assert.equal(plainText('# A\n- **b** `*c*`\n> d\n```js\ne * f\n```\n| g | h |\n|-|-|\n| 1 | 2 |'), 'A\n• b *c*\n> d\ne * f\ng | h\n1 | 2');
+  assert.equal(plainText('# A\n- **b** `*c*`\n> d\n```js\ne * f\n```\n| g | h |\n|-|-|\n| 1 | 2 |'), 'A\n- b `*c*`\n> d\n`e * f`\ng | h\n1 | 2');
 });
 
 test('what is nested too deeply loses no word', () => {

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
-import { plainText } from '../../../web/markup/markdown.js';
+import { plainText } from '../../../web/markup/excerpt.js';
 import { Team } from '../lib/accounts.mjs';
 import { ROOT } from '../lib/cluster.mjs';
 import { textOf } from '../lib/conversations.mjs';

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { after, before, test } from 'node:test';
 import { catalog } from '../../../web/markup/emoji.js';
-import { plainText } from '../../../web/markup/markdown.js';
+import { excerptText, shorten } from '../../../web/markup/excerpt.js';
 import { Pushing } from './pushing.mjs';
 
 catalog.fill(JSON.parse(readFileSync(new URL('../../../web/vendor/emoji/emoji.json', import.meta.url), 'utf8')));
@@ -101,6 +101,8 @@ const BLOCK_PIECES = [
 
 const mentioned = { userIds: ['bob', 'cy'] };
 
+const personOf = ({ userId }) => (userId === 'cy' ? { text: '@Cy Young', userId } : null);
+
 let pushing;
 let bob;
 
@@ -122,8 +124,7 @@ async function bodiesOf(texts) {
 async function compare(texts) {
   const bodies = await bodiesOf(texts);
   const seen = (text) =>
-    words(plainText(text, { mentioned, refer: (found) => (found.userId === 'cy' ? '@Cy Young' : found.text) })) ||
-    'a new message';
+    words(excerptText(shorten(text, { mentioned, personOf, hasLines: true, length: Infinity }))) || 'a new message';
   assert.deepEqual(
     texts
       .map((text, i) => ({ text, pushed: words(bodies[i]), seen: seen(text) }))
