@@ -349,14 +349,14 @@ export const memory = {
     changeBaselines([], news.map(({ channelId, sequence }) => [keyOf(channelId), sequence]));
   },
 
-  // Own messages are never unread.
+  // Own messages are never unread. They move the mark only if all before them was read, which a baseline does not say.
   addOwn(channelId, sequences) {
     const own = freshMap('own');
     const known = own[keyOf(channelId)] ?? [];
     const before = this.readIn(channelId) ?? -1;
     const all = [...new Set([...known, ...sequences])].sort((a, b) => a - b);
     let readUpTo = before;
-    while (before >= 0 && all.includes(readUpTo + 1)) readUpTo += 1;
+    while (before === this.markIn(channelId) && all.includes(readUpTo + 1)) readUpTo += 1;
     const left = all.filter((sequence) => sequence > readUpTo).slice(-OWN_MAX);
     if (readUpTo > before) this.setRead(channelId, readUpTo);
     if (left.length === known.length && left.every((sequence, i) => sequence === known[i])) return;

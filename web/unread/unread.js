@@ -1,16 +1,18 @@
 // Catching up: the buttons in the sidebar, and keeping the overrides in step with the account's other devices.
+import { UNREAD_MAX } from '../channels/inbox_count.js';
 import { t } from '../languages/translate.js';
 import { part, setText } from '../lib/dom.js';
 import { explain, explainRefusal } from '../lib/errors.js';
 import { memory } from '../lib/memory.js';
 import { onDemand } from '../lib/on_demand.js';
 import { actions } from '../store/actions.js';
-import { afterChange, follow, watch } from '../store/effects.js';
-import { overrides } from '../store/overrides.js';
+import { afterChange, follow, signal, watch } from '../store/effects.js';
+import { itemOf, overrides } from '../store/overrides.js';
 import { session, slices, tab } from '../store/state.js';
 import { slotOf, takeLost } from './override_writes.js';
 
 /** @typedef {import('../app.js').Parts} Parts */
+/** @typedef {import('../store/overrides.js').Item} Item */
 
 const load = () => import('./unread_panel.js'); // eslint-disable-line no-restricted-syntax -- for onDemand()
 const withPanel = onDemand(load, { sheet: new URL('./unread.css', import.meta.url) });
@@ -36,6 +38,45 @@ export function paced(task) {
       if (isDue) run();
     }, PAUSE_MS);
   };
+}
+
+/** @type {(parts: Parts, items: Item[]) => Item[]} What is new in the inbox, and in none of the sidebar's unread conversations. */
+export function beyondSidebar({ channels, sidebar }, items) {
+  const listed = new Set(sidebar.unreadIds);
+  return [...session.overridden, ...items].filter((item) => {
+    const { channelId, root, sequence } = item;
+    if (root) return overrides.isNew(item);
+    const read = Math.max(channels.get(channelId)?.marks?.read ?? 0, memory.markIn(channelId));
+    return !listed.has(channelId) && overrides.isNew({ ...item, isRead: item.isRead || sequence <= read });
+  });
+}
+
+/** @param {Parts} parts It counts the groups of the view: conversations, threads, and mentions elsewhere. */
+function showBadge(parts) {
+  const { client, channels, sidebar } = parts;
+  const newest = signal(/** @type {Item[]} */ ([]));
+  const reload = paced(async () => {
+    if (session.inboxUnread === 0) newest.value = [];
+    else
+      await client.call('ListInbox', { unreadOnly: true, limit: UNREAD_MAX }).then(
+        ({ items }) => {
+          newest.value = items.map(itemOf);
+        },
+        () => {}, // the view shows the error
+      );
+  });
+  watch(
+    () => channels.hasListedJoined && !tab.isLocked && [tab.inboxChanges],
+    (isDue) => isDue && reload(),
+  );
+  follow(() => {
+    const items = beyondSidebar(parts, channels.inbox.unread > 0 ? newest.value : []);
+    const groups = new Set(items.map(({ channelId, root, sequence }) => `${root || -sequence}/${channelId}`));
+    const others = Math.max(groups.size, channels.inbox.isFull ? session.threadsUnread : 0); // one page may lack some
+    const count = tab.isLocked ? 0 : sidebar.unreadIds.length + others;
+    part('unread-count').hidden = count === 0;
+    setText(part('unread-count'), count > 99 ? '99+' : String(count));
+  });
 }
 
 /** @param {Parts} parts */
@@ -93,10 +134,8 @@ export function startUnread(parts) {
     },
     false,
   );
+  showBadge(parts);
   follow(() => {
-    const count = tab.isLocked ? 0 : sidebar.unreadIds.length;
-    part('unread-count').hidden = count === 0;
-    setText(part('unread-count'), count > 99 ? '99+' : String(count));
     part('read-all-button').hidden = channels.unread.length + channels.totals.inbox === 0;
   });
   part('read-all-button').addEventListener('click', () => withPanel(({ askToReadAll }) => askToReadAll(parts)));

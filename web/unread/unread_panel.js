@@ -14,7 +14,7 @@ import { session, tab } from '../store/state.js';
 import { checkOverrides, scanInbox } from './inbox_scan.js';
 import { markOpened } from './opened_marks.js';
 import { askToReadAll, byPlace, markOf, unreadPart } from './read_all.js';
-import { paced } from './unread.js';
+import { beyondSidebar, paced } from './unread.js';
 import { UnreadGroup } from './unread_group.js';
 
 export { askToReadAll };
@@ -142,15 +142,12 @@ export class UnreadPanel {
       root: 0,
       mark: unreadPart(channels.get(channelId)),
     }));
-    const items = [...session.overridden, ...(this.#inbox?.items ?? [])].filter((item) => overrides.isNew(item));
-    const others = byPlace(items).flatMap((place) => {
+    const others = byPlace(beyondSidebar(this.#parts, this.#inbox?.items ?? [])).flatMap((place) => {
       const [{ channelId, root }] = place;
       // After a scan that was cut short, earlier replies may be unread too.
       if (root)
         return [{ channelId, root, mark: { ...markOf(place), ...(!this.#inbox?.isWhole && { sequence: root + 1 }) } }];
-      return listed.some((source) => source.channelId === channelId)
-        ? []
-        : place.map((item) => ({ channelId, root, item, mark: markOf([item]) }));
+      return place.map((item) => ({ channelId, root, item, mark: markOf([item]) }));
     });
     return [
       ...listed.filter(({ mark }) => mark.mentions),
