@@ -16,7 +16,7 @@ const FOLDED = `${PREFIX}folded`;
 const SECTION = `${PREFIX}section/`;
 const SECTIONS_MAX = 20; // of an account's 256 preferences
 const VALUE_BYTES_MAX = 4096;
-const BUILT_IN = ['unread', 'starred', 'channels', 'directs'];
+const BUILT_IN = ['starred', 'channels', 'directs'];
 
 /** Any client can write a preference, so a value that is not ours counts as none. */
 function parse(text = '') {

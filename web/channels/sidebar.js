@@ -23,13 +23,10 @@ const withMenus = onDemand(() => import('./sidebar_menus.js'), {
 
 /** @type {Record<string, string>} */
 const NAMES = {
-  unread: t('Catch up'),
   starred: t('Starred|conversations'),
   channels: t('Channels'),
   directs: t('Direct messages'),
 };
-const PLAIN = 2; // the rank of an unread channel without a mention
-const ROWS_ASSUMED = 10; // until the list has been on the screen
 const MARGIN = 1; // in rows, beside one that is scrolled to: a hint may yet shorten the list
 
 export class Sidebar {
@@ -62,26 +59,17 @@ export class Sidebar {
       ),
   );
 
-  /** @type {{value: [channelId: string, rank: number][]}} direct messages first, then mentions, then the rest */
-  #ranked = derive(() =>
-    this.#channels.sorted
-      .filter(
-        ({ channelId, isDirect }) => this.#unread.value.has(channelId) && !(isDirect && memory.isMuted(channelId)),
-      )
-      .map(
-        ({ channelId, isDirect }) =>
-          /** @type {[string, number]} */ ([channelId, isDirect ? 0 : this.#unread.value.get(channelId) ? 1 : PLAIN]),
-      )
-      .sort((a, b) => a[1] - b[1]),
-  );
+  /** @type {{value: string[]}} direct messages first, then mentions, then the rest */
+  #ranked = derive(() => {
+    const unread = this.#unread.value;
+    const rankOf = (/** @type {Listed} */ { channelId, isDirect }) => (isDirect ? 0 : unread.get(channelId) ? 1 : 2);
+    return this.#channels.sorted
+      .filter(({ channelId, isDirect }) => unread.has(channelId) && !(isDirect && memory.isMuted(channelId)))
+      .sort((a, b) => rankOf(a) - rankOf(b))
+      .map(({ channelId }) => channelId);
+  });
 
-  /** @type {Map<string, number>} those of them that stand at the top, because the list does not fit */
-  #lifted = new Map();
-  #capacity = signal(ROWS_ASSUMED);
-  #isTopDue = false; // something for the user was lifted
-  #hasListed = false;
   #releases = signal(0); // how often the pointer has left
-  #stepped = ''; // the channel that a key has opened
   #isRevealing = false; // the open channel must be visible, until the user scrolls
   #isPointedAt = watchPointer('#channels', () => {
     this.#releases.value += 1;
@@ -104,13 +92,7 @@ export class Sidebar {
     this.#attention = attention;
     this.arranger = new Arranger({ client, attention, actions, isListed: this.isListed });
     for (const id of ['channels', 'directs']) this.#sections.set(id, new SidebarSection(id, part(`${id}-part`), this));
-    const soon = perFrame(() => {
-      const rows =
-        (part('account-button').getBoundingClientRect().top - this.#scroller.getBoundingClientRect().top) /
-        Number(part('channels-part').firstElementChild?.clientHeight);
-      if (rows > 0) this.#capacity.value = Math.floor(rows);
-      this.#draw(true);
-    });
+    const soon = perFrame(() => this.#draw(true));
     this.#scroller.addEventListener('scroll', soon, { passive: true });
     const observer = new ResizeObserver(soon);
     for (const id of ['channels', 'sections', 'places']) observer.observe(part(id));
@@ -138,7 +120,7 @@ export class Sidebar {
       },
     );
     watch(
-      () => ['unread', ...this.#groups.value.keys()],
+      () => [...this.#groups.value.keys()],
       (ids) => this.#keepSections(ids),
     );
     follow(() => [this.#releases.value, this.#render()]);
@@ -159,7 +141,7 @@ export class Sidebar {
 
   /** The conversations that want attention, the most urgent first. */
   get unreadIds() {
-    return this.#ranked.value.map(([channelId]) => channelId);
+    return this.#ranked.value;
   }
 
   /** Whether a conversation may be in the sidebar. */
@@ -213,8 +195,7 @@ export class Sidebar {
       ? [...new Set([...shown, ...unread])].filter((id) => unread.has(id) || id === open.channelId)
       : shown;
     const index = ids.indexOf(open.channelId ?? '');
-    this.#stepped = ids.at(index < 0 ? Math.min(step, 0) : (index + step) % ids.length) ?? '';
-    return this.#stepped || null;
+    return ids.at(index < 0 ? Math.min(step, 0) : (index + step) % ids.length) ?? null;
   }
 
   /** @param {string} channelId */
@@ -251,67 +232,34 @@ export class Sidebar {
     return id === 'directs' ? this.#directs.value : (this.#groups.value.get(id) ?? []);
   }
 
-  /** @param {boolean} isHeld The open conversation keeps its place until it is left, read or not. */
-  #lift(isHeld) {
-    const [before, current] = [this.#lifted, open.channelId ?? ''];
-    const rows = [...this.#groups.value.keys()].reduce(
-      (sum, id) =>
-        sum +
-        1 +
-        this.#channelsOf(id).filter(
-          ({ channelId }) => !this.arrangement.folded.has(id) || this.#unread.value.has(channelId),
-        ).length,
-      0,
-    );
-    const wanted = rows > this.#capacity.value ? this.#ranked.value.filter(([channelId]) => channelId !== current) : [];
-    if (!isHeld) this.#lifted = new Map([...wanted, ...[...before].filter(([channelId]) => channelId === current)]);
-    this.#isTopDue ||= [...this.#lifted].some(
-      ([channelId, rank]) => rank < (before.get(channelId) ?? PLAIN) || !this.#hasListed,
-    );
-    const rankOf = (/** @type {Listed} */ { channelId }) => this.#lifted.get(channelId) ?? -1;
-    return tab.isLocked
-      ? []
-      : this.#channels.sorted.filter((channel) => rankOf(channel) >= 0).sort((a, b) => rankOf(a) - rankOf(b));
-  }
-
   // Places the rows, each of which draws itself.
   #render() {
     const { arrangement } = this;
     const { sorted, isLoaded, isSwept } = this.#channels;
-    const current = open.channelId ?? '';
     let hasMoved = false;
     const isHeld = this.#isPointedAt();
-    const lifted = this.#lift(isHeld && this.#hasListed);
-    this.#hasListed = isSwept;
     const focused = this.#scroller.querySelector('li:focus-within');
-    // Without an account there are no sections to leave, so a channel goes to the top of the one list.
-    const liftedTo = (/** @type {string} */ id) =>
-      lifted.filter(({ isDirect }) => id === (this.canArrange || isDirect ? 'unread' : 'channels'));
     for (const [id, section] of this.#sections) {
-      let channels = [...liftedTo(id), ...this.#channelsOf(id).filter(({ channelId }) => !this.#lifted.has(channelId))];
+      let channels = this.#channelsOf(id);
       if (isHeld && id === 'directs') channels = inPlace(channels, section.rows.items, ({ channelId }) => channelId);
       const name = arrangement.sections.find((own) => own.id === id)?.name ?? NAMES[id];
       const isUnused =
-        channels.length === 0 &&
-        (id === 'starred' || id === 'unread' || (id === 'directs' && !this.#conversations.mayCreate));
+        channels.length === 0 && (id === 'starred' || (id === 'directs' && !this.#conversations.mayCreate));
       section.element.toggleAttribute('hidden', isUnused);
       hasMoved =
         section.show(channels, {
           name,
-          isFolded: id !== 'unread' && arrangement.folded.has(id),
+          isFolded: arrangement.folded.has(id),
           isHeld,
           unread: this.#unread.value,
         }) || hasMoved;
     }
     part('directs-empty').toggleAttribute('hidden', sorted[0]?.isDirect === true);
     part('channels-empty').toggleAttribute('hidden', !isLoaded || sorted.at(-1)?.isDirect === false);
-    const heading = this.#scroller.querySelector('[data-section=unread]:not([hidden]) h2, #channels-part h2');
-    if (heading?.nextElementSibling !== part('read-all-button')) heading?.after(part('read-all-button'));
     this.#draw(hasMoved);
     if (focused?.isConnected === false) this.#focus(this.#placeOf(focused.getAttribute('data-channel-id') ?? ''));
     if (!this.#isRevealing) return;
-    if (lifted.length === 0 || current === this.#stepped || this.#lifted.has(current))
-      this.#reveal(this.#placeOf(current));
+    this.#reveal(this.#placeOf(open.channelId ?? ''));
     this.#isRevealing = !isSwept; // while the list is growing, the open channel moves down
   }
 
@@ -341,9 +289,7 @@ export class Sidebar {
 
   /** @param {boolean} hasMoved */
   #draw(hasMoved) {
-    const goesUp = this.#isTopDue && this.#scroller.clientHeight > 0;
-    if (goesUp) [this.#scroller.scrollTop, this.#isTopDue] = [0, false];
-    if (hasMoved || goesUp) for (const { rows } of this.#sections.values()) rows.measure();
+    if (hasMoved) for (const { rows } of this.#sections.values()) rows.measure();
     for (const { rows } of this.#sections.values()) rows.render();
     this.#hint();
   }

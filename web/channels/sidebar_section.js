@@ -77,9 +77,7 @@ function fillRow(row, { channel, unread, mentions, isCurrent, isMuted, hasDraft,
   const [, label, draft, mentionMark, mark] = link.children;
   showTitle(/** @type {HTMLElement} */ (label), channel, name || channelId, memory.subject);
   showCount(mark, unread, capped(unread), () => tn('{count} unread message', '{count} unread messages', unread));
-  showCount(mentionMark, isDirect ? 0 : mentions, `@${capped(mentions)}`, () =>
-    tn('{count} mention', '{count} mentions', mentions),
-  );
+  showCount(mentionMark, isDirect ? 0 : mentions, '@', () => tn('{count} mention', '{count} mentions', mentions));
   draft.toggleAttribute('hidden', !hasDraft);
   if (hasDraft && !draft.firstChild) draft.append(icon('edit', t('Draft|noun'))); // icons make rows slow to scroll in
   link.setAttribute('title', isPrivate ? name : name && channelId);
@@ -145,7 +143,7 @@ export class SidebarSection {
    * @returns {boolean} whether the height has changed
    */
   show(channels, { name, isFolded, isHeld, unread }) {
-    const canArrange = this.#state.canArrange && this.element.dataset.section !== 'unread';
+    const { canArrange } = this.#state;
     const held =
       isHeld && isFolded && this.isFolded ? new Set(this.rows.items.map(({ channelId }) => channelId)) : null;
     const shown = !isFolded

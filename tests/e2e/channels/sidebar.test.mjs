@@ -44,7 +44,6 @@ const isStored = (pattern) =>
   );
 
 test('a hint leads to an unread conversation out of view, and first to a mention', async () => {
-  await row('c00').hover(); // or the unread rows would go to the top
   await bob.send({ channelId: 'c30', text: 'far below' });
   const [hint, list] = [await button('More unread below').boundingBox(), await page.locator('#channels').boundingBox()];
   assert.ok(hint.y >= list.y + list.height, 'it covers no row');

@@ -11,7 +11,7 @@ import { RETRY, press, see } from '../lib/office.mjs';
 import { readAll } from '../lib/sidebar.mjs';
 import { SETUP_CODE, Team, join } from '../lib/team.mjs';
 
-const IDS = Array.from({ length: 30 }, (_, i) => `c${String(i).padStart(2, '0')}`);
+const IDS = Array.from({ length: 29 }, (_, i) => `c${String(i + 1).padStart(2, '0')}`);
 
 let browser;
 let team;
@@ -34,16 +34,22 @@ const go = (page, address) =>
   }, address);
 const group = (name) => laptop.getByRole('group', { name, exact: true });
 
-// The counts of Inbox and Threads, and the rows under "Catch up".
+// Runs in the page: the counts of Inbox and Threads, then the unread rows, with direct messages and mentions first.
+function readBadges() {
+  const rows = [...document.querySelectorAll('#channels .has-unread')].map((row) => {
+    const mentions = parseInt(row.querySelector('.mentions').ariaLabel, 10);
+    const [name, count] = ['.channel-name', '.unread'].map((part) => row.querySelector(part).textContent);
+    const rank = row.matches('.is-direct') ? 0 : mentions ? 1 : 2;
+    return { rank, text: mentions ? `${name} @${mentions} ${count}` : `${name} ${count}` };
+  });
+  rows.sort((a, b) => a.rank - b.rank || a.text.localeCompare(b.text));
+  const counts = ['inbox-count', 'threads-count'].map((id) => document.getElementById(id).textContent);
+  return [...counts, ...rows.map(({ text }) => text)].join(' ');
+}
+
 async function shows(expected, pages = [laptop, phone]) {
   for (const page of pages) {
-    const read = () =>
-      page.$$eval('#inbox-count, #threads-count, [data-section=unread] :is(.channel-name, .mentions, .unread)', (all) =>
-        all
-          .map(({ textContent }) => textContent)
-          .filter(Boolean)
-          .join(' '),
-      );
+    const read = () => page.evaluate(readBadges);
     await until(expected, async () => (await read()) === expected).catch(async () =>
       assert.equal(await read(), expected),
     );
@@ -76,9 +82,11 @@ after(async () => {
 
 const AT_FIRST = '4 1 bob 1 c29 @1 99+ c27 12';
 
-test('what is unread is at the top, and the badge counts mentions', async () => {
+test('what is unread stays in its place with one number, and a hint leads to it', async () => {
   await shows(AT_FIRST);
-  for (const page of [laptop, phone]) assert.equal(await page.$eval('#channels', ({ scrollTop }) => scrollTop), 0);
+  assert.deepEqual(await phone.locator('#channel-list .channel-name').allTextContents(), IDS);
+  assert.equal(await phone.textContent('#channel-list [href="#c29"]'), '#c29@99+');
+  await see(phone, '#unread-below', 'New for you');
   assert.deepEqual(await findings(phone), []);
 });
 
@@ -164,18 +172,15 @@ test('what arrives during the question stays unread', async () => {
   );
 });
 
-test('no row moves under the pointer or a finger, and the key skips no unread conversation', async () => {
-  await laptop.hover('#channels [href="#c03"]');
-  await phone.dispatchEvent('#channels [href="#c03"]', 'touchstart');
+test('a new message moves no row, and the key skips no unread conversation', async () => {
+  const placeOf = (page) => page.locator('#channels [href="#c03"]').boundingBox();
+  const places = await Promise.all([laptop, phone].map(placeOf));
   for (const channelId of ['c01', 'c02']) await fill(channelId, 1);
-  for (const page of [laptop, phone]) await see(page, '#channel-list .has-unread', 'c02');
-  await shows('1 0 c28 @1 1');
-  await laptop.mouse.move(700, 300);
-  await phone.dispatchEvent('#channels [href="#c03"]', 'touchend');
   await shows('1 0 c28 @1 1 c01 1 c02 1');
-  for (const rows of ['c28 c01 1 c02 1', 'c01 c02 1', 'c02']) {
+  assert.deepEqual(await Promise.all([laptop, phone].map(placeOf)), places);
+  for (const rows of [' c01 1 c02 1', ' c02 1', '']) {
     await laptop.keyboard.press('Alt+Shift+ArrowDown');
-    await shows(`0 0 ${rows}`, [laptop]);
+    await shows(`0 0${rows}`, [laptop]);
   }
 });
 
