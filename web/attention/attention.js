@@ -78,7 +78,7 @@ export class Attention {
     const on = (id, action) => part(id).addEventListener('click', action);
     for (const list of /** @type {const} */ (['inbox', 'threads', 'saved']))
       on(`${list}-button`, () => this.#toggleList(list));
-    for (const id of ['browse-button', 'welcome-browse-button'])
+    for (const id of ['browse-button', 'archived-button', 'welcome-browse-button'])
       on(id, () => withBrowser(({ openBrowser }) => openBrowser(this)));
     on('join-button', () => this.#joinOpen());
     const field = /** @type {HTMLTextAreaElement} */ (part('composer-text'));
@@ -224,6 +224,7 @@ export class Attention {
   #show() {
     for (const list of ['inbox', 'threads', 'saved']) part(`${list}-button`).hidden = !this.isOn;
     part('browse-button').hidden = !this.isOn || isGuest();
+    part('archived-button').hidden = !this.isOn || !isGuest();
     for (const [list, count] of Object.entries({
       inbox: this.parts.channels.totals.inbox,
       threads: tab.isLocked ? 0 : session.threadsUnread,

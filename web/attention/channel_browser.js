@@ -1,5 +1,6 @@
 // The dialog that lists and searches all channels, and the archived ones. A name opens the channel as a preview.
 import { t, tn } from '../languages/translate.js';
+import { isGuest } from '../guests/guests.js';
 import { openDialog } from '../lib/dialog.js';
 import { withoutControls } from '../lib/bidi.js';
 import { icon, make, setText } from '../lib/dom.js';
@@ -52,6 +53,7 @@ class ChannelBrowser {
   /** @param {import('./attention.js').Attention} attention */
   constructor(attention) {
     this.#attention = attention;
+    this.#isArchived.checked = isGuest(); // their other channels are all in the sidebar
     const trash = button(
       t('Trash'),
       () => {
@@ -62,14 +64,14 @@ class ChannelBrowser {
     );
     this.#dialog = openDialog(
       'browse-dialog',
-      t('Browse channels'),
+      isGuest() ? t('Archived channels') : t('Browse channels'),
       make(
         'div',
         { class: 'people-search' },
         make('div', { class: 'filter' }, icon('search'), this.#field),
         make(
           'div',
-          { class: 'browse-options' },
+          { class: 'browse-options', hidden: isGuest() ? '' : null },
           make('label', { class: 'check' }, this.#isArchived, t('Archived channels')),
           attention.parts.conversations.mayGovernSome ? trash : null,
         ),

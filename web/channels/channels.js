@@ -10,6 +10,7 @@ import { CountOverlaps } from './count_overlaps.js';
 import { InboxCount } from './inbox_count.js';
 import { movedTo } from '../make_private/moves.js';
 import { onDemand } from '../lib/on_demand.js';
+import { permits } from '../policy/permissions.js';
 import { textBefore } from './read_marks.js';
 import { isAddressed } from '../references.js';
 import { isKnownTo, threads } from '../lib/story.js';
@@ -396,10 +397,10 @@ export class Channels {
   recount(channelId) { this.saw(channelId, 0); }
 
   // Resolves to the first channels whose ids begin so, in the order of ids: {channels, hasMore}. With an account, any
-  // word of the id, name or topic may begin so.
+  // word of the id, name or topic may begin so. Of the private ones it finds the user's archived ones, which are not listed.
   async find(prefix, limit) {
-    const { channels: found, hasMore } = await this.#client.call('ListChannels', { [session.isJoinedOnly ? 'query' : 'prefix']: prefix, limit });
-    const channels = found.filter(isPublic);
+    const { channels: found, hasMore } = await this.#list({ [session.isJoinedOnly ? 'query' : 'prefix']: prefix, limit });
+    const channels = found.filter((channel) => isPublic(channel) || (channel.isArchived && permits(channel, 'read')));
     this.#addBaselines(channels);
     return { channels: channels.map((channel) => this.#record(channel)), hasMore };
   }

@@ -6,7 +6,7 @@ import { findings } from '../lib/axe.mjs';
 import { say, shot } from '../lib/browser.mjs';
 import { openDetails } from '../lib/details.mjs';
 import { RETRY, office, press, see } from '../lib/office.mjs';
-import { fromAccountMenu } from '../lib/sidebar.mjs';
+import { find, fromAccountMenu } from '../lib/sidebar.mjs';
 
 const scene = office();
 
@@ -142,4 +142,24 @@ test('a hand-over neither offers nor preselects a guest', async () => {
   const owner = admin.locator('#handover-owner');
   assert.equal(await owner.inputValue(), 'bob');
   assert.equal(await owner.locator('option').count(), 1);
+});
+
+test('a guest finds their archived channels, in a list and in the search box', async () => {
+  const { root } = scene;
+  for (const channelId of ['old-public', 'old-other']) await root.call('CreateChannel', { channelId }, RETRY);
+  const { code } = await root.call('CreateInvite', { isGuest: true, channelIds: ['general', 'old-public'] }, RETRY);
+  const gerda = await scene.team.register(code, 'gerda');
+  const { channel } = await root.call('CreatePrivateChannel', { name: 'Old deal', memberIds: ['gerda'] }, RETRY);
+  await root.send({ channelId: channel.channelId, text: 'what was agreed' });
+  for (const channelId of ['old-public', 'old-other', channel.channelId])
+    await root.call('ArchiveChannel', { channelId, isArchived: true }, RETRY);
+  const page = await scene.open(gerda, '#general');
+  await press(page, 'Archived channels');
+  await see(page, '#browse-list', 'Old deal');
+  assert.deepEqual((await page.locator('#browse-list b').allTextContents()).sort(), ['Old deal', 'old-public']);
+  await press(page, 'Close', '#browse-dialog');
+  await find(page, 'old');
+  await see(page, '#switcher-list', 'old-public');
+  await page.getByRole('option', { name: /Old deal/ }).click();
+  await see(page, '#messages', 'what was agreed');
 });
