@@ -72,7 +72,7 @@ class Viewer {
       this.#close,
     ),
     this.#stage,
-    make('div', { class: 'viewer-foot' }, this.#previous, this.#status, this.#next),
+    make('div', { class: 'viewer-foot', 'data-repeats': '' }, this.#previous, this.#status, this.#next),
   );
 
   /**

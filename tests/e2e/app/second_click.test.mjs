@@ -1,0 +1,68 @@
+// Long: the quick tests have no time left for it.
+// A double click or a double tap is one action.
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { RETRY, office, see } from '../lib/office.mjs';
+import { fromAccountMenu } from '../lib/sidebar.mjs';
+
+const scene = office();
+
+// The second click comes once `between` has seen what the first one did.
+async function clickTwice(control, between, clickCount = 2) {
+  const { mouse } = control.page();
+  await control.hover();
+  await mouse.down();
+  await mouse.up();
+  await between();
+  await mouse.down({ clickCount });
+  await mouse.up({ clickCount });
+}
+
+test('a double click on Archive archives, and does nothing else', async () => {
+  await scene.root.call('CreateChannel', { channelId: 'old' }, RETRY);
+  const page = await scene.open(scene.root, '#general');
+  await fromAccountMenu(page, '#admin-button');
+  await page.getByRole('tab', { name: 'Channels' }).click();
+  await page.click('#admin-channels [data-key=old] button');
+  await page.evaluate(() => {
+    window.submitted = [];
+    document.addEventListener('submit', ({ target }) => window.submitted.push(target.id), { capture: true });
+  });
+  await clickTwice(page.getByRole('button', { name: 'Archive', exact: true }), () =>
+    see(page, '#admin-dialog button', 'Unarchive'),
+  );
+  assert.deepEqual(await page.evaluate(() => window.submitted), ['admin-archive']);
+});
+
+test('the second click closes neither the panel nor the menu that the first has opened, but a later one does', async () => {
+  await scene.bob.send({ channelId: 'general', text: 'some words' });
+  const page = await scene.open(scene.ann, '#general');
+  await clickTwice(page.locator('#inbox-button'), () => see(page, '#list-panel'));
+  assert.ok(await page.isVisible('#list-panel'));
+  await page.click('#inbox-button');
+  await page.locator('#list-panel').waitFor({ state: 'hidden' });
+  await clickTwice(page.locator('#account-button'), () => see(page, '#account-menu'));
+  assert.ok(await page.isVisible('#account-menu'));
+  await page.keyboard.press('Escape');
+  await page.locator('#messages .text').dblclick({ position: { x: 10, y: 10 } });
+  assert.equal(await page.evaluate(() => String(getSelection())), 'some');
+});
+
+test('in Safari on iOS, which counts no taps, their time and place decide', async () => {
+  const page = await scene.open(scene.ann, '', { hasTouch: true, isMobile: true });
+  await page.addInitScript(() => {
+    window.GestureEvent = Event;
+  });
+  await page.reload();
+  await see(page, '#channel-list a');
+  const taken = await page.locator('#channel-list a').evaluateAll(([link]) => {
+    let count = 0;
+    link.addEventListener('click', () => (count += 1));
+    return [5, 10, 100].map((clientX) => {
+      const tap = new MouseEvent('click', { detail: 1, clientX, bubbles: true, cancelable: true });
+      link.dispatchEvent(Object.defineProperty(tap, 'timeStamp', { value: clientX }));
+      return count;
+    });
+  });
+  assert.deepEqual(taken, [1, 1, 2]);
+});

@@ -1,0 +1,33 @@
+// Makes a double click on a control one action. The second click would undo the first, or land on whatever has taken the
+// control's place: the next row of a list, the button of a confirmation, or the backdrop of a dialog.
+
+const CONTROLS = 'a, button, label, summary, [role=option]'; // not translated: a selector
+const TAP_MS = 350;
+const TAP_SLACK_PX = 20;
+
+/** A control within `[data-repeats]`, such as "next", takes every click for as long as it stays under the pointer. */
+export function dropSecondClicks() {
+  const countsNoTaps = 'GestureEvent' in window && window.matchMedia('(hover: none)').matches; // Safari on iOS
+  /** @type {{control: Element, event: MouseEvent} | null} */
+  let first = null;
+  /** @type {(event: MouseEvent, before: MouseEvent) => boolean} */
+  const isDoubleTap = ({ timeStamp, x, y }, before) =>
+    timeStamp - before.timeStamp < TAP_MS && Math.hypot(x - before.x, y - before.y) < TAP_SLACK_PX;
+  /** @param {MouseEvent} event */
+  const check = (event) => {
+    const { target, detail, type } = event;
+    // A key or a script has no `detail`. A label passes its click on, with the same time.
+    if (detail === 0 || !(target instanceof Element) || event.timeStamp === first?.event.timeStamp) return;
+    const control = target.matches('dialog') ? target : target.closest(CONTROLS);
+    const isSecond = first !== null && (detail > 1 || (countsNoTaps && isDoubleTap(event, first.event)));
+    const isWanted = control === first?.control && control?.closest('[data-repeats], label:has(input)');
+    if (isSecond && !isWanted) {
+      event.preventDefault();
+      event.stopImmediatePropagation();
+    } else if (type === 'click') {
+      first = control && { control, event };
+    }
+  };
+  for (const type of /** @type {const} */ (['mousedown', 'click', 'dblclick']))
+    window.addEventListener(type, check, { capture: true });
+}
