@@ -123,6 +123,7 @@ const trigger = (selector) => () =>
   page.until(selector, () => page.evaluate((wanted) => !document.querySelector(wanted).click(), selector));
 const QUESTION = '#messages .message:has(.edited)';
 const act = (action) => trigger(`${QUESTION} [data-action=${action}]`);
+const fromMenu = (action) => [act('more'), `#action-sheet .is-${action}`];
 const hold = () =>
   page.evaluate((selector) => {
     const event = new PointerEvent('pointerdown', { bubbles: true, pointerType: 'touch', isPrimary: true });
@@ -165,11 +166,12 @@ const FROM_LIST = [
 const FROM_CHANNEL = [
   ['#details-jump', '#details-button'],
   ['#action-sheet', hold],
+  ['#action-sheet .is-copy', act('more')],
   ['#emoji-list button', act('react')],
   ['#emoji-manager', act('react'), press('dialog button', 'Add or delete')],
-  ['#schedule-dialog', act('remind')],
-  ['#forward-dialog', act('forward')],
-  ['#versions-list time', act('versions')],
+  ['#schedule-dialog', ...fromMenu('remind')],
+  ['#forward-dialog', ...fromMenu('forward')],
+  ['#versions-list time', ...fromMenu('versions')],
   ['#jump-dialog', trigger('#messages [data-action=jump]')],
   ['#person-dialog', '#messages .author'],
   ['#group-card li', '#messages [data-group]'],

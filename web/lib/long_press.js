@@ -3,7 +3,7 @@
 const PRESS_MS = 450;
 const PRESS_SLACK_PX = 10; // a finger that moves further scrolls
 
-const cannotHover = window.matchMedia('(hover: none)');
+export const cannotHover = window.matchMedia('(hover: none)');
 
 /**
  * Links keep the browser's own menu.

@@ -28,13 +28,14 @@ export function makeMenu(dialog) {
  * Opens a menu below its button, or above it where there is no room.
  * @param {HTMLDialogElement} dialog
  * @param {HTMLElement} opener
+ * @param {boolean} endsThere the menu ends where the button does, instead of starting with it
  */
-export function showMenu(dialog, opener) {
+export function showMenu(dialog, opener, endsThere = false) {
   const { left, right, top, bottom } = opener.getBoundingClientRect();
   dialog.showModal();
   const { offsetWidth: width, offsetHeight: height, style } = dialog;
   const isAbove = bottom + height + EDGE_PX > window.innerHeight;
-  const start = isRightToLeft ? window.innerWidth - right : left;
+  const start = (isRightToLeft ? window.innerWidth - right : left) - (endsThere ? width - (right - left) : 0);
   style[isRightToLeft ? 'right' : 'left'] =
     `${Math.max(EDGE_PX, Math.min(start, window.innerWidth - width - EDGE_PX))}px`;
   style.top = isAbove ? 'auto' : `${bottom}px`;

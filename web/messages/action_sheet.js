@@ -1,7 +1,9 @@
-// The actions of a message on a touch screen: a long press opens them as a sheet at the bottom of the screen.
+// The actions of a message in words: a menu for a mouse or a keyboard, and a sheet at the bottom of a touch screen.
 import { canSharePhoto } from '../files/attachments.js';
 import { icon, make, part } from '../lib/dom.js';
+import { makeMenu, showMenu } from '../lib/menu.js';
 import { excerptNodes } from '../markup/excerpt.js';
+import { QUICK_REACTIONS, actionsOn } from './action_list.js';
 import { messageExcerpt } from './excerpts.js';
 import { nameElement } from '../people/names.js';
 import { authorOf } from '../lib/story.js';
@@ -10,23 +12,79 @@ import { t } from '../languages/translate.js';
 /** @typedef {{action?: string, reaction?: string, verb?: 'Save' | 'Share'}} Choice `verb` is about the photo */
 
 const TOAST_MS = 1500;
-const QUICK_REACTIONS = ['👍', '❤️', '😂', '🎉', '👀'];
+/** @type {Record<string, string>} */
+const ICONS = { remind: 'clock', 'copy-text': 'file', reactors: 'people', jump: 'calendar' };
+/** @type {Record<string, string>} In the sheet, which has no room for more rows, an action may share one with another. */
+const PARTNERS = { copy: 'forward', save: 'remind', pin: 'shortcut', 'copy-text': 'reactors' };
+const GROUP_STARTS = ['forward', 'remind', 'delete']; // in the menu
+
+/** @typedef {Pick<import('./action_list.js').Action, 'action' | 'label'> & {key?: string, isInBar?: boolean}} Offer */
+
+/** @type {(element: Element, view: import('./transcript.js').View, ...others: Offer[]) => Offer[]} Deleting comes last. */
+function offersOf(element, { message, reactions }, ...others) {
+  const actions = actionsOn(element);
+  return [
+    ...actions.filter(({ action }) => action !== 'delete'),
+    ...(message.text ? [{ action: 'copy-text', label: t('Copy text') }] : []),
+    ...(reactions.length > 0 ? [{ action: 'reactors', label: t('Who reacted') }] : []),
+    ...others,
+    ...actions.filter(({ action }) => action === 'delete'),
+  ];
+}
+
+/** @type {(look: string) => HTMLDialogElement} */
+const makeDialog = (look) =>
+  make('dialog', { id: 'action-sheet', class: look, 'aria-label': t('Message actions'), tabindex: '-1' });
 
 /**
- * Offers what the row's own buttons do, with their names.
+ * Offers what the row's bar does not.
+ * @param {import('./message_rows.js').Row} row
+ * @param {import('./transcript.js').View} view
+ * @param {HTMLElement} opener
+ * @returns {Promise<Choice | null>} as soon as an item is chosen, so that the next key goes to what it opens
+ */
+export function chooseInMenu({ element }, view, opener) {
+  const dialog = makeDialog('menu action-menu');
+  return new Promise((done) => {
+    for (const { action, label, key } of offersOf(element, view).filter(({ isInBar }) => !isInBar)) {
+      const item = make(
+        'button',
+        { type: 'button', class: `side-button is-${action}` },
+        icon(ICONS[action] ?? action),
+        make('span', {}, label),
+        key ? make('kbd', { 'aria-hidden': 'true' }, key) : null,
+      );
+      item.addEventListener('click', () => done({ action }));
+      const code = action === 'delete' ? 'Delete' : key?.toLowerCase(); // not translated: the code of a key
+      dialog.addEventListener('keydown', (event) => {
+        if (event.key !== code || event.ctrlKey || event.metaKey || event.altKey) return;
+        event.preventDefault();
+        item.click();
+      });
+      if (GROUP_STARTS.includes(action) && dialog.firstChild) dialog.append(make('hr'));
+      dialog.append(item);
+    }
+    dialog.addEventListener('close', () => {
+      element.classList.remove('has-menu');
+      dialog.remove();
+      done(null);
+    });
+    element.classList.add('has-menu');
+    document.body.append(dialog);
+    makeMenu(dialog);
+    showMenu(dialog, opener, true);
+  });
+}
+
+/**
  * @param {import('./message_rows.js').Row} row
  * @param {import('./transcript.js').View} view
  * @param {import('../raftogram.js').StoredFile} [photo] the one that was pressed
  * @returns {Promise<Choice | null>}
  */
-export function chooseAction({ element, thread }, view, photo) {
+export function chooseInSheet({ element, thread }, view, photo) {
   const { message } = view;
-  const dialog = make('dialog', {
-    id: 'action-sheet',
-    class: 'action-sheet',
-    'aria-label': t('Message actions'),
-    tabindex: '-1',
-  });
+  const dialog = makeDialog('action-sheet');
   /** @type {Choice | null} */
   let chosen = null;
   /** @type {(choice: Choice, attributes: object, ...children: Array<Node | string>) => HTMLElement} */
@@ -37,20 +95,19 @@ export function chooseAction({ element, thread }, view, photo) {
     });
     return made;
   };
-  const item = (/** @type {string} */ action, /** @type {string} */ label, iconName = action) =>
-    button({ action }, { class: `sheet-item is-${action}` }, icon(iconName), label);
-  const offered = new Map(
-    [...element.querySelectorAll(':scope > .actions > button')].map((own) => [
-      own.getAttribute('data-action') ?? '',
-      own.getAttribute('aria-label') ?? '',
+  const jump = thread > 0 || photo ? [] : [{ action: 'jump', label: t('Jump to a date') }];
+  const items = new Map(
+    offersOf(element, view, ...jump).map(({ action, label }) => [
+      action,
+      button({ action }, { class: `sheet-item is-${action}` }, icon(ICONS[action] ?? action), label),
     ]),
   );
-  const mayReact = offered.delete('react');
-  const partners = new Map(); // the sheet has no room for more rows
-  if (offered.delete('forward')) partners.set('copy', item('forward', t('Forward|verb')));
-  if (offered.delete('remind')) partners.set('save', item('remind', t('Remind me'), 'clock'));
-  if (offered.has('pin') && offered.delete('shortcut')) partners.set('pin', item('shortcut', t('App shortcuts')));
-  const mayDelete = offered.delete('delete');
+  const mayReact = items.delete('react');
+  for (const [action, partner] of Object.entries(PARTNERS)) {
+    if (!items.has(action) || !items.has(partner)) continue;
+    items.set(action, make('div', { class: 'sheet-pair' }, items.get(partner), items.get(action)));
+    items.delete(partner);
+  }
   dialog.append(
     make(
       'div',
@@ -80,14 +137,7 @@ export function chooseAction({ element, thread }, view, photo) {
               : null,
           )
         : null,
-      ...[...offered].map(([action, label]) =>
-        partners.has(action)
-          ? make('div', { class: 'sheet-pair' }, partners.get(action), item(action, label))
-          : item(action, label),
-      ),
-      message.text ? item('copy-text', t('Copy text'), 'file') : null,
-      thread > 0 || photo ? null : item('jump', t('Jump to a date'), 'calendar'),
-      mayDelete ? item('delete', t('Delete')) : null,
+      ...items.values(),
       button({}, { class: 'sheet-item' }, icon('close'), t('Cancel')),
     ),
   );

@@ -1,11 +1,12 @@
-// What can be done with a message, in the timeline and in a thread: the buttons in it, a long press, and keys
+// What can be done with a message, in the timeline and in a thread: its buttons and its menu, a long press, and keys
 // while the user has moved the focus to the message.
 import { browsePhotosOf, exportPhoto, photoAt } from '../files/attachments.js';
 import { isOfInputMethod } from '../lib/composition.js';
 import { confirmed } from '../lib/confirm.js';
 import { byId, make } from '../lib/dom.js';
 import { pickEmoji } from '../markup/emoji_picker.js';
-import { onLongPress } from '../lib/long_press.js';
+import { cannotHover, onLongPress } from '../lib/long_press.js';
+import { actionsOn } from './action_list.js';
 import { leadsHere } from './message_links.js';
 import { placeOf, threadHash, threadInAddress } from './message_rows.js';
 import { excerptNodes, excerptText } from '../markup/excerpt.js';
@@ -20,7 +21,9 @@ import { t } from '../languages/translate.js';
 const COPIED_MS = 1500;
 const KEYS = { e: 'edit', r: 'reply', q: 'quote', t: 'thread', u: 'unread', '+': 'react', c: 'copy', f: 'forward', p: 'pin', s: 'save', Delete: 'delete' };
 
-const withSheet = onDemand(() => import('./action_sheet.js'), { sheet: new URL('./action_sheet.css', import.meta.url) });
+const sheet = ['../lib/dialogs.css', './action_sheet.css'].map((path) => new URL(path, import.meta.url));
+const withSheet = onDemand(() => import('./action_sheet.js'), { sheet });
+const withReactors = onDemand(() => import('./reactors_dialog.js'), { sheet });
 const withJumpDialog = onDemand(() => import('./jump_dialog.js'));
 const withVersionsDialog = onDemand(() => import('./versions_dialog.js'));
 
@@ -97,7 +100,13 @@ export class MessageActions {
     const app = byId('app');
     app.addEventListener('click', (event) => this.#clicked(event));
     app.addEventListener('keydown', (event) => this.#pressed(event));
-    onLongPress(app, (target) => !isInField(target) && this.#rows.rowOf(target), (row, target) => withSheet((sheet) => this.#offer(row, photoAt(target), sheet)));
+    onLongPress(app, (target) => !isInField(target) && this.#rows.rowOf(target), (row, target) => this.#held(row, target));
+    app.addEventListener('contextmenu', (event) => {
+      const row = !event.defaultPrevented && event.target.closest('.reaction') && this.#rows.rowOf(event.target);
+      if (!row) return;
+      event.preventDefault();
+      this.#held(row, event.target);
+    });
     browsePhotosOf(timeline);
     // Only the message with the focus has its buttons in the order of the Tab key.
     for (const [type, tabIndex] of [['focusin', 0], ['focusout', -1]]) {
@@ -146,13 +155,13 @@ export class MessageActions {
     } else if (row && event.target === element && KEYS[event.key] && isShortcutAllowed(event)) {
       event.preventDefault();
       const action = actionOfKey(event.key);
-      const button = element.querySelector(`.actions [data-action="${action}"]`);
-      if (button) this.#run(action, row, button);
+      const button = element.querySelector(`.actions [data-action="${action}"]`) ?? element.querySelector('.actions [data-action="more"]');
+      if (actionsOn(element).some((offered) => offered.action === action)) this.#run(action, row, button);
       else if (row.thread && event.key === 'r') this.#composer.focus();
     }
   }
 
-  // `button`: the one that was used; none if the action was chosen after a long press.
+  // `button`: the one that was used, or that of the menu; none if the action was chosen after a long press.
   #run(action, row, button) {
     const { sequence } = row;
     const { message } = viewOf(row);
@@ -163,6 +172,9 @@ export class MessageActions {
     else if (action === 'react') this.#pick(row, button ?? row.element);
     else if (action === 'delete') this.#delete(row);
     else if (action === 'copy') copyBy(button, linkTo(row));
+    else if (action === 'copy-text') copyBy(button, text);
+    else if (action === 'more') withSheet((module) => this.#offer(row, module, { opener: button }));
+    else if (action === 'reactors') this.#showReactors(row);
     else if (action === 'forward') this.#onForward({ channelId: row.transcript.channelId, view: viewOf(row), isCurrent: () => this.#isCurrent(row) });
     else if (action === 'remind') this.#onRemind(placeOf(row.transcript.channelId, row.message));
     else if (action === 'shortcut') this.#withViews(({ shortcuts }) => this.#asking(row, 'shortcuts-dialog', shortcuts.offer({ channelId: row.transcript.channelId, sequence }, excerptText(messageExcerpt(viewOf(row))))));
@@ -202,15 +214,29 @@ export class MessageActions {
     });
   }
 
-  async #offer(row, photo, { chooseAction, toast }) {
-    if (!this.#isCurrent(row) || !row.element.querySelector('.actions')) return;
+  #showReactors(row, first) {
+    withReactors(({ showReactors }) => {
+      if (this.#isCurrent(row) && !byId('reactors-dialog')) this.#asking(row, 'reactors-dialog', showReactors(viewOf(row).reactions, first));
+    });
+  }
+
+  #held(row, target) {
+    const reaction = target.closest('.reaction')?.dataset.reaction;
+    if (reaction) this.#showReactors(row, reaction);
+    else withSheet((module) => this.#offer(row, module, { photo: photoAt(target) }));
+  }
+
+  // A mouse gets a menu beside `opener`, and a finger a sheet.
+  async #offer(row, { chooseInMenu, chooseInSheet, toast }, { photo, opener }) {
+    if (!this.#isCurrent(row) || actionsOn(row.element).length === 0 || byId('action-sheet')?.open) return;
     const { message } = viewOf(row);
-    const choice = await this.#asking(row, 'action-sheet', chooseAction(row, viewOf(row), photo));
-    const copied = { copy: linkTo(row), 'copy-text': message.text }[choice?.action];
+    const isMenu = opener?.isConnected && !cannotHover.matches;
+    const choice = await this.#asking(row, 'action-sheet', isMenu ? chooseInMenu(row, viewOf(row), opener) : chooseInSheet(row, viewOf(row), photo));
+    const copied = !isMenu && { copy: linkTo(row), 'copy-text': message.text }[choice?.action];
     if (copied) toast(await copyText(copied) ? t('Copied') : t('Not copied'));
     else if (choice?.verb) exportPhoto(photo, choice.verb);
     else if (choice?.reaction) this.#react(row, choice.reaction);
-    else if (choice?.action) this.#run(choice.action, row);
+    else if (choice?.action) this.#run(choice.action, row, opener);
   }
 
   async #delete(row) {

@@ -11,6 +11,7 @@ import { isGuest } from '../guests/guests.js';
 import { markedNodes } from '../markup/markdown.js';
 import { withFewMarks } from '../markup/parser.js';
 import { avatar, mentionText, nameElement, senderNote } from '../people/names.js';
+import { actionBar } from './action_list.js';
 import { aliasElement, mayHaveAlias } from './alias.js';
 import { quoteExcerpt, readableText } from './excerpts.js';
 import { showReactions } from './reactions_view.js';
@@ -178,33 +179,6 @@ function threadLinkOf({ count, hasMore, authorIds, lastUnixMs, unread }, href) {
     hasMore ? null : make('span', { class: 'thread-last' }, ` ${t('Last reply {time}', { time: dayAndTime(lastUnixMs) })}`));
 }
 
-const action = (name, label, key, attributes = {}) => make('button',
-  { type: 'button', tabindex: '-1', 'data-action': name, 'aria-label': label, title: key ? `${label} (${key})` : label, ...attributes }, icon(name === 'remind' ? 'clock' : name));
-
-const OPENS_DIALOG = { 'aria-haspopup': 'dialog' };
-const actionGroups = new Map(); // to be copied, which is faster than to make them
-
-// `may`: {answer, post, edit, delete, isInThread, hasThreads, pin, save}, what the user is allowed to do, and where. The last two
-// are the labels of those actions. Without `hasThreads` a reply is a message in the channel that quotes another.
-function actionsOf(key, may, hasVersions) {
-  if (!actionGroups.has(key)) actionGroups.set(key, makeActions(may, hasVersions));
-  return actionGroups.get(key).cloneNode(true);
-}
-
-function makeActions(may, hasVersions) {
-  const inChannel = (...args) => (may.isInThread ? null : action(...args));
-  const answers = may.answer && may.hasThreads ? [inChannel('thread', t('Reply in thread'), 'R'), may.post ? inChannel('quote', t('Quote in the channel'), 'Q') : null]
-    : [may.post ? inChannel('reply', t('Reply|verb'), 'R') : null, inChannel('thread', t('Open the thread'), 'T')];
-  return make('div', { class: 'actions', role: 'group', 'aria-label': t('Actions') },
-    may.answer ? action('react', t('React'), '+', OPENS_DIALOG) : null, ...answers, may.edit ? action('edit', t('Edit'), 'E') : null,
-    hasVersions ? action('versions', t('Earlier versions'), '', OPENS_DIALOG) : null, action('copy', t('Copy link'), 'C'),
-    action('forward', t('Forward|verb'), 'F', OPENS_DIALOG),
-    may.save ? action('remind', t('Remind me'), '', OPENS_DIALOG) : null,
-    may.save ? action('save', may.save, 'S') : null, may.pin ? action('pin', may.pin, 'P') : null,
-    may.shortcut ? action('shortcut', t('App shortcuts'), '', OPENS_DIALOG) : null,
-    inChannel('unread', t('Mark as unread'), 'U'), may.delete ? action('delete', t('Delete'), t('Del|key'), OPENS_DIALOG) : null);
-}
-
 export function messageElement(message) {
   const authorId = authorOf(message);
   const date = new Date(Number(message.timestampUnixMs));
@@ -301,13 +275,13 @@ export function fillMessage(element, { view, place, isOwn, may, me, quote, threa
   blocks.version = version;
   if (reactions.length > 0) showReactions(shown.get('reactions').node, reactions, { me, mayReact: may.answer });
   const actionsKey = may !== null && `${Object.values(may)} ${versions.length > 0}`;
-  setParts(body, [['actions', !isDeleted && actionsKey, () => actionsOf(actionsKey, may, versions.length > 0)]]);
+  setParts(body, [['actions', !isDeleted && actionsKey, () => actionBar(actionsKey, may, versions.length > 0)]]);
   if (hadFocus && !element.contains(document.activeElement)) placeFocus(element);
   return previews;
 }
 
 const dayButton = (date) => make('button',
-  { type: 'button', tabindex: '-1', 'data-action': 'jump', title: t('Jump to a date (J)'), ...OPENS_DIALOG }, dayName(date), icon('calendar'));
+  { type: 'button', tabindex: '-1', 'data-action': 'jump', title: t('Jump to a date (J)'), 'aria-haspopup': 'dialog' }, dayName(date), icon('calendar'));
 
 // Groups a message with the previous one, and gives it a line for a day or for "New". An action (/me) needs its
 // author's name, and without that line a message's actions would cover the first of its blocks' buttons.

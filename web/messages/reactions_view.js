@@ -9,7 +9,7 @@ import { commaList, tn } from '../languages/translate.js';
 
 /** @typedef {import('./transcript.js').View['reactions']} Reactions */
 
-const NAMED_MAX = 5; // people named beside a reaction
+const NAMED_MAX = 20; // people in a reaction's tooltip; reactors_dialog.js lists all
 const BUTTONS_MAX = 2000; // of one message; further reactions are only counted
 
 /** @type {WeakMap<Element, Reactions[number]>} */

@@ -6,6 +6,7 @@ import { WebSocket } from 'ws';
 import { connect } from '../../../web/raftogram.js';
 import { findings } from '../lib/axe.mjs';
 import { assertNoComplaints, launch, shot, visit, WITHOUT_WORKER } from '../lib/browser.mjs';
+import { openMenuOf } from '../lib/message_actions.mjs';
 import { DIALOGS, fillScene, openedAs } from '../lib/scene.mjs';
 import { Shipped } from '../lib/shipped.mjs';
 
@@ -94,8 +95,7 @@ test('a screen reader is told who said what, what can be done, and what each thi
   for (const part of [
     'button "React"',
     'button "Reply"',
-    'button "Edit"',
-    'button "Delete"',
+    'button "More actions"',
     'link "https://example.org/notes"',
     '"👍 2: Bo, Ann"',
     'blockquote',
@@ -103,6 +103,10 @@ test('a screen reader is told who said what, what can be done, and what each thi
   ]) {
     assert.ok(tree.includes(part), `${part} is not in\n${tree}`);
   }
+  const menu = await (await openMenuOf(page.locator('#messages .is-own').last())).ariaSnapshot();
+  for (const part of ['dialog "Message actions"', 'button "Edit"', 'button "Delete"'])
+    assert.ok(menu.includes(part), `${part} is not in\n${menu}`);
+  await page.keyboard.press('Escape');
   const frame = await page.locator('#app').ariaSnapshot();
   for (const part of [
     'region "Channels"',

@@ -10,6 +10,7 @@ import { openDetails } from '../lib/details.mjs';
 import { RETRY, office, press, see } from '../lib/office.mjs';
 import { fromAccountMenu, searchMessages, readAll } from '../lib/sidebar.mjs';
 import { makeCuttable } from '../lib/cut_socket.mjs';
+import { act } from '../lib/message_actions.mjs';
 
 const PHOTO = fileURLToPath(new URL('../../../web/push/icon-192.png', import.meta.url));
 
@@ -143,12 +144,7 @@ test('what is done or opened without a connection ends as it would have with one
   await see(page, '#join-button');
   await go(page, 'general/1/thread');
   await see(page, '#thread-messages', 'agreed');
-  const onMessage = (action) =>
-    page
-      .locator('#messages .message')
-      .first()
-      .hover()
-      .then(() => page.click(`#messages [data-action=${action}]`));
+  const onMessage = (name) => act(page.locator('#messages .message').first(), name);
   const command = (channelId, text) => page.click(link(channelId)).then(() => say(page, text));
   const star = () => openDetails(page).then(() => press(page, 'Star', '#details-dialog'));
   const ACTIONS = {
@@ -159,12 +155,12 @@ test('what is done or opened without a connection ends as it would have with one
       async () => (await ask('ListThreads')).threads.some(({ channelId }) => channelId === 'general'),
     ],
     save: [
-      () => page.click('#thread-close').then(() => onMessage('save')),
+      () => page.click('#thread-close').then(() => onMessage('Save for later')),
       () => see(page, '#messages', 'Saved for later'),
       () => preference('web.saved/1/general'),
     ],
     pin: [
-      () => onMessage('pin'),
+      () => onMessage('Pin'),
       () => see(page, '#messages', 'Pinned'),
       async () => (await ask('ListPins', { channelId: 'general' })).pins.length,
     ],

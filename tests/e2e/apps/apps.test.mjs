@@ -6,6 +6,7 @@ import { until } from '../../integration/lib/cluster.mjs';
 import { WITHOUT_WORKER, assertNoComplaints, say } from '../lib/browser.mjs';
 import { PHONE } from '../lib/demo.mjs';
 import { openDetails } from '../lib/details.mjs';
+import { menuLabels } from '../lib/message_actions.mjs';
 import { RETRY, interceptCalls, office, press, see } from '../lib/office.mjs';
 import { checkScreen } from '../lib/screens.mjs';
 import { searchMessages } from '../lib/sidebar.mjs';
@@ -177,7 +178,10 @@ test('a command is completed and runs once through a retry, and its private answ
 
   await page.goto(`${scene.team.url}#${channelId}`);
   await see(page, '#messages', /\/deploy api 7Command in #general.*Private answer in #general/);
-  assert.equal(await page.locator('#messages [data-action=edit], .is-private').count(), 0);
+  assert.equal(await page.locator('.is-private').count(), 0);
+  assert.ok(
+    !(await menuLabels(page.locator('#messages .message', { hasText: '/deploy api 7' }).first())).includes('Edit'),
+  );
   await checkScreen(page, 'apps-direct', '#timeline');
 });
 

@@ -5,6 +5,7 @@ import { test } from 'node:test';
 import { FIELDS, actions, addApp, button, input, option, plain, section } from '../lib/block_kit.mjs';
 import { say } from '../lib/browser.mjs';
 import { makeCuttable } from '../lib/cut_socket.mjs';
+import { act } from '../lib/message_actions.mjs';
 import { RETRY, office, press, see } from '../lib/office.mjs';
 import { checkScreen } from '../lib/screens.mjs';
 
@@ -172,8 +173,7 @@ test("the list of apps leads to a Home, whose uses stay out of the app's message
 test('a message shortcut says what the app will see, and a command keeps its thread', async () => {
   const { sequence } = await scene.bob.send({ channelId: 'general', text: 'The lift is stuck' });
   const page = await scene.open(scene.ann, `#general/${sequence}/thread`);
-  await page.hover('#thread-messages .text');
-  await press(page, 'App shortcuts', '#thread-messages');
+  await act(page.locator('#thread-messages .message'), 'App shortcuts');
   await see(page, '#shortcuts-dialog', /The lift is stuck.*will see this message/);
   await checkScreen(page, 'views-shortcuts', '#shortcuts-dialog');
   await page.getByRole('button', { name: 'File as a ticket' }).click();

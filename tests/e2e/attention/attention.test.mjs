@@ -7,6 +7,7 @@ import { until } from '../../integration/lib/cluster.mjs';
 import { findings } from '../lib/axe.mjs';
 import { assertNoComplaints, launch, say, shot, texts, visit, WITHOUT_WORKER } from '../lib/browser.mjs';
 import { openDetails, toggleMute } from '../lib/details.mjs';
+import { act } from '../lib/message_actions.mjs';
 import { waitForText } from '../lib/people.mjs';
 import { fromAccountMenu, toggleNotices, readAll } from '../lib/sidebar.mjs';
 import { SETUP_CODE, Team } from '../lib/team.mjs';
@@ -56,11 +57,6 @@ const listed = (expected, tab = page) =>
 async function choose(name, tab = page) {
   await openDetails(tab);
   await click(name, tab);
-}
-
-async function act(message, name) {
-  await message.hover();
-  await message.getByRole('button', { name, exact: true }).click();
 }
 
 test('the first admin is led to a default channel, which is all that a newcomer has', async () => {

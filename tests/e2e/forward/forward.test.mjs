@@ -4,6 +4,7 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { PHONE } from '../lib/demo.mjs';
+import { act } from '../lib/message_actions.mjs';
 import { RETRY, office, press, see } from '../lib/office.mjs';
 import { checkScreen } from '../lib/screens.mjs';
 import { perform } from '../lib/steps.mjs';
@@ -36,8 +37,7 @@ test('a forward copies nothing, and its preview follows access, edits and deleti
   t.after(() => tunnel.close());
   const page = await scene.open(ann, `#${channelId}/${first.sequence}/thread`, { url: tunnel.url });
   const row = page.locator('#thread .message', { hasText: 'nine million' });
-  await row.hover();
-  await row.getByRole('button', { name: 'Forward' }).click();
+  await act(row, 'Forward');
   await page.keyboard.type('gener');
   await page.getByRole('searchbox', { name: 'Forward to' }).press('Enter');
   await see(page, '#forward-warning', 'Only the members of its conversation');

@@ -72,7 +72,8 @@ const at =
   };
 
 const OWN_MESSAGE = '#messages .message:has(.edited)';
-const act = (action) => [at('#c1'), trigger(`${OWN_MESSAGE} [data-action=${action}]`)];
+const fromBar = (action) => [at('#c1'), trigger(`${OWN_MESSAGE} [data-action=${action}]`)];
+const act = (action) => [...fromBar('more'), `#action-sheet .is-${action}`];
 const hold = ({ page }) =>
   page.locator(`${OWN_MESSAGE} .text`).dispatchEvent('pointerdown', { pointerType: 'touch', isPrimary: true });
 const menu = (name) => [at('#'), '#account-button', `#${name}-button`];
@@ -149,12 +150,13 @@ const TOURS = [
   ],
   [['channel-preview', '#preview', at('#c4')]],
   [['saved', '#list-panel .hit', act('save'), at('#'), '#saved-button']],
-  [['thread', '#thread-panel :text("Успеем")', act('thread')]],
+  [['thread', '#thread-panel :text("Успеем")', fromBar('thread')]],
   [
-    ['emoji', '#emoji-list button', act('react')],
+    ['emoji', '#emoji-list button', fromBar('react')],
     ['emoji-manager', '#emoji-manager li', press('Add or delete')],
   ],
   [['remind', '#schedule-dialog', act('remind')]],
+  [['reactors', '#reactors-dialog li', act('reactors')]],
   [['forward', '#forward-dialog', act('forward')]],
   [['versions', '#versions-list time', act('versions')]],
   [['message-shortcuts', '#shortcuts-dialog', act('shortcut')]],

@@ -1,5 +1,6 @@
 // A channel as people leave it: for tests of how the page looks, and for its screenshots.
 import { fromAccountMenu } from './sidebar.mjs';
+import { act } from './message_actions.mjs';
 
 const SAID = [
   ['Ann', 'Release on **Friday**? The notes are in `docs/`, see https://example.org/notes'],
@@ -33,8 +34,5 @@ export const DIALOGS = {
   'Details of': (page) => page.locator('#details-button').click(),
   Keys: (page) => page.keyboard.press('Control+/'),
   Bo: (page) => page.evaluate(() => { window.location.hash = '#/@Bo'; }),
-  'Earlier versions': async (page) => {
-    await page.locator('#messages li', { hasText: 'Thank you!' }).hover();
-    await page.locator('#messages li', { hasText: 'Thank you!' }).getByRole('button', { name: 'Earlier versions' }).click();
-  },
+  'Earlier versions': (page) => act(page.locator('#messages li', { hasText: 'Thank you!' }), 'Earlier versions'),
 };

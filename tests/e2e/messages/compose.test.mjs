@@ -253,7 +253,7 @@ test('keys pressed while the emoji picker loads are its own, and its emoji are b
   await stored(3);
   await message(page, 2).press('+');
   await page.getByRole('button', { name: 'grinning face', exact: true }).waitFor();
-  await page.getByRole('button', { name: '👍' }).click();
+  await page.getByRole('dialog').getByRole('button', { name: '👍' }).click();
   await stored(4);
   assert.deepEqual(
     sent(2).map(([, target, text]) => `${target} ${text}`),

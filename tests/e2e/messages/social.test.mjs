@@ -8,6 +8,7 @@ import { connect } from '../../../web/raftogram.js';
 import { until } from '../../integration/lib/cluster.mjs';
 import { assertNoComplaints, launch, say, shot, visit, WITHOUT_WORKER } from '../lib/browser.mjs';
 import { closeDetails } from '../lib/details.mjs';
+import { act } from '../lib/message_actions.mjs';
 import { Shipped } from '../lib/shipped.mjs';
 
 const TIMEOUT = { timeout: 400000 };
@@ -62,13 +63,13 @@ test('two people reply, edit, react and delete, also after the death of the lead
   await box(bo).press('Enter');
   await item(ann, 'hi Ann').getByRole('link', { name: /Ann\s+helo/ }).waitFor(PATIENCE);
 
-  await item(ann, 'helo').first().getByRole('button', { name: 'Edit' }).click();
+  await act(item(ann, 'helo').first(), 'Edit');
   assert.equal(await box(ann).inputValue(), 'helo');
   await box(ann).fill('hello');
   await box(ann).press('Enter');
   for (const page of [ann, bo]) await item(page, 'hello').first().getByText('edited').waitFor(PATIENCE);
   await item(bo, 'hello').first().getByRole('button', { name: 'React' }).click();
-  await bo.getByRole('button', { name: '👍' }).click();
+  await bo.getByRole('dialog').getByRole('button', { name: '👍' }).click();
   await item(ann, 'hello').first().getByRole('button', { name: '👍 1: Bo' }).click(PATIENCE);
   await item(bo, 'hello').first().getByRole('button', { name: '👍 2: Bo, Ann' }).waitFor(PATIENCE);
 
@@ -80,8 +81,8 @@ test('two people reply, edit, react and delete, also after the death of the lead
   await item(bo, 'still here').waitFor(PATIENCE);
   await shot(ann, 'social-light');
   await shot(bo, 'social-dark');
-  await item(bo, 'still here').getByRole('button', { name: 'Delete' }).click(PATIENCE);
-  await bo.getByRole('dialog').getByRole('button', { name: 'Delete' }).click();
+  await act(item(bo, 'still here'), 'Delete');
+  await bo.locator('#confirm-dialog').getByRole('button', { name: 'Delete' }).click();
   await item(bo, 'This message was deleted.').waitFor(PATIENCE);
   await ann.getByText('still here').first().waitFor({ ...PATIENCE, state: 'detached' });
   cluster.startNode(leader.index);

@@ -5,6 +5,7 @@ import { after, before, test } from 'node:test';
 import { until } from '../../integration/lib/cluster.mjs';
 import { findings } from '../lib/axe.mjs';
 import { assertNoComplaints, launch, recordSpoken, shot, WITHOUT_WORKER } from '../lib/browser.mjs';
+import { act } from '../lib/message_actions.mjs';
 import { searchMessages } from '../lib/sidebar.mjs';
 import { SETUP_CODE, Team } from '../lib/team.mjs';
 
@@ -146,8 +147,7 @@ test("what is sent or edited under another's id names its writer everywhere", as
     [spoken, `(sent ${plainNote}) aloud`],
   );
 
-  await row(own).hover();
-  await row(own).getByRole('button', { name: 'Earlier versions' }).click();
+  await act(row(own), 'Earlier versions');
   await see('#versions-list li:last-child', `edited ${note}`);
   await page.keyboard.press('Escape');
   await go(`general/${forged.sequence}/thread`);

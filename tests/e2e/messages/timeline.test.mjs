@@ -8,6 +8,7 @@ import { connect } from '../../../web/raftogram.js';
 import { findings } from '../lib/axe.mjs';
 import { assertNoComplaints, launch, say, shot, visit, WITHOUT_WORKER } from '../lib/browser.mjs';
 import { FakeCluster } from '../lib/fake_cluster.mjs';
+import { act } from '../lib/message_actions.mjs';
 import { waitForText } from '../lib/people.mjs';
 import { Shipped } from '../lib/shipped.mjs';
 
@@ -194,7 +195,7 @@ test('quotes, the reply bar and the edit history follow edits, deletions and pur
   await client.call('PurgeChannel', { channelId: 'quotes', upToSequence: '203' });
   await row(204).locator('.quote', { hasText: 'no longer available' }).waitFor();
   assert.equal(await page.locator('#messages > li').count(), 2);
-  await button('Earlier versions', row(205)).click();
+  await act(row(205), 'Earlier versions');
   await page.locator('#versions-dialog').getByText('deux').waitFor();
   await client.call('DeleteChannel', { channelId: 'quotes' });
   await page.waitForFunction(() => !/deux/.test(document.body.textContent));
@@ -234,7 +235,7 @@ test('an edit by a moderator is shown as theirs', async (t) => {
   await page.getByRole('button', { name: /^Show all of it/ }).click();
   assert.equal(await row(1).locator('.edited').textContent(), 'edited by mod');
   assert.match(await row(3).locator('.quote').textContent(), /edited by mod.*not mine/);
-  await button('Earlier versions', row(1)).click();
+  await act(row(1), 'Earlier versions');
   await page.locator('#versions-dialog').waitFor();
   assert.deepEqual(await page.locator('#versions-list .edited').allTextContents(), [' · edited by mod']);
 });

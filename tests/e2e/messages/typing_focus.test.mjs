@@ -4,6 +4,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { people, waitForText } from '../lib/people.mjs';
 import { fromAccountMenu } from '../lib/sidebar.mjs';
+import { act } from '../lib/message_actions.mjs';
 
 const scene = people();
 
@@ -25,11 +26,6 @@ async function assertTyped(page, text, after) {
   assert.equal(await page.inputValue('#composer-text'), text, after);
   assert.equal(await page.locator('#about:visible, dialog[open]').count(), 0, after);
   await page.fill('#composer-text', '');
-}
-
-async function act(page, sequence, name) {
-  await row(page, sequence).hover();
-  await row(page, sequence).getByRole('button', { name, exact: true }).click();
 }
 
 test('typing after a click on an own message sends a new message', async () => {
@@ -70,7 +66,7 @@ test('typing goes to the message box wherever a click has left the focus', async
       await seeFocusOn(page, 2);
     },
     'an emoji that was chosen by keys': async () => {
-      await act(page, 2, 'React');
+      await act(row(page, 2), 'React');
       await page.getByLabel('Search emoji').press('ArrowDown');
       await page.keyboard.press('Enter');
       await row(page, 2).locator('.reaction').waitFor();

@@ -6,6 +6,7 @@ import { until } from '../../integration/lib/cluster.mjs';
 import { findings } from '../lib/axe.mjs';
 import { say } from '../lib/browser.mjs';
 import { openDetails } from '../lib/details.mjs';
+import { act, menuLabels } from '../lib/message_actions.mjs';
 import { RETRY, interceptCalls, office, press, see } from '../lib/office.mjs';
 
 const scene = office();
@@ -25,9 +26,9 @@ test('announcements close a member’s message box at once, but not threads, edi
   await see(admin, '#details-dialog', 'Only this channel’s managers');
   assert.ok(await admin.isEnabled('#composer-text'));
 
-  await page.hover('#messages .text');
-  assert.equal(await page.locator('[data-action=pin], [data-action=quote]').count(), 0);
-  await press(page, 'Edit', '#messages');
+  const message = page.locator('#messages .message:has(.text)').first();
+  assert.doesNotMatch(String(await menuLabels(message)), /Pin|Quote/);
+  await act(message, 'Edit');
   await say(page, 'my edit');
   await see(admin, '#messages', 'my edit');
 

@@ -3,6 +3,7 @@
 import assert from 'node:assert/strict';
 import { afterEach, test } from 'node:test';
 import { LAPTOP, PHONE } from '../lib/demo.mjs';
+import { act } from '../lib/message_actions.mjs';
 import { RETRY, interceptCalls, office, press, see } from '../lib/office.mjs';
 import { checkScreen } from '../lib/screens.mjs';
 
@@ -74,8 +75,7 @@ test('reminders go by the clock of the server and the chosen zone, and alert; a 
   await scene.bob.send({ channelId: 'plans', text: 'which day?' });
   await scene.ann.call('SetNotifications', { settings: { timeZone: 'Asia/Tokyo' } }, RETRY);
   const page = await scene.open(scene.ann, '#plans', { viewport: LAPTOP, timezoneId: 'Europe/Berlin' });
-  await page.hover('#messages .message');
-  await press(page, 'Remind me');
+  await act(page.locator('#messages .message'), 'Remind me');
   await press(page, 'Set reminder');
   await press(page, 'Dismiss');
   await page.click('#scheduled-button');
