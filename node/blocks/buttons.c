@@ -296,12 +296,14 @@ static void append_person(void *context, char sign, struct bytes id, struct byte
 static void append_first_line(const json_t *text, struct buf *out)
 {
     const struct markup_dialect dialect = {.is_from_app = true, .append_reference = append_person};
-    const struct plain_options options = {.size_max = 1, .append_mention = skip_mention};
+    const struct plain_options options = {.size_max = PLAIN_SOURCE_BYTES_MAX,
+                                          .append_mention = skip_mention};
     struct buf marked = {0};
     struct buf plain = {0};
     mrkdwn_append(json_object_get(text, "text"), markup_is(json_object_get(text, "type"), "mrkdwn"),
                   &dialect, &marked);
     plain_append(bytes_of_text(buf_text(&marked)), &options, &plain);
+    (void)plain_shorten(&plain, SIZE_MAX, PLAIN_STRUCK_MARK);
     const char *lines = buf_text(&plain);
     json_t *line = json_stringn(lines, strcspn(lines, "\n"));
     append_label(line, out);

@@ -90,6 +90,19 @@ static void add_markup(struct mail *mail, const char *text, const char *html)
     buf_append_text(&mail->html, html);
 }
 
+/* Each MAIL_STRUCK toggles `is_struck`. */
+static void add_words(struct mail *mail, struct bytes rest, bool *is_struck)
+{
+    for (const char *mark; rest.size > 0 && (mark = memchr(rest.data, *MAIL_STRUCK, rest.size));) {
+        const size_t size = (size_t)(mark - (const char *)rest.data);
+        add_line(mail, (struct bytes){rest.data, size});
+        add_markup(mail, "~~", *is_struck ? "</s>" : "<s>");
+        *is_struck = !*is_struck;
+        rest = (struct bytes){mark + 1, rest.size - size - 1};
+    }
+    add_line(mail, rest);
+}
+
 /* In the text the URL has a line of its own, where every program recognizes it. */
 static void add_link(struct mail *mail, struct bytes label, const char *url, const char *style)
 {
@@ -148,13 +161,15 @@ void mail_add_button(struct mail *mail, const char *label, const char *url)
 /* Each line of the text part is marked, so that none can pass for the server's own. */
 static void add_quoted_lines(struct mail *mail, struct bytes rest)
 {
+    bool is_struck = false;
     while (rest.size > 0) {
         const char *begin = rest.data;
         const char *end = memchr(begin, '\n', rest.size);
         const size_t size = end != NULL ? (size_t)(end - begin) : rest.size;
         const size_t used = size + (end != NULL);
         add_markup(mail, "\r\n> ", "");
-        add_line(mail, (struct bytes){begin, size - (size > 0 && begin[size - 1] == '\r')});
+        add_words(mail, (struct bytes){begin, size - (size > 0 && begin[size - 1] == '\r')},
+                  &is_struck);
         rest = (struct bytes){begin + used, rest.size - used};
         add_markup(mail, "", rest.size > 0 ? "<br>" : "");
     }
@@ -181,7 +196,7 @@ void mail_add_context(struct mail *mail, struct bytes author, struct bytes text)
     add_line(mail, author);
     end_author(mail);
     add_markup(mail, ": ", ": <i dir=\"auto\">");
-    add_line(mail, text);
+    add_words(mail, text, &(bool){false});
     add_markup(mail, "\r\n\r\n", "</i></p>\r\n");
 }
 

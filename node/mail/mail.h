@@ -112,6 +112,8 @@ void mail_add_translated(struct mail *mail, const char *const *arguments);
 void mail_add_button(struct mail *mail, const char *label, const char *url);
 /* A title, which links to `url`, for the quotes that follow. */
 void mail_add_section(struct mail *mail, struct bytes title, const char *url);
+/* In the `text` of the next two, this is around what is struck out. */
+#define MAIL_STRUCK "\x1e"
 /* What those quotes reply to, on one line. */
 void mail_add_context(struct mail *mail, struct bytes author, struct bytes text);
 /* Somebody's text, which may be empty. */

@@ -71,6 +71,15 @@ static bool is_letter(uint32_t point)
            (point >= 0x4e00 && point <= 0x9fff) || (point >= 0xac00 && point <= 0xd7a3);
 }
 
+bool markup_is_particle(uint32_t point)
+{
+    const uint_least32_t *particle = U"はがをにのともでへてやら是很的了在请請不要";
+    while (*particle != 0 && *particle != point) {
+        particle++;
+    }
+    return *particle != 0;
+}
+
 bool markup_is_letter_at(const char *at)
 {
     return is_letter(point_at(at));
@@ -322,7 +331,7 @@ static bool can_open(const struct line *line, const char *at, const char *end)
     const bool is_glob =
         before == '/' || (is_sign(after, "./") && is_joined(line, end + 1) &&
                           (after == '.' ? isalnum((uint8_t)end[1]) : !islower((uint8_t)end[1])));
-    return *at != '~' && !is_code && !is_glob && !is_letter(before);
+    return *at != '~' && !is_code && !is_glob && (!is_letter(before) || markup_is_particle(before));
 }
 
 static bool can_close(const struct line *line, const char *at, const char *end)
@@ -331,7 +340,8 @@ static bool can_close(const struct line *line, const char *at, const char *end)
         return !is_blank(at[-1]) && (*at == '*' ? end - at <= 3 : *at == '~' && end - at == 2);
     }
     return *at != '~' && !(is_joined(line, at) && at[-1] == '/') &&
-           !(is_joined(line, end) && is_letter(point_at(end)));
+           !(is_joined(line, end) && is_letter(point_at(end)) &&
+             !markup_is_unspaced(point_at(end)));
 }
 
 /* As in C:\*.txt and ¯\_(ツ)_/¯, where the web UI shows both the backslash and the mark. */

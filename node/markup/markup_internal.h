@@ -22,6 +22,16 @@ static inline bool markup_may_begin_address(const char *at)
     return (first == 'h' && second == 't') || (first == 'w' && second == 'w');
 }
 
+/* As UNSPACED in web/markup/emoji.js: a letter of a script whose words need no space after them. */
+static inline bool markup_is_unspaced(uint32_t point)
+{
+    return (point >= 0xe00 && point <= 0x109f) || (point >= 0x1780 && point <= 0x17ff) ||
+           (point >= 0x3005 && point <= 0x9fff) || (point >= 0xac00 && point <= 0xd7a3) ||
+           (point >= 0xff66 && point <= 0xff9f) || (point >= 0x20000 && point <= 0x3ffff);
+}
+
+/* As PARTICLE in web/markup/chat_inline.js. */
+bool markup_is_particle(uint32_t point);
 bool markup_is_web_address(struct bytes url);
 /* These know the letters and digits of the common scripts. */
 bool markup_is_letter_at(const char *at);

@@ -23,6 +23,8 @@ struct reader {
     size_t depth;            /* of the quotation that the last block was in */
     const char *text_end;    /* the line after the last text; indented, it continues that */
     const char *quiet_until; /* no mentions, headings or tildes follow an unclosed fence */
+    const char *paragraph_end;
+    bool is_signed; /* see read_paragraph() */
     /* For backticks and tildes, by depth: no fence before this line is closed. */
     const char *unclosed_until[2][LEVEL_MAX + 1];
 };
@@ -132,6 +134,7 @@ static void append_code(struct reader *reader, const char *at, const char *closi
         count++;
     }
     const char *separator = "";
+    buf_append_byte(reader->out, PLAIN_CODE);
     if (count < words.size || count > 30) {
         buf_append(reader->out, words.data, words.size);
         separator = "\n";
@@ -141,6 +144,7 @@ static void append_code(struct reader *reader, const char *at, const char *closi
         buf_append_text(reader->out, separator);
         buf_append(reader->out, code.data, code.size);
     }
+    buf_append_byte(reader->out, PLAIN_CODE);
 }
 
 static void append_code_tokens(struct reader *reader, const char *at, const char *closing,
@@ -253,15 +257,36 @@ static const char *append_table(struct reader *reader, const char *text, size_t 
 
 /* ---- lines ---- */
 
+/* Finds whether the lines from here to an empty one or to code are a diff, or values with signs. */
+static void read_paragraph(struct reader *reader, const char *line)
+{
+    reader->is_signed = false;
+    for (; *line != '\0' && *line != '\n' && !memmem(line, span(line, end_of(line)).size, "```", 3);
+         line = after(line)) {
+        const char *at = line + strspn(line, "> ");
+        reader->is_signed |=
+            strncmp(at, "+ ", 2) == 0 || strncmp(at, "+++ ", 4) == 0 || strncmp(at, "@@ -", 4) == 0;
+    }
+    reader->paragraph_end = line;
+}
+
+/* Returns the box that begins an item of a checklist, or NULL. */
+static const char *find_box(const char *at)
+{
+    const bool is_box = at[0] == '[' && at[1] != '\0' && strchr(" xX", at[1]) != NULL &&
+                        strncmp(at + 2, "] ", 2) == 0 && !has_only(at + 3, BLANKS);
+    return !is_box ? NULL : at[1] == ' ' ? "☐" : "☑";
+}
+
 /* Returns the size of a list item's marker, or 0. */
-static size_t marker_size(const char *at)
+static size_t marker_size(const struct reader *reader, const char *at)
 {
     const size_t digits = strspn(at, DIGITS);
-    const bool is_marker =
-        at[digits] != '\0' && digits <= 9 && strchr(digits > 0 ? ".)" : "-+*", at[digits]) != NULL;
+    const char *signs = digits > 0 ? ".)" : reader->is_signed ? "" : "-*";
+    const bool is_marker = at[digits] != '\0' && digits <= 9 && strchr(signs, at[digits]) != NULL;
     const bool has_content =
         is_marker && at[digits + 1] == ' ' && !has_only(at + digits + 1, BLANKS);
-    return has_content && !(*at != '+' && has_only(at, "-* ")) ? digits + 1 : 0;
+    return has_content && !has_only(at, "-* ") ? digits + 1 : 0;
 }
 
 /* Returns the words of a heading; none if the line is no heading. */
@@ -281,6 +306,20 @@ static struct bytes find_heading(const char *at)
     return span(at, isblank((unsigned char)marks[-1]) ? trim_end(at, marks) : end);
 }
 
+/* Code that spans lines does not have the signs of its quotation. */
+static void append_lines(struct reader *reader, const char *line, const char *last,
+                         const struct plain_options *options)
+{
+    struct buf text = {0};
+    for (; line < last; line = unquote(after(line), reader->depth)) {
+        buf_append(&text, line, span(line, after(line)).size);
+    }
+    buf_append(&text, line, span(line, end_of(line)).size);
+    plain_append_inline(buf_bytes(&text), options, reader->out);
+    reader->out->failed |= buf_failed(&text);
+    buf_finish(&text);
+}
+
 /* Appends what follows the markers of quotations and of a list item. Returns its last line. */
 static const char *append_content(struct reader *reader, const char *line, bool begins_item)
 {
@@ -298,9 +337,11 @@ static const char *append_content(struct reader *reader, const char *line, bool 
         (reader->has_tokens ? append_code_tokens : append_code)(reader, at, last, depth);
         return last;
     }
-    const struct bytes heading = reader->has_tokens || has_indent || is_quiet || begins_item
-                                     ? (struct bytes){0}
-                                     : find_heading(at);
+    const bool is_context = reader->is_signed && at > line;
+    const struct bytes heading =
+        reader->has_tokens || is_context || has_indent || is_quiet || begins_item
+            ? (struct bytes){0}
+            : find_heading(at);
     if (heading.size > 0) {
         plain_append_inline(heading, options, reader->out);
         last = line;
@@ -317,7 +358,7 @@ static const char *append_content(struct reader *reader, const char *line, bool 
             references.append_mention = options != NULL ? options->append_mention : NULL;
             plain_append_inline_tokens(span(line, end_of(last)), &references, reader->out);
         } else {
-            plain_append_inline(span(line, end_of(last)), options, reader->out);
+            append_lines(reader, line, last, options);
         }
     }
     reader->text_end = is_single ? NULL : after(last);
@@ -331,6 +372,9 @@ static const char *append_block(struct reader *reader, const char *line)
     const size_t begin = out->size;
     const bool follows_text = line == reader->text_end;
     const char *first = line;
+    if (!is_before(line, reader->paragraph_end)) {
+        read_paragraph(reader, line);
+    }
     buf_append_text(out, begin > 0 && !reader->has_tokens ? "\n" : "");
     size_t depth = 0;
     const char *at = skip_blanks(line);
@@ -346,7 +390,7 @@ static const char *append_block(struct reader *reader, const char *line)
         line = at + 1 + (at[1] == ' ');
         at = skip_blanks(line);
     }
-    const size_t marker = reader->is_in_list || !is_indented(line) ? marker_size(at) : 0;
+    const size_t marker = reader->is_in_list || !is_indented(line) ? marker_size(reader, at) : 0;
     if (!follows_text || depth != reader->depth) {
         reader->text_end = NULL;
     }
@@ -357,8 +401,15 @@ static const char *append_block(struct reader *reader, const char *line)
         return line;
     }
     if (marker > 0) {
-        buf_printf(out, "%.*s ", marker > 1 ? (int)marker : 3, marker > 1 ? at : "•");
         line = skip_blanks(at + marker);
+        const char *box = reader->has_tokens ? NULL : find_box(line);
+        if (box == NULL || marker > 1) {
+            buf_printf(out, "%.*s ", *at == '*' ? 3 : (int)marker, *at == '*' ? "•" : at);
+        }
+        if (box != NULL) {
+            buf_printf(out, "%s ", box);
+            line = skip_blanks(line + strlen("[ ]"));
+        }
         reader->is_in_list = true;
     }
     if (reader->has_tokens) {
@@ -435,7 +486,7 @@ void plain_append(struct bytes text, const struct plain_options *options, struct
     struct buf source = {0};
     struct buf plain = {0};
     struct reader reader = {.options = options, .out = &plain};
-    (void)copy_without_controls(text, &source);
+    const struct bytes rest = copy_without_controls(text, &source);
     const char *line = buf_text(&source);
     if (strncmp(line, "/me ", 4) == 0 && (unsigned char)line[4] > ' ' && *end_of(line) == '\0') {
         plain_append_inline(bytes_of_text(line + 4), options, &plain);
@@ -449,6 +500,8 @@ void plain_append(struct bytes text, const struct plain_options *options, struct
         line = append_block(&reader, line);
     }
     buf_append(out, plain.data, plain.size);
+    buf_append_text(out,
+                    rest.size > 0 || line[strspn(line, BLANKS "\n")] != '\0' ? PLAIN_ELLIPSIS : "");
     out->failed |= buf_failed(&source) || buf_failed(&plain);
     buf_finish(&source);
     buf_finish(&plain);

@@ -56,7 +56,8 @@ struct line {
     char openers[4];         /* the signs of the runs that can open */
     char escaped;            /* the last mark that was escaped */
     bool is_label;
-    bool has_tokens;
+    bool has_tokens; /* those of plain_append_tokens() */
+    bool is_excerpt; /* has those of plain_append() */
 };
 
 static void append_text(struct bytes text, struct line line);
@@ -96,6 +97,11 @@ static bool is_word(uint32_t point)
     return category == 'L' || category == 'N';
 }
 
+static bool is_spaced_word(uint32_t point)
+{
+    return is_word(point) && !markup_is_unspaced(point);
+}
+
 static size_t run_size(const char *at)
 {
     return is_in((uint8_t)*at, "`*_~") ? strspn(at, (char[]){*at, '\0'}) : 0;
@@ -110,6 +116,13 @@ static const char *copy(struct line *line, const char *at, size_t size)
 static void put_token(struct line *line, enum plain_token token)
 {
     if (line->has_tokens) {
+        buf_append_byte(line->out, (uint8_t)token);
+    }
+}
+
+static void put_excerpt_token(struct line *line, enum plain_token token)
+{
+    if (line->is_excerpt) {
         buf_append_byte(line->out, (uint8_t)token);
     }
 }
@@ -143,14 +156,15 @@ static const char *take_run(struct line *line, const char *at)
                          !(after == '/' && second == '*');
     const bool begins_path =
         (after == '.' && is_in(second, WORD_SIGNS)) || (after == '/' && !is_in(second, LOWER_CASE));
+    const bool is_in_word = is_word(before) && !markup_is_particle(before);
     const struct run run = {
         .sign = *at,
         .size = size,
         .begin = line->out->size,
         .end = line->out->size + size,
         .can_open = is_mark && !is_space(after) &&
-                    !(is_single && (is_word(before) || begins_path || is_star_of_code(line, at))),
-        .can_close = is_mark && !is_space(before) && !(is_single && is_word(after)) &&
+                    !(is_single && (is_in_word || begins_path || is_star_of_code(line, at))),
+        .can_close = is_mark && !is_space(before) && !(is_single && is_spaced_word(after)) &&
                      !(*at == '_' && is_in(after, "./") && is_in(second, WORD_SIGNS)),
     };
     if (run.can_open && !has_opener(line, *at)) {
@@ -184,8 +198,9 @@ static void put_emphasis(char sign, size_t count, uint8_t *opener, uint8_t *clos
     }
 }
 
-static void erase_pairs(struct run *runs, size_t count, bool has_tokens, uint8_t *text)
+static void erase_pairs(struct run *runs, size_t count, const struct line *line)
 {
+    uint8_t *text = line->out->data;
     bool has_triple = false;
     for (size_t i = 0; i < count; i++) {
         has_triple |= runs[i].size == 3;
@@ -199,7 +214,7 @@ static void erase_pairs(struct run *runs, size_t count, bool has_tokens, uint8_t
                 text[--runs[j].end] = text[closer.begin++] = ERASED;
                 open_count = j + 1;
             }
-            if (has_tokens) {
+            if (line->has_tokens || (line->is_excerpt && closer.sign == '~')) {
                 put_emphasis(closer.sign, closer.begin - begin, text + runs[j].end,
                              text + closer.begin);
             }
@@ -246,7 +261,9 @@ static const char *take_code(struct line *line, const char *at)
         begin++;
         end--;
     }
+    put_excerpt_token(line, PLAIN_CODE);
     (void)copy(line, begin, (size_t)(end - begin));
+    put_excerpt_token(line, PLAIN_CODE);
     return next;
 }
 
@@ -376,19 +393,23 @@ static const char *take_link(struct line *line, const char *at)
         (void)copy(line, address, MIN(strcspn(address, " >"), (size_t)(link.end - 1 - address)));
         put_token(line, PLAIN_LABEL);
     }
-    append_text(words.size > 0 ? words : link.host,
-                (struct line){.budget = line->budget, .out = line->out, .is_label = true});
+    append_text(words.size > 0 ? words : link.host, (struct line){.budget = line->budget,
+                                                                  .out = line->out,
+                                                                  .is_label = true,
+                                                                  .is_excerpt = line->is_excerpt});
     line->out->failed |= buf_failed(&label);
     buf_finish(&label);
     if (line->has_tokens) {
         put_token(line, PLAIN_LINK);
         return link.end;
     }
+    put_excerpt_token(line, PLAIN_WHOLE);
     buf_append_text(line->out, " (");
     for (size_t i = 0; i < link.host.size; i++) {
         buf_append_byte(line->out, (uint8_t)tolower(((const uint8_t *)link.host.data)[i]));
     }
     buf_append_byte(line->out, ')');
+    put_excerpt_token(line, PLAIN_WHOLE);
     return link.end;
 }
 
@@ -499,16 +520,20 @@ static const char *take_mention(struct line *line, const char *at, size_t sign_s
         !may_begin) {
         size = 0;
     }
+    const size_t begin = line->out->size;
+    put_excerpt_token(line, PLAIN_WHOLE);
     for (; size > 0; size--) {
         const bool may_end =
             !isalnum((uint8_t)id[size]) && (id[size] != '-' || !isalnum((uint8_t)id[size + 1])) &&
             (id[size] != '_' || !isalnum((uint8_t)id[size + strspn(id + size, "_")]));
         if (may_end && line->options->append_mention(line->options->context,
                                                      (struct bytes){id, size}, line->out)) {
+            put_excerpt_token(line, PLAIN_WHOLE);
             line->mention_end = id + size;
             return id + size;
         }
     }
+    buf_cut(line->out, begin);
     return copy(line, at, sign_size);
 }
 
@@ -557,17 +582,22 @@ static const char *take_emoji(struct line *line, const char *at)
 {
     const uint32_t before = point_before(line, at);
     const size_t size = strspn(at + 1, EMOJI_SIGNS);
-    const bool is_port = before == ']' && strspn(at + 1, "0123456789") == size;
-    const bool is_code =
-        !is_port && size <= EMOJI_CODE_BYTES_MAX && at[1 + size] == ':' &&
-        strncmp(at + size + 2, "//", 2) != 0 && !is_word(point_at(at + size + 2)) &&
-        (before == ':' ? follows_codes(line, at) : !is_word(before) && !is_in(before, "/\\"));
-    const struct bytes emoji =
-        is_code ? markup_find_emoji((struct bytes){at + 1, size}) : (struct bytes){0};
-    if (emoji.size == 0) { /* the underscores of a custom name are no marks */
-        return copy(line, at, is_code && size > 0 ? size + 2 : 1);
+    if (size == 0 || size > EMOJI_CODE_BYTES_MAX || at[1 + size] != ':') {
+        return copy(line, at, 1);
     }
-    buf_append(line->out, emoji.data, emoji.size);
+    const bool is_number = strspn(at + 1, "0123456789") == size;
+    bool (*continues)(uint32_t) = is_number ? is_word : is_spaced_word;
+    const bool is_code =
+        !(is_number && before == ']') && strncmp(at + size + 2, "//", 2) != 0 &&
+        !continues(point_at(at + size + 2)) &&
+        (before == ':' ? follows_codes(line, at) : !continues(before) && !is_in(before, "/\\"));
+    if (!is_code) {
+        return copy(line, at, 1);
+    }
+    const struct bytes emoji = markup_find_emoji((struct bytes){at + 1, size});
+    put_excerpt_token(line, PLAIN_WHOLE);
+    buf_append(line->out, emoji.size > 0 ? emoji.data : at, emoji.size > 0 ? emoji.size : size + 2);
+    put_excerpt_token(line, PLAIN_WHOLE);
     return at + size + 2;
 }
 
@@ -639,8 +669,7 @@ static void append_text(struct bytes text, struct line line)
     }
     out->failed |= buf_failed(&source) || buf_failed(&line.runs);
     if (!buf_failed(out) && line.runs.size > 0) {
-        erase_pairs((void *)line.runs.data, line.runs.size / sizeof(struct run), line.has_tokens,
-                    out->data);
+        erase_pairs((void *)line.runs.data, line.runs.size / sizeof(struct run), &line);
         for (size_t i = size; i < out->size; i++) {
             out->data[size] = out->data[i];
             size += out->data[i] != ERASED;
@@ -654,7 +683,8 @@ static void append_text(struct bytes text, struct line line)
 void plain_append_inline(struct bytes text, const struct plain_options *options, struct buf *out)
 {
     struct budget budget = {SIGNS_MAX, LINK_SCAN_BYTES_MAX};
-    append_text(text, (struct line){.budget = &budget, .options = options, .out = out});
+    append_text(
+        text, (struct line){.budget = &budget, .options = options, .out = out, .is_excerpt = true});
 }
 
 void plain_append_inline_tokens(struct bytes text, const struct plain_options *options,

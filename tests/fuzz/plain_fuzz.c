@@ -17,6 +17,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     const struct plain_options options = {PLAIN_SOURCE_BYTES_MAX, append_mention, NULL, NULL};
     struct buf plain = {0};
     plain_append((struct bytes){data, size}, &options, &plain);
+    const size_t size_max = size % 2 == 0 ? SIZE_MAX : 8 + size / 2;
+    (void)plain_shorten(&plain, size_max, PLAIN_STRUCK_MARK);
+    CHECK(plain.size <= size_max);
     CHECK(!buf_failed(&plain));
     for (size_t at = 0, step; at < plain.size; at += step) {
         step = bytes_utf8_character((struct bytes){plain.data + at, plain.size - at});

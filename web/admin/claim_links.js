@@ -1,7 +1,7 @@
 // Creates a link for each person of a list who has never logged in.
 import { openDialog } from '../lib/dialog.js';
 import { make, setText } from '../lib/dom.js';
-import { CALL_OPTIONS, button, describe, field, form, input, select } from '../lib/forms.js';
+import { CALL_OPTIONS, copyButton, describe, field, form, input, select } from '../lib/forms.js';
 import { inviteLink } from '../accounts/invite_link.js';
 import { linkTable } from './link_table.js';
 import { peoplePage } from '../people/people_search.js';
@@ -53,14 +53,7 @@ function tableToCopy(rows) {
     linkTable(rows),
   );
   table.addEventListener('focus', () => table.select());
-  const copy = button(t('Copy the table'), async () => {
-    try {
-      await navigator.clipboard.writeText(table.value);
-      setText(copy, t('Copied'));
-    } catch {
-      table.focus(); // the user copies the selection
-    }
-  });
+  const copy = copyButton(table.value, () => table.focus(), t('Copy the table'));
   return make(
     'div',
     { class: 'secret' },

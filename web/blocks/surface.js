@@ -4,7 +4,6 @@ import { t } from '../languages/translate.js';
 import { make, setText } from '../lib/dom.js';
 import { placeFocus } from '../lib/typing_focus.js';
 import { catalog } from '../markup/emoji.js';
-import { copyBy } from '../messages/message_actions.js';
 import { isEqual } from '../store/effects.js';
 import { confirmedForApp, newId } from './app_dialog.js';
 import { attachmentElement, blockElement } from './blocks.js';
@@ -89,10 +88,6 @@ export class Surface {
   /** @param {Owner} owner */
   constructor(owner) {
     this.#owner = owner;
-    this.element.addEventListener('click', ({ target }) => {
-      if (target instanceof HTMLElement && target.matches('[data-copies]:not(.message *)'))
-        copyBy(target, target.previousSibling?.textContent);
-    });
   }
 
   /** Whether the user has changed an input. */

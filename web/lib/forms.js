@@ -173,12 +173,13 @@ export function form({ id, submit, action, look = 'primary' }, ...fields) {
  * @param {string} text
  * @param {() => void} selectText lets the user copy it, where the page may not
  */
-export function copyButton(text, selectText) {
-  const copy = button(t('Copy|verb'), async () => {
+export function copyButton(text, selectText, label = t('Copy|verb')) {
+  const copy = button(label, async () => {
     try {
       await navigator.clipboard.writeText(text);
       setText(copy, t('Copied'));
     } catch {
+      setText(copy, label);
       selectText();
     }
   });

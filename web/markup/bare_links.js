@@ -6,7 +6,7 @@ import { LENGTH_MAX, addressAt } from './links.js';
 
 // A web address needs a path, since main.py and notes.md are hosts too. Node.js/React and git@example.com:a/b are none.
 const BARE =
-  /(?<=[ \t\u00a0，。：（「][(["'“<]{0,3})(?!www\.)(?:(\w[\w.+'-]{0,63}@(?!www\.)(?:[A-Za-z\d-]{1,63}\.){1,8}(?!png|jpe?g|svg|gif|webp|service\b)[A-Za-z]{2,24})(?=[.,;:!?)\]"'”>،؟]{0,8}(?:[ \t\u00a0，。、）」]|$))|(?:[A-Za-z\d-]{1,63}\.){1,8}(?:com|org|net|edu|gov|info|biz|app(?!\/Contents)|dev|cloud|tech|xyz|example|(?![jtc]s|py|md|sh|[rd]b|go|gz)[a-z]{2})(?::\d+)?\/)/g;
+  /(?<=[ \t\u00a0，。、：（「ぁ-ん][(["'“<]{0,3})(?!www\.)(?:(\w[\w.+'-]{0,63}@(?!www\.)(?:[A-Za-z\d-]{1,63}\.){1,8}(?!png|jpe?g|svg|gif|webp|service\b)[A-Za-z]{2,24})(?=[.,;:!?)\]"'”>،؟]{0,8}(?:[ \t\u00a0，。、！？）」ぁ-ん]|$))|(?:[A-Za-z\d-]{1,63}\.){1,8}(?:com|org|net|edu|gov|info|biz|app(?!\/Contents)|dev|cloud|tech|xyz|example|(?![jtc]s|py|md|sh|[rd]b|go|gz)[a-z]{2})(?::\d+)?\/)/g;
 
 /** @param {string} text Whether it ends within the path of such an address. */
 export const endsInPath = (text) => /\w\.[a-z]{2,7}\/\S*$/.test(text.slice(-200));

@@ -28,6 +28,8 @@ const CODE_INDENT = 4;
 
 // A marker without content, a rule, a merge conflict, or a marker before a tab, as in a spreadsheet's row.
 const ONLY_LOOKS_LIKE_BLOCK = /^(?:(?:[-+*]|\d+[.)])(?:\t|\s*$)|[-*][-* ]*$|#+\t|#[#\s]*$|>{4})/;
+const SIGNED_LINE = /^[> ]*(?:\+ |\+{3} |@@ -)/;
+const BOX = /^\[([ xX])\] +(?=\S)/;
 const FENCE = /^(?:(`{3,})(?!`|.*`)|(~{3,})(?!~|.*~~))(.*)$/s;
 const LANGUAGE = /^[\w+#.-]{0,30}$/;
 const CLOSED_CODE = /\\[\\`]|(?<!`)(?:`{3,}(?!`).*?`{3,}|(``?)(?!`).*?(?<!`)\1(?!`))/gs;
@@ -96,11 +98,31 @@ function text(state, line, end, isProbe) {
   if (isProbe) return true; // a line without ">" ends a quotation
   const isQuiet = line < state.env.quietUntil || textOf(state, line).startsWith('>') || isIndentedCode(state, line);
   const next = state.tokens.length > TOKENS_MAX ? end : isQuiet ? line + 1 : endOfText(state, line, end);
+  const content = state.getLines(line, next, state.blkIndent, false);
+  const [box = '', tick] = (state.tokens.at(-1)?.type === 'list_item_open' && BOX.exec(content)) || [];
   Object.assign(pushLeaf(state, 'text', line, next), {
-    content: state.getLines(line, next, state.blkIndent, false),
-    meta: { isQuiet },
+    content: content.slice(box.length),
+    meta: { isQuiet, box: box && (tick === ' ' ? '☐' : '☑') },
   });
   return true;
+}
+
+/**
+ * Whether each line is part of a diff, or of values with signs: there is a "+" before the next empty line or code.
+ * @param {string[]} lines
+ */
+export function signedLines(lines) {
+  const signed = lines.map(() => false);
+  for (let first = 0, end = 0; end <= lines.length; end += 1) {
+    if (lines[end] && !lines[end].includes('```')) continue;
+    signed.fill(
+      lines.slice(first, end).some((line) => SIGNED_LINE.test(line)),
+      first,
+      end,
+    );
+    first = end + 1;
+  }
+  return signed;
 }
 
 /**
@@ -109,8 +131,11 @@ function text(state, line, end, isProbe) {
  */
 function literal(state, line, end, isProbe) {
   const beginsItem = !isProbe && state.tokens.at(-1)?.type === 'list_item_open'; // "- > 90%" is no quotation
+  const isIndentedHeading = state.tShift[line] > 0 && textOf(state, line)[0] === '#';
   const isLiteral =
     beginsItem ||
+    textOf(state, line)[0] === '+' ||
+    (state.env.signed[line] && (isIndentedHeading || /^[-*]/.test(textOf(state, line)))) ||
     state.level >= LEVEL_MAX ||
     state.tokens.length > TOKENS_MAX ||
     ONLY_LOOKS_LIKE_BLOCK.test(textOf(state, line)) ||

@@ -3,7 +3,7 @@
 //
 // node/services/attention/mention_text.c must find the same code and escapes.
 import { referenceAt, storedMentionAt } from '../references.js';
-import { shortCodeAt } from './emoji.js';
+import { SPACED_LETTER, shortCodeAt } from './emoji.js';
 import { endsInPath } from './bare_links.js';
 import { addressAt, bracketedAt, labelledAt } from './links.js';
 
@@ -25,6 +25,9 @@ const RUN = /`+|\*+|_+|~+/y;
 const MARKS = ['*', '**', '***', '_', '~~'];
 const BLOCK_ELEMENTS = 4; // that draw a block of code
 const WORD = /[\p{L}\p{N}]/u;
+const SPACED = new RegExp(SPACED_LETTER, 'u');
+// A word begins after these. After other letters, a sign may be part of a formula or a name, as in 长*宽*高.
+const PARTICLE = /[はがをにのともでへてやら是很的了在请請不要]/;
 const PATH_END = /[\p{L}\p{N}\\/:.%$¯]/u;
 const STAR_OF_CODE = /(?<=(?<!\.)\.|[)\]])\*|\*[),\]]|(?<=(["']))\*\1/y; // as in a.*b, [a-z]*, count(*) and "*"
 const BLOCK_ESCAPE = /(?=\\[-+>#|~])(?<=^[ \t]*)\\|(?=\\[.)])(?<=^[ \t]*\d+)\\/y;
@@ -73,7 +76,8 @@ export function flanksOf(text, at) {
   const [before, after] = [characterBefore(text, at), characterAt(text, at + length)];
   const next = text.slice(at + length, at + length + 2);
   const isMark = MARKS.includes(run) && !(before === '/' && (after === '/' || length === 1)) && !/^\/\*/.test(next);
-  const [afterWord, beforeWord] = [before, after].map((character) => length === 1 && WORD.test(character));
+  const afterWord = length === 1 && WORD.test(before) && !PARTICLE.test(before);
+  const beforeWord = length === 1 && SPACED.test(after);
   const isCode = length === 1 && match(STAR_OF_CODE, text, at) !== '';
   return {
     can_open:

@@ -12,7 +12,14 @@ import { download } from '../lib/download.js';
  * @property {string[]} tones its five skin tones, or none
  */
 
-const CODE = /(?!(?<=\]):\d+:):([a-z0-9_+-]{1,62}):(?![\p{L}\p{N}])/uy; // not the port in "[::1]:443: refused"
+// The letters of Chinese, Japanese, Korean, Thai and their neighbors: a word needs no space before what follows it.
+const UNSPACED = String.raw`[\u0e00-\u109f\u1780-\u17ff\u3005-\u9fff\uac00-\ud7a3\uff66-\uff9f\u{20000}-\u{3ffff}]`;
+export const SPACED_LETTER = String.raw`(?!${UNSPACED})[\p{L}\p{N}]`;
+// A number must stand alone, and not be the port in "[::1]:443: refused".
+const CODE = new RegExp(
+  String.raw`(?<!${SPACED_LETTER}|[/\\])(?!(?<=[\]\p{L}\p{N}]):\d+:|:\d+:[\p{L}\p{N}]):([a-z0-9_+-]{1,62}):(?!${SPACED_LETTER})`,
+  'uy',
+);
 const CODES_BEFORE = /(?:^|[^\w:])(?::[a-z0-9_+-]+:)+$/;
 const BEFORE_MAX = 200; // UTF-16 units
 const BEGUN = /(?<![\p{L}\p{N}:/\\]):([a-z0-9+][a-z0-9_+-]{1,61})$/iu;
@@ -100,11 +107,7 @@ export const catalog = new Catalog();
  * @param {number} at
  */
 export function shortCodeAt(text, at) {
-  const isInside =
-    text[at - 1] === ':'
-      ? !CODES_BEFORE.test(text.slice(Math.max(0, at - BEFORE_MAX), at))
-      : /[\p{L}\p{N}/\\]/u.test(text[at - 1] ?? '');
-  if (isInside) return null;
+  if (text[at - 1] === ':' && !CODES_BEFORE.test(text.slice(Math.max(0, at - BEFORE_MAX), at))) return null;
   CODE.lastIndex = at;
   return CODE.exec(text)?.[1] ?? null;
 }

@@ -35,19 +35,19 @@ const ELLIPSIS = { text: '…' };
 function runsOf(parser, afterQuote = '') {
   /** @type {Run[]} */
   const runs = [];
-  let [struckDepth, quoteDepth, lead, isQuiet] = [0, 0, '', false];
+  let struckDepth = 0;
   /** @type {(text: string, kind?: Run['kind'], found?: unknown) => void} */
   const add = (text, kind, found) => {
     const [last, isStruck] = [runs.at(-1), struckDepth > 0];
     if (last && !kind && !last.kind && last.isStruck === isStruck) last.text += text;
     else if (text) runs.push({ text, isStruck, kind, found });
   };
-  /** @type {(line: string, isLabel?: boolean) => void} */
-  const addInline = (line, isLabel) => {
-    for (const { type, tag, nesting, content, meta } of parser.inline(line, { isLabel, isQuiet })) {
+  /** @type {(line: string, place: {isLabel?: boolean, isQuiet?: boolean}) => void} */
+  const addInline = (line, place) => {
+    for (const { type, tag, nesting, content, meta } of parser.inline(line, place)) {
       if (tag === 's') struckDepth += nesting;
       else if (type === 'labelled') {
-        addInline(meta.label, true);
+        addInline(meta.label, { isLabel: true, isQuiet: true });
         add(` (${meta.host})`, 'host');
       } else if (type === 'emoji') add(catalog.get(content)?.text ?? `:${content}:`, 'emoji');
       else if (type === 'reference') add(content, type, meta);
@@ -55,23 +55,13 @@ function runsOf(parser, afterQuote = '') {
     }
   };
   let wasQuoted = false;
-  const beginLine = () => {
-    if (runs.length > 0) add(wasQuoted && quoteDepth === 0 ? `\n${afterQuote}` : '\n');
-    add('> '.repeat(quoteDepth) + lead);
-    [lead, wasQuoted] = ['', quoteDepth > 0];
-  };
-  addInline(parser.action);
-  for (const { type, content, info, markup, meta, nesting } of parser.blocks) {
-    if (type.startsWith('blockquote_')) quoteDepth += nesting;
-    if (type === 'list_item_open') lead = markup === '*' ? '• ' : `${info}${markup} `;
-    if (nesting !== 0) continue;
-    isQuiet = quoteDepth > 0 || meta?.isQuiet === true;
-    if (meta?.box) lead = `${lead.replace(/^\D+/, '')}${meta.box} `;
-    for (const cells of meta?.rows ?? [[content]]) {
-      beginLine();
-      if (type === 'code_block') add(content, 'code');
-      else
-        cells.forEach((/** @type {string} */ cell, /** @type {number} */ i) => (add(i ? ' | ' : ''), addInline(cell)));
+  for (const { lead, cells, isCode, isQuoted = false, isQuiet } of parser.lines()) {
+    if (runs.length > 0) add(wasQuoted && !isQuoted ? `\n${afterQuote}` : '\n');
+    wasQuoted = isQuoted;
+    for (const [i, cell] of cells.entries()) {
+      add(i === 0 ? lead : ' | ');
+      if (isCode) add(cell, 'code');
+      else addInline(cell, { isQuiet });
     }
   }
   return runs;

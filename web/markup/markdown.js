@@ -12,6 +12,7 @@ import { isRightToLeft, t } from '../languages/translate.js';
 /** @typedef {(found: any) => Piece} Refer makes the element of a reference, as references.js finds it */
 
 const EMPHASIS_DEPTH_MAX = 8;
+const NEIGHBORS_MAX = 80; // UTF-16 units from a link to the host that is shown for it
 const HEADING_LEVEL_MIN = 3; // below those of the page
 
 // These would show the text after them backwards. Code keeps them, for copying; its direction is isolated.
@@ -30,19 +31,41 @@ export const linkTo = ({ href, needsGap }, ...children) =>
 /** @param {string} href */
 const isOfThisPage = (href) => href.split(/[?#]/, 1)[0] === globalThis.location?.href.split(/[?#]/, 1)[0];
 
-/** @type {(link: {href: string, host: string, isMisleading: boolean}, label: Piece[]) => HTMLElement} */
+/** @type {(link: {href: string, host: string, isMisleading: boolean, sharesHost?: boolean}, label: Piece[]) => HTMLElement} */
 export function labelledLink(link, label) {
   if (link.isMisleading) return make('span', {}, make('bdi', {}, ...label), ' (', linkTo(link, link.href), ')');
   return linkTo(
     link,
     make('bdi', {}, ...label),
-    ...(isOfThisPage(link.href) ? [] : [' ', make('span', { class: 'link-host' }, link.host)]),
+    ...(link.sharesHost || isOfThisPage(link.href) ? [] : [' ', make('span', { class: 'link-host' }, link.host)]),
   );
 }
 
-/** @type {(token: {content: string, info?: string}) => HTMLElement} */
-export function codeBlock({ content, info: language }) {
+/**
+ * Of neighboring links to one host, only the last shows it. Nothing between them may read as a host, or reorder them.
+ * @param {Token[]} tokens of a line
+ */
+function shareHosts(tokens) {
+  if (tokens.some(({ content }) => /\p{Bidi_Control}/u.test(content))) return;
+  let [host, words] = ['', ''];
+  for (const { type, content, meta } of tokens.toReversed()) {
+    const hasHost = type === 'labelled' && !meta.isMisleading && !isOfThisPage(meta.href);
+    if (host) words = (hasHost ? meta.label : content) + words;
+    const isNear = words.length <= NEIGHBORS_MAX && !/[.。][^\s\d]|\n/.test(words.normalize('NFKC'));
+    if (hasHost) meta.sharesHost = isNear && host === meta.host;
+    if (hasHost && !meta.sharesHost) [host, words] = [meta.host, meta.label];
+    else if (!hasHost && (!isNear || type === 'labelled' || type === 'address')) [host, words] = ['', ''];
+  }
+}
+
+/** @type {WeakMap<Element, () => string | undefined>} by the Copy button of its block */
+export const codeToCopy = new WeakMap();
+
+/** @type {(token: {content: string, info?: string}, whole?: () => string | undefined) => HTMLElement} */
+export function codeBlock({ content, info: language }, whole = () => content) {
   const code = make('code', {}, content);
+  const copy = make('button', { type: 'button', class: 'text-button copy', 'data-copies': 'code' }, t('Copy|verb'));
+  codeToCopy.set(copy, whole);
   if (language)
     imported(() => import('./highlight.js')).then(
       ({ highlight }) => highlight(code, language),
@@ -53,27 +76,54 @@ export function codeBlock({ content, info: language }) {
     { class: 'code-block', ...(isRightToLeft && { dir: 'ltr' }) }, // or its button would decide the text's direction
     language ? make('span', { class: 'code-language' }, language) : null,
     make('pre', { tabindex: '0', dir: 'ltr' }, code),
-    make('button', { type: 'button', class: 'text-button copy', 'data-copies': 'code' }, t('Copy|verb')),
+    copy,
   );
 }
 
-/** @type {(token: Token) => [name: string, attributes: Record<string, string | null>]} */
-function elementOf({ type, tag, info }) {
+/** @type {(text: string, line: number) => string | undefined} Returns the code that begins at a line. */
+function codeAt(text, line) {
+  const parser = new Parser(text, { isCut: true });
+  const block = parser.blocks.find(({ nesting, map }) => nesting === 0 && map?.[0] === line);
+  const tokens = block?.type === 'text' ? parser.inline(block.content) : [block];
+  return tokens.find((token) => token?.type === 'code_block')?.content;
+}
+
+/** @param {string} box */
+const boxElement = (box) =>
+  make(
+    'span',
+    {
+      class: 'task-box',
+      role: 'checkbox',
+      'aria-checked': `${box === '☑'}`,
+      'aria-disabled': 'true',
+      'aria-label': t('Done|task'),
+    },
+    `${box} `,
+  );
+
+/** @type {(token: Token, first: Token) => [name: string, attributes: Record<string, string | null>]} */
+function elementOf({ type, tag, info, markup }, first) {
   if (type === 'heading_open') return [`h${Math.min(6, HEADING_LEVEL_MIN + Number(tag[1]) - 1)}`, {}];
+  if (markup === '-' && tag === 'li' && /^[\p{Sc}.]?\p{Nd}/u.test(first.content))
+    return [tag, { class: 'may-be-minus' }];
   return [tag, { value: info ? String(Number(info)) : null }]; // each item keeps its own number
 }
 
 class Drawing {
   #parser;
   #refer;
+  #whole;
   #next = 0; // of the blocks
   #line = 0; // the first that is not drawn
 
   /**
    * @param {Parser} parser
    * @param {Refer} refer
+   * @param {string} [whole] the text of which the parser has the beginning
    */
-  constructor(parser, refer) {
+  constructor(parser, refer, whole) {
+    this.#whole = whole;
     this.#parser = parser;
     this.#refer = refer;
   }
@@ -87,6 +137,7 @@ class Drawing {
   #marked(tokens) {
     /** @type {Piece[][]} */
     const open = [[]];
+    shareHosts(tokens);
     for (const token of tokens) {
       if (token.nesting > 0) {
         open.push([]);
@@ -171,18 +222,24 @@ class Drawing {
       isAfterText = false;
       if (isText) {
         const tokens = this.#parser.inline(token.content, place);
+        if (token.meta?.box) nodes.push(boxElement(token.meta.box));
         nodes.push(...this.#marked(tokens));
         isAfterText = tokens.at(-1)?.type !== 'code_block';
       } else if (token.nesting > 0) {
         const isQuote = token.tag === 'blockquote';
         nodes.push(
           make(
-            ...elementOf(token),
+            ...elementOf(token, blocks[this.#next]),
             ...this.blocks(isQuote ? next : 0, isQuoted || isQuote, token.type.endsWith('list_open')),
           ),
         );
       } else {
-        nodes.push(token.type === 'table' ? this.#table(token, place) : codeBlock(token));
+        const whole = next >= lineCount - 1 && this.#whole; // a cut after a line break leaves an empty line
+        nodes.push(
+          token.type === 'table'
+            ? this.#table(token, place)
+            : codeBlock(token, whole ? () => codeAt(whole, first) : undefined),
+        );
       }
       if (token.nesting === 0) this.#line = next;
     }
@@ -192,13 +249,13 @@ class Drawing {
 }
 
 /**
- * Returns the nodes of a text. `isCut`: the text continues. `mentioned`: as the message has stored it.
+ * Returns the nodes of a text. `isCut`: the text continues, as in `whole`. `mentioned`: as the message has stored it.
  * @param {string} text
- * @param {{isCut?: boolean, mentioned?: import('./parser.js').Mentioned, refer?: Refer}} options
+ * @param {{isCut?: boolean, whole?: string, mentioned?: import('./parser.js').Mentioned, refer?: Refer}} options
  */
-export function markedNodes(text, { refer = (found) => found.text, ...options } = {}) {
-  const parser = new Parser(text, options);
-  const drawing = new Drawing(parser, refer);
+export function markedNodes(text, { refer = (found) => found.text, whole, isCut = Boolean(whole), mentioned } = {}) {
+  const parser = new Parser(text, { isCut, mentioned });
+  const drawing = new Drawing(parser, refer, whole);
   if (parser.action) return [make('em', {}, ...drawing.inline(parser.action, { isLast: true }))];
   return drawing.blocks(parser.lineCount, false);
 }
@@ -218,11 +275,11 @@ export function lineNodes(text) {
       .map((piece) =>
         typeof piece !== 'string' && piece.className === 'code-block' ? (piece.querySelector('code') ?? '') : piece,
       );
-  const lines = parser.blocks
-    .filter(({ nesting }) => nesting === 0)
-    .map(({ type, content, meta }) => {
-      if (type === 'code_block') return [make('code', {}, content)];
-      return draw(type === 'table' ? meta.rows.flat().join(' ') : content);
-    });
-  return parser.action ? draw(parser.action) : lines.flatMap((pieces) => [' ', ...pieces]).slice(1);
+  return [...parser.lines()]
+    .flatMap(({ lead, cells, isCode }) => [
+      ' ',
+      lead,
+      ...(isCode ? [make('code', {}, ...cells)] : draw(cells.join(' | '))),
+    ])
+    .slice(1);
 }

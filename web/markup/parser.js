@@ -1,7 +1,7 @@
 // Splits a message into markdown-it's tokens, by the rules of chat_blocks.js and chat_inline.js.
 import { ParserBlock, ParserInline } from '../vendor/markdown/markdown_it.js';
 import { withBareLinks } from './bare_links.js';
-import { chatBlocks } from './chat_blocks.js';
+import { chatBlocks, signedLines } from './chat_blocks.js';
 import { chatInline } from './chat_inline.js';
 
 /**
@@ -13,7 +13,7 @@ import { chatInline } from './chat_inline.js';
  * @property {string} markup
  * @property {string} info the language of code, or the number of a list item
  * @property {number[] | null} map the first line of a block, and the line after it
- * @property {any} meta `isQuiet` if a line mentions nobody; what tables.js, links.js or references.js has found
+ * @property {any} meta `isQuiet` if a line mentions nobody, and the `box` of a task; what tables.js, links.js or references.js has found
  */
 /** @typedef {{userIds: string[], isEveryone: boolean, groupIds?: string[]}} Mentioned */
 /**
@@ -24,6 +24,7 @@ import { chatInline } from './chat_inline.js';
  * @property {number} signsLeft
  * @property {number} linksLeft
  * @property {number} cellsLeft
+ * @property {boolean[]} signed the lines whose signs are no bullets
  * @property {number} quietUntil the line after a fence that is not closed
  * @property {Set<string>} unclosedAt the sign of each such fence, with the end of its range of lines
  */
@@ -69,15 +70,33 @@ export class Parser {
       signsLeft: SIGNS_MAX,
       linksLeft: LINKS_MAX,
       cellsLeft: CELLS_MAX,
+      signed: signedLines(text.split('\n')),
       quietUntil: 0,
       unclosedAt: new Set(),
     };
     this.#env = env;
     this.#mentioned = mentioned;
-    this.lineCount = text.split('\n').length;
+    this.lineCount = env.signed.length;
     /** The words of "/me waves", which has no blocks. */
     this.action = ACTION.test(text) ? text.replace(ACTION, '') : '';
     if (!this.action) library.block.parse(text, library, env, this.blocks);
+  }
+
+  /** Yields the blocks for a place that cannot draw them. `lead` has the signs of quotations and of a list item. */
+  *lines() {
+    let [depth, item] = [0, ''];
+    if (this.action) yield { lead: '', cells: [this.action] };
+    for (const { type, content, info, markup, meta, nesting } of this.blocks) {
+      if (type.startsWith('blockquote_')) depth += nesting;
+      if (type === 'list_item_open') item = markup === '*' ? '• ' : `${info}${markup} `;
+      if (nesting !== 0) continue;
+      if (meta?.box) item = `${item.replace(/^\D+/, '')}${meta.box} `;
+      for (const cells of /** @type {string[][]} */ (meta?.rows ?? [[content]])) {
+        const lead = '> '.repeat(depth) + item;
+        yield { lead, cells, isCode: type === 'code_block', isQuoted: depth > 0, isQuiet: depth > 0 || meta?.isQuiet };
+        item = '';
+      }
+    }
   }
 
   /**

@@ -11,7 +11,7 @@ import { mentionText, nameText } from '../people/names.js';
 
 const LOOK_UPS_MAX = 16; // for one text that is not sent yet
 
-// As node/chat/scheduled/failures.c stores it. The catalogs have its words from node/services/notices/failure.c.
+// As node/chat/scheduled/failures.c stores it. The node's texts put its words into the catalogs.
 const FAILURE =
   /^(Your reminder|Your scheduled message)(?: to (#.+))? was not sent: (.+?)(?: \(`\w+`\))?\. (It is still among your scheduled messages\.)$/s;
 
@@ -22,8 +22,8 @@ const FAILURE =
 export function readableText(message, text) {
   const [, what, channel, reason, rest] = (isReminder(message) && FAILURE.exec(text)) || [];
   if (!what) return text;
-  const key = `${what}${channel ? ' to {channel}' : ''} was not sent: {reason}. ${rest}`;
-  return t(key, { channel, reason: t(reason) });
+  const key = `${what}${channel ? ' to {channel}' : ''} was not sent: {reason}. ${rest}`; // not translated: a key
+  return t(key, { channel, reason: t(reason) }); // not translated: keys of the node's texts
 }
 
 /**

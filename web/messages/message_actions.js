@@ -10,6 +10,7 @@ import { actionsOn } from './action_list.js';
 import { leadsHere } from './message_links.js';
 import { placeOf, threadHash, threadInAddress } from './message_rows.js';
 import { excerptNodes, excerptText } from '../markup/excerpt.js';
+import { codeToCopy } from '../markup/markdown.js';
 import { messageExcerpt } from './excerpts.js';
 import { nameText } from '../people/names.js';
 import { onDemand } from '../lib/on_demand.js';
@@ -37,28 +38,37 @@ async function copyText(text) {
     // Not over plain http, except from this machine.
     const field = make('textarea', { class: 'visually-hidden', 'aria-hidden': 'true' });
     field.value = text;
-    document.body.append(field);
+    const focused = document.activeElement;
+    (focused?.closest('dialog') ?? document.body).append(field); // what is behind a dialog cannot be selected
+    field.focus({ preventScroll: true });
     field.select();
-    const isCopied = document.execCommand('copy');
+    const isCopied = document.activeElement === field && document.execCommand('copy');
     field.remove();
+    focused?.focus({ preventScroll: true });
     return isCopied;
   }
 }
 
 // The button says for a moment how it went.
 export async function copyBy(button, text) {
-  const isCopied = await copyText(text);
-  if (button.dataset.says) return;
+  const isCopied = text !== undefined && await copyText(text);
+  const outcome = isCopied ? t('Copied') : t('Not copied');
+  if (button.dataset.says) return button.replaceChildren(outcome);
   const [label, ...children] = [button.getAttribute('aria-label'), ...button.childNodes];
   button.dataset.says = 'true';
   button.removeAttribute('aria-label');
-  button.replaceChildren(isCopied ? t('Copied') : t('Not copied'));
+  button.replaceChildren(outcome);
   setTimeout(() => {
     delete button.dataset.says;
     if (label !== null) button.setAttribute('aria-label', label);
     button.replaceChildren(...children);
   }, COPIED_MS);
 }
+
+// Code is also drawn in dialogs, previews and apps' views.
+document.addEventListener('click', ({ target }) => {
+  if (codeToCopy.has(target)) copyBy(target, codeToCopy.get(target)());
+});
 
 // The part of this page that a link names, as a pasted link to a message does; '' for any other.
 const placeHere = (link) => (leadsHere(link) ? link.hash : '');
@@ -136,8 +146,7 @@ export class MessageActions {
     }
     const button = event.target.closest('button');
     const row = this.#rows.rowOf(button);
-    if (button?.dataset.copies) copyBy(button, button.parentElement.querySelector('code').textContent);
-    else if (row && button.dataset.reaction) this.#react(row, button.dataset.reaction);
+    if (row && button.dataset.reaction) this.#react(row, button.dataset.reaction);
     else if (row && button.dataset.action) this.#run(button.dataset.action, row, button);
   }
 

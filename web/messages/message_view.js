@@ -97,7 +97,7 @@ function contentOf(message, me) {
     content.append(...textNodes(text, me, { mentioned }));
     content.classList.toggle('is-large', text.length < 60 && ONLY_SIGNS.test(text));
   } else {
-    content.append(...textNodes(cut(text, { unitsMax: TEXT_MAX }), me, { isCut: true, mentioned }), '…');
+    content.append(...textNodes(cut(text, { unitsMax: TEXT_MAX }), me, { whole: text, mentioned }), '…');
     const more = make('button', { type: 'button', class: 'text-button', dir: NOTE_DIR }, t('Show all of it'));
     more.addEventListener('click', () => {
       placeFocus(content.closest('.message')); // the button goes

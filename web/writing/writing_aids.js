@@ -182,7 +182,10 @@ export class WritingAids {
     const drawn = make(
       'div',
       {},
-      ...textNodes(isCut ? cut(text, { unitsMax: SHOWN_MAX }) : text, tab.name, { mentioned, isCut }),
+      ...textNodes(isCut ? cut(text, { unitsMax: SHOWN_MAX }) : text, tab.name, {
+        mentioned,
+        whole: isCut ? text : undefined,
+      }),
     );
     const codes = [...drawn.querySelectorAll('short-code')];
     if (catalog.groups.size === 0 && codes.length > 0) catalog.load().then((isLoaded) => isLoaded && this.#drawSoon());

@@ -101,7 +101,7 @@ static void fail_and_tell(struct batch *batch, const struct due_item *item,
     static const uint8_t no_mentions[] = {1};
     struct record_access *records = &batch->records;
     struct buf text = {0};
-    scheduled_append_notice(scheduled, failure, &text);
+    scheduled_append_notice(scheduled, failure, !records_has_origins(records), &text);
     records_fail(records, buf_failed(&text) ? ERR_NOMEM : 0);
     struct overlay_channel *own =
         scheduled_open_own(records, batch->command, scheduled, &batch->opening);

@@ -68,6 +68,7 @@ static void add_expiry(struct mail *mail, int64_t expires_ms)
         N_("The link works once, until {time}. It is only for you, so do not forward this mail."),
         "time", until.text);
     mail_add_note(mail, buf_text(&text), NULL, NULL);
+    mail_add_note(mail, N_("Replies to this mail are not read."), NULL, NULL);
     mail->subject.failed |= buf_failed(&text);
     buf_finish(&text);
 }

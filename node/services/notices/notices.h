@@ -63,8 +63,6 @@ int zone_parse_offset(struct bytes file, int64_t unix_s, int32_t *out_s);
 
 /* ---- words.c: plain text, as in the web UI's own notifications. The buffer has the error ---- */
 
-#define NOTICE_ELLIPSIS "\xe2\x80\xa6"
-
 struct notice_writer {
     struct dispatch *dispatch;
     const struct language *language; /* the reader's */
@@ -87,18 +85,15 @@ void notice_append_coauthors(const struct notice_writer *writer, const struct co
 /* The author, and whoever else has sent or edited the message. */
 void notice_append_authors(const struct notice_writer *writer, const struct content *content,
                            struct buf *out);
-/* The current text without its markup, or else a file's name. It may exceed `size_max`, beyond
- * which the caller cuts it. `guest_channel` is the message's channel if the text is for a guest,
- * or else NULL: mentions of people who are not in it stay ids.
- * Only the first `source_bytes_max` of the message are read. */
+/* The current text without its markup, or else a file's name. It may exceed `size_max`, and the
+ * caller must pass it to plain_shorten(). `guest_channel` is the message's channel if the text is
+ * for a guest, or else NULL: mentions of people who are not in it stay ids. Only the first
+ * `source_bytes_max` of the message are read. */
 void notice_append_text(const struct notice_writer *writer, const struct content *content,
                         const struct channel_info *guest_channel, size_t size_max,
                         size_t source_bytes_max, struct buf *out);
 /* The fragment of the web UI's address that leads to the message, with its "#". */
 void notice_append_fragment(const struct channel_info *channel, const struct message *message,
                             struct buf *out);
-/* Cuts `text` to `size_max` bytes, as JSON counts them, and then ends it with an ellipsis. The cut
- * never splits what a person sees as one character, such as a flag or a letter with its accents. */
-void notice_cut(struct buf *text, size_t size_max);
 
 #endif

@@ -3,8 +3,10 @@
 #include "base/percent.h"
 #include "base/text.h"
 #include "base/text_file.h"
+#include "base/utf8.h"
 #include "chat/accounts/account_queries.h"
 #include "chat/channels/conversation_queries.h"
+#include "chat/scheduled/failures.h"
 #include "chat/scheduled/reminder.h"
 #include "dispatch/handler.h"
 #include "markup/plain.h"
@@ -16,7 +18,6 @@
 #include <inttypes.h>
 #include <string.h>
 #include <strings.h>
-#include <sys/param.h>
 #include <utf8proc.h>
 
 #define ORDINARY_NAME_CHARACTERS_MAX 32
@@ -269,26 +270,62 @@ void notice_append_coauthors(const struct notice_writer *writer, const struct co
     }
 }
 
+/* Apply stores the notice of a failure in English. False if `text` is none. */
+static bool translate_failure(const struct language *language, struct bytes text, struct buf *out)
+{
+    struct scheduled_notice notice;
+    if (!scheduled_parse_notice(text, &notice)) {
+        return false;
+    }
+    struct buf channel = {0};
+    append_name(&channel, notice.channel);
+    TRANSLATE(
+        out, language,
+        notice.is_reminder
+            ? N_("Your reminder was not sent: {reason}. It is still among your scheduled messages.")
+        : channel.size > 0 ? N_("Your scheduled message to {channel} was not sent: {reason}. It is "
+                                "still among your scheduled messages.")
+                           : N_("Your scheduled message was not sent: {reason}. It is still among "
+                                "your scheduled messages."),
+        "channel", buf_text(&channel), "reason", language_text(language, notice.words));
+    out->failed |= buf_failed(&channel);
+    buf_finish(&channel);
+    return true;
+}
+
+/* Tokens are the bytes from PLAIN_OPENS on. */
+static bool is_blank_text(struct bytes text)
+{
+    const uint8_t *data = text.data;
+    size_t at = 0;
+    while (at < text.size && (data[at] <= ' ' || data[at] >= PLAIN_OPENS)) {
+        at++;
+    }
+    return at == text.size;
+}
+
 void notice_append_text(const struct notice_writer *writer, const struct content *content,
                         const struct channel_info *guest_channel, size_t size_max,
                         size_t source_bytes_max, struct buf *out)
 {
     const struct message *message = content->original;
+    const struct bytes source = content_text(content);
+    if (message_is_reminder(message) && translate_failure(writer->language, source, out)) {
+        return;
+    }
     struct mentions mentions = {
         writer, message_mentions(content->edit != NULL ? content->edit : message).user_ids,
         size_max, guest_channel};
     const struct plain_options options = {size_max, append_mention, &mentions, NULL};
     struct buf plain = {0};
-    const struct bytes source = content_text(content);
     const bool is_cut = source.size > source_bytes_max;
-    plain_append((struct bytes){source.data, is_cut ? source_bytes_max : source.size}, &options,
-                 &plain);
+    plain_append((struct bytes){source.data, utf8_fit(source, source_bytes_max)}, &options, &plain);
     const struct bytes text = text_trim(buf_bytes(&plain));
     struct bytes files = message_files(message);
     struct message_file file;
-    if (text.size > 0 || is_cut) {
+    if (!is_blank_text(text) || is_cut) {
         buf_append(out, text.data, text.size);
-        buf_append_text(out, is_cut ? NOTICE_ELLIPSIS : "");
+        buf_append_text(out, is_cut ? PLAIN_ELLIPSIS : "");
     } else if (message_files_next(&files, &file)) {
         append_name(out, file.name);
     } else {
@@ -296,31 +333,6 @@ void notice_append_text(const struct notice_writer *writer, const struct content
     }
     out->failed |= buf_failed(&plain);
     buf_finish(&plain);
-}
-
-void notice_cut(struct buf *text, size_t size_max)
-{
-    size_t json_size = strlen("\"\"");
-    size_t kept = 0;
-    int32_t state = 0;
-    int32_t previous = 0;
-    for (size_t at = 0, size; at < text->size && json_size <= size_max; at += size) {
-        size = bytes_utf8_character((struct bytes){text->data + at, text->size - at});
-        const int32_t point =
-            size > 0 ? (int32_t)text_code_point((struct bytes){text->data + at, size}) : 0xfffd;
-        if (at > 0 && utf8proc_grapheme_break_stateful(previous, point, &state) &&
-            json_size + strlen(NOTICE_ELLIPSIS) <= size_max) {
-            kept = at;
-        }
-        previous = point;
-        json_size +=
-            point < ' ' || size == 0 ? strlen("\\u0000") : size + (point == '"' || point == '\\');
-        size = MAX(size, 1);
-    }
-    if (json_size > size_max) {
-        buf_cut(text, kept);
-        buf_append_text(text, NOTICE_ELLIPSIS);
-    }
 }
 
 void notice_append_fragment(const struct channel_info *channel, const struct message *message,

@@ -5,6 +5,7 @@
 #include "base/errors.h"
 #include "base/percent.h"
 #include "dispatch/handler.h"
+#include "markup/plain.h"
 #include "services/notifications/missed_subject.h"
 #include "services/notifications/notifications.h"
 #include "services/notifications/stop_code.h"
@@ -128,12 +129,11 @@ static bool quote(struct letter *letter, const struct channel_info *channel,
 {
     notice_append_marked_author(&letter->writer, content->original, &letter->title);
     notice_append_coauthors(&letter->writer, content, &letter->title);
-    notice_cut(&letter->title, TITLE_BYTES_MAX);
+    (void)plain_shorten(&letter->title, TITLE_BYTES_MAX, PLAIN_STRUCK_MARK);
     notice_append_text(&letter->writer, content, letter->is_for_guest ? channel : NULL, size_max,
                        source_bytes_max, &letter->text);
-    const size_t uncut_size = letter->text.size;
-    notice_cut(&letter->text, size_max);
-    return letter->text.size != uncut_size || content_text(content).size > source_bytes_max;
+    return plain_shorten(&letter->text, size_max, MAIL_STRUCK) ||
+           content_text(content).size > source_bytes_max;
 }
 
 /* The key has the member's floor, so a root from before they joined is not found. */
@@ -252,6 +252,8 @@ static void add_body(struct letter *letter, bool includes_text)
     if (includes_text && (digest->has_more || shown < digest->count)) {
         MAIL_TRANSLATE(letter->mail, N_("More messages are waiting in the chat."));
     }
+    MAIL_TRANSLATE(letter->mail,
+                   N_("Replies to this mail are not read. To answer, open the chat."));
     mail_add_button(letter->mail, N_("Open the chat"), letter->writer.dispatch->options.public_url);
 }
 

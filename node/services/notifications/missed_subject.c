@@ -2,6 +2,7 @@
 #include "services/notifications/missed_subject.h"
 
 #include "chat/scheduled/reminder.h"
+#include "markup/plain.h"
 #include "services/mail/mail.h"
 
 #define SITE_BYTES_MAX 80
@@ -106,7 +107,7 @@ void missed_subject_append(const struct notice_writer *writer, const struct miss
 {
     struct buf site = {0};
     mail_append_site_name(writer->dispatch, &site);
-    notice_cut(&site, SITE_BYTES_MAX);
+    (void)plain_shorten(&site, SITE_BYTES_MAX, PLAIN_STRUCK_MARK);
     if (includes_text) {
         append_summary(writer, digest, buf_text(&site), out);
     } else if (digest->has_more) {

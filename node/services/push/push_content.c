@@ -2,6 +2,7 @@
 #include "services/push/push_content.h"
 
 #include "chat/channels/conversation_queries.h"
+#include "markup/plain.h"
 #include "services/notices/notices.h"
 #include "json/json.h"
 
@@ -14,7 +15,7 @@
 /* Appends `text` as a JSON string of at most `size_max` bytes, and empties it. */
 static void append_cut(struct buf *out, struct buf *text, size_t size_max)
 {
-    notice_cut(text, size_max);
+    (void)plain_shorten(text, size_max, PLAIN_STRUCK_MARK);
     json_append_string(out, buf_bytes(text));
     out->failed |= buf_failed(text);
     buf_reset(text);

@@ -247,16 +247,16 @@ test('a name is mentioned by the rule of the cluster', () => {
 // ---- any text -------------------------------------------------------------------------------------
 
 const ATTRIBUTES = {
-  a: ['href', 'target', 'rel', 'class'], code: [], div: ['class', 'tabindex'], span: ['class', 'title'], pre: ['tabindex', 'dir'], button: ['type', 'class', 'data-copies'],
+  a: ['href', 'target', 'rel', 'class'], code: [], div: ['class', 'tabindex'], span: ['class', 'title', 'role', 'aria-checked', 'aria-disabled', 'aria-label'], pre: ['tabindex', 'dir'], button: ['type', 'class', 'data-copies'],
   'short-code': ['data-emoji', 'title'],
-  h3: [], h4: [], h5: [], h6: [], strong: [], em: [], s: [], blockquote: [], ul: [], ol: [], li: ['value'], bdi: [], table: [], thead: [], tbody: [], tr: [], th: ['class'], td: ['class'],
+  h3: [], h4: [], h5: [], h6: [], strong: [], em: [], s: [], blockquote: [], ul: [], ol: [], li: ['value', 'class'], bdi: [], table: [], thead: [], tbody: [], tr: [], th: ['class'], td: ['class'],
 };
 const MARKS = /^[`*_~<>#\\+\-.)\d\s\u202d\u202e\u2060]$/;
 const IRC_CODES = /\x03(\d{1,2}(,\d{1,2})?)?|\x04([0-9a-f]{6}(,[0-9a-f]{6})?)?|[\x02\x0f\x11\x16\x1d\x1e\x1f]/gi;
 
 // These are shown in other words than they were written in: labels, tables, emoji and disguised hosts.
 const isReworded = (text, nodes) => [...elements(nodes)].some((element) => ['bdi', 'table'].includes(element.name) ||
-  element.attributes.title || (element.name === 'a' && !text.includes(textOf([element]))));
+  element.attributes.title || element.attributes.role || (element.name === 'a' && !text.includes(textOf([element]))));
 
 // All that is not a mark is there, in order.
 function checkText(text, nodes) {
@@ -270,6 +270,7 @@ function checkText(text, nodes) {
 }
 
 function checkNodes(text, nodes) {
+  let sharedHost = null; // of a link that leaves it to the next one
   for (const { name, attributes, children } of elements(nodes)) {
     assert.ok(ATTRIBUTES[name], `<${name}> of ${JSON.stringify(text)}`);
     for (const key of Object.keys(attributes)) assert.ok(ATTRIBUTES[name].includes(key), `${key} of <${name}>`);
@@ -281,9 +282,14 @@ function checkNodes(text, nodes) {
     assert.match(attributes.href, /^(https?:\/\/[^/]|#)/, JSON.stringify(text));
     if (attributes.href[0] === '#') continue;
     assert.equal(attributes.rel, 'noopener noreferrer');
+    const { host } = new URL(attributes.href);
+    assert.equal(sharedHost ?? host, host, JSON.stringify(text));
+    sharedHost = children.at(-1).name === 'bdi' ? host : null;
+    if (sharedHost) continue;
     const said = textOf(children.slice(-1)); // the address, or the host after a label
     assert.equal(new URL(/^https?:/i.test(said) ? said : `http://${said}`).hostname, new URL(attributes.href).hostname, JSON.stringify(text));
   }
+  assert.equal(sharedHost, null, JSON.stringify(text));
 }
 
 function check(text) {

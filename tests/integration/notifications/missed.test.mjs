@@ -53,6 +53,14 @@ describe('missed messages', needsRelay(), () => {
     assert.deepEqual([mail.subject, wordsOf(mail)], ['You have a reminder [chat.example.com]', ['w-tea']]);
   });
 
+  test('a mail keeps what is struck out, and says that replies are not read', async () => {
+    const stan = await mailing.person('stan');
+    await mailing.send(await mailing.channel(stan), '@stan ~~do <not>~~ run `a`');
+    const { text, html } = await stan.next();
+    assert.match(text, /~~do <not>~~ run `a`[^]*Replies to this mail are not read\. To answer, open the chat\./);
+    assert.match(html, /<s>do &lt;not&gt;<\/s> run `a`/);
+  });
+
   test('a mention that was opened from the inbox is not mailed, though unread messages precede it', async () => {
     const olga = await mailing.person('olga');
     const ids = await Promise.all(Array.from({ length: 5 }, () => mailing.channel(olga)));

@@ -99,6 +99,83 @@ const BLOCK_PIECES = [
   '\n',
 ];
 
+// What people type in a day.
+const WORDS = [
+  ...[
+    'do not',
+    'deploy',
+    'today,',
+    'Zoë O’Brien',
+    '@cy',
+    '@cy:',
+    '#general',
+    'PAY-412',
+    '12:30:45',
+    '-3°C',
+    '(see below)',
+  ],
+  ...[
+    '了解',
+    'これは',
+    'です。',
+    '長さ',
+    '「重要」',
+    '这是',
+    '확인',
+    'مرحبا',
+    'لا تنشر',
+    'اليوم؟',
+    '👩‍👩‍👧',
+    '🇯🇵',
+    'e\u0301',
+  ],
+  ...[':tada:', ':party_parrot:', ':100:', 'a_b_c', '*.log', 'C:\\tmp\\*', '~/bin', '$@', 'a[0]', '2*3', '[WARN]'],
+  ...[' https://a.com/b?c=d ', '[the plan](https://b.com/x)', '[~~old~~ `x`](https://b.com)', ' bob@a.com '],
+];
+const CODE = ['exec ./app $@', '#', '  if (*p) {', '\treturn ~~x;', '- a', '+ b', '> c', '', '@cy :tada:'];
+const LOGS = [
+  '12:30:45 [ERROR] a::b::c: *** failed ***',
+  '    at f (/a/_b_.js:1:2)',
+  '@@ -1 +1 @@',
+  '--- a/x',
+  '+++ b/x',
+];
+const MARKS = ['', '', '', '', '~~', '~~', '**', '*', '_', '`'];
+const LEADS = [
+  '',
+  '',
+  '',
+  '- ',
+  '+ ',
+  '* ',
+  '  - ',
+  '7. ',
+  '2) ',
+  '- [ ] ',
+  '- [x] ',
+  '1. [ ] ',
+  '> ',
+  '> - ',
+  '## ',
+  ' # ',
+];
+
+const SEED = Number(process.env.RAFTOGRAM_SEED ?? 1);
+let state = SEED;
+const random = (count) => (state = (state * 48271) % 2147483647) % count;
+const pick = (items) => items[random(items.length)];
+const some = (max, make) => Array.from({ length: 1 + random(max) }, make);
+
+function typedText(blocksMax) {
+  const marked = (mark) => mark + some(3, () => pick(WORDS)).join(pick([' ', ' ', ''])) + mark;
+  const line = () => pick(LEADS) + some(3, () => marked(pick(MARKS))).join(pick([' ', ' ', '']));
+  const code = () => `\`\`\`${pick(['', 'sh'])}\n${some(3, () => pick(CODE)).join('\n')}\nend\n\`\`\``;
+  const table = () => `\n| ${marked('~~')} | b |\n|---|---|\n| 1 | ${marked('`')} |\n`;
+  return some(blocksMax, () => pick([line, line, line, line, line, code, table, () => pick(LOGS), () => ''])()).join(
+    '\n',
+  );
+}
+
 const mentioned = { userIds: ['bob', 'cy'] };
 
 const personOf = ({ userId }) => (userId === 'cy' ? { text: '@Cy Young', userId } : null);
@@ -106,12 +183,14 @@ const personOf = ({ userId }) => (userId === 'cy' ? { text: '@Cy Young', userId 
 let pushing;
 let bob;
 
-// The two differ in empty lines, and push marks each line of a quotation.
+// The two differ in indentation, and in the empty lines that make code a block.
 const words = (text) =>
   text
-    .replace(/^(?:> |>$)+/gm, '')
     .replace(/\s+/g, ' ')
+    .replace(/ ?`[` ]*/g, '`')
     .trim();
+const seen = (text) =>
+  words(excerptText(shorten(text, { mentioned, personOf, hasLines: true, length: Infinity }))) || 'a new message';
 
 // Resolves to the body of each text's push.
 async function bodiesOf(texts) {
@@ -123,8 +202,6 @@ async function bodiesOf(texts) {
 
 async function compare(texts) {
   const bodies = await bodiesOf(texts);
-  const seen = (text) =>
-    words(excerptText(shorten(text, { mentioned, personOf, hasLines: true, length: Infinity }))) || 'a new message';
   assert.deepEqual(
     texts
       .map((text, i) => ({ text, pushed: words(bodies[i]), seen: seen(text) }))
@@ -144,11 +221,59 @@ test('each kind of markup', () => compare(TEXTS));
 
 // The texts are the same in each run: the two still differ on a few rare ones.
 test('generated texts', () => {
-  let state = 1;
-  const random = (count) => (state = (state * 48271) % 2147483647) % count;
+  state = 1;
   const textsOf = (pieces, length) =>
     Array.from({ length }, () => `x ${Array.from({ length: 14 }, () => pieces[random(pieces.length)]).join('')}`);
   return compare([...textsOf(PIECES, 150), ...textsOf(BLOCK_PIECES, 50)]);
+});
+
+test(`a day's typing, seed ${SEED}`, () => {
+  state = SEED;
+  const texts = Array.from({ length: 200 }, () => typedText(4));
+  return compare(texts.filter((text) => text.trim() !== '' && Buffer.byteLength(text) < 400));
+});
+
+test(`the node cuts where the web UI can, seed ${SEED}`, async () => {
+  state = SEED;
+  const texts = Array.from({ length: 60 }, () => Array.from({ length: 40 }, () => typedText(1)).join('\n\n'));
+  const bare = (text) => text.replace(/[\s`]/g, ''); // one line of a block of code has single backticks in the web UI
+  for (const [i, body] of (await bodiesOf(texts)).entries()) {
+    const cutAt = (length) => bare(excerptText(shorten(texts[i], { mentioned, personOf, hasLines: true, length })));
+    let [low, high] = [0, 1000];
+    while (low < high) {
+      const middle = (low + high) >> 1;
+      if (cutAt(middle).length < bare(body).length) low = middle + 1;
+      else high = middle;
+    }
+    assert.equal(bare(body), cutAt(low), JSON.stringify(texts[i]));
+  }
+});
+
+test('strike-through and code keep their marks', async () => {
+  const texts = ['@bob ~~do not~~ deploy `today`', '```\na\nb\n```', '+ 5 degrees\n- 3 degrees'];
+  assert.deepEqual(await bodiesOf(texts), texts);
+});
+
+test('what is not read leaves an ellipsis', async () => {
+  assert.deepEqual(await bodiesOf([`deploy${'\n'.repeat(2000)}never`]), ['deploy…']);
+});
+
+test("the notice of a failure is in the reader's language, without its code", async () => {
+  const dora = await pushing.person('dora');
+  await dora.call('SetNotifications', { settings: { language: 'de' } });
+  // As it was stored before command format 13.
+  const text =
+    'Your scheduled message to #a was not sent: the channel is archived (`CHANNEL_ARCHIVED`). It is still among your scheduled messages.';
+  await dora.call('ScheduleMessage', {
+    message: { payload: Buffer.from(text) },
+    isReminder: true,
+    sendUnixMs: Date.now() + 2000,
+  });
+  const [{ json }] = await dora.device.received(1);
+  assert.match(
+    json.body,
+    /: Deine geplante Nachricht an #a wurde nicht gesendet: Der Kanal ist archiviert\. Sie steht/,
+  );
 });
 
 test("a quotation is told from the writer's words, and marks may end far beyond the cut", async () => {
@@ -161,5 +286,5 @@ test("a quotation is told from the writer's words, and marks may end far beyond 
     `[word](https://a.com/${'x'.repeat(1900)}) ${long}`,
   ]);
   assert.equal(quoted, '> one\n> two\nmine');
-  for (const body of cut) assert.match(body, /^word (\(a\.com\) )?[word ]+…$/);
+  for (const body of cut) assert.match(body, /^(word (\(a\.com\) )?[word ]+|`[word ]+`)…$/);
 });

@@ -142,7 +142,7 @@ test('the channel, its policy and the groups count as they are at the time of se
   assert.equal((await bob.call('ListInbox')).items.length, 1);
   const notices = await bob.texts(await bob.own());
   assert.equal(notices.length, 6);
-  assert.match(notices[0], /#archived was not sent: the channel is archived.*CHANNEL_ARCHIVED/);
+  assert.match(notices[0], /#archived was not sent: the channel is archived\. It is still/);
   for (const failed of await bob.list()) await bob.call('CancelScheduled', failed);
 });
 
