@@ -34,7 +34,7 @@ class Row:
 
     def _permission(self) -> str:
         if "OPEN" in self.flags:
-            return "none, and no credential"
+            return "none; a credential is optional" if "SEES_LOGIN" in self.flags else "none, and no credential"
         if not self.permissions:
             return "none"
         text = " or ".join(map(str, self.permissions))

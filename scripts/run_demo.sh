@@ -60,7 +60,7 @@ import_demo() {
 }
 
 send_unread() {
-    local channel author place text code others thread
+    local channel author place text code others thread sequence last
     while IFS='|' read -r channel author place text; do
         [[ $channel != '#'* ]] || continue
         if [[ -z ${tokens[$author]:-} ]]; then
@@ -74,9 +74,13 @@ send_unread() {
         thread=
         if [[ $place == thread ]]; then
             thread=,\"inThread\":true,\"targetSequence\":$(demo_value sequence "$author" Messenger/ListPins "{\"channelId\":\"$channel\"}")
+        elif [[ $place == reaction ]]; then
+            thread=,\"kind\":\"REACTION\",\"targetSequence\":$last
         fi
-        demo_call "$author" Messenger/SendMessage \
-            "{\"channelId\":\"$channel\",\"clientMessageId\":\"demo-$((++sent))\",\"text\":\"$text\"$thread}" >/dev/null
+        ((++sent))
+        sequence=$(demo_value sequence "$author" Messenger/SendMessage \
+            "{\"channelId\":\"$channel\",\"clientMessageId\":\"demo-$sent\",\"text\":\"$text\"$thread}")
+        [[ $place == reaction ]] || last=$sequence
     done <"$DEMO_SOURCE/unread.txt"
 }
 
@@ -90,6 +94,8 @@ star_conversations() {
 
 set_up_organization() {
     demo_call "$DEMO_LOGIN" Accounts/SetOrganization '{"name":"Fernwick"}'
+    demo_call "$DEMO_LOGIN" Accounts/SetLinks '{"callUrl":"https://meet.fernwick.example/{id}",
+        "patterns":[{"prefix":"PAY-","url":"https://tickets.fernwick.example/browse/PAY-{id}"}]}'
     demo_call "$DEMO_LOGIN" Accounts/SetGroup \
         '{"groupId":"oncall","name":"On call","memberIds":["ines-moreau","kofi-mensah","yusuf-demir"]}'
     demo_call "$DEMO_LOGIN" Messenger/SetChannelDefault '{"channelId":"general","isDefault":true}'

@@ -626,8 +626,12 @@ export interface Methods {
   DeleteGroup: [{ groupId?: string }, { group: { groupId: string; name: string; memberIds: Array<string> } }];
   ListGroups: [{ afterGroupId?: string; limit?: number }, { groups: Array<{ groupId: string; name: string;
     memberIds: Array<string> }>; hasMore: boolean }];
-  SetOrganization: [{ name?: string; logo?: string }, { name: string; logoUrl: string }];
-  GetOrganization: [Empty, { name: string; logoUrl: string }];
+  SetOrganization: [{ name?: string; logo?: string }, { name: string; logoUrl: string; callUrl: string;
+    patterns: Array<{ prefix: string; url: string }> }];
+  SetLinks: [{ callUrl?: string; patterns?: ReadonlyArray<{ prefix?: string; url?: string }> }, { callUrl: string;
+    patterns: Array<{ prefix: string; url: string }> }];
+  GetOrganization: [Empty, { name: string; logoUrl: string; callUrl: string; patterns: Array<{ prefix: string;
+    url: string }> }];
   GetLogo: [Empty, { image: string; contentType: string; logoUrl: string }];
   ListAdminEvents: [{ limit?: number; pageToken?: string; actorId?: string; target?: string },
     { events: Array<{ unixMs: string; actorId: string; method: string; target: string; detail?: string }>;

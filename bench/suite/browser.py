@@ -50,4 +50,6 @@ def title(document: Result) -> str:
 METRICS = [("CPU time of the main thread, ms", "mainThreadMs", 1.5),
            ("CPU time of the tab's process, ms", "processMs", 1.5),
            ("until the messages show, ms", "shownMs", None)]
-REPORT = goals.Report("browser", title, [compare(row, *metric) for row in ("read", "unread") for metric in METRICS])
+REPORT = goals.Report("browser", title, [
+    *(compare(row, *metric) for row in ("read", "unread") for metric in METRICS),
+    compare("links", "CPU time of the main thread with 50 ticket patterns, compared to none, ms", "mainThreadMs", 1.1)])

@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #define LOGO_BYTES_MAX (64u << 10)
+#define LINKS_MAX 50
 
 static int get(struct cluster *cluster, Raftogram__V1__OrganizationResponse **out)
 {
@@ -138,11 +139,124 @@ static int run_logo(struct cluster *cluster, const struct arguments *arguments)
     return code;
 }
 
+/* ---- links ---- */
+
+static void print_links(const char *call_url, Raftogram__V1__LinkPattern **patterns, size_t count)
+{
+    static const char *const headers[] = {"FOR", "URL"};
+    struct table table = {.headers = headers, .columns = 2};
+    table_add_text(&table, "(calls)");
+    table_add_text(&table, call_url[0] != '\0' ? call_url : "-");
+    for (size_t i = 0; i < count; i++) {
+        table_add_text(&table, patterns[i]->prefix);
+        table_add_text(&table, patterns[i]->url);
+    }
+    table_print(&table);
+    table_finish(&table);
+}
+
+/* GetOrganization leaves the links out for a caller without a valid login, so that is checked. */
+static int get_links(struct cluster *cluster, Raftogram__V1__OrganizationResponse **out)
+{
+    Raftogram__V1__UserResponse *identity;
+    int code = accounts_ask_who(cluster, &identity);
+    if (code != 0) {
+        return code;
+    }
+    raftogram__v1__user_response__free_unpacked(identity, NULL);
+    return get(cluster, out);
+}
+
+static int run_links(struct cluster *cluster, const struct arguments *arguments)
+{
+    Raftogram__V1__OrganizationResponse *current;
+    int code = get_links(cluster, &current);
+    if (code != 0 || arguments->is_json) {
+        return code != 0 ? code : print(current, true);
+    }
+    print_links(current->call_url, current->patterns, current->n_patterns);
+    raftogram__v1__organization_response__free_unpacked(current, NULL);
+    return EXIT_DONE;
+}
+
+static int set_links(struct cluster *cluster, const Raftogram__V1__SetLinksRequest *request,
+                     bool is_json)
+{
+    const struct cluster_call call = {
+        .kind = CALL_ONCE,
+        .path = ACCOUNTS_PATH("SetLinks"),
+        .request = &request->base,
+        .response = &raftogram__v1__set_links_response__descriptor,
+    };
+    Raftogram__V1__SetLinksResponse *response;
+    int code = cluster_call(cluster, &call, (ProtobufCMessage **)&response);
+    if (code != 0) {
+        return code;
+    }
+    if (is_json) {
+        output_json(&response->base, NULL);
+    } else {
+        print_links(response->call_url, response->patterns, response->n_patterns);
+    }
+    raftogram__v1__set_links_response__free_unpacked(response, NULL);
+    return EXIT_DONE;
+}
+
+/* SetLinks replaces all, so the others are sent again. Without a `prefix`, `url` is that of calls.
+ * Without a `url`, the prefix is removed. */
+static int change_link(struct cluster *cluster, const char *prefix, const char *url, bool is_json)
+{
+    Raftogram__V1__OrganizationResponse *current;
+    int code = get_links(cluster, &current);
+    if (code != 0) {
+        return code;
+    }
+    Raftogram__V1__LinkPattern *patterns[LINKS_MAX + 1];
+    Raftogram__V1__LinkPattern added = RAFTOGRAM__V1__LINK_PATTERN__INIT;
+    Raftogram__V1__SetLinksRequest request = RAFTOGRAM__V1__SET_LINKS_REQUEST__INIT;
+    request.call_url = prefix == NULL ? field_of_text(url) : current->call_url;
+    request.patterns = patterns;
+    for (size_t i = 0; i < current->n_patterns && i < LINKS_MAX; i++) {
+        if (prefix == NULL || strcmp(current->patterns[i]->prefix, prefix) != 0) {
+            patterns[request.n_patterns++] = current->patterns[i];
+        }
+    }
+    if (prefix != NULL && url != NULL) {
+        added.prefix = field_of_text(prefix);
+        added.url = field_of_text(url);
+        patterns[request.n_patterns++] = &added;
+    }
+    if (url == NULL && request.n_patterns == current->n_patterns) {
+        complain("no link has the prefix \"%s\"; see raftogramctl organization links", prefix);
+        code = EXIT_REFUSED;
+    } else {
+        code = set_links(cluster, &request, is_json);
+    }
+    raftogram__v1__organization_response__free_unpacked(current, NULL);
+    return code;
+}
+
+static int run_link(struct cluster *cluster, const struct arguments *arguments)
+{
+    return change_link(cluster, arguments->operands[1],
+                       arguments->operand_count > 2 ? arguments->operands[2] : NULL,
+                       arguments->is_json);
+}
+
+static int run_call_url(struct cluster *cluster, const struct arguments *arguments)
+{
+    return change_link(cluster, NULL, arguments->operands[1], arguments->is_json);
+}
+
 static const struct action actions[] = {
     {"show", "", 0, 0, 0, run_show},
     {"name", "NAME", 1, 1, 0, run_name},
     {"logo", "FILE", 1, 1, 0, run_logo},
     {"remove-logo", "", 0, 0, 0, run_logo},
+    {"links", "", 0, 0, 0, run_links},
+    {"link", "PREFIX URL", 2, 2, 0, run_link},
+    {"remove-link", "PREFIX", 1, 1, 0, run_link},
+    {"call-url", "URL", 1, 1, 0, run_call_url},
 };
 
 static int run_organization(struct cluster *cluster, const struct arguments *arguments)
@@ -153,8 +267,8 @@ static int run_organization(struct cluster *cluster, const struct arguments *arg
     const struct action *action =
         action_find(actions, sizeof(actions) / sizeof(actions[0]), arguments);
     if (action == NULL) {
-        complain("organization is followed by show, name, logo or remove-logo, not by \"%s\"; see "
-                 "raftogramctl organization -h",
+        complain("organization is followed by show, name, logo, remove-logo, links, link, "
+                 "remove-link or call-url, not by \"%s\"; see raftogramctl organization -h",
                  arguments->operands[0]);
         return EXIT_USAGE;
     }
@@ -163,19 +277,25 @@ static int run_organization(struct cluster *cluster, const struct arguments *arg
 
 const struct verb verb_organization = {
     .name = "organization",
-    .synopsis = "[show|name NAME|logo FILE|remove-logo]",
-    .summary = "Shows or sets the name and the logo",
-    .help = "  show         prints the name, and the path of the logo; this is the default\n"
-            "  name NAME    sets the name, of at most 128 bytes; \"\" removes it\n"
-            "  logo FILE    sets the logo: a PNG, JPEG or WebP image of at most 64 KiB\n"
-            "  remove-logo  removes it\n"
+    .synopsis = "[show|name|logo|remove-logo|links|link|remove-link|call-url] ...",
+    .summary = "Shows or sets the name, the logo and the links",
+    .help = "  show                prints the name, and the path of the logo; the default\n"
+            "  name NAME           sets the name, of at most 128 bytes; \"\" removes it\n"
+            "  logo FILE           sets the logo: a PNG, JPEG or WebP image of at most 64 KiB\n"
+            "  remove-logo         removes it\n"
+            "  links               prints where calls and ticket numbers lead\n"
+            "  link PREFIX URL     links PREFIX and digits to URL, where {id} is the digits\n"
+            "  remove-link PREFIX  removes that link\n"
+            "  call-url URL        sets where calls are held; {id} is the room; \"\" removes it\n"
             "\n"
-            "Only admins may change them. Everybody who can reach the server sees them.\n"
+            "Only admins may change them. Everybody who can reach the server sees the name and\n"
+            "the logo. Everybody who has logged in sees the links.\n"
             "\n"
             "Examples:\n"
             "  raftogramctl organization name \"Fernwick Ltd\"\n"
-            "  raftogramctl organization logo logo.png\n",
-    .operands_max = 2,
-    .first_operand = "show|name|logo|remove-logo",
+            "  raftogramctl organization logo logo.png\n"
+            "  raftogramctl organization link PAY- 'https://jira.example.com/browse/PAY-{id}'\n",
+    .operands_max = 3,
+    .first_operand = "show|name|logo|remove-logo|links|link|remove-link|call-url",
     .run = run_organization,
 };

@@ -457,7 +457,7 @@ static void begin(struct call *call)
 
 static void on_caller(struct call *call, const struct dispatch_status *status)
 {
-    if (status->code != DISPATCH_OK) {
+    if (status->code != DISPATCH_OK && !call->method->sees_login) {
         call_fail(call, status);
     } else {
         begin(call);
@@ -501,7 +501,8 @@ void call_start(struct grpc_frontend *frontend, struct h2_call *stream,
     memcpy(call->address, client.address, sizeof(call->address));
     call->caller.address = call->address;
     call->caller.is_private = forwarded_is_private(&client);
-    if (call_is_open(call) || !dispatch_wants_login(frontend->dispatch) || caller_recall(call)) {
+    if ((call_is_open(call) && !caller_offers_login(call)) ||
+        !dispatch_wants_login(frontend->dispatch) || caller_recall(call)) {
         begin(call);
     } else {
         call_ref(call);

@@ -63,6 +63,12 @@ void caller_find(struct call *call,
     }
 }
 
+bool caller_offers_login(const struct call *call)
+{
+    return call->method->sees_login &&
+           (h2_call_authorization(call->stream).size > 0 || h2_call_client(call->stream) != NULL);
+}
+
 /* ---- connections ---- */
 
 /* A connection counts for the caller of its newest call. A proxy's does so only while that caller

@@ -122,6 +122,8 @@ static inline bool call_is_open(const struct call *call)
 
 /* Sets call->caller if its token is known to be valid. False: caller_find() has to decide. */
 bool caller_recall(struct call *call);
+/* True for an open call whose response depends on the credential that it comes with. */
+bool caller_offers_login(const struct call *call);
 /* Finds out who calls: sets call->caller, and calls `found` once, with a status that is OK or says
  * why the caller is refused. The call must live until then. */
 void caller_find(struct call *call,

@@ -190,6 +190,14 @@ static bool needs_caller(const struct request *request)
             (route != NULL && route->is_for_callers));
 }
 
+/* An open call whose response depends on the credential that it comes with. */
+static bool offers_login(const struct request *request)
+{
+    const struct dispatch_method *method = dispatch_method_by_path(request->path);
+    return method != NULL && method->sees_login && request->session->port != HTTP_PORT_PROBES &&
+           !identity_is_missing(request->session);
+}
+
 static void refuse_caller(const struct request *request, const struct dispatch_status *status,
                           struct answer *answer)
 {
@@ -221,9 +229,12 @@ static bool serve_path(const struct request *request, const struct dispatch_stat
         !preflight_is(request->head)) {
         return slack_route_serve(request, answer);
     }
-    if (login == NULL && needs_caller(request) && !identity_find(session, &status)) {
+    const bool is_offered = is_open_call(request) && offers_login(request);
+    if (login == NULL && (is_offered || needs_caller(request)) &&
+        !identity_find(session, &status)) {
         return true;
     }
+    status.code = is_offered ? DISPATCH_OK : status.code;
     session->has_awaited_login = login != NULL;
     bool is_probe = needs_right(route_find(request->path)) || is_probe_call(request);
     if (status.code != DISPATCH_OK ||

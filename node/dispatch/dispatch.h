@@ -143,6 +143,7 @@ enum dispatch_method_id {
     DISPATCH_DELETE_GROUP,
     DISPATCH_LIST_GROUPS,
     DISPATCH_SET_ORGANIZATION,
+    DISPATCH_SET_LINKS,
     DISPATCH_GET_ORGANIZATION,
     DISPATCH_GET_LOGO,
     DISPATCH_LIST_ADMIN_EVENTS,
@@ -213,6 +214,7 @@ struct dispatch_method {
     uint32_t right;  /* what a caller needs: one of these bits of enum auth_right; 0: nothing */
     bool is_listing; /* the caller sees only what it has the right on */
     bool is_open;    /* needs no credential; frontends ignore one that is sent */
+    bool sees_login; /* open, but frontends verify a credential, and go on without it if it fails */
     bool is_of_accounts;
     bool names_others;    /* its user_id is whom it is about, not whom the caller acts as */
     bool is_subscription; /* served by dispatch_subscribe() */

@@ -78,6 +78,7 @@ struct work {
      * so saves the reader's thread. Returns false if the store has to be asked. */
     bool (*read_memory)(struct work *work);
     bool is_admitted;     /* its fields are good, and the caller has the right */
+    bool has_login;       /* of a METHOD_SEES_LOGIN: it came with a valid credential */
     bool is_denied;       /* the caller is not known, or has no right to call */
     bool is_privileged;   /* it uses `manage` or `access` of `conversations`, and is audited */
     bool is_stranger;     /* sender_has_no_channel(): its roles decide about every channel */
@@ -120,6 +121,7 @@ enum method_flag {
     METHOD_NAMES_OTHERS = 1 << 6, /* its user_id is whom it is about, not who acts */
     /* Without a channel_id the permission is not checked: the handler decides. */
     METHOD_CHANNEL_OPTIONAL = 1 << 7,
+    METHOD_SEES_LOGIN = 1 << 8, /* with METHOD_OPEN: its response depends on work->has_login */
     /* It acts for a person who does not send it, and must not hold up that person's own writes. */
     METHOD_OWN_WINDOW = 1 << 9,
     METHOD_FOR_APPS = 1 << 10,  /* an app may call it without the permission (access/apps.h) */

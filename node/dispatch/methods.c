@@ -54,6 +54,7 @@ static void add_method(const struct method_row *row)
         .right = row->right & ~ANY_CALLER,
         .is_listing = (row->flags & METHOD_LISTS) != 0,
         .is_open = (row->flags & METHOD_OPEN) != 0,
+        .sees_login = (row->flags & METHOD_SEES_LOGIN) != 0,
         .is_of_accounts = is_of_accounts,
         .names_others = is_of_accounts || (row->flags & METHOD_NAMES_OTHERS) != 0,
         .is_subscription = (row->flags & METHOD_SUBSCRIBES) != 0,

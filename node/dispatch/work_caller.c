@@ -64,6 +64,9 @@ bool work_identify_caller(struct work *work)
 
 bool work_begin_admission(struct work *work)
 {
+    if (work->call->method->sees_login && work->tries == 0) {
+        work->has_login = access_has_login(work->dispatch, &work->call->caller);
+    }
     return identify_caller(work, &work->admission_rules);
 }
 

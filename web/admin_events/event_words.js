@@ -40,6 +40,7 @@ const SENTENCES = {
   AdoptToken: ['person', (names) => tParts('{actor} adopted an API token of {name}', names)],
   Logout: ['person', (names) => tParts('{actor} revoked an API token of {name}', names)],
   DeleteUserFiles: ['person', (names) => tParts('{actor} deleted files of {name}', names)],
+  SetLinks: ['self', (names) => tParts('{actor} changed the links for calls and tickets', names)],
   Backup: ['self', (names) => tParts('{actor} downloaded a backup', names)],
   AddChannelMembers: ['guest', (names) => tParts('{actor} added {name} to {channel}', names)],
   CreatePrivateChannel: ['guest', (names) => tParts('{actor} added the guest {name} to {channel}', names)],

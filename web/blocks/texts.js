@@ -3,6 +3,7 @@
 import { make } from '../lib/dom.js';
 import { addressAt } from '../markup/links.js';
 import { codeBlock, linkTo } from '../markup/markdown.js';
+import { withTickets } from '../markup/tickets.js';
 import { textNodes } from '../messages/message_view.js';
 import { tab } from '../store/state.js';
 import {
@@ -104,7 +105,8 @@ export function objectNodes(text, budget) {
 }
 
 /** @type {(nodes: Piece[], look?: string) => HTMLElement} */
-export const paragraph = (nodes, look = '') => make('div', { class: `text ${look}`.trim(), dir: 'auto' }, ...nodes); // not translated: classes
+export const paragraph = (nodes, look = '') =>
+  withTickets(make('div', { class: `text ${look}`.trim(), dir: 'auto' }, ...nodes)); // not translated: classes
 
 /** @type {(source: string, budget: Budget) => HTMLElement} Markdown with Slack's references. */
 export function markdownElement(source, budget) {

@@ -3,7 +3,7 @@ import { isWorthRepeating } from './errors.js';
 import { TOKEN_WAIT_MS } from './login.js';
 import { READS } from './methods.js';
 import { callRepeatedly } from './repeats.js';
-import { now } from './timing.js';
+import { deadlineTimer, now } from './timing.js';
 
 /** @typedef {import('./connection.js').Connection} Connection */
 
@@ -19,6 +19,28 @@ export class Anonymous {
   /** @param {Connection} connection */
   constructor(connection) {
     this.#connection = connection;
+  }
+
+  /**
+   * Waits while the client connects with a token that is at hand, but not for a user to log in. The time is taken from
+   * the request's.
+   * @param {import('./repeats.js').Request} request
+   */
+  async awaitLogin(request) {
+    const connection = this.#connection;
+    const deadline = now() + request.timeoutMs;
+    while (connection.is('connecting') && connection.options.getToken && request.timeoutMs > 0) {
+      await new Promise((done) => {
+        const timer = deadlineTimer(end, request.timeoutMs);
+        const stop = connection.events.on('state', end);
+        function end() {
+          clearTimeout(timer);
+          stop();
+          setTimeout(done);
+        }
+      });
+      request.timeoutMs = deadline - now();
+    }
   }
 
   /**

@@ -100,6 +100,7 @@ export class Client {
       throw new TypeError(`use client.subscribe() in place of ${method}`);
     if (method === 'WatchChannels') throw new TypeError('use client.watchChannels() in place of WatchChannels');
     const request = { method, params, timeoutMs, retry, signal, tag };
+    if (method === 'GetOrganization' && !connection.is('open')) await connection.anonymous.awaitLogin(request); // it adds the links
     const isAnonymous = WITHOUT_TOKEN.has(method) || (ALSO_WITHOUT_TOKEN.has(method) && !connection.is('open'));
     if (isAnonymous && !connection.is('closed')) return connection.anonymous.call(request);
     return await callRepeatedly(connection, request);

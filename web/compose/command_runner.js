@@ -151,6 +151,7 @@ export class CommandRunner {
       channelId: box.channelId,
       thread: box.thread,
       isStillOpen: box.isStillOpen,
+      post: box.post,
     });
     if (outcome !== false) box.clear();
     if (box.isStillOpen()) box.tell(outcome || '');

@@ -3,6 +3,8 @@
 import { confirmed } from '../lib/confirm.js';
 import { TOPIC_BYTES_MAX } from '../lib/format.js';
 import { isGuest } from '../guests/guests.js';
+import { onDemand } from '../lib/on_demand.js';
+import { callText, hasCalls } from '../organization/calls.js';
 import { nameText } from '../people/names.js';
 import { STATUS_BYTES_MAX, statusOf } from '../people/status.js';
 import { make } from '../lib/dom.js';
@@ -29,7 +31,7 @@ import { language, sentences, t, tn } from '../languages/translate.js';
  * @property {() => void} onProfileChange
  * @property {typeof import('../scheduled/scheduled.js').withScheduler} withScheduler
  */
-/** @typedef {Parts & {channelId: string, thread: number, isStillOpen: () => boolean}} Context */
+/** @typedef {Parts & {channelId: string, thread: number, isStillOpen: () => boolean, post: (text: string) => void}} Context */
 /**
  * A command has either `write` or `run`. Both throw an error for explain().
  * @typedef {object} Command
@@ -40,6 +42,7 @@ import { language, sentences, t, tn } from '../languages/translate.js';
  * @property {boolean} [mayBeBare] `takes` is optional
  * @property {boolean} [needsLogin]
  * @property {boolean} [yieldsToApp] its name is not reserved, so an app may have it
+ * @property {() => string} [obstacle] why it cannot be used here; empty if it can
  * @property {boolean} [isNotForGuests]
  * @property {boolean} [isOfChannel] in a thread, it could be taken for a command about the thread
  * @property {(rest: string) => string} [write] returns the message to send
@@ -163,6 +166,21 @@ async function setStatus(rest, { login, onProfileChange }) {
   return text ? t('Your status is set. “/status clear” removes it.') : t('Your status is removed.');
 }
 
+const withPollDialog = onDemand(() => import('../polls/poll_dialog.js'), {
+  sheet: new URL('../lib/dialogs.css', import.meta.url),
+});
+
+/** @type {NonNullable<Command['run']>} */
+async function postPoll(rest, { post }) {
+  let asked;
+  await withPollDialog(({ askForPoll }) => {
+    asked = askForPoll(rest);
+  });
+  const text = await asked;
+  if (text) post(text);
+  return false; // posting empties the box
+}
+
 /** @type {Command[]} */
 export const COMMANDS = [
   { name: 'dm', takes: t('@person message'), about: t('Send a direct message'), needsLogin: true, run: sendDirect },
@@ -240,6 +258,23 @@ export const COMMANDS = [
     run: (rest, { withScheduler }) => withScheduler((scheduler) => scheduler.remind(rest)),
   },
   {
+    name: 'poll',
+    takes: t('"question" "option" "option"'),
+    about: t('Ask a question, and let people vote'),
+    mayBeBare: true,
+    yieldsToApp: true,
+    run: postPoll,
+  },
+  {
+    name: 'call',
+    takes: t('text|what follows a command'),
+    about: t('Post a link to a new call'),
+    mayBeBare: true,
+    yieldsToApp: true,
+    obstacle: () => (hasCalls() ? '' : t('An admin has to set an address for calls first.')),
+    write: callText,
+  },
+  {
     name: 'shrug',
     takes: t('message|what follows a command'),
     about: t('Add {emoticon}', { emoticon: '¯\\_(ツ)_/¯' }),
@@ -288,11 +323,14 @@ export function commandIn(text) {
  * @param {Command} command
  * @param {{isLoggedIn: boolean, isInThread: boolean, hasFiles: boolean}} place
  */
-export function obstacleOf({ needsLogin, isNotForGuests, isOfChannel, run }, { isLoggedIn, isInThread, hasFiles }) {
+export function obstacleOf(
+  { needsLogin, isNotForGuests, isOfChannel, obstacle, run },
+  { isLoggedIn, isInThread, hasFiles },
+) {
   if (needsLogin && !isLoggedIn) return t('It needs a login, and this chat has none.');
   if (isNotForGuests && isGuest()) return t('Guests cannot use it.');
   if (isOfChannel && isInThread) return t('It is about the whole conversation, so close the thread first.');
-  return run && hasFiles ? t('It cannot take files. Remove them first.') : '';
+  return run && hasFiles ? t('It cannot take files. Remove them first.') : (obstacle?.() ?? '');
 }
 
 /**

@@ -2,6 +2,8 @@
 import { isOfInputMethod } from '../lib/composition.js';
 import { icon, make } from '../lib/dom.js';
 import { pickEmoji } from '../markup/emoji_picker.js';
+import { hasCalls } from '../organization/calls.js';
+import { watch } from '../store/effects.js';
 import { code, link, prefix, wrap } from './formatting.js';
 import { replaceIn } from '../lib/replacement.js';
 import { isRightToLeft, t } from '../languages/translate.js';
@@ -53,8 +55,9 @@ export class ComposeTools {
   /**
    * @param {HTMLTextAreaElement} field
    * @param {HTMLButtonElement} attach
+   * @param {() => void} onCall
    */
-  constructor(field, attach) {
+  constructor(field, attach, onCall) {
     const emoji = this.#button(t('Emoji'), '.', icon('emoji'), async () => {
       const { selectionStart: start, selectionEnd: end, value } = field;
       const text = await pickEmoji(emoji);
@@ -73,8 +76,16 @@ export class ComposeTools {
     const formats = FORMATS.map(([label, keys, path, format]) =>
       this.#button(label, keys, drawing(path), () => replaceIn(field, format(field))),
     );
+    const call = this.#button(
+      t('Post a link to a new call'),
+      '',
+      drawing('M2.5 5.5h10v9h-10zM12.5 9l5-3v8l-5-3'),
+      onCall,
+    );
+    call.id = 'call-button';
+    watch(hasCalls, (isOn) => call.toggleAttribute('hidden', !isOn));
     this.#shortcuts.set('U', attach);
-    this.element.append(attach, emoji, toggle, make('div', { class: 'compose-formats' }, ...formats));
+    this.element.append(attach, emoji, call, toggle, make('div', { class: 'compose-formats' }, ...formats));
     // The toolbar is one stop of the Tab key, at a button that is never hidden. The arrows move within it.
     for (const button of this.element.querySelectorAll('button')) button.tabIndex = button === emoji ? 0 : -1;
     this.element.addEventListener('mousedown', (event) => event.preventDefault()); // the box keeps its focus and keyboard

@@ -8,6 +8,7 @@ import { byId, make, setText } from '../lib/dom.js';
 import { Drafts, EDITS_MAX } from './drafts.js';
 import { withEmoji } from '../markup/emoji.js';
 import { byteCount } from '../lib/format.js';
+import { callText } from '../organization/calls.js';
 import { alertAbout } from './send_alerts.js';
 import { directTypingTo } from '../lib/typing_focus.js';
 import { UploadTray } from '../files/upload_tray.js';
@@ -23,6 +24,7 @@ import { byteLength } from '../lib/text.js';
 import { commaList, t, tn, tParts } from '../languages/translate.js';
 
 const BYTES_MAX = 65536; // until a node has reported its limit
+const CALL_PAUSE_MS = 3000; // within which another click would only split the people between two rooms
 const isTouch = window.matchMedia('(pointer: coarse)');
 
 export class Composer {
@@ -50,6 +52,7 @@ export class Composer {
   #thread = null; // what enterThread() was given
   #terms = { isAllowed: true, label: '', reason: '', refusals: {} }; // see allow()
   #isFull = false;
+  #calledAtMs = -CALL_PAUSE_MS;
   #entered = new Set(); // the places of the commands that are running
 
   constructor({ client, memory, timeline, person, files, commands, maySend, onSend, onEdit, onType, onDraft }) {
@@ -69,7 +72,7 @@ export class Composer {
     this.#form.before(this.#standIn, this.#box);
     this.#box.append(...this.#status.elements, this.#audience, this.#refusal, this.#form);
     this.#field.before(this.#uploads.element);
-    this.#field.after(new ComposeTools(this.#field, this.#uploads.button).element);
+    this.#field.after(new ComposeTools(this.#field, this.#uploads.button, () => this.#startCall()).element);
     this.#field.addEventListener('input', () => {
       if (!this.#drafts) return;
       if (this.#drafts.text === '' && !this.#drafts.edit) forgetTakenBack(memory, this.place); // the same words, typed anew, are a new message
@@ -289,6 +292,15 @@ export class Composer {
       ask: (...notice) => this.#status.ask(...notice),
       tell: (text) => this.tell(place, text),
     }).finally(() => this.#entered.delete(place));
+  }
+
+  // The draft stays.
+  #startCall() {
+    if (!this.#drafts || performance.now() - this.#calledAtMs < CALL_PAUSE_MS) return;
+    this.#calledAtMs = performance.now();
+    const { place } = this;
+    const message = { ...place, text: callText(), ...(place.thread && this.#thread.placing()), targetSequence: place.thread };
+    if (!this.#onSend({ ...message, files: [] })) this.tell(place, t('Your message was not sent: too many others are waiting.'));
   }
 
   // A provisional conversation has got its real id.

@@ -63,7 +63,7 @@ export const LABELS = new Map(
     'CreateBot AdoptToken SetCommands SetAppFeatures': t('Setting up a bot'),
     'SetGroup DeleteGroup': t('Changing a group'),
     'SetEmoji DeleteEmoji': t('Changing an emoji'),
-    SetOrganization: t('Changing the organization'),
+    'SetOrganization SetLinks': t('Changing the organization'),
     'ScheduleMessage CancelScheduled': t('Changing what is scheduled'),
     TakeBackup: t('Taking a backup'),
     FinalizeUpgrade: t('Finalizing the upgrade'),

@@ -10,6 +10,9 @@ import { groupMention } from '../groups/group_mentions.js';
 import { isGuest } from '../guests/guests.js';
 import { markedNodes } from '../markup/markdown.js';
 import { withFewMarks } from '../markup/parser.js';
+import { withTickets } from '../markup/tickets.js';
+import { pollElement, showVotes } from '../polls/poll_view.js';
+import { pollIn } from '../polls/polls.js';
 import { avatar, mentionText, nameElement, senderNote } from '../people/names.js';
 import { actionBar } from './action_list.js';
 import { aliasElement, mayHaveAlias } from './alias.js';
@@ -87,6 +90,8 @@ function contentOf(message, me) {
   const text = textOf(message);
   const { mentioned } = directory.asReadBy(message, me);
   const content = make('div', { class: 'text', dir: 'auto' });
+  const poll = message.sequence && text?.length <= TEXT_MAX && pollIn(text);
+  if (poll) return pollElement(poll, (line) => contentOf({ ...message, text: line }, me));
   if (text === null) {
     content.classList.add('is-note');
     content.textContent = t('Data for a program ({size}). It cannot be shown here.', { size: byteCount(payloadBytes(message).length) });
@@ -103,10 +108,11 @@ function contentOf(message, me) {
       placeFocus(content.closest('.message')); // the button goes
       const note = content.querySelector(':scope > .edited');
       content.replaceChildren(...textNodes(text, me, { mentioned }), ...(note ? [' ', note] : []));
+      withTickets(content);
     });
     content.append(make('br'), more);
   }
-  return content;
+  return withTickets(content);
 }
 
 // Where a deleted message was. Its author, in this page, can have the text back.
@@ -273,7 +279,10 @@ export function fillMessage(element, { view, place, isOwn, may, me, quote, threa
   const blocks = shown.get('blocks');
   if (isRich && blocks.version !== version) botButtons.showBlocks(blocks.node, place, message, () => editedContent(view, me));
   blocks.version = version;
-  if (reactions.length > 0) showReactions(shown.get('reactions').node, reactions, { me, mayReact: may.answer });
+  const user = { me, mayReact: Boolean(may?.answer) };
+  const poll = body.querySelector(':scope > .poll');
+  const others = poll ? showVotes(poll, reactions, user) : reactions;
+  if (reactions.length > 0) showReactions(shown.get('reactions').node, others, user);
   const actionsKey = may !== null && `${Object.values(may)} ${versions.length > 0}`;
   setParts(body, [['actions', !isDeleted && actionsKey, () => actionBar(actionsKey, may, versions.length > 0)]]);
   if (hadFocus && !element.contains(document.activeElement)) placeFocus(element);

@@ -37,16 +37,20 @@ class Organization {
   }
 
   /**
-   * Nothing announces a change. This works without a login.
+   * Nothing announces a change. The name and the logo need no login.
    * @param {import('../raftogram.js').Client} client
    */
   async load(client) {
     try {
-      this.learn(
-        client.hello?.hasAccounts
-          ? await client.call('GetOrganization', {}, { timeoutMs: LOAD_MS })
-          : { name: '', logoUrl: '' },
-      );
+      const hasLogin = client.state === 'open';
+      const {
+        name = '',
+        logoUrl = '',
+        callUrl = '',
+        patterns = [],
+      } = client.hello?.hasAccounts ? await client.call('GetOrganization', {}, { timeoutMs: LOAD_MS }) : {};
+      this.learn({ name, logoUrl });
+      if (hasLogin) session.links = { callUrl, patterns };
     } catch {
       // The next connection asks again.
     }

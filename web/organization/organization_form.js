@@ -1,6 +1,7 @@
 // Edits the organization's name and logo. SetOrganization replaces both.
 import { make, setText } from '../lib/dom.js';
 import { CALL_OPTIONS, button, describe, field, form, input } from '../lib/forms.js';
+import { linksSection } from './links_form.js';
 import { organization } from './organization.js';
 import { SIDE_PIXELS, encodeSquare, loadImage } from '../people/square.js';
 import { section } from '../lib/tabbed_dialog.js';
@@ -108,6 +109,7 @@ export function organizationTab({ client }) {
           form({ id: 'organization-form', submit: t('Save name'), action }, field(t('Name'), name)),
         ),
         logoSection(client, current.logoUrl !== ''),
+        linksSection(client, current),
       );
     },
     (error) => setText(status, sentences(t('The name and logo could not be loaded.'), describe(error))),

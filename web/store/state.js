@@ -13,6 +13,7 @@ export const session = store.record(
     identity: /** @type {import('../raftogram.js').Events['identity'] | null} */ (null),
     hello: /** @type {Record<string, unknown> | null} */ (null),
     organization: /** @type {{name: string, logoUrl: string} | null} */ (null),
+    links: { callUrl: '', patterns: /** @type {{prefix: string, url: string}[]} */ ([]) },
     appIds: /** @type {string[]} */ ([]), // for a guest, whom GetUsers does not tell who is a bot
     apps: /** @type {import('../apps/bot_commands.js').App[] | null} */ (null),
     notifications: /** @type {import('../notifications/hours.js').Settings | null} */ (null),

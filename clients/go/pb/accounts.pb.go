@@ -3707,6 +3707,8 @@ type OrganizationResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
 	LogoUrl       string                 `protobuf:"bytes,2,opt,name=logo_url,json=logoUrl,proto3" json:"logo_url,omitempty"` // empty without a logo. A path that changes with the image: "/v1/logo/VERSION".
+	CallUrl       string                 `protobuf:"bytes,3,opt,name=call_url,json=callUrl,proto3" json:"call_url,omitempty"` // as set by SetLinks; only from GetOrganization, for a caller who has logged in
+	Patterns      []*LinkPattern         `protobuf:"bytes,4,rep,name=patterns,proto3" json:"patterns,omitempty"`              // the same
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3755,6 +3757,177 @@ func (x *OrganizationResponse) GetLogoUrl() string {
 	return ""
 }
 
+func (x *OrganizationResponse) GetCallUrl() string {
+	if x != nil {
+		return x.CallUrl
+	}
+	return ""
+}
+
+func (x *OrganizationResponse) GetPatterns() []*LinkPattern {
+	if x != nil {
+		return x.Patterns
+	}
+	return nil
+}
+
+// The web UI shows a word that is the prefix followed by digits, such as PAY-412, as a link.
+type LinkPattern struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Prefix        string                 `protobuf:"bytes,1,opt,name=prefix,proto3" json:"prefix,omitempty"` // 1 to 32 characters without spaces, such as "PAY-"; case matters
+	Url           string                 `protobuf:"bytes,2,opt,name=url,proto3" json:"url,omitempty"`       // https:// or http://, at most 1024 bytes. It contains {id}, which stands for the digits.
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *LinkPattern) Reset() {
+	*x = LinkPattern{}
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[63]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *LinkPattern) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*LinkPattern) ProtoMessage() {}
+
+func (x *LinkPattern) ProtoReflect() protoreflect.Message {
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[63]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use LinkPattern.ProtoReflect.Descriptor instead.
+func (*LinkPattern) Descriptor() ([]byte, []int) {
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{63}
+}
+
+func (x *LinkPattern) GetPrefix() string {
+	if x != nil {
+		return x.Prefix
+	}
+	return ""
+}
+
+func (x *LinkPattern) GetUrl() string {
+	if x != nil {
+		return x.Url
+	}
+	return ""
+}
+
+type SetLinksRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	CallUrl       string                 `protobuf:"bytes,1,opt,name=call_url,json=callUrl,proto3" json:"call_url,omitempty"` // as a pattern's url, where {id} stands for a random name of a room; empty: no calls
+	Patterns      []*LinkPattern         `protobuf:"bytes,2,rep,name=patterns,proto3" json:"patterns,omitempty"`              // at most 50, with different prefixes
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SetLinksRequest) Reset() {
+	*x = SetLinksRequest{}
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[64]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SetLinksRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SetLinksRequest) ProtoMessage() {}
+
+func (x *SetLinksRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[64]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SetLinksRequest.ProtoReflect.Descriptor instead.
+func (*SetLinksRequest) Descriptor() ([]byte, []int) {
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{64}
+}
+
+func (x *SetLinksRequest) GetCallUrl() string {
+	if x != nil {
+		return x.CallUrl
+	}
+	return ""
+}
+
+func (x *SetLinksRequest) GetPatterns() []*LinkPattern {
+	if x != nil {
+		return x.Patterns
+	}
+	return nil
+}
+
+type SetLinksResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	CallUrl       string                 `protobuf:"bytes,1,opt,name=call_url,json=callUrl,proto3" json:"call_url,omitempty"`
+	Patterns      []*LinkPattern         `protobuf:"bytes,2,rep,name=patterns,proto3" json:"patterns,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SetLinksResponse) Reset() {
+	*x = SetLinksResponse{}
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[65]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SetLinksResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SetLinksResponse) ProtoMessage() {}
+
+func (x *SetLinksResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[65]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SetLinksResponse.ProtoReflect.Descriptor instead.
+func (*SetLinksResponse) Descriptor() ([]byte, []int) {
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{65}
+}
+
+func (x *SetLinksResponse) GetCallUrl() string {
+	if x != nil {
+		return x.CallUrl
+	}
+	return ""
+}
+
+func (x *SetLinksResponse) GetPatterns() []*LinkPattern {
+	if x != nil {
+		return x.Patterns
+	}
+	return nil
+}
+
 type GetLogoRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
@@ -3763,7 +3936,7 @@ type GetLogoRequest struct {
 
 func (x *GetLogoRequest) Reset() {
 	*x = GetLogoRequest{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[63]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3775,7 +3948,7 @@ func (x *GetLogoRequest) String() string {
 func (*GetLogoRequest) ProtoMessage() {}
 
 func (x *GetLogoRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[63]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3788,7 +3961,7 @@ func (x *GetLogoRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetLogoRequest.ProtoReflect.Descriptor instead.
 func (*GetLogoRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{63}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{66}
 }
 
 type GetLogoResponse struct {
@@ -3802,7 +3975,7 @@ type GetLogoResponse struct {
 
 func (x *GetLogoResponse) Reset() {
 	*x = GetLogoResponse{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[64]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3814,7 +3987,7 @@ func (x *GetLogoResponse) String() string {
 func (*GetLogoResponse) ProtoMessage() {}
 
 func (x *GetLogoResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[64]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3827,7 +4000,7 @@ func (x *GetLogoResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetLogoResponse.ProtoReflect.Descriptor instead.
 func (*GetLogoResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{64}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *GetLogoResponse) GetImage() []byte {
@@ -3863,7 +4036,7 @@ type ListAdminEventsRequest struct {
 
 func (x *ListAdminEventsRequest) Reset() {
 	*x = ListAdminEventsRequest{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[65]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3875,7 +4048,7 @@ func (x *ListAdminEventsRequest) String() string {
 func (*ListAdminEventsRequest) ProtoMessage() {}
 
 func (x *ListAdminEventsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[65]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3888,7 +4061,7 @@ func (x *ListAdminEventsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListAdminEventsRequest.ProtoReflect.Descriptor instead.
 func (*ListAdminEventsRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{65}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *ListAdminEventsRequest) GetLimit() uint32 {
@@ -3940,7 +4113,7 @@ type AdminEvent struct {
 
 func (x *AdminEvent) Reset() {
 	*x = AdminEvent{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[66]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3952,7 +4125,7 @@ func (x *AdminEvent) String() string {
 func (*AdminEvent) ProtoMessage() {}
 
 func (x *AdminEvent) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[66]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3965,7 +4138,7 @@ func (x *AdminEvent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AdminEvent.ProtoReflect.Descriptor instead.
 func (*AdminEvent) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{66}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *AdminEvent) GetUnixMs() int64 {
@@ -4032,7 +4205,7 @@ type ListAdminEventsResponse struct {
 
 func (x *ListAdminEventsResponse) Reset() {
 	*x = ListAdminEventsResponse{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[67]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4044,7 +4217,7 @@ func (x *ListAdminEventsResponse) String() string {
 func (*ListAdminEventsResponse) ProtoMessage() {}
 
 func (x *ListAdminEventsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[67]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4057,7 +4230,7 @@ func (x *ListAdminEventsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListAdminEventsResponse.ProtoReflect.Descriptor instead.
 func (*ListAdminEventsResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{67}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *ListAdminEventsResponse) GetEvents() []*AdminEvent {
@@ -4083,7 +4256,7 @@ type RenewSessionRequest struct {
 
 func (x *RenewSessionRequest) Reset() {
 	*x = RenewSessionRequest{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[68]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4095,7 +4268,7 @@ func (x *RenewSessionRequest) String() string {
 func (*RenewSessionRequest) ProtoMessage() {}
 
 func (x *RenewSessionRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[68]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4108,7 +4281,7 @@ func (x *RenewSessionRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RenewSessionRequest.ProtoReflect.Descriptor instead.
 func (*RenewSessionRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{68}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *RenewSessionRequest) GetTtlMs() uint64 {
@@ -4127,7 +4300,7 @@ type RequestPasswordResetRequest struct {
 
 func (x *RequestPasswordResetRequest) Reset() {
 	*x = RequestPasswordResetRequest{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[69]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4139,7 +4312,7 @@ func (x *RequestPasswordResetRequest) String() string {
 func (*RequestPasswordResetRequest) ProtoMessage() {}
 
 func (x *RequestPasswordResetRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[69]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4152,7 +4325,7 @@ func (x *RequestPasswordResetRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RequestPasswordResetRequest.ProtoReflect.Descriptor instead.
 func (*RequestPasswordResetRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{69}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *RequestPasswordResetRequest) GetLogin() string {
@@ -4170,7 +4343,7 @@ type RequestPasswordResetResponse struct {
 
 func (x *RequestPasswordResetResponse) Reset() {
 	*x = RequestPasswordResetResponse{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[70]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4182,7 +4355,7 @@ func (x *RequestPasswordResetResponse) String() string {
 func (*RequestPasswordResetResponse) ProtoMessage() {}
 
 func (x *RequestPasswordResetResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[70]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4195,7 +4368,7 @@ func (x *RequestPasswordResetResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RequestPasswordResetResponse.ProtoReflect.Descriptor instead.
 func (*RequestPasswordResetResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{70}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{73}
 }
 
 type SetEmailRequest struct {
@@ -4209,7 +4382,7 @@ type SetEmailRequest struct {
 
 func (x *SetEmailRequest) Reset() {
 	*x = SetEmailRequest{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[71]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4221,7 +4394,7 @@ func (x *SetEmailRequest) String() string {
 func (*SetEmailRequest) ProtoMessage() {}
 
 func (x *SetEmailRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[71]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4234,7 +4407,7 @@ func (x *SetEmailRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetEmailRequest.ProtoReflect.Descriptor instead.
 func (*SetEmailRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{71}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{74}
 }
 
 func (x *SetEmailRequest) GetEmail() string {
@@ -4266,7 +4439,7 @@ type SetEmailResponse struct {
 
 func (x *SetEmailResponse) Reset() {
 	*x = SetEmailResponse{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[72]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4278,7 +4451,7 @@ func (x *SetEmailResponse) String() string {
 func (*SetEmailResponse) ProtoMessage() {}
 
 func (x *SetEmailResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[72]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4291,7 +4464,7 @@ func (x *SetEmailResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetEmailResponse.ProtoReflect.Descriptor instead.
 func (*SetEmailResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{72}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{75}
 }
 
 type ConfirmEmailRequest struct {
@@ -4303,7 +4476,7 @@ type ConfirmEmailRequest struct {
 
 func (x *ConfirmEmailRequest) Reset() {
 	*x = ConfirmEmailRequest{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[73]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4315,7 +4488,7 @@ func (x *ConfirmEmailRequest) String() string {
 func (*ConfirmEmailRequest) ProtoMessage() {}
 
 func (x *ConfirmEmailRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[73]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4328,7 +4501,7 @@ func (x *ConfirmEmailRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfirmEmailRequest.ProtoReflect.Descriptor instead.
 func (*ConfirmEmailRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{73}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *ConfirmEmailRequest) GetCode() string {
@@ -4347,7 +4520,7 @@ type TestMailRequest struct {
 
 func (x *TestMailRequest) Reset() {
 	*x = TestMailRequest{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[74]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4359,7 +4532,7 @@ func (x *TestMailRequest) String() string {
 func (*TestMailRequest) ProtoMessage() {}
 
 func (x *TestMailRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[74]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4372,7 +4545,7 @@ func (x *TestMailRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TestMailRequest.ProtoReflect.Descriptor instead.
 func (*TestMailRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{74}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{77}
 }
 
 func (x *TestMailRequest) GetEmail() string {
@@ -4390,7 +4563,7 @@ type TestMailResponse struct {
 
 func (x *TestMailResponse) Reset() {
 	*x = TestMailResponse{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[75]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[78]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4402,7 +4575,7 @@ func (x *TestMailResponse) String() string {
 func (*TestMailResponse) ProtoMessage() {}
 
 func (x *TestMailResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[75]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[78]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4415,7 +4588,7 @@ func (x *TestMailResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TestMailResponse.ProtoReflect.Descriptor instead.
 func (*TestMailResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{75}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{78}
 }
 
 type GetMailStatusRequest struct {
@@ -4428,7 +4601,7 @@ type GetMailStatusRequest struct {
 
 func (x *GetMailStatusRequest) Reset() {
 	*x = GetMailStatusRequest{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[76]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[79]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4440,7 +4613,7 @@ func (x *GetMailStatusRequest) String() string {
 func (*GetMailStatusRequest) ProtoMessage() {}
 
 func (x *GetMailStatusRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[76]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[79]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4453,7 +4626,7 @@ func (x *GetMailStatusRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetMailStatusRequest.ProtoReflect.Descriptor instead.
 func (*GetMailStatusRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{76}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{79}
 }
 
 func (x *GetMailStatusRequest) GetWithInvites() bool {
@@ -4484,7 +4657,7 @@ type MailedInvite struct {
 
 func (x *MailedInvite) Reset() {
 	*x = MailedInvite{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[77]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[80]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4496,7 +4669,7 @@ func (x *MailedInvite) String() string {
 func (*MailedInvite) ProtoMessage() {}
 
 func (x *MailedInvite) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[77]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[80]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4509,7 +4682,7 @@ func (x *MailedInvite) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MailedInvite.ProtoReflect.Descriptor instead.
 func (*MailedInvite) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{77}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{80}
 }
 
 func (x *MailedInvite) GetTokenId() string {
@@ -4566,7 +4739,7 @@ type MailFailure struct {
 
 func (x *MailFailure) Reset() {
 	*x = MailFailure{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[78]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[81]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4578,7 +4751,7 @@ func (x *MailFailure) String() string {
 func (*MailFailure) ProtoMessage() {}
 
 func (x *MailFailure) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[78]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[81]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4591,7 +4764,7 @@ func (x *MailFailure) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MailFailure.ProtoReflect.Descriptor instead.
 func (*MailFailure) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{78}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{81}
 }
 
 func (x *MailFailure) GetUnixMs() int64 {
@@ -4636,7 +4809,7 @@ type GetMailStatusResponse struct {
 
 func (x *GetMailStatusResponse) Reset() {
 	*x = GetMailStatusResponse{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[79]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[82]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4648,7 +4821,7 @@ func (x *GetMailStatusResponse) String() string {
 func (*GetMailStatusResponse) ProtoMessage() {}
 
 func (x *GetMailStatusResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[79]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[82]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4661,7 +4834,7 @@ func (x *GetMailStatusResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetMailStatusResponse.ProtoReflect.Descriptor instead.
 func (*GetMailStatusResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{79}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{82}
 }
 
 func (x *GetMailStatusResponse) GetIsEnabled() bool {
@@ -4717,7 +4890,7 @@ type NotificationHours struct {
 
 func (x *NotificationHours) Reset() {
 	*x = NotificationHours{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[80]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[83]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4729,7 +4902,7 @@ func (x *NotificationHours) String() string {
 func (*NotificationHours) ProtoMessage() {}
 
 func (x *NotificationHours) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[80]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[83]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4742,7 +4915,7 @@ func (x *NotificationHours) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NotificationHours.ProtoReflect.Descriptor instead.
 func (*NotificationHours) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{80}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{83}
 }
 
 func (x *NotificationHours) GetWeekday() uint32 {
@@ -4779,7 +4952,7 @@ type NotificationSettings struct {
 
 func (x *NotificationSettings) Reset() {
 	*x = NotificationSettings{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[81]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[84]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4791,7 +4964,7 @@ func (x *NotificationSettings) String() string {
 func (*NotificationSettings) ProtoMessage() {}
 
 func (x *NotificationSettings) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[81]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[84]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4804,7 +4977,7 @@ func (x *NotificationSettings) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NotificationSettings.ProtoReflect.Descriptor instead.
 func (*NotificationSettings) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{81}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{84}
 }
 
 func (x *NotificationSettings) GetIsMailOff() bool {
@@ -4846,7 +5019,7 @@ type SetNotificationsRequest struct {
 
 func (x *SetNotificationsRequest) Reset() {
 	*x = SetNotificationsRequest{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[82]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[85]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4858,7 +5031,7 @@ func (x *SetNotificationsRequest) String() string {
 func (*SetNotificationsRequest) ProtoMessage() {}
 
 func (x *SetNotificationsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[82]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[85]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4871,7 +5044,7 @@ func (x *SetNotificationsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetNotificationsRequest.ProtoReflect.Descriptor instead.
 func (*SetNotificationsRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{82}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{85}
 }
 
 func (x *SetNotificationsRequest) GetSettings() *NotificationSettings {
@@ -4896,7 +5069,7 @@ type GetNotificationsRequest struct {
 
 func (x *GetNotificationsRequest) Reset() {
 	*x = GetNotificationsRequest{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[83]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[86]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4908,7 +5081,7 @@ func (x *GetNotificationsRequest) String() string {
 func (*GetNotificationsRequest) ProtoMessage() {}
 
 func (x *GetNotificationsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[83]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[86]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4921,7 +5094,7 @@ func (x *GetNotificationsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetNotificationsRequest.ProtoReflect.Descriptor instead.
 func (*GetNotificationsRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{83}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{86}
 }
 
 type NotificationsResponse struct {
@@ -4933,7 +5106,7 @@ type NotificationsResponse struct {
 
 func (x *NotificationsResponse) Reset() {
 	*x = NotificationsResponse{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[84]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[87]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4945,7 +5118,7 @@ func (x *NotificationsResponse) String() string {
 func (*NotificationsResponse) ProtoMessage() {}
 
 func (x *NotificationsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[84]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[87]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4958,7 +5131,7 @@ func (x *NotificationsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NotificationsResponse.ProtoReflect.Descriptor instead.
 func (*NotificationsResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{84}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{87}
 }
 
 func (x *NotificationsResponse) GetSettings() *NotificationSettings {
@@ -4977,7 +5150,7 @@ type StopMailRequest struct {
 
 func (x *StopMailRequest) Reset() {
 	*x = StopMailRequest{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[85]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[88]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4989,7 +5162,7 @@ func (x *StopMailRequest) String() string {
 func (*StopMailRequest) ProtoMessage() {}
 
 func (x *StopMailRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[85]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[88]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5002,7 +5175,7 @@ func (x *StopMailRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StopMailRequest.ProtoReflect.Descriptor instead.
 func (*StopMailRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{85}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{88}
 }
 
 func (x *StopMailRequest) GetCode() string {
@@ -5020,7 +5193,7 @@ type StopMailResponse struct {
 
 func (x *StopMailResponse) Reset() {
 	*x = StopMailResponse{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[86]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[89]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5032,7 +5205,7 @@ func (x *StopMailResponse) String() string {
 func (*StopMailResponse) ProtoMessage() {}
 
 func (x *StopMailResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[86]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[89]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5045,7 +5218,7 @@ func (x *StopMailResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StopMailResponse.ProtoReflect.Descriptor instead.
 func (*StopMailResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{86}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{89}
 }
 
 type BeginTotpRequest struct {
@@ -5057,7 +5230,7 @@ type BeginTotpRequest struct {
 
 func (x *BeginTotpRequest) Reset() {
 	*x = BeginTotpRequest{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[87]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[90]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5069,7 +5242,7 @@ func (x *BeginTotpRequest) String() string {
 func (*BeginTotpRequest) ProtoMessage() {}
 
 func (x *BeginTotpRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[87]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[90]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5082,7 +5255,7 @@ func (x *BeginTotpRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BeginTotpRequest.ProtoReflect.Descriptor instead.
 func (*BeginTotpRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{87}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{90}
 }
 
 func (x *BeginTotpRequest) GetPassword() string {
@@ -5102,7 +5275,7 @@ type BeginTotpResponse struct {
 
 func (x *BeginTotpResponse) Reset() {
 	*x = BeginTotpResponse{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[88]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[91]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5114,7 +5287,7 @@ func (x *BeginTotpResponse) String() string {
 func (*BeginTotpResponse) ProtoMessage() {}
 
 func (x *BeginTotpResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[88]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[91]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5127,7 +5300,7 @@ func (x *BeginTotpResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BeginTotpResponse.ProtoReflect.Descriptor instead.
 func (*BeginTotpResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{88}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{91}
 }
 
 func (x *BeginTotpResponse) GetSecret() string {
@@ -5153,7 +5326,7 @@ type ConfirmTotpRequest struct {
 
 func (x *ConfirmTotpRequest) Reset() {
 	*x = ConfirmTotpRequest{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[89]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[92]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5165,7 +5338,7 @@ func (x *ConfirmTotpRequest) String() string {
 func (*ConfirmTotpRequest) ProtoMessage() {}
 
 func (x *ConfirmTotpRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[89]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[92]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5178,7 +5351,7 @@ func (x *ConfirmTotpRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfirmTotpRequest.ProtoReflect.Descriptor instead.
 func (*ConfirmTotpRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{89}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{92}
 }
 
 func (x *ConfirmTotpRequest) GetCode() string {
@@ -5197,7 +5370,7 @@ type ConfirmTotpResponse struct {
 
 func (x *ConfirmTotpResponse) Reset() {
 	*x = ConfirmTotpResponse{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[90]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[93]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5209,7 +5382,7 @@ func (x *ConfirmTotpResponse) String() string {
 func (*ConfirmTotpResponse) ProtoMessage() {}
 
 func (x *ConfirmTotpResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[90]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[93]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5222,7 +5395,7 @@ func (x *ConfirmTotpResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfirmTotpResponse.ProtoReflect.Descriptor instead.
 func (*ConfirmTotpResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{90}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{93}
 }
 
 func (x *ConfirmTotpResponse) GetRecoveryCodes() []string {
@@ -5243,7 +5416,7 @@ type RemoveTotpRequest struct {
 
 func (x *RemoveTotpRequest) Reset() {
 	*x = RemoveTotpRequest{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[91]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[94]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5255,7 +5428,7 @@ func (x *RemoveTotpRequest) String() string {
 func (*RemoveTotpRequest) ProtoMessage() {}
 
 func (x *RemoveTotpRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[91]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[94]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5268,7 +5441,7 @@ func (x *RemoveTotpRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveTotpRequest.ProtoReflect.Descriptor instead.
 func (*RemoveTotpRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{91}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{94}
 }
 
 func (x *RemoveTotpRequest) GetPassword() string {
@@ -5300,7 +5473,7 @@ type RemoveTotpResponse struct {
 
 func (x *RemoveTotpResponse) Reset() {
 	*x = RemoveTotpResponse{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[92]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[95]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5312,7 +5485,7 @@ func (x *RemoveTotpResponse) String() string {
 func (*RemoveTotpResponse) ProtoMessage() {}
 
 func (x *RemoveTotpResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[92]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[95]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5325,7 +5498,7 @@ func (x *RemoveTotpResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveTotpResponse.ProtoReflect.Descriptor instead.
 func (*RemoveTotpResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{92}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{95}
 }
 
 var File_raftogram_v1_accounts_proto protoreflect.FileDescriptor
@@ -5576,10 +5749,21 @@ const file_raftogram_v1_accounts_proto_rawDesc = "" +
 	"\x16SetOrganizationRequest\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x12\n" +
 	"\x04logo\x18\x02 \x01(\fR\x04logo\"\x18\n" +
-	"\x16GetOrganizationRequest\"E\n" +
+	"\x16GetOrganizationRequest\"\x97\x01\n" +
 	"\x14OrganizationResponse\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x19\n" +
-	"\blogo_url\x18\x02 \x01(\tR\alogoUrl\"\x10\n" +
+	"\blogo_url\x18\x02 \x01(\tR\alogoUrl\x12\x19\n" +
+	"\bcall_url\x18\x03 \x01(\tR\acallUrl\x125\n" +
+	"\bpatterns\x18\x04 \x03(\v2\x19.raftogram.v1.LinkPatternR\bpatterns\"7\n" +
+	"\vLinkPattern\x12\x16\n" +
+	"\x06prefix\x18\x01 \x01(\tR\x06prefix\x12\x10\n" +
+	"\x03url\x18\x02 \x01(\tR\x03url\"c\n" +
+	"\x0fSetLinksRequest\x12\x19\n" +
+	"\bcall_url\x18\x01 \x01(\tR\acallUrl\x125\n" +
+	"\bpatterns\x18\x02 \x03(\v2\x19.raftogram.v1.LinkPatternR\bpatterns\"d\n" +
+	"\x10SetLinksResponse\x12\x19\n" +
+	"\bcall_url\x18\x01 \x01(\tR\acallUrl\x125\n" +
+	"\bpatterns\x18\x02 \x03(\v2\x19.raftogram.v1.LinkPatternR\bpatterns\"\x10\n" +
 	"\x0eGetLogoRequest\"e\n" +
 	"\x0fGetLogoResponse\x12\x14\n" +
 	"\x05image\x18\x01 \x01(\fR\x05image\x12!\n" +
@@ -5680,7 +5864,7 @@ const file_raftogram_v1_accounts_proto_rawDesc = "" +
 	"\aSESSION\x10\x01\x12\a\n" +
 	"\x03API\x10\x02\x12\n" +
 	"\n" +
-	"\x06INVITE\x10\x032\x9f\x1f\n" +
+	"\x06INVITE\x10\x032\xea\x1f\n" +
 	"\bAccounts\x12F\n" +
 	"\bRegister\x12\x1d.raftogram.v1.RegisterRequest\x1a\x1b.raftogram.v1.LoginResponse\x12E\n" +
 	"\x05Login\x12\x1a.raftogram.v1.LoginRequest\x1a\x1b.raftogram.v1.LoginResponse\"\x03\x90\x02\x02\x12C\n" +
@@ -5718,7 +5902,8 @@ const file_raftogram_v1_accounts_proto_rawDesc = "" +
 	"\vDeleteGroup\x12 .raftogram.v1.DeleteGroupRequest\x1a\x1b.raftogram.v1.GroupResponse\x12T\n" +
 	"\n" +
 	"ListGroups\x12\x1f.raftogram.v1.ListGroupsRequest\x1a .raftogram.v1.ListGroupsResponse\"\x03\x90\x02\x01\x12[\n" +
-	"\x0fSetOrganization\x12$.raftogram.v1.SetOrganizationRequest\x1a\".raftogram.v1.OrganizationResponse\x12`\n" +
+	"\x0fSetOrganization\x12$.raftogram.v1.SetOrganizationRequest\x1a\".raftogram.v1.OrganizationResponse\x12I\n" +
+	"\bSetLinks\x12\x1d.raftogram.v1.SetLinksRequest\x1a\x1e.raftogram.v1.SetLinksResponse\x12`\n" +
 	"\x0fGetOrganization\x12$.raftogram.v1.GetOrganizationRequest\x1a\".raftogram.v1.OrganizationResponse\"\x03\x90\x02\x01\x12K\n" +
 	"\aGetLogo\x12\x1c.raftogram.v1.GetLogoRequest\x1a\x1d.raftogram.v1.GetLogoResponse\"\x03\x90\x02\x01\x12c\n" +
 	"\x0fListAdminEvents\x12$.raftogram.v1.ListAdminEventsRequest\x1a%.raftogram.v1.ListAdminEventsResponse\"\x03\x90\x02\x01\x12N\n" +
@@ -5751,7 +5936,7 @@ func file_raftogram_v1_accounts_proto_rawDescGZIP() []byte {
 }
 
 var file_raftogram_v1_accounts_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_raftogram_v1_accounts_proto_msgTypes = make([]protoimpl.MessageInfo, 93)
+var file_raftogram_v1_accounts_proto_msgTypes = make([]protoimpl.MessageInfo, 96)
 var file_raftogram_v1_accounts_proto_goTypes = []any{
 	(TokenKind)(0),                       // 0: raftogram.v1.TokenKind
 	(ListUsersRequest_Filter)(0),         // 1: raftogram.v1.ListUsersRequest.Filter
@@ -5818,37 +6003,40 @@ var file_raftogram_v1_accounts_proto_goTypes = []any{
 	(*SetOrganizationRequest)(nil),       // 62: raftogram.v1.SetOrganizationRequest
 	(*GetOrganizationRequest)(nil),       // 63: raftogram.v1.GetOrganizationRequest
 	(*OrganizationResponse)(nil),         // 64: raftogram.v1.OrganizationResponse
-	(*GetLogoRequest)(nil),               // 65: raftogram.v1.GetLogoRequest
-	(*GetLogoResponse)(nil),              // 66: raftogram.v1.GetLogoResponse
-	(*ListAdminEventsRequest)(nil),       // 67: raftogram.v1.ListAdminEventsRequest
-	(*AdminEvent)(nil),                   // 68: raftogram.v1.AdminEvent
-	(*ListAdminEventsResponse)(nil),      // 69: raftogram.v1.ListAdminEventsResponse
-	(*RenewSessionRequest)(nil),          // 70: raftogram.v1.RenewSessionRequest
-	(*RequestPasswordResetRequest)(nil),  // 71: raftogram.v1.RequestPasswordResetRequest
-	(*RequestPasswordResetResponse)(nil), // 72: raftogram.v1.RequestPasswordResetResponse
-	(*SetEmailRequest)(nil),              // 73: raftogram.v1.SetEmailRequest
-	(*SetEmailResponse)(nil),             // 74: raftogram.v1.SetEmailResponse
-	(*ConfirmEmailRequest)(nil),          // 75: raftogram.v1.ConfirmEmailRequest
-	(*TestMailRequest)(nil),              // 76: raftogram.v1.TestMailRequest
-	(*TestMailResponse)(nil),             // 77: raftogram.v1.TestMailResponse
-	(*GetMailStatusRequest)(nil),         // 78: raftogram.v1.GetMailStatusRequest
-	(*MailedInvite)(nil),                 // 79: raftogram.v1.MailedInvite
-	(*MailFailure)(nil),                  // 80: raftogram.v1.MailFailure
-	(*GetMailStatusResponse)(nil),        // 81: raftogram.v1.GetMailStatusResponse
-	(*NotificationHours)(nil),            // 82: raftogram.v1.NotificationHours
-	(*NotificationSettings)(nil),         // 83: raftogram.v1.NotificationSettings
-	(*SetNotificationsRequest)(nil),      // 84: raftogram.v1.SetNotificationsRequest
-	(*GetNotificationsRequest)(nil),      // 85: raftogram.v1.GetNotificationsRequest
-	(*NotificationsResponse)(nil),        // 86: raftogram.v1.NotificationsResponse
-	(*StopMailRequest)(nil),              // 87: raftogram.v1.StopMailRequest
-	(*StopMailResponse)(nil),             // 88: raftogram.v1.StopMailResponse
-	(*BeginTotpRequest)(nil),             // 89: raftogram.v1.BeginTotpRequest
-	(*BeginTotpResponse)(nil),            // 90: raftogram.v1.BeginTotpResponse
-	(*ConfirmTotpRequest)(nil),           // 91: raftogram.v1.ConfirmTotpRequest
-	(*ConfirmTotpResponse)(nil),          // 92: raftogram.v1.ConfirmTotpResponse
-	(*RemoveTotpRequest)(nil),            // 93: raftogram.v1.RemoveTotpRequest
-	(*RemoveTotpResponse)(nil),           // 94: raftogram.v1.RemoveTotpResponse
-	(*Hook)(nil),                         // 95: raftogram.v1.Hook
+	(*LinkPattern)(nil),                  // 65: raftogram.v1.LinkPattern
+	(*SetLinksRequest)(nil),              // 66: raftogram.v1.SetLinksRequest
+	(*SetLinksResponse)(nil),             // 67: raftogram.v1.SetLinksResponse
+	(*GetLogoRequest)(nil),               // 68: raftogram.v1.GetLogoRequest
+	(*GetLogoResponse)(nil),              // 69: raftogram.v1.GetLogoResponse
+	(*ListAdminEventsRequest)(nil),       // 70: raftogram.v1.ListAdminEventsRequest
+	(*AdminEvent)(nil),                   // 71: raftogram.v1.AdminEvent
+	(*ListAdminEventsResponse)(nil),      // 72: raftogram.v1.ListAdminEventsResponse
+	(*RenewSessionRequest)(nil),          // 73: raftogram.v1.RenewSessionRequest
+	(*RequestPasswordResetRequest)(nil),  // 74: raftogram.v1.RequestPasswordResetRequest
+	(*RequestPasswordResetResponse)(nil), // 75: raftogram.v1.RequestPasswordResetResponse
+	(*SetEmailRequest)(nil),              // 76: raftogram.v1.SetEmailRequest
+	(*SetEmailResponse)(nil),             // 77: raftogram.v1.SetEmailResponse
+	(*ConfirmEmailRequest)(nil),          // 78: raftogram.v1.ConfirmEmailRequest
+	(*TestMailRequest)(nil),              // 79: raftogram.v1.TestMailRequest
+	(*TestMailResponse)(nil),             // 80: raftogram.v1.TestMailResponse
+	(*GetMailStatusRequest)(nil),         // 81: raftogram.v1.GetMailStatusRequest
+	(*MailedInvite)(nil),                 // 82: raftogram.v1.MailedInvite
+	(*MailFailure)(nil),                  // 83: raftogram.v1.MailFailure
+	(*GetMailStatusResponse)(nil),        // 84: raftogram.v1.GetMailStatusResponse
+	(*NotificationHours)(nil),            // 85: raftogram.v1.NotificationHours
+	(*NotificationSettings)(nil),         // 86: raftogram.v1.NotificationSettings
+	(*SetNotificationsRequest)(nil),      // 87: raftogram.v1.SetNotificationsRequest
+	(*GetNotificationsRequest)(nil),      // 88: raftogram.v1.GetNotificationsRequest
+	(*NotificationsResponse)(nil),        // 89: raftogram.v1.NotificationsResponse
+	(*StopMailRequest)(nil),              // 90: raftogram.v1.StopMailRequest
+	(*StopMailResponse)(nil),             // 91: raftogram.v1.StopMailResponse
+	(*BeginTotpRequest)(nil),             // 92: raftogram.v1.BeginTotpRequest
+	(*BeginTotpResponse)(nil),            // 93: raftogram.v1.BeginTotpResponse
+	(*ConfirmTotpRequest)(nil),           // 94: raftogram.v1.ConfirmTotpRequest
+	(*ConfirmTotpResponse)(nil),          // 95: raftogram.v1.ConfirmTotpResponse
+	(*RemoveTotpRequest)(nil),            // 96: raftogram.v1.RemoveTotpRequest
+	(*RemoveTotpResponse)(nil),           // 97: raftogram.v1.RemoveTotpResponse
+	(*Hook)(nil),                         // 98: raftogram.v1.Hook
 }
 var file_raftogram_v1_accounts_proto_depIdxs = []int32{
 	3,  // 0: raftogram.v1.User.status:type_name -> raftogram.v1.UserStatus
@@ -5857,7 +6045,7 @@ var file_raftogram_v1_accounts_proto_depIdxs = []int32{
 	2,  // 3: raftogram.v1.GetUsersResponse.users:type_name -> raftogram.v1.User
 	1,  // 4: raftogram.v1.ListUsersRequest.filter:type_name -> raftogram.v1.ListUsersRequest.Filter
 	2,  // 5: raftogram.v1.ListUsersResponse.users:type_name -> raftogram.v1.User
-	95, // 6: raftogram.v1.SetDisabledResponse.paused_hooks:type_name -> raftogram.v1.Hook
+	98, // 6: raftogram.v1.SetDisabledResponse.paused_hooks:type_name -> raftogram.v1.Hook
 	0,  // 7: raftogram.v1.Token.kind:type_name -> raftogram.v1.TokenKind
 	29, // 8: raftogram.v1.ListTokensResponse.tokens:type_name -> raftogram.v1.Token
 	29, // 9: raftogram.v1.BotToken.token:type_name -> raftogram.v1.Token
@@ -5865,113 +6053,118 @@ var file_raftogram_v1_accounts_proto_depIdxs = []int32{
 	53, // 11: raftogram.v1.ListHandoversResponse.bot_tokens:type_name -> raftogram.v1.BotToken
 	56, // 12: raftogram.v1.GroupResponse.group:type_name -> raftogram.v1.Group
 	56, // 13: raftogram.v1.ListGroupsResponse.groups:type_name -> raftogram.v1.Group
-	68, // 14: raftogram.v1.ListAdminEventsResponse.events:type_name -> raftogram.v1.AdminEvent
-	80, // 15: raftogram.v1.GetMailStatusResponse.failures:type_name -> raftogram.v1.MailFailure
-	79, // 16: raftogram.v1.GetMailStatusResponse.invites:type_name -> raftogram.v1.MailedInvite
-	82, // 17: raftogram.v1.NotificationSettings.hours:type_name -> raftogram.v1.NotificationHours
-	83, // 18: raftogram.v1.SetNotificationsRequest.settings:type_name -> raftogram.v1.NotificationSettings
-	83, // 19: raftogram.v1.NotificationsResponse.settings:type_name -> raftogram.v1.NotificationSettings
-	5,  // 20: raftogram.v1.Accounts.Register:input_type -> raftogram.v1.RegisterRequest
-	6,  // 21: raftogram.v1.Accounts.Login:input_type -> raftogram.v1.LoginRequest
-	10, // 22: raftogram.v1.Accounts.Logout:input_type -> raftogram.v1.LogoutRequest
-	12, // 23: raftogram.v1.Accounts.WhoAmI:input_type -> raftogram.v1.WhoAmIRequest
-	13, // 24: raftogram.v1.Accounts.SetProfile:input_type -> raftogram.v1.SetProfileRequest
-	14, // 25: raftogram.v1.Accounts.ChangePassword:input_type -> raftogram.v1.ChangePasswordRequest
-	16, // 26: raftogram.v1.Accounts.GetUsers:input_type -> raftogram.v1.GetUsersRequest
-	18, // 27: raftogram.v1.Accounts.ListUsers:input_type -> raftogram.v1.ListUsersRequest
-	20, // 28: raftogram.v1.Accounts.CreateInvite:input_type -> raftogram.v1.CreateInviteRequest
-	22, // 29: raftogram.v1.Accounts.CreateBot:input_type -> raftogram.v1.CreateBotRequest
-	23, // 30: raftogram.v1.Accounts.SetRoles:input_type -> raftogram.v1.SetRolesRequest
-	24, // 31: raftogram.v1.Accounts.SetDisabled:input_type -> raftogram.v1.SetDisabledRequest
-	26, // 32: raftogram.v1.Accounts.CreateToken:input_type -> raftogram.v1.CreateTokenRequest
-	28, // 33: raftogram.v1.Accounts.ListTokens:input_type -> raftogram.v1.ListTokensRequest
-	31, // 34: raftogram.v1.Accounts.RevokeToken:input_type -> raftogram.v1.RevokeTokenRequest
-	33, // 35: raftogram.v1.Accounts.AdoptToken:input_type -> raftogram.v1.AdoptTokenRequest
-	35, // 36: raftogram.v1.Accounts.SuggestUserId:input_type -> raftogram.v1.SuggestUserIdRequest
-	37, // 37: raftogram.v1.Accounts.GetLoginOptions:input_type -> raftogram.v1.GetLoginOptionsRequest
-	39, // 38: raftogram.v1.Accounts.CreateUser:input_type -> raftogram.v1.CreateUserRequest
-	40, // 39: raftogram.v1.Accounts.LinkIdentity:input_type -> raftogram.v1.LinkIdentityRequest
-	41, // 40: raftogram.v1.Accounts.ConnectIdentity:input_type -> raftogram.v1.ConnectIdentityRequest
-	43, // 41: raftogram.v1.Accounts.SetStatus:input_type -> raftogram.v1.SetStatusRequest
-	44, // 42: raftogram.v1.Accounts.SetAvatar:input_type -> raftogram.v1.SetAvatarRequest
-	45, // 43: raftogram.v1.Accounts.GetAvatar:input_type -> raftogram.v1.GetAvatarRequest
-	47, // 44: raftogram.v1.Accounts.GetOnline:input_type -> raftogram.v1.GetOnlineRequest
-	49, // 45: raftogram.v1.Accounts.EraseUser:input_type -> raftogram.v1.EraseUserRequest
-	51, // 46: raftogram.v1.Accounts.ListHandovers:input_type -> raftogram.v1.ListHandoversRequest
-	55, // 47: raftogram.v1.Accounts.SetGuest:input_type -> raftogram.v1.SetGuestRequest
-	58, // 48: raftogram.v1.Accounts.SetGroup:input_type -> raftogram.v1.SetGroupRequest
-	59, // 49: raftogram.v1.Accounts.DeleteGroup:input_type -> raftogram.v1.DeleteGroupRequest
-	60, // 50: raftogram.v1.Accounts.ListGroups:input_type -> raftogram.v1.ListGroupsRequest
-	62, // 51: raftogram.v1.Accounts.SetOrganization:input_type -> raftogram.v1.SetOrganizationRequest
-	63, // 52: raftogram.v1.Accounts.GetOrganization:input_type -> raftogram.v1.GetOrganizationRequest
-	65, // 53: raftogram.v1.Accounts.GetLogo:input_type -> raftogram.v1.GetLogoRequest
-	67, // 54: raftogram.v1.Accounts.ListAdminEvents:input_type -> raftogram.v1.ListAdminEventsRequest
-	70, // 55: raftogram.v1.Accounts.RenewSession:input_type -> raftogram.v1.RenewSessionRequest
-	71, // 56: raftogram.v1.Accounts.RequestPasswordReset:input_type -> raftogram.v1.RequestPasswordResetRequest
-	73, // 57: raftogram.v1.Accounts.SetEmail:input_type -> raftogram.v1.SetEmailRequest
-	75, // 58: raftogram.v1.Accounts.ConfirmEmail:input_type -> raftogram.v1.ConfirmEmailRequest
-	76, // 59: raftogram.v1.Accounts.TestMail:input_type -> raftogram.v1.TestMailRequest
-	78, // 60: raftogram.v1.Accounts.GetMailStatus:input_type -> raftogram.v1.GetMailStatusRequest
-	84, // 61: raftogram.v1.Accounts.SetNotifications:input_type -> raftogram.v1.SetNotificationsRequest
-	85, // 62: raftogram.v1.Accounts.GetNotifications:input_type -> raftogram.v1.GetNotificationsRequest
-	87, // 63: raftogram.v1.Accounts.StopMail:input_type -> raftogram.v1.StopMailRequest
-	89, // 64: raftogram.v1.Accounts.BeginTotp:input_type -> raftogram.v1.BeginTotpRequest
-	91, // 65: raftogram.v1.Accounts.ConfirmTotp:input_type -> raftogram.v1.ConfirmTotpRequest
-	93, // 66: raftogram.v1.Accounts.RemoveTotp:input_type -> raftogram.v1.RemoveTotpRequest
-	8,  // 67: raftogram.v1.Accounts.ConfirmLogin:input_type -> raftogram.v1.ConfirmLoginRequest
-	7,  // 68: raftogram.v1.Accounts.Register:output_type -> raftogram.v1.LoginResponse
-	7,  // 69: raftogram.v1.Accounts.Login:output_type -> raftogram.v1.LoginResponse
-	11, // 70: raftogram.v1.Accounts.Logout:output_type -> raftogram.v1.LogoutResponse
-	4,  // 71: raftogram.v1.Accounts.WhoAmI:output_type -> raftogram.v1.UserResponse
-	4,  // 72: raftogram.v1.Accounts.SetProfile:output_type -> raftogram.v1.UserResponse
-	15, // 73: raftogram.v1.Accounts.ChangePassword:output_type -> raftogram.v1.ChangePasswordResponse
-	17, // 74: raftogram.v1.Accounts.GetUsers:output_type -> raftogram.v1.GetUsersResponse
-	19, // 75: raftogram.v1.Accounts.ListUsers:output_type -> raftogram.v1.ListUsersResponse
-	21, // 76: raftogram.v1.Accounts.CreateInvite:output_type -> raftogram.v1.CreateInviteResponse
-	4,  // 77: raftogram.v1.Accounts.CreateBot:output_type -> raftogram.v1.UserResponse
-	4,  // 78: raftogram.v1.Accounts.SetRoles:output_type -> raftogram.v1.UserResponse
-	25, // 79: raftogram.v1.Accounts.SetDisabled:output_type -> raftogram.v1.SetDisabledResponse
-	27, // 80: raftogram.v1.Accounts.CreateToken:output_type -> raftogram.v1.CreateTokenResponse
-	30, // 81: raftogram.v1.Accounts.ListTokens:output_type -> raftogram.v1.ListTokensResponse
-	32, // 82: raftogram.v1.Accounts.RevokeToken:output_type -> raftogram.v1.RevokeTokenResponse
-	34, // 83: raftogram.v1.Accounts.AdoptToken:output_type -> raftogram.v1.AdoptTokenResponse
-	36, // 84: raftogram.v1.Accounts.SuggestUserId:output_type -> raftogram.v1.SuggestUserIdResponse
-	38, // 85: raftogram.v1.Accounts.GetLoginOptions:output_type -> raftogram.v1.GetLoginOptionsResponse
-	4,  // 86: raftogram.v1.Accounts.CreateUser:output_type -> raftogram.v1.UserResponse
-	4,  // 87: raftogram.v1.Accounts.LinkIdentity:output_type -> raftogram.v1.UserResponse
-	42, // 88: raftogram.v1.Accounts.ConnectIdentity:output_type -> raftogram.v1.ConnectIdentityResponse
-	4,  // 89: raftogram.v1.Accounts.SetStatus:output_type -> raftogram.v1.UserResponse
-	4,  // 90: raftogram.v1.Accounts.SetAvatar:output_type -> raftogram.v1.UserResponse
-	46, // 91: raftogram.v1.Accounts.GetAvatar:output_type -> raftogram.v1.GetAvatarResponse
-	48, // 92: raftogram.v1.Accounts.GetOnline:output_type -> raftogram.v1.GetOnlineResponse
-	50, // 93: raftogram.v1.Accounts.EraseUser:output_type -> raftogram.v1.EraseUserResponse
-	54, // 94: raftogram.v1.Accounts.ListHandovers:output_type -> raftogram.v1.ListHandoversResponse
-	4,  // 95: raftogram.v1.Accounts.SetGuest:output_type -> raftogram.v1.UserResponse
-	57, // 96: raftogram.v1.Accounts.SetGroup:output_type -> raftogram.v1.GroupResponse
-	57, // 97: raftogram.v1.Accounts.DeleteGroup:output_type -> raftogram.v1.GroupResponse
-	61, // 98: raftogram.v1.Accounts.ListGroups:output_type -> raftogram.v1.ListGroupsResponse
-	64, // 99: raftogram.v1.Accounts.SetOrganization:output_type -> raftogram.v1.OrganizationResponse
-	64, // 100: raftogram.v1.Accounts.GetOrganization:output_type -> raftogram.v1.OrganizationResponse
-	66, // 101: raftogram.v1.Accounts.GetLogo:output_type -> raftogram.v1.GetLogoResponse
-	69, // 102: raftogram.v1.Accounts.ListAdminEvents:output_type -> raftogram.v1.ListAdminEventsResponse
-	7,  // 103: raftogram.v1.Accounts.RenewSession:output_type -> raftogram.v1.LoginResponse
-	72, // 104: raftogram.v1.Accounts.RequestPasswordReset:output_type -> raftogram.v1.RequestPasswordResetResponse
-	74, // 105: raftogram.v1.Accounts.SetEmail:output_type -> raftogram.v1.SetEmailResponse
-	4,  // 106: raftogram.v1.Accounts.ConfirmEmail:output_type -> raftogram.v1.UserResponse
-	77, // 107: raftogram.v1.Accounts.TestMail:output_type -> raftogram.v1.TestMailResponse
-	81, // 108: raftogram.v1.Accounts.GetMailStatus:output_type -> raftogram.v1.GetMailStatusResponse
-	86, // 109: raftogram.v1.Accounts.SetNotifications:output_type -> raftogram.v1.NotificationsResponse
-	86, // 110: raftogram.v1.Accounts.GetNotifications:output_type -> raftogram.v1.NotificationsResponse
-	88, // 111: raftogram.v1.Accounts.StopMail:output_type -> raftogram.v1.StopMailResponse
-	90, // 112: raftogram.v1.Accounts.BeginTotp:output_type -> raftogram.v1.BeginTotpResponse
-	92, // 113: raftogram.v1.Accounts.ConfirmTotp:output_type -> raftogram.v1.ConfirmTotpResponse
-	94, // 114: raftogram.v1.Accounts.RemoveTotp:output_type -> raftogram.v1.RemoveTotpResponse
-	9,  // 115: raftogram.v1.Accounts.ConfirmLogin:output_type -> raftogram.v1.ConfirmLoginResponse
-	68, // [68:116] is the sub-list for method output_type
-	20, // [20:68] is the sub-list for method input_type
-	20, // [20:20] is the sub-list for extension type_name
-	20, // [20:20] is the sub-list for extension extendee
-	0,  // [0:20] is the sub-list for field type_name
+	65, // 14: raftogram.v1.OrganizationResponse.patterns:type_name -> raftogram.v1.LinkPattern
+	65, // 15: raftogram.v1.SetLinksRequest.patterns:type_name -> raftogram.v1.LinkPattern
+	65, // 16: raftogram.v1.SetLinksResponse.patterns:type_name -> raftogram.v1.LinkPattern
+	71, // 17: raftogram.v1.ListAdminEventsResponse.events:type_name -> raftogram.v1.AdminEvent
+	83, // 18: raftogram.v1.GetMailStatusResponse.failures:type_name -> raftogram.v1.MailFailure
+	82, // 19: raftogram.v1.GetMailStatusResponse.invites:type_name -> raftogram.v1.MailedInvite
+	85, // 20: raftogram.v1.NotificationSettings.hours:type_name -> raftogram.v1.NotificationHours
+	86, // 21: raftogram.v1.SetNotificationsRequest.settings:type_name -> raftogram.v1.NotificationSettings
+	86, // 22: raftogram.v1.NotificationsResponse.settings:type_name -> raftogram.v1.NotificationSettings
+	5,  // 23: raftogram.v1.Accounts.Register:input_type -> raftogram.v1.RegisterRequest
+	6,  // 24: raftogram.v1.Accounts.Login:input_type -> raftogram.v1.LoginRequest
+	10, // 25: raftogram.v1.Accounts.Logout:input_type -> raftogram.v1.LogoutRequest
+	12, // 26: raftogram.v1.Accounts.WhoAmI:input_type -> raftogram.v1.WhoAmIRequest
+	13, // 27: raftogram.v1.Accounts.SetProfile:input_type -> raftogram.v1.SetProfileRequest
+	14, // 28: raftogram.v1.Accounts.ChangePassword:input_type -> raftogram.v1.ChangePasswordRequest
+	16, // 29: raftogram.v1.Accounts.GetUsers:input_type -> raftogram.v1.GetUsersRequest
+	18, // 30: raftogram.v1.Accounts.ListUsers:input_type -> raftogram.v1.ListUsersRequest
+	20, // 31: raftogram.v1.Accounts.CreateInvite:input_type -> raftogram.v1.CreateInviteRequest
+	22, // 32: raftogram.v1.Accounts.CreateBot:input_type -> raftogram.v1.CreateBotRequest
+	23, // 33: raftogram.v1.Accounts.SetRoles:input_type -> raftogram.v1.SetRolesRequest
+	24, // 34: raftogram.v1.Accounts.SetDisabled:input_type -> raftogram.v1.SetDisabledRequest
+	26, // 35: raftogram.v1.Accounts.CreateToken:input_type -> raftogram.v1.CreateTokenRequest
+	28, // 36: raftogram.v1.Accounts.ListTokens:input_type -> raftogram.v1.ListTokensRequest
+	31, // 37: raftogram.v1.Accounts.RevokeToken:input_type -> raftogram.v1.RevokeTokenRequest
+	33, // 38: raftogram.v1.Accounts.AdoptToken:input_type -> raftogram.v1.AdoptTokenRequest
+	35, // 39: raftogram.v1.Accounts.SuggestUserId:input_type -> raftogram.v1.SuggestUserIdRequest
+	37, // 40: raftogram.v1.Accounts.GetLoginOptions:input_type -> raftogram.v1.GetLoginOptionsRequest
+	39, // 41: raftogram.v1.Accounts.CreateUser:input_type -> raftogram.v1.CreateUserRequest
+	40, // 42: raftogram.v1.Accounts.LinkIdentity:input_type -> raftogram.v1.LinkIdentityRequest
+	41, // 43: raftogram.v1.Accounts.ConnectIdentity:input_type -> raftogram.v1.ConnectIdentityRequest
+	43, // 44: raftogram.v1.Accounts.SetStatus:input_type -> raftogram.v1.SetStatusRequest
+	44, // 45: raftogram.v1.Accounts.SetAvatar:input_type -> raftogram.v1.SetAvatarRequest
+	45, // 46: raftogram.v1.Accounts.GetAvatar:input_type -> raftogram.v1.GetAvatarRequest
+	47, // 47: raftogram.v1.Accounts.GetOnline:input_type -> raftogram.v1.GetOnlineRequest
+	49, // 48: raftogram.v1.Accounts.EraseUser:input_type -> raftogram.v1.EraseUserRequest
+	51, // 49: raftogram.v1.Accounts.ListHandovers:input_type -> raftogram.v1.ListHandoversRequest
+	55, // 50: raftogram.v1.Accounts.SetGuest:input_type -> raftogram.v1.SetGuestRequest
+	58, // 51: raftogram.v1.Accounts.SetGroup:input_type -> raftogram.v1.SetGroupRequest
+	59, // 52: raftogram.v1.Accounts.DeleteGroup:input_type -> raftogram.v1.DeleteGroupRequest
+	60, // 53: raftogram.v1.Accounts.ListGroups:input_type -> raftogram.v1.ListGroupsRequest
+	62, // 54: raftogram.v1.Accounts.SetOrganization:input_type -> raftogram.v1.SetOrganizationRequest
+	66, // 55: raftogram.v1.Accounts.SetLinks:input_type -> raftogram.v1.SetLinksRequest
+	63, // 56: raftogram.v1.Accounts.GetOrganization:input_type -> raftogram.v1.GetOrganizationRequest
+	68, // 57: raftogram.v1.Accounts.GetLogo:input_type -> raftogram.v1.GetLogoRequest
+	70, // 58: raftogram.v1.Accounts.ListAdminEvents:input_type -> raftogram.v1.ListAdminEventsRequest
+	73, // 59: raftogram.v1.Accounts.RenewSession:input_type -> raftogram.v1.RenewSessionRequest
+	74, // 60: raftogram.v1.Accounts.RequestPasswordReset:input_type -> raftogram.v1.RequestPasswordResetRequest
+	76, // 61: raftogram.v1.Accounts.SetEmail:input_type -> raftogram.v1.SetEmailRequest
+	78, // 62: raftogram.v1.Accounts.ConfirmEmail:input_type -> raftogram.v1.ConfirmEmailRequest
+	79, // 63: raftogram.v1.Accounts.TestMail:input_type -> raftogram.v1.TestMailRequest
+	81, // 64: raftogram.v1.Accounts.GetMailStatus:input_type -> raftogram.v1.GetMailStatusRequest
+	87, // 65: raftogram.v1.Accounts.SetNotifications:input_type -> raftogram.v1.SetNotificationsRequest
+	88, // 66: raftogram.v1.Accounts.GetNotifications:input_type -> raftogram.v1.GetNotificationsRequest
+	90, // 67: raftogram.v1.Accounts.StopMail:input_type -> raftogram.v1.StopMailRequest
+	92, // 68: raftogram.v1.Accounts.BeginTotp:input_type -> raftogram.v1.BeginTotpRequest
+	94, // 69: raftogram.v1.Accounts.ConfirmTotp:input_type -> raftogram.v1.ConfirmTotpRequest
+	96, // 70: raftogram.v1.Accounts.RemoveTotp:input_type -> raftogram.v1.RemoveTotpRequest
+	8,  // 71: raftogram.v1.Accounts.ConfirmLogin:input_type -> raftogram.v1.ConfirmLoginRequest
+	7,  // 72: raftogram.v1.Accounts.Register:output_type -> raftogram.v1.LoginResponse
+	7,  // 73: raftogram.v1.Accounts.Login:output_type -> raftogram.v1.LoginResponse
+	11, // 74: raftogram.v1.Accounts.Logout:output_type -> raftogram.v1.LogoutResponse
+	4,  // 75: raftogram.v1.Accounts.WhoAmI:output_type -> raftogram.v1.UserResponse
+	4,  // 76: raftogram.v1.Accounts.SetProfile:output_type -> raftogram.v1.UserResponse
+	15, // 77: raftogram.v1.Accounts.ChangePassword:output_type -> raftogram.v1.ChangePasswordResponse
+	17, // 78: raftogram.v1.Accounts.GetUsers:output_type -> raftogram.v1.GetUsersResponse
+	19, // 79: raftogram.v1.Accounts.ListUsers:output_type -> raftogram.v1.ListUsersResponse
+	21, // 80: raftogram.v1.Accounts.CreateInvite:output_type -> raftogram.v1.CreateInviteResponse
+	4,  // 81: raftogram.v1.Accounts.CreateBot:output_type -> raftogram.v1.UserResponse
+	4,  // 82: raftogram.v1.Accounts.SetRoles:output_type -> raftogram.v1.UserResponse
+	25, // 83: raftogram.v1.Accounts.SetDisabled:output_type -> raftogram.v1.SetDisabledResponse
+	27, // 84: raftogram.v1.Accounts.CreateToken:output_type -> raftogram.v1.CreateTokenResponse
+	30, // 85: raftogram.v1.Accounts.ListTokens:output_type -> raftogram.v1.ListTokensResponse
+	32, // 86: raftogram.v1.Accounts.RevokeToken:output_type -> raftogram.v1.RevokeTokenResponse
+	34, // 87: raftogram.v1.Accounts.AdoptToken:output_type -> raftogram.v1.AdoptTokenResponse
+	36, // 88: raftogram.v1.Accounts.SuggestUserId:output_type -> raftogram.v1.SuggestUserIdResponse
+	38, // 89: raftogram.v1.Accounts.GetLoginOptions:output_type -> raftogram.v1.GetLoginOptionsResponse
+	4,  // 90: raftogram.v1.Accounts.CreateUser:output_type -> raftogram.v1.UserResponse
+	4,  // 91: raftogram.v1.Accounts.LinkIdentity:output_type -> raftogram.v1.UserResponse
+	42, // 92: raftogram.v1.Accounts.ConnectIdentity:output_type -> raftogram.v1.ConnectIdentityResponse
+	4,  // 93: raftogram.v1.Accounts.SetStatus:output_type -> raftogram.v1.UserResponse
+	4,  // 94: raftogram.v1.Accounts.SetAvatar:output_type -> raftogram.v1.UserResponse
+	46, // 95: raftogram.v1.Accounts.GetAvatar:output_type -> raftogram.v1.GetAvatarResponse
+	48, // 96: raftogram.v1.Accounts.GetOnline:output_type -> raftogram.v1.GetOnlineResponse
+	50, // 97: raftogram.v1.Accounts.EraseUser:output_type -> raftogram.v1.EraseUserResponse
+	54, // 98: raftogram.v1.Accounts.ListHandovers:output_type -> raftogram.v1.ListHandoversResponse
+	4,  // 99: raftogram.v1.Accounts.SetGuest:output_type -> raftogram.v1.UserResponse
+	57, // 100: raftogram.v1.Accounts.SetGroup:output_type -> raftogram.v1.GroupResponse
+	57, // 101: raftogram.v1.Accounts.DeleteGroup:output_type -> raftogram.v1.GroupResponse
+	61, // 102: raftogram.v1.Accounts.ListGroups:output_type -> raftogram.v1.ListGroupsResponse
+	64, // 103: raftogram.v1.Accounts.SetOrganization:output_type -> raftogram.v1.OrganizationResponse
+	67, // 104: raftogram.v1.Accounts.SetLinks:output_type -> raftogram.v1.SetLinksResponse
+	64, // 105: raftogram.v1.Accounts.GetOrganization:output_type -> raftogram.v1.OrganizationResponse
+	69, // 106: raftogram.v1.Accounts.GetLogo:output_type -> raftogram.v1.GetLogoResponse
+	72, // 107: raftogram.v1.Accounts.ListAdminEvents:output_type -> raftogram.v1.ListAdminEventsResponse
+	7,  // 108: raftogram.v1.Accounts.RenewSession:output_type -> raftogram.v1.LoginResponse
+	75, // 109: raftogram.v1.Accounts.RequestPasswordReset:output_type -> raftogram.v1.RequestPasswordResetResponse
+	77, // 110: raftogram.v1.Accounts.SetEmail:output_type -> raftogram.v1.SetEmailResponse
+	4,  // 111: raftogram.v1.Accounts.ConfirmEmail:output_type -> raftogram.v1.UserResponse
+	80, // 112: raftogram.v1.Accounts.TestMail:output_type -> raftogram.v1.TestMailResponse
+	84, // 113: raftogram.v1.Accounts.GetMailStatus:output_type -> raftogram.v1.GetMailStatusResponse
+	89, // 114: raftogram.v1.Accounts.SetNotifications:output_type -> raftogram.v1.NotificationsResponse
+	89, // 115: raftogram.v1.Accounts.GetNotifications:output_type -> raftogram.v1.NotificationsResponse
+	91, // 116: raftogram.v1.Accounts.StopMail:output_type -> raftogram.v1.StopMailResponse
+	93, // 117: raftogram.v1.Accounts.BeginTotp:output_type -> raftogram.v1.BeginTotpResponse
+	95, // 118: raftogram.v1.Accounts.ConfirmTotp:output_type -> raftogram.v1.ConfirmTotpResponse
+	97, // 119: raftogram.v1.Accounts.RemoveTotp:output_type -> raftogram.v1.RemoveTotpResponse
+	9,  // 120: raftogram.v1.Accounts.ConfirmLogin:output_type -> raftogram.v1.ConfirmLoginResponse
+	72, // [72:121] is the sub-list for method output_type
+	23, // [23:72] is the sub-list for method input_type
+	23, // [23:23] is the sub-list for extension type_name
+	23, // [23:23] is the sub-list for extension extendee
+	0,  // [0:23] is the sub-list for field type_name
 }
 
 func init() { file_raftogram_v1_accounts_proto_init() }
@@ -5988,7 +6181,7 @@ func file_raftogram_v1_accounts_proto_init() {
 	file_raftogram_v1_accounts_proto_msgTypes[25].OneofWrappers = []any{
 		(*CreateTokenResponse_SlackApiUrl)(nil),
 	}
-	file_raftogram_v1_accounts_proto_msgTypes[66].OneofWrappers = []any{
+	file_raftogram_v1_accounts_proto_msgTypes[69].OneofWrappers = []any{
 		(*AdminEvent_Detail)(nil),
 	}
 	type x struct{}
@@ -5997,7 +6190,7 @@ func file_raftogram_v1_accounts_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_raftogram_v1_accounts_proto_rawDesc), len(file_raftogram_v1_accounts_proto_rawDesc)),
 			NumEnums:      2,
-			NumMessages:   93,
+			NumMessages:   96,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

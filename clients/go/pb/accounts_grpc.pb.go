@@ -54,6 +54,7 @@ const (
 	Accounts_DeleteGroup_FullMethodName          = "/raftogram.v1.Accounts/DeleteGroup"
 	Accounts_ListGroups_FullMethodName           = "/raftogram.v1.Accounts/ListGroups"
 	Accounts_SetOrganization_FullMethodName      = "/raftogram.v1.Accounts/SetOrganization"
+	Accounts_SetLinks_FullMethodName             = "/raftogram.v1.Accounts/SetLinks"
 	Accounts_GetOrganization_FullMethodName      = "/raftogram.v1.Accounts/GetOrganization"
 	Accounts_GetLogo_FullMethodName              = "/raftogram.v1.Accounts/GetLogo"
 	Accounts_ListAdminEvents_FullMethodName      = "/raftogram.v1.Accounts/ListAdminEvents"
@@ -176,7 +177,9 @@ type AccountsClient interface {
 	ListGroups(ctx context.Context, in *ListGroupsRequest, opts ...grpc.CallOption) (*ListGroupsResponse, error)
 	// Replaces the organization's name and logo. Everybody who can reach the server sees them.
 	SetOrganization(ctx context.Context, in *SetOrganizationRequest, opts ...grpc.CallOption) (*OrganizationResponse, error)
-	// Returns the organization's name, and the path of its logo.
+	// Replaces the addresses that calls and ticket numbers lead to. No node fetches them.
+	SetLinks(ctx context.Context, in *SetLinksRequest, opts ...grpc.CallOption) (*SetLinksResponse, error)
+	// Returns the organization's name, and the path of its logo. A caller who has logged in also gets its links.
 	GetOrganization(ctx context.Context, in *GetOrganizationRequest, opts ...grpc.CallOption) (*OrganizationResponse, error)
 	// Returns the organization's logo, or fails with AVATAR_NOT_FOUND. Over HTTP, a GET of logo_url returns the image
 	// itself.
@@ -545,6 +548,16 @@ func (c *accountsClient) SetOrganization(ctx context.Context, in *SetOrganizatio
 	return out, nil
 }
 
+func (c *accountsClient) SetLinks(ctx context.Context, in *SetLinksRequest, opts ...grpc.CallOption) (*SetLinksResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(SetLinksResponse)
+	err := c.cc.Invoke(ctx, Accounts_SetLinks_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
 func (c *accountsClient) GetOrganization(ctx context.Context, in *GetOrganizationRequest, opts ...grpc.CallOption) (*OrganizationResponse, error) {
 	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
 	out := new(OrganizationResponse)
@@ -809,7 +822,9 @@ type AccountsServer interface {
 	ListGroups(context.Context, *ListGroupsRequest) (*ListGroupsResponse, error)
 	// Replaces the organization's name and logo. Everybody who can reach the server sees them.
 	SetOrganization(context.Context, *SetOrganizationRequest) (*OrganizationResponse, error)
-	// Returns the organization's name, and the path of its logo.
+	// Replaces the addresses that calls and ticket numbers lead to. No node fetches them.
+	SetLinks(context.Context, *SetLinksRequest) (*SetLinksResponse, error)
+	// Returns the organization's name, and the path of its logo. A caller who has logged in also gets its links.
 	GetOrganization(context.Context, *GetOrganizationRequest) (*OrganizationResponse, error)
 	// Returns the organization's logo, or fails with AVATAR_NOT_FOUND. Over HTTP, a GET of logo_url returns the image
 	// itself.
@@ -953,6 +968,9 @@ func (UnimplementedAccountsServer) ListGroups(context.Context, *ListGroupsReques
 }
 func (UnimplementedAccountsServer) SetOrganization(context.Context, *SetOrganizationRequest) (*OrganizationResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method SetOrganization not implemented")
+}
+func (UnimplementedAccountsServer) SetLinks(context.Context, *SetLinksRequest) (*SetLinksResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method SetLinks not implemented")
 }
 func (UnimplementedAccountsServer) GetOrganization(context.Context, *GetOrganizationRequest) (*OrganizationResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method GetOrganization not implemented")
@@ -1599,6 +1617,24 @@ func _Accounts_SetOrganization_Handler(srv interface{}, ctx context.Context, dec
 	return interceptor(ctx, in, info, handler)
 }
 
+func _Accounts_SetLinks_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(SetLinksRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(AccountsServer).SetLinks(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Accounts_SetLinks_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(AccountsServer).SetLinks(ctx, req.(*SetLinksRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
 func _Accounts_GetOrganization_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
 	in := new(GetOrganizationRequest)
 	if err := dec(in); err != nil {
@@ -2021,6 +2057,10 @@ var Accounts_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "SetOrganization",
 			Handler:    _Accounts_SetOrganization_Handler,
+		},
+		{
+			MethodName: "SetLinks",
+			Handler:    _Accounts_SetLinks_Handler,
 		},
 		{
 			MethodName: "GetOrganization",

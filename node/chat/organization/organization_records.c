@@ -1,4 +1,5 @@
 /* The records of the organization. */
+#include "chat/organization/links.h"
 #include "chat/organization/organization.h"
 #include "chat/records/record_type.h"
 
@@ -36,8 +37,26 @@ const struct record_type logo_record = {
     .on_restore = RESTORE_KEEPS,
 };
 
+static const struct record_field links_fields[] = {
+    RECORD_FIELD(links, call_url, LINKS_URL_BYTES_MAX, MEANS_TEXT),
+    RECORD_FIELD(links, patterns, LINKS_PATTERNS_BYTES_MAX, MEANS_NAMES),
+};
+
+const struct record_type links_record = {
+    .name = "links",
+    .format = 13,
+    .key = {KEY_TAG("Yk")},
+    .value = {VALUE_STRUCT(links, links_fields)},
+    .on_export = EXPORTED,
+    .if_lost = "left out; set the links again",
+    .on_erasure = POLICY_UNRELATED,
+    .on_channel_deletion = POLICY_UNRELATED,
+    .on_restore = RESTORE_KEEPS,
+};
+
 const struct record_type *const organization_records[] = {
     &organization_record,
     &logo_record,
+    &links_record,
     NULL,
 };

@@ -101,6 +101,19 @@ static bool find_caller(struct question *question)
     return result == AUTH_OK;
 }
 
+bool access_has_login(struct dispatch *dispatch, const struct dispatch_caller *caller)
+{
+    if (!access_is_on(dispatch)) {
+        return false;
+    }
+    struct question question = {
+        .dispatch = dispatch, .caller = caller, .rules = auth_acquire(dispatch->options.auth)};
+    const bool has_login =
+        find_principal(&question) == AUTH_OK && !question.principal->standing.is_restricted;
+    close_question(&question);
+    return has_login;
+}
+
 bool access_is_restricted(const struct principal *principal, const struct dispatch_method *method)
 {
     return principal != NULL && principal->standing.is_restricted &&

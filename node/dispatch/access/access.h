@@ -23,6 +23,8 @@ void access_renew_caller(struct kept_caller *kept, struct principal *principal);
  */
 bool access_identify(struct dispatch *dispatch, const struct dispatch_caller *caller,
                      const struct dispatch_method *method, struct dispatch_status *status);
+/* Whether the caller's credential is valid now, and not restricted. Nothing is recorded. */
+bool access_has_login(struct dispatch *dispatch, const struct dispatch_caller *caller);
 /* As access_identify(), and writes the caller's name into each empty author_id, reader_id and
  * user_id of the request, also into those of its `messages`. */
 bool access_begin(struct dispatch *dispatch, const struct dispatch_caller *caller,

@@ -1,4 +1,4 @@
-/* The service `organization`: its name and logo. */
+/* The service `organization`: its name, logo and links. */
 #ifndef RAFTOGRAM_SERVICES_ORGANIZATION_H
 #define RAFTOGRAM_SERVICES_ORGANIZATION_H
 

@@ -8,6 +8,7 @@
 #include "dispatch/command_rows.h"
 #include "raftogram/v1/accounts.pb-c.h"
 #include "services/accounts/accounts.h"
+#include "services/organization/links.h"
 #include "services/organization/organization.h"
 
 #include <stdio.h>
@@ -29,8 +30,10 @@ static void write_url(struct bytes version, char out[URL_BYTES_MAX])
                    digits);
 }
 
-static void respond(struct work *work, const struct organization *organization)
+static void respond(struct work *work, const struct organization *organization,
+                    const struct links *links)
 {
+    struct links_memory memory;
     char name[ORGANIZATION_NAME_BYTES_MAX + 1];
     char url[URL_BYTES_MAX];
     (void)snprintf(name, sizeof(name), "%.*s", (int)organization->name.size,
@@ -39,6 +42,7 @@ static void respond(struct work *work, const struct organization *organization)
     Raftogram__V1__OrganizationResponse response = RAFTOGRAM__V1__ORGANIZATION_RESPONSE__INIT;
     response.name = name;
     response.logo_url = url;
+    links_fill(links, &memory, &response);
     dispatch_finish_work(work, &response.base);
 }
 
@@ -76,7 +80,8 @@ static void set_applied(struct work *work)
         const struct organization_change change = change_of(work);
         uint8_t memory[ACCOUNT_KEY_BYTES];
         respond(work,
-                &(struct organization){change.name, organization_version_of(change.logo, memory)});
+                &(struct organization){change.name, organization_version_of(change.logo, memory)},
+                &(struct links){0});
     }
 }
 
@@ -130,11 +135,17 @@ static void get_organization_read(struct work *work)
 {
     struct organization organization;
     int rc = CHAT_READ(work->dispatch->chat, &work->command, &organization, organization_record);
+    struct links links = {0};
+    struct buf memory = {0};
+    if (rc == 0 && work->has_login) {
+        rc = CHAT_READ(work->dispatch->chat, &memory, &links, links_record);
+    }
     if (rc != 0) {
         work_finish_with_error(work, rc);
-        return;
+    } else {
+        respond(work, &organization, &links);
     }
-    respond(work, &organization);
+    buf_finish(&memory);
 }
 
 static void get_logo_read(struct work *work)
@@ -164,19 +175,20 @@ static void get_logo_read(struct work *work)
 static const struct method_row methods[] = {
     METHOD(SET_ORGANIZATION, "SetOrganization", AUTH_USERS, METHOD_WRITES | METHOD_AUDITED,
            set_prepare, set_applied, .request_size = DISPATCH_REQUEST_LARGE),
-    METHOD(GET_ORGANIZATION, "GetOrganization", ANY_CALLER, METHOD_OPEN, get_prepare, read_locally,
-           get_organization_read),
+    METHOD(GET_ORGANIZATION, "GetOrganization", ANY_CALLER, METHOD_OPEN | METHOD_SEES_LOGIN,
+           get_prepare, read_locally, get_organization_read),
     METHOD(GET_LOGO, "GetLogo", ANY_CALLER, METHOD_OPEN, get_prepare, read_locally, get_logo_read),
     {0},
 };
 
 static const struct command_rule rules[] = {
     {COMMAND_ORGANIZATION, .check = check, .is_of_accounts = true},
+    {COMMAND_LINKS, .check = check, .is_of_accounts = true},
     {0},
 };
 
 const struct service organization_service = {
-    .methods = {methods},
+    .methods = {methods, links_methods},
     .rules = rules,
     .state_size = sizeof(struct organization_state),
 };

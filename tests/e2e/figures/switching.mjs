@@ -11,6 +11,7 @@ const RETRY = { retry: true };
 const VISITED = ['general', ...Array.from({ length: 9 }, (_, i) => `channel-${i}`)];
 const HISTORY = 100; // messages in each visited channel
 const UNREAD_EVERY = 7; // of the other conversations
+const PATTERNS = 50; // of ticket links, which is the limit
 const YEAR_MS = 365 * 86400000;
 
 const [rounds, ...sizes] = process.argv.slice(2).map(Number);
@@ -38,7 +39,7 @@ async function importChannel(request, texts, authorId, unixMs) {
 async function addVisited(channelId, memberIds) {
   const texts = Array.from(
     { length: HISTORY },
-    (_, i) => `Message ${i} of ${channelId}, with **bold** text and https://example.org/${i}`,
+    (_, i) => `Message ${i} of ${channelId}, with **bold** text, T${i % PATTERNS}-${i} and https://example.org/${i}`,
   );
   await importChannel({ sourceKey: channelId, channelId, memberIds }, texts, 'admin', Date.now() - YEAR_MS);
   lastTexts.set(channelId, `Message ${HISTORY - 1} of ${channelId}`);
@@ -126,6 +127,22 @@ async function tours(tabs, round) {
   return { few: results[0], many: results[1] };
 }
 
+// Tours of one tab, without ticket links and with them.
+async function linkTours(tab, round) {
+  const results = {};
+  for (const count of round % 2 ? [0, PATTERNS] : [PATTERNS, 0]) {
+    const patterns = Array.from({ length: count }, (_, i) => ({ prefix: `T${i}-`, url: 'https://example.org/{id}' }));
+    await admin.call('SetLinks', { patterns }, RETRY);
+    await tab.page.evaluate(() => document.dispatchEvent(new Event('visibilitychange')));
+    await tab.page
+      .locator('a.ticket')
+      .last()
+      .waitFor({ state: count > 0 ? 'attached' : 'detached' });
+    results[count > 0 ? 'many' : 'few'] = await tour(tab);
+  }
+  return results;
+}
+
 async function sendNews(round) {
   for (const channelId of VISITED) {
     lastTexts.set(channelId, `News ${round} of ${channelId}`);
@@ -147,12 +164,13 @@ try {
   }
   const tabs = await Promise.all(clients.map(openTab));
   await tours(tabs, 0); // warms up the compiler and the caches
-  const results = { read: [], unread: [] };
+  const results = { read: [], unread: [], links: [] };
   for (let round = 0; round < rounds; round += 1) {
     results.read.push(await tours(tabs, round));
     await sendNews(round);
     results.unread.push(await tours(tabs, round));
   }
+  for (let round = 0; round < rounds; round += 1) results.links.push(await linkTours(tabs[0], round));
   for (const { page } of tabs) assertNoComplaints(page);
   console.log(JSON.stringify(results));
 } finally {

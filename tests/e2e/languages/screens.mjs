@@ -196,6 +196,17 @@ const TOURS = [
   ],
   [['jump', '#jump-dialog', details, '#details-jump']],
   [
+    [
+      'poll',
+      '#poll-dialog',
+      at('#c1'),
+      fill('#composer-text', '/poll'),
+      '#send-button',
+      see('#poll-dialog'),
+      fill('#composer-text', ''),
+    ],
+  ],
+  [
     ['policy', '#policy-dialog', details, press('Choose who can post', '.details-choices b')],
     [
       'policy-restricted',
@@ -292,6 +303,7 @@ const TOURS = [
     ['admin-roles', '#role-list', tab('Roles')],
     ['admin-events', '#event-list li', tab('Events')],
     ['admin-organization', '.logo-row', tab('Organization')],
+    ['admin-links', '.link-pattern', press('Add a ticket link')],
     ['admin-mail', '#test-mail-form', tab('Mail|noun')],
     ['admin-servers', '#server-list li', tab('Servers')],
   ],

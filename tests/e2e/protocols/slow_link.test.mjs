@@ -196,6 +196,15 @@ test('a login screen reads on the first connection, and the session continues on
   assert.equal(link.requests.length, 2);
 });
 
+test('the first call of a client with a token gets the links of the organization', async (t) => {
+  const links = { callUrl: 'https://meet.example/{id}' };
+  const { client: admin } = await dial(t);
+  await admin.call('SetLinks', links);
+  const { client } = await dial(t);
+  assert.equal(client.state, 'connecting');
+  assert.equal((await client.call('GetOrganization')).callUrl, links.callUrl);
+});
+
 test('a read outlasts the connection that waits for a token', async (t) => {
   const { client, seen } = await dial(t, { readsEarly: true, getToken: () => new Promise(() => {}) });
   await until('the login', () => client.state === 'login');

@@ -153,6 +153,7 @@ const TABLE = {
     SetGroup: { right: 'users', request: { groupId: 'team' }, on: unary },
     DeleteGroup: { right: 'users', request: { groupId: 'team' }, on: unary },
     ListGroups: { right: null, request: {}, on: unary, isForGuests: false },
+    SetLinks: { right: 'users', request: {}, on: unary },
     SetOrganization: { right: 'users', request: {}, on: unary },
     GetOrganization: { right: null, request: {}, on: unary },
     GetLogo: { right: null, request: {}, on: unary },

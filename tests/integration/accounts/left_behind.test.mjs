@@ -62,6 +62,7 @@ test('the rules begin with format 13, also for what was stored before', async ()
   await disable('gone');
   assert.deepEqual(await states(early.ofGone), ['OK']);
   assert.match(await adopt(), /MEMBER_TOO_OLD/);
+  assert.match(await outcomeOf(root.call('SetLinks')), /MEMBER_TOO_OLD/);
 
   await world.cluster.liftMaxFormat();
   assert.deepEqual(await states(early.ofGone), ['OK']);

@@ -456,7 +456,7 @@ const UNRELATED =
   RequestPasswordReset SetEmail ConfirmEmail TestMail GetMailStatus
   SetEmoji DeleteEmoji ListEmoji GetEmoji CancelScheduled
   BeginTotp ConfirmTotp RemoveTotp SetCommands ListCommands SetAppFeatures ListApps
-  SetGuest SetGroup DeleteGroup ListGroups SetOrganization GetOrganization GetLogo`.split(/\s+/);
+  SetGuest SetGroup DeleteGroup ListGroups SetOrganization SetLinks GetOrganization GetLogo`.split(/\s+/);
 
 // `page`: must not mention the channel. `protocol`: serves the methods above.
 const ROUTES = {

@@ -138,6 +138,7 @@ async function populate() {
   people.fay = await team.join('fay');
   ids.factor = await enableTotp((method, request) => call('fay', method, request));
   await call('root', 'SetOrganization', { name: 'the lost organization' });
+  await call('root', 'SetLinks', { callUrl: 'https://the.lost.links.example/{id}' });
   for (const name of ['lost', 'kept']) {
     await call('root', 'SetEmoji', {
       name,
@@ -434,11 +435,14 @@ test('an emoji with a damaged image is left out with its aliases, and can be add
   await call('root', 'SetEmoji', { name: 'lost', aliasOf: 'kept' });
 });
 
-test('a damaged name of the organization is left out, and admin events go on after the restore', async () => {
+test('damaged links, and a damaged name of the organization, are left out, and admin events go on after the restore', async () => {
   damage('the lost organization', { width: 2 });
-  assert.match(await salvage(), /organization.*: left out/);
+  damage('the.lost.links', { width: 2 });
+  const report = await salvage();
+  for (const lost of [/organization.*: left out/, /links.*: left out/]) assert.match(report, lost);
   await restore();
-  assert.equal((await call('root', 'GetOrganization')).name, '');
+  const { name, callUrl } = await call('root', 'GetOrganization');
+  assert.deepEqual([name, callUrl], ['', '']);
   await call('root', 'SetDisabled', { userId: 'bob', isDisabled: true });
   const { events } = await call('root', 'ListAdminEvents');
   assert.deepEqual(

@@ -219,7 +219,12 @@ const accounts = {
     await member.call('SetEmoji', { name: 'largest', image: largeEmoji() });
     return { request: { name: 'largest' }, check: isOver(1 / 4) };
   },
-  GetOrganization: constant,
+  async GetOrganization(member) {
+    const url = 'https://example.com/{id}/'.padEnd(1024, '"');
+    const patterns = Array.from({ length: 50 }, (_, i) => ({ prefix: `T${i}-`, url }));
+    await member.workspace.admin.call('SetLinks', { patterns });
+    return { request: {}, check: isOver(1 / 16) };
+  },
   async GetLogo(member) {
     await member.workspace.admin.call('SetOrganization', { logo: avatar() });
     return { request: {}, check: isOver(1 / 16) };

@@ -13,6 +13,7 @@ const PNG = Buffer.from(
   'base64',
 );
 const padded = (size) => Buffer.concat([PNG], size);
+const NONE = { name: '', logoUrl: '', callUrl: '', patterns: [] };
 const INVALID = 'INVALID_ARGUMENT INVALID_FIELD';
 
 let team;
@@ -32,7 +33,7 @@ const set = (request, caller = team.root) => team.grpc(follower, caller, 'SetOrg
 const get = (node = other) => team.grpc(node, {}, 'GetOrganization');
 
 test('there is no name and no logo at first', async () => {
-  assert.deepEqual(await get(), { name: '', logoUrl: '' });
+  assert.deepEqual(await get(), NONE);
   assert.equal(await outcomeOf(team.grpc(other, {}, 'GetLogo')), 'NOT_FOUND AVATAR_NOT_FOUND');
   for (const path of ['/v1/logo/', '/v1/logo/0000000000000000'])
     assert.equal((await exchange(other, path)).status, 404);
@@ -73,7 +74,7 @@ test('the logo is served like a picture, and its URL ends with it', async () => 
   assert.equal((await exchange(other, '/v1/logo/../avatars/root/0')).status, 404);
 
   assert.equal((await set({ name: 'Renamed', logo: PNG })).logoUrl, logoUrl);
-  assert.deepEqual(await set({ name: 'Fernwick' }), { name: 'Fernwick', logoUrl: '' });
+  assert.deepEqual(await set({ name: 'Fernwick' }), { ...NONE, name: 'Fernwick' });
   assert.equal((await exchange(other, logoUrl)).status, 404);
 });
 
@@ -105,14 +106,14 @@ test('raftogramctl changes the name and the logo one at a time', async () => {
   await set({ name: 'Before' });
   const { name, logoUrl } = await json('logo', join(dir, 'logo.png'));
   assert.equal(name, 'Before');
-  assert.deepEqual(await json('name', 'Fernwick Ltd'), { name: 'Fernwick Ltd', logoUrl });
+  assert.deepEqual(await json('name', 'Fernwick Ltd'), { ...NONE, name: 'Fernwick Ltd', logoUrl });
   for (const file of ['missing.png', 'empty.png', 'token']) await run(['logo', join(dir, file)], 1);
   await run(['rename', 'x'], 2);
   assert.match(
     (await ctl(['organization', '-addr', other.grpc])).stdout,
     new RegExp(`^Fernwick Ltd +${logoUrl}$`, 'm'),
   );
-  assert.deepEqual(await json('remove-logo'), { name: 'Fernwick Ltd', logoUrl: '' });
+  assert.deepEqual(await json('remove-logo'), { ...NONE, name: 'Fernwick Ltd' });
 });
 
 test('without a quorum, many readers at once get what the node has', async () => {

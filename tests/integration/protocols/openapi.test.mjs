@@ -47,7 +47,7 @@ describe('the OpenAPI document', () => {
 
   test('says which operations need no credential, and describes every tag', () => {
     const operations = Object.values(document.paths).flatMap(Object.values);
-    assert.deepEqual(operations.filter(({ security }) => security?.length === 0).map(({ operationId }) => operationId).sort(),
+    assert.deepEqual(operations.filter(({ security }) => security).map(({ operationId }) => operationId).sort(),
       ['ConfirmEmail', 'GetLoginOptions', 'GetLoginOptionsByGet', 'GetLogo', 'GetLogoByGet', 'GetOrganization', 'GetOrganizationByGet', 'Health', 'Live',
         'Login', 'PostToHook', 'PostToHookPath', 'Ready', 'Register', 'RequestPasswordReset', 'StopMail', 'SuggestUserId', 'SuggestUserIdByGet']);
     assert.deepEqual(document.security.flatMap(Object.keys).map((name) => document.components.securitySchemes[name].scheme), ['bearer', 'basic']);
@@ -62,7 +62,7 @@ describe('the OpenAPI document', () => {
       // An open method gets as far as the malformed body.
       const { status } = await exchange(team.cluster.nodes[0], path, { method: 'POST', headers: { 'content-type': 'application/json' }, body: '{' });
       for (const { security } of Object.values(operations)) {
-        assert.equal(status, security?.length === 0 ? 400 : 401, `${path}: see "security" in frontends/http/openapi/base.json`);
+        assert.equal(status, security ? 400 : 401, `${path}: see "security" in frontends/http/openapi/base.json`);
       }
     }
   });

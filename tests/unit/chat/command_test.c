@@ -121,6 +121,7 @@ static struct command example(enum command_kind kind)
     case COMMAND_GROUP:
     case COMMAND_CHANNEL_NAME:
     case COMMAND_ORGANIZATION:
+    case COMMAND_LINKS:
     case COMMAND_EMOJI:
     case COMMAND_LANGUAGE:
     case COMMAND_RENEWAL:

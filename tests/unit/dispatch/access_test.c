@@ -169,6 +169,7 @@ static const struct method_case {
     {DISPATCH_DELETE_GROUP, "{\"groupId\":\"ops\"}", AUTH_USERS},
     {DISPATCH_LIST_GROUPS, "{}", 0},
     {DISPATCH_SET_ORGANIZATION, "{}", AUTH_USERS},
+    {DISPATCH_SET_LINKS, "{}", AUTH_USERS},
     {DISPATCH_GET_ORGANIZATION, "{}", 0},
     {DISPATCH_GET_LOGO, "", 0}, /* it needs a picture: tests/integration/organization/ */
     {DISPATCH_LIST_ADMIN_EVENTS, "{}", AUTH_USERS},

@@ -1,4 +1,5 @@
 /* The organization in the state machine. */
+#include "chat/organization/links.h"
 #include "chat/organization/organization.h"
 #include "chat/records/record_queries.h"
 #include "unit/chat/chat_fixture.h"
@@ -63,11 +64,45 @@ static void test_an_invalid_command_changes_nothing(void **state)
     fixture_close(&fixture);
 }
 
+static enum command_outcome set_links(struct fixture *fixture, struct bytes patterns)
+{
+    struct buf encoded = {0};
+    struct command command;
+    links_encode_command(&(struct links){.patterns = patterns}, &encoded);
+    assert_int_equal(command_decode(buf_bytes(&encoded), &command), 0);
+    const enum command_outcome outcome = apply(fixture, command).outcome;
+    buf_finish(&encoded);
+    return outcome;
+}
+
+static void test_links_are_stored_only_as_whole_pairs_within_the_limit(void **state)
+{
+    static const char empty_pairs[2 * (LINKS_PATTERNS_MAX + 1)];
+    const struct bytes pair = {"a\0b", 4};
+    const struct bytes invalid[] = {
+        {"a", 2}, {"a\0b\0c", 5}, {"a\0\xff", 4}, {empty_pairs, sizeof(empty_pairs)}};
+    struct fixture fixture;
+    struct buf memory = {0};
+    struct links links;
+    fixture_open(&fixture);
+    assert_int_equal(set_links(&fixture, pair), COMMAND_OK);
+    for (size_t i = 0; i < sizeof(invalid) / sizeof(invalid[0]); i++) {
+        assert_int_equal(set_links(&fixture, invalid[i]), COMMAND_REFUSED);
+    }
+    assert_int_equal(CHAT_READ(fixture.chat, &memory, &links, links_record), 0);
+    assert_true(bytes_equal(links.patterns, pair));
+    assert_int_equal(set_links(&fixture, (struct bytes){0}), COMMAND_OK);
+    assert_int_equal(chat_get_record(fixture.chat, RECORD_KEY(links_record), NULL), ERR_NOT_FOUND);
+    buf_finish(&memory);
+    fixture_close(&fixture);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_a_command_replaces_both_and_an_empty_one_leaves_no_record),
         cmocka_unit_test(test_an_invalid_command_changes_nothing),
+        cmocka_unit_test(test_links_are_stored_only_as_whole_pairs_within_the_limit),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

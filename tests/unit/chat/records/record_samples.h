@@ -25,6 +25,7 @@
 #include "chat/make_private/move_queries.h"
 #include "chat/messages/stale_records.h"
 #include "chat/notifications/notifications.h"
+#include "chat/organization/links.h"
 #include "chat/organization/organization.h"
 #include "chat/people/erasure_walk.h"
 #include "chat/records/checker.h"
@@ -664,6 +665,16 @@ static inline void samples_open_upload(struct chat *chat, int64_t now_ms)
     buf_finish(&value);
 }
 
+static inline void samples_set_links(struct chat *chat, int64_t now_ms)
+{
+    static const char patterns[] = "PAY-\0https://a.example/{id}";
+    struct buf entry = {0};
+    links_encode_command(
+        &(struct links){bytes_of_text("https://b.example/{id}"), {patterns, sizeof(patterns)}},
+        &entry);
+    samples_take(chat, &entry, now_ms);
+}
+
 static inline void samples_apply(struct samples *samples, struct store *store,
                                  const char *tests_dir, enum samples_extent extent)
 {
@@ -707,6 +718,7 @@ static inline void samples_apply(struct samples *samples, struct store *store,
     samples_add_newcomer(samples->chat, samples->now_ms);
     samples_import_privately(samples->chat, samples->now_ms);
     samples_open_upload(samples->chat, samples->now_ms);
+    samples_set_links(samples->chat, samples->now_ms);
     assert_int_equal(chat_flush(samples->chat, CHAT_FLUSH_NOW, 0), 0);
 }
 

@@ -1665,22 +1665,107 @@ class OrganizationResponse(_message.Message):
 
     NAME_FIELD_NUMBER: _builtins.int
     LOGO_URL_FIELD_NUMBER: _builtins.int
+    CALL_URL_FIELD_NUMBER: _builtins.int
+    PATTERNS_FIELD_NUMBER: _builtins.int
     name: _builtins.str
     logo_url: _builtins.str
     """empty without a logo. A path that changes with the image: "/v1/logo/VERSION"."""
+    call_url: _builtins.str
+    """as set by SetLinks; only from GetOrganization, for a caller who has logged in"""
+    @_builtins.property
+    def patterns(self) -> _containers.RepeatedCompositeFieldContainer[Global___LinkPattern]:
+        """the same"""
+
     def __init__(
         self,
         *,
         name: _builtins.str = ...,
         logo_url: _builtins.str = ...,
+        call_url: _builtins.str = ...,
+        patterns: _abc.Iterable[Global___LinkPattern] | None = ...,
     ) -> None: ...
     _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["logo_url", b"logo_url", "name", b"name"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["call_url", b"call_url", "logo_url", b"logo_url", "name", b"name", "patterns", b"patterns"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 
 Global___OrganizationResponse: _TypeAlias = OrganizationResponse  # noqa: Y015
+
+@_typing.final
+class LinkPattern(_message.Message):
+    """The web UI shows a word that is the prefix followed by digits, such as PAY-412, as a link."""
+
+    DESCRIPTOR: _descriptor.Descriptor
+
+    PREFIX_FIELD_NUMBER: _builtins.int
+    URL_FIELD_NUMBER: _builtins.int
+    prefix: _builtins.str
+    """1 to 32 characters without spaces, such as "PAY-"; case matters"""
+    url: _builtins.str
+    """https:// or http://, at most 1024 bytes. It contains {id}, which stands for the digits."""
+    def __init__(
+        self,
+        *,
+        prefix: _builtins.str = ...,
+        url: _builtins.str = ...,
+    ) -> None: ...
+    _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
+    def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["prefix", b"prefix", "url", b"url"]  # noqa: Y015
+    def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
+    def WhichOneof(self, oneof_group: _Never) -> None: ...
+
+Global___LinkPattern: _TypeAlias = LinkPattern  # noqa: Y015
+
+@_typing.final
+class SetLinksRequest(_message.Message):
+    DESCRIPTOR: _descriptor.Descriptor
+
+    CALL_URL_FIELD_NUMBER: _builtins.int
+    PATTERNS_FIELD_NUMBER: _builtins.int
+    call_url: _builtins.str
+    """as a pattern's url, where {id} stands for a random name of a room; empty: no calls"""
+    @_builtins.property
+    def patterns(self) -> _containers.RepeatedCompositeFieldContainer[Global___LinkPattern]:
+        """at most 50, with different prefixes"""
+
+    def __init__(
+        self,
+        *,
+        call_url: _builtins.str = ...,
+        patterns: _abc.Iterable[Global___LinkPattern] | None = ...,
+    ) -> None: ...
+    _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
+    def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["call_url", b"call_url", "patterns", b"patterns"]  # noqa: Y015
+    def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
+    def WhichOneof(self, oneof_group: _Never) -> None: ...
+
+Global___SetLinksRequest: _TypeAlias = SetLinksRequest  # noqa: Y015
+
+@_typing.final
+class SetLinksResponse(_message.Message):
+    DESCRIPTOR: _descriptor.Descriptor
+
+    CALL_URL_FIELD_NUMBER: _builtins.int
+    PATTERNS_FIELD_NUMBER: _builtins.int
+    call_url: _builtins.str
+    @_builtins.property
+    def patterns(self) -> _containers.RepeatedCompositeFieldContainer[Global___LinkPattern]: ...
+    def __init__(
+        self,
+        *,
+        call_url: _builtins.str = ...,
+        patterns: _abc.Iterable[Global___LinkPattern] | None = ...,
+    ) -> None: ...
+    _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
+    def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["call_url", b"call_url", "patterns", b"patterns"]  # noqa: Y015
+    def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
+    def WhichOneof(self, oneof_group: _Never) -> None: ...
+
+Global___SetLinksResponse: _TypeAlias = SetLinksResponse  # noqa: Y015
 
 @_typing.final
 class GetLogoRequest(_message.Message):

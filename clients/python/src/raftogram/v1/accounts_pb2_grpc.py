@@ -178,6 +178,11 @@ class AccountsStub(object):
                 request_serializer=raftogram_dot_v1_dot_accounts__pb2.SetOrganizationRequest.SerializeToString,
                 response_deserializer=raftogram_dot_v1_dot_accounts__pb2.OrganizationResponse.FromString,
                 )
+        self.SetLinks = channel.unary_unary(
+                '/raftogram.v1.Accounts/SetLinks',
+                request_serializer=raftogram_dot_v1_dot_accounts__pb2.SetLinksRequest.SerializeToString,
+                response_deserializer=raftogram_dot_v1_dot_accounts__pb2.SetLinksResponse.FromString,
+                )
         self.GetOrganization = channel.unary_unary(
                 '/raftogram.v1.Accounts/GetOrganization',
                 request_serializer=raftogram_dot_v1_dot_accounts__pb2.GetOrganizationRequest.SerializeToString,
@@ -522,8 +527,15 @@ class AccountsServicer(object):
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
+    def SetLinks(self, request, context):
+        """Replaces the addresses that calls and ticket numbers lead to. No node fetches them.
+        """
+        context.set_code(grpc.StatusCode.UNIMPLEMENTED)
+        context.set_details('Method not implemented!')
+        raise NotImplementedError('Method not implemented!')
+
     def GetOrganization(self, request, context):
-        """Returns the organization's name, and the path of its logo.
+        """Returns the organization's name, and the path of its logo. A caller who has logged in also gets its links.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
@@ -803,6 +815,11 @@ def add_AccountsServicer_to_server(servicer, server):
                     servicer.SetOrganization,
                     request_deserializer=raftogram_dot_v1_dot_accounts__pb2.SetOrganizationRequest.FromString,
                     response_serializer=raftogram_dot_v1_dot_accounts__pb2.OrganizationResponse.SerializeToString,
+            ),
+            'SetLinks': grpc.unary_unary_rpc_method_handler(
+                    servicer.SetLinks,
+                    request_deserializer=raftogram_dot_v1_dot_accounts__pb2.SetLinksRequest.FromString,
+                    response_serializer=raftogram_dot_v1_dot_accounts__pb2.SetLinksResponse.SerializeToString,
             ),
             'GetOrganization': grpc.unary_unary_rpc_method_handler(
                     servicer.GetOrganization,
@@ -1439,6 +1456,23 @@ class Accounts(object):
         return grpc.experimental.unary_unary(request, target, '/raftogram.v1.Accounts/SetOrganization',
             raftogram_dot_v1_dot_accounts__pb2.SetOrganizationRequest.SerializeToString,
             raftogram_dot_v1_dot_accounts__pb2.OrganizationResponse.FromString,
+            options, channel_credentials,
+            insecure, call_credentials, compression, wait_for_ready, timeout, metadata)
+
+    @staticmethod
+    def SetLinks(request,
+            target,
+            options=(),
+            channel_credentials=None,
+            call_credentials=None,
+            insecure=False,
+            compression=None,
+            wait_for_ready=None,
+            timeout=None,
+            metadata=None):
+        return grpc.experimental.unary_unary(request, target, '/raftogram.v1.Accounts/SetLinks',
+            raftogram_dot_v1_dot_accounts__pb2.SetLinksRequest.SerializeToString,
+            raftogram_dot_v1_dot_accounts__pb2.SetLinksResponse.FromString,
             options, channel_credentials,
             insecure, call_credentials, compression, wait_for_ready, timeout, metadata)
 

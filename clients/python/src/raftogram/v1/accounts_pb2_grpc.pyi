@@ -148,8 +148,10 @@ class AccountsStub:
     """Lists the groups, by id. The caller needs an account."""
     SetOrganization: _grpc.UnaryUnaryMultiCallable[_accounts_pb2.SetOrganizationRequest, _accounts_pb2.OrganizationResponse]
     """Replaces the organization's name and logo. Everybody who can reach the server sees them."""
+    SetLinks: _grpc.UnaryUnaryMultiCallable[_accounts_pb2.SetLinksRequest, _accounts_pb2.SetLinksResponse]
+    """Replaces the addresses that calls and ticket numbers lead to. No node fetches them."""
     GetOrganization: _grpc.UnaryUnaryMultiCallable[_accounts_pb2.GetOrganizationRequest, _accounts_pb2.OrganizationResponse]
-    """Returns the organization's name, and the path of its logo."""
+    """Returns the organization's name, and the path of its logo. A caller who has logged in also gets its links."""
     GetLogo: _grpc.UnaryUnaryMultiCallable[_accounts_pb2.GetLogoRequest, _accounts_pb2.GetLogoResponse]
     """Returns the organization's logo, or fails with AVATAR_NOT_FOUND. Over HTTP, a GET of logo_url returns the image
     itself.
@@ -313,8 +315,10 @@ class AccountsAsyncStub(AccountsStub):
     """Lists the groups, by id. The caller needs an account."""
     SetOrganization: _aio.UnaryUnaryMultiCallable[_accounts_pb2.SetOrganizationRequest, _accounts_pb2.OrganizationResponse]  # type: ignore[assignment]
     """Replaces the organization's name and logo. Everybody who can reach the server sees them."""
+    SetLinks: _aio.UnaryUnaryMultiCallable[_accounts_pb2.SetLinksRequest, _accounts_pb2.SetLinksResponse]  # type: ignore[assignment]
+    """Replaces the addresses that calls and ticket numbers lead to. No node fetches them."""
     GetOrganization: _aio.UnaryUnaryMultiCallable[_accounts_pb2.GetOrganizationRequest, _accounts_pb2.OrganizationResponse]  # type: ignore[assignment]
-    """Returns the organization's name, and the path of its logo."""
+    """Returns the organization's name, and the path of its logo. A caller who has logged in also gets its links."""
     GetLogo: _aio.UnaryUnaryMultiCallable[_accounts_pb2.GetLogoRequest, _accounts_pb2.GetLogoResponse]  # type: ignore[assignment]
     """Returns the organization's logo, or fails with AVATAR_NOT_FOUND. Over HTTP, a GET of logo_url returns the image
     itself.
@@ -669,12 +673,20 @@ class AccountsServicer(metaclass=_abc_1.ABCMeta):
         """Replaces the organization's name and logo. Everybody who can reach the server sees them."""
 
     @_abc_1.abstractmethod
+    def SetLinks(
+        self,
+        request: _accounts_pb2.SetLinksRequest,
+        context: _ServicerContext,
+    ) -> _typing.Union[_accounts_pb2.SetLinksResponse, _abc.Awaitable[_accounts_pb2.SetLinksResponse]]:
+        """Replaces the addresses that calls and ticket numbers lead to. No node fetches them."""
+
+    @_abc_1.abstractmethod
     def GetOrganization(
         self,
         request: _accounts_pb2.GetOrganizationRequest,
         context: _ServicerContext,
     ) -> _typing.Union[_accounts_pb2.OrganizationResponse, _abc.Awaitable[_accounts_pb2.OrganizationResponse]]:
-        """Returns the organization's name, and the path of its logo."""
+        """Returns the organization's name, and the path of its logo. A caller who has logged in also gets its links."""
 
     @_abc_1.abstractmethod
     def GetLogo(

@@ -1,0 +1,65 @@
+// Completes a poll whose question or options are missing from what was typed.
+import { make } from '../lib/dom.js';
+import { button, field } from '../lib/forms.js';
+import { pollText } from './polls.js';
+import { isComplete, typedPoll } from './typed_poll.js';
+import { t } from '../languages/translate.js';
+
+/**
+ * Resolves to the text of the message, or to '' if the user cancels.
+ * @param {string} typed what follows /poll
+ * @returns {Promise<string>}
+ */
+export async function askForPoll(typed) {
+  const begun = typedPoll(typed);
+  if (isComplete(begun)) return pollText(begun);
+  const question = make('input', {
+    id: 'poll-question',
+    required: '',
+    dir: 'auto',
+    autocomplete: 'off',
+    value: begun.question,
+  });
+  const options = make(
+    'textarea',
+    { id: 'poll-options', required: '', dir: 'auto', rows: '5' },
+    begun.options.join('\n'),
+  );
+  const problem = make(
+    'p',
+    { class: 'form-error', role: 'alert', hidden: '' },
+    t('A poll needs a question and 2 to 10 options, without blocks of code.'),
+  );
+  const read = () => typedPoll(`${question.value.trim()}\n${options.value}`);
+  const form = make(
+    'form',
+    { method: 'dialog' },
+    make('h2', { id: 'poll-dialog-title' }, t('New poll')),
+    field(t('Question'), question),
+    field(t('Options|of a poll'), options, t('One on each line. Everybody sees who has voted for what.')),
+    problem,
+    make(
+      'menu',
+      {},
+      make(
+        'li',
+        {},
+        button(t('Cancel'), () => dialog.close()),
+      ),
+      make('li', {}, make('button', { type: 'submit', class: 'button primary', value: 'post' }, t('Post the poll'))),
+    ),
+  );
+  form.addEventListener('submit', (/** @type {Event} */ event) => {
+    problem.hidden = question.value.trim() !== '' && isComplete(read());
+    if (!problem.hidden) event.preventDefault();
+  });
+  const dialog = make('dialog', { id: 'poll-dialog', 'aria-labelledby': 'poll-dialog-title' }, form);
+  document.body.append(dialog);
+  dialog.showModal();
+  if (begun.question) options.focus();
+  await new Promise((done) => {
+    dialog.addEventListener('close', done);
+  });
+  dialog.remove();
+  return dialog.returnValue === 'post' ? pollText(read()) : '';
+}

@@ -1,0 +1,29 @@
+// A poll is an ordinary message: 📊 and a question, then a line for each option, which begins with its number's emoji.
+// Those emoji, as reactions, are the votes.
+
+export const NUMBERS = [...[...'123456789'].map((digit) => `${digit}\ufe0f\u20e3`), '🔟'];
+
+/** @param {string} text Returns the position of the option that it begins with, or -1. The selector is optional. */
+const optionAt = (text) =>
+  NUMBERS.findIndex((number) => text.replace('\ufe0f', '').startsWith(number.replace('\ufe0f', '')));
+
+/** @param {string} reaction Returns the position of the option that it is a vote for, or -1. */
+export const optionOf = (reaction) => (/^(\d\ufe0f?\u20e3|🔟)$/u.test(reaction) ? optionAt(reaction) : -1);
+
+/** @typedef {{question: string, options: string[]}} Poll */
+
+/** @param {Poll} poll */
+export const pollText = ({ question, options }) =>
+  [`📊 ${question}`, ...options.map((option, i) => `${NUMBERS[i]} ${option}`)].join('\n');
+
+/**
+ * Its lines are drawn one by one, so a text with a block of code is none.
+ * @param {string} text
+ * @returns {Poll | null}
+ */
+export function pollIn(text) {
+  if (!text.startsWith('📊 ') || text.includes('```')) return null;
+  const [question, ...lines] = text.trimEnd().split(/\r?\n/);
+  const isPoll = lines.length >= 2 && lines.every((line, i) => optionAt(line) === i && /^\S{2,3} +\S/.test(line));
+  return isPoll ? { question, options: lines.map((line) => line.replace(/^\S+ +/, '')) } : null;
+}
