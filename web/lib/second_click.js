@@ -1,11 +1,12 @@
 // Makes a double click on a control one action. The second click would undo the first, or land on whatever has taken the
 // control's place: the next row of a list, the button of a confirmation, or the backdrop of a dialog.
 
-const CONTROLS = 'a, button, label, summary, [role=option]'; // not translated: a selector
+const FIELDS = 'label, input, textarea, select'; // not translated: a selector
+const CONTROLS = `a, button, summary, [role=option], ${FIELDS}`; // not translated: a selector
 const TAP_MS = 350;
 const TAP_SLACK_PX = 20;
 
-/** A control within `[data-repeats]`, such as "next", takes every click for as long as it stays under the pointer. */
+/** A field, or a control within `[data-repeats]` such as "next", takes every click while it stays under the pointer. */
 export function dropSecondClicks() {
   const countsNoTaps = 'GestureEvent' in window && window.matchMedia('(hover: none)').matches; // Safari on iOS
   /** @type {{control: Element, event: MouseEvent} | null} */
@@ -20,7 +21,7 @@ export function dropSecondClicks() {
     if (detail === 0 || !(target instanceof Element) || event.timeStamp === first?.event.timeStamp) return;
     const control = target.matches('dialog') ? target : target.closest(CONTROLS);
     const isSecond = first !== null && (detail > 1 || (countsNoTaps && isDoubleTap(event, first.event)));
-    const isWanted = control === first?.control && control?.closest('[data-repeats], label:has(input)');
+    const isWanted = control === first?.control && control?.closest(`[data-repeats], ${FIELDS}`);
     if (isSecond && !isWanted) {
       event.preventDefault();
       event.stopImmediatePropagation();

@@ -44,7 +44,7 @@ export class UnreadGroup {
   #list = make('ol', { class: 'messages', role: 'list' });
   #note = make('span', { role: 'status' }, t('Loading…'));
   #more = button(t('Show more'), () => this.load(STEP), 'text-button');
-  #mark = button(t('Mark as read'), () => this.#toggle());
+  #mark = button(t('Mark as read'), () => this.#toggle(), 'text-button');
 
   /**
    * @param {import('../app.js').Parts} parts

@@ -103,7 +103,9 @@ test('a screen reader is told who said what, what can be done, and what each thi
   ]) {
     assert.ok(tree.includes(part), `${part} is not in\n${tree}`);
   }
-  const menu = await (await openMenuOf(page.locator('#messages .is-own').last())).ariaSnapshot();
+  const menu = await (
+    await openMenuOf(page.locator('#messages .message:has(.author:has-text("Ann"))').first())
+  ).ariaSnapshot();
   for (const part of ['dialog "Message actions"', 'button "Edit"', 'button "Delete"'])
     assert.ok(menu.includes(part), `${part} is not in\n${menu}`);
   await page.keyboard.press('Escape');

@@ -85,7 +85,8 @@ test('Back returns to the inbox from its message, closes it, and stays in the ch
 
 test('a dialog that refuses Escape stays, and so does its conversation', async () => {
   const page = await openChannel('four');
-  await act(page, 'forward');
+  await act(page, 'more');
+  await page.tap('#action-sheet .is-forward');
   await expect(page, '#four forward-dialog');
   await page.evaluate(() => {
     const refuse = (event) => {

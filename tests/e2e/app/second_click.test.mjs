@@ -8,14 +8,14 @@ import { fromAccountMenu } from '../lib/sidebar.mjs';
 const scene = office();
 
 // The second click comes once `between` has seen what the first one did.
-async function clickTwice(control, between, clickCount = 2) {
+async function clickTwice(control, between) {
   const { mouse } = control.page();
   await control.hover();
   await mouse.down();
   await mouse.up();
   await between();
-  await mouse.down({ clickCount });
-  await mouse.up({ clickCount });
+  await mouse.down({ clickCount: 2 });
+  await mouse.up({ clickCount: 2 });
 }
 
 test('a double click on Archive archives, and does nothing else', async () => {
@@ -46,6 +46,30 @@ test('the second click closes neither the panel nor the menu that the first has 
   await page.keyboard.press('Escape');
   await page.locator('#messages .text').dblclick({ position: { x: 10, y: 10 } });
   assert.equal(await page.evaluate(() => String(getSelection())), 'some');
+  await page.fill('#composer-text', 'other words');
+  await page.locator('#composer-text').dblclick({ position: { x: 20, y: 15 } });
+  assert.equal(
+    await page.$eval('#composer-text', ({ selectionStart, selectionEnd }) => selectionEnd - selectionStart),
+    5,
+  );
+});
+
+test('a double tap on a reaction adds it, and does not take it back', async () => {
+  await scene.channel('taps');
+  const { sequence } = await scene.bob.send({ channelId: 'taps', text: 'agreed?' });
+  await scene.bob.send({ channelId: 'taps', kind: 'REACTION', targetSequence: sequence, text: '👍' });
+  const page = await scene.open(scene.ann, '#taps', { hasTouch: true, isMobile: true });
+  const { x, y } = await page.locator('.reaction').boundingBox();
+  const touch = await page.context().newCDPSession(page);
+  const start = Date.now() / 1000;
+  for (const [i, type] of ['touchStart', 'touchEnd', 'touchStart', 'touchEnd'].entries()) {
+    const touchPoints = type === 'touchStart' ? [{ x: x + 20, y: y + 20 }] : [];
+    await touch.send('Input.dispatchTouchEvent', { type, touchPoints, timestamp: start + i * 0.06 });
+  }
+  await page.fill('#composer-text', 'later');
+  await page.getByRole('button', { name: 'Send', exact: true }).click();
+  await see(page, '#messages', 'later');
+  await see(page, '.reaction[aria-pressed=true]', '2');
 });
 
 test('in Safari on iOS, which counts no taps, their time and place decide', async () => {
