@@ -64,7 +64,7 @@ test('one new message in the last of six thousand channels is one unread message
   await listed(page, COUNT);
   scene.cluster.store({ channelId: 'channel-005998', authorId: 'bo', text: 'new' });
   await until('the number in the title', async () => (await page.title()).startsWith('(1) '));
-  await rows(page).first().getByText('channel-005998').waitFor();
+  await page.getByRole('button', { name: 'More unread below' }).click();
   await page.getByRole('listitem').getByRole('link', { name: 'channel-005998 1 unread message' }).click();
   await waitForText(page, 'new');
   await until('no number in the title', async () => !(await page.title()).startsWith('('));
