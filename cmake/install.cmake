@@ -39,6 +39,8 @@ if(RAFTOGRAM_FRONTEND_HTTP)
                     "-DLWS_LICENSE to the license file of libwebsockets")
   endif()
   # The same holds for the libraries of the web UI.
+  install(FILES web/vendor/chrono/LICENSE.txt
+          DESTINATION ${CMAKE_INSTALL_DOCDIR}/chrono-node RENAME copyright)
   install(FILES web/vendor/highlight/LICENSE.txt
           DESTINATION ${CMAKE_INSTALL_DOCDIR}/highlight.js RENAME copyright)
   install(FILES web/vendor/markdown/LICENSE.txt

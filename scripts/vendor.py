@@ -1,11 +1,12 @@
 #!/usr/bin/env python3
-"""Regenerates web/vendor/ from the npm packages that web/vendor/packages.json pins. Needs npm.
+"""Regenerates web/vendor/ from the npm packages that web/vendor/packages.json pins. Needs npm and esbuild.
 
 To upgrade one, put its new version there, with the result of `npm view NAME@VERSION dist.integrity`.
 """
 import base64
 import hashlib
 import json
+import posixpath
 import re
 import shutil
 import subprocess
@@ -19,6 +20,8 @@ from typing import Any
 Reader = Callable[[str], str]
 
 VENDOR = Path(__file__).resolve().parent.parent / "web/vendor"
+# The languages of the web UI, for the dates of /remind.
+CHRONO_LANGUAGES = ["ar", "de", "en", "es", "fr", "ja", "pt"]
 # Beside the common ones; web/markup/highlight_worker.js imports them.
 MORE_LANGUAGES = ["dockerfile", "nginx", "protobuf"]
 SHORTCODES = ["iamcal", "github"]  # those of Slack and of GitHub
@@ -51,6 +54,26 @@ def fetch(package: dict[str, str], folder: str) -> Path:
 
 def reader(archive: tarfile.TarFile) -> Reader:
     return lambda name: (archive.extractfile(f"package/{name}") or sys.exit(f"{name} is not a file")).read().decode()
+
+
+def chrono_files(read: Reader) -> dict[str, str]:
+    """The package has hundreds of modules. Those of our languages become one."""
+    entry = "".join(f'export {{ casual as {tag} }} from "./locales/{tag}/index.js";\n' for tag in CHRONO_LANGUAGES)
+    entry += 'export { GB as enDayFirst } from "./locales/en/index.js";\n'
+    with tempfile.TemporaryDirectory() as folder:
+        waiting = [("entry.js", entry)]
+        while waiting:
+            name, text = waiting.pop()
+            path = Path(folder, name)
+            if not path.exists():
+                path.parent.mkdir(parents=True, exist_ok=True)
+                path.write_text(text, encoding="utf-8")
+                for relative in re.findall(r'from "(\.[^"]+)"', text):
+                    other = posixpath.normpath(posixpath.join(posixpath.dirname(name), relative))
+                    waiting.append((other, read(f"dist/esm/{other}")))
+        command = ["esbuild", "entry.js", "--bundle", "--format=esm", "--charset=utf8"]
+        text = subprocess.check_output(command, cwd=folder, encoding="utf-8")
+    return {"chrono.js": "// @ts-nocheck\n" + text, "LICENSE.txt": read("LICENSE.txt")}
 
 
 def emoji_row(emoji: dict[str, Any], presets: list[dict[str, Any]], fallback: dict[str, Any]) -> list[Any]:
@@ -120,8 +143,8 @@ def turndown_files(read: Reader) -> dict[str, str]:
 
 
 def main() -> None:
-    makers = {"emoji": emoji_files, "highlight": highlight_files, "markdown": markdown_files, "qrcode": qrcode_files,
-              "signals": signals_files, "turndown": turndown_files}
+    makers = {"chrono": chrono_files, "emoji": emoji_files, "highlight": highlight_files, "markdown": markdown_files,
+              "qrcode": qrcode_files, "signals": signals_files, "turndown": turndown_files}
     for name, package in json.loads((VENDOR / "packages.json").read_text()).items():
         with tempfile.TemporaryDirectory() as folder, tarfile.open(fetch(package, folder)) as archive:
             read = reader(archive)

@@ -26,6 +26,7 @@ import { Login } from './accounts/login.js';
 import { memory } from './lib/memory.js';
 import { makeMenu, showMenu } from './lib/menu.js';
 import { MessageActions } from './messages/message_actions.js';
+import { withPreviews } from './messages/message_links.js';
 import { NoticeSettings } from './channels/notice_settings.js';
 import { OfflineCopy } from './offline/offline_copy.js';
 import { loadSession } from './accounts/session.js';
@@ -222,7 +223,6 @@ byId('composer-text').addEventListener('input', () => withSuggestions(({ Suggest
 const outboxView = new OutboxView({ outbox, clusterState, timeline, composer });
 const departures = new Departures({ client, channels, timeline, outbox, composer, sidebar, attention, showChannel });
 const withGroupCard = onDemand(() => import('./groups/group_card.js'), { sheet: new URL('./lib/dialogs.css', import.meta.url) });
-const withPreviews = onDemand(() => import('./messages/link_previews.js'), { sheet: new URL('./messages/link_previews.css', import.meta.url), isOptional: true });
 let previews = null;
 timeline.rows.preview = (box) => withPreviews(({ LinkPreviews }) => {
   previews ??= new LinkPreviews({ client, channels, timeline, tails: copy.tails });

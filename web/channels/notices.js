@@ -6,6 +6,7 @@ import { groups } from '../groups/known_groups.js';
 import { isAttended } from '../lib/attendance.js';
 import { ownRegistration } from '../lib/worker_registration.js';
 import { isOutsideHours } from '../notifications/hours.js';
+import { withPreviews } from '../messages/message_links.js';
 import { scanHistory } from '../messages/history_scan.js';
 import { catalog } from '../markup/emoji.js';
 import { placeOf, threadInAddress } from '../messages/message_rows.js';
@@ -116,7 +117,8 @@ export class Notices {
     return isRecent(messages.find(({ isStreamEnd }) => isStreamEnd) ?? message);
   }
 
-  async #isSilent(me) { return (await Promise.all([isQuiet(me), isOutsideHours(this.#client)])).includes(true); }
+  // A reminder's time is the user's own choice, so their hours do not hold it back.
+  async #isSilent(me, message = {}) { return (await Promise.all([isQuiet(me), !isReminder(message) && isOutsideHours(this.#client)])).includes(true); }
 
   get #isPushed() { return this.#memory.pushUserId !== '' && this.#memory.pushUserId === this.#person.name; }
 
@@ -215,18 +217,21 @@ export class Notices {
       return message;
     });
     const chosen = entry?.isStreamEnd ? { ...entry, sequence: entry.targetSequence } : entry;
-    if (!chosen || await this.#isSilent(me)) return;
+    if (!chosen || await this.#isSilent(me, chosen)) return;
     const range = { first: Number(news.at(-1).sequence), last: Number(news[0].sequence) };
     if (await this.#hasSounded({ channelId, sequence: Number(chosen.sequence), range, tag: channelId })) return;
     if (!chosen.isFromHook && !directory.account(chosen.authorId)) await directory.load(chosen.authorId);
     await prepare(chosen);
+    let reminded;
+    if (isReminder(chosen)) await withPreviews((module) => { reminded = module.remindedExcerpt(this.#client, chosen.text ?? ''); });
+    reminded = await reminded;
     if (this.#progress.get(channelId) !== progress) return; // logged out or removed meanwhile
     const author = nameText(authorOf(chosen));
     let title = labelOf({ ...channel, name: channel.name || channelId });
     if (isReminder(chosen)) title = t('Reminder');
     else if (isDirect) title = channel.memberIds.length > 2 ? t('{name} writes to you and others', { name: author }) : t('{name} writes to you', { name: author });
     else if (entry === mention) title = t('{name} mentions you in {channel}', { name: author, channel: title });
-    const words = excerptText(messageExcerpt({ message: chosen, editorId: chosen.editorId }, TEXT_MAX));
+    const words = excerptText(reminded ?? messageExcerpt({ message: chosen, editorId: chosen.editorId }, TEXT_MAX));
     const notice = this.#notify(title, { body: bodyOf(author, words), tag: channelId, data: placeOf(channelId, chosen), renotify: true });
     this.#shown.set(channelId, { notice, sequence: Number(chosen.sequence), checked, isChecking: false, isThreadOnly: chosen.isThreadOnly });
     this.#review(channel);

@@ -6,6 +6,17 @@ export const DAY_MS = 86400000;
 const dateTime = new Intl.DateTimeFormat(locale, { dateStyle: 'medium', timeStyle: 'short' });
 const date = new Intl.DateTimeFormat(locale, { dateStyle: 'medium' });
 
+/** Empty if the browser has no name for it that it accepts itself: some report Etc/Unknown. */
+export function deviceZone() {
+  const { timeZone = '' } = Intl.DateTimeFormat().resolvedOptions();
+  try {
+    Intl.DateTimeFormat(locale, { timeZone });
+    return timeZone;
+  } catch {
+    return '';
+  }
+}
+
 /** @param {string} unixMs */
 export const timeText = (unixMs) => dateTime.format(Number(unixMs));
 

@@ -4,6 +4,7 @@ import { attachmentsElement, forgetHiddenFiles } from '../files/attachments.js';
 import { filesExcerpt } from '../files/file_words.js';
 import { isImage } from '../files/image_cache.js';
 import { withoutControls } from '../lib/bidi.js';
+import { promptly } from '../lib/connection.js';
 import { make } from '../lib/dom.js';
 import { excerptNodes } from '../markup/excerpt.js';
 import { fullTime } from '../lib/format.js';
@@ -17,7 +18,7 @@ import { tab } from '../store/state.js';
 import { labelOf } from '../people/channel_names.js';
 import { avatar, nameElement } from '../people/names.js';
 import { History } from './history.js';
-import { PREVIEWS_MAX, keyOf, linkedPlaces } from './message_links.js';
+import { PREVIEWS_MAX, keyOf, linkedPlaces, placeOfLink } from './message_links.js';
 import { placeOf } from './message_rows.js';
 import { messageExcerpt } from './excerpts.js';
 import { dayAndTime } from './message_view.js';
@@ -38,6 +39,7 @@ import { t } from '../languages/translate.js';
 
 const PHOTOS_MAX = 3;
 const WORDS_MAX = 200; // characters
+const ONLY_LINK = /^(?:\[[^\]\n]+\]\()?(https?:[^\s)]+)\)?$/;
 const TICK_MS = 1000; // one preview at most is read again in this time
 const CHANGED_PAUSE_MS = 3000; // before it is read again because its channel has changed
 const UNCHANGED_PAUSE_MS = 30000; // the list of channels does not report every edit
@@ -64,7 +66,25 @@ export async function readLinked(client, { channelId, sequence }) {
 }
 
 /**
- * The same from the offline copy.
+ * A reminder without a note is only a link, so that it keeps nothing of a message that is deleted. Resolves to the words
+ * of that message; to nothing for any other text, and if they cannot be read now.
+ * @type {(client: import('../raftogram.js').Client, text: string) => Promise<Card['words'] | undefined>}
+ */
+export async function remindedExcerpt(client, text) {
+  const [, address] = ONLY_LINK.exec(text) ?? [];
+  const [place] = address ? placeOfLink(make('a', { href: address })) : [];
+  if (!place) return undefined;
+  try {
+    const view = await promptly(() => readLinked(client, place));
+    if (view !== null) return view && messageExcerpt(view, WORDS_MAX);
+  } catch (error) {
+    if (isTransient(error)) return undefined;
+  }
+  return [{ text: NOTES.unavailable }];
+}
+
+/**
+ * As readLinked(), from the offline copy.
  * @param {import('../offline/tail.js').Tail | undefined} tail
  * @param {number} sequence
  */

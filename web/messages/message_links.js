@@ -1,5 +1,6 @@
 // Links to messages of this chat, under any of its addresses. A forward is such a link.
 import { memory } from '../lib/memory.js';
+import { onDemand } from '../lib/on_demand.js';
 import { session } from '../store/state.js';
 
 /** @typedef {{channelId: string, sequence: number, isForward?: boolean}} LinkedPlace */
@@ -7,6 +8,11 @@ import { session } from '../store/state.js';
 export const PREVIEWS_MAX = 3; // in a message; further links stay plain
 const PREVIEWED = '.text a[target]:not(blockquote strong a)'; // the heading of a quotation leads to what is quoted
 const MESSAGE = /^#([^/]+)\/([1-9]\d{0,14})(?:\/thread(?:\/([1-9]\d{0,14}))?)?$/;
+
+export const withPreviews = onDemand(() => import('./link_previews.js'), {
+  sheet: new URL('./link_previews.css', import.meta.url),
+  isOptional: true,
+});
 
 /** A forward names its cluster, because no node knows all host names under which people reach the others. */
 export const forwardQuery = () => `?forward=${memory.clusterId.slice(0, 8)}`;
@@ -33,7 +39,7 @@ export function leadsHere({ origin, host, pathname, search }) {
 export const keyOf = ({ channelId, sequence }) => `${sequence}/${channelId}`;
 
 /** @param {HTMLAnchorElement} link */
-function placeOfLink(link) {
+export function placeOfLink(link) {
   const [, channel, root, reply] = MESSAGE.exec(link.hash) ?? [];
   if (!channel || !leadsHere(link)) return [];
   try {

@@ -3,6 +3,7 @@ import { make } from '../lib/dom.js';
 import { CALL_OPTIONS, button, describe, field, form } from '../lib/forms.js';
 import { joinAtMidnight, loadSettings, splitAtMidnight, withChange } from './hours.js';
 import { section } from '../lib/tabbed_dialog.js';
+import { deviceZone } from '../lib/times.js';
 import { promptly, queuedNote, whenConnected } from '../lib/connection.js';
 import { actions } from '../store/actions.js';
 import { session } from '../store/state.js';
@@ -64,15 +65,16 @@ function dayRow({ weekday, fromMinute, toMinute }, isOn) {
 
 /** @param {string} saved */
 function zoneChoice(saved) {
-  const own = Intl.DateTimeFormat().resolvedOptions().timeZone;
-  const names = [...new Set([...Intl.supportedValuesOf('timeZone'), own, saved || own])].sort();
+  const own = deviceZone();
+  const chosen = saved || own || 'UTC';
+  const names = [...new Set([...Intl.supportedValuesOf('timeZone'), own || chosen, chosen])].sort();
   /** @type {HTMLSelectElement} */
   const control = make(
     'select',
     { id: 'hours-zone' },
     ...names.map((name) => make('option', { value: name }, name.replaceAll('_', ' '))),
   );
-  control.value = saved || own;
+  control.value = chosen;
   const useOwn = button(
     t('Use this device’s time zone, {zone}', { zone: own.replaceAll('_', ' ') }),
     () => {
@@ -83,7 +85,7 @@ function zoneChoice(saved) {
     'text-button',
   );
   const follow = () => {
-    useOwn.hidden = control.value === own;
+    useOwn.hidden = !own || control.value === own;
   };
   control.addEventListener('change', follow);
   follow();

@@ -4,6 +4,7 @@ import { whenConnected } from '../lib/connection.js';
 import { make, setText } from '../lib/dom.js';
 import { explain } from '../lib/errors.js';
 import { CALL_OPTIONS, button } from '../lib/forms.js';
+import { deviceZone } from '../lib/times.js';
 import { actions } from '../store/actions.js';
 import { locale, t } from '../languages/translate.js';
 
@@ -23,7 +24,7 @@ export function localTimeText(timeZone, now) {
 /** @type {(userId: string, isMe: boolean) => {element: HTMLElement, render: () => void}} */
 export function localTime(userId, isMe) {
   const { client } = directory;
-  const own = Intl.DateTimeFormat().resolvedOptions().timeZone;
+  const own = deviceZone();
   /** @type {string | undefined} */
   let zone;
   const time = make('p', { class: 'person-note', id: 'person-time' });
@@ -45,7 +46,7 @@ export function localTime(userId, isMe) {
   const render = () => {
     setText(time, zone ? localTimeText(zone, new Date()) : '');
     time.hidden = !time.textContent;
-    offer.hidden = !isMe || zone !== '';
+    offer.hidden = !isMe || !own || zone !== '';
   };
   if (client?.hello?.hasAccounts) {
     whenConnected(null, () => client.call('GetUsers', { userIds: [userId], withTimeZones: true }, CALL_OPTIONS)).then(

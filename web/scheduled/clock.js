@@ -1,8 +1,9 @@
 // The present time by the node's clock, and the user's time zones.
 import { promptly } from '../lib/connection.js';
+import { deviceZone } from '../lib/times.js';
 import { loadSettings } from '../notifications/hours.js';
 import { session, tab } from '../store/state.js';
-import { AHEAD_MAX_MS, deviceZone, wallOf } from './zoned_time.js';
+import { AHEAD_MAX_MS, wallOf } from './zoned_time.js';
 
 const WEEKS = 52;
 

@@ -1,91 +1,172 @@
-// Reads what follows /remind. Whatever has two readings is only a guess, which the dialog shows.
+// Reads what follows /remind. Chrono finds the dates, and always settles on one reading. The rules here say when there
+// is another, so that the dialog asks.
+import { language, locale } from '../languages/translate.js';
 import { DAY_MS } from '../lib/times.js';
-import {
-  AHEAD_MAX_MS,
-  HOUR_MS,
-  MINUTE_MS,
-  MORNING_MS,
-  daysUntil,
-  instantsOf,
-  midnightOf,
-  wallOf,
-} from './zoned_time.js';
+import * as chrono from '../vendor/chrono/chrono.js';
+import { AHEAD_MAX_MS, HOUR_MS, MORNING_MS, daysUntil, instantsOf, midnightOf, wallOf } from './zoned_time.js';
 
-/** @typedef {{unixMs?: number, isSure: boolean}} Reading */
+/** @typedef {{get(field: string): number, isCertain(field: string): boolean, date(): Date}} Fields */
+/** @typedef {{index: number, text: string, start: Fields, end?: Fields, tags(): Set<string>}} Found */
+/** @typedef {{parse(text: string, now: Date, options: object): Found[]}} Parser */
+/** @typedef {{unixMs: number, isSure: boolean}} Reading */
 
 const NIGHT_END_MS = 5 * HOUR_MS; // until then, "tomorrow" may mean "when I get up"
-const TIME_UNITS_MAX = 60; // of a time at the end of the text
-const WEEKDAYS = ['sun', 'mon', 'tue', 'wed', 'thu', 'fri', 'sat'];
-const DAY = 'today|tomorrow|(?:sun|mon|tues|wednes|thurs|fri|satur)day';
-const CLOCK = String.raw`noon|\d\d?(?::\d\d)? ?[ap]\.?m\.?|\d\d?:\d\d|(?<=at )\d\d?`;
-const SPAN = String.raw`in (?<count>\d{1,4} ?|an? )(?<unit>minutes?|mins?|m|hours?|hrs?|h|days?|d|weeks?|w)`;
-const TIME = `(?:${SPAN}|(?:on )?(?<day>${DAY})(?: (?:at )?(?<clock>${CLOCK}))?|(?:at )?(?<clockFirst>${CLOCK})(?: (?:on )?(?<dayLast>${DAY}))?)`;
-const LEADING = new RegExp(String.raw`^${TIME}(?=[,:]?(?:\s|$))`, 'i');
-const TRAILING = new RegExp(String.raw`\s${TIME}[.!]?$`, 'i');
+const PARSED_UNITS_MAX = 1000;
+const PROBE = Date.UTC(2001, 5, 15, 1); // a wall time far from any change of the clocks
+
+/** @param {string} words alternatives, each of them a whole word */
+const anyOf = (words) => String.raw`(?<![\p{L}\p{N}])(?:${words})(?![\p{L}\p{N}])`;
+/** @param {string[]} patterns */
+const either = (...patterns) => new RegExp(patterns.join('|'), 'iu');
+
+const ME = /^(?:me|mich|moi)(?:\s+|$)/i;
 const JOINT = /^(?:[,:]?\s*(?:to|that|about)\s+|:\s+)/i;
-const MORE_TIME = new RegExp(
-  String.raw`\b(?:${DAY}|${WEEKDAYS.join('|')}|${CLOCK}|in (?:\d+|an?)|\d+(?:st|nd|rd|th|[./-]\d+)|on (?:\w+ )?\d+|every|daily|next|(?:to|mid)?night|morning|afternoon|evening|week(?:end)?|month)\b`,
-  'i',
+const FOREIGN_JOINT = /^(?:[,:、]?\s+|[に、])/;
+const LEAD_IN = /(?:^|\s)(?:on|at|am|le|el|em|na|no|في)\s+$/i;
+const SPAN = /^(?:in|dans|en|بعد) (?:\d|an? (?!few|couple)|half |eine|une? )/i;
+const CLOCK = either(
+  String.raw`\d\s?(?:[:h時]|[ap]\.?m|uhr|o.clock)`,
+  String.raw`${anyOf('at|um|à|às|las?|الساعة')}\s*\d`,
+  anyOf('noon|midi|mittag|mediodía|meio-dia'),
+  '正午',
+);
+const REPEAT = either(
+  anyOf('every(?:day)?|each|(?:week|work|business |sun|mon|tues|wednes|thurs|fri|satur)days|weekends'),
+  `(?<!${anyOf('the|an?|my|our')} )${anyOf('hourly|daily|nightly|(?:bi)?weekly|monthly|quarterly|yearly|annually')}`,
+  anyOf('jede[nrs]?|täglich|wöchentlich|monatlich|(?:werk|mon|diens|donners|frei|sams|sonn)tags|mittwochs'),
+  anyOf('chaque|tou(?:te)?s les|cada|tod[oa]s?|diariamente|semanalmente|كل|يومي[اًّ]+|أسبوعي[اًّ]+'),
+  '毎|平日',
+);
+const NEXT = either(anyOf('next|last|nächste[nr]?|prochaine?|pr[óo]xim[oa]|que vem|que viene|القادمة?'), '来週');
+// What may say more about the day than the parser has understood.
+const MORE_TIME = either(
+  String.raw`\d(?:st|nd|rd|th|[./-]\d)`,
+  anyOf(String.raw`\p{L}*days?|tmrw?|tom+or+ow|(?:week|month|year|quarter)s?|(?:on|in) (?:the )?\d+`),
 );
 const OPEN_END = /(?:\d|\b(?:before|after|by|until|for|from|of|than|last|this|is|or|and)|\b(?:on|in) \S+(?: \S+)?),?$/i;
 
-/** @type {(clock?: string) => {sinceMs: number, isSure: boolean}} Since midnight; NaN if no clock shows that. */
-function readClock(clock) {
-  if (!clock || clock === 'noon') return { sinceMs: clock ? 12 * HOUR_MS : MORNING_MS, isSure: true };
-  const [, digits, minute = '0', half] = /^(\d+)(?::(\d+))? ?([ap])?/.exec(clock) ?? [];
-  const typed = Number(digits);
-  const mayBeLate = !half && /^[1-7]$/.test(digits);
-  const hour = (half ? typed % 12 : typed) + (half === 'p' || mayBeLate ? 12 : 0);
-  const isValid = typed <= (half ? 12 : 23) && Number(minute) < 60;
-  return { sinceMs: isValid ? hour * HOUR_MS + Number(minute) * MINUTE_MS : NaN, isSure: !mayBeLate && hour > 0 };
-}
+/** @param {Fields} fields */
+const wallIn = (fields) =>
+  Date.UTC(fields.get('year'), fields.get('month') - 1, fields.get('day'), fields.get('hour'), fields.get('minute'));
 
-/** @type {(wall: number, zone: string, isSure: boolean) => Reading} */
-function readingOf(wall, zone, isSure) {
-  if (Number.isNaN(wall)) return { isSure: false };
-  const { instants, isSkipped } = instantsOf(wall, zone);
-  return { unixMs: instants[0], isSure: isSure && !isSkipped && instants.length === 1 };
-}
+/** @type {(parser: Parser, text: string, wall: number) => Found[]} Chrono counts in the device's local time. */
+const parse = (parser, text, wall) =>
+  parser.parse(text, new Date(new Date(wall).toISOString().slice(0, -1)), { forwardDate: true });
 
-/** @type {(groups: Record<string, string>, nowMs: number, zone: string) => Reading} */
-function readTime({ count, unit, dayLast, clockFirst, day = dayLast, clock = clockFirst }, nowMs, zone) {
-  const now = wallOf(nowMs, zone);
-  if (unit) {
-    const stepMs = { m: MINUTE_MS, h: HOUR_MS, d: DAY_MS }[unit[0]] ?? 7 * DAY_MS;
-    const spanMs = (count[0] === 'a' ? 1 : Number(count)) * stepMs;
-    return stepMs < DAY_MS ? { unixMs: nowMs + spanMs, isSure: true } : readingOf(now + spanMs, zone, true);
+/**
+ * The time since midnight.
+ * @type {(found: Found, probed: number) => {sinceMs: number, isSure: boolean}}
+ */
+function readClock({ text, start }, probed) {
+  const sinceMs = wallIn(start) % DAY_MS;
+  if (!start.isCertain('hour') && !CLOCK.test(text)) {
+    const isPartOfDay = ![PROBE % DAY_MS, 12 * HOUR_MS].includes(probed % DAY_MS); // or else chrono's default
+    if (SPAN.test(text)) return { sinceMs, isSure: !isPartOfDay };
+    return { sinceMs: isPartOfDay ? Math.max(sinceMs, MORNING_MS) : MORNING_MS, isSure: !isPartOfDay };
   }
-  const { sinceMs, isSure } = readClock(clock);
-  const today = midnightOf(now) + sinceMs;
-  if (!day || day === 'today')
-    return readingOf(today > now ? today : today + DAY_MS, zone, isSure && today > now && Boolean(clock));
-  const days = day === 'tomorrow' ? 1 : daysUntil(now, WEEKDAYS.indexOf(day.slice(0, 3)));
-  const mayBeToday = today > now && (day === 'tomorrow' ? now % DAY_MS < NIGHT_END_MS : days === 7);
-  return readingOf(mayBeToday ? today : today + days * DAY_MS, zone, isSure && !mayBeToday);
+  const hour = start.get('hour');
+  const mayBeLate = hour >= 1 && hour <= 7 && !start.isCertain('meridiem') && !/(?<!\d)0\d[:h]/.test(text);
+  const isClock = start.isCertain('hour') && CLOCK.test(text); // the 12 of "room 12 friday" is none
+  return { sinceMs: sinceMs + (mayBeLate ? 12 * HOUR_MS : 0), isSure: isClock && hour > 0 && !mayBeLate };
+}
+
+/**
+ * The wall time of the day's midnight.
+ * @type {(found: Found, probed: number, now: number, sinceMs: number) => {day: number, isSure: boolean}}
+ */
+function readDay(found, probed, now, sinceMs) {
+  const { text, start } = found;
+  const [today, day] = [midnightOf(now), midnightOf(wallIn(start))];
+  const isAhead = today + sinceMs > now;
+  if (!hasDay(found)) return { day: isAhead ? today : today + DAY_MS, isSure: isAhead && !start.isCertain('month') };
+  if (!start.isCertain('day')) {
+    const days = daysUntil(now, start.get('weekday'));
+    if (days === 7 && isAhead) return { day: today, isSure: false };
+    return { day: Math.max(day, today + days * DAY_MS), isSure: day <= today + days * DAY_MS && !NEXT.test(text) };
+  }
+  const isTomorrow = midnightOf(probed) === midnightOf(PROBE) + DAY_MS && day === today + DAY_MS;
+  if (isTomorrow && isAhead && now - today < NIGHT_END_MS) return { day: today, isSure: false };
+  const isOnlyDigits = /\d[/.-]\d/.test(text.replace(/\d{4}-\d\d-\d\d/, ''));
+  const mayBePast = !start.isCertain('year') && day - now > AHEAD_MAX_MS / 2 && start.get('month') <= monthOf(now);
+  const isOtherWeekday = start.isCertain('weekday') && start.get('weekday') !== new Date(day).getUTCDay();
+  return { day, isSure: !isOnlyDigits && !mayBePast && !isOtherWeekday };
+}
+
+/** @param {number} wall */
+const monthOf = (wall) => new Date(wall).getUTCMonth() + 1;
+
+/** @param {Found} found */
+const hasDay = ({ start }) => start.isCertain('day') || start.isCertain('weekday');
+
+/** @type {(parser: Parser, words: string, nowMs: number, zone: string) => Reading} `words` are only the time. */
+function readTime(parser, words, nowMs, zone) {
+  const now = wallOf(nowMs, zone);
+  const [found] = parse(parser, words, now);
+  if (!found) return { unixMs: 0, isSure: false };
+  const [probe = found] = parse(parser, words, PROBE); // shows what is counted from now
+  const probed = wallIn(probe.start);
+  const isPlain = !found.end && (SPAN.test(words) || !found.tags().has('result/relativeDate'));
+  if (found.tags().has('result/relativeDateAndTime')) {
+    const spanMs = probed - PROBE + probe.start.get('second') * 1000;
+    return { unixMs: nowMs + spanMs, isSure: isPlain && spanMs < 7 * DAY_MS };
+  }
+  if (found.start.isCertain('timezoneOffset')) return { unixMs: found.start.date().getTime(), isSure: false };
+  const clock = readClock(found, probed);
+  const { day, isSure } = readDay(found, probed, now, clock.sinceMs);
+  const { instants, isSkipped } = instantsOf(day + clock.sinceMs, zone);
+  const isWhole = found.start.isCertain('hour') || day > midnightOf(now);
+  return {
+    unixMs: instants[0],
+    isSure: isPlain && isWhole && isSure && clock.isSure && !isSkipped && instants.length === 1,
+  };
+}
+
+/**
+ * The words beside the time, if it stands apart from them. Only English may have it at the end, or without a day.
+ * @type {(words: string, found: Found, isEnglish: boolean) => string | undefined}
+ */
+function textBeside(words, found, isEnglish) {
+  const before = words.slice(0, found.index).replace(LEAD_IN, '');
+  const after = words.slice(found.index + found.text.length);
+  const isLeading = before.trim() === '';
+  if (!isLeading && !(isEnglish && /^[.!]?$/.test(after))) return undefined;
+  const rest = isLeading ? after : before;
+  const joint = isEnglish ? JOINT : FOREIGN_JOINT;
+  const text = rest.replace(joint, '').trim();
+  const mayGoOn = isLeading ? /^\d/.test(text) : OPEN_END.test(text);
+  const mayHaveDay = !hasDay(found) && (!isEnglish || MORE_TIME.test(text) || /\bon\b/i.test(text));
+  if (rest.trim() === '') return '';
+  return joint.test(rest) && !mayGoOn && !mayHaveDay ? text : undefined;
+}
+
+/** @type {(words: string, wall: number, tag: string) => {parser: Parser, all: Found[], isEnglish: boolean}} */
+function findDates(words, wall, tag) {
+  const parsers = /** @type {Record<string, Parser>} */ (/** @type {unknown} */ (chrono));
+  const isDayFirst = new Intl.DateTimeFormat(locale).formatToParts()[0].type === 'day';
+  const [english, own] = [parsers[isDayFirst ? 'enDayFirst' : 'en'], parsers[tag]].map((parser) => {
+    const all = parser ? parse(parser, words.slice(0, PARSED_UNITS_MAX), wall) : [];
+    return { parser, all, length: all.reduce((sum, { text }) => sum + text.length, 0) };
+  });
+  const isEnglish = tag === 'en' || english.length >= own.length;
+  return { ...(isEnglish ? english : own), isEnglish };
 }
 
 /**
  * `zones`: the device's first. A time is sure only if all of them agree. The text keeps all words that may not have been
- * understood.
- * @type {(rest: string, nowMs: number, zones: string[]) => Reading & {text: string}}
+ * understood. `tag` is the language that is read beside English.
+ * @type {(rest: string, nowMs: number, zones: string[], tag?: string) => {text: string, unixMs?: number, isSure: boolean}}
  */
-export function readReminder(rest, nowMs, zones) {
-  const words = rest.replace(/^me(?:\s+|$)/i, '');
-  const leading = LEADING.exec(words);
-  const found = leading ?? TRAILING.exec(words.slice(-TIME_UNITS_MAX));
-  if (!found) return { text: words.replace(JOINT, ''), isSure: false };
-  const groups = Object.fromEntries(
-    Object.entries(found.groups ?? {}).map(([name, value]) => [name, value?.toLowerCase()]),
-  );
-  const left = leading ? words.slice(found[0].length) : words.slice(0, -found[0].length);
-  const text = left.replace(JOINT, '').trim();
-  const isComplete = leading && (groups.unit || (groups.day && groups.clock) || groups.dayLast);
-  const isApart =
-    JOINT.test(left) &&
-    !(leading ? /^\d/ : OPEN_END).test(text.slice(leading ? 0 : -TIME_UNITS_MAX)) &&
-    (isComplete || !MORE_TIME.test(text));
-  const [{ unixMs = 0, isSure }, ...others] = zones.map((zone) => readTime(groups, nowMs, zone));
-  if (unixMs <= nowMs || unixMs > nowMs + AHEAD_MAX_MS) return { text: words, isSure: false };
-  if (!isApart) return { text: left && words.replace(JOINT, ''), unixMs, isSure: false };
-  return { text, unixMs, isSure: isSure && others.every((other) => other.unixMs === unixMs) };
+export function readReminder(rest, nowMs, zones, tag = language) {
+  const words = rest.replace(ME, '');
+  const whole = words.replace(JOINT, '');
+  const { parser, all, isEnglish } = findDates(words, wallOf(nowMs, zones[0]), tag.split('-')[0]);
+  const time = all.map(({ text }) => text).join(' '); // "tomorrow to call at 3pm" is suggested as one
+  const [{ unixMs, isSure }, ...others] = zones.map((zone) => readTime(parser, time, nowMs, zone));
+  if (unixMs <= nowMs || unixMs > nowMs + AHEAD_MAX_MS) return { text: whole, isSure: false };
+  const text = all.length === 1 && !isRepeated(words) ? textBeside(words, all[0], isEnglish) : undefined;
+  const isAgreed = others.every((other) => other.unixMs === unixMs);
+  return { text: text ?? whole, unixMs, isSure: Boolean(text) && isSure && isAgreed };
 }
+
+/** @param {string} words */
+export const isRepeated = (words) => REPEAT.test(words);

@@ -3,16 +3,23 @@ import { MentionWarnings, isEveryoneAgreed } from '../attention/mention_warnings
 import { addressed } from '../compose/typed_mentions.js';
 import { plainName } from '../files/file_words.js';
 import { t } from '../languages/translate.js';
+import { confirmed } from '../lib/confirm.js';
 import { make } from '../lib/dom.js';
 import { held } from '../lib/held_calls.js';
 import { withEmoji } from '../markup/emoji.js';
+import { excerptNodes } from '../markup/excerpt.js';
 import { toTyped } from '../markup/typed.js';
+import { excerptOf } from '../messages/excerpts.js';
 import { newClientMessageId } from '../raftogram.js';
 import { outgoing } from '../writing/marks.js';
 import { askTime, textBox } from './schedule_dialog.js';
+import { fullText } from './zoned_time.js';
 
 /** @typedef {import('./scheduled_list.js').Item} Item */
 /** @typedef {import('./scheduler.js').Scheduler} Scheduler */
+
+const QUOTE = { length: 300, isUnsent: true };
+const LINK_AT_END = /(?:^|\n\n)(\[[^\]\n]+\]\(\S+\?forward=\S+\))$/; // of a reminder about a message
 
 let last = { change: '', id: '' };
 
@@ -51,17 +58,60 @@ export async function reschedule({ parts: { client }, list }, item, unixMs, { co
   return true;
 }
 
+/** @type {(a: Item, b: Item) => boolean} */
+const hasSamePlace = (a, b) =>
+  a.isReminder === b.isReminder &&
+  a.message.channelId === b.message.channelId &&
+  a.message.targetSequence === b.message.targetSequence;
+
+/** @param {Item} item Returns the text that the user has written, and the link that "Remind me" has added. */
+export function partsOf({ text, isReminder }) {
+  const found = isReminder ? LINK_AT_END.exec(text) : null;
+  return { stored: text.slice(0, found?.index), link: found?.[1] ?? '' };
+}
+
+/**
+ * Saves an edit. If another device has replaced the item, it asks, and then applies only what this edit has changed.
+ * @param {Scheduler} scheduler
+ * @param {Item} item
+ * @param {Set<string>} knownIds of the items when the edit began. A replacement has a new id.
+ * @param {{unixMs: number, content?: object, files: Item['files']}} edited
+ */
+async function saveEdit(scheduler, item, knownIds, { unixMs, content, files }) {
+  try {
+    return await reschedule(scheduler, item, unixMs, { content, files });
+  } catch (/** @type {any} */ error) {
+    if (error.reason !== 'SCHEDULED_NOT_FOUND') throw error;
+    await scheduler.list.load();
+    const added = scheduler.list.items.filter((other) => !knownIds.has(other.id) && hasSamePlace(other, item));
+    if (added.length !== 1) throw error;
+    const [newer] = added;
+    const question = {
+      title: t('It was changed on another device'),
+      quote: make('span', {}, ...excerptNodes(excerptOf(partsOf(newer).stored, QUOTE))),
+      text: t('It is now scheduled for {time}. Save your changes over that version?', { time: fullText(newer.unixMs) }),
+      action: t('Save'),
+    };
+    if (!(await confirmed(question))) return false;
+    const removedIds = item.files.filter((file) => !files.includes(file)).map(({ fileId }) => fileId);
+    return reschedule(scheduler, newer, unixMs === item.unixMs ? newer.unixMs : unixMs, {
+      content,
+      files: newer.files.filter(({ fileId }) => !removedIds.includes(fileId)),
+    });
+  }
+}
+
 /** @type {(scheduler: Scheduler, item: Item) => Promise<boolean>} Resolves to whether it was stored. */
 export function edit(scheduler, item) {
   const { client, attention, channels } = scheduler.parts;
   const {
-    id,
     isReminder,
-    text: stored,
     message: { channelId },
   } = item;
+  const { stored, link } = partsOf(item);
+  const knownIds = new Set(scheduler.list.items.map(({ id }) => id));
   const channel = isReminder ? undefined : channels.get(channelId);
-  const box = textBox(id, toTyped(stored));
+  const box = textBox(toTyped(stored));
   const warnings = new MentionWarnings(attention, box, 'schedule');
   const check = () => warnings.check({ text: box.value, channel });
   box.addEventListener('input', check);
@@ -77,13 +127,15 @@ export function edit(scheduler, item) {
     { title, submit: t('Save'), unixMs: item.unixMs, label: t('Text'), box, notes },
     async (unixMs) => {
       const files = item.files.filter((_, i) => keeps[i].checked);
-      if (box.value.trim() === '' && files.length === 0) throw new Error(t('Enter a text.'));
-      if (box.value === toTyped(stored)) return reschedule(scheduler, item, unixMs, { files });
+      if (box.value.trim() === '' && !link && files.length === 0) throw new Error(t('Enter a text.'));
+      if (box.value === toTyped(stored)) return saveEdit(scheduler, item, knownIds, { unixMs, files });
       const text = outgoing(withEmoji(box.value.trimEnd()), stored);
       if (attention.asksAboutEveryone(channel) && !(await isEveryoneAgreed(text, channel?.joinedCount ?? 0, stored)))
         return false;
-      const { content } = isReminder ? { content: { text } } : await held('ScheduleMessage', () => addressed(text));
-      return reschedule(scheduler, item, unixMs, { content: { mentioned: undefined, ...content }, files });
+      const { content } = isReminder
+        ? { content: { text: [text, link].filter(Boolean).join('\n\n') } }
+        : await held('ScheduleMessage', () => addressed(text));
+      return saveEdit(scheduler, item, knownIds, { unixMs, content: { mentioned: undefined, ...content }, files });
     },
   ).finally(() => warnings.clear());
 }

@@ -5,19 +5,8 @@ import { field, form } from '../lib/forms.js';
 import { knownZones, loadZones } from './clock.js';
 import { TimePicker } from './time_picker.js';
 
-const KEPT_MAX = 20;
-
-/** @type {Map<string, string>} the texts of dialogs that were closed, by what they were about */
-const kept = new Map();
-
-/** @type {(key: string, text: string) => HTMLTextAreaElement} */
-export function textBox(key, text) {
-  const box = make('textarea', { id: 'schedule-text', rows: '2', dir: 'auto', 'data-key': key }, kept.get(key) ?? text);
-  box.addEventListener('input', () => {
-    if (kept.set(key, box.value).size > KEPT_MAX) kept.delete([...kept.keys()][0]);
-  });
-  return box;
-}
+/** @type {(text: string) => HTMLTextAreaElement} */
+export const textBox = (text) => make('textarea', { id: 'schedule-text', rows: '2', dir: 'auto' }, text);
 
 /**
  * Resolves to the result of `save`, or to false if the user closes the dialog. It stays open if `save` throws or returns false.
@@ -35,7 +24,6 @@ export async function askTime(client, { title, submit, unixMs, label = '', box, 
   const action = async () => {
     saving = save(picker.read());
     if ((await saving) === false) return;
-    kept.delete(box?.dataset.key ?? '');
     dialog.close();
   };
   const fields = form(

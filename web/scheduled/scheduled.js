@@ -15,6 +15,8 @@ const [withPart, withPartQuietly] = [false, true].map((isOptional) =>
   onDemand(() => import('./scheduler.js'), { sheet, isOptional }),
 );
 
+export const withRemindWords = onDemand(() => import('./remind_words.js'), { isOptional: true });
+
 /** @type {Parts} */
 let parts;
 /** @type {Scheduler | undefined} */

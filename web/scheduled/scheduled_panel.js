@@ -9,14 +9,15 @@ import { held } from '../lib/held_calls.js';
 import { Panel } from '../lib/panel.js';
 import { excerptNodes, excerptText } from '../markup/excerpt.js';
 import { toTyped } from '../markup/typed.js';
+import { remindedExcerpt } from '../messages/link_previews.js';
 import { copyBy } from '../messages/message_actions.js';
 import { threadHash } from '../messages/message_rows.js';
 import { excerptOf } from '../messages/excerpts.js';
 import { afterChange, flush, follow, signal } from '../store/effects.js';
 import { tab } from '../store/state.js';
 import { nowMs } from './clock.js';
-import { edit, reschedule } from './rescheduling.js';
-import { fullText } from './zoned_time.js';
+import { edit, partsOf, reschedule } from './rescheduling.js';
+import { fullText, shortText } from './zoned_time.js';
 
 /** @typedef {import('./scheduled_list.js').Item} Item */
 
@@ -136,6 +137,7 @@ export class ScheduledPanel {
           item.id,
           item.message.channelId,
           name,
+          item.isReminder && tab.isConnected, // its message can then be read
           noteOf(item),
           excerptText(excerptOf(item.text, EXCERPT)),
         ]);
@@ -169,7 +171,7 @@ export class ScheduledPanel {
 
   /** @type {(item: Item, name: string) => HTMLElement} */
   #rowOf(item, name) {
-    const { channels } = this.#scheduler.parts;
+    const { client, channels } = this.#scheduler.parts;
     const {
       isReminder,
       failure,
@@ -185,6 +187,12 @@ export class ScheduledPanel {
           : '#';
     const hasPlace = !isReminder && failure !== 'CHANNEL_NOT_FOUND';
     const href = inThread ? threadHash(channelId, Number(targetSequence)) : `#${encodeURIComponent(channelId)}`;
+    const words = make(
+      'span',
+      { class: 'hit-text', dir: 'auto' },
+      ...excerptNodes(excerptOf(partsOf(item).stored || text, EXCERPT)),
+    );
+    if (isReminder) remindedExcerpt(client, text).then((runs) => runs && words.replaceChildren(...excerptNodes(runs)));
     const card = make(
       hasPlace ? 'a' : 'div',
       { class: 'hit', href: hasPlace ? href : null, draggable: 'false' },
@@ -194,11 +202,15 @@ export class ScheduledPanel {
         make('span', { class: 'hit-channel' }, isReminder ? icon('clock') : signOf(), make('bdi', {}, name)),
         ' ',
         inThread ? t('In a thread') : '',
+        ' ',
+        make(
+          'time',
+          { datetime: new Date(item.unixMs).toISOString(), title: fullText(item.unixMs) },
+          shortText(item.unixMs),
+        ),
       ),
       ' ',
-      make('time', { datetime: new Date(item.unixMs).toISOString() }, fullText(item.unixMs)),
-      ' ',
-      make('span', { class: 'hit-text', dir: 'auto' }, ...excerptNodes(excerptOf(text, EXCERPT))),
+      words,
       ...item.files.map((file) =>
         make('span', { class: 'hit-file' }, icon('attach', t('File')), make('bdi', {}, plainName(file.name))),
       ),

@@ -1,4 +1,5 @@
 // The part that loads on demand: "Send later", reminders, "Scheduled" in the sidebar, and the line above the message box.
+import { sleep } from '../client/timing.js';
 import { alertWith } from '../compose/send_alerts.js';
 import { t, tn } from '../languages/translate.js';
 import { QUEUED, queuedNote } from '../lib/connection.js';
@@ -6,19 +7,20 @@ import { icon, make, part, setText } from '../lib/dom.js';
 import { UNHELD } from '../lib/held_calls.js';
 import { wellFormed } from '../lib/text.js';
 import { withEmoji } from '../markup/emoji.js';
-import { markdownUrl } from '../messages/message_links.js';
+import { forwardQuery, markdownUrl } from '../messages/message_links.js';
 import { actions } from '../store/actions.js';
 import { follow } from '../store/effects.js';
 import { session, tab } from '../store/state.js';
 import { outgoing } from '../writing/marks.js';
 import { loadZones, nowMs } from './clock.js';
-import { readReminder } from './remind_words.js';
 import { askTime, textBox } from './schedule_dialog.js';
+import { withRemindWords } from './scheduled.js';
 import { ScheduledList } from './scheduled_list.js';
 import { ScheduledPanel } from './scheduled_panel.js';
 import { fullText, shortText } from './zoned_time.js';
 
 const NOTE_MS = 8000;
+const WORDS_WAIT_MS = 5000;
 
 /** @param {import('./scheduled_list.js').Item[]} items of one conversation or thread */
 function hintOf(items) {
@@ -80,21 +82,36 @@ export class Scheduler {
   /** @param {string} rest what follows /remind. Resolves to what to tell, or to false if the user has cancelled. */
   async remind(rest) {
     const { client } = this.parts;
-    const zones = await loadZones(client);
-    const { text, unixMs = 0, isSure } = readReminder(rest, nowMs(), zones);
+    /** @type {typeof import('./remind_words.js') | undefined} Without it, the dialog asks. */
+    let words;
+    const loading = withRemindWords((module) => {
+      words = module;
+    });
+    const [zones] = await Promise.all([loadZones(client), Promise.race([loading, sleep(WORDS_WAIT_MS)])]);
+    const { text = rest, unixMs = 0, isSure = false } = words?.readReminder(rest, nowMs(), zones) ?? {};
     if (isSure) return this.#setReminder(text, unixMs);
-    const box = textBox(`/${rest}`, text);
+    const box = textBox(text);
+    const notes = words?.isRepeated(rest)
+      ? [make('p', { class: 'part-note' }, t('A reminder does not repeat. Choose one time.'))]
+      : [];
     return askTime(
       client,
-      { title: t('Remind me'), submit: t('Set reminder'), unixMs, label: t('About|what a reminder is about'), box },
+      {
+        title: t('Remind me'),
+        submit: t('Set reminder'),
+        unixMs,
+        label: t('About|what a reminder is about'),
+        box,
+        notes,
+      },
       (chosenMs) => this.#setReminder(box.value, chosenMs),
     );
   }
 
   /** @param {string} address of a message. The reminder has none of its text, which may be deleted meanwhile. */
   async remindOf(address) {
-    const box = textBox(address, '');
-    const link = markdownUrl(address);
+    const box = textBox('');
+    const link = `[${t('Open the message')}](${markdownUrl(forwardQuery() + address)})`;
     const outcome = await askTime(
       this.parts.client,
       { title: t('Remind me about this message'), submit: t('Set reminder'), label: t('Note (optional)'), box },

@@ -1,24 +1,20 @@
 // Presets and a custom time, with the result in words.
-import { sentences, t } from '../languages/translate.js';
+import { locale, sentences, t } from '../languages/translate.js';
 import { make, setText } from '../lib/dom.js';
 import { field } from '../lib/forms.js';
+import { deviceZone } from '../lib/times.js';
 import { nowMs } from './clock.js';
-import {
-  AHEAD_MAX_MS,
-  MINUTE_MS,
-  deviceZone,
-  fullText,
-  instantsOf,
-  presetsAt,
-  shortText,
-  wallOf,
-} from './zoned_time.js';
+import { AHEAD_MAX_MS, MINUTE_MS, fullText, instantsOf, presetsAt, shortText, wallOf } from './zoned_time.js';
 
 const WRONG_CLOCK_MS = 2 * MINUTE_MS;
 const DEFAULT_PRESET = 2;
 
-/** @param {string} zone */
-const nameOf = (zone) => zone.replaceAll('_', ' ');
+/** @param {string} zone One without a name is shown as its offset. */
+const nameOf = (zone) =>
+  zone.replaceAll('_', ' ') ||
+  new Intl.DateTimeFormat(locale, { timeZoneName: 'shortOffset' })
+    .formatToParts()
+    .find(({ type }) => type === 'timeZoneName')?.value;
 
 function choice(label = '') {
   const [radio, name, time] = [make('input', { type: 'radio', name: 'when' }), make('b', {}, label), make('small')];

@@ -1,5 +1,5 @@
 // Converts between instants and the clocks of a time zone. A "wall" time is what those show, as milliseconds of UTC, so
-// each of its days has 24 hours.
+// each of its days has 24 hours. The zone '' is the device's, where that has no name.
 import { locale, t } from '../languages/translate.js';
 import { DAY_MS } from '../lib/times.js';
 
@@ -8,12 +8,10 @@ export const HOUR_MS = 60 * MINUTE_MS;
 export const MORNING_MS = 9 * HOUR_MS;
 export const AHEAD_MAX_MS = 365 * DAY_MS;
 
-export const deviceZone = () => Intl.DateTimeFormat().resolvedOptions().timeZone;
-
 /** @type {(unixMs: number, timeZone: string) => number} To the minute. Throws for an unknown zone. */
 export function wallOf(unixMs, timeZone) {
   const format = new Intl.DateTimeFormat('en-US', {
-    timeZone,
+    timeZone: timeZone || undefined,
     hourCycle: 'h23',
     year: 'numeric',
     month: 'numeric',
@@ -60,7 +58,7 @@ export function presetsAt(nowMs, zone) {
 /** @type {(unixMs: number, timeZone?: string) => string} */
 export const fullText = (unixMs, timeZone) =>
   new Date(unixMs).toLocaleString(locale, {
-    timeZone,
+    timeZone: timeZone || undefined,
     weekday: 'long',
     year: 'numeric',
     month: 'long',
@@ -73,7 +71,7 @@ export const fullText = (unixMs, timeZone) =>
 /** @type {(unixMs: number, timeZone?: string) => string} */
 export const shortText = (unixMs, timeZone) =>
   new Date(unixMs).toLocaleString(locale, {
-    timeZone,
+    timeZone: timeZone || undefined,
     weekday: 'short',
     month: 'short',
     day: 'numeric',

@@ -138,13 +138,14 @@ class Alerts {
       isOutsideHours(client),
       channels.learn(due().map(({ channelId }) => channelId)),
     ]);
-    if (isBusy || isOff || tab.isLocked) return [];
+    if (isBusy || tab.isLocked) return [];
     return [...new Map(due().map((item) => [item.channelId, item])).values()].flatMap(
       ({ channelId, address, isReply }) => {
         const channel = channels.about(channelId);
         if (!channel) return [];
         if (channel.isDirect && channel.memberIds?.join() === tab.name)
           return [{ channelId, address, text: t('You have a reminder') }];
+        if (isOff) return [];
         const label = labelOf({ ...channel, name: channels.nameOf(channelId) });
         const text = channel.isDirect
           ? t('New direct message: {name}', { name: channel.name })

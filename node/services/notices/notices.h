@@ -50,6 +50,13 @@ bool notice_is_quiet(const struct account *account, uint64_t now_ms);
 bool notice_is_opened(struct notice_reader *reader, const struct channel_info *channel,
                       uint64_t sequence);
 
+/* ---- reminded.c ---- */
+
+/* Reads the message that a reminder without a note links to, if its owner may read that now. The
+ * caller finishes `out`. Errors: ERR_NOT_FOUND, ERR_ACCESS, ERR_NOMEM, those of the store. */
+int notice_read_reminded(struct dispatch *dispatch, const struct content *reminder,
+                         struct content *out);
+
 /* ---- hours.c, zone.c ---- */
 
 /* True if the person may be notified at that time. A zone that this node lacks counts as UTC. */

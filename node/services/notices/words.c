@@ -304,9 +304,9 @@ static bool is_blank_text(struct bytes text)
     return at == text.size;
 }
 
-void notice_append_text(const struct notice_writer *writer, const struct content *content,
-                        const struct channel_info *guest_channel, size_t size_max,
-                        size_t source_bytes_max, struct buf *out)
+static void append_content(const struct notice_writer *writer, const struct content *content,
+                           const struct channel_info *guest_channel, size_t size_max,
+                           size_t source_bytes_max, struct buf *out)
 {
     const struct message *message = content->original;
     const struct bytes source = content_text(content);
@@ -333,6 +333,19 @@ void notice_append_text(const struct notice_writer *writer, const struct content
     }
     out->failed |= buf_failed(&plain);
     buf_finish(&plain);
+}
+
+void notice_append_text(const struct notice_writer *writer, const struct content *content,
+                        const struct channel_info *guest_channel, size_t size_max,
+                        size_t source_bytes_max, struct buf *out)
+{
+    struct content reminded;
+    const bool is_link = notice_read_reminded(writer->dispatch, content, &reminded) == 0;
+    append_content(writer, is_link ? &reminded : content, guest_channel, size_max, source_bytes_max,
+                   out);
+    if (is_link) {
+        content_finish(&reminded);
+    }
 }
 
 void notice_append_fragment(const struct channel_info *channel, const struct message *message,

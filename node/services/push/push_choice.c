@@ -6,6 +6,7 @@
 #include "base/thread.h"
 #include "chat/accounts/account_queries.h"
 #include "chat/messages/records.h"
+#include "chat/scheduled/reminder.h"
 #include "chat/streams/stream_queries.h"
 #include "dispatch/access/joined.h"
 #include "dispatch/access/moved.h"
@@ -24,6 +25,7 @@ struct search {
     const struct push_wish *wish;
     struct notice_reader person;
     struct reader_state state;
+    bool is_off_hours; /* only a reminder notifies, since the person has chosen its time */
     uint64_t sequence; /* of the newest message that deserves a notification; 0: none */
     enum inbox_reason reason;
 };
@@ -111,6 +113,9 @@ static int find_message(struct search *search, struct channel_info *channel)
     own.sees_all = false; /* membership counts, not the permission `access` */
     int rc = moved_find_listed(search->chat, &own, bytes_of_text(wish->stored_id), channel);
     rc = rc == 0 && channel_info_life(channel) != wish->life ? ERR_NOT_FOUND : rc;
+    if (rc == 0 && search->is_off_hours && !channel->is_direct) {
+        return ERR_NOT_FOUND;
+    }
     if (rc == 0) {
         rc = chat_find_reader_state(search->chat, channel, &search->person.reader, &search->state);
     }
@@ -129,16 +134,19 @@ static int find_message(struct search *search, struct channel_info *channel)
 }
 
 /* Errors: ERR_NOT_FOUND (the person is not to be disturbed now), those of the store. */
-static int check_time(const struct push_term *term, const struct account *account)
+static int check_time(const struct push_term *term, const struct account *account,
+                      bool *is_off_hours)
 {
+    if (notice_is_quiet(account, term->now_ms)) {
+        return ERR_NOT_FOUND;
+    }
     const struct reader_key reader = reader_key_of(account->id);
     struct buf memory = {0};
     struct notification_settings settings;
     int rc =
         CHAT_READ(term->dispatch->chat, &memory, &settings, notification_settings_record, &reader);
-    if (rc == 0 &&
-        (notice_is_quiet(account, term->now_ms) || !notice_is_in_hours(&settings, term->now_ms))) {
-        rc = ERR_NOT_FOUND;
+    if (rc == 0) {
+        *is_off_hours = !notice_is_in_hours(&settings, term->now_ms);
     }
     buf_finish(&memory);
     return rc;
@@ -158,7 +166,8 @@ static bool is_restricted(struct dispatch *dispatch, const struct account *accou
 
 /* A salvage may have lost the session without ending the subscription. */
 static int check_account(const struct push_term *term, const char *user_id,
-                         const struct push_subscription *subscription, bool is_test)
+                         const struct push_subscription *subscription, bool is_test,
+                         bool *is_off_hours)
 {
     struct chat *chat = term->dispatch->chat;
     struct buf memory = {0};
@@ -169,23 +178,24 @@ static int check_account(const struct push_term *term, const char *user_id,
                  : chat_find_token(chat, subscription->session.data, &memory, &session);
     rc = rc == 0 ? chat_find_account(chat, bytes_of_text(user_id), &memory, &account) : rc;
     rc = rc == 0 && is_restricted(term->dispatch, &account) ? ERR_NOT_FOUND : rc;
-    rc = rc == 0 && !is_test ? check_time(term, &account) : rc;
+    rc = rc == 0 && !is_test ? check_time(term, &account, is_off_hours) : rc;
     buf_finish(&memory);
     return rc;
 }
 
 static int read_message(const struct push_term *term, const struct push_subscription *subscription,
-                        uint64_t sequence, struct push_choice *out)
+                        const struct search *search, struct push_choice *out)
 {
     const struct channel_key key = channel_key_of(&out->channel);
-    int rc = content_read(term->dispatch->chat, &key, sequence, &out->content);
+    int rc = content_read(term->dispatch->chat, &key, search->sequence, &out->content);
     if (rc != 0) {
         return rc;
     }
     const uint64_t sent_ms = (uint64_t)out->content.original->timestamp_ms;
-    rc = sent_ms < subscription->created_ms          ? ERR_NOT_FOUND
-         : sent_ms + PUSH_AGE_MAX_MS <= term->now_ms ? ERR_TIMEOUT
-                                                     : 0;
+    const bool is_held = search->is_off_hours && !message_is_reminder(out->content.original);
+    rc = is_held || sent_ms < subscription->created_ms ? ERR_NOT_FOUND
+         : sent_ms + PUSH_AGE_MAX_MS <= term->now_ms   ? ERR_TIMEOUT
+                                                       : 0;
     if (rc != 0) {
         content_finish(&out->content);
     }
@@ -202,7 +212,7 @@ int push_choose(const struct push_term *term, struct push_unread_cache *cache, c
     if (is_test && wish->since_ms + TEST_AGE_MAX_MS <= term->now_ms) {
         return ERR_TIMEOUT;
     }
-    int rc = check_account(term, user_id, subscription, is_test);
+    int rc = check_account(term, user_id, subscription, is_test, &search.is_off_hours);
     rc = rc == 0 ? notice_reader_open(term->dispatch, user_id, &search.person) : rc;
     if (rc != 0) {
         return rc;
@@ -213,5 +223,5 @@ int push_choose(const struct push_term *term, struct push_unread_cache *cache, c
     out->is_for_guest = principal_is_guest(search.person.principal);
     notice_reader_close(&search.person);
     out->reason = search.reason;
-    return rc == 0 && !is_test ? read_message(term, subscription, search.sequence, out) : rc;
+    return rc == 0 && !is_test ? read_message(term, subscription, &search, out) : rc;
 }

@@ -33,6 +33,13 @@ test('/remind reads a time before or after its text', () => {
     'at 15:30': '03-27T14:30',
     'at 12pm on Monday': '03-29T10:00',
     'monday at noon': '03-29T10:00',
+    'fri at 3pm': '04-02T13:00',
+    'in 1 hour 30 minutes': '03-27T12:30',
+    'in 24 hours': '03-28T11:00',
+    '20 April at 3pm': '04-20T13:00',
+    'on April 20': '04-20T07:00',
+    '2027-04-03 15:00': '04-03T13:00',
+    'tomorrow at 07:30': '03-28T05:30',
   })) {
     for (const rest of [`me ${words} to call Ann`, `me to call Ann ${words}`, `${words}: call Ann`]) {
       assert.deepEqual(
@@ -61,13 +68,30 @@ test('/remind is not sure of what has two readings, and keeps the text', () => {
     'tomorrow at 9 EST',
     'friday 12am',
     'tomorrow evening',
-    'in 1 hour 30 minutes',
     'in 0 minutes',
     'in 99 weeks',
     'in 2 months',
     'on 3/4 at 3pm',
     'on Christmas at 3pm',
-    'fri at 3pm',
+    'weekdays at 3pm',
+    'mondays at 3pm',
+    'daily at 3pm',
+    'on the 30th at 3pm',
+    'payday at 3pm',
+    'on 3.4. at 3pm',
+    '20 March at 3pm',
+    'yesterday at 3pm',
+    'Monday 20 April',
+    'in April',
+    'tomorrow 3-4pm',
+    'monday or tuesday',
+    'for 2 hours',
+    'in a few hours',
+    'next week',
+    'tonight',
+    'today',
+    'room 12 friday',
+    'friday 15',
     'the day after tomorrow',
     'غدا',
   ]) {
@@ -79,8 +103,36 @@ test('/remind is not sure of what has two readings, and keeps the text', () => {
     'me tomorrow to call at 3pm',
     'me at 3pm to call on Monday',
     'me at 3pm to call on March 30',
+    'me to call before 3pm',
+    'me to call extension 5 tomorrow',
   ])
     check(rest);
   check('me tomorrow at 9 to call', at('03-27T00:00'));
   check('me tomorrow at 9 to call', SATURDAY, [BERLIN, 'Asia/Tokyo']);
+});
+
+test('/remind suggests the likelier reading', () => {
+  for (const [rest, text, utc] of [
+    ['me to call at 3', 'call', '03-27T14:00'],
+    ['me tomorrow to call at 3pm', 'tomorrow to call at 3pm', '03-28T13:00'],
+    ['me to call weekdays at 3pm', 'call weekdays at 3pm', '03-27T14:00'],
+    ['me to call monday at 9 UTC', 'call', '03-29T09:00'],
+  ])
+    assert.deepEqual(readReminder(rest, SATURDAY, [BERLIN]), { text, unixMs: at(utc), isSure: false }, rest);
+});
+
+test('/remind reads the language of the UI beside English', () => {
+  const read = (tag, rest) => readReminder(rest, SATURDAY, [BERLIN], tag);
+  for (const [tag, rest, repeated] of [
+    ['de', 'mich am 20. April um 15 Uhr Ann', 'Montag um 15 Uhr jede Woche Ann'],
+    ['de', 'me on 20 April at 3pm to Ann', 'jeden Montag um 15 Uhr Ann'],
+    ['fr', 'le 20 avril à 15h Ann', 'chaque lundi à 15h Ann'],
+    ['es', 'el 20 de abril a las 15:00 Ann', 'lunes a las 15:00 cada semana Ann'],
+    ['pt-BR', '20 de abril às 15:00 Ann', 'toda segunda às 15:00 Ann'],
+    ['ja', '4月20日15時にAnn', '毎週月曜日15時にAnn'],
+    ['ar', '20 أبريل الساعة 15:00 Ann', 'كل يوم الساعة 15:00 Ann'],
+  ]) {
+    assert.deepEqual(read(tag, rest), { text: 'Ann', unixMs: at('04-20T13:00'), isSure: true }, rest);
+    assert.equal(read(tag, repeated).isSure, false, repeated);
+  }
 });

@@ -27,6 +27,48 @@ test('nothing is pushed outside the hours, except a test', async () => {
   assert.deepEqual(await pushing.settle(bob), ['Notifications reach this device.']);
 });
 
+test('a reminder is pushed outside the hours, and a direct message is not', async () => {
+  const eve = await pushing.person('eve');
+  await eve.call('SetNotifications', { settings: notNow() });
+  const sender = await pushing.person('fay');
+  const { channel } = await sender.call('OpenDirect', { userIds: ['eve'] });
+  await sender.call('SendMessage', { channelId: channel.channelId, payload: btoa('at night') });
+  await eve.call('ScheduleMessage', {
+    message: { payload: btoa('the oven') },
+    isReminder: true,
+    sendUnixMs: Date.now() + 3000,
+  });
+  await until('the reminder', () => eve.device.pushes.length > 0);
+  await eve.call('SetNotifications', {});
+  assert.match((await pushing.settle(eve)).join('|'), /^[^|]*the oven$/);
+});
+
+test('a reminder that is only a link is pushed with the words of a message that its owner may read', async () => {
+  const [gil, hal] = [await pushing.person('gil'), await pushing.person('hal')];
+  const privately = async (memberIds) =>
+    (await hal.call('CreatePrivateChannel', { name: 'P', memberIds })).channel.channelId;
+  const say = async (channelId, text, more) =>
+    (await hal.call('SendMessage', { channelId, payload: btoa(text), ...more })).sequence;
+  async function remindOf(channelId, sequence) {
+    gil.device.pushes.length = 0;
+    const link = `[Open](https://chat.example/?forward=0123abcd#${encodeURIComponent(channelId)}/${sequence})`;
+    await gil.call('ScheduleMessage', {
+      message: { payload: btoa(link) },
+      isReminder: true,
+      sendUnixMs: Date.now() + 2000,
+    });
+    const reminder = () => gil.device.pushes.find(({ json }) => json.title === 'Reminder');
+    await until('the reminder', reminder);
+    return reminder().json.body;
+  }
+  const [shared, foreign] = [await privately(['gil']), await privately([])];
+  const sequence = await say(shared, 'which day?');
+  assert.match(await remindOf(shared, sequence), /which day\?$/);
+  assert.doesNotMatch(await remindOf(foreign, await say(foreign, 'a secret')), /secret/);
+  await say(shared, '', { kind: 'DELETE', targetSequence: sequence });
+  assert.doesNotMatch(await remindOf(shared, sequence), /which day/);
+});
+
 test('raftogramctl changes the hours and the mail one at a time', async () => {
   const { cluster } = pushing.team;
   const token = saveSecret(cluster.dir, 'ann.token', pushing.ann.authorization.replace('Bearer ', ''));

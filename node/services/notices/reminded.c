@@ -1,0 +1,82 @@
+/* A reminder without a note is only a link, so that it keeps nothing of a message that is deleted.
+ * This finds the message, as web/messages/link_previews.js does. */
+#include "base/decimal.h"
+#include "base/errors.h"
+#include "base/percent.h"
+#include "chat/channels/conversation.h"
+#include "chat/scheduled/reminder.h"
+#include "dispatch/handler.h"
+#include "services/notices/notices.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#define LINK_BYTES_MAX 2048
+
+/* Reads "[label](address?forward=CLUSTER#CHANNEL/1/thread/2)", whose last number is the message. */
+static bool parse_link(struct bytes text, struct buf *channel_id, uint64_t *sequence)
+{
+    char link[LINK_BYTES_MAX];
+    if (text.size == 0 || text.size >= sizeof(link)) {
+        return false;
+    }
+    (void)snprintf(link, sizeof(link), "%.*s", (int)text.size, (const char *)text.data);
+    int begin = 0;
+    int end = 0;
+    int size = 0;
+    (void)sscanf(link, "[%*[^]\n]](%*[^? \n]?forward=%*[^# \n]#%n%*[^/ \n]%n/%*[0-9a-z/])%n",
+                 &begin, &end, &size);
+    if ((size_t)size != text.size) {
+        return false;
+    }
+    for (size_t at = (size_t)begin; at < (size_t)end; at++) {
+        const int escaped = percent_escape_at(text, at);
+        buf_append_byte(channel_id, (uint8_t)(escaped >= 0 ? escaped : link[at]));
+        at += escaped >= 0 ? 2 : 0;
+    }
+    const char *number = strrchr(link, '/') + 1;
+    return !buf_failed(channel_id) &&
+           decimal_parse((struct bytes){number, strlen(number) - 1}, UINT64_MAX, sequence);
+}
+
+static int read_as(struct dispatch *dispatch, const char *user_id, struct bytes channel_id,
+                   uint64_t sequence, struct content *out)
+{
+    struct notice_reader reader;
+    int rc = notice_reader_open(dispatch, user_id, &reader);
+    if (rc != 0) {
+        return rc;
+    }
+    struct channel_info channel;
+    rc = channel_access_find_named(dispatch,
+                                   &(struct dispatch_caller){.principal = reader.principal},
+                                   channel_id, CHANNEL_READ, &channel);
+    notice_reader_close(&reader);
+    if (rc != 0) {
+        return rc;
+    }
+    /* The permission `access` does not count, as for any other notification. */
+    if (conversation_is_marked(bytes_of_text(channel.id)) && !channel.is_member) {
+        return ERR_NOT_FOUND;
+    }
+    const struct channel_key key = channel_key_of(&channel);
+    return content_read(dispatch->chat, &key, sequence, out);
+}
+
+int notice_read_reminded(struct dispatch *dispatch, const struct content *reminder,
+                         struct content *out)
+{
+    struct buf channel_id = {0};
+    uint64_t sequence;
+    int rc = ERR_NOT_FOUND;
+    if (message_is_reminder(reminder->original) &&
+        parse_link(content_text(reminder), &channel_id, &sequence)) {
+        const struct bytes author = message_author_id(reminder->original);
+        char user_id[ACCOUNT_ID_BYTES_MAX + 1];
+        (void)snprintf(user_id, sizeof(user_id), "%.*s", (int)author.size,
+                       (const char *)author.data);
+        rc = read_as(dispatch, user_id, buf_bytes(&channel_id), sequence, out);
+    }
+    buf_finish(&channel_id);
+    return rc;
+}
