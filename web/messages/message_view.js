@@ -172,7 +172,7 @@ let today = dayNumber(new Date());
 afterChange(() => tab.polls, () => {
   if (today === dayNumber(new Date())) return;
   today = dayNumber(new Date());
-  for (const time of document.querySelectorAll(':is(.message, .hit) time')) showTime(time);
+  for (const time of document.querySelectorAll('.message time')) showTime(time);
   for (const day of document.querySelectorAll('.divider.day > span:first-child')) setText(day, dayName(new Date(day.closest('.message').querySelector('time').dateTime)));
   document.dispatchEvent(new Event('newday'));
 });

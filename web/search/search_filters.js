@@ -1,12 +1,29 @@
 // Finds the person of from: and the channel of in:.
+import { promptly } from '../lib/connection.js';
 import { candidatesFor } from '../people/candidates.js';
 import { QueryError } from './search_query.js';
 import { commaList, t } from '../languages/translate.js';
 
 /** @typedef {import('./search_controls.js').Parts} Parts */
 
+const NAME_OF_TWO = /(?=from)(?<=^[^"“”„]*(?:^|\s))(from[:：]\s*)([^\s"“”„:]+ [^\s"“”„:]+)(?=\s|$)/iu;
+
 /** @type {(a: string, b: string) => boolean} */
 const isSame = (a, b) => a.localeCompare(b, undefined, { sensitivity: 'base' }) === 0;
+
+/** @type {(client: Parts['client'], authorId: string) => Promise<boolean>} True if in doubt: the search then says why. */
+async function mayHaveWritten(client, authorId) {
+  const found = await promptly(() => client.call('SearchMessages', { authorId, limit: 1 })).catch(() => undefined);
+  return !found || found.hits.length > 0 || found.isPartial || Boolean(found.nextPageToken);
+}
+
+/** @param {string} words Puts the quotes around `from:Ann Archer`, if that is somebody's name. */
+export async function withWholeName(words) {
+  const [typed, filter, name] = NAME_OF_TWO.exec(words) ?? [];
+  const users = name ? await candidatesFor(name, 10) : [];
+  const isName = users.some(({ displayName }) => isSame(displayName, name));
+  return typed && isName ? words.replace(typed, () => `${filter}"${name}"`) : words;
+}
 
 /**
  * Takes an id, "me", or the beginning of a word of one account's name.
@@ -14,14 +31,17 @@ const isSame = (a, b) => a.localeCompare(b, undefined, { sensitivity: 'base' }) 
  * @param {Parts} parts
  * @returns {Promise<string>}
  */
-export async function authorIdOf(typed, { person }) {
+export async function authorIdOf(typed, { client, person }) {
   const name = typed.replace(/^@/, '');
   if (typed === 'me' && person.name) return person.name;
-  // Without accounts, or without the permission to list them, an author has only an id.
   const users = await candidatesFor(name, 10);
   const exact = users.filter(({ displayName }) => isSame(displayName, name));
   const candidates = exact.length > 0 ? exact : users;
-  if (users.length === 0) return name;
+  if (users.length === 0) {
+    // Without accounts, or without the permission to list them, an author has only an id.
+    if (name && (await mayHaveWritten(client, name))) return name;
+    throw new QueryError(t('Nobody named “{name}” was found.', { name }));
+  }
   if (candidates.length === 1) return candidates[0].userId;
   throw new QueryError(
     t('Several people match “{name}”. Use one of {ids}.', {
@@ -63,7 +83,8 @@ export async function channelIdOf(typed, parts) {
     throw new QueryError(
       t('Several channels are named “{name}”. Open the one that you mean, and choose it under “Filters”.', { name }),
     );
-  if (named.length === 0 && !channels.isPartial)
+  if (named.length === 0 && channels.isPartial) await promptly(() => channels.learn([name]));
+  if (named.length === 0 && !channels.get(name))
     throw new QueryError(t('You can read no channel named “{name}”.', { name }));
   return named[0]?.channelId ?? name;
 }

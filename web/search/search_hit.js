@@ -1,19 +1,37 @@
 // One hit of a search: where, who and when, and the text around its first match.
-import { icon, make } from '../lib/dom.js';
+import { icon, make, setText } from '../lib/dom.js';
+import { attachmentsElement } from '../files/attachments.js';
 import { plainName } from '../files/file_words.js';
-import { fullTime } from '../lib/format.js';
+import { isImage, playerOf } from '../files/media_types.js';
+import { byteCount, clockTime, dayNumber, fullTime } from '../lib/format.js';
+import { remindedExcerpt } from '../messages/link_previews.js';
 import { placeOf } from '../messages/message_rows.js';
-import { botButtons, dayAndTime, editorNote, hasBlocks } from '../messages/message_view.js';
-import { nameElement, senderNote } from '../people/names.js';
+import { botButtons, editorNote, hasBlocks } from '../messages/message_view.js';
+import { directory } from '../people/directory.js';
+import { avatar, nameElement, senderNote } from '../people/names.js';
 import { excerptNodes } from '../markup/excerpt.js';
 import { excerptOf, readableText } from '../messages/excerpts.js';
 import { matchesIn } from './search_marks.js';
-import { authorOf } from '../lib/story.js';
-import { t } from '../languages/translate.js';
+import { authorOf, isReminder } from '../lib/story.js';
+import { locale, t } from '../languages/translate.js';
 
 /** @typedef {import('./search_marks.js').Phrase} Phrase */
 
 const SNIPPET_MAX = 260; // UTF-16 units
+const PICTURES_MAX = 3;
+
+/** @param {Date} date Only as much as tells it from today. */
+function shortDate(date) {
+  const now = new Date();
+  if (dayNumber(date) === dayNumber(now)) return clockTime(date);
+  const year = date.getFullYear() === now.getFullYear() ? undefined : 'numeric';
+  return date.toLocaleDateString(locale, { year, month: 'short', day: 'numeric' });
+}
+
+document.addEventListener('newday', () => {
+  for (const time of document.querySelectorAll('.has-face time'))
+    setText(time, shortDate(new Date(time.getAttribute('datetime') ?? '')));
+});
 
 /** @param {import('../raftogram.js').StoredMessage} message Without their rows, a poll's buttons cannot be told apart. */
 function hasButtons(message) {
@@ -25,9 +43,10 @@ function hasButtons(message) {
  * @param {import('../raftogram.js').SearchHit} hit
  * @param {Phrase[]} phrases
  * @param {import('../channels/channels.js').Channels} channels
+ * @param {{showsPictures?: boolean}} [options] whoever shows them calls forgetHiddenFiles() once they go
  * @returns {HTMLElement}
  */
-export function hitElement({ channelId, message, text, editorId }, phrases, channels) {
+export function hitElement({ channelId, message, text, editorId }, phrases, channels, { showsPictures = false } = {}) {
   const date = new Date(Number(message.timestampUnixMs));
   const find = (/** @type {string} */ line) => matchesIn(line, phrases);
   const options = { length: SNIPPET_MAX, find: phrases.length > 0 ? find : undefined };
@@ -37,36 +56,58 @@ export function hitElement({ channelId, message, text, editorId }, phrases, chan
     : channels.isPrivate(channelId)
       ? icon('lock', t('Private|channel'))
       : '#';
-  const names = (message.files ?? []).map(({ name }) => plainName(name));
-  const files = names.map((name) =>
-    make(
+  const files = message.files ?? [];
+  const pictures = showsPictures ? files.filter(isImage).slice(0, PICTURES_MAX) : [];
+  /** @param {import('../raftogram.js').StoredFile} file */
+  const fileElement = (file) => {
+    const name = excerptNodes(excerptOf(plainName(file.name), { ...options, isLiteral: true }));
+    if (pictures.includes(file)) {
+      const isMatch = find(plainName(file.name)).length > 0;
+      return make('span', { class: isMatch ? 'hit-file' : 'visually-hidden' }, make('span', { dir: 'ltr' }, ...name));
+    }
+    return make(
       'span',
-      { class: 'hit-file' },
-      icon('attach', t('File')),
-      make('span', { dir: 'ltr' }, ...excerptNodes(excerptOf(name, { ...options, isLiteral: true }))),
-    ),
-  );
+      { class: 'file-card' },
+      make('span', { class: 'file-icon' }, icon(playerOf(file) ? 'play' : 'file', t('File'))),
+      make(
+        'span',
+        { class: 'file-text' },
+        make('b', { dir: 'ltr' }, ...name),
+        ' ',
+        make('span', { class: 'file-facts' }, byteCount(Number(file.size))),
+      ),
+    );
+  };
+  const words = make('span', { class: 'hit-text', dir: 'auto' }, ...excerptNodes(runs));
+  if (isReminder(message) && directory.client && phrases.length === 0)
+    remindedExcerpt(directory.client, text).then((found) => found && words.replaceChildren(...excerptNodes(found)));
   return make(
     'li',
     {},
     make(
       'a',
-      { class: 'hit', href: placeOf(channelId, message) },
+      { class: 'hit has-face', href: placeOf(channelId, message) },
+      message.authorId ? avatar(authorOf(message)) : null,
       make(
         'span',
         { class: 'hit-place' },
-        make('span', { class: 'hit-channel' }, sign, make('bdi', {}, channels.nameOf(channelId))),
+        make(
+          'span',
+          { class: 'hit-who' },
+          nameElement(authorOf(message), { className: 'hit-author' }),
+          ' ',
+          senderNote(message),
+          ' ',
+          make('span', { class: 'hit-channel' }, sign, make('bdi', {}, channels.nameOf(channelId))),
+        ),
         ' ',
-        make('time', { datetime: date.toISOString(), title: fullTime(date) }, dayAndTime(date.getTime())),
+        make('time', { datetime: date.toISOString(), title: fullTime(date) }, shortDate(date)),
       ),
       ' ',
-      nameElement(authorOf(message), { className: 'hit-author' }),
-      ' ',
-      senderNote(message),
-      ' ',
       editorId ? make('span', { class: 'edited' }, ...editorNote(editorId)) : null,
-      runs.length > 0 ? make('span', { class: 'hit-text', dir: 'auto' }, ...excerptNodes(runs)) : null,
-      ...files,
+      runs.length > 0 ? words : null,
+      pictures.length > 0 ? make('div', { inert: '' }, attachmentsElement(pictures)) : null, // a click opens the message
+      ...files.map(fileElement),
     ),
     hasButtons(message) ? botButtons.elementOf({ channelId, isCard: true }, message) : null,
   );

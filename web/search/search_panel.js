@@ -2,7 +2,7 @@
 import { labelOf } from '../people/channel_names.js';
 import { icon, make, setText } from '../lib/dom.js';
 import { Panel } from '../lib/panel.js';
-import { authorIdOf, channelIdOf } from './search_filters.js';
+import { authorIdOf, channelIdOf, withWholeName } from './search_filters.js';
 import { phrasesOf } from './search_marks.js';
 import { parseQuery, QueryError, timeBounds } from './search_query.js';
 import { SearchResults } from './search_results.js';
@@ -59,7 +59,12 @@ export class SearchPanel {
     'aria-expanded': 'false',
   });
   #status = make('p', { class: 'panel-status', id: 'search-status', role: 'status' });
-  #body = make('div', { class: 'panel-body', tabindex: '-1' }, this.#form, this.#status);
+  #body = make(
+    'div',
+    { class: 'panel-body', tabindex: '-1' },
+    make('div', { class: 'search-bar' }, this.#status, this.#fold),
+    this.#form,
+  );
   #panel;
 
   /** @param {import('./search_controls.js').Parts} parts */
@@ -84,7 +89,7 @@ export class SearchPanel {
         (text) => tParts('Search for {text}', { text }),
         ...tParts('“{text}”', { text: this.#title }),
       ),
-      actions: [this.#fold, change],
+      actions: [change],
       content: [this.#body],
       onReturn: () => this.#results?.recheckNow(),
     });
@@ -153,7 +158,7 @@ export class SearchPanel {
   }
 
   async #params() {
-    const typed = parseQuery(wellFormed(this.words));
+    const typed = parseQuery(await withWholeName(wellFormed(this.words)));
     const wantsAll = typed.query === '' && (typed.from || typed.has);
     if (!wantsAll && phrasesOf(typed.query).length === 0) throw new QueryError(t('Add a word to search for.'));
     if ([typed.query, typed.excluded].some((words) => byteLength(words) > QUERY_BYTES_MAX)) {
@@ -202,7 +207,8 @@ export class SearchPanel {
     const step = { ArrowDown: 1, ArrowUp: -1 }[key];
     if (!step) return;
     event.preventDefault();
-    const stops = [...this.#body.querySelectorAll('a, button:not([hidden])')];
+    /** @type {any[]} */
+    const stops = [...(this.#results?.element.querySelectorAll('a, button:not([hidden], [inert] *)') ?? [])];
     stops[stops.indexOf(target) + step]?.focus();
   }
 }

@@ -3,8 +3,10 @@ import { t } from '../languages/translate.js';
 
 /** @typedef {{query: string, excluded?: string, has?: string, from?: string, in?: string, before?: string, after?: string, on?: string}} Typed */
 
-const FILTER_OR_PHRASE =
-  /(?<=^|\s)(-?)(from|in|has|before|after|on):(?:"([^"]*)"|(\S+))|(?<=^|\s)-("[^"]*"|[^\s"-][^\s"]*)|"[^"]*"/giu;
+const KEY = 'from|in|has|before|after|on';
+const FILTER = String.raw`(-?)(${KEY})[:：]\s*(?:"([^"]*)"|(?!-?(?:${KEY})[:：])(\S+))?`;
+const FILTER_OR_PHRASE = new RegExp(String.raw`(?<=^|\s)${FILTER}|(?<=^|\s)-("[^"]*"|[^\s"-][^\s"]*)|"[^"]*"`, 'giu');
+const FOREIGN_FILTER = /(?:^|\s)((?:to|is|with|during|since|until):)\S/i; // those of other chats
 
 /** What the user has to change. Its message is for them. */
 export class QueryError extends Error {}
@@ -27,11 +29,18 @@ export function parseQuery(typed) {
         );
       if (key.toLowerCase() in filters)
         throw new QueryError(t('Use {filter} only once.', { filter: `${key.toLowerCase()}:` }));
-      filters[key.toLowerCase()] = quoted ?? bare;
+      filters[key.toLowerCase()] = (quoted ?? bare ?? '').trim();
+      if (!filters[key.toLowerCase()])
+        throw new QueryError(t('Something is missing after “{filter}”.', { filter: `${key.toLowerCase()}:` }));
       return '';
     });
   if (filters.has !== undefined && !/^files?$/i.test(filters.has))
     throw new QueryError(t('Search knows has:file, but not {filter}.', { filter: `has:${filters.has}` }));
+  const [, foreign] = FOREIGN_FILTER.exec(query.replace(/"[^"]*"/g, '')) ?? [];
+  if (foreign)
+    throw new QueryError(
+      t('“{filter}” is not a filter. To find these words, put them in quotes.', { filter: foreign }),
+    );
   return { ...filters, query: query.trim() };
 }
 

@@ -1,14 +1,17 @@
 // The hits of one search, a page at a time.
+import { forgetHiddenFiles } from '../files/attachments.js';
 import { make, setText } from '../lib/dom.js';
 import { explain } from '../lib/format.js';
 import { catalog } from '../markup/emoji.js';
 import { hitElement } from './search_hit.js';
 import { phrasesOf } from './search_marks.js';
+import { mentionQueries, searchAll } from './search_mentions.js';
+import { revealMatch } from './search_reveal.js';
 import { promptly, whenConnected } from '../lib/connection.js';
 import { sentences, t, tn } from '../languages/translate.js';
 
 /** @typedef {import('../raftogram.js').SearchHit} SearchHit */
-/** @typedef {import('../raftogram.js').SearchPage} SearchPage */
+/** @typedef {import('./search_mentions.js').Page} SearchPage */
 
 const PAGE = 20;
 const HITS_MAX = 500;
@@ -38,7 +41,9 @@ export class SearchResults {
   #closing = new AbortController();
   /** @type {Map<string, {hit: SearchHit, element: HTMLElement}>} newest first */
   #rows = new Map();
-  #pageToken = '';
+  #mentions;
+  /** @type {SearchPage['next']} */
+  #next;
   #isPartial = false;
   #isLoading = false;
   #checked = ''; // the state of the hits' channels when they were last known to be right
@@ -58,6 +63,7 @@ export class SearchResults {
     this.#channels = channels;
     this.#params = params;
     this.#status = status;
+    this.#mentions = mentionQueries(params.query ?? '');
     this.#more.addEventListener('click', () => this.#load());
     this.#load();
   }
@@ -66,6 +72,7 @@ export class SearchResults {
     this.#closing.abort();
     clearTimeout(this.#recheckTimer);
     this.element.remove();
+    if (this.element.querySelector('image-box')) forgetHiddenFiles();
   }
 
   /** @param {(channelId: string) => boolean} isLost */
@@ -104,11 +111,14 @@ export class SearchResults {
 
   /**
    * @param {object} params
+   * @param {SearchPage['next']} [next]
    * @returns {Promise<SearchPage>}
    */
-  async #search(params) {
+  async #search(params, next) {
     const { signal } = this.#closing;
-    const found = await this.#client.call('SearchMessages', { ...this.#params, ...params }, { retry: true, signal });
+    const search = (/** @type {object} */ more) =>
+      this.#client.call('SearchMessages', { ...this.#params, ...params, ...more }, { retry: true, signal });
+    const found = await searchAll(search, this.#mentions, next);
     if (found.hits.some((/** @type {SearchHit} */ { text }) => EMOJI_CODE.test(text)))
       await promptly(() => catalog.load());
     signal.throwIfAborted();
@@ -131,13 +141,11 @@ export class SearchResults {
     );
     try {
       for (let pages = 1; pages <= EMPTY_PAGES_MAX; pages += 1) {
-        const found = await whenConnected(this.#status, () =>
-          this.#search({ limit: PAGE, pageToken: this.#pageToken }),
-        );
+        const found = await whenConnected(this.#status, () => this.#search({ limit: PAGE }, this.#next));
         await this.#channels.learn(found.hits.map(({ channelId }) => channelId));
         this.#closing.signal.throwIfAborted();
         this.#append(found);
-        if (this.#rows.size > count || !this.#pageToken) break;
+        if (this.#rows.size > count || !this.#next) break;
       }
       if (count === 0) this.#checked = this.#channelIds.map((channelId) => before.get(channelId)).join();
       this.recheckSoon();
@@ -157,10 +165,11 @@ export class SearchResults {
   /** @param {SearchPage} found */
   #append(found) {
     const phrases = this.#phrasesIn(found);
-    this.#pageToken = found.nextPageToken;
+    this.#next = found.next;
     this.#isPartial ||= found.isPartial;
     for (const hit of found.hits.filter((other) => !this.#rows.has(keyOf(other)))) {
-      const element = hitElement(hit, phrases, this.#channels);
+      const element = hitElement(hit, phrases, this.#channels, { showsPictures: true });
+      element.firstElementChild?.addEventListener('click', () => revealMatch(hit, phrases));
       this.#rows.set(keyOf(hit), { hit, element });
       this.#list.append(element);
     }
@@ -168,7 +177,7 @@ export class SearchResults {
 
   #describe() {
     const count = this.#rows.size;
-    const hasMore = this.#pageToken !== '';
+    const hasMore = this.#next !== undefined;
     setText(
       this.#status,
       sentences(
@@ -198,7 +207,7 @@ export class SearchResults {
     const found = await this.#search(span).catch(() => null);
     if (!found || found.isPartial) return;
     const current = new Map(found.hits.map((hit) => [keyOf(hit), hit]));
-    const coveredMs = found.nextPageToken ? Math.min(...found.hits.map(timeOf)) : 0;
+    const coveredMs = found.next ? Math.min(...found.hits.map(timeOf)) : 0;
     this.#remove((hit) => shown.has(hit) && !current.has(keyOf(hit)) && timeOf(hit) > coveredMs);
     const reworded = found.hits.filter((hit) => {
       const before = this.#rows.get(keyOf(hit))?.hit;
@@ -214,7 +223,9 @@ export class SearchResults {
       const row = this.#rows.get(keyOf(hit));
       if (!row) continue;
       row.hit = hit;
-      const [link, ...buttons] = hitElement(hit, this.#phrasesIn(found), this.#channels).children;
+      const [link, ...buttons] = hitElement(hit, this.#phrasesIn(found), this.#channels, {
+        showsPictures: true,
+      }).children;
       row.element.firstElementChild?.replaceChildren(...link.childNodes);
       row.element.querySelector('.bot-buttons')?.remove();
       row.element.append(...buttons);
@@ -229,6 +240,7 @@ export class SearchResults {
       element.remove();
       this.#rows.delete(key);
     }
+    if (gone.some(([, { element }]) => element.querySelector('image-box'))) forgetHiddenFiles();
     if (gone.length > 0) this.#describe();
   }
 }

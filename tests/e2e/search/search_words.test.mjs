@@ -80,8 +80,10 @@ test('a text has marks for all parts of a query exactly if a node finds it', asy
 
 test('filters are taken out of a query, except within a phrase or a word', () => {
   assert.deepEqual(parseQuery('From:@ann plan in:"Big launch"'), { from: '@ann', in: 'Big launch', query: 'plan' });
-  assert.deepEqual(parseQuery('“log in:now” login:x from:'), { query: '"log in:now" login:x from:' });
-  assert.throws(() => parseQuery('x in:a in:b'), QueryError);
+  assert.deepEqual(parseQuery('“log in:now” login:x "to:bob"'), { query: '"log in:now" login:x "to:bob"' });
+  assert.deepEqual(parseQuery('from: ann plan in：ops'), { from: 'ann', in: 'ops', query: 'plan' });
+  for (const typed of ['x in:a in:b', 'x from:', 'x from:""', 'x from: in:ops', 'x to:bob'])
+    assert.throws(() => parseQuery(typed), QueryError, typed);
 });
 
 test('a minus before a word or a phrase excludes it, and has: knows files', () => {

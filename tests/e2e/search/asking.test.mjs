@@ -1,0 +1,74 @@
+// Long: it pages through results, and opens long messages.
+// Search names what it cannot use, finds mentions by name, and shows the match.
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { findings } from '../lib/axe.mjs';
+import { LAPTOP } from '../lib/demo.mjs';
+import { RETRY, office, press, see } from '../lib/office.mjs';
+import { searchMessages } from '../lib/sidebar.mjs';
+
+const scene = office();
+const texts = (page) => page.locator('#search-hits .hit-text').allTextContents();
+
+async function search(page, typed, status) {
+  await searchMessages(page, typed);
+  await see(page, '#search-status', status);
+}
+
+test('a filter may have a space or a whole name, and one that matches nothing says so', async () => {
+  await scene.ann.call('SetProfile', { displayName: 'Ann Archer' }, RETRY);
+  for (const client of [scene.ann, scene.bob]) await client.send({ channelId: 'general', text: 'a plan' });
+  const page = await scene.open(scene.ann, '#general', { viewport: LAPTOP });
+  await search(page, 'from: ann plan', '1 message.');
+  await search(page, 'from:nobody plan', 'Nobody named “nobody”');
+  await search(page, 'from:Ann Archer plan', '1 message.');
+  await search(page, 'in:@nemo plan', 'Nobody named “nemo”');
+  await search(page, 'plan from:ann in:general after:2020-01-01 before:2999-01-01 -draft', '1 message.');
+  assert.ok(
+    await page
+      .locator('#search-title')
+      .evaluate((title) => title.scrollWidth <= title.clientWidth && title.scrollHeight <= title.clientHeight + 1),
+  );
+  assert.equal(await page.textContent('#search-hits .avatar'), 'AA');
+  assert.deepEqual(await findings(page, '#search-panel'), []);
+});
+
+test('a name finds its mentions too, in the order of time across pages', async () => {
+  await scene.bob.call('SetProfile', { displayName: 'Robert Baker' }, RETRY);
+  const expected = [];
+  for (let i = 0; i < 48; i += 1) {
+    const isMention = i % 8 < 5;
+    await scene.ann.send({ channelId: 'general', text: `${isMention ? '@bob' : 'Robert Baker'} ${i}` });
+    expected.unshift(`${isMention ? '@' : ''}Robert Baker ${i}`);
+  }
+  await scene.ann.send({ channelId: 'general', text: 'a bob is a haircut' });
+  const page = await scene.open(scene.ann, '#general', { viewport: LAPTOP });
+  await search(page, 'Robert Baker', 'The newest');
+  await press(page, 'Show more', '#search-panel');
+  await see(page, '#search-status', /^48 messages/);
+  assert.deepEqual(await texts(page), expected);
+  assert.equal(await page.textContent('#search-hits mark:has([data-mention])'), '@Robert Baker');
+  await search(page, 'baker 8', '1 message.');
+});
+
+test('a match in the folded part of a message is shown in the result, and where it is opened', async () => {
+  const log = (word) => `\`\`\`\n${'a line of a long log\n'.repeat(400)}${word}\n${'more\n'.repeat(100)}\`\`\``;
+  const { sequence } = await scene.bob.send({ channelId: 'general', text: log('needle') });
+  await scene.bob.send({ channelId: 'general', text: log('thimble'), targetSequence: sequence, inThread: true });
+  const page = await scene.open(scene.ann, '#general', { viewport: LAPTOP });
+  for (const [word, scroller] of [
+    ['needle', '#timeline'],
+    ['thimble', '#thread'],
+  ]) {
+    await search(page, word, '1 message.');
+    await page.locator('#search-hits mark', { hasText: word }).click();
+    await page.waitForFunction(
+      ([wanted, selector]) => {
+        const [range] = CSS.highlights.get('search') ?? [];
+        const [match, view] = [range, document.querySelector(selector)].map((box) => box?.getBoundingClientRect());
+        return String(range) === wanted && match.top >= view.top && match.bottom <= view.bottom;
+      },
+      [word, scroller],
+    );
+  }
+});
