@@ -24,10 +24,10 @@ test('a phone shows boxes, signs and hosts, and copies all of a folded block', a
   await scene.channel('ops');
   const code = Array.from({ length: 200 }, (_, i) => `echo "this is the line number ${i}"`).join('\n');
   for (const text of [
-    `\`\`\`sh\n${code}\n\`\`\``,
     '- [ ] roll back the pool size, and then tell everybody who has asked about it\n- [x] page DBA',
     '+ 5 degrees\n- 3 degrees\n\n- 4 degrees',
     '**[acme/shop](https://git.example/a)**: yusuf opened [pull request](https://git.example/b) · [runbook](https://wiki.example/)',
+    `\`\`\`sh\n${code}\n\`\`\``,
   ])
     await scene.ann.send({ channelId: 'ops', text });
   const permissions = ['clipboard-read', 'clipboard-write'];
