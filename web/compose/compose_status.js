@@ -1,6 +1,7 @@
 // The lines above the message box: what its text edits or replies to, the unfinished edits, and a notice.
 import { byId, make, setText } from '../lib/dom.js';
 import { excerptNodes, setExcerpt } from '../markup/excerpt.js';
+import { outgoing } from '../writing/marks.js';
 import { excerptOf, quoteExcerpt } from '../messages/excerpts.js';
 import { nameText } from '../people/names.js';
 import { authorOf, threads } from '../lib/story.js';
@@ -90,7 +91,7 @@ export class ComposeStatus {
           'div',
           { class: 'about is-paused' },
           make('span', {}, t('Unfinished edit')),
-          make('bdi', { class: 'about-text' }, ...excerptNodes(excerptOf(paused.text))),
+          make('bdi', { class: 'about-text' }, ...excerptNodes(excerptOf(outgoing(paused.text)))),
           ...this.#actionsOf(paused).map(buttonOf),
         ),
       ),

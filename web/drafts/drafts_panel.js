@@ -9,6 +9,7 @@ import { Panel } from '../lib/panel.js';
 import { readLinked } from '../messages/link_previews.js';
 import { copyBy } from '../messages/message_actions.js';
 import { threadHash } from '../messages/message_rows.js';
+import { outgoing } from '../writing/marks.js';
 import { excerptOf, messageExcerpt } from '../messages/excerpts.js';
 import { directory } from '../people/directory.js';
 import { isProvisional } from '../people/new_directs.js';
@@ -30,7 +31,7 @@ const keyOf = ({ channelId, thread, edit }) => `${channelId} ${thread} ${edit?.s
 const textButton = (label, action) => button(label, action, 'text-button');
 
 /** @param {string} text */
-const draftExcerpt = (text) => excerptOf(text, { length: Infinity, hasLines: true, isUnsent: true });
+const draftExcerpt = (text) => excerptOf(outgoing(text), { length: Infinity, hasLines: true, isUnsent: true });
 
 export class DraftsPanel {
   #drafts;

@@ -233,16 +233,20 @@ test('any layout stays text within its row, loads nothing, and has only safe lin
       const row = rows.rowOf(document.querySelector('.blocks'));
       const TAGS =
         /^(a|bdi|blockquote|button|code|div|em|h[3-6]|hr|input|label|li|[ou]l|optgroup|option|p|pre|s|select|short-code|small|span|strong|svg|table|t[dhr]|tbody|thead|textarea|u|use)$/;
+      // A link may leave its host to the next one.
+      const showsHost = (link) => {
+        if (link.textContent.includes(link.hostname)) return true;
+        const links = [...link.closest('.text').querySelectorAll('a[target]')];
+        const next = links[links.indexOf(link) + 1];
+        return next?.host === link.host && showsHost(next);
+      };
       const isSafe = (node) =>
         TAGS.test(node.localName) &&
         /^(block-\d+)?$/.test(node.id) &&
         !node.getAttributeNames().some((name) => /^(on|src)/.test(name)) &&
         /^((border-color|margin-inline-start): [^;]+;)?$/.test(node.style.cssText) &&
         ((node.getAttribute('href') ?? '#')[0] === '#' ||
-          (/^https?:$/.test(node.protocol) &&
-            !node.username &&
-            node.rel === 'noopener noreferrer' &&
-            node.textContent.includes(node.hostname)));
+          (/^https?:$/.test(node.protocol) && !node.username && node.rel === 'noopener noreferrer' && showsHost(node)));
       return layouts.flatMap((layout, i) => {
         row.transcript.take([
           { ...row.message, kind: 'EDIT', sequence: String(i + 2), targetSequence: row.message.sequence, layout },

@@ -129,7 +129,8 @@ test('what two tabs wrote in one conversation outlives both, and is listed with 
   await three.click('#drafts-button');
   await see(three, '#drafts-list', 'Søren');
   assert.deepEqual(await three.locator('#drafts-list .hit-text').allTextContents(), [
-    'not `@bob`!\nask @Søren Ray!',
-    'reply: not `@bob`\nreply: ask @Søren Ray',
+    'not @bob!\nask @Søren Ray!',
+    'reply: not @bob\nreply: ask @Søren Ray',
   ]);
+  assert.deepEqual(await three.locator('#drafts-list code').allTextContents(), ['@bob', '@bob']);
 });
