@@ -386,21 +386,21 @@ async function addressMessage(entry, text) {
 function placeOfEntry({ channelId, inThread, targetSequence }) { return { channelId, thread: inThread ? targetSequence : 0 }; }
 
 // Returns whether the edit was accepted.
-function edit({ text, targetSequence, original }) {
+function edit({ text, targetSequence, original, replaces }) {
   if (attention.holdsBack(text, () => composer.submit(), original)) return false;
-  change({ kind: 'EDIT', text, targetSequence });
+  change({ kind: 'EDIT', text, targetSequence, replaces });
   attention.warn(text, true);
   return true;
 }
 
 // Sends an edit, a deletion or a reaction.
-function change({ kind, text, targetSequence }) {
+function change({ kind, text, targetSequence, replaces }) {
   if (!person.name) {
     person.ask(() => change({ kind, text, targetSequence }));
     return;
   }
   byId('change-error').hidden = true;
-  outbox.add({ channelId: timeline.channelId, authorId: person.name, kind, text, targetSequence });
+  outbox.add({ channelId: timeline.channelId, authorId: person.name, kind, text, targetSequence, replaces });
 }
 
 // Reports it above the messages, because the user may be far from the outbox.

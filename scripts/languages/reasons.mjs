@@ -17,7 +17,6 @@ export const REASONS = {
   HOOK_NOT_FOUND: 'That webhook is not there any more.',
   MEMBER_DISABLED: 'A disabled account cannot become the owner.',
   MEMBER_IS_GUEST: 'A guest cannot become the owner.',
-  MESSAGE_CHANGED: 'That message was changed in the meantime.',
   NOT_EDITABLE: 'That message cannot be edited.',
   NOT_MEMBER: 'That person is not a member. Add them first.',
   NOT_PUBLIC: 'This works only in public channels.',

@@ -18,6 +18,7 @@ import { NAMED_MAX, sentenceOf } from './warning_words.js';
 /** @typedef {import('./unreached.js').Finding} Finding */
 /** @typedef {import('./unreached.js').Writing} Writing */
 
+const OFFERING = 'aria-activedescendant'; // the field has it while suggestions are shown
 const CHECK_EVERY_MS = 400;
 const NAME_PAUSE_MS = 1500; // after it, a name at the caret is no longer being typed
 const READ_MS = 2000; // a warning that was shown for less may have been missed
@@ -82,6 +83,9 @@ export class MentionWarnings {
     [this.#people, this.#doubts] = ['warning', 'doubts'].map((kind) =>
       make('div', { class: 'mention-warning', id: `${name}-${kind}`, role: 'status' }),
     );
+    new MutationObserver(([{ oldValue }]) => {
+      if (this.#writing && field.hasAttribute(OFFERING) === (oldValue === null)) this.#run();
+    }).observe(field, { attributeFilter: [OFFERING], attributeOldValue: true });
   }
 
   get elements() {
@@ -158,11 +162,13 @@ export class MentionWarnings {
     const cache = this.#cache;
     const found = await cache.unreached.find(writing).catch(() => /** @type {Finding[]} */ ([{ cause: 'unchecked' }]));
     if (cache !== this.#cache) return;
+    const { value, selectionEnd } = this.#field;
+    const offeredAt = this.#field.hasAttribute(OFFERING) ? value.slice(0, selectionEnd).search(/[@＠][^@＠#:]*$/) : -1;
     /** @param {Finding} finding */
     const isBeingTyped = ({ doubt }) =>
-      this.#isTyping &&
       doubt &&
-      [writing.text.length, this.#field.selectionEnd].includes(doubt.at + doubt.typed.length);
+      (doubt.at === offeredAt ||
+        (this.#isTyping && [writing.text.length, selectionEnd].includes(doubt.at + doubt.typed.length)));
     // The outbox reports the doubts of a text that has been sent.
     this.#draw(
       found

@@ -65,10 +65,12 @@ export class ComposeStatus {
     /** @type {import('../markup/excerpt.js').Run[]} */
     let text = [];
     if (edit) {
-      const { authorId, isGone } = stateOf(this.#timeline.quoteOf(edit.sequence));
+      const quote = this.#timeline.quoteOf(edit.sequence);
+      const { authorId, isGone, excerpt } = stateOf(quote);
+      const isChanged = quote.view && (quote.view.message.text ?? '') !== (edit.stored ?? edit.original);
       who = authorId && authorId !== this.#person.name ? nameText(authorId) : '';
       what = who ? tParts('Editing the message of {name}', { name }) : [t('Editing your message'), name];
-      text = isGone ? [{ text: t('It has been deleted.') }] : [];
+      text = isGone ? [{ text: t('It has been deleted.') }] : isChanged ? excerpt : [];
     } else if (replyTo) {
       const { authorId, excerpt } = stateOf(this.#timeline.quoteOf(replyTo.sequence));
       what = threads.areApart() ? tParts('Quoting {name}', { name }) : tParts('Replying to {name}', { name });

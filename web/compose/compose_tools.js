@@ -4,28 +4,26 @@ import { icon, make } from '../lib/dom.js';
 import { pickEmoji } from '../markup/emoji_picker.js';
 import { hasCalls } from '../organization/calls.js';
 import { watch } from '../store/effects.js';
-import { code, link, prefix, wrap } from './formatting.js';
+import { markAtCursor } from './cursor_marks.js';
+import { onDemand } from '../lib/on_demand.js';
 import { replaceIn } from '../lib/replacement.js';
+import { isShortcut } from '../lib/shortcuts.js';
 import { isRightToLeft, t } from '../languages/translate.js';
 
-/** @typedef {import('./formatting.js').Field} Field */
+/** @typedef {import('./formatting.js').Format} Format */
 
+const withFormats = onDemand(() => import('./formatting.js'), { isOptional: true });
 const isApple = /Mac|iPhone|iPad/.test(navigator.platform);
 
-/** @type {[label: string, keys: string, path: string, format: (field: Field) => import('./formatting.js').Replacement][]} */
+/** @type {[label: string, keys: string, path: string, format: 'wrap' | 'code' | 'link' | 'prefix', mark: string][]} */
 const FORMATS = [
-  [t('Bold'), 'B', 'M6 4h5a3 3 0 0 1 0 6H6zM6 10h5.8a3 3 0 0 1 0 6H6z', (field) => wrap(field, '**')],
-  [t('Italic'), 'I', 'M8.5 4h7M4.5 16h7M12 4 8 16', (field) => wrap(field, '_')],
-  [
-    t('Strikethrough'),
-    'Shift+X',
-    'M3.5 10h13M13.5 6c-1-3-7.5-2.7-7 .8M6 13.7c1 3.5 8 3.3 7.6-.9',
-    (field) => wrap(field, '~~'),
-  ],
-  [t('Code|text format'), 'E', 'm7 6-4 4 4 4M13 6l4 4-4 4', code],
-  [t('Link|text format'), 'Shift+L', 'M8 6.5H6a3.5 3.5 0 0 0 0 7h2M12 6.5h2a3.5 3.5 0 0 1 0 7h-2M7 10h6', link],
-  [t('List|text format'), 'Shift+8', 'M8 5h9M8 10h9M8 15h9M3.5 5H4M3.5 10H4M3.5 15H4', (field) => prefix(field, '- ')],
-  [t('Quote|text format'), 'Shift+9', 'M4 4v12M8 6h8M8 10h8M8 14h5', (field) => prefix(field, '> ')],
+  [t('Bold'), 'B', 'M6 4h5a3 3 0 0 1 0 6H6zM6 10h5.8a3 3 0 0 1 0 6H6z', 'wrap', '**'],
+  [t('Italic'), 'I', 'M8.5 4h7M4.5 16h7M12 4 8 16', 'wrap', '_'],
+  [t('Strikethrough'), 'Shift+X', 'M3.5 10h13M13.5 6c-1-3-7.5-2.7-7 .8M6 13.7c1 3.5 8 3.3 7.6-.9', 'wrap', '~~'],
+  [t('Code|text format'), 'E', 'm7 6-4 4 4 4M13 6l4 4-4 4', 'code', '`'],
+  [t('Link|text format'), 'Shift+L', 'M8 6.5H6a3.5 3.5 0 0 0 0 7h2M12 6.5h2a3.5 3.5 0 0 1 0 7h-2M7 10h6', 'link', ''],
+  [t('List|text format'), 'Shift+8', 'M8 5h9M8 10h9M8 15h9M3.5 5H4M3.5 10H4M3.5 15H4', 'prefix', '- '],
+  [t('Quote|text format'), 'Shift+9', 'M4 4v12M8 6h8M8 10h8M8 14h5', 'prefix', '> '],
 ];
 
 /** @param {string} path */
@@ -37,20 +35,14 @@ function drawing(path) {
   return svg;
 }
 
-/**
- * Digits, and the letters of layouts that are not Latin, are named by their place on the keyboard.
- * @param {KeyboardEvent} event
- */
-function keysOf({ key, code: place, shiftKey }) {
-  const name = /^[a-z.]$/i.test(key) ? key.toUpperCase() : place.replace(/^(Key|Digit)/, '');
-  return shiftKey ? `Shift+${name}` : name;
-}
-
 export class ComposeTools {
   /** @type {HTMLElement} */
   element = make('div', { class: 'compose-tools', role: 'toolbar', 'aria-label': t('Writing tools') });
   /** @type {Map<string, HTMLButtonElement>} */
   #shortcuts = new Map();
+  /** @type {Format[]} */
+  #unfinished = [];
+  #field;
 
   /**
    * @param {HTMLTextAreaElement} field
@@ -58,6 +50,9 @@ export class ComposeTools {
    * @param {() => void} onCall
    */
   constructor(field, attach, onCall) {
+    this.#field = field;
+    field.addEventListener('input', () => withFormats(() => {}), { once: true });
+    field.addEventListener('replace', () => this.#unfinished.splice(0));
     const emoji = this.#button(t('Emoji'), '.', icon('emoji'), async () => {
       const { selectionStart: start, selectionEnd: end, value } = field;
       const text = await pickEmoji(emoji);
@@ -73,8 +68,13 @@ export class ComposeTools {
     );
     toggle.id = 'format-button';
     toggle.setAttribute('aria-expanded', 'false');
-    const formats = FORMATS.map(([label, keys, path, format]) =>
-      this.#button(label, keys, drawing(path), () => replaceIn(field, format(field))),
+    const formats = FORMATS.map(([label, keys, path, format, mark]) =>
+      this.#button(label, keys, drawing(path), () => {
+        const { value, selectionStart, selectionEnd } = field;
+        if (selectionStart === selectionEnd && ['wrap', 'code'].includes(format))
+          this.#apply(markAtCursor(field, mark));
+        else withFormats((module) => field.value === value && this.#apply(module[format](field, mark)));
+      }),
     );
     const call = this.#button(
       t('Post a link to a new call'),
@@ -91,12 +91,23 @@ export class ComposeTools {
     this.element.addEventListener('mousedown', (event) => event.preventDefault()); // the box keeps its focus and keyboard
     this.element.addEventListener('keydown', (event) => this.#step(event));
     field.addEventListener('keydown', (event) => {
-      const isCommand = (isApple ? event.metaKey : event.ctrlKey) && !event.altKey && !isOfInputMethod(event);
-      const button = isCommand ? this.#shortcuts.get(keysOf(event)) : undefined;
-      if (!button || button.hidden) return;
+      if (event.key === 'Enter' && !isOfInputMethod(event)) this.finish();
+      const [, button] = [...this.#shortcuts].find(([keys]) => isShortcut(event, keys)) ?? [];
+      if (!button || button.hidden || !(isApple ? event.metaKey : event.ctrlKey)) return;
       event.preventDefault();
       button.click();
     });
+  }
+
+  /** Tidies the marks that a button has left to be filled in, before the line ends or the text is sent. */
+  finish() {
+    for (const format of this.#unfinished.splice(0)) this.#apply(format(this.#field));
+  }
+
+  /** @param {ReturnType<Format>} replacement */
+  #apply(replacement) {
+    if (replacement) replaceIn(this.#field, replacement);
+    if (replacement?.finish) this.#unfinished.unshift(replacement.finish);
   }
 
   /**

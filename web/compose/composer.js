@@ -6,7 +6,6 @@ import { isOfInputMethod } from '../lib/composition.js';
 import { directory } from '../people/directory.js';
 import { byId, make, setText } from '../lib/dom.js';
 import { Drafts, EDITS_MAX } from './drafts.js';
-import { withEmoji } from '../markup/emoji.js';
 import { byteCount } from '../lib/format.js';
 import { callText } from '../organization/calls.js';
 import { alertAbout } from './send_alerts.js';
@@ -16,10 +15,12 @@ import { afterChange } from '../store/effects.js';
 import { forgetTakenBack, noteTakenBack } from '../store/attempts.js';
 import { commandIn } from './commands.js';
 import { mentionFinder } from './typed_mentions.js';
-import { toTyped } from '../markup/typed.js';
+import { toTyped, withEmoji } from '../markup/typed.js';
 import { isInFence } from '../writing/lines.js';
 import { outgoing } from '../writing/marks.js';
 import { assistWriting } from '../writing/writing.js';
+import { withPending } from '../messages/pending_changes.js';
+import { tab } from '../store/state.js';
 import { byteLength } from '../lib/text.js';
 import { commaList, t, tn, tParts } from '../languages/translate.js';
 
@@ -34,7 +35,7 @@ export class Composer {
   #files;
   #maySend; // (text, again) => whether nothing needs to be asked first
   #onSend; // ({channelId, text, targetSequence, files}) => whether it was accepted
-  #onEdit; // ({channelId, text, targetSequence, original}) => whether it was accepted
+  #onEdit; // ({channelId, text, targetSequence, original, replaces}) => whether it was accepted
   #onDraft;
   #timeline;
   #form = byId('composer');
@@ -47,12 +48,14 @@ export class Composer {
   #refusal = make('p', { class: 'compose-refusal', id: 'composer-refusal', role: 'status' });
   #status;
   #uploads;
+  #tools;
   #channelId = null;
   #drafts = null; // of the open channel
   #thread = null; // what enterThread() was given
   #terms = { isAllowed: true, label: '', reason: '', refusals: {} }; // see allow()
   #isFull = false;
   #calledAtMs = -CALL_PAUSE_MS;
+  #origins = new Map(); // by place, the draft that was continued here, which another tab may have begun
   #entered = new Set(); // the places of the commands that are running
 
   constructor({ client, memory, timeline, person, files, commands, maySend, onSend, onEdit, onType, onDraft }) {
@@ -72,17 +75,19 @@ export class Composer {
     this.#form.before(this.#standIn, this.#box);
     this.#box.append(...this.#status.elements, this.#audience, this.#refusal, this.#form);
     this.#field.before(this.#uploads.element);
-    this.#field.after(new ComposeTools(this.#field, this.#uploads.button, () => this.#startCall()).element);
+    this.#tools = new ComposeTools(this.#field, this.#uploads.button, () => this.#startCall());
+    this.#field.after(this.#tools.element);
     this.#field.addEventListener('input', () => {
       if (!this.#drafts) return;
       if (this.#drafts.text === '' && !this.#drafts.edit) forgetTakenBack(memory, this.place); // the same words, typed anew, are a new message
+      if (!this.#drafts.edit) this.#noteOrigin(this.#drafts.text, this.#field.value);
       this.#drafts.text = this.#field.value;
       this.#status.withdrawQuestion();
       this.#changed();
       this.#onDraft();
       if (commands.isMessage(this.#field.value) && !this.#drafts.edit) onType();
     });
-    assistWriting({ field: this.#field, host: this.#box, message: () => this.#message(), mentionFinder });
+    assistWriting({ field: this.#field, host: this.#box, message: () => this.#message(), mentionFinder, attach: (pictures) => this.#uploads.take(pictures) });
     this.#field.addEventListener('keydown', (event) => this.#pressed(event));
     this.#form.addEventListener('submit', (event) => {
       event.preventDefault();
@@ -204,6 +209,7 @@ export class Composer {
     const hasTarget = targetSequence > 0 && !['TARGET_NOT_FOUND', 'CLUSTER_CHANGED'].includes(reason);
     const isEdit = kind === 'EDIT' && hasTarget && !this.#drafts.has(targetSequence);
     if (isEdit && this.#drafts.beginEdit({ sequence: targetSequence, text: '', stored: text })) {
+      this.#drafts.edit.seen = this.#present(targetSequence).text;
       this.#drafts.text = toTyped(text);
       this.#render();
     } else {
@@ -265,6 +271,7 @@ export class Composer {
 
   // askTime(suggestedMs) resolves to when it is to be sent, or to false.
   submit(askTime) {
+    this.#tools.finish();
     if (this.#button.disabled || !this.#drafts) return;
     const draft = this.#drafts.text;
     const written = this.#field.value.trimEnd();
@@ -317,13 +324,41 @@ export class Composer {
   }
 
   #submitEdit(written) {
-    const { sequence, original } = this.#drafts.edit;
+    const { edit } = this.#drafts;
+    const { sequence, original } = edit;
     const refusal = this.#commands.refusalOfEdit(written, original);
     this.#status.notify(refusal);
     if (refusal) return;
-    if (written !== original.trimEnd() && !this.#onEdit({ channelId: this.#channelId, text: this.#message().text, targetSequence: sequence, original })) return;
+    const { text } = this.#message();
+    if (written !== original.trimEnd() && (this.#asksIfOvertaken(edit, text) || !this.#onEdit({ channelId: this.#channelId, text, targetSequence: sequence, original, replaces: this.#present(sequence).version }))) return;
     this.#drafts.dropEdit(sequence);
+    this.#memory.announceSent({ owner: tab.name, ...this.place, text: edit.text, edit });
     this.#render();
+  }
+
+  // How a message reads now, with the edits that are on their way. The text is undefined while it loads.
+  #present(sequence) {
+    const { view, isGone } = this.#timeline.quoteOf(sequence);
+    return { isGone: isGone || view?.isDeleted, version: view?.version, text: view && (withPending(view, this.#channelId, { withNewest: true }).message.text ?? '') };
+  }
+
+  #asksIfOvertaken(edit, text) {
+    const present = this.#present(edit.sequence);
+    const discard = [t('Discard my edit'), () => this.#discardEdit(edit)];
+    if (present.isGone) {
+      this.#status.ask(t('The message was deleted while you were editing it.'), [t('Keep as a draft'), () => {
+        this.#drafts.dropEdit(edit.sequence);
+        this.insert(edit.text);
+      }], discard);
+    } else if ([undefined, text, edit.seen ?? edit.stored ?? edit.original].includes(present.text)) {
+      return false;
+    } else {
+      this.#status.ask(t('The message was changed while you were editing it. Replace the newer text?'), [t('Replace|text of a message'), () => {
+        edit.seen = present.text;
+        this.submit();
+      }], discard);
+    }
+    return true;
   }
 
   async #postLater(place, draft, text, askTime) {
@@ -353,7 +388,17 @@ export class Composer {
   #clear({ channelId, thread }, draft, options) {
     const isOpen = channelId === this.#channelId;
     (isOpen ? this.#drafts : new Drafts(this.#memory, channelId)).clear(thread, draft, options);
+    const key = `${channelId} ${thread}`;
+    this.#memory.announceSent({ owner: tab.name, channelId, thread, text: draft, origin: this.#origins.get(key) });
+    this.#origins.delete(key);
     if (isOpen) this.#render({ takesFocus: false }); // the user may be typing elsewhere by now
+  }
+
+  // A text that has changed at both ends at once is another one.
+  #noteOrigin(before, after) {
+    const key = `${this.#channelId} ${this.place.thread}`;
+    const isContinued = before[0] === after[0] || before.at(-1) === after.at(-1);
+    this.#origins.set(key, isContinued ? (this.#origins.get(key) ?? before) : '');
   }
 
   #isAt({ channelId, thread }) { return channelId === this.#channelId && thread === this.place.thread; }
@@ -423,7 +468,7 @@ export class Composer {
     const refusal = (isAllowed && !edit && refusals[thread ? 'thread' : 'channel']) || '';
     const isDisabled = !isAllowed || refusal !== '';
     if (isDisabled && this.#form.contains(document.activeElement)) byId(thread ? 'thread' : 'timeline')?.focus();
-    setText(this.#refusal, refusal);
+    setText(this.#refusal, !isAllowed && this.#field.value ? reason : refusal); // a draft hides the placeholder
     this.#field.disabled = isDisabled;
     this.#field.placeholder = !isAllowed ? reason : thread ? t('Reply in this thread') : t('Message {conversation}|verb', { conversation: label });
   }

@@ -1,7 +1,7 @@
 // Which names are offered for a mention that is being written.
 import { withoutEnd, wordsOf } from './typed_words.js';
 import { directory } from '../people/directory.js';
-import { ALL, EVERYONE, begunReference } from '../references.js';
+import { ALL, EVERYONE } from '../references.js';
 import { t } from '../languages/translate.js';
 
 const GROUPS_MAX = 3; // among the choices
@@ -10,13 +10,6 @@ export const EVERYONE_NOTES = {
   here: t('Notifies members who have the chat open'),
   channel: t('Notifies all members of this channel'),
 };
-
-/**
- * As begunReference(), for a cluster that stores mentions. There one may follow any character outside ASCII, since many
- * scripts have no spaces.
- * @param {string} text
- */
-export const begunStoredReference = (text) => begunReference(text.replace(/[\u0080-\uffff](?=[@＠][^@＠]*$)/, ' '));
 
 /**
  * A whole name gets no offers, nor does a sentence that goes on after it, so that Enter sends it. If it is an account and
@@ -33,10 +26,10 @@ export function mentionChoices(begun, { people, ownName, everyone }) {
   const words = wordsOf(begun);
   const choices = [...new Set([...people, ...EVERYONE])].filter((name) => {
     const account = directory.account(name);
+    const shown = account?.displayName ?? '';
+    const joined = shown.replace(/(?<=\p{sc=Han})\s/gu, ''); // "田中 太郎" is typed without its space
     return (
-      name !== ownName &&
-      !account?.isErased &&
-      [name, account?.displayName ?? ''].some((text) => wordsOf(text).includes(words))
+      name !== ownName && !account?.isErased && [name, shown, joined].some((text) => wordsOf(text).includes(words))
     );
   });
   if (whole === undefined) return choices;

@@ -33,7 +33,7 @@ const TURN_MS = 2000; // interval of the check whether another tab has left a ch
 const LASTING = new Set(['DISK_FULL', 'TOO_MANY_SCHEDULED', 'PAYLOAD_TOO_LARGE', 'FRAME_TOO_LARGE']);
 
 // Errors that lie in the message itself, so the later ones need not wait for it.
-export const UNSENDABLE = ['INVALID_FIELD', 'PAYLOAD_TOO_LARGE', 'FRAME_TOO_LARGE', 'FILE_NOT_FOUND', 'TARGET_NOT_FOUND', 'CHANNEL_RESTRICTED'];
+export const UNSENDABLE = ['INVALID_FIELD', 'PAYLOAD_TOO_LARGE', 'FRAME_TOO_LARGE', 'FILE_NOT_FOUND', 'TARGET_NOT_FOUND', 'CHANNEL_RESTRICTED', 'MESSAGE_CHANGED'];
 
 // An error without a status was thrown before anything was sent.
 const isInvalid = ({ code, reason }) => code === Status.INVALID_ARGUMENT || code < 0 || (code === undefined && !reason);
@@ -178,7 +178,7 @@ export class Outbox {
 
   // Adds a message with `files`, the Uploads of its draft, which is that of `thread`. Returns false if the outbox is full.
   // The same reaction as one that still waits takes that one back.
-  add({ channelId, thread, authorId, kind, text, targetSequence = 0, files = [], inThread, alsoInChannel, sendUnixMs }) {
+  add({ channelId, thread, authorId, kind, text, targetSequence = 0, files = [], inThread, alsoInChannel, sendUnixMs, replaces }) {
     if (this.isFull) return false;
     const same = kind === 'REACTION' && this.entriesIn(channelId).findLast((other) => other.kind === kind && other.state === 'sending' &&
       other.authorId === authorId && other.targetSequence === targetSequence && other.text === text);
@@ -198,6 +198,7 @@ export class Outbox {
       uploads,
       followsFiles: !kind && this.#unsent.some((other) => other.channelId === channelId && (other.uploads || other.followsFiles)),
       undoes: same && !same.undoes ? same.clientMessageId : undefined,
+      replaces, // the version of the message that an edit was made for
       targetSequence, // of the message that it is about; 0: none
       inThread,
       alsoInChannel,
@@ -555,7 +556,7 @@ export class Outbox {
     const files = entry.uploads ? uploads.map(({ record }) => record.stored) : entry.files;
     const { channelId, authorId, kind, text, undoes, targetSequence, inThread, alsoInChannel, sendUnixMs } = entry;
     const clientMessageId = undoes ?? entry.clientMessageId;
-    const about = targetSequence ? { kind, targetSequence, ...(inThread && { inThread, alsoInChannel }) } : {};
+    const about = targetSequence ? { kind, targetSequence, ...(entry.replaces && { replacedSequence: entry.replaces }), ...(inThread && { inThread, alsoInChannel }) } : {};
     if (files && !isProvisional(channelId)) about.fileIds = files.map(({ fileId }) => fileId);
     const message = { channelId, authorId: wellFormed(authorId), text: wellFormed(text), clientMessageId, ...about };
     entry.controller = new AbortController();
@@ -612,6 +613,11 @@ export class Outbox {
   }
 
   #stored(entry, sequence) {
+    for (const next of this.#own) { // a second edit was made for this one
+      if (!entry.replaces || next === entry || next.replaces !== entry.replaces || next.channelId !== entry.channelId) continue;
+      next.replaces = sequence;
+      this.#keep(next, { isUpdate: next.isKept });
+    }
     if (this.#memory.isOwn(entry)) this.#memory.addOwn(entry.channelId, [sequence]);
     const isAwaited = !entry.kind && entry.channelId === this.#channelId && !this.#isShown(entry.channelId, sequence);
     if (isAwaited && this.#entries.includes(entry)) {

@@ -4,7 +4,6 @@ import { attachmentsElement } from '../files/attachments.js';
 import { byId, make, perFrame } from '../lib/dom.js';
 import { explainFileError } from '../files/file_words.js';
 import { outboxElement, showStatus, showTarget } from '../messages/message_view.js';
-import { messageBox } from '../messages/message_rows.js';
 import { UNSENDABLE } from './outbox.js';
 import { pending } from '../messages/pending_changes.js';
 import { copiesOf } from './unsent_files.js';
@@ -18,17 +17,9 @@ const LABELS = { retry: t('Retry'), tryNow: t('Try now'), uploadAnyway: t('Uploa
 const OUTAGES = { lost: t('Waiting for a connection…'), quorum: t('Waiting for the servers… Too few are running right now.') };
 
 // Sending the same again cannot succeed after these, so the text goes back into the message box.
-const FINAL = ['FILE_NOT_FOUND', 'TARGET_NOT_FOUND'];
+const FINAL = ['FILE_NOT_FOUND', 'TARGET_NOT_FOUND', 'MESSAGE_CHANGED'];
 
 const hasText = ({ kind, text }) => text !== '' && kind !== 'REACTION';
-
-// A channel and its threads show the same list, because their messages wait for each other.
-function otherPlaceOf({ inThread, alsoInChannel, targetSequence }) {
-  const open = messageBox.thread;
-  if (!open) return inThread && !alsoInChannel ? t('In a thread') : '';
-  if (Number(targetSequence) === open) return '';
-  return inThread ? t('In another thread') : t('Outside this thread');
-}
 
 function elementOf(entry, uploadRows) {
   const element = outboxElement(entry);
@@ -44,8 +35,10 @@ export class OutboxView {
   #clusterState;
   #timeline;
   #composer;
-  #list = byId('outbox');
+  #list = byId('outbox'); // it moves with the message box
+  #others = this.#list.cloneNode(); // stays in the channel, with what is not of the open thread
   #rows = new Map(); // clientMessageId -> {element, entry, status, uploadRows}
+  #shown = []; // those rows, in their order
   #channelId = null;
   #pendingKey = '';
   #pendingTimer = 0;
@@ -56,7 +49,10 @@ export class OutboxView {
     this.#clusterState = clusterState;
     this.#timeline = timeline;
     this.#composer = composer;
+    this.#others.id = 'outbox-others';
+    this.#list.after(this.#others);
     timeline.addEventListener('change', () => this.#showTargets());
+    byId('composer-text').addEventListener('replace', () => this.#place());
   }
 
   show(channelId) {
@@ -76,11 +72,22 @@ export class OutboxView {
       element.remove();
       this.#rows.delete(id);
     }
-    entries.forEach((entry, i) => {
-      const { element } = this.#rowOf(entry);
-      if (this.#list.children[i] !== element) this.#list.insertBefore(element, this.#list.children[i] ?? null);
-    });
+    this.#shown = entries.map((entry) => this.#rowOf(entry));
+    this.#place();
     this.#showTargets();
+  }
+
+  #place() {
+    const { thread } = this.#composer.place;
+    const counts = new Map();
+    for (const { element, entry } of this.#shown) {
+      const isOfThread = thread > 0 && (entry.kind || Number(entry.targetSequence) === thread);
+      const list = isOfThread || !thread ? this.#list : this.#others;
+      const i = counts.get(list) ?? 0;
+      counts.set(list, i + 1);
+      if (list.children[i] !== element) list.insertBefore(element, list.children[i] ?? null);
+      element.querySelector('.message-status').dataset.place = !isOfThread && entry.inThread && !entry.alsoInChannel ? t('In a thread') : '';
+    }
   }
 
   #showPending(entries) {
@@ -99,7 +106,6 @@ export class OutboxView {
   // In another cluster, the same sequence is another message.
   #showTargets() {
     for (const { element, entry } of this.#rows.values()) {
-      element.querySelector('.message-status').dataset.place = entry.kind ? '' : otherPlaceOf(entry);
       if (!entry.kind) continue;
       const isHere = entry.reason !== 'CLUSTER_CHANGED' && entry.channelId === this.#timeline.channelId;
       showTarget(element, entry, isHere ? this.#timeline.quoteOf(Number(entry.targetSequence)) : { isGone: true });

@@ -1,19 +1,20 @@
 // Proposes people after @, channels after #, emoji after : and commands after /. The arrows choose, Enter and Tab
 // take the chosen one, Escape closes the list. What is already a whole name is left alone, so that Enter
-// sends it, unless other people match too.
+// sends it, unless other people match too. Enter takes nothing that the person has not asked for; see begun.js.
 import { isOfInputMethod } from '../lib/composition.js';
 import { directory } from '../people/directory.js';
 import { byId, icon, make } from '../lib/dom.js';
-import { begunShortCode, catalog, shortCodeAt } from '../markup/emoji.js';
+import { catalog, shortCodeAt } from '../markup/emoji.js';
 import { customEmoji, withCustomEmoji } from '../markup/emoji_element.js';
 import { groupSummary } from '../groups/group_mentions.js';
 import { groups } from '../groups/known_groups.js';
 import { replaceIn } from '../lib/replacement.js';
-import { EVERYONE_NOTES, begunStoredReference, mentionChoices, withGroupChoices } from './mention_choices.js';
-import { begunCommand, withoutEnd, wordsOf } from './typed_words.js';
+import { begunAt, namesIn } from './begun.js';
+import { EVERYONE_NOTES, mentionChoices, withGroupChoices } from './mention_choices.js';
+import { withoutEnd, wordsOf } from './typed_words.js';
 import { Mentionable } from '../people/mentionable.js';
 import { avatar, nameElement } from '../people/names.js';
-import { ALL, EVERYONE, begunReference } from '../references.js';
+import { ALL, EVERYONE, referenceAt } from '../references.js';
 import { afterChange } from '../store/effects.js';
 import { t } from '../languages/translate.js';
 
@@ -33,8 +34,8 @@ export class Suggestions {
   #mayMentionEveryone;
   #mentionable;
   #person;
-  #begun = null; // {sign, text, at}
-  #items = []; // {text, note, emoji}
+  #begun = null; // see begun.js
+  #items = []; // {text, note, emoji, rest}; `rest` was typed after the name
   #chosen = 0;
   #emojiFinder;
   #found = { word: null, channels: [], timer: 0 }; // by the cluster, among the channels that are not listed
@@ -52,7 +53,7 @@ export class Suggestions {
     this.#person = person;
     this.#field.addEventListener('input', (event) => {
       if (event.isComposing) return;
-      this.#update();
+      this.#update(event.inputType);
       if (event.data === ':') queueMicrotask(() => this.#completeCode());
     });
     this.#field.addEventListener('compositionend', () => this.#update());
@@ -68,10 +69,9 @@ export class Suggestions {
     if (document.activeElement === this.#field) this.#update(); // it is created after the first input
   }
 
-  #update() {
-    const { value, selectionStart, selectionEnd } = this.#field;
-    const before = selectionStart === selectionEnd ? value.slice(0, selectionStart) : '';
-    this.#begun = begunCommand(before) ?? begunShortCode(before) ?? (this.#channels.wantsJoined() ? begunStoredReference : begunReference)(before);
+  #update(inputType = '') {
+    this.#begun = begunAt(this.#field);
+    if (this.#begun && /^(insertFrom|history)/.test(inputType)) this.#begun.isAsked = false; // pasted or undone
     if (this.#begun?.sign !== '@') this.#mentionable.reset();
     if (this.#begun?.sign === ':' && catalog.groups.size === 0) catalog.load().then(() => this.#refresh());
     if (this.#begun?.sign === ':' && !this.#emojiFinder) {
@@ -105,8 +105,8 @@ export class Suggestions {
   // The closing colon turns a short code into its emoji.
   #completeCode() {
     const { value, selectionStart: end } = this.#field;
-    const begun = begunShortCode(value.slice(0, end - 1));
-    const emoji = begun && catalog.get(shortCodeAt(value, begun.at) ?? '');
+    const begun = begunAt({ value, selectionStart: end - 1, selectionEnd: end - 1 });
+    const emoji = begun?.isAsked && catalog.get(shortCodeAt(value, begun.at) ?? '');
     if (emoji) replaceIn(this.#field, { start: begun.at, end, text: emoji.text });
   }
 
@@ -128,9 +128,17 @@ export class Suggestions {
 
   #people(begun) {
     const everyone = this.#channels.wantsJoined() ? ALL : EVERYONE;
-    const people = mentionChoices(begun, { people: this.#mentionable.list(begun.trimEnd()), ownName: this.#person.name, everyone });
-    if (this.#channels.wantsJoined()) groups.search(fold(begun.split(' ')[0])).catch(() => {}); // the next key asks again
-    return withGroupChoices(begun, people, groups.all, SHOWN_MAX).map((text) => ({ text, note: this.#noteOn(text) }));
+    const names = namesIn(begun);
+    const known = { people: this.#mentionable.list(names.at(-1).trimEnd()), ownName: this.#person.name, everyone };
+    if (this.#channels.wantsJoined()) groups.search(fold(names.at(-1).split(' ')[0])).catch(() => {}); // the next key asks again
+    for (const name of names) {
+      const rest = begun.slice(name.length);
+      const isWhole = known.people.includes(name);
+      const choices = isWhole && rest ? [name] : withGroupChoices(name, mentionChoices(name, known), groups.all, SHOWN_MAX);
+      if (rest[0] === ' ') break;
+      if (choices.length > 0 || isWhole) return choices.map((text) => ({ text, note: this.#noteOn(text), rest }));
+    }
+    return [];
   }
 
   #noteOn(name) {
@@ -168,6 +176,8 @@ export class Suggestions {
     const sign = this.#begun?.sign;
     const isPerson = (text) => sign === '@' && !EVERYONE.includes(text) && !groups.get(text);
     this.#list.hidden = this.#items.length === 0;
+    this.#list.classList.toggle('is-unasked', !this.#begun?.isAsked);
+    this.#list.style.setProperty('--key', JSON.stringify(t('Tab|key')));
     this.#list.replaceChildren(...this.#items.map(({ text, takes, note, emoji, botId, choose }, i) =>
       make('li', { id: `suggestion-${i}`, role: 'option', 'aria-selected': String(i === this.#chosen) },
         isPerson(text) ? avatar(text) : make('span', { class: 'suggestion-sign', 'aria-hidden': 'true' }, ...choose ? [icon('shortcut')] : withCustomEmoji(emoji ?? sign)),
@@ -192,8 +202,9 @@ export class Suggestions {
     const step = { ArrowDown: 1, ArrowUp: -1 }[event.key];
     if (step) {
       this.#chosen = (this.#chosen + step + this.#items.length) % this.#items.length;
+      this.#begun.isAsked = true;
       this.#render();
-    } else if ((event.key === 'Enter' && !event.shiftKey) || (event.key === 'Tab' && !event.shiftKey)) {
+    } else if (!event.shiftKey && (event.key === 'Tab' || (event.key === 'Enter' && this.#begun.isAsked))) {
       this.#take(this.#chosen);
     } else if (event.key === 'Escape') {
       this.#close();
@@ -206,8 +217,13 @@ export class Suggestions {
 
   #take(index) {
     const { sign, at } = this.#begun;
-    const { text, emoji, choose } = this.#items[index];
-    replaceIn(this.#field, { start: at, end: this.#field.selectionStart, text: choose ? '' : `${emoji ?? sign + text} ` });
+    const { text, emoji, choose, rest = '' } = this.#items[index];
+    const { value, selectionStart: end } = this.#field;
+    const word = emoji ?? sign + text;
+    // Some references are only text if they touch the word before them.
+    const isRead = word[0] === ':' ? shortCodeAt : sign === '#' || (sign === '@' && !this.#channels.wantsJoined()) ? referenceAt : () => true;
+    const gap = at === 0 || isRead(value.slice(0, at) + word, at) ? '' : ' ';
+    replaceIn(this.#field, { start: at, end, text: choose ? '' : `${gap}${word} ${value.slice(end - rest.length, end)}` });
     this.#close();
     choose?.();
   }

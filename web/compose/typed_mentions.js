@@ -4,6 +4,7 @@ import { isPassing } from '../raftogram.js';
 import { groups } from '../groups/known_groups.js';
 import { directory } from '../people/directory.js';
 import { markedNodes } from '../markup/markdown.js';
+import { withoutCode } from '../markup/typed.js';
 import { withoutEnd, wordsOf } from './typed_words.js';
 import { ALL, idsIn, references } from '../references.js';
 import { promptly } from '../lib/connection.js';
@@ -219,7 +220,9 @@ export async function typedMentions(text, lookUps = new LookUps()) {
       continue;
     }
     const mention = await mentionAt(text, at, lookUps); // one at a time, so that a list of names is no burst of calls
-    mentions.push(mention);
+    const { typed, userId = '', isName } = mention;
+    // Behind a fence that is not closed, a name stays as it was typed.
+    mentions.push(isName && withoutCode(text)[at] !== text[at] ? { at, typed, candidates: [userId] } : mention);
     seen.add(mention.userId ?? mention.typed);
   }
   return mentions;

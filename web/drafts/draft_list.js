@@ -2,6 +2,7 @@
 // message box. They are read from the browser's storage, so there is no second copy to keep in step.
 import { Drafts } from '../compose/drafts.js';
 import { icon, make, part, setText } from '../lib/dom.js';
+import { hasLines } from '../lib/draft_merge.js';
 import { memory } from '../lib/memory.js';
 import { threadHash, threadInAddress } from '../messages/message_rows.js';
 import { watch } from '../store/effects.js';
@@ -42,7 +43,7 @@ export class DraftList {
     const soon = () => {
       this.#timer ||= window.setTimeout(() => this.draw(), REDRAW_MS);
     };
-    watch(() => [slices.revisions.version, place.address, tab.isLocked], soon);
+    watch(() => [slices.revisions.version, place.address, tab.isLocked, parts.channels.open?.isArchived], soon);
     parts.outbox.files.addEventListener('change', soon);
     part('composer-text').addEventListener('replace', soon);
     part('saved-button').before(this.button);
@@ -63,6 +64,9 @@ export class DraftList {
     this.#tabs.onmessage = ({ data }) => {
       if (data.owner === tab.name) this.#change(data.draft, 'discard');
     };
+    window.addEventListener('storage', ({ key, newValue }) => {
+      if (key === `${STORAGE_NAME}.sent` && newValue) this.#dropSent(JSON.parse(newValue));
+    });
     // So that a thread's draft of another tab can be continued in this one.
     window.addEventListener('storage', ({ key }) => {
       const { channelId } = parts.composer.place;
@@ -93,7 +97,7 @@ export class DraftList {
     const { all } = this;
     const { channelId, thread } = this.parts.composer.place;
     const here = all.filter((draft) => draft.channelId === channelId);
-    const inBox = here.filter((draft) => draft.edit || draft.thread === thread);
+    const inBox = this.parts.composer.isAllowed ? here.filter((draft) => draft.edit || draft.thread === thread) : [];
     // The sidebar would otherwise shift with each message that is typed.
     this.button.hidden = !this.#panel?.isOpen && all.length === (this.button.hidden ? inBox.length : 0);
     setText(this.#count, String(all.length || ''));
@@ -108,6 +112,16 @@ export class DraftList {
     const { composer } = this.parts;
     new Drafts(memory, draft.channelId)[verb](draft);
     if (composer.place.channelId === draft.channelId) composer.reload();
+  }
+
+  /** @param {Text & {owner: string, origin?: string}} sent by another tab, which had found the text as `origin` */
+  #dropSent({ owner, channelId, thread, text, edit, origin = '' }) {
+    if (owner !== tab.name) return;
+    const { place: box, drafts: open } = this.parts.composer;
+    const drafts = open && box.channelId === channelId ? open : new Drafts(memory, channelId);
+    const own = edit ? text : drafts.textIn(thread);
+    const isHere = edit ? drafts.has(edit.sequence) : own && [text, origin].some((sent) => hasLines(sent, own));
+    if (isHere) this.#change({ channelId, thread, text: own, edit }, 'discard');
   }
 
   /** @type {(channelId: string) => Draft[]} */

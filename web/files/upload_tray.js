@@ -59,7 +59,7 @@ export class UploadTray {
       else this.#input.click();
     });
     this.#input.addEventListener('change', () => {
-      this.#add([...this.#input.files]);
+      this.take([...this.#input.files]);
       this.#input.value = '';
     });
     field.addEventListener('paste', (event) => this.#pasted(event));
@@ -135,8 +135,8 @@ export class UploadTray {
     return (await Promise.all(kept)).every(Boolean) && left.length === 0;
   }
 
-  /** @param {File[]} files */
-  #add(files) {
+  /** @param {File[]} files for the draft in the box */
+  take(files) {
     this.#say(this.#obstacle);
     if (!this.#place || this.#obstacle) return;
     this.add(this.#place, files);
@@ -152,7 +152,7 @@ export class UploadTray {
     if (!data || data.files.length === 0) return;
     if (data.types.includes('text/html') && data.getData('text/plain').trim() !== '') return;
     event.preventDefault();
-    this.#add([...data.files]);
+    this.take([...data.files]);
   }
 
   // A file that no handler takes would replace the page.
@@ -177,7 +177,7 @@ export class UploadTray {
       this.#dropZone.hidden = true;
       if (!hasFiles(event)) return;
       event.preventDefault();
-      if (isOpen()) this.#add([...(event.dataTransfer?.files ?? [])]);
+      if (isOpen()) this.take([...(event.dataTransfer?.files ?? [])]);
     });
   }
 

@@ -9,7 +9,7 @@ import { make, setText } from '../lib/dom.js';
 import { excerptNodes } from '../markup/excerpt.js';
 import { field, form } from '../lib/forms.js';
 import { authorOf } from '../lib/story.js';
-import { withEmoji } from '../markup/emoji.js';
+import { withEmoji } from '../markup/typed.js';
 import { PREVIEWS_MAX, forwardQuery, markdownUrl } from '../messages/message_links.js';
 import { placeOf } from '../messages/message_rows.js';
 import { messageExcerpt } from '../messages/excerpts.js';

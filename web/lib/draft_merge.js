@@ -5,10 +5,13 @@
 /** @param {string} text */
 const framed = (text) => `\n${text}\n`;
 
+/** @type {(text: string, lines: string) => boolean} */
+export const hasLines = (text, lines) => framed(text).includes(framed(lines));
+
 /** The texts of several tabs stand below each other. */
 export function mergedText(stored = '', before = '', after = '') {
   if (before === after || stored === after) return stored;
-  if (framed(before).includes(framed(stored))) return after;
+  if (hasLines(before, stored)) return after;
   const others = before ? framed(stored).replace(framed(before), '\n').slice(1, -1) : stored;
   return [after, others].filter(Boolean).join('\n'); // first, so that the next change finds it and not a line of another tab
 }

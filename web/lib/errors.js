@@ -33,6 +33,7 @@ const BY_REASON = {
   GUEST_ENDED: t('Their last day as a guest has passed. Change it first.'),
   TOO_MANY_GUEST_CHANNELS: t('That guest is in too many channels. Remove them from some first.'),
   REMOVED_FROM_CHANNEL: t('You are no longer a member.'),
+  MESSAGE_CHANGED: t('That message was changed in the meantime.'),
   TARGET_NOT_FOUND: t('That message is not there any more.'),
   COMMAND_NOT_FOUND: t('No app has this command any more.'),
   BUTTON_NOT_FOUND: t('That button is not there any more.'),

@@ -518,6 +518,9 @@ export const memory = {
     write('sessionStorage', key, work);
   },
 
+  // Tells the other tabs of a draft that was sent. A BroadcastChannel could overtake the removal of the stored draft.
+  announceSent(draft) { for (const value of [draft, undefined]) write('localStorage', 'sent', value); },
+
   // The channels with a draft or an unfinished edit.
   get unfinishedChannelIds() {
     return [...new Set(STORAGES.flatMap((storage) => ['draft.', 'work.'].flatMap((prefix) => below(scoped(prefix), keysIn(storage)))))];

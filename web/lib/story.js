@@ -149,6 +149,7 @@ export class Story {
     return {
       message: changes ? { ...message, ...changes, ...message.isStreaming && { isStreaming: false } } : message,
       versions: versions.length > 1 ? versions : [],
+      version: Number((last ?? message).sequence),
       editorId: editorOf(last ?? message, message),
       isDeleted,
       reactions: [...reactions].map(([text, people]) => ({ text, people })),

@@ -31,7 +31,7 @@ const PARTICLE = /[はがをにのともでへてやら是很的了在请請不�
 const PATH_END = /[\p{L}\p{N}\\/:.%$¯]/u;
 const STAR_OF_CODE = /(?<=(?<!\.)\.|[)\]])\*|\*[),\]]|(?<=(["']))\*\1/y; // as in a.*b, [a-z]*, count(*) and "*"
 const BLOCK_ESCAPE = /(?=\\[-+>#|~])(?<=^[ \t]*)\\|(?=\\[.)])(?<=^[ \t]*\d+)\\/y;
-const JOINER = '\u2060'; // keeps converted text apart from marks and names beside it, and is not shown
+export const JOINER = '\u2060'; // keeps converted text apart from marks and names beside it, and is not shown
 
 /** @type {(pattern: RegExp, text: string, at: number) => string} */
 function match(pattern, text, at) {

@@ -22,9 +22,6 @@ const CODE = new RegExp(
 );
 const CODES_BEFORE = /(?:^|[^\w:])(?::[a-z0-9_+-]+:)+$/;
 const BEFORE_MAX = 200; // UTF-16 units
-const BEGUN = /(?<![\p{L}\p{N}:/\\]):([a-z0-9+][a-z0-9_+-]{1,61})$/iu;
-const CODE_OR_VERBATIM =
-  /\\[\\`]|```[^]*?(?:```|(?![^]))|^~~~[^]*?^~~~|``.+?``|`[^`\n]+`|(?:https?:\/\/|www\.)\S+|:[a-z0-9_+-]{1,62}:/gmu;
 
 /** @param {string} text */
 const wordsOf = (text) =>
@@ -110,22 +107,4 @@ export function shortCodeAt(text, at) {
   if (text[at - 1] === ':' && !CODES_BEFORE.test(text.slice(Math.max(0, at - BEFORE_MAX), at))) return null;
   CODE.lastIndex = at;
   return CODE.exec(text)?.[1] ?? null;
-}
-
-/**
- * The short code that is being typed.
- * @param {string} text up to the cursor
- */
-export function begunShortCode(text) {
-  const [, begun] = BEGUN.exec(text.slice(-64)) ?? [];
-  const isInCode = text.split('`').length % 2 === 0;
-  return begun && !isInCode ? { sign: ':', text: begun, at: text.length - begun.length - 1 } : null;
-}
-
-/**
- * Replaces the known short codes outside code and addresses.
- * @param {string} text
- */
-export function withEmoji(text) {
-  return text.replace(CODE_OR_VERBATIM, (found, at) => catalog.get(shortCodeAt(text, at) ?? '')?.text ?? found);
 }

@@ -1,8 +1,12 @@
 // Translates between what a person types and the markup that is stored (docs/design/web-writing.md).
 import { flanksOf } from './chat_inline.js';
+import { catalog, shortCodeAt } from './emoji.js';
 import { Parser } from './parser.js';
 
-const CODE = /\\[\\`*~]|(?<!`)(?:`{3,}(?!`)[^]*?`{3,}|(``?)(?!`).+?\1(?!`))/g;
+const CODE = /\\[\\`*~]|(?<!`)(?:`{3,}(?!`)[^]*?`{3,}|(``?)(?!`).+?(?<!`)\1(?!`))/g;
+const LONG_FENCE = /^[ >]*`{4,}\w*$(?![^]*````)[^]*/m; // the shorter ones in it close nothing
+const OPEN_FENCE = /(?:^[ >]*(?:```|~~~\w*$)|```\w*$)[^]*/m; // backticks within a sentence open none
+const SHORT_CODE = /(?:https?:\/\/|www\.)\S+|:[a-z0-9_+-]{1,62}:/g;
 const ADDRESS = /(?:https?:\/\/|www\.|\w\.[a-z]{2,7}\/)[^\s)>]*[^\s*~.,;:!?)>]/gi;
 const MARKER = /^([ >]*)(?:# +(\S.*)|(\d{1,9})(?=[.)] +\S))/gm;
 const COUNT = /^[\p{Ll}=]|^Of |[:=] *\p{Nd}[\p{Nd}.,]* *$/u; // after a "#" that means "number"
@@ -14,13 +18,48 @@ const SLACK_MARKS = [
 /** @param {string} text */
 const masked = (text) => text.replace(/[^\n]/g, '\ufffc');
 
-/** @param {string} text Returns it with a placeholder for each character of its code and escapes. Open code stays. */
-export function withoutCode(text) {
+/**
+ * Where a text has code, with its marks. A fence that is not closed ends at Infinity. `prose` has a placeholder for each
+ * character of code and escapes.
+ * @param {string} text
+ */
+export function codeIn(text) {
+  /** @type {{start: number, end: number, isBlock: boolean}[]} */
+  const spans = [];
   const lines = text.split('\n');
-  for (const { type, map } of new Parser(text).blocks) {
-    if (type === 'code_block' && map) for (let at = map[0]; at < map[1]; at += 1) lines[at] = masked(lines[at]);
+  const starts = [0];
+  for (const line of lines) starts.push(starts[starts.length - 1] + line.length + 1);
+  for (const { type, map } of /```|~~~/.test(text) ? new Parser(text).blocks : []) {
+    if (type !== 'code_block' || !map) continue;
+    spans.push({ start: starts[map[0]], end: starts[map[1]] - 1, isBlock: true });
+    for (let at = map[0]; at < map[1]; at += 1) lines[at] = masked(lines[at]);
   }
-  return lines.join('\n').replace(CODE, masked);
+  /** @type {(found: string, start: number) => string} */
+  const open = (found, start) => {
+    spans.push({ start, end: Infinity, isBlock: true });
+    return masked(found);
+  };
+  const prose = lines
+    .join('\n')
+    .replace(LONG_FENCE, open)
+    .replace(CODE, (found, _, start) => {
+      if (found[0] === '`') spans.push({ start, end: start + found.length, isBlock: found.includes('\n') });
+      return masked(found);
+    })
+    .replace(OPEN_FENCE, open);
+  return { spans, prose };
+}
+
+/** @param {string} text */
+export const withoutCode = (text) => codeIn(text).prose;
+
+/** @param {string} text Replaces the known short codes outside code and addresses. */
+export function withEmoji(text) {
+  let prose = '';
+  return text.replace(SHORT_CODE, (found, at) => {
+    const emoji = catalog.get(shortCodeAt(text, at) ?? '');
+    return emoji && (prose ||= withoutCode(text))[at] === ':' ? emoji.text : found;
+  });
 }
 
 /** @param {string} text Returns the markers of headings and numbered items that are probably not meant as such. */

@@ -17,6 +17,7 @@ import { onDemand } from '../lib/on_demand.js';
 import { withPending } from './pending_changes.js';
 import { authorOf, threads } from '../lib/story.js';
 import { isInField, isShortcutAllowed, placeFocus } from '../lib/typing_focus.js';
+import { isSingleKey } from '../lib/shortcuts.js';
 import { t } from '../languages/translate.js';
 
 const COPIED_MS = 1500;
@@ -127,7 +128,7 @@ export class MessageActions {
     }
     byId('timeline').addEventListener('keydown', (event) => {
       if (!isPlainKey(event)) return;
-      if (event.key === 'j' && isShortcutAllowed(event)) askWhereToJump(timeline);
+      if (isSingleKey(event, 'j') && isShortcutAllowed(event)) askWhereToJump(timeline);
       else if (event.key === 'ArrowUp' && event.target === event.currentTarget) timeline.focusMessage();
       else return;
       event.preventDefault();
@@ -155,18 +156,19 @@ export class MessageActions {
     const element = row?.element ?? event.target.closest('.message.is-private');
     if (!element || !isPlainKey(event) || isInField(event.target)) return;
     const step = { ArrowDown: 1, ArrowUp: -1 }[event.key];
+    const key = Object.keys(KEYS).find((name) => isSingleKey(event, name));
     if (step) {
       event.preventDefault();
       const next = step > 0 ? element.nextElementSibling : element.previousElementSibling;
       if (next) next.focus();
       else if (step > 0 && row?.thread) this.#timeline.dispatchEvent(new Event('reply'));
       else if (step > 0) this.#composer.focus();
-    } else if (row && event.target === element && KEYS[event.key] && isShortcutAllowed(event)) {
+    } else if (row && event.target === element && key && isShortcutAllowed(event)) {
       event.preventDefault();
-      const action = actionOfKey(event.key);
+      const action = actionOfKey(key);
       const button = element.querySelector(`.actions [data-action="${action}"]`) ?? element.querySelector('.actions [data-action="more"]');
       if (actionsOn(element).some((offered) => offered.action === action)) this.#run(action, row, button);
-      else if (row.thread && event.key === 'r') this.#composer.focus();
+      else if (row.thread && key === 'r') this.#composer.focus();
     }
   }
 

@@ -19,6 +19,7 @@ import { actions, followThread, markRead } from '../store/actions.js';
 import { dropRepeat, replaceAddress } from '../lib/trail.js';
 import { outage } from '../lib/outage.js';
 import { WAITING } from '../lib/connection.js';
+import { isKey } from '../lib/shortcuts.js';
 import { tab } from '../store/state.js';
 import { afterChange, watch } from '../store/effects.js';
 import { overrides } from '../store/overrides.js';
@@ -188,7 +189,9 @@ export class ThreadPanel {
   /** @param {KeyboardEvent} event */
   #pressed(event) {
     // What is typed after a click in the thread is meant for the thread.
-    const isTyped = /^(\S|Dead|Process)$/u.test(event.key) && (event.key === 'v' || !(event.ctrlKey || event.metaKey));
+    const isTyped =
+      /^(\S|Dead|Process)$/u.test(event.key) &&
+      (isKey(event, 'v') || event.altKey || !(event.ctrlKey || event.metaKey));
     if (isTyped && messageBox.isBesideThread && !isInField(event.target)) this.#takeBox();
     if (event.defaultPrevented || event.key !== 'ArrowUp' || event.target !== this.#scroller || event.altKey) return;
     event.preventDefault();

@@ -10,6 +10,7 @@ import { sleep } from '../client/timing.js';
  * @typedef {object} View
  * @property {StoredMessage} message with its current text
  * @property {StoredMessage[]} versions the original and its edits; empty if there are no edits
+ * @property {number} [version] the sequence of its latest edit, or else its own
  * @property {string} editorId who wrote the current text, if not the author
  * @property {boolean} isDeleted
  * @property {Array<{text: string, people: Array<{authorId: string, senderId?: string, sequence: number}>}>} reactions

@@ -6,6 +6,7 @@ import { nameText } from './names.js';
 import { onDemand } from '../lib/on_demand.js';
 import { references } from '../references.js';
 import { isShortcutAllowed } from '../lib/typing_focus.js';
+import { isSingleKey } from '../lib/shortcuts.js';
 import { afterChange, watch } from '../store/effects.js';
 import { place } from '../store/state.js';
 import { listText, t, tn } from '../languages/translate.js';
@@ -37,8 +38,8 @@ export class People {
       if (name && !target.closest('a, button') && getSelection().toString() === '') this.open(name);
     });
     byId('app').addEventListener('keydown', (event) => {
-      const { key, ctrlKey, metaKey, altKey, target } = event;
-      const author = key === 'w' && !(ctrlKey || metaKey || altKey) && target.matches('.message') && target.querySelector(':scope > [data-avatar]');
+      const { target } = event;
+      const author = isSingleKey(event, 'w') && target.matches('.message') && target.querySelector(':scope > [data-avatar]');
       if (!author?.dataset?.avatar || !isShortcutAllowed(event)) return;
       event.preventDefault();
       this.open(author.dataset.avatar);

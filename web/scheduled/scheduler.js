@@ -6,7 +6,7 @@ import { QUEUED, queuedNote } from '../lib/connection.js';
 import { icon, make, part, setText } from '../lib/dom.js';
 import { UNHELD } from '../lib/held_calls.js';
 import { wellFormed } from '../lib/text.js';
-import { withEmoji } from '../markup/emoji.js';
+import { withEmoji } from '../markup/typed.js';
 import { forwardQuery, markdownUrl } from '../messages/message_links.js';
 import { actions } from '../store/actions.js';
 import { follow } from '../store/effects.js';

@@ -1,6 +1,7 @@
 // Opens the panel with the results of a search, which loads on demand.
 import { onDemand } from '../lib/on_demand.js';
 import { whileLoading } from '../lib/stand_in.js';
+import { isShortcut } from '../lib/shortcuts.js';
 import { t } from '../languages/translate.js';
 
 /**
@@ -25,8 +26,7 @@ export class SearchControls {
   constructor(parts) {
     this.#parts = parts;
     document.addEventListener('keydown', (event) => {
-      const isShortcut = (event.ctrlKey || event.metaKey) && event.shiftKey && event.key.toLowerCase() === 'f';
-      if (!isShortcut || document.querySelector('dialog:modal')) return;
+      if (!isShortcut(event, 'Shift+F') || document.querySelector('dialog:modal')) return;
       event.preventDefault();
       this.ask();
     });

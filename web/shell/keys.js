@@ -1,7 +1,7 @@
 // The keyboard shortcuts that work everywhere, and the skip link.
-import { isOfInputMethod } from '../lib/composition.js';
 import { part } from '../lib/dom.js';
 import { onDemand } from '../lib/on_demand.js';
+import { isShortcut } from '../lib/shortcuts.js';
 import { t } from '../languages/translate.js';
 
 const withKeys = onDemand(() => import('../lib/keys_dialog.js'), {
@@ -9,24 +9,21 @@ const withKeys = onDemand(() => import('../lib/keys_dialog.js'), {
 });
 const showKeys = () => withKeys(({ openKeys }) => openKeys());
 
-/** @param {KeyboardEvent} event On a layout without Latin letters, the key's position counts. */
-const isKeyK = ({ key, code }) => (/^[a-z]$/i.test(key) ? key.toLowerCase() === 'k' : code === 'KeyK');
-
 /** @param {import('../app.js').Parts} parts */
 export function startKeys({ sidebar, timeline, composer, goTo, openSearchBox }) {
   document.addEventListener('keydown', (event) => {
-    if (isOfInputMethod(event) || part('app').hidden) return;
+    if (event.isComposing || part('app').hidden) return;
     const step = { ArrowDown: 1, ArrowUp: -1 }[event.key];
-    if (event.altKey && step && !document.querySelector('dialog[open]')) {
+    if (event.altKey && !event.ctrlKey && step && !document.querySelector('dialog[open]')) {
       const channelId = sidebar.neighbour(step, event.shiftKey);
       if (event.shiftKey && [null, timeline.channelId].includes(channelId))
         sidebar.tell(t('No other conversation is unread.'));
       else if (channelId !== null) goTo(channelId);
       event.preventDefault();
-    } else if ((event.ctrlKey || event.metaKey) && !event.shiftKey && !event.altKey && isKeyK(event)) {
+    } else if (isShortcut(event, 'K')) {
       openSearchBox();
       event.preventDefault();
-    } else if ((event.ctrlKey || event.metaKey) && event.key === '/' && !document.querySelector('dialog[open]')) {
+    } else if (isShortcut(event, '/') && !event.defaultPrevented && !document.querySelector('dialog[open]')) {
       showKeys();
       event.preventDefault();
     }

@@ -1,13 +1,20 @@
 // What a line break does in a list and in code.
-import { withoutCode } from '../markup/typed.js';
+import { codeIn, withoutCode } from '../markup/typed.js';
 
 /** @typedef {import('../compose/formatting.js').Field} Field */
 
 const ITEM = /^([ >]*)(?:[-*+•]|(\d{1,2})[.)]) /;
 
-/** @param {Field} field Whether the cursor is in a block of code. Backticks within a sentence open none. */
-export const isInFence = ({ value, selectionStart }) =>
-  /^[ >]*(?:```|~~~\w*$)|```\w*$/m.test(withoutCode(value.slice(0, selectionStart)));
+/** @type {(text: string, at: number) => ReturnType<typeof codeIn>['spans'][0] | undefined} */
+export const codeAt = (text, at) => codeIn(text).spans.find(({ start, end }) => start < at && at < end);
+
+/** @param {Field} field Whether the cursor is in a block of code, or behind a new fence above one. */
+export const isInFence = ({ value, selectionStart: at }) =>
+  [value, value.slice(0, at)].some((text) => codeAt(text, at)?.isBlock);
+
+/** @param {Field} field Whether the cursor is in any code, also behind a backtick that is not closed yet. */
+export const isInCode = (field) =>
+  isInFence(field) || /`.*$/.test(withoutCode(field.value.slice(0, field.selectionStart)));
 
 /**
  * @param {Field} field

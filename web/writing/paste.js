@@ -4,8 +4,8 @@ import { withoutCode } from '../markup/typed.js';
 import { tableOfText } from './cells.js';
 import { ClipboardHtml } from './clipboard_html.js';
 import { markupOf } from './html_markup.js';
-import { isInFence } from './lines.js';
-import { fenced, linked } from './literal.js';
+import { isInCode } from './lines.js';
+import { fenced, linked, literal } from './literal.js';
 
 /** @typedef {{plain: string, html: string, editor: string}} Clipboard `editor` is what VS Code says of its file */
 /** @typedef {import('../compose/formatting.js').Field} Field */
@@ -28,10 +28,20 @@ function hasAllOf(markup, plain) {
   );
 }
 
+/** @type {(code: string, language?: string) => string | null} One line stays plain, unless it would be drawn differently. */
+function codeOf(code, language) {
+  const line = code.trim();
+  if (/^```[^]*```$/.test(line)) return null;
+  if (line.includes('\n')) return fenced(code, language);
+  if (literal(line) === line) return null;
+  return line.includes('`') ? fenced(line, language) : `\`${line}\``;
+}
+
 /** @type {(clipboard: Clipboard) => string | null} */
 function markupOfClipboard({ plain, html, editor }) {
   const language = /"mode":"([\w+#-]{1,30})"/.exec(editor)?.[1] ?? '';
-  if (!html || html.length > HTML_MAX || ['markdown', 'plaintext'].includes(language)) return tableOfText(plain);
+  if (['markdown', 'plaintext'].includes(language)) return tableOfText(plain);
+  if (!html || html.length > HTML_MAX) return language ? codeOf(plain, language) : tableOfText(plain);
   const { root, dropped, hasProse } = new ClipboardHtml(html, plain);
   if (!root.querySelector(FORMATTING)) return tableOfText(plain);
   const isOneLine = !plain.trim().includes('\n');
@@ -39,7 +49,7 @@ function markupOfClipboard({ plain, html, editor }) {
   if (!hasProse && !hasCells && plain.trim() && !root.querySelector('a')) {
     const blocks = root.querySelectorAll('pre');
     const code = dropped && blocks.length === 1 ? (blocks[0].textContent ?? '') : plain;
-    return isOneLine || plain.includes('```') ? null : fenced(code, language || blocks[0]?.lang);
+    return codeOf(isOneLine ? plain : code, language || blocks[0]?.lang);
   }
   // Some words of a heading or of an item are just words.
   if (plain && isOneLine && !hasCells && !root.querySelector('a, strong, em, s, code')) return null;
@@ -65,7 +75,7 @@ export function convertedPaste(field, clipboard) {
   const line = withoutCode(before).split('\n').at(-1) ?? '';
   const isForCommand = /^\/(?!(?:me|dm|msg|shrug) )[\w-]+ /.test(before);
   const fits = (/** @type {string} */ text) => text.length <= TEXT_MAX && text.split('\n').length <= LINES_MAX;
-  if (!fits(plain) || isForCommand || line.includes('`') || isInFence(field)) return null;
+  if (!fits(plain) || isForCommand || isInCode(field)) return null;
   if (/^https?:\/\/\S+$/i.test(plain.trim())) return linkOver(before, value.slice(start, end), plain.trim());
   let markup;
   try {

@@ -11,6 +11,7 @@ import { slices, tab } from '../store/state.js';
 import { isInFence } from './lines.js';
 import { hasSlackMarks } from './marks.js';
 import { convertedPaste } from './paste.js';
+import { picturesIn } from './pictures.js';
 import { t } from '../languages/translate.js';
 
 /**
@@ -18,6 +19,7 @@ import { t } from '../languages/translate.js';
  * @property {HTMLTextAreaElement} field
  * @property {HTMLElement} host
  * @property {string} [previewId]
+ * @property {(files: File[]) => void} [attach]
  * @property {AbortSignal} [signal] tells that the field is gone
  * @property {() => {typed: string, text: string}} message as it is in the box, and as it would be sent
  * @property {() => (text: string) => Promise<Mention[]>} mentionFinder each one looks a name up once
@@ -111,6 +113,12 @@ export class WritingAids {
     const { field } = this.#box;
     const { value, selectionStart: start, selectionEnd } = before;
     const { plain } = clipboard;
+    const { pictures, isAll } = picturesIn(this.#box.attach ? clipboard.html : '');
+    if (pictures.length > 0) queueMicrotask(() => this.#box.attach?.(pictures)); // after the text, which would clear its note
+    if (isAll) {
+      event.preventDefault();
+      return;
+    }
     const text = convertedPaste(before, clipboard);
     if (text === null) return;
     if (event.eventPhase !== Event.NONE || (!event.isTrusted && field.value === value)) {
@@ -198,7 +206,7 @@ export class WritingAids {
     this.#text.replaceChildren(...(differs ? [...drawn.childNodes, isCut ? '…' : ''] : codes)); // they look their names up
     this.#text.hidden = !differs;
     this.#plainButton.hidden = this.#pasted?.value !== field.value;
-    const isOpen = isInFence({ value: field.value, selectionStart: Infinity, selectionEnd: Infinity });
+    const isOpen = isInFence({ value: field.value, selectionStart: field.value.length, selectionEnd: 0 });
     this.#element.hidden = !differs && !isOpen && this.#plainButton.hidden;
     setText(
       this.#title,

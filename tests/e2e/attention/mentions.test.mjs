@@ -2,7 +2,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { elements, textOf } from '../lib/fake_dom.mjs';
-import { begunStoredReference, mentionChoices } from '../../../web/compose/mention_choices.js';
+import { begunAt } from '../../../web/compose/begun.js';
+import { mentionChoices } from '../../../web/compose/mention_choices.js';
 import { directory } from '../../../web/people/directory.js';
 import { mentionText } from '../../../web/people/names.js';
 import { ALL } from '../../../web/references.js';
@@ -70,8 +71,9 @@ test('the offers stay while several people match, and ignore accents and erased 
 });
 
 test('a mention may begin directly after a script without spaces', () => {
-  assert.deepEqual(begunStoredReference('こんにちは@bo'), { sign: '@', text: 'bo', at: 5 });
-  assert.equal(begunStoredReference('ann@bo'), null);
+  const begun = (value) => begunAt({ value, selectionStart: value.length, selectionEnd: value.length });
+  assert.deepEqual(begun('こんにちは@bo'), { sign: '@', text: 'bo', at: 5, isAsked: true });
+  assert.equal(begun('ann@bo'), null);
 });
 
 test('a hit names its stored mentions, also where a match touches them', () => {

@@ -3,7 +3,9 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { Drafts, EDITS_MAX } from '../../../web/compose/drafts.js';
-import { begunShortCode, catalog, withEmoji } from '../../../web/markup/emoji.js';
+import { begunAt } from '../../../web/compose/begun.js';
+import { catalog } from '../../../web/markup/emoji.js';
+import { withEmoji } from '../../../web/markup/typed.js';
 import { code, link, prefix, wrap } from '../../../web/compose/formatting.js';
 
 catalog.fill(JSON.parse(readFileSync(new URL('../../../web/vendor/emoji/emoji.json', import.meta.url), 'utf8')));
@@ -115,7 +117,9 @@ test('the usual short codes are known, and replaced outside code and addresses',
     assert.equal(withEmoji(text), text);
   }
   assert.deepEqual(
-    ['yes :ta', '10:30', ':-D', '`a :ta', 'http://ab'].map((text) => begunShortCode(text)?.text),
+    ['yes :ta', '10:30', ':-D', '`a :ta', 'http://ab'].map(
+      (value) => begunAt({ value, selectionStart: value.length, selectionEnd: value.length })?.text,
+    ),
     ['ta', undefined, undefined, undefined, undefined],
   );
   assert.deepEqual(
