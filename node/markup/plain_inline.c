@@ -52,7 +52,7 @@ struct line {
     const struct plain_options *options;
     struct buf *out;
     struct buf runs;
-    const char *mention_end; /* of the last one, which another may follow directly */
+    const char *mention_end; /* of the last "@" and word, which a mention may follow */
     char openers[4];         /* the signs of the runs that can open */
     char escaped;            /* the last mark that was escaped */
     bool is_label;
@@ -512,10 +512,12 @@ static const char *take_mention(struct line *line, const char *at, size_t sign_s
 {
     const uint32_t before = point_before(line, at);
     const char *id = at + sign_size;
-    const bool may_begin =
-        before == '/' ? at - 1 == line->mention_end
-                      : at == line->mention_end || before == '_' || !is_in(before, WORD_SIGNS);
     size_t size = strspn(id, WORD_SIGNS "-");
+    const bool is_address = id[size] == '.' && isalnum((uint8_t)id[size + 1]);
+    const bool may_begin = before == '/' ? at - 1 == line->mention_end
+                                         : (at == line->mention_end && !is_address) ||
+                                               before == '_' || !is_in(before, WORD_SIGNS);
+    line->mention_end = size > 0 ? id + size : NULL;
     if (line->options == NULL || line->options->append_mention == NULL || size > ID_BYTES_MAX ||
         !may_begin) {
         size = 0;
@@ -529,7 +531,6 @@ static const char *take_mention(struct line *line, const char *at, size_t sign_s
         if (may_end && line->options->append_mention(line->options->context,
                                                      (struct bytes){id, size}, line->out)) {
             put_excerpt_token(line, PLAIN_WHOLE);
-            line->mention_end = id + size;
             return id + size;
         }
     }

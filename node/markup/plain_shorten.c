@@ -6,6 +6,8 @@
 #include <string.h>
 #include <utf8proc.h>
 
+#define REFERENCE_BYTES_MAX 100 /* of a group's mention or a channel, which have no tokens */
+
 /* A place in the result, and the marks that are open there. */
 struct place {
     size_t size;
@@ -90,6 +92,7 @@ bool plain_shorten(struct buf *text, size_t size_max, const char *struck_mark)
     struct shortening state = {.now = start, .kept = start, .struck_mark = struck_mark};
     int32_t grapheme = 0;
     int32_t previous = 0;
+    size_t name_end = 0;
     for (size_t at = 0, size; at < text->size && state.now.json_size <= size_max; at += size) {
         const struct bytes rest = {text->data + at, text->size - at};
         size = bytes_utf8_character(rest);
@@ -100,9 +103,13 @@ bool plain_shorten(struct buf *text, size_t size_max, const char *struck_mark)
         }
         const struct bytes character = {rest.data, size};
         const int32_t point = (int32_t)text_code_point(character);
-        if (utf8proc_grapheme_break_stateful(previous, point, &grapheme) &&
+        name_end = point > ' ' ? name_end : 0;
+        if (utf8proc_grapheme_break_stateful(previous, point, &grapheme) && at >= name_end &&
             !state.has_begun_whole && closed_size(state.now) + strlen(PLAIN_ELLIPSIS) <= size_max) {
             state.kept = state.now;
+        }
+        if (at >= name_end && (point == '@' || point == '#')) {
+            name_end = at + REFERENCE_BYTES_MAX;
         }
         previous = point;
         put_character(&state, character);

@@ -42,6 +42,7 @@ const TEXTS = [
   '```\na\n    ```\n*b*\n```',
   '    @cy\n\na\n    @cy',
   '- > @cy',
+  '@al@cy @al/@cy @al@cy.com',
   '`` ``` `` a\n*b* ```',
   ':nothing::tada:',
   '[ a ](https://a.com:443/) [ ](http://b.com:8080)',
