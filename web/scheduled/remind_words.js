@@ -23,7 +23,7 @@ const ME = /^(?:me|mich|moi)(?:\s+|$)/i;
 const JOINT = /^(?:[,:]?\s*(?:to|that|about)\s+|:\s+)/i;
 const FOREIGN_JOINT = /^(?:[,:、]?\s+|[に、])/;
 const LEAD_IN = /(?:^|\s)(?:on|at|am|le|el|em|na|no|في)\s+$/i;
-const SPAN = /^(?:in|dans|en|بعد) (?:\d|an? (?!few|couple)|half |eine|une? )/i;
+const SPAN = /^(?:in|dans|en|بعد) (?!(?:an? )?(?:few|couple|several)|quelques|ein paar|einigen|un[oa]s)/i;
 const CLOCK = either(
   String.raw`\d\s?(?:[:h時]|[ap]\.?m|uhr|o.clock)`,
   String.raw`${anyOf('at|um|à|às|las?|الساعة')}\s*\d`,
@@ -40,10 +40,14 @@ const REPEAT = either(
 const NEXT = either(anyOf('next|last|nächste[nr]?|prochaine?|pr[óo]xim[oa]|que vem|que viene|القادمة?'), '来週');
 // What may say more about the day than the parser has understood.
 const MORE_TIME = either(
-  String.raw`\d(?:st|nd|rd|th|[./-]\d)`,
-  anyOf(String.raw`\p{L}*days?|tmrw?|tom+or+ow|(?:week|month|year|quarter)s?|(?:on|in) (?:the )?\d+`),
+  String.raw`\d`,
+  anyOf(String.raw`on|\p{L}*days?|tom+or+ow|(?:week|month|year|quarter)s?|christmas|xmas|easter|thanksgiving|eve`),
 );
-const OPEN_END = /(?:\d|\b(?:before|after|by|until|for|from|of|than|last|this|is|or|and)|\b(?:on|in) \S+(?: \S+)?),?$/i;
+const OPEN_END = either(
+  String.raw`\d,?$`,
+  `${anyOf('before|after|by|until|for|from|of|than|this|is|or|and|mid|first|second|third|fourth|last|other')},?$`,
+  String.raw`\b(?:on|in) \S+(?: \S+)?$`,
+);
 
 /** @param {Fields} fields */
 const wallIn = (fields) =>
@@ -57,11 +61,12 @@ const parse = (parser, text, wall) =>
  * The time since midnight.
  * @type {(found: Found, probed: number) => {sinceMs: number, isSure: boolean}}
  */
-function readClock({ text, start }, probed) {
+function readClock(found, probed) {
+  const { text, start } = found;
   const sinceMs = wallIn(start) % DAY_MS;
   if (!start.isCertain('hour') && !CLOCK.test(text)) {
     const isPartOfDay = ![PROBE % DAY_MS, 12 * HOUR_MS].includes(probed % DAY_MS); // or else chrono's default
-    if (SPAN.test(text)) return { sinceMs, isSure: !isPartOfDay };
+    if (isSpan(found)) return { sinceMs, isSure: !isPartOfDay };
     return { sinceMs: isPartOfDay ? Math.max(sinceMs, MORNING_MS) : MORNING_MS, isSure: !isPartOfDay };
   }
   const hour = start.get('hour');
@@ -78,7 +83,8 @@ function readDay(found, probed, now, sinceMs) {
   const { text, start } = found;
   const [today, day] = [midnightOf(now), midnightOf(wallIn(start))];
   const isAhead = today + sinceMs > now;
-  if (!hasDay(found)) return { day: isAhead ? today : today + DAY_MS, isSure: isAhead && !start.isCertain('month') };
+  if (!hasDay(found) && start.isCertain('month')) return { day, isSure: false };
+  if (!hasDay(found)) return { day: isAhead ? today : today + DAY_MS, isSure: isAhead };
   if (!start.isCertain('day')) {
     const days = daysUntil(now, start.get('weekday'));
     if (days === 7 && isAhead) return { day: today, isSure: false };
@@ -95,6 +101,9 @@ function readDay(found, probed, now, sinceMs) {
 /** @param {number} wall */
 const monthOf = (wall) => new Date(wall).getUTCMonth() + 1;
 
+/** @param {Found} found Such as "in 2 days". */
+const isSpan = (found) => found.tags().has('result/relativeDate') && SPAN.test(found.text);
+
 /** @param {Found} found */
 const hasDay = ({ start }) => start.isCertain('day') || start.isCertain('weekday');
 
@@ -105,7 +114,7 @@ function readTime(parser, words, nowMs, zone) {
   if (!found) return { unixMs: 0, isSure: false };
   const [probe = found] = parse(parser, words, PROBE); // shows what is counted from now
   const probed = wallIn(probe.start);
-  const isPlain = !found.end && (SPAN.test(words) || !found.tags().has('result/relativeDate'));
+  const isPlain = isSpan(found) || !found.tags().has('result/relativeDate');
   if (found.tags().has('result/relativeDateAndTime')) {
     const spanMs = probed - PROBE + probe.start.get('second') * 1000;
     return { unixMs: nowMs + spanMs, isSure: isPlain && spanMs < 7 * DAY_MS };
@@ -134,7 +143,7 @@ function textBeside(words, found, isEnglish) {
   const joint = isEnglish ? JOINT : FOREIGN_JOINT;
   const text = rest.replace(joint, '').trim();
   const mayGoOn = isLeading ? /^\d/.test(text) : OPEN_END.test(text);
-  const mayHaveDay = !hasDay(found) && (!isEnglish || MORE_TIME.test(text) || /\bon\b/i.test(text));
+  const mayHaveDay = !hasDay(found) && (!isEnglish || MORE_TIME.test(text));
   if (rest.trim() === '') return '';
   return joint.test(rest) && !mayGoOn && !mayHaveDay ? text : undefined;
 }
@@ -163,7 +172,8 @@ export function readReminder(rest, nowMs, zones, tag = language) {
   const time = all.map(({ text }) => text).join(' '); // "tomorrow to call at 3pm" is suggested as one
   const [{ unixMs, isSure }, ...others] = zones.map((zone) => readTime(parser, time, nowMs, zone));
   if (unixMs <= nowMs || unixMs > nowMs + AHEAD_MAX_MS) return { text: whole, isSure: false };
-  const text = all.length === 1 && !isRepeated(words) ? textBeside(words, all[0], isEnglish) : undefined;
+  const isSingle = all.length === 1 && !all[0].end && !isRepeated(words);
+  const text = isSingle ? textBeside(words, all[0], isEnglish) : undefined;
   const isAgreed = others.every((other) => other.unixMs === unixMs);
   return { text: text ?? whole, unixMs, isSure: Boolean(text) && isSure && isAgreed };
 }

@@ -35,6 +35,7 @@ test('/remind reads a time before or after its text', () => {
     'monday at noon': '03-29T10:00',
     'fri at 3pm': '04-02T13:00',
     'in 1 hour 30 minutes': '03-27T12:30',
+    'in two hours': '03-27T13:00',
     'in 24 hours': '03-28T11:00',
     '20 April at 3pm': '04-20T13:00',
     'on April 20': '04-20T07:00',
@@ -78,6 +79,8 @@ test('/remind is not sure of what has two readings, and keeps the text', () => {
     'daily at 3pm',
     'on the 30th at 3pm',
     'payday at 3pm',
+    '20 Aprl at 3pm',
+    'second friday at 3pm',
     'on 3.4. at 3pm',
     '20 March at 3pm',
     'yesterday at 3pm',
@@ -116,6 +119,7 @@ test('/remind suggests the likelier reading', () => {
     ['me to call at 3', 'call', '03-27T14:00'],
     ['me tomorrow to call at 3pm', 'tomorrow to call at 3pm', '03-28T13:00'],
     ['me to call weekdays at 3pm', 'call weekdays at 3pm', '03-27T14:00'],
+    ['me in 2 months to call', 'call', '05-27T10:00'],
     ['me to call monday at 9 UTC', 'call', '03-29T09:00'],
   ])
     assert.deepEqual(readReminder(rest, SATURDAY, [BERLIN]), { text, unixMs: at(utc), isSure: false }, rest);
