@@ -356,7 +356,7 @@ for (const flags of [['-keep-credentials'], []]) {
     await eve.schedule('a', userId);
     world.advance();
     assert.deepEqual(await eve.settled(), { held: 'RESTORED' });
-    assert.match((await eve.texts(await eve.own())).join(), /RESTORED.*,reminder$/);
+    assert.match((await eve.texts(await eve.own())).join(), /restored from a backup.*,reminder$/);
     assert.ok(!(await eve.texts('a')).includes('held'));
     assert.deepEqual([await statusOf(held, eve), await statusOf(lost, eve)], [200, 404]);
   });
