@@ -76,7 +76,7 @@ test('a hit opens its thread beside the results, and shows only the time if it i
   assert.match(await page.textContent('.hit time'), /^\d+:\d\d\s[AP]M$/);
   await page.clock.setFixedTime(Number(message.timestampUnixMs) + 2 * 86400000);
   await searchMessages(page, 'walrus');
-  assert.match(await page.textContent('.hit:has-text("walrus") time'), /^\w{3} \d+, .*\d+:\d\d/);
+  assert.match(await page.textContent('.hit:has-text("walrus") time'), /^\w{3} \d+(, \d{4})?$/);
   await page.click('.hit');
   await titled('Thread');
   assert.equal(await panels().count(), 2);
