@@ -44,10 +44,12 @@ export function begunAt(field) {
   const before = value.slice(Math.max(0, at - 200), at);
   const isAfterUnspaced = ENDS_UNSPACED.test(before) && /[\p{L}\p{M}]$/u.test(before);
   const isInWord = sign !== '@' && /[\p{L}\p{M}\p{N}]$/u.test(before) && !isAfterUnspaced;
-  const isSyntax = (ENDS_IN_SYNTAX.test(before) && !ENDS_IN_MARK.test(before)) || ENDS_IN_ADDRESS.test(before);
+  const isAfterLabel = sign !== ':' && /\p{L}:$/u.test(before); // as in cc:@ann
+  const isSyntax =
+    (ENDS_IN_SYNTAX.test(before) && !ENDS_IN_MARK.test(before) && !isAfterLabel) || ENDS_IN_ADDRESS.test(before);
   if (isInWord || isSyntax || isInCode(field)) return null;
   // "結果:ok" and "port :80" are more often meant as they are.
-  return { ...begun, isAsked: /\p{L}|^\+1$/u.test(text) && !(isAfterUnspaced && sign !== '@') };
+  return { ...begun, isAsked: /\p{L}|^\+1$/u.test(text) && (sign === '@' || !(isAfterUnspaced || isAfterLabel)) };
 }
 
 /**

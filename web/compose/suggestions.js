@@ -179,7 +179,7 @@ export class Suggestions {
     this.#list.classList.toggle('is-unasked', !this.#begun?.isAsked);
     this.#list.style.setProperty('--key', JSON.stringify(t('Tab|key')));
     this.#list.replaceChildren(...this.#items.map(({ text, takes, note, emoji, botId, choose }, i) =>
-      make('li', { id: `suggestion-${i}`, role: 'option', 'aria-selected': String(i === this.#chosen) },
+      make('li', { id: `suggestion-${i}`, role: 'option', class: note && !botId ? 'has-note' : null, 'aria-selected': String(i === this.#chosen) },
         isPerson(text) ? avatar(text) : make('span', { class: 'suggestion-sign', 'aria-hidden': 'true' }, ...choose ? [icon('shortcut')] : withCustomEmoji(emoji ?? sign)),
         isPerson(text) ? nameElement(text) : make('bdi', {}, text, takes ? make('i', {}, ' ', make('bdi', {}, takes)) : null),
         note ? make('bdi', { class: 'suggestion-note' }, note) : null,

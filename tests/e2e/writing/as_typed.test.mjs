@@ -77,10 +77,11 @@ test('Enter completes only what can mean nothing else', () => {
       '::ab',
       'Итог:ok',
     ],
-    offered: ['@', 'a #', '/', '＠', 'port :80', '了解:party', '了解：ｐａｒｔｙ', '詳細は#des'],
+    offered: ['@', 'a #', '/', '＠', 'port :80', 'color:#de', '了解:party', '了解：ｐａｒｔｙ', '詳細は#des'],
     asked: [
       '@to',
       '(@to',
+      '担当:@to',
       '**@to',
       '_@to',
       'a :ta',
