@@ -2,7 +2,7 @@
 // any other they are where the keycaps show them, as in QWERTY.
 
 /** @type {Record<string, string>} */
-const PLACES = { '.': 'Period', '/': 'Slash', 8: 'Digit8', 9: 'Digit9' };
+const PLACES = { '.': 'Period', '/': 'Slash', 8: 'Digit8', 9: 'Digit9' }; // not translated: codes of keys
 const FOREIGN = /[^\0-\x7f\p{sc=Latin}]|^Process$/u; // the second is of an input method
 const SIGN_FOR_LETTER = /^(?:KeyQ[/;]|KeyW')$/; // in Hebrew and Greek
 
