@@ -9,6 +9,8 @@ import { t } from '../languages/translate.js';
 
 /** @typedef {typeof session.links} Links */
 
+const ID = '{id}'; // not translated: typed syntax
+const EXAMPLE_PREFIX = 'PAY-'; // not translated: part of the example's address
 const PATTERNS_MAX = 50;
 const PREFIX = /^[^\p{Z}\p{C}]{1,32}$/u;
 const URL_BYTES_MAX = 1024;
@@ -29,13 +31,13 @@ function refuse(control, problem) {
 
 /** @param {HTMLInputElement} control Returns its address. A browser's address bar copies the braces escaped. */
 function addressIn(control) {
-  const address = control.value.trim().replace(/%7Bid%7D/gi, '{id}');
-  if (!/^https?:\/\/[^\s/]\S*$/.test(address) || !address.includes('{id}'))
+  const address = control.value.trim().replace(/%7Bid%7D/gi, ID);
+  if (!/^https?:\/\/[^\s/]\S*$/.test(address) || !address.includes(ID))
     refuse(
       control,
       t('“{address}” must begin with https:// or http://, contain {placeholder}, and have no spaces.', {
         address,
-        placeholder: '{id}',
+        placeholder: ID,
       }),
     );
   return address;
@@ -64,7 +66,12 @@ export function linksSection(client, { callUrl = '', patterns = [] }) {
       { class: 'link-pattern' },
       field(
         t('Prefix'),
-        input(`link-prefix-${rowCount}`, { value: prefix, placeholder: 'PAY-', autocomplete: 'off', dir: 'ltr' }),
+        input(`link-prefix-${rowCount}`, {
+          value: prefix,
+          placeholder: EXAMPLE_PREFIX,
+          autocomplete: 'off',
+          dir: 'ltr',
+        }),
       ),
       field(t('Leads to'), addressInput(`link-url-${rowCount}`, url, 'https://jira.example.com/browse/PAY-{id}')),
       remove,
@@ -115,7 +122,7 @@ export function linksSection(client, { callUrl = '', patterns = [] }) {
     t('Calls and tickets'),
     t(
       'A word such as PAY-412 becomes a link, also in old messages. {placeholder} stands for its digits, or for the room of a call. Everybody who has logged in sees these addresses.',
-      { placeholder: '{id}' },
+      { placeholder: ID },
     ),
     form(
       { id: 'links-form', submit: t('Save links'), action },
