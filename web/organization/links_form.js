@@ -10,7 +10,6 @@ import { t } from '../languages/translate.js';
 /** @typedef {typeof session.links} Links */
 
 const ID = '{id}'; // not translated: typed syntax
-const EXAMPLE_PREFIX = 'PAY-'; // not translated: part of the example's address
 const PATTERNS_MAX = 50;
 const PREFIX = /^[^\p{Z}\p{C}]{1,32}$/u;
 const URL_BYTES_MAX = 1024;
@@ -68,7 +67,6 @@ export function linksSection(client, { callUrl = '', patterns = [] }) {
         t('Prefix'),
         input(`link-prefix-${rowCount}`, {
           value: prefix,
-          placeholder: EXAMPLE_PREFIX,
           autocomplete: 'off',
           dir: 'ltr',
         }),

@@ -199,7 +199,7 @@ const TOURS = [
     [
       'poll',
       '#poll-dialog',
-      at('#c1'),
+      at('#c2'),
       fill('#composer-text', '/poll'),
       '#send-button',
       see('#poll-dialog'),
