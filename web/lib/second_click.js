@@ -29,6 +29,11 @@ export function dropSecondClicks() {
       first = control && { control, event };
     }
   };
-  for (const type of /** @type {const} */ (['mousedown', 'click', 'dblclick']))
+  for (const type of /** @type {const} */ (['mousedown', 'click']))
     window.addEventListener(type, check, { capture: true });
+  // Once what the first click has opened is dismissed, the next click is a new one.
+  const forget = () => {
+    if (!first?.control.closest('dialog')) first = null;
+  };
+  window.addEventListener('close', forget, { capture: true });
 }
