@@ -14,7 +14,7 @@ import { t } from '../languages/translate.js';
  * @property {string | false | null} pin its label
  * @property {string | null} save its label
  */
-/** @typedef {{action: string, label: string, key: string, isInBar: boolean}} Action */
+/** @typedef {{action: string, label?: string, key?: string}} Action one with a `key` is in the bar; action_sheet.js names the others */
 
 export const QUICK_REACTIONS = ['👍', '❤️', '😂', '🎉', '👀'];
 const BAR_REACTIONS_MAX = 3;
@@ -28,27 +28,25 @@ const listOfBar = new WeakMap();
 function listActions(may, hasVersions) {
   const inChannel = !may.isInThread;
   const repliesInThread = may.answer && may.hasThreads;
-  /** @type {[isOffered: unknown, action: string, label: string, key?: string, isInBar?: boolean][]} */
+  /** @type {[isOffered: unknown, action: string, label?: string, key?: string][]} */
   const rows = [
-    [may.answer, 'react', t('React'), '+', true],
-    [inChannel && repliesInThread, 'thread', t('Reply in thread'), 'R', true],
-    [inChannel && repliesInThread && may.post, 'quote', t('Quote in the channel'), 'Q'],
-    [inChannel && !repliesInThread && may.post, 'reply', t('Reply|verb'), 'R', true],
-    [inChannel && !repliesInThread, 'thread', t('Open the thread'), 'T', true],
-    [may.edit, 'edit', t('Edit'), 'E'],
-    [hasVersions, 'versions', t('Earlier versions')],
-    [true, 'forward', t('Forward|verb'), 'F'],
-    [true, 'copy', t('Copy link'), 'C'],
-    [may.save, 'remind', t('Remind me')],
-    [may.save, 'save', may.save || '', 'S'],
-    [may.pin, 'pin', may.pin || '', 'P'],
-    [may.shortcut, 'shortcut', t('App shortcuts')],
-    [inChannel, 'unread', t('Mark as unread'), 'U'],
-    [may.delete, 'delete', t('Delete'), t('Del|key')],
+    [may.answer, 'react', t('React'), '+'],
+    [inChannel && repliesInThread, 'thread', t('Reply in thread'), 'R'],
+    [inChannel && repliesInThread && may.post, 'quote'],
+    [inChannel && !repliesInThread && may.post, 'reply', t('Reply|verb'), 'R'],
+    [inChannel && !repliesInThread, 'thread', t('Open the thread'), 'T'],
+    [may.edit, 'edit'],
+    [hasVersions, 'versions'],
+    [true, 'forward'],
+    [true, 'copy'],
+    [may.save, 'remind'],
+    [may.save, 'save', may.save || ''],
+    [may.pin, 'pin', may.pin || ''],
+    [may.shortcut, 'shortcut'],
+    [inChannel, 'unread'],
+    [may.delete, 'delete'],
   ];
-  return rows
-    .filter(([isOffered]) => isOffered)
-    .map(([, action, label, key = '', isInBar = false]) => ({ action, label, key, isInBar }));
+  return rows.filter(([isOffered]) => isOffered).map(([, action, label, key]) => ({ action, label, key }));
 }
 
 /** @type {(label: string, attributes: object, sign?: Element) => HTMLElement} */
@@ -75,7 +73,7 @@ const makeBar = (list, mayReact) =>
     ...QUICK_REACTIONS.slice(0, mayReact ? BAR_REACTIONS_MAX : 0).map((text) =>
       barButton(text, { 'data-reaction': text }),
     ),
-    ...list.filter(({ isInBar }) => isInBar).map(({ action, label, key }) => actionButton(action, label, key)),
+    ...list.filter(({ key }) => key).map(({ action, label = '', key }) => actionButton(action, label, key)),
     actionButton('more', t('More actions')),
   );
 

@@ -18,11 +18,26 @@ const ICONS = { remind: 'clock', 'copy-text': 'file', reactors: 'people', jump: 
 const PARTNERS = { copy: 'forward', save: 'remind', pin: 'shortcut', 'copy-text': 'reactors' };
 const GROUP_STARTS = ['forward', 'remind', 'delete']; // in the menu
 
-/** @typedef {Pick<import('./action_list.js').Action, 'action' | 'label'> & {key?: string, isInBar?: boolean}} Offer */
+/** @typedef {{action: string, label?: string, key?: string, isInBar?: boolean}} Offer */
+
+/** @type {Record<string, {label?: string, key?: string}>} Of the actions that are not in the bar. */
+const WORDS = {
+  quote: { label: t('Quote in the channel'), key: 'Q' },
+  edit: { label: t('Edit'), key: 'E' },
+  versions: { label: t('Earlier versions') },
+  forward: { label: t('Forward|verb'), key: 'F' },
+  copy: { label: t('Copy link'), key: 'C' },
+  remind: { label: t('Remind me') },
+  save: { key: 'S' },
+  pin: { key: 'P' },
+  shortcut: { label: t('App shortcuts') },
+  unread: { label: t('Mark as unread'), key: 'U' },
+  delete: { label: t('Delete'), key: t('Del|key') },
+};
 
 /** @type {(element: Element, view: import('./transcript.js').View, ...others: Offer[]) => Offer[]} Deleting comes last. */
 function offersOf(element, { message, reactions }, ...others) {
-  const actions = actionsOn(element);
+  const actions = actionsOn(element).map((own) => ({ ...own, isInBar: Boolean(own.key), ...WORDS[own.action] }));
   return [
     ...actions.filter(({ action }) => action !== 'delete'),
     ...(message.text ? [{ action: 'copy-text', label: t('Copy text') }] : []),
@@ -97,7 +112,7 @@ export function chooseInSheet({ element, thread }, view, photo) {
   };
   const jump = thread > 0 || photo ? [] : [{ action: 'jump', label: t('Jump to a date') }];
   const items = new Map(
-    offersOf(element, view, ...jump).map(({ action, label }) => [
+    offersOf(element, view, ...jump).map(({ action, label = '' }) => [
       action,
       button({ action }, { class: `sheet-item is-${action}` }, icon(ICONS[action] ?? action), label),
     ]),
