@@ -202,7 +202,7 @@ class ChannelBrowser {
         facts,
       ),
     );
-    const joined = make('span', { class: 'tag is-good' }, t('Joined|you have joined the channel'));
+    const joined = make('span', { class: 'tag' }, t('Joined|you have joined the channel'));
     const join = button(t('Join'), async () => {
       try {
         if (!(await this.#attention.join(channelId))) channels.add(channel); // the sidebar needs its name

@@ -32,16 +32,15 @@ export function openLanguageDialog(client, hasAccount) {
     if (dialog.open) window.location.reload();
     return '';
   }
+  const scope = hasAccount ? t('for all your devices, notifications and mail') : t('for this browser');
+  const chooser = field(t('Language'), choice, scope);
+  chooser.querySelector('label')?.classList.add('visually-hidden'); // the title says the same
   const dialog = openDialog(
     'language-dialog',
     t('Language'),
     form(
       { id: 'language-form', submit: t('Save and reload'), action },
-      field(
-        t('Language'),
-        choice,
-        hasAccount ? t('for all your devices, notifications and mail') : t('for this browser'),
-      ),
+      chooser,
       make('p', { class: 'part-note' }, t('All languages but English are model-translated, and may have mistakes.')),
     ),
   );
