@@ -285,6 +285,24 @@ test('a user without a role is told to ask an admin, and sees the channels as so
   await dan.context().close();
 });
 
+test('the buttons of a new private channel are on the screen of a small phone and of a laptop', async () => {
+  for (const viewport of [
+    { width: 360, height: 740 },
+    { width: 1366, height: 680 },
+  ]) {
+    const page = await openAs('root');
+    await page.click('#new-channel-button');
+    await page.check('#channel-private');
+    await page.locator('#channel-if-private li').first().waitFor();
+    await page.setViewportSize(viewport);
+    await page.waitForFunction(() => {
+      const dialog = document.getElementById('channel-dialog');
+      return dialog.getBoundingClientRect().bottom <= window.innerHeight && dialog.scrollHeight <= dialog.clientHeight;
+    });
+    await page.context().close();
+  }
+});
+
 test('after a failover a watch replaces its list, and reports what it lost meanwhile', async () => {
   let token = Promise.resolve(clients.ann.session.token);
   const { token: shortLived, tokenId } = await clients.ann.call('CreateToken', { name: 'watcher' }, RETRY);
