@@ -25,7 +25,12 @@ const tab = (label) => `role=tab[name="${label}"]`;
 
 // `steps` are those of perform(). The picture is the rectangle around the elements of `crop`, or else the window.
 const PICTURES = [
-  { name: 'use/overview', at: '#general', steps: ['#inbox-button'], viewport: { width: 1366, height: 740 } },
+  {
+    name: 'use/overview',
+    at: '#general',
+    steps: ['#inbox-button', 'see=#list-panel .hit'],
+    viewport: { width: 1366, height: 768 },
+  },
   {
     name: 'use/actions',
     at: '#general',
@@ -43,7 +48,7 @@ const PICTURES = [
   {
     name: 'use/thread',
     at: '#engineering',
-    steps: ['text=/^2 replies/'],
+    steps: ['text=/^2 replies/', 'see=#thread-panel .hljs-keyword'],
     viewport: { width: 1366, height: 600 },
     crop: ['#side-panels > :visible'],
   },
@@ -83,7 +88,7 @@ const PICTURES = [
     timezoneId: 'Europe/Berlin',
   },
   { name: 'use/profile', at: '#general', steps: PROFILE, crop: ['#account-dialog'] },
-  { name: 'use/phone-channel', at: '#design', steps: [], viewport: PHONE, hasTouch: true },
+  { name: 'use/phone-channel', at: '#lunch', steps: ['see=.poll'], viewport: PHONE, hasTouch: true },
   {
     name: 'use/phone',
     at: '#general',

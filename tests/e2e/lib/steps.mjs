@@ -29,11 +29,12 @@ const VERBS = new Map([
   ['key', (page, keys) => page.keyboard.press(keys)],
   ['type', (page, text) => page.keyboard.type(text)],
   ['hover', (page, selector) => visible(page, selector).last().hover({ timeout })],
+  ['see', (page, selector) => visible(page, selector).first().waitFor({ timeout })],
   ['hold', hold],
   ['attach', attach],
 ]);
 
-// A step is key=KEYS, type=TEXT, hover=SELECTOR, hold=SELECTOR, attach=FILE, or a selector to click.
+// A step is key=KEYS, type=TEXT, hover=SELECTOR, see=SELECTOR, hold=SELECTOR, attach=FILE, or a selector to click.
 export async function perform(page, steps) {
   await settled(page);
   for (const step of steps) {
