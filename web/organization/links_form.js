@@ -5,7 +5,7 @@ import { held } from '../lib/held_calls.js';
 import { section } from '../lib/tabbed_dialog.js';
 import { isEqual } from '../store/effects.js';
 import { session } from '../store/state.js';
-import { t } from '../languages/translate.js';
+import { t, tParts } from '../languages/translate.js';
 
 /** @typedef {typeof session.links} Links */
 
@@ -118,9 +118,13 @@ export function linksSection(client, { callUrl = '', patterns = [] }) {
   patterns.forEach((pattern) => addRow(pattern));
   return section(
     t('Calls and tickets'),
-    t(
-      'A word such as PAY-412 becomes a link, also in old messages. {placeholder} stands for its digits, or for the room of a call. Everybody who has logged in sees these addresses.',
-      { placeholder: ID },
+    make(
+      'span',
+      {},
+      ...tParts(
+        'A word such as PAY-412 becomes a link, also in old messages. {placeholder} stands for its digits, or for the room of a call. Everybody who has logged in sees these addresses.',
+        { placeholder: make('code', { translate: 'no' }, ID) },
+      ),
     ),
     form(
       { id: 'links-form', submit: t('Save links'), action },
