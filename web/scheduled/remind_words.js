@@ -11,6 +11,7 @@ import { AHEAD_MAX_MS, HOUR_MS, MORNING_MS, daysUntil, instantsOf, midnightOf, w
 /** @typedef {{unixMs: number, isSure: boolean}} Reading */
 
 const NIGHT_END_MS = 5 * HOUR_MS; // until then, "tomorrow" may mean "when I get up"
+const EVENING_MS = 18 * HOUR_MS;
 const PARSED_UNITS_MAX = 1000;
 const PROBE = Date.UTC(2001, 5, 15, 1); // a wall time far from any change of the clocks
 
@@ -38,14 +39,33 @@ const REPEAT = either(
   '毎|平日',
 );
 const NEXT = either(anyOf('next|last|nächste[nr]?|prochaine?|pr[óo]xim[oa]|que vem|que viene|القادمة?'), '来週');
+const NIGHT = either(anyOf('(?:to)?night|nachts?|nuit|noche|noite|(?:ال)?ليل[ةاً]*'), '夜');
+const EVENING = either(anyOf('evening|abends?|soir'), '晩');
+// Outside English, no word marks where the text begins. After a time, these may still belong to it.
+const GOES_ON = new RegExp(
+  `^(?:${[
+    anyOf('um|gegen|halb|(?:drei)?viertel|vor|nach|bis|und|oder|in|früh|(?:morgen|(?:vor|nach)?mittag|abend|nacht)s?'),
+    anyOf('à|vers|et|ou|moins|en|du|de l|ce|avant|après|pile|matin|midi|soir'),
+    anyOf('a las?|al|y|o|menos|con|(?:de|por|sobre) las?|del|antes|después|hasta'),
+    anyOf('às?|ao|e|da|de (?:manhã|tarde|noite|madrugada)|pela|depois|até'),
+    anyOf('و|والنصف|والربع|والثلث|إلا|الا|أو|بعد|قبل|في|الساعة|(?:صباح|مساء|ظهر|عصر|ليل)[اً]*'),
+    '[朝昼夕夜晩半前頃]|午[前後]|深夜|過ぎ|ごろ|まで|から|[一二三四五六七八九十]+[時分]',
+  ].join('|')})`,
+  'iu',
+);
+const DAY_OR_WORD = /^(?:sun|mon|wed|sat)\b/i; // as in "email Sun"
 // What may say more about the day than the parser has understood.
 const MORE_TIME = either(
   String.raw`\d`,
   anyOf(String.raw`on|\p{L}*days?|tom+or+ow|(?:week|month|year|quarter)s?|christmas|xmas|easter|thanksgiving|eve`),
+  anyOf('(?:über)?morgen|(?:mon|diens|donners|frei|sams|sonn)tag|mittwoch|demain|(?:lun|mar|mercre|jeu|vendre|same)di'),
+  anyOf('dimanche|mañana|lunes|martes|miércoles|jueves|viernes|sábado|domingo|amanhã|feira|غد[اً]+'),
+  '明後?日|曜',
 );
 const OPEN_END = either(
   String.raw`\d,?$`,
   `${anyOf('before|after|by|until|for|from|of|than|this|is|or|and|mid|first|second|third|fourth|last|other')},?$`,
+  `${anyOf('to|into|till?|since|about|around|re|regarding|with|not|never|except|but|as|be|are|was|the|an?|my|our')},?$`,
   String.raw`\b(?:on|in) \S+(?: \S+)?$`,
 );
 
@@ -70,6 +90,9 @@ function readClock(found, probed) {
     return { sinceMs: isPartOfDay ? Math.max(sinceMs, MORNING_MS) : MORNING_MS, isSure: !isPartOfDay };
   }
   const hour = start.get('hour');
+  if (NIGHT.test(text) && sinceMs % (12 * HOUR_MS) < NIGHT_END_MS)
+    return { sinceMs: DAY_MS + (sinceMs % (12 * HOUR_MS)), isSure: false }; // after the midnight that ends the day
+  if ((NIGHT.test(text) || EVENING.test(text)) && sinceMs < EVENING_MS) return { sinceMs, isSure: false };
   const mayBeLate = hour >= 1 && hour <= 7 && !start.isCertain('meridiem') && !/(?<!\d)0\d[:h]/.test(text);
   const isClock = start.isCertain('hour') && CLOCK.test(text); // the 12 of "room 12 friday" is none
   return { sinceMs: sinceMs + (mayBeLate ? 12 * HOUR_MS : 0), isSure: isClock && hour > 0 && !mayBeLate };
@@ -142,7 +165,8 @@ function textBeside(words, found, isEnglish) {
   const rest = isLeading ? after : before;
   const joint = isEnglish ? JOINT : FOREIGN_JOINT;
   const text = rest.replace(joint, '').trim();
-  const mayGoOn = isLeading ? /^\d/.test(text) : OPEN_END.test(text);
+  const mayBeWord = before.length === found.index && DAY_OR_WORD.test(found.text);
+  const mayGoOn = isLeading ? /^\d/.test(text) || (!isEnglish && GOES_ON.test(text)) : OPEN_END.test(text) || mayBeWord;
   const mayHaveDay = !hasDay(found) && (!isEnglish || MORE_TIME.test(text));
   if (rest.trim() === '') return '';
   return joint.test(rest) && !mayGoOn && !mayHaveDay ? text : undefined;
@@ -175,7 +199,8 @@ export function readReminder(rest, nowMs, zones, tag = language) {
   const isSingle = all.length === 1 && !all[0].end && !isRepeated(words);
   const text = isSingle ? textBeside(words, all[0], isEnglish) : undefined;
   const isAgreed = others.every((other) => other.unixMs === unixMs);
-  return { text: text ?? whole, unixMs, isSure: Boolean(text) && isSure && isAgreed };
+  const isComplete = isEnglish || all[0].start.isCertain('hour') || isSpan(all[0]); // or the hour may be in the text
+  return { text: text ?? whole, unixMs, isSure: Boolean(text) && isSure && isAgreed && isComplete };
 }
 
 /** @param {string} words */

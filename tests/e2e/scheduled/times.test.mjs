@@ -140,3 +140,42 @@ test('/remind reads the language of the UI beside English', () => {
     assert.equal(read(tag, repeated).isSure, false, repeated);
   }
 });
+
+test('/remind asks which day a late hour of a night belongs to', () => {
+  for (const [words, utc] of Object.entries({
+    'tonight at 1': '03-28T00:00',
+    'tonight at 12': '03-27T23:00',
+    'tomorrow night at 2:30': '03-29T00:30',
+    'friday night at 2am': '04-03T00:00',
+  })) {
+    const expected = { text: 'x', unixMs: at(utc), isSure: false };
+    assert.deepEqual(readReminder(`me ${words} to x`, SATURDAY, [BERLIN]), expected, words);
+  }
+  assert.equal(readReminder('me tomorrow evening at 12 to x', SATURDAY, [BERLIN]).isSure, false);
+  assert.equal(readReminder('me tonight at 9 to x', SATURDAY, [BERLIN]).isSure, true);
+});
+
+test('/remind asks, with the whole text, if the time goes on or belongs to the sentence', () => {
+  for (const [tag, text] of [
+    ['de', 'morgen um drei anrufen'],
+    ['de', 'morgen um halb 9 anrufen'],
+    ['es', 'mañana a las tres llamar'],
+    ['es', 'mañana a las 9 y media llamar'],
+    ['fr', 'demain à 10h moins le quart appeler'],
+    ['fr', 'vendredi en huit appeler'],
+    ['ja', '明日 夜に電話'],
+    ['en', 'pay morgen at 3pm'],
+    ['en', 'move the meeting to friday'],
+    ['en', 'move standup to 3pm'],
+    ['en', 'move standup to 11am'],
+    ['en', 'prepare slides about friday'],
+    ['en', 'x not tomorrow'],
+    ['en', 'email Sun'],
+    ['en', 'email Sun at 3pm'],
+  ]) {
+    const read = readReminder(tag === 'en' ? `me to ${text}` : text, SATURDAY, [BERLIN], tag);
+    assert.deepEqual([read.text, read.isSure], [text, false]);
+  }
+  assert.equal(readReminder('morgen gleich anrufen', SATURDAY, [BERLIN], 'de').isSure, false);
+  assert.equal(readReminder('in 20 Minuten anrufen', SATURDAY, [BERLIN], 'de').isSure, true);
+});
