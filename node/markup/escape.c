@@ -71,15 +71,6 @@ static bool is_letter(uint32_t point)
            (point >= 0x4e00 && point <= 0x9fff) || (point >= 0xac00 && point <= 0xd7a3);
 }
 
-bool markup_is_particle(uint32_t point)
-{
-    const uint_least32_t *particle = U"はがをにのともでへてやら是很的了在请請不要";
-    while (*particle != 0 && *particle != point) {
-        particle++;
-    }
-    return *particle != 0;
-}
-
 bool markup_is_letter_at(const char *at)
 {
     return is_letter(point_at(at));
@@ -331,7 +322,7 @@ static bool can_open(const struct line *line, const char *at, const char *end)
     const bool is_glob =
         before == '/' || (is_sign(after, "./") && is_joined(line, end + 1) &&
                           (after == '.' ? isalnum((uint8_t)end[1]) : !islower((uint8_t)end[1])));
-    return *at != '~' && !is_code && !is_glob && (!is_letter(before) || markup_is_particle(before));
+    return *at != '~' && !is_code && !is_glob && !is_letter(before);
 }
 
 static bool can_close(const struct line *line, const char *at, const char *end)

@@ -30,8 +30,6 @@ static inline bool markup_is_unspaced(uint32_t point)
            (point >= 0xff66 && point <= 0xff9f) || (point >= 0x20000 && point <= 0x3ffff);
 }
 
-/* As PARTICLE in web/markup/chat_inline.js. */
-bool markup_is_particle(uint32_t point);
 bool markup_is_web_address(struct bytes url);
 /* These know the letters and digits of the common scripts. */
 bool markup_is_letter_at(const char *at);

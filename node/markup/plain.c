@@ -25,6 +25,7 @@ struct reader {
     const char *quiet_until; /* no mentions, headings or tildes follow an unclosed fence */
     const char *paragraph_end;
     bool is_signed; /* see read_paragraph() */
+    bool adds_box;  /* one of those lines has a "+" and a box */
     /* For backticks and tildes, by depth: no fence before this line is closed. */
     const char *unclosed_until[2][LEVEL_MAX + 1];
 };
@@ -257,15 +258,23 @@ static const char *append_table(struct reader *reader, const char *text, size_t 
 
 /* ---- lines ---- */
 
+static bool begins_with_box(const char *at)
+{
+    return at[0] == '[' && at[1] != '\0' && strchr(" xX", at[1]) != NULL && at[2] == ']';
+}
+
 /* Finds whether the lines from here to an empty one or to code are a diff, or values with signs. */
 static void read_paragraph(struct reader *reader, const char *line)
 {
-    reader->is_signed = false;
+    reader->is_signed = reader->adds_box = false;
     for (; *line != '\0' && *line != '\n' && !memmem(line, span(line, end_of(line)).size, "```", 3);
          line = after(line)) {
         const char *at = line + strspn(line, "> ");
         reader->is_signed |=
             strncmp(at, "+ ", 2) == 0 || strncmp(at, "+++ ", 4) == 0 || strncmp(at, "@@ -", 4) == 0;
+        for (const char *next = at; *at == '+' && *next != '\0' && *next != '\n'; next++) {
+            reader->adds_box |= begins_with_box(next);
+        }
     }
     reader->paragraph_end = line;
 }
@@ -273,8 +282,7 @@ static void read_paragraph(struct reader *reader, const char *line)
 /* Returns the box that begins an item of a checklist, or NULL. */
 static const char *find_box(const char *at)
 {
-    const bool is_box = at[0] == '[' && at[1] != '\0' && strchr(" xX", at[1]) != NULL &&
-                        strncmp(at + 2, "] ", 2) == 0 && !has_only(at + 3, BLANKS);
+    const bool is_box = begins_with_box(at) && at[3] == ' ' && !has_only(at + 3, BLANKS);
     return !is_box ? NULL : at[1] == ' ' ? "☐" : "☑";
 }
 
@@ -282,7 +290,9 @@ static const char *find_box(const char *at)
 static size_t marker_size(const struct reader *reader, const char *at)
 {
     const size_t digits = strspn(at, DIGITS);
-    const char *signs = digits > 0 ? ".)" : reader->is_signed ? "" : "-*";
+    const bool is_task =
+        !reader->adds_box && *at != '\0' && find_box(at + 1 + strspn(at + 1, " ")) != NULL;
+    const char *signs = digits > 0 ? ".)" : reader->is_signed && !is_task ? "" : "-*";
     const bool is_marker = at[digits] != '\0' && digits <= 9 && strchr(signs, at[digits]) != NULL;
     const bool has_content =
         is_marker && at[digits + 1] == ' ' && !has_only(at + digits + 1, BLANKS);

@@ -156,14 +156,13 @@ static const char *take_run(struct line *line, const char *at)
                          !(after == '/' && second == '*');
     const bool begins_path =
         (after == '.' && is_in(second, WORD_SIGNS)) || (after == '/' && !is_in(second, LOWER_CASE));
-    const bool is_in_word = is_word(before) && !markup_is_particle(before);
     const struct run run = {
         .sign = *at,
         .size = size,
         .begin = line->out->size,
         .end = line->out->size + size,
         .can_open = is_mark && !is_space(after) &&
-                    !(is_single && (is_in_word || begins_path || is_star_of_code(line, at))),
+                    !(is_single && (is_word(before) || begins_path || is_star_of_code(line, at))),
         .can_close = is_mark && !is_space(before) && !(is_single && is_spaced_word(after)) &&
                      !(*at == '_' && is_in(after, "./") && is_in(second, WORD_SIGNS)),
     };

@@ -30,6 +30,8 @@ const CODE_INDENT = 4;
 const ONLY_LOOKS_LIKE_BLOCK = /^(?:(?:[-+*]|\d+[.)])(?:\t|\s*$)|[-*][-* ]*$|#+\t|#[#\s]*$|>{4})/;
 const SIGNED_LINE = /^[> ]*(?:\+ |\+{3} |@@ -)/;
 const BOX = /^\[([ xX])\] +(?=\S)/;
+const BOX_LINE = /^[>\s]*[-*] +\[[ xX]\] +\S/;
+const ADDED_BOX = /^[> ]*\+.*\[[ xX]\]/;
 const FENCE = /^(?:(`{3,})(?!`|.*`)|(~{3,})(?!~|.*~~))(.*)$/s;
 const LANGUAGE = /^[\w+#.-]{0,30}$/;
 const CLOSED_CODE = /\\[\\`]|(?<!`)(?:`{3,}(?!`).*?`{3,}|(``?)(?!`).*?(?<!`)\1(?!`))/gs;
@@ -109,17 +111,16 @@ function text(state, line, end, isProbe) {
 
 /**
  * Whether each line is part of a diff, or of values with signs: there is a "+" before the next empty line or code.
+ * An item of a checklist is not, unless a "+" line has a box too.
  * @param {string[]} lines
  */
 export function signedLines(lines) {
   const signed = lines.map(() => false);
   for (let first = 0, end = 0; end <= lines.length; end += 1) {
     if (lines[end] && !lines[end].includes('```')) continue;
-    signed.fill(
-      lines.slice(first, end).some((line) => SIGNED_LINE.test(line)),
-      first,
-      end,
-    );
+    const paragraph = lines.slice(first, end);
+    const [hasSign, addsBox] = [SIGNED_LINE, ADDED_BOX].map((kind) => paragraph.some((line) => kind.test(line)));
+    for (let at = first; at < end; at += 1) signed[at] = hasSign && (addsBox || !BOX_LINE.test(lines[at]));
     first = end + 1;
   }
   return signed;

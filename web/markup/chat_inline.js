@@ -26,8 +26,6 @@ const MARKS = ['*', '**', '***', '_', '~~'];
 const BLOCK_ELEMENTS = 4; // that draw a block of code
 const WORD = /[\p{L}\p{N}]/u;
 const SPACED = new RegExp(SPACED_LETTER, 'u');
-// A word begins after these. After other letters, a sign may be part of a formula or a name, as in 长*宽*高.
-const PARTICLE = /[はがをにのともでへてやら是很的了在请請不要]/;
 const PATH_END = /[\p{L}\p{N}\\/:.%$¯]/u;
 const STAR_OF_CODE = /(?<=(?<!\.)\.|[)\]])\*|\*[),\]]|(?<=(["']))\*\1/y; // as in a.*b, [a-z]*, count(*) and "*"
 const BLOCK_ESCAPE = /(?=\\[-+>#|~])(?<=^[ \t]*)\\|(?=\\[.)])(?<=^[ \t]*\d+)\\/y;
@@ -76,7 +74,7 @@ export function flanksOf(text, at) {
   const [before, after] = [characterBefore(text, at), characterAt(text, at + length)];
   const next = text.slice(at + length, at + length + 2);
   const isMark = MARKS.includes(run) && !(before === '/' && (after === '/' || length === 1)) && !/^\/\*/.test(next);
-  const afterWord = length === 1 && WORD.test(before) && !PARTICLE.test(before);
+  const afterWord = length === 1 && WORD.test(before); // also in 长*宽*高
   const beforeWord = length === 1 && SPACED.test(after);
   const isCode = length === 1 && match(STAR_OF_CODE, text, at) !== '';
   return {

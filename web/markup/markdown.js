@@ -13,6 +13,9 @@ import { isRightToLeft, t } from '../languages/translate.js';
 
 const EMPHASIS_DEPTH_MAX = 8;
 const NEIGHBORS_MAX = 80; // UTF-16 units from a link to the host that is shown for it
+const GAP_MAX = 24; // of them, between two links
+// Words with single spaces: nothing that is invisible, wide, or like the dot of a host.
+const PLAIN = /^(?: ?[\w\p{sc=Latn}\p{sc=Cyrl}\p{sc=Han}ぁ-ゖァ-ヺー、,:;#/()'&|+-]| ·(?= ))* ?$/u;
 const HEADING_LEVEL_MIN = 3; // below those of the page
 
 // These would show the text after them backwards. Code keeps them, for copying; its direction is isolated.
@@ -47,11 +50,12 @@ export function labelledLink(link, label) {
  */
 function shareHosts(tokens) {
   if (tokens.some(({ content }) => /\p{Bidi_Control}/u.test(content))) return;
-  let [host, words] = ['', ''];
+  let [host, words, gap] = ['', '', 0];
   for (const { type, content, meta } of tokens.toReversed()) {
     const hasHost = type === 'labelled' && !meta.isMisleading && !isOfThisPage(meta.href);
     if (host) words = (hasHost ? meta.label : content) + words;
-    const isNear = words.length <= NEIGHBORS_MAX && !/[.。][^\s\d]|\n/.test(words.normalize('NFKC'));
+    const isNear = words.length <= NEIGHBORS_MAX && gap <= GAP_MAX && PLAIN.test(words);
+    gap = hasHost ? 0 : gap + content.length;
     if (hasHost) meta.sharesHost = isNear && host === meta.host;
     if (hasHost && !meta.sharesHost) [host, words] = [meta.host, meta.label];
     else if (!hasHost && (!isNear || type === 'labelled' || type === 'address')) [host, words] = ['', ''];

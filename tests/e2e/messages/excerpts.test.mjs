@@ -65,8 +65,9 @@ test('emoji, marks and links need no spaces where the script has none', () => {
   for (const [text, expected] of [
     ['了解:partyparrot:です', 'short-code'],
     ['好的:tada:谢谢', 'span'],
-    ['これは*重要*です', 'em'],
-    ['这是_重要_通知', 'em'],
+    ['これは\u2060*重要*です', 'em'],
+    ['这是\u2060_重要_通知', 'em'],
+    ...['重要*权重*系数', '需要*宽*高', '现在_目的_表', 'たて*よこ*高さ'].map((plain) => [plain, '']),
     ['「~~中止~~」です', 's'],
     ['連絡はbob@example.comまで', 'a'],
     ['詳細はexample.com/jobs。', 'a'],
@@ -95,6 +96,12 @@ test('neighboring links show their one host once, and no other host is hidden', 
     [`[1]${a} https://b.example [2]${a}`, 'aa'],
     [`[1]${a} ${'far '.repeat(30)}[2]${a}`, 'aa'],
     [`\u2067[1]${b} [2]${a}\u2069 [3]${a}`, 'baa'],
+    [`[Log in]${a} paypal.\ufeffcom${'\u2003'.repeat(55)}[.]${a}`, 'aa'],
+    ...['paypal.\u200acom', '10.0.0.5', 'paypal\ua4f8com', '\u3164', ' ', 'far '.repeat(7) + 'off'].map((gap) => [
+      `[1]${a} ${gap} [2]${a}`,
+      'aa',
+    ]),
+    [`[1]${a} [at 10.0.0.5]${a}`, 'aa'],
     [`[1]${a} [www.b.example]${a}`, 'a'],
   ]) {
     const hosts = all(text, ({ attributes }) => attributes.class === 'link-host');
@@ -108,4 +115,10 @@ test('Copy has all of the code that a fold cuts', () => {
     const [button] = all(whole.slice(0, 500), ({ name }) => name === 'button', { whole });
     assert.equal(codeToCopy.get(button)(), code);
   }
+});
+
+test('a checklist keeps its boxes beside a "+", unless it is a diff of boxes', () => {
+  const boxes = (text) => all(text, ({ attributes }) => attributes.class === 'task-box').length;
+  assert.equal(boxes('- [ ] a\n- [x] b\n+ 1 more'), 2);
+  assert.equal(boxes('- [ ] a\n+ [x] a'), 0);
 });
