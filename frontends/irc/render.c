@@ -255,6 +255,22 @@ bool irc_needs_quote(const struct irc_client *client, const Raftogram__V1__Store
     return !has_tags || (irc_is_plain(client) && !is_tag); /* WeeChat has tags, and shows none */
 }
 
+/* Appends nothing if the cut may fall within struck words or code, which would read as prose. */
+static bool append_quote(struct buf *out, struct bytes text)
+{
+    const size_t begin = out->size;
+    buf_append_byte(out, '"');
+    irc_text_append_quoted(out, text, QUOTE_BYTES_MAX);
+    buf_append_byte(out, '"');
+    const char *quote = buf_failed(out) ? "" : buf_text(out) + begin;
+    if (text.size > QUOTE_BYTES_MAX &&
+        (strstr(quote, "~~") != NULL || strchr(quote, '`') != NULL)) {
+        buf_cut(out, begin);
+        return false;
+    }
+    return true;
+}
+
 void irc_render_quote(struct buf *out, const Raftogram__V1__StoredMessage *target,
                       uint64_t sequence)
 {
@@ -265,14 +281,10 @@ void irc_render_quote(struct buf *out, const Raftogram__V1__StoredMessage *targe
     struct bytes text = {target->payload.data, target->payload.len};
     text = text.size == 0 && target->n_files > 0 ? bytes_of_text(target->files[0]->name) : text;
     buf_printf(out, "%s's ", IRC_NICK(transcript_writer(target)));
-    if (text.size == 0 || !bytes_is_utf8(text)) {
+    if (text.size == 0 || !bytes_is_utf8(text) || !append_quote(out, text)) {
         const char *time = IRC_TIME(target->timestamp_unix_ms);
         buf_printf(out, "message of %.10s %.8s UTC", time, strchr(time, 'T') + 1);
-        return;
     }
-    buf_append_byte(out, '"');
-    irc_text_append_quoted(out, text, QUOTE_BYTES_MAX);
-    buf_append_byte(out, '"');
 }
 
 /* A bot would take a line that begins with its nick for a command. */

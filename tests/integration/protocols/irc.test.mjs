@@ -275,6 +275,15 @@ test('replies, reactions, edits, deletions and files are tags or readable lines'
   assert.equal(brief(await rich.seen('REDACT')), `bot REDACT #kinds ${msgid}`);
 });
 
+test('a quote is never cut within struck words or code', async () => {
+  const client = await open('quoter', { join: '#cuts' });
+  for (const [i, mark] of ['~~', '`'].entries()) {
+    await say('cuts', `${mark}deploy it to production on Friday, whatever they say${mark}`);
+    await say('cuts', `answer${i}`, { targetSequence: 2 * i + 1 });
+    assert.match((await client.seen(new RegExp(`answer${i}`))).text, /^\[reply to bot's message of .* UTC\] /);
+  }
+});
+
 test('no text ends a line or makes one too long, and only its first line has the msgid', async () => {
   const client = await open('reader', { caps: ['message-tags'], join: '#texts' });
   await say('texts', `a\r\n:x KILL reader\n\x01VERSION\x01\n${'é'.repeat(600)}`, { authorId: 'Some One' });
