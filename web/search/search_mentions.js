@@ -83,7 +83,9 @@ export async function searchAll(search, mentions, next) {
   const cursors = [...before.filter((cursor) => !due.includes(cursor)), ...pages.map(({ cursor }) => cursor)].filter(
     ({ pageToken }) => pageToken,
   );
-  const hits = [...held, ...pages.flatMap((page) => page.hits)].sort((a, b) => timeOf(b) - timeOf(a));
+  const hits = [...held, ...pages.flatMap((page) => page.hits)].sort(
+    (a, b) => timeOf(b) - timeOf(a) || Number(b.message.sequence) - Number(a.message.sequence),
+  );
   const forms = [...new Set([...known, ...pages.flatMap((page) => page.forms)])];
   const isHeld = (/** @type {SearchHit} */ hit) => timeOf(hit) < frontOf(cursors);
   return {

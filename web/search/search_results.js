@@ -142,6 +142,8 @@ export class SearchResults {
     try {
       for (let pages = 1; pages <= EMPTY_PAGES_MAX; pages += 1) {
         const found = await whenConnected(this.#status, () => this.#search({ limit: PAGE }, this.#next));
+        // Another of the searches may have many more pages without a hit.
+        if (pages === EMPTY_PAGES_MAX) found.hits.push(...(found.next?.held.splice(0) ?? []));
         await this.#channels.learn(found.hits.map(({ channelId }) => channelId));
         this.#closing.signal.throwIfAborted();
         this.#append(found);
@@ -171,7 +173,8 @@ export class SearchResults {
       const element = hitElement(hit, phrases, this.#channels, { showsPictures: true });
       element.firstElementChild?.addEventListener('click', () => revealMatch(hit, phrases));
       this.#rows.set(keyOf(hit), { hit, element });
-      this.#list.append(element);
+      const older = [...this.#rows.values()].filter((row) => timeOf(row.hit) < timeOf(hit)); // released early
+      this.#list.insertBefore(element, older.sort((a, b) => timeOf(b.hit) - timeOf(a.hit))[0]?.element ?? null);
     }
   }
 

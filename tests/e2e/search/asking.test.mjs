@@ -72,3 +72,14 @@ test('a match in the folded part of a message is shown in the result, and where 
     );
   }
 });
+
+test('a hit is shown although the search for mentions has many pages without one', async () => {
+  await scene.bob.call('SetProfile', { displayName: 'Roberto' }, RETRY);
+  await scene.ann.send({ channelId: 'general', text: 'ask Roberto' });
+  await Promise.all(Array.from({ length: 130 }, () => scene.ann.send({ channelId: 'general', text: 'a bob' })));
+  const page = await scene.open(scene.ann, '#general', { viewport: LAPTOP });
+  await search(page, 'Roberto', 'The newest');
+  assert.deepEqual(await texts(page), ['ask Roberto']);
+  await press(page, 'Show more', '#search-panel');
+  await see(page, '#search-hits .hit-text', '@Roberto');
+});
