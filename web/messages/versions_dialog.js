@@ -1,6 +1,7 @@
 // The edit history of a message. It follows further edits, and closes when the message goes.
 import { byId, make } from '../lib/dom.js';
 import { fullTime } from '../lib/format.js';
+import { withTickets } from '../markup/tickets.js';
 import { editorNote, textNodes } from './message_view.js';
 import { senderNote } from '../people/names.js';
 import { editorOf } from '../lib/story.js';
@@ -20,7 +21,13 @@ function versionElement(version, original) {
     ' ',
     version === original ? senderNote(original) : null,
     editorId ? make('span', { class: 'edited' }, ' · ', ...editorNote(editorId)) : null,
-    make('div', { class: 'text', dir: 'auto' }, ...textNodes(version.text ?? '', '', { mentioned: version.mentioned })),
+    withTickets(
+      make(
+        'div',
+        { class: 'text', dir: 'auto' },
+        ...textNodes(version.text ?? '', '', { mentioned: version.mentioned }),
+      ),
+    ),
   );
 }
 

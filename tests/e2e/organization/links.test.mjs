@@ -4,6 +4,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { until } from '../../integration/lib/cluster.mjs';
 import { findings } from '../lib/axe.mjs';
+import { act } from '../lib/message_actions.mjs';
 import { RETRY, office, press, see } from '../lib/office.mjs';
 import { fromAccountMenu } from '../lib/sidebar.mjs';
 
@@ -61,6 +62,16 @@ test('only whole words outside code and links are tickets, and the text stays as
   ]);
   await see(page, '.text', plain);
   await see(page, '.text', '(PAY-1), PAY-2/PAY-3. これはPAY-4です #5 a.b6');
+
+  const { sequence } = await say('words', 'PAY-7');
+  await scene.bob.call(
+    'SendMessage',
+    { channelId: 'words', text: 'PAY-8', kind: 'EDIT', targetSequence: sequence },
+    RETRY,
+  );
+  await see(page, 'a.ticket', 'PAY-8');
+  await act(page.locator(`#messages [data-sequence="${sequence}"]`), 'Earlier versions');
+  await see(page, '#versions-list a.ticket', 'PAY-7');
 });
 
 test('the button and /call each post a new room; a double click posts one, and the draft stays', async () => {
