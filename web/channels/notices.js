@@ -11,7 +11,7 @@ import { scanHistory } from '../messages/history_scan.js';
 import { catalog } from '../markup/emoji.js';
 import { placeOf, threadInAddress } from '../messages/message_rows.js';
 import { excerptText } from '../markup/excerpt.js';
-import { messageExcerpt } from '../messages/excerpts.js';
+import { hasChosenTime, messageExcerpt } from '../messages/excerpts.js';
 import { nameText } from '../people/names.js';
 import { NoticeClaims } from './notice_claims.js';
 import { areNoticesOn } from './notice_settings.js';
@@ -118,7 +118,7 @@ export class Notices {
   }
 
   // A reminder's time is the user's own choice, so their hours do not hold it back.
-  async #isSilent(me, message = {}) { return (await Promise.all([isQuiet(me), !isReminder(message) && isOutsideHours(this.#client)])).includes(true); }
+  async #isSilent(me, message = {}) { return (await Promise.all([isQuiet(me), !hasChosenTime(message) && isOutsideHours(this.#client)])).includes(true); }
 
   get #isPushed() { return this.#memory.pushUserId !== '' && this.#memory.pushUserId === this.#person.name; }
 
@@ -232,7 +232,7 @@ export class Notices {
     else if (isDirect) title = channel.memberIds.length > 2 ? t('{name} writes to you and others', { name: author }) : t('{name} writes to you', { name: author });
     else if (entry === mention) title = t('{name} mentions you in {channel}', { name: author, channel: title });
     const words = excerptText(reminded ?? messageExcerpt({ message: chosen, editorId: chosen.editorId }, TEXT_MAX));
-    const notice = this.#notify(title, { body: bodyOf(author, words), tag: channelId, data: placeOf(channelId, chosen), renotify: true });
+    const notice = this.#notify(title, { body: reminded ? words : bodyOf(author, words), tag: channelId, data: placeOf(channelId, chosen), renotify: true });
     this.#shown.set(channelId, { notice, sequence: Number(chosen.sequence), checked, isChecking: false, isThreadOnly: chosen.isThreadOnly });
     this.#review(channel);
   }

@@ -15,6 +15,9 @@ const LOOK_UPS_MAX = 16; // for one text that is not sent yet
 const FAILURE =
   /^(Your reminder|Your scheduled message)(?: to (#.+))? was not sent: (.+?)(?: \(`\w+`\))?\. (It is still among your scheduled messages\.)$/s;
 
+/** @param {{authorId?: string, senderId?: string, text?: string}} message The notice of a failure is stored like a reminder. */
+export const hasChosenTime = (message) => isReminder(message) && !FAILURE.test(message.text ?? '');
+
 /**
  * Returns a message's text, or a node's notice in the reader's language.
  * @type {(message: {authorId?: string, senderId?: string}, text: string) => string}

@@ -16,9 +16,10 @@ import { isTransient } from '../store/actions.js';
 import { afterChange } from '../store/effects.js';
 import { tab } from '../store/state.js';
 import { labelOf } from '../people/channel_names.js';
-import { avatar, nameElement } from '../people/names.js';
+import { directory } from '../people/directory.js';
+import { avatar, nameElement, nameText } from '../people/names.js';
 import { History } from './history.js';
-import { PREVIEWS_MAX, keyOf, linkedPlaces, placeOfLink } from './message_links.js';
+import { PREVIEWS_MAX, forwardQuery, keyOf, linkedPlaces, placeOfLink } from './message_links.js';
 import { placeOf } from './message_rows.js';
 import { messageExcerpt } from './excerpts.js';
 import { dayAndTime } from './message_view.js';
@@ -39,7 +40,8 @@ import { t } from '../languages/translate.js';
 
 const PHOTOS_MAX = 3;
 const WORDS_MAX = 200; // characters
-const ONLY_LINK = /^(?:\[[^\]\n]+\]\()?(https?:[^\s)]+)\)?$/;
+// As in node/services/notices/reminded.c.
+const ONLY_LINK = /^\[[^\]\n]+\]\((http[^?# \n]+(\?forward=[\da-f]+)#[^/ \n]+\/\d+(?:\/thread\/\d+)?)\)$/;
 const TICK_MS = 1000; // one preview at most is read again in this time
 const CHANGED_PAUSE_MS = 3000; // before it is read again because its channel has changed
 const UNCHANGED_PAUSE_MS = 30000; // the list of channels does not report every edit
@@ -66,17 +68,22 @@ export async function readLinked(client, { channelId, sequence }) {
 }
 
 /**
- * A reminder without a note is only a link, so that it keeps nothing of a message that is deleted. Resolves to the words
- * of that message; to nothing for any other text, and if they cannot be read now.
+ * A reminder without a note is only a link, so that it keeps nothing of a message that is deleted. Resolves to the author
+ * and the words of that message; to nothing for any other text, and if they cannot be read now.
  * @type {(client: import('../raftogram.js').Client, text: string) => Promise<Card['words'] | undefined>}
  */
 export async function remindedExcerpt(client, text) {
-  const [, address] = ONLY_LINK.exec(text) ?? [];
-  const [place] = address ? placeOfLink(make('a', { href: address })) : [];
+  const [, address, query] = ONLY_LINK.exec(text) ?? [];
+  const [place] = query === forwardQuery() ? placeOfLink(make('a', { href: address })) : [];
   if (!place) return undefined;
   try {
     const view = await promptly(() => readLinked(client, place));
-    if (view !== null) return view && messageExcerpt(view, WORDS_MAX);
+    if (view === undefined) return undefined;
+    if (view !== null) {
+      const { authorId = '', isFromHook } = view.message;
+      if (!isFromHook && !directory.account(authorId)) await directory.load(authorId);
+      return [{ text: `${nameText(authorOf(view.message))}: ` }, ...messageExcerpt(view, WORDS_MAX)];
+    }
   } catch (error) {
     if (isTransient(error)) return undefined;
   }

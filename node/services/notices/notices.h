@@ -95,7 +95,8 @@ void notice_append_authors(const struct notice_writer *writer, const struct cont
 /* The current text without its markup, or else a file's name. It may exceed `size_max`, and the
  * caller must pass it to plain_shorten(). `guest_channel` is the message's channel if the text is
  * for a guest, or else NULL: mentions of people who are not in it stay ids. Only the first
- * `source_bytes_max` of the message are read. */
+ * `source_bytes_max` of the message are read. A reminder that is only a link has the author and
+ * the text of that message. */
 void notice_append_text(const struct notice_writer *writer, const struct content *content,
                         const struct channel_info *guest_channel, size_t size_max,
                         size_t source_bytes_max, struct buf *out);

@@ -12,9 +12,12 @@
 #include <string.h>
 
 #define LINK_BYTES_MAX 2048
+#define FORWARD_DIGITS 8 /* of the cluster's id */
 
-/* Reads "[label](address?forward=CLUSTER#CHANNEL/1/thread/2)", whose last number is the message. */
-static bool parse_link(struct bytes text, struct buf *channel_id, uint64_t *sequence)
+/* Reads "[label](address?forward=CLUSTER#CHANNEL/1/thread/2)", whose last number is the message.
+ * The thread may be absent. */
+static bool parse_link(struct bytes text, const char *cluster_id, struct buf *channel_id,
+                       uint64_t *sequence)
 {
     char link[LINK_BYTES_MAX];
     if (text.size == 0 || text.size >= sizeof(link)) {
@@ -23,10 +26,14 @@ static bool parse_link(struct bytes text, struct buf *channel_id, uint64_t *sequ
     (void)snprintf(link, sizeof(link), "%.*s", (int)text.size, (const char *)text.data);
     int begin = 0;
     int end = 0;
-    int size = 0;
-    (void)sscanf(link, "[%*[^]\n]](%*[^? \n]?forward=%*[^# \n]#%n%*[^/ \n]%n/%*[0-9a-z/])%n",
-                 &begin, &end, &size);
-    if ((size_t)size != text.size) {
+    int root_end = 0;
+    int reply_size = 0;
+    char forward[FORWARD_DIGITS + 1] = "";
+    (void)sscanf(link, "[%*[^]\n]](http%*[^?# \n]?forward=%8[0-9a-f]#%n%*[^/ \n]%n/%*[0-9]%n",
+                 forward, &begin, &end, &root_end);
+    (void)sscanf(link + root_end, "/thread/%*[0-9]%n", &reply_size);
+    if (root_end == 0 || strcmp(link + root_end + reply_size, ")") != 0 ||
+        strncmp(forward, cluster_id, FORWARD_DIGITS) != 0) {
         return false;
     }
     for (size_t at = (size_t)begin; at < (size_t)end; at++) {
@@ -69,8 +76,10 @@ int notice_read_reminded(struct dispatch *dispatch, const struct content *remind
     struct buf channel_id = {0};
     uint64_t sequence;
     int rc = ERR_NOT_FOUND;
+    char cluster_id[CLUSTER_ID_HEX_BYTES + 1];
+    dispatch_get_cluster_id(dispatch, cluster_id);
     if (message_is_reminder(reminder->original) &&
-        parse_link(content_text(reminder), &channel_id, &sequence)) {
+        parse_link(content_text(reminder), cluster_id, &channel_id, &sequence)) {
         const struct bytes author = message_author_id(reminder->original);
         char user_id[ACCOUNT_ID_BYTES_MAX + 1];
         (void)snprintf(user_id, sizeof(user_id), "%.*s", (int)author.size,

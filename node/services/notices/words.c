@@ -341,6 +341,10 @@ void notice_append_text(const struct notice_writer *writer, const struct content
 {
     struct content reminded;
     const bool is_link = notice_read_reminded(writer->dispatch, content, &reminded) == 0;
+    if (is_link) {
+        notice_append_authors(writer, &reminded, out);
+        buf_append_text(out, ": ");
+    }
     append_content(writer, is_link ? &reminded : content, guest_channel, size_max, source_bytes_max,
                    out);
     if (is_link) {

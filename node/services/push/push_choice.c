@@ -6,6 +6,7 @@
 #include "base/thread.h"
 #include "chat/accounts/account_queries.h"
 #include "chat/messages/records.h"
+#include "chat/scheduled/failures.h"
 #include "chat/scheduled/reminder.h"
 #include "chat/streams/stream_queries.h"
 #include "dispatch/access/joined.h"
@@ -192,7 +193,10 @@ static int read_message(const struct push_term *term, const struct push_subscrip
         return rc;
     }
     const uint64_t sent_ms = (uint64_t)out->content.original->timestamp_ms;
-    const bool is_held = search->is_off_hours && !message_is_reminder(out->content.original);
+    struct scheduled_notice failure;
+    const bool is_held =
+        search->is_off_hours && (!message_is_reminder(out->content.original) ||
+                                 scheduled_parse_notice(content_text(&out->content), &failure));
     rc = is_held || sent_ms < subscription->created_ms ? ERR_NOT_FOUND
          : sent_ms + PUSH_AGE_MAX_MS <= term->now_ms   ? ERR_TIMEOUT
                                                        : 0;

@@ -95,9 +95,9 @@ test('a reminder without a note shows the words of its message, and notifies out
   await act(page.locator(`#messages [data-sequence="${sequence}"]`), 'Remind me');
   await press(page, 'Set reminder');
   await page.click('#scheduled-button');
-  await see(page, '#scheduled-list .hit-text', /^which day week\?$/);
+  await see(page, '#scheduled-list .hit-text', /^bob\b.*: which day week\?$/i);
   assert.doesNotMatch((await texts())[0], /week/);
   await press(page, 'Send now');
   await see(page, '#alert-announcer', 'You have a reminder');
-  await page.waitForFunction(() => window.notices.some((body) => body.endsWith('which ~~day~~ week?')));
+  await page.waitForFunction(() => window.notices.some((body) => /^bob\b.*: which ~~day~~ week\?$/i.test(body)));
 });

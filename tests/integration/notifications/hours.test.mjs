@@ -43,15 +43,30 @@ test('a reminder is pushed outside the hours, and a direct message is not', asyn
   assert.match((await pushing.settle(eve)).join('|'), /^[^|]*the oven$/);
 });
 
+test('the notice of a failure is not pushed outside the hours', async () => {
+  const [ida, jon] = [await pushing.person('ida'), await pushing.person('jon')];
+  await ida.call('SetNotifications', { settings: notNow() });
+  const text =
+    'Your scheduled message was not sent: the channel is archived. It is still among your scheduled messages.';
+  for (const [i, person] of [ida, jon].entries()) {
+    const sendUnixMs = Date.now() + 2000 + i * 1000;
+    await person.call('ScheduleMessage', { message: { payload: btoa(text) }, isReminder: true, sendUnixMs });
+  }
+  await until("the other person's notice", () => jon.device.pushes.length > 0);
+  await ida.call('SetNotifications', {});
+  assert.deepEqual(await pushing.settle(ida), []);
+});
+
 test('a reminder that is only a link is pushed with the words of a message that its owner may read', async () => {
   const [gil, hal] = [await pushing.person('gil'), await pushing.person('hal')];
   const privately = async (memberIds) =>
     (await hal.call('CreatePrivateChannel', { name: 'P', memberIds })).channel.channelId;
   const say = async (channelId, text, more) =>
     (await hal.call('SendMessage', { channelId, payload: btoa(text), ...more })).sequence;
-  async function remindOf(channelId, sequence) {
+  const { clusterId } = await pushing.team.connect(pushing.team.cluster.nodes[0], pushing.team.operator, 'Status');
+  async function remindOf(channelId, sequence, forward = clusterId.slice(0, 8)) {
     gil.device.pushes.length = 0;
-    const link = `[Open](https://chat.example/?forward=0123abcd#${encodeURIComponent(channelId)}/${sequence})`;
+    const link = `[Open](https://chat.example/?forward=${forward}#${encodeURIComponent(channelId)}/${sequence})`;
     await gil.call('ScheduleMessage', {
       message: { payload: btoa(link) },
       isReminder: true,
@@ -63,7 +78,8 @@ test('a reminder that is only a link is pushed with the words of a message that 
   }
   const [shared, foreign] = [await privately(['gil']), await privately([])];
   const sequence = await say(shared, 'which day?');
-  assert.match(await remindOf(shared, sequence), /which day\?$/);
+  assert.match(await remindOf(shared, sequence), /: hal: which day\?$/);
+  assert.doesNotMatch(await remindOf(shared, sequence, '0123abcd'), /which day/);
   assert.doesNotMatch(await remindOf(foreign, await say(foreign, 'a secret')), /secret/);
   await say(shared, '', { kind: 'DELETE', targetSequence: sequence });
   assert.doesNotMatch(await remindOf(shared, sequence), /which day/);
