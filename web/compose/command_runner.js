@@ -19,6 +19,7 @@ import { explainWrite } from '../lib/errors.js';
  * @property {boolean} [isLater] the text is to be scheduled
  * @property {() => boolean} isStillOpen
  * @property {(text: string) => void} post sends a message from it
+ * @property {(text: string) => void} postResult the same for a command, also if the user has gone on meanwhile
  * @property {() => void} clear
  * @property {(text: string, ...actions: import('./compose_status.js').Action[]) => void} ask lasts while the draft stays
  * @property {(text: string) => void} tell reaches the user wherever they are
@@ -53,7 +54,7 @@ export class CommandRunner {
     const place = { isLoggedIn: this.#parts.login.subject !== '', isInThread, hasFiles: false };
     const word = begun.toLowerCase();
     const found = [...COMMANDS.filter((row) => !isTaken(row)), ...botCommands.values()].filter(
-      (command) => command.name.startsWith(word) && !obstacleOf(command, place),
+      (command) => command.name.startsWith(word) && !obstacleOf(command, place) && command.isOffered?.() !== false,
     );
     // While the commands load, Enter would run a shortcut in place of the one that was typed.
     const shortcuts =
@@ -151,7 +152,7 @@ export class CommandRunner {
       channelId: box.channelId,
       thread: box.thread,
       isStillOpen: box.isStillOpen,
-      post: box.post,
+      post: box.postResult,
     });
     if (outcome !== false) box.clear();
     if (box.isStillOpen()) box.tell(outcome || '');

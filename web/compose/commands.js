@@ -5,6 +5,8 @@ import { TOPIC_BYTES_MAX } from '../lib/format.js';
 import { isGuest } from '../guests/guests.js';
 import { onDemand } from '../lib/on_demand.js';
 import { callText, hasCalls } from '../organization/calls.js';
+import { pollText } from '../polls/polls.js';
+import { isComplete, typedPoll } from '../polls/typed_poll.js';
 import { nameText } from '../people/names.js';
 import { STATUS_BYTES_MAX, statusOf } from '../people/status.js';
 import { make } from '../lib/dom.js';
@@ -42,7 +44,7 @@ import { language, sentences, t, tn } from '../languages/translate.js';
  * @property {boolean} [mayBeBare] `takes` is optional
  * @property {boolean} [needsLogin]
  * @property {boolean} [yieldsToApp] its name is not reserved, so an app may have it
- * @property {() => string} [obstacle] why it cannot be used here; empty if it can
+ * @property {() => boolean} [isOffered] among the suggestions
  * @property {boolean} [isNotForGuests]
  * @property {boolean} [isOfChannel] in a thread, it could be taken for a command about the thread
  * @property {(rest: string) => string} [write] returns the message to send
@@ -172,10 +174,13 @@ const withPollDialog = onDemand(() => import('../polls/poll_dialog.js'), {
 
 /** @type {NonNullable<Command['run']>} */
 async function postPoll(rest, { post }) {
-  let asked;
-  await withPollDialog(({ askForPoll }) => {
-    asked = askForPoll(rest);
-  });
+  const poll = typedPoll(rest);
+  /** @type {Promise<string> | string} */
+  let asked = isComplete(poll) ? pollText(poll) : '';
+  if (!asked)
+    await withPollDialog(({ askForPoll }) => {
+      asked = askForPoll(poll);
+    });
   const text = await asked;
   if (text) post(text);
   return false; // posting empties the box
@@ -271,8 +276,11 @@ export const COMMANDS = [
     about: t('Post a link to a new call'),
     mayBeBare: true,
     yieldsToApp: true,
-    obstacle: () => (hasCalls() ? '' : t('An admin has to set an address for calls first.')),
-    write: callText,
+    isOffered: hasCalls,
+    async run(rest, { client, post }) {
+      post(await callText(client, rest));
+      return false;
+    },
   },
   {
     name: 'shrug',
@@ -323,14 +331,11 @@ export function commandIn(text) {
  * @param {Command} command
  * @param {{isLoggedIn: boolean, isInThread: boolean, hasFiles: boolean}} place
  */
-export function obstacleOf(
-  { needsLogin, isNotForGuests, isOfChannel, obstacle, run },
-  { isLoggedIn, isInThread, hasFiles },
-) {
+export function obstacleOf({ needsLogin, isNotForGuests, isOfChannel, run }, { isLoggedIn, isInThread, hasFiles }) {
   if (needsLogin && !isLoggedIn) return t('It needs a login, and this chat has none.');
   if (isNotForGuests && isGuest()) return t('Guests cannot use it.');
   if (isOfChannel && isInThread) return t('It is about the whole conversation, so close the thread first.');
-  return run && hasFiles ? t('It cannot take files. Remove them first.') : (obstacle?.() ?? '');
+  return run && hasFiles ? t('It cannot take files. Remove them first.') : '';
 }
 
 /**

@@ -281,6 +281,7 @@ export class Composer {
       return;
     }
     this.#entered.add(place);
+    const send = this.#senderHere(place);
     this.#commands.enter(withEmoji(written), {
       get channelId() { return place.channelId; },
       written,
@@ -295,19 +296,32 @@ export class Composer {
         else if (!this.#isAt(place) || !this.#sendUnixMs) post();
         else this.#status.ask(t('This message was meant for later.'), [t('Choose a time'), () => byId('later-button').click()], [t('Send now'), post]);
       },
+      postResult: (text) => {
+        if (this.#isAt(place) && this.#drafts.text === draft) return this.#post(place, draft, outgoing(text));
+        send(text);
+        this.#clear(place, draft);
+      },
       clear: () => this.#clear(place, draft),
       ask: (...notice) => this.#status.ask(...notice),
       tell: (text) => this.tell(place, text),
     }).finally(() => this.#entered.delete(place));
   }
 
-  // The draft stays.
-  #startCall() {
+  // Returns a function that later sends a text from where the box is now, and leaves the draft alone.
+  #senderHere(place) {
+    const { thread } = place;
+    const placing = { thread, targetSequence: thread, files: [], ...(thread && this.#thread.placing()) };
+    return (text) => {
+      if (!this.#onSend({ channelId: place.channelId, text: outgoing(text), ...placing })) this.tell(place, t('Your message was not sent: too many others are waiting.'));
+    };
+  }
+
+  async #startCall() {
     if (!this.#drafts || performance.now() - this.#calledAtMs < CALL_PAUSE_MS) return;
     this.#calledAtMs = performance.now();
     const { place } = this;
-    const message = { ...place, text: callText(), ...(place.thread && this.#thread.placing()), targetSequence: place.thread };
-    if (!this.#onSend({ ...message, files: [] })) this.tell(place, t('Your message was not sent: too many others are waiting.'));
+    const send = this.#senderHere(place);
+    await callText(this.#client).then(send, ({ message }) => this.tell(place, message));
   }
 
   // A provisional conversation has got its real id.

@@ -281,7 +281,7 @@ export function fillMessage(element, { view, place, isOwn, may, me, quote, threa
   blocks.version = version;
   const user = { me, mayReact: Boolean(may?.answer) };
   const poll = body.querySelector(':scope > .poll');
-  const others = poll ? showVotes(poll, reactions, user) : reactions;
+  const others = poll ? showVotes(poll, view, user) : reactions;
   if (reactions.length > 0) showReactions(shown.get('reactions').node, others, user);
   const actionsKey = may !== null && `${Object.values(may)} ${versions.length > 0}`;
   setParts(body, [['actions', !isDeleted && actionsKey, () => actionBar(actionsKey, may, versions.length > 0)]]);

@@ -1,4 +1,6 @@
 // A call is a message with a link to a new room at the organization's provider.
+import { promptly } from '../lib/connection.js';
+import { organization } from './organization.js';
 import { session } from '../store/state.js';
 import { t } from '../languages/translate.js';
 
@@ -6,8 +8,14 @@ const ROOM_BYTES = 16;
 
 export const hasCalls = () => session.links.callUrl !== '';
 
-/** @param {string} [topic] */
-export function callText(topic = '') {
+/**
+ * The link is stored for good, and nothing announces a change of provider, so the address is read again.
+ * @param {import('../raftogram.js').Client} client
+ * @param {string} [topic]
+ */
+export async function callText(client, topic = '') {
+  await promptly(() => organization.load(client));
+  if (!hasCalls()) throw new Error(t('An admin has to set an address for calls first.'));
   const room = [...crypto.getRandomValues(new Uint8Array(ROOM_BYTES))].map((byte) =>
     byte.toString(16).padStart(2, '0'),
   );

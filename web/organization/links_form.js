@@ -1,5 +1,5 @@
 // Edits where calls and ticket numbers lead. SetLinks replaces all of it.
-import { icon, make } from '../lib/dom.js';
+import { icon, make, setText } from '../lib/dom.js';
 import { CALL_OPTIONS, button, field, form, input } from '../lib/forms.js';
 import { held } from '../lib/held_calls.js';
 import { section } from '../lib/tabbed_dialog.js';
@@ -28,13 +28,23 @@ function refuse(control, problem) {
   throw new Error(problem);
 }
 
+/** @param {string} address */
+function isUrl(address) {
+  try {
+    const { username, password } = new URL(address.replaceAll(ID, 'a'));
+    return username + password === '';
+  } catch {
+    return false;
+  }
+}
+
 /** @param {HTMLInputElement} control Returns its address. A browser's address bar copies the braces escaped. */
 function addressIn(control) {
   const address = control.value.trim().replace(/%7Bid%7D/gi, ID);
-  if (!/^https?:\/\/[^\s/]\S*$/.test(address) || !address.includes(ID))
+  if (!/^https?:\/\/[^\s/]\S*$/.test(address) || !address.includes(ID) || !isUrl(address))
     refuse(
       control,
-      t('“{address}” must begin with https:// or http://, contain {placeholder}, and have no spaces.', {
+      t('“{address}” is not a valid address. It must begin with https:// or http://, and contain {placeholder}.', {
         address,
         placeholder: ID,
       }),
@@ -74,6 +84,12 @@ export function linksSection(client, { callUrl = '', patterns = [] }) {
       field(t('Leads to'), addressInput(`link-url-${rowCount}`, url, 'https://jira.example.com/browse/PAY-{id}')),
       remove,
     );
+    const [first, second] = row.querySelectorAll('input');
+    const example = row.appendChild(make('small', { dir: 'ltr' }));
+    const showExample = () =>
+      setText(example, first.value && `${first.value.trim()}412 → ${second.value.replaceAll(ID, '412')}`);
+    row.addEventListener('input', showExample);
+    showExample();
     remove.addEventListener('click', () => {
       row.remove();
       add.hidden = false;

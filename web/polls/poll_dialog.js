@@ -5,14 +5,19 @@ import { pollText } from './polls.js';
 import { isComplete, typedPoll } from './typed_poll.js';
 import { t } from '../languages/translate.js';
 
+/** @typedef {import('./polls.js').Poll} Poll */
+
+/** @type {{key: string, poll: Poll} | null} what was in the dialog when it was cancelled, and what had opened it */
+let cancelled = null;
+
 /**
  * Resolves to the text of the message, or to '' if the user cancels.
- * @param {string} typed what follows /poll
+ * @param {Poll} typed
  * @returns {Promise<string>}
  */
 export async function askForPoll(typed) {
-  const begun = typedPoll(typed);
-  if (isComplete(begun)) return pollText(begun);
+  const key = pollText(typed);
+  const begun = cancelled?.key === key ? cancelled.poll : typed;
   const question = make('input', {
     id: 'poll-question',
     required: '',
@@ -30,7 +35,7 @@ export async function askForPoll(typed) {
     { class: 'form-error', role: 'alert', hidden: '' },
     t('A poll needs a question and 2 to 10 options, without blocks of code.'),
   );
-  const read = () => typedPoll(`${question.value.trim()}\n${options.value}`);
+  const read = () => ({ question: question.value.trim(), options: typedPoll(`?\n${options.value}`).options });
   const form = make(
     'form',
     { method: 'dialog' },
@@ -50,7 +55,7 @@ export async function askForPoll(typed) {
     ),
   );
   form.addEventListener('submit', (/** @type {Event} */ event) => {
-    problem.hidden = question.value.trim() !== '' && isComplete(read());
+    problem.hidden = isComplete(read());
     if (!problem.hidden) event.preventDefault();
   });
   const dialog = make('dialog', { id: 'poll-dialog', 'aria-labelledby': 'poll-dialog-title' }, form);
@@ -61,5 +66,6 @@ export async function askForPoll(typed) {
     dialog.addEventListener('close', done);
   });
   dialog.remove();
-  return dialog.returnValue === 'post' ? pollText(read()) : '';
+  cancelled = dialog.returnValue === 'post' ? null : { key, poll: read() };
+  return cancelled ? '' : pollText(read());
 }

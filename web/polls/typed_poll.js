@@ -2,7 +2,7 @@
 import { NUMBERS } from './polls.js';
 
 const QUOTED = /["“„«「]([^"“”„«»「」]*)["”“»」]/g;
-const LIST_MARK = /^(?:[-*•]|\d{1,2}[.)]) +/;
+const BULLET = /^[-*•] +(?!\d)/; // "- 5 %" keeps its sign, as "3. Mai" keeps its number
 
 /**
  * The question and the options are each on a line, each in quotes, or between bars. Anything else is the question.
@@ -16,10 +16,9 @@ export function typedPoll(text) {
       .split('\n')
       .map((line) => line.trim())
       .filter(Boolean);
-    // "+ 5" and "- 3" keep their signs.
     parts = [
       first,
-      ...(lines.every((line) => LIST_MARK.test(line)) ? lines.map((line) => line.replace(LIST_MARK, '')) : lines),
+      ...(lines.every((line) => BULLET.test(line)) ? lines.map((line) => line.replace(BULLET, '')) : lines),
     ];
   } else if (text.replace(QUOTED, '').trim() === '') {
     parts = [...text.matchAll(QUOTED)].map(([, part]) => part);

@@ -40,6 +40,7 @@ function codeOf(code, language) {
 /** @type {(clipboard: Clipboard) => string | null} */
 function markupOfClipboard({ plain, html, editor }) {
   const language = /"mode":"([\w+#-]{1,30})"/.exec(editor)?.[1] ?? '';
+  if (plain.startsWith('#!/')) return codeOf(plain, language);
   if (['markdown', 'plaintext'].includes(language)) return tableOfText(plain);
   if (!html || html.length > HTML_MAX) return language ? codeOf(plain, language) : tableOfText(plain);
   const { root, dropped, hasProse } = new ClipboardHtml(html, plain);

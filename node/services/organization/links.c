@@ -79,6 +79,9 @@ static const char *problem_of_prefix(const Raftogram__V1__SetLinksRequest *reque
     if (length == 0 || length > LINKS_PREFIX_CHARACTERS_MAX) {
         return "must have 1 to 32 characters";
     }
+    if (strstr(prefix, PLACEHOLDER) != NULL) {
+        return "must be only what stands before the digits, without {id}";
+    }
     for (size_t i = 0; i < position; i++) {
         if (strcmp(request->patterns[i]->prefix, prefix) == 0) {
             return "is given twice";

@@ -30,7 +30,7 @@ test('the form names what is wrong, and what it saves reaches old messages at on
   await page.getByLabel('Prefix').fill(' PAY- ');
   await page.getByLabel('Leads to').fill('https://t.example/PAY-');
   await press(page, 'Save links');
-  await see(page, '#links-form .form-error', '“https://t.example/PAY-” must begin');
+  await see(page, '#links-form .form-error', '“https://t.example/PAY-” is not a valid address');
   assert.deepEqual(await findings(page), []);
   await page.getByLabel('Leads to').fill('https://t.example/PAY-%7Bid%7D');
   await scene.root.call('SetLinks', { callUrl: 'https://other.example/{id}' }, RETRY);
@@ -74,10 +74,12 @@ test('only whole words outside code and links are tickets, and the text stays as
   await see(page, '#versions-list a.ticket', 'PAY-7');
 });
 
-test('the button and /call each post a new room; a double click posts one, and the draft stays', async () => {
-  await scene.root.call('SetLinks', { callUrl: 'https://meet.example/{id}' }, RETRY);
+test('the button and /call each post a new room at the present provider; a double click posts one, and the draft stays', async () => {
+  await scene.root.call('SetLinks', { callUrl: 'https://former.example/{id}' }, RETRY);
   await scene.channel('calls');
   const page = await scene.open(scene.ann, '#calls');
+  await see(page, '#call-button:visible');
+  await scene.root.call('SetLinks', { callUrl: 'https://meet.example/{id}' }, RETRY);
   await page.fill('#composer-text', '/call Standup');
   await page.dblclick('#call-button');
   assert.equal(await page.inputValue('#composer-text'), '/call Standup');

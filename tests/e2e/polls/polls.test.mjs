@@ -48,11 +48,12 @@ test('an incomplete poll opens a dialog, which keeps what was typed if it is can
   await scene.channel('team');
   const page = await scene.open(scene.ann, '#team');
   await enter(page, '/poll Tea, coffee or both?');
+  await page.fill('#poll-options', 'Tea');
   await press(page, 'Cancel', '#poll-dialog');
   assert.equal(await page.inputValue('#composer-text'), '/poll Tea, coffee or both?');
   await page.locator('#poll-dialog').waitFor({ state: 'detached' });
   await page.click('#send-button');
-  await page.fill('#poll-options', 'Tea');
+  assert.equal(await page.inputValue('#poll-options'), 'Tea');
   await press(page, 'Post the poll');
   await see(page, '#poll-dialog .form-error:visible', '2 to 10 options');
   assert.deepEqual(await findings(page), []);
@@ -63,6 +64,20 @@ test('an incomplete poll opens a dialog, which keeps what was typed if it is can
     (await history('team')).map(({ text }) => text),
     ['📊 Tea, coffee or both?\n1️⃣ Tea\n2️⃣ Coffee'],
   );
+});
+
+test('a poll says that it was changed after votes, unless it only got another option', async () => {
+  await scene.channel('edits');
+  const send = (client, request) => client.call('SendMessage', { channelId: 'edits', ...request });
+  const { sequence: targetSequence } = await send(scene.root, { text: '📊 Ship?\n1️⃣ Yes\n2️⃣ No' });
+  await send(scene.bob, { kind: 'REACTION', targetSequence, text: '1️⃣' });
+  await send(scene.root, { kind: 'EDIT', targetSequence, text: '📊 Ship?\n1️⃣ Yes\n2️⃣ No\n3️⃣ Later' });
+  const page = await scene.open(scene.ann, '#edits');
+  await see(page, '.poll', 'Later');
+  assert.equal(await page.locator('.poll-note').count(), 0);
+  await send(scene.root, { kind: 'EDIT', targetSequence, text: '📊 Ship?\n1️⃣ No\n2️⃣ Yes' });
+  await press(page, 'Changed after people had voted');
+  await see(page, '#versions-list', 'Later');
 });
 
 test("an app's own /poll and /call win", async () => {

@@ -11,10 +11,15 @@ test('bars, quotes and lines give the same poll', () => {
     '"Lunch?" "Pizza" "Sushi, to go"',
     '“Lunch?” „Pizza“ 「Sushi, to go」',
     'Lunch?\n\nPizza\n Sushi, to go',
-    'Lunch?\n- Pizza\n2. Sushi, to go',
+    'Lunch?\n- Pizza\n* Sushi, to go',
   ])
     assert.deepEqual(typedPoll(typed), { question: 'Lunch?', options: ['Pizza', 'Sushi, to go'] }, typed);
-  assert.deepEqual(typedPoll('Offset?\n+ 5\n- 3').options, ['+ 5', '- 3']);
+  for (const options of [
+    ['+ 5', '- 3'],
+    ['- 5 %', '- 10 %'],
+    ['1. Mai', '2. Mai'],
+  ])
+    assert.deepEqual(typedPoll(['Which?', ...options].join('\n')).options, options);
 });
 
 test('anything else is left to the dialog', () => {

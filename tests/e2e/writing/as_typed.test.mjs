@@ -259,6 +259,8 @@ test('shortcuts are found in every layout, and not with AltGr or while composing
 
 test('code from an editor stays code, also without its colours', () => {
   const pasted = (plain) => convertedPaste(fieldOf(''), { plain, html: '', editor: '{"mode":"python"}' });
+  const script = '#!/bin/sh\necho `date` :100:';
+  assert.equal(convertedPaste(fieldOf(''), { plain: script, html: '', editor: '' }), `\`\`\`\n${script}\n\`\`\`\n`);
   assert.equal(pasted('# a\nb = 1'), '```python\n# a\nb = 1\n```\n');
   assert.deepEqual(['f(**a, b**2)', 'a = 1'].map(pasted), ['`f(**a, b**2)`', null]);
 });

@@ -75,6 +75,7 @@ test('an invalid request names what is wrong, and changes nothing', async () => 
     [second({ prefix: '' }), /patterns\[1\].prefix "" must have 1 to 32 characters/],
     [second({ prefix: 'é'.repeat(33) }), /patterns\[1\].prefix .* 1 to 32/],
     [second({ prefix: 'PAY\u202e' }), /patterns\[1\].prefix has a space or an invisible/],
+    [second({ prefix: 'B-{id}' }), /patterns\[1\].prefix "B-\{id\}" must be only what stands before the digits/],
     [second({ prefix: 'PAY-' }), /patterns\[1\].prefix "PAY-" is given twice/],
     [{ patterns: Array.from({ length: 51 }, (_, i) => ({ ...PAY, prefix: `P${i}-` })) }, /at most 50/],
   ])
