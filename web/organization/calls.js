@@ -1,6 +1,5 @@
 // A call is a message with a link to a new room at the organization's provider.
 import { promptly } from '../lib/connection.js';
-import { organization } from './organization.js';
 import { session } from '../store/state.js';
 import { t } from '../languages/translate.js';
 
@@ -14,7 +13,8 @@ export const hasCalls = () => session.links.callUrl !== '';
  * @param {string} [topic]
  */
 export async function callText(client, topic = '') {
-  await promptly(() => organization.load(client));
+  const current = await promptly(() => client.call('GetOrganization')).catch(() => {});
+  if (current) session.links = { callUrl: current.callUrl ?? '', patterns: current.patterns ?? [] };
   if (!hasCalls()) throw new Error(t('An admin has to set an address for calls first.'));
   const room = [...crypto.getRandomValues(new Uint8Array(ROOM_BYTES))].map((byte) =>
     byte.toString(16).padStart(2, '0'),

@@ -169,7 +169,8 @@ export class SearchResults {
     const phrases = this.#phrasesIn(found);
     this.#next = found.next;
     this.#isPartial ||= found.isPartial;
-    for (const hit of found.hits.filter((other) => !this.#rows.has(keyOf(other)))) {
+    for (const hit of found.hits) {
+      if (this.#rows.has(keyOf(hit))) continue; // as words, and as a mention
       const element = hitElement(hit, phrases, this.#channels, { showsPictures: true });
       element.firstElementChild?.addEventListener('click', () => revealMatch(hit, phrases));
       this.#rows.set(keyOf(hit), { hit, element });

@@ -49,6 +49,10 @@ test('a name finds its mentions too, in the order of time across pages', async (
   assert.deepEqual(await texts(page), expected);
   assert.equal(await page.textContent('#search-hits mark:has([data-mention])'), '@Robert Baker');
   await search(page, 'baker 8', '1 message.');
+  await scene.ann.send({ channelId: 'general', text: '@bob is Robert Baker, twice' });
+  await search(page, 'Robert Baker twice', '1 message.');
+  await see(page, '#search-hits', 'twice');
+  assert.equal((await texts(page)).length, 1);
 });
 
 test('a match in the folded part of a message is shown in the result, and where it is opened', async () => {
