@@ -396,7 +396,7 @@ function edit({ text, targetSequence, original, replaces }) {
 // Sends an edit, a deletion or a reaction.
 function change({ kind, text, targetSequence, replaces }) {
   if (!person.name) {
-    person.ask(() => change({ kind, text, targetSequence }));
+    person.ask(() => change({ kind, text, targetSequence, replaces }));
     return;
   }
   byId('change-error').hidden = true;

@@ -1,4 +1,5 @@
 // Draws the buttons of a bot's message, with the state of the user's presses.
+import { allowPaging } from '../blocks/paging.js';
 import { t } from '../languages/translate.js';
 import { withVisibleControls } from '../lib/bidi.js';
 import { confirmed } from '../lib/confirm.js';
@@ -107,6 +108,10 @@ export class Buttons {
       });
       return { actionId, button };
     });
+    allowPaging(
+      key,
+      buttons.map(({ button }) => button),
+    );
     const element = make(
       'div',
       { class: 'bot-buttons' },

@@ -4,7 +4,7 @@ import { isGuest } from '../guests/guests.js';
 import { openDialog } from '../lib/dialog.js';
 import { withoutControls } from '../lib/bidi.js';
 import { icon, make, setText } from '../lib/dom.js';
-import { CALL_OPTIONS, button, describe } from '../lib/forms.js';
+import { CALL_OPTIONS, button, describe, moreButton } from '../lib/forms.js';
 import { skeletons } from '../lib/lookalike.js';
 import { plainText } from '../markup/excerpt.js';
 import { signOf, titleOf } from '../people/channel_names.js';
@@ -42,7 +42,7 @@ class ChannelBrowser {
   #isArchived = make('input', { type: 'checkbox', id: 'browse-archived' });
   #list = make('ul', { class: 'rows', id: 'browse-list' });
   #status = make('p', { class: 'part-note', role: 'status' });
-  #more = button(t('Show more'), () => this.#load());
+  #more = moreButton(t('Show more'), () => this.#load());
   #dialog;
   /** @type {Map<string, HTMLElement>} by the skeletons of a listed name: the hidden id of its first channel */
   #ids = new Map();

@@ -2,13 +2,13 @@
 // again when that, or a channel in it, has changed.
 import { t, tn } from '../languages/translate.js';
 import { make, part, setText } from '../lib/dom.js';
-import { button, describe } from '../lib/forms.js';
+import { describe, moreButton } from '../lib/forms.js';
 import { Panel } from '../lib/panel.js';
 import { ChannelCache } from './channel_cache.js';
 import { rowOf } from './list_row.js';
 import { LISTS } from './lists.js';
 import { whenConnected } from '../lib/connection.js';
-import { inPlace, watchPointer } from '../lib/pointer_watch.js';
+import { holdShifts, inPlace, watchPointer } from '../lib/pointer_watch.js';
 
 /** @typedef {keyof typeof LISTS} Name */
 /** @typedef {import('./lists.js').Item} Item */
@@ -28,20 +28,21 @@ export class ListPanel {
   #isBusy = false;
   /** @type {import('./lists.js').Cache} */
   #cache = new ChannelCache();
-  /** @type {Map<string, {key: string, channelId: string, element: HTMLElement}>} by all that a row shows */
+  /** @type {Map<string, {key: string, item: Item, channelId: string, element: HTMLElement}>} by all that a row shows */
   #rows = new Map();
   /** @type {Item[]} as they were loaded; under the pointer, the rows keep their order */
   #loaded = [];
-  #isPointedAt = watchPointer('#list-items', () =>
-    this.#show(this.#loaded.filter((item) => this.#rows.get(JSON.stringify(item))?.element.isConnected)),
-  );
+  #release = () => this.#show(this.#loaded.filter((item) => this.#rows.get(JSON.stringify(item))?.element.isConnected));
+  #isPointedAt = watchPointer('#list-items', this.#release);
+  #mustWait = holdShifts(this.#isPointedAt, this.#release);
+  #isAsked = false; // the user waits for the next load
   #title = make('span');
   /** @type {HTMLInputElement} */
   #unreadOnly = make('input', { type: 'checkbox' });
   #filter = make('label', { class: 'list-filter' }, this.#unreadOnly, t('Only unread'));
   #status = make('p', { class: 'panel-status', id: 'list-status', role: 'status' });
   #items = make('ul', { id: 'list-items' });
-  #more = button(t('Show more'), () => {
+  #more = moreButton(t('Show more'), () => {
     this.#limit += STEP;
     this.#load();
   });
@@ -82,7 +83,7 @@ export class ListPanel {
     this.#current = '';
     this.#limit = STEP;
     this.#cache = new ChannelCache();
-    this.#show([]);
+    this.#show([], true);
     this.#setOpen(true);
     setText(this.#title, this.#list.title);
     setText(this.#status, t('Loading…'));
@@ -97,7 +98,7 @@ export class ListPanel {
     this.#round += 1;
     this.#cache = new ChannelCache();
     this.#setOpen(false);
-    this.#show([]);
+    this.#show([], true);
   }
 
   /** @param {boolean} isOpen */
@@ -122,7 +123,7 @@ export class ListPanel {
   async follow() {
     if (!this.#panel.isOpen || this.#isBusy || this.#state === this.#stateNow) return;
     this.#isBusy = true;
-    await this.#load();
+    await this.#load(false);
     setTimeout(() => {
       this.#isBusy = false;
       this.follow();
@@ -134,7 +135,8 @@ export class ListPanel {
     return `${this.#list.stateOf(this.#attention)} ${this.#attention.parts.channels.stateOf(channelIds)}`;
   }
 
-  async #load() {
+  async #load(isAsked = true) {
+    this.#isAsked ||= isAsked;
     this.#round += 1;
     const round = this.#round;
     this.#state = this.#stateNow;
@@ -148,7 +150,8 @@ export class ListPanel {
       await this.#attention.parts.channels.learn(items.flatMap(({ hit }) => hit?.channelId ?? []));
       if (round !== this.#round) return;
       if (isStale) this.#state = '';
-      this.#show(items);
+      this.#show(items, this.#isAsked);
+      this.#isAsked = false;
       const isFull = hasMore && this.#limit >= ITEMS_MAX;
       const empty = this.#list.hasUnread && options.unreadOnly ? t('Nothing here is unread.') : this.#list.empty;
       setText(
@@ -171,18 +174,19 @@ export class ListPanel {
    * A row that has not changed stays, with its focus.
    * @param {Item[]} items
    */
-  #show(items) {
+  #show(items, isAsked = false) {
     const hadFocus = this.#items.contains(document.activeElement);
     const before = this.#rows;
     this.#loaded = items;
-    /** @type {Item[]} */
-    const earlier = this.#isPointedAt() ? [...before.values()].map(({ key }) => ({ key, note: '' })) : [];
+    const earlier = [...before.values()].filter(({ element }) => element.isConnected).map(({ item }) => item);
+    const leaving = earlier.filter(({ key }) => !items.some((item) => item.key === key));
+    const shown = this.#mustWait(!isAsked && leaving.length > 0) ? [...items, ...leaving] : items;
     this.#rows = new Map(
-      inPlace(items, earlier, ({ key }) => key).map((item) => {
+      inPlace(shown, this.#isPointedAt() ? earlier : [], ({ key }) => key).map((item) => {
         const key = JSON.stringify(item);
         return [
           key,
-          before.get(key) ?? { key: item.key, channelId: item.hit?.channelId ?? '', element: this.#rowOf(item) },
+          before.get(key) ?? { key: item.key, item, channelId: item.hit?.channelId ?? '', element: this.#rowOf(item) },
         ];
       }),
     );

@@ -47,14 +47,6 @@ export function confirmedForApp(botId, confirm) {
     () => dialog.close('yes'),
     confirm.style === 'danger' ? 'button danger' : 'button primary',
   );
-  // The second half of a double click may land on it.
-  agree.addEventListener(
-    'click',
-    (event) => {
-      if (event.detail > 1) event.stopImmediatePropagation();
-    },
-    { capture: true },
-  );
   const dialog = openAppDialog(
     botId,
     title,

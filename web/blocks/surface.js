@@ -1,5 +1,6 @@
 // The blocks of one message or view, with what the user has entered. An update leaves unchanged blocks in the document.
 // In the others, an element with the same ids keeps its entry and the focus.
+import { allowPaging } from './paging.js';
 import { t } from '../languages/translate.js';
 import { make, setText } from '../lib/dom.js';
 import { placeFocus } from '../lib/typing_focus.js';
@@ -83,6 +84,7 @@ export class Surface {
   #drawn = [];
   /** @type {Map<string, Entry>} */
   #entries = new Map();
+  #id = newId();
   #rest = paragraph([t('The rest is too long to show.')], 'is-note');
 
   /** @param {Owner} owner */
@@ -99,8 +101,16 @@ export class Surface {
   show(root) {
     const restoreFocus = this.#noteFocus();
     this.#root = root;
+    const before = this.#drawn;
     this.#drawn = this.#draw(root);
     this.#entries = new Map(this.#drawn.flatMap(({ entries }) => entries).map((entry) => [entry.key, entry]));
+    if (this.#drawn.some(({ source }, i) => source !== before[i]?.source)) {
+      const buttons = [...this.#entries.values()].filter(({ spec }) => spec.type === 'button');
+      allowPaging(
+        this.#id,
+        buttons.map(({ control }) => control.node),
+      );
+    }
     const nodes = new Set(this.#drawn.map(({ node }) => node));
     for (const child of [...this.element.children]) if (!nodes.has(/** @type {HTMLElement} */ (child))) child.remove();
     let next = this.element.firstChild;

@@ -4,7 +4,7 @@ import { confirmed } from '../lib/confirm.js';
 import { openAddMembers } from './conversation_dialogs.js';
 import { directory } from '../people/directory.js';
 import { make, setText } from '../lib/dom.js';
-import { CALL_OPTIONS, button, describe } from '../lib/forms.js';
+import { CALL_OPTIONS, button, describe, moreButton } from '../lib/forms.js';
 import { isGuest, queueMembers } from '../guests/guests.js';
 import { avatar, nameElement, nameText } from '../people/names.js';
 import { section } from '../lib/tabbed_dialog.js';
@@ -79,7 +79,7 @@ class MemberList {
   #status = make('div', { class: 'part-note', 'aria-live': 'polite' });
   #list = make('ul', { class: 'rows members', tabindex: '-1' });
   #problem = make('p', { class: 'form-error', role: 'alert', hidden: '' });
-  #more = button(t('Show more'), () => {
+  #more = moreButton(t('Show more'), () => {
     this.#pages += 1;
     this.load();
   });

@@ -6,7 +6,7 @@ import { part, perFrame, setText } from '../lib/dom.js';
 import { explain, explainRefusal } from '../lib/errors.js';
 import { memory } from '../lib/memory.js';
 import { onDemand } from '../lib/on_demand.js';
-import { inPlace, watchPointer } from '../lib/pointer_watch.js';
+import { holdShifts, inPlace, watchPointer } from '../lib/pointer_watch.js';
 import { RecentDirects } from './recent_directs.js';
 import { SidebarSection, makeSectionElement } from './sidebar_section.js';
 import { computed, derive, flush, follow, signal, untracked, watch } from '../store/effects.js';
@@ -28,6 +28,9 @@ const NAMES = {
   directs: t('Direct messages'),
 };
 const MARGIN = 1; // in rows, beside one that is scrolled to: a hint may yet shorten the list
+
+/** @param {Listed} channel */
+const idOf = ({ channelId }) => channelId;
 
 export class Sidebar {
   #channels;
@@ -69,11 +72,16 @@ export class Sidebar {
       .map(({ channelId }) => channelId);
   });
 
-  #releases = signal(0); // how often the pointer has left
+  #releases = signal(0); // how often the held rows were let go
   #isRevealing = false; // the open channel must be visible, until the user scrolls
-  #isPointedAt = watchPointer('#channels', () => {
+  #release = () => {
     this.#releases.value += 1;
-  });
+  };
+
+  #isPointedAt = watchPointer('#channels', this.#release);
+  #mustWait = holdShifts(this.#isPointedAt, this.#release);
+  /** @type {Set<string> | undefined} the conversations that have got their places, once all are listed */
+  #placed;
   /** @type {{above?: Place, below?: Place}} where the hints lead */
   #hinted = {};
   /** @type {(() => void) | undefined} */
@@ -239,9 +247,20 @@ export class Sidebar {
     let hasMoved = false;
     const isHeld = this.#isPointedAt();
     const focused = this.#scroller.querySelector('li:focus-within');
+    // A new direct conversation comes last, where it shifts nothing.
+    const isNew = (/** @type {Listed} */ { channelId, isDirect }) =>
+      !isDirect && channelId !== open.channelId && this.#placed?.has(channelId) === false;
+    const isWaiting = this.#mustWait(isHeld && sorted.some(isNew));
+    if (!isWaiting) this.#placed = isSwept ? new Set(sorted.map(idOf)) : undefined;
     for (const [id, section] of this.#sections) {
+      const before = section.rows.items;
       let channels = this.#channelsOf(id);
-      if (isHeld && id === 'directs') channels = inPlace(channels, section.rows.items, ({ channelId }) => channelId);
+      if (isWaiting) channels = channels.filter((channel) => !isNew(channel));
+      if (isHeld && id === 'directs') {
+        const kept = new Set([...channels, ...before].map(idOf)); // also those that are no longer recent
+        channels = (this.#groups.value.get(id) ?? []).filter((channel) => kept.has(idOf(channel)));
+      }
+      if (isHeld && channels.some(({ isDirect }) => isDirect)) channels = inPlace(channels, before, idOf);
       const name = arrangement.sections.find((own) => own.id === id)?.name ?? NAMES[id];
       const isUnused =
         channels.length === 0 && (id === 'starred' || (id === 'directs' && !this.#conversations.mayCreate));

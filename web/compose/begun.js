@@ -1,5 +1,6 @@
 // What is being written before the cursor that can be completed: a command, an emoji, a person or a channel.
-import { begunReference } from '../references.js';
+import { shortCodeAt } from '../markup/emoji.js';
+import { begunReference, storedMentionAt } from '../references.js';
 import { isInCode } from '../writing/lines.js';
 import { begunCommand } from './typed_words.js';
 
@@ -17,6 +18,7 @@ const STEM = new RegExp(String.raw`^(?:\p{sc=Han}{1,2}|${UNSPACED}{2})`, 'u');
 const NAME_MAX = 16; // characters that are tried as a name
 const SHORT_CODE = /:([a-z0-9+][a-z0-9_+-]{1,61})$/i;
 const ENDS_IN_SYNTAX = /[$#@&%=+|^<{/\\:.\w-]$/; // as in $@, ${#list}, a@b, 12:30 and ::1
+const ENDS_IN_PROSE = /[\w./:-]$/; // may be syntax, or as in hi.@ann, @bob/@ann and :tada::tada:
 const ENDS_IN_MARK = /(?:^|[\s\u2060])[*_~]+$/;
 const ENDS_IN_ADDRESS = /(?::\/\/|www\.)[!-~]*$/;
 
@@ -28,6 +30,14 @@ function begunShortCode(text) {
   const [whole, name] = SHORT_CODE.exec(text.slice(-64)) ?? [];
   return whole ? { sign: ':', text: name, at: text.length - whole.length } : null;
 }
+
+/** @type {(before: string, sign: string) => boolean} Whether a name with this sign would be a mention or an emoji there. */
+const isRead = (before, sign) =>
+  Boolean(
+    sign === ':'
+      ? shortCodeAt(`${before}:a:`, before.length)
+      : sign === '@' && storedMentionAt(`${before}@a`, before.length, { userIds: ['a'], isEveryone: false }),
+  );
 
 /**
  * @param {import('./formatting.js').Field} field
@@ -45,11 +55,12 @@ export function begunAt(field) {
   const isAfterUnspaced = ENDS_UNSPACED.test(before) && /[\p{L}\p{M}]$/u.test(before);
   const isInWord = sign !== '@' && /[\p{L}\p{M}\p{N}]$/u.test(before) && !isAfterUnspaced;
   const isAfterLabel = sign !== ':' && /\p{L}:$/u.test(before); // as in cc:@ann
-  const isSyntax =
-    (ENDS_IN_SYNTAX.test(before) && !ENDS_IN_MARK.test(before) && !isAfterLabel) || ENDS_IN_ADDRESS.test(before);
-  if (isInWord || isSyntax || isInCode(field)) return null;
+  const mayBeSyntax = ENDS_IN_SYNTAX.test(before) && !ENDS_IN_MARK.test(before) && !isAfterLabel;
+  const isSyntax = mayBeSyntax && !(ENDS_IN_PROSE.test(before) && isRead(before, sign));
+  if (isInWord || isSyntax || ENDS_IN_ADDRESS.test(before) || isInCode(field)) return null;
   // "結果:ok" and "port :80" are more often meant as they are.
-  return { ...begun, isAsked: /\p{L}|^\+1$/u.test(text) && (sign === '@' || !(isAfterUnspaced || isAfterLabel)) };
+  const isInDoubt = mayBeSyntax || (sign !== '@' && (isAfterUnspaced || isAfterLabel));
+  return { ...begun, isAsked: /\p{L}|^\+1$/u.test(text) && !isInDoubt };
 }
 
 /**

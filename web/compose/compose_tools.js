@@ -1,6 +1,7 @@
 // The buttons of the message box for files, emoji and formatting, and their keyboard shortcuts.
 import { isOfInputMethod } from '../lib/composition.js';
 import { icon, make } from '../lib/dom.js';
+import { shortCodeAt } from '../markup/emoji.js';
 import { pickEmoji } from '../markup/emoji_picker.js';
 import { hasCalls } from '../organization/calls.js';
 import { watch } from '../store/effects.js';
@@ -56,7 +57,7 @@ export class ComposeTools {
     const emoji = this.#button(t('Emoji'), '.', icon('emoji'), async () => {
       const { selectionStart: start, selectionEnd: end, value } = field;
       const text = await pickEmoji(emoji);
-      const gap = /\S/.test(value[start - 1] ?? '') ? ' ' : ''; // within a word, a short code is only text
+      const gap = shortCodeAt(value.slice(0, start) + text, start) ? '' : ' '; // within a word, a short code is only text
       if (text && field.value === value)
         replaceIn(field, { start, end, text: text[0] === ':' ? `${gap}${text} ` : text });
     });

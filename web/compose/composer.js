@@ -55,7 +55,7 @@ export class Composer {
   #terms = { isAllowed: true, label: '', reason: '', refusals: {} }; // see allow()
   #isFull = false;
   #calledAtMs = -CALL_PAUSE_MS;
-  #origins = new Map(); // by place, the draft that was continued here, which another tab may have begun
+  #origins = new Map(); // by place, the draft that was found here, which another tab may have begun
   #entered = new Set(); // the places of the commands that are running
 
   constructor({ client, memory, timeline, person, files, commands, maySend, onSend, onEdit, onType, onDraft }) {
@@ -80,7 +80,8 @@ export class Composer {
     this.#field.addEventListener('input', () => {
       if (!this.#drafts) return;
       if (this.#drafts.text === '' && !this.#drafts.edit) forgetTakenBack(memory, this.place); // the same words, typed anew, are a new message
-      if (!this.#drafts.edit) this.#noteOrigin(this.#drafts.text, this.#field.value);
+      const key = `${this.#channelId} ${this.place.thread}`;
+      if (!this.#drafts.edit && !this.#origins.has(key)) this.#origins.set(key, this.#drafts.text);
       this.#drafts.text = this.#field.value;
       this.#status.withdrawQuestion();
       this.#changed();
@@ -159,7 +160,7 @@ export class Composer {
     return this.attach(place, files);
   }
 
-  // `message`: {sequence, text, hasFiles}. Returns whether the edit has begun.
+  // `message`: {sequence, text, hasFiles, version}. Returns whether the edit has begun.
   edit(message) {
     const hasBegun = this.#drafts.beginEdit({ stored: message.text, ...message, text: toTyped(message.text) });
     this.#render();
@@ -208,7 +209,7 @@ export class Composer {
     const { kind, text, targetSequence, reason, uploads, sendUnixMs, isInDoubt, files = [] } = entry;
     const hasTarget = targetSequence > 0 && !['TARGET_NOT_FOUND', 'CLUSTER_CHANGED'].includes(reason);
     const isEdit = kind === 'EDIT' && hasTarget && !this.#drafts.has(targetSequence);
-    if (isEdit && this.#drafts.beginEdit({ sequence: targetSequence, text: '', stored: text })) {
+    if (isEdit && this.#drafts.beginEdit({ sequence: targetSequence, text: '', stored: text, version: this.#present(targetSequence).version ?? entry.replaces })) {
       this.#drafts.edit.seen = this.#present(targetSequence).text;
       this.#drafts.text = toTyped(text);
       this.#render();
@@ -344,7 +345,7 @@ export class Composer {
     this.#status.notify(refusal);
     if (refusal) return;
     const { text } = this.#message();
-    if (written !== original.trimEnd() && (this.#asksIfOvertaken(edit, text) || !this.#onEdit({ channelId: this.#channelId, text, targetSequence: sequence, original, replaces: this.#present(sequence).version }))) return;
+    if (written !== original.trimEnd() && (this.#asksIfOvertaken(edit, text) || !this.#onEdit({ channelId: this.#channelId, text, targetSequence: sequence, original, replaces: this.#present(sequence).version ?? edit.version }))) return;
     this.#drafts.dropEdit(sequence);
     this.#memory.announceSent({ owner: tab.name, ...this.place, text: edit.text, edit });
     this.#render();
@@ -369,6 +370,7 @@ export class Composer {
     } else {
       this.#status.ask(t('The message was changed while you were editing it. Replace the newer text?'), [t('Replace|text of a message'), () => {
         edit.seen = present.text;
+        edit.version = present.version;
         this.submit();
       }], discard);
     }
@@ -406,13 +408,6 @@ export class Composer {
     this.#memory.announceSent({ owner: tab.name, channelId, thread, text: draft, origin: this.#origins.get(key) });
     this.#origins.delete(key);
     if (isOpen) this.#render({ takesFocus: false }); // the user may be typing elsewhere by now
-  }
-
-  // A text that has changed at both ends at once is another one.
-  #noteOrigin(before, after) {
-    const key = `${this.#channelId} ${this.place.thread}`;
-    const isContinued = before[0] === after[0] || before.at(-1) === after.at(-1);
-    this.#origins.set(key, isContinued ? (this.#origins.get(key) ?? before) : '');
   }
 
   #isAt({ channelId, thread }) { return channelId === this.#channelId && thread === this.place.thread; }

@@ -2,7 +2,7 @@
 // for each thread. Every change is stored at once, so it survives another channel and a reload.
 
 /** @typedef {{sequence: number, authorId: string}} Target */
-/** @typedef {{sequence: number, text: string, original: string, hasFiles: boolean, stored?: string, seen?: string}} Edit `stored` if that is not `original`; `seen`: a newer text that it may replace */
+/** @typedef {{sequence: number, text: string, original: string, hasFiles: boolean, stored?: string, seen?: string, version?: number}} Edit `stored` if that is not `original`; `seen`: a newer text that it may replace; `version`: the one that it was made for */
 /**
  * @typedef {object} Work
  * @property {string} clusterId in which the sequences are valid
@@ -196,14 +196,21 @@ export class Drafts {
 
   /**
    * Begins an edit, or resumes the unfinished one of that message. Returns false if too many are unfinished.
-   * @param {{sequence: number, text: string, hasFiles?: boolean, stored?: string}} message
+   * @param {{sequence: number, text: string, hasFiles?: boolean, stored?: string, version?: number}} message
    */
-  beginEdit({ sequence, text, hasFiles = false, stored = text }) {
+  beginEdit({ sequence, text, hasFiles = false, stored = text, version }) {
     this.pauseEdit();
     const { edits } = this.#work;
     if (!this.has(sequence)) {
       if (edits.length >= EDITS_MAX) return false;
-      edits.push({ sequence, text, original: text, hasFiles, ...(stored !== text && { stored }) });
+      edits.push({
+        sequence,
+        text,
+        original: text,
+        hasFiles,
+        ...(stored !== text && { stored }),
+        ...(version && { version }),
+      });
     }
     this.#work.editing = sequence;
     this.#keep();

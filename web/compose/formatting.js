@@ -12,8 +12,8 @@ import { t } from '../languages/translate.js';
 /** @typedef {(field: Field) => Replacement | null} Format */
 
 const MARKERS = /^(?:\s|>|(?:[-*+•]|\d+[.)]|#+|\[[ x]\]|\/\w+) )*/;
-const ITEM = /^(?:(?:[-*•]|\d+[.)]|#+) )?/;
-const TRIES_MAX = 5000000; // UTF-16 units that one press parses
+const ITEM = /^(?:(?:[-*•]|\d{1,9}[.)]|#{1,6}) )?/;
+const TRIES_MAX = 10000000; // UTF-16 units that one press parses
 /** @type {Record<string, string>} */
 const TAGS = { '**': 'strong', _: 'em', '~~': 's' };
 
@@ -58,7 +58,7 @@ function linesOf({ value, selectionStart, selectionEnd }) {
     const table = tables.find(([first, after]) => first <= i && i < after);
     const isCode = blocks.some(({ start, end }) => start < next && at < end);
     const [from, to] = [Math.max(0, selectionStart - at), Math.min(text.length, selectionEnd - at)];
-    return [{ text, at, from, to, isRow: Boolean(table), isFixed: isCode || (table && table[0] + 1 === i) }];
+    return [{ text, i, at, from, to, isRow: Boolean(table), isFixed: isCode || (table && table[0] + 1 === i) }];
   });
 }
 
@@ -100,7 +100,9 @@ function waysToMark(line, from, to, mark) {
     JOINER + mark + after,
   ];
   const middles = new Set([words, edited(words, `^${own}|${own}$`, ''), edited(words, own, '')]);
-  return [...middles].flatMap((middle) => heads.flatMap((head) => tails.map((tail) => [head, middle, tail])));
+  return [...middles].flatMap((middle) =>
+    [...new Set(heads)].flatMap((head) => [...new Set(tails)].map((tail) => [head, middle, tail])),
+  );
 }
 
 /** @type {(lines: Line[], texts: string[]) => Replacement} Selects all of them. */
@@ -121,6 +123,7 @@ export function wrap(field, mark) {
   let budget = TRIES_MAX;
   /** @type {(line: string, from: number, to: number, wanted: number) => string[] | undefined} */
   const marked = (line, from, to, wanted) => {
+    if (budget < 0) return undefined;
     const old = drawn(line, TAGS[mark]);
     if (!old.depths.includes(1 - wanted)) return undefined;
     return waysToMark(line, from, to, mark).find((parts) => {
@@ -142,6 +145,7 @@ export function wrap(field, mark) {
           return parts?.join('') ?? text;
         }, line.text),
       );
+      if (budget < 0) return null; // rather than a part
       const [head, words] = selected;
       if (count === 1 && lines.length === 1)
         return { ...replacing(lines, texts), from: head.length, to: head.length + words.length };
@@ -216,15 +220,16 @@ export function prefix(field, mark) {
   const { start, end } = replacing(lines, []);
   const isList = mark === '- ';
   if ([start, end].some((at) => codeAt(field.value, at)?.isBlock) && !isList) return null;
-  const parts = lines.map(({ text, isRow, isFixed }) => {
+  const stored = toStored(field.value).split('\n');
+  const parts = lines.map(({ text, i, isRow, isFixed }) => {
     const lead = isList ? (/^(?:> ?)*(?: +(?=[-*+•] ))?/.exec(text)?.[0] ?? '') : '';
     const rest = text.slice(lead.length);
-    return { lead, rest, isKept: isList && (isRow || isFixed || (lines.length > 1 && !rest.trim())) };
+    const words = isList && stored[i] === text ? rest.replace(ITEM, '') : rest; // toStored() escapes what is no marker
+    return { lead, rest, words, isKept: isList && (isRow || isFixed || (lines.length > 1 && !rest.trim())) };
   });
   const isMarked = parts.every(({ rest, isKept }) => isKept || `${rest} `.startsWith(mark));
   const texts = parts.map(
-    ({ lead, rest, isKept }) =>
-      lead + (isKept ? rest : isMarked ? rest.slice(2) : mark + rest.replace(isList ? ITEM : '', '')),
+    ({ lead, rest, words, isKept }) => lead + (isKept ? rest : isMarked ? rest.slice(2) : mark + words),
   );
   const replacement = replacing(lines, texts);
   const cursor = Math.max(0, field.selectionEnd - end + replacement.text.length);

@@ -120,7 +120,8 @@ export class DraftList {
     const { place: box, drafts: open } = this.parts.composer;
     const drafts = open && box.channelId === channelId ? open : new Drafts(memory, channelId);
     const own = edit ? text : drafts.textIn(thread);
-    const isHere = edit ? drafts.has(edit.sequence) : own && [text, origin].some((sent) => hasLines(sent, own));
+    const isContinued = hasLines(origin, own) && text.includes(own.trim());
+    const isHere = edit ? drafts.has(edit.sequence) : own && (isContinued || hasLines(text, own));
     if (isHere) this.#change({ channelId, thread, text: own, edit }, 'discard');
   }
 

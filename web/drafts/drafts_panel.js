@@ -4,8 +4,9 @@ import { plainName } from '../files/file_words.js';
 import { saveCopy } from '../files/upload_row.js';
 import { icon, make, setText } from '../lib/dom.js';
 import { excerptNodes, excerptText } from '../markup/excerpt.js';
-import { button } from '../lib/forms.js';
+import { button, moreButton } from '../lib/forms.js';
 import { Panel } from '../lib/panel.js';
+import { holdShifts, watchPointer } from '../lib/pointer_watch.js';
 import { readLinked } from '../messages/link_previews.js';
 import { copyBy } from '../messages/message_actions.js';
 import { threadHash } from '../messages/message_rows.js';
@@ -42,6 +43,13 @@ export class DraftsPanel {
   /** @type {Map<string, Context & {state: string}>} */
   #contexts = new Map();
   #isReading = false;
+  /** @type {string | undefined} the places of the rows, unless the user has just changed them */
+  #order;
+  #mustWait = holdShifts(
+    watchPointer('#drafts-list', () => this.draw()),
+    () => this.draw(),
+  );
+
   /** @type {{draft: Draft, files: File[]}[]} */
   #discarded = [];
   #list = make('ul', { id: 'drafts-list' });
@@ -52,11 +60,16 @@ export class DraftsPanel {
   );
   #status = make('span', { role: 'status' });
   #undo = textButton(t('Undo'), () => this.#restore());
-  #more = textButton(t('Show more'), () => {
-    this.#limit += STEP;
-    this.draw();
-    this.#panel.focus();
-  });
+  #more = moreButton(
+    t('Show more'),
+    () => {
+      this.#limit += STEP;
+      this.#order = undefined;
+      this.draw();
+      this.#panel.focus();
+    },
+    'text-button',
+  );
 
   #panel = new Panel({
     name: 'drafts',
@@ -109,6 +122,9 @@ export class DraftsPanel {
       .map((draft) => ({ ...draft, name: channels.nameOf(draft.channelId) }))
       .sort((a, b) => a.name.localeCompare(b.name) || a.thread - b.thread);
     const shown = all.slice(0, this.#limit);
+    const order = shown.map(keyOf).join();
+    if (this.#mustWait(order !== (this.#order ?? order))) return;
+    this.#order = order;
     this.#rows = new Map(
       shown.map((draft) => {
         const context = this.#contexts.get(keyOf(draft));
@@ -279,6 +295,7 @@ export class DraftsPanel {
   #tell(text) {
     setText(this.#status, text);
     this.#undo.hidden = this.#discarded.length === 0;
+    this.#order = undefined;
     this.#drafts.draw();
   }
 }

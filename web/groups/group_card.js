@@ -1,7 +1,7 @@
 // The card that says who is in a group.
 import { openDialog } from '../lib/dialog.js';
 import { closeOnBackdrop, make, setText } from '../lib/dom.js';
-import { button, describe } from '../lib/forms.js';
+import { button, describe, moreButton } from '../lib/forms.js';
 import { avatar, nameElement } from '../people/names.js';
 import { groups } from './known_groups.js';
 import { groupSummary } from './group_mentions.js';
@@ -37,7 +37,7 @@ export async function openGroupCard(groupId, openPerson) {
     setText(more, tn('Show {count} more', 'Show {count} more', Math.min(left, STEP)));
     return rows[0];
   };
-  const more = button('', () => showMore().focus());
+  const more = moreButton('', () => showMore().focus());
   dialog.append(more);
   showMore();
 }

@@ -139,6 +139,13 @@ export function button(label, action, className = 'button') {
   return element;
 }
 
+/** @type {typeof button} One that takes each click of a quick run, such as "Show more". */
+export function moreButton(...parts) {
+  const element = button(...parts);
+  element.dataset.repeats = '';
+  return element;
+}
+
 /**
  * A form that runs `action` once at a time. It shows the error that `action` throws, or what it returns.
  * @param {{id: string, submit: string, action: () => Promise<Child | void>, look?: string}} options

@@ -1,6 +1,6 @@
 // A list that loads a page at a time, with an optional search box.
 import { icon, make, setText } from './dom.js';
-import { button, describe } from './forms.js';
+import { describe, moreButton } from './forms.js';
 import { promptly, whenConnected } from './connection.js';
 import { sentences, t } from '../languages/translate.js';
 
@@ -40,7 +40,7 @@ export class PagedList {
   /** @type {HTMLElement} */
   #list;
   #status = make('p', { class: 'part-note', role: 'status' }, t('Loading…'));
-  #more = button(t('Show more'), async () => this.#focusOn(await this.#step(false)));
+  #more = moreButton(t('Show more'), async () => this.#focusOn(await this.#step(false)));
   /** @type {Item[]} loaded, and not yet shown */
   #waiting = [];
   #next = '';

@@ -1,6 +1,7 @@
 // Tells whether a pointer or a finger is over some parts of the page, so that their content can stay in place.
 
 const TAP_MS = 350; // a tap's click, or the next tap, comes after the finger has left
+const HOLD_MS = 4000;
 
 /**
  * @param {string} selector of the parts
@@ -44,6 +45,28 @@ export function watchPointer(selector, onLeft) {
     { passive: true },
   );
   return isOver;
+}
+
+/**
+ * Makes a function that each drawing of a list asks whether a change must wait, because it would shift the rows under the
+ * pointer. After HOLD_MS, `redraw` is called and the change passes.
+ * @type {(isPointedAt: () => boolean, redraw: () => void) => (wouldShift: boolean) => boolean}
+ */
+export function holdShifts(isPointedAt, redraw) {
+  let timer = 0;
+  let isDue = false;
+  return (wouldShift) => {
+    if (wouldShift && isPointedAt() && !isDue) {
+      timer ||= window.setTimeout(() => {
+        isDue = true;
+        redraw();
+      }, HOLD_MS);
+      return true;
+    }
+    clearTimeout(timer);
+    [timer, isDue] = [0, false];
+    return false;
+  };
 }
 
 /** @type {<Row>(rows: Row[], before: Row[], keyOf: (row: Row) => string) => Row[]} In their earlier order, with the new ones last. */

@@ -6,10 +6,13 @@ const CONTROLS = `a, button, summary, [role=option], ${FIELDS}`; // not translat
 const TAP_MS = 350;
 const TAP_SLACK_PX = 20;
 
-/** A field, or a control within `[data-repeats]` such as "next", takes every click while it stays under the pointer. */
+/**
+ * A field, or a control within `[data-repeats]` such as "next", takes every click while it stays under the pointer. A value
+ * is the version of what a bot shows: a button of the same `name` takes the next click once the bot has changed that.
+ */
 export function dropSecondClicks() {
   const countsNoTaps = 'GestureEvent' in window && window.matchMedia('(hover: none)').matches; // Safari on iOS
-  /** @type {{control: Element, event: MouseEvent} | null} */
+  /** @type {{control: Element, event: MouseEvent, name?: string | null, repeats?: string | null} | null} */
   let first = null;
   /** @type {(event: MouseEvent, before: MouseEvent) => boolean} */
   const isDoubleTap = ({ timeStamp, x, y }, before) =>
@@ -21,12 +24,15 @@ export function dropSecondClicks() {
     if (detail === 0 || !(target instanceof Element) || event.timeStamp === first?.event.timeStamp) return;
     const control = target.matches('dialog') ? target : target.closest(CONTROLS);
     const isSecond = first !== null && (detail > 1 || (countsNoTaps && isDoubleTap(event, first.event)));
-    const isWanted = control === first?.control && control?.closest(`[data-repeats], ${FIELDS}`);
+    const name = control?.getAttribute('name');
+    const repeats = control?.closest('[data-repeats]')?.getAttribute('data-repeats');
+    const isPaged = repeats && name === first?.name && repeats !== first?.repeats;
+    const isWanted = isPaged || (control === first?.control && (repeats === '' || control?.closest(FIELDS)));
     if (isSecond && !isWanted) {
       event.preventDefault();
       event.stopImmediatePropagation();
     } else if (type === 'click') {
-      first = control && { control, event };
+      first = control && { control, event, name, repeats };
     }
   };
   for (const type of /** @type {const} */ (['mousedown', 'click']))

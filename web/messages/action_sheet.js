@@ -2,6 +2,7 @@
 import { canSharePhoto } from '../files/attachments.js';
 import { icon, make, part } from '../lib/dom.js';
 import { makeMenu, showMenu } from '../lib/menu.js';
+import { isSingleKey } from '../lib/shortcuts.js';
 import { excerptNodes } from '../markup/excerpt.js';
 import { QUICK_REACTIONS, actionsOn } from './action_list.js';
 import { messageExcerpt } from './excerpts.js';
@@ -70,9 +71,9 @@ export function chooseInMenu({ element }, view, opener) {
         key ? make('kbd', { 'aria-hidden': 'true' }, key) : null,
       );
       item.addEventListener('click', () => done({ action }));
-      const code = action === 'delete' ? 'Delete' : key?.toLowerCase(); // not translated: the code of a key
+      const code = action === 'delete' ? 'Delete' : key; // not translated: the code of a key
       dialog.addEventListener('keydown', (event) => {
-        if (event.key !== code || event.ctrlKey || event.metaKey || event.altKey) return;
+        if (!code || !isSingleKey(event, code)) return;
         event.preventDefault();
         item.click();
       });

@@ -175,9 +175,9 @@ export class MessageActions {
   // `button`: the one that was used, or that of the menu; none if the action was chosen after a long press.
   #run(action, row, button) {
     const { sequence } = row;
-    const { message } = viewOf(row);
+    const { message, version } = viewOf(row);
     const { text = '' } = message;
-    if (action === 'edit') this.#composer.edit({ sequence, text, hasFiles: message.files?.length > 0 });
+    if (action === 'edit') this.#composer.edit({ sequence, text, hasFiles: message.files?.length > 0, version });
     else if (action === 'reply' || action === 'quote') this.#composer.reply({ sequence, authorId: authorOf(message), text });
     else if (action === 'thread') this.#openThread(row);
     else if (action === 'react') this.#pick(row, button ?? row.element);

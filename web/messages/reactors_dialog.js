@@ -2,7 +2,7 @@
 import { withVisibleControls } from '../lib/bidi.js';
 import { openDialog } from '../lib/dialog.js';
 import { closeOnBackdrop, make } from '../lib/dom.js';
-import { button } from '../lib/forms.js';
+import { moreButton } from '../lib/forms.js';
 import { authorOf } from '../lib/story.js';
 import { withCustomEmoji } from '../markup/emoji_element.js';
 import { avatar, nameElement, senderNote } from '../people/names.js';
@@ -33,7 +33,7 @@ export function showReactors(reactions, first) {
     more.hidden = waiting.length === 0;
     if (more.hidden) groups.focus();
   };
-  const more = button(t('Show more'), extend);
+  const more = moreButton(t('Show more'), extend);
   extend();
   const dialog = openDialog('reactors-dialog', t('Who reacted'), groups, more);
   // The finger that has opened it may still be down, and lifting it would click on the backdrop.

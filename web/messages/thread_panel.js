@@ -81,7 +81,7 @@ export class ThreadPanel {
   #gone = make('p', { class: 'thread-note' }, t('The message that began this thread is no longer available.'));
   #earlier = button({ class: 'text-button thread-button' }, t('Show the first replies'), () => this.#restart('top'));
   #note = make('p', { class: 'thread-note', role: 'status' });
-  #more = button({ class: 'text-button thread-button' }, '', () => this.#readMore());
+  #more = button({ class: 'text-button thread-button', 'data-repeats': '' }, '', () => this.#readMore());
   #content = make('div', { class: 'thread-content' });
   #scroller = make(
     'div',

@@ -363,14 +363,14 @@ export class Timeline extends EventTarget {
     this.dispatchEvent(new CustomEvent('thread', { detail: { channelId, root } }));
   }
 
-  // The newest message that the user can edit: {sequence, text, hasFiles}. In a thread, one of its replies.
+  // The newest message that the user can edit: {sequence, text, hasFiles, version}. In a thread, one of its replies.
   get lastOwn() {
     const { thread } = messageBox;
     const item = (thread ? this.threadRows() : this.#items).findLast((row) => isPlain(row.message) && this.rows.isByUser(row) &&
       !row.message.interaction && !row.transcript.isDeleted(row.message) && row.sequence !== thread);
     if (!item || !(thread || this.#reachesEnd)) return null;
-    const { text = '', files } = item.transcript.viewOf(item.message).message;
-    return { sequence: item.sequence, text, hasFiles: files?.length > 0 };
+    const { message: { text = '', files }, version } = item.transcript.viewOf(item.message);
+    return { sequence: item.sequence, text, hasFiles: files?.length > 0, version };
   }
 
   // After a change of the user's name: another person is here, and has other messages. whileClosed() is called

@@ -81,14 +81,6 @@ export class ScheduledPanel {
   /** @param {import('./scheduler.js').Scheduler} scheduler */
   constructor(scheduler) {
     this.#scheduler = scheduler;
-    // The second click of a double click would hit Undo, or “Send now” of the row that has moved there.
-    this.#list.addEventListener(
-      'click',
-      (/** @type {MouseEvent} */ event) => {
-        if (event.detail > 1) event.stopPropagation();
-      },
-      { capture: true },
-    );
     follow(() => this.#draw());
     afterChange(
       () => tab.isLocked,

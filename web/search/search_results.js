@@ -49,7 +49,7 @@ export class SearchResults {
   #checked = ''; // the state of the hits' channels when they were last known to be right
   #recheckTimer = 0;
   #list = make('ol', { class: 'hits', id: 'search-hits', 'aria-label': t('Results') });
-  #more = make('button', { type: 'button', class: 'button', id: 'search-more', hidden: '' });
+  #more = make('button', { type: 'button', class: 'button', id: 'search-more', 'data-repeats': '', hidden: '' });
   /** @type {HTMLElement} */
   element = make('div', {}, this.#list, this.#more);
 

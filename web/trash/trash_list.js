@@ -1,7 +1,7 @@
 // The channels in the trash that the user can restore. It needs lib/dialogs.css.
 import { openDialog } from '../lib/dialog.js';
 import { make, setText } from '../lib/dom.js';
-import { CALL_OPTIONS, button, describe } from '../lib/forms.js';
+import { CALL_OPTIONS, button, describe, moreButton } from '../lib/forms.js';
 import { labelOf, signOf, titleOf } from '../people/channel_names.js';
 import { nameElement } from '../people/names.js';
 import { deleteForGood, restoreChannel } from './trash.js';
@@ -32,7 +32,7 @@ export function trashList({ client, onRestored, mayDelete }) {
   });
   const status = make('p', { class: 'part-note', role: 'status' }, t('Loading…'));
   const problem = make('p', { class: 'form-error', role: 'alert', hidden: '' });
-  const more = button(t('Show more'), () => attempt(load));
+  const more = moreButton(t('Show more'), () => attempt(load));
   let afterChannelId = '';
 
   /** @param {() => Promise<unknown>} action */

@@ -1,7 +1,7 @@
 // The unread messages of one conversation or thread, oldest first. Its button marks only those that it shows.
 import { t, tn } from '../languages/translate.js';
 import { icon, make, setText } from '../lib/dom.js';
-import { button, describe } from '../lib/forms.js';
+import { button, describe, moreButton } from '../lib/forms.js';
 import { memory } from '../lib/memory.js';
 import { hasRow, isKnownTo, isPlain } from '../lib/story.js';
 import { messageHash, placeOf, threadHash } from '../messages/message_rows.js';
@@ -43,7 +43,7 @@ export class UnreadGroup {
   #queue = Promise.resolve();
   #list = make('ol', { class: 'messages', role: 'list' });
   #note = make('span', { role: 'status' }, t('Loading…'));
-  #more = button(t('Show more'), () => this.load(STEP), 'text-button');
+  #more = moreButton(t('Show more'), () => this.load(STEP), 'text-button');
   #mark = button(t('Mark as read'), () => this.#toggle(), 'text-button');
 
   /**

@@ -3,8 +3,9 @@
 import { t, tn } from '../languages/translate.js';
 import { whenConnected } from '../lib/connection.js';
 import { make, part, setText } from '../lib/dom.js';
-import { button, describe } from '../lib/forms.js';
+import { button, describe, moreButton } from '../lib/forms.js';
 import { Panel } from '../lib/panel.js';
+import { holdShifts, watchPointer } from '../lib/pointer_watch.js';
 import { movedTo } from '../make_private/moves.js';
 import { labelOf } from '../people/channel_names.js';
 import { isPassing } from '../raftogram.js';
@@ -77,7 +78,7 @@ export class UnreadPanel {
   #status = make('p', { class: 'panel-status', role: 'status' });
   #list = make('div', { id: 'unread-groups' });
   #kept = make('div', { id: 'unread-kept' }); // links to the offline copy
-  #more = button('', () => this.#extend()[0]?.element.querySelector('a')?.focus());
+  #more = moreButton('', () => this.#extend()[0]?.element.querySelector('a')?.focus());
   #readAll = button(
     t('Mark all as read'),
     async () => {
@@ -95,6 +96,7 @@ export class UnreadPanel {
     onDismiss: () => this.#close(),
   });
   #followSoon = paced(() => this.#follow());
+  #mustWait = holdShifts(watchPointer('#unread-groups', this.#followSoon), this.#followSoon);
 
   /** @param {Parts} parts */
   constructor(parts) {
@@ -194,6 +196,7 @@ export class UnreadPanel {
     const stale = this.#groups.filter(
       ({ state, source }) => state !== this.#parts.channels.stateOf([source.channelId]),
     );
+    if (this.#mustWait(stale.length > 0)) return; // a group grows and shrinks with its messages
     for (let i = 0; i < Math.min(RELOADS_MAX, stale.length); i += 1) stale[(this.#turn += 1) % stale.length].load(0);
     if (stale.length > RELOADS_MAX) this.#followSoon();
   }

@@ -52,7 +52,8 @@ const stylesOf = (element, ofClass = '') =>
   );
 
 /** @param {string} html Styles and handlers are renamed, because the Content-Security-Policy would drop and report each. */
-function parsed(html) {
+export function parsed(html) {
+  if ((html.match(/<(?:[a-z]|\/(?:p|br)\b)/gi) ?? []).length > ELEMENTS_MAX) return null;
   const quiet = html.replace(REOPENED, '<$1x-').replace(/<\/?[a-z][^<>]*>/gi, (tag) =>
     tag
       .replace(/\s(style|on[a-z]+)(?=\s*=)/gi, ' data-$1')
@@ -109,9 +110,9 @@ export class ClipboardHtml {
    * @param {string} plain the clipboard's text
    */
   constructor(html, plain) {
-    if ((html.match(/<(?:[a-z]|\/(?:p|br)\b)/gi) ?? []).length > ELEMENTS_MAX)
-      throw new RangeError('too many elements');
-    this.#document = parsed(html);
+    const inert = parsed(html);
+    if (!inert) throw new RangeError('too many elements');
+    this.#document = inert;
     this.#plain = plain;
     this.#classStyles = classStylesOf(html);
     this.#layouts = new Set(

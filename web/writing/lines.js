@@ -4,6 +4,7 @@ import { codeIn, withoutCode } from '../markup/typed.js';
 /** @typedef {import('../compose/formatting.js').Field} Field */
 
 const ITEM = /^([ >]*)(?:[-*+•]|(\d{1,2})[.)]) /;
+const OPEN_CODE = /(?!(?<=[\p{LC}\d])`\p{LC})`.*$/u;
 
 /** @type {(text: string, at: number) => ReturnType<typeof codeIn>['spans'][0] | undefined} */
 export const codeAt = (text, at) => codeIn(text).spans.find(({ start, end }) => start < at && at < end);
@@ -12,9 +13,11 @@ export const codeAt = (text, at) => codeIn(text).spans.find(({ start, end }) => 
 export const isInFence = ({ value, selectionStart: at }) =>
   [value, value.slice(0, at)].some((text) => codeAt(text, at)?.isBlock);
 
-/** @param {Field} field Whether the cursor is in any code, also behind a backtick that is not closed yet. */
+/** @param {Field} field Whether the cursor is in any code, also behind a backtick that is not closed yet, unless that is an apostrophe. */
 export const isInCode = (field) =>
-  isInFence(field) || /`.*$/.test(withoutCode(field.value.slice(0, field.selectionStart)));
+  isInFence(field) ||
+  Boolean(codeAt(field.value, field.selectionStart)) ||
+  OPEN_CODE.test(withoutCode(field.value.slice(0, field.selectionStart)));
 
 /**
  * @param {Field} field

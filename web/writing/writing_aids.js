@@ -11,7 +11,7 @@ import { slices, tab } from '../store/state.js';
 import { isInFence } from './lines.js';
 import { hasSlackMarks } from './marks.js';
 import { convertedPaste } from './paste.js';
-import { picturesIn } from './pictures.js';
+import { picturesIn, withoutPlaceholders } from './pictures.js';
 import { t } from '../languages/translate.js';
 
 /**
@@ -113,8 +113,9 @@ export class WritingAids {
     const { field } = this.#box;
     const { value, selectionStart: start, selectionEnd } = before;
     const { plain } = clipboard;
-    const { pictures, isAll } = picturesIn(this.#box.attach ? clipboard.html : '');
-    if (pictures.length > 0) queueMicrotask(() => this.#box.attach?.(pictures)); // after the text, which would clear its note
+    const { pictures, isAll } = picturesIn(this.#box.attach ? clipboard : { ...clipboard, html: '' });
+    // After the text, which would clear their note.
+    withoutPlaceholders(pictures).then((files) => files.length > 0 && this.#box.attach?.(files));
     if (isAll) {
       event.preventDefault();
       return;

@@ -90,3 +90,52 @@ test('in Safari on iOS, which counts no taps, their time and place decide', asyn
   });
   assert.deepEqual(taken, [1, 1, 2]);
 });
+
+test('a quick run of clicks on "More unread" takes each of them', async () => {
+  const page = await scene.open(scene.ann, '#general', { viewport: { width: 1000, height: 400 } });
+  for (let i = 10; i < 22; i += 1) await scene.channel(`run${i}`);
+  await scene.bob.send({ channelId: 'run21', text: 'far below' });
+  await page.reload();
+  await see(page, '#unread-below');
+  const taken = await page.locator('#unread-below').evaluate((hint) => {
+    let count = 0;
+    hint.addEventListener('click', () => (count += 1));
+    for (const detail of [1, 2, 3])
+      hint.dispatchEvent(Object.defineProperty(new MouseEvent('click', { detail }), 'timeStamp', { value: detail }));
+    return count;
+  });
+  assert.equal(taken, 3);
+});
+
+test('a bot’s button takes the next click of a run once the bot has turned the page', async () => {
+  await scene.channel('pages');
+  await scene.root.call('CreateBot', { userId: 'pager', roles: ['bot'] }, RETRY);
+  const { token } = await scene.root.call('CreateToken', { userId: 'pager', name: 'test' }, RETRY);
+  const bot = scene.team.connect({ getToken: () => token });
+  const buttons = [
+    { actionId: 'next', label: 'Next' },
+    { actionId: 'go', label: 'Go', style: 'PRIMARY' },
+  ];
+  const { sequence } = await bot.send({ channelId: 'pages', text: 'page 1', buttons });
+  const page = await scene.open(scene.ann, '#pages');
+  await page.evaluate(() => {
+    window.taken = [];
+    window.addEventListener(
+      'click',
+      (event) => {
+        window.taken.push(event.target.textContent);
+        event.stopPropagation();
+      },
+      { capture: true },
+    );
+  });
+  const turn = async (text) => {
+    await bot.send({ channelId: 'pages', kind: 'EDIT', targetSequence: sequence, text, buttons });
+    await see(page, '#messages', text);
+  };
+  const button = (name) => page.getByRole('button', { name, exact: true });
+  await button('Next').dblclick();
+  await clickTwice(button('Next'), () => turn('page 2'));
+  await clickTwice(button('Go'), () => turn('page 3'));
+  assert.deepEqual(await page.evaluate(() => window.taken), ['Next', 'Next', 'Next', 'Go']);
+});

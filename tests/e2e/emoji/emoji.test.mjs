@@ -113,6 +113,11 @@ test('a member adds a large picture, finds it among many, and deletes it after a
     await image(page, '#messages', 'logo').evaluate((element) => element.decode().then(() => element.naturalWidth)),
     128,
   );
+  await page.fill('#composer-text', '了解');
+  await page.click('#emoji-button');
+  await page.getByLabel('Search emoji').fill('logo');
+  await page.keyboard.press('Enter');
+  assert.equal(await page.inputValue('#composer-text'), '了解:logo: ');
   await scene.root.send({ channelId: 'general', text: '@bob nice :logo:' });
   await page
     .locator('a, button')

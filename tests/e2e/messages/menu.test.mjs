@@ -46,6 +46,9 @@ test('the bar has three reactions and three buttons, and the menu has the rest i
   await page.keyboard.press('s');
   await see(page, '#messages .flags', 'Saved for later');
   await openMenuByKeys(page);
+  await page.dispatchEvent('#action-sheet', 'keydown', { key: 'З', code: 'KeyP' }); // Russian, with Caps Lock
+  await see(page, '#messages .flags', 'Pinned');
+  await openMenuByKeys(page);
   for (const key of ['ArrowDown', 'Enter']) await page.keyboard.press(key);
   await page.waitForFunction(() => document.activeElement.value === 'mine');
 });

@@ -11,7 +11,6 @@ import { markedNodes } from '../../../web/markup/markdown.js';
 import { toStored, withEmoji } from '../../../web/markup/typed.js';
 import { isInFence } from '../../../web/writing/lines.js';
 import { convertedPaste } from '../../../web/writing/paste.js';
-import { picturesIn } from '../../../web/writing/pictures.js';
 
 catalog.fill(JSON.parse(readFileSync(new URL('../../../web/vendor/emoji/emoji.json', import.meta.url), 'utf8')));
 
@@ -75,9 +74,25 @@ test('Enter completes only what can mean nothing else', () => {
       'C#',
       '##',
       '::ab',
+      'std::vec',
+      'node_modules/@ty',
+      'http://x/a.@b',
       'Итог:ok',
     ],
-    offered: ['@', 'a #', '/', '＠', 'port :80', 'color:#de', '了解:party', '了解：ｐａｒｔｙ', '詳細は#des'],
+    offered: [
+      '@',
+      'a #',
+      '/',
+      '＠',
+      'port :80',
+      'color:#de',
+      '了解:party',
+      '了解：ｐａｒｔｙ',
+      '詳細は#des',
+      '@bob/@an',
+      'hi.@an',
+      ':thumbsup::tada',
+    ],
     asked: [
       '@to',
       '(@to',
@@ -265,13 +280,39 @@ test('code from an editor stays code, also without its colours', () => {
   assert.deepEqual(['f(**a, b**2)', 'a = 1'].map(pasted), ['`f(**a, b**2)`', null]);
 });
 
-test('pictures in HTML become files, but not the icons of a text', async () => {
-  const image = (bytes) => `<img alt="a" src="data:image/png;base64,${btoa(bytes)}">`;
-  const { pictures, isAll } = picturesIn(`<meta charset="utf-8"><b>${image('\x89PNG')}</b><br>`);
-  assert.deepEqual(
-    [isAll, pictures[0].type, [...new Uint8Array(await pictures[0].arrayBuffer())]],
-    [true, 'image/png', [137, 80, 78, 71]],
-  );
-  const mixed = picturesIn(`words ${image('icon')}${image('x'.repeat(5000))}<img src="data:image/png;base64,%">`);
-  assert.deepEqual([mixed.isAll, mixed.pictures.map(({ size }) => size)], [false, [5000]]);
+test('a mark closes although other words of the line have its sign', () => {
+  for (const [format, before, typed, expected] of [
+    [italic, '', 'my_var', '_my_var_'],
+    [italic, 'set my_var to ', 'x', 'set my_var to _x_'],
+    [bold, '2**8 is ', 'big', '2**8 is **big**'],
+    [code, 'don`t ', 'x', 'don`t `x`'],
+  ]) {
+    const replacement = format(fieldOf(before));
+    const begun = applied(fieldOf(before), replacement);
+    const field = applied(begun, { start: begun.selectionStart, end: begun.selectionEnd, text: typed });
+    for (const close of [replacement.finish, format]) assert.deepEqual(pressed(close, field), fieldOf(expected));
+  }
+});
+
+test('the List button deletes no number or sign that is text', () => {
+  for (const lines of [
+    ['18. Mai Release', '20. Mai Party'],
+    ['2024. was good'],
+    ['# of users: 5'],
+    ['1234567890. a', '1234567891. b'],
+  ])
+    assert.equal(pressed(list, fieldOf(`‹${lines.join('\n')}›`)).value, lines.map((line) => `- ${line}`).join('\n'));
+  assert.equal(pressed(list, fieldOf('7. a\n‹8. b\n# Title›')).value, '7. a\n- b\n- Title');
+});
+
+test('emphasis changes all of a long selection, or nothing', () => {
+  const unmarked = (line, count) =>
+    new Set(pressed(bold, fieldOf(`‹${Array(count).fill(line).join('\n')}›`)).value.split('\n'));
+  assert.deepEqual(unmarked('**some words**', 300), new Set(['some words']));
+  assert.equal(unmarked(`**${'w'.repeat(2000)}**`, 300).size, 1);
+});
+
+test('a backtick between letters begins no code, unless another one ends it', () => {
+  assert.equal(begunAt(fieldOf('I don`t know @bo'))?.isAsked, true);
+  for (const written of ['a`b @bo‹›`', 'コード`a @bo']) assert.equal(begunAt(fieldOf(written)), null, written);
 });

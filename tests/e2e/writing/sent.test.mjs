@@ -9,7 +9,8 @@ import { RETRY, interceptCalls, office, press, see } from '../lib/office.mjs';
 import { checkScreen } from '../lib/screens.mjs';
 
 const BOX = '#composer-text';
-const PNG = 'iVBORw0KGgoAAAANSUhEUgAAAAEAAAABCAYAAAAfFcSJAAAADUlEQVR42mP8z8BQDwAEhQGAhKmMIQAAAABJRU5ErkJggg==';
+const PIXEL = 'iVBORw0KGgoAAAANSUhEUgAAAAEAAAABCAYAAAAfFcSJAAAADUlEQVR42mP8z8BQDwAEhQGAhKmMIQAAAABJRU5ErkJggg==';
+const DRAWING = "<svg xmlns='http://www.w3.org/2000/svg' width='9' height='9'><rect width='100%' height='9'/></svg>";
 const NARROW = { viewport: { ...PHONE, width: 360 } };
 const scene = office();
 
@@ -22,6 +23,11 @@ async function opened(channelId, options = { viewport: LAPTOP }) {
   const page = await scene.open(scene.ann, `#${channelId}`, options);
   await see(page, '#messages', 'hello');
   return page;
+}
+
+async function paste(page, clipboard) {
+  await page.evaluate((types) => navigator.clipboard.write([new ClipboardItem(types)]), clipboard);
+  await page.press(BOX, 'Control+V');
 }
 
 async function stored(channelId) {
@@ -90,11 +96,39 @@ test('shortcuts work in a Russian layout, and leave no marks that are not drawn'
 
 test('a picture that the clipboard has only as HTML is attached', async () => {
   const page = await opened('pictures', { permissions: ['clipboard-read', 'clipboard-write'] });
-  const html = `<img alt="chart" src="data:image/png;base64,${PNG}">`;
-  await page.evaluate((text) => navigator.clipboard.write([new ClipboardItem({ 'text/html': text })]), html);
-  await page.press(BOX, 'Control+V');
+  const { html } = await page.evaluate(() => ({
+    html: `<img alt="chart" src="${document.createElement('canvas').toDataURL()}">`,
+  }));
+  await paste(page, { 'text/html': html });
   await see(page, '#upload-tray', 'image.png');
   assert.equal(await page.inputValue(BOX), '');
+});
+
+test('a text keeps its emoji, and only its whole pictures are attached', async () => {
+  const page = await opened('icons', { permissions: ['clipboard-read', 'clipboard-write'] });
+  const image = (source, alt = '') => `<img alt="${alt}" src="data:image/${source}">`;
+  const drawing = (text) => image(`svg+xml,${text.replaceAll('<', '%3C').replaceAll('>', '%3E')}`, '😀');
+  await page.fill(BOX, 'a');
+  await page.locator('#composer-preview').waitFor({ state: 'attached' });
+  await paste(page, { 'text/html': drawing(DRAWING), 'text/plain': '😀' });
+  await boxIs(page, 'a😀');
+  await paste(page, {
+    'text/html': image(`png;base64,${PIXEL}`) + image('a'.repeat(20000)) + image('png;base64,%') + drawing(DRAWING),
+  });
+  await see(page, '#upload-tray', 'image.svg');
+  const large = DRAWING.replace('><', `>${'<g/>'.repeat(1100)}<`);
+  await paste(page, { 'text/html': `words${drawing(DRAWING)}${drawing(large)}`, 'text/plain': 'words' });
+  await boxIs(page, 'a😀words');
+  await page.waitForFunction(() => document.getElementById('upload-tray').textContent.split('.svg').length > 2);
+  await page.keyboard.press('Enter');
+  const files = await until(
+    'the message',
+    async () => (await scene.bob.call('ReadHistory', { channelId: 'icons' })).messages[1]?.files,
+  );
+  assert.deepEqual(
+    files.map(({ size }) => Number(size)),
+    [DRAWING.length, large.length],
+  );
 });
 
 test('an edit that was overtaken asks first, and its text is not lost', async () => {
@@ -147,6 +181,30 @@ test('an edit that is overtaken on its way is not stored', async () => {
   await see(page, '#messages', 'mine');
 });
 
+test('an edit whose message is not loaded does not replace a newer text', async () => {
+  const page = await opened('unloaded');
+  await say(page, 'first');
+  await see(page, '#messages', 'first');
+  await page.press(BOX, 'ArrowUp');
+  await page.fill(BOX, 'mine');
+  const url = new URL(page.url());
+  await page.goto('about:blank');
+  const devTools = await page.context().newCDPSession(page);
+  await devTools.send('Storage.clearDataForOrigin', { origin: url.origin, storageTypes: 'indexeddb' }); // the offline copy
+  await scene.ann.send({ channelId: 'unloaded', kind: 'EDIT', text: 'newer', targetSequence: 2 });
+  let edit;
+  await interceptCalls(page, ({ method, params }) => {
+    if (params?.kind === 'EDIT') edit = params;
+    return /ReadHistory$|Subscribe$/.test(method);
+  });
+  await page.goto(url.href);
+  await see(page, '#about');
+  await boxIs(page, 'mine');
+  await page.press(`${BOX}:enabled`, 'Enter');
+  await until('the edit', () => edit);
+  assert.equal(Number(edit.replacedSequence), 2);
+});
+
 test('a draft that another tab has sent goes, and any other stays', async () => {
   const one = await opened('tabs');
   const two = await one.context().newPage();
@@ -169,6 +227,13 @@ test('a draft that another tab has sent goes, and any other stays', async () => 
   await say(two, 'something else');
   await see(one, '#messages', 'something else');
   assert.equal(await one.inputValue(BOX), 'kept');
+  await one.fill(BOX, 'Kept too.');
+  await two.goto('about:blank');
+  await two.goto(one.url());
+  await boxIs(two, 'Kept too.');
+  await say(two, 'Another sentence.');
+  await see(one, '#messages', 'Another sentence.');
+  assert.equal(await one.inputValue(BOX), 'Kept too.');
 });
 
 test('an archived channel says so above its draft, which the list offers to copy', async () => {
