@@ -5,8 +5,9 @@
  * channel, its person or its other owner.
  *
  * Memory: about 100 bytes for each channel and account, and the options' limit for the derived
- * records, which are compared one type and one range of keys at a time. All values that are merged
- * under one key are held together, and so are the corrections to one type. */
+ * records, which are compared one type at a time. A larger type is compared by a digest, and only
+ * if that differs one range of keys at a time. All values that are merged under one key are held
+ * together, and so are the corrections to one type. */
 #ifndef RAFTOGRAM_CHAT_CHECKER_H
 #define RAFTOGRAM_CHAT_CHECKER_H
 

@@ -1,6 +1,7 @@
 /* Collects what the rows' callbacks expect and require, and compares it with the store. */
 #include "base/array.h"
 #include "base/check.h"
+#include "base/checksum.h"
 #include "chat/make_private/move.h"
 #include "chat/records/checker_internal.h"
 
@@ -211,8 +212,52 @@ static void narrow_range(struct checker *checker)
     }
 }
 
+static bool is_merged_by_number(const struct record_type *type)
+{
+    return type->merge != NULL && type->value.meaning == MEANS_NUMBERS;
+}
+
+/* Digests are added, so the order of the records does not matter. A list that is merged from single
+ * numbers has the sum of theirs. */
+static uint64_t digest_of(const struct record_type *type, struct bytes key, struct bytes value)
+{
+    const uint64_t seed = checksum64(key.data, key.size);
+    const size_t step = is_merged_by_number(type) ? sizeof(uint64_t) : value.size;
+    uint64_t sum = 0;
+    for (size_t at = 0; at + step <= value.size && step > 0; at += step) {
+        sum += checksum64_seed(seed, (const uint8_t *)value.data + at, step);
+    }
+    return sum;
+}
+
+static bool is_ascending(struct bytes numbers)
+{
+    const uint8_t *data = numbers.data;
+    for (size_t at = sizeof(uint64_t); at < numbers.size; at += sizeof(uint64_t)) {
+        if (load_u64(data + at - sizeof(uint64_t)) >= load_u64(data + at)) {
+            return false;
+        }
+    }
+    return true;
+}
+
+/* True if the type's records are exactly those expected. False proves nothing: the sources may give
+ * a record twice, or values that are added. */
+static bool has_expected_digest(struct checker *checker)
+{
+    const struct record_type *type = checker->type;
+    uint64_t sum = 0;
+    bool is_sorted = true;
+    CHECKER_EACH (checker, record, *type) {
+        sum += digest_of(type, record_key_bytes(&record->key), record->value);
+        is_sorted &= !is_merged_by_number(type) || is_ascending(record->value);
+    }
+    return is_sorted && sum == checker->expected_digest;
+}
+
 void checker_expect(struct checker *checker, struct record_key key, struct bytes value)
 {
+    checker->expected_digest += digest_of(checker->type, record_key_bytes(&key), value);
     if (value.size == 0 || !is_in_range(checker, record_key_bytes(&key))) {
         return;
     }
@@ -353,8 +398,14 @@ void checker_derive(struct checker *checker)
         checker->from = checker->until;
         checker->until.size = 0;
         checker->expected_bytes_max = limit != 0 ? limit : CHECKER_DERIVED_BYTES_MAX;
+        checker->expected_digest = 0;
         checker->type->derive(checker);
         checker_release(checker, mark);
+        /* Each further round would read all sources again, which takes quadratic time. */
+        if (checker->from.size == 0 && checker->until.size > 0 && has_expected_digest(checker)) {
+            clear(&checker->expected);
+            return;
+        }
         sort(&checker->expected, compare_values);
         require_expected(checker);
         remove_unexpected(checker);

@@ -56,6 +56,7 @@ struct checker {
     struct pending_records required;
     struct pending_records expected; /* those in [from, until) */
     size_t expected_bytes_max;
+    uint64_t expected_digest; /* of all that this round has expected, also outside its range */
     struct record_key from;
     struct record_key until; /* empty: no end */
 };

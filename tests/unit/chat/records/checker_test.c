@@ -48,18 +48,20 @@ static const char *repair(struct fixture *fixture, const struct record_key *lost
     return buf_text(&fixture->lines);
 }
 
-static void replay(struct fixture *fixture, bool checks_each)
+enum extent { REPLAY_SOME, REPLAY_ALL, REPLAY_AND_CHECK_EACH };
+
+static void replay(struct fixture *fixture, enum extent extent)
 {
     struct recorded_log log;
     struct chat *chat;
     assert_int_equal(chat_create(fixture->store, &chat), 0);
     recorded_log_open(&log, TESTS_DIR "/compat/recorded/85894db.txt");
     /* With the least memory, the 2,000 reactions in that channel would take as many rounds. */
-    const char *end = checks_each ? NULL : strstr(log.next, "channel_id=\"popular\"");
+    const char *end = extent != REPLAY_SOME ? NULL : strstr(log.next, "channel_id=\"popular\"");
     while (recorded_log_next(&log) && (end == NULL || log.next < end)) {
         (void)recorded_apply(chat, buf_bytes(&log.entry));
         assert_int_equal(chat_flush(chat, CHAT_FLUSH_NOW, 0), 0);
-        if (checks_each && *check(fixture) != '\0') {
+        if (extent == REPLAY_AND_CHECK_EACH && *check(fixture) != '\0') {
             fail_msg("after entry %" PRIu64 ":\n%s", chat_applied(chat), buf_text(&fixture->lines));
         }
     }
@@ -79,7 +81,7 @@ static int set_up_empty(void **state)
 static int set_up(void **state)
 {
     assert_int_equal(set_up_empty(state), 0);
-    replay(*state, false);
+    replay(*state, REPLAY_SOME);
     return 0;
 }
 
@@ -138,7 +140,7 @@ static uint64_t hash_records(const struct fixture *fixture)
 
 static void test_no_state_of_a_released_log_has_findings(void **state)
 {
-    replay(*state, true);
+    replay(*state, REPLAY_AND_CHECK_EACH);
 }
 
 static void test_a_repair_leaves_a_sound_store_alone(void **state)
@@ -271,11 +273,48 @@ static void test_a_repair_ends_at_any_look_and_changes_no_sound_record(void **st
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
+/* One look stands for about a thousand reads. */
+static void test_a_type_that_exceeds_the_memory_is_read_once_more_unless_it_differs(void **state)
+{
+    struct fixture *fixture = *state;
+    struct buf value = {0};
+    replay(fixture, REPLAY_ALL);
+    fixture->options.look = look;
+    assert_string_equal(check(fixture), "");
+    const size_t looks = fixture->looks;
+    fixture->looks = 0;
+    fixture->options.derived_bytes_max = 4000;
+    assert_string_equal(check(fixture), "");
+    assert_in_range(fixture->looks, looks, 2 * looks);
+
+    struct record_key longest = {0};
+    struct buf list = {0};
+    struct key_parts parts;
+    for (struct record_key key = {.size = 1}; next(fixture, &key, &value);) {
+        if (record_key_parse(&reaction_list_record, record_key_bytes(&key), &parts) &&
+            value.size > list.size) {
+            longest = key;
+            buf_reset(&list);
+            buf_append(&list, value.data, value.size);
+        }
+    }
+    const uint64_t first = load_u64(list.data);
+    store_u64(list.data, load_u64(list.data + sizeof(first)));
+    store_u64(list.data + sizeof(first), first);
+    put(fixture, longest, buf_bytes(&list));
+    assert_non_null(strstr(check(fixture), "disagrees with other records"));
+    buf_finish(&list);
+    buf_finish(&value);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(test_no_state_of_a_released_log_has_findings, set_up_empty,
                                         tear_down),
+        cmocka_unit_test_setup_teardown(
+            test_a_type_that_exceeds_the_memory_is_read_once_more_unless_it_differs, set_up_empty,
+            tear_down),
         TEST(test_a_repair_leaves_a_sound_store_alone),
         TEST(test_lost_indexes_are_found_and_rebuilt_with_any_memory),
         TEST(test_wrong_and_extra_records_are_named_and_repaired),
