@@ -36,8 +36,8 @@ class Initialized(clusters.Raftogram):
 
     def configure(self, settings: str) -> None:
         run_init(self.daemon, self.folder / "cluster",
-                 [f"node{number}={HOST}:{raft},{grpc},{http},{irc}"
-                  for number, (grpc, http, raft, irc) in enumerate(self.ports, 1)])
+                 ["-in-place", *(f"node{number}={HOST}:{raft},{grpc},{http},{irc}"
+                                 for number, (grpc, http, raft, irc) in enumerate(self.ports, 1))])
         self.ca_file = self.folder / "cluster" / "ca.pem"
         self.tls = ssl.create_default_context(cafile=self.ca_file)
         self.tls.set_ecdh_curve("prime256v1")  # see attention.py

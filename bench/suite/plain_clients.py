@@ -69,6 +69,7 @@ class Service:
     def __init__(self, cluster: clusters.Raftogram) -> None:
         self.cluster = cluster
         self.leader = 0
+        self.password = secrets.token_urlsafe()  # of register_admin()
 
     def start(self) -> None:
         self.cluster.start()
@@ -88,7 +89,7 @@ class Service:
     def register_admin(self, setup_code: str) -> tuple[str, str]:
         """Registers the first account. Returns its session token, and a private channel of it."""
         with contextlib.closing(self.client()) as client:
-            request = {"code": setup_code, "userId": "bench", "password": secrets.token_urlsafe()}
+            request = {"code": setup_code, "userId": "bench", "password": self.password}
             token = client.call("Register", request, "/raftogram.v1.Accounts/")["token"]
         with contextlib.closing(self.client(token)) as client:
             return token, client.call("CreatePrivateChannel", {"name": "Private"})["channel"]["channelId"]

@@ -20,6 +20,7 @@ import figures
 import goals
 import peers
 import plain_clients
+import postgres
 import report
 import synapse_servers
 from clusters import Failure
@@ -169,7 +170,8 @@ def run_isolated(folder: pathlib.Path, daemon: str, options: Result) -> list[Res
     (cluster.folder / "setup-code").write_text(code)
     with plain_clients.running(cluster, True) as service:
         ours = Raftogram(service, code)
-        with synapse_servers.running(folder, pathlib.Path(daemon).parent, options["postgres"]) as servers:
+        build = pathlib.Path(daemon).parent
+        with postgres.running(synapse_servers.Servers, folder, build, options["postgres"]) as servers:
             return asyncio.run(compare((ours, Synapse(servers)), options))
 
 

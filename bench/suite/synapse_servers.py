@@ -1,21 +1,15 @@
 """Installs and runs Synapse and its PostgreSQL, for the section `synapse`."""
 
-import contextlib
 import json
-import os
 import pathlib
-import re
 import secrets
-import shutil
-import signal
-import subprocess
 import sys
-import tempfile
-from collections.abc import Callable, Iterator
+from collections.abc import Callable
 
 import clusters
 import peers
-from clusters import HOST, Failure
+import postgres
+from clusters import HOST
 from connection_clients import Result
 
 VERSION = "1.163.2"
@@ -29,17 +23,11 @@ def environment(build: pathlib.Path) -> pathlib.Path:
 
 def install(build: pathlib.Path, say: Callable[[str], None]) -> str:
     """Returns PostgreSQL's major version."""
-    listing = subprocess.run(["apt-cache", "depends", "postgresql"], capture_output=True, text=True, check=False)
-    found = re.search(r"postgresql-(\d+)", listing.stdout)
-    if found is None:
-        raise Failure("apt knows no postgresql; run apt-get update")
-    if not (build / f"peers/usr/lib/postgresql/{found[1]}/bin/postgres").exists():
-        peers.unpack(build, ["libpq5", f"postgresql-client-{found[1]}", found[0]], say)
     if not (environment(build) / "bin/synapse_homeserver").exists():
         say(f"installing {REQUIREMENTS[0]}")
         peers.run([sys.executable, "-m", "venv", environment(build)], build)
         peers.run([environment(build) / "bin/pip", "install", *REQUIREMENTS], build)
-    return found[1]
+    return postgres.install(build, say)
 
 
 def settings(port: int, database_port: int) -> Result:
@@ -60,63 +48,24 @@ def settings(port: int, database_port: int) -> Result:
     }
 
 
-class Servers(clusters.Cluster):
-    """The first process is PostgreSQL, and the second Synapse."""
+class Servers(postgres.Server):
+    """The second process is Synapse."""
 
     name = "synapse"
-    ports_per_node = 1
-
-    def __init__(self, folder: pathlib.Path, build: pathlib.Path, major: str, database: str) -> None:
-        super().__init__(folder, 2)
-        self.build, self.major, self.database = build, major, database
-
-    def postgres(self, program: str, *arguments: str) -> list[str]:
-        """PostgreSQL does not run as root."""
-        user = ["setpriv", "--reuid=nobody", "--regid=nogroup", "--clear-groups"] if os.geteuid() == 0 else []
-        folder = self.build / "peers/usr/lib"
-        return [*user, "env", "-C", self.database, f"LD_LIBRARY_PATH={next(folder.glob('*/libpq.so.5')).parent}",
-                f"PGHOST={HOST}", f"PGPORT={self.ports[0][0]}", "PGUSER=postgres", f"PGDATA={self.database}",
-                f"{folder}/postgresql/{self.major}/bin/{program}", *arguments]
+    process_count = 2
 
     def command(self, index: int) -> list[str]:
         if index == 0:
-            return self.postgres("postgres", "-h", HOST, "-k", "", "-c", "jit=off")  # JIT would need LLVM
+            return super().command(index)
         return [str(environment(self.build) / "bin/synapse_homeserver"), "-c", "homeserver.json"]
-
-    def await_sql(self, query: str, expected: str) -> None:
-        def has_result() -> bool:
-            self.check_alive()
-            ended = subprocess.run(self.postgres("psql", "-XAtc", query), capture_output=True, text=True, check=False)
-            return ended.stdout.strip() == expected
-
-        clusters.await_condition(query, has_result, 120)
 
     def start(self) -> None:
         def is_serving() -> bool:
             self.check_alive()
             return clusters.http_json(f"http://{self.address(1)}/_matrix/client/versions") is not None
 
-        if os.geteuid() == 0:
-            shutil.chown(self.database, "nobody")
-        peers.run([*self.postgres("initdb", "-U", "postgres", "--locale=C", "--encoding=UTF8")], self.folder)
-        self.start_node(0)
-        self.await_sql("SHOW fsync", "on")
+        super().start()
         (self.folder / "homeserver.json").write_text(json.dumps(settings(self.ports[1][0], self.ports[0][0])))
         (self.folder / "log.json").write_text(json.dumps({"version": 1, "disable_existing_loggers": False}))
         self.start_node(1)
         clusters.await_condition("Synapse", is_serving, 120)
-
-
-@contextlib.contextmanager
-def running(folder: pathlib.Path, build: pathlib.Path, major: str) -> Iterator[Servers]:
-    # The database is outside `folder`, which another user cannot enter.
-    with tempfile.TemporaryDirectory(prefix="raftogram-bench-") as database:
-        servers = Servers(folder, build, major, database)
-        try:
-            servers.start()
-            yield servers
-        finally:
-            if servers.processes[0] is not None:
-                servers.signal_node(0, signal.SIGQUIT)  # unlike SIGKILL, this frees its shared memory
-                servers.await_end(0)
-            servers.stop()
