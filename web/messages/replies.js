@@ -1,4 +1,4 @@
-// Reads the replies to one message: those in its thread, which have an index, and the plain ones, which only a scan finds.
+// Reads the replies to one message: those in its thread, which have an index, and the plain ones, which only ReadReplies finds.
 import { SCAN_CALLS_MAX } from './transcript.js';
 
 /** @typedef {import('../raftogram.js').StoredMessage} StoredMessage */

@@ -61,6 +61,13 @@ struct import_span {
 };
 int chat_find_import_span(struct chat *chat, const struct channel_info *channel,
                           struct import_span *out);
+/* For counting the others. What a salvage has put in the place of a lost message has no author and
+ * no id. If it passed for one that is not imported, a count would miss another. */
+static inline bool message_may_be_imported(const struct message *message)
+{
+    return message_is_imported(message) ||
+           (message->is_deleted && message->author_size == 0 && message->client_id_size == 0);
+}
 
 /* What imports have brought to a channel. */
 struct import_summary {

@@ -4,6 +4,7 @@
 #include "base/array.h"
 #include "base/errors.h"
 #include "chat/chat_internal.h"
+#include "chat/import/import_queries.h"
 #include "chat/scheduled/reminder.h"
 #include "store/message_extras.h"
 
@@ -255,14 +256,6 @@ static int make_dense(struct unread_block *block, const struct mention_reader *r
     return rc;
 }
 
-/* What a salvage has put in the place of a lost message has no author and no id. If it passed for
- * one that is not imported, a count would skip another. */
-static bool may_be_imported(const struct message *message)
-{
-    return message_is_imported(message) ||
-           (message->is_deleted && message->author_size == 0 && message->client_id_size == 0);
-}
-
 static int add_message(struct unread_block *block, const struct message *message)
 {
     uint32_t at = block->end++;
@@ -272,7 +265,7 @@ static int add_message(struct unread_block *block, const struct message *message
     if (ARRAY_RESERVE(&block->authors, at - block->begin, &block->authors_max) != 0) {
         return ERR_NOMEM;
     }
-    const uint32_t none = may_be_imported(message) ? UNREAD_IMPORTED : UNREAD_NOT_COUNTED;
+    const uint32_t none = message_may_be_imported(message) ? UNREAD_IMPORTED : UNREAD_NOT_COUNTED;
     const struct bytes author_id =
         message_is_reminder(message) ? bytes_of_text("") : message_author_id(message);
     block->authors[at - block->begin] = counts(message) ? unread_author_tag(author_id) : none;

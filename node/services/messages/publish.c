@@ -26,7 +26,7 @@
 #include "services/messages/layouts.h"
 #include "services/messages/messages.h"
 #include "services/messages/plain_frame.h"
-#include "services/messages/publishes.h"
+#include "services/messages/state.h"
 
 #include <assert.h>
 #include <stdlib.h>
@@ -820,7 +820,7 @@ int dispatch_publish_open(struct dispatch *dispatch, const struct dispatch_calle
     list_init(&publish->frames);
     list_init(&publish->waiting);
     pthread_mutex_init(&publish->lock, NULL);
-    struct publishes *publishes = dispatch_state_of(dispatch, &messages_service);
+    struct publishes *publishes = &messages_state_of(dispatch)->publishes;
     pthread_mutex_lock(&publishes->lock);
     list_push_back(&publishes->open, &publish->link);
     pthread_mutex_unlock(&publishes->lock);
@@ -1003,7 +1003,7 @@ enum dispatch_publish_news dispatch_publish_take(struct dispatch_publish *publis
 
 void dispatch_publish_close(struct dispatch_publish *publish)
 {
-    struct publishes *publishes = dispatch_state_of(publish->dispatch, &messages_service);
+    struct publishes *publishes = &messages_state_of(publish->dispatch)->publishes;
     pthread_mutex_lock(&publishes->lock);
     list_remove(&publish->link);
     pthread_mutex_unlock(&publishes->lock);
@@ -1014,9 +1014,8 @@ void dispatch_publish_close(struct dispatch_publish *publish)
     unref(publish);
 }
 
-void publishes_end(void *state)
+void publishes_end(struct publishes *publishes)
 {
-    struct publishes *publishes = state;
     pthread_mutex_lock(&publishes->lock);
     LIST_FOR_EACH (link, &publishes->open) {
         struct dispatch_publish *publish = LIST_ENTRY(link, struct dispatch_publish, link);

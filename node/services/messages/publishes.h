@@ -1,4 +1,4 @@
-/* The state of the service: its open Publish streams. */
+/* The open Publish streams. */
 #ifndef RAFTOGRAM_SERVICES_PUBLISHES_H
 #define RAFTOGRAM_SERVICES_PUBLISHES_H
 
@@ -10,6 +10,6 @@ struct publishes {
 };
 
 /* Signals each; dispatch->is_ending is set. */
-void publishes_end(void *state);
+void publishes_end(struct publishes *publishes);
 
 #endif

@@ -2,8 +2,7 @@
 #include "base/check.h"
 #include "dispatch/command_rows.h"
 #include "dispatch/handler.h"
-#include "services/messages/messages.h"
-#include "services/messages/publishes.h"
+#include "services/messages/state.h"
 
 extern const struct command_rule messages_rules[];
 extern const struct refusal_row messages_refusals[];
@@ -14,25 +13,33 @@ extern const struct method_row unread_methods[];
 
 static int start(struct dispatch *dispatch, void *state)
 {
-    struct publishes *publishes = state;
-    pthread_mutex_init(&publishes->lock, NULL);
-    list_init(&publishes->open);
+    struct messages_state *messages = state;
+    pthread_mutex_init(&messages->publishes.lock, NULL);
+    list_init(&messages->publishes.open);
+    quote_blocks_init(&messages->quote_blocks);
     return 0;
+}
+
+static void end_publishes(void *state)
+{
+    struct messages_state *messages = state;
+    publishes_end(&messages->publishes);
 }
 
 static void finish(void *state)
 {
-    struct publishes *publishes = state;
-    CHECK(list_is_empty(&publishes->open));
-    pthread_mutex_destroy(&publishes->lock);
+    struct messages_state *messages = state;
+    CHECK(list_is_empty(&messages->publishes.open));
+    quote_blocks_finish(&messages->quote_blocks);
+    pthread_mutex_destroy(&messages->publishes.lock);
 }
 
 const struct service messages_service = {
     .methods = {messenger_methods, related_methods, reply_methods, unread_methods},
     .rules = messages_rules,
     .refusals = messages_refusals,
-    .state_size = sizeof(struct publishes),
+    .state_size = sizeof(struct messages_state),
     .start = start,
-    .end_streams = publishes_end,
+    .end_streams = end_publishes,
     .finish = finish,
 };
