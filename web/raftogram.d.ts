@@ -679,7 +679,8 @@ export interface Methods {
     fromTimeUnixMs?: string | number; skipThreads?: boolean; encoding?: string }, { messages: Array<StoredMessage>;
     hasMore: boolean; scannedSequence?: string }];
   ListChannels: [{ afterChannelId?: string; limit?: number; prefix?: string; joinedOnly?: boolean; query?: string;
-    readerId?: string; withPermissions?: boolean }, { channels: Array<Channel>; hasMore: boolean }];
+    readerId?: string; withPermissions?: boolean; kinds?: ReadonlyArray<'PUBLIC' | 'PRIVATE' | 'DIRECT'>;
+    defaultOnly?: boolean; memberId?: string }, { channels: Array<Channel>; hasMore: boolean }];
   ReadRelated: [{ channelId?: string; targetSequences?: ReadonlyArray<string | number>; pageToken?: string;
     /** @deprecated */ encoding?: string }, { messages: Array<StoredMessage>; hasMore: boolean;
     nextPageToken: string }];

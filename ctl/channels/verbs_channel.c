@@ -22,11 +22,16 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 
 #define SERVICE "/raftogram.v1.Messenger/"
 #define PAGE_CHANNELS_MAX 1000 /* of one ListChannels */
-#define OPTIONS_OF_LIST \
-    (OPTION(PREFIX) | OPTION(LIMIT) | OPTION(WATCH) | OPTION(JOINED) | OPTION(QUERY))
+#define KIND(name) RAFTOGRAM__V1__LIST_CHANNELS_REQUEST__KIND__##name
+#define KIND_COUNT 3
+#define OPTIONS_OF_FILTER (OPTION(KINDS) | OPTION(DEFAULT_ONLY) | OPTION(MEMBER_ID))
+#define OPTIONS_OF_LIST                                                                \
+    (OPTION(PREFIX) | OPTION(LIMIT) | OPTION(WATCH) | OPTION(JOINED) | OPTION(QUERY) | \
+     OPTIONS_OF_FILTER)
 #define OPTIONS_OF_PRIVATE (OPTION(PRIVATE) | OPTION(MEMBERS) | OPTION(TOPIC) | OPTION(HISTORY))
 
 /* ---- channels ---- */
@@ -73,8 +78,75 @@ static int list_page(struct cluster *cluster, const Raftogram__V1__ListChannelsR
     return cluster_call(cluster, &call, (ProtobufCMessage **)out);
 }
 
+/* `request->kinds` has space for all. */
+static bool parse_kinds(const char *text, Raftogram__V1__ListChannelsRequest *request)
+{
+    static const char *const names[KIND_COUNT] = {
+        [KIND(PUBLIC)] = "public", [KIND(PRIVATE)] = "private", [KIND(DIRECT)] = "direct"};
+    bool is_listed[KIND_COUNT] = {false};
+    while (text != NULL) {
+        const size_t size = strcspn(text, ",");
+        size_t kind = 0;
+        while (kind < KIND_COUNT &&
+               (strlen(names[kind]) != size || strncasecmp(text, names[kind], size) != 0)) {
+            kind++;
+        }
+        if (kind == KIND_COUNT) {
+            complain("-kinds takes public, private or direct, with commas between them");
+            return false;
+        }
+        if (!is_listed[kind]) {
+            request->kinds[request->n_kinds++] = (Raftogram__V1__ListChannelsRequest__Kind)kind;
+        }
+        is_listed[kind] = true;
+        text = text[size] == ',' ? text + size + 1 : NULL;
+    }
+    return true;
+}
+
+/* A node of 0.3.0 would ignore the filter, and list everything. It shows that by finding a direct
+ * channel that is a default. */
+static int check_filter(struct cluster *cluster, const struct arguments *arguments)
+{
+    if ((arguments->options & OPTION(WATCH)) != 0) {
+        complain("-kinds, -default-only and -member-id cannot be used with -watch");
+        return EXIT_USAGE;
+    }
+    if (arguments->member_id != NULL && arguments->member_id[0] == '\0') {
+        complain("-member-id needs a user id");
+        return EXIT_USAGE;
+    }
+    Raftogram__V1__ListChannelsRequest__Kind direct = KIND(DIRECT);
+    Raftogram__V1__ListChannelsRequest request = RAFTOGRAM__V1__LIST_CHANNELS_REQUEST__INIT;
+    Raftogram__V1__ListChannelsResponse *page;
+    request.kinds = &direct;
+    request.n_kinds = 1;
+    request.default_only = true;
+    request.limit = 1;
+    int code = list_page(cluster, &request, &page);
+    if (code != 0) {
+        return code;
+    }
+    if (page->n_channels > 0) {
+        complain("this node does not know -kinds, -default-only and -member-id; upgrade it first");
+        code = EXIT_REFUSED;
+    }
+    raftogram__v1__list_channels_response__free_unpacked(page, NULL);
+    return code;
+}
+
 static int run_channels(struct cluster *cluster, const struct arguments *arguments)
 {
+    Raftogram__V1__ListChannelsRequest__Kind kinds[KIND_COUNT];
+    Raftogram__V1__ListChannelsRequest request = RAFTOGRAM__V1__LIST_CHANNELS_REQUEST__INIT;
+    request.kinds = kinds;
+    if (!parse_kinds(arguments->kinds, &request)) {
+        return EXIT_USAGE;
+    }
+    int code = (arguments->options & OPTIONS_OF_FILTER) != 0 ? check_filter(cluster, arguments) : 0;
+    if (code != 0) {
+        return code;
+    }
     if ((arguments->options & OPTION(WATCH)) != 0) {
         return channel_watch(cluster, arguments);
     }
@@ -83,14 +155,14 @@ static int run_channels(struct cluster *cluster, const struct arguments *argumen
     uint32_t left = arguments->limit == 0 ? UINT32_MAX : arguments->limit;
     bool has_more = true;
     bool is_first = true;
-    int code = 0;
+    request.prefix = field_of_text(arguments->prefix);
+    request.query = field_of_text(arguments->query);
+    request.joined_only = (arguments->options & OPTION(JOINED)) != 0;
+    request.default_only = (arguments->options & OPTION(DEFAULT_ONLY)) != 0;
+    request.member_id = field_of_text(arguments->member_id);
+    request.after_channel_id = after;
     while (code == 0 && has_more && left > 0) {
-        Raftogram__V1__ListChannelsRequest request = RAFTOGRAM__V1__LIST_CHANNELS_REQUEST__INIT;
         Raftogram__V1__ListChannelsResponse *page;
-        request.prefix = field_of_text(arguments->prefix);
-        request.query = field_of_text(arguments->query);
-        request.joined_only = (arguments->options & OPTION(JOINED)) != 0;
-        request.after_channel_id = after;
         request.limit = left < PAGE_CHANNELS_MAX ? left : PAGE_CHANNELS_MAX;
         code = list_page(cluster, &request, &page);
         if (code != 0) {
@@ -119,18 +191,25 @@ static int run_channels(struct cluster *cluster, const struct arguments *argumen
 
 const struct verb verb_channels = {
     .name = "channels",
-    .synopsis = "[-prefix P] [-query WORD] [-joined] [-limit N|-watch]",
+    .synopsis = "[-prefix P] [-query WORD] [-joined] [-kinds KIND[,...]] [-limit N|-watch]",
     .summary = "Lists the channels",
     .help =
         "  -prefix P   only ids that begin with P\n"
         "  -query WORD only those with a word in the id, name or topic that begins with WORD;\n"
         "              not with -watch\n"
         "  -joined     only those that you have joined, without archived and hidden ones\n"
+        "  -kinds KIND[,...]\n"
+        "              only public, private or direct ones\n"
+        "  -default-only\n"
+        "              only those that new accounts join\n"
+        "  -member-id USER\n"
+        "              only those that USER has joined or is a member of; for admins\n"
         "  -limit N    at most N (default: all)\n"
         "  -watch      lists them with your unread counts, then prints each one that changes,\n"
         "              until Ctrl-C. If its node is lost, it continues at another, as tail does.\n"
         "\n"
-        "The list includes your private and direct channels.\n"
+        "The list includes your private and direct channels. Of the filters, -watch takes only\n"
+        "-prefix and -joined.\n"
         "\n"
         "Examples:\n"
         "  raftogramctl channels\n"
@@ -480,7 +559,8 @@ const struct verb verb_channel = {
     .summary = "Manages channels and their members",
     .help =
         "  list                      as the verb channels, with -prefix P, -query WORD, -joined,\n"
-        "                            -limit N, -watch\n"
+        "                            -kinds KIND[,...], -default-only, -member-id USER, -limit N,\n"
+        "                            -watch\n"
         "  info CHANNEL              shows one, with its size and limits\n"
         "  create [CHANNEL]          creates one, with limits and -name NAME\n"
         "  create -private [NAME]    creates a private one, with limits, and prints its id\n"

@@ -91,6 +91,8 @@ struct arguments {
     const char *creator;         /* NULL: not given */
     const char *query;           /* NULL: not given */
     const char *without;         /* NULL: not given */
+    const char *kinds;           /* with commas between them; NULL: not given */
+    const char *member_id;       /* NULL: not given */
     const char *channels;        /* with commas between them; NULL: not given */
     const char *language;        /* NULL: not given */
     const char *email;           /* NULL: not given */

@@ -22,16 +22,20 @@ import { t, tn } from '../languages/translate.js';
 
 /** @typedef {import('./admin_account.js').Admin} Admin */
 /** @typedef {import('../raftogram.js').Channel} Channel */
+/** @typedef {import('../people/channel_pages.js').Narrowing} Narrowing */
 /**
  * @typedef {object} View
  * @property {(channel: Channel, focusId: string) => void} redraw
  * @property {(text: string, undo?: () => Promise<unknown>) => Promise<void>} finish returns to the list
  */
 
-/** @type {Record<string, {tag: string, holds: (channel: Channel) => unknown}>} each is a filter and a tag */
+/**
+ * Each is a filter and a tag.
+ * @type {Record<string, {tag: string, holds: (channel: Channel) => unknown, narrowing?: Narrowing}>}
+ */
 const STATES = {
-  Default: { tag: t('default|channel'), holds: ({ isDefault }) => isDefault },
-  Private: { tag: t('private|channel'), holds: ({ isPrivate }) => isPrivate },
+  Default: { tag: t('default|channel'), holds: ({ isDefault }) => isDefault, narrowing: { defaultOnly: true } },
+  Private: { tag: t('private|channel'), holds: ({ isPrivate }) => isPrivate, narrowing: { kinds: ['PRIVATE'] } },
   Restricted: { tag: t('restricted|channel'), holds: (channel) => restrictedRules(channel).length > 0 },
   Guests: { tag: t('guests|tag of a channel'), holds: ({ hasGuests }) => hasGuests },
   Archived: { tag: t('archived|channel'), holds: ({ isArchived }) => isArchived },
@@ -200,8 +204,12 @@ export function channelsTab(admin, show) {
   const list = new PagedList({
     id: 'admin-channels',
     load: (cursor, text) =>
-      channelPage(admin.client, cursor, text, (channel) =>
-        Boolean(STATES[choice.read()]?.holds(channel) ?? choice.read() === 'All'),
+      channelPage(
+        admin.client,
+        cursor,
+        text,
+        (channel) => Boolean(STATES[choice.read()]?.holds(channel) ?? choice.read() === 'All'),
+        STATES[choice.read()]?.narrowing,
       ),
     rowOf,
     countText: (count, isPartial) =>

@@ -113,7 +113,12 @@ class ChannelBrowser {
         const page = await whenConnected(this.#status, () =>
           this.#attention.parts.client.call(
             'ListChannels',
-            { query, afterChannelId: this.#after, limit: PAGE },
+            {
+              kinds: this.#isArchived.checked ? ['PUBLIC', 'PRIVATE'] : ['PUBLIC'],
+              query,
+              afterChannelId: this.#after,
+              limit: PAGE,
+            },
             CALL_OPTIONS,
           ),
         );

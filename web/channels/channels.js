@@ -239,7 +239,7 @@ export class Channels {
     this.#misses.set(word, Date.now());
     if (this.#misses.size > MISSES_MAX) this.#misses.delete(this.#misses.keys().next().value);
     await this.#lookUp([word]);
-    const found = this.get(word) ? null : await this.#list({ query: word.split(/[-._:/]/)[0] })
+    const found = this.get(word) ? null : await this.#list({ query: word.split(/[-._:/]/)[0], kinds: ['PUBLIC'] })
       .catch((error) => (isPassing(error) ? null : { channels: [] }));
     const named = found?.channels.filter((channel) => isPublic(channel) && slug(channel.name) === slug(word));
     for (const channel of named ?? []) this.add(channel);
@@ -399,7 +399,8 @@ export class Channels {
   // Resolves to the first channels whose ids begin so, in the order of ids: {channels, hasMore}. With an account, any
   // word of the id, name or topic may begin so. Of the private ones it finds the user's archived ones, which are not listed.
   async find(prefix, limit) {
-    const { channels: found, hasMore } = await this.#list({ [session.isJoinedOnly ? 'query' : 'prefix']: prefix, limit });
+    const { channels: found, hasMore } = await this.#list({ [session.isJoinedOnly ? 'query' : 'prefix']: prefix, limit,
+      kinds: ['PUBLIC', 'PRIVATE'] });
     const channels = found.filter((channel) => isPublic(channel) || (channel.isArchived && permits(channel, 'read')));
     this.#addBaselines(channels);
     return { channels: channels.map((channel) => this.#record(channel)), hasMore };

@@ -19,7 +19,9 @@ export async function isNameAgreed(client, { name, channelId }, action, method =
   const [query] = (name.match(/[\p{L}\p{N}]+/gu) ?? [name]).sort((a, b) => b.length - a.length);
   // If this fails, so does the change, which reports it.
   const { channels } = await held(method, () =>
-    client.call('ListChannels', { query, limit: 1000 }, { timeoutMs: ASK_MS }).catch(() => ({ channels: [] })),
+    client
+      .call('ListChannels', { kinds: ['PUBLIC', 'PRIVATE'], query, limit: 1000 }, { timeoutMs: ASK_MS })
+      .catch(() => ({ channels: [] })),
   );
   const other = channels.find(
     (channel) =>

@@ -40,7 +40,7 @@ const consequences = (...lines) =>
 async function joinedPage(client, readerId, afterChannelId) {
   const { channels, hasMore } = await client.call(
     'ListChannels',
-    { joinedOnly: true, readerId, afterChannelId, limit: ROWS_PER_STEP },
+    { kinds: ['PUBLIC', 'PRIVATE'], joinedOnly: true, readerId, afterChannelId, limit: ROWS_PER_STEP },
     CALL_OPTIONS,
   );
   return {

@@ -4,6 +4,7 @@ import { CALL_OPTIONS } from '../lib/forms.js';
 
 /** @typedef {import('../raftogram.js').Channel} Channel */
 /** @typedef {import('../raftogram.js').Client} Client */
+/** @typedef {Pick<import('../raftogram.js').Methods['ListChannels'][0], 'kinds' | 'defaultOnly'>} Narrowing */
 
 const PAGE = 200;
 const WORD = /[\p{L}\p{M}\p{N}]+/gu;
@@ -31,17 +32,19 @@ export const nameOfChannel = (channel) => titleOf(channel, '') || channel.channe
 
 /**
  * The cluster searches for one word, and the others are checked here. Direct channels are left out.
+ * A node of 0.3.0 ignores `kinds` and `defaultOnly`, so `isWanted` must say the same.
  * @param {Client} client
  * @param {string} afterChannelId
  * @param {string} text
  * @param {(channel: Channel) => boolean} isWanted
+ * @param {Narrowing} [narrowing]
  * @returns {Promise<import('../lib/paged_list.js').Page<Channel>>}
  */
-export async function channelPage(client, afterChannelId, text, isWanted) {
+export async function channelPage(client, afterChannelId, text, isWanted, narrowing = {}) {
   const [query = '', ...others] = [...(text.match(WORD) ?? [])].sort((a, b) => b.length - a.length);
   const { channels, hasMore } = await client.call(
     'ListChannels',
-    { query, afterChannelId, limit: PAGE, withPermissions: true },
+    { kinds: ['PUBLIC', 'PRIVATE'], ...narrowing, query, afterChannelId, limit: PAGE, withPermissions: true },
     CALL_OPTIONS,
   );
   return {

@@ -180,6 +180,55 @@ func (Button_Style) EnumDescriptor() ([]byte, []int) {
 	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{14, 0}
 }
 
+type ListChannelsRequest_Kind int32
+
+const (
+	ListChannelsRequest_PUBLIC  ListChannelsRequest_Kind = 0
+	ListChannelsRequest_PRIVATE ListChannelsRequest_Kind = 1 // without direct ones
+	ListChannelsRequest_DIRECT  ListChannelsRequest_Kind = 2
+)
+
+// Enum value maps for ListChannelsRequest_Kind.
+var (
+	ListChannelsRequest_Kind_name = map[int32]string{
+		0: "PUBLIC",
+		1: "PRIVATE",
+		2: "DIRECT",
+	}
+	ListChannelsRequest_Kind_value = map[string]int32{
+		"PUBLIC":  0,
+		"PRIVATE": 1,
+		"DIRECT":  2,
+	}
+)
+
+func (x ListChannelsRequest_Kind) Enum() *ListChannelsRequest_Kind {
+	p := new(ListChannelsRequest_Kind)
+	*p = x
+	return p
+}
+
+func (x ListChannelsRequest_Kind) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (ListChannelsRequest_Kind) Descriptor() protoreflect.EnumDescriptor {
+	return file_raftogram_v1_messaging_proto_enumTypes[3].Descriptor()
+}
+
+func (ListChannelsRequest_Kind) Type() protoreflect.EnumType {
+	return &file_raftogram_v1_messaging_proto_enumTypes[3]
+}
+
+func (x ListChannelsRequest_Kind) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
+// Deprecated: Use ListChannelsRequest_Kind.Descriptor instead.
+func (ListChannelsRequest_Kind) EnumDescriptor() ([]byte, []int) {
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{41, 0}
+}
+
 type ChannelPolicy_Rule int32
 
 const (
@@ -210,11 +259,11 @@ func (x ChannelPolicy_Rule) String() string {
 }
 
 func (ChannelPolicy_Rule) Descriptor() protoreflect.EnumDescriptor {
-	return file_raftogram_v1_messaging_proto_enumTypes[3].Descriptor()
+	return file_raftogram_v1_messaging_proto_enumTypes[4].Descriptor()
 }
 
 func (ChannelPolicy_Rule) Type() protoreflect.EnumType {
-	return &file_raftogram_v1_messaging_proto_enumTypes[3]
+	return &file_raftogram_v1_messaging_proto_enumTypes[4]
 }
 
 func (x ChannelPolicy_Rule) Number() protoreflect.EnumNumber {
@@ -259,11 +308,11 @@ func (x SetChannelSettingsRequest_Notify) String() string {
 }
 
 func (SetChannelSettingsRequest_Notify) Descriptor() protoreflect.EnumDescriptor {
-	return file_raftogram_v1_messaging_proto_enumTypes[4].Descriptor()
+	return file_raftogram_v1_messaging_proto_enumTypes[5].Descriptor()
 }
 
 func (SetChannelSettingsRequest_Notify) Type() protoreflect.EnumType {
-	return &file_raftogram_v1_messaging_proto_enumTypes[4]
+	return &file_raftogram_v1_messaging_proto_enumTypes[5]
 }
 
 func (x SetChannelSettingsRequest_Notify) Number() protoreflect.EnumNumber {
@@ -312,11 +361,11 @@ func (x InboxItem_Reason) String() string {
 }
 
 func (InboxItem_Reason) Descriptor() protoreflect.EnumDescriptor {
-	return file_raftogram_v1_messaging_proto_enumTypes[5].Descriptor()
+	return file_raftogram_v1_messaging_proto_enumTypes[6].Descriptor()
 }
 
 func (InboxItem_Reason) Type() protoreflect.EnumType {
-	return &file_raftogram_v1_messaging_proto_enumTypes[5]
+	return &file_raftogram_v1_messaging_proto_enumTypes[6]
 }
 
 func (x InboxItem_Reason) Number() protoreflect.EnumNumber {
@@ -3496,16 +3545,20 @@ type SearchMessagesResponse_MatchedForms struct {
 func (*SearchMessagesResponse_MatchedForms) isSearchMessagesResponse_Forms() {}
 
 type ListChannelsRequest struct {
-	state           protoimpl.MessageState `protogen:"open.v1"`
-	AfterChannelId  string                 `protobuf:"bytes,1,opt,name=after_channel_id,json=afterChannelId,proto3" json:"after_channel_id,omitempty"`
-	Limit           uint32                 `protobuf:"varint,2,opt,name=limit,proto3" json:"limit,omitempty"`                                            // 0 means 100; at most 1000
-	Prefix          string                 `protobuf:"bytes,3,opt,name=prefix,proto3" json:"prefix,omitempty"`                                           // of channel ids
-	JoinedOnly      bool                   `protobuf:"varint,4,opt,name=joined_only,json=joinedOnly,proto3" json:"joined_only,omitempty"`                // only what the reader has joined, without archived and hidden channels
-	Query           string                 `protobuf:"bytes,5,opt,name=query,proto3" json:"query,omitempty"`                                             // a word of the id, name or topic begins with it, regardless of case and accents
-	ReaderId        string                 `protobuf:"bytes,6,opt,name=reader_id,json=readerId,proto3" json:"reader_id,omitempty"`                       // for joined_only; empty: the caller
-	WithPermissions bool                   `protobuf:"varint,7,opt,name=with_permissions,json=withPermissions,proto3" json:"with_permissions,omitempty"` // each channel has `permissions`
-	unknownFields   protoimpl.UnknownFields
-	sizeCache       protoimpl.SizeCache
+	state           protoimpl.MessageState     `protogen:"open.v1"`
+	AfterChannelId  string                     `protobuf:"bytes,1,opt,name=after_channel_id,json=afterChannelId,proto3" json:"after_channel_id,omitempty"`
+	Limit           uint32                     `protobuf:"varint,2,opt,name=limit,proto3" json:"limit,omitempty"`                                                   // 0 means 100; at most 1000
+	Prefix          string                     `protobuf:"bytes,3,opt,name=prefix,proto3" json:"prefix,omitempty"`                                                  // of channel ids
+	JoinedOnly      bool                       `protobuf:"varint,4,opt,name=joined_only,json=joinedOnly,proto3" json:"joined_only,omitempty"`                       // only what the reader has joined, without archived and hidden channels
+	Query           string                     `protobuf:"bytes,5,opt,name=query,proto3" json:"query,omitempty"`                                                    // a word of the id, name or topic begins with it, regardless of case and accents
+	ReaderId        string                     `protobuf:"bytes,6,opt,name=reader_id,json=readerId,proto3" json:"reader_id,omitempty"`                              // for joined_only; empty: the caller
+	WithPermissions bool                       `protobuf:"varint,7,opt,name=with_permissions,json=withPermissions,proto3" json:"with_permissions,omitempty"`        // each channel has `permissions`
+	Kinds           []ListChannelsRequest_Kind `protobuf:"varint,8,rep,packed,name=kinds,proto3,enum=raftogram.v1.ListChannelsRequest_Kind" json:"kinds,omitempty"` // only channels of these kinds; none means all
+	DefaultOnly     bool                       `protobuf:"varint,9,opt,name=default_only,json=defaultOnly,proto3" json:"default_only,omitempty"`                    // only those that new accounts join
+	// Only those that this person has joined or is a member of, also archived and hidden ones. It needs `users`.
+	MemberId      string `protobuf:"bytes,10,opt,name=member_id,json=memberId,proto3" json:"member_id,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ListChannelsRequest) Reset() {
@@ -3585,6 +3638,27 @@ func (x *ListChannelsRequest) GetWithPermissions() bool {
 		return x.WithPermissions
 	}
 	return false
+}
+
+func (x *ListChannelsRequest) GetKinds() []ListChannelsRequest_Kind {
+	if x != nil {
+		return x.Kinds
+	}
+	return nil
+}
+
+func (x *ListChannelsRequest) GetDefaultOnly() bool {
+	if x != nil {
+		return x.DefaultOnly
+	}
+	return false
+}
+
+func (x *ListChannelsRequest) GetMemberId() string {
+	if x != nil {
+		return x.MemberId
+	}
+	return ""
 }
 
 type ListChannelsResponse struct {
@@ -9383,7 +9457,7 @@ const file_raftogram_v1_messaging_proto_rawDesc = "" +
 	"\n" +
 	"is_partial\x18\x03 \x01(\bR\tisPartial\x12%\n" +
 	"\rmatched_forms\x18\x04 \x01(\tH\x00R\fmatchedFormsB\a\n" +
-	"\x05forms\"\xec\x01\n" +
+	"\x05forms\"\x97\x03\n" +
 	"\x13ListChannelsRequest\x12(\n" +
 	"\x10after_channel_id\x18\x01 \x01(\tR\x0eafterChannelId\x12\x14\n" +
 	"\x05limit\x18\x02 \x01(\rR\x05limit\x12\x16\n" +
@@ -9392,7 +9466,17 @@ const file_raftogram_v1_messaging_proto_rawDesc = "" +
 	"joinedOnly\x12\x14\n" +
 	"\x05query\x18\x05 \x01(\tR\x05query\x12\x1b\n" +
 	"\treader_id\x18\x06 \x01(\tR\breaderId\x12)\n" +
-	"\x10with_permissions\x18\a \x01(\bR\x0fwithPermissions\"d\n" +
+	"\x10with_permissions\x18\a \x01(\bR\x0fwithPermissions\x12<\n" +
+	"\x05kinds\x18\b \x03(\x0e2&.raftogram.v1.ListChannelsRequest.KindR\x05kinds\x12!\n" +
+	"\fdefault_only\x18\t \x01(\bR\vdefaultOnly\x12\x1b\n" +
+	"\tmember_id\x18\n" +
+	" \x01(\tR\bmemberId\"+\n" +
+	"\x04Kind\x12\n" +
+	"\n" +
+	"\x06PUBLIC\x10\x00\x12\v\n" +
+	"\aPRIVATE\x10\x01\x12\n" +
+	"\n" +
+	"\x06DIRECT\x10\x02\"d\n" +
 	"\x14ListChannelsResponse\x121\n" +
 	"\bchannels\x18\x01 \x03(\v2\x15.raftogram.v1.ChannelR\bchannels\x12\x19\n" +
 	"\bhas_more\x18\x02 \x01(\bR\ahasMore\"\x8a\x06\n" +
@@ -9921,344 +10005,346 @@ func file_raftogram_v1_messaging_proto_rawDescGZIP() []byte {
 	return file_raftogram_v1_messaging_proto_rawDescData
 }
 
-var file_raftogram_v1_messaging_proto_enumTypes = make([]protoimpl.EnumInfo, 6)
+var file_raftogram_v1_messaging_proto_enumTypes = make([]protoimpl.EnumInfo, 7)
 var file_raftogram_v1_messaging_proto_msgTypes = make([]protoimpl.MessageInfo, 134)
 var file_raftogram_v1_messaging_proto_goTypes = []any{
 	(MessageKind)(0),                      // 0: raftogram.v1.MessageKind
 	(History)(0),                          // 1: raftogram.v1.History
 	(Button_Style)(0),                     // 2: raftogram.v1.Button.Style
-	(ChannelPolicy_Rule)(0),               // 3: raftogram.v1.ChannelPolicy.Rule
-	(SetChannelSettingsRequest_Notify)(0), // 4: raftogram.v1.SetChannelSettingsRequest.Notify
-	(InboxItem_Reason)(0),                 // 5: raftogram.v1.InboxItem.Reason
-	(*CreateChannelRequest)(nil),          // 6: raftogram.v1.CreateChannelRequest
-	(*CreateChannelResponse)(nil),         // 7: raftogram.v1.CreateChannelResponse
-	(*SendMessageRequest)(nil),            // 8: raftogram.v1.SendMessageRequest
-	(*Mentioned)(nil),                     // 9: raftogram.v1.Mentioned
-	(*SendMessageResponse)(nil),           // 10: raftogram.v1.SendMessageResponse
-	(*SendMessagesRequest)(nil),           // 11: raftogram.v1.SendMessagesRequest
-	(*SendMessagesResponse)(nil),          // 12: raftogram.v1.SendMessagesResponse
-	(*PublishRequest)(nil),                // 13: raftogram.v1.PublishRequest
-	(*PublishResponse)(nil),               // 14: raftogram.v1.PublishResponse
-	(*ReadHistoryRequest)(nil),            // 15: raftogram.v1.ReadHistoryRequest
-	(*ReadHistoryResponse)(nil),           // 16: raftogram.v1.ReadHistoryResponse
-	(*SubscribeRequest)(nil),              // 17: raftogram.v1.SubscribeRequest
-	(*SubscribeChunk)(nil),                // 18: raftogram.v1.SubscribeChunk
-	(*StoredMessage)(nil),                 // 19: raftogram.v1.StoredMessage
-	(*Button)(nil),                        // 20: raftogram.v1.Button
-	(*Interaction)(nil),                   // 21: raftogram.v1.Interaction
-	(*Command)(nil),                       // 22: raftogram.v1.Command
-	(*SetCommandsRequest)(nil),            // 23: raftogram.v1.SetCommandsRequest
-	(*SetCommandsResponse)(nil),           // 24: raftogram.v1.SetCommandsResponse
-	(*ListCommandsRequest)(nil),           // 25: raftogram.v1.ListCommandsRequest
-	(*AppList)(nil),                       // 26: raftogram.v1.AppList
-	(*ListCommandsResponse)(nil),          // 27: raftogram.v1.ListCommandsResponse
-	(*RunCommandRequest)(nil),             // 28: raftogram.v1.RunCommandRequest
-	(*PressButtonRequest)(nil),            // 29: raftogram.v1.PressButtonRequest
-	(*InteractionResponse)(nil),           // 30: raftogram.v1.InteractionResponse
-	(*GetInteractionRequest)(nil),         // 31: raftogram.v1.GetInteractionRequest
-	(*GetInteractionResponse)(nil),        // 32: raftogram.v1.GetInteractionResponse
-	(*File)(nil),                          // 33: raftogram.v1.File
-	(*UploadFileRequest)(nil),             // 34: raftogram.v1.UploadFileRequest
-	(*DiscardUploadRequest)(nil),          // 35: raftogram.v1.DiscardUploadRequest
-	(*DiscardUploadResponse)(nil),         // 36: raftogram.v1.DiscardUploadResponse
-	(*ListFileUsageRequest)(nil),          // 37: raftogram.v1.ListFileUsageRequest
-	(*FileUsage)(nil),                     // 38: raftogram.v1.FileUsage
-	(*ListFileUsageResponse)(nil),         // 39: raftogram.v1.ListFileUsageResponse
-	(*DeleteUserFilesRequest)(nil),        // 40: raftogram.v1.DeleteUserFilesRequest
-	(*DeleteUserFilesResponse)(nil),       // 41: raftogram.v1.DeleteUserFilesResponse
-	(*DownloadFileRequest)(nil),           // 42: raftogram.v1.DownloadFileRequest
-	(*DownloadFileResponse)(nil),          // 43: raftogram.v1.DownloadFileResponse
-	(*SearchMessagesRequest)(nil),         // 44: raftogram.v1.SearchMessagesRequest
-	(*SearchHit)(nil),                     // 45: raftogram.v1.SearchHit
-	(*SearchMessagesResponse)(nil),        // 46: raftogram.v1.SearchMessagesResponse
-	(*ListChannelsRequest)(nil),           // 47: raftogram.v1.ListChannelsRequest
-	(*ListChannelsResponse)(nil),          // 48: raftogram.v1.ListChannelsResponse
-	(*Channel)(nil),                       // 49: raftogram.v1.Channel
-	(*ChannelPolicy)(nil),                 // 50: raftogram.v1.ChannelPolicy
-	(*SetChannelPolicyRequest)(nil),       // 51: raftogram.v1.SetChannelPolicyRequest
-	(*MakeChannelPrivateRequest)(nil),     // 52: raftogram.v1.MakeChannelPrivateRequest
-	(*TrashChannelRequest)(nil),           // 53: raftogram.v1.TrashChannelRequest
-	(*TrashChannelResponse)(nil),          // 54: raftogram.v1.TrashChannelResponse
-	(*RestoreChannelRequest)(nil),         // 55: raftogram.v1.RestoreChannelRequest
-	(*ListTrashRequest)(nil),              // 56: raftogram.v1.ListTrashRequest
-	(*TrashedChannel)(nil),                // 57: raftogram.v1.TrashedChannel
-	(*ListTrashResponse)(nil),             // 58: raftogram.v1.ListTrashResponse
-	(*ChannelResponse)(nil),               // 59: raftogram.v1.ChannelResponse
-	(*CreatePrivateChannelRequest)(nil),   // 60: raftogram.v1.CreatePrivateChannelRequest
-	(*OpenDirectRequest)(nil),             // 61: raftogram.v1.OpenDirectRequest
-	(*OpenDirectResponse)(nil),            // 62: raftogram.v1.OpenDirectResponse
-	(*AddChannelMembersRequest)(nil),      // 63: raftogram.v1.AddChannelMembersRequest
-	(*RemoveChannelMemberRequest)(nil),    // 64: raftogram.v1.RemoveChannelMemberRequest
-	(*RemoveChannelMemberResponse)(nil),   // 65: raftogram.v1.RemoveChannelMemberResponse
-	(*ListChannelMembersRequest)(nil),     // 66: raftogram.v1.ListChannelMembersRequest
-	(*ChannelMember)(nil),                 // 67: raftogram.v1.ChannelMember
-	(*ListChannelMembersResponse)(nil),    // 68: raftogram.v1.ListChannelMembersResponse
-	(*SetChannelOwnerRequest)(nil),        // 69: raftogram.v1.SetChannelOwnerRequest
-	(*SetTopicRequest)(nil),               // 70: raftogram.v1.SetTopicRequest
-	(*WatchChannelsRequest)(nil),          // 71: raftogram.v1.WatchChannelsRequest
-	(*ChannelChange)(nil),                 // 72: raftogram.v1.ChannelChange
-	(*WatchChannelsResponse)(nil),         // 73: raftogram.v1.WatchChannelsResponse
-	(*Retention)(nil),                     // 74: raftogram.v1.Retention
-	(*UpdateChannelRequest)(nil),          // 75: raftogram.v1.UpdateChannelRequest
-	(*UpdateChannelResponse)(nil),         // 76: raftogram.v1.UpdateChannelResponse
-	(*PurgeChannelRequest)(nil),           // 77: raftogram.v1.PurgeChannelRequest
-	(*PurgeChannelResponse)(nil),          // 78: raftogram.v1.PurgeChannelResponse
-	(*DeleteChannelRequest)(nil),          // 79: raftogram.v1.DeleteChannelRequest
-	(*DeleteChannelResponse)(nil),         // 80: raftogram.v1.DeleteChannelResponse
-	(*GetPresenceRequest)(nil),            // 81: raftogram.v1.GetPresenceRequest
-	(*GetPresenceResponse)(nil),           // 82: raftogram.v1.GetPresenceResponse
-	(*SendSignalRequest)(nil),             // 83: raftogram.v1.SendSignalRequest
-	(*SendSignalResponse)(nil),            // 84: raftogram.v1.SendSignalResponse
-	(*ReadRelatedRequest)(nil),            // 85: raftogram.v1.ReadRelatedRequest
-	(*ReadRelatedResponse)(nil),           // 86: raftogram.v1.ReadRelatedResponse
-	(*ReadRepliesRequest)(nil),            // 87: raftogram.v1.ReadRepliesRequest
-	(*ReadRepliesResponse)(nil),           // 88: raftogram.v1.ReadRepliesResponse
-	(*MarkReadRequest)(nil),               // 89: raftogram.v1.MarkReadRequest
-	(*MarkReadResponse)(nil),              // 90: raftogram.v1.MarkReadResponse
-	(*ListUnreadRequest)(nil),             // 91: raftogram.v1.ListUnreadRequest
-	(*ListUnreadResponse)(nil),            // 92: raftogram.v1.ListUnreadResponse
-	(*UnreadRow)(nil),                     // 93: raftogram.v1.UnreadRow
-	(*JoinChannelRequest)(nil),            // 94: raftogram.v1.JoinChannelRequest
-	(*LeaveChannelRequest)(nil),           // 95: raftogram.v1.LeaveChannelRequest
-	(*SetChannelSettingsRequest)(nil),     // 96: raftogram.v1.SetChannelSettingsRequest
-	(*SetChannelSettingsResponse)(nil),    // 97: raftogram.v1.SetChannelSettingsResponse
-	(*SetChannelDefaultRequest)(nil),      // 98: raftogram.v1.SetChannelDefaultRequest
-	(*ArchiveChannelRequest)(nil),         // 99: raftogram.v1.ArchiveChannelRequest
-	(*ReadThreadRequest)(nil),             // 100: raftogram.v1.ReadThreadRequest
-	(*ReadThreadResponse)(nil),            // 101: raftogram.v1.ReadThreadResponse
-	(*GetThreadsRequest)(nil),             // 102: raftogram.v1.GetThreadsRequest
-	(*Thread)(nil),                        // 103: raftogram.v1.Thread
-	(*GetThreadsResponse)(nil),            // 104: raftogram.v1.GetThreadsResponse
-	(*ListThreadsRequest)(nil),            // 105: raftogram.v1.ListThreadsRequest
-	(*FollowedThread)(nil),                // 106: raftogram.v1.FollowedThread
-	(*ListThreadsResponse)(nil),           // 107: raftogram.v1.ListThreadsResponse
-	(*FollowThreadRequest)(nil),           // 108: raftogram.v1.FollowThreadRequest
-	(*FollowThreadResponse)(nil),          // 109: raftogram.v1.FollowThreadResponse
-	(*ListInboxRequest)(nil),              // 110: raftogram.v1.ListInboxRequest
-	(*InboxItem)(nil),                     // 111: raftogram.v1.InboxItem
-	(*ListInboxResponse)(nil),             // 112: raftogram.v1.ListInboxResponse
-	(*SetPinnedRequest)(nil),              // 113: raftogram.v1.SetPinnedRequest
-	(*SetPinnedResponse)(nil),             // 114: raftogram.v1.SetPinnedResponse
-	(*ListPinsRequest)(nil),               // 115: raftogram.v1.ListPinsRequest
-	(*Pin)(nil),                           // 116: raftogram.v1.Pin
-	(*ListPinsResponse)(nil),              // 117: raftogram.v1.ListPinsResponse
-	(*SetPreferenceRequest)(nil),          // 118: raftogram.v1.SetPreferenceRequest
-	(*SetPreferenceResponse)(nil),         // 119: raftogram.v1.SetPreferenceResponse
-	(*ListPreferencesRequest)(nil),        // 120: raftogram.v1.ListPreferencesRequest
-	(*Preference)(nil),                    // 121: raftogram.v1.Preference
-	(*ListPreferencesResponse)(nil),       // 122: raftogram.v1.ListPreferencesResponse
-	(*NotLeader)(nil),                     // 123: raftogram.v1.NotLeader
-	(*Scheduled)(nil),                     // 124: raftogram.v1.Scheduled
-	(*ScheduleMessageRequest)(nil),        // 125: raftogram.v1.ScheduleMessageRequest
-	(*ScheduleMessageResponse)(nil),       // 126: raftogram.v1.ScheduleMessageResponse
-	(*ListScheduledRequest)(nil),          // 127: raftogram.v1.ListScheduledRequest
-	(*ListScheduledResponse)(nil),         // 128: raftogram.v1.ListScheduledResponse
-	(*CancelScheduledRequest)(nil),        // 129: raftogram.v1.CancelScheduledRequest
-	(*CancelScheduledResponse)(nil),       // 130: raftogram.v1.CancelScheduledResponse
-	(*Emoji)(nil),                         // 131: raftogram.v1.Emoji
-	(*SetEmojiRequest)(nil),               // 132: raftogram.v1.SetEmojiRequest
-	(*SetEmojiResponse)(nil),              // 133: raftogram.v1.SetEmojiResponse
-	(*DeleteEmojiRequest)(nil),            // 134: raftogram.v1.DeleteEmojiRequest
-	(*DeleteEmojiResponse)(nil),           // 135: raftogram.v1.DeleteEmojiResponse
-	(*ListEmojiRequest)(nil),              // 136: raftogram.v1.ListEmojiRequest
-	(*ListEmojiResponse)(nil),             // 137: raftogram.v1.ListEmojiResponse
-	(*GetEmojiRequest)(nil),               // 138: raftogram.v1.GetEmojiRequest
-	(*GetEmojiResponse)(nil),              // 139: raftogram.v1.GetEmojiResponse
+	(ListChannelsRequest_Kind)(0),         // 3: raftogram.v1.ListChannelsRequest.Kind
+	(ChannelPolicy_Rule)(0),               // 4: raftogram.v1.ChannelPolicy.Rule
+	(SetChannelSettingsRequest_Notify)(0), // 5: raftogram.v1.SetChannelSettingsRequest.Notify
+	(InboxItem_Reason)(0),                 // 6: raftogram.v1.InboxItem.Reason
+	(*CreateChannelRequest)(nil),          // 7: raftogram.v1.CreateChannelRequest
+	(*CreateChannelResponse)(nil),         // 8: raftogram.v1.CreateChannelResponse
+	(*SendMessageRequest)(nil),            // 9: raftogram.v1.SendMessageRequest
+	(*Mentioned)(nil),                     // 10: raftogram.v1.Mentioned
+	(*SendMessageResponse)(nil),           // 11: raftogram.v1.SendMessageResponse
+	(*SendMessagesRequest)(nil),           // 12: raftogram.v1.SendMessagesRequest
+	(*SendMessagesResponse)(nil),          // 13: raftogram.v1.SendMessagesResponse
+	(*PublishRequest)(nil),                // 14: raftogram.v1.PublishRequest
+	(*PublishResponse)(nil),               // 15: raftogram.v1.PublishResponse
+	(*ReadHistoryRequest)(nil),            // 16: raftogram.v1.ReadHistoryRequest
+	(*ReadHistoryResponse)(nil),           // 17: raftogram.v1.ReadHistoryResponse
+	(*SubscribeRequest)(nil),              // 18: raftogram.v1.SubscribeRequest
+	(*SubscribeChunk)(nil),                // 19: raftogram.v1.SubscribeChunk
+	(*StoredMessage)(nil),                 // 20: raftogram.v1.StoredMessage
+	(*Button)(nil),                        // 21: raftogram.v1.Button
+	(*Interaction)(nil),                   // 22: raftogram.v1.Interaction
+	(*Command)(nil),                       // 23: raftogram.v1.Command
+	(*SetCommandsRequest)(nil),            // 24: raftogram.v1.SetCommandsRequest
+	(*SetCommandsResponse)(nil),           // 25: raftogram.v1.SetCommandsResponse
+	(*ListCommandsRequest)(nil),           // 26: raftogram.v1.ListCommandsRequest
+	(*AppList)(nil),                       // 27: raftogram.v1.AppList
+	(*ListCommandsResponse)(nil),          // 28: raftogram.v1.ListCommandsResponse
+	(*RunCommandRequest)(nil),             // 29: raftogram.v1.RunCommandRequest
+	(*PressButtonRequest)(nil),            // 30: raftogram.v1.PressButtonRequest
+	(*InteractionResponse)(nil),           // 31: raftogram.v1.InteractionResponse
+	(*GetInteractionRequest)(nil),         // 32: raftogram.v1.GetInteractionRequest
+	(*GetInteractionResponse)(nil),        // 33: raftogram.v1.GetInteractionResponse
+	(*File)(nil),                          // 34: raftogram.v1.File
+	(*UploadFileRequest)(nil),             // 35: raftogram.v1.UploadFileRequest
+	(*DiscardUploadRequest)(nil),          // 36: raftogram.v1.DiscardUploadRequest
+	(*DiscardUploadResponse)(nil),         // 37: raftogram.v1.DiscardUploadResponse
+	(*ListFileUsageRequest)(nil),          // 38: raftogram.v1.ListFileUsageRequest
+	(*FileUsage)(nil),                     // 39: raftogram.v1.FileUsage
+	(*ListFileUsageResponse)(nil),         // 40: raftogram.v1.ListFileUsageResponse
+	(*DeleteUserFilesRequest)(nil),        // 41: raftogram.v1.DeleteUserFilesRequest
+	(*DeleteUserFilesResponse)(nil),       // 42: raftogram.v1.DeleteUserFilesResponse
+	(*DownloadFileRequest)(nil),           // 43: raftogram.v1.DownloadFileRequest
+	(*DownloadFileResponse)(nil),          // 44: raftogram.v1.DownloadFileResponse
+	(*SearchMessagesRequest)(nil),         // 45: raftogram.v1.SearchMessagesRequest
+	(*SearchHit)(nil),                     // 46: raftogram.v1.SearchHit
+	(*SearchMessagesResponse)(nil),        // 47: raftogram.v1.SearchMessagesResponse
+	(*ListChannelsRequest)(nil),           // 48: raftogram.v1.ListChannelsRequest
+	(*ListChannelsResponse)(nil),          // 49: raftogram.v1.ListChannelsResponse
+	(*Channel)(nil),                       // 50: raftogram.v1.Channel
+	(*ChannelPolicy)(nil),                 // 51: raftogram.v1.ChannelPolicy
+	(*SetChannelPolicyRequest)(nil),       // 52: raftogram.v1.SetChannelPolicyRequest
+	(*MakeChannelPrivateRequest)(nil),     // 53: raftogram.v1.MakeChannelPrivateRequest
+	(*TrashChannelRequest)(nil),           // 54: raftogram.v1.TrashChannelRequest
+	(*TrashChannelResponse)(nil),          // 55: raftogram.v1.TrashChannelResponse
+	(*RestoreChannelRequest)(nil),         // 56: raftogram.v1.RestoreChannelRequest
+	(*ListTrashRequest)(nil),              // 57: raftogram.v1.ListTrashRequest
+	(*TrashedChannel)(nil),                // 58: raftogram.v1.TrashedChannel
+	(*ListTrashResponse)(nil),             // 59: raftogram.v1.ListTrashResponse
+	(*ChannelResponse)(nil),               // 60: raftogram.v1.ChannelResponse
+	(*CreatePrivateChannelRequest)(nil),   // 61: raftogram.v1.CreatePrivateChannelRequest
+	(*OpenDirectRequest)(nil),             // 62: raftogram.v1.OpenDirectRequest
+	(*OpenDirectResponse)(nil),            // 63: raftogram.v1.OpenDirectResponse
+	(*AddChannelMembersRequest)(nil),      // 64: raftogram.v1.AddChannelMembersRequest
+	(*RemoveChannelMemberRequest)(nil),    // 65: raftogram.v1.RemoveChannelMemberRequest
+	(*RemoveChannelMemberResponse)(nil),   // 66: raftogram.v1.RemoveChannelMemberResponse
+	(*ListChannelMembersRequest)(nil),     // 67: raftogram.v1.ListChannelMembersRequest
+	(*ChannelMember)(nil),                 // 68: raftogram.v1.ChannelMember
+	(*ListChannelMembersResponse)(nil),    // 69: raftogram.v1.ListChannelMembersResponse
+	(*SetChannelOwnerRequest)(nil),        // 70: raftogram.v1.SetChannelOwnerRequest
+	(*SetTopicRequest)(nil),               // 71: raftogram.v1.SetTopicRequest
+	(*WatchChannelsRequest)(nil),          // 72: raftogram.v1.WatchChannelsRequest
+	(*ChannelChange)(nil),                 // 73: raftogram.v1.ChannelChange
+	(*WatchChannelsResponse)(nil),         // 74: raftogram.v1.WatchChannelsResponse
+	(*Retention)(nil),                     // 75: raftogram.v1.Retention
+	(*UpdateChannelRequest)(nil),          // 76: raftogram.v1.UpdateChannelRequest
+	(*UpdateChannelResponse)(nil),         // 77: raftogram.v1.UpdateChannelResponse
+	(*PurgeChannelRequest)(nil),           // 78: raftogram.v1.PurgeChannelRequest
+	(*PurgeChannelResponse)(nil),          // 79: raftogram.v1.PurgeChannelResponse
+	(*DeleteChannelRequest)(nil),          // 80: raftogram.v1.DeleteChannelRequest
+	(*DeleteChannelResponse)(nil),         // 81: raftogram.v1.DeleteChannelResponse
+	(*GetPresenceRequest)(nil),            // 82: raftogram.v1.GetPresenceRequest
+	(*GetPresenceResponse)(nil),           // 83: raftogram.v1.GetPresenceResponse
+	(*SendSignalRequest)(nil),             // 84: raftogram.v1.SendSignalRequest
+	(*SendSignalResponse)(nil),            // 85: raftogram.v1.SendSignalResponse
+	(*ReadRelatedRequest)(nil),            // 86: raftogram.v1.ReadRelatedRequest
+	(*ReadRelatedResponse)(nil),           // 87: raftogram.v1.ReadRelatedResponse
+	(*ReadRepliesRequest)(nil),            // 88: raftogram.v1.ReadRepliesRequest
+	(*ReadRepliesResponse)(nil),           // 89: raftogram.v1.ReadRepliesResponse
+	(*MarkReadRequest)(nil),               // 90: raftogram.v1.MarkReadRequest
+	(*MarkReadResponse)(nil),              // 91: raftogram.v1.MarkReadResponse
+	(*ListUnreadRequest)(nil),             // 92: raftogram.v1.ListUnreadRequest
+	(*ListUnreadResponse)(nil),            // 93: raftogram.v1.ListUnreadResponse
+	(*UnreadRow)(nil),                     // 94: raftogram.v1.UnreadRow
+	(*JoinChannelRequest)(nil),            // 95: raftogram.v1.JoinChannelRequest
+	(*LeaveChannelRequest)(nil),           // 96: raftogram.v1.LeaveChannelRequest
+	(*SetChannelSettingsRequest)(nil),     // 97: raftogram.v1.SetChannelSettingsRequest
+	(*SetChannelSettingsResponse)(nil),    // 98: raftogram.v1.SetChannelSettingsResponse
+	(*SetChannelDefaultRequest)(nil),      // 99: raftogram.v1.SetChannelDefaultRequest
+	(*ArchiveChannelRequest)(nil),         // 100: raftogram.v1.ArchiveChannelRequest
+	(*ReadThreadRequest)(nil),             // 101: raftogram.v1.ReadThreadRequest
+	(*ReadThreadResponse)(nil),            // 102: raftogram.v1.ReadThreadResponse
+	(*GetThreadsRequest)(nil),             // 103: raftogram.v1.GetThreadsRequest
+	(*Thread)(nil),                        // 104: raftogram.v1.Thread
+	(*GetThreadsResponse)(nil),            // 105: raftogram.v1.GetThreadsResponse
+	(*ListThreadsRequest)(nil),            // 106: raftogram.v1.ListThreadsRequest
+	(*FollowedThread)(nil),                // 107: raftogram.v1.FollowedThread
+	(*ListThreadsResponse)(nil),           // 108: raftogram.v1.ListThreadsResponse
+	(*FollowThreadRequest)(nil),           // 109: raftogram.v1.FollowThreadRequest
+	(*FollowThreadResponse)(nil),          // 110: raftogram.v1.FollowThreadResponse
+	(*ListInboxRequest)(nil),              // 111: raftogram.v1.ListInboxRequest
+	(*InboxItem)(nil),                     // 112: raftogram.v1.InboxItem
+	(*ListInboxResponse)(nil),             // 113: raftogram.v1.ListInboxResponse
+	(*SetPinnedRequest)(nil),              // 114: raftogram.v1.SetPinnedRequest
+	(*SetPinnedResponse)(nil),             // 115: raftogram.v1.SetPinnedResponse
+	(*ListPinsRequest)(nil),               // 116: raftogram.v1.ListPinsRequest
+	(*Pin)(nil),                           // 117: raftogram.v1.Pin
+	(*ListPinsResponse)(nil),              // 118: raftogram.v1.ListPinsResponse
+	(*SetPreferenceRequest)(nil),          // 119: raftogram.v1.SetPreferenceRequest
+	(*SetPreferenceResponse)(nil),         // 120: raftogram.v1.SetPreferenceResponse
+	(*ListPreferencesRequest)(nil),        // 121: raftogram.v1.ListPreferencesRequest
+	(*Preference)(nil),                    // 122: raftogram.v1.Preference
+	(*ListPreferencesResponse)(nil),       // 123: raftogram.v1.ListPreferencesResponse
+	(*NotLeader)(nil),                     // 124: raftogram.v1.NotLeader
+	(*Scheduled)(nil),                     // 125: raftogram.v1.Scheduled
+	(*ScheduleMessageRequest)(nil),        // 126: raftogram.v1.ScheduleMessageRequest
+	(*ScheduleMessageResponse)(nil),       // 127: raftogram.v1.ScheduleMessageResponse
+	(*ListScheduledRequest)(nil),          // 128: raftogram.v1.ListScheduledRequest
+	(*ListScheduledResponse)(nil),         // 129: raftogram.v1.ListScheduledResponse
+	(*CancelScheduledRequest)(nil),        // 130: raftogram.v1.CancelScheduledRequest
+	(*CancelScheduledResponse)(nil),       // 131: raftogram.v1.CancelScheduledResponse
+	(*Emoji)(nil),                         // 132: raftogram.v1.Emoji
+	(*SetEmojiRequest)(nil),               // 133: raftogram.v1.SetEmojiRequest
+	(*SetEmojiResponse)(nil),              // 134: raftogram.v1.SetEmojiResponse
+	(*DeleteEmojiRequest)(nil),            // 135: raftogram.v1.DeleteEmojiRequest
+	(*DeleteEmojiResponse)(nil),           // 136: raftogram.v1.DeleteEmojiResponse
+	(*ListEmojiRequest)(nil),              // 137: raftogram.v1.ListEmojiRequest
+	(*ListEmojiResponse)(nil),             // 138: raftogram.v1.ListEmojiResponse
+	(*GetEmojiRequest)(nil),               // 139: raftogram.v1.GetEmojiRequest
+	(*GetEmojiResponse)(nil),              // 140: raftogram.v1.GetEmojiResponse
 }
 var file_raftogram_v1_messaging_proto_depIdxs = []int32{
-	74,  // 0: raftogram.v1.CreateChannelRequest.retention:type_name -> raftogram.v1.Retention
+	75,  // 0: raftogram.v1.CreateChannelRequest.retention:type_name -> raftogram.v1.Retention
 	0,   // 1: raftogram.v1.SendMessageRequest.kind:type_name -> raftogram.v1.MessageKind
-	9,   // 2: raftogram.v1.SendMessageRequest.mentioned:type_name -> raftogram.v1.Mentioned
-	20,  // 3: raftogram.v1.SendMessageRequest.buttons:type_name -> raftogram.v1.Button
-	8,   // 4: raftogram.v1.SendMessagesRequest.messages:type_name -> raftogram.v1.SendMessageRequest
-	10,  // 5: raftogram.v1.SendMessagesResponse.results:type_name -> raftogram.v1.SendMessageResponse
-	8,   // 6: raftogram.v1.PublishRequest.messages:type_name -> raftogram.v1.SendMessageRequest
-	10,  // 7: raftogram.v1.PublishResponse.results:type_name -> raftogram.v1.SendMessageResponse
-	19,  // 8: raftogram.v1.ReadHistoryResponse.messages:type_name -> raftogram.v1.StoredMessage
-	19,  // 9: raftogram.v1.SubscribeChunk.messages:type_name -> raftogram.v1.StoredMessage
+	10,  // 2: raftogram.v1.SendMessageRequest.mentioned:type_name -> raftogram.v1.Mentioned
+	21,  // 3: raftogram.v1.SendMessageRequest.buttons:type_name -> raftogram.v1.Button
+	9,   // 4: raftogram.v1.SendMessagesRequest.messages:type_name -> raftogram.v1.SendMessageRequest
+	11,  // 5: raftogram.v1.SendMessagesResponse.results:type_name -> raftogram.v1.SendMessageResponse
+	9,   // 6: raftogram.v1.PublishRequest.messages:type_name -> raftogram.v1.SendMessageRequest
+	11,  // 7: raftogram.v1.PublishResponse.results:type_name -> raftogram.v1.SendMessageResponse
+	20,  // 8: raftogram.v1.ReadHistoryResponse.messages:type_name -> raftogram.v1.StoredMessage
+	20,  // 9: raftogram.v1.SubscribeChunk.messages:type_name -> raftogram.v1.StoredMessage
 	0,   // 10: raftogram.v1.StoredMessage.kind:type_name -> raftogram.v1.MessageKind
-	33,  // 11: raftogram.v1.StoredMessage.files:type_name -> raftogram.v1.File
-	9,   // 12: raftogram.v1.StoredMessage.mentioned:type_name -> raftogram.v1.Mentioned
-	20,  // 13: raftogram.v1.StoredMessage.buttons:type_name -> raftogram.v1.Button
-	21,  // 14: raftogram.v1.StoredMessage.interaction:type_name -> raftogram.v1.Interaction
+	34,  // 11: raftogram.v1.StoredMessage.files:type_name -> raftogram.v1.File
+	10,  // 12: raftogram.v1.StoredMessage.mentioned:type_name -> raftogram.v1.Mentioned
+	21,  // 13: raftogram.v1.StoredMessage.buttons:type_name -> raftogram.v1.Button
+	22,  // 14: raftogram.v1.StoredMessage.interaction:type_name -> raftogram.v1.Interaction
 	2,   // 15: raftogram.v1.Button.style:type_name -> raftogram.v1.Button.Style
-	22,  // 16: raftogram.v1.SetCommandsRequest.commands:type_name -> raftogram.v1.Command
-	22,  // 17: raftogram.v1.ListCommandsResponse.commands:type_name -> raftogram.v1.Command
-	26,  // 18: raftogram.v1.ListCommandsResponse.apps:type_name -> raftogram.v1.AppList
-	38,  // 19: raftogram.v1.ListFileUsageResponse.users:type_name -> raftogram.v1.FileUsage
-	33,  // 20: raftogram.v1.DownloadFileResponse.file:type_name -> raftogram.v1.File
-	19,  // 21: raftogram.v1.SearchHit.message:type_name -> raftogram.v1.StoredMessage
-	45,  // 22: raftogram.v1.SearchMessagesResponse.hits:type_name -> raftogram.v1.SearchHit
-	49,  // 23: raftogram.v1.ListChannelsResponse.channels:type_name -> raftogram.v1.Channel
-	74,  // 24: raftogram.v1.Channel.retention:type_name -> raftogram.v1.Retention
-	50,  // 25: raftogram.v1.Channel.policy:type_name -> raftogram.v1.ChannelPolicy
-	3,   // 26: raftogram.v1.ChannelPolicy.posting:type_name -> raftogram.v1.ChannelPolicy.Rule
-	3,   // 27: raftogram.v1.ChannelPolicy.replying:type_name -> raftogram.v1.ChannelPolicy.Rule
-	3,   // 28: raftogram.v1.ChannelPolicy.mentioning_everyone:type_name -> raftogram.v1.ChannelPolicy.Rule
-	3,   // 29: raftogram.v1.ChannelPolicy.curating:type_name -> raftogram.v1.ChannelPolicy.Rule
-	50,  // 30: raftogram.v1.SetChannelPolicyRequest.policy:type_name -> raftogram.v1.ChannelPolicy
-	49,  // 31: raftogram.v1.TrashedChannel.channel:type_name -> raftogram.v1.Channel
-	57,  // 32: raftogram.v1.ListTrashResponse.channels:type_name -> raftogram.v1.TrashedChannel
-	49,  // 33: raftogram.v1.ChannelResponse.channel:type_name -> raftogram.v1.Channel
-	1,   // 34: raftogram.v1.CreatePrivateChannelRequest.history:type_name -> raftogram.v1.History
-	74,  // 35: raftogram.v1.CreatePrivateChannelRequest.retention:type_name -> raftogram.v1.Retention
-	49,  // 36: raftogram.v1.OpenDirectResponse.channel:type_name -> raftogram.v1.Channel
-	67,  // 37: raftogram.v1.ListChannelMembersResponse.members:type_name -> raftogram.v1.ChannelMember
-	49,  // 38: raftogram.v1.ChannelChange.channel:type_name -> raftogram.v1.Channel
-	93,  // 39: raftogram.v1.ChannelChange.unread:type_name -> raftogram.v1.UnreadRow
-	72,  // 40: raftogram.v1.WatchChannelsResponse.changes:type_name -> raftogram.v1.ChannelChange
-	74,  // 41: raftogram.v1.UpdateChannelRequest.retention:type_name -> raftogram.v1.Retention
-	49,  // 42: raftogram.v1.UpdateChannelResponse.channel:type_name -> raftogram.v1.Channel
-	19,  // 43: raftogram.v1.ReadRelatedResponse.messages:type_name -> raftogram.v1.StoredMessage
-	19,  // 44: raftogram.v1.ReadRepliesResponse.messages:type_name -> raftogram.v1.StoredMessage
-	93,  // 45: raftogram.v1.ListUnreadResponse.rows:type_name -> raftogram.v1.UnreadRow
-	4,   // 46: raftogram.v1.UnreadRow.notify:type_name -> raftogram.v1.SetChannelSettingsRequest.Notify
-	4,   // 47: raftogram.v1.SetChannelSettingsRequest.notify:type_name -> raftogram.v1.SetChannelSettingsRequest.Notify
-	19,  // 48: raftogram.v1.ReadThreadResponse.messages:type_name -> raftogram.v1.StoredMessage
-	103, // 49: raftogram.v1.GetThreadsResponse.threads:type_name -> raftogram.v1.Thread
-	19,  // 50: raftogram.v1.FollowedThread.root:type_name -> raftogram.v1.StoredMessage
-	103, // 51: raftogram.v1.FollowedThread.thread:type_name -> raftogram.v1.Thread
-	106, // 52: raftogram.v1.ListThreadsResponse.threads:type_name -> raftogram.v1.FollowedThread
-	19,  // 53: raftogram.v1.InboxItem.message:type_name -> raftogram.v1.StoredMessage
-	5,   // 54: raftogram.v1.InboxItem.reason:type_name -> raftogram.v1.InboxItem.Reason
-	111, // 55: raftogram.v1.ListInboxResponse.items:type_name -> raftogram.v1.InboxItem
-	19,  // 56: raftogram.v1.Pin.message:type_name -> raftogram.v1.StoredMessage
-	116, // 57: raftogram.v1.ListPinsResponse.pins:type_name -> raftogram.v1.Pin
-	121, // 58: raftogram.v1.ListPreferencesResponse.preferences:type_name -> raftogram.v1.Preference
-	8,   // 59: raftogram.v1.Scheduled.message:type_name -> raftogram.v1.SendMessageRequest
-	8,   // 60: raftogram.v1.ScheduleMessageRequest.message:type_name -> raftogram.v1.SendMessageRequest
-	124, // 61: raftogram.v1.ScheduleMessageResponse.scheduled:type_name -> raftogram.v1.Scheduled
-	124, // 62: raftogram.v1.ListScheduledResponse.scheduled:type_name -> raftogram.v1.Scheduled
-	33,  // 63: raftogram.v1.ListScheduledResponse.files:type_name -> raftogram.v1.File
-	131, // 64: raftogram.v1.SetEmojiResponse.emoji:type_name -> raftogram.v1.Emoji
-	131, // 65: raftogram.v1.ListEmojiResponse.emoji:type_name -> raftogram.v1.Emoji
-	6,   // 66: raftogram.v1.Messenger.CreateChannel:input_type -> raftogram.v1.CreateChannelRequest
-	8,   // 67: raftogram.v1.Messenger.SendMessage:input_type -> raftogram.v1.SendMessageRequest
-	11,  // 68: raftogram.v1.Messenger.SendMessages:input_type -> raftogram.v1.SendMessagesRequest
-	13,  // 69: raftogram.v1.Messenger.Publish:input_type -> raftogram.v1.PublishRequest
-	15,  // 70: raftogram.v1.Messenger.ReadHistory:input_type -> raftogram.v1.ReadHistoryRequest
-	47,  // 71: raftogram.v1.Messenger.ListChannels:input_type -> raftogram.v1.ListChannelsRequest
-	17,  // 72: raftogram.v1.Messenger.Subscribe:input_type -> raftogram.v1.SubscribeRequest
-	85,  // 73: raftogram.v1.Messenger.ReadRelated:input_type -> raftogram.v1.ReadRelatedRequest
-	87,  // 74: raftogram.v1.Messenger.ReadReplies:input_type -> raftogram.v1.ReadRepliesRequest
-	89,  // 75: raftogram.v1.Messenger.MarkRead:input_type -> raftogram.v1.MarkReadRequest
-	91,  // 76: raftogram.v1.Messenger.ListUnread:input_type -> raftogram.v1.ListUnreadRequest
-	81,  // 77: raftogram.v1.Messenger.GetPresence:input_type -> raftogram.v1.GetPresenceRequest
-	83,  // 78: raftogram.v1.Messenger.SendSignal:input_type -> raftogram.v1.SendSignalRequest
-	75,  // 79: raftogram.v1.Messenger.UpdateChannel:input_type -> raftogram.v1.UpdateChannelRequest
-	77,  // 80: raftogram.v1.Messenger.PurgeChannel:input_type -> raftogram.v1.PurgeChannelRequest
-	79,  // 81: raftogram.v1.Messenger.DeleteChannel:input_type -> raftogram.v1.DeleteChannelRequest
-	60,  // 82: raftogram.v1.Messenger.CreatePrivateChannel:input_type -> raftogram.v1.CreatePrivateChannelRequest
-	61,  // 83: raftogram.v1.Messenger.OpenDirect:input_type -> raftogram.v1.OpenDirectRequest
-	63,  // 84: raftogram.v1.Messenger.AddChannelMembers:input_type -> raftogram.v1.AddChannelMembersRequest
-	64,  // 85: raftogram.v1.Messenger.RemoveChannelMember:input_type -> raftogram.v1.RemoveChannelMemberRequest
-	66,  // 86: raftogram.v1.Messenger.ListChannelMembers:input_type -> raftogram.v1.ListChannelMembersRequest
-	69,  // 87: raftogram.v1.Messenger.SetChannelOwner:input_type -> raftogram.v1.SetChannelOwnerRequest
-	70,  // 88: raftogram.v1.Messenger.SetTopic:input_type -> raftogram.v1.SetTopicRequest
-	71,  // 89: raftogram.v1.Messenger.WatchChannels:input_type -> raftogram.v1.WatchChannelsRequest
-	94,  // 90: raftogram.v1.Messenger.JoinChannel:input_type -> raftogram.v1.JoinChannelRequest
-	95,  // 91: raftogram.v1.Messenger.LeaveChannel:input_type -> raftogram.v1.LeaveChannelRequest
-	96,  // 92: raftogram.v1.Messenger.SetChannelSettings:input_type -> raftogram.v1.SetChannelSettingsRequest
-	98,  // 93: raftogram.v1.Messenger.SetChannelDefault:input_type -> raftogram.v1.SetChannelDefaultRequest
-	99,  // 94: raftogram.v1.Messenger.ArchiveChannel:input_type -> raftogram.v1.ArchiveChannelRequest
-	51,  // 95: raftogram.v1.Messenger.SetChannelPolicy:input_type -> raftogram.v1.SetChannelPolicyRequest
-	52,  // 96: raftogram.v1.Messenger.MakeChannelPrivate:input_type -> raftogram.v1.MakeChannelPrivateRequest
-	53,  // 97: raftogram.v1.Messenger.TrashChannel:input_type -> raftogram.v1.TrashChannelRequest
-	55,  // 98: raftogram.v1.Messenger.RestoreChannel:input_type -> raftogram.v1.RestoreChannelRequest
-	56,  // 99: raftogram.v1.Messenger.ListTrash:input_type -> raftogram.v1.ListTrashRequest
-	100, // 100: raftogram.v1.Messenger.ReadThread:input_type -> raftogram.v1.ReadThreadRequest
-	102, // 101: raftogram.v1.Messenger.GetThreads:input_type -> raftogram.v1.GetThreadsRequest
-	105, // 102: raftogram.v1.Messenger.ListThreads:input_type -> raftogram.v1.ListThreadsRequest
-	108, // 103: raftogram.v1.Messenger.FollowThread:input_type -> raftogram.v1.FollowThreadRequest
-	110, // 104: raftogram.v1.Messenger.ListInbox:input_type -> raftogram.v1.ListInboxRequest
-	113, // 105: raftogram.v1.Messenger.SetPinned:input_type -> raftogram.v1.SetPinnedRequest
-	115, // 106: raftogram.v1.Messenger.ListPins:input_type -> raftogram.v1.ListPinsRequest
-	118, // 107: raftogram.v1.Messenger.SetPreference:input_type -> raftogram.v1.SetPreferenceRequest
-	120, // 108: raftogram.v1.Messenger.ListPreferences:input_type -> raftogram.v1.ListPreferencesRequest
-	34,  // 109: raftogram.v1.Messenger.UploadFile:input_type -> raftogram.v1.UploadFileRequest
-	35,  // 110: raftogram.v1.Messenger.DiscardUpload:input_type -> raftogram.v1.DiscardUploadRequest
-	42,  // 111: raftogram.v1.Messenger.DownloadFile:input_type -> raftogram.v1.DownloadFileRequest
-	37,  // 112: raftogram.v1.Messenger.ListFileUsage:input_type -> raftogram.v1.ListFileUsageRequest
-	40,  // 113: raftogram.v1.Messenger.DeleteUserFiles:input_type -> raftogram.v1.DeleteUserFilesRequest
-	44,  // 114: raftogram.v1.Messenger.SearchMessages:input_type -> raftogram.v1.SearchMessagesRequest
-	23,  // 115: raftogram.v1.Messenger.SetCommands:input_type -> raftogram.v1.SetCommandsRequest
-	25,  // 116: raftogram.v1.Messenger.ListCommands:input_type -> raftogram.v1.ListCommandsRequest
-	28,  // 117: raftogram.v1.Messenger.RunCommand:input_type -> raftogram.v1.RunCommandRequest
-	29,  // 118: raftogram.v1.Messenger.PressButton:input_type -> raftogram.v1.PressButtonRequest
-	31,  // 119: raftogram.v1.Messenger.GetInteraction:input_type -> raftogram.v1.GetInteractionRequest
-	125, // 120: raftogram.v1.Messenger.ScheduleMessage:input_type -> raftogram.v1.ScheduleMessageRequest
-	127, // 121: raftogram.v1.Messenger.ListScheduled:input_type -> raftogram.v1.ListScheduledRequest
-	129, // 122: raftogram.v1.Messenger.CancelScheduled:input_type -> raftogram.v1.CancelScheduledRequest
-	132, // 123: raftogram.v1.Messenger.SetEmoji:input_type -> raftogram.v1.SetEmojiRequest
-	134, // 124: raftogram.v1.Messenger.DeleteEmoji:input_type -> raftogram.v1.DeleteEmojiRequest
-	136, // 125: raftogram.v1.Messenger.ListEmoji:input_type -> raftogram.v1.ListEmojiRequest
-	138, // 126: raftogram.v1.Messenger.GetEmoji:input_type -> raftogram.v1.GetEmojiRequest
-	7,   // 127: raftogram.v1.Messenger.CreateChannel:output_type -> raftogram.v1.CreateChannelResponse
-	10,  // 128: raftogram.v1.Messenger.SendMessage:output_type -> raftogram.v1.SendMessageResponse
-	12,  // 129: raftogram.v1.Messenger.SendMessages:output_type -> raftogram.v1.SendMessagesResponse
-	14,  // 130: raftogram.v1.Messenger.Publish:output_type -> raftogram.v1.PublishResponse
-	16,  // 131: raftogram.v1.Messenger.ReadHistory:output_type -> raftogram.v1.ReadHistoryResponse
-	48,  // 132: raftogram.v1.Messenger.ListChannels:output_type -> raftogram.v1.ListChannelsResponse
-	18,  // 133: raftogram.v1.Messenger.Subscribe:output_type -> raftogram.v1.SubscribeChunk
-	86,  // 134: raftogram.v1.Messenger.ReadRelated:output_type -> raftogram.v1.ReadRelatedResponse
-	88,  // 135: raftogram.v1.Messenger.ReadReplies:output_type -> raftogram.v1.ReadRepliesResponse
-	90,  // 136: raftogram.v1.Messenger.MarkRead:output_type -> raftogram.v1.MarkReadResponse
-	92,  // 137: raftogram.v1.Messenger.ListUnread:output_type -> raftogram.v1.ListUnreadResponse
-	82,  // 138: raftogram.v1.Messenger.GetPresence:output_type -> raftogram.v1.GetPresenceResponse
-	84,  // 139: raftogram.v1.Messenger.SendSignal:output_type -> raftogram.v1.SendSignalResponse
-	76,  // 140: raftogram.v1.Messenger.UpdateChannel:output_type -> raftogram.v1.UpdateChannelResponse
-	78,  // 141: raftogram.v1.Messenger.PurgeChannel:output_type -> raftogram.v1.PurgeChannelResponse
-	80,  // 142: raftogram.v1.Messenger.DeleteChannel:output_type -> raftogram.v1.DeleteChannelResponse
-	59,  // 143: raftogram.v1.Messenger.CreatePrivateChannel:output_type -> raftogram.v1.ChannelResponse
-	62,  // 144: raftogram.v1.Messenger.OpenDirect:output_type -> raftogram.v1.OpenDirectResponse
-	59,  // 145: raftogram.v1.Messenger.AddChannelMembers:output_type -> raftogram.v1.ChannelResponse
-	65,  // 146: raftogram.v1.Messenger.RemoveChannelMember:output_type -> raftogram.v1.RemoveChannelMemberResponse
-	68,  // 147: raftogram.v1.Messenger.ListChannelMembers:output_type -> raftogram.v1.ListChannelMembersResponse
-	59,  // 148: raftogram.v1.Messenger.SetChannelOwner:output_type -> raftogram.v1.ChannelResponse
-	59,  // 149: raftogram.v1.Messenger.SetTopic:output_type -> raftogram.v1.ChannelResponse
-	73,  // 150: raftogram.v1.Messenger.WatchChannels:output_type -> raftogram.v1.WatchChannelsResponse
-	59,  // 151: raftogram.v1.Messenger.JoinChannel:output_type -> raftogram.v1.ChannelResponse
-	59,  // 152: raftogram.v1.Messenger.LeaveChannel:output_type -> raftogram.v1.ChannelResponse
-	97,  // 153: raftogram.v1.Messenger.SetChannelSettings:output_type -> raftogram.v1.SetChannelSettingsResponse
-	59,  // 154: raftogram.v1.Messenger.SetChannelDefault:output_type -> raftogram.v1.ChannelResponse
-	59,  // 155: raftogram.v1.Messenger.ArchiveChannel:output_type -> raftogram.v1.ChannelResponse
-	59,  // 156: raftogram.v1.Messenger.SetChannelPolicy:output_type -> raftogram.v1.ChannelResponse
-	59,  // 157: raftogram.v1.Messenger.MakeChannelPrivate:output_type -> raftogram.v1.ChannelResponse
-	54,  // 158: raftogram.v1.Messenger.TrashChannel:output_type -> raftogram.v1.TrashChannelResponse
-	59,  // 159: raftogram.v1.Messenger.RestoreChannel:output_type -> raftogram.v1.ChannelResponse
-	58,  // 160: raftogram.v1.Messenger.ListTrash:output_type -> raftogram.v1.ListTrashResponse
-	101, // 161: raftogram.v1.Messenger.ReadThread:output_type -> raftogram.v1.ReadThreadResponse
-	104, // 162: raftogram.v1.Messenger.GetThreads:output_type -> raftogram.v1.GetThreadsResponse
-	107, // 163: raftogram.v1.Messenger.ListThreads:output_type -> raftogram.v1.ListThreadsResponse
-	109, // 164: raftogram.v1.Messenger.FollowThread:output_type -> raftogram.v1.FollowThreadResponse
-	112, // 165: raftogram.v1.Messenger.ListInbox:output_type -> raftogram.v1.ListInboxResponse
-	114, // 166: raftogram.v1.Messenger.SetPinned:output_type -> raftogram.v1.SetPinnedResponse
-	117, // 167: raftogram.v1.Messenger.ListPins:output_type -> raftogram.v1.ListPinsResponse
-	119, // 168: raftogram.v1.Messenger.SetPreference:output_type -> raftogram.v1.SetPreferenceResponse
-	122, // 169: raftogram.v1.Messenger.ListPreferences:output_type -> raftogram.v1.ListPreferencesResponse
-	33,  // 170: raftogram.v1.Messenger.UploadFile:output_type -> raftogram.v1.File
-	36,  // 171: raftogram.v1.Messenger.DiscardUpload:output_type -> raftogram.v1.DiscardUploadResponse
-	43,  // 172: raftogram.v1.Messenger.DownloadFile:output_type -> raftogram.v1.DownloadFileResponse
-	39,  // 173: raftogram.v1.Messenger.ListFileUsage:output_type -> raftogram.v1.ListFileUsageResponse
-	41,  // 174: raftogram.v1.Messenger.DeleteUserFiles:output_type -> raftogram.v1.DeleteUserFilesResponse
-	46,  // 175: raftogram.v1.Messenger.SearchMessages:output_type -> raftogram.v1.SearchMessagesResponse
-	24,  // 176: raftogram.v1.Messenger.SetCommands:output_type -> raftogram.v1.SetCommandsResponse
-	27,  // 177: raftogram.v1.Messenger.ListCommands:output_type -> raftogram.v1.ListCommandsResponse
-	30,  // 178: raftogram.v1.Messenger.RunCommand:output_type -> raftogram.v1.InteractionResponse
-	30,  // 179: raftogram.v1.Messenger.PressButton:output_type -> raftogram.v1.InteractionResponse
-	32,  // 180: raftogram.v1.Messenger.GetInteraction:output_type -> raftogram.v1.GetInteractionResponse
-	126, // 181: raftogram.v1.Messenger.ScheduleMessage:output_type -> raftogram.v1.ScheduleMessageResponse
-	128, // 182: raftogram.v1.Messenger.ListScheduled:output_type -> raftogram.v1.ListScheduledResponse
-	130, // 183: raftogram.v1.Messenger.CancelScheduled:output_type -> raftogram.v1.CancelScheduledResponse
-	133, // 184: raftogram.v1.Messenger.SetEmoji:output_type -> raftogram.v1.SetEmojiResponse
-	135, // 185: raftogram.v1.Messenger.DeleteEmoji:output_type -> raftogram.v1.DeleteEmojiResponse
-	137, // 186: raftogram.v1.Messenger.ListEmoji:output_type -> raftogram.v1.ListEmojiResponse
-	139, // 187: raftogram.v1.Messenger.GetEmoji:output_type -> raftogram.v1.GetEmojiResponse
-	127, // [127:188] is the sub-list for method output_type
-	66,  // [66:127] is the sub-list for method input_type
-	66,  // [66:66] is the sub-list for extension type_name
-	66,  // [66:66] is the sub-list for extension extendee
-	0,   // [0:66] is the sub-list for field type_name
+	23,  // 16: raftogram.v1.SetCommandsRequest.commands:type_name -> raftogram.v1.Command
+	23,  // 17: raftogram.v1.ListCommandsResponse.commands:type_name -> raftogram.v1.Command
+	27,  // 18: raftogram.v1.ListCommandsResponse.apps:type_name -> raftogram.v1.AppList
+	39,  // 19: raftogram.v1.ListFileUsageResponse.users:type_name -> raftogram.v1.FileUsage
+	34,  // 20: raftogram.v1.DownloadFileResponse.file:type_name -> raftogram.v1.File
+	20,  // 21: raftogram.v1.SearchHit.message:type_name -> raftogram.v1.StoredMessage
+	46,  // 22: raftogram.v1.SearchMessagesResponse.hits:type_name -> raftogram.v1.SearchHit
+	3,   // 23: raftogram.v1.ListChannelsRequest.kinds:type_name -> raftogram.v1.ListChannelsRequest.Kind
+	50,  // 24: raftogram.v1.ListChannelsResponse.channels:type_name -> raftogram.v1.Channel
+	75,  // 25: raftogram.v1.Channel.retention:type_name -> raftogram.v1.Retention
+	51,  // 26: raftogram.v1.Channel.policy:type_name -> raftogram.v1.ChannelPolicy
+	4,   // 27: raftogram.v1.ChannelPolicy.posting:type_name -> raftogram.v1.ChannelPolicy.Rule
+	4,   // 28: raftogram.v1.ChannelPolicy.replying:type_name -> raftogram.v1.ChannelPolicy.Rule
+	4,   // 29: raftogram.v1.ChannelPolicy.mentioning_everyone:type_name -> raftogram.v1.ChannelPolicy.Rule
+	4,   // 30: raftogram.v1.ChannelPolicy.curating:type_name -> raftogram.v1.ChannelPolicy.Rule
+	51,  // 31: raftogram.v1.SetChannelPolicyRequest.policy:type_name -> raftogram.v1.ChannelPolicy
+	50,  // 32: raftogram.v1.TrashedChannel.channel:type_name -> raftogram.v1.Channel
+	58,  // 33: raftogram.v1.ListTrashResponse.channels:type_name -> raftogram.v1.TrashedChannel
+	50,  // 34: raftogram.v1.ChannelResponse.channel:type_name -> raftogram.v1.Channel
+	1,   // 35: raftogram.v1.CreatePrivateChannelRequest.history:type_name -> raftogram.v1.History
+	75,  // 36: raftogram.v1.CreatePrivateChannelRequest.retention:type_name -> raftogram.v1.Retention
+	50,  // 37: raftogram.v1.OpenDirectResponse.channel:type_name -> raftogram.v1.Channel
+	68,  // 38: raftogram.v1.ListChannelMembersResponse.members:type_name -> raftogram.v1.ChannelMember
+	50,  // 39: raftogram.v1.ChannelChange.channel:type_name -> raftogram.v1.Channel
+	94,  // 40: raftogram.v1.ChannelChange.unread:type_name -> raftogram.v1.UnreadRow
+	73,  // 41: raftogram.v1.WatchChannelsResponse.changes:type_name -> raftogram.v1.ChannelChange
+	75,  // 42: raftogram.v1.UpdateChannelRequest.retention:type_name -> raftogram.v1.Retention
+	50,  // 43: raftogram.v1.UpdateChannelResponse.channel:type_name -> raftogram.v1.Channel
+	20,  // 44: raftogram.v1.ReadRelatedResponse.messages:type_name -> raftogram.v1.StoredMessage
+	20,  // 45: raftogram.v1.ReadRepliesResponse.messages:type_name -> raftogram.v1.StoredMessage
+	94,  // 46: raftogram.v1.ListUnreadResponse.rows:type_name -> raftogram.v1.UnreadRow
+	5,   // 47: raftogram.v1.UnreadRow.notify:type_name -> raftogram.v1.SetChannelSettingsRequest.Notify
+	5,   // 48: raftogram.v1.SetChannelSettingsRequest.notify:type_name -> raftogram.v1.SetChannelSettingsRequest.Notify
+	20,  // 49: raftogram.v1.ReadThreadResponse.messages:type_name -> raftogram.v1.StoredMessage
+	104, // 50: raftogram.v1.GetThreadsResponse.threads:type_name -> raftogram.v1.Thread
+	20,  // 51: raftogram.v1.FollowedThread.root:type_name -> raftogram.v1.StoredMessage
+	104, // 52: raftogram.v1.FollowedThread.thread:type_name -> raftogram.v1.Thread
+	107, // 53: raftogram.v1.ListThreadsResponse.threads:type_name -> raftogram.v1.FollowedThread
+	20,  // 54: raftogram.v1.InboxItem.message:type_name -> raftogram.v1.StoredMessage
+	6,   // 55: raftogram.v1.InboxItem.reason:type_name -> raftogram.v1.InboxItem.Reason
+	112, // 56: raftogram.v1.ListInboxResponse.items:type_name -> raftogram.v1.InboxItem
+	20,  // 57: raftogram.v1.Pin.message:type_name -> raftogram.v1.StoredMessage
+	117, // 58: raftogram.v1.ListPinsResponse.pins:type_name -> raftogram.v1.Pin
+	122, // 59: raftogram.v1.ListPreferencesResponse.preferences:type_name -> raftogram.v1.Preference
+	9,   // 60: raftogram.v1.Scheduled.message:type_name -> raftogram.v1.SendMessageRequest
+	9,   // 61: raftogram.v1.ScheduleMessageRequest.message:type_name -> raftogram.v1.SendMessageRequest
+	125, // 62: raftogram.v1.ScheduleMessageResponse.scheduled:type_name -> raftogram.v1.Scheduled
+	125, // 63: raftogram.v1.ListScheduledResponse.scheduled:type_name -> raftogram.v1.Scheduled
+	34,  // 64: raftogram.v1.ListScheduledResponse.files:type_name -> raftogram.v1.File
+	132, // 65: raftogram.v1.SetEmojiResponse.emoji:type_name -> raftogram.v1.Emoji
+	132, // 66: raftogram.v1.ListEmojiResponse.emoji:type_name -> raftogram.v1.Emoji
+	7,   // 67: raftogram.v1.Messenger.CreateChannel:input_type -> raftogram.v1.CreateChannelRequest
+	9,   // 68: raftogram.v1.Messenger.SendMessage:input_type -> raftogram.v1.SendMessageRequest
+	12,  // 69: raftogram.v1.Messenger.SendMessages:input_type -> raftogram.v1.SendMessagesRequest
+	14,  // 70: raftogram.v1.Messenger.Publish:input_type -> raftogram.v1.PublishRequest
+	16,  // 71: raftogram.v1.Messenger.ReadHistory:input_type -> raftogram.v1.ReadHistoryRequest
+	48,  // 72: raftogram.v1.Messenger.ListChannels:input_type -> raftogram.v1.ListChannelsRequest
+	18,  // 73: raftogram.v1.Messenger.Subscribe:input_type -> raftogram.v1.SubscribeRequest
+	86,  // 74: raftogram.v1.Messenger.ReadRelated:input_type -> raftogram.v1.ReadRelatedRequest
+	88,  // 75: raftogram.v1.Messenger.ReadReplies:input_type -> raftogram.v1.ReadRepliesRequest
+	90,  // 76: raftogram.v1.Messenger.MarkRead:input_type -> raftogram.v1.MarkReadRequest
+	92,  // 77: raftogram.v1.Messenger.ListUnread:input_type -> raftogram.v1.ListUnreadRequest
+	82,  // 78: raftogram.v1.Messenger.GetPresence:input_type -> raftogram.v1.GetPresenceRequest
+	84,  // 79: raftogram.v1.Messenger.SendSignal:input_type -> raftogram.v1.SendSignalRequest
+	76,  // 80: raftogram.v1.Messenger.UpdateChannel:input_type -> raftogram.v1.UpdateChannelRequest
+	78,  // 81: raftogram.v1.Messenger.PurgeChannel:input_type -> raftogram.v1.PurgeChannelRequest
+	80,  // 82: raftogram.v1.Messenger.DeleteChannel:input_type -> raftogram.v1.DeleteChannelRequest
+	61,  // 83: raftogram.v1.Messenger.CreatePrivateChannel:input_type -> raftogram.v1.CreatePrivateChannelRequest
+	62,  // 84: raftogram.v1.Messenger.OpenDirect:input_type -> raftogram.v1.OpenDirectRequest
+	64,  // 85: raftogram.v1.Messenger.AddChannelMembers:input_type -> raftogram.v1.AddChannelMembersRequest
+	65,  // 86: raftogram.v1.Messenger.RemoveChannelMember:input_type -> raftogram.v1.RemoveChannelMemberRequest
+	67,  // 87: raftogram.v1.Messenger.ListChannelMembers:input_type -> raftogram.v1.ListChannelMembersRequest
+	70,  // 88: raftogram.v1.Messenger.SetChannelOwner:input_type -> raftogram.v1.SetChannelOwnerRequest
+	71,  // 89: raftogram.v1.Messenger.SetTopic:input_type -> raftogram.v1.SetTopicRequest
+	72,  // 90: raftogram.v1.Messenger.WatchChannels:input_type -> raftogram.v1.WatchChannelsRequest
+	95,  // 91: raftogram.v1.Messenger.JoinChannel:input_type -> raftogram.v1.JoinChannelRequest
+	96,  // 92: raftogram.v1.Messenger.LeaveChannel:input_type -> raftogram.v1.LeaveChannelRequest
+	97,  // 93: raftogram.v1.Messenger.SetChannelSettings:input_type -> raftogram.v1.SetChannelSettingsRequest
+	99,  // 94: raftogram.v1.Messenger.SetChannelDefault:input_type -> raftogram.v1.SetChannelDefaultRequest
+	100, // 95: raftogram.v1.Messenger.ArchiveChannel:input_type -> raftogram.v1.ArchiveChannelRequest
+	52,  // 96: raftogram.v1.Messenger.SetChannelPolicy:input_type -> raftogram.v1.SetChannelPolicyRequest
+	53,  // 97: raftogram.v1.Messenger.MakeChannelPrivate:input_type -> raftogram.v1.MakeChannelPrivateRequest
+	54,  // 98: raftogram.v1.Messenger.TrashChannel:input_type -> raftogram.v1.TrashChannelRequest
+	56,  // 99: raftogram.v1.Messenger.RestoreChannel:input_type -> raftogram.v1.RestoreChannelRequest
+	57,  // 100: raftogram.v1.Messenger.ListTrash:input_type -> raftogram.v1.ListTrashRequest
+	101, // 101: raftogram.v1.Messenger.ReadThread:input_type -> raftogram.v1.ReadThreadRequest
+	103, // 102: raftogram.v1.Messenger.GetThreads:input_type -> raftogram.v1.GetThreadsRequest
+	106, // 103: raftogram.v1.Messenger.ListThreads:input_type -> raftogram.v1.ListThreadsRequest
+	109, // 104: raftogram.v1.Messenger.FollowThread:input_type -> raftogram.v1.FollowThreadRequest
+	111, // 105: raftogram.v1.Messenger.ListInbox:input_type -> raftogram.v1.ListInboxRequest
+	114, // 106: raftogram.v1.Messenger.SetPinned:input_type -> raftogram.v1.SetPinnedRequest
+	116, // 107: raftogram.v1.Messenger.ListPins:input_type -> raftogram.v1.ListPinsRequest
+	119, // 108: raftogram.v1.Messenger.SetPreference:input_type -> raftogram.v1.SetPreferenceRequest
+	121, // 109: raftogram.v1.Messenger.ListPreferences:input_type -> raftogram.v1.ListPreferencesRequest
+	35,  // 110: raftogram.v1.Messenger.UploadFile:input_type -> raftogram.v1.UploadFileRequest
+	36,  // 111: raftogram.v1.Messenger.DiscardUpload:input_type -> raftogram.v1.DiscardUploadRequest
+	43,  // 112: raftogram.v1.Messenger.DownloadFile:input_type -> raftogram.v1.DownloadFileRequest
+	38,  // 113: raftogram.v1.Messenger.ListFileUsage:input_type -> raftogram.v1.ListFileUsageRequest
+	41,  // 114: raftogram.v1.Messenger.DeleteUserFiles:input_type -> raftogram.v1.DeleteUserFilesRequest
+	45,  // 115: raftogram.v1.Messenger.SearchMessages:input_type -> raftogram.v1.SearchMessagesRequest
+	24,  // 116: raftogram.v1.Messenger.SetCommands:input_type -> raftogram.v1.SetCommandsRequest
+	26,  // 117: raftogram.v1.Messenger.ListCommands:input_type -> raftogram.v1.ListCommandsRequest
+	29,  // 118: raftogram.v1.Messenger.RunCommand:input_type -> raftogram.v1.RunCommandRequest
+	30,  // 119: raftogram.v1.Messenger.PressButton:input_type -> raftogram.v1.PressButtonRequest
+	32,  // 120: raftogram.v1.Messenger.GetInteraction:input_type -> raftogram.v1.GetInteractionRequest
+	126, // 121: raftogram.v1.Messenger.ScheduleMessage:input_type -> raftogram.v1.ScheduleMessageRequest
+	128, // 122: raftogram.v1.Messenger.ListScheduled:input_type -> raftogram.v1.ListScheduledRequest
+	130, // 123: raftogram.v1.Messenger.CancelScheduled:input_type -> raftogram.v1.CancelScheduledRequest
+	133, // 124: raftogram.v1.Messenger.SetEmoji:input_type -> raftogram.v1.SetEmojiRequest
+	135, // 125: raftogram.v1.Messenger.DeleteEmoji:input_type -> raftogram.v1.DeleteEmojiRequest
+	137, // 126: raftogram.v1.Messenger.ListEmoji:input_type -> raftogram.v1.ListEmojiRequest
+	139, // 127: raftogram.v1.Messenger.GetEmoji:input_type -> raftogram.v1.GetEmojiRequest
+	8,   // 128: raftogram.v1.Messenger.CreateChannel:output_type -> raftogram.v1.CreateChannelResponse
+	11,  // 129: raftogram.v1.Messenger.SendMessage:output_type -> raftogram.v1.SendMessageResponse
+	13,  // 130: raftogram.v1.Messenger.SendMessages:output_type -> raftogram.v1.SendMessagesResponse
+	15,  // 131: raftogram.v1.Messenger.Publish:output_type -> raftogram.v1.PublishResponse
+	17,  // 132: raftogram.v1.Messenger.ReadHistory:output_type -> raftogram.v1.ReadHistoryResponse
+	49,  // 133: raftogram.v1.Messenger.ListChannels:output_type -> raftogram.v1.ListChannelsResponse
+	19,  // 134: raftogram.v1.Messenger.Subscribe:output_type -> raftogram.v1.SubscribeChunk
+	87,  // 135: raftogram.v1.Messenger.ReadRelated:output_type -> raftogram.v1.ReadRelatedResponse
+	89,  // 136: raftogram.v1.Messenger.ReadReplies:output_type -> raftogram.v1.ReadRepliesResponse
+	91,  // 137: raftogram.v1.Messenger.MarkRead:output_type -> raftogram.v1.MarkReadResponse
+	93,  // 138: raftogram.v1.Messenger.ListUnread:output_type -> raftogram.v1.ListUnreadResponse
+	83,  // 139: raftogram.v1.Messenger.GetPresence:output_type -> raftogram.v1.GetPresenceResponse
+	85,  // 140: raftogram.v1.Messenger.SendSignal:output_type -> raftogram.v1.SendSignalResponse
+	77,  // 141: raftogram.v1.Messenger.UpdateChannel:output_type -> raftogram.v1.UpdateChannelResponse
+	79,  // 142: raftogram.v1.Messenger.PurgeChannel:output_type -> raftogram.v1.PurgeChannelResponse
+	81,  // 143: raftogram.v1.Messenger.DeleteChannel:output_type -> raftogram.v1.DeleteChannelResponse
+	60,  // 144: raftogram.v1.Messenger.CreatePrivateChannel:output_type -> raftogram.v1.ChannelResponse
+	63,  // 145: raftogram.v1.Messenger.OpenDirect:output_type -> raftogram.v1.OpenDirectResponse
+	60,  // 146: raftogram.v1.Messenger.AddChannelMembers:output_type -> raftogram.v1.ChannelResponse
+	66,  // 147: raftogram.v1.Messenger.RemoveChannelMember:output_type -> raftogram.v1.RemoveChannelMemberResponse
+	69,  // 148: raftogram.v1.Messenger.ListChannelMembers:output_type -> raftogram.v1.ListChannelMembersResponse
+	60,  // 149: raftogram.v1.Messenger.SetChannelOwner:output_type -> raftogram.v1.ChannelResponse
+	60,  // 150: raftogram.v1.Messenger.SetTopic:output_type -> raftogram.v1.ChannelResponse
+	74,  // 151: raftogram.v1.Messenger.WatchChannels:output_type -> raftogram.v1.WatchChannelsResponse
+	60,  // 152: raftogram.v1.Messenger.JoinChannel:output_type -> raftogram.v1.ChannelResponse
+	60,  // 153: raftogram.v1.Messenger.LeaveChannel:output_type -> raftogram.v1.ChannelResponse
+	98,  // 154: raftogram.v1.Messenger.SetChannelSettings:output_type -> raftogram.v1.SetChannelSettingsResponse
+	60,  // 155: raftogram.v1.Messenger.SetChannelDefault:output_type -> raftogram.v1.ChannelResponse
+	60,  // 156: raftogram.v1.Messenger.ArchiveChannel:output_type -> raftogram.v1.ChannelResponse
+	60,  // 157: raftogram.v1.Messenger.SetChannelPolicy:output_type -> raftogram.v1.ChannelResponse
+	60,  // 158: raftogram.v1.Messenger.MakeChannelPrivate:output_type -> raftogram.v1.ChannelResponse
+	55,  // 159: raftogram.v1.Messenger.TrashChannel:output_type -> raftogram.v1.TrashChannelResponse
+	60,  // 160: raftogram.v1.Messenger.RestoreChannel:output_type -> raftogram.v1.ChannelResponse
+	59,  // 161: raftogram.v1.Messenger.ListTrash:output_type -> raftogram.v1.ListTrashResponse
+	102, // 162: raftogram.v1.Messenger.ReadThread:output_type -> raftogram.v1.ReadThreadResponse
+	105, // 163: raftogram.v1.Messenger.GetThreads:output_type -> raftogram.v1.GetThreadsResponse
+	108, // 164: raftogram.v1.Messenger.ListThreads:output_type -> raftogram.v1.ListThreadsResponse
+	110, // 165: raftogram.v1.Messenger.FollowThread:output_type -> raftogram.v1.FollowThreadResponse
+	113, // 166: raftogram.v1.Messenger.ListInbox:output_type -> raftogram.v1.ListInboxResponse
+	115, // 167: raftogram.v1.Messenger.SetPinned:output_type -> raftogram.v1.SetPinnedResponse
+	118, // 168: raftogram.v1.Messenger.ListPins:output_type -> raftogram.v1.ListPinsResponse
+	120, // 169: raftogram.v1.Messenger.SetPreference:output_type -> raftogram.v1.SetPreferenceResponse
+	123, // 170: raftogram.v1.Messenger.ListPreferences:output_type -> raftogram.v1.ListPreferencesResponse
+	34,  // 171: raftogram.v1.Messenger.UploadFile:output_type -> raftogram.v1.File
+	37,  // 172: raftogram.v1.Messenger.DiscardUpload:output_type -> raftogram.v1.DiscardUploadResponse
+	44,  // 173: raftogram.v1.Messenger.DownloadFile:output_type -> raftogram.v1.DownloadFileResponse
+	40,  // 174: raftogram.v1.Messenger.ListFileUsage:output_type -> raftogram.v1.ListFileUsageResponse
+	42,  // 175: raftogram.v1.Messenger.DeleteUserFiles:output_type -> raftogram.v1.DeleteUserFilesResponse
+	47,  // 176: raftogram.v1.Messenger.SearchMessages:output_type -> raftogram.v1.SearchMessagesResponse
+	25,  // 177: raftogram.v1.Messenger.SetCommands:output_type -> raftogram.v1.SetCommandsResponse
+	28,  // 178: raftogram.v1.Messenger.ListCommands:output_type -> raftogram.v1.ListCommandsResponse
+	31,  // 179: raftogram.v1.Messenger.RunCommand:output_type -> raftogram.v1.InteractionResponse
+	31,  // 180: raftogram.v1.Messenger.PressButton:output_type -> raftogram.v1.InteractionResponse
+	33,  // 181: raftogram.v1.Messenger.GetInteraction:output_type -> raftogram.v1.GetInteractionResponse
+	127, // 182: raftogram.v1.Messenger.ScheduleMessage:output_type -> raftogram.v1.ScheduleMessageResponse
+	129, // 183: raftogram.v1.Messenger.ListScheduled:output_type -> raftogram.v1.ListScheduledResponse
+	131, // 184: raftogram.v1.Messenger.CancelScheduled:output_type -> raftogram.v1.CancelScheduledResponse
+	134, // 185: raftogram.v1.Messenger.SetEmoji:output_type -> raftogram.v1.SetEmojiResponse
+	136, // 186: raftogram.v1.Messenger.DeleteEmoji:output_type -> raftogram.v1.DeleteEmojiResponse
+	138, // 187: raftogram.v1.Messenger.ListEmoji:output_type -> raftogram.v1.ListEmojiResponse
+	140, // 188: raftogram.v1.Messenger.GetEmoji:output_type -> raftogram.v1.GetEmojiResponse
+	128, // [128:189] is the sub-list for method output_type
+	67,  // [67:128] is the sub-list for method input_type
+	67,  // [67:67] is the sub-list for extension type_name
+	67,  // [67:67] is the sub-list for extension extendee
+	0,   // [0:67] is the sub-list for field type_name
 }
 
 func init() { file_raftogram_v1_messaging_proto_init() }
@@ -10328,7 +10414,7 @@ func file_raftogram_v1_messaging_proto_init() {
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_raftogram_v1_messaging_proto_rawDesc), len(file_raftogram_v1_messaging_proto_rawDesc)),
-			NumEnums:      6,
+			NumEnums:      7,
 			NumMessages:   134,
 			NumExtensions: 0,
 			NumServices:   1,

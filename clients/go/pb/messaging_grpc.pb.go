@@ -119,7 +119,7 @@ type MessengerClient interface {
 	// Returns the edits of some messages, and the reactions to them. A page from the middle of a channel lacks the later
 	// ones.
 	ReadRelated(ctx context.Context, in *ReadRelatedRequest, opts ...grpc.CallOption) (*ReadRelatedResponse, error)
-	// Returns the replies to some messages. It scans the channel, at most 50,000 messages in a call.
+	// Returns the replies to some messages, in threads and outside them. A call scans at most 50,000 messages.
 	ReadReplies(ctx context.Context, in *ReadRepliesRequest, opts ...grpc.CallOption) (*ReadRepliesResponse, error)
 	// Records how far the reader has read a channel or a thread.
 	MarkRead(ctx context.Context, in *MarkReadRequest, opts ...grpc.CallOption) (*MarkReadResponse, error)
@@ -934,7 +934,7 @@ type MessengerServer interface {
 	// Returns the edits of some messages, and the reactions to them. A page from the middle of a channel lacks the later
 	// ones.
 	ReadRelated(context.Context, *ReadRelatedRequest) (*ReadRelatedResponse, error)
-	// Returns the replies to some messages. It scans the channel, at most 50,000 messages in a call.
+	// Returns the replies to some messages, in threads and outside them. A call scans at most 50,000 messages.
 	ReadReplies(context.Context, *ReadRepliesRequest) (*ReadRepliesResponse, error)
 	// Records how far the reader has read a channel or a thread.
 	MarkRead(context.Context, *MarkReadRequest) (*MarkReadResponse, error)

@@ -124,6 +124,14 @@ struct bytes members_find_enabled(struct member_list *members)
     return owners_find_next(&members->records, members->life, members->conversation.oldest, true);
 }
 
+void members_note_private(const struct member_list *members)
+{
+    struct chat *chat = members->records.chat;
+    if ((members->conversation.flags & CONVERSATION_IS_DIRECT) == 0) {
+        atomic_store(&chat->private_index, chat->applier.working.applied_index + 1);
+    }
+}
+
 void members_store(struct member_list *members)
 {
     const struct conversation *conversation = &members->conversation;

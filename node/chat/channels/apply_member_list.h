@@ -27,6 +27,8 @@ void members_remove(struct member_list *members, const uint8_t key[ACCOUNT_KEY_B
 /* Returns the key of the enabled member of longest standing who may own it; empty if none is. */
 struct bytes members_find_enabled(struct member_list *members);
 void members_store(struct member_list *members);
+/* Call it for a channel that is new, or was public: see chat_private_index(). */
+void members_note_private(const struct member_list *members);
 
 /* Removes the records of a channel that is being deleted, public or private. */
 int apply_forget_conversation(struct chat *chat, struct overlay_channel *channel);

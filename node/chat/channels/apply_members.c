@@ -513,6 +513,7 @@ int apply_create_private(struct chat *chat, uint64_t index, const struct command
                                      .topic = command->value}},
         .command = command,
     };
+    members_note_private(&step.members);
     int rc = find_own(chat, &step, &out->outcome);
     out->created = step.access.channel != NULL;
     bool is_open = rc == 0 && out->outcome == COMMAND_OK && !out->created;

@@ -79,6 +79,13 @@ uint64_t chat_removal_index(const struct chat *chat)
     return atomic_load(&chat->removal_index);
 }
 
+uint64_t chat_private_index(struct chat *chat)
+{
+    const uint64_t applied = chat_applied(chat);
+    const uint64_t index = atomic_load(&chat->private_index);
+    return index < applied ? index : applied;
+}
+
 /* After a read: what it has found is from before the member's LEFT. */
 static int confirm_member(struct chat *chat, const struct channel_info *channel, int rc)
 {

@@ -26,6 +26,9 @@ int chat_find_direct(struct chat *chat, struct bytes people);
 int chat_find_past_member(struct chat *chat, const uint8_t subject[ACCOUNT_KEY_BYTES]);
 /* A log index after which no member has been removed, as far as this node has applied. */
 uint64_t chat_removal_index(const struct chat *chat);
+/* The same for the last private channel that has appeared and is not direct. It is at most
+ * chat_applied(). */
+uint64_t chat_private_index(struct chat *chat);
 /* Fills `out` with the channel's encoded struct conversation, which may be empty. For a member's
  * view, this and chat_walk_members() are ERR_NOT_FOUND if it has been removed meanwhile. */
 int chat_find_conversation(struct chat *chat, const struct channel_info *channel, struct buf *out);

@@ -191,6 +191,7 @@ static void join_private(struct step *step)
     } else if (step->channel == NULL) {
         members->conversation.flags |= CONVERSATION_IS_PRIVATE;
         members->conversation.owner = choose_owner(step);
+        members_note_private(members);
     }
 }
 

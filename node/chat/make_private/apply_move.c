@@ -147,6 +147,7 @@ static void put_members(struct step *step)
         .posters = before->posters,
         .former_id = step->change->channel_id,
     };
+    members_note_private(members);
     guests_forget_channel(&members->records, members->life, &step->before);
     members_add(members, step->entries, step->entry_count);
     members->conversation.owner = members->conversation.oldest;

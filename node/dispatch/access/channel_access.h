@@ -83,6 +83,12 @@ struct channel_lister {
     bool lists_inactive; /* also the archived and hidden ones among them */
     /* Only their `id` is filled in, and access is not checked: the owner calls joined_find(). */
     bool lists_candidates;
+    bool skips_public; /* as `is_personal`, and also among the joined ones */
+    /* Set by the owner, or NULL: it takes the place of chat_list_private(), except for joined ones.
+     */
+    int (*list_private)(void *context, struct bytes after, struct bytes prefix, size_t limit,
+                        struct buf *out);
+    void *list_context;
 };
 
 /* With a `reader_id`, the channels that this reader may read, as far as the caller may know. With

@@ -103,7 +103,8 @@ int joined_list(struct chat *chat, const struct channel_lister *lister, struct b
                 struct bytes prefix, size_t limit, struct channel_info *out, size_t *out_count,
                 bool *has_more)
 {
-    struct side sides[2] = {{0}, {.is_private = true, .is_done = !lister->sees_own}};
+    struct side sides[2] = {{.is_done = lister->skips_public},
+                            {.is_private = true, .is_done = !lister->sees_own}};
     for (size_t i = 0; i < 2 && after.size > 0; i++) {
         memcpy(sides[i].last, after.data, after.size);
     }

@@ -141,6 +141,7 @@ static bool insert(struct channel_search *search, const struct channel_info *fou
 static int add_private(struct chat *chat, struct channel_search *search, struct bytes after)
 {
     const struct channel_lister *lister = search->lister;
+    const struct bytes prefix = search->names.prefix;
     const size_t wanted = search->limit + 1;
     struct private_id last;
     struct buf list = {0};
@@ -148,8 +149,10 @@ static int add_private(struct chat *chat, struct channel_search *search, struct 
     int rc = 0;
     for (size_t count = wanted; rc == 0 && count == wanted;) {
         buf_reset(&list);
-        rc = chat_list_private(chat, lister->sees_all ? NULL : lister->reader, after,
-                               search->names.prefix, wanted, &list);
+        rc = lister->list_private != NULL
+                 ? lister->list_private(lister->list_context, after, prefix, wanted, &list)
+                 : chat_list_private(chat, lister->sees_all ? NULL : lister->reader, after, prefix,
+                                     wanted, &list);
         struct bytes ids = buf_bytes(&list);
         count = 0;
         for (struct bytes id; rc == 0 && account_list_next(&ids, &id); count++) {
@@ -179,7 +182,7 @@ int channel_lister_list(struct chat *chat, const struct channel_lister *lister, 
         .lister = lister,
         .out = out,
         .limit = limit};
-    int rc = lister->is_personal ? 0 : list_public(chat, &search);
+    int rc = lister->is_personal || lister->skips_public ? 0 : list_public(chat, &search);
     if (rc == 0 && lister->sees_own && chat_has_conversations(chat)) {
         rc = add_private(chat, &search, after);
     }

@@ -4,8 +4,10 @@
 #include "chat/attention/attention_queries.h"
 #include "chat/make_private/move_queries.h"
 #include "dispatch/access/sender_claims.h"
+#include "dispatch/access/trail.h"
 #include "dispatch/handler.h"
 #include "dispatch/subscriptions/channel_rows.h"
+#include "services/channels/channel_filter.h"
 #include "services/channels/channel_query.h"
 
 #include <stdlib.h>
@@ -184,19 +186,19 @@ static bool list_channels_prepare(struct work *work)
                                  "joined_only needs a reader_id of at most 256 bytes");
     }
     work->request.kind = NODE_REQUEST_READ;
-    return true;
+    return channel_filter_check(work);
 }
 
-/* What a query looks at before other callers get their turn. */
-#define SLICE_CHANNELS_MAX 64
+/* What a query folds before other callers get their turn. */
 #define SLICE_BYTES_MAX (16u << 10)
 
 struct channel_rows {
     size_t count; /* of `infos` */
     bool has_more;
     struct channel_query query;
-    char after[COMMAND_ID_BYTES_MAX + 1]; /* the last channel that the query has looked at */
-    struct channel_info candidates[SLICE_CHANNELS_MAX];
+    struct channel_filter filter;
+    char after[COMMAND_ID_BYTES_MAX + 1]; /* the last channel that a slice has looked at */
+    struct channel_candidates candidates;
     struct channel_info infos[PAGE_LIMIT_MAX];
     struct channel_row rows[PAGE_LIMIT_MAX];
     Raftogram__V1__Channel *list[PAGE_LIMIT_MAX];
@@ -228,25 +230,47 @@ static int add_rows(const struct work *work, const struct channel_viewer *viewer
     return 0;
 }
 
-/* Lists what the caller may know of, before the query. */
-static int list_visible(struct work *work, struct bytes after, size_t limit,
-                        struct channel_info *out, size_t *count, bool *has_more)
+/* What the caller may know of, before the filter and the query. Close it in every case. */
+static int open_visible(struct work *work, struct channel_lister *lister,
+                        struct chat_reader *reader)
 {
     const Raftogram__V1__ListChannelsRequest *request = (const void *)work->call->request;
+    channel_lister_open(work->dispatch, &work->call->caller,
+                        request->joined_only ? request->reader_id : NULL, lister);
+    work->is_privileged = lister->is_privileged && (!request->joined_only || lister->is_for_other);
+    if (!request->joined_only) {
+        return 0;
+    }
+    lister->joined_reader = reader;
+    return chat_find_reader(work->dispatch->chat, bytes_of_text(request->reader_id),
+                            lister->is_limited, reader);
+}
+
+static int list_visible(struct work *work)
+{
+    const Raftogram__V1__ListChannelsRequest *request = (const void *)work->call->request;
+    struct channel_rows *rows = work->progress;
     struct channel_lister lister;
     struct chat_reader reader;
-    int rc = 0;
-    channel_lister_open(work->dispatch, &work->call->caller,
-                        request->joined_only ? request->reader_id : NULL, &lister);
-    work->is_privileged = lister.is_privileged && (!request->joined_only || lister.is_for_other);
-    if (request->joined_only) {
-        lister.joined_reader = &reader;
-        rc = chat_find_reader(work->dispatch->chat, bytes_of_text(request->reader_id),
-                              lister.is_limited, &reader);
-    }
+    int rc = open_visible(work, &lister, &reader);
     if (rc == 0) {
-        rc = channel_lister_list(work->dispatch->chat, &lister, after,
-                                 bytes_of_text(request->prefix), limit, out, count, has_more);
+        rc = channel_lister_list(work->dispatch->chat, &lister, bytes_of_text(rows->after),
+                                 bytes_of_text(request->prefix), work_clamp_limit(request->limit),
+                                 rows->infos, &rows->count, &rows->has_more);
+    }
+    channel_lister_close(&lister);
+    return rc;
+}
+
+static int list_candidates(struct work *work)
+{
+    struct channel_rows *rows = work->progress;
+    struct channel_lister lister;
+    struct chat_reader reader;
+    int rc = open_visible(work, &lister, &reader);
+    if (rc == 0) {
+        rc = channel_filter_list(&rows->filter, &lister, bytes_of_text(rows->after),
+                                 &rows->candidates);
     }
     channel_lister_close(&lister);
     return rc;
@@ -283,17 +307,20 @@ static int search_slice(struct work *work)
 {
     const Raftogram__V1__ListChannelsRequest *request = (const void *)work->call->request;
     struct channel_rows *rows = work->progress;
-    size_t count = 0;
-    bool is_more_listed = false;
-    int rc = list_visible(work, bytes_of_text(rows->after), SLICE_CHANNELS_MAX, rows->candidates,
-                          &count, &is_more_listed);
+    const struct channel_candidates *candidates = &rows->candidates;
+    int rc = list_candidates(work);
     size_t folded_bytes = 0;
-    size_t at = 0;
-    for (; rc == 0 && at < count && folded_bytes < SLICE_BYTES_MAX; at++) {
-        const struct channel_info *info = &rows->candidates[at];
+    for (size_t at = 0; rc == 0 && at < candidates->count; at++) {
+        if (folded_bytes >= SLICE_BYTES_MAX) {
+            return ERR_BUSY;
+        }
+        const struct channel_info *info = &candidates->infos[at];
         bool is_match = false;
-        rc =
-            channel_query_match(&rows->query, work->dispatch->chat, info, &is_match, &folded_bytes);
+        rc = channel_filter_match(&rows->filter, info, &is_match);
+        if (is_match && !rows->query.is_blank) {
+            rc = channel_query_match(&rows->query, work->dispatch->chat, info, &is_match,
+                                     &folded_bytes);
+        }
         if (is_match && rows->count == work_clamp_limit(request->limit)) {
             rows->has_more = true;
             return 0;
@@ -303,7 +330,11 @@ static int search_slice(struct work *work)
         }
         copy_text(rows->after, sizeof(rows->after), bytes_of_text(channel_plain_id(info)));
     }
-    return rc == 0 && (at < count || is_more_listed) ? ERR_BUSY : rc;
+    if (rc != 0 || !candidates->has_more) {
+        return rc;
+    }
+    copy_text(rows->after, sizeof(rows->after), bytes_of_text(candidates->last_id));
+    return ERR_BUSY;
 }
 
 static void run_slice(struct reader_job *job, struct reader *reader)
@@ -317,10 +348,28 @@ static void run_slice(struct reader_job *job, struct reader *reader)
     }
 }
 
+/* False: the call has been ended. */
+static bool may_name_member(struct work *work)
+{
+    struct dispatch_call *call = work->call;
+    if (!access_is_on(work->dispatch) || work_is_granted(work, AUTH_USERS)) {
+        return true;
+    }
+    dispatch_status_set(
+        &call->status, DISPATCH_PERMISSION_DENIED, "FORBIDDEN",
+        "member_id needs the permission users; joined_only lists your own channels");
+    trail_note_refusal(work->dispatch, &call->caller, NULL, call->method->name, bytes_of_text(""),
+                       call->status.reason);
+    work_finish_denied(work);
+    return false;
+}
+
 static void list_channels_read(struct work *work)
 {
     const Raftogram__V1__ListChannelsRequest *request = (const void *)work->call->request;
-    const struct bytes after = bytes_of_text(request->after_channel_id);
+    if (request->member_id[0] != '\0' && !may_name_member(work)) {
+        return;
+    }
     struct channel_rows *rows = work->progress = malloc(sizeof(*rows));
     if (rows == NULL) {
         work_finish_with_error(work, ERR_NOMEM);
@@ -328,14 +377,14 @@ static void list_channels_read(struct work *work)
     }
     rows->count = 0;
     rows->has_more = false;
+    copy_text(rows->after, sizeof(rows->after), bytes_of_text(request->after_channel_id));
     int rc = channel_query_init(&rows->query, bytes_of_text(request->query));
-    if (rc != 0 || rows->query.is_blank) {
-        rc = rc != 0 ? rc
-                     : list_visible(work, after, work_clamp_limit(request->limit), rows->infos,
-                                    &rows->count, &rows->has_more);
+    rc = rc == 0 ? channel_filter_init(&rows->filter, work) : rc;
+    if (rc != 0) {
         respond_rows(work, rc);
+    } else if (rows->query.is_blank && channel_filter_is_empty(request)) {
+        respond_rows(work, list_visible(work));
     } else {
-        copy_text(rows->after, sizeof(rows->after), after);
         run_slice(&work->job, NULL);
     }
 }

@@ -409,6 +409,12 @@ const LISTS = {
     { prefix: 'pv' },
     { afterChannelId: 'a', limit: 1 },
     { joinedOnly: true, readerId: 'ann' },
+    { kinds: ['PRIVATE'] },
+    { kinds: ['PUBLIC', 'PRIVATE'], limit: 1 },
+    { kinds: ['DIRECT'] },
+    { defaultOnly: true },
+    { memberId: 'ann' },
+    { memberId: 'ann', kinds: ['PRIVATE', 'DIRECT'], limit: 1 },
   ],
   ListUnread: [
     {},

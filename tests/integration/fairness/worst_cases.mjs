@@ -291,6 +291,10 @@ const reads = {
     calls: SLOW_CALLS,
     check: ({ messages }) => messages.length === 1,
   }),
+  'ReadReplies to many replies of a long thread': async (member) => ({
+    request: { channelId: await longThread(member), targetSequences: times(1000, (i) => 2 + 40 * i) },
+    calls: SLOW_CALLS,
+  }),
   'ReadReplies that finds none': async (member) => ({
     request: { channelId: await longThread(member), targetSequences: [2] },
     calls: SLOW_CALLS,
@@ -353,6 +357,22 @@ const reads = {
   async 'ListChannels with a query that none matches'(member) {
     await largeChannels(member);
     return { request: { query: 'nowhere' }, calls: SLOW_CALLS };
+  },
+  async 'ListChannels of kinds, with a query that none matches'(member) {
+    await largeChannels(member);
+    return { request: { kinds: ['PUBLIC', 'PRIVATE'], query: 'nowhere' }, calls: SLOW_CALLS };
+  },
+  async 'ListChannels of the defaults'(member) {
+    await largeChannels(member);
+    return { request: { defaultOnly: true } };
+  },
+  async 'ListChannels of a member'(member) {
+    await largeChannels(member);
+    return {
+      token: () => member.workspace.admin.token,
+      request: { memberId: member.userId, query: 'nowhere' },
+      calls: SLOW_CALLS,
+    };
   },
   async WatchChannels(member) {
     await Promise.all([largeChannels(member), ownMentions(member)]);

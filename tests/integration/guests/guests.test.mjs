@@ -85,6 +85,22 @@ test('a guest reads and sends in their channels, and every other one is absent',
     }
   }
   assert.deepEqual(await idsOf('gia'), [shared]);
+  await call('boss', 'SetChannelDefault', { channelId: other, isDefault: true });
+  for (const [who, request, expected] of [
+    ['gia', { kinds: ['PUBLIC'] }, [shared]],
+    ['gia', { kinds: ['PRIVATE', 'DIRECT'] }, []],
+    ['gia', { defaultOnly: true }, []],
+    ['boss', { defaultOnly: true }, [other]],
+    ['boss', { memberId: 'gia' }, [shared]],
+  ]) {
+    const { channels } = await call(who, 'ListChannels', request);
+    assert.deepEqual(
+      channels.map(({ channelId }) => channelId),
+      expected,
+    );
+  }
+  await call('boss', 'SetChannelDefault', { channelId: other, isDefault: false });
+  assert.equal(await outcome('gia', 'ListChannels', { memberId: 'ann' }), FORBIDDEN);
   assert.deepEqual([await hasGuests('ann', shared), await hasGuests('ann', other)], [true, false]);
   assert.deepEqual((await call('gia', 'WhoAmI', {})).user.roles, []);
   assert.equal(

@@ -1431,6 +1431,23 @@ Global___SearchMessagesResponse: _TypeAlias = SearchMessagesResponse  # noqa: Y0
 class ListChannelsRequest(_message.Message):
     DESCRIPTOR: _descriptor.Descriptor
 
+    class _Kind:
+        ValueType = _typing.NewType("ValueType", _builtins.int)
+        V: _TypeAlias = ValueType  # noqa: Y015
+
+    class _KindEnumTypeWrapper(_enum_type_wrapper._EnumTypeWrapper[ListChannelsRequest._Kind.ValueType], _builtins.type):
+        DESCRIPTOR: _descriptor.EnumDescriptor
+        PUBLIC: ListChannelsRequest._Kind.ValueType  # 0
+        PRIVATE: ListChannelsRequest._Kind.ValueType  # 1
+        """without direct ones"""
+        DIRECT: ListChannelsRequest._Kind.ValueType  # 2
+
+    class Kind(_Kind, metaclass=_KindEnumTypeWrapper): ...
+    PUBLIC: ListChannelsRequest.Kind.ValueType  # 0
+    PRIVATE: ListChannelsRequest.Kind.ValueType  # 1
+    """without direct ones"""
+    DIRECT: ListChannelsRequest.Kind.ValueType  # 2
+
     AFTER_CHANNEL_ID_FIELD_NUMBER: _builtins.int
     LIMIT_FIELD_NUMBER: _builtins.int
     PREFIX_FIELD_NUMBER: _builtins.int
@@ -1438,6 +1455,9 @@ class ListChannelsRequest(_message.Message):
     QUERY_FIELD_NUMBER: _builtins.int
     READER_ID_FIELD_NUMBER: _builtins.int
     WITH_PERMISSIONS_FIELD_NUMBER: _builtins.int
+    KINDS_FIELD_NUMBER: _builtins.int
+    DEFAULT_ONLY_FIELD_NUMBER: _builtins.int
+    MEMBER_ID_FIELD_NUMBER: _builtins.int
     after_channel_id: _builtins.str
     limit: _builtins.int
     """0 means 100; at most 1000"""
@@ -1451,6 +1471,14 @@ class ListChannelsRequest(_message.Message):
     """for joined_only; empty: the caller"""
     with_permissions: _builtins.bool
     """each channel has `permissions`"""
+    default_only: _builtins.bool
+    """only those that new accounts join"""
+    member_id: _builtins.str
+    """Only those that this person has joined or is a member of, also archived and hidden ones. It needs `users`."""
+    @_builtins.property
+    def kinds(self) -> _containers.RepeatedScalarFieldContainer[Global___ListChannelsRequest.Kind.ValueType]:
+        """only channels of these kinds; none means all"""
+
     def __init__(
         self,
         *,
@@ -1461,10 +1489,13 @@ class ListChannelsRequest(_message.Message):
         query: _builtins.str = ...,
         reader_id: _builtins.str = ...,
         with_permissions: _builtins.bool = ...,
+        kinds: _abc.Iterable[Global___ListChannelsRequest.Kind.ValueType] | None = ...,
+        default_only: _builtins.bool = ...,
+        member_id: _builtins.str = ...,
     ) -> None: ...
     _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["after_channel_id", b"after_channel_id", "joined_only", b"joined_only", "limit", b"limit", "prefix", b"prefix", "query", b"query", "reader_id", b"reader_id", "with_permissions", b"with_permissions"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["after_channel_id", b"after_channel_id", "default_only", b"default_only", "joined_only", b"joined_only", "kinds", b"kinds", "limit", b"limit", "member_id", b"member_id", "prefix", b"prefix", "query", b"query", "reader_id", b"reader_id", "with_permissions", b"with_permissions"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 

@@ -409,7 +409,7 @@ class MessengerServicer(object):
         raise NotImplementedError('Method not implemented!')
 
     def ReadReplies(self, request, context):
-        """Returns the replies to some messages. It scans the channel, at most 50,000 messages in a call.
+        """Returns the replies to some messages, in threads and outside them. A call scans at most 50,000 messages.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')

@@ -72,7 +72,7 @@ class MessengerStub:
     ones.
     """
     ReadReplies: _grpc.UnaryUnaryMultiCallable[_messaging_pb2.ReadRepliesRequest, _messaging_pb2.ReadRepliesResponse]
-    """Returns the replies to some messages. It scans the channel, at most 50,000 messages in a call."""
+    """Returns the replies to some messages, in threads and outside them. A call scans at most 50,000 messages."""
     MarkRead: _grpc.UnaryUnaryMultiCallable[_messaging_pb2.MarkReadRequest, _messaging_pb2.MarkReadResponse]
     """Records how far the reader has read a channel or a thread."""
     ListUnread: _grpc.UnaryUnaryMultiCallable[_messaging_pb2.ListUnreadRequest, _messaging_pb2.ListUnreadResponse]
@@ -257,7 +257,7 @@ class MessengerAsyncStub(MessengerStub):
     ones.
     """
     ReadReplies: _aio.UnaryUnaryMultiCallable[_messaging_pb2.ReadRepliesRequest, _messaging_pb2.ReadRepliesResponse]  # type: ignore[assignment]
-    """Returns the replies to some messages. It scans the channel, at most 50,000 messages in a call."""
+    """Returns the replies to some messages, in threads and outside them. A call scans at most 50,000 messages."""
     MarkRead: _aio.UnaryUnaryMultiCallable[_messaging_pb2.MarkReadRequest, _messaging_pb2.MarkReadResponse]  # type: ignore[assignment]
     """Records how far the reader has read a channel or a thread."""
     ListUnread: _aio.UnaryUnaryMultiCallable[_messaging_pb2.ListUnreadRequest, _messaging_pb2.ListUnreadResponse]  # type: ignore[assignment]
@@ -493,7 +493,7 @@ class MessengerServicer(metaclass=_abc_1.ABCMeta):
         request: _messaging_pb2.ReadRepliesRequest,
         context: _ServicerContext,
     ) -> _typing.Union[_messaging_pb2.ReadRepliesResponse, _abc.Awaitable[_messaging_pb2.ReadRepliesResponse]]:
-        """Returns the replies to some messages. It scans the channel, at most 50,000 messages in a call."""
+        """Returns the replies to some messages, in threads and outside them. A call scans at most 50,000 messages."""
 
     @_abc_1.abstractmethod
     def MarkRead(

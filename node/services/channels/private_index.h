@@ -1,0 +1,33 @@
+/* The ids of the private channels that are not direct. The store keeps both kinds under random ids,
+ * and most are direct. So they are told apart once, when a caller who sees all of them asks, and
+ * again after another private channel has appeared. Any thread. Errors: those of the store. */
+#ifndef RAFTOGRAM_SERVICES_PRIVATE_INDEX_H
+#define RAFTOGRAM_SERVICES_PRIVATE_INDEX_H
+
+#include "chat/channels/conversation_queries.h"
+
+#include <pthread.h>
+
+struct private_ids {
+    struct buf ids; /* a list (account.h), ascending; also of the trash, and of deleted channels */
+    uint64_t index; /* it has all that existed at this log index */
+};
+
+struct private_index {
+    pthread_mutex_t lock;
+    struct private_ids complete;
+    struct private_ids draft;
+    char after[sizeof(struct private_id) + 1]; /* how far the draft is; empty: there is none */
+};
+
+void private_index_init(struct private_index *index);
+void private_index_finish(struct private_index *index);
+
+/* Returns 0 if it has all channels as of the log index `needed`, from chat_private_index().
+ * Errors: also ERR_BUSY (it has done a slice of the work; call it again). */
+int private_index_update(struct private_index *index, struct chat *chat, uint64_t needed);
+/* As chat_list_private(). `context` is the index. */
+int private_index_list(void *context, struct bytes after, struct bytes prefix, size_t limit,
+                       struct buf *out);
+
+#endif
