@@ -223,8 +223,8 @@ export class Attention {
 
   #show() {
     for (const list of ['inbox', 'threads', 'saved']) part(`${list}-button`).hidden = !this.isOn;
-    part('browse-button').hidden = !this.isOn || isGuest();
-    part('archived-button').hidden = !this.isOn || !isGuest();
+    part('browse-button').toggleAttribute('hidden', !this.isOn || isGuest());
+    part('archived-button').toggleAttribute('hidden', !this.isOn || !isGuest());
     for (const [list, count] of Object.entries({
       inbox: this.parts.channels.totals.inbox,
       threads: tab.isLocked ? 0 : session.threadsUnread,
