@@ -11,7 +11,7 @@ pkg_check_modules(LIBARCHIVE IMPORTED_TARGET libarchive)
 pkg_check_modules(LIBCRYPTO IMPORTED_TARGET libcrypto>=3.0)
 pkg_check_modules(LIBCURL IMPORTED_TARGET libcurl>=7.87)
 pkg_check_modules(UTF8PROC IMPORTED_TARGET libutf8proc)
-pkg_check_modules(SQLITE IMPORTED_TARGET sqlite3>=3.40) # with FTS5
+pkg_check_modules(SQLITE IMPORTED_TARGET sqlite3>=3.40)
 pkg_check_modules(LIBZSTD IMPORTED_TARGET libzstd)
 pkg_check_modules(LIBPSL IMPORTED_TARGET libpsl)
 pkg_check_modules(LIBIDN2 IMPORTED_TARGET libidn2)

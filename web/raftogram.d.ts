@@ -134,11 +134,14 @@ export interface DownloadOptions extends TransferOptions {
 }
 
 export interface SearchParams {
-  /** Whole words, "a phrase" and prefix*, all of which must occur. With `authorId` or `hasFile` it may be empty. */
+  /** Whole words, "a phrase" and prefix*, all of which must occur. With an author or a filter it may be empty. */
   query: string;
   /** Words, "phrases" and prefix* of which none may occur. */
   excluded?: string;
   hasFile?: boolean;
+  hasLink?: boolean;
+  /** An extension such as `pdf`, or `image`, `video` or `audio`. */
+  fileType?: string;
   /** A single word without quotes also matches its inflections. */
   matchForms?: boolean;
   channelId?: string;
@@ -748,8 +751,8 @@ export interface Methods {
   DeleteUserFiles: [{ userId?: string; afterUnixMs?: string | number }, { fileCount: string; bytes: string }];
   SearchMessages: [{ query?: string; channelId?: string; authorId?: string; beforeUnixMs?: string | number;
     afterUnixMs?: string | number; limit?: number; pageToken?: string; matchForms?: boolean; excluded?: string;
-    hasFile?: boolean; /** @deprecated */ encoding?: string }, { hits: Array<SearchHit>; nextPageToken: string;
-    isPartial: boolean; matchedForms?: string }];
+    hasFile?: boolean; hasLink?: boolean; fileType?: string; /** @deprecated */ encoding?: string },
+    { hits: Array<SearchHit>; nextPageToken: string; isPartial: boolean; matchedForms?: string; isFiltered?: boolean }];
   SetCommands: [{ botId?: string; commands?: ReadonlyArray<{ name?: string; hint?: string; description?: string;
     botId?: string }>; validateOnly?: boolean }, Empty];
   ListCommands: [{ withApps?: boolean }, { commands: Array<{ name: string; hint: string; description: string;

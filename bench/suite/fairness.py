@@ -109,8 +109,8 @@ class Team:
 
     def searches(self) -> floods.Flood:
         self.write(GENERAL, SEARCHED_MESSAGES, lambda number: f"one two three word{number}")
-        # Every message has the words, and none the phrase.
-        queries = ({"query": query, "limit": 1000} for query in ("one", "word*", '"three two"'))
+        # Every message has the words, and none the phrase. The index has no pair with a prefix.
+        queries = ({"query": query, "limit": 1000} for query in ("one", "word*", '"three two*"'))
         return floods.calls("SearchMessages", itertools.cycle(queries))
 
     def history(self) -> floods.Flood:

@@ -201,10 +201,10 @@ func TestASearchSendsItsFilters(t *testing.T) {
 		client := connect(t, handlers{pb.Messenger_SearchMessages_FullMethodName: func(stream grpc.ServerStream, _ int) error {
 			return errors.Join(stream.RecvMsg(&request), stream.SendMsg(&pb.SearchMessagesResponse{}))
 		}})
-		for _, err := range client.Search(t.Context(), Query{Excluded: "draft", HasFile: true}) {
+		for _, err := range client.Search(t.Context(), Query{Excluded: "draft", HasFile: true, HasLink: true, FileType: "pdf"}) {
 			t.Fatal(err)
 		}
-		if request.Excluded != "draft" || !request.HasFile {
+		if request.Excluded != "draft" || !request.HasFile || !request.HasLink || request.FileType != "pdf" {
 			t.Fatal(&request)
 		}
 	})

@@ -98,7 +98,7 @@ func (c *Client) Thread(ctx context.Context, channel string, root uint64) iter.S
 	})
 }
 
-// Query describes a search. It needs Text, Author or HasFile.
+// Query describes a search. It needs Text, Author, HasFile, HasLink or FileType.
 type Query struct {
 	Text          string // whole words, "a phrase" and prefix*, all of which must occur
 	Channel       string
@@ -107,6 +107,8 @@ type Query struct {
 	MatchForms    bool      // a single word without quotes also matches its inflections
 	Excluded      string    // written like Text; none of its words, phrases and prefixes may occur
 	HasFile       bool      // only messages with a file
+	HasLink       bool      // only messages with a link; a node of 0.3.0 ignores it
+	FileType      string    // an extension, or "image", "video" or "audio"; a node of 0.3.0 ignores it
 }
 
 // Hit is a message that a search has found.
@@ -123,7 +125,7 @@ func (c *Client) Search(ctx context.Context, query Query) iter.Seq2[Hit, error] 
 		request := &pb.SearchMessagesRequest{
 			Query: query.Text, ChannelId: query.Channel, AuthorId: query.Author, Limit: searchPageSize,
 			AfterUnixMs: unixMilli(query.After), BeforeUnixMs: unixMilli(query.Before), MatchForms: query.MatchForms,
-			Excluded: query.Excluded, HasFile: query.HasFile,
+			Excluded: query.Excluded, HasFile: query.HasFile, HasLink: query.HasLink, FileType: query.FileType,
 		}
 		for isPartial := false; ; {
 			page, err := c.messenger.SearchMessages(ctx, request)

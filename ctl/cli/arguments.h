@@ -90,6 +90,7 @@ struct arguments {
     const char *channel;         /* NULL: not given */
     const char *creator;         /* NULL: not given */
     const char *query;           /* NULL: not given */
+    const char *file_type;       /* NULL: not given */
     const char *without;         /* NULL: not given */
     const char *kinds;           /* with commas between them; NULL: not given */
     const char *member_id;       /* NULL: not given */

@@ -321,6 +321,12 @@ const struct flag flags[FLAGS_COUNT] = {
                       .summary = "only messages with none of these words",
                       .repeat = REPEAT_FAILS},
     [FLAG_HAS_FILE] = {.name = "has-file", .summary = "only messages with a file"},
+    [FLAG_HAS_LINK] = {.name = "has-link", .summary = "only messages with a link"},
+    [FLAG_FILE_TYPE] = {.name = "file-type",
+                        TEXT(file_type),
+                        .value = "TYPE",
+                        .summary = "only messages with a file of this type",
+                        .repeat = REPEAT_FAILS},
     [FLAG_YES] = {.name = "yes", .summary = "go on without asking"},
     [FLAG_REPLICA] = {.name = "replica", .summary = "the nodes serve clients, but do not vote"},
 };

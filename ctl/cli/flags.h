@@ -107,6 +107,8 @@ enum flag_id {
     FLAG_KINDS,
     FLAG_DEFAULT_ONLY,
     FLAG_MEMBER_ID,
+    FLAG_HAS_LINK,
+    FLAG_FILE_TYPE,
     FLAGS_COUNT,
 };
 /* An abbreviation that fits a flag before one of these never means a later one, so that new flags

@@ -101,6 +101,11 @@ static int search_page(struct cluster *cluster, Raftogram__V1__SearchMessagesReq
     if (code != 0) {
         return code;
     }
+    if ((request->has_link || request->file_type[0] != '\0') && !page->is_filtered) {
+        complain("this node does not know -has-link and -file-type: upgrade it");
+        raftogram__v1__search_messages_response__free_unpacked(page, NULL);
+        return EXIT_REFUSED;
+    }
     if (results->is_json) {
         print_elements(results, page);
     } else {
@@ -145,8 +150,11 @@ static int run_search(struct cluster *cluster, const struct arguments *arguments
         return EXIT_USAGE;
     }
     const bool has_file = (arguments->options & OPTION(HAS_FILE)) != 0;
-    if (arguments->operand_count == 0 && field_of_text(arguments->author)[0] == '\0' && !has_file) {
-        complain("search needs a word, -author or -has-file");
+    const bool has_link = (arguments->options & OPTION(HAS_LINK)) != 0;
+    const bool has_filter = has_file || has_link || field_of_text(arguments->author)[0] != '\0' ||
+                            field_of_text(arguments->file_type)[0] != '\0';
+    if (arguments->operand_count == 0 && !has_filter) {
+        complain("search needs a word, -author, -has-file, -has-link or -file-type");
         return EXIT_USAGE;
     }
     struct buf query = {0};
@@ -158,6 +166,8 @@ static int run_search(struct cluster *cluster, const struct arguments *arguments
     request.match_forms = (arguments->options & OPTION(MATCH_FORMS)) != 0;
     request.excluded = field_of_text(arguments->without);
     request.has_file = has_file;
+    request.has_link = has_link;
+    request.file_type = field_of_text(arguments->file_type);
     set_times(arguments, &request);
     struct results results = {.is_json = arguments->is_json,
                               .table = {.headers = headers, .columns = 5}};
@@ -181,8 +191,9 @@ static int run_search(struct cluster *cluster, const struct arguments *arguments
 
 const struct verb verb_search = {
     .name = "search",
-    .synopsis = "[WORD...] [-without WORDS] [-match-forms] [-has-file] [-channel C] [-author A] "
-                "[-since T] [-before T] [-limit N|-all] [-page P]",
+    .synopsis = "[WORD...] [-without WORDS] [-match-forms] [-has-file] [-has-link] "
+                "[-file-type TYPE] [-channel C] [-author A] [-since T] [-before T] [-limit N|-all] "
+                "[-page P]",
     .summary = "Finds messages, newest first",
     .help =
         "  WORD...     all must occur, in the text or in a file's name, in any case and with any\n"
@@ -190,6 +201,9 @@ const struct verb verb_search = {
         "  -without WORDS\n"
         "              none of these words, prefixes or phrases may occur: -without 'draft old*'\n"
         "  -has-file   only messages with a file; without a word, all of them\n"
+        "  -has-link   only messages with an http or https URL\n"
+        "  -file-type TYPE\n"
+        "              only messages with such a file: an extension, or image, video or audio\n"
         "  -match-forms\n"
         "              a word without quotes also matches its inflections: invoice finds invoices\n"
         "  -channel C  only in this channel (default: all that you may read)\n"
@@ -211,7 +225,7 @@ const struct verb verb_search = {
     .operands_max = ARGUMENTS_OPERANDS_MAX,
     .options = OPTION(CHANNEL) | OPTION(AUTHOR) | OPTION(SINCE) | OPTION(BEFORE) | OPTION(LIMIT) |
                OPTION(ALL) | OPTION(PAGE) | OPTION(MATCH_FORMS) | OPTION(WITHOUT) |
-               OPTION(HAS_FILE),
+               OPTION(HAS_FILE) | OPTION(HAS_LINK) | OPTION(FILE_TYPE),
     .single_options = OPTION(AUTHOR),
     .exclusive = {OPTION(LIMIT) | OPTION(ALL)},
     .run = run_search,

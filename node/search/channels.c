@@ -9,12 +9,28 @@
 
 static const struct channel_extent missing = {.trimmed_sequence = UINT64_MAX};
 
-int channels_init(struct channels *channels, struct chat *chat, struct bytes patterns)
+static void init_entries(struct channels *channels, struct chat *chat)
 {
     *channels = (struct channels){.chat = chat, .needs_walk = true};
     pthread_mutex_init(&channels->refresh_lock, NULL);
     pthread_mutex_init(&channels->lock, NULL);
     list_init(&channels->behind);
+}
+
+static void finish_entries(struct channels *channels)
+{
+    HASH_CLEAR(hh, channels->by_id);
+    for (size_t i = 0; i < channels->count; i++) {
+        free(channels->by_ordinal[i]);
+    }
+    free(channels->by_ordinal);
+    pthread_mutex_destroy(&channels->lock);
+    pthread_mutex_destroy(&channels->refresh_lock);
+}
+
+int channels_init(struct channels *channels, struct chat *chat, struct bytes patterns)
+{
+    init_entries(channels, chat);
     chat_record_changes(chat, true);
     buf_append(&channels->patterns, patterns.data, patterns.size);
     return buf_failed(&channels->patterns) ? ERR_NOMEM : 0;
@@ -23,14 +39,8 @@ int channels_init(struct channels *channels, struct chat *chat, struct bytes pat
 void channels_finish(struct channels *channels)
 {
     chat_record_changes(channels->chat, false);
-    HASH_CLEAR(hh, channels->by_id);
-    for (size_t i = 0; i < channels->count; i++) {
-        free(channels->by_ordinal[i]);
-    }
-    free(channels->by_ordinal);
     buf_finish(&channels->patterns);
-    pthread_mutex_destroy(&channels->lock);
-    pthread_mutex_destroy(&channels->refresh_lock);
+    finish_entries(channels);
 }
 
 /* ---- entries ---- */
@@ -67,6 +77,10 @@ static struct indexed_channel *add(struct channels *channels, struct bytes id)
     channel->next_ms = INT64_MIN;
     list_init(&channel->link);
     channels->by_ordinal[channels->count++] = channel;
+    if (!conversation_is_marked(id)) {
+        channel->next_public = channels->last_public;
+        channels->last_public = channel;
+    }
     return channel;
 }
 
@@ -115,6 +129,59 @@ void channels_rewind(struct channels *channels)
             channel->awaited_sequence = 0;
             channels_set_indexed(channels, channel, 0);
         }
+    }
+}
+
+/* ---- replays ---- */
+
+int channels_create_replay(struct channels *channels, struct channels **out)
+{
+    struct channels *replay = malloc(sizeof(*replay));
+    if (replay == NULL) {
+        return ERR_NOMEM;
+    }
+    init_entries(replay, channels->chat);
+    int rc = 0;
+    pthread_mutex_lock(&channels->lock);
+    for (size_t i = 0; i < channels->count && rc == 0; i++) {
+        const struct indexed_channel *channel = channels->by_ordinal[i];
+        rc = channel != NULL ? channels_load(replay, i, bytes_of_text(channel->id), 0) : 0;
+        if (channel != NULL && rc == 0) {
+            struct indexed_channel *again = replay->by_ordinal[i];
+            again->extent = channel->extent;
+            again->extent.last_sequence = channel->indexed_sequence;
+            channels_set_indexed(replay, again, 0);
+        }
+    }
+    pthread_mutex_unlock(&channels->lock);
+    if (rc != 0) {
+        channels_destroy_replay(replay);
+        return rc;
+    }
+    *out = replay;
+    return 0;
+}
+
+void channels_update_replay(struct channels *channels, struct channels *replay)
+{
+    pthread_mutex_lock(&channels->lock);
+    for (size_t i = 0; i < replay->count; i++) {
+        struct indexed_channel *again = replay->by_ordinal[i];
+        if (again != NULL) {
+            const uint64_t end = again->extent.last_sequence;
+            again->extent = channels->by_ordinal[i]->extent;
+            again->extent.last_sequence = end;
+            channels_set_indexed(replay, again, again->indexed_sequence);
+        }
+    }
+    pthread_mutex_unlock(&channels->lock);
+}
+
+void channels_destroy_replay(struct channels *replay)
+{
+    if (replay != NULL) {
+        finish_entries(replay);
+        free(replay);
     }
 }
 

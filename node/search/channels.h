@@ -24,7 +24,8 @@ struct channel_extent {
 struct indexed_channel {
     UT_hash_handle hh;
     uint64_t ordinal;
-    uint64_t walk; /* the last one that saw it; under refresh_lock */
+    const struct indexed_channel *next_public; /* an earlier one; never changes */
+    uint64_t walk;                             /* the last one that saw it; under refresh_lock */
     /* Under the lock. */
     struct channel_extent extent;
     uint64_t indexed_sequence; /* committed */
@@ -49,6 +50,7 @@ struct channels {
     struct indexed_channel **by_ordinal; /* may have NULLs */
     size_t count;
     size_t capacity;
+    const struct indexed_channel *last_public;
     struct list behind;       /* those with a lag */
     uint64_t trimmed_count;   /* indexed messages that were trimmed, ever */
     atomic_uint_fast64_t lag; /* of all channels; may be read without the lock */
@@ -62,6 +64,14 @@ int channels_load(void *channels, uint64_t ordinal, struct bytes id, uint64_t se
 /* Brings the extents up to what the chat has applied. Its cost depends on the channels that have
  * changed. Without the lock. Errors: ERR_NOMEM, those of the store. */
 int channels_refresh(struct channels *channels);
+
+/* A *replay* has the messages that were indexed when it was created, with cursors of its own, so
+ * that batch_index() indexes them again. Without the lock. Errors: ERR_NOMEM. */
+int channels_create_replay(struct channels *channels, struct channels **out);
+/* Takes over what has been trimmed or deleted since. */
+void channels_update_replay(struct channels *channels, struct channels *replay);
+/* Accepts NULL. */
+void channels_destroy_replay(struct channels *replay);
 
 /* ---- under the lock ---- */
 

@@ -93,7 +93,7 @@ void zone_extend(uint8_t *zones, uint64_t document, int64_t timestamp_ms)
 /* Folded words have no `_`. */
 static void add_term(struct buf *out, char kind, uint64_t number)
 {
-    char term[20] = {'_', kind};
+    char term[20] = {DOCUMENT_TERM_MARK, kind};
     size_t size = 2;
     do {
         term[size++] = "0123456789abcdefghijklmnopqrstuv"[number % 32];
@@ -116,4 +116,24 @@ void document_add_author_term(struct buf *out, struct bytes author_id)
 void document_add_file_term(struct buf *out)
 {
     add_term(out, 'f', 0);
+}
+
+void document_add_link_term(struct buf *out)
+{
+    add_term(out, 'l', 0);
+}
+
+void document_add_type_term(struct buf *out, struct bytes type)
+{
+    const uint8_t *data = type.data;
+    uint32_t hash = 0;
+    for (size_t i = 0; i < type.size; i++) {
+        hash = data[i] == '.' ? 0 : hash * 131 + (data[i] | 0x20); /* "tar.GZ" is "gz" */
+    }
+    add_term(out, 't', hash);
+}
+
+void document_add_pair_term(struct buf *out, uint32_t pair)
+{
+    add_term(out, 'p', pair);
 }

@@ -64,18 +64,3 @@ int expression_match(struct bytes expression, struct postings_cursor *cursor,
     }
     return 0;
 }
-
-/* Folded text has no quotes, so a term cannot end its string. */
-void expression_write_fts5(struct bytes expression, struct buf *out)
-{
-    buf_reset(out);
-    for (struct bytes clause; next_clause(&expression, &clause);) {
-        const char *before = out->size > 0 ? " AND (" : "(";
-        struct bytes term;
-        for (bool is_prefix = false; next_term(&clause, &term, &is_prefix); before = " OR ") {
-            buf_printf(out, "%s\"%.*s\"%s", before, (int)term.size, (const char *)term.data,
-                       is_prefix ? "*" : "");
-        }
-        buf_append_byte(out, ')');
-    }
-}

@@ -9,6 +9,13 @@
 #define EXPRESSION_CLAUSE '\n'
 #define EXPRESSION_PREFIX '*'
 
+/* Returns the expression, with a new clause for the terms that are appended. */
+static inline struct buf *expression_add_clause(struct buf *expression)
+{
+    buf_append_byte(expression, EXPRESSION_CLAUSE);
+    return expression;
+}
+
 /* A bit for each document of a segment. */
 struct document_set {
     uint64_t words[SHARD_DOCUMENTS_MAX / 64];
@@ -19,7 +26,5 @@ struct document_set {
 int expression_match(struct bytes expression, struct postings_cursor *cursor,
                      struct segment segment, struct document_set *scratch,
                      struct document_set *out);
-/* Replaces `out` with the same in the syntax of FTS5. */
-void expression_write_fts5(struct bytes expression, struct buf *out);
 
 #endif

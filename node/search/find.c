@@ -4,8 +4,11 @@
 #include "base/check.h"
 #include "base/clock.h"
 #include "base/errors.h"
+#include "search/channel_views.h"
 #include "search/coverage.h"
 #include "search/database.h"
+#include "search/expression.h"
+#include "search/filters.h"
 #include "search/patience.h"
 #include "search/query.h"
 #include "search/words.h"
@@ -13,18 +16,11 @@
 #include <stdlib.h>
 
 #define ROUND_GROWTH 4
-/* A search that has skipped so many unreadable documents looks up every channel, which then costs
- * about as much again. If few are readable, it asks the index for these alone. */
-#define SKIPPED_BEFORE_SURVEY 16384
+/* To name a channel in the expression costs about as much as to skip so many unreadable documents.
+ * Whenever those have doubled, a search tries to name all that its caller may read. */
 #define SKIPPED_PER_CHANNEL 8
-#define NAMED_CHANNELS_MAX 128
-
-/* A channel as the caller sees it. */
-struct view {
-    bool is_known;
-    uint64_t first_sequence; /* UINT64_MAX: it may read nothing */
-    struct channel_key key;
-};
+#define NAMED_CHANNELS_MIN 8
+#define NAMED_CHANNELS_MAX 2048
 
 struct candidate {
     struct search_place place;
@@ -40,11 +36,12 @@ struct finding {
     struct query query;
     struct query excluded; /* only checked against the text, so the budget limits its cost */
     struct search_result *result;
-    struct view *views; /* by ordinal */
-    size_t view_count;
-    int read_error;    /* of the chat, during a scan */
-    bool is_long_scan; /* it counts in long_scan_count */
-    bool is_narrowing; /* the scan was stopped, to be repeated for the readable channels */
+    struct channel_views views;
+    struct buf expression; /* the channels and the filters first, since they rule out the most */
+    size_t named_max;      /* at the next try; 0: the expression names channels */
+    int read_error;        /* of the chat, during a scan */
+    bool is_long_scan;     /* it counts in long_scan_count */
+    bool is_narrowing;     /* the scan was stopped, to be repeated for the readable channels */
 
     /* The round. */
     struct candidate *candidates; /* has space for twice as many as are wanted */
@@ -109,51 +106,17 @@ static void select_candidates(struct finding *finding)
     }
 }
 
-static int load_view(struct finding *finding, uint64_t ordinal, struct view *view)
-{
-    struct channels *channels = &finding->search->channels;
-    pthread_mutex_lock(&channels->lock);
-    const struct indexed_channel *channel = channels_at(channels, ordinal);
-    pthread_mutex_unlock(&channels->lock);
-    struct channel_info info;
-    int rc = channel == NULL ? ERR_NOT_FOUND
-                             : finding->request->find_channel(finding->request->context,
-                                                              bytes_of_text(channel->id), &info);
-    *view = (struct view){.is_known = true, .first_sequence = UINT64_MAX};
-    if (rc == 0) {
-        view->first_sequence = info.first_sequence;
-        view->key = channel_key_of(&info);
-        view->key.id = bytes_of_text(channel->id);
-    }
-    return rc == ERR_NOT_FOUND ? 0 : rc;
-}
-
-static bool is_readable(const struct view *view)
-{
-    return view->first_sequence != UINT64_MAX;
-}
-
-/* Returns true if the caller may read few channels. Then all views are known. */
-static bool has_few_channels(struct finding *finding)
-{
-    size_t count = 0;
-    for (size_t i = 0; i < finding->view_count && count <= NAMED_CHANNELS_MAX; i++) {
-        struct view *view = &finding->views[i];
-        finding->read_error = view->is_known ? 0 : load_view(finding, i, view);
-        if (finding->read_error != 0) {
-            return false;
-        }
-        count += is_readable(view);
-    }
-    return count <= NAMED_CHANNELS_MAX;
-}
-
 /* Errors: ERR_FULL (is_narrowing is set), read_error. */
 static int skip_unreadable(struct finding *finding)
 {
-    uint64_t survey_at = SKIPPED_BEFORE_SURVEY + SKIPPED_PER_CHANNEL * finding->view_count;
-    finding->is_narrowing = ++finding->result->skipped_count == survey_at &&
-                            finding->read_error == 0 && has_few_channels(finding);
+    if (++finding->result->skipped_count != SKIPPED_PER_CHANNEL * finding->named_max ||
+        finding->named_max > NAMED_CHANNELS_MAX) {
+        return 0;
+    }
+    const int rc = channel_views_find_all(&finding->views, finding->named_max);
+    finding->is_narrowing = rc == 0;
+    finding->named_max = finding->is_narrowing ? 0 : 2 * finding->named_max;
+    finding->read_error = rc == ERR_FULL ? 0 : rc;
     return finding->is_narrowing ? ERR_FULL : finding->read_error;
 }
 
@@ -161,30 +124,29 @@ static int skip_unreadable(struct finding *finding)
  * ERR_NOMEM. */
 static int narrow_expression(struct finding *finding)
 {
-    struct buf *expression = query_narrow(&finding->query);
-    size_t count = 0;
-    for (size_t i = 0; i < finding->view_count; i++) {
-        if (is_readable(&finding->views[i])) {
-            count++;
-            document_add_channel_term(expression, i);
-        }
+    struct buf narrow = {0};
+    (void)expression_add_clause(&narrow);
+    for (const struct view *view = finding->views.readable; view != NULL; view = view->next) {
+        document_add_channel_term(&narrow, view->ordinal);
     }
-    finding->scan.expression = buf_bytes(expression);
-    return buf_failed(expression) ? ERR_NOMEM : count == 0 ? ERR_NOT_FOUND : 0;
+    buf_append(&narrow, finding->expression.data, finding->expression.size);
+    buf_finish(&finding->expression);
+    finding->expression = narrow;
+    finding->scan.expression = buf_bytes(&narrow);
+    return buf_failed(&narrow) ? ERR_NOMEM : finding->views.readable == NULL ? ERR_NOT_FOUND : 0;
 }
 
 static int add_candidate(struct scan *scan, const struct document *document)
 {
     struct finding *finding = CONTAINER_OF(scan, struct finding, scan);
-    if (document->channel >= finding->view_count) {
-        return 0; /* created since the search began */
-    }
-    struct view *view = &finding->views[document->channel];
-    if (!view->is_known) {
-        finding->read_error = load_view(finding, document->channel, view);
-    }
-    if (!is_readable(view)) {
+    const struct view *view = NULL;
+    const int rc = channel_views_find(&finding->views, document->channel, &view);
+    if (rc == ERR_NOT_FOUND) {
         return skip_unreadable(finding);
+    }
+    if (rc != 0) {
+        finding->read_error = rc;
+        return rc;
     }
     const struct search_place place = {document->timestamp_ms, view->key.number,
                                        document->sequence};
@@ -196,7 +158,7 @@ static int add_candidate(struct scan *scan, const struct document *document)
     if (finding->count == 2 * finding->wanted) {
         select_candidates(finding);
     }
-    return finding->read_error;
+    return 0;
 }
 
 /* Between two steps of the search. Errors: ERR_TIMEOUT. */
@@ -324,10 +286,18 @@ static int scan_index(struct finding *finding)
 
 /* ---- hits ---- */
 
+static bool passes_filters(const struct search_request *request, const struct content *content)
+{
+    return (request->author_id.size == 0 ||
+            bytes_equal(request->author_id, message_author_id(content->original))) &&
+           (!request->has_file || content->original->files_size > 0) &&
+           (!request->has_link || filters_has_link(content)) &&
+           (request->file_type.size == 0 || filters_has_file_type(content, request->file_type));
+}
+
 /* Errors: ERR_NOT_FOUND (it is no hit), ERR_NOMEM, those of the store. */
 static int check(struct finding *finding, const struct candidate *candidate, struct content *out)
 {
-    const struct bytes author_id = finding->request->author_id;
     finding->reads++;
     int rc = content_read(finding->search->options.chat, &candidate->view->key,
                           candidate->place.sequence, out);
@@ -338,8 +308,7 @@ static int check(struct finding *finding, const struct candidate *candidate, str
         message_page_bytes(out->original) +
         (out->edit != NULL ? (size_t)out->edit->payload_size + out->edit->extras_size : 0);
     if (out->original->timestamp_ms != candidate->place.timestamp_ms ||
-        (author_id.size > 0 && !bytes_equal(author_id, message_author_id(out->original))) ||
-        (finding->request->has_file && out->original->files_size == 0) ||
+        !passes_filters(finding->request, out) ||
         (finding->query.patterns.size == 0 && !words_is_searchable(out))) {
         rc = ERR_NOT_FOUND;
     } else {
@@ -401,7 +370,7 @@ static int check_round(struct finding *finding)
 static int run_rounds(struct finding *finding)
 {
     size_t wanted = finding->request->limit + finding->request->limit / 4 + 1;
-    for (;; wanted *= ROUND_GROWTH) {
+    for (bool is_first = true;; is_first = false) {
         size_t reads_left = SEARCH_READS_MAX - finding->reads;
         finding->wanted = wanted <= reads_left ? wanted : reads_left + 1;
         int rc = scan_index(finding);
@@ -415,6 +384,8 @@ static int run_rounds(struct finding *finding)
         if (rc != 0 || finding->result->has_more || finding->count < finding->wanted) {
             return rc;
         }
+        const bool is_half_full = 2 * finding->result->count >= finding->request->limit;
+        wanted *= is_first && is_half_full ? 1 : ROUND_GROWTH;
     }
 }
 
@@ -431,13 +402,31 @@ static int run_scheduled(struct finding *finding)
 
 /* ---- the search ---- */
 
+static void add_filter_clauses(const struct search_request *request, struct buf *expression)
+{
+    if (request->file_type.size > 0) {
+        document_add_type_term(expression_add_clause(expression), request->file_type);
+    }
+    if (request->author_id.size > 0) {
+        document_add_author_term(expression_add_clause(expression), request->author_id);
+    }
+    if (request->has_file) {
+        document_add_file_term(expression_add_clause(expression));
+    }
+    if (request->has_link) {
+        document_add_link_term(expression_add_clause(expression));
+    }
+}
+
 /* Errors: ERR_NOT_FOUND (nothing can match), ERR_NOMEM. */
 static int prepare(struct finding *finding)
 {
     const struct search_request *request = finding->request;
     struct channels *channels = &finding->search->channels;
-    struct buf *expression = &finding->query.expression;
-    bool wants_all = request->query.size == 0 && (request->author_id.size > 0 || request->has_file);
+    struct buf *expression = &finding->expression;
+    const bool has_filter = request->author_id.size > 0 || request->has_file || request->has_link ||
+                            request->file_type.size > 0;
+    const bool wants_all = request->query.size == 0 && has_filter;
     const struct bytes languages =
         request->matches_forms ? buf_bytes(&finding->search->languages) : (struct bytes){0};
     int rc = query_parse(&finding->query, request->query, languages);
@@ -447,7 +436,6 @@ static int prepare(struct finding *finding)
     pthread_mutex_lock(&channels->lock);
     const struct indexed_channel *only =
         request->channel_id.size > 0 ? channels_find(channels, request->channel_id) : NULL;
-    finding->view_count = channels->count;
     pthread_mutex_unlock(&channels->lock);
     if (rc != 0) {
         return rc;
@@ -458,20 +446,18 @@ static int prepare(struct finding *finding)
         return ERR_NOT_FOUND;
     }
     if (only != NULL) {
-        document_add_channel_term(query_narrow(&finding->query), only->ordinal);
+        document_add_channel_term(expression_add_clause(expression), only->ordinal);
     }
-    if (request->author_id.size > 0) {
-        document_add_author_term(query_narrow(&finding->query), request->author_id);
+    add_filter_clauses(request, expression);
+    if (finding->query.expression.size > 0) {
+        buf_append(expression, finding->query.expression.data, finding->query.expression.size);
     }
-    if (request->has_file) {
-        document_add_file_term(query_narrow(&finding->query));
-    }
+    finding->named_max = only == NULL ? NAMED_CHANNELS_MIN : 0;
     finding->scan.expression = buf_bytes(expression);
-    finding->views = calloc(finding->view_count + 1, sizeof(struct view));
     finding->result->hits = malloc(request->limit * sizeof(struct search_hit));
-    return buf_failed(expression) || finding->views == NULL || finding->result->hits == NULL
+    return buf_failed(expression) || finding->result->hits == NULL
                ? ERR_NOMEM
-               : 0;
+               : channel_views_init(&finding->views, channels, request);
 }
 
 /* Errors: also ERR_CLOSED (the index is being replaced). */
@@ -495,7 +481,8 @@ static int find_once(struct search *search, const struct search_request *request
     query_finish(&finding.query);
     query_finish(&finding.excluded);
     free(finding.candidates);
-    free(finding.views);
+    channel_views_finish(&finding.views);
+    buf_finish(&finding.expression);
     return rc == ERR_NOT_FOUND ? 0 : rc;
 }
 

@@ -16,6 +16,8 @@
 #define INDEXER_PRIORITY 10
 #define INTERVAL_NS NS_PER_S     /* between commits, unless a search waits or the index lags */
 #define RETRY_NS (30 * NS_PER_S) /* before the next attempt, if failures repeat */
+#define REORDER_QUIET_NS (5 * NS_PER_S)
+#define REORDER_SHARD_SHARE 64 /* fewer late documents than this part of a shard cost little */
 
 static uint64_t now(void)
 {
@@ -40,6 +42,10 @@ static int open_writer(struct search *search)
     chat_get_meta(search->options.chat, &meta);
     memcpy(options.cluster_id, meta.cluster_id, sizeof(options.cluster_id));
     search->indexer.reclaim = (struct reclaim){0};
+    search->indexer.reorder = (struct reorder){
+        .late_min = options.shard_documents / REORDER_SHARD_SHARE + 1,
+        .quiet_ns = search->options.reorders_at_once ? 0 : REORDER_QUIET_NS,
+    };
     return writer_open(&options, &search->indexer.writer);
 }
 
@@ -68,6 +74,7 @@ void indexer_close(struct search *search)
     for (size_t i = 0; i < idle_count; i++) {
         scanner_close(search->idle_scanners[i]);
     }
+    reorder_finish(&search->indexer.reorder);
     writer_close(search->indexer.writer);
     search->indexer.writer = NULL;
 }
@@ -147,10 +154,9 @@ static int create(struct search *search)
 
 /* Returns true if the index may grow. Messages come first: it gives up its space before the store
  * runs out, and comes back only when all of it fits. */
-static bool check_space(struct search *search)
+static bool check_space(struct search *search, uint64_t spare_bytes)
 {
     struct indexer *indexer = &search->indexer;
-    uint64_t spare_bytes = search->options.spare_bytes(search->options.context);
     if (spare_bytes < SEARCH_DISCARD_BYTES && indexer->writer != NULL) {
         indexer->needed_bytes = database_bytes(search->dir);
         log_warn("search", "the volume is almost full: the index is removed until there is space",
@@ -160,27 +166,48 @@ static bool check_space(struct search *search)
     return spare_bytes >= SEARCH_PAUSE_BYTES + indexer->needed_bytes;
 }
 
+/* Restores the order of time, or else reclaims space. Errors: as batch_index(). */
+static int maintain(struct search *search, uint64_t spare_bytes, bool *has_more, int *read_error)
+{
+    struct indexer *indexer = &search->indexer;
+    const bool has_space =
+        spare_bytes >= SEARCH_PAUSE_BYTES + 2 * atomic_load(&search->index_bytes);
+    int rc = reorder_step(&indexer->reorder, &search->channels, indexer->writer, has_space,
+                          has_more, read_error);
+    if (indexer->reorder.state == REORDER_COPYING) {
+        indexer->reclaim = (struct reclaim){0}; /* its shard is being replaced */
+    } else if (rc == 0 && *read_error == 0) {
+        rc = reclaim_step(&indexer->reclaim, &search->channels, indexer->writer, read_error);
+        *has_more |= !indexer->reclaim.is_idle;
+    }
+    return rc;
+}
+
 /* Returns true if more is to be done at once. */
 static bool index_some(struct search *search)
 {
     struct indexer *indexer = &search->indexer;
     int read_error = channels_refresh(&search->channels);
-    bool has_space = check_space(search);
+    const uint64_t spare_bytes = search->options.spare_bytes(search->options.context);
+    bool has_space = check_space(search, spare_bytes);
     bool may_index = has_space && now() >= indexer->retry_ns;
     uint64_t count = 0;
     bool has_more = false;
+    bool is_maintaining = false;
     int rc = indexer->writer != NULL ? database_check(search->dir) : may_index ? create(search) : 0;
     if (may_index && rc == 0 && read_error == 0) {
         rc = batch_index(&search->channels, indexer->writer, &count, &has_more, &read_error);
     }
     if (may_index && rc == 0 && read_error == 0) {
-        rc = reclaim_step(&indexer->reclaim, &search->channels, indexer->writer, &read_error);
+        rc = maintain(search, spare_bytes, &is_maintaining, &read_error);
     }
     if (rc != 0) {
         fail(search, rc);
-    } else if (count == 0 && indexer->writer != NULL && indexer->reclaim.is_idle) {
+    } else if (count == 0 && indexer->writer != NULL && !is_maintaining) {
         writer_release_unused(indexer->writer);
     }
+    atomic_store(&search->is_reordering,
+                 may_index && indexer->writer != NULL && indexer->reorder.state != REORDER_IDLE);
     atomic_fetch_add(&search->indexed_count, count);
     bool is_paused = !may_index || read_error != 0;
     const bool was_paused = atomic_exchange(&search->is_paused, is_paused);
@@ -194,7 +221,7 @@ static bool index_some(struct search *search)
                                                    : "the volume is almost full"));
     }
     atomic_store(&search->index_bytes, database_bytes(search->dir));
-    return may_index && read_error == 0 && (rc != 0 || has_more || !indexer->reclaim.is_idle);
+    return may_index && read_error == 0 && (rc != 0 || has_more || is_maintaining);
 }
 
 /* Called and returns with the lock held. */

@@ -6,6 +6,7 @@
 #include "base/check.h"
 #include "base/errors.h"
 #include "search/dictionary.h"
+#include "search/filters.h"
 #include "search/forms.h"
 #include "search/mapped.h"
 #include "search/words.h"
@@ -23,7 +24,8 @@ struct inverter {
     struct forms *forms; /* NULL: no stems are indexed */
     struct dictionary dictionary;
     struct buf stems; /* ids in the dictionary, 4 bytes each; a word's last one has LAST_STEM */
-    uint32_t document_count; /* since the last flush */
+    uint32_t pair_ids[PAIR_TERMS]; /* each plus 1; 0: it is not in the dictionary */
+    uint32_t document_count;       /* since the last flush */
     /* For each document the ids of its terms, as often as they occur, and END_OF_DOCUMENT. */
     uint32_t *postings;
     size_t posting_count;
@@ -108,13 +110,49 @@ static void post_stems(struct inverter *inverter, uint32_t id, struct bytes word
     }
 }
 
+static uint32_t find_pair_id(struct inverter *inverter, uint32_t pair)
+{
+    if (inverter->pair_ids[pair] != 0) {
+        return inverter->pair_ids[pair] - 1;
+    }
+    buf_reset(&inverter->stem);
+    document_add_pair_term(&inverter->stem, pair);
+    const size_t size = inverter->stem.size - 1; /* without the space */
+    buf_append_text(&inverter->stem, DICTIONARY_PADDING);
+    const struct bytes term = {inverter->stem.data, size};
+    uint32_t id = 0;
+    if (buf_failed(&inverter->stem) || dictionary_add(&inverter->dictionary, &term, 1, &id) != 0) {
+        inverter->error = ERR_NOMEM;
+    }
+    inverter->pair_ids[pair] = id + 1;
+    return id;
+}
+
 /* Terms that are looked up together. */
 struct group {
     bool are_posted;
     size_t count;
     struct bytes terms[DICTIONARY_GROUP_MAX];
     bool has_stems[DICTIONARY_GROUP_MAX];
+    bool is_word[DICTIONARY_GROUP_MAX]; /* of the text, and not a part of a run */
+    uint64_t last_hash;                 /* of the term before these; 0: it begins no pair */
 };
+
+/* The terms of a run are pairs already. */
+static void post_pairs(struct inverter *inverter, struct group *group)
+{
+    uint32_t ids[DICTIONARY_GROUP_MAX];
+    size_t count = 0;
+    for (size_t i = 0; i < group->count; i++) {
+        const struct bytes term = group->terms[i];
+        const uint64_t hash = group->is_word[i] ? document_hash_word(term) : 0;
+        if (hash != 0 && group->last_hash != 0) {
+            ids[count++] = find_pair_id(inverter, document_pair(group->last_hash, hash));
+        }
+        group->last_hash = hash;
+    }
+    post(inverter, ids, count);
+}
 
 static void post_group(struct inverter *inverter, struct group *group)
 {
@@ -124,6 +162,7 @@ static void post_group(struct inverter *inverter, struct group *group)
     }
     if (group->are_posted && group->count > 0) {
         post(inverter, ids, group->count);
+        post_pairs(inverter, group);
     }
     for (size_t i = 0; i < group->count && inverter->error == 0; i++) {
         if (group->has_stems[i]) {
@@ -143,11 +182,14 @@ static void post_text(struct inverter *inverter, bool wants_terms, bool wants_st
     }
     struct group group;
     group.are_posted = wants_terms;
-    group.count = 0;
+    group.count = group.last_hash = 0;
     struct bytes word;
     for (struct bytes rest = buf_bytes(&inverter->text); words_next(&rest, &word);) {
         const size_t word_size = word.size;
+        const uint8_t first = *(const uint8_t *)word.data;
+        const bool is_word = first < 0x80 ? first != DOCUMENT_TERM_MARK : !words_is_run(word);
         while (words_next_term(&word, &group.terms[group.count])) {
+            group.is_word[group.count] = is_word;
             group.has_stems[group.count] =
                 wants_stems && group.terms[group.count].size == word_size;
             group.count += wants_terms || group.has_stems[group.count];
@@ -166,10 +208,7 @@ int inverter_add(struct inverter *inverter, uint64_t ordinal, const struct conte
     const bool is_spelled = words_fold_content(content, &inverter->text);
     *text_bytes += inverter->text.size;
     document_add_channel_term(&inverter->text, ordinal);
-    document_add_author_term(&inverter->text, message_author_id(content->original));
-    if (content->original->files_size > 0) {
-        document_add_file_term(&inverter->text);
-    }
+    filters_add_terms(content, &inverter->text);
     post_text(inverter, true, inverter->forms != NULL && is_spelled);
     if (inverter->forms != NULL && !is_spelled) {
         words_spell_content(content, &inverter->text);

@@ -81,11 +81,11 @@ static size_t encode_list(struct postings_writer *writer, const uint32_t *docume
     const size_t size_max = bitmap_bytes(writer->segment);
     size_t size = 0;
     uint32_t next = 0;
-    for (size_t i = 0; i < count && size < size_max; i++) {
+    for (size_t i = 0; i < count && 2 * size < size_max; i++) {
         size += put_number(writer->list + size, documents[i] - next) * (documents[i] >= next);
         next = documents[i] + 1;
     }
-    if (size < size_max) {
+    if (2 * size < size_max) {
         return size;
     }
     memset(writer->list, 0, size_max);
@@ -241,13 +241,17 @@ int postings_mark(const struct postings_cursor *cursor, uint8_t *bitmap)
     const uint8_t *at = cursor->list.data;
     const uint8_t *end = at + cursor->list.size;
     if (cursor->list.size == bitmap_bytes(cursor->segment)) {
+        for (; end - at >= 8; at += 8, bitmap += 8) {
+            store_u64(bitmap, load_u64(bitmap) | load_u64(at));
+        }
         while (at < end) {
             *bitmap++ |= *at++;
         }
     }
+    const uint32_t count = cursor->segment.count;
     for (uint32_t document = 0; at < end; document++) {
         document += take_number(&at, end);
-        if (document >= cursor->segment.count) {
+        if (document >= count) {
             return ERR_CORRUPT;
         }
         bitmap[document / 8] |= (uint8_t)(1u << document % 8);

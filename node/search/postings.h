@@ -3,8 +3,8 @@
  * They are stored in *chunks* of about a page, each under the last term that it has. An entry of a
  * chunk is the number of bytes that its term shares with the one before, the number of the others,
  * these, the size of its list as a varint, and the list. A list has the gaps between its documents
- * as varints, unless a bitmap of the segment is no longer. Documents count from the segment's
- * first.
+ * as varints, or is a bitmap of the segment if they would take half of that: a bitmap is read many
+ * times faster. Documents count from the segment's first.
  *
  * Errors: those of database.h. */
 #ifndef RAFTOGRAM_SEARCH_POSTINGS_H

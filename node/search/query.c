@@ -18,18 +18,12 @@
 /* So many scans of a text cost about as much as reading and folding it. */
 #define SCANS_PER_READ 16
 
-struct buf *query_narrow(struct query *query)
-{
-    buf_append_byte(&query->expression, EXPRESSION_CLAUSE);
-    return &query->expression;
-}
-
 static void add_term(struct query *query, struct bytes term, bool is_prefix)
 {
     unsigned *count = is_prefix ? &query->prefix_count : &query->term_count;
     if (*count < (is_prefix ? QUERY_PREFIXES_MAX : QUERY_TERMS_MAX)) {
         ++*count;
-        buf_append(query_narrow(query), term.data, term.size);
+        buf_append(expression_add_clause(&query->expression), term.data, term.size);
         if (is_prefix) {
             buf_append_byte(&query->expression, EXPRESSION_PREFIX);
         }
@@ -50,6 +44,24 @@ static void add_terms(struct query *query, struct bytes word, bool is_prefix)
     }
 }
 
+/* Returns 0 for a run, which is in no pair. */
+static uint64_t hash_word(struct bytes word)
+{
+    uint8_t padded[WORDS_TERM_BYTES_MAX] = {0};
+    const size_t size = MIN(word.size, sizeof(padded));
+    memcpy(padded, word.data, size);
+    return words_is_run(word) ? 0 : document_hash_word((struct bytes){padded, size});
+}
+
+static void add_pair(struct query *query, uint64_t first, uint64_t second)
+{
+    if (first != 0 && second != 0 && query->pair_count < QUERY_TERMS_MAX) {
+        query->pair_count++;
+        document_add_pair_term(expression_add_clause(&query->expression),
+                               document_pair(first, second));
+    }
+}
+
 /* Adds folded words that must follow each other. */
 static void add_pattern(struct query *query, struct bytes words, bool is_prefix)
 {
@@ -59,9 +71,12 @@ static void add_pattern(struct query *query, struct bytes words, bool is_prefix)
         return;
     }
     buf_append_text(&query->patterns, words_is_run(word) ? "" : " ");
-    while (has_word) {
+    for (uint64_t last_hash = 0; has_word;) {
         const struct bytes current = word;
         has_word = words_next(&words, &word);
+        const uint64_t hash = is_prefix && !has_word ? 0 : hash_word(current);
+        add_pair(query, last_hash, hash);
+        last_hash = hash;
         add_terms(query, current, is_prefix && !has_word);
         buf_append(&query->patterns, current.data, current.size);
         buf_append_text(&query->patterns,
@@ -104,7 +119,8 @@ static int add_forms(struct query *query, struct bytes text, struct bytes word)
     struct bytes term;
     buf_printf(&query->patterns, " %.*s ", (int)word.size, (const char *)word.data);
     if (is_looked_up && words_next_term(&word, &term)) {
-        buf_printf(query_narrow(query), "%.*s ", (int)term.size, (const char *)term.data);
+        buf_printf(expression_add_clause(&query->expression), "%.*s ", (int)term.size,
+                   (const char *)term.data);
     }
     buf_reset(&query->spelled);
     words_spell(text, &query->spelled);

@@ -17,6 +17,7 @@ struct query {
     struct buf expression; /* expression.h: selects at least the messages that match */
     unsigned term_count;
     unsigned prefix_count;
+    unsigned pair_count;
     struct forms *forms; /* NULL: words match only as they are */
     struct buf folded;   /* these three are scratch space */
     struct buf spelled;
@@ -27,8 +28,6 @@ struct query {
  * Errors: ERR_NOMEM. Finish the query in every case. */
 int query_parse(struct query *query, struct bytes text, struct bytes languages);
 void query_finish(struct query *query);
-/* Returns the expression, with a new clause for the terms that are appended. */
-struct buf *query_narrow(struct query *query);
 /* Adds to `*cost_bytes` what the text grows by when it is folded, and the stems that it finds.
  * Errors: ERR_NOT_FOUND (the content does not match), ERR_NOMEM. */
 int query_check(struct query *query, const struct content *content, size_t *cost_bytes);

@@ -85,7 +85,7 @@ static int empty_some(struct reclaim *reclaim, struct channels *channels, struct
     }
     if (rc == ERR_NOT_FOUND) {
         reclaim->is_emptying = false;
-        rc = writer_remove_shard(writer, reclaim->shard, reclaim->documents);
+        rc = writer_remove_shard(writer, reclaim->shard);
     }
     return rc == 0 ? batch_commit(channels->chat, writer) : rc;
 }

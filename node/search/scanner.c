@@ -6,17 +6,10 @@
 
 #include <stdlib.h>
 
-#define MATCHES_KEPT 128 /* prepared statements, one for each shard of FTS5 */
-
 struct scanner {
     sqlite3 *database;
     sqlite3_stmt *shards;
     sqlite3_stmt *block;
-    struct {
-        int64_t shard;
-        sqlite3_stmt *statement;
-    } matches[MATCHES_KEPT];
-    struct buf match_text;
     struct segments segments;
     struct postings_cursor cursor;
     struct document_set found;
@@ -125,48 +118,11 @@ static int scan_segment(struct scanner *scanner, struct shard *shard, struct seg
     return rc;
 }
 
-static int prepare_match(struct scanner *scanner, int64_t shard, sqlite3_stmt **out)
-{
-    size_t slot = (uint64_t)shard % MATCHES_KEPT;
-    if (scanner->matches[slot].shard != shard) {
-        (void)sqlite3_finalize(scanner->matches[slot].statement);
-        scanner->matches[slot].statement = NULL;
-        scanner->matches[slot].shard = shard;
-    }
-    int rc = database_prepare(scanner->database, &scanner->matches[slot].statement,
-                              "SELECT rowid FROM words_%lld(?) WHERE rowid >= ? AND rowid < ?"
-                              " ORDER BY rowid DESC",
-                              (long long)shard);
-    *out = scanner->matches[slot].statement;
-    return rc;
-}
-
-static int scan_fts5(struct scanner *scanner, struct shard *shard, struct scan *scan)
-{
-    sqlite3_stmt *match = NULL;
-    expression_write_fts5(scan->expression, &scanner->match_text);
-    int rc =
-        buf_failed(&scanner->match_text) ? ERR_NOMEM : prepare_match(scanner, shard->id, &match);
-    if (rc != 0) {
-        return rc;
-    }
-    (void)sqlite3_bind_text(match, 1, buf_text(&scanner->match_text), -1, SQLITE_STATIC);
-    (void)sqlite3_bind_int64(match, 2, (int64_t)shard->first * ZONE_DOCUMENTS);
-    (void)sqlite3_bind_int64(match, 3, (int64_t)shard->end * ZONE_DOCUMENTS);
-    while (rc == 0 && (rc = database_step(match)) == 0) {
-        rc = visit(scanner, shard, (uint64_t)sqlite3_column_int64(match, 0), scan);
-    }
-    (void)sqlite3_reset(match);
-    return rc;
-}
-
 static int scan_shard(struct scanner *scanner, struct shard *shard, struct scan *scan)
 {
     const struct segments *segments = &scanner->segments;
     int rc = segments_load(&scanner->segments, shard->id);
-    if (rc == 0 && segments->count == 0) {
-        rc = scan_fts5(scanner, shard, scan);
-    } else if (rc == 0 && segments_count_documents(segments) != shard->document_count) {
+    if (rc == 0 && segments_count_documents(segments) != shard->document_count) {
         rc = ERR_CORRUPT;
     }
     for (size_t i = segments->count; i > 0 && rc == 0; i--) {
@@ -207,7 +163,9 @@ int scanner_open(const char *dir, struct scanner **out)
     if (rc == 0) {
         scanner->segments.database = scanner->cursor.database = scanner->database;
         rc = database_prepare(scanner->database, &scanner->shards,
-                              "SELECT id, zones, documents FROM shards ORDER BY id DESC");
+                              "SELECT id, zones, documents FROM shards WHERE state != %d"
+                              " AND documents > 0 ORDER BY newest_ms DESC, id DESC",
+                              SHARD_HIDDEN);
     }
     if (rc == 0) {
         rc = database_prepare(scanner->database, &scanner->block,
@@ -226,14 +184,10 @@ void scanner_close(struct scanner *scanner)
     if (scanner == NULL) {
         return;
     }
-    for (size_t i = 0; i < MATCHES_KEPT; i++) {
-        (void)sqlite3_finalize(scanner->matches[i].statement);
-    }
     (void)sqlite3_finalize(scanner->shards);
     (void)sqlite3_finalize(scanner->block);
     segments_finish(&scanner->segments);
     postings_cursor_finish(&scanner->cursor);
-    buf_finish(&scanner->match_text);
     (void)sqlite3_close(scanner->database);
     free(scanner);
 }

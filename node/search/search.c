@@ -17,6 +17,7 @@ struct search_stats {
     uint64_t indexed;
     uint64_t rebuilds;
     bool is_paused;
+    bool is_reordering;
 };
 
 static const struct metric metric_rows[] = {
@@ -26,6 +27,8 @@ static const struct metric metric_rows[] = {
                   "Size of the search index's files."),
     METRIC_ROW_AS(METRIC_FLAG, search_stats, is_paused, "search_paused", NULL,
                   "1 while indexing has stopped, for lack of disk space or after an error."),
+    METRIC_ROW_AS(METRIC_FLAG, search_stats, is_reordering, "search_reordering", NULL,
+                  "1 until the search index is in the order of time again, after an import."),
     METRIC_ROW_AS(METRIC_COUNTER, search_stats, indexed, "search_indexed_total", NULL,
                   "Messages that the indexer has processed."),
     METRIC_ROW_AS(METRIC_COUNTER, search_stats, rebuilds, "search_rebuilds_total", NULL,
@@ -41,6 +44,7 @@ static void read_stats(void *context, void *figures)
         .indexed = atomic_load(&search->indexed_count),
         .rebuilds = atomic_load(&search->rebuild_count),
         .is_paused = atomic_load(&search->is_paused),
+        .is_reordering = atomic_load(&search->is_reordering),
     };
 }
 

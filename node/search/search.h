@@ -12,6 +12,7 @@
 #include <stdatomic.h>
 
 #define SEARCH_QUERY_BYTES_MAX 1024
+#define SEARCH_FILE_TYPE_BYTES_MAX 32
 #define SEARCH_FORMS_BYTES_MAX 4096 /* of a result's `forms`, plus one word */
 /* The budget of one search: messages, and their bytes, that are read from the chat. */
 #define SEARCH_READS_MAX 20000
@@ -34,6 +35,7 @@ struct search_options {
     uint64_t (*spare_bytes)(void *context);
     void *context;
     uint32_t shard_documents; /* for tests; 0: the default */
+    bool reorders_at_once;    /* for tests: it does not wait for an import to end */
 };
 
 /* Loads the index and starts its thread. Nothing may be applied to the chat meanwhile. The options
@@ -62,10 +64,12 @@ struct search_place {
 };
 
 struct search_request {
-    struct bytes query;    /* empty: all messages of the author, or with a file */
+    struct bytes query;    /* empty: all messages that the author or the next filters select */
     struct bytes excluded; /* like a query, but none of its parts may occur */
     bool matches_forms;
     bool has_file;
+    bool has_link;
+    struct bytes file_type;  /* see filters.h; empty: any, or none */
     struct bytes channel_id; /* as it is stored; empty: all channels */
     struct bytes author_id;  /* empty: anybody */
     int64_t before_ms;       /* both are exclusive; 0: no limit */
@@ -79,6 +83,9 @@ struct search_request {
     /* Finds a channel as the caller sees it. Errors: ERR_NOT_FOUND (it may not read it), those of
      * the store. */
     int (*find_channel)(void *context, struct bytes stored_id, struct channel_info *out);
+    /* Appends the plain ids of up to `limit` private channels, each with a NUL. If they are fewer,
+     * find_channel() finds no other. NULL: they are not known. Errors: those of the store. */
+    int (*list_private)(void *context, size_t limit, struct buf *out);
     void *context;
 };
 

@@ -3,6 +3,7 @@
 #define RAFTOGRAM_SEARCH_SEARCH_INTERNAL_H
 
 #include "search/reclaim.h"
+#include "search/reorder.h"
 #include "search/scanner.h"
 #include "search/scheduler.h"
 #include "search/search.h"
@@ -17,6 +18,7 @@
 struct indexer {
     struct writer *writer; /* NULL: there is no index */
     struct reclaim reclaim;
+    struct reorder reorder;
     uint64_t retry_ns;     /* no index is created before */
     uint64_t failed_ns;    /* when the last one failed; 0: none has */
     uint64_t needed_bytes; /* what the last index had, if it was discarded for its space */
@@ -50,6 +52,7 @@ struct search {
     size_t long_scan_count; /* of those: the scans that may pause */
 
     atomic_bool is_paused;
+    atomic_bool is_reordering;
     atomic_uint_fast64_t index_bytes;
     atomic_uint_fast64_t indexed_count;
     atomic_uint_fast64_t rebuild_count;

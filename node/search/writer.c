@@ -1,4 +1,4 @@
-/* Appends documents to the newest shard. */
+/* Appends documents to the open shard, or to the last one of a copy. */
 #include "search/writer.h"
 
 #include "base/errors.h"
@@ -7,9 +7,9 @@
 #include "search/words.h"
 
 #include <stdlib.h>
+#include <sys/param.h>
 
-/* Part of the stored settings of an index that has segments. */
-#define SEGMENTS_MARK UINT64_C(0x5e65)
+#define LATE_MS (INT64_C(24) * 60 * 60 * 1000)
 
 struct writer {
     sqlite3 *database;
@@ -20,11 +20,17 @@ struct writer {
     sqlite3_stmt *next_block;
     uint32_t shard_documents;
     uint64_t document_count;
+    uint64_t late_count;
+    int64_t last_shard;     /* the highest id */
+    int64_t replaced_shard; /* the last one that the copy replaces */
+    int64_t other_shard;    /* where writer_switch() goes */
+    bool is_in_copy;
     bool has_freed_pages; /* that the database's file may still have */
-    /* The newest shard. */
+    /* The current shard. */
     int64_t shard;
     uint64_t count;
     uint64_t text_bytes;
+    uint64_t shard_late_count;
     uint8_t zones[SHARD_ZONES_MAX * ZONE_BYTES];
     struct document block[BLOCK_DOCUMENTS]; /* its last one */
     struct inverter *inverter;              /* has its last documents, until they are saved */
@@ -33,7 +39,7 @@ struct writer {
     struct buf scratch;
 };
 
-/* ---- the newest shard ---- */
+/* ---- the current shard ---- */
 
 static int save_block(struct writer *writer)
 {
@@ -60,6 +66,15 @@ static int save_segment(struct writer *writer, bool is_last)
     return rc == 0 ? merge_shard(&writer->segments, &writer->postings, writer->shard, is_last) : rc;
 }
 
+static int64_t find_newest_ms(const struct writer *writer, size_t zone_count)
+{
+    int64_t newest_ms = INT64_MIN;
+    for (size_t zone = 0; zone < zone_count; zone++) {
+        newest_ms = MAX(newest_ms, zone_get(writer->zones, zone).newest_ms);
+    }
+    return newest_ms;
+}
+
 static int save_shard(struct writer *writer, bool is_full)
 {
     if (inverter_count(writer->inverter) == 0) {
@@ -71,7 +86,8 @@ static int save_shard(struct writer *writer, bool is_full)
     }
     if (rc == 0) {
         rc = database_prepare(writer->database, &writer->put_shard,
-                              "REPLACE INTO shards VALUES (?, ?, ?, ?)");
+                              "UPDATE shards SET documents = ?2, text_bytes = ?3, zones = ?4,"
+                              " late = ?5, newest_ms = ?6 WHERE id = ?1");
     }
     if (rc != 0) {
         return rc;
@@ -82,14 +98,40 @@ static int save_shard(struct writer *writer, bool is_full)
     const size_t zone_count = (writer->count + ZONE_DOCUMENTS - 1) / ZONE_DOCUMENTS;
     database_bind_bytes(writer->put_shard, 4,
                         (struct bytes){writer->zones, zone_count * ZONE_BYTES});
+    (void)sqlite3_bind_int64(writer->put_shard, 5, (int64_t)writer->shard_late_count);
+    (void)sqlite3_bind_int64(writer->put_shard, 6, find_newest_ms(writer, zone_count));
     return database_execute(writer->put_shard);
+}
+
+static int insert_shard(struct writer *writer, enum shard_state state)
+{
+    return database_run(writer->database, "INSERT INTO shards VALUES (%lld, %d, 0, 0, 0, 0, x'')",
+                        (long long)++writer->last_shard, state);
 }
 
 static int begin_shard(struct writer *writer)
 {
-    writer->count = writer->text_bytes = 0;
-    return database_run(writer->database, "INSERT INTO shards VALUES (%lld, 0, 0, x'')",
-                        (long long)++writer->shard);
+    int rc = writer->is_in_copy
+                 ? 0
+                 : database_run(writer->database, "UPDATE shards SET state = %d WHERE id = %lld",
+                                SHARD_CLOSED, (long long)writer->shard);
+    rc = rc == 0 ? insert_shard(writer, writer->is_in_copy ? SHARD_HIDDEN : SHARD_OPEN) : rc;
+    writer->shard = writer->last_shard;
+    writer->count = writer->text_bytes = writer->shard_late_count = 0;
+    return rc;
+}
+
+/* Counts the document that its zone has just been extended by. */
+static void count_document(struct writer *writer, const struct content *content)
+{
+    const int64_t newest_ms = zone_get(writer->zones, writer->count / ZONE_DOCUMENTS).newest_ms;
+    const uint64_t behind_ms = (uint64_t)newest_ms - (uint64_t)content->original->timestamp_ms;
+    const bool is_late = content->edit == NULL && behind_ms > LATE_MS;
+    if (!writer->is_in_copy) {
+        writer->document_count++;
+        writer->late_count += is_late;
+        writer->shard_late_count += is_late;
+    }
 }
 
 int writer_add(struct writer *writer, uint64_t ordinal, const struct content *content)
@@ -100,9 +142,9 @@ int writer_add(struct writer *writer, uint64_t ordinal, const struct content *co
     }
     int rc = inverter_add(writer->inverter, ordinal, content, &writer->text_bytes);
     zone_extend(writer->zones, writer->count, message->timestamp_ms);
+    count_document(writer, content);
     writer->block[writer->count++ % BLOCK_DOCUMENTS] =
         (struct document){message->timestamp_ms, message->sequence, ordinal};
-    writer->document_count++;
     if (rc == 0 && writer->count % BLOCK_DOCUMENTS == 0) {
         rc = save_block(writer);
     }
@@ -123,6 +165,9 @@ int writer_begin(struct writer *writer)
 
 int writer_set_cursor(struct writer *writer, uint64_t ordinal, struct bytes id, uint64_t sequence)
 {
+    if (writer->is_in_copy) {
+        return 0;
+    }
     int rc = database_prepare(writer->database, &writer->put_cursor,
                               "REPLACE INTO channels VALUES (?, ?, ?)");
     if (rc != 0) {
@@ -165,9 +210,9 @@ int writer_next_shard(struct writer *writer, int64_t after, int64_t *shard, uint
 {
     sqlite3_stmt *row = NULL;
     int rc = database_prepare(writer->database, &row,
-                              "SELECT id, documents FROM shards WHERE id > %lld AND id < %lld"
+                              "SELECT id, documents FROM shards WHERE id > %lld AND state = %d"
                               " ORDER BY id",
-                              (long long)after, (long long)writer->shard);
+                              (long long)after, SHARD_CLOSED);
     rc = rc == 0 ? database_step(row) : rc;
     if (rc == 0) {
         *shard = sqlite3_column_int64(row, 0);
@@ -207,75 +252,69 @@ int writer_remove_block(struct writer *writer, int64_t id)
     return database_run(writer->database, "DELETE FROM blocks WHERE id = %lld", (long long)id);
 }
 
-int writer_remove_shard(struct writer *writer, int64_t shard, uint64_t documents)
-{
-    writer->document_count -= documents;
-    writer->has_freed_pages = true;
-    const int rc = segments_remove(writer->database, shard, 0, 0);
-    return rc != 0 ? rc
-                   : database_run(writer->database,
-                                  "DROP TABLE IF EXISTS words_%lld;"
-                                  "DELETE FROM shards WHERE id = %lld; PRAGMA incremental_vacuum",
-                                  (long long)shard, (long long)shard);
-}
-
-/* ---- opening ---- */
-
-/* Ends the transaction that creates an index, or converts one of 0.2.0. */
-static int begin_segments(struct writer *writer, const struct writer_options *options)
-{
-    int rc = database_run(writer->database,
-                          "CREATE TABLE postings(segment, last_term, chunk);"
-                          "CREATE UNIQUE INDEX postings_by_term ON postings(segment, last_term);"
-                          "UPDATE meta SET settings = %lld",
-                          (long long)(options->settings ^ SEGMENTS_MARK));
-    rc = rc == 0 ? begin_shard(writer) : rc;
-    return rc == 0 ? writer_commit(writer, options->cluster_id) : rc;
-}
-
-static int create_tables(struct writer *writer, const struct writer_options *options)
-{
-    int rc = database_run(
-        writer->database,
-        "BEGIN; CREATE TABLE meta(settings, cluster_id); INSERT INTO meta VALUES (0, x'');"
-        "CREATE TABLE channels(ordinal INTEGER PRIMARY KEY, id, sequence);"
-        "CREATE TABLE shards(id INTEGER PRIMARY KEY, documents, text_bytes, zones);"
-        "CREATE TABLE blocks(id INTEGER PRIMARY KEY, documents)");
-    return rc == 0 ? begin_segments(writer, options) : rc;
-}
-
-static int check_meta(struct writer *writer, const struct writer_options *options,
-                      bool *has_segments)
+static int load_counts(struct writer *writer)
 {
     sqlite3_stmt *row = NULL;
-    int rc = database_prepare(writer->database, &row, "SELECT settings, cluster_id FROM meta");
+    int rc = database_prepare(writer->database, &row,
+                              "SELECT sum(documents), sum(late), (SELECT max(id) FROM shards)"
+                              " FROM shards WHERE state != %d",
+                              SHARD_HIDDEN);
     rc = rc == 0 ? database_step(row) : rc;
     if (rc == 0) {
-        const uint64_t mark = (uint64_t)sqlite3_column_int64(row, 0) ^ options->settings;
-        const struct bytes cluster_id = {options->cluster_id, CLUSTER_ID_BYTES};
-        *has_segments = mark == SEGMENTS_MARK;
-        if ((mark != 0 && !*has_segments) ||
-            !bytes_equal(database_column_bytes(row, 1), cluster_id)) {
-            rc = ERR_FOREIGN;
-        }
+        writer->document_count = (uint64_t)sqlite3_column_int64(row, 0);
+        writer->late_count = (uint64_t)sqlite3_column_int64(row, 1);
+        writer->last_shard = sqlite3_column_int64(row, 2);
     }
     (void)sqlite3_finalize(row);
     return rc;
 }
 
+int writer_remove_shard(struct writer *writer, int64_t shard)
+{
+    writer->has_freed_pages = true;
+    /* The counts are read from the rows, so the current one must be up to date. */
+    int rc = save_shard(writer, false);
+    rc = rc == 0 ? segments_remove(writer->database, shard, 0, 0) : rc;
+    if (rc == 0) {
+        rc = database_run(writer->database,
+                          "DELETE FROM blocks WHERE id >= %lld AND id < %lld;"
+                          "DELETE FROM shards WHERE id = %lld; PRAGMA incremental_vacuum",
+                          (long long)block_id(shard, 0), (long long)block_id(shard + 1, 0),
+                          (long long)shard);
+    }
+    return rc == 0 ? load_counts(writer) : rc;
+}
+
+/* ---- restoring the order of time ---- */
+
+/* Errors: also ERR_NOT_FOUND. */
+static int find_shard(struct writer *writer, enum shard_state state, int64_t *out)
+{
+    sqlite3_stmt *row = NULL;
+    int rc = database_prepare(writer->database, &row,
+                              "SELECT id FROM shards WHERE state = %d ORDER BY id DESC", state);
+    rc = rc == 0 ? database_step(row) : rc;
+    if (rc == 0) {
+        *out = sqlite3_column_int64(row, 0);
+    }
+    (void)sqlite3_finalize(row);
+    return rc;
+}
+
+/* Continues `writer->shard`. */
 static int load_shard(struct writer *writer)
 {
     sqlite3_stmt *row = NULL;
     int rc = database_prepare(writer->database, &row,
-                              "SELECT id, documents, text_bytes, zones,"
-                              " (SELECT sum(documents) FROM shards) FROM shards ORDER BY id DESC");
+                              "SELECT late, documents, text_bytes, zones FROM shards"
+                              " WHERE id = %lld",
+                              (long long)writer->shard);
     rc = rc == 0 ? database_step(row) : rc;
     if (rc == 0) {
         const struct bytes zones = database_column_bytes(row, 3);
-        writer->shard = sqlite3_column_int64(row, 0);
+        writer->shard_late_count = (uint64_t)sqlite3_column_int64(row, 0);
         writer->count = (uint64_t)sqlite3_column_int64(row, 1);
         writer->text_bytes = (uint64_t)sqlite3_column_int64(row, 2);
-        writer->document_count = (uint64_t)sqlite3_column_int64(row, 4);
         if (zones.size > sizeof(writer->zones) || writer->count >= SHARD_DOCUMENTS_MAX) {
             rc = ERR_CORRUPT;
         } else if (zones.size > 0) {
@@ -288,6 +327,87 @@ static int load_shard(struct writer *writer)
         size_t count = 0;
         rc = writer_next_block(writer, writer->shard, &id, writer->block, &count);
     }
+    return rc == ERR_NOT_FOUND ? ERR_CORRUPT : rc;
+}
+
+uint64_t writer_late_count(const struct writer *writer)
+{
+    return writer->late_count;
+}
+
+int writer_begin_copy(struct writer *writer)
+{
+    writer->replaced_shard = writer->last_shard;
+    int rc = writer_begin(writer);
+    rc = rc == 0 ? begin_shard(writer) : rc;
+    rc = rc == 0 ? insert_shard(writer, SHARD_HIDDEN) : rc;
+    writer->other_shard = writer->last_shard;
+    return rc == 0 ? database_run(writer->database, "COMMIT") : rc;
+}
+
+int writer_switch(struct writer *writer)
+{
+    const int64_t shard = writer->other_shard;
+    writer->other_shard = writer->shard;
+    writer->shard = shard;
+    writer->is_in_copy = !writer->is_in_copy;
+    return load_shard(writer);
+}
+
+int writer_end_copy(struct writer *writer)
+{
+    int rc = writer_begin(writer);
+    rc = rc == 0 ? merge_shard(&writer->segments, &writer->postings, writer->shard, true) : rc;
+    if (rc == 0) {
+        rc =
+            database_run(writer->database,
+                         "UPDATE shards SET state = iif(id <= %lld OR documents = 0, %d, %d)"
+                         " WHERE state != %d; COMMIT",
+                         (long long)writer->replaced_shard, SHARD_HIDDEN, SHARD_CLOSED, SHARD_OPEN);
+    }
+    rc = rc == 0 ? load_counts(writer) : rc;
+    return rc == 0 ? writer_switch(writer) : rc;
+}
+
+int writer_remove_hidden(struct writer *writer)
+{
+    int64_t shard = 0;
+    int rc = find_shard(writer, SHARD_HIDDEN, &shard);
+    rc = rc == 0 ? writer_begin(writer) : rc;
+    rc = rc == 0 ? writer_remove_shard(writer, shard) : rc;
+    return rc == 0 ? database_run(writer->database, "COMMIT") : rc;
+}
+
+/* ---- opening ---- */
+
+static int create_tables(struct writer *writer, const struct writer_options *options)
+{
+    int rc = database_run(
+        writer->database,
+        "BEGIN; CREATE TABLE meta(settings, cluster_id); INSERT INTO meta VALUES (%lld, x'');"
+        "CREATE TABLE channels(ordinal INTEGER PRIMARY KEY, id, sequence);"
+        "CREATE TABLE shards(id INTEGER PRIMARY KEY, state, newest_ms, documents, late,"
+        " text_bytes, zones);"
+        "CREATE INDEX shards_by_time ON shards(newest_ms);"
+        "CREATE TABLE blocks(id INTEGER PRIMARY KEY, documents);"
+        "CREATE TABLE postings(segment, last_term, chunk);"
+        "CREATE UNIQUE INDEX postings_by_term ON postings(segment, last_term)",
+        (long long)options->settings);
+    rc = rc == 0 ? begin_shard(writer) : rc;
+    return rc == 0 ? writer_commit(writer, options->cluster_id) : rc;
+}
+
+static int check_meta(struct writer *writer, const struct writer_options *options)
+{
+    const struct bytes cluster_id = {options->cluster_id, CLUSTER_ID_BYTES};
+    sqlite3_stmt *row = NULL;
+    int rc = database_prepare(writer->database, &row, "SELECT settings, cluster_id FROM meta");
+    rc = rc == 0 ? database_step(row) : rc;
+    if (rc == 0 && ((uint64_t)sqlite3_column_int64(row, 0) != options->settings ||
+                    !bytes_equal(database_column_bytes(row, 1), cluster_id))) {
+        rc = ERR_FOREIGN;
+    }
+    (void)sqlite3_finalize(row);
     return rc;
 }
 
@@ -300,13 +420,10 @@ static int load(struct writer *writer, const struct writer_options *options)
     if (rc == ERR_NOT_FOUND) {
         return create_tables(writer, options);
     }
-    bool has_segments = false;
-    rc = rc == 0 ? check_meta(writer, options, &has_segments) : rc;
+    rc = rc == 0 ? check_meta(writer, options) : rc;
+    rc = rc == 0 ? load_counts(writer) : rc;
+    rc = rc == 0 ? find_shard(writer, SHARD_OPEN, &writer->shard) : rc;
     rc = rc == 0 ? load_shard(writer) : rc;
-    if (rc == 0 && !has_segments) {
-        rc = writer_begin(writer);
-        rc = rc == 0 ? begin_segments(writer, options) : rc;
-    }
     return rc == ERR_NOT_FOUND ? ERR_CORRUPT : rc;
 }
 

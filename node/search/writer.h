@@ -39,9 +39,9 @@ void writer_release_unused(struct writer *writer);
 
 /* ---- reclaiming space ---- */
 
-/* Returns how many documents all shards were given. */
+/* Returns how many documents the shards that are not hidden were given. */
 uint64_t writer_document_count(const struct writer *writer);
-/* Finds the first full shard after `after`. Errors: also ERR_NOT_FOUND. */
+/* Finds the first closed shard after `after`. Errors: also ERR_NOT_FOUND. */
 int writer_next_shard(struct writer *writer, int64_t after, int64_t *shard, uint64_t *documents);
 /* Reads the shard's first block with an id above `*id`, and sets `*id`. Start with 0.
  * Errors: also ERR_NOT_FOUND. */
@@ -49,7 +49,21 @@ int writer_next_block(struct writer *writer, int64_t shard, int64_t *id,
                       struct document out[BLOCK_DOCUMENTS], size_t *count);
 /* Searches no longer find the documents of a removed block. */
 int writer_remove_block(struct writer *writer, int64_t id);
-/* Removes a shard that has no blocks left, and returns its space to the file system. */
-int writer_remove_shard(struct writer *writer, int64_t shard, uint64_t documents);
+/* Removes a shard, and returns its space to the file system. */
+int writer_remove_shard(struct writer *writer, int64_t shard);
+
+/* ---- restoring the order of time; none of these in a transaction ---- */
+
+/* Returns how many of the documents are *late*: over a day older than one before them in their
+ * zone. Edits and the documents of a copy do not count. */
+uint64_t writer_late_count(const struct writer *writer);
+/* Closes the open shard, and begins a *copy*: hidden shards that will replace all closed ones. */
+int writer_begin_copy(struct writer *writer);
+/* Switches between the open shard and the copy. In the copy, writer_set_cursor() does nothing. */
+int writer_switch(struct writer *writer);
+/* In the copy: shows it, hides what it replaces, and switches back. */
+int writer_end_copy(struct writer *writer);
+/* Removes one hidden shard. There must be no copy. Errors: also ERR_NOT_FOUND. */
+int writer_remove_hidden(struct writer *writer);
 
 #endif

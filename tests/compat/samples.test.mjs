@@ -153,14 +153,14 @@ function testSeries(sample, name) {
 }
 
 function testSearchIndex(sample) {
-  test('its search index serves on, beside what is added', async (t) => {
+  test('its search index is rebuilt once, and finds the same', async (t) => {
     const { cluster, client, state } = await sample.prepare(t, 'node', ['stopped']);
     const once = state.reads.team.search;
     assert.ok(once.every((count) => count > 0));
     await start(cluster);
     await writeSearch(client);
-    for (const restart of [async () => {}, () => stop(cluster).then(() => start(cluster))]) {
-      await restart();
+    for (const rebuilds of [1, 0]) {
+      if (rebuilds === 0) await stop(cluster).then(() => start(cluster));
       assert.deepEqual(
         await readSearch(client),
         once.map((count) => 2 * count),
@@ -168,7 +168,7 @@ function testSearchIndex(sample) {
       const metrics = await (
         await fetch(`http://${cluster.nodes[0].http}/metrics`, { headers: cluster.metadata })
       ).text();
-      assert.equal(valueOf(parseMetrics(metrics), 'raftogram_search_rebuilds_total'), 0);
+      assert.equal(valueOf(parseMetrics(metrics), 'raftogram_search_rebuilds_total'), rebuilds);
     }
   });
 }

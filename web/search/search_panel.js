@@ -12,6 +12,7 @@ import { numberText, t, tParts } from '../languages/translate.js';
 import { spokenAround } from '../lib/spoken.js';
 
 const QUERY_BYTES_MAX = 1024;
+const TYPE_BYTES_MAX = 32;
 const EXAMPLE = t('release notes|two words to search for');
 const TIPS = [
   [EXAMPLE, t('both words, in any form')],
@@ -19,6 +20,8 @@ const TIPS = [
   [`${t('deploy|the start of a word to search for')}*`, t('words that begin so')],
   [`${t('plan|a word to search for')} -${t('draft|a word to leave out of a search')}`, t('without this word')],
   ['has:file', t('with a file or picture')],
+  ['type:pdf', t('with such a file, or {filter}', { filter: 'type:image' })],
+  ['has:link', t('with a link')],
   ['from:ann', t('by a person, or {filter}', { filter: 'from:me' })],
   ['in:general', t('in a channel, or {filter}', { filter: 'in:@ann' })],
   ['on:2025-12-31', t('also {before} and {after}|search filters', { before: 'before:', after: 'after:' })],
@@ -159,15 +162,18 @@ export class SearchPanel {
 
   async #params() {
     const typed = parseQuery(await withWholeName(wellFormed(this.words)));
-    const wantsAll = typed.query === '' && (typed.from || typed.has);
+    const wantsAll = typed.query === '' && (typed.from || typed.has || typed.link || typed.type);
     if (!wantsAll && phrasesOf(typed.query).length === 0) throw new QueryError(t('Add a word to search for.'));
-    if ([typed.query, typed.excluded].some((words) => byteLength(words) > QUERY_BYTES_MAX)) {
+    const hasLongWords = [typed.query, typed.excluded].some((words) => byteLength(words) > QUERY_BYTES_MAX);
+    if (hasLongWords || byteLength(typed.type) > TYPE_BYTES_MAX) {
       throw new QueryError(t('This is too long to search for. Use fewer words.'));
     }
     return {
       query: typed.query,
       excluded: typed.excluded ?? '',
       hasFile: typed.has !== undefined,
+      hasLink: typed.link !== undefined,
+      fileType: typed.type ?? '',
       matchForms: true,
       ...timeBounds({ ...typed, since: this.#since.value, until: this.#until.value }),
       channelId: typed.in ? await channelIdOf(typed.in, this.#parts) : this.#scope.value,

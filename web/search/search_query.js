@@ -1,9 +1,9 @@
-// Splits what the user has typed into words, -exclusions and filters: from:, in:, has:, before:, after: and on:.
+// Splits what the user has typed into words, -exclusions and filters: from:, in:, has:, type:, before:, after: and on:.
 import { t } from '../languages/translate.js';
 
-/** @typedef {{query: string, excluded?: string, has?: string, from?: string, in?: string, before?: string, after?: string, on?: string}} Typed */
+/** @typedef {{query: string, excluded?: string, has?: string, link?: string, type?: string, from?: string, in?: string, before?: string, after?: string, on?: string}} Typed */
 
-const KEY = 'from|in|has|before|after|on';
+const KEY = 'from|in|has|type|before|after|on';
 const FILTER = String.raw`(-?)(${KEY})[:：]\s*(?:"([^"]*)"|(?!-?(?:${KEY})[:：])(\S+))?`;
 const FILTER_OR_PHRASE = new RegExp(String.raw`(?<=^|\s)${FILTER}|(?<=^|\s)-("[^"]*"|[^\s"-][^\s"]*)|"[^"]*"`, 'giu');
 const FOREIGN_FILTER = /(?:^|\s)((?:to|is|with|during|since|until):)\S/i; // those of other chats
@@ -27,15 +27,16 @@ export function parseQuery(typed) {
         throw new QueryError(
           t('A minus leaves out words, but does not work with {filter}.', { filter: `${key.toLowerCase()}:` }),
         );
-      if (key.toLowerCase() in filters)
-        throw new QueryError(t('Use {filter} only once.', { filter: `${key.toLowerCase()}:` }));
-      filters[key.toLowerCase()] = (quoted ?? bare ?? '').trim();
-      if (!filters[key.toLowerCase()])
-        throw new QueryError(t('Something is missing after “{filter}”.', { filter: `${key.toLowerCase()}:` }));
+      const value = (quoted ?? bare ?? '').trim();
+      const filter = `${key.toLowerCase()}:`;
+      const name = filter === 'has:' && /^links?$/i.test(value) ? 'link' : key.toLowerCase();
+      if (name in filters) throw new QueryError(t('Use {filter} only once.', { filter }));
+      if (!value) throw new QueryError(t('Something is missing after “{filter}”.', { filter }));
+      filters[name] = value;
       return '';
     });
   if (filters.has !== undefined && !/^files?$/i.test(filters.has))
-    throw new QueryError(t('Search knows has:file, but not {filter}.', { filter: `has:${filters.has}` }));
+    throw new QueryError(t('Search knows has:file and has:link, but not {filter}.', { filter: `has:${filters.has}` }));
   const [, foreign] = FOREIGN_FILTER.exec(query.replace(/"[^"]*"/g, '')) ?? [];
   if (foreign)
     throw new QueryError(

@@ -3243,18 +3243,21 @@ func (x *DownloadFileResponse) GetData() []byte {
 
 type SearchMessagesRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Whole words, "a phrase" and `prefix*`, all of which must occur. At most 1 KiB. With author_id or has_file it may
-	// be empty.
-	Query         string `protobuf:"bytes,1,opt,name=query,proto3" json:"query,omitempty"`
-	ChannelId     string `protobuf:"bytes,2,opt,name=channel_id,json=channelId,proto3" json:"channel_id,omitempty"`             // empty: all channels
-	AuthorId      string `protobuf:"bytes,3,opt,name=author_id,json=authorId,proto3" json:"author_id,omitempty"`                // only this author's messages; empty: everybody's
-	BeforeUnixMs  int64  `protobuf:"varint,4,opt,name=before_unix_ms,json=beforeUnixMs,proto3" json:"before_unix_ms,omitempty"` // exclusive; 0: no limit
-	AfterUnixMs   int64  `protobuf:"varint,5,opt,name=after_unix_ms,json=afterUnixMs,proto3" json:"after_unix_ms,omitempty"`    // exclusive; 0: no limit
-	Limit         uint32 `protobuf:"varint,6,opt,name=limit,proto3" json:"limit,omitempty"`                                     // 0 means 100; at most 1000
-	PageToken     string `protobuf:"bytes,7,opt,name=page_token,json=pageToken,proto3" json:"page_token,omitempty"`             // of the previous response, from any node
-	MatchForms    bool   `protobuf:"varint,8,opt,name=match_forms,json=matchForms,proto3" json:"match_forms,omitempty"`         // a single word without quotes also matches its inflections in search.languages
-	Excluded      string `protobuf:"bytes,9,opt,name=excluded,proto3" json:"excluded,omitempty"`                                // words, "phrases" and `prefix*` as in the query, none of which may occur; at most 1 KiB
-	HasFile       bool   `protobuf:"varint,10,opt,name=has_file,json=hasFile,proto3" json:"has_file,omitempty"`                 // only messages with a file
+	// Whole words, "a phrase" and `prefix*`, all of which must occur. At most 1 KiB. With author_id, has_file,
+	// has_link or file_type it may be empty.
+	Query        string `protobuf:"bytes,1,opt,name=query,proto3" json:"query,omitempty"`
+	ChannelId    string `protobuf:"bytes,2,opt,name=channel_id,json=channelId,proto3" json:"channel_id,omitempty"`             // empty: all channels
+	AuthorId     string `protobuf:"bytes,3,opt,name=author_id,json=authorId,proto3" json:"author_id,omitempty"`                // only this author's messages; empty: everybody's
+	BeforeUnixMs int64  `protobuf:"varint,4,opt,name=before_unix_ms,json=beforeUnixMs,proto3" json:"before_unix_ms,omitempty"` // exclusive; 0: no limit
+	AfterUnixMs  int64  `protobuf:"varint,5,opt,name=after_unix_ms,json=afterUnixMs,proto3" json:"after_unix_ms,omitempty"`    // exclusive; 0: no limit
+	Limit        uint32 `protobuf:"varint,6,opt,name=limit,proto3" json:"limit,omitempty"`                                     // 0 means 100; at most 1000
+	PageToken    string `protobuf:"bytes,7,opt,name=page_token,json=pageToken,proto3" json:"page_token,omitempty"`             // of the previous response, from any node
+	MatchForms   bool   `protobuf:"varint,8,opt,name=match_forms,json=matchForms,proto3" json:"match_forms,omitempty"`         // a single word without quotes also matches its inflections in search.languages
+	Excluded     string `protobuf:"bytes,9,opt,name=excluded,proto3" json:"excluded,omitempty"`                                // words, "phrases" and `prefix*` as in the query, none of which may occur; at most 1 KiB
+	HasFile      bool   `protobuf:"varint,10,opt,name=has_file,json=hasFile,proto3" json:"has_file,omitempty"`                 // only messages with a file
+	HasLink      bool   `protobuf:"varint,11,opt,name=has_link,json=hasLink,proto3" json:"has_link,omitempty"`                 // only messages whose text has an http or https URL
+	// Only messages with such a file: an extension such as `pdf`, or `image`, `video` or `audio`. At most 32 bytes.
+	FileType      string `protobuf:"bytes,12,opt,name=file_type,json=fileType,proto3" json:"file_type,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3357,6 +3360,20 @@ func (x *SearchMessagesRequest) GetHasFile() bool {
 		return x.HasFile
 	}
 	return false
+}
+
+func (x *SearchMessagesRequest) GetHasLink() bool {
+	if x != nil {
+		return x.HasLink
+	}
+	return false
+}
+
+func (x *SearchMessagesRequest) GetFileType() string {
+	if x != nil {
+		return x.FileType
+	}
+	return ""
 }
 
 type SearchHit struct {
@@ -3462,7 +3479,13 @@ type SearchMessagesResponse struct {
 	// Types that are valid to be assigned to Forms:
 	//
 	//	*SearchMessagesResponse_MatchedForms
-	Forms         isSearchMessagesResponse_Forms `protobuf_oneof:"forms"`
+	Forms isSearchMessagesResponse_Forms `protobuf_oneof:"forms"`
+	// True if has_link or file_type was applied, and absent otherwise. A node of 0.3.0 ignores both.
+	//
+	// Types that are valid to be assigned to Filter:
+	//
+	//	*SearchMessagesResponse_IsFiltered
+	Filter        isSearchMessagesResponse_Filter `protobuf_oneof:"filter"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3534,6 +3557,22 @@ func (x *SearchMessagesResponse) GetMatchedForms() string {
 	return ""
 }
 
+func (x *SearchMessagesResponse) GetFilter() isSearchMessagesResponse_Filter {
+	if x != nil {
+		return x.Filter
+	}
+	return nil
+}
+
+func (x *SearchMessagesResponse) GetIsFiltered() bool {
+	if x != nil {
+		if x, ok := x.Filter.(*SearchMessagesResponse_IsFiltered); ok {
+			return x.IsFiltered
+		}
+	}
+	return false
+}
+
 type isSearchMessagesResponse_Forms interface {
 	isSearchMessagesResponse_Forms()
 }
@@ -3543,6 +3582,16 @@ type SearchMessagesResponse_MatchedForms struct {
 }
 
 func (*SearchMessagesResponse_MatchedForms) isSearchMessagesResponse_Forms() {}
+
+type isSearchMessagesResponse_Filter interface {
+	isSearchMessagesResponse_Filter()
+}
+
+type SearchMessagesResponse_IsFiltered struct {
+	IsFiltered bool `protobuf:"varint,5,opt,name=is_filtered,json=isFiltered,proto3,oneof"`
+}
+
+func (*SearchMessagesResponse_IsFiltered) isSearchMessagesResponse_Filter() {}
 
 type ListChannelsRequest struct {
 	state           protoimpl.MessageState     `protogen:"open.v1"`
@@ -9428,7 +9477,7 @@ const file_raftogram_v1_messaging_proto_rawDesc = "" +
 	"\x06length\x18\x03 \x01(\x04R\x06length\"R\n" +
 	"\x14DownloadFileResponse\x12&\n" +
 	"\x04file\x18\x01 \x01(\v2\x12.raftogram.v1.FileR\x04file\x12\x12\n" +
-	"\x04data\x18\x02 \x01(\fR\x04data\"\xc0\x02\n" +
+	"\x04data\x18\x02 \x01(\fR\x04data\"\xf8\x02\n" +
 	"\x15SearchMessagesRequest\x12\x14\n" +
 	"\x05query\x18\x01 \x01(\tR\x05query\x12\x1d\n" +
 	"\n" +
@@ -9443,21 +9492,26 @@ const file_raftogram_v1_messaging_proto_rawDesc = "" +
 	"matchForms\x12\x1a\n" +
 	"\bexcluded\x18\t \x01(\tR\bexcluded\x12\x19\n" +
 	"\bhas_file\x18\n" +
-	" \x01(\bR\ahasFile\"\x9e\x01\n" +
+	" \x01(\bR\ahasFile\x12\x19\n" +
+	"\bhas_link\x18\v \x01(\bR\ahasLink\x12\x1b\n" +
+	"\tfile_type\x18\f \x01(\tR\bfileType\"\x9e\x01\n" +
 	"\tSearchHit\x12\x1d\n" +
 	"\n" +
 	"channel_id\x18\x01 \x01(\tR\tchannelId\x125\n" +
 	"\amessage\x18\x02 \x01(\v2\x1b.raftogram.v1.StoredMessageR\amessage\x12\x12\n" +
 	"\x04text\x18\x03 \x01(\tR\x04text\x12\x1d\n" +
 	"\teditor_id\x18\x04 \x01(\tH\x00R\beditorIdB\b\n" +
-	"\x06editor\"\xbc\x01\n" +
+	"\x06editor\"\xe9\x01\n" +
 	"\x16SearchMessagesResponse\x12+\n" +
 	"\x04hits\x18\x01 \x03(\v2\x17.raftogram.v1.SearchHitR\x04hits\x12&\n" +
 	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\x12\x1d\n" +
 	"\n" +
 	"is_partial\x18\x03 \x01(\bR\tisPartial\x12%\n" +
-	"\rmatched_forms\x18\x04 \x01(\tH\x00R\fmatchedFormsB\a\n" +
-	"\x05forms\"\x97\x03\n" +
+	"\rmatched_forms\x18\x04 \x01(\tH\x00R\fmatchedForms\x12!\n" +
+	"\vis_filtered\x18\x05 \x01(\bH\x01R\n" +
+	"isFilteredB\a\n" +
+	"\x05formsB\b\n" +
+	"\x06filter\"\x97\x03\n" +
 	"\x13ListChannelsRequest\x12(\n" +
 	"\x10after_channel_id\x18\x01 \x01(\tR\x0eafterChannelId\x12\x14\n" +
 	"\x05limit\x18\x02 \x01(\rR\x05limit\x12\x16\n" +
@@ -10382,6 +10436,7 @@ func file_raftogram_v1_messaging_proto_init() {
 	}
 	file_raftogram_v1_messaging_proto_msgTypes[40].OneofWrappers = []any{
 		(*SearchMessagesResponse_MatchedForms)(nil),
+		(*SearchMessagesResponse_IsFiltered)(nil),
 	}
 	file_raftogram_v1_messaging_proto_msgTypes[43].OneofWrappers = []any{
 		(*Channel_LastUnixMs)(nil),

@@ -28,9 +28,10 @@ def start_program(node, body):
 
 
 def test_a_search_sends_its_filters(client, node):
-    assert [page.hits for page in client.search("", excluded="draft", has_file=True)] == [[]]
+    pages = client.search("", excluded="draft", has_file=True, has_link=True, file_type="pdf")
+    assert [page.hits for page in pages] == [[]]
     request = node.arrivals.get(timeout=PATIENCE_S)
-    assert (request.excluded, request.has_file) == ("draft", True)
+    assert (request.excluded, request.has_file, request.has_link, request.file_type) == ("draft", True, True, "pdf")
 
 
 def test_threads_share_a_client(client, node):

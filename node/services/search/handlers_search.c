@@ -49,11 +49,20 @@ static bool decode_token(const char *text, struct search_place *out)
 
 /* ---- the request ---- */
 
+static bool is_filtered(const Raftogram__V1__SearchMessagesRequest *request)
+{
+    return request->has_link || request->file_type[0] != '\0';
+}
+
 static const char *find_invalid_field(const Raftogram__V1__SearchMessagesRequest *request)
 {
     struct search_place place;
-    if (request->query[0] == '\0' && request->author_id[0] == '\0' && !request->has_file) {
-        return "query is required, unless author_id or has_file is given";
+    if (request->query[0] == '\0' && request->author_id[0] == '\0' && !request->has_file &&
+        !is_filtered(request)) {
+        return "query is required, unless author_id, has_file, has_link or file_type is given";
+    }
+    if (strlen(request->file_type) > SEARCH_FILE_TYPE_BYTES_MAX) {
+        return "file_type is too long: at most 32 bytes are allowed";
     }
     if (strlen(request->excluded) > SEARCH_QUERY_BYTES_MAX) {
         return "excluded is too long: at most 1024 bytes are allowed";
@@ -185,6 +194,10 @@ static void respond(struct work *work, const struct search_result *result)
             response.forms_case = RAFTOGRAM__V1__SEARCH_MESSAGES_RESPONSE__FORMS_MATCHED_FORMS;
             response.matched_forms = rows->forms;
         }
+        if (is_filtered((const void *)work->call->request)) {
+            response.filter_case = RAFTOGRAM__V1__SEARCH_MESSAGES_RESPONSE__FILTER_IS_FILTERED;
+            response.is_filtered = true;
+        }
         dispatch_finish_work(work, &response.base);
     }
     stored_messages_destroy(rows->messages);
@@ -213,6 +226,21 @@ static int find_channel(void *context, struct bytes stored_id, struct channel_in
 {
     const struct searcher *searcher = context;
     return channel_lister_find(searcher->chat, &searcher->lister, stored_id, out);
+}
+
+static int list_private(void *context, size_t limit, struct buf *out)
+{
+    const struct searcher *searcher = context;
+    const struct channel_lister *lister = &searcher->lister;
+    const struct bytes none = bytes_of_text("");
+    return chat_list_private(searcher->chat, lister->sees_all ? NULL : lister->reader, none, none,
+                             limit, out);
+}
+
+/* "pdf" may be written ".pdf". */
+static struct bytes file_type_of(const char *text)
+{
+    return bytes_of_text(text + (text[0] == '.' && text[1] != '\0'));
 }
 
 /* A channel that the request names is decided as for ReadHistory. False: the call has been ended.
@@ -247,6 +275,8 @@ static int find(const struct search_job *job, struct bytes stored_id, struct sea
         .excluded = bytes_of_text(request->excluded),
         .matches_forms = request->match_forms,
         .has_file = request->has_file,
+        .has_link = request->has_link,
+        .file_type = file_type_of(request->file_type),
         .channel_id = stored_id,
         .author_id = bytes_of_text(request->author_id),
         .before_ms = request->before_unix_ms,
@@ -259,6 +289,7 @@ static int find(const struct search_job *job, struct bytes stored_id, struct sea
         .is_abandoned = work->call->is_abandoned,
         .client = job->client,
         .find_channel = find_channel,
+        .list_private = list_private,
         .context = &searcher,
     };
     /* As a reader: `manage` lists private channels, but does not read them. */

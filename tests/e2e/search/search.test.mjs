@@ -109,6 +109,28 @@ test('-word and has:file narrow a search', async () => {
   await search('-cafe', 'Add a word');
 });
 
+test('has:link and type: narrow a search, unless the node ignores them', async () => {
+  const { sequence } = await ann.send({ channelId: 'ops', text: 'see https://wiki.example/a' });
+  assert.deepEqual(await search('has:link'), ['ops']);
+  assert.deepEqual(await search('cafe has:link'), []);
+  assert.deepEqual(await search('type:pdf'), ['general']);
+  assert.deepEqual(await search('cafe type:image'), []);
+  await page.evaluate(async () => {
+    const { client } = await window.importApp();
+    client.call = (method, params, ...rest) =>
+      client.constructor.prototype.call.call(
+        client,
+        method,
+        { ...params, hasLink: undefined, fileType: undefined },
+        ...rest,
+      );
+    window.restore = () => delete client.call;
+  });
+  for (const typed of ['cafe type:pdf', 'has:link']) assert.deepEqual(await search(typed, 'has been upgraded'), []);
+  await page.evaluate(() => window.restore());
+  await ann.send({ channelId: 'ops', kind: 'DELETE', targetSequence: sequence });
+});
+
 test('more hits come on request, and a partial result says so', async () => {
   assert.equal((await search('depl*', 'The newest 20 messages.')).length, 20);
   await page.evaluate(async () => {

@@ -86,10 +86,12 @@ test('filters are taken out of a query, except within a phrase or a word', () =>
     assert.throws(() => parseQuery(typed), QueryError, typed);
 });
 
-test('a minus before a word or a phrase excludes it, and has: knows files', () => {
+test('a minus before a word or a phrase excludes it, and has: knows files and links', () => {
+  assert.deepEqual(parseQuery('has:link type:pdf has:file'), { query: '', link: 'link', type: 'pdf', has: 'file' });
   assert.deepEqual(parseQuery('-a* plan -“b c” HAS:file'), { query: 'plan', excluded: 'a* "b c"', has: 'file' });
   for (const query of ['PROJ-12 --force - x', '"a -b has:file"']) assert.deepEqual(parseQuery(query), { query });
-  for (const typed of ['x has:link', 'x -from:ann', 'x -has:file']) assert.throws(() => parseQuery(typed), QueryError);
+  for (const typed of ['x has:star', 'type:a type:b', 'x -from:ann', 'x -has:file'])
+    assert.throws(() => parseQuery(typed), QueryError);
 });
 
 test('dates are local days, also when the clocks change', () => {

@@ -269,6 +269,10 @@ test('search filters by channel, author and time, and pages', async () => {
         ['', 'otter two'],
       ],
       [['otter', '-has-file'], ['']],
+      [['otter', '-has'], ['']],
+      [['-file-type', 'txt', '-author', 'bob'], ['']],
+      [['otter', '-file-type', 'pdf'], []],
+      [['otter', '-has-link'], []],
       [['-has-file', '-author', 'bob', '-without', 'otter'], []],
       [['two', 'ott*'], ['otter two']],
       [['"two otter"'], []],
@@ -286,13 +290,16 @@ test('search filters by channel, author and time, and pages', async () => {
   );
   assert.deepEqual(await texts('otter', '-all', '-page', /-page (\S+),/.exec(stderr)[1]), all.slice(2));
   assert.match((await run(['search', 'walrus'])).stderr, /no messages found/);
-  assert.match(await fails(2, ['search', '-channel', 'news']), /needs a word, -author or -has-file/);
+  assert.match(
+    await fails(2, ['search', '-channel', 'news']),
+    /needs a word, -author, -has-file, -has-link or -file-type/,
+  );
 });
 
 test('search continues past a page that ran out of work, and says that it was partial', async () => {
   await run(['send', 'other', '-lines'], { input: `green tea\n${'tea is green\n'.repeat(21000)}` });
   await until('the index', async () => !(await json(['search', 'green', '-limit', '1'])).isPartial);
-  const { stdout, stderr } = await run(['search', '"green tea"']);
+  const { stdout, stderr } = await run(['search', '"green tea*"']); // the index knows no pair with a prefix
   assert.match(stdout, /^CHANNEL .*\n.* green tea\n$/);
   assert.match(stderr, /results may be partial/);
 });

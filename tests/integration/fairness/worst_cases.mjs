@@ -301,7 +301,7 @@ const reads = {
     check: ({ scannedSequence }) => scannedSequence > 1000,
   }),
   'SearchMessages for a phrase that none has': async (member) => ({
-    request: { channelId: await longThread(member), query: '"two one"' },
+    request: { channelId: await longThread(member), query: '"two one*"' },
     calls: SLOW_CALLS,
   }),
   GetThreads: async (member) => ({

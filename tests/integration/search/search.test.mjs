@@ -169,6 +169,54 @@ describe('search', () => {
     assert.deepEqual(await texts({ query: 'has:file' }), []);
   });
 
+  test('hasLink follows the current text, also without a word', async () => {
+    const { sequence } = await say('general', 'wiki <HTTPS://wiki.example/a>');
+    await say('general', 'wiki: http:// and ftp://x are none');
+    assert.deepEqual(await texts({ query: 'wiki', hasLink: true }), ['wiki <HTTPS://wiki.example/a>']);
+    await say('general', 'wiki, moved', { kind: 'EDIT', targetSequence: sequence });
+    assert.deepEqual(await texts({ hasLink: true }), []);
+    await say('general', '[wiki](http://b)', { kind: 'EDIT', targetSequence: sequence });
+    assert.deepEqual(await texts({ hasLink: true }), ['[wiki](http://b)']);
+    assert.equal((await search({ hasLink: true })).isFiltered, true);
+    assert.equal((await search({ query: 'wiki' })).isFiltered, undefined);
+  });
+
+  test('fileType is an extension, or image, video or audio', async () => {
+    const files = [
+      ['shot', 'image/png'],
+      ['clip.MP4', 'application/octet-stream'],
+      ['note.webm', 'audio/webm'],
+      ['logs.tar.gz', 'application/gzip'],
+      ['pdf', 'text/plain'],
+      ['disk.image', 'text/plain'],
+    ];
+    for (const [name, type] of files) {
+      const headers = { ...team.operator, 'content-type': type };
+      const { json } = await exchange(leader, `/v1/files?channel=general&name=${name}`, {
+        method: 'POST',
+        headers,
+        body: 'x',
+      });
+      await say('general', name, { fileIds: [json.fileId] });
+    }
+    const expected = {
+      PDF: ['final'],
+      '.pdf': ['final'],
+      df: [],
+      image: ['shot'],
+      video: ['clip.MP4'],
+      mp4: ['clip.MP4'],
+      audio: ['note.webm'],
+      gz: ['logs.tar.gz'],
+      'tar.gz': ['logs.tar.gz'],
+      '.': [],
+    };
+    for (const [fileType, hits] of Object.entries(expected))
+      assert.deepEqual(await texts({ fileType }), hits, fileType);
+    assert.deepEqual(await texts({ query: 'shot', fileType: 'pdf' }), []);
+    assert.equal(await outcomeOf(search({ fileType: 'x'.repeat(33) })), 'INVALID_ARGUMENT INVALID_FIELD');
+  });
+
   test('an empty query lists what an author has written where the caller may read', async () => {
     await say('general', ':-)', { authorId: 'terse' });
     await team.say('terse', await team.open('terse', ['bob']), 'private');

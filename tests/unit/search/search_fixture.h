@@ -5,6 +5,7 @@
 #include "base/clock.h"
 #include "lib/await.h"
 #include "lib/scratch.h"
+#include "search/database.h"
 #include "search/search.h"
 #include "unit/chat/private_fixture.h"
 
@@ -34,6 +35,7 @@ static inline void start_search(struct searching *s)
         .spare_bytes = get_spare_bytes,
         .context = s,
         .shard_documents = s->shard_documents,
+        .reorders_at_once = true,
     };
     assert_int_equal(search_open(&options, &s->search), 0);
 }
@@ -96,6 +98,14 @@ static inline int find_readable(void *context, struct bytes id, struct channel_i
     return rc == 0 && !out->is_member ? ERR_NOT_FOUND : rc;
 }
 
+static inline int list_memberships(void *context, size_t limit, struct buf *out)
+{
+    const struct searching *s = context;
+    uint8_t key[ACCOUNT_KEY_BYTES];
+    account_subject_key(bytes_of_text(s->reader), key);
+    return chat_list_private(s->chat.chat, key, bytes_of_text(""), bytes_of_text(""), limit, out);
+}
+
 static inline struct search_request request_for(struct searching *s, const char *query)
 {
     uint64_t until_ns = clock_monotonic_ns(clock_system()) + AWAIT_SECONDS * NS_PER_S;
@@ -105,6 +115,7 @@ static inline struct search_request request_for(struct searching *s, const char 
                                    .wait_until_ns = until_ns,
                                    .deadline_ns = until_ns + AWAIT_SECONDS * NS_PER_S,
                                    .find_channel = find_readable,
+                                   .list_private = list_memberships,
                                    .context = s};
 }
 
@@ -119,6 +130,19 @@ static inline size_t count_hits(struct searching *s, const char *query)
     size_t count = result.count;
     search_result_finish(&result);
     return count;
+}
+
+static inline int64_t select_number(struct searching *s, const char *sql)
+{
+    sqlite3 *database;
+    sqlite3_stmt *row = NULL;
+    assert_int_equal(database_open_reader(s->dir, &database), 0);
+    assert_int_equal(database_prepare(database, &row, "%s", sql), 0);
+    assert_int_equal(database_step(row), 0);
+    const int64_t number = sqlite3_column_int64(row, 0);
+    sqlite3_finalize(row);
+    sqlite3_close(database);
+    return number;
 }
 
 /* `name` is without "raftogram_search_". */

@@ -1,6 +1,7 @@
 /* The index's budget, lag, size and recovery. */
 #include "search_fixture.h"
 
+#include "search/batch.h"
 #include "search/database.h"
 #include "search/search_internal.h"
 
@@ -93,7 +94,7 @@ static void test_the_budget_ends_a_search_and_its_token_goes_on(void **state)
     open_with_channels(&s, 0);
     send_copies(&s, "a", "green tea", 1);
     send_copies(&s, "a", "tea green", SEARCH_READS_MAX + 1);
-    struct search_request request = request_for(&s, "\"green tea\"");
+    struct search_request request = request_for(&s, "\"green tea*\""); /* a prefix has no pair */
     struct search_result first;
     struct search_result second;
     assert_int_equal(search_find(s.search, &request, &first), 0);
@@ -107,6 +108,47 @@ static void test_the_budget_ends_a_search_and_its_token_goes_on(void **state)
     request.deadline_ns = 0;
     assert_int_equal(search_find(s.search, &request, &first), ERR_TIMEOUT);
     search_result_finish(&first);
+    searching_close(&s);
+}
+
+static void test_a_phrase_reads_no_message_that_only_has_its_words(void **state)
+{
+    struct searching s;
+    open_with_channels(&s, 0);
+    send_copies(&s, "a", "Green tea, зелёный чай", 1);
+    send_copies(&s, "a", "tea green чай зелёный", SEARCH_READS_MAX + 1);
+    assert_int_equal(count_hits(&s, "\"green tea\""), 1);
+    assert_int_equal(count_hits(&s, "\"зеленый чай\""), 1);
+    assert_int_equal(count_hits(&s, "\"green tea зел*\""), 1);
+    searching_close(&s);
+}
+
+/* Words of every length, runs and symbols, also across the inverter's groups of terms. */
+static void test_any_adjacent_words_are_found_as_a_phrase(void **state)
+{
+    enum { WORDS = 100 };
+    static const char *const others[] = {"東京都", "🎉", "c++", "straße", "会"};
+    struct buf words[WORDS] = {0};
+    struct buf text = {0};
+    struct searching s;
+    open_with_channels(&s, 0);
+    for (int i = 0; i < WORDS; i++) {
+        if (i % 7 == 6) {
+            buf_append_text(&words[i], others[i / 7 % 5]);
+        } else {
+            buf_printf(&words[i], "%0*d", i + 1, i);
+        }
+        buf_printf(&text, "%s, ", buf_text(&words[i]));
+    }
+    send_copies(&s, "a", buf_text(&text), 1);
+    for (int i = 0; i + 1 < WORDS; i++) {
+        buf_reset(&text);
+        buf_printf(&text, "\"%s %s\"", buf_text(&words[i]), buf_text(&words[i + 1]));
+        assert_int_equal(count_hits(&s, buf_text(&text)), 1);
+        buf_finish(&words[i]);
+    }
+    buf_finish(&words[WORDS - 1]);
+    buf_finish(&text);
     searching_close(&s);
 }
 
@@ -126,7 +168,7 @@ static void test_text_that_folds_to_more_uses_more_budget(void **state)
     }
     buf_append_text(&text, " tea green");
     send_copies(&s, "a", buf_text(&text), 1);
-    const struct search_request request = request_for(&s, "\"green tea\"");
+    const struct search_request request = request_for(&s, "\"green tea*\"");
     struct search_result result;
     assert_int_equal(search_find(s.search, &request, &result), 0);
     assert_true(result.is_partial && result.has_more);
@@ -190,7 +232,7 @@ static void test_a_reader_of_few_channels_does_not_pay_for_the_others(void **sta
     assert_int_equal(search_find(s.search, &request, &result), 0);
     assert_true(!result.is_partial && !result.has_more);
     assert_int_equal(result.count, 4);
-    assert_in_range(result.skipped_count, 1, UNREADABLE / 2);
+    assert_in_range(result.skipped_count, 1, 100);
     search_result_finish(&result);
 
     apply(&s.chat,
@@ -336,15 +378,154 @@ static void test_the_index_yields_its_space_and_only_readable_lag_counts(void **
 
 static int64_t count_documents(struct searching *s)
 {
-    sqlite3 *database;
-    sqlite3_stmt *sum = NULL;
-    assert_int_equal(database_open_reader(s->dir, &database), 0);
-    assert_int_equal(database_prepare(database, &sum, "SELECT sum(documents) FROM shards"), 0);
-    assert_int_equal(database_step(sum), 0);
-    int64_t count = sqlite3_column_int64(sum, 0);
-    sqlite3_finalize(sum);
-    sqlite3_close(database);
-    return count;
+    return select_number(s, "SELECT sum(documents) FROM shards");
+}
+
+enum { IMPORTED_CHANNELS = 40, IMPORTED_EACH = 500, IMPORTED = IMPORTED_CHANNELS * IMPORTED_EACH };
+#define IMPORTED_DAY_MS (INT64_C(24) * 3600 * 1000)
+
+/* Indexes one channel after another, each with a message a day. There is no space for a copy. */
+static void open_with_import(struct searching *s)
+{
+    open_with_channels(s, 5000);
+    assert_int_equal(count_hits(s, "absent"), 0);
+    AWAIT(metric_of(s, "index_bytes") > 0);
+    s->spare_bytes = SEARCH_PAUSE_BYTES;
+    for (int i = 0; i < IMPORTED_CHANNELS; i++) {
+        char id[20];
+        snprintf(id, sizeof(id), "old%d", i);
+        struct command command = create_command(id, "");
+        command.timestamp_ms = 1;
+        apply(&s->chat, command);
+        uint64_t index = next_index(&s->chat);
+        chat_apply_begin(s->chat.chat);
+        for (int day = 1; day <= IMPORTED_EACH; day++) {
+            struct command_result result;
+            command = send_command(id, "", day == 7 ? "old green tea" : "old");
+            command.timestamp_ms = day * IMPORTED_DAY_MS;
+            assert_int_equal(try_apply_at(&s->chat, index++, &command, &result), 0);
+        }
+        chat_apply_end(s->chat.chat);
+        assert_int_equal(count_hits(s, "tea"), i + 1);
+    }
+    AWAIT(metric_of(s, "reordering") == 1);
+    assert_true(select_number(s, "SELECT sum(late) FROM shards") > IMPORTED / 2);
+}
+
+static void check_order_of_time(struct searching *s, int64_t documents)
+{
+    AWAIT(select_number(s, "SELECT sum(late) FROM shards") == 0);
+    AWAIT(metric_of(s, "reordering") == 0);
+    assert_int_equal(count_documents(s), documents);
+    assert_int_equal(select_number(s, "SELECT count(*) FROM shards WHERE documents = 5000"), 4);
+    assert_int_equal(select_number(s, "SELECT min(newest_ms) FROM shards WHERE documents = 5000"),
+                     IMPORTED_EACH / 4 * IMPORTED_DAY_MS);
+    assert_int_equal(
+        select_number(s,
+                      "SELECT count(*) FROM blocks WHERE id / 2048 NOT IN (SELECT id FROM shards)"),
+        0);
+    assert_int_equal(count_hits(s, "\"green tea\""), IMPORTED_CHANNELS);
+    assert_int_equal(metric_of(s, "rebuilds_total"), 0);
+}
+
+/* The indexer asks once in each iteration, and gets a response only when the test allows it. */
+static atomic_int iterations_left;
+static atomic_bool is_indexer_waiting;
+
+static uint64_t get_spare_bytes_in_steps(void *context)
+{
+    is_indexer_waiting = true;
+    AWAIT(iterations_left > 0);
+    is_indexer_waiting = false;
+    iterations_left--;
+    return get_spare_bytes(context);
+}
+
+static void restart_in_steps(struct searching *s)
+{
+    const struct search_options options = {.chat = s->chat.chat,
+                                           .dir = s->dir,
+                                           .patterns = LIST("*"),
+                                           .languages = s->languages,
+                                           .spare_bytes = get_spare_bytes_in_steps,
+                                           .context = s,
+                                           .shard_documents = s->shard_documents,
+                                           .reorders_at_once = true};
+    stop_search(s);
+    iterations_left = 0;
+    s->spare_bytes = UINT64_MAX;
+    assert_int_equal(search_open(&options, &s->search), 0);
+}
+
+static void run_iteration(void)
+{
+    iterations_left = 1;
+    AWAIT(iterations_left == 0 && is_indexer_waiting);
+}
+
+static void test_the_order_of_time_returns_while_searches_stay_complete(void **state)
+{
+    struct searching s;
+    open_with_import(&s);
+    restart_in_steps(&s);
+    size_t sent = 0;
+    for (; sent == 0 || metric_of(&s, "reordering") == 1; sent++) {
+        if (sent > 0) { /* the first iteration begins the copy */
+            send_copies(&s, "a", "new", 1);
+            assert_true(is_partial_now(&s, "new"));
+        }
+        run_iteration();
+        assert_int_equal(count_hits(&s, "tea"), IMPORTED_CHANNELS);
+        assert_int_equal(count_hits(&s, "new"), sent);
+    }
+    assert_true(sent > 3);
+    iterations_left = INT_MAX;
+    check_order_of_time(&s, IMPORTED + (int64_t)sent - 1);
+    searching_close(&s);
+}
+
+static void test_a_restart_discards_an_unfinished_copy(void **state)
+{
+    struct searching s;
+    open_with_import(&s);
+    restart_in_steps(&s);
+    run_iteration();
+    run_iteration();
+    assert_int_equal(count_documents(&s), IMPORTED + BATCH_MESSAGES_MAX);
+    pthread_mutex_lock(&s.search->channels.lock);
+    s.search->is_stopping = true;
+    pthread_mutex_unlock(&s.search->channels.lock);
+    s.spare_bytes = SEARCH_DISCARD_BYTES; /* the last iteration is paused */
+    iterations_left = 1;
+    stop_search(&s);
+    s.spare_bytes = SEARCH_PAUSE_BYTES;
+    start_search(&s);
+    assert_int_equal(count_hits(&s, "tea"), IMPORTED_CHANNELS);
+    AWAIT(count_documents(&s) == IMPORTED);
+    assert_true(select_number(&s, "SELECT sum(late) FROM shards") > 0);
+    s.spare_bytes = UINT64_MAX;
+    check_order_of_time(&s, IMPORTED);
+    searching_close(&s);
+}
+
+static void test_edits_of_old_messages_cause_no_copy(void **state)
+{
+    struct searching s;
+    open_with_channels(&s, 20);
+    send_copies(&s, "a", "old", 1);
+    for (int i = 1; i <= 50; i++) {
+        struct command command = send_command("a", "", "new");
+        command.timestamp_ms = 2 * IMPORTED_DAY_MS * i;
+        apply(&s.chat, command);
+        command.message_kind = MESSAGE_EDIT;
+        command.target_sequence = 1;
+        command.is_moderator = true;
+        apply(&s.chat, command);
+    }
+    assert_int_equal(count_hits(&s, "new"), 51);
+    assert_int_equal(select_number(&s, "SELECT sum(late) FROM shards"), 0);
+    assert_int_equal(select_number(&s, "SELECT max(id) FROM shards"), 101 / 20 + 1);
+    searching_close(&s);
 }
 
 static void test_trimmed_messages_leave_the_index(void **state)
@@ -620,6 +801,11 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_the_budget_ends_a_search_and_its_token_goes_on),
+        cmocka_unit_test(test_a_phrase_reads_no_message_that_only_has_its_words),
+        cmocka_unit_test(test_any_adjacent_words_are_found_as_a_phrase),
+        cmocka_unit_test(test_the_order_of_time_returns_while_searches_stay_complete),
+        cmocka_unit_test(test_a_restart_discards_an_unfinished_copy),
+        cmocka_unit_test(test_edits_of_old_messages_cause_no_copy),
         cmocka_unit_test(test_text_that_folds_to_more_uses_more_budget),
         cmocka_unit_test(test_the_deadline_also_ends_the_checks_after_a_scan),
         cmocka_unit_test(test_unreadable_messages_use_no_budget),

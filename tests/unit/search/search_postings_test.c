@@ -35,19 +35,6 @@ static void open_with_channel(struct searching *s, uint32_t shard_documents)
     apply(&s->chat, command);
 }
 
-static int64_t select_number(struct searching *s, const char *sql)
-{
-    sqlite3 *database;
-    sqlite3_stmt *row = NULL;
-    assert_int_equal(database_open_reader(s->dir, &database), 0);
-    assert_int_equal(database_prepare(database, &row, "%s", sql), 0);
-    assert_int_equal(database_step(row), 0);
-    const int64_t number = sqlite3_column_int64(row, 0);
-    sqlite3_finalize(row);
-    sqlite3_close(database);
-    return number;
-}
-
 /* Lists of every density, and terms that differ only after their first 8 bytes. */
 static void write_residues(size_t number, struct buf *out)
 {

@@ -8,6 +8,7 @@
 #define STEPS 500
 #define BURST_MESSAGES 1500
 #define TEXT_BYTES_MAX 64
+#define TWO_DAYS_MS (2 * 24 * 3600 * 1000)
 #define PICK(world, array) (array)[below(world, sizeof(array) / sizeof((array)[0]))]
 
 static const char *const channel_ids[] = {"a", "b", "c", "x", ROOM};
@@ -22,7 +23,8 @@ struct world {
     size_t count;
     size_t capacity;
     int64_t now_ms;
-    size_t hits; /* that were compared */
+    bool has_import; /* the times of channel "c" are two days behind */
+    size_t hits;     /* that were compared */
 };
 
 static uint64_t below(struct world *w, uint64_t bound)
@@ -41,7 +43,8 @@ static void append(struct world *w, struct command command)
 {
     /* Equal times are common, and the clock of a new leader may be behind. */
     w->now_ms += below(w, 50) == 0 ? -20 : (int64_t)below(w, 3);
-    command.timestamp_ms = w->now_ms;
+    const bool is_late = w->has_import && bytes_equal(command.channel_id, bytes_of_text("c"));
+    command.timestamp_ms = w->now_ms - (is_late ? TWO_DAYS_MS : 0);
     CHECK(ARRAY_RESERVE(&w->log, w->count, &w->capacity) == 0);
     w->log[w->count] = (struct buf){0};
     command_encode(&command, &w->log[w->count++]);
@@ -63,6 +66,9 @@ static void make_text(struct world *w, char text[TEXT_BYTES_MAX])
     int size = sprintf(text, " ");
     for (uint64_t left = 1 + below(w, 4); left > 0; left--) {
         size += sprintf(text + size, "%s ", PICK(w, words));
+    }
+    if (below(w, 4) == 0) {
+        sprintf(text + size, "http://x ");
     }
 }
 
@@ -227,7 +233,8 @@ static void scan(struct world *w, const struct search_request *request, char nee
     size_t kept = 0;
     for (size_t i = 0; i < rows->count; i++) {
         const struct row row = rows->list[i];
-        if (row.is_wanted && strstr(row.text, needles[0]) && strstr(row.text, needles[1])) {
+        if (row.is_wanted && (!request->has_link || strstr(row.text, "http")) &&
+            strstr(row.text, needles[0]) && strstr(row.text, needles[1])) {
             rows->list[kept++] = row;
         }
     }
@@ -244,7 +251,12 @@ static void add_to_query(struct world *w, struct buf *query, char needle[32])
 {
     const char *one = PICK(w, words);
     const char *two = PICK(w, words);
-    switch (below(w, 4)) {
+    const char *three = PICK(w, words);
+    switch (below(w, 6)) {
+    case 3:
+        buf_printf(query, "\"%s %s %.2s*\" ", one, two, three);
+        sprintf(needle, " %s %s %.2s", one, two, three);
+        break;
     case 0:
         buf_printf(query, "%.3s* ", one);
         sprintf(needle, " %.3s", one);
@@ -298,6 +310,7 @@ static void compare(struct world *w)
     request.author_id = below(w, 4) == 0 ? bytes_of_text(PICK(w, people)) : (struct bytes){0};
     request.before_ms = below(w, 3) == 0 ? w->now_ms - (int64_t)below(w, w->count / 2 + 1) : 0;
     request.after_ms = below(w, 4) == 0 ? w->now_ms - (int64_t)below(w, w->count) : 0;
+    request.has_link = below(w, 6) == 0;
     struct rows rows = {0};
     scan(w, &request, needles, &rows);
     compare_pages(w, request, &rows);
@@ -334,7 +347,7 @@ static void test_a_search_equals_a_plain_scan(void **state)
     for (uint64_t seed = 1; seed <= SEEDS; seed++) {
         /* Small shards are reclaimed often. Large ones have several zones. */
         bool has_bursts = seed % 4 == 0;
-        struct world w = {.now_ms = 1000000};
+        struct world w = {.now_ms = 1000000000, .has_import = seed > SEEDS / 2};
         print_message("seed %u\n", (unsigned)seed);
         random_seed(&w.random, seed);
         searching_open(&w.s, has_bursts ? 5000 : 20);

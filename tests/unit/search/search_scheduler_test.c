@@ -80,6 +80,7 @@ static void start_searcher(struct contest *contest, struct searcher *searcher, b
     searcher->request.client = searcher->request.context = searcher;
     searcher->request.is_abandoned = &searcher->is_abandoned;
     searcher->request.wait_until_ns = searcher->request.deadline_ns; /* outlasts an AWAIT */
+    searcher->request.list_private = NULL;
     searcher->request.find_channel = is_slow ? find_slowly : find_as_newcomer;
     assert_int_equal(pthread_create(&searcher->thread, NULL, run_searcher, searcher), 0);
 }

@@ -257,6 +257,8 @@ class AsyncClient:
         match_forms: bool = False,
         excluded: str = "",
         has_file: bool = False,
+        has_link: bool = False,
+        file_type: str = "",
         page_size: int = 100,
         timeout: float | None = None,
     ) -> AsyncFeed[SearchPage]:
@@ -267,6 +269,7 @@ class AsyncClient:
         request = pb.SearchMessagesRequest(query=query, channel_id=channel_id, author_id=author_id, limit=page_size)
         request.after_unix_ms, request.before_unix_ms = _unix_ms(after), _unix_ms(before)
         request.match_forms, request.excluded, request.has_file = match_forms, excluded, has_file
+        request.has_link, request.file_type = has_link, file_type
 
         async def pages() -> AsyncGenerator[list[SearchPage], None]:
             while True:

@@ -1316,9 +1316,11 @@ class SearchMessagesRequest(_message.Message):
     MATCH_FORMS_FIELD_NUMBER: _builtins.int
     EXCLUDED_FIELD_NUMBER: _builtins.int
     HAS_FILE_FIELD_NUMBER: _builtins.int
+    HAS_LINK_FIELD_NUMBER: _builtins.int
+    FILE_TYPE_FIELD_NUMBER: _builtins.int
     query: _builtins.str
-    """Whole words, "a phrase" and `prefix*`, all of which must occur. At most 1 KiB. With author_id or has_file it may
-    be empty.
+    """Whole words, "a phrase" and `prefix*`, all of which must occur. At most 1 KiB. With author_id, has_file,
+    has_link or file_type it may be empty.
     """
     channel_id: _builtins.str
     """empty: all channels"""
@@ -1338,6 +1340,10 @@ class SearchMessagesRequest(_message.Message):
     """words, "phrases" and `prefix*` as in the query, none of which may occur; at most 1 KiB"""
     has_file: _builtins.bool
     """only messages with a file"""
+    has_link: _builtins.bool
+    """only messages whose text has an http or https URL"""
+    file_type: _builtins.str
+    """Only messages with such a file: an extension such as `pdf`, or `image`, `video` or `audio`. At most 32 bytes."""
     def __init__(
         self,
         *,
@@ -1351,10 +1357,12 @@ class SearchMessagesRequest(_message.Message):
         match_forms: _builtins.bool = ...,
         excluded: _builtins.str = ...,
         has_file: _builtins.bool = ...,
+        has_link: _builtins.bool = ...,
+        file_type: _builtins.str = ...,
     ) -> None: ...
     _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["after_unix_ms", b"after_unix_ms", "author_id", b"author_id", "before_unix_ms", b"before_unix_ms", "channel_id", b"channel_id", "excluded", b"excluded", "has_file", b"has_file", "limit", b"limit", "match_forms", b"match_forms", "page_token", b"page_token", "query", b"query"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["after_unix_ms", b"after_unix_ms", "author_id", b"author_id", "before_unix_ms", b"before_unix_ms", "channel_id", b"channel_id", "excluded", b"excluded", "file_type", b"file_type", "has_file", b"has_file", "has_link", b"has_link", "limit", b"limit", "match_forms", b"match_forms", "page_token", b"page_token", "query", b"query"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 
@@ -1402,11 +1410,13 @@ class SearchMessagesResponse(_message.Message):
     NEXT_PAGE_TOKEN_FIELD_NUMBER: _builtins.int
     IS_PARTIAL_FIELD_NUMBER: _builtins.int
     MATCHED_FORMS_FIELD_NUMBER: _builtins.int
+    IS_FILTERED_FIELD_NUMBER: _builtins.int
     next_page_token: _builtins.str
     """empty: there are no more hits"""
     is_partial: _builtins.bool
     """hits may be missing: the index is behind, or the search ran out of time"""
     matched_forms: _builtins.str
+    is_filtered: _builtins.bool
     @_builtins.property
     def hits(self) -> _containers.RepeatedCompositeFieldContainer[Global___SearchHit]: ...
     def __init__(
@@ -1416,13 +1426,19 @@ class SearchMessagesResponse(_message.Message):
         next_page_token: _builtins.str = ...,
         is_partial: _builtins.bool = ...,
         matched_forms: _builtins.str = ...,
+        is_filtered: _builtins.bool = ...,
     ) -> None: ...
-    _HasFieldArgType: _TypeAlias = _typing.Literal["forms", b"forms", "matched_forms", b"matched_forms"]  # noqa: Y015
+    _HasFieldArgType: _TypeAlias = _typing.Literal["filter", b"filter", "forms", b"forms", "is_filtered", b"is_filtered", "matched_forms", b"matched_forms"]  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["forms", b"forms", "hits", b"hits", "is_partial", b"is_partial", "matched_forms", b"matched_forms", "next_page_token", b"next_page_token"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["filter", b"filter", "forms", b"forms", "hits", b"hits", "is_filtered", b"is_filtered", "is_partial", b"is_partial", "matched_forms", b"matched_forms", "next_page_token", b"next_page_token"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
+    _WhichOneofReturnType_filter: _TypeAlias = _typing.Literal["is_filtered"]  # noqa: Y015
+    _WhichOneofArgType_filter: _TypeAlias = _typing.Literal["filter", b"filter"]  # noqa: Y015
     _WhichOneofReturnType_forms: _TypeAlias = _typing.Literal["matched_forms"]  # noqa: Y015
     _WhichOneofArgType_forms: _TypeAlias = _typing.Literal["forms", b"forms"]  # noqa: Y015
+    @_typing.overload
+    def WhichOneof(self, oneof_group: _WhichOneofArgType_filter) -> _WhichOneofReturnType_filter | None: ...
+    @_typing.overload
     def WhichOneof(self, oneof_group: _WhichOneofArgType_forms) -> _WhichOneofReturnType_forms | None: ...
 
 Global___SearchMessagesResponse: _TypeAlias = SearchMessagesResponse  # noqa: Y015

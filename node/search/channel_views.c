@@ -1,0 +1,120 @@
+/* Asks the request's callbacks, once for each channel. */
+#include "search/channel_views.h"
+
+#include "base/errors.h"
+#include "chat/accounts/account.h"
+#include "chat/channels/conversation.h"
+
+#include <stdlib.h>
+
+static const struct view unreadable;
+
+int channel_views_init(struct channel_views *views, struct channels *channels,
+                       const struct search_request *request)
+{
+    pthread_mutex_lock(&channels->lock);
+    *views = (struct channel_views){.channels = channels,
+                                    .request = request,
+                                    .count = channels->count,
+                                    .last_public = channels->last_public};
+    pthread_mutex_unlock(&channels->lock);
+    views->by_ordinal = (const struct view **)calloc(views->count + 1, sizeof(struct view *));
+    return views->by_ordinal != NULL ? 0 : ERR_NOMEM;
+}
+
+void channel_views_finish(struct channel_views *views)
+{
+    while (views->readable != NULL) {
+        struct view *view = views->readable;
+        views->readable = view->next;
+        free(view);
+    }
+    free((void *)views->by_ordinal);
+}
+
+/* Accepts NULL. */
+static int look_up(struct channel_views *views, const struct indexed_channel *channel)
+{
+    if (channel == NULL || channel->ordinal >= views->count ||
+        views->by_ordinal[channel->ordinal] != NULL) {
+        return 0;
+    }
+    const struct bytes id = bytes_of_text(channel->id);
+    struct channel_info info;
+    const int rc = views->request->find_channel(views->request->context, id, &info);
+    views->by_ordinal[channel->ordinal] = &unreadable;
+    if (rc != 0) {
+        return rc == ERR_NOT_FOUND ? 0 : rc;
+    }
+    struct view *view = malloc(sizeof(*view));
+    if (view == NULL) {
+        return ERR_NOMEM;
+    }
+    *view = (struct view){views->readable, channel->ordinal, info.first_sequence,
+                          channel_key_of(&info)};
+    view->key.id = id;
+    views->by_ordinal[channel->ordinal] = views->readable = view;
+    views->readable_count++;
+    return 0;
+}
+
+int channel_views_find(struct channel_views *views, uint64_t ordinal, const struct view **out)
+{
+    if (ordinal >= views->count) {
+        return ERR_NOT_FOUND;
+    }
+    if (views->by_ordinal[ordinal] == NULL) {
+        pthread_mutex_lock(&views->channels->lock);
+        const struct indexed_channel *channel = channels_at(views->channels, ordinal);
+        pthread_mutex_unlock(&views->channels->lock);
+        const int rc = look_up(views, channel);
+        if (rc != 0) {
+            return rc;
+        }
+    }
+    *out = views->by_ordinal[ordinal];
+    return *out == NULL || *out == &unreadable ? ERR_NOT_FOUND : 0;
+}
+
+static int look_up_private(struct channel_views *views, struct bytes plain_id)
+{
+    struct buf id = {0};
+    buf_append_text(&id, PRIVATE_MARK);
+    buf_append(&id, plain_id.data, plain_id.size);
+    if (buf_failed(&id)) {
+        buf_finish(&id);
+        return ERR_NOMEM;
+    }
+    pthread_mutex_lock(&views->channels->lock);
+    const struct indexed_channel *channel = channels_find(views->channels, buf_bytes(&id));
+    pthread_mutex_unlock(&views->channels->lock);
+    buf_finish(&id);
+    return look_up(views, channel);
+}
+
+static int find_private(struct channel_views *views, size_t count_max)
+{
+    struct buf ids = {0};
+    int rc = views->request->list_private(views->request->context, count_max + 1, &ids);
+    struct bytes list = buf_bytes(&ids);
+    rc = rc == 0 && account_list_count(list) > count_max ? ERR_FULL : rc;
+    for (struct bytes id; rc == 0 && account_list_next(&list, &id);) {
+        rc = look_up_private(views, id);
+    }
+    buf_finish(&ids);
+    return rc;
+}
+
+int channel_views_find_all(struct channel_views *views, size_t count_max)
+{
+    if (views->request->list_private == NULL || views->readable_count > count_max) {
+        return ERR_FULL;
+    }
+    int rc = find_private(views, count_max);
+    for (const struct indexed_channel *channel = views->last_public;
+         rc == 0 && channel != NULL && views->readable_count <= count_max;
+         channel = channel->next_public) {
+        rc = look_up(views, channel);
+    }
+    return rc == 0 && views->readable_count > count_max ? ERR_FULL : rc;
+}

@@ -1,0 +1,37 @@
+/* The channels as the caller of one search sees them, each looked up when it is first needed. */
+#ifndef RAFTOGRAM_SEARCH_CHANNEL_VIEWS_H
+#define RAFTOGRAM_SEARCH_CHANNEL_VIEWS_H
+
+#include "search/channels.h"
+#include "search/search.h"
+
+/* A channel that the caller may read. */
+struct view {
+    struct view *next;
+    uint64_t ordinal;
+    uint64_t first_sequence;
+    struct channel_key key;
+};
+
+struct channel_views {
+    struct channels *channels;
+    const struct search_request *request;
+    const struct view **by_ordinal; /* NULL: not looked up */
+    size_t count;                   /* of the channels, when the search began */
+    const struct indexed_channel *last_public;
+    struct view *readable; /* a list of those found so far */
+    size_t readable_count;
+};
+
+/* Errors: ERR_NOMEM. Finish them in every case. */
+int channel_views_init(struct channel_views *views, struct channels *channels,
+                       const struct search_request *request);
+void channel_views_finish(struct channel_views *views);
+/* Errors: ERR_NOT_FOUND (it is not readable, or newer than the search), ERR_NOMEM, those of the
+ * store. */
+int channel_views_find(struct channel_views *views, uint64_t ordinal, const struct view **out);
+/* Completes `readable`. It looks up none of the private channels of others.
+ * Errors: ERR_FULL (there may be more than `count_max`), ERR_NOMEM, those of the store. */
+int channel_views_find_all(struct channel_views *views, size_t count_max);
+
+#endif
