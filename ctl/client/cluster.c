@@ -5,6 +5,7 @@
 #include "base/clock.h"
 #include "base/cluster.h"
 #include "base/errors.h"
+#include "base/list.h"
 #include "cli/complain.h"
 #include "client/credentials.h"
 #include "google/rpc/error_details.pb-c.h"
@@ -61,6 +62,9 @@ struct cluster {
     bool has_connected; /* a call that failed has reached some node */
     struct answer last_error;
     int (*confirm_login)(struct cluster *cluster);
+    struct list pendings; /* whose first attempt has not been waited for */
+    size_t window;
+    size_t window_successes; /* since it has changed */
 };
 
 static uint64_t now_ns(void)
@@ -108,6 +112,8 @@ int cluster_create(char *const *addresses, size_t count, uint64_t timeout_ms,
     cluster->timeout_ms = timeout_ms;
     cluster->look_up_until_ns = now_ns() + timeout_ms * NS_PER_MS;
     cluster->credentials = credentials;
+    list_init(&cluster->pendings);
+    cluster->window = CLUSTER_PENDING_MAX;
     /* What gRPC itself has to say is in the answers. */
     setenv("GRPC_VERBOSITY", "NONE", 0);
     int rc = rpc_loop_create("ctl", &cluster->loop);
@@ -1240,6 +1246,58 @@ bool cluster_confirm_login(struct cluster *cluster, const struct answer *answer)
            cluster->confirm_login(cluster) == 0;
 }
 
+struct cluster_pending {
+    struct cluster *cluster;
+    struct list link; /* in cluster.pendings, until it is settled */
+    bool is_settled;
+    const struct cluster_call *call;
+    struct bytes request;
+    struct crowd crowd;
+    struct exchange exchange;
+};
+
+size_t cluster_window(const struct cluster *cluster)
+{
+    return cluster->window;
+}
+
+/* As TCP's window, it halves under overload, and grows by one for each window that succeeds. */
+static void adapt_window(struct cluster *cluster, const struct answer *answer)
+{
+    if (answer->code == GRPC_STATUS_RESOURCE_EXHAUSTED ||
+        answer->code == GRPC_STATUS_DEADLINE_EXCEEDED) {
+        cluster->window = (cluster->window + 1) / 2;
+        cluster->window_successes = 0;
+    } else if (answer->code == GRPC_STATUS_OK && cluster->window < CLUSTER_PENDING_MAX &&
+               ++cluster->window_successes == cluster->window) {
+        cluster->window++;
+        cluster->window_successes = 0;
+    }
+}
+
+/* Waits for the first attempt, and keeps its response. */
+static void settle(struct cluster_pending *pending)
+{
+    if (pending->is_settled) {
+        return;
+    }
+    crowd_wait(&pending->crowd, 1);
+    crowd_finish(&pending->crowd);
+    exchange_release(&pending->exchange);
+    list_remove(&pending->link);
+    pending->is_settled = true;
+    adapt_window(pending->cluster, &pending->exchange.answer);
+}
+
+/* A call is repeated alone: the others may be what overloads the node, and a connection is replaced
+ * only while it has no calls. */
+static void settle_all(struct cluster *cluster)
+{
+    while (!list_is_empty(&cluster->pendings)) {
+        settle(LIST_ENTRY(cluster->pendings.next, struct cluster_pending, link));
+    }
+}
+
 static int call_until_done(struct cluster *cluster, const struct cluster_call *call,
                            struct bytes request, ProtobufCMessage **out)
 {
@@ -1262,6 +1320,7 @@ static int call_until_done(struct cluster *cluster, const struct cluster_call *c
             (call->may_be_forbidden && answer.code == GRPC_STATUS_PERMISSION_DENIED)) {
             return 0;
         }
+        settle_all(cluster);
         if (cluster_confirm_login(cluster, &answer)) {
             attempts.deadline_ns = now_ns() + cluster->timeout_ms * NS_PER_MS;
             continue;
@@ -1310,13 +1369,6 @@ int cluster_call(struct cluster *cluster, const struct cluster_call *call, Proto
     return code;
 }
 
-struct cluster_pending {
-    const struct cluster_call *call;
-    struct bytes request;
-    struct crowd crowd;
-    struct exchange exchange;
-};
-
 int cluster_start(struct cluster *cluster, const struct cluster_call *call, struct bytes request,
                   struct cluster_pending **out)
 {
@@ -1326,8 +1378,10 @@ int cluster_start(struct cluster *cluster, const struct cluster_call *call, stru
     if (pending == NULL) {
         return ERR_NOMEM;
     }
-    *pending = (struct cluster_pending){
-        .call = call, .request = request, .exchange.may_forward = cluster->is_forwarding};
+    *pending = (struct cluster_pending){.cluster = cluster,
+                                        .call = call,
+                                        .request = request,
+                                        .exchange.may_forward = cluster->is_forwarding};
     uint64_t deadline_ns =
         attempt_deadline_ns(cluster, call, &(struct attempts){.deadline_ns = UINT64_MAX});
     struct rpc_channel *channel =
@@ -1335,6 +1389,7 @@ int cluster_start(struct cluster *cluster, const struct cluster_call *call, stru
     crowd_init(&pending->crowd);
     exchange_start(&pending->exchange, &pending->crowd, channel, call->path, request,
                    call->response, deadline_ns);
+    list_push_back(&cluster->pendings, &pending->link);
     *out = pending;
     return 0;
 }
@@ -1342,9 +1397,7 @@ int cluster_start(struct cluster *cluster, const struct cluster_call *call, stru
 /* Frees it, and returns its response; NULL if there is none. */
 static ProtobufCMessage *end_pending(struct cluster_pending *pending)
 {
-    crowd_wait(&pending->crowd, 1);
-    crowd_finish(&pending->crowd);
-    exchange_release(&pending->exchange);
+    settle(pending);
     ProtobufCMessage *response = pending->exchange.response;
     free(pending);
     return response;
@@ -1355,7 +1408,11 @@ int cluster_await(struct cluster *cluster, struct cluster_pending *pending, Prot
     const struct cluster_call *call = pending->call;
     struct bytes request = pending->request;
     *out = end_pending(pending);
-    return *out != NULL ? 0 : call_until_done(cluster, call, request, out);
+    if (*out != NULL) {
+        return 0;
+    }
+    settle_all(cluster);
+    return call_until_done(cluster, call, request, out);
 }
 
 void cluster_abandon(struct cluster_pending *pending)
@@ -1363,7 +1420,7 @@ void cluster_abandon(struct cluster_pending *pending)
     if (pending == NULL) {
         return;
     }
-    if (pending->exchange.call != NULL) {
+    if (!pending->is_settled && pending->exchange.call != NULL) {
         rpc_client_cancel(pending->exchange.call);
     }
     protobuf_c_message_free_unpacked(end_pending(pending), NULL);
@@ -1411,6 +1468,7 @@ int cluster_stream(struct cluster *cluster, const struct cluster_stream *stream)
             is_refused |= answer.code == GRPC_STATUS_DATA_LOSS;
             return give_up(cluster, &call, &answer, is_refused, false);
         }
+        settle_all(cluster);
         turn_to_next_node(cluster);
     }
 }

@@ -131,6 +131,10 @@ int cluster_call(struct cluster *cluster, const struct cluster_call *call, Proto
 /* A call that runs while the caller does other things, and makes other calls. */
 struct cluster_pending;
 
+/* Returns how many such calls to have at once. It falls when the node is overloaded. */
+#define CLUSTER_PENDING_MAX 128 /* half of the default of limits.per_client.calls */
+size_t cluster_window(const struct cluster *cluster);
+
 /* Starts the first attempt of a call that is not CALL_ONCE. `request` is packed, and is used in
  * place of call->request. Both must stay valid until the call has ended. Errors: ERR_NOMEM. */
 int cluster_start(struct cluster *cluster, const struct cluster_call *call, struct bytes request,

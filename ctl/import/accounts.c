@@ -1,11 +1,12 @@
-/* Accounts are made one after the other, so that the same export always gets the same ids. */
+/* People who may compete for an id are imported one after the other, so that the same export always
+ * gets the same ids. */
 #include "import/accounts.h"
 
 #include "accounts/accounts.h"
-#include "base/progress.h"
 #include "cli/complain.h"
 #include "cli/field.h"
 #include "import/identity.h"
+#include "import/overlap.h"
 #include "raftogram/v1/import.pb-c.h"
 
 #include <ctype.h>
@@ -29,6 +30,7 @@ struct wish {
 struct step {
     struct importer *importer;
     struct wish *wishes; /* one for each person */
+    size_t *ranked;      /* the indexes of the people, by rank */
     void *planned_ids;   /* a tsearch() tree, for a dry run */
 };
 
@@ -45,7 +47,7 @@ static int call_import(struct importer *importer, const Raftogram__V1__ImportUse
         .request = &request->base,
         .response = &raftogram__v1__import_user_response__descriptor,
     };
-    return cluster_call(importer->cluster, &call, (ProtobufCMessage **)out);
+    return overlap_call(importer, &call, (ProtobufCMessage **)out);
 }
 
 int import_accounts_probe(struct importer *importer)
@@ -184,7 +186,7 @@ static int suggest_id(struct importer *importer, const char *name,
         .response = &raftogram__v1__suggest_user_id_response__descriptor,
     };
     Raftogram__V1__SuggestUserIdResponse *response;
-    int code = cluster_call(importer->cluster, &call, (ProtobufCMessage **)&response);
+    int code = overlap_call(importer, &call, (ProtobufCMessage **)&response);
     if (code == 0) {
         importer_fit(response->user_id, out, IMPORT_USER_ID_BYTES_MAX + 1);
         protobuf_c_message_free_unpacked(&response->base, NULL);
@@ -262,6 +264,7 @@ static int import_leniently(struct importer *importer, const struct source_perso
         request->display_name = field_of_text(NULL);
         code = call_import(importer, request, person->name, NULL, out);
     }
+    overlap_await_earlier(importer);
     report_tally(&importer->report, &importer->report.skipped, reason, 1, person->name);
     return code;
 }
@@ -292,7 +295,7 @@ static int set_end_date(struct importer *importer, const struct source_person *p
         .response = &raftogram__v1__user_response__descriptor,
     };
     ProtobufCMessage *response = NULL;
-    int code = cluster_call(importer->cluster, &call, &response);
+    int code = overlap_call(importer, &call, &response);
     protobuf_c_message_free_unpacked(response, NULL);
     return code;
 }
@@ -328,6 +331,7 @@ static int compare_account(struct importer *importer, const struct source_person
     if (code != 0) {
         return code;
     }
+    overlap_await_earlier(importer);
     const Raftogram__V1__User *user = response->n_users == 1 ? response->users[0] : NULL;
     bool is_enabled = user != NULL && !user->is_disabled;
     bool lacks_role = user != NULL && user->n_roles == 0 && !user->is_external &&
@@ -375,6 +379,7 @@ static int report_existing(struct importer *importer, const struct source_person
 {
     struct buf outcome = {0};
     int code = person->is_unlisted ? 0 : compare_account(importer, person, &outcome);
+    overlap_await_earlier(importer);
     if (importer->is_dry_run || outcome.size > 0) {
         report_plan(&importer->report, person->is_bot ? "bot" : "person", person->name,
                     importer->accounts[person->index].id,
@@ -388,14 +393,14 @@ static int report_account(struct importer *importer, const struct source_person 
                           const char *preferred, bool is_new)
 {
     const struct import_account *account = &importer->accounts[person->index];
+    if (!is_new && !account->is_erased) {
+        return report_existing(importer, person);
+    }
+    overlap_await_earlier(importer);
     if (account->is_erased) {
         report_tally(&importer->report, &importer->report.skipped, "people who were erased here", 1,
                      account->id);
         return 0;
-    }
-    importer->report.users++;
-    if (!is_new) {
-        return report_existing(importer, person);
     }
     importer->report.new_users++;
     report_tally(&importer->report, &importer->report.altered, "names that were cut to 128 bytes",
@@ -446,6 +451,14 @@ static int import_person(struct step *step, const struct source_person *person,
     request.is_bot = person->is_bot;
     request.is_disabled = person->has_left;
     request.dry_run = importer->is_dry_run || account->has_own_key;
+    const bool needs_end_date = !importer->is_dry_run && request.is_guest && !person->has_left &&
+                                person->guest_until_ms != 0;
+    if (existing_id == NULL) {
+        overlap_claim(importer, bytes_of_text(preferred)); /* a taken id gets a suffix */
+    }
+    if (needs_end_date) { /* an interruption leaves at most one guest without it */
+        overlap_await_earlier(importer);
+    }
     Raftogram__V1__ImportUserResponse *response;
     int code = import_leniently(importer, person, &request, &response);
     if (code != 0) {
@@ -454,11 +467,11 @@ static int import_person(struct step *step, const struct source_person *person,
     importer_fit(response->user_id, account->id, sizeof(account->id));
     account->is_erased = response->is_erased;
     account->is_new = response->created;
+    importer->report.users += !account->is_erased;
     if (importer->is_dry_run && response->created) {
         code = plan_id(step, preferred, request, account);
     }
-    if (!importer->is_dry_run && response->created && request.is_guest && !person->has_left &&
-        person->guest_until_ms != 0) {
+    if (needs_end_date && response->created) {
         code = set_end_date(importer, person);
     }
     code = code != 0 || importer->comeback != NULL ? code : identity_store(importer, person);
@@ -477,9 +490,18 @@ int import_account_as(struct importer *importer, const struct source_person *per
     return code;
 }
 
-static int prepare_person(struct importer *importer, const struct source_person *person,
-                          struct wish *wish)
+static int look_up_person(void *context, size_t index)
 {
+    struct importer *importer = context;
+    return identity_look_up(importer, importer->contents->people[index]);
+}
+
+static int prepare_person(void *context, size_t index)
+{
+    const struct step *step = context;
+    struct importer *importer = step->importer;
+    const struct source_person *person = importer->contents->people[index];
+    struct wish *wish = &step->wishes[index];
     int code = identity_decide(importer, person, wish->mapped_id);
     if (code != 0) {
         return code;
@@ -497,39 +519,52 @@ static enum rank rank_of(const struct source_person *person, const char *preferr
     return is_other ? RANK_OTHER : RANK_MEMBER;
 }
 
-int import_accounts(struct importer *importer)
+static void rank_people(struct step *step)
 {
-    size_t count = importer->contents->person_count;
-    struct step step = {.importer = importer, .wishes = calloc(count + 1, sizeof(struct wish))};
-    if (step.wishes == NULL) {
-        return importer_fail_without_memory();
-    }
-    identity_fingerprint_server(importer);
-    int code = read_mappings(&step);
-    struct progress progress;
-    progress_begin_count(&progress, "earlier runs", count);
-    for (size_t i = 0; i < count && code == 0; i++) {
-        code = identity_look_up(importer, importer->contents->people[i]);
-        progress_advance(&progress, 1);
-    }
-    progress_begin_count(&progress, "ids", count);
-    for (size_t i = 0; i < count && code == 0; i++) {
-        code = prepare_person(importer, importer->contents->people[i], &step.wishes[i]);
-        progress_advance(&progress, 1);
-    }
-    code = code == 0 && importer->needs_mapping ? EXIT_REFUSED : code;
-    progress_begin_count(&progress, "people", count);
+    const struct source_contents *contents = step->importer->contents;
+    size_t count = 0;
     for (enum rank rank = 0; rank < RANKS_COUNT; rank++) {
-        for (size_t i = 0; i < count && code == 0; i++) {
-            const struct source_person *person = importer->contents->people[i];
-            if (rank_of(person, step.wishes[i].preferred) == rank) {
-                code = import_person(&step, person, &step.wishes[i]);
-                progress_advance(&progress, 1);
+        for (size_t i = 0; i < contents->person_count; i++) {
+            if (rank_of(contents->people[i], step->wishes[i].preferred) == rank) {
+                step->ranked[count++] = i;
             }
         }
     }
-    progress_end(&progress);
+}
+
+static int import_ranked_person(void *context, size_t place)
+{
+    struct step *step = context;
+    const size_t index = step->ranked[place];
+    return import_person(step, step->importer->contents->people[index], &step->wishes[index]);
+}
+
+static int import_people(struct step *step)
+{
+    struct importer *importer = step->importer;
+    const size_t count = importer->contents->person_count;
+    identity_fingerprint_server(importer);
+    int code = read_mappings(step);
+    code =
+        code != 0 ? code : overlap_run(importer, "earlier runs", count, look_up_person, importer);
+    code = code != 0 ? code : overlap_run(importer, "ids", count, prepare_person, step);
+    if (code != 0 || importer->needs_mapping) {
+        return code != 0 ? code : EXIT_REFUSED;
+    }
+    rank_people(step);
+    return overlap_run(importer, "people", count, import_ranked_person, step);
+}
+
+int import_accounts(struct importer *importer)
+{
+    const size_t count = importer->contents->person_count;
+    struct step step = {.importer = importer,
+                        .wishes = calloc(count + 1, sizeof(struct wish)),
+                        .ranked = calloc(count + 1, sizeof(size_t))};
+    const int code = step.wishes != NULL && step.ranked != NULL ? import_people(&step)
+                                                                : importer_fail_without_memory();
     tdestroy(step.planned_ids, keep_id);
+    free(step.ranked);
     free(step.wishes);
     return code;
 }

@@ -1,7 +1,10 @@
-/* A short queue of packed requests. The oldest one is always in flight, and is the one awaited. */
+/* A batch is filled, waits for its channel, and is then in flight: first to find what the cluster
+ * has of it, unless the channel is new, and then to send the rest. The oldest call is the one
+ * awaited. */
 #include "import/batches.h"
 
 #include "base/check.h"
+#include "base/list.h"
 #include "cli/complain.h"
 #include "cli/field.h"
 #include "import/channels.h"
@@ -11,11 +14,13 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define BATCH_MESSAGES_MAX PREVIEW_MESSAGES_MAX
 #define BATCH_BYTES_MAX (256 << 10) /* unless it has only one message, and its PART_TAILs */
-#define QUEUED_MAX 8
-#define IN_FLIGHT_MAX 4
+/* No more than a node lets one client have in flight (docs/design/fairness.md). */
+#define IN_FLIGHT_ENTRIES_MAX 4000
+#define IN_FLIGHT_BYTES_MAX (1 << 20)
 #define OUTCOME(name) RAFTOGRAM__V1__IMPORT_RESULT__OUTCOME__##name
+
+static_assert(BATCH_MESSAGES_MAX <= PREVIEW_MESSAGES_MAX, "a batch is previewed whole");
 
 struct item {
     enum part_kind kind;
@@ -26,51 +31,98 @@ struct item {
 };
 
 struct batch {
+    struct list link;
     const struct source_conversation *conversation;
     struct buf request;
-    struct item items[BATCH_MESSAGES_MAX];
+    struct buf find_request; /* empty unless that call is in flight */
     size_t count;
     size_t reaction_count;
     size_t file_count;
+    size_t entry_count; /* these two: as it was closed */
+    size_t size_bytes;
     struct cluster_call call;
     struct answer refusal;
     struct cluster_pending *pending; /* NULL: not started */
+    struct item items[BATCH_MESSAGES_MAX];
+};
+
+struct queue {
+    struct list batches;
+    size_t count;
+    size_t entry_count; /* messages and reactions */
+    size_t size_bytes;
 };
 
 struct batches {
     struct importer *importer;
-    struct batch ring[QUEUED_MAX];
-    size_t first;
-    size_t closed_count; /* the one after them is being filled */
+    struct batch *open; /* that is being filled; may be NULL */
+    struct queue waiting;
+    struct queue in_flight; /* in the order of their calls */
     size_t upload_count;
 };
+
+static void enqueue(struct queue *queue, struct batch *batch)
+{
+    list_push_back(&queue->batches, &batch->link);
+    queue->count++;
+    queue->entry_count += batch->entry_count;
+    queue->size_bytes += batch->size_bytes;
+}
+
+static struct batch *dequeue(struct queue *queue, struct list *link)
+{
+    struct batch *batch = LIST_ENTRY(link, struct batch, link);
+    list_remove(link);
+    queue->count--;
+    queue->entry_count -= batch->entry_count;
+    queue->size_bytes -= batch->size_bytes;
+    return batch;
+}
+
+static void destroy_batch(struct batches *batches, struct batch *batch)
+{
+    batches->upload_count -= batch->file_count;
+    cluster_abandon(batch->pending);
+    buf_finish(&batch->request);
+    buf_finish(&batch->find_request);
+    free(batch);
+}
+
+static void empty_queue(struct batches *batches, struct queue *queue)
+{
+    for (struct list *link = queue->batches.next, *next; link != &queue->batches; link = next) {
+        next = link->next;
+        destroy_batch(batches, dequeue(queue, link));
+    }
+}
 
 struct batches *batches_create(struct importer *importer)
 {
     struct batches *batches = calloc(1, sizeof(*batches));
     if (batches != NULL) {
         batches->importer = importer;
+        list_init(&batches->waiting.batches);
+        list_init(&batches->in_flight.batches);
     }
     return batches;
 }
 
 void batches_destroy(struct batches *batches)
 {
-    for (size_t i = 0; batches != NULL && i < QUEUED_MAX; i++) {
-        cluster_abandon(batches->ring[i].pending);
-        buf_finish(&batches->ring[i].request);
+    if (batches == NULL) {
+        return;
     }
+    if (batches->open != NULL) {
+        destroy_batch(batches, batches->open);
+    }
+    empty_queue(batches, &batches->waiting);
+    empty_queue(batches, &batches->in_flight);
     free(batches);
 }
 
 size_t batches_count_uploads(const struct batches *batches)
 {
     return batches->upload_count;
-}
-
-static struct batch *batch_at(struct batches *batches, size_t place)
-{
-    return &batches->ring[(batches->first + place) % QUEUED_MAX];
 }
 
 /* ---- results ---- */
@@ -164,82 +216,24 @@ static int take_refusal(struct importer *importer, const struct batch *batch)
     return 0;
 }
 
-/* ---- the queue ---- */
+/* ---- one batch ---- */
 
-static bool follows_same_channel(struct batches *batches, size_t place)
+static struct import_channel *channel_of(const struct batches *batches, const struct batch *batch)
 {
-    for (size_t i = 0; i < place; i++) {
-        if (batch_at(batches, i)->conversation == batch_at(batches, place)->conversation) {
-            return true;
-        }
-    }
-    return false;
+    return &batches->importer->channels[batch->conversation->index];
 }
 
-static int start_batches(struct batches *batches)
+static Raftogram__V1__ImportMessagesRequest *unpack(const struct batch *batch)
 {
-    struct importer *importer = batches->importer;
-    size_t in_flight = 0;
-    for (size_t i = 0; i < batches->closed_count && in_flight < IN_FLIGHT_MAX; i++) {
-        struct batch *batch = batch_at(batches, i);
-        const struct import_channel *channel = &importer->channels[batch->conversation->index];
-        if (channel->is_refused || follows_same_channel(batches, i)) {
-            continue;
-        }
-        in_flight++;
-        if (batch->pending != NULL) {
-            continue;
-        }
-        batch->call = (struct cluster_call){
-            .kind = CALL_REPEATABLE,
-            .path = IMPORT_PATH("ImportMessages"),
-            .what = "channel",
-            .name = channel->id,
-            .refusal = &batch->refusal,
-            .response = &raftogram__v1__import_messages_response__descriptor,
-        };
-        if (cluster_start(importer->cluster, &batch->call, buf_bytes(&batch->request),
-                          &batch->pending) != 0) {
-            return importer_fail_without_memory();
-        }
-    }
-    return 0;
-}
-
-static int finish_oldest(struct batches *batches)
-{
-    struct importer *importer = batches->importer;
-    struct batch *batch = batch_at(batches, 0);
-    int code = 0;
-    if (batch->pending != NULL) {
-        ProtobufCMessage *response = NULL;
-        code = cluster_await(importer->cluster, batch->pending, &response);
-        if (code == 0) {
-            code = response != NULL ? take_response(importer, batch, (const void *)response)
-                                    : take_refusal(importer, batch);
-        }
-        protobuf_c_message_free_unpacked(response, NULL);
-    } else {
-        CHECK(importer->channels[batch->conversation->index].is_refused);
-    }
-    batches->upload_count -= batch->file_count;
-    batch->pending = NULL;
-    batch->count = batch->reaction_count = batch->file_count = 0;
-    buf_reset(&batch->request);
-    batches->first = (batches->first + 1) % QUEUED_MAX;
-    batches->closed_count--;
-    return code != 0 ? code : start_batches(batches);
+    return raftogram__v1__import_messages_request__unpack(NULL, batch->request.size,
+                                                          batch->request.data);
 }
 
 /* Counts the messages that need not be sent, and takes them out of the batch. */
-static int sift(struct batches *batches, struct batch *batch)
+static int sift(struct importer *importer, struct batch *batch,
+                const Raftogram__V1__FindImportedResponse *found)
 {
-    struct importer *importer = batches->importer;
-    if (!importer->is_dry_run && importer->channels[batch->conversation->index].is_new) {
-        return 0;
-    }
-    Raftogram__V1__ImportMessagesRequest *request = raftogram__v1__import_messages_request__unpack(
-        NULL, batch->request.size, batch->request.data);
+    Raftogram__V1__ImportMessagesRequest *request = unpack(batch);
     if (request == NULL) {
         return importer_fail_without_memory();
     }
@@ -248,8 +242,8 @@ static int sift(struct batches *batches, struct batch *batch)
     Raftogram__V1__ImportMessagesRequest rest = *request;
     rest.messages = needed;
     rest.n_messages = 0;
-    int code = preview_batch(importer, batch->conversation, request, previews);
-    for (size_t i = 0; i < request->n_messages && code == 0; i++) {
+    preview_batch(importer, batch->conversation, request, found, previews);
+    for (size_t i = 0; i < request->n_messages; i++) {
         if (previews[i].is_needed && !importer->is_dry_run) {
             batch->items[rest.n_messages] = batch->items[i];
             needed[rest.n_messages++] = request->messages[i];
@@ -259,34 +253,128 @@ static int sift(struct batches *batches, struct batch *batch)
     }
     batch->count = rest.n_messages;
     buf_reset(&batch->request);
-    if (batch->count > 0) {
-        json_pack_protobuf(&rest.base, &batch->request);
-    } else {
-        batches->upload_count -= batch->file_count;
-        batch->reaction_count = batch->file_count = 0;
-    }
+    json_pack_protobuf(&rest.base, &batch->request);
     raftogram__v1__import_messages_request__free_unpacked(request, NULL);
-    return code == 0 && buf_failed(&batch->request) ? importer_fail_without_memory() : code;
+    return buf_failed(&batch->request) ? importer_fail_without_memory() : 0;
+}
+
+/* Starts its next call, and puts it in flight, also on error. */
+static int start_call(struct batches *batches, struct batch *batch)
+{
+    const bool is_find = batch->find_request.size > 0;
+    batch->call = (struct cluster_call){
+        .kind = is_find ? CALL_READ : CALL_REPEATABLE,
+        .path = is_find ? IMPORT_PATH("FindImported") : IMPORT_PATH("ImportMessages"),
+        .what = "channel",
+        .name = channel_of(batches, batch)->id,
+        .refusal = &batch->refusal,
+        .response = is_find ? &raftogram__v1__find_imported_response__descriptor
+                            : &raftogram__v1__import_messages_response__descriptor,
+    };
+    channel_of(batches, batch)->is_busy = true;
+    enqueue(&batches->in_flight, batch);
+    const struct bytes request = buf_bytes(is_find ? &batch->find_request : &batch->request);
+    if (buf_failed(&batch->find_request) ||
+        cluster_start(batches->importer->cluster, &batch->call, request, &batch->pending) != 0) {
+        return importer_fail_without_memory();
+    }
+    return 0;
+}
+
+static int start_batch(struct batches *batches, struct batch *batch)
+{
+    if (!channel_of(batches, batch)->is_new) {
+        Raftogram__V1__ImportMessagesRequest *request = unpack(batch);
+        if (request != NULL) {
+            preview_pack_request(request, &batch->find_request);
+        }
+        batch->find_request.failed |= request == NULL;
+        raftogram__v1__import_messages_request__free_unpacked(request, NULL);
+    }
+    return start_call(batches, batch);
+}
+
+/* ---- the queues ---- */
+
+/* Returns whether it holds as much as may be in flight. */
+static bool is_full(const struct batches *batches, const struct queue *queue)
+{
+    return queue->count >= cluster_window(batches->importer->cluster) ||
+           queue->entry_count >= IN_FLIGHT_ENTRIES_MAX || queue->size_bytes >= IN_FLIGHT_BYTES_MAX;
+}
+
+static int start_batches(struct batches *batches)
+{
+    struct queue *waiting = &batches->waiting;
+    int code = 0;
+    for (struct list *link = waiting->batches.next, *next;
+         code == 0 && link != &waiting->batches && !is_full(batches, &batches->in_flight);
+         link = next) {
+        next = link->next;
+        const struct import_channel *channel =
+            channel_of(batches, LIST_ENTRY(link, struct batch, link));
+        if (channel->is_refused) {
+            destroy_batch(batches, dequeue(waiting, link));
+        } else if (!channel->is_busy) {
+            code = start_batch(batches, dequeue(waiting, link));
+        }
+    }
+    return code;
+}
+
+static int finish_oldest_call(struct batches *batches)
+{
+    struct importer *importer = batches->importer;
+    CHECK(batches->in_flight.count > 0);
+    struct batch *batch = dequeue(&batches->in_flight, batches->in_flight.batches.next);
+    const bool is_find = batch->find_request.size > 0;
+    ProtobufCMessage *response = NULL;
+    int code = cluster_await(importer->cluster, batch->pending, &response);
+    batch->pending = NULL;
+    buf_reset(&batch->find_request);
+    if (code == 0 && is_find) { /* if the channel is gone, the next call reports that */
+        code = sift(importer, batch, (const void *)response);
+    } else if (code == 0) {
+        code = response != NULL ? take_response(importer, batch, (const void *)response)
+                                : take_refusal(importer, batch);
+    }
+    protobuf_c_message_free_unpacked(response, NULL);
+    if (code == 0 && is_find && batch->count > 0) {
+        return start_call(batches, batch);
+    }
+    channel_of(batches, batch)->is_busy = false;
+    destroy_batch(batches, batch);
+    return code != 0 ? code : start_batches(batches);
 }
 
 /* Queues the batch that is being filled, and makes room for the next. */
 int batches_close(struct batches *batches)
 {
-    struct batch *batch = batch_at(batches, batches->closed_count);
-    int code = batch->count > 0 ? sift(batches, batch) : 0;
-    if (code != 0 || batch->count == 0) {
+    struct batch *batch = batches->open;
+    if (batch == NULL) {
+        return 0;
+    }
+    batches->open = NULL;
+    if (batches->importer->is_dry_run && channel_of(batches, batch)->is_new) {
+        const int code = sift(batches->importer, batch, NULL);
+        destroy_batch(batches, batch);
         return code;
     }
-    batches->closed_count++;
-    code = start_batches(batches);
-    return code == 0 && batches->closed_count == QUEUED_MAX ? finish_oldest(batches) : code;
+    batch->entry_count = batch->count + batch->reaction_count;
+    batch->size_bytes = batch->request.size;
+    enqueue(&batches->waiting, batch);
+    int code = start_batches(batches);
+    while (code == 0 && is_full(batches, &batches->waiting)) {
+        code = finish_oldest_call(batches);
+    }
+    return code;
 }
 
 int batches_drain(struct batches *batches)
 {
     int code = batches_close(batches);
-    while (code == 0 && batches->closed_count > 0) {
-        code = finish_oldest(batches);
+    while (code == 0 && batches->in_flight.count > 0) {
+        code = finish_oldest_call(batches);
     }
     return code;
 }
@@ -297,18 +385,22 @@ int batches_add(struct batches *batches, const struct source_conversation *conve
     struct importer *importer = batches->importer;
     const struct item item = {kind, (uint64_t)message->timestamp_unix_ms, message->n_reactions,
                               message->n_file_ids, message->payload.len};
-    const struct batch *open = batch_at(batches, batches->closed_count);
+    const struct batch *open = batches->open;
     size_t size = raftogram__v1__imported_message__get_packed_size(message);
-    if (open->conversation != conversation || open->count == BATCH_MESSAGES_MAX ||
-        open->reaction_count + item.reaction_count > BATCH_REACTIONS_MAX ||
-        (open->request.size + size > BATCH_BYTES_MAX && kind != PART_TAIL)) {
+    if (open != NULL && (open->conversation != conversation || open->count == BATCH_MESSAGES_MAX ||
+                         open->reaction_count + item.reaction_count > BATCH_REACTIONS_MAX ||
+                         (open->request.size + size > BATCH_BYTES_MAX && kind != PART_TAIL))) {
         int code = batches_close(batches);
         if (code != 0) {
             return code;
         }
     }
+    batches->open = batches->open != NULL ? batches->open : calloc(1, sizeof(struct batch));
+    if (batches->open == NULL) {
+        return importer_fail_without_memory();
+    }
     /* Packed requests that follow each other are one request, with all their messages. */
-    struct batch *batch = batch_at(batches, batches->closed_count);
+    struct batch *batch = batches->open;
     Raftogram__V1__ImportMessagesRequest request = RAFTOGRAM__V1__IMPORT_MESSAGES_REQUEST__INIT;
     request.channel_id =
         field_of_text(batch->count == 0 ? importer->channels[conversation->index].id : NULL);

@@ -7,6 +7,7 @@
 #include "import/importer.h"
 #include "raftogram/v1/import.pb-c.h"
 
+#define BATCH_MESSAGES_MAX 250
 #define BATCH_REACTIONS_MAX 500
 #define BATCH_REFUSED_REACTIONS "reactions of erased people, or beyond the limit of a message"
 

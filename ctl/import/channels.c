@@ -1,12 +1,13 @@
 /* All channels exist before the first message is sent, because a text may link to any of them. */
 #include "import/channels.h"
 
-#include "base/progress.h"
+#include "base/checksum.h"
 #include "chat/channels/conversation.h"
 #include "cli/complain.h"
 #include "cli/field.h"
 #include "import/earlier.h"
 #include "import/leavers.h"
+#include "import/overlap.h"
 #include "raftogram/v1/import.pb-c.h"
 
 #include <inttypes.h>
@@ -190,7 +191,7 @@ static int call_import(struct importer *importer, const struct draft *draft, str
         .request = &draft->request.base,
         .response = &raftogram__v1__import_channel_response__descriptor,
     };
-    return cluster_call(importer->cluster, &call, (ProtobufCMessage **)out);
+    return overlap_call(importer, &call, (ProtobufCMessage **)out);
 }
 
 /* ---- refusals ---- */
@@ -246,6 +247,7 @@ void import_channel_refuse(struct importer *importer,
     if (importer->is_rehearsal) {
         return;
     }
+    overlap_await_earlier(importer);
     char label[IMPORT_LABEL_BYTES];
     import_channel_label(conversation, label);
     bool has_newer = is_reason(refusal, "NEWER_MESSAGES");
@@ -443,7 +445,7 @@ static void report_channel(struct importer *importer,
                    : "; private, because their direct channel cannot take the history";
     } else if (conversation->kind == SOURCE_PUBLIC && !channel->is_public) {
         note = "; stays private";
-    } else if (draft->has_other_history || channel->is_shared) {
+    } else if (channel->is_merged) {
         note = "; merged with its earlier messages";
         warn_of_merge(importer, conversation, label);
     } else if (channel->is_public && strcmp(channel->id, draft->id) != 0) {
@@ -467,6 +469,7 @@ static void report_channel(struct importer *importer,
 static void skip_channel(struct importer *importer, const struct source_conversation *conversation,
                          const char *reason)
 {
+    overlap_await_earlier(importer);
     char label[IMPORT_LABEL_BYTES];
     report_tally(&importer->report, &importer->report.skipped, reason, 1,
                  import_channel_label(conversation, label));
@@ -476,6 +479,7 @@ static int take_channel(struct importer *importer, const struct source_conversat
                         const struct draft *draft,
                         const Raftogram__V1__ImportChannelResponse *response)
 {
+    overlap_await_earlier(importer);
     const char *reason = response->is_trashed        ? "channels that are in the trash here"
                          : response->is_made_private ? "channels that were made private here"
                          : response->is_deleted      ? "private channels that were deleted here"
@@ -500,6 +504,7 @@ static int take_channel(struct importer *importer, const struct source_conversat
     importer->payload_bytes_max = response->max_payload_bytes;
     importer->file_bytes_max = response->max_file_bytes;
     channel->is_new = response->created;
+    channel->is_merged = draft->has_other_history || channel->is_shared;
     const uint64_t quota = response->file_quota_bytes;
     importer->file_bytes_left =
         quota > response->stored_file_bytes ? quota - response->stored_file_bytes : 0;
@@ -570,7 +575,26 @@ static int find_newer_channel(struct importer *importer,
     return code;
 }
 
-/* `members` has room for all people. */
+/* Of two conversations that would get the same channel, the earlier one does. */
+static void claim_channel(struct importer *importer, const struct source_conversation *conversation,
+                          char **members, size_t count)
+{
+    uint64_t hash = 0;
+    if (conversation->kind == SOURCE_PRIVATE) {
+        return;
+    }
+    if (conversation->kind == SOURCE_PUBLIC) {
+        char id[ID_BYTES_MAX + 1];
+        importer_fit(name_of(importer, conversation), id, sizeof(id));
+        hash = checksum64(id, strlen(id));
+    }
+    for (size_t i = 0; conversation->kind == SOURCE_DIRECT && i < count; i++) {
+        hash += checksum64(members[i], strlen(members[i]));
+    }
+    overlap_claim(importer, (struct bytes){&hash, sizeof(hash)});
+}
+
+/* `members` has room for those of the conversation. */
 static int import_channel(struct importer *importer, const struct source_conversation *conversation,
                           char **members)
 {
@@ -579,6 +603,7 @@ static int import_channel(struct importer *importer, const struct source_convers
         skip_channel(importer, conversation, "private channels without members");
         return 0;
     }
+    claim_channel(importer, conversation, members, count);
     int code = importer->comeback == NULL
                    ? earlier_choose_variant(importer, conversation, members, count)
                    : 0;
@@ -594,8 +619,9 @@ static int import_channel(struct importer *importer, const struct source_convers
     struct answer refusal;
     Raftogram__V1__ImportChannelResponse *response = NULL;
     const struct roll roll = {.source_key = draft.key, .members = members, .member_count = count};
-    code = importer->comeback == NULL ? find_newer_channel(importer, conversation, roll, &response)
-                                      : 0;
+    if (importer->comeback == NULL && !importer->channels[conversation->index].is_key_free) {
+        code = find_newer_channel(importer, conversation, roll, &response);
+    }
     if (response != NULL) {
         code = take_channel(importer, conversation, &draft, response);
         protobuf_c_message_free_unpacked(&response->base, NULL);
@@ -630,21 +656,21 @@ static int import_channel(struct importer *importer, const struct source_convers
     return code;
 }
 
-int import_channels(struct importer *importer)
+static int import_channel_at(void *context, size_t index)
 {
-    const struct source_contents *contents = importer->contents;
-    char **members = (char **)calloc(contents->person_count + 1, sizeof(char *));
+    struct importer *importer = context;
+    const struct source_conversation *conversation = importer->contents->conversations[index];
+    char **members = (char **)calloc(conversation->member_count + 1, sizeof(char *));
     if (members == NULL) {
         return importer_fail_without_memory();
     }
-    struct progress progress;
-    progress_begin_count(&progress, "channels", contents->conversation_count);
-    int code = 0;
-    for (size_t i = 0; i < contents->conversation_count && code == 0; i++) {
-        code = import_channel(importer, contents->conversations[i], members);
-        progress_advance(&progress, 1);
-    }
-    progress_end(&progress);
+    const int code = import_channel(importer, conversation, members);
     free((void *)members);
     return code;
+}
+
+int import_channels(struct importer *importer)
+{
+    return overlap_run(importer, "channels", importer->contents->conversation_count,
+                       import_channel_at, importer);
 }

@@ -6,6 +6,7 @@
 #include "chat/channels/conversation.h"
 #include "cli/complain.h"
 #include "cli/field.h"
+#include "import/overlap.h"
 #include "raftogram/v1/import.pb-c.h"
 
 #include <stdio.h>
@@ -77,7 +78,7 @@ static int find_channel(struct importer *importer, const char *key, char **peopl
         .response = &raftogram__v1__import_channel_response__descriptor,
     };
     *out = NULL;
-    int code = cluster_call(importer->cluster, &call, (ProtobufCMessage **)out);
+    int code = overlap_call(importer, &call, (ProtobufCMessage **)out);
     if (*out != NULL && ((*out)->created || strcmp((*out)->channel_id, UNUSED_NAME) == 0)) {
         raftogram__v1__import_channel_response__free_unpacked(*out, NULL);
         *out = NULL;
@@ -113,7 +114,7 @@ static int call_find(const struct comparison *with, Raftogram__V1__FindImportedR
         .response = &raftogram__v1__find_imported_response__descriptor,
     };
     *out = NULL;
-    int code = cluster_call(with->importer->cluster, &call, (ProtobufCMessage **)out);
+    int code = overlap_call(with->importer, &call, (ProtobufCMessage **)out);
     if (code == 0 && *out == NULL && strcmp(refusal.reason, "CHANNEL_NOT_FOUND") != 0 &&
         strcmp(refusal.reason, "CHANNEL_MOVED") != 0) {
         complain("channel \"%s\": %s (%s)", request->channel_id, refusal.message, refusal.reason);
@@ -223,22 +224,32 @@ static bool is_proof(const struct comparison *with, const struct source_person *
     return with->author != NULL ? author == with->author : !is_newcomer(with, author);
 }
 
+static const struct source_names no_names = {name_no_user, name_no_channel, NULL};
+
+static int read_next(const struct comparison *with, const struct source_message **out)
+{
+    struct export_error error;
+    if (source_next(with->importer->source, out, &error) != 0) {
+        complain("%s", error.text);
+        return EXIT_REFUSED;
+    }
+    return 0;
+}
+
 static int find_message(const struct comparison *with, bool *out)
 {
-    static const struct source_names names = {name_no_user, name_no_channel, NULL};
     char memory[CALL_KEYS_MAX][SOURCE_KEY_BYTES_MAX + 1];
     char *keys[CALL_KEYS_MAX];
     Raftogram__V1__FindImportedRequest request = RAFTOGRAM__V1__FIND_IMPORTED_REQUEST__INIT;
     request.source_keys = keys;
-    source_seek(with->importer->source, with->conversation, &names);
+    source_seek(with->importer->source, with->conversation, &no_names);
     *out = false;
     int code = 0;
     for (bool has_more = !is_out_of_reach(with->channel); code == 0 && has_more && !*out;) {
         const struct source_message *message;
-        struct export_error error;
-        if (source_next(with->importer->source, &message, &error) != 0) {
-            complain("%s", error.text);
-            return EXIT_REFUSED;
+        code = read_next(with, &message);
+        if (code != 0) {
+            return code;
         }
         has_more = message != NULL;
         if (has_more && is_proof(with, message->author)) {
@@ -247,6 +258,8 @@ static int find_message(const struct comparison *with, bool *out)
             keys[at] = memory[at];
         }
         if (request.n_source_keys >= (has_more ? CALL_KEYS_MAX : 1)) {
+            const struct source_position position =
+                has_more ? message->position : (struct source_position){0};
             Raftogram__V1__FindImportedResponse *found;
             code = call_find(with, &request, &found);
             for (size_t i = 0; found != NULL && i < found->n_exists; i++) {
@@ -254,6 +267,10 @@ static int find_message(const struct comparison *with, bool *out)
             }
             raftogram__v1__find_imported_response__free_unpacked(found, NULL);
             request.n_source_keys = 0;
+            if (code == 0 && has_more && !*out) { /* others have read during the call */
+                source_seek_to(with->importer->source, with->conversation, position, &no_names);
+                code = read_next(with, &message);
+            }
         }
     }
     return code;
@@ -291,6 +308,7 @@ int earlier_find_history(struct importer *importer, const struct source_person *
 
 int earlier_check_history(struct importer *importer)
 {
+    overlap_await_earlier(importer); /* one of them may be checking */
     const bool is_checked = importer->is_history_checked;
     importer->is_history_checked = true;
     return is_checked ? 0 : earlier_find_history(importer, NULL, &importer->has_history);
@@ -473,6 +491,7 @@ int earlier_choose_variant(struct importer *importer,
         if (match > best || (with.channel == NULL && chosen->variant == 0)) {
             best = match;
             chosen->variant = variant;
+            chosen->is_key_free = with.channel == NULL;
             chosen->is_shared = match == MATCH_POSSIBLE && with.has_messages &&
                                 !conversation->has_id && conversation->message_count > 0;
         }

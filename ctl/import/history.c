@@ -18,6 +18,7 @@
 #include "base/progress.h"
 #include "cli/complain.h"
 #include "cli/field.h"
+#include "import/agenda.h"
 #include "import/batches.h"
 #include "import/channels.h"
 #include "import/links.h"
@@ -37,10 +38,11 @@
 #define WHOLE_BYTES_MAX (640 << 10)
 #define HUGE_PART_BYTES_MAX (448 << 10) /* and two of one that is */
 #define PART_KEY_BYTES (IMPORT_KEY_BYTES + 48)
+#define ROUND_MESSAGES_MAX 3000                 /* about as many as are in flight at once */
 #define PLAUSIBLE_MS_MIN UINT64_C(631152000000) /* 1990 */
 
-/* How far a conversation has been read. A message waits for the targets of its links, so a
- * conversation may be read in several turns. */
+/* How far a conversation has been read. Its turn ends after a batch, or when a message waits for
+ * the target of a link. */
 struct cursor {
     struct source_position position;
     uint64_t until_ms;                        /* of this turn; 0: it has none */
@@ -55,7 +57,9 @@ struct history {
     const struct source_message *message;
     struct cursor *cursors; /* these two: one for each conversation */
     uint64_t *reached_ms;   /* the time of its next message; UINT64_MAX after the last */
-    struct buf linked;      /* the message's text with new links */
+    struct agenda agenda;
+    size_t turn_messages_left;
+    struct buf linked; /* the message's text with new links */
     struct buf text;
     struct buf lines;
     struct buf part;
@@ -583,7 +587,9 @@ static int take_turn(struct history *history, struct progress *progress)
             break;
         }
         cursor->position = message->position;
-        if (message->unix_ms > cursor->until_ms) {
+        const bool is_own_turn = cursor->waiter == NULL;
+        if (message->unix_ms > cursor->until_ms ||
+            (is_own_turn && history->turn_messages_left == 0)) {
             break;
         }
         if (yield_to_target(history)) {
@@ -593,6 +599,7 @@ static int take_turn(struct history *history, struct progress *progress)
         if (code != 0) {
             return code;
         }
+        history->turn_messages_left -= is_own_turn;
         progress_advance(progress, 1);
     }
     history->conversation = cursor->waiter;
@@ -601,12 +608,84 @@ static int take_turn(struct history *history, struct progress *progress)
     return 0;
 }
 
-static int add_conversation(struct history *history, struct progress *progress)
+static int add_batch(struct history *history, size_t index, struct progress *progress)
 {
-    history->cursors[history->conversation->index].until_ms = UINT64_MAX;
+    history->conversation = history->importer->contents->conversations[index];
+    history->cursors[index].until_ms = UINT64_MAX;
+    history->turn_messages_left = BATCH_MESSAGES_MAX;
     int code = 0;
     while (code == 0 && history->conversation != NULL) {
         code = take_turn(history, progress);
+    }
+    return code != 0 ? code : batches_close(history->batches);
+}
+
+/* Adds one batch each of the conversations that are next, so that all can be in flight at once. */
+static int add_round(struct history *history, struct progress *progress)
+{
+    size_t indexes[CLUSTER_PENDING_MAX];
+    size_t count = 0;
+    size_t message_count = 0;
+    int code = 0;
+    while (code == 0 && history->agenda.count > 0 && count < CLUSTER_PENDING_MAX &&
+           message_count < ROUND_MESSAGES_MAX) {
+        indexes[count] = agenda_take(&history->agenda);
+        code = add_batch(history, indexes[count++], progress);
+        message_count += BATCH_MESSAGES_MAX - history->turn_messages_left;
+    }
+    for (size_t i = 0; i < count; i++) {
+        const size_t index = indexes[i];
+        if (history->reached_ms[index] != UINT64_MAX &&
+            !history->importer->channels[index].is_refused) {
+            agenda_add(&history->agenda, (struct agenda_entry){history->reached_ms[index], index});
+        }
+    }
+    return code;
+}
+
+/* The order decides how many pages a node's store rewrites. Conversations of one batch go first, in
+ * the order in which their channels were created. The others advance together through time,
+ * because each person's threads are indexed by time. */
+static void schedule(struct history *history, const struct source_conversation *conversation)
+{
+    const bool is_long = conversation->message_count > BATCH_MESSAGES_MAX;
+    agenda_add(&history->agenda, (struct agenda_entry){is_long ? conversation->first_unix_ms : 0,
+                                                       conversation->index});
+}
+
+static int add_scheduled(struct history *history, struct progress *progress)
+{
+    int code = 0;
+    while (code == 0 && history->agenda.count > 0) {
+        code = add_round(history, progress);
+    }
+    return code != 0 ? code : batches_drain(history->batches);
+}
+
+static int add_conversations(struct history *history, struct progress *progress)
+{
+    struct importer *importer = history->importer;
+    const struct source_contents *contents = importer->contents;
+    for (size_t i = 0; i < contents->conversation_count; i++) {
+        const struct source_conversation *conversation = contents->conversations[i];
+        const struct import_channel *channel = &importer->channels[i];
+        if (channel->id == NULL || (importer->is_rehearsal && channel->is_new)) {
+            char label[IMPORT_LABEL_BYTES];
+            report_tally(&importer->report, &importer->report.skipped,
+                         "messages of channels that were skipped or refused",
+                         conversation->message_count, import_channel_label(conversation, label));
+            progress_advance(progress, conversation->message_count);
+        } else if (!channel->is_merged) {
+            schedule(history, conversation);
+        }
+    }
+    int code = add_scheduled(history, progress);
+    /* A merged one follows the other history of its channel, which may be in this export too. */
+    for (size_t i = 0; i < contents->conversation_count && code == 0; i++) {
+        if (importer->channels[i].is_merged) {
+            schedule(history, contents->conversations[i]);
+            code = add_scheduled(history, progress);
+        }
     }
     return code;
 }
@@ -614,6 +693,7 @@ static int add_conversation(struct history *history, struct progress *progress)
 static void finish_history(struct history *history)
 {
     batches_destroy(history->batches);
+    free(history->agenda.entries);
     free(history->cursors);
     free(history->reached_ms);
     buf_finish(&history->linked);
@@ -630,29 +710,16 @@ int import_history(struct importer *importer, struct carrier *carrier)
                               .carrier = carrier,
                               .batches = batches_create(importer),
                               .cursors = calloc(count + 1, sizeof(struct cursor)),
-                              .reached_ms = calloc(count + 1, sizeof(uint64_t))};
-    if (history.batches == NULL || history.cursors == NULL || history.reached_ms == NULL) {
+                              .reached_ms = calloc(count + 1, sizeof(uint64_t)),
+                              .agenda.entries = calloc(count + 1, sizeof(struct agenda_entry))};
+    if (history.batches == NULL || history.cursors == NULL || history.reached_ms == NULL ||
+        history.agenda.entries == NULL) {
         finish_history(&history);
         return importer_fail_without_memory();
     }
     struct progress progress;
     progress_begin_count(&progress, "messages", contents->message_count);
-    int code = 0;
-    for (size_t i = 0; i < count && code == 0; i++) {
-        history.conversation = contents->conversations[i];
-        if (importer->channels[i].id != NULL &&
-            !(importer->is_rehearsal && importer->channels[i].is_new)) {
-            code = add_conversation(&history, &progress);
-            continue;
-        }
-        char label[IMPORT_LABEL_BYTES];
-        report_tally(&importer->report, &importer->report.skipped,
-                     "messages of channels that were skipped or refused",
-                     history.conversation->message_count,
-                     import_channel_label(history.conversation, label));
-        progress_advance(&progress, history.conversation->message_count);
-    }
-    code = code != 0 ? code : batches_drain(history.batches);
+    const int code = add_conversations(&history, &progress);
     progress_end(&progress);
     finish_history(&history);
     return code;

@@ -8,6 +8,7 @@
 #include "cli/complain.h"
 #include "cli/field.h"
 #include "import/earlier.h"
+#include "import/overlap.h"
 #include "raftogram/v1/import.pb-c.h"
 
 #include <ctype.h>
@@ -134,7 +135,7 @@ static int resolve(struct importer *importer, char *key, const char *new_id, cha
         .response = &raftogram__v1__import_user_response__descriptor,
     };
     Raftogram__V1__ImportUserResponse *response;
-    int code = cluster_call(importer->cluster, &call, (ProtobufCMessage **)&response);
+    int code = overlap_call(importer, &call, (ProtobufCMessage **)&response);
     if (code == 0) {
         importer_fit(response->created ? "" : response->user_id, out, ID_BYTES);
         protobuf_c_message_free_unpacked(&response->base, NULL);
@@ -163,7 +164,7 @@ int identity_get_user(struct importer *importer, const char *id,
         .request = &request.base,
         .response = &raftogram__v1__get_users_response__descriptor,
     };
-    return cluster_call(importer->cluster, &call, (ProtobufCMessage **)out);
+    return overlap_call(importer, &call, (ProtobufCMessage **)out);
 }
 
 /* ---- the holder of the plain key ---- */
@@ -324,6 +325,7 @@ int identity_decide(struct importer *importer, const struct source_person *perso
     if (account->id[0] != '\0' || holder[0] == '\0') {
         return 0;
     }
+    overlap_await_earlier(importer); /* their verdicts count for this one */
     enum verdict verdict = VERDICT_SAME;
     int code = mapped_id != NULL && strcmp(mapped_id, holder) == 0
                    ? 0

@@ -35,10 +35,13 @@ struct import_channel {
     const char *new_name; /* from -rename; else NULL */
     char *id;             /* NULL: its messages are not imported */
     unsigned variant;     /* of its key: see earlier.h */
+    bool is_key_free;     /* that variant had no channel */
+    bool is_merged;       /* into a channel with other messages */
     bool is_shared;       /* with messages that were imported from elsewhere under that key */
     bool is_public;
     bool is_refused; /* after it was found: somebody has written to it, or deleted it */
     bool is_new;     /* this run creates it */
+    bool is_busy;    /* one of its batches is in flight */
     uint64_t pin_count;
     /* The messages that get the channel's last time, and their own times. */
     uint64_t late_count;
@@ -49,6 +52,7 @@ struct import_channel {
 
 struct importer {
     struct cluster *cluster;
+    struct overlap *overlap; /* NULL outside overlap_run() */
     const struct arguments *arguments;
     const char *format;
     bool is_dry_run;

@@ -3,6 +3,7 @@
 
 #include "cli/complain.h"
 #include "import/earlier.h"
+#include "import/overlap.h"
 #include "raftogram/v1/import.pb-c.h"
 
 #include <string.h>
@@ -31,7 +32,7 @@ static int call_find(struct importer *importer, const struct roll *roll,
         .response = &raftogram__v1__find_imported_response__descriptor,
     };
     *out = NULL;
-    return cluster_call(importer->cluster, &call, (ProtobufCMessage **)out);
+    return overlap_call(importer, &call, (ProtobufCMessage **)out);
 }
 
 /* Counts the export's members that imports have listed, and finds if they have listed others. */
@@ -100,7 +101,7 @@ static int call_remove(struct importer *importer, const struct roll *roll, char 
         .response = &raftogram__v1__import_channel_response__descriptor,
     };
     Raftogram__V1__ImportChannelResponse *response = NULL;
-    int code = cluster_call(importer->cluster, &call, (ProtobufCMessage **)&response);
+    int code = overlap_call(importer, &call, (ProtobufCMessage **)&response);
     if (code == 0 && response->refused_member_count > 0) {
         complain("channel \"%s\": its members have changed during the import", roll->label);
         code = EXIT_REFUSED;
@@ -180,6 +181,7 @@ int leavers_check_age(struct importer *importer, const struct roll *roll, bool *
     size_t listed_count;
     bool has_unlisted;
     code = count_listed(importer, roll, &listed_count, &has_unlisted);
+    overlap_await_earlier(importer);
     report_tally(&importer->report, &importer->report.skipped,
                  "member lists older than the channel's imported messages",
                  has_unlisted || listed_count < roll->member_count, roll->label);
@@ -202,6 +204,7 @@ int leavers_remove(struct importer *importer, const struct roll *roll, bool *is_
     if (code != 0) {
         return code;
     }
+    overlap_await_earlier(importer);
     if (found == NULL) {
         *is_held = true;
         return hold(importer, roll, "some of its members",

@@ -4,6 +4,7 @@
 #include "base/check.h"
 #include "base/clock.h"
 #include "chat/attention/attention.h"
+#include "json/json.h"
 
 #define CLOCK_SKEW_MS_MAX (INT64_C(10) * 60 * 1000)
 #define OUTCOME(name) RAFTOGRAM__V1__IMPORT_RESULT__OUTCOME__##name
@@ -38,14 +39,14 @@ int preview_find(struct importer *importer, const struct source_conversation *co
 }
 
 /* The keys are those of the messages, and then those of their parents. */
-static int find_batch(struct importer *importer, const struct source_conversation *conversation,
-                      const Raftogram__V1__ImportMessagesRequest *batch,
-                      Raftogram__V1__FindImportedResponse **out)
+void preview_pack_request(const Raftogram__V1__ImportMessagesRequest *batch, struct buf *out)
 {
+    CHECK(batch->n_messages <= PREVIEW_MESSAGES_MAX);
     char *keys[2 * PREVIEW_MESSAGES_MAX];
     Raftogram__V1__ImportedMessage outlines[PREVIEW_MESSAGES_MAX];
     Raftogram__V1__ImportedMessage *pointers[PREVIEW_MESSAGES_MAX];
     Raftogram__V1__FindImportedRequest request = RAFTOGRAM__V1__FIND_IMPORTED_REQUEST__INIT;
+    request.channel_id = batch->channel_id;
     request.source_keys = keys;
     request.messages = pointers;
     request.n_source_keys = request.n_messages = batch->n_messages;
@@ -60,7 +61,17 @@ static int find_batch(struct importer *importer, const struct source_conversatio
             keys[request.n_source_keys++] = message->parent_key;
         }
     }
-    return preview_find(importer, conversation, &request, out);
+    json_pack_protobuf(&request.base, out);
+}
+
+static bool is_response_to(const Raftogram__V1__ImportMessagesRequest *batch,
+                           const Raftogram__V1__FindImportedResponse *found)
+{
+    size_t key_count = batch->n_messages;
+    for (size_t i = 0; i < batch->n_messages; i++) {
+        key_count += batch->messages[i]->parent_key[0] != '\0';
+    }
+    return found->n_exists == key_count && found->n_is_complete == batch->n_messages;
 }
 
 static bool brings(const struct importer *importer, const struct source_conversation *conversation,
@@ -70,18 +81,17 @@ static bool brings(const struct importer *importer, const struct source_conversa
     return author != NULL && !importer->accounts[author->index].is_erased;
 }
 
-int preview_batch(struct importer *importer, const struct source_conversation *conversation,
-                  const Raftogram__V1__ImportMessagesRequest *batch, struct preview *out)
+void preview_batch(struct importer *importer, const struct source_conversation *conversation,
+                   const Raftogram__V1__ImportMessagesRequest *batch,
+                   const Raftogram__V1__FindImportedResponse *found, struct preview *out)
 {
-    CHECK(batch->n_messages <= PREVIEW_MESSAGES_MAX);
     struct import_channel *channel = &importer->channels[conversation->index];
-    Raftogram__V1__FindImportedResponse *found = NULL;
-    int code = channel->is_new ? 0 : find_batch(importer, conversation, batch, &found);
+    found = found != NULL && is_response_to(batch, found) ? found : NULL;
     channel->is_time_hidden |=
         found != NULL && !channel->is_public &&
         found->earliest_unix_ms > clock_wall_ms(clock_system()) - CLOCK_SKEW_MS_MAX;
     size_t parent = batch->n_messages;
-    for (size_t i = 0; i < batch->n_messages && code == 0; i++) {
+    for (size_t i = 0; i < batch->n_messages; i++) {
         const Raftogram__V1__ImportedMessage *message = batch->messages[i];
         const bool is_reply = message->parent_key[0] != '\0';
         const bool has_parent = is_reply && found != NULL && found->exists[parent++];
@@ -99,6 +109,4 @@ int preview_batch(struct importer *importer, const struct source_conversation *c
             message->is_pinned && !is_complete && channel->pin_count > ATTENTION_PINS_MAX;
         out[i].is_needed = !is_complete || message->n_file_ids > 0;
     }
-    raftogram__v1__find_imported_response__free_unpacked(found, NULL);
-    return code;
 }

@@ -13,10 +13,14 @@ struct preview {
     bool is_needed; /* sending the message changes something */
 };
 
-/* Fills one preview for each of up to PREVIEW_MESSAGES_MAX messages. Pass each batch once, in their
- * order, because it counts the channel's pins. */
-int preview_batch(struct importer *importer, const struct source_conversation *conversation,
-                  const Raftogram__V1__ImportMessagesRequest *batch, struct preview *out);
+/* Packs the request of FindImported for a batch of up to PREVIEW_MESSAGES_MAX messages. */
+void preview_pack_request(const Raftogram__V1__ImportMessagesRequest *batch, struct buf *out);
+
+/* Fills one preview for each message. `found` is the response to that request; NULL if the channel
+ * is new or gone. Pass each batch once, in their order, because it counts the channel's pins. */
+void preview_batch(struct importer *importer, const struct source_conversation *conversation,
+                   const Raftogram__V1__ImportMessagesRequest *batch,
+                   const Raftogram__V1__FindImportedResponse *found, struct preview *out);
 
 /* Calls FindImported for a channel that the importer has found. `*out` is NULL
  * if the channel has no imported messages: it is gone, or only a dry run has planned it. */
