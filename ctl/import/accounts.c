@@ -402,7 +402,7 @@ static int report_account(struct importer *importer, const struct source_person 
                      account->id);
         return 0;
     }
-    importer->report.new_users++;
+    importer->report.added.users++;
     report_tally(&importer->report, &importer->report.altered, "names that were cut to 128 bytes",
                  strlen(person->display_name) > IMPORT_DISPLAY_NAME_BYTES_MAX, account->id);
     if (account->is_namesake && !importer->is_rehearsal) {

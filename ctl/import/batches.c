@@ -13,11 +13,13 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #define BATCH_BYTES_MAX (256 << 10) /* unless it has only one message, and its PART_TAILs */
 /* No more than a node lets one client have in flight (docs/design/fairness.md). */
 #define IN_FLIGHT_ENTRIES_MAX 4000
 #define IN_FLIGHT_BYTES_MAX (1 << 20)
+#define STORE_PAGE_BYTES 4096
 #define OUTCOME(name) RAFTOGRAM__V1__IMPORT_RESULT__OUTCOME__##name
 
 static_assert(BATCH_MESSAGES_MAX <= PREVIEW_MESSAGES_MAX, "a batch is previewed whole");
@@ -90,8 +92,7 @@ static void destroy_batch(struct batches *batches, struct batch *batch)
 
 static void empty_queue(struct batches *batches, struct queue *queue)
 {
-    for (struct list *link = queue->batches.next, *next; link != &queue->batches; link = next) {
-        next = link->next;
+    for (struct list *link; (link = list_pop_front(&queue->batches)) != NULL;) {
         destroy_batch(batches, dequeue(queue, link));
     }
 }
@@ -155,8 +156,13 @@ static void count_result(struct importer *importer, const struct source_conversa
         return;
     }
     report->messages += is_first;
-    report->new_messages += is_first && result->outcome == OUTCOME(STORED);
-    report->new_text_bytes += result->outcome == OUTCOME(STORED) ? item->text_bytes : 0;
+    if (result->outcome == OUTCOME(STORED)) {
+        report->added.messages += is_first;
+        report->added.replies += item->kind == PART_REPLY;
+        report->added.reactions += item->reaction_count;
+        report->added.text_bytes += item->text_bytes;
+        report->added.unused_bytes += MIN(item->text_bytes, STORE_PAGE_BYTES);
+    }
     if (is_first && result->is_late) {
         struct import_channel *channel = &importer->channels[conversation->index];
         channel->late_first_ms =
@@ -326,7 +332,7 @@ static int finish_oldest_call(struct batches *batches)
 {
     struct importer *importer = batches->importer;
     CHECK(batches->in_flight.count > 0);
-    struct batch *batch = dequeue(&batches->in_flight, batches->in_flight.batches.next);
+    struct batch *batch = dequeue(&batches->in_flight, list_pop_front(&batches->in_flight.batches));
     const bool is_find = batch->find_request.size > 0;
     ProtobufCMessage *response = NULL;
     int code = cluster_await(importer->cluster, batch->pending, &response);

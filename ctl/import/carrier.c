@@ -383,7 +383,7 @@ int carrier_carry(struct carrier *carrier, const char *channel_id, const struct 
     struct importer *importer = carrier->importer;
     /* With files off, a dry run tells how large files.quota has to be. */
     if (obstacle == NULL || strcmp(obstacle, FILES_OFF) == 0) {
-        importer->report.new_file_bytes += file->size_bytes;
+        importer->report.added.file_bytes += file->size_bytes;
     }
     if (obstacle != NULL) {
         give_up(out, obstacle, "");

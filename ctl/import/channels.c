@@ -430,6 +430,10 @@ static void report_channel(struct importer *importer,
     char label[IMPORT_LABEL_BYTES];
     import_channel_label(conversation, label);
     report->channels++;
+    if (response->created) {
+        report->added.channels++;
+        report->added.members += conversation->member_count;
+    }
     report_tally(report, &report->skipped, "members who cannot be added to a channel",
                  response->refused_member_count, label);
     report_tally(report, &report->altered, "topics that were cut to 1 KiB",

@@ -18,8 +18,6 @@
 #define VARIANTS_MAX 100
 /* Deleting a public channel frees its variant, so the search goes on until so many are free. */
 #define FREE_VARIANTS_MAX 3
-/* No key and no channel of an import has a control character at its start. */
-#define UNUSED_NAME "\traftogramctl"
 #define KIND(name) RAFTOGRAM__V1__IMPORT_CHANNEL_REQUEST__KIND__##name
 
 typedef Raftogram__V1__ImportChannelResponse Channel;
@@ -67,7 +65,7 @@ static int find_channel(struct importer *importer, const char *key, char **peopl
     Raftogram__V1__ImportChannelRequest request = RAFTOGRAM__V1__IMPORT_CHANNEL_REQUEST__INIT;
     request.source_key = field_of_text(key);
     request.kind = count > 0 ? KIND(DIRECT) : KIND(PUBLIC);
-    request.channel_id = field_of_text(UNUSED_NAME);
+    request.channel_id = field_of_text(IMPORT_UNUSED_NAME);
     request.member_ids = people;
     request.n_member_ids = count;
     request.dry_run = true;
@@ -79,7 +77,7 @@ static int find_channel(struct importer *importer, const char *key, char **peopl
     };
     *out = NULL;
     int code = overlap_call(importer, &call, (ProtobufCMessage **)out);
-    if (*out != NULL && ((*out)->created || strcmp((*out)->channel_id, UNUSED_NAME) == 0)) {
+    if (*out != NULL && ((*out)->created || strcmp((*out)->channel_id, IMPORT_UNUSED_NAME) == 0)) {
         raftogram__v1__import_channel_response__free_unpacked(*out, NULL);
         *out = NULL;
     }
@@ -132,7 +130,7 @@ static int compare_ids(const void *a, const void *b)
 
 static int compare_members(struct comparison *with)
 {
-    char *key = field_of_text(UNUSED_NAME);
+    char *key = field_of_text(IMPORT_UNUSED_NAME);
     Raftogram__V1__FindImportedRequest request = RAFTOGRAM__V1__FIND_IMPORTED_REQUEST__INIT;
     request.source_keys = &key;
     request.n_source_keys = 1;
@@ -412,10 +410,10 @@ static int check_local_members(const struct comparison *with, enum match *match)
 static int match_direct(const struct comparison *with, enum match *out)
 {
     Channel *theirs = NULL;
-    int code =
-        with->member_count <= CONVERSATION_DIRECT_MAX
-            ? find_channel(with->importer, UNUSED_NAME, with->members, with->member_count, &theirs)
-            : 0;
+    int code = with->member_count <= CONVERSATION_DIRECT_MAX
+                   ? find_channel(with->importer, IMPORT_UNUSED_NAME, with->members,
+                                  with->member_count, &theirs)
+                   : 0;
     const bool is_same =
         theirs != NULL && strcmp(theirs->channel_id, with->channel->channel_id) == 0;
     *out = is_same ? MATCH_PROVEN : MATCH_NONE;

@@ -517,7 +517,7 @@ static int add_message(struct history *history)
     }
     struct bytes text = message->text;
     int code = 0;
-    if (message->link_count > 0 && !importer->is_rehearsal) {
+    if (message->link_count > 0 && !importer->is_partial) {
         code = links_replace(importer, history->batches, history->reached_ms, history->conversation,
                              message, &history->linked);
         text = buf_bytes(&history->linked);
@@ -530,7 +530,7 @@ static int add_message(struct history *history)
         tally(history, &importer->report.altered,
               "messages dated before 1990, which keep that time; check the export");
     }
-    if (code == 0 && (message->file_count == 0 || importer->is_rehearsal)) {
+    if (code == 0 && (message->file_count == 0 || importer->is_partial)) {
         return add_piece(history,
                          &(struct piece){.key = message->key, .text = text, .is_first = true});
     }
@@ -548,7 +548,7 @@ static bool yield_to_target(struct history *history)
 {
     struct importer *importer = history->importer;
     const struct source_message *message = history->message;
-    for (size_t i = 0; i < message->link_count && !importer->is_rehearsal; i++) {
+    for (size_t i = 0; i < message->link_count && !importer->is_partial; i++) {
         const struct source_link *link = &message->links[i];
         if (!links_can_follow(importer, link)) {
             continue;
@@ -669,7 +669,7 @@ static int add_conversations(struct history *history, struct progress *progress)
     for (size_t i = 0; i < contents->conversation_count; i++) {
         const struct source_conversation *conversation = contents->conversations[i];
         const struct import_channel *channel = &importer->channels[i];
-        if (channel->id == NULL || (importer->is_rehearsal && channel->is_new)) {
+        if (channel->id == NULL || (importer->is_partial && channel->is_new)) {
             char label[IMPORT_LABEL_BYTES];
             report_tally(&importer->report, &importer->report.skipped,
                          "messages of channels that were skipped or refused",

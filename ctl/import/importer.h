@@ -18,6 +18,8 @@
 /* A key of the source, with the format's name before it or the name of a part after it. */
 #define IMPORT_KEY_BYTES (SOURCE_KEY_BYTES_MAX + 48)
 #define IMPORT_FINGERPRINTS_MAX 7
+/* No key and no channel of an import has a control character at its start. */
+#define IMPORT_UNUSED_NAME "\traftogramctl"
 
 struct import_account {
     char id[IMPORT_USER_ID_BYTES_MAX + 1]; /* empty: an author in a backup who has no account */
@@ -56,7 +58,8 @@ struct importer {
     const struct arguments *arguments;
     const char *format;
     bool is_dry_run;
-    bool is_rehearsal; /* a dry run before a real one, which only finds the late messages */
+    bool is_rehearsal; /* a dry run before a real one, which prints no warnings */
+    bool is_partial;   /* that rehearsal only finds the late messages */
     struct roles roles;
     struct source *source;
     struct comeback *comeback; /* NULL unless the source is a backup */

@@ -2,14 +2,10 @@
 #include "import/report.h"
 
 #include "base/array.h"
-#include "base/progress.h"
 #include "json/json.h"
 
 #include <inttypes.h>
 #include <stdio.h>
-
-/* What the store needs beside a text: the row, its source key and the indexes. */
-#define MESSAGE_OVERHEAD_BYTES 200
 
 /* Does not cut a character. */
 static void copy_text(char *out, size_t out_size, const char *text)
@@ -86,11 +82,6 @@ void report_add_removal(struct report *report, const char *user_id, const char *
     report->is_incomplete |= buf_failed(out);
 }
 
-static uint64_t text_space(const struct report *report)
-{
-    return report->new_text_bytes + report->new_messages * MESSAGE_OVERHEAD_BYTES;
-}
-
 static void print_tallies(const struct tallies *tallies, const char *heading)
 {
     if (tallies->count == 0) {
@@ -130,12 +121,12 @@ void report_print(struct report *report, bool is_dry_run, const char *web_url)
         printf("%s %" PRIu64 " custom emoji.\n", is_dry_run ? "Would import" : "Imported",
                report->emoji);
     }
-    if (report->new_users < report->users) {
-        print_count(report->users - report->new_users, "account was", "accounts were",
+    if (report->added.users < report->users) {
+        print_count(report->users - report->added.users, "account was", "accounts were",
                     " there already.\n");
     }
-    if (report->new_messages < report->messages) {
-        print_count(report->messages - report->new_messages, "message was", "messages were",
+    if (report->added.messages < report->messages) {
+        print_count(report->messages - report->added.messages, "message was", "messages were",
                     " there already.\n");
         if (report->channel_id[0] != '\0') { /* of a backup */
             puts("This continued an earlier import, and what was deleted from its channel stays "
@@ -146,11 +137,7 @@ void report_print(struct report *report, bool is_dry_run, const char *web_url)
         printf("The channel's id is %s.\n", report->channel_id);
     }
     if (is_dry_run) {
-        char texts[PROGRESS_SIZE_BYTES];
-        char files[PROGRESS_SIZE_BYTES];
-        progress_size(text_space(report), texts);
-        progress_size(report->new_file_bytes, files);
-        printf("Space on each node: about %s for messages, and %s of files.quota.\n", texts, files);
+        (void)fputs(buf_text(&report->space.text), stdout);
     }
     if (report->downloads > 0) {
         print_count(report->downloads, "file", "files",
@@ -168,7 +155,7 @@ void report_print(struct report *report, bool is_dry_run, const char *web_url)
     print_tallies(&report->skipped, "SKIPPED");
     if (is_dry_run) {
         puts("\nThis was a dry run: nothing was changed.");
-    } else if (!report->is_of_backup || report->new_users > 0) {
+    } else if (!report->is_of_backup || report->added.users > 0) {
         puts("\nNew accounts have no password. To print a link for each person:\n"
              "  (umask 077; raftogramctl invite -unclaimed > invites.csv)\n"
              "With single sign-on, auth.oidc.link_verified_email lets them in by their address.");
@@ -217,7 +204,11 @@ void report_print_json(const struct report *report, bool is_dry_run)
     }
     if (is_dry_run) {
         buf_printf(&text, ",\"messageBytes\":%" PRIu64 ",\"fileBytes\":%" PRIu64,
-                   text_space(report), report->new_file_bytes);
+                   report->space.message_bytes, report->added.file_bytes);
+    }
+    if (report->space.short_nodes.size > 0) {
+        buf_printf(&text, ",\"nodesWithoutSpace\":[%.*s]", (int)report->space.short_nodes.size,
+                   (const char *)report->space.short_nodes.data);
     }
     output_json_text(buf_text(&text));
     puts("}");
@@ -231,4 +222,6 @@ void report_finish(struct report *report)
     table_finish(&report->plan);
     buf_finish(&report->members);
     buf_finish(&report->removals);
+    buf_finish(&report->space.text);
+    buf_finish(&report->space.short_nodes);
 }

@@ -19,6 +19,26 @@ struct tallies {
     size_t capacity;
 };
 
+/* What a run adds to the cluster. */
+struct additions {
+    uint64_t users;
+    uint64_t channels;
+    uint64_t members; /* of those channels */
+    uint64_t messages;
+    uint64_t replies;
+    uint64_t reactions;
+    uint64_t text_bytes;
+    uint64_t unused_bytes; /* that the texts may leave unused in the store's pages */
+    uint64_t file_bytes;
+};
+
+/* Only of a dry run: see space.h. */
+struct space_report {
+    uint64_t message_bytes;
+    struct buf text;        /* lines for people */
+    struct buf short_nodes; /* JSON strings, with commas between them */
+};
+
 struct report {
     /* What the export holds and the cluster has, also from earlier runs. */
     uint64_t users;
@@ -30,10 +50,8 @@ struct report {
     uint64_t emoji;
     const char *emoji_note; /* static; why none were tried, or NULL */
 
-    uint64_t new_users; /* these four: what this run adds */
-    uint64_t new_messages;
-    uint64_t new_text_bytes;
-    uint64_t new_file_bytes;
+    struct additions added;
+    struct space_report space;
     uint64_t links;     /* that now lead to the web UI */
     uint64_t downloads; /* that a dry run has not tried */
     uint64_t refused_channels;

@@ -10,6 +10,7 @@
 #include "import/garbled.h"
 #include "import/history.h"
 #include "import/invalid_text.h"
+#include "import/space.h"
 #include "verbs.h"
 
 #include <inttypes.h>
@@ -170,6 +171,10 @@ static int print_report(struct importer *importer)
     if (report->is_incomplete) {
         return importer_fail_without_memory();
     }
+    if (report->space.short_nodes.size > 0) {
+        complain("the import would not start, because a node does not have enough space");
+        return EXIT_REFUSED;
+    }
     if (report->refused_channels > 0) {
         complain("%" PRIu64 " channel%s refused: see the first lines for what helps",
                  report->refused_channels, report->refused_channels == 1 ? " was" : "s were");
@@ -209,15 +214,36 @@ static void finish_steps(struct importer *importer)
     report_finish(&importer->report);
 }
 
-/* Lost times cannot be repaired, so a person is asked first. Call it before run_steps(). */
-static int ask_about_late(const struct importer *importer, bool *has_asked)
+/* After a complete rehearsal. */
+static int check_space(struct importer *importer)
 {
-    struct importer rehearsal = *importer;
-    rehearsal.is_dry_run = rehearsal.is_rehearsal = true;
-    rehearsal.report = (struct report){0};
-    int code = run_steps(&rehearsal, NULL);
-    *has_asked = code == 0 && import_channels_warn_of_late(&rehearsal);
-    finish_steps(&rehearsal);
+    struct space_report *space = &importer->report.space;
+    const int code = space_fill_report(importer);
+    if (code != 0 || space->short_nodes.size == 0) {
+        return code;
+    }
+    (void)fputs(buf_text(&space->text), stderr);
+    complain("nothing was imported, because a node does not have enough space");
+    return EXIT_REFUSED;
+}
+
+/* Finds what must be known before the first write: whether the import fits, and whether messages
+ * would lose their times. That cannot be repaired, so a person is asked. */
+static int rehearse(struct importer *importer, struct carrier *carrier, bool *has_asked)
+{
+    const bool is_sure_to_fit = space_fits_everything(importer);
+    if (is_sure_to_fit && has_yes(importer)) {
+        return 0;
+    }
+    const struct importer real = *importer; /* the carrier points to `importer` */
+    importer->is_dry_run = importer->is_rehearsal = true;
+    importer->is_partial = is_sure_to_fit;
+    importer->report = (struct report){0};
+    int code = run_steps(importer, carrier);
+    code = code != 0 || is_sure_to_fit ? code : check_space(importer);
+    *has_asked = code == 0 && !has_yes(importer) && import_channels_warn_of_late(importer);
+    finish_steps(importer);
+    *importer = real;
     if (!*has_asked) {
         return code;
     }
@@ -235,11 +261,12 @@ static int import_export(struct importer *importer, struct carrier *carrier, con
     bool has_asked = false;
     int code = import_accounts_probe(importer);
     code = code != 0 ? code : open_source(importer, path);
-    if (code == 0 && !importer->is_dry_run && !has_yes(importer)) {
-        code = ask_about_late(importer, &has_asked);
+    if (code == 0 && !importer->is_dry_run) {
+        code = rehearse(importer, carrier, &has_asked);
     }
     code = code != 0 ? code : run_steps(importer, carrier);
     code = code != 0 ? code : import_emoji(importer, carrier);
+    code = code == 0 && importer->is_dry_run ? space_fill_report(importer) : code;
     if (code != 0 && importer->report.users > 0 && !importer->is_dry_run) {
         complain("the import is incomplete; the same command continues it");
     }

@@ -132,7 +132,7 @@ func (x ImportResult_Outcome) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use ImportResult_Outcome.Descriptor instead.
 func (ImportResult_Outcome) EnumDescriptor() ([]byte, []int) {
-	return file_raftogram_v1_import_proto_rawDescGZIP(), []int{7, 0}
+	return file_raftogram_v1_import_proto_rawDescGZIP(), []int{8, 0}
 }
 
 type ImportUserRequest struct {
@@ -339,6 +339,7 @@ type ImportChannelRequest struct {
 	// as refused. Fails with MEMBER_TOO_OLD until an upgrade is finalized. Once people have used the channel, it
 	// needs `conversations: [manage]`.
 	RemovesMembers bool `protobuf:"varint,13,opt,name=removes_members,json=removesMembers,proto3" json:"removes_members,omitempty"`
+	ReportsSpace   bool `protobuf:"varint,14,opt,name=reports_space,json=reportsSpace,proto3" json:"reports_space,omitempty"` // only in a dry run: asks for `space`
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -464,6 +465,13 @@ func (x *ImportChannelRequest) GetRemovesMembers() bool {
 	return false
 }
 
+func (x *ImportChannelRequest) GetReportsSpace() bool {
+	if x != nil {
+		return x.ReportsSpace
+	}
+	return false
+}
+
 type ImportChannelResponse struct {
 	state     protoimpl.MessageState    `protogen:"open.v1"`
 	ChannelId string                    `protobuf:"bytes,1,opt,name=channel_id,json=channelId,proto3" json:"channel_id,omitempty"`                   // may differ from the request's. Empty with is_deleted, and if a dry run would create it.
@@ -484,8 +492,9 @@ type ImportChannelResponse struct {
 	IsTrashed          bool   `protobuf:"varint,12,opt,name=is_trashed,json=isTrashed,proto3" json:"is_trashed,omitempty"`                     // skip this channel: it is in the trash
 	IsMadePrivate      bool   `protobuf:"varint,13,opt,name=is_made_private,json=isMadePrivate,proto3" json:"is_made_private,omitempty"`       // skip this channel: it was made private here
 	// Only in a dry run: the id that it has now, for its members and for holders of `conversations: [manage]`.
-	PrivateChannelId     string `protobuf:"bytes,14,opt,name=private_channel_id,json=privateChannelId,proto3" json:"private_channel_id,omitempty"`
-	HidesPrivateChannels bool   `protobuf:"varint,15,opt,name=hides_private_channels,json=hidesPrivateChannels,proto3" json:"hides_private_channels,omitempty"` // the caller sees only the private channels that it is a member of
+	PrivateChannelId     string     `protobuf:"bytes,14,opt,name=private_channel_id,json=privateChannelId,proto3" json:"private_channel_id,omitempty"`
+	HidesPrivateChannels bool       `protobuf:"varint,15,opt,name=hides_private_channels,json=hidesPrivateChannels,proto3" json:"hides_private_channels,omitempty"` // the caller sees only the private channels that it is a member of
+	Space                *NodeSpace `protobuf:"bytes,16,opt,name=space,proto3" json:"space,omitempty"`                                                              // with reports_space, unless the volume cannot be measured
 	unknownFields        protoimpl.UnknownFields
 	sizeCache            protoimpl.SizeCache
 }
@@ -625,6 +634,106 @@ func (x *ImportChannelResponse) GetHidesPrivateChannels() bool {
 	return false
 }
 
+func (x *ImportChannelResponse) GetSpace() *NodeSpace {
+	if x != nil {
+		return x.Space
+	}
+	return nil
+}
+
+// What an import may take on the node that responds, and what else grows with it there.
+type NodeSpace struct {
+	state                protoimpl.MessageState `protogen:"open.v1"`
+	NodeId               string                 `protobuf:"bytes,1,opt,name=node_id,json=nodeId,proto3" json:"node_id,omitempty"`
+	FreeBytes            uint64                 `protobuf:"varint,2,opt,name=free_bytes,json=freeBytes,proto3" json:"free_bytes,omitempty"`                  // of the data_dir's volume, with the store's unused pages
+	StoreFreeBytes       uint64                 `protobuf:"varint,3,opt,name=store_free_bytes,json=storeFreeBytes,proto3" json:"store_free_bytes,omitempty"` // by how much limits.store_size lets the store grow
+	HasSearch            bool                   `protobuf:"varint,4,opt,name=has_search,json=hasSearch,proto3" json:"has_search,omitempty"`
+	HasFilesInS3         bool                   `protobuf:"varint,5,opt,name=has_files_in_s3,json=hasFilesInS3,proto3" json:"has_files_in_s3,omitempty"`
+	HasBackups           bool                   `protobuf:"varint,6,opt,name=has_backups,json=hasBackups,proto3" json:"has_backups,omitempty"` // scheduled ones
+	HasBackupsOnDataDisk bool                   `protobuf:"varint,7,opt,name=has_backups_on_data_disk,json=hasBackupsOnDataDisk,proto3" json:"has_backups_on_data_disk,omitempty"`
+	unknownFields        protoimpl.UnknownFields
+	sizeCache            protoimpl.SizeCache
+}
+
+func (x *NodeSpace) Reset() {
+	*x = NodeSpace{}
+	mi := &file_raftogram_v1_import_proto_msgTypes[4]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *NodeSpace) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*NodeSpace) ProtoMessage() {}
+
+func (x *NodeSpace) ProtoReflect() protoreflect.Message {
+	mi := &file_raftogram_v1_import_proto_msgTypes[4]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use NodeSpace.ProtoReflect.Descriptor instead.
+func (*NodeSpace) Descriptor() ([]byte, []int) {
+	return file_raftogram_v1_import_proto_rawDescGZIP(), []int{4}
+}
+
+func (x *NodeSpace) GetNodeId() string {
+	if x != nil {
+		return x.NodeId
+	}
+	return ""
+}
+
+func (x *NodeSpace) GetFreeBytes() uint64 {
+	if x != nil {
+		return x.FreeBytes
+	}
+	return 0
+}
+
+func (x *NodeSpace) GetStoreFreeBytes() uint64 {
+	if x != nil {
+		return x.StoreFreeBytes
+	}
+	return 0
+}
+
+func (x *NodeSpace) GetHasSearch() bool {
+	if x != nil {
+		return x.HasSearch
+	}
+	return false
+}
+
+func (x *NodeSpace) GetHasFilesInS3() bool {
+	if x != nil {
+		return x.HasFilesInS3
+	}
+	return false
+}
+
+func (x *NodeSpace) GetHasBackups() bool {
+	if x != nil {
+		return x.HasBackups
+	}
+	return false
+}
+
+func (x *NodeSpace) GetHasBackupsOnDataDisk() bool {
+	if x != nil {
+		return x.HasBackupsOnDataDisk
+	}
+	return false
+}
+
 type ImportedReaction struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	AuthorId      string                 `protobuf:"bytes,1,opt,name=author_id,json=authorId,proto3" json:"author_id,omitempty"`
@@ -635,7 +744,7 @@ type ImportedReaction struct {
 
 func (x *ImportedReaction) Reset() {
 	*x = ImportedReaction{}
-	mi := &file_raftogram_v1_import_proto_msgTypes[4]
+	mi := &file_raftogram_v1_import_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -647,7 +756,7 @@ func (x *ImportedReaction) String() string {
 func (*ImportedReaction) ProtoMessage() {}
 
 func (x *ImportedReaction) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_import_proto_msgTypes[4]
+	mi := &file_raftogram_v1_import_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -660,7 +769,7 @@ func (x *ImportedReaction) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImportedReaction.ProtoReflect.Descriptor instead.
 func (*ImportedReaction) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_import_proto_rawDescGZIP(), []int{4}
+	return file_raftogram_v1_import_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *ImportedReaction) GetAuthorId() string {
@@ -702,7 +811,7 @@ type ImportedMessage struct {
 
 func (x *ImportedMessage) Reset() {
 	*x = ImportedMessage{}
-	mi := &file_raftogram_v1_import_proto_msgTypes[5]
+	mi := &file_raftogram_v1_import_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -714,7 +823,7 @@ func (x *ImportedMessage) String() string {
 func (*ImportedMessage) ProtoMessage() {}
 
 func (x *ImportedMessage) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_import_proto_msgTypes[5]
+	mi := &file_raftogram_v1_import_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -727,7 +836,7 @@ func (x *ImportedMessage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImportedMessage.ProtoReflect.Descriptor instead.
 func (*ImportedMessage) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_import_proto_rawDescGZIP(), []int{5}
+	return file_raftogram_v1_import_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *ImportedMessage) GetSourceKey() string {
@@ -811,7 +920,7 @@ type ImportMessagesRequest struct {
 
 func (x *ImportMessagesRequest) Reset() {
 	*x = ImportMessagesRequest{}
-	mi := &file_raftogram_v1_import_proto_msgTypes[6]
+	mi := &file_raftogram_v1_import_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -823,7 +932,7 @@ func (x *ImportMessagesRequest) String() string {
 func (*ImportMessagesRequest) ProtoMessage() {}
 
 func (x *ImportMessagesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_import_proto_msgTypes[6]
+	mi := &file_raftogram_v1_import_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -836,7 +945,7 @@ func (x *ImportMessagesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImportMessagesRequest.ProtoReflect.Descriptor instead.
 func (*ImportMessagesRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_import_proto_rawDescGZIP(), []int{6}
+	return file_raftogram_v1_import_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *ImportMessagesRequest) GetChannelId() string {
@@ -866,7 +975,7 @@ type ImportResult struct {
 
 func (x *ImportResult) Reset() {
 	*x = ImportResult{}
-	mi := &file_raftogram_v1_import_proto_msgTypes[7]
+	mi := &file_raftogram_v1_import_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -878,7 +987,7 @@ func (x *ImportResult) String() string {
 func (*ImportResult) ProtoMessage() {}
 
 func (x *ImportResult) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_import_proto_msgTypes[7]
+	mi := &file_raftogram_v1_import_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -891,7 +1000,7 @@ func (x *ImportResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImportResult.ProtoReflect.Descriptor instead.
 func (*ImportResult) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_import_proto_rawDescGZIP(), []int{7}
+	return file_raftogram_v1_import_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *ImportResult) GetOutcome() ImportResult_Outcome {
@@ -938,7 +1047,7 @@ type ImportMessagesResponse struct {
 
 func (x *ImportMessagesResponse) Reset() {
 	*x = ImportMessagesResponse{}
-	mi := &file_raftogram_v1_import_proto_msgTypes[8]
+	mi := &file_raftogram_v1_import_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -950,7 +1059,7 @@ func (x *ImportMessagesResponse) String() string {
 func (*ImportMessagesResponse) ProtoMessage() {}
 
 func (x *ImportMessagesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_import_proto_msgTypes[8]
+	mi := &file_raftogram_v1_import_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -963,7 +1072,7 @@ func (x *ImportMessagesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImportMessagesResponse.ProtoReflect.Descriptor instead.
 func (*ImportMessagesResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_import_proto_rawDescGZIP(), []int{8}
+	return file_raftogram_v1_import_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *ImportMessagesResponse) GetResults() []*ImportResult {
@@ -991,7 +1100,7 @@ type FindImportedRequest struct {
 
 func (x *FindImportedRequest) Reset() {
 	*x = FindImportedRequest{}
-	mi := &file_raftogram_v1_import_proto_msgTypes[9]
+	mi := &file_raftogram_v1_import_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1003,7 +1112,7 @@ func (x *FindImportedRequest) String() string {
 func (*FindImportedRequest) ProtoMessage() {}
 
 func (x *FindImportedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_import_proto_msgTypes[9]
+	mi := &file_raftogram_v1_import_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1016,7 +1125,7 @@ func (x *FindImportedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FindImportedRequest.ProtoReflect.Descriptor instead.
 func (*FindImportedRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_import_proto_rawDescGZIP(), []int{9}
+	return file_raftogram_v1_import_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *FindImportedRequest) GetChannelId() string {
@@ -1091,7 +1200,7 @@ type FindImportedResponse struct {
 
 func (x *FindImportedResponse) Reset() {
 	*x = FindImportedResponse{}
-	mi := &file_raftogram_v1_import_proto_msgTypes[10]
+	mi := &file_raftogram_v1_import_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1103,7 +1212,7 @@ func (x *FindImportedResponse) String() string {
 func (*FindImportedResponse) ProtoMessage() {}
 
 func (x *FindImportedResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_import_proto_msgTypes[10]
+	mi := &file_raftogram_v1_import_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1116,7 +1225,7 @@ func (x *FindImportedResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FindImportedResponse.ProtoReflect.Descriptor instead.
 func (*FindImportedResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_import_proto_rawDescGZIP(), []int{10}
+	return file_raftogram_v1_import_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *FindImportedResponse) GetExists() []bool {
@@ -1225,7 +1334,7 @@ const file_raftogram_v1_import_proto_rawDesc = "" +
 	"\x12ImportUserResponse\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x18\n" +
 	"\acreated\x18\x02 \x01(\bR\acreated\x12\x1b\n" +
-	"\tis_erased\x18\x03 \x01(\bR\bisErased\"\xff\x03\n" +
+	"\tis_erased\x18\x03 \x01(\bR\bisErased\"\xa4\x04\n" +
 	"\x14ImportChannelRequest\x12\x1d\n" +
 	"\n" +
 	"source_key\x18\x01 \x01(\tR\tsourceKey\x12;\n" +
@@ -1244,13 +1353,14 @@ const file_raftogram_v1_import_proto_rawDesc = "" +
 	" \x01(\x04R\fmessageBytes\x12\x17\n" +
 	"\adry_run\x18\v \x01(\bR\x06dryRun\x12#\n" +
 	"\rcreated_index\x18\f \x01(\x04R\fcreatedIndex\x12'\n" +
-	"\x0fremoves_members\x18\r \x01(\bR\x0eremovesMembers\"+\n" +
+	"\x0fremoves_members\x18\r \x01(\bR\x0eremovesMembers\x12#\n" +
+	"\rreports_space\x18\x0e \x01(\bR\freportsSpace\"+\n" +
 	"\x04Kind\x12\n" +
 	"\n" +
 	"\x06PUBLIC\x10\x00\x12\v\n" +
 	"\aPRIVATE\x10\x01\x12\n" +
 	"\n" +
-	"\x06DIRECT\x10\x02\"\xeb\x04\n" +
+	"\x06DIRECT\x10\x02\"\x9a\x05\n" +
 	"\x15ImportChannelResponse\x12\x1d\n" +
 	"\n" +
 	"channel_id\x18\x01 \x01(\tR\tchannelId\x12;\n" +
@@ -1271,7 +1381,19 @@ const file_raftogram_v1_import_proto_rawDesc = "" +
 	"is_trashed\x18\f \x01(\bR\tisTrashed\x12&\n" +
 	"\x0fis_made_private\x18\r \x01(\bR\risMadePrivate\x12,\n" +
 	"\x12private_channel_id\x18\x0e \x01(\tR\x10privateChannelId\x124\n" +
-	"\x16hides_private_channels\x18\x0f \x01(\bR\x14hidesPrivateChannels\"E\n" +
+	"\x16hides_private_channels\x18\x0f \x01(\bR\x14hidesPrivateChannels\x12-\n" +
+	"\x05space\x18\x10 \x01(\v2\x17.raftogram.v1.NodeSpaceR\x05space\"\x8c\x02\n" +
+	"\tNodeSpace\x12\x17\n" +
+	"\anode_id\x18\x01 \x01(\tR\x06nodeId\x12\x1d\n" +
+	"\n" +
+	"free_bytes\x18\x02 \x01(\x04R\tfreeBytes\x12(\n" +
+	"\x10store_free_bytes\x18\x03 \x01(\x04R\x0estoreFreeBytes\x12\x1d\n" +
+	"\n" +
+	"has_search\x18\x04 \x01(\bR\thasSearch\x12%\n" +
+	"\x0fhas_files_in_s3\x18\x05 \x01(\bR\fhasFilesInS3\x12\x1f\n" +
+	"\vhas_backups\x18\x06 \x01(\bR\n" +
+	"hasBackups\x126\n" +
+	"\x18has_backups_on_data_disk\x18\a \x01(\bR\x14hasBackupsOnDataDisk\"E\n" +
 	"\x10ImportedReaction\x12\x1b\n" +
 	"\tauthor_id\x18\x01 \x01(\tR\bauthorId\x12\x14\n" +
 	"\x05emoji\x18\x02 \x01(\tR\x05emoji\"\x87\x03\n" +
@@ -1358,7 +1480,7 @@ func file_raftogram_v1_import_proto_rawDescGZIP() []byte {
 }
 
 var file_raftogram_v1_import_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_raftogram_v1_import_proto_msgTypes = make([]protoimpl.MessageInfo, 11)
+var file_raftogram_v1_import_proto_msgTypes = make([]protoimpl.MessageInfo, 12)
 var file_raftogram_v1_import_proto_goTypes = []any{
 	(ImportChannelRequest_Kind)(0), // 0: raftogram.v1.ImportChannelRequest.Kind
 	(ImportResult_Outcome)(0),      // 1: raftogram.v1.ImportResult.Outcome
@@ -1366,37 +1488,39 @@ var file_raftogram_v1_import_proto_goTypes = []any{
 	(*ImportUserResponse)(nil),     // 3: raftogram.v1.ImportUserResponse
 	(*ImportChannelRequest)(nil),   // 4: raftogram.v1.ImportChannelRequest
 	(*ImportChannelResponse)(nil),  // 5: raftogram.v1.ImportChannelResponse
-	(*ImportedReaction)(nil),       // 6: raftogram.v1.ImportedReaction
-	(*ImportedMessage)(nil),        // 7: raftogram.v1.ImportedMessage
-	(*ImportMessagesRequest)(nil),  // 8: raftogram.v1.ImportMessagesRequest
-	(*ImportResult)(nil),           // 9: raftogram.v1.ImportResult
-	(*ImportMessagesResponse)(nil), // 10: raftogram.v1.ImportMessagesResponse
-	(*FindImportedRequest)(nil),    // 11: raftogram.v1.FindImportedRequest
-	(*FindImportedResponse)(nil),   // 12: raftogram.v1.FindImportedResponse
-	(*Mentioned)(nil),              // 13: raftogram.v1.Mentioned
+	(*NodeSpace)(nil),              // 6: raftogram.v1.NodeSpace
+	(*ImportedReaction)(nil),       // 7: raftogram.v1.ImportedReaction
+	(*ImportedMessage)(nil),        // 8: raftogram.v1.ImportedMessage
+	(*ImportMessagesRequest)(nil),  // 9: raftogram.v1.ImportMessagesRequest
+	(*ImportResult)(nil),           // 10: raftogram.v1.ImportResult
+	(*ImportMessagesResponse)(nil), // 11: raftogram.v1.ImportMessagesResponse
+	(*FindImportedRequest)(nil),    // 12: raftogram.v1.FindImportedRequest
+	(*FindImportedResponse)(nil),   // 13: raftogram.v1.FindImportedResponse
+	(*Mentioned)(nil),              // 14: raftogram.v1.Mentioned
 }
 var file_raftogram_v1_import_proto_depIdxs = []int32{
 	0,  // 0: raftogram.v1.ImportChannelRequest.kind:type_name -> raftogram.v1.ImportChannelRequest.Kind
 	0,  // 1: raftogram.v1.ImportChannelResponse.kind:type_name -> raftogram.v1.ImportChannelRequest.Kind
-	13, // 2: raftogram.v1.ImportedMessage.mentioned:type_name -> raftogram.v1.Mentioned
-	6,  // 3: raftogram.v1.ImportedMessage.reactions:type_name -> raftogram.v1.ImportedReaction
-	7,  // 4: raftogram.v1.ImportMessagesRequest.messages:type_name -> raftogram.v1.ImportedMessage
-	1,  // 5: raftogram.v1.ImportResult.outcome:type_name -> raftogram.v1.ImportResult.Outcome
-	9,  // 6: raftogram.v1.ImportMessagesResponse.results:type_name -> raftogram.v1.ImportResult
-	7,  // 7: raftogram.v1.FindImportedRequest.messages:type_name -> raftogram.v1.ImportedMessage
-	2,  // 8: raftogram.v1.Import.ImportUser:input_type -> raftogram.v1.ImportUserRequest
-	4,  // 9: raftogram.v1.Import.ImportChannel:input_type -> raftogram.v1.ImportChannelRequest
-	8,  // 10: raftogram.v1.Import.ImportMessages:input_type -> raftogram.v1.ImportMessagesRequest
-	11, // 11: raftogram.v1.Import.FindImported:input_type -> raftogram.v1.FindImportedRequest
-	3,  // 12: raftogram.v1.Import.ImportUser:output_type -> raftogram.v1.ImportUserResponse
-	5,  // 13: raftogram.v1.Import.ImportChannel:output_type -> raftogram.v1.ImportChannelResponse
-	10, // 14: raftogram.v1.Import.ImportMessages:output_type -> raftogram.v1.ImportMessagesResponse
-	12, // 15: raftogram.v1.Import.FindImported:output_type -> raftogram.v1.FindImportedResponse
-	12, // [12:16] is the sub-list for method output_type
-	8,  // [8:12] is the sub-list for method input_type
-	8,  // [8:8] is the sub-list for extension type_name
-	8,  // [8:8] is the sub-list for extension extendee
-	0,  // [0:8] is the sub-list for field type_name
+	6,  // 2: raftogram.v1.ImportChannelResponse.space:type_name -> raftogram.v1.NodeSpace
+	14, // 3: raftogram.v1.ImportedMessage.mentioned:type_name -> raftogram.v1.Mentioned
+	7,  // 4: raftogram.v1.ImportedMessage.reactions:type_name -> raftogram.v1.ImportedReaction
+	8,  // 5: raftogram.v1.ImportMessagesRequest.messages:type_name -> raftogram.v1.ImportedMessage
+	1,  // 6: raftogram.v1.ImportResult.outcome:type_name -> raftogram.v1.ImportResult.Outcome
+	10, // 7: raftogram.v1.ImportMessagesResponse.results:type_name -> raftogram.v1.ImportResult
+	8,  // 8: raftogram.v1.FindImportedRequest.messages:type_name -> raftogram.v1.ImportedMessage
+	2,  // 9: raftogram.v1.Import.ImportUser:input_type -> raftogram.v1.ImportUserRequest
+	4,  // 10: raftogram.v1.Import.ImportChannel:input_type -> raftogram.v1.ImportChannelRequest
+	9,  // 11: raftogram.v1.Import.ImportMessages:input_type -> raftogram.v1.ImportMessagesRequest
+	12, // 12: raftogram.v1.Import.FindImported:input_type -> raftogram.v1.FindImportedRequest
+	3,  // 13: raftogram.v1.Import.ImportUser:output_type -> raftogram.v1.ImportUserResponse
+	5,  // 14: raftogram.v1.Import.ImportChannel:output_type -> raftogram.v1.ImportChannelResponse
+	11, // 15: raftogram.v1.Import.ImportMessages:output_type -> raftogram.v1.ImportMessagesResponse
+	13, // 16: raftogram.v1.Import.FindImported:output_type -> raftogram.v1.FindImportedResponse
+	13, // [13:17] is the sub-list for method output_type
+	9,  // [9:13] is the sub-list for method input_type
+	9,  // [9:9] is the sub-list for extension type_name
+	9,  // [9:9] is the sub-list for extension extendee
+	0,  // [0:9] is the sub-list for field type_name
 }
 
 func init() { file_raftogram_v1_import_proto_init() }
@@ -1411,7 +1535,7 @@ func file_raftogram_v1_import_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_raftogram_v1_import_proto_rawDesc), len(file_raftogram_v1_import_proto_rawDesc)),
 			NumEnums:      2,
-			NumMessages:   11,
+			NumMessages:   12,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

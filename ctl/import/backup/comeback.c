@@ -410,7 +410,7 @@ int comeback_prepare(struct importer *importer)
     bool is_continued = false;
     report->is_of_backup = true;
     int code = choose_variant(importer, &is_continued);
-    if (importer->is_rehearsal && !is_continued) { /* nothing is late in a new channel */
+    if (importer->is_partial && !is_continued) { /* nothing is late in a new channel */
         return code;
     }
     code = code == 0 && is_public && !is_continued ? check_id(importer) : code;

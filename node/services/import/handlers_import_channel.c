@@ -10,6 +10,7 @@
 #include "dispatch/handler.h"
 #include "raftogram/v1/import.pb-c.h"
 #include "services/accounts/accounts.h"
+#include "services/import/node_space.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -181,6 +182,11 @@ static void respond(struct work *work, const struct import_channel_preview *chan
     response.max_file_bytes = options->file_quota_bytes != 0 ? options->file_bytes_max : 0;
     response.file_quota_bytes = options->file_quota_bytes;
     response.stored_file_bytes = files->bytes;
+    const Request *request = (const void *)work->call->request;
+    struct import_space_report space;
+    if (request->dry_run && request->reports_space) {
+        response.space = import_fill_space(work->dispatch, &space);
+    }
     struct buf url = {0};
     accounts_append_web_url(work->dispatch, &url);
     response.web_url = unconst(buf_text(&url));

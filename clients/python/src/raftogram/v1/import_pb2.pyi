@@ -135,6 +135,7 @@ class ImportChannelRequest(_message.Message):
     DRY_RUN_FIELD_NUMBER: _builtins.int
     CREATED_INDEX_FIELD_NUMBER: _builtins.int
     REMOVES_MEMBERS_FIELD_NUMBER: _builtins.int
+    REPORTS_SPACE_FIELD_NUMBER: _builtins.int
     source_key: _builtins.str
     kind: Global___ImportChannelRequest.Kind.ValueType
     channel_id: _builtins.str
@@ -163,6 +164,8 @@ class ImportChannelRequest(_message.Message):
     as refused. Fails with MEMBER_TOO_OLD until an upgrade is finalized. Once people have used the channel, it
     needs `conversations: [manage]`.
     """
+    reports_space: _builtins.bool
+    """only in a dry run: asks for `space`"""
     @_builtins.property
     def member_ids(self) -> _containers.RepeatedScalarFieldContainer[_builtins.str]:
         """Accounts: at most 250 in a call, so call again for more. DIRECT needs all its 1 to 9 people, and PRIVATE at least
@@ -190,10 +193,11 @@ class ImportChannelRequest(_message.Message):
         dry_run: _builtins.bool = ...,
         created_index: _builtins.int = ...,
         removes_members: _builtins.bool = ...,
+        reports_space: _builtins.bool = ...,
     ) -> None: ...
     _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["channel_id", b"channel_id", "created_index", b"created_index", "dry_run", b"dry_run", "is_archived", b"is_archived", "kind", b"kind", "member_ids", b"member_ids", "message_bytes", b"message_bytes", "message_count", b"message_count", "name", b"name", "oldest_unix_ms", b"oldest_unix_ms", "removes_members", b"removes_members", "source_key", b"source_key", "topic", b"topic"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["channel_id", b"channel_id", "created_index", b"created_index", "dry_run", b"dry_run", "is_archived", b"is_archived", "kind", b"kind", "member_ids", b"member_ids", "message_bytes", b"message_bytes", "message_count", b"message_count", "name", b"name", "oldest_unix_ms", b"oldest_unix_ms", "removes_members", b"removes_members", "reports_space", b"reports_space", "source_key", b"source_key", "topic", b"topic"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 
@@ -218,6 +222,7 @@ class ImportChannelResponse(_message.Message):
     IS_MADE_PRIVATE_FIELD_NUMBER: _builtins.int
     PRIVATE_CHANNEL_ID_FIELD_NUMBER: _builtins.int
     HIDES_PRIVATE_CHANNELS_FIELD_NUMBER: _builtins.int
+    SPACE_FIELD_NUMBER: _builtins.int
     channel_id: _builtins.str
     """may differ from the request's. Empty with is_deleted, and if a dry run would create it."""
     kind: Global___ImportChannelRequest.Kind.ValueType
@@ -251,6 +256,10 @@ class ImportChannelResponse(_message.Message):
     """Only in a dry run: the id that it has now, for its members and for holders of `conversations: [manage]`."""
     hides_private_channels: _builtins.bool
     """the caller sees only the private channels that it is a member of"""
+    @_builtins.property
+    def space(self) -> Global___NodeSpace:
+        """with reports_space, unless the volume cannot be measured"""
+
     def __init__(
         self,
         *,
@@ -269,14 +278,57 @@ class ImportChannelResponse(_message.Message):
         is_made_private: _builtins.bool = ...,
         private_channel_id: _builtins.str = ...,
         hides_private_channels: _builtins.bool = ...,
+        space: Global___NodeSpace | None = ...,
     ) -> None: ...
-    _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
+    _HasFieldArgType: _TypeAlias = _typing.Literal["space", b"space"]  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["channel_id", b"channel_id", "created", b"created", "file_quota_bytes", b"file_quota_bytes", "hides_private_channels", b"hides_private_channels", "is_complete", b"is_complete", "is_deleted", b"is_deleted", "is_made_private", b"is_made_private", "is_trashed", b"is_trashed", "kind", b"kind", "max_file_bytes", b"max_file_bytes", "max_payload_bytes", b"max_payload_bytes", "private_channel_id", b"private_channel_id", "refused_member_count", b"refused_member_count", "stored_file_bytes", b"stored_file_bytes", "web_url", b"web_url"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["channel_id", b"channel_id", "created", b"created", "file_quota_bytes", b"file_quota_bytes", "hides_private_channels", b"hides_private_channels", "is_complete", b"is_complete", "is_deleted", b"is_deleted", "is_made_private", b"is_made_private", "is_trashed", b"is_trashed", "kind", b"kind", "max_file_bytes", b"max_file_bytes", "max_payload_bytes", b"max_payload_bytes", "private_channel_id", b"private_channel_id", "refused_member_count", b"refused_member_count", "space", b"space", "stored_file_bytes", b"stored_file_bytes", "web_url", b"web_url"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 
 Global___ImportChannelResponse: _TypeAlias = ImportChannelResponse  # noqa: Y015
+
+@_typing.final
+class NodeSpace(_message.Message):
+    """What an import may take on the node that responds, and what else grows with it there."""
+
+    DESCRIPTOR: _descriptor.Descriptor
+
+    NODE_ID_FIELD_NUMBER: _builtins.int
+    FREE_BYTES_FIELD_NUMBER: _builtins.int
+    STORE_FREE_BYTES_FIELD_NUMBER: _builtins.int
+    HAS_SEARCH_FIELD_NUMBER: _builtins.int
+    HAS_FILES_IN_S3_FIELD_NUMBER: _builtins.int
+    HAS_BACKUPS_FIELD_NUMBER: _builtins.int
+    HAS_BACKUPS_ON_DATA_DISK_FIELD_NUMBER: _builtins.int
+    node_id: _builtins.str
+    free_bytes: _builtins.int
+    """of the data_dir's volume, with the store's unused pages"""
+    store_free_bytes: _builtins.int
+    """by how much limits.store_size lets the store grow"""
+    has_search: _builtins.bool
+    has_files_in_s3: _builtins.bool
+    has_backups: _builtins.bool
+    """scheduled ones"""
+    has_backups_on_data_disk: _builtins.bool
+    def __init__(
+        self,
+        *,
+        node_id: _builtins.str = ...,
+        free_bytes: _builtins.int = ...,
+        store_free_bytes: _builtins.int = ...,
+        has_search: _builtins.bool = ...,
+        has_files_in_s3: _builtins.bool = ...,
+        has_backups: _builtins.bool = ...,
+        has_backups_on_data_disk: _builtins.bool = ...,
+    ) -> None: ...
+    _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
+    def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["free_bytes", b"free_bytes", "has_backups", b"has_backups", "has_backups_on_data_disk", b"has_backups_on_data_disk", "has_files_in_s3", b"has_files_in_s3", "has_search", b"has_search", "node_id", b"node_id", "store_free_bytes", b"store_free_bytes"]  # noqa: Y015
+    def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
+    def WhichOneof(self, oneof_group: _Never) -> None: ...
+
+Global___NodeSpace: _TypeAlias = NodeSpace  # noqa: Y015
 
 @_typing.final
 class ImportedReaction(_message.Message):
