@@ -84,6 +84,7 @@ static void remember_block(struct quote_blocks *blocks, const struct quote_block
     while (blocks->table != NULL && blocks->size_bytes > CACHE_BYTES_MAX) {
         drop_oldest_block(blocks);
     }
+    /* NOLINTNEXTLINE(clang-analyzer-unix.Malloc): uthash has moved the head on */
     HASH_FIND(hh, blocks->table, key, sizeof(*key), known);
     if (known == NULL) {
         HASH_ADD(hh, blocks->table, key, sizeof(block->key), block);
