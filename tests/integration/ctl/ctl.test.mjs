@@ -191,8 +191,8 @@ describe('help teaches', () => {
     const flags = new Map(verbs.map((verb) => [verb, new Set()]));
     for (const [verb, own] of flags) {
       const { text } = await succeed([verb, '-h']);
-      // The parts of these verbs have flags of their own, which stand beside them.
-      const hasParts = ['app', 'channel', 'send', 'schedule', 'backup', 'login', 'totp', 'user', 'group', 'invite', 'import', 'token', 'init'].includes(verb);
+      // These verbs have flags that only their help names, most of them beside a part.
+      const hasParts = ['app', 'channel', 'channels', 'send', 'schedule', 'backup', 'login', 'totp', 'user', 'group', 'invite', 'import', 'token', 'init'].includes(verb);
       const usage = hasParts ? text.split('Examples:')[0] : text.split('\n')[0];
       const pattern = hasParts ? /(?<!raftogram)[\s[](-[a-z][a-z\d-]*)/g : /[[|](-[a-z-]+)/g;
       for (const [, flag] of usage.matchAll(pattern)) own.add(flag.slice(1));
