@@ -68,9 +68,10 @@ def await_index(service: Service, token: str = "", indexed: int = 0) -> None:
     last, deadline = 0.0, time.monotonic() + STALL_SECONDS
     while True:
         totals = service.metrics("search_indexed_total", token)
-        if min(totals) >= indexed and max(service.metrics("search_lag_messages", token)) == 0:
+        is_reordering = max(service.metrics("search_reordering", token)) > 0
+        if min(totals) >= indexed and max(service.metrics("search_lag_messages", token)) == 0 and not is_reordering:
             return
-        if sum(totals) != last:
+        if sum(totals) != last or is_reordering:
             last, deadline = sum(totals), time.monotonic() + STALL_SECONDS
         if time.monotonic() > deadline:
             raise Failure(f"nothing was indexed for {STALL_SECONDS} s")

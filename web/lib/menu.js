@@ -38,6 +38,7 @@ export function showMenu(dialog, opener, endsThere = false) {
   const start = (isRightToLeft ? window.innerWidth - right : left) - (endsThere ? width - (right - left) : 0);
   style[isRightToLeft ? 'right' : 'left'] =
     `${Math.max(EDGE_PX, Math.min(start, window.innerWidth - width - EDGE_PX))}px`;
-  style.top = isAbove ? 'auto' : `${bottom}px`;
-  style.bottom = isAbove ? `${window.innerHeight - Math.max(top, height + EDGE_PX)}px` : 'auto';
+  // The button may be out of sight, as that of a long message is.
+  style.top = isAbove ? 'auto' : `${Math.max(EDGE_PX, bottom)}px`;
+  style.bottom = isAbove ? `${Math.max(EDGE_PX, window.innerHeight - Math.max(top, height + EDGE_PX))}px` : 'auto';
 }

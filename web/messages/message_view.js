@@ -270,7 +270,7 @@ export function fillMessage(element, { view, place, isOwn, may, me, quote, threa
     ['files', message.files?.length > 0, () => attachmentsElement(message.files)],
     ['previews', LINK_WITH_PLACE.test(message.text ?? '') && version, () => { previews = make('div'); return previews; }],
     // Those that a node has derived from blocks are drawn in their rows.
-    ['buttons', !(isRich && message.layout.includes('"type":"button"')) && message.buttons?.length > 0 && JSON.stringify(message.buttons), () => botButtons.elementOf(place, message)],
+    ['buttons', !(isRich && message.layout.includes('"type":"button"')) && message.buttons?.length > 0 && version + JSON.stringify(message.buttons), () => botButtons.elementOf(place, message)],
     ['flags', !isDeleted && flags !== '' && flags, () => make('div', { class: 'edited is-apart flags' }, flags)],
     ['reactions', reactions.length > 0, () => make('div', { class: 'reactions' })],
     ['pending', Boolean(pending) && `${pending.note} ${pending.editId}`, () => pendingNote(pending)],
