@@ -174,6 +174,9 @@ static int maintain(struct search *search, uint64_t spare_bytes, bool *has_more,
         spare_bytes >= SEARCH_PAUSE_BYTES + 2 * atomic_load(&search->index_bytes);
     int rc = reorder_step(&indexer->reorder, &search->channels, indexer->writer, has_space,
                           has_more, read_error);
+    if (rc == 0 && *read_error != 0) {
+        rc = reorder_give_up(&indexer->reorder, indexer->writer);
+    }
     if (indexer->reorder.state == REORDER_COPYING) {
         indexer->reclaim = (struct reclaim){0}; /* its shard is being replaced */
     } else if (rc == 0 && *read_error == 0) {
@@ -195,8 +198,17 @@ static bool index_some(struct search *search)
     bool has_more = false;
     bool is_maintaining = false;
     int rc = indexer->writer != NULL ? database_check(search->dir) : may_index ? create(search) : 0;
+    if (!has_space && rc == 0 && indexer->writer != NULL) {
+        rc = reorder_give_up(&indexer->reorder, indexer->writer);
+    }
     if (may_index && rc == 0 && read_error == 0) {
         rc = batch_index(&search->channels, indexer->writer, &count, &has_more, &read_error);
+    }
+    if (count > 0 &&
+        indexer->reorder.state == REORDER_COPYING) { /* searches need not wait for it */
+        pthread_mutex_lock(&search->channels.lock);
+        pthread_cond_broadcast(&search->changed);
+        pthread_mutex_unlock(&search->channels.lock);
     }
     if (may_index && rc == 0 && read_error == 0) {
         rc = maintain(search, spare_bytes, &is_maintaining, &read_error);

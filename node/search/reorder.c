@@ -67,6 +67,17 @@ int reorder_step(struct reorder *reorder, struct channels *channels, struct writ
     return rc;
 }
 
+int reorder_give_up(struct reorder *reorder, struct writer *writer)
+{
+    if (reorder->state == REORDER_COPYING) {
+        reorder_finish(reorder);
+        reorder->state = REORDER_CLEANING;
+        reorder->begin_ns = now() + REST_FACTOR * (now() - reorder->begin_ns);
+    }
+    const int rc = reorder->state == REORDER_CLEANING ? writer_remove_hidden(writer) : 0;
+    return rc == ERR_NOT_FOUND ? 0 : rc;
+}
+
 void reorder_finish(struct reorder *reorder)
 {
     channels_destroy_replay(reorder->replay);

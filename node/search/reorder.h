@@ -25,6 +25,8 @@ struct reorder {
  * Errors: as batch_index(). */
 int reorder_step(struct reorder *reorder, struct channels *channels, struct writer *writer,
                  bool has_space, bool *has_more, int *read_error);
+/* Ends an unfinished copy, and removes a part of it. It is made again after a rest. */
+int reorder_give_up(struct reorder *reorder, struct writer *writer);
 void reorder_finish(struct reorder *reorder);
 
 #endif

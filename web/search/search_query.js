@@ -4,7 +4,8 @@ import { t } from '../languages/translate.js';
 /** @typedef {{query: string, excluded?: string, has?: string, link?: string, type?: string, from?: string, in?: string, before?: string, after?: string, on?: string}} Typed */
 
 const KEY = 'from|in|has|type|before|after|on';
-const FILTER = String.raw`(-?)(${KEY})[:：]\s*(?:"([^"]*)"|(?!-?(?:${KEY})[:：])(\S+))?`;
+// Logs and code are full of "type: ", so that is a word.
+const FILTER = String.raw`(-?)(?!type[:：]\s)(${KEY})[:：]\s*(?:"([^"]*)"|(?!-?(?:${KEY})[:：])(\S+))?`;
 const FILTER_OR_PHRASE = new RegExp(String.raw`(?<=^|\s)${FILTER}|(?<=^|\s)-("[^"]*"|[^\s"-][^\s"]*)|"[^"]*"`, 'giu');
 const FOREIGN_FILTER = /(?:^|\s)((?:to|is|with|during|since|until):)\S/i; // those of other chats
 

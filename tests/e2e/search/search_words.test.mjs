@@ -90,6 +90,7 @@ test('a minus before a word or a phrase excludes it, and has: knows files and li
   assert.deepEqual(parseQuery('has:link type:pdf has:file'), { query: '', link: 'link', type: 'pdf', has: 'file' });
   assert.deepEqual(parseQuery('-a* plan -“b c” HAS:file'), { query: 'plan', excluded: 'a* "b c"', has: 'file' });
   for (const query of ['PROJ-12 --force - x', '"a -b has:file"']) assert.deepEqual(parseQuery(query), { query });
+  assert.deepEqual(parseQuery('error type: timeout'), { query: 'error type: timeout' });
   for (const typed of ['x has:star', 'type:a type:b', 'x -from:ann', 'x -has:file'])
     assert.throws(() => parseQuery(typed), QueryError);
 });

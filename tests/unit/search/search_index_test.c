@@ -498,11 +498,29 @@ static void test_a_restart_discards_an_unfinished_copy(void **state)
     s.spare_bytes = SEARCH_DISCARD_BYTES; /* the last iteration is paused */
     iterations_left = 1;
     stop_search(&s);
+    assert_true(count_documents(&s) > IMPORTED);
     s.spare_bytes = SEARCH_PAUSE_BYTES;
     start_search(&s);
     assert_int_equal(count_hits(&s, "tea"), IMPORTED_CHANNELS);
     AWAIT(count_documents(&s) == IMPORTED);
     assert_true(select_number(&s, "SELECT sum(late) FROM shards") > 0);
+    s.spare_bytes = UINT64_MAX;
+    check_order_of_time(&s, IMPORTED);
+    searching_close(&s);
+}
+
+static void test_a_filling_disk_ends_the_copy_which_is_made_later(void **state)
+{
+    struct searching s;
+    open_with_import(&s);
+    restart_in_steps(&s);
+    run_iteration();
+    run_iteration();
+    assert_true(count_documents(&s) > IMPORTED);
+    s.spare_bytes = SEARCH_PAUSE_BYTES - 1;
+    iterations_left = INT_MAX;
+    AWAIT(count_documents(&s) == IMPORTED);
+    assert_int_equal(count_hits(&s, "tea"), IMPORTED_CHANNELS);
     s.spare_bytes = UINT64_MAX;
     check_order_of_time(&s, IMPORTED);
     searching_close(&s);
@@ -805,6 +823,7 @@ int main(void)
         cmocka_unit_test(test_any_adjacent_words_are_found_as_a_phrase),
         cmocka_unit_test(test_the_order_of_time_returns_while_searches_stay_complete),
         cmocka_unit_test(test_a_restart_discards_an_unfinished_copy),
+        cmocka_unit_test(test_a_filling_disk_ends_the_copy_which_is_made_later),
         cmocka_unit_test(test_edits_of_old_messages_cause_no_copy),
         cmocka_unit_test(test_text_that_folds_to_more_uses_more_budget),
         cmocka_unit_test(test_the_deadline_also_ends_the_checks_after_a_scan),
