@@ -513,7 +513,6 @@ int apply_create_private(struct chat *chat, uint64_t index, const struct command
                                      .topic = command->value}},
         .command = command,
     };
-    members_note_private(&step.members);
     int rc = find_own(chat, &step, &out->outcome);
     out->created = step.access.channel != NULL;
     bool is_open = rc == 0 && out->outcome == COMMAND_OK && !out->created;
@@ -523,6 +522,9 @@ int apply_create_private(struct chat *chat, uint64_t index, const struct command
     if (is_open && rc == 0 && step.access.channel == NULL) {
         rc = create(chat, &step, &out->outcome);
         out->created = out->outcome == COMMAND_OK;
+        if (out->created) {
+            members_note_private(&step.members);
+        }
     }
     return finish(chat, &step, rc, out);
 }
