@@ -73,7 +73,9 @@ static struct need estimate(const struct additions *added, const Response *respo
     }
     if (node == NULL || node->has_backups) {
         const bool is_on_disk = node == NULL || node->has_backups_on_data_disk;
-        const uint64_t copy = need.store + need.files; /* from which a backup is made */
+        /* A backup is made from a copy of the whole store. */
+        const uint64_t stored = node != NULL && need.store > 0 ? node->stored_bytes : 0;
+        const uint64_t copy = stored + need.store + need.files;
         need.backup = need.store / BACKUP_COMPRESSION + need.files;
         need.backup_on_disk = copy + (is_on_disk ? need.backup : 0);
     }
@@ -85,9 +87,16 @@ static uint64_t total_of(const struct need *need)
     return need->store + need->files + need->log + need->index + need->backup_on_disk;
 }
 
+/* The store's unused pages count only as far as it grows. */
+static uint64_t usable_bytes(const struct need *need, const NodeSpace *node)
+{
+    const uint64_t unused = MIN(node->unused_bytes, node->free_bytes);
+    return node->free_bytes - unused + MIN(unused, need->store + need->files);
+}
+
 static bool fits_disk(const struct need *need, const NodeSpace *node)
 {
-    return total_of(need) <= node->free_bytes;
+    return total_of(need) <= usable_bytes(need, node);
 }
 
 static bool fits_store(const struct need *need, const NodeSpace *node)
@@ -237,7 +246,7 @@ static void report_node(struct space_report *report, const struct need *need, co
     }
     if (!fits_disk(need, node)) {
         append_size(out, " It needs ", total_of(need), "");
-        append_size(out, ", and ", node->free_bytes, " is free: enlarge its volume.");
+        append_size(out, ", and ", usable_bytes(need, node), " is free: enlarge its volume.");
     }
     if (!fits_store(need, node)) {
         append_size(out, " Its store needs ", need->store + need->files, "");
