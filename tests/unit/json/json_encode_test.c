@@ -135,7 +135,8 @@ static void test_messenger_reads_look_as_the_contract_says(void **state)
     Raftogram__V1__ListChannelsRequest list = RAFTOGRAM__V1__LIST_CHANNELS_REQUEST__INIT;
     assert_camel(&list, "{\"afterChannelId\":\"\",\"limit\":0,\"prefix\":\"\","
                         "\"joinedOnly\":false,\"query\":\"\",\"readerId\":\"\","
-                        "\"withPermissions\":false}");
+                        "\"withPermissions\":false,\"kinds\":[],"
+                        "\"defaultOnly\":false,\"memberId\":\"\"}");
     Raftogram__V1__Channel channel = RAFTOGRAM__V1__CHANNEL__INIT;
     channel.last_sequence = 9;
     Raftogram__V1__Channel *one[] = {&channel};

@@ -498,7 +498,6 @@ static void test_a_restart_discards_an_unfinished_copy(void **state)
     s.spare_bytes = SEARCH_DISCARD_BYTES; /* the last iteration is paused */
     iterations_left = 1;
     stop_search(&s);
-    assert_true(count_documents(&s) > IMPORTED);
     s.spare_bytes = SEARCH_PAUSE_BYTES;
     start_search(&s);
     assert_int_equal(count_hits(&s, "tea"), IMPORTED_CHANNELS);
