@@ -1,5 +1,6 @@
 /* conversations.list and users.conversations, by id. A page is filled from several of dispatch's,
- * since those also have archived channels, and both types of direct ones. */
+ * since those have channels of all types. */
+#include "base/unconst.h"
 #include "slack/call.h"
 #include "slack/channel_names.h"
 #include "slack/objects.h"
@@ -10,17 +11,12 @@
 #define LIMIT_MAX 1000
 #define READS_MAX 10                /* after these, a page is short, and has a cursor */
 #define PAGE_BYTES_MAX (512u << 10) /* of its channels, encoded; likewise */
+#define PRIVATE_PREFIX "pv"         /* of the ids of private and direct channels */
 
 /* The argument's names, and those of slack_channel_type(). */
 static const char *const types[][2] = {
     {"public_channel", "channel"}, {"private_channel", "group"}, {"mpim", "mpim"}, {"im", "im"}};
 #define TYPE_COUNT (sizeof(types) / sizeof(types[0]))
-static const Raftogram__V1__ListChannelsRequest__Kind kind_of_type[TYPE_COUNT] = {
-    RAFTOGRAM__V1__LIST_CHANNELS_REQUEST__KIND__PUBLIC,
-    RAFTOGRAM__V1__LIST_CHANNELS_REQUEST__KIND__PRIVATE,
-    RAFTOGRAM__V1__LIST_CHANNELS_REQUEST__KIND__DIRECT,
-    RAFTOGRAM__V1__LIST_CHANNELS_REQUEST__KIND__DIRECT,
-};
 
 struct listing {
     bool wants[TYPE_COUNT];
@@ -52,13 +48,7 @@ static void read_page(struct slack_call *call, bool is_joined_only, slack_step *
     Raftogram__V1__ListChannelsRequest list = RAFTOGRAM__V1__LIST_CHANNELS_REQUEST__INIT;
     listing->at = 0;
     list.after_channel_id = listing->after;
-    Raftogram__V1__ListChannelsRequest__Kind kinds[TYPE_COUNT];
-    list.kinds = kinds;
-    for (size_t i = 0; i < TYPE_COUNT; i++) {
-        if (listing->wants[i]) {
-            kinds[list.n_kinds++] = kind_of_type[i];
-        }
-    }
+    list.prefix = unconst(listing->wants[0] ? "" : PRIVATE_PREFIX);
     list.limit = listing->read_count == 0 ? (uint32_t)listing->limit + 1 : LIMIT_MAX;
     list.joined_only = is_joined_only;
     list.reader_id = is_joined_only ? listing->user_id : list.reader_id;
