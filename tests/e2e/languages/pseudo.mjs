@@ -48,7 +48,7 @@ const NOT_ENGLISH = new Set(
 );
 // Ids, addresses and syntax.
 const CODE =
-  /\S*([a-z]\d|\d[a-z]|:\/\/)\S*|(?<!\S)[/@][a-z]+|\b(from|in|has|on|before|after):\S*|me in 20 minutes to/gi;
+  /\S*([a-z]\d|\d[a-z]|:\/\/)\S*|(?<!\S)[/@][a-z]+|\b(from|in|has|type|on|before|after):\S*|me in 20 minutes to/gi;
 
 const RULES = {
   ours: `[${LETTERS}]+`,
