@@ -459,9 +459,13 @@ static int import_person(struct step *step, const struct source_person *person,
     if (needs_end_date) { /* an interruption leaves at most one guest without it */
         overlap_await_earlier(importer);
     }
+    /* Such a guest's calls block, so that nobody else's failure comes between the two. */
+    struct overlap *const overlap = importer->overlap;
+    importer->overlap = needs_end_date ? NULL : overlap;
     Raftogram__V1__ImportUserResponse *response;
     int code = import_leniently(importer, person, &request, &response);
     if (code != 0) {
+        importer->overlap = overlap;
         return code;
     }
     importer_fit(response->user_id, account->id, sizeof(account->id));
@@ -474,6 +478,7 @@ static int import_person(struct step *step, const struct source_person *person,
     if (needs_end_date && response->created) {
         code = set_end_date(importer, person);
     }
+    importer->overlap = overlap;
     code = code != 0 || importer->comeback != NULL ? code : identity_store(importer, person);
     code = code != 0 ? code : report_account(importer, person, preferred, response->created);
     protobuf_c_message_free_unpacked(&response->base, NULL);
