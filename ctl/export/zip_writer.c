@@ -1,13 +1,25 @@
-/* An entry whose size is known in advance needs no zip64 fields, so short ones are collected. */
+/* Compression takes as long as the rest of an export, so a second thread writes one batch of pieces
+ * while the next is filled. An entry whose size is known in advance needs no zip64 fields, so short
+ * ones are collected. */
 #include "export/zip_writer.h"
+
+#include "base/thread.h"
 
 #include <archive.h>
 #include <archive_entry.h>
 #include <sys/stat.h>
 
 #define COLLECTED_BYTES_MAX (1u << 20)
+#define BATCH_BYTES (4u << 20)
 #define BLOCK_BYTES (256 << 10)
 #define SIZE_UNKNOWN (-1)
+
+/* In a batch, its path and its data follow it. */
+struct piece {
+    size_t path_bytes; /* with the terminator; 0 continues the last entry */
+    size_t data_bytes;
+    int64_t entry_bytes;
+};
 
 static bool check(struct zip_writer *zip, bool is_ok)
 {
@@ -41,8 +53,64 @@ void zip_writer_open(struct zip_writer *zip, struct export_source *source,
                  archive_write_open_fd(zip->archive, target->fd) == ARCHIVE_OK);
 }
 
+static bool write_header(struct zip_writer *zip, const char *path, int64_t size_bytes)
+{
+    archive_entry_copy_pathname(zip->entry, path);
+    if (size_bytes == SIZE_UNKNOWN) {
+        archive_entry_unset_size(zip->entry);
+    } else {
+        archive_entry_set_size(zip->entry, size_bytes);
+    }
+    return archive_write_header(zip->archive, zip->entry) == ARCHIVE_OK;
+}
+
+/* Until it is joined, this thread owns `archive`, `entry` and `written`. Returns NULL on failure.
+ */
+static void *write_batch(void *context)
+{
+    struct zip_writer *zip = context;
+    for (size_t at = 0; at < zip->written.size;) {
+        struct piece piece;
+        memcpy(&piece, zip->written.data + at, sizeof(piece));
+        const char *path = (const char *)zip->written.data + at + sizeof(piece);
+        if ((piece.path_bytes > 0 && !write_header(zip, path, piece.entry_bytes)) ||
+            (piece.data_bytes > 0 &&
+             archive_write_data(zip->archive, path + piece.path_bytes, piece.data_bytes) !=
+                 (la_ssize_t)piece.data_bytes)) {
+            return NULL;
+        }
+        at += sizeof(piece) + piece.path_bytes + piece.data_bytes;
+    }
+    return zip;
+}
+
+static void await_batch(struct zip_writer *zip)
+{
+    if (zip->is_writing) {
+        void *result = NULL;
+        (void)pthread_join(zip->thread, &result);
+        zip->is_writing = false;
+        (void)check(zip, result != NULL);
+    }
+}
+
+static void start_batch(struct zip_writer *zip)
+{
+    await_batch(zip);
+    const struct buf spare = zip->written;
+    zip->written = zip->filled;
+    zip->filled = spare;
+    buf_reset(&zip->filled);
+    if (export_source_has_memory(zip->source, !buf_failed(&zip->written))) {
+        zip->is_writing = thread_start_masked(&zip->thread, "zip", write_batch, zip) == 0;
+        (void)export_source_has_memory(zip->source, zip->is_writing);
+    }
+}
+
 void zip_writer_close(struct zip_writer *zip)
 {
+    start_batch(zip);
+    await_batch(zip);
     if (zip->archive != NULL) {
         (void)check(zip, archive_write_close(zip->archive) == ARCHIVE_OK);
         (void)archive_write_free(zip->archive);
@@ -50,63 +118,62 @@ void zip_writer_close(struct zip_writer *zip)
     archive_entry_free(zip->entry);
     buf_finish(&zip->path);
     buf_finish(&zip->text);
+    buf_finish(&zip->filled);
+    buf_finish(&zip->written);
 }
 
-static void write_header(struct zip_writer *zip, int64_t size_bytes)
+/* The first piece of an entry has its path and `entry_bytes`. */
+static void add_piece(struct zip_writer *zip, struct bytes data, int64_t entry_bytes)
 {
     const char *path = buf_text(&zip->path);
-    if (zip->has_header || !export_source_has_memory(zip->source, !buf_failed(&zip->path))) {
+    if (!export_source_has_memory(zip->source,
+                                  !buf_failed(&zip->path) && !buf_failed(&zip->text))) {
         return;
     }
-    archive_entry_copy_pathname(zip->entry, path);
-    if (size_bytes == SIZE_UNKNOWN) {
-        archive_entry_unset_size(zip->entry);
-    } else {
-        archive_entry_set_size(zip->entry, size_bytes);
+    const struct piece piece = {.path_bytes = zip->has_header ? 0 : zip->path.size + 1,
+                                .data_bytes = data.size,
+                                .entry_bytes = entry_bytes};
+    buf_append(&zip->filled, &piece, sizeof(piece));
+    buf_append(&zip->filled, path, piece.path_bytes);
+    buf_append(&zip->filled, data.data, data.size);
+    zip->has_header = true;
+    if (zip->filled.size >= BATCH_BYTES) {
+        start_batch(zip);
     }
-    zip->has_header = check(zip, archive_write_header(zip->archive, zip->entry) == ARCHIVE_OK);
-}
-
-static ssize_t write_data(void *context, const char *data, size_t size)
-{
-    struct zip_writer *zip = context;
-    const bool is_written =
-        !zip->source->has_failed &&
-        check(zip, size == 0 || archive_write_data(zip->archive, data, size) == (la_ssize_t)size);
-    return is_written ? (ssize_t)size : 0;
-}
-
-static void write_text(struct zip_writer *zip, int64_t entry_bytes)
-{
-    (void)export_source_has_memory(zip->source, !buf_failed(&zip->text));
-    write_header(zip, entry_bytes);
-    (void)write_data(zip, (const char *)zip->text.data, zip->text.size);
-    buf_reset(&zip->text);
 }
 
 void zip_writer_drain(struct zip_writer *zip)
 {
     if (zip->text.size > COLLECTED_BYTES_MAX) {
-        write_text(zip, SIZE_UNKNOWN);
+        add_piece(zip, buf_bytes(&zip->text), SIZE_UNKNOWN);
+        buf_reset(&zip->text);
     }
 }
 
 void zip_writer_end_entry(struct zip_writer *zip)
 {
-    write_text(zip, (int64_t)zip->text.size);
+    add_piece(zip, buf_bytes(&zip->text), (int64_t)zip->text.size);
+    buf_reset(&zip->text);
     buf_reset(&zip->path);
     zip->has_header = false;
 }
 
+static ssize_t add_file_data(void *context, const char *data, size_t size)
+{
+    struct zip_writer *zip = context;
+    add_piece(zip, (struct bytes){data, size}, SIZE_UNKNOWN);
+    return zip->source->has_failed ? 0 : (ssize_t)size;
+}
+
 void zip_writer_add_file(struct zip_writer *zip, const struct message_file *file)
 {
-    write_header(zip, file->size_bytes);
-    FILE *out = fopencookie(zip, "w", (cookie_io_functions_t){.write = write_data});
+    add_piece(zip, (struct bytes){0}, file->size_bytes);
+    FILE *out = fopencookie(zip, "w", (cookie_io_functions_t){.write = add_file_data});
     if (export_source_has_memory(zip->source, out != NULL)) {
         export_source_copy_file(zip->source, file, out);
     }
     if (out != NULL) {
-        (void)fclose(out); /* write_data() has reported any failure */
+        (void)fclose(out); /* add_piece() has reported any failure */
     }
     zip_writer_end_entry(zip);
 }

@@ -6,6 +6,8 @@
 #include "export/source.h"
 #include "export/target.h"
 
+#include <pthread.h>
+
 struct zip_writer {
     struct export_source *source;
     const struct export_target *target;
@@ -14,6 +16,10 @@ struct zip_writer {
     struct buf path; /* of the current entry */
     struct buf text; /* callers append that entry's contents here */
     bool has_header;
+    struct buf filled;  /* the next batch */
+    struct buf written; /* the batch that `thread` writes */
+    pthread_t thread;
+    bool is_writing;
 };
 
 void zip_writer_open(struct zip_writer *zip, struct export_source *source,
