@@ -17,6 +17,7 @@ enum { PREFETCH_MESSAGES = 16 }; /* how far loops over messages fetch ahead */
  * rewrites many of these again. So records lengthen the rest that follows their flush. */
 #define RECORD_REST_NS UINT64_C(250000)
 #define RESTING_RECORDS_MAX 1800u
+#define INDEX_RECORDS_MIN 8 /* commands that write more on average are filling an index */
 
 /* The state of a channel of a generation after it is written. */
 struct settled_channel {
@@ -125,13 +126,17 @@ static uint64_t active_deadline(struct generation *active, uint64_t now_ns)
 }
 
 /* Returns whether the next generation would rewrite many of its pages. For an import, those are the
- * pages of every person's index of threads. */
+ * pages of every person's index of threads, and for new accounts those of the index of names. */
 static bool is_scattered(const struct generation *active)
 {
     const bool has_many_channels = active->channel_count / CHAT_GENERATION_CHANNELS > active->ages;
     const bool is_bulk =
         active->bulk_bytes >= CHAT_GENERATION_BYTES && active->bulk_bytes > active->data_bytes / 2;
-    return active->ages + 1 < CHAT_GENERATION_AGES_MAX && (has_many_channels || is_bulk);
+    const bool has_many_records = active->value_count / CHAT_GENERATION_CHANNELS > active->ages &&
+                                  active->value_count / INDEX_RECORDS_MIN > active->entry_count &&
+                                  active->value_count < CHAT_GENERATION_ENTRIES_MAX;
+    return active->ages + 1 < CHAT_GENERATION_AGES_MAX &&
+           (has_many_channels || has_many_records || is_bulk);
 }
 
 static uint64_t deadline(struct chat *chat, uint64_t now_ns)

@@ -79,6 +79,22 @@ static void test_a_new_person_gets_a_free_id_and_a_repeat_changes_nothing(void *
     assert_int_equal(apply(f, PATCH("dan", .state = PROVIDED_ACTIVE)).sequence, 1);
 }
 
+static void test_a_flush_waits_while_people_keep_coming(void **state)
+{
+    const uint64_t durable = chat_durable_applied(f->chat);
+    for (unsigned i = 0; i < 50; i++) {
+        char id[16];
+        (void)snprintf(id, sizeof(id), "new%u", i);
+        (void)id_of(HIRE(id, id, .display_name = "a name with many prefixes"));
+    }
+    for (uint64_t age = 0; age <= 1; age++) {
+        assert_int_equal(chat_flush(f->chat, CHAT_FLUSH_IF_DUE, age * CHAT_GENERATION_AGE_NS), 0);
+        assert_int_equal(chat_durable_applied(f->chat), durable);
+    }
+    assert_int_equal(chat_flush(f->chat, CHAT_FLUSH_IF_DUE, 2 * CHAT_GENERATION_AGE_NS), 0);
+    assert_int_equal(chat_durable_applied(f->chat), chat_applied(f->chat));
+}
+
 static void test_a_user_name_is_unique_also_among_those_who_exist_already(void **state)
 {
     create_user("dan", "dan@mail");
@@ -369,6 +385,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEAM_TEST(test_a_new_person_gets_a_free_id_and_a_repeat_changes_nothing),
+        TEAM_TEST(test_a_flush_waits_while_people_keep_coming),
         TEAM_TEST(test_a_user_name_is_unique_also_among_those_who_exist_already),
         TEAM_TEST(test_the_address_of_a_member_a_guest_or_a_leaver_is_refused),
         TEAM_TEST(test_bots_guests_and_the_erased_are_absent),
