@@ -149,8 +149,14 @@ static void update_account(struct step *step, struct bytes id)
         after.name = (struct bytes){name.text, name.size};
         after.folded = (struct bytes){name.folded, name.folded_size};
     }
-    if (email.size > 0 && !lookup_is_same_name(email, step->before.user.texts[PROVISIONED_EMAIL]) &&
-        !account_has_email(&account, email)) {
+    const struct bytes former_email = step->before.user.texts[PROVISIONED_EMAIL];
+    /* The next holder of a removed address would get its mail, and could claim the account. But a
+     * provider that meets an account for the first time may just not know the address. */
+    const bool is_removed = email.size == 0 && former_email.size > 0 &&
+                            account_has_email(&account, former_email) &&
+                            has_flag(&account, ACCOUNT_IS_PROVISIONED) && step->change->is_new == 0;
+    if (is_removed || (email.size > 0 && !lookup_is_same_name(email, former_email) &&
+                       !account_has_email(&account, email))) {
         after.email = email;
         after.flags =
             (after.flags & ~(uint64_t)ACCOUNT_HAS_PROVEN_EMAIL) | ACCOUNT_NEEDS_EMAIL_PROOF;

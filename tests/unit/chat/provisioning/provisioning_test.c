@@ -124,6 +124,17 @@ static void test_the_address_of_a_member_a_guest_or_a_leaver_is_refused(void **s
     assert_true(has_flag("cat", ACCOUNT_NEEDS_EMAIL_PROOF));
 }
 
+static void test_an_address_that_the_provider_removes_leaves_the_account(void **state)
+{
+    create_user("own", "own@mail");
+    DONE(f, PATCH("own", .display_name = "other", .email = ""));
+    assert_bytes(account_of("own").email, "own@mail");
+    DONE(f, HIRE("x", "x", .email = "x@mail"));
+    DONE(f, PATCH("x", .email = ""));
+    assert_bytes(account_of("x").email, "");
+    DONE(f, HIRE("y", "y", .email = "x@mail"));
+}
+
 static void test_bots_guests_and_the_erased_are_absent(void **state)
 {
     static const char *const ids[] = {"nobody", "bot", "bob", "cat"};
@@ -388,6 +399,7 @@ int main(void)
         TEAM_TEST(test_a_flush_waits_while_people_keep_coming),
         TEAM_TEST(test_a_user_name_is_unique_also_among_those_who_exist_already),
         TEAM_TEST(test_the_address_of_a_member_a_guest_or_a_leaver_is_refused),
+        TEAM_TEST(test_an_address_that_the_provider_removes_leaves_the_account),
         TEAM_TEST(test_bots_guests_and_the_erased_are_absent),
         TEAM_TEST(test_the_provider_enables_only_whom_it_has_disabled),
         TEAM_TEST(test_the_last_admin_and_the_creator_of_the_token_stay),
