@@ -239,7 +239,7 @@ class Figures:
               for frames, messages in ((256, 1), (1024, 1), (16, 64))),
             ("send rate, 256 in flight, vs etcd Put", self.against(("write", 256, 1), "etcd", *rate), least, 5),
             ("sends until found, as init configures it, vs NATS with TLS and syncing",
-             self.deployed_ratio(("init-write", "raftogram"), ("init-write", "nats-secure"), "messages"), least, 1.25),
+             self.deployed_ratio(("init-write", "raftogram"), ("init-write", "nats-secure"), "messages"), least, 2),
             *((f"CPU time of {text}, vs a plain one",
                self.deployed_ratio((work, "raftogram"), ("plain-write", "raftogram"), "serverCpuUs"), most, goal)
               for text, work, goal in (("such a send", "init-write", 2.2),
