@@ -1,5 +1,5 @@
 cmake_minimum_required(VERSION 3.25...4.4) # 3.25 is Debian 12's
-project(raftogram VERSION 0.3.0 LANGUAGES C)
+project(raftogram VERSION 0.4.0 LANGUAGES C)
 
 # Store files are in LMDB's native layout, and snapshots and backups carry them between machines.
 if(NOT CMAKE_SIZEOF_VOID_P EQUAL 8 OR NOT CMAKE_C_BYTE_ORDER STREQUAL "LITTLE_ENDIAN")
