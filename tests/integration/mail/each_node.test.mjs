@@ -1,4 +1,5 @@
 // raftogramctl mail test tries the settings of the node that it is given.
+// Long: it needs a mail relay.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Team } from '../lib/accounts.mjs';
