@@ -323,6 +323,7 @@ export async function observeScript(facts, source, cluster) {
       { afterSequence: 0, encoding: 'text' },
       { onMessages: (page) => messages.push(...page) },
     );
+    await until('the first message', () => messages.length > 0); // so that a recording has one order
     await note('send again', client.send({ channelId, authorId: 'ann', text: 'again', clientMessageId: 'text' }));
     await note(
       'send bytes',
