@@ -51,6 +51,8 @@
  * rules and may have further options, which docs/design/formats.md lists.
  *
  * Version 13 adds the kinds 29 to 31 and 41 to 45. A FILE may have `resumption`.
+ *
+ * Version 14 adds the kinds from 64 on. An edit may have `erases_earlier`.
  */
 #ifndef RAFTOGRAM_CHAT_COMMAND_H
 #define RAFTOGRAM_CHAT_COMMAND_H
@@ -63,9 +65,9 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#define COMMAND_FORMAT_VERSION 13 /* the newest that this program understands */
+#define COMMAND_FORMAT_VERSION 14 /* the newest that this program understands */
 /* That of the previous release. Only apply meets a cluster that is below it. */
-#define COMMAND_FORMAT_FLOOR 12
+#define COMMAND_FORMAT_FLOOR 13
 #define COMMAND_FORMAT_OLDEST 1
 #define COMMAND_RETENTION_FORMAT 3 /* of a command with a retention */
 #define COMMAND_TIME_FORMAT 4      /* of a command with expire_newest or resets_time */
@@ -80,6 +82,7 @@
 #define COMMAND_TEAM_FORMAT 11 /* of policies, the trash, guests, groups and admin events */
 #define COMMAND_RESTRICTIONS_FORMAT 12
 #define COMMAND_SAFE_FORMAT 13 /* of the rules that make the defaults safe */
+#define COMMAND_EVIDENCE_FORMAT 14 /* of complete holds, and of deletions that leave nothing */
 #define COMMAND_ID_BYTES_MAX STORE_ID_BYTES_MAX
 #define COMMAND_NAME_BYTES_MAX STORE_NAME_BYTES_MAX
 #define COMMAND_PAYLOAD_BYTES_MAX \
@@ -171,6 +174,10 @@ enum command_kind {
     COMMAND_SEND_DUE = 61,         /* value (scheduled/) */
     COMMAND_EMOJI = 62,            /* value (emoji/) */
     COMMAND_LANGUAGE = 63,         /* value (notifications/) */
+    COMMAND_FINALIZE_14 = 64,      /* value (cluster/finalize.h) */
+    COMMAND_COVERAGE = 65,         /* value (holds/) */
+    COMMAND_LEFTOVERS = 66,        /* value (messages/) */
+    COMMAND_EXPORT = 67,           /* value (export/) */
 };
 
 /* Who a command is from, and when its node last knew that their credential and roles were valid.
@@ -223,6 +230,7 @@ struct command {
     uint8_t message_kind;       /* SEND_MESSAGE: of struct message */
     uint64_t target_sequence;   /* SEND_MESSAGE: of struct message */
     uint64_t replaced_sequence; /* SEND_MESSAGE: the version that an edit expects */
+    bool erases_earlier;        /* SEND_MESSAGE: an edit destroys the texts before it */
     bool is_id_of_author;  /* SEND_MESSAGE: the client_message_id counts for this author only */
     bool is_moderator;     /* SEND_MESSAGE: may edit and delete the messages of others */
     uint64_t sequence;     /* PURGE_CHANNEL: the last one to go; MARK_READ: the last one read */

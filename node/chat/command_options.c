@@ -89,6 +89,8 @@ const struct command_option command_options[] = {
            .kinds =
                KIND(CREATE_PRIVATE) | KIND(ADD_MEMBERS) | KIND(CHANGE_JOINS) | KIND(MAKE_PRIVATE)),
     OPTION(55, "resumption", resumption, UINT64_MAX, 13, .kinds = KIND(FILE)),
+    OPTION(56, "erases_earlier", erases_earlier, 1, 14, .kinds = KIND(SEND_MESSAGE),
+           .raises_batch = true),
 };
 
 static inline uint64_t get(const struct command *command, const struct command_option *option)

@@ -27,7 +27,7 @@
 #define CONFIG_HTTP_THREADS_MAX 64
 #define CONFIG_NETWORK_NAME_BYTES_MAX 63       /* RFC 2812, 1.1: the name of a server */
 #define CONFIG_PATH_BYTES_MAX (PATH_MAX - 256) /* leaves space for the names of our files */
-#define CONFIG_MAX_FORMAT_MIN 12               /* COMMAND_FORMAT_FLOOR */
+#define CONFIG_MAX_FORMAT_MIN 13               /* COMMAND_FORMAT_FLOOR */
 #define CONFIG_FILE_BYTES_MAX (1u << 20)
 #define CONFIG_ERROR_BYTES_MAX (PATH_MAX + 1024) /* enough for every error text */
 

@@ -43,6 +43,7 @@ struct message {
     uint16_t mentions_size;
     uint8_t kind;             /* enum message_kind */
     bool is_deleted : 1;      /* its payload was erased */
+    bool is_rewritten : 1;    /* an edit has replaced its payload and extras */
     bool is_id_of_author : 1; /* the client id counts for this author only */
     bool is_from_hook : 1;
     bool is_thread_only : 1;

@@ -125,6 +125,7 @@ struct row_message {
     uint8_t attention; /* message_attention() */
     uint8_t kind;
     bool is_deleted;
+    bool is_rewritten;
     bool is_id_of_author;
     bool is_from_hook;
 };

@@ -63,10 +63,13 @@ struct store_mark {
 struct store_channel_state {
     uint64_t last_sequence; /* 0: it never had a message */
     int64_t last_timestamp_ms;
-    uint64_t trimmed_sequence;  /* messages up to it are gone; 0: none is */
+    uint64_t trimmed_sequence;  /* readers get no message up to it; 0: they get all */
     int64_t first_timestamp_ms; /* of the oldest message that is left; 0: none is */
     uint64_t total_bytes;       /* payloads, authors and client ids that it ever had */
     uint64_t trimmed_bytes;     /* of those, what is gone */
+    /* The newest so many of the trimmed messages are still stored, for a legal hold. */
+    uint64_t kept_count;
+    uint64_t kept_bytes; /* their part of trimmed_bytes */
     uint64_t history_hash;      /* sum of the hashes of all messages that it ever had */
     uint64_t created_index;     /* log index that created it, the last time; 0: `number` */
     struct store_retention retention;
@@ -77,6 +80,12 @@ struct store_channel_state {
     bool is_trashed;                          /* all of it is kept, but no client can reach it */
     struct store_mark marks[STORE_MARKS_MAX]; /* ascending; with a dedupe_window_ms */
 };
+
+/* Returns the last sequence whose message the store no longer has to keep. */
+static inline uint64_t store_gone_sequence(const struct store_channel_state *state)
+{
+    return state->trimmed_sequence - state->kept_count;
+}
 
 struct store_channel {
     uint64_t number; /* the log index that first created it; orders messages in the store */
@@ -175,8 +184,7 @@ struct store_ops {
     int (*seek_channel)(struct store_read *read, struct bytes from, bool is_exclusive,
                         struct store_channel *out);
     /* The message with the sequence after `after_sequence` (sequences have no gaps); a new
-     * reference. Only for sequences after the channel's trimmed_sequence: of those before, some may
-     * be left. */
+     * reference. Only for sequences after store_gone_sequence(): of those before, some may be left. */
     int (*next_message)(struct store_read *read, uint64_t channel_number, uint64_t after_sequence,
                         struct message **out);
     /* The same message's extent. */

@@ -5,17 +5,10 @@
 #include "chat/command_type.h"
 #include "chat/guests/apply_guests.h"
 
-static unsigned format_of(enum command_kind kind)
-{
-    return kind == COMMAND_FINALIZE_13   ? 13
-           : kind == COMMAND_FINALIZE_12 ? 12
-                                         : COMMAND_FINALIZE_FORMAT;
-}
-
 static int apply(struct chat *chat, const struct command *command, struct command_result *out)
 {
     struct finalize finalize;
-    const unsigned format = format_of(command->kind);
+    const unsigned format = command_type_find(command->kind)->format;
     bool is_valid = finalize_decode(command->value, &finalize) == 0 && finalize.format == format;
     out->outcome = is_valid ? COMMAND_OK : COMMAND_REFUSED;
     /* So a new cluster is complete at once, and its log stays still until somebody writes. */
@@ -49,5 +42,6 @@ const struct command_type cluster_commands[] = {
     FINALIZE(COMMAND_FINALIZE_UPGRADE, "finalize_upgrade", COMMAND_FINALIZE_FORMAT),
     FINALIZE(COMMAND_FINALIZE_12, "finalize_12", 12),
     FINALIZE(COMMAND_FINALIZE_13, "finalize_13", 13),
+    FINALIZE(COMMAND_FINALIZE_14, "finalize_14", 14),
     {0},
 };

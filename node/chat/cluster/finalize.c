@@ -7,14 +7,15 @@
 
 #include <assert.h>
 
-static_assert(COMMAND_FORMAT_VERSION == 13,
+static_assert(COMMAND_FORMAT_VERSION == 14,
               "a newer format needs a finalize command of that format, or it fences nothing");
 
 void finalize_encode_command(unsigned format, struct buf *out)
 {
     CHECK(format >= COMMAND_FINALIZE_FORMAT);
     CHECK(format <= COMMAND_FORMAT_VERSION);
-    const enum command_kind kind = format == 13   ? COMMAND_FINALIZE_13
+    const enum command_kind kind = format == 14   ? COMMAND_FINALIZE_14
+                                   : format == 13 ? COMMAND_FINALIZE_13
                                    : format == 12 ? COMMAND_FINALIZE_12
                                                   : COMMAND_FINALIZE_UPGRADE;
     struct buf value = {0};

@@ -4,7 +4,7 @@
 #include "base/unconst.h"
 #include "chat/cluster/finalize.h"
 
-#define PREVIOUS_RELEASE "0.3.0" /* whose newest format is COMMAND_FORMAT_FLOOR */
+#define PREVIOUS_RELEASE "0.4.0" /* whose newest format is COMMAND_FORMAT_FLOOR */
 
 /* Returns the earlier release whose newest format this is, or "". */
 static char *release_of(unsigned format)
