@@ -39,6 +39,8 @@ export interface StoredMessage {
   /** The message that this one is about; "0": none. */
   targetSequence: string;
   isDeleted: boolean;
+  /** An edit has replaced its text, and erased the earlier ones. */
+  isRewritten?: boolean;
   files?: StoredFile[];
   /** Present only if an incoming webhook has posted it. No sender can set it. */
   isFromHook?: boolean;
@@ -724,16 +726,16 @@ export interface Methods {
     isHere?: boolean; groupIds?: ReadonlyArray<string> }; inThread?: boolean; alsoInChannel?: boolean;
     buttons?: ReadonlyArray<{ actionId?: string; label?: string; value?: string;
     style?: 'PLAIN' | 'PRIMARY' | 'DANGER' }>; aboutChannelId?: string; layout?: string; isStreaming?: boolean;
-    aboutThreadSequence?: string | number; replacedSequence?: string | number; text?: string }, { sequence: string;
-    deduplicated: boolean }];
+    aboutThreadSequence?: string | number; replacedSequence?: string | number; erasesEarlier?: boolean; text?: string },
+    { sequence: string; deduplicated: boolean }];
   SendMessages: [{ messages?: ReadonlyArray<{ channelId?: string; authorId?: string; payload?: string;
     clientMessageId?: string; kind?: 'MESSAGE' | 'EDIT' | 'DELETE' | 'REACTION' | 'JOINED' | 'LEFT';
     targetSequence?: string | number; fileIds?: ReadonlyArray<string>; mentioned?: { userIds?: ReadonlyArray<string>;
     isEveryone?: boolean; isHere?: boolean; groupIds?: ReadonlyArray<string> }; inThread?: boolean;
     alsoInChannel?: boolean; buttons?: ReadonlyArray<{ actionId?: string; label?: string; value?: string;
     style?: 'PLAIN' | 'PRIMARY' | 'DANGER' }>; aboutChannelId?: string; layout?: string; isStreaming?: boolean;
-    aboutThreadSequence?: string | number; replacedSequence?: string | number; text?: string }> },
-    { results: Array<{ sequence: string; deduplicated: boolean }> }];
+    aboutThreadSequence?: string | number; replacedSequence?: string | number; erasesEarlier?: boolean;
+    text?: string }> }, { results: Array<{ sequence: string; deduplicated: boolean }> }];
   ReadHistory: [{ channelId?: string; afterSequence?: string | number; limit?: number; beforeSequence?: string | number;
     fromTimeUnixMs?: string | number; skipThreads?: boolean; encoding?: string }, { messages: Array<StoredMessage>;
     hasMore: boolean; scannedSequence?: string }];
@@ -826,7 +828,7 @@ export interface Methods {
     isHere?: boolean; groupIds?: ReadonlyArray<string> }; inThread?: boolean; alsoInChannel?: boolean;
     buttons?: ReadonlyArray<{ actionId?: string; label?: string; value?: string;
     style?: 'PLAIN' | 'PRIMARY' | 'DANGER' }>; aboutChannelId?: string; layout?: string; isStreaming?: boolean;
-    aboutThreadSequence?: string | number; replacedSequence?: string | number; text?: string };
+    aboutThreadSequence?: string | number; replacedSequence?: string | number; erasesEarlier?: boolean; text?: string };
     sendUnixMs?: string | number; isReminder?: boolean; replacesScheduledId?: string },
     { scheduled: { scheduledId: string; message: { channelId: string; authorId: string; payload: string;
     clientMessageId: string; kind: 'MESSAGE' | 'EDIT' | 'DELETE' | 'REACTION' | 'JOINED' | 'LEFT';
@@ -834,7 +836,7 @@ export interface Methods {
     isHere: boolean; groupIds: Array<string> }; inThread: boolean; alsoInChannel: boolean;
     buttons: Array<{ actionId: string; label: string; value: string; style: 'PLAIN' | 'PRIMARY' | 'DANGER' }>;
     aboutChannelId: string; layout: string; isStreaming: boolean; aboutThreadSequence: string; replacedSequence: string;
-    text?: string }; sendUnixMs: string; isReminder: boolean; failure: string } }];
+    erasesEarlier: boolean; text?: string }; sendUnixMs: string; isReminder: boolean; failure: string } }];
   ListScheduled: [{ afterScheduledId?: string; limit?: number; withFiles?: boolean },
     { scheduled: Array<{ scheduledId: string; message: { channelId: string; authorId: string; payload: string;
     clientMessageId: string; kind: 'MESSAGE' | 'EDIT' | 'DELETE' | 'REACTION' | 'JOINED' | 'LEFT';
@@ -842,8 +844,8 @@ export interface Methods {
     isHere: boolean; groupIds: Array<string> }; inThread: boolean; alsoInChannel: boolean;
     buttons: Array<{ actionId: string; label: string; value: string; style: 'PLAIN' | 'PRIMARY' | 'DANGER' }>;
     aboutChannelId: string; layout: string; isStreaming: boolean; aboutThreadSequence: string; replacedSequence: string;
-    text?: string }; sendUnixMs: string; isReminder: boolean; failure: string }>; hasMore: boolean;
-    files: Array<StoredFile> }];
+    erasesEarlier: boolean; text?: string }; sendUnixMs: string; isReminder: boolean; failure: string }>;
+    hasMore: boolean; files: Array<StoredFile> }];
   CancelScheduled: [{ scheduledId?: string }, Empty];
   SetEmoji: [{ name?: string; image?: string; aliasOf?: string }, { emoji: { name: string; url: string; aliasOf: string;
     creatorId: string } }];

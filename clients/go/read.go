@@ -107,8 +107,8 @@ type Query struct {
 	MatchForms    bool      // a single word without quotes also matches its inflections
 	Excluded      string    // written like Text; none of its words, phrases and prefixes may occur
 	HasFile       bool      // only messages with a file
-	HasLink       bool      // only messages with a link; a node of 0.3.0 ignores it
-	FileType      string    // an extension, or "image", "video" or "audio"; a node of 0.3.0 ignores it
+	HasLink       bool      // only messages with a link
+	FileType      string    // an extension, or "image", "video" or "audio"
 }
 
 // Hit is a message that a search has found.

@@ -75,11 +75,6 @@ static int submit(const struct app_manifest *manifest, struct cluster *cluster,
     };
     ProtobufCMessage *response = NULL;
     const int code = cluster_call(cluster, &call, &response);
-    const Raftogram__V1__SetAppFeaturesResponse *set = is_commands ? NULL : (const void *)response;
-    if (set != NULL && manifest->features->features->n_muted_events > 0 && !set->has_muted_events) {
-        (void)fprintf(stderr, "note: the app also gets events that its manifest does not list. "
-                              "Apply it again once the upgrade is finalized.\n");
-    }
     protobuf_c_message_free_unpacked(response, NULL);
     if (refusal.code == 0 || strcmp(refusal.reason, "USER_NOT_FOUND") == 0) {
         return code;

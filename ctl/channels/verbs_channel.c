@@ -105,9 +105,7 @@ static bool parse_kinds(const char *text, Raftogram__V1__ListChannelsRequest *re
     return true;
 }
 
-/* A node of 0.3.0 would ignore the filter, and list everything. It shows that by finding a direct
- * channel that is a default. */
-static int check_filter(struct cluster *cluster, const struct arguments *arguments)
+static int check_filter(const struct arguments *arguments)
 {
     if ((arguments->options & OPTION(WATCH)) != 0) {
         complain("-kinds, -default-only and -member-id cannot be used with -watch");
@@ -117,23 +115,7 @@ static int check_filter(struct cluster *cluster, const struct arguments *argumen
         complain("-member-id needs a user id");
         return EXIT_USAGE;
     }
-    Raftogram__V1__ListChannelsRequest__Kind direct = KIND(DIRECT);
-    Raftogram__V1__ListChannelsRequest request = RAFTOGRAM__V1__LIST_CHANNELS_REQUEST__INIT;
-    Raftogram__V1__ListChannelsResponse *page;
-    request.kinds = &direct;
-    request.n_kinds = 1;
-    request.default_only = true;
-    request.limit = 1;
-    int code = list_page(cluster, &request, &page);
-    if (code != 0) {
-        return code;
-    }
-    if (page->n_channels > 0) {
-        complain("this node does not know -kinds, -default-only and -member-id; upgrade it first");
-        code = EXIT_REFUSED;
-    }
-    raftogram__v1__list_channels_response__free_unpacked(page, NULL);
-    return code;
+    return 0;
 }
 
 static int run_channels(struct cluster *cluster, const struct arguments *arguments)
@@ -144,7 +126,7 @@ static int run_channels(struct cluster *cluster, const struct arguments *argumen
     if (!parse_kinds(arguments->kinds, &request)) {
         return EXIT_USAGE;
     }
-    int code = (arguments->options & OPTIONS_OF_FILTER) != 0 ? check_filter(cluster, arguments) : 0;
+    int code = (arguments->options & OPTIONS_OF_FILTER) != 0 ? check_filter(arguments) : 0;
     if (code != 0) {
         return code;
     }

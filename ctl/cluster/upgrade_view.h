@@ -5,7 +5,7 @@
 #include "client/cluster.h"
 
 #define UPGRADE_TOO_OLD_TEXT                                                                      \
-    "a release before 0.3.0 cannot run beside this one; stop all nodes, upgrade each, and start " \
+    "a release before 0.4.0 cannot run beside this one; stop all nodes, upgrade each, and start " \
     "them"
 
 struct upgrade_node {

@@ -18,7 +18,7 @@ static struct table group_table(void)
     return (struct table){.headers = headers, .columns = sizeof(headers) / sizeof(headers[0])};
 }
 
-/* The members of a large group are not listed. A node of 0.3.0 sends no count. */
+/* The members of a large group are not listed. */
 static bool is_large(const Raftogram__V1__Group *group)
 {
     return group->member_count > group->n_member_ids;
@@ -28,7 +28,7 @@ static void add_group(void *table, const Raftogram__V1__Group *group)
 {
     table_add_text(table, group->group_id);
     table_add_text(table, group->name);
-    table_add_number(table, is_large(group) ? group->member_count : group->n_member_ids);
+    table_add_number(table, group->member_count);
     conversation_add_users_cell(table, group->channel_ids, group->n_channel_ids);
     if (is_large(group)) {
         table_add_text(table, "(too many to list)");

@@ -4,7 +4,7 @@
 
 #include <string.h>
 
-int holds_read_page(struct cluster *cluster, const char *after_id, struct answer *refusal,
+int holds_read_page(struct cluster *cluster, const char *after_id,
                     Raftogram__V1__ListHoldsResponse **out)
 {
     Raftogram__V1__ListHoldsRequest request = RAFTOGRAM__V1__LIST_HOLDS_REQUEST__INIT;
@@ -12,7 +12,6 @@ int holds_read_page(struct cluster *cluster, const char *after_id, struct answer
     const struct cluster_call call = {
         .kind = CALL_READ,
         .path = ACCOUNTS_PATH("ListHolds"),
-        .refusal = refusal,
         .request = &request.base,
         .response = &raftogram__v1__list_holds_response__descriptor,
     };
@@ -21,9 +20,8 @@ int holds_read_page(struct cluster *cluster, const char *after_id, struct answer
 
 int holds_delay_erasure(struct cluster *cluster, const char *user_id, bool *is_waiting)
 {
-    struct answer refusal; /* of a node that has no holds yet, in a rolling upgrade */
     Raftogram__V1__ListHoldsResponse *page = NULL;
-    const int code = holds_read_page(cluster, "", &refusal, &page);
+    const int code = holds_read_page(cluster, "", &page);
     *is_waiting = false;
     for (size_t i = 0; page != NULL && i < page->n_waiting_erasure_user_ids; i++) {
         *is_waiting |= strcmp(page->waiting_erasure_user_ids[i], user_id) == 0;

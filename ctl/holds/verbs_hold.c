@@ -20,7 +20,7 @@ static int turn_page(struct cluster *cluster, Raftogram__V1__ListHoldsResponse *
     Raftogram__V1__ListHoldsResponse *former = *page;
     *page = NULL;
     const int code = holds_read_page(
-        cluster, former != NULL ? former->holds[former->n_holds - 1]->hold_id : "", NULL, page);
+        cluster, former != NULL ? former->holds[former->n_holds - 1]->hold_id : "", page);
     raftogram__v1__list_holds_response__free_unpacked(former, NULL);
     return code;
 }

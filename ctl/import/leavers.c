@@ -213,20 +213,11 @@ int leavers_remove(struct importer *importer, const struct roll *roll, bool *is_
     }
     char **ids = found->imported_member_ids;
     const size_t count = select_leavers(roll, ids, found->n_imported_member_ids);
-    /* A channel has a member, unless the node is of the previous release, which names none. */
-    const bool is_unknown = found->n_imported_member_ids == 0 && !found->has_other_members;
     const bool would_get_member =
         importer->is_dry_run && roll->member_count > listed_count + roll->refused_count;
     const bool would_be_empty =
         count == found->n_imported_member_ids && !found->has_other_members && !would_get_member;
-    if (is_unknown || (count > 0 && !found->can_remove_members)) {
-        *is_held = true;
-        /* RemoveChannelMember would work, but later messages would get the time of its LEFT. */
-        code =
-            hold(importer, roll, is_unknown ? "some of its members" : ids[0],
-                 "an import removes members only after the upgrade is finalized "
-                 "(MEMBER_TOO_OLD); run raftogramctl upgrade finalize, and then the import again");
-    } else if (would_be_empty) {
+    if (would_be_empty) {
         *is_held = true;
         report_tally(&importer->report, &importer->report.skipped,
                      "private channels whose last member the export no longer lists", 1,

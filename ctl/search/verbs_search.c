@@ -101,11 +101,6 @@ static int search_page(struct cluster *cluster, Raftogram__V1__SearchMessagesReq
     if (code != 0) {
         return code;
     }
-    if ((request->has_link || request->file_type[0] != '\0') && !page->is_filtered) {
-        complain("this node does not know -has-link and -file-type: upgrade it");
-        raftogram__v1__search_messages_response__free_unpacked(page, NULL);
-        return EXIT_REFUSED;
-    }
     if (results->is_json) {
         print_elements(results, page);
     } else {

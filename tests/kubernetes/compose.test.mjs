@@ -150,8 +150,6 @@ if (IS_INSIDE) {
     const team = read('compose.yaml');
     for (const name of NODES) assert.equal(team.services[name].restart, 'always');
     assert.notEqual(read('compose.demo.yaml').name, team.name);
-    // podman-compose joins the lists of two files, where Docker replaces them.
-    assert.deepEqual(read('compose.team.yaml'), { services: {} });
   });
 
   test('the services', HAS_NAMESPACES, () => runInNamespaces(import.meta.url, 1));

@@ -2,6 +2,7 @@
 import { confirmed } from '../lib/confirm.js';
 import { directory } from '../people/directory.js';
 import { make, setText } from '../lib/dom.js';
+import { explain } from '../lib/errors.js';
 import { CALL_OPTIONS, button, describe, field, form, input } from '../lib/forms.js';
 import { Handovers, adoptToken, tokenLabel } from './handovers.js';
 import { isErasureWaiting } from '../holds/hold_calls.js';
@@ -247,7 +248,7 @@ function erasedSection(admin, user, redraw, news) {
     else
       isErasureWaiting(admin.client, user.userId).then(
         (isWaiting) => setText(waiting, isWaiting ? WAITING : ''),
-        () => {}, // a node of 0.3.0 has no holds
+        (error) => setText(waiting, explain(error)),
       );
   };
   follow();

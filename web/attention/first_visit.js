@@ -8,7 +8,7 @@ import { actions } from '../store/actions.js';
 
 /** @typedef {import('./attention.js').Attention} Attention */
 
-const PAGES_MAX = 20; // of 1000 channels; a node of 0.3.0 ignores defaultOnly
+const PAGES_MAX = 20; // of 1000 default channels
 
 /** @param {Attention} attention */
 async function joinDefaults(attention) {
@@ -16,8 +16,7 @@ async function joinDefaults(attention) {
   if (channels.sorted.some(({ isPrivate }) => !isPrivate)) return;
   for (let pages = 0, afterChannelId = ''; pages < PAGES_MAX; pages += 1) {
     const page = await client.call('ListChannels', { defaultOnly: true, afterChannelId, limit: 1000 }, CALL_OPTIONS);
-    for (const { channelId, isDefault, isArchived } of page.channels)
-      if (isDefault && !isArchived) await attention.join(channelId);
+    for (const { channelId, isArchived } of page.channels) if (!isArchived) await attention.join(channelId);
     if (!page.hasMore) return;
     afterChannelId = page.channels.at(-1)?.channelId ?? '';
   }

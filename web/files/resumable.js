@@ -79,8 +79,7 @@ export class Resumable {
   }
 
   /**
-   * Resolves to the file's id, or to '' if /v1/files must take it: the upgrade is not finalized, another node has the
-   * upload, or a proxy refuses tus.
+   * Resolves to the file's id, or to '' if /v1/files must take it: another node has the upload, or a proxy refuses tus.
    * @param {NewFile} file
    * @param {Attempt} attempt
    */
@@ -89,8 +88,7 @@ export class Resumable {
       return await this.#send(file, attempt);
     } catch (/** @type {any} */ error) {
       const isOfProxy = error.data?.httpStatus < 500 && ![408, 429].includes(error.data.httpStatus);
-      const isUnknown = [Status.NOT_FOUND, Status.UNIMPLEMENTED].includes(error.code);
-      if (!isOfProxy && !isUnknown && error.reason !== 'MEMBER_TOO_OLD') throw error;
+      if (!isOfProxy && error.code !== Status.NOT_FOUND) throw error;
       this.#upload.terminate(); // it would count toward the quota
       return '';
     }

@@ -14,7 +14,6 @@ import { t, tn } from '../languages/translate.js';
 /** @typedef {import('../raftogram.js').Client} Client */
 
 const MEMBERS_MAX = 1000; // beside the caller
-const METHOD_NOT_FOUND = -32601;
 
 const CONSEQUENCES = [
   t(
@@ -41,7 +40,7 @@ async function joinedIn(client, channelId) {
 }
 
 /**
- * Says which messages the retention policy would delete. A node of 0.3.0 lacks the method, and its cluster has no policy.
+ * Says which messages the retention policy would delete.
  * @param {Client} client
  * @param {Channel} channel
  * @param {string} [warning] why to ask again after a long wait
@@ -49,11 +48,7 @@ async function joinedIn(client, channelId) {
 async function readLoss(client, channel, warning) {
   if (!client.hello?.hasAccounts) return '';
   const read = () => client.call('GetRetentionPolicy', {}, CALL_OPTIONS);
-  const policies = await held('MakeChannelPrivate', read, warning).catch((error) => {
-    if (error.code !== METHOD_NOT_FOUND) throw error;
-    return undefined;
-  });
-  return lossIfPrivateText(channel, policies);
+  return lossIfPrivateText(channel, await held('MakeChannelPrivate', read, warning));
 }
 
 /**

@@ -32,7 +32,6 @@ export const nameOfChannel = (channel) => titleOf(channel, '') || channel.channe
 
 /**
  * The cluster searches for one word, and the others are checked here. Direct channels are left out.
- * A node of 0.3.0 ignores `kinds` and `defaultOnly`, so `isWanted` must say the same.
  * @param {Client} client
  * @param {string} afterChannelId
  * @param {string} text
@@ -50,7 +49,6 @@ export async function channelPage(client, afterChannelId, text, isWanted, narrow
   return {
     items: channels.filter(
       (channel) =>
-        !channel.isDirect &&
         isWanted(channel) &&
         hasWords(`${channel.channelId} ${channel.formerId ?? ''} ${channel.name} ${channel.topic}`, others.join(' ')),
     ),

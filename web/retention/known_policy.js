@@ -8,7 +8,7 @@ import { session, tab } from '../store/state.js';
 export const policies = signal(/** @type {Policies | undefined} */ (undefined));
 
 /**
- * A failure leaves what is known. A node of 0.3.0 lacks the method, and its cluster has no policy.
+ * A failure leaves what is known.
  * @param {import('../raftogram.js').Client} client
  */
 export async function refreshPolicies(client) {

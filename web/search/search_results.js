@@ -25,12 +25,8 @@ const keyOf = ({ channelId, message }) => `${message.sequence} ${channelId}`;
 /** @param {SearchHit} hit */
 const timeOf = ({ message }) => Number(message.timestampUnixMs);
 
-/** A node of 0.3.0 has ignored hasLink or fileType. */
-class UnfilteredError extends Error {}
-
 /** @param {any} error */
 function problemOf(error) {
-  if (error instanceof UnfilteredError) return t('has:link and type: work once this server has been upgraded.');
   if (error.reason === 'SEARCH_DISABLED') return t('Search is switched off on this server. An admin can switch it on.');
   return ['TIMEOUT', 'CONNECTION_LOST'].includes(error.reason)
     ? t('The search failed: no answer came.')
@@ -120,16 +116,8 @@ export class SearchResults {
    */
   async #search(params, next) {
     const { signal } = this.#closing;
-    const needsFilter = Boolean(this.#params.hasLink || this.#params.fileType);
-    const search = async (/** @type {object} */ more) => {
-      const request = { ...this.#params, ...params, ...more };
-      const page = await this.#client.call('SearchMessages', request, { retry: true, signal }).catch((error) => {
-        const lacksQuery = needsFilter && request.query === '' && error.reason === 'INVALID_FIELD';
-        throw lacksQuery ? new UnfilteredError() : error;
-      });
-      if (needsFilter && !page.isFiltered) throw new UnfilteredError();
-      return page;
-    };
+    const search = (/** @type {object} */ more) =>
+      this.#client.call('SearchMessages', { ...this.#params, ...params, ...more }, { retry: true, signal });
     const found = await searchAll(search, this.#mentions, next);
     if (found.hits.some((/** @type {SearchHit} */ { text }) => EMOJI_CODE.test(text)))
       await promptly(() => catalog.load());

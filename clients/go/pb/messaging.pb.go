@@ -519,8 +519,11 @@ type SendMessageRequest struct {
 	AboutThreadSequence uint64 `protobuf:"varint,15,opt,name=about_thread_sequence,json=aboutThreadSequence,proto3" json:"about_thread_sequence,omitempty"` // with about_channel_id: the root of the thread in which clients show it
 	// Of an EDIT, if not 0: it is stored only if this is the target's latest edit, or the target itself if it has none.
 	ReplacedSequence uint64 `protobuf:"varint,16,opt,name=replaced_sequence,json=replacedSequence,proto3" json:"replaced_sequence,omitempty"`
-	unknownFields    protoimpl.UnknownFields
-	sizeCache        protoimpl.SizeCache
+	// Of an author's own EDIT: destroys the earlier texts. The original gets this edit's content, and earlier edits lose
+	// theirs. A legal hold keeps them for exports.
+	ErasesEarlier bool `protobuf:"varint,17,opt,name=erases_earlier,json=erasesEarlier,proto3" json:"erases_earlier,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *SendMessageRequest) Reset() {
@@ -663,6 +666,13 @@ func (x *SendMessageRequest) GetReplacedSequence() uint64 {
 		return x.ReplacedSequence
 	}
 	return 0
+}
+
+func (x *SendMessageRequest) GetErasesEarlier() bool {
+	if x != nil {
+		return x.ErasesEarlier
+	}
+	return false
 }
 
 // Whom a message mentions.
@@ -1344,6 +1354,12 @@ type StoredMessage struct {
 	//
 	//	*StoredMessage_AboutThreadSequence
 	SubjectThread isStoredMessage_SubjectThread `protobuf_oneof:"subject_thread"`
+	// Set for a MESSAGE that has the content of an EDIT with `erasesEarlier`. Absent otherwise.
+	//
+	// Types that are valid to be assigned to Revision:
+	//
+	//	*StoredMessage_IsRewritten
+	Revision      isStoredMessage_Revision `protobuf_oneof:"revision"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1633,6 +1649,22 @@ func (x *StoredMessage) GetAboutThreadSequence() uint64 {
 	return 0
 }
 
+func (x *StoredMessage) GetRevision() isStoredMessage_Revision {
+	if x != nil {
+		return x.Revision
+	}
+	return nil
+}
+
+func (x *StoredMessage) GetIsRewritten() bool {
+	if x != nil {
+		if x, ok := x.Revision.(*StoredMessage_IsRewritten); ok {
+			return x.IsRewritten
+		}
+	}
+	return false
+}
+
 type isStoredMessage_Source interface {
 	isStoredMessage_Source()
 }
@@ -1748,6 +1780,16 @@ type StoredMessage_AboutThreadSequence struct {
 }
 
 func (*StoredMessage_AboutThreadSequence) isStoredMessage_SubjectThread() {}
+
+type isStoredMessage_Revision interface {
+	isStoredMessage_Revision()
+}
+
+type StoredMessage_IsRewritten struct {
+	IsRewritten bool `protobuf:"varint,23,opt,name=is_rewritten,json=isRewritten,proto3,oneof"`
+}
+
+func (*StoredMessage_IsRewritten) isStoredMessage_Revision() {}
 
 type Button struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -9286,7 +9328,7 @@ const file_raftogram_v1_messaging_proto_rawDesc = "" +
 	"\n" +
 	"channel_id\x18\x01 \x01(\tR\tchannelId\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x18\n" +
-	"\acreated\x18\x03 \x01(\bR\acreated\"\xfb\x04\n" +
+	"\acreated\x18\x03 \x01(\bR\acreated\"\xa2\x05\n" +
 	"\x12SendMessageRequest\x12\x1d\n" +
 	"\n" +
 	"channel_id\x18\x01 \x01(\tR\tchannelId\x12\x1b\n" +
@@ -9305,7 +9347,8 @@ const file_raftogram_v1_messaging_proto_rawDesc = "" +
 	"\x06layout\x18\r \x01(\tR\x06layout\x12!\n" +
 	"\fis_streaming\x18\x0e \x01(\bR\visStreaming\x122\n" +
 	"\x15about_thread_sequence\x18\x0f \x01(\x04R\x13aboutThreadSequence\x12+\n" +
-	"\x11replaced_sequence\x18\x10 \x01(\x04R\x10replacedSequence\"}\n" +
+	"\x11replaced_sequence\x18\x10 \x01(\x04R\x10replacedSequence\x12%\n" +
+	"\x0eerases_earlier\x18\x11 \x01(\bR\rerasesEarlier\"}\n" +
 	"\tMentioned\x12\x19\n" +
 	"\buser_ids\x18\x01 \x03(\tR\auserIds\x12\x1f\n" +
 	"\vis_everyone\x18\x02 \x01(\bR\n" +
@@ -9347,7 +9390,7 @@ const file_raftogram_v1_messaging_proto_rawDesc = "" +
 	"\n" +
 	"cluster_id\x18\x04 \x01(\tR\tclusterId\"I\n" +
 	"\x0eSubscribeChunk\x127\n" +
-	"\bmessages\x18\x01 \x03(\v2\x1b.raftogram.v1.StoredMessageR\bmessages\"\xfb\a\n" +
+	"\bmessages\x18\x01 \x03(\v2\x1b.raftogram.v1.StoredMessageR\bmessages\"\xac\b\n" +
 	"\rStoredMessage\x12\x1a\n" +
 	"\bsequence\x18\x01 \x01(\x04R\bsequence\x12\x1b\n" +
 	"\tauthor_id\x18\x02 \x01(\tR\bauthorId\x12\x18\n" +
@@ -9375,7 +9418,8 @@ const file_raftogram_v1_messaging_proto_rawDesc = "" +
 	"\fis_streaming\x18\x14 \x01(\bH\tR\visStreaming\x12$\n" +
 	"\ris_stream_end\x18\x15 \x01(\bH\tR\visStreamEnd\x124\n" +
 	"\x15about_thread_sequence\x18\x16 \x01(\x04H\n" +
-	"R\x13aboutThreadSequenceB\b\n" +
+	"R\x13aboutThreadSequence\x12#\n" +
+	"\fis_rewritten\x18\x17 \x01(\bH\vR\visRewrittenB\b\n" +
 	"\x06sourceB\b\n" +
 	"\x06senderB\n" +
 	"\n" +
@@ -9387,7 +9431,9 @@ const file_raftogram_v1_messaging_proto_rawDesc = "" +
 	"\asubjectB\x06\n" +
 	"\x04formB\v\n" +
 	"\tstreamingB\x10\n" +
-	"\x0esubject_thread\"\xb0\x01\n" +
+	"\x0esubject_threadB\n" +
+	"\n" +
+	"\brevision\"\xb0\x01\n" +
 	"\x06Button\x12\x1b\n" +
 	"\taction_id\x18\x01 \x01(\tR\bactionId\x12\x14\n" +
 	"\x05label\x18\x02 \x01(\tR\x05label\x12\x14\n" +
@@ -10443,6 +10489,7 @@ func file_raftogram_v1_messaging_proto_init() {
 		(*StoredMessage_IsStreaming)(nil),
 		(*StoredMessage_IsStreamEnd)(nil),
 		(*StoredMessage_AboutThreadSequence)(nil),
+		(*StoredMessage_IsRewritten)(nil),
 	}
 	file_raftogram_v1_messaging_proto_msgTypes[15].OneofWrappers = []any{
 		(*Interaction_ThreadSequence)(nil),

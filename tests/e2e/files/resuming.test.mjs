@@ -16,20 +16,20 @@ const PHOTO = randomBytes(2e6);
 const LOST_BYTES_MAX = 512 * 1024; // of a request that is cut
 
 let browser;
-let finalized;
+let team;
 let channels = 0;
 
-async function startTeam(options) {
-  const team = await Team.start(1, options);
-  return Object.assign(team, { ann: await team.register(SETUP_CODE, 'ann') });
+async function startTeam() {
+  const started = await Team.start(1);
+  return Object.assign(started, { ann: await started.register(SETUP_CODE, 'ann') });
 }
 
 before(async () => {
-  [browser, finalized] = await Promise.all([launch(), startTeam()]);
+  [browser, team] = await Promise.all([launch(), startTeam()]);
 });
 after(async () => {
   await browser?.close();
-  await finalized?.stop();
+  await team?.stop();
 });
 
 /**
@@ -76,13 +76,14 @@ async function startProxy(t, node, settings) {
   return Object.assign(proxy, { url: `http://${host}:${server.address().port}/` });
 }
 
-async function sendPhoto(t, settings, { ann, cluster } = finalized) {
+async function sendPhoto(t, settings) {
+  const { ann, cluster } = team;
   const channelId = `c${(channels += 1)}`;
   await ann.call('CreateChannel', { channelId }, RETRY);
   await ann.send({ channelId, text: 'hello' });
   const [node] = cluster.nodes;
   const proxy = await startProxy(t, node, settings);
-  const page = await finalized.open(browser, ann, `#${channelId}`, { ...WITHOUT_WORKER, url: proxy.url });
+  const page = await team.open(browser, ann, `#${channelId}`, { ...WITHOUT_WORKER, url: proxy.url });
   t.after(() => page.context().close());
   await see(page, '#messages', 'hello');
   await page.setInputFiles('#attach-input', { name: 'Straße.bin', mimeType: 'application/x-test', buffer: PHOTO });
@@ -196,12 +197,4 @@ test('later messages wait again once a failing upload gets further', async (t) =
   await hurry(page, 'its second part', () => proxy.isSilent);
   await say(page, 'waits');
   await see(page, '#outbox', 'Waiting for the message before it');
-});
-
-test('until an upgrade is finalized, /v1/files takes it', async (t) => {
-  const team = await startTeam({ maxFormat: 12 });
-  t.after(() => team.stop());
-  const { assertArrived, proxy } = await sendPhoto(t, {}, team);
-  await assertArrived();
-  assert.deepEqual(proxy.requests, ['POST /v1/uploads', 'POST /v1/files']);
 });

@@ -61,10 +61,10 @@ test('a policy that changes while the dialog is open is shown before anything is
   await see(page, '#timeline-edge', 'Earlier messages are no longer kept.');
 });
 
-test('the dialog does not open if the policy cannot be read, unless the node has no policies', async () => {
+test('the dialog does not open if the policy cannot be read', async () => {
   await scene.channel('old');
   const page = await scene.open(scene.root, '#old');
-  let error = { code: 13, message: 'broken' };
+  const error = { code: 13, message: 'broken' };
   await interceptCalls(page, ({ id, method }, socket) => {
     if (method === 'GetRetentionPolicy') socket.send(JSON.stringify({ jsonrpc: '2.0', id, error }));
     return method === 'GetRetentionPolicy';
@@ -73,8 +73,4 @@ test('the dialog does not open if the policy cannot be read, unless the node has
   await ask(page);
   await see(page, '#details-dialog', 'Something went wrong.');
   assert.equal(await page.locator('#make-private-dialog').count(), 0);
-  error = { code: -32601, message: 'method not found' };
-  await ask(page);
-  await press(page, 'Make private');
-  await until('the change', async () => !(await isPublic('old')));
 });

@@ -91,13 +91,13 @@ test('members see the shorter limit, and a notice where a pending policy will de
   assert.ok(await page.isHidden('#retention-notice'));
 });
 
-test('a node that lacks the method leaves the channel’s own limit', async () => {
+test('a policy that cannot be read leaves the channel’s own limit', async () => {
   const page = await scene.open(scene.ann, '#brief');
   let refusals = 0;
   await interceptCalls(page, ({ id, method }, socket) => {
     if (method !== 'GetRetentionPolicy') return false;
     refusals += 1;
-    socket.send(JSON.stringify({ jsonrpc: '2.0', id, error: { code: -32601, message: 'method not found' } }));
+    socket.send(JSON.stringify({ jsonrpc: '2.0', id, error: { code: 13, message: 'broken' } }));
     return true;
   });
   await until('the call', () => refusals > 0);

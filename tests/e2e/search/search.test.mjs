@@ -109,25 +109,12 @@ test('-word and has:file narrow a search', async () => {
   await search('-cafe', 'Add a word');
 });
 
-test('has:link and type: narrow a search, unless the node ignores them', async () => {
+test('has:link and type: narrow a search', async () => {
   const { sequence } = await ann.send({ channelId: 'ops', text: 'see https://wiki.example/a' });
   assert.deepEqual(await search('has:link'), ['ops']);
   assert.deepEqual(await search('cafe has:link'), []);
   assert.deepEqual(await search('type:pdf'), ['general']);
   assert.deepEqual(await search('cafe type:image'), []);
-  await page.evaluate(async () => {
-    const { client } = await window.importApp();
-    client.call = (method, params, ...rest) =>
-      client.constructor.prototype.call.call(
-        client,
-        method,
-        { ...params, hasLink: undefined, fileType: undefined },
-        ...rest,
-      );
-    window.restore = () => delete client.call;
-  });
-  for (const typed of ['cafe type:pdf', 'has:link']) assert.deepEqual(await search(typed, 'has been upgraded'), []);
-  await page.evaluate(() => window.restore());
   await ann.send({ channelId: 'ops', kind: 'DELETE', targetSequence: sequence });
 });
 

@@ -153,6 +153,7 @@ class SendMessageRequest(_message.Message):
     IS_STREAMING_FIELD_NUMBER: _builtins.int
     ABOUT_THREAD_SEQUENCE_FIELD_NUMBER: _builtins.int
     REPLACED_SEQUENCE_FIELD_NUMBER: _builtins.int
+    ERASES_EARLIER_FIELD_NUMBER: _builtins.int
     channel_id: _builtins.str
     author_id: _builtins.str
     """empty: the caller"""
@@ -179,6 +180,10 @@ class SendMessageRequest(_message.Message):
     """with about_channel_id: the root of the thread in which clients show it"""
     replaced_sequence: _builtins.int
     """Of an EDIT, if not 0: it is stored only if this is the target's latest edit, or the target itself if it has none."""
+    erases_earlier: _builtins.bool
+    """Of an author's own EDIT: destroys the earlier texts. The original gets this edit's content, and earlier edits lose
+    theirs. A legal hold keeps them for exports.
+    """
     @_builtins.property
     def file_ids(self) -> _containers.RepeatedScalarFieldContainer[_builtins.str]:
         """of a MESSAGE: up to 10 unattached uploads of the caller to this channel"""
@@ -210,10 +215,11 @@ class SendMessageRequest(_message.Message):
         is_streaming: _builtins.bool = ...,
         about_thread_sequence: _builtins.int = ...,
         replaced_sequence: _builtins.int = ...,
+        erases_earlier: _builtins.bool = ...,
     ) -> None: ...
     _HasFieldArgType: _TypeAlias = _typing.Literal["mentioned", b"mentioned"]  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["about_channel_id", b"about_channel_id", "about_thread_sequence", b"about_thread_sequence", "also_in_channel", b"also_in_channel", "author_id", b"author_id", "buttons", b"buttons", "channel_id", b"channel_id", "client_message_id", b"client_message_id", "file_ids", b"file_ids", "in_thread", b"in_thread", "is_streaming", b"is_streaming", "kind", b"kind", "layout", b"layout", "mentioned", b"mentioned", "payload", b"payload", "replaced_sequence", b"replaced_sequence", "target_sequence", b"target_sequence"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["about_channel_id", b"about_channel_id", "about_thread_sequence", b"about_thread_sequence", "also_in_channel", b"also_in_channel", "author_id", b"author_id", "buttons", b"buttons", "channel_id", b"channel_id", "client_message_id", b"client_message_id", "erases_earlier", b"erases_earlier", "file_ids", b"file_ids", "in_thread", b"in_thread", "is_streaming", b"is_streaming", "kind", b"kind", "layout", b"layout", "mentioned", b"mentioned", "payload", b"payload", "replaced_sequence", b"replaced_sequence", "target_sequence", b"target_sequence"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 
@@ -525,6 +531,7 @@ class StoredMessage(_message.Message):
     IS_STREAMING_FIELD_NUMBER: _builtins.int
     IS_STREAM_END_FIELD_NUMBER: _builtins.int
     ABOUT_THREAD_SEQUENCE_FIELD_NUMBER: _builtins.int
+    IS_REWRITTEN_FIELD_NUMBER: _builtins.int
     sequence: _builtins.int
     author_id: _builtins.str
     payload: _builtins.bytes
@@ -548,6 +555,7 @@ class StoredMessage(_message.Message):
     is_stream_end: _builtins.bool
     """the EDIT with the final text, which clients do not mark as edited"""
     about_thread_sequence: _builtins.int
+    is_rewritten: _builtins.bool
     @_builtins.property
     def files(self) -> _containers.RepeatedCompositeFieldContainer[Global___File]: ...
     @_builtins.property
@@ -583,10 +591,11 @@ class StoredMessage(_message.Message):
         is_streaming: _builtins.bool = ...,
         is_stream_end: _builtins.bool = ...,
         about_thread_sequence: _builtins.int = ...,
+        is_rewritten: _builtins.bool = ...,
     ) -> None: ...
-    _HasFieldArgType: _TypeAlias = _typing.Literal["about_channel_id", b"about_channel_id", "about_thread_sequence", b"about_thread_sequence", "cause", b"cause", "decision", b"decision", "form", b"form", "interaction", b"interaction", "is_from_hook", b"is_from_hook", "is_imported", b"is_imported", "is_stream_end", b"is_stream_end", "is_streaming", b"is_streaming", "is_thread_only", b"is_thread_only", "layout", b"layout", "mentioned", b"mentioned", "origin", b"origin", "place", b"place", "sender", b"sender", "sender_id", b"sender_id", "source", b"source", "streaming", b"streaming", "subject", b"subject", "subject_thread", b"subject_thread", "thread", b"thread", "thread_sequence", b"thread_sequence"]  # noqa: Y015
+    _HasFieldArgType: _TypeAlias = _typing.Literal["about_channel_id", b"about_channel_id", "about_thread_sequence", b"about_thread_sequence", "cause", b"cause", "decision", b"decision", "form", b"form", "interaction", b"interaction", "is_from_hook", b"is_from_hook", "is_imported", b"is_imported", "is_rewritten", b"is_rewritten", "is_stream_end", b"is_stream_end", "is_streaming", b"is_streaming", "is_thread_only", b"is_thread_only", "layout", b"layout", "mentioned", b"mentioned", "origin", b"origin", "place", b"place", "revision", b"revision", "sender", b"sender", "sender_id", b"sender_id", "source", b"source", "streaming", b"streaming", "subject", b"subject", "subject_thread", b"subject_thread", "thread", b"thread", "thread_sequence", b"thread_sequence"]  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["about_channel_id", b"about_channel_id", "about_thread_sequence", b"about_thread_sequence", "author_id", b"author_id", "buttons", b"buttons", "cause", b"cause", "client_message_id", b"client_message_id", "decision", b"decision", "files", b"files", "form", b"form", "interaction", b"interaction", "is_deleted", b"is_deleted", "is_from_hook", b"is_from_hook", "is_imported", b"is_imported", "is_stream_end", b"is_stream_end", "is_streaming", b"is_streaming", "is_thread_only", b"is_thread_only", "kind", b"kind", "layout", b"layout", "mentioned", b"mentioned", "origin", b"origin", "payload", b"payload", "place", b"place", "sender", b"sender", "sender_id", b"sender_id", "sequence", b"sequence", "source", b"source", "streaming", b"streaming", "subject", b"subject", "subject_thread", b"subject_thread", "target_sequence", b"target_sequence", "thread", b"thread", "thread_sequence", b"thread_sequence", "timestamp_unix_ms", b"timestamp_unix_ms"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["about_channel_id", b"about_channel_id", "about_thread_sequence", b"about_thread_sequence", "author_id", b"author_id", "buttons", b"buttons", "cause", b"cause", "client_message_id", b"client_message_id", "decision", b"decision", "files", b"files", "form", b"form", "interaction", b"interaction", "is_deleted", b"is_deleted", "is_from_hook", b"is_from_hook", "is_imported", b"is_imported", "is_rewritten", b"is_rewritten", "is_stream_end", b"is_stream_end", "is_streaming", b"is_streaming", "is_thread_only", b"is_thread_only", "kind", b"kind", "layout", b"layout", "mentioned", b"mentioned", "origin", b"origin", "payload", b"payload", "place", b"place", "revision", b"revision", "sender", b"sender", "sender_id", b"sender_id", "sequence", b"sequence", "source", b"source", "streaming", b"streaming", "subject", b"subject", "subject_thread", b"subject_thread", "target_sequence", b"target_sequence", "thread", b"thread", "thread_sequence", b"thread_sequence", "timestamp_unix_ms", b"timestamp_unix_ms"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     _WhichOneofReturnType_cause: _TypeAlias = _typing.Literal["interaction"]  # noqa: Y015
     _WhichOneofArgType_cause: _TypeAlias = _typing.Literal["cause", b"cause"]  # noqa: Y015
@@ -598,6 +607,8 @@ class StoredMessage(_message.Message):
     _WhichOneofArgType_origin: _TypeAlias = _typing.Literal["origin", b"origin"]  # noqa: Y015
     _WhichOneofReturnType_place: _TypeAlias = _typing.Literal["is_thread_only"]  # noqa: Y015
     _WhichOneofArgType_place: _TypeAlias = _typing.Literal["place", b"place"]  # noqa: Y015
+    _WhichOneofReturnType_revision: _TypeAlias = _typing.Literal["is_rewritten"]  # noqa: Y015
+    _WhichOneofArgType_revision: _TypeAlias = _typing.Literal["revision", b"revision"]  # noqa: Y015
     _WhichOneofReturnType_sender: _TypeAlias = _typing.Literal["sender_id"]  # noqa: Y015
     _WhichOneofArgType_sender: _TypeAlias = _typing.Literal["sender", b"sender"]  # noqa: Y015
     _WhichOneofReturnType_source: _TypeAlias = _typing.Literal["is_from_hook"]  # noqa: Y015
@@ -620,6 +631,8 @@ class StoredMessage(_message.Message):
     def WhichOneof(self, oneof_group: _WhichOneofArgType_origin) -> _WhichOneofReturnType_origin | None: ...
     @_typing.overload
     def WhichOneof(self, oneof_group: _WhichOneofArgType_place) -> _WhichOneofReturnType_place | None: ...
+    @_typing.overload
+    def WhichOneof(self, oneof_group: _WhichOneofArgType_revision) -> _WhichOneofReturnType_revision | None: ...
     @_typing.overload
     def WhichOneof(self, oneof_group: _WhichOneofArgType_sender) -> _WhichOneofReturnType_sender | None: ...
     @_typing.overload

@@ -1,2 +1,0 @@
-# Adds nothing. It keeps `docker compose -f compose.yaml -f compose.team.yaml` working.
-services: {}
