@@ -154,6 +154,8 @@ static const struct config_key defaults_keys[] = {
     SECTION_AT("retention", offsetof(struct config, default_retention), retention_section, false),
     NUMBER("trash", struct config, trash_ns, CONFIG_DURATION, NS_PER_S, UINT64_MAX, CONFIG_RESTART,
            CONFIG_ALL),
+    NUMBER("erase_within", struct config, erase_within_ns, CONFIG_DURATION, NS_PER_S, 3650 * DAY_NS,
+           CONFIG_RESTART, CONFIG_ALL),
     TEXT(struct config, language, CONFIG_STRING, false, CONFIG_RELOAD, CONFIG_ALL),
 };
 static const struct config_section defaults_section = SECTION_OF(defaults_keys);
@@ -437,6 +439,7 @@ static void set_defaults(struct config *config)
     };
     config->default_retention.expire_newest = true;
     config->trash_ns = 30 * (86400 * NS_PER_S);
+    config->erase_within_ns = 7 * DAY_NS;
     config_set_security_defaults(config);
     config_set_files_defaults(&config->files);
     config_set_backups_defaults(&config->backups);

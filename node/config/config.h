@@ -243,6 +243,7 @@ struct config {
     struct config_limits limits;
     struct config_retention default_retention;
     uint64_t trash_ns;
+    uint64_t erase_within_ns;
     char language[CONFIG_LANGUAGE_BYTES_MAX + 1]; /* a tag */
     struct config_files files;
     struct config_search search;

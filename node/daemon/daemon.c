@@ -366,6 +366,7 @@ static int allow_targets(struct daemon *daemon, char *error, size_t error_size)
     if (rc == 0) {
         dispatch_set_mail(daemon->dispatch, &mail);
         dispatch_set_language(daemon->dispatch, daemon->config->language);
+        cluster_set_erase_within(daemon->dispatch, daemon->config->erase_within_ns / NS_PER_MS);
         daemon_publish_digests(daemon->dispatch, daemon->config, false);
     }
     return rc;

@@ -54,6 +54,10 @@ struct backups_report {
 Raftogram__V1__BackupsStatus *backups_fill_report(struct dispatch *dispatch,
                                                   struct backups_report *out);
 
+/* Returns the longest that backups.keep keeps a backup while new ones are stored on schedule, or 0
+ * without a destination. */
+uint64_t backups_kept_ms(struct dispatch *dispatch);
+
 /* True while a backup has a copy of rows of the store. */
 bool backups_has_copy(struct dispatch *dispatch);
 /* For an erasure: makes such a backup begin again, and waits until its copy is gone. If the

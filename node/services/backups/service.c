@@ -7,8 +7,10 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/param.h>
 #include <time.h>
 
+#define DAY_MS UINT64_C(86400000)
 #define STOP_WAIT_NS NS_PER_S
 #define SLOW_NS_MIN (60 * NS_PER_S)
 #define DROP_LOOK_NS (10 * NS_PER_MS)
@@ -92,6 +94,26 @@ Raftogram__V1__BackupsStatus *backups_fill_report(struct dispatch *dispatch,
     atomic_store(&board->wants_poll, true);
     describe(board, out);
     return &out->message;
+}
+
+/* A rule keeps a backup for each of `count` periods that have one. If backups are that rare, the
+ * one that ends the last period may come late. */
+static uint64_t span_of_rule(uint64_t count, uint64_t period_ms, uint64_t every_ms)
+{
+    const bool may_be_late = count > 0 && every_ms > period_ms / 2;
+    return count * MAX(period_ms, every_ms) + (may_be_late ? every_ms : 0);
+}
+
+uint64_t backups_kept_ms(struct dispatch *dispatch)
+{
+    const struct config_backups *config = board_of(dispatch)->options.config;
+    if (config == NULL) {
+        return 0;
+    }
+    const uint64_t every_ms = config->every_ns / NS_PER_MS;
+    const uint64_t daily_ms = span_of_rule(config->keep_daily, DAY_MS, every_ms);
+    const uint64_t weekly_ms = span_of_rule(config->keep_weekly, 7 * DAY_MS, every_ms);
+    return MAX(config->keep_last * every_ms, MAX(daily_ms, weekly_ms));
 }
 
 void backups_log_silence(struct dispatch *dispatch)

@@ -18,7 +18,11 @@ void dispatch_note_scrub(struct dispatch *dispatch);
  * every second or so. */
 void dispatch_compare_if_due(struct dispatch *dispatch, uint64_t now_ns);
 
-/* Goes on removing erased accounts from this node's disk. The main thread, a few times a second. */
+/* Sets defaults.erase_within. Call it before the first request. */
+void cluster_set_erase_within(struct dispatch *dispatch, uint64_t within_ms);
+/* Returns that setting, or 0 until the upgrade is finalized. Any thread. */
+uint64_t cluster_erase_within_ms(const struct dispatch *dispatch);
+/* Goes on removing deleted data from this node's disk. The main thread, a few times a second. */
 void cluster_erase_if_due(struct dispatch *dispatch, uint64_t now_ns);
 /* Takes a note if it is about whose turn that is. Returns false for any other. Any thread. */
 bool cluster_take_erasure_note(struct dispatch *dispatch, int from, struct bytes note);

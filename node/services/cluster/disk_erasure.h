@@ -20,6 +20,7 @@ enum disk_erasure_step {
 
 struct disk_erasure {
     struct dispatch *dispatch;
+    uint64_t within_ms; /* defaults.erase_within */
     struct erasure_turns turns;
     struct metric_source metrics;
     /* While it is PREPARING or WORKING, another thread owns the fields after the atomic ones. */

@@ -27,6 +27,18 @@ static void finish(void *state)
     dispatch_verify_finish(((struct cluster_state *)state)->dispatch);
 }
 
+void cluster_set_erase_within(struct dispatch *dispatch, uint64_t within_ms)
+{
+    cluster_state_of(dispatch)->disk_erasure.within_ms = within_ms;
+}
+
+uint64_t cluster_erase_within_ms(const struct dispatch *dispatch)
+{
+    return chat_command_format(dispatch->chat) >= COMMAND_EVIDENCE_FORMAT
+               ? cluster_state_of(dispatch)->disk_erasure.within_ms
+               : 0;
+}
+
 void cluster_erase_if_due(struct dispatch *dispatch, uint64_t now_ns)
 {
     disk_erasure_step(&cluster_state_of(dispatch)->disk_erasure, now_ns);

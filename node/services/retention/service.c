@@ -8,6 +8,8 @@
 #include "dispatch/command_rows.h"
 #include "raftogram/v1/accounts.pb-c.h"
 #include "services/accounts/accounts.h"
+#include "services/backups/backups.h"
+#include "services/cluster/cluster.h"
 #include "services/retention/retention.h"
 
 #include <stdlib.h>
@@ -43,6 +45,10 @@ static void respond(struct work *work, int rc, const struct retention_policy *po
     if (retention_is_pending(policy, at_ms)) {
         response.pending = &pending;
         response.effective_unix_ms = (int64_t)policy->effective_unix_ms;
+    }
+    if (work_is_granted(work, AUTH_USERS)) {
+        response.erase_within_ms = cluster_erase_within_ms(work->dispatch);
+        response.backups_kept_ms = backups_kept_ms(work->dispatch);
     }
     dispatch_finish_work(work, &response.base);
 }
