@@ -680,9 +680,10 @@ export interface Methods {
   SetRetentionPolicy: [{ publicMaxAgeMs?: string | number; privateMaxAgeMs?: string | number;
     directMaxAgeMs?: string | number; delayMs?: string | number }, { policy: { publicMaxAgeMs: string;
     privateMaxAgeMs: string; directMaxAgeMs: string }; pending: { publicMaxAgeMs: string; privateMaxAgeMs: string;
-    directMaxAgeMs: string }; effectiveUnixMs: string }];
+    directMaxAgeMs: string }; effectiveUnixMs: string; eraseWithinMs: string; backupsKeptMs: string }];
   GetRetentionPolicy: [Empty, { policy: { publicMaxAgeMs: string; privateMaxAgeMs: string; directMaxAgeMs: string };
-    pending: { publicMaxAgeMs: string; privateMaxAgeMs: string; directMaxAgeMs: string }; effectiveUnixMs: string }];
+    pending: { publicMaxAgeMs: string; privateMaxAgeMs: string; directMaxAgeMs: string }; effectiveUnixMs: string;
+    eraseWithinMs: string; backupsKeptMs: string }];
   PreviewRetentionPolicy: [{ publicMaxAgeMs?: string | number; privateMaxAgeMs?: string | number;
     directMaxAgeMs?: string | number; delayMs?: string | number }, { effectiveUnixMs: string; conversationCount: string;
     messageCount: string; heldConversationCount: string }];

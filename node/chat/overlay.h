@@ -132,6 +132,7 @@ struct overlay {
     struct generation *frozen;  /* may be NULL */
     uint64_t epoch;             /* rises before any durable entry is dropped */
     atomic_size_t memory_bytes; /* of both generations */
+    uint64_t removal_count;     /* rises when a channel loses messages, or is deleted */
 };
 
 /* References dropped under the lock, to be freed outside. */

@@ -22,6 +22,14 @@
 #define STORE_NAME_BYTES_MAX 1024          /* of a channel */
 #define STORE_PAYLOAD_BYTES_MAX (3u << 20) /* of a message; of a key's value */
 #define STORE_CONFIG_BYTES_MAX 6144
+
+/* Tells a node whether its files may hold deleted data (chat/deletions.h). All zero: they do not. */
+struct store_deletions {
+    uint64_t first_ms;      /* the time of the first entry that destroyed something */
+    uint64_t last_index;    /* the last such entry */
+    uint64_t account_index; /* the last entry that ended the erasure of an account */
+};
+
 /* The state as of one log index. All zero in a new store. */
 struct store_meta {
     uint64_t applied_index;
@@ -36,6 +44,7 @@ struct store_meta {
     uint64_t channel_count;
     uint64_t message_count;
     uint64_t value_count;
+    struct store_deletions deletions;
     /* The newest format of an applied command; 0 or too low if an older release has applied it. */
     uint32_t command_format;
     uint32_t config_size; /* membership as the driver encoded it: opaque here */
