@@ -121,7 +121,7 @@ static void add_duration(struct table *table, const char *name, uint64_t ms, con
     static const struct {
         uint64_t ms;
         const char *name;
-    } units[] = {{60 * 60 * 1000, "h"}, {60 * 1000, "m"}, {1000, "s"}, {1, "ms"}};
+    } units[] = {{60 * 60 * 1000, "h"}, {60 * 1000, "min"}, {1000, "s"}, {1, "ms"}};
     size_t i = 0;
     while (ms % units[i].ms != 0) {
         i++;

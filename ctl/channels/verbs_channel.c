@@ -359,7 +359,6 @@ static bool is_tighter(uint64_t limit, uint64_t former)
     return limit != 0 && (former == 0 || limit < former);
 }
 
-/* An age is shown as a date, since -max-age 6m is easily taken for six months. */
 static int confirm_limits(const Raftogram__V1__Channel *channel,
                           const Raftogram__V1__Retention *limits)
 {
@@ -591,10 +590,10 @@ const struct verb verb_channel = {
         "  private CHANNEL           makes a public one private for good, and prints its new id\n"
         "    -members USER[,...]       its members, besides you (default: who has joined it)\n"
         "    -yes                      does not ask first on a terminal\n"
-        "Limits are -max-messages N, -max-bytes SIZE, -max-age DURATION and -dedupe-window\n"
-        "DURATION; 0 takes one away. Only -max-age removes the newest message, unless you\n"
-        "pass -expire-newest=false. A channel that is created again with the id of a deleted\n"
-        "one goes on after its last sequence.\n"
+        "Limits are -max-messages N, -max-bytes SIZE, -max-age AGE and -dedupe-window AGE;\n"
+        "0 takes one away. An AGE is like 30s, 30min, 12h, 90d, 6w or 1y (365 days). Only\n"
+        "-max-age removes the newest message, unless you pass -expire-newest=false. A channel\n"
+        "that is created again with the id of a deleted one goes on after its last sequence.\n"
         "\n"
         "Examples:\n"
         "  raftogramctl channel create alerts -max-age 24h -max-messages 100000\n"

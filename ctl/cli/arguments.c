@@ -12,6 +12,7 @@
 #include "base/size.h"
 #include "base/text_file.h"
 #include "base/unconst.h"
+#include "cli/age.h"
 #include "cli/complain.h"
 #include "cli/flags.h"
 #include "cli/moment.h"
@@ -29,7 +30,6 @@
 #define TOKEN_FILE_VARIABLE "RAFTOGRAM_TOKEN_FILE"
 #define TIMEOUT_MS_MAX ((uint64_t)24 * 60 * 60 * 1000)
 #define TTL_MS_MAX (366 * TIMEOUT_MS_MAX)
-#define AGE_MS_MAX (100 * TTL_MS_MAX)
 
 /* What getopt_long_only() returns: its own for what is no flag, else FLAG_FIRST + enum flag_id. */
 enum {
@@ -58,15 +58,11 @@ static bool read_duration_ms(const char *text, uint64_t max, uint64_t *out)
     return true;
 }
 
-/* As read_duration_ms(), and 0. */
-static bool read_limit_ms(const char *text, uint64_t *out)
+static int read_age(const char *flag, const char *value, uint64_t *out_ms)
 {
-    uint64_t ns;
-    if (strcmp(text, "0") == 0 || (duration_parse(text, &ns) == 0 && ns == 0)) {
-        *out = 0;
-        return true;
-    }
-    return read_duration_ms(text, AGE_MS_MAX, out);
+    return age_parse(value, out_ms)
+               ? 0
+               : age_complain(flag, "like 30min, 12h, 7d or 1y (100y at most)", value);
 }
 
 static int read_output(struct arguments *arguments, const char *value)
@@ -97,13 +93,16 @@ int arguments_read_sequence(const struct arguments *arguments, const char *text,
     return 0;
 }
 
-static int read_moment(struct arguments *arguments, const char *value, int64_t *out)
+static int read_past_time(const char *flag, const char *value, int64_t *out_unix_ms)
 {
-    if (!moment_parse(value, out)) {
-        return usage_error(arguments,
-                           "a time is like 2026-03-01, 2026-03-01T14:30+01:00 or 7d, not ", value);
+    uint64_t age_ms;
+    if (age_parse(value, &age_ms) && strcmp(value, "0") != 0) {
+        *out_unix_ms = clock_wall_ms(clock_system()) - (int64_t)age_ms;
+        return 0;
     }
-    return 0;
+    return moment_parse(value, out_unix_ms)
+               ? 0
+               : age_complain(flag, "like 2026-03-01, 2026-03-01T14:30+01:00 or 7d", value);
 }
 
 static int add_value(struct mappings *out, const char *value)
@@ -154,9 +153,9 @@ static int take_option(struct arguments *arguments, enum flag_id id, const char 
     case FLAG_CREATOR:
         return value[0] != '\0' ? 0 : usage_error(arguments, "the creator's id is empty", "");
     case FLAG_SINCE:
-        return read_moment(arguments, value, &arguments->since_unix_ms);
+        return read_past_time("-since", value, &arguments->since_unix_ms);
     case FLAG_BEFORE:
-        return read_moment(arguments, value, &arguments->before_unix_ms);
+        return read_past_time("-before", value, &arguments->before_unix_ms);
     case FLAG_TTL:
         return read_duration_ms(value, TTL_MS_MAX, &arguments->ttl_ms)
                    ? 0
@@ -172,13 +171,9 @@ static int take_option(struct arguments *arguments, enum flag_id id, const char 
                    : usage_error(arguments, "-max-bytes is like 1000000, 64KiB or 1GiB, not ",
                                  value);
     case FLAG_MAX_AGE:
-        return read_limit_ms(value, &arguments->max_age_ms)
-                   ? 0
-                   : usage_error(arguments, "-max-age is like 30m, 1h30m or 7d, not ", value);
+        return read_age("-max-age", value, &arguments->max_age_ms);
     case FLAG_DEDUPE_WINDOW:
-        return read_limit_ms(value, &arguments->dedupe_window_ms)
-                   ? 0
-                   : usage_error(arguments, "-dedupe-window is like 30m, 1h30m or 7d, not ", value);
+        return read_age("-dedupe-window", value, &arguments->dedupe_window_ms);
     case FLAG_EXPIRE_NEWEST:
         arguments->expire_newest = value == NULL || strcmp(value, "true") == 0;
         return arguments->expire_newest || strcmp(value, "false") == 0

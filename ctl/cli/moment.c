@@ -1,9 +1,6 @@
 /* Parses by hand, because strptime() accepts 26-3-1 and February 31. */
 #include "cli/moment.h"
 
-#include "base/clock.h"
-#include "base/duration.h"
-
 #include <ctype.h>
 #include <string.h>
 #include <time.h>
@@ -83,13 +80,10 @@ static bool take_offset(const char **at, int64_t *ms)
 
 bool moment_parse(const char *text, int64_t *out_unix_ms)
 {
-    uint64_t ago_ns;
     int64_t ms;
-    if (duration_parse(text, &ago_ns) == 0) {
-        ms = clock_wall_ms(clock_system()) - (int64_t)(ago_ns / NS_PER_MS);
-    } else if (!take_date(&text, &ms) ||
-               (take_one_of(&text, "Tt ") && !(take_time(&text, &ms) && take_offset(&text, &ms))) ||
-               *text != '\0') {
+    if (!take_date(&text, &ms) ||
+        (take_one_of(&text, "Tt ") && !(take_time(&text, &ms) && take_offset(&text, &ms))) ||
+        *text != '\0') {
         return false;
     }
     *out_unix_ms = ms;

@@ -1,6 +1,6 @@
 #include "retention/policy.h"
 
-#include "retention/age.h"
+#include "cli/age.h"
 
 const char *const retention_kind_names[RETENTION_KIND_COUNT] = {"public", "private", "direct"};
 

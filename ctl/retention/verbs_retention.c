@@ -1,8 +1,8 @@
 /* The subcommand retention. */
 #include "cli/action.h"
+#include "cli/age.h"
 #include "cli/complain.h"
 #include "cli/prompt.h"
-#include "retention/age.h"
 #include "retention/policy.h"
 #include "verbs.h"
 
@@ -10,8 +10,7 @@
 #include <string.h>
 #include <sys/param.h>
 
-/* These three are the service's. */
-#define AGE_MS_MAX (36525 * AGE_DAY_MS)
+/* These two are the service's. */
 #define DELAY_MS_MAX (366 * AGE_DAY_MS)
 #define DELAY_MS_DEFAULT (7 * AGE_DAY_MS)
 #define DELAY_MS_NOW 1 /* the service takes 0 for the default */
@@ -141,6 +140,11 @@ static int run_cancel(struct cluster *cluster, const struct arguments *arguments
 
 /* ---- set ---- */
 
+static bool parse_positive(const char *text, uint64_t *out_ms)
+{
+    return age_parse(text, out_ms) && *out_ms > 0;
+}
+
 static int read_age(const char *word, struct change *change)
 {
     for (size_t kind = 0; kind < RETENTION_KIND_COUNT; kind++) {
@@ -153,11 +157,9 @@ static int read_age(const char *word, struct change *change)
             complain("%s is given more than once", name);
             return EXIT_USAGE;
         }
-        if (strcmp(age, "forever") != 0 && !age_parse(age, AGE_MS_MAX, &change->ages_ms[kind])) {
-            complain("%s: an age is forever, or like 12h, 90d, 6w or 2y, and at most 100y; write "
-                     "six months as 180d",
-                     word);
-            return EXIT_USAGE;
+        if (strcmp(age, "forever") != 0 && !parse_positive(age, &change->ages_ms[kind])) {
+            return age_complain(name, "forever, or an age like 12h, 90d, 6w or 2y (100y at most)",
+                                age);
         }
         change->is_named[kind] = true;
         return 0;
@@ -171,9 +173,9 @@ static int read_change(const struct arguments *arguments, struct change *change)
     const char *delay = arguments->delay;
     if (delay != NULL && strcmp(delay, "now") == 0) {
         change->delay_ms = DELAY_MS_NOW;
-    } else if (delay != NULL && !age_parse(delay, DELAY_MS_MAX, &change->delay_ms)) {
-        complain("-delay is now, or like 12h, 30d or 2w, and at most 1y, not %s", delay);
-        return EXIT_USAGE;
+    } else if (delay != NULL &&
+               (!parse_positive(delay, &change->delay_ms) || change->delay_ms > DELAY_MS_MAX)) {
+        return age_complain("-delay", "now, or like 12h, 30d or 2w (1y at most)", delay);
     }
     int code = 0;
     for (size_t i = 1; i < arguments->operand_count && code == 0; i++) {

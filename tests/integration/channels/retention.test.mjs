@@ -230,7 +230,7 @@ describe('the life of a channel', () => {
         retention: { ...KEEPS_ALL, maxMessages: '5', maxBytes: '1024' } });
     assert.match(ctl('list', '-prefix', 'tool').stdout, /tool +Tool/);
     assert.match(ctl('info', 'tool').stdout, /max messages +5\n/);
-    assert.match(ctl('update', 'tool', '-max-age', '90m').stdout, /max age +90m\n/);
+    assert.match(ctl('update', 'tool', '-max-age', '90min').stdout, /max age +90min\n/);
     assert.deepEqual(json('purge', 'tool', 'all', '-yes'), { firstSequence: '1' });
     assert.equal(ctl('delete', 'tool', '-yes').status, 0);
     assert.equal(ctl('info', 'tool').status, 1);

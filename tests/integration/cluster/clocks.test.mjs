@@ -148,7 +148,7 @@ test('a single node that starts in the wrong year deletes nothing by age, until 
   ctl(node, 'send', 'month', 'fresh');
   ctl(node, 'create', 'trashed');
   await call(node, 'Messenger/TrashChannel', { channelId: 'trashed' });
-  ctl(node, 'channel', 'create', 'minute', '-max-age', '1m');
+  ctl(node, 'channel', 'create', 'minute', '-max-age', '1min');
   ctl(node, 'send', 'minute', 'brief');
   await cluster.stopNode(0);
   setClock(node, YEAR_MS);

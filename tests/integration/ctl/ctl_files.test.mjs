@@ -307,7 +307,7 @@ test('search continues past a page that ran out of work, and says that it was pa
 test('search refuses times that are invalid or ambiguous', async () => {
   await Promise.all(
     ['01/02/2026', '2026-02-30', '26-03-01', '2026-03-01T25:00', '2026-03-01 12:00 CET', '7', ''].map(async (time) =>
-      assert.match(await fails(2, ['search', 'a', '-since', time]), /a time is like/, time),
+      assert.match(await fails(2, ['search', 'a', '-since', time]), /-since is like/, time),
     ),
   );
   assert.match(await fails(2, ['search', 'a', '-since', '2026-03-01', '-before', '2026-03-01']), /must be earlier/);

@@ -38,7 +38,7 @@ test('upgrade finalize asks while the rollback is open', async () => {
 test('channel update asks before a limit removes messages', async () => {
   const update = ['channel', 'update', 'a'];
   for (const text of ['one', 'two']) await json('send', 'a', text);
-  assert.match(await decline(...update, '-max-age', '6m'), /messages of a from before 20\d\d-/);
+  assert.match(await decline(...update, '-max-age', '6min'), /messages of a from before 20\d\d-/);
   assert.match(await decline(...update, '-max-messages', '1'), /oldest messages/);
   assert.match(await decline(...update, '-max-bytes', '1'), /oldest messages/);
   assert.equal((await team.call(team.root, 'ReadHistory', { channelId: 'a' })).messages.length, 2);

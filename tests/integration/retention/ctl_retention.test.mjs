@@ -28,14 +28,41 @@ const NOTHING = { policy: [0, 0, 0], pending: undefined, inDays: 0 };
 const YESTERDAY = Math.floor(Date.now() / 1000) - 86400 - EPOCH;
 
 test('an age that could be misread is refused', async () => {
-  for (const age of ['6m', '6mo', '90', '0', '0d', '30s', '1.5y', '101y', '-1d', '', '99999999999999999999d']) {
+  for (const age of ['6mo', '90', '0', '0d', '1.5y', '101y', '-1d', '', '99999999999999999999d']) {
     const { stderr } = await target.run(['retention', 'set', `direct=${age}`], { code: 2 });
-    assert.match(stderr, /six months as 180d/, age);
+    assert.match(stderr, /direct is forever, or an age like/, age);
   }
   const others = [[], ['90d'], ['channels=2y'], ['public=1y', 'public=2y']];
   for (const delay of ['0', '6m', '2y']) others.push(['public=1y', '-delay', delay]);
   for (const args of others) await target.run(['retention', 'set', ...args], { code: 2 });
   assert.deepEqual(await shown(), NOTHING);
+});
+
+test('every age is read alike: 6m is ambiguous, and 1y is a year', async () => {
+  await target.run(['channel', 'create', 'plans']);
+  /** @type {((age: string) => string[])[]} */
+  const commands = [
+    (age) => ['channel', 'update', 'plans', '-max-age', age],
+    (age) => ['channel', 'update', 'plans', '-dedupe-window', age],
+    (age) => ['retention', 'set', `direct=${age}`, '-dry-run'],
+    (age) => ['retention', 'set', 'direct=9y', '-delay', age, '-dry-run'],
+    (age) => ['file', 'purge', 'root', '-since', age, '-yes'],
+    (age) => ['history', 'plans', '-before', age],
+  ];
+  for (const command of commands) {
+    for (const age of ['6m', '1y6m']) {
+      const { stderr } = await target.run(command(age), { code: 2 });
+      assert.match(stderr, /6m is ambiguous; write 6min for minutes, or 180d for months/);
+    }
+    for (const age of ['1y', '1s']) await target.run(command(age));
+  }
+  const ages = { '1y': 365 * DAY_MS, '1w1d': 8 * DAY_MS, '6min': 360000, '1h30m': 5400000, '1m1s': 61000, '0m': 0 };
+  for (const [age, ms] of Object.entries(ages)) {
+    await target.run(commands[0](age));
+    const { stdout } = await target.run(['channel', 'info', 'plans', '-o', 'json']);
+    assert.equal(JSON.parse(stdout).retention.maxAgeMs, String(ms), age);
+  }
+  for (const age of ['1d1y', '1m1min', 'd', '101y']) await target.run(commands[0](age), { code: 2 });
 });
 
 test('other kinds stay as they are, and only -delay brings a pending date closer', async () => {
