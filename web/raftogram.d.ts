@@ -339,7 +339,7 @@ export type ChannelChange =
   { channel: { channelId: string }; unread?: undefined; isGone: true; movedTo?: string };
 
 export interface ChannelWatchHandlers {
-  /** `watch.channels` already has these changes. They are empty if only `watch.isComplete` or the inbox has changed. */
+  /** `watch.channels` already has these changes. They are empty if only `watch.isComplete`, the inbox or the retention policy has changed. */
   onChanges?(changes: ChannelChange[], watch: ChannelWatch): void;
   onState?(state: 'waiting' | 'live' | 'ended', watch: ChannelWatch): void;
   onEnd?(error: RaftogramError, watch: ChannelWatch): void;
@@ -350,6 +350,8 @@ export interface ChannelWatch {
   readonly channels: ReadonlyMap<string, { channel: Channel; unread?: UnreadRow }>;
   /** The reader's unread inbox items, counted up to 100. */
   readonly inboxUnread: number;
+  /** In `onChanges`: the organization's retention policy has changed since the last call. */
+  readonly hasRetentionChanged: boolean;
   /** False while the list is being read, at first and after a reconnect. */
   readonly isComplete: boolean;
   readonly state: 'waiting' | 'live' | 'ended';

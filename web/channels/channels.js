@@ -445,6 +445,7 @@ export class Channels {
     if (this.hasListedJoined && moves.some(([from, to], i) => from && (isEqual(from, to) || (overrides.all.has(ids[i]) && from.read !== to?.read)))) tab.repeatedRows += 1;
     this.inbox.take(session.isJoinedOnly ? watch.inboxUnread : 0, moves);
     if (tab.isSwept && (hasNew || moves.some(([from, to]) => uncounted(to) - uncounted(from) >= IMPORT_MIN))) this.suspectImport();
+    if (watch.hasRetentionChanged) tab.retentionChanges += 1;
     this.#takeMoves(changes);
     const hasJustListed = watch.isComplete && !tab.isListed;
     const suspects = hasJustListed ? listed.keys() : ids.filter((channelId) => listed.has(channelId));

@@ -115,6 +115,7 @@ export class ChannelWatch extends Feed {
   /** @type {Map<string, {channel: object, unread?: object}>} by channel id */
   channels = new Map();
   inboxUnread = 0;
+  hasRetentionChanged = false; // according to the latest response
   isComplete = false; // the current subscription has listed every channel
   /** @type {Set<string>} ids from an earlier subscription that the current one has not listed yet */
   #unconfirmed = new Set();
@@ -137,9 +138,9 @@ export class ChannelWatch extends Feed {
   /**
    * Returns the changes, with one more for each channel that a complete list no longer has.
    * @typedef {{channel: {channelId: string}, unread?: object, isGone?: boolean, isHidden?: boolean}} Change
-   * @param {{changes?: Change[], isComplete?: boolean, inboxUnread?: number}} page
+   * @param {{changes?: Change[], isComplete?: boolean, inboxUnread?: number, hasRetentionChanged?: boolean}} page
    */
-  advance({ changes = [], isComplete = false, inboxUnread = 0 }) {
+  advance({ changes = [], isComplete = false, inboxUnread = 0, hasRetentionChanged = false }) {
     for (const { channel } of changes) this.#unconfirmed.delete(channel.channelId);
     const missing = isComplete ? [...this.#unconfirmed] : [];
     /** @type {Change[]} */
@@ -151,6 +152,7 @@ export class ChannelWatch extends Feed {
     if (isComplete) this.#unconfirmed.clear();
     this.isComplete ||= isComplete;
     this.inboxUnread = inboxUnread;
+    this.hasRetentionChanged = hasRetentionChanged;
     return all;
   }
 }

@@ -12,7 +12,6 @@ import { t } from '../languages/translate.js';
 
 /** @typedef {import('../app.js').Parts} Parts */
 
-const REFRESH_MS = 15 * 60000;
 const TIMEOUT_MS_MAX = 20 * DAY_MS; // browsers run a timer of over 24 days at once
 const CLOSED_KEY = `raftogram.retentionNotice/${STORAGE_NAME}`;
 const CLOSED_MAX = 3; // one for each kind of conversation
@@ -77,11 +76,11 @@ export function startRetentionNotices(parts) {
   isStarted = true;
   const { client, channels, timeline } = parts;
   const refresh = () => refreshPolicies(client);
+  // The watch of the channels reports every change that follows its listing.
   watch(
-    () => tab.isConnected && !tab.isLocked,
+    () => tab.isListed && !tab.isLocked && [tab.retentionChanges],
     (isDue) => isDue && refresh(),
   );
-  setInterval(refresh, REFRESH_MS);
   let timer = 0;
   watch(
     () => policies.value,

@@ -103,6 +103,7 @@ export const tab = store.record(
     inboxExcess: Infinity, // unread items beyond those that the cluster counts, if a scan has told
     threadChanges: 0, // that the inbox may not know of
     repeatedRows: 0, // grows when the watch repeats a channel, as after a change of the overrides
+    retentionChanges: 0, // of the organization's policy, as the watch reports them
     accountPolls: 0, // grows when another device may have changed what the cluster does not announce
     timeOriginMs: 0, // of performance.now(), by the node's clock
     polls: 0, // grows when channels outside the list may have changed

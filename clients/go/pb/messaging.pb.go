@@ -5463,10 +5463,17 @@ func (*ChannelChange_IsHidden) isChannelChange_Visibility() {}
 
 // Changes are merged into at most four responses a second. Each has the channel's current state.
 type WatchChannelsResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Changes       []*ChannelChange       `protobuf:"bytes,1,rep,name=changes,proto3" json:"changes,omitempty"`
-	IsComplete    bool                   `protobuf:"varint,2,opt,name=is_complete,json=isComplete,proto3" json:"is_complete,omitempty"`    // set once: every channel has now been sent
-	InboxUnread   uint32                 `protobuf:"varint,3,opt,name=inbox_unread,json=inboxUnread,proto3" json:"inbox_unread,omitempty"` // counted up to 100; a response is also sent when only the inbox has changed
+	state       protoimpl.MessageState `protogen:"open.v1"`
+	Changes     []*ChannelChange       `protobuf:"bytes,1,rep,name=changes,proto3" json:"changes,omitempty"`
+	IsComplete  bool                   `protobuf:"varint,2,opt,name=is_complete,json=isComplete,proto3" json:"is_complete,omitempty"`    // set once: every channel has now been sent
+	InboxUnread uint32                 `protobuf:"varint,3,opt,name=inbox_unread,json=inboxUnread,proto3" json:"inbox_unread,omitempty"` // counted up to 100; a response is also sent when only the inbox has changed
+	// Set if the organization's retention policy has changed since the last response: see GetRetentionPolicy. Absent
+	// otherwise. A response is also sent when only that has changed.
+	//
+	// Types that are valid to be assigned to Policy:
+	//
+	//	*WatchChannelsResponse_HasRetentionChanged
+	Policy        isWatchChannelsResponse_Policy `protobuf_oneof:"policy"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -5521,6 +5528,32 @@ func (x *WatchChannelsResponse) GetInboxUnread() uint32 {
 	}
 	return 0
 }
+
+func (x *WatchChannelsResponse) GetPolicy() isWatchChannelsResponse_Policy {
+	if x != nil {
+		return x.Policy
+	}
+	return nil
+}
+
+func (x *WatchChannelsResponse) GetHasRetentionChanged() bool {
+	if x != nil {
+		if x, ok := x.Policy.(*WatchChannelsResponse_HasRetentionChanged); ok {
+			return x.HasRetentionChanged
+		}
+	}
+	return false
+}
+
+type isWatchChannelsResponse_Policy interface {
+	isWatchChannelsResponse_Policy()
+}
+
+type WatchChannelsResponse_HasRetentionChanged struct {
+	HasRetentionChanged bool `protobuf:"varint,4,opt,name=has_retention_changed,json=hasRetentionChanged,proto3,oneof"`
+}
+
+func (*WatchChannelsResponse_HasRetentionChanged) isWatchChannelsResponse_Policy() {}
 
 // What a channel keeps; 0: no limit. Only max_age_ms can remove the newest message.
 type Retention struct {
@@ -9739,12 +9772,14 @@ const file_raftogram_v1_messaging_proto_rawDesc = "" +
 	"\tis_hidden\x18\x05 \x01(\bH\x01R\bisHiddenB\x06\n" +
 	"\x04moveB\f\n" +
 	"\n" +
-	"visibility\"\x92\x01\n" +
+	"visibility\"\xd2\x01\n" +
 	"\x15WatchChannelsResponse\x125\n" +
 	"\achanges\x18\x01 \x03(\v2\x1b.raftogram.v1.ChannelChangeR\achanges\x12\x1f\n" +
 	"\vis_complete\x18\x02 \x01(\bR\n" +
 	"isComplete\x12!\n" +
-	"\finbox_unread\x18\x03 \x01(\rR\vinboxUnread\"\xca\x01\n" +
+	"\finbox_unread\x18\x03 \x01(\rR\vinboxUnread\x124\n" +
+	"\x15has_retention_changed\x18\x04 \x01(\bH\x00R\x13hasRetentionChangedB\b\n" +
+	"\x06policy\"\xca\x01\n" +
 	"\tRetention\x12!\n" +
 	"\fmax_messages\x18\x01 \x01(\x04R\vmaxMessages\x12\x1b\n" +
 	"\tmax_bytes\x18\x02 \x01(\x04R\bmaxBytes\x12\x1c\n" +
@@ -10516,6 +10551,9 @@ func file_raftogram_v1_messaging_proto_init() {
 	file_raftogram_v1_messaging_proto_msgTypes[66].OneofWrappers = []any{
 		(*ChannelChange_MovedTo)(nil),
 		(*ChannelChange_IsHidden)(nil),
+	}
+	file_raftogram_v1_messaging_proto_msgTypes[67].OneofWrappers = []any{
+		(*WatchChannelsResponse_HasRetentionChanged)(nil),
 	}
 	file_raftogram_v1_messaging_proto_msgTypes[68].OneofWrappers = []any{
 		(*Retention_ExpireNewest)(nil),

@@ -7,6 +7,7 @@
 #include "base/errors.h"
 #include "base/table_hash.h"
 #include "chat/channels/channel_news.h"
+#include "chat/retention/retention_queries.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -23,13 +24,14 @@
 struct watches {
     struct ordered by_reader;
     struct watch_channel *by_channel;
-    struct list wide;             /* watchers that see every private channel */
-    struct list personal;         /* see dispatch_subscription_events.is_personal */
-    struct list narrow;           /* the others, except those of joined channels */
-    struct list due;              /* those that have something to send */
-    uint32_t notes[OWNER_SLOTS];  /* of this sweep, by a hash of the owner */
-    uint32_t visits[OWNER_SLOTS]; /* of members; the same */
-    struct ordered deferred;      /* has each kind of item once for a channel */
+    struct list wide;                  /* watchers that see every private channel */
+    struct list personal;              /* see dispatch_subscription_events.is_personal */
+    struct list narrow;                /* the others, except those of joined channels */
+    struct list due;                   /* those that have something to send */
+    uint32_t notes[OWNER_SLOTS];       /* of this sweep, by a hash of the owner */
+    uint32_t visits[OWNER_SLOTS];      /* of members; the same */
+    struct ordered deferred;           /* has each kind of item once for a channel */
+    struct retention_policy retention; /* as of the last sweep that had watchers */
 };
 
 int watches_create(struct watches **out)
@@ -439,10 +441,32 @@ static void take_news(struct dispatch *dispatch)
     buf_finish(&news);
 }
 
+/* Comparing the record also notices a policy that a snapshot has brought. After a failed read, the
+ * next sweep tries again. */
+static void check_retention(struct dispatch *dispatch)
+{
+    struct watches *watches = dispatch->core->watches;
+    struct retention_policy policy;
+    if (chat_get_retention(dispatch->chat, &policy) != 0 ||
+        memcmp(&policy, &watches->retention, sizeof(policy)) == 0) {
+        return;
+    }
+    watches->retention = policy;
+    for (struct ordered_node *node = ordered_first(&watches->by_reader); node != NULL;
+         node = ordered_next(node)) {
+        struct watch *watch = CONTAINER_OF(node, struct watch_name, by_reader)->watch;
+        watch->has_retention_changed = true;
+        watch_make_due(watch);
+    }
+}
+
 void watches_sweep(struct reader *reader, uint64_t now_ns)
 {
     struct list *due = &reader->dispatch->core->watches->due;
     take_news(reader->dispatch);
+    if (ordered_first(&reader->dispatch->core->watches->by_reader) != NULL) {
+        check_retention(reader->dispatch);
+    }
     for (struct list *link = due->next; link != due;) {
         struct watch *watch = LIST_ENTRY(link, struct watch, due_link);
         link = link->next;
@@ -491,6 +515,7 @@ int watch_open(struct dispatch_subscription *subscription, const struct dispatch
     }
     if (ordered_first(&dispatch->core->watches->by_reader) == NULL) {
         take_news(dispatch); /* what was lost before the first watcher concerns nobody */
+        check_retention(dispatch);
     }
     watch->subscription = subscription;
     watch->phase = WATCH_LISTING;

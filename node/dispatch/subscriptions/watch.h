@@ -83,6 +83,7 @@ struct watch {
     bool must_list;        /* changes were dropped: a listing follows the next page of changes */
     bool is_complete;      /* the client was told so */
     bool has_failed;       /* it has missed a change, and must end */
+    bool has_retention_changed; /* the organization's policy, and the client is yet to be told */
 };
 
 enum { WATCH_CHANGED = '\1', WATCH_MAY_BE_GONE = '\2' };

@@ -350,9 +350,15 @@ int watch_read(struct watch *watch, enum dispatch_page_format format, struct mes
     response.inbox_unread = watch->inbox.unread;
     response.is_complete = !watch->is_complete && watch->phase == WATCH_CHANGES;
     watch->is_complete |= response.is_complete != 0;
+    if (watch->has_retention_changed) {
+        response.policy_case = RAFTOGRAM__V1__WATCH_CHANNELS_RESPONSE__POLICY_HAS_RETENTION_CHANGED;
+        response.has_retention_changed = true;
+    }
     *has_more = watch->phase != WATCH_CHANGES || watch->changed.size > 0 || watch->must_list;
     *out = NULL;
-    if (rc == 0 && (draft.count > 0 || response.is_complete || has_inbox_changed)) {
+    const bool has_news = draft.count > 0 || has_inbox_changed || watch->has_retention_changed;
+    if (rc == 0 && (has_news || response.is_complete)) {
+        watch->has_retention_changed = false;
         *out = encode(&response, format);
         rc = *out == NULL ? ERR_NOMEM : 0;
         watch->sent_ns = clock_monotonic_ns(clock_system());

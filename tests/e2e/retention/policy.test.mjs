@@ -105,6 +105,17 @@ test('a policy that cannot be read leaves the channel’s own limit', async () =
   await see(page, '#details-dialog', 'Messages here are kept for 1 day.');
 });
 
+test('an open tab learns at once of a policy that is set, or taken back', async () => {
+  await send('general', 'hello');
+  await set({ publicMaxAgeMs: 3 * DAY_MS });
+  const page = await scene.open(scene.ann, '#general');
+  await see(page, '#retention-notice:visible', 'kept for only 3 days');
+  await set({ publicMaxAgeMs: 2 * DAY_MS });
+  await see(page, '#retention-notice:visible', 'kept for only 2 days');
+  await set({});
+  await page.locator('#retention-notice').waitFor({ state: 'hidden' });
+});
+
 test('an open tab and its offline copy lose every message that expires, and go on', async () => {
   const keptTexts = (page) =>
     page.evaluate(async () => {

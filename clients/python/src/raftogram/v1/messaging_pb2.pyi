@@ -2296,10 +2296,12 @@ class WatchChannelsResponse(_message.Message):
     CHANGES_FIELD_NUMBER: _builtins.int
     IS_COMPLETE_FIELD_NUMBER: _builtins.int
     INBOX_UNREAD_FIELD_NUMBER: _builtins.int
+    HAS_RETENTION_CHANGED_FIELD_NUMBER: _builtins.int
     is_complete: _builtins.bool
     """set once: every channel has now been sent"""
     inbox_unread: _builtins.int
     """counted up to 100; a response is also sent when only the inbox has changed"""
+    has_retention_changed: _builtins.bool
     @_builtins.property
     def changes(self) -> _containers.RepeatedCompositeFieldContainer[Global___ChannelChange]: ...
     def __init__(
@@ -2308,12 +2310,15 @@ class WatchChannelsResponse(_message.Message):
         changes: _abc.Iterable[Global___ChannelChange] | None = ...,
         is_complete: _builtins.bool = ...,
         inbox_unread: _builtins.int = ...,
+        has_retention_changed: _builtins.bool = ...,
     ) -> None: ...
-    _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
+    _HasFieldArgType: _TypeAlias = _typing.Literal["has_retention_changed", b"has_retention_changed", "policy", b"policy"]  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["changes", b"changes", "inbox_unread", b"inbox_unread", "is_complete", b"is_complete"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["changes", b"changes", "has_retention_changed", b"has_retention_changed", "inbox_unread", b"inbox_unread", "is_complete", b"is_complete", "policy", b"policy"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
-    def WhichOneof(self, oneof_group: _Never) -> None: ...
+    _WhichOneofReturnType_policy: _TypeAlias = _typing.Literal["has_retention_changed"]  # noqa: Y015
+    _WhichOneofArgType_policy: _TypeAlias = _typing.Literal["policy", b"policy"]  # noqa: Y015
+    def WhichOneof(self, oneof_group: _WhichOneofArgType_policy) -> _WhichOneofReturnType_policy | None: ...
 
 Global___WatchChannelsResponse: _TypeAlias = WatchChannelsResponse  # noqa: Y015
 
