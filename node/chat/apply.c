@@ -13,6 +13,7 @@
 #include "chat/attention/apply_attention.h"
 #include "chat/channel_names/apply_names.h"
 #include "chat/command_type.h"
+#include "chat/holds/apply_holds.h"
 #include "chat/hub_topics.h"
 #include "chat/messages/apply_kinds.h"
 
@@ -125,6 +126,10 @@ static int prepare_format(struct chat *chat, unsigned format, uint64_t now_ms)
     if (rc == 0 && has_accounts && format_before < COMMAND_SAFE_FORMAT &&
         format >= COMMAND_SAFE_FORMAT) {
         rc = origins_build_index(chat);
+    }
+    if (rc == 0 && has_accounts && format_before < COMMAND_EVIDENCE_FORMAT &&
+        format >= COMMAND_EVIDENCE_FORMAT) {
+        rc = holds_search_all(chat);
     }
     if (!has_accounts) {
         working->command_format = format_before; /* a new cluster's first command is known by it */

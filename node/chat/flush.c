@@ -291,7 +291,7 @@ static void fill_message(const struct store_message *row, const struct store_cha
                          uint64_t total_bytes, struct written *written)
 {
     const struct message *message = row->message;
-    if (message->sequence > state->trimmed_sequence) {
+    if (message->sequence > store_gone_sequence(state)) {
         written->messages[written->message_count++] = *row;
         if (message->sequence % STORE_SUM_MESSAGES == 0) {
             written->sums[written->sum_count++] =
@@ -315,7 +315,7 @@ static void fill_erased(const struct generation *frozen, uint64_t channel_number
 {
     size_t at = first_message;
     struct erased_message *erased =
-        erased_seek(&frozen->erased, channel_number, state->trimmed_sequence + 1);
+        erased_seek(&frozen->erased, channel_number, store_gone_sequence(state) + 1);
     while (erased != NULL) {
         const struct store_message row = {.channel_number = channel_number,
                                           .message = erased->message};

@@ -23,6 +23,7 @@ static void fill_info(struct bytes id, struct bytes name, uint64_t number,
     out->last_sequence = state->last_sequence;
     out->first_sequence = state->trimmed_sequence + 1;
     out->first_timestamp_ms = state->first_timestamp_ms;
+    out->kept_count = state->kept_count;
     out->stored_bytes = state->total_bytes - state->trimmed_bytes;
     out->total_bytes = state->total_bytes;
     out->retention = state->retention;
@@ -255,7 +256,9 @@ static int find_position(const struct store_channel_state *state, const struct p
         return ERR_NOT_FOUND;
     }
     uint64_t floor = position->key->floor;
-    uint64_t trimmed = floor > state->trimmed_sequence ? floor - 1 : state->trimmed_sequence;
+    uint64_t trimmed =
+        position->key->reads_kept ? store_gone_sequence(state) : state->trimmed_sequence;
+    trimmed = floor > trimmed ? floor - 1 : trimmed;
     uint64_t after = position->is_oldest ? trimmed : position->after;
     if (after < trimmed) {
         return ERR_TRIMMED;

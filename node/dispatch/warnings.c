@@ -2,6 +2,7 @@
 #include "dispatch/warnings.h"
 
 #include "base/errors.h"
+#include "chat/holds/coverage.h"
 #include "dispatch/dispatch_internal.h"
 
 #include <string.h>
@@ -38,6 +39,15 @@ static void describe_clocks(const struct node_status *node, raft_member self, st
     buf_append_text(lines, count > 0 ? ": check the time synchronization\n" : "");
 }
 
+static void describe_holds(struct chat *chat, struct buf *lines)
+{
+    bool is_paused;
+    if (chat_holds_pause_expiry(chat, &is_paused) == 0 && is_paused) {
+        buf_append_text(lines, "RETENTION PAUSED, and so is the trash's expiry: legal holds miss "
+                               "past conversations until you finalize the upgrade\n");
+    }
+}
+
 int dispatch_list_warnings(struct dispatch *dispatch, struct dispatch_warnings *out)
 {
     *out = (struct dispatch_warnings){0};
@@ -45,6 +55,7 @@ int dispatch_list_warnings(struct dispatch *dispatch, struct dispatch_warnings *
     node_get_status(dispatch->node, &node);
     describe_node(&node, &out->text);
     describe_clocks(&node, dispatch->options.self, &out->text);
+    describe_holds(dispatch->chat, &out->text);
     pthread_mutex_lock(&dispatch->core->watch_lock);
     LIST_FOR_EACH (link, &dispatch->core->metric_sources) {
         const struct metric_source *source = LIST_ENTRY(link, struct metric_source, link);

@@ -132,12 +132,11 @@ static int take_lane(struct store_dump *dump, struct store_dump_row *row)
     rc = rc == 0 ? ARRAY_RESERVE(&mark->lanes, mark->lane_count, &mark->lane_capacity) : rc;
     if (rc == 0) {
         const struct store_channel_state *state = &channel.state;
+        const uint64_t gone = store_gone_sequence(state);
         mark->lanes[mark->lane_count++] = (struct store_lane){
             .number = channel.number,
-            .forgotten = state->forgotten_sequence < state->trimmed_sequence
-                             ? state->forgotten_sequence
-                             : state->trimmed_sequence,
-            .trimmed = state->trimmed_sequence,
+            .forgotten = state->forgotten_sequence < gone ? state->forgotten_sequence : gone,
+            .trimmed = gone,
             .last = state->last_sequence,
         };
     }

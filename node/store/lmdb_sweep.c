@@ -48,15 +48,16 @@ static int write_garbage(struct store_writer *writer, MDB_cursor *cursor, struct
 /* Client ids up to it can go. */
 static uint64_t ids_end(const struct store_channel *channel)
 {
-    return smaller(channel->state.forgotten_sequence, channel->state.trimmed_sequence);
+    return smaller(channel->state.forgotten_sequence, store_gone_sequence(&channel->state));
 }
 
 int store_note_garbage(struct store_writer *writer, const struct store_channel *old,
                        const struct store_channel *channel)
 {
     /* Later messages were trimmed before they were written. */
-    uint64_t messages = smaller(channel->state.trimmed_sequence, old->state.last_sequence) -
-                        smaller(old->state.trimmed_sequence, old->state.last_sequence);
+    const uint64_t gone = store_gone_sequence(&channel->state);
+    uint64_t messages = smaller(gone, old->state.last_sequence) -
+                        smaller(store_gone_sequence(&old->state), old->state.last_sequence);
     if (messages == 0 && ids_end(channel) == ids_end(old)) {
         return 0;
     }
@@ -69,7 +70,7 @@ int store_note_garbage(struct store_writer *writer, const struct store_channel *
     struct row_garbage garbage;
     rc = read_garbage(writer, cursor, row_key_bytes(&key), &garbage);
     if (rc == 0 || rc == ERR_NOT_FOUND) {
-        garbage.messages_to = messages > 0 ? channel->state.trimmed_sequence : garbage.messages_to;
+        garbage.messages_to = messages > 0 ? gone : garbage.messages_to;
         garbage.ids_to = ids_end(channel);
         garbage.last_sequence = channel->state.last_sequence;
         rc = write_garbage(writer, cursor, row_key_bytes(&key), &garbage, rc == 0);

@@ -104,11 +104,10 @@ static int put_channel(struct rescue *rescue, struct lane *lane,
     const struct store_channel_state *state = &channel->state;
     memcpy(lane->id, channel->id.data, channel->id.size);
     lane->last_sequence = state->last_sequence;
-    lane->forgotten_sequence = state->forgotten_sequence < state->trimmed_sequence
-                                   ? state->forgotten_sequence
-                                   : state->trimmed_sequence;
-    lane->sequence = lane->trimmed_sequence = state->trimmed_sequence;
-    lane->total_bytes = state->trimmed_bytes;
+    const uint64_t gone = store_gone_sequence(state);
+    lane->forgotten_sequence = state->forgotten_sequence < gone ? state->forgotten_sequence : gone;
+    lane->sequence = lane->trimmed_sequence = gone;
+    lane->total_bytes = state->trimmed_bytes - state->kept_bytes;
     lane->timestamp_ms = state->first_timestamp_ms;
     lane->end_bytes = state->total_bytes;
     uint8_t body[ROW_CHANNEL_BODY_BYTES_MAX];

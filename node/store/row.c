@@ -76,6 +76,8 @@ enum {
     CHANNEL_IS_DELETED = 12,
     CHANNEL_EXPIRE_NEWEST = 13,
     CHANNEL_IS_TRASHED = 14,
+    CHANNEL_KEPT_COUNT = 15,
+    CHANNEL_KEPT_BYTES = 16,
     CHANNEL_MARKS = 20, /* sequence and timestamp of each, oldest first */
     CHANNEL_MARKS_END = CHANNEL_MARKS + 2 * STORE_MARKS_MAX,
 };
@@ -105,6 +107,10 @@ static uint64_t *channel_field(struct store_channel_state *state, uint64_t numbe
         return &state->retention.dedupe_window_ms;
     case CHANNEL_FORGOTTEN_SEQUENCE:
         return &state->forgotten_sequence;
+    case CHANNEL_KEPT_COUNT:
+        return &state->kept_count;
+    case CHANNEL_KEPT_BYTES:
+        return &state->kept_bytes;
     default:
         return NULL;
     }
@@ -123,6 +129,8 @@ static size_t put_state(uint8_t *out, const struct store_channel_state *state)
     size += fields_put(out + size, CHANNEL_IS_DELETED, state->is_deleted);
     size += fields_put(out + size, CHANNEL_EXPIRE_NEWEST, state->retention.expire_newest);
     size += fields_put(out + size, CHANNEL_IS_TRASHED, state->is_trashed);
+    size += fields_put(out + size, CHANNEL_KEPT_COUNT, state->kept_count);
+    size += fields_put(out + size, CHANNEL_KEPT_BYTES, state->kept_bytes);
     CHECK(state->mark_count <= STORE_MARKS_MAX);
     for (uint32_t i = 0; i < state->mark_count; i++) {
         const struct store_mark *mark = &state->marks[i];
@@ -187,7 +195,9 @@ static bool is_sound(const struct store_channel *channel)
     return channel->name.size <= STORE_NAME_BYTES_MAX &&
            state->trimmed_sequence <= state->last_sequence &&
            state->forgotten_sequence <= state->last_sequence &&
-           state->trimmed_bytes <= state->total_bytes;
+           state->trimmed_bytes <= state->total_bytes &&
+           state->kept_count <= state->trimmed_sequence &&
+           state->kept_bytes <= state->trimmed_bytes;
 }
 
 int row_channel_decode(struct bytes id, struct bytes body, struct store_channel *out)

@@ -384,7 +384,7 @@ static void put_channel(struct memory_store *store, const struct store_channel *
     }
     store->live_channels += !channel->state.is_deleted;
     version_push(store, &row->newest, version);
-    trim(store, channel->number, channel->state.trimmed_sequence);
+    trim(store, channel->number, store_gone_sequence(&channel->state));
 }
 
 static void put_value(struct memory_store *store, const struct store_value *value)

@@ -18,7 +18,7 @@
 #define ADMIN_EVENTS_SHARE 1000 /* of a full list of members; who holds more loses theirs first */
 #define ADMIN_EVENT_METHOD_BYTES_MAX 64
 
-#define ADMIN_EVENT_DETAIL_BYTES_MAX (ACCOUNT_ROLES_BYTES_MAX + 32)
+#define ADMIN_EVENT_DETAIL_BYTES_MAX 4096
 /* Of one person and method in EVENTS_OF_PEOPLE: the first are listed singly for at least a year,
  * and so are the latest. Among the others, identical events merge. */
 #define ADMIN_EVENTS_FIRST_MAX 1000
@@ -53,7 +53,7 @@ struct admin_event {
     /* Only in apply: */
     uint64_t position; /* among the events of one command, which all go to one list */
     /* Only in a record: */
-    struct bytes detail;     /* fixed words, numbers and names of roles; never a person's text */
+    struct bytes detail;     /* fixed words, numbers, roles and ids; never a person's text */
     struct bytes channel_id; /* that the target has gained or lost */
     uint64_t is_permanent;   /* it is in no share, and is never evicted */
     struct bytes holder;     /* the key of the share that it is in, if any */

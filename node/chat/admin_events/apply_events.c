@@ -8,6 +8,7 @@
 #include "chat/channels/conversation.h"
 #include "chat/files/file.h"
 #include "chat/groups/group.h"
+#include "chat/holds/apply_coverage.h"
 #include "chat/retention/retention.h"
 
 #include <inttypes.h>
@@ -123,6 +124,9 @@ static bool describe(struct record_access *records, const struct command *comman
     }
     if (command->kind == COMMAND_SHARES && share_change_decode(command->value, &shares) == 0) {
         return describe_deletion(records, &shares, event);
+    }
+    if (command->kind == COMMAND_HOLD && holds_keep_evidence(records->chat)) {
+        return false; /* see holds_note_event() */
     }
     struct retention_change retention;
     if (command->kind == COMMAND_RETENTION &&

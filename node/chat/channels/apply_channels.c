@@ -51,6 +51,9 @@ static void hash_state(struct store_meta *working, const struct overlay_channel 
     if (state->is_trashed) {
         apply_hash_numbers(working, 0, state->is_trashed, 0, 0);
     }
+    if (state->kept_count != 0) {
+        apply_hash_numbers(working, 0, 0, state->kept_count, state->kept_bytes);
+    }
     apply_hash_bytes(working, name.data, name.size);
 }
 
@@ -73,7 +76,7 @@ static int change(struct chat *chat, struct overlay_channel *channel,
                   const struct store_channel_state *state, const struct bytes *name)
 {
     struct applier *applier = &chat->applier;
-    uint64_t trimmed = state->trimmed_sequence - channel->state.trimmed_sequence;
+    uint64_t gone = store_gone_sequence(state) - store_gone_sequence(&channel->state);
     bool was_deleted = channel->state.is_deleted;
     int rc = apply_reserve_touched(applier);
     if (rc == 0) {
@@ -84,7 +87,7 @@ static int change(struct chat *chat, struct overlay_channel *channel,
     }
     apply_touch(applier, channel);
     channel->is_archive_known = false;
-    applier->working.message_count -= trimmed;
+    applier->working.message_count -= gone;
     applier->working.channel_count += was_deleted;
     applier->working.channel_count -= state->is_deleted;
     hash_state(&applier->working, channel);
@@ -445,6 +448,7 @@ int apply_trim_channels(struct chat *chat, const struct command *command)
         channel->pins++;
         rc = apply_trim(chat, channel, &state, apply_time_in(channel, command));
         rc = rc == 0 ? retention_trim(chat, channel, &state, command->timestamp_ms) : rc;
+        rc = rc == 0 ? apply_release_kept(chat, channel, &state) : rc;
         channel->pins--;
         if (rc == 0) {
             /* Also if nothing went: after an error in the middle the command is applied again, and

@@ -118,17 +118,31 @@ int apply_trim(struct chat *chat, struct overlay_channel *channel,
         return 0;
     }
     bool is_covered;
-    const int rc = holds_cover(chat, apply_life_of(channel), &is_covered);
-    if (is_covered) {
+    int rc = holds_cover(chat, apply_life_of(channel), &is_covered);
+    if (rc != 0 || (is_covered && !holds_keep_evidence(chat))) {
         return rc;
-    }
-    if (has_expired) {
-        return apply_purge(chat, channel, state, state->last_sequence);
     }
     const struct store_channel_state from = *state;
     const struct trim trim = {
         .state = &from, .end = from.last_sequence - 1, .oldest_ms = oldest_ms};
-    return trim_messages(chat, channel, &trim, state);
+    rc = has_expired ? apply_purge(chat, channel, state, state->last_sequence)
+                     : trim_messages(chat, channel, &trim, state);
+    state->kept_count = is_covered ? state->trimmed_sequence - store_gone_sequence(&from) : 0;
+    state->kept_bytes =
+        is_covered ? from.kept_bytes + state->trimmed_bytes - from.trimmed_bytes : 0;
+    return rc;
+}
+
+int apply_release_kept(struct chat *chat, struct overlay_channel *channel,
+                       struct store_channel_state *state)
+{
+    bool is_covered = true;
+    const int rc =
+        state->kept_count > 0 ? holds_cover(chat, apply_life_of(channel), &is_covered) : 0;
+    if (!is_covered) {
+        state->kept_count = state->kept_bytes = 0;
+    }
+    return rc;
 }
 
 int apply_purge(struct chat *chat, struct overlay_channel *channel,
@@ -137,6 +151,7 @@ int apply_purge(struct chat *chat, struct overlay_channel *channel,
     if (sequence <= state->trimmed_sequence) {
         return 0;
     }
+    state->kept_count = state->kept_bytes = 0;
     if (sequence >= state->last_sequence) {
         state->trimmed_sequence = state->last_sequence;
         state->trimmed_bytes = state->total_bytes;

@@ -8,12 +8,15 @@
 
 #include "chat/chat_internal.h"
 
-/* Unless a hold covers it, trims by the state's retention; the newest message stays unless it has
- * expire_newest. Time and reads do not depend on how many messages go. Errors: those of the store.
- */
+/* Trims by the state's retention; the newest message stays unless it has expire_newest. Time and
+ * reads do not depend on how many messages go. If a hold covers the channel, they are kept in the
+ * store; before COMMAND_EVIDENCE_FORMAT, nothing is trimmed then. Errors: those of the store. */
 int apply_trim(struct chat *chat, struct overlay_channel *channel,
                struct store_channel_state *state, int64_t now_ms);
-/* Trims all messages up to `sequence`. Errors: those of the store. */
+/* Lets the kept messages go, unless a hold still covers the channel. Errors: those of the store. */
+int apply_release_kept(struct chat *chat, struct overlay_channel *channel,
+                       struct store_channel_state *state);
+/* Trims all messages up to `sequence`, and keeps none. Errors: those of the store. */
 int apply_purge(struct chat *chat, struct overlay_channel *channel,
                 struct store_channel_state *state, uint64_t sequence);
 

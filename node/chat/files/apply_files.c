@@ -6,6 +6,7 @@
 #include "chat/attention/apply_attention.h"
 #include "chat/channels/apply_access.h"
 #include "chat/files/apply_bucket.h"
+#include "chat/holds/apply_preserve.h"
 #include "chat/import/apply_target.h"
 #include "chat/make_private/apply_former_ids.h"
 
@@ -585,7 +586,9 @@ static enum command_outcome move(struct record_access *records, const struct com
 
 /* ---- removal ---- */
 
-static struct file_home find_home(struct record_access *records, const struct file *file)
+/* `is_kept`: the file's message may be trimmed, but it is still stored. */
+static struct file_home find_home(struct record_access *records, const struct file *file,
+                                  bool *is_kept)
 {
     struct overlay_channel *channel;
     int rc = file->state == FILE_DISCARDED || file_is_unbound(file)
@@ -595,6 +598,8 @@ static struct file_home find_home(struct record_access *records, const struct fi
         records->rc = rc == ERR_NOT_FOUND ? 0 : rc;
         return (struct file_home){0};
     }
+    *is_kept = file->state == FILE_ATTACHED && file->life == apply_life_of(channel) &&
+               file->sequence > store_gone_sequence(&channel->state);
     return (struct file_home){apply_life_of(channel), channel->state.trimmed_sequence + 1};
 }
 
@@ -604,8 +609,10 @@ static void sweep(struct record_access *records, struct bytes ids)
     for (size_t at = 0; at < ids.size; at += FILE_ID_BYTES) {
         const uint8_t *id = (const uint8_t *)ids.data + at;
         struct file file;
+        bool is_kept = false;
         if (get_file(records, id, &file) &&
-            file_is_obsolete(&file, find_home(records, &file), records->now_ms)) {
+            file_is_obsolete(&file, find_home(records, &file, &is_kept), records->now_ms) &&
+            !(is_kept && holds_preserve_file(records, id))) {
             chunks_left -= discard(records, id, &file, chunks_left);
         }
     }

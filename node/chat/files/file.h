@@ -31,7 +31,7 @@ enum file_state {
     FILE_ATTACHED = 4,
     /* By the scheduled message whose id is its `sequence`. It has no channel, and no expiry. */
     FILE_HELD = 5,
-    /* By a legal hold, since its message is deleted. It still counts toward the quota.
+    /* By a legal hold, since its message is deleted or trimmed. It still counts toward the quota.
      */
     FILE_PRESERVED = 6,
 };

@@ -6,6 +6,12 @@
 #include "chat/apply_record_access.h"
 #include "chat/holds/coverage.h"
 
+/* True once holds search the past, and keep what retention trims and what bots replace. */
+static inline bool holds_keep_evidence(const struct chat *chat)
+{
+    return chat->applier.working.command_format >= COMMAND_EVIDENCE_FORMAT;
+}
+
 /* Whatever destroys a message, a version or an attached file asks this first. */
 int holds_cover(struct chat *chat, uint64_t life, bool *is_covered);
 /* The same. True after an error. */

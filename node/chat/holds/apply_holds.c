@@ -5,16 +5,23 @@
 #include "chat/attention/apply_attention.h"
 #include "chat/files/apply_files.h"
 #include "chat/holds/apply_coverage.h"
+#include "chat/holds/apply_hold_event.h"
 #include "chat/make_private/apply_former_ids.h"
 #include "chat/people/apply_erasure.h"
 
 #include <string.h>
 
+/* A task of the leader is a record with the log index that has asked for it last. */
+static void request_task(struct record_access *records, struct record_key key)
+{
+    uint8_t index[sizeof(uint64_t)];
+    store_u64(index, records->index);
+    records_put(records, key, (struct bytes){index, sizeof(index)});
+}
+
 static void request_sweep(struct record_access *records)
 {
-    uint8_t round[sizeof(uint64_t)];
-    store_u64(round, records->index);
-    records_put(records, RECORD_KEY(hold_sweep_record), (struct bytes){round, sizeof(round)});
+    request_task(records, RECORD_KEY(hold_sweep_record));
 }
 
 /* Takes an id as clients know it, or once knew it. Returns 0 if there is no such channel. */
@@ -79,9 +86,10 @@ static void count_channels(struct record_access *records, struct bytes channels,
 }
 
 /* Either may be empty. */
-static void replace_hold(struct record_access *records, const struct hold *before,
-                         const struct hold *after)
+static void replace_hold(struct record_access *records, struct bytes hold_id,
+                         const struct hold *before, const struct hold *after)
 {
+    bool has_new_people = false;
     struct bytes list = before->user_ids;
     for (struct bytes id; account_list_next(&list, &id);) {
         if (since_of(after, id) == 0) {
@@ -92,7 +100,16 @@ static void replace_hold(struct record_access *records, const struct hold *befor
     for (struct bytes id; account_list_next(&list, &id);) {
         if (since_of(before, id) == 0) {
             index_person(records, id, records->index, true);
+            has_new_people = true;
         }
+    }
+    if (holds_keep_evidence(records->chat)) {
+        if (has_new_people) {
+            request_task(records, RECORD_KEY(hold_search_record, hold_id));
+        } else if (after->user_ids.size == 0) {
+            records_put(records, RECORD_KEY(hold_search_record, hold_id), (struct bytes){0});
+        }
+        holds_note_event(records, before, after);
     }
     count_channels(records, before->channels, -1);
     count_channels(records, after->channels, 1);
@@ -154,6 +171,14 @@ static bool are_joins_indexed(struct record_access *records)
            !records_next(records, RECORD_PREFIX(read_mark_record), &key, NULL);
 }
 
+static void begin_backfills(struct record_access *records, struct bytes user_ids)
+{
+    size_t budget = are_joins_indexed(records) ? HOLD_BACKFILL_TRACES : 0;
+    for (struct bytes id; account_list_next(&user_ids, &id);) {
+        (void)backfill(records, id, (struct bytes){0}, &budget);
+    }
+}
+
 static void continue_backfills(struct record_access *records)
 {
     if (!are_joins_indexed(records)) {
@@ -201,14 +226,6 @@ static enum command_outcome list_people(struct record_access *records, struct by
     return COMMAND_OK;
 }
 
-static bool has_life(struct bytes channels, uint64_t wanted)
-{
-    uint64_t life = 0;
-    for (struct bytes id; life != wanted && account_list_next_numbered(&channels, &life, &id);) {
-    }
-    return life == wanted;
-}
-
 static enum command_outcome list_channels(struct record_access *records, struct bytes ids,
                                           struct lists *lists, uint64_t *position)
 {
@@ -218,7 +235,7 @@ static enum command_outcome list_channels(struct record_access *records, struct 
         if (life == 0) {
             return COMMAND_CHANNEL_NOT_FOUND;
         }
-        if (!has_life(buf_bytes(&lists->channels), life)) {
+        if (!hold_list_has_life(buf_bytes(&lists->channels), life)) {
             buf_append_u64(&lists->channels, life);
             account_list_add(&lists->channels, id);
         }
@@ -255,12 +272,10 @@ static enum command_outcome set(struct record_access *records, const struct hold
     } else if (outcome == COMMAND_OK) {
         const struct hold after = {change->name, buf_bytes(&lists.user_ids),
                                    buf_bytes(&lists.since), buf_bytes(&lists.channels)};
-        replace_hold(records, &before, &after);
+        replace_hold(records, change->hold_id, &before, &after);
         RECORDS_PUT(records, &after, hold_record, change->hold_id);
-        size_t budget = are_joins_indexed(records) ? HOLD_BACKFILL_TRACES : 0;
-        struct bytes people = after.user_ids;
-        for (struct bytes id; account_list_next(&people, &id);) {
-            (void)backfill(records, id, (struct bytes){0}, &budget);
+        if (!holds_keep_evidence(records->chat)) {
+            begin_backfills(records, after.user_ids);
         }
     }
     buf_finish(&lists.user_ids);
@@ -275,7 +290,7 @@ static enum command_outcome release(struct record_access *records, struct bytes 
     if (!RECORDS_FIND(records, &before, hold_record, hold_id)) {
         return COMMAND_HOLD_NOT_FOUND;
     }
-    replace_hold(records, &before, &(struct hold){0});
+    replace_hold(records, hold_id, &before, &(struct hold){0});
     records_put(records, RECORD_KEY(hold_record, hold_id), (struct bytes){0});
     return COMMAND_OK;
 }
@@ -342,6 +357,56 @@ int apply_hold(struct chat *chat, const struct command *command, struct command_
     }
     if (change.operation <= HOLD_BACKFILL) {
         hold_cache_clear(&chat->applier.holds);
+    }
+    return records_finish(&records);
+}
+
+/* ---- the search ---- */
+
+int holds_search_all(struct chat *chat)
+{
+    struct record_access records = {.chat = chat, .index = apply_index(chat)};
+    struct record_key key = {0};
+    struct key_parts parts;
+    struct hold hold;
+    for (struct bytes value; records_next(&records, RECORD_PREFIX(hold_record), &key, &value);) {
+        if (record_key_parse(&hold_record, record_key_bytes(&key), &parts) &&
+            RECORD_DECODE(hold_record, value, &hold) == 0 && hold.user_ids.size > 0) {
+            request_task(&records, RECORD_KEY(hold_search_record, parts.text));
+        }
+    }
+    hold_cache_clear(&chat->applier.holds);
+    return records_finish(&records);
+}
+
+/* A hold that has gained people since the search read it needs another one. */
+static void end_search(struct record_access *records, struct bytes hold_id, uint64_t as_of)
+{
+    const struct record_key key = RECORD_KEY(hold_search_record, hold_id);
+    const struct bytes requested = records_get(records, key);
+    if (requested.size == sizeof(as_of) && load_u64(requested.data) <= as_of) {
+        records_put(records, key, (struct bytes){0});
+        request_sweep(records);
+        hold_cache_clear(&records->chat->applier.holds);
+    }
+}
+
+int apply_coverage(struct chat *chat, const struct command *command, struct command_result *out)
+{
+    struct record_access records = {.chat = chat, .index = apply_index(chat)};
+    struct coverage_change change;
+    if (coverage_change_decode(command->value, &change) != 0) {
+        out->outcome = COMMAND_REFUSED;
+        return 0;
+    }
+    for (size_t at = 0; at < change.traces.size; at += COVERAGE_TRACE_BYTES) {
+        const uint8_t *trace = (const uint8_t *)change.traces.data + at;
+        struct reader_key reader;
+        memcpy(&reader, trace + sizeof(uint64_t), sizeof(reader));
+        holds_put_trace(&records, load_u64(trace), &reader);
+    }
+    for (struct bytes id; account_list_next(&change.hold_ids, &id);) {
+        end_search(&records, id, change.as_of);
     }
     return records_finish(&records);
 }

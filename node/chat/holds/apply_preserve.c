@@ -76,14 +76,21 @@ void holds_discard_file(struct record_access *records, const uint8_t *id)
     }
 }
 
+bool holds_preserve_file(struct record_access *records, const uint8_t *id)
+{
+    const bool is_deferred = defer_file(records, id);
+    if (is_deferred) {
+        records_preserve_file(records, id);
+    }
+    return is_deferred;
+}
+
 int holds_discard_files(struct chat *chat, const struct overlay_channel *channel, struct bytes list)
 {
     struct record_access records = {.chat = chat};
     const bool is_covered = records_is_covered(&records, apply_life_of(channel));
     for (struct message_file listed; message_files_next(&list, &listed);) {
-        if (is_covered && defer_file(&records, listed.id)) {
-            records_preserve_file(&records, listed.id);
-        } else {
+        if (!is_covered || !holds_preserve_file(&records, listed.id)) {
             records_discard_file(&records, listed.id);
         }
     }

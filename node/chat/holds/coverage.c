@@ -18,6 +18,13 @@ int coverage_has_holds(const struct record_reader *reader, bool *out)
     return has_any(reader, RECORD_PREFIX(hold_record), out);
 }
 
+/* True while some hold does not know all its conversations yet. */
+static int is_incomplete(const struct record_reader *reader, bool *out)
+{
+    const int rc = has_any(reader, RECORD_PREFIX(hold_search_record), out);
+    return rc == 0 && !*out ? has_any(reader, RECORD_PREFIX(hold_backfill_record), out) : rc;
+}
+
 static int check_trace(const struct record_reader *reader, const struct record_key *key,
                        struct bytes value, bool *counts)
 {
@@ -49,8 +56,7 @@ int coverage_check(const struct record_reader *reader, uint64_t life, bool *is_c
         rc = rc == 0 ? check_trace(reader, &key, buf_bytes(&value), is_covered) : rc;
     }
     buf_finish(&value);
-    return rc == ERR_NOT_FOUND ? has_any(reader, RECORD_PREFIX(hold_backfill_record), is_covered)
-                               : rc;
+    return rc == ERR_NOT_FOUND ? is_incomplete(reader, is_covered) : rc;
 }
 
 int coverage_needs(const struct record_reader *reader, struct bytes key, bool *is_needed)
@@ -59,14 +65,20 @@ int coverage_needs(const struct record_reader *reader, struct bytes key, bool *i
     struct record_key trace;
     *is_needed = !record_key_parse(&deferred_erasure_record, key, &parts);
     if (record_key_parse(&preserved_message_record, key, &parts) ||
+        record_key_parse(&preserved_stream_record, key, &parts) ||
         record_key_parse(&deferred_file_record, key, &parts)) {
         return coverage_check(reader, parts.life, is_needed);
     }
     if (!record_key_parse(&hold_trace_record, key, &parts) || record_key_copy(key, &trace) != 0) {
         return 0;
     }
+    /* For a search, the trace of a released hold may be all that is left of a conversation. */
+    int rc = has_any(reader, RECORD_PREFIX(hold_search_record), is_needed);
+    if (rc != 0 || *is_needed) {
+        return rc;
+    }
     struct buf value = {0};
-    int rc = reader->read(reader->chat, trace, &value);
+    rc = reader->read(reader->chat, trace, &value);
     rc = rc == 0 ? check_trace(reader, &trace, buf_bytes(&value), is_needed) : rc;
     buf_finish(&value);
     return rc;
@@ -76,4 +88,13 @@ int chat_is_covered(struct chat *chat, uint64_t life, bool *is_covered)
 {
     const struct record_reader reader = record_reader_of_published(chat);
     return coverage_check(&reader, life, is_covered);
+}
+
+int chat_holds_pause_expiry(struct chat *chat, bool *is_paused)
+{
+    const struct record_reader reader = record_reader_of_published(chat);
+    *is_paused = false;
+    return chat_command_format(chat) < COMMAND_EVIDENCE_FORMAT
+               ? coverage_has_holds(&reader, is_paused)
+               : 0;
 }

@@ -13,5 +13,8 @@ int coverage_needs(const struct record_reader *reader, struct bytes key, bool *i
 
 /* As coverage_check() of the published state. Any thread. */
 int chat_is_covered(struct chat *chat, uint64_t life, bool *is_covered);
+/* Until the upgrade is finalized, holds miss their people's past conversations. So while there is
+ * one, the leader deletes nothing by age. Any thread. */
+int chat_holds_pause_expiry(struct chat *chat, bool *is_paused);
 
 #endif

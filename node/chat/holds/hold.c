@@ -7,6 +7,17 @@
 
 #include <string.h>
 
+bool hold_list_has_life(struct bytes channels, uint64_t wanted)
+{
+    uint64_t life;
+    for (struct bytes id; account_list_next_numbered(&channels, &life, &id);) {
+        if (life == wanted) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static const struct record_field change_fields[] = {
     RECORD_NUMBER(hold_change, operation),
     RECORD_BYTES(hold_change, hold_id, ACCOUNT_ID_BYTES_MAX),
@@ -64,4 +75,26 @@ int hold_change_decode(struct bytes data, struct hold_change *out)
 {
     const int rc = record_decode(change_fields, RECORD_COUNT(change_fields), data, out);
     return rc == 0 && !is_valid(out) ? ERR_CORRUPT : rc;
+}
+
+static const struct record_field coverage_fields[] = {
+    RECORD_BYTES(coverage_change, traces, COVERAGE_TRACES_MAX *COVERAGE_TRACE_BYTES),
+    RECORD_BYTES(coverage_change, hold_ids, COVERAGE_HOLDS_BYTES_MAX),
+    RECORD_NUMBER(coverage_change, as_of),
+};
+
+void coverage_change_encode(const struct coverage_change *change, struct buf *out)
+{
+    record_encode(coverage_fields, RECORD_COUNT(coverage_fields), change, out);
+}
+
+int coverage_change_decode(struct bytes data, struct coverage_change *out)
+{
+    const int rc = record_decode(coverage_fields, RECORD_COUNT(coverage_fields), data, out);
+    if (rc != 0) {
+        return rc;
+    }
+    const bool is_sound = out->traces.size % COVERAGE_TRACE_BYTES == 0 &&
+                          is_list(out->hold_ids, HOLDS_MAX, ACCOUNT_ID_BYTES_MAX);
+    return is_sound ? 0 : ERR_CORRUPT;
 }

@@ -1,11 +1,13 @@
 /* Legal holds, as the log and the store have them.
  *
- * A hold *covers* the channels that it names, and those in which one of its people has left a
- * *trace* since it names them: by being a member, coming, going or writing. The traces of present
- * memberships come from a *backfill*, and until that is complete every channel is covered.
+ * A hold *covers* the channels that it names, and its people's conversations (participation.h).
+ * Each of those has a *trace* of the person. Apply writes one when they come, go or write, and the
+ * leader's *search* (search.h) finds the conversations from before the hold. Until that is
+ * complete, every channel is covered. Format 13 had a *backfill* of present memberships instead.
  *
  * What a hold has stopped is *preserved* or *deferred*. Whenever coverage may have shrunk, the
- * leader's *sweep* looks at all of that again.
+ * leader's *sweep* looks at all of that again. Messages that retention trims are not copied: they
+ * are *kept* in place (store.h), until the job `retention` finds their channel uncovered.
  *
  * Data is destroyed only by commands, so every check is in apply (apply_coverage.h). A deleted
  * message is copied and then erased as always, so no read knows of holds. Apply checks each item of
@@ -41,6 +43,8 @@ struct hold {
 RECORD_TYPE(hold_record, struct hold, struct bytes hold_id);
 /* Stands for every channel, in the substitute for a hold that damage has taken. */
 #define HOLD_EVERY_LIFE UINT64_C(0)
+/* `channels` is that of a struct hold. */
+bool hold_list_has_life(struct bytes channels, uint64_t wanted);
 
 /* How many holds name the channel, as a byte. */
 RECORD_TYPE(hold_channel_record, struct bytes, uint64_t life);
@@ -53,12 +57,16 @@ struct hold_backfill {
     struct bytes key; /* of the last join or membership that has its trace; empty: none has */
 };
 RECORD_TYPE(hold_backfill_record, struct hold_backfill, struct bytes user_id);
+/* The hold is not complete. The value is the log index that last added people, as a u64. */
+RECORD_TYPE(hold_search_record, struct bytes, struct bytes hold_id);
 /* The log index that has made a sweep necessary, as a u64. */
 RECORD_TYPE(hold_sweep_record, struct bytes, void);
 
 /* The row (store/row.h) that a deleted message, edit or reaction had. */
 RECORD_TYPE(preserved_message_record, struct bytes, uint64_t life, uint64_t sequence);
-/* The file is to be discarded. It is FILE_PRESERVED if its message is deleted. */
+/* The log (streams/stream.h) of a streamed answer that has ended, with the texts it replaced. */
+RECORD_TYPE(preserved_stream_record, struct bytes, uint64_t life, uint64_t sequence);
+/* The file is to be discarded. It is FILE_PRESERVED if its message is deleted or trimmed. */
 RECORD_TYPE(deferred_file_record, struct bytes, uint64_t life, const uint8_t id[FILE_ID_BYTES]);
 /* The erasure is to be done again: "1", or "2" with the messages. */
 RECORD_TYPE(deferred_erasure_record, struct bytes, struct bytes user_id);
@@ -89,5 +97,23 @@ void hold_change_encode(const struct hold_change *change, struct buf *out);
 void hold_append_command(const struct hold_change *change, struct buf *out);
 /* Also checks the fields. Errors: ERR_CORRUPT. */
 int hold_change_decode(struct bytes data, struct hold_change *out);
+
+#define COVERAGE_TRACES_MAX 128 /* of one command */
+#define COVERAGE_TRACE_BYTES (sizeof(uint64_t) + sizeof(struct reader_key))
+#define COVERAGE_HOLDS_BYTES_MAX (HOLDS_MAX * (ACCOUNT_ID_BYTES_MAX + 1))
+
+/* The value of a COMMAND_COVERAGE: what the leader's search has found. */
+struct coverage_change {
+    struct bytes traces;   /* each a life as a u64, and a struct reader_key */
+    struct bytes hold_ids; /* a list of those whose search ends with this command */
+    uint64_t as_of;        /* the log index at which the search read these holds */
+};
+#define COVERAGE_CHANGE_BYTES_MAX \
+    (COVERAGE_TRACES_MAX * COVERAGE_TRACE_BYTES + COVERAGE_HOLDS_BYTES_MAX + 64)
+void coverage_change_encode(const struct coverage_change *change, struct buf *out);
+/* Appends the whole command. */
+void coverage_append_command(const struct coverage_change *change, struct buf *out);
+/* Also checks the fields. Errors: ERR_CORRUPT. */
+int coverage_change_decode(struct bytes data, struct coverage_change *out);
 
 #endif

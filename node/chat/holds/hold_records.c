@@ -1,6 +1,7 @@
 /* The records of holds. */
 #include "chat/holds/hold.h"
 #include "chat/records/checking.h"
+#include "chat/streams/stream.h"
 
 #define PERSON_IS_KEPT POLICY_KEPT("a person whom a hold names cannot be erased")
 #define CHANNEL_IS_KEPT POLICY_KEPT("a channel that a hold names cannot be deleted")
@@ -121,12 +122,25 @@ const struct record_type hold_person_record = {
     .on_restore = RESTORE_KEEPS,
 };
 
-/* The latest index counts for every hold that names the person. */
-static void replace_trace(struct checker *checker, const struct record *lost)
+/* The latest index is right for every hold. */
+static void replace_index(struct checker *checker, const struct record *lost)
 {
     uint8_t index[sizeof(uint64_t)];
     store_u64(index, checker_applied_index(checker));
     checker_require(checker, lost->key, (struct bytes){index, sizeof(index)});
+}
+
+/* A new search finds again what a lost trace or a lost search stood for. */
+static void search_again(struct checker *checker)
+{
+    uint8_t index[sizeof(uint64_t)];
+    store_u64(index, checker_applied_index(checker));
+    CHECKER_EACH (checker, record, hold_record) {
+        if (checker_command_format(checker) >= COMMAND_EVIDENCE_FORMAT) {
+            checker_require(checker, RECORD_KEY(hold_search_record, record->parts.text),
+                            (struct bytes){index, sizeof(index)});
+        }
+    }
 }
 
 const struct record_type hold_trace_record = {
@@ -136,9 +150,10 @@ const struct record_type hold_trace_record = {
     .value = {VALUE_NUMBER("index", 8)},
     .on_export = NOT_EXPORTED,
     .if_lost = RECORD_MARK_REPLACED,
-    .replace_lost = replace_trace,
+    .replace_lost = replace_index,
     .has_spare = true,
-    .if_gap = "left out; set each hold again, and name the channels that its people have left",
+    .close_gap = search_again,
+    .if_gap = "found again by a new search, once the upgrade is finalized",
     .on_erasure = GOES_WITH_HOLDS,
     .on_channel_deletion = GOES_WITH_HOLDS,
     .on_restore = RESTORE_KEEPS,
@@ -181,6 +196,28 @@ const struct record_type hold_backfill_record = {
     .is_orphan = lacks_hold,
 };
 
+static bool is_of_released_hold(struct checker *checker, const struct record *record)
+{
+    return !checker_has(checker, RECORD_KEY(hold_record, record->parts.text));
+}
+
+const struct record_type hold_search_record = {
+    .name = "search of a hold",
+    .format = 14,
+    .key = {KEY_TAG("Kq"), KEY_TEXT(KEY_IS_REST, "hold_id", ACCOUNT_ID_BYTES_MAX)},
+    .value = {VALUE_NUMBER("index", 8)},
+    .on_export = NOT_EXPORTED,
+    .if_lost = RECORD_MARK_REPLACED,
+    .replace_lost = replace_index,
+    .has_spare = true,
+    .close_gap = search_again,
+    .if_gap = "every hold searches its people's conversations again",
+    .on_erasure = POLICY_UNRELATED,
+    .on_channel_deletion = POLICY_UNRELATED,
+    .on_restore = RESTORE_KEEPS,
+    .is_orphan = is_of_released_hold,
+};
+
 const struct record_type hold_sweep_record = {
     .name = "sweep of holds",
     .format = 13,
@@ -198,6 +235,19 @@ const struct record_type preserved_message_record = {
     .format = 13,
     .key = {KEY_TAG("Km"), KEY_LIFE, KEY_SEQUENCE},
     .value = {VALUE_BYTES("row", MEANS_SECRET, PRESERVED_BYTES_MAX)},
+    .on_export = NOT_EXPORTED,
+    .if_lost = "left out; export -deleted lacks it",
+    .on_erasure = GOES_WITH_HOLDS,
+    .on_channel_deletion = GOES_WITH_HOLDS,
+    .on_restore = RESTORE_KEEPS,
+    .is_stale = has_no_holds,
+};
+
+const struct record_type preserved_stream_record = {
+    .name = "preserved streamed answer",
+    .format = 14,
+    .key = {KEY_TAG("Kx"), KEY_LIFE, KEY_SEQUENCE},
+    .value = {VALUE_BYTES("log", MEANS_SECRET, STREAM_BYTES_MAX)},
     .on_export = NOT_EXPORTED,
     .if_lost = "left out; export -deleted lacks it",
     .on_erasure = GOES_WITH_HOLDS,
@@ -251,14 +301,8 @@ const struct record_type deferred_erasure_record = {
 };
 
 const struct record_type *const hold_records[] = {
-    &hold_record,
-    &hold_channel_record,
-    &hold_person_record,
-    &hold_trace_record,
-    &hold_backfill_record,
-    &hold_sweep_record,
-    &preserved_message_record,
-    &deferred_file_record,
-    &deferred_erasure_record,
-    NULL,
+    &hold_record,          &hold_channel_record,      &hold_person_record,
+    &hold_trace_record,    &hold_backfill_record,     &hold_search_record,
+    &hold_sweep_record,    &preserved_message_record, &preserved_stream_record,
+    &deferred_file_record, &deferred_erasure_record,  NULL,
 };

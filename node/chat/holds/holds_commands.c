@@ -1,4 +1,4 @@
-/* The row of the holds' command. */
+/* The rows of the holds' commands. */
 #include "chat/command_type.h"
 #include "chat/holds/apply_holds.h"
 #include "chat/holds/hold.h"
@@ -22,6 +22,20 @@ static void describe(const struct command *command, struct buf *out)
     }
 }
 
+static struct command_footprint coverage_footprint(const struct command *command)
+{
+    return command_footprint_of(FOOTPRINT_URGENT, command->value.size / COVERAGE_TRACE_BYTES + 1);
+}
+
+static void describe_coverage(const struct command *command, struct buf *out)
+{
+    struct coverage_change change;
+    if (coverage_change_decode(command->value, &change) == 0) {
+        buf_printf(out, " traces=%zu completed_holds=%zu",
+                   change.traces.size / COVERAGE_TRACE_BYTES, account_list_count(change.hold_ids));
+    }
+}
+
 const struct command_type holds_commands[] = {
     {
         .number = COMMAND_HOLD,
@@ -32,6 +46,16 @@ const struct command_type holds_commands[] = {
         .apply = apply_hold,
         .footprint = footprint,
         .describe = describe,
+    },
+    {
+        .number = COMMAND_COVERAGE,
+        .name = "coverage",
+        .format = COMMAND_EVIDENCE_FORMAT,
+        .fields = {COMMAND_FIELD(value, COVERAGE_CHANGE_BYTES_MAX)},
+        .check = command_check_in_apply,
+        .apply = apply_coverage,
+        .footprint = coverage_footprint,
+        .describe = describe_coverage,
     },
     {0},
 };

@@ -128,6 +128,7 @@ int apply_append_message(struct chat *chat, struct overlay_channel *channel,
     rc = next_state(chat, channel, message, &state);
     channel->pins--;
     uint64_t trimmed = state.trimmed_sequence - channel->state.trimmed_sequence;
+    uint64_t gone = store_gone_sequence(&state) - store_gone_sequence(&channel->state);
     if (rc == 0) {
         rc = overlay_append_message(&chat->overlay, channel, message, client_id, &state);
     }
@@ -144,7 +145,7 @@ int apply_append_message(struct chat *chat, struct overlay_channel *channel,
     if (trimmed > 0) {
         apply_hash_numbers(working, state.trimmed_sequence, state.trimmed_bytes, 0, 0);
     }
-    working->message_count += 1 - trimmed;
+    working->message_count += 1 - gone;
     meter_count_row(&chat->applier.meter, message_data_bytes(message));
     chat_count(&chat->messages_applied);
     return 0;

@@ -71,12 +71,29 @@ static uint64_t count_stream(struct record_access *records, struct bytes bot_id,
     return count.value;
 }
 
+static void read_log(struct record_access *records, uint64_t life, uint64_t sequence,
+                     const struct stream *stream, struct buf *out)
+{
+    for (uint64_t i = 0; i * STREAM_SEGMENT_BYTES < stream->size_bytes; i++) {
+        const struct bytes segment =
+            records_get(records, RECORD_KEY(stream_segment_record, life, sequence, i));
+        buf_append(out, segment.data, segment.size);
+    }
+}
+
 bool streams_remove(struct record_access *records, uint64_t life, uint64_t sequence)
 {
     const struct bytes none = {0};
     struct stream stream;
     if (!RECORDS_FIND(records, &stream, stream_record, life, sequence)) {
         return false;
+    }
+    /* The first piece is also in the message's row. */
+    if (stream.piece_count > 1 && holds_keep_evidence(records->chat) &&
+        records_is_covered(records, life)) {
+        struct buf log = {0};
+        read_log(records, life, sequence, &stream, &log);
+        records_put_buf(records, RECORD_KEY(preserved_stream_record, life, sequence), &log);
     }
     for (uint64_t i = 0; i * STREAM_SEGMENT_BYTES < stream.size_bytes; i++) {
         records_put(records, RECORD_KEY(stream_segment_record, life, sequence, i), none);
@@ -116,11 +133,7 @@ static void preserve(struct record_access *records, const struct overlay_channel
         return;
     }
     struct buf log = {0}, text = {0};
-    for (uint64_t i = 0; i * STREAM_SEGMENT_BYTES < stream.size_bytes; i++) {
-        const struct bytes segment =
-            records_get(records, RECORD_KEY(stream_segment_record, life, target->sequence, i));
-        buf_append(&log, segment.data, segment.size);
-    }
+    read_log(records, life, target->sequence, &stream, &log);
     struct bytes rest = buf_bytes(&log);
     for (struct stream_piece piece; stream_log_next(&rest, &piece);) {
         buf_cut(&text, (piece.flags & PIECE_REPLACES_TEXT) != 0 ? 0 : text.size);

@@ -1,7 +1,7 @@
 /* Trimming by age. Messages of a quiet channel grow old without any command, and no replica may
  * trim by its own clock. So the leader looks for channels whose oldest message is over its age, and
  * proposes TRIM_CHANNELS for them: apply compares with the time in that command. So it does for the
- * organization's policy, and for the limits that a channel has passed while a hold covered it.
+ * organization's policy, and for the trimmed messages that a hold has kept, once it has ended.
  *
  * Records that trimmed messages and deleted channels have left go the same way, some at a time:
  * some passes look for them, too. */
@@ -70,11 +70,11 @@ static bool is_due(const struct job_step *step, const struct retention_ages *age
     bool is_covered = false;
     int rc = chat_find_exceeded_age(step->chat, ages, info, now_ms, &ageing->kinds, &age_ms);
     const bool is_over = age_ms != 0 || is_over_age(info, now_ms) || is_over_size(info);
-    if (rc == 0 && is_over) {
+    if (rc == 0 && !is_over && info->kept_count > 0) {
         rc = chat_is_covered(step->chat, channel_info_life(info), &is_covered);
     }
     found->rc = rc != 0 ? rc : found->rc;
-    return rc == 0 && is_over && !is_covered;
+    return rc == 0 && (is_over || (info->kept_count > 0 && !is_covered));
 }
 
 static bool looks_for_records(const struct ageing *ageing)
@@ -114,20 +114,22 @@ static bool look(const struct job_step *step, struct findings *found)
                                      bytes_of_text(is_private ? PRIVATE_MARK : ""), AGEING_CHANNELS,
                                      ageing->infos, &count, &has_more);
     struct retention_policy policy;
+    bool is_paused = false;
     rc = rc == 0 ? chat_get_retention(step->chat, &policy) : rc;
+    rc = rc == 0 ? chat_holds_pause_expiry(step->chat, &is_paused) : rc;
+    is_paused |= step->node->is_expiry_held;
     if (rc != 0) {
         found->rc = rc;
         return false;
     }
     const struct retention_ages ages = retention_at(&policy, step->node->log_time_ms);
-    found->settles_policy =
-        !step->node->is_expiry_held && retention_is_unsettled(&policy, step->node->log_time_ms);
+    found->settles_policy = !is_paused && retention_is_unsettled(&policy, step->node->log_time_ms);
     size_t done = 0;
     uint64_t reads = 0;
     for (size_t i = 0;
          i < count && done == i && old < COMMAND_TRIMS_MAX && reads < AGEING_READS_MAX; i++) {
         const struct channel_info *info = &ageing->infos[i];
-        if (!step->node->is_expiry_held && is_due(step, &ages, info, found)) {
+        if (!is_paused && is_due(step, &ages, info, found)) {
             const uint64_t messages = info->last_sequence + 1 - info->first_sequence;
             command_trim_add(&found->channel_ids, bytes_of_text(info->id));
             reads += messages < STORE_SUM_MESSAGES ? messages : STORE_SUM_MESSAGES;

@@ -1,7 +1,8 @@
-/* Completes the backfills of new holds, and then sweeps what no hold needs any more. */
+/* Finds the conversations of new holds, and then sweeps what no hold needs any more. */
 #include "base/errors.h"
 #include "chat/accounts/account_queries.h"
 #include "chat/holds/coverage.h"
+#include "chat/holds/search.h"
 #include "chat/records/record_queries.h"
 #include "services/job_list.h"
 
@@ -13,9 +14,15 @@ struct sweeping {
     struct record_key after; /* the last record of it that was looked at */
 };
 
+struct state {
+    struct sweeping sweeping;
+    struct hold_search search;
+};
+
 /* The traces go first: each stale one slows the look at its channel. */
 static const struct record_type *const swept_types[] = {
-    &hold_trace_record, &preserved_message_record, &deferred_file_record, &deferred_erasure_record};
+    &hold_trace_record, &preserved_message_record, &preserved_stream_record, &deferred_file_record,
+    &deferred_erasure_record};
 #define SWEPT_TYPES (sizeof(swept_types) / sizeof(swept_types[0]))
 
 /* Errors: ERR_NOT_FOUND (none is left). */
@@ -61,9 +68,8 @@ static int propose_sweep(struct job_step *step, struct sweeping *sweeping)
 }
 
 /* Errors: ERR_NOT_FOUND (none is due). */
-static int sweep(struct job_step *step)
+static int sweep(struct job_step *step, struct sweeping *sweeping)
 {
-    struct sweeping *sweeping = step->state;
     struct buf value = {0};
     const int rc = chat_get_record(step->chat, RECORD_KEY(hold_sweep_record), &value);
     const uint64_t round = rc == 0 && value.size == sizeof(round) ? load_u64(value.data) : 0;
@@ -82,16 +88,20 @@ static int sweep(struct job_step *step)
     return 0;
 }
 
-/* The sweep must not end without what a failed step has passed over. */
-static void begin_again(void *state, const struct job_failure *failure, uint64_t now_ns)
+/* Neither a search nor a sweep may end without what a failed step has passed over. */
+static void begin_again(void *context, const struct job_failure *failure, uint64_t now_ns)
 {
-    *(struct sweeping *)state = (struct sweeping){0};
+    struct state *state = context;
+    state->sweeping = (struct sweeping){0};
+    state->search.is_in_pass = false;
 }
 
 static int take_step(struct job_step *step)
 {
+    struct state *state = step->state;
     int rc = propose_backfill(step);
-    rc = rc == ERR_NOT_FOUND ? sweep(step) : rc;
+    rc = rc == ERR_NOT_FOUND ? hold_search_step(step->chat, &state->search, step->command) : rc;
+    rc = rc == ERR_NOT_FOUND ? sweep(step, &state->sweeping) : rc;
     rc = buf_failed(step->command) ? ERR_NOMEM : rc;
     step->has_more = rc == 0;
     if (rc != 0) {
@@ -110,7 +120,7 @@ static const struct leader_job holds_job = {
     .name = "holds",
     .idle_ms = 500,
     .busy_ms = 4,
-    .state_size = sizeof(struct sweeping),
+    .state_size = sizeof(struct state),
     .is_needed = is_needed,
     .step = take_step,
     .command_failed = begin_again,

@@ -1,8 +1,8 @@
-/* SetHold, ReleaseHold and ListHolds. */
+/* SetHold, ReleaseHold, ListHolds and GetHold. */
 #include "base/errors.h"
 #include "base/text_file.h"
 #include "base/unconst.h"
-#include "chat/holds/hold.h"
+#include "chat/holds/tally.h"
 #include "chat/make_private/move_queries.h"
 #include "chat/records/record_queries.h"
 #include "dispatch/command_rows.h"
@@ -204,16 +204,39 @@ static void texts_finish(struct texts *texts)
     free((void *)texts->items);
 }
 
+struct row {
+    Raftogram__V1__Hold message;
+    char hold_id[ACCOUNT_ID_BYTES_MAX + 1];
+    char name[HOLD_NAME_BYTES_MAX + 1];
+    struct texts people;
+    struct texts channels;
+};
+
+/* `row` starts zeroed. Finish it also after an error. */
+static int row_fill(struct chat *chat, struct bytes hold_id, const struct hold *hold,
+                    struct row *row)
+{
+    Raftogram__V1__Hold *message = &row->message;
+    raftogram__v1__hold__init(message);
+    message->hold_id = memcpy(row->hold_id, hold_id.data, hold_id.size);
+    message->name =
+        hold->name.size > 0 ? memcpy(row->name, hold->name.data, hold->name.size) : row->name;
+    buf_append(&row->people.list, hold->user_ids.data, hold->user_ids.size);
+    int rc = list_channels(chat, hold->channels, &row->channels.list);
+    rc = rc == 0 ? point_at(&row->people, &message->user_ids, &message->n_user_ids) : rc;
+    return rc == 0 ? point_at(&row->channels, &message->channel_ids, &message->n_channel_ids) : rc;
+}
+
+static void row_finish(struct row *row)
+{
+    texts_finish(&row->people);
+    texts_finish(&row->channels);
+}
+
 struct page {
     Raftogram__V1__ListHoldsResponse response;
     Raftogram__V1__Hold *list[HOLDS_MAX];
-    struct row {
-        Raftogram__V1__Hold message;
-        char hold_id[ACCOUNT_ID_BYTES_MAX + 1];
-        char name[HOLD_NAME_BYTES_MAX + 1];
-        struct texts people;
-        struct texts channels;
-    } rows[HOLDS_MAX];
+    struct row rows[HOLDS_MAX];
     struct texts erasures;
     size_t bytes;
 };
@@ -228,16 +251,9 @@ static int add_row(struct chat *chat, struct page *page, const struct record_key
         return ERR_CORRUPT;
     }
     struct row *row = &page->rows[page->response.n_holds];
-    Raftogram__V1__Hold *message = page->list[page->response.n_holds++] = &row->message;
-    raftogram__v1__hold__init(message);
-    message->hold_id = memcpy(row->hold_id, parts.text.data, parts.text.size);
-    message->name =
-        hold.name.size > 0 ? memcpy(row->name, hold.name.data, hold.name.size) : row->name;
-    buf_append(&row->people.list, hold.user_ids.data, hold.user_ids.size);
+    page->list[page->response.n_holds++] = &row->message;
     page->bytes += value.size;
-    int rc = list_channels(chat, hold.channels, &row->channels.list);
-    rc = rc == 0 ? point_at(&row->people, &message->user_ids, &message->n_user_ids) : rc;
-    return rc == 0 ? point_at(&row->channels, &message->channel_ids, &message->n_channel_ids) : rc;
+    return row_fill(chat, parts.text, &hold, row);
 }
 
 static int add_erasure(void *context, struct bytes key, struct bytes value)
@@ -298,11 +314,87 @@ static void list_read(struct work *work)
         work_finish_with_error(work, rc);
     }
     for (size_t i = 0; i < page->response.n_holds; i++) {
-        texts_finish(&page->rows[i].people);
-        texts_finish(&page->rows[i].channels);
+        row_finish(&page->rows[i]);
     }
     texts_finish(&page->erasures);
     free(page);
+}
+
+/* ---- GetHold ---- */
+
+static void respond_with_tally(struct work *work, const struct hold_tally *tally)
+{
+    const Raftogram__V1__GetHoldRequest *request = (const void *)work->call->request;
+    Raftogram__V1__GetHoldResponse response = RAFTOGRAM__V1__GET_HOLD_RESPONSE__INIT;
+    struct row row = {0};
+    response.hold = &row.message;
+    response.is_complete = tally->scope->is_complete;
+    response.conversation_count = tally->conversation_count;
+    response.kept_message_count = tally->message_count;
+    response.kept_file_count = tally->file_count;
+    const int rc =
+        row_fill(work->dispatch->chat, bytes_of_text(request->hold_id), &tally->scope->hold, &row);
+    if (rc == 0) {
+        dispatch_finish_work(work, &response.base);
+    } else {
+        work_finish_with_error(work, rc);
+    }
+    row_finish(&row);
+}
+
+static void continue_tally(struct reader_job *job, struct reader *reader)
+{
+    struct work *work = CONTAINER_OF(job, struct work, job);
+    struct hold_tally *tally = work->kept;
+    const int rc = hold_tally_step(work->dispatch->chat, tally);
+    if (rc != 0) {
+        work_finish_with_error(work, rc);
+    } else if (tally->is_done) {
+        respond_with_tally(work, tally);
+    } else {
+        work_post(work, continue_tally);
+    }
+}
+
+static void destroy_tally(void *kept)
+{
+    struct hold_tally *tally = kept;
+    hold_scope_destroy(tally->scope);
+    free(tally);
+}
+
+static bool get_prepare(struct work *work)
+{
+    const Raftogram__V1__GetHoldRequest *request = (const void *)work->call->request;
+    work->request.kind = NODE_REQUEST_READ;
+    return check_id(work, request->hold_id);
+}
+
+static void get_read(struct work *work)
+{
+    const Raftogram__V1__GetHoldRequest *request = (const void *)work->call->request;
+    struct hold_tally *tally = calloc(1, sizeof(*tally));
+    if (tally == NULL) {
+        work_finish_with_error(work, ERR_NOMEM);
+        return;
+    }
+    work_keep(work, tally, destroy_tally);
+    struct node_status node;
+    node_get_status(work->dispatch->node, &node);
+    tally->trash_ms = node.trash_ms;
+    tally->restored_ms = cluster_id_restored_ms(node.cluster_id);
+    tally->now_ms = clock_wall_ms(clock_system());
+    const int rc =
+        hold_scope_create(work->dispatch->chat, bytes_of_text(request->hold_id), &tally->scope);
+    if (rc == ERR_NOT_FOUND) {
+        dispatch_status_set(&work->call->status, DISPATCH_NOT_FOUND, "HOLD_NOT_FOUND",
+                            "there is no such hold");
+        dispatch_finish_work(work, NULL);
+    } else if (rc != 0) {
+        work_finish_with_error(work, rc);
+    } else {
+        work_post(work, continue_tally);
+    }
 }
 
 /* ---- the service ---- */
@@ -316,6 +408,8 @@ static const struct method_row methods[] = {
            .event = hold_event, .format = COMMAND_SAFE_FORMAT),
     METHOD(LIST_HOLDS, "ListHolds", AUTH_USERS, 0, list_prepare, work_finish_with_outcome,
            list_read),
+    METHOD(GET_HOLD, "GetHold", AUTH_USERS, 0, get_prepare, work_finish_with_outcome, get_read,
+           .format = COMMAND_EVIDENCE_FORMAT),
     {0},
 };
 

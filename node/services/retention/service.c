@@ -1,9 +1,11 @@
 /* SetRetentionPolicy, GetRetentionPolicy and PreviewRetentionPolicy. The job `retention` of
  * services/channels/ carries the policy out. */
 #include "base/errors.h"
+#include "chat/channels/channel_walk.h"
 #include "chat/holds/coverage.h"
 #include "chat/messages/history.h"
 #include "chat/messages/records.h"
+#include "chat/records/record_queries.h"
 #include "chat/retention/retention_queries.h"
 #include "dispatch/command_rows.h"
 #include "raftogram/v1/accounts.pb-c.h"
@@ -13,9 +15,6 @@
 #include "services/retention/retention.h"
 
 #include <stdlib.h>
-#include <string.h>
-
-#define PREVIEWED_CHANNELS 64 /* in one turn of a reader */
 
 static int64_t now_ms(void)
 {
@@ -116,15 +115,29 @@ static void get_read(struct work *work)
 struct preview {
     Raftogram__V1__PreviewRetentionPolicyResponse response;
     struct retention_ages ages;
-    char after[COMMAND_ID_BYTES_MAX + 1]; /* the last channel that it has counted */
-    struct channel_info channels[PREVIEWED_CHANNELS];
+    struct channel_info channel;
+    struct walk_range expired; /* what is left to count of that channel */
     struct retention_kinds kinds;
 };
 
-static int count_channel(struct chat *chat, struct preview *preview,
-                         const struct channel_info *channel)
+static int count_pins(struct chat *chat, struct preview *preview)
+{
+    struct buf value = {0};
+    const int rc = chat_read_record(
+        chat, RECORD_KEY(pin_list_record, channel_info_life(&preview->channel)), &value);
+    struct bytes list = buf_bytes(&value);
+    for (struct pin pin; rc == 0 && pin_list_next(&list, &pin);) {
+        preview->response.pin_count +=
+            pin.sequence > preview->expired.after && pin.sequence <= preview->expired.last;
+    }
+    buf_finish(&value);
+    return rc;
+}
+
+static int begin_channel(struct chat *chat, struct preview *preview, size_t *budget)
 {
     Raftogram__V1__PreviewRetentionPolicyResponse *response = &preview->response;
+    const struct channel_info *channel = &preview->channel;
     const int64_t at_ms = response->effective_unix_ms;
     uint64_t age_ms;
     bool is_covered = false;
@@ -132,17 +145,24 @@ static int count_channel(struct chat *chat, struct preview *preview,
     if (rc != 0 || age_ms == 0) {
         return rc;
     }
+    walk_charge(budget, (size_t)8 * WALK_LOOKUP_COST);
     rc = chat_is_covered(chat, channel_info_life(channel), &is_covered);
-    if (rc != 0 || is_covered) {
-        response->held_conversation_count++;
+    response->held_conversation_count += is_covered;
+    if (rc != 0 || (is_covered && chat_command_format(chat) < COMMAND_EVIDENCE_FORMAT)) {
         return rc;
     }
-    uint64_t last = channel->last_sequence; /* also if it has gone meanwhile */
-    rc = history_find_time(chat, channel, at_ms - (int64_t)age_ms + 1, &last);
+    /* The whole channel also counts if it has gone meanwhile. */
+    preview->expired = (struct walk_range){channel->first_sequence - 1, channel->last_sequence};
+    rc = history_find_time(chat, channel, at_ms - (int64_t)age_ms + 1, &preview->expired.last);
     response->conversation_count++;
-    response->message_count +=
-        last >= channel->first_sequence ? last + 1 - channel->first_sequence : 0;
-    return rc == ERR_NOT_FOUND || rc == ERR_TRIMMED ? 0 : rc;
+    return rc == 0 || rc == ERR_NOT_FOUND || rc == ERR_TRIMMED ? count_pins(chat, preview) : rc;
+}
+
+static int count_message(void *context, const struct message *message)
+{
+    struct preview *preview = context;
+    preview->response.message_count += message->kind == MESSAGE_PLAIN && !message->is_deleted;
+    return 0;
 }
 
 static void continue_preview(struct reader_job *job, struct reader *reader)
@@ -150,23 +170,22 @@ static void continue_preview(struct reader_job *job, struct reader *reader)
     struct work *work = CONTAINER_OF(job, struct work, job);
     struct chat *chat = work->dispatch->chat;
     struct preview *preview = work->kept;
-    const bool is_private = preview->after[0] == PRIVATE_MARK[0];
-    size_t count = 0;
-    bool has_more = false;
-    int rc = chat_list_kept_channels(chat, bytes_of_text(preview->after),
-                                     bytes_of_text(is_private ? PRIVATE_MARK : ""),
-                                     PREVIEWED_CHANNELS, preview->channels, &count, &has_more);
-    for (size_t i = 0; rc == 0 && i < count; i++) {
-        rc = count_channel(chat, preview, &preview->channels[i]);
+    int rc = 0;
+    for (size_t budget = WALK_STEP_BUDGET; rc == 0 && budget > 0;) {
+        if (walk_is_done(&preview->expired)) {
+            rc = walk_next_channel(chat, &preview->channel, &budget);
+            rc = rc == 0 ? begin_channel(chat, preview, &budget) : rc;
+        } else {
+            rc = walk_messages(chat, &preview->channel, &preview->expired, &budget, count_message,
+                               preview);
+        }
     }
-    if (rc != 0) {
-        work_finish_with_error(work, rc);
-    } else if (has_more || !is_private) {
-        const char *after = has_more ? preview->channels[count - 1].id : PRIVATE_MARK;
-        memcpy(preview->after, after, strlen(after) + 1);
+    if (rc == 0) {
         work_post(work, continue_preview);
-    } else {
+    } else if (rc == ERR_NOT_FOUND) {
         dispatch_finish_work(work, &preview->response.base);
+    } else {
+        work_finish_with_error(work, rc);
     }
 }
 

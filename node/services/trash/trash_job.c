@@ -32,10 +32,14 @@ static int look(void *context, struct bytes key, struct bytes value)
     }
     struct key_parts parts;
     bool is_covered = false;
+    bool is_paused = false;
     rc = record_key_parse(&trashed_record, key, &parts)
              ? chat_is_covered(step->chat, parts.life, &is_covered)
              : ERR_CORRUPT;
-    if (rc != 0 || is_covered) {
+    if (rc == 0 && !is_covered) {
+        rc = chat_holds_pause_expiry(step->chat, &is_paused);
+    }
+    if (rc != 0 || is_covered || is_paused) {
         return rc;
     }
     const struct trash_change change = {.operation = TRASH_EXPIRE,

@@ -1,0 +1,56 @@
+/* Decides whether a conversation is a person's, for holds and for exports. It is if the store shows
+ * that they are or were a member of it or joined to it, or have written, edited or reacted there.
+ * Deleted messages count, and so do those that a hold keeps, and the traces that it has found.
+ *
+ * Any thread. Errors: ERR_CORRUPT, ERR_IO, ERR_NOMEM. */
+#ifndef RAFTOGRAM_CHAT_HOLDS_PARTICIPATION_H
+#define RAFTOGRAM_CHAT_HOLDS_PARTICIPATION_H
+
+#include "chat/channels/channel_walk.h"
+#include "chat/holds/hold.h"
+
+#ifndef PARTICIPANTS_MAX /* the simulator has a smaller bound */
+#define PARTICIPANTS_MAX 2048
+#endif
+
+/* A set of people. It owns no memory, and is empty while `entry_count` is 0. */
+struct participants {
+    size_t entry_count;
+    /* Sorted. Records name a person by one of two digests, so each person has two entries. */
+    struct participant {
+        struct reader_key digest; /* a subject key is padded with zeros */
+        struct reader_key reader;
+        uint64_t found_life; /* the last channel in which a scan has found them */
+    } entries[2 * PARTICIPANTS_MAX];
+};
+
+static inline size_t participants_count(const struct participants *people)
+{
+    return people->entry_count / 2;
+}
+
+/* Returns false if the set is full. */
+bool participants_add(struct participants *people, struct bytes user_id);
+bool participants_has(const struct participants *people, const struct reader_key *reader);
+
+/* Where the scan of one channel goes on. Zeroed: at the beginning. */
+struct participation_scan {
+    size_t source;           /* the type of record that it reads; messages come last */
+    struct record_key after; /* among those records */
+    struct walk_range messages;
+    size_t found_count;
+    bool is_done;
+};
+
+#define PARTICIPATION_FIND_COST (WALK_STEP_BUDGET / COVERAGE_TRACES_MAX + 1)
+/* Reads on until the budget is used up. For each person whose conversation the channel turns out to
+ * be, it appends a trace to `traces`, as in struct coverage_change. */
+int participation_scan(struct chat *chat, struct participants *people,
+                       const struct channel_info *channel, struct participation_scan *scan,
+                       size_t *budget, struct buf *traces);
+
+/* Whether the channel is a conversation of any of the people. It may read all its messages. */
+int participation_check(struct chat *chat, struct participants *people,
+                        const struct channel_info *channel, bool *out);
+
+#endif
