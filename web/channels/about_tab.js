@@ -10,7 +10,6 @@ import { memory } from '../lib/memory.js';
 import { openMakePrivate } from '../make_private/make_private_dialog.js';
 import { lineNodes } from '../markup/markdown.js';
 import { showJumpDialog } from '../messages/jump_dialog.js';
-import { markdownUrl } from '../messages/message_links.js';
 import { labelOf } from '../people/channel_names.js';
 import { nameElement } from '../people/names.js';
 import { openPolicy } from '../policy/policy_dialog.js';
@@ -140,7 +139,6 @@ const CHOICES = [
         client,
         channelId,
         title: labelOf({ name: channels.nameOf(channelId), isPrivate }),
-        urlOf: markdownUrl,
       }),
   },
   {

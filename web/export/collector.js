@@ -1,10 +1,10 @@
-// Reads the messages of a thread or of a range of days, with their current texts. It delivers all of them, or fails.
+// Reads the messages of a thread or of a range of days, with their current texts and reactions. It delivers all of them, or fails.
 import { payloadBytes } from '../raftogram.js';
 import { Story, isPlain } from '../lib/story.js';
 import { t } from '../languages/translate.js';
 
 /** @typedef {import('../raftogram.js').StoredMessage} StoredMessage */
-/** @typedef {Pick<import('../messages/transcript.js').View, 'message' | 'editorId' | 'isDeleted'> & {isEdited: boolean}} Entry */
+/** @typedef {import('../messages/transcript.js').View} Entry */
 
 export const MESSAGES_MAX = 20000;
 const CHARACTERS_MAX = 32 * 1024 * 1024;
@@ -97,9 +97,12 @@ export class Collector {
       const batch = fresh.splice(0, RELATED_TARGETS_MAX);
       const story = await this.#storyOf(batch.map(({ sequence }) => sequence));
       for (const stored of batch) {
-        const { message, editorId, isDeleted, versions } = story.of(withText(stored));
-        this.#entries.set(message.sequence, { message, editorId, isDeleted, isEdited: versions.length > 0 });
-        this.#characters += (message.text ?? message.payload ?? '').length;
+        const entry = story.of(withText(stored));
+        const texts = [entry.message, ...entry.versions].map(
+          ({ text, payload, layout = '' }) => (text ?? payload ?? '') + layout,
+        );
+        this.#entries.set(stored.sequence, entry);
+        this.#characters += texts.reduce((sum, { length }) => sum + length, 0);
       }
       if (this.#entries.size > MESSAGES_MAX || this.#characters > CHARACTERS_MAX) throw tooMuch();
       this.#options.onProgress(this.#entries.size);
@@ -111,7 +114,7 @@ export class Collector {
     const story = new Story();
     for (let pageToken = '', hasMore = true; hasMore;) {
       const page = await this.#call('ReadRelated', { targetSequences, pageToken });
-      for (const message of page.messages) if (message.kind === 'EDIT') story.take(withText(message), new Set());
+      for (const message of page.messages) story.take(withText(message), new Set());
       ({ hasMore, nextPageToken: pageToken = '' } = page);
     }
     return story;

@@ -1,13 +1,18 @@
 // Saves a thread, or some days of a conversation, as a Markdown file.
 import { Collector, MESSAGES_MAX } from './collector.js';
+import { commonMarkOf } from './commonmark.js';
 import { openDialog } from '../lib/dialog.js';
 import { directory } from '../people/directory.js';
 import { make, setText } from '../lib/dom.js';
 import { saveBlob } from '../files/file_saves.js';
 import { describe, field, form } from '../lib/forms.js';
 import { dayOf, fileNameOf, markdownOf } from './markdown_file.js';
-import { nameText } from '../people/names.js';
+import { catalog } from '../markup/emoji.js';
+import { bodyOf } from './message_body.js';
+import { markdownUrl } from '../messages/message_links.js';
+import { mentionText, nameText } from '../people/names.js';
 import { authorOf } from '../lib/story.js';
+import { sleep } from '../client/timing.js';
 import { DAY_MS } from '../lib/times.js';
 import { numberText, sentences, t, tn } from '../languages/translate.js';
 
@@ -17,12 +22,12 @@ import { numberText, sentences, t, tn } from '../languages/translate.js';
  * @property {string} channelId
  * @property {string} title of the conversation
  * @property {number} [root] of a thread; without one, the dialog asks for days
- * @property {(fragment: string) => string} urlOf
  */
 /** @typedef {{entries: import('./collector.js').Entry[], scope: string, suffix: string}} Selection */
 
 const DAYS_AT_FIRST = 30;
 const NAMES_AT_ONCE = 100;
+const SLICE_MS = 30; // of drawing, after which the page may respond to the user
 
 function daysChoice() {
   const today = dayOf(new Date());
@@ -56,7 +61,13 @@ const threadChoice = (root) => ({
 
 /** @type {(entries: Selection['entries'], signal: AbortSignal) => Promise<Map<string, string>>} Display names are not unique. */
 async function namesIn(entries, signal) {
-  const all = entries.flatMap(({ message, editorId }) => [authorOf(message), message.senderId ?? '', editorId]);
+  const all = entries.flatMap(({ message, editorId, reactions }) => [
+    authorOf(message),
+    message.senderId ?? '',
+    editorId,
+    ...(message.mentioned?.userIds ?? []),
+    ...reactions.flatMap(({ people }) => people.map(({ authorId }) => authorId)),
+  ]);
   const userIds = [...new Set(all)].filter(Boolean);
   const names = new Map();
   while (userIds.length > 0 && !signal.aborted) {
@@ -70,8 +81,33 @@ async function namesIn(entries, signal) {
   return names;
 }
 
+/**
+ * @param {Selection['entries']} entries
+ * @param {import('./markdown_file.js').Context} context
+ * @param {AbortSignal} signal
+ */
+async function withBodies(entries, context, signal) {
+  await catalog.load();
+  const written = [];
+  let pauseAtMs = performance.now() + SLICE_MS;
+  for (const entry of entries) {
+    const { element, reactions } = bodyOf(entry, context);
+    // An app's blocks name people who are not among the message's mentions.
+    const mentions = [...element.querySelectorAll('[data-mention]')];
+    const idOf = (/** @type {Element} */ mention) => mention.getAttribute('data-mention') ?? '';
+    await Promise.all(mentions.map((mention) => directory.load(idOf(mention), Infinity)));
+    for (const mention of mentions) setText(mention, mentionText(idOf(mention)));
+    written.push({ ...entry, reactions, body: commonMarkOf(element) });
+    if (performance.now() < pauseAtMs) continue;
+    await sleep(0);
+    if (signal.aborted) break;
+    pauseAtMs = performance.now() + SLICE_MS;
+  }
+  return written;
+}
+
 /** @param {Subject} subject */
-export function openExport({ client, channelId, title, root, urlOf }) {
+export function openExport({ client, channelId, title, root }) {
   if (document.getElementById('markdown-dialog')) return;
   const controller = new AbortController();
   const { signal } = controller;
@@ -84,9 +120,11 @@ export function openExport({ client, channelId, title, root, urlOf }) {
     const { entries, scope, suffix } = await choice.read(new Collector({ client, channelId, signal, onProgress }));
     if (entries.every(({ isDeleted }) => isDeleted)) throw new Error(t('There are no messages to save.'));
     const names = await namesIn(entries, signal);
-    if (signal.aborted) return;
     const nameOf = (/** @type {string} */ userId) => names.get(userId) ?? nameText(userId);
-    const text = markdownOf({ title, scope, channelId, entries, root }, { nameOf, urlOf });
+    const context = { nameOf, urlOf: markdownUrl };
+    const written = await withBodies(entries, context, signal);
+    if (signal.aborted) return;
+    const text = markdownOf({ title, scope, channelId, entries: written, root }, context);
     saveBlob(new Blob([text], { type: 'text/markdown;charset=utf-8' }), fileNameOf(title, suffix));
     dialog.close();
   };

@@ -1,41 +1,21 @@
-// Writes messages as Markdown. Whatever a user has chosen is escaped, and each line of a text is a quotation, so nothing
-// of it can pass for a heading, also for somebody who reads the file's source.
+// Writes messages as Markdown. Whatever a user has chosen is escaped, and the body of a message is a quotation, so nothing
+// of it can pass for the heading of another message, also for somebody who reads the file's source.
 import { withVisibleControls } from '../lib/bidi.js';
+import { escaped, quoted } from './commonmark.js';
 import { authorOf, isReminder } from '../lib/story.js';
-import { t } from '../languages/translate.js';
+import { commaList, t } from '../languages/translate.js';
 
-/** @typedef {import('./collector.js').Entry} Entry */
+/** @typedef {import('./collector.js').Entry & {body: string}} Entry `body` is Markdown */
 /**
  * @typedef {object} Context
  * @property {(userId: string) => string} nameOf
  * @property {(fragment: string) => string} urlOf of a place in the web UI, for a link in Markdown
  */
 
-const LINE_END = /\r\n|[\n\v\f\r\u0085\u2028\u2029]/;
-const CONTROL = /(?!\t)\p{Cc}/gu;
-// An underscore within a word is never markup. $ and { are, for some renderers.
-const MARKUP = /[\\`*[\]<>&#|~${]|(?<![\p{L}\p{N}])_|_(?![\p{L}\p{N}])/gu;
 const NAME_LENGTH_MAX = 40; // code points, so that the whole name stays below 255 bytes
 
-/** @param {string} line */
-const escaped = (line) => line.replace(CONTROL, '\ufffd').replace(MARKUP, '\\$&');
-
 /** @param {string} text */
-const inline = (text) => escaped(withVisibleControls(text.split(LINE_END).join(' ')));
-
-/** @param {string} line of a text. Its start could make a list, a rule, a heading or code. */
-const quotedLine = (line) =>
-  escaped(line.trimEnd())
-    .replace(/^[ \t]+/, (blanks) => blanks.replaceAll('\t', '    ').replaceAll(' ', '\u00a0'))
-    .replace(/^[-+=:]/, '\\$&')
-    .replace(/^(\d+)([.)])/, '$1\\$2');
-
-/** @param {string} text Two spaces at the end of a line keep its break. */
-const quoted = (text) =>
-  text
-    .split(LINE_END)
-    .map((line, i, { length }) => `> ${quotedLine(line)}${i < length - 1 ? '  ' : ''}`)
-    .join('\n');
+const inline = (text) => escaped(withVisibleControls(text.replace(/[\n\v\f\r\u0085\u2028\u2029]+/g, ' ')));
 
 /** @param {Date} date */
 const localIso = (date) => new Date(date.getTime() - date.getTimezoneOffset() * 60000).toISOString();
@@ -52,21 +32,25 @@ function stampOf(unixMs) {
 }
 
 /** @type {(entry: Entry, heading: string, note: string, context: Context) => string[]} */
-function blocksOf({ message, editorId, isEdited, isDeleted }, heading, note, { nameOf, urlOf }) {
+function blocksOf({ message, body, reactions, editorId, isEdited, isDeleted }, heading, note, { nameOf, urlOf }) {
   const { text, senderId, files = [] } = message;
   const name = (/** @type {string} */ userId) => inline(nameOf(userId));
   const notes = [
     note,
     isDeleted && t('This message was deleted.'),
-    !isDeleted && text === undefined && t('This message is not text.'),
+    !isDeleted && text === undefined && !body && t('This message is not text.'),
     senderId && !isReminder(message) && t('Sent by {name}.', { name: name(senderId) }),
     isEdited && (editorId ? t('Edited by {name}.', { name: name(editorId) }) : t('Edited.')),
   ];
+  const reacted = reactions.map(
+    (reaction) => `${inline(reaction.text)} ${commaList(reaction.people.map(({ authorId }) => name(authorId)))}`,
+  );
   return [
     `${heading} ${stampOf(Number(message.timestampUnixMs))} · ${name(authorOf(message))}`,
     notes.filter(Boolean).join(' '),
-    text ? quoted(text) : '',
+    body && quoted(body),
     files.map((file) => `- [${inline(file.name)}](${urlOf(`#file=${encodeURIComponent(file.fileId)}`)})`).join('\n'),
+    reacted.length > 0 ? t('Reactions: {reactions}', { reactions: reacted.join(' · ') }) : '',
   ];
 }
 

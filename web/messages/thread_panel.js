@@ -3,12 +3,10 @@
 // It opens at the reply that the address names, or else at what is new.
 import { isAttended, onReturn } from '../lib/attendance.js';
 import { icon, make, part, setText } from '../lib/dom.js';
-import { saveAsMarkdown } from '../export/export.js';
 import { setExcerpt } from '../markup/excerpt.js';
 import { explain } from '../lib/format.js';
 import { messageBox, replyInAddress, scrollUpFor, threadInAddress } from './message_rows.js';
 import { messageExcerpt } from './excerpts.js';
-import { markdownUrl } from './message_links.js';
 import { Thread } from './thread.js';
 import { ThreadReading } from './thread_reading.js';
 import { TimelineBar } from './timeline_bar.js';
@@ -66,6 +64,7 @@ export class ThreadPanel {
   /** @type {ThreadReading | null} without an account, threads have no marks */
   #reading = null;
   #person;
+  #onSave;
   #follow = button({ class: 'text-button', id: 'thread-follow' }, '', () => this.#toggleFollow());
   #save = button(
     { class: 'icon-button', id: 'thread-save', 'aria-label': t('Save as Markdown'), title: t('Save as Markdown') },
@@ -126,8 +125,10 @@ export class ThreadPanel {
    * @param {import('../compose/composer.js').Composer} options.composer
    * @param {import('../attention/attention.js').Attention} options.attention
    * @param {import('../people/person.js').Person} options.person
+   * @param {typeof import('../export/export.js').saveAsMarkdown} onSave
    */
-  constructor({ client, channels, timeline, composer, attention, person }) {
+  constructor({ client, channels, timeline, composer, attention, person }, onSave) {
+    this.#onSave = onSave;
     this.#person = person;
     this.#attention = attention;
     timeline.threadRows = () => /** @type {any} */ (this.#thread?.rows ?? []);
@@ -196,7 +197,7 @@ export class ThreadPanel {
   #saveThread() {
     const [{ channelId }, root] = [this.#timeline, this.#thread?.sequence];
     const title = this.#channel.textContent;
-    if (channelId && root) saveAsMarkdown({ client: this.#client, channelId, title, root, urlOf: markdownUrl });
+    if (channelId && root) this.#onSave({ client: this.#client, channelId, title, root });
   }
 
   /** @param {KeyboardEvent} event */

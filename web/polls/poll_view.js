@@ -1,10 +1,8 @@
 // Draws a poll: a bar for each option, and who has voted for it.
 import { make, setText } from '../lib/dom.js';
 import { nameElement } from '../people/names.js';
-import { NUMBERS, optionOf } from './polls.js';
+import { NUMBERS, tallyOf } from './polls.js';
 import { t, tn } from '../languages/translate.js';
-
-/** @typedef {{text: string, people: {authorId: string, sequence: number}[]}} Reaction */
 
 const NAMED_MAX = 6; // voters of an option, until all are asked for
 
@@ -49,17 +47,13 @@ function showVoters(list, voters) {
 
 /**
  * Returns the reactions that are no votes. A bar is the option's share of all voters, who may choose several.
- * @template {Reaction} Given
  * @param {HTMLElement} element
- * @param {{reactions: Given[], versions: {sequence: string, text?: string}[]}} view
+ * @param {import('../messages/transcript.js').View} view
  * @param {{me: string, mayReact: boolean}} user
  */
-export function showVotes(element, { reactions, versions }, { me, mayReact }) {
+export function showVotes(element, view, { me, mayReact }) {
   const rows = [...element.querySelectorAll('.poll-option')];
-  const votes = rows.map((_, i) => reactions.filter(({ text }) => optionOf(text) === i));
-  const voters = votes.map((same) => [
-    ...new Set(same.flatMap(({ people }) => people.map(({ authorId }) => authorId))),
-  ]);
+  const { votes, voters, others, isOutdated } = tallyOf(rows.length, view);
   const total = new Set(voters.flat()).size;
   rows.forEach((row, i) => {
     const button = /** @type {HTMLButtonElement} */ (row.querySelector('.poll-vote'));
@@ -75,22 +69,14 @@ export function showVotes(element, { reactions, versions }, { me, mayReact }) {
     if (list.dataset.voters !== voters[i].join('\n')) showVoters(list, voters[i]);
     list.dataset.voters = voters[i].join('\n');
   });
-  // An edit can turn every Yes into a No. Adding an option changes no vote. A vote that is on its way has no sequence.
-  const editedAt = versions.findLast(
-    ({ text = '' }, i) => i > 0 && !`${text}\n`.startsWith(`${versions[i - 1].text}\n`),
-  )?.sequence;
-  const isOutdated = votes
-    .flat()
-    .some(({ people }) => people.some(({ sequence }) => sequence > 0 && sequence < Number(editedAt)));
   const note = element.querySelector('.poll-note');
-  if (!isOutdated) note?.remove();
-  else if (!note)
+  const tag = view.versions.length > 0 ? 'button' : 'div';
+  if (isOutdated && note?.localName === tag) return others;
+  note?.remove();
+  const asButton = { type: 'button', class: 'text-button poll-note', 'data-action': 'versions' };
+  if (isOutdated)
     element.append(
-      make(
-        'button',
-        { type: 'button', class: 'text-button poll-note', 'data-action': 'versions' },
-        t('Changed after people had voted'),
-      ),
+      make(tag, tag === 'button' ? asButton : { class: 'poll-note' }, t('Changed after people had voted')),
     );
-  return reactions.filter((reaction) => !votes.some((same) => same.includes(reaction)));
+  return others;
 }

@@ -27,3 +27,24 @@ export function pollIn(text) {
   const isPoll = lines.length >= 2 && lines.every((line, i) => optionAt(line) === i && /^\S{2,3} +\S/.test(line));
   return isPoll ? { question, options: lines.map((line) => line.replace(/^\S+ +/, '')) } : null;
 }
+
+/**
+ * Counts the votes. `others` are the reactions that are none.
+ *
+ * `isOutdated`: an edit has followed a vote, and could have turned every Yes into a No. Adding an option changes no vote,
+ * but only the earlier text can show that. A vote that is on its way has no sequence.
+ * @param {number} optionCount
+ * @param {Pick<import('../messages/transcript.js').View, 'reactions' | 'versions' | 'rewrittenAt'>} view
+ */
+export function tallyOf(optionCount, { reactions, versions, rewrittenAt = 0 }) {
+  const votes = Array.from({ length: optionCount }, (_, i) => reactions.filter(({ text }) => optionOf(text) === i));
+  const people = votes.map((same) => same.flatMap((reaction) => reaction.people));
+  const change = versions.findLast(({ text = '' }, i) => i > 0 && !`${text}\n`.startsWith(`${versions[i - 1].text}\n`));
+  const changedAt = Number(change?.sequence ?? rewrittenAt);
+  return {
+    votes,
+    voters: people.map((same) => [...new Set(same.map(({ authorId }) => authorId))]),
+    others: reactions.filter((reaction) => !votes.flat().includes(reaction)),
+    isOutdated: people.flat().some(({ sequence }) => sequence > 0 && sequence < changedAt),
+  };
+}

@@ -1,4 +1,5 @@
 // Opens what the address names, so that the browser's links and its back button work.
+import { saveAsMarkdown } from '../export/export.js';
 import { isAdminAddress } from '../admin/admin_controls.js';
 import { openFile } from '../files/attachments.js';
 import { part } from '../lib/dom.js';
@@ -61,7 +62,7 @@ export function showChannel() {
   if (threadPanel) threadPanel.follow();
   else if (threadInAddress())
     withThreadPanel(({ ThreadPanel }) => {
-      threadPanel ??= new ThreadPanel(parts);
+      threadPanel ??= new ThreadPanel(parts, saveAsMarkdown);
     });
   timeline.scheduleSettle();
   if (!isOther) return;

@@ -59,6 +59,49 @@ test('days and threads are saved with current texts, names and zones', async () 
   assert.deepEqual(bodyOf(await save(page)), [...thread, '> a reply\n']);
 });
 
+test('code, links, polls and blocks read as in the chat', async () => {
+  const { root, ann, bob } = scene;
+  await scene.channel('rich');
+  const texts = new Map([
+    ['```sh\necho "a_b" && make *\n\n\t<b>\n```', '```sh\necho "a_b" && make *\n\n\t<b>\n```'],
+    ['run `a_b *` && go, ```x`y```', 'run `a_b *` && go, ``x`y``'],
+    [
+      '[the plan](https://example.com/_a_?b=1&c=2#d) https://example.com/~x_/*y',
+      '[the plan](https://example.com/_a_?b=1&c=2#d) (example.com) <https://example.com/~x_/*y>',
+    ],
+    ['**bold** _soft_ ~~no~~ :tada: <i>x</i> C:\\*.txt', '**bold** *soft* ~~no~~ 🎉 \\<i\\>x\\</i\\> C:\\\\\\*.txt'],
+    [
+      '# Title\n> quoted\nafter\n- [x] done\n  - inner\n\n3. c\n7. g',
+      '### Title\n\n> quoted\n\nafter\n\n- ☑ done\n  - inner\n\n3. c\n7) g',
+    ],
+    ['| a | b |\n|---|--:|\n| `x` | 1 |', '| a | b |\n| --- | --: |\n| `x` | 1 |'],
+  ]);
+  for (const text of texts.keys()) await send(ann, 'rich', text);
+  const targetSequence = await send(ann, 'rich', '📊 Lunch?\n1️⃣ Soup\n2️⃣ Rice');
+  for (const text of ['2️⃣', '👍']) await send(ann, 'rich', text, { kind: 'REACTION', targetSequence });
+  const undone = await send(bob, 'rich', '1️⃣', { kind: 'REACTION', targetSequence });
+  await send(bob, 'rich', undefined, { kind: 'DELETE', targetSequence: undone });
+  const blocks = [
+    { type: 'section', text: { type: 'mrkdwn', text: '*Build* of <@ann> is <https://ci.example/1|green>' } },
+    { type: 'actions', elements: [{ type: 'button', action_id: 'a', text: { type: 'plain_text', text: 'Ship' } }] },
+  ];
+  await root.call('CreateBot', { userId: 'builds', roles: ['bot'] }, RETRY);
+  const { token } = await root.call('CreateToken', { userId: 'builds', name: 'ci' }, RETRY);
+  await send(scene.team.connect({ getToken: () => token }), 'rich', 'fallback', { layout: JSON.stringify({ blocks }) });
+
+  const page = await scene.open(root, '#rich');
+  await openDialog(page);
+  const bodies = (await save(page)).text.split(/^## .*\n\n/m).slice(1);
+  assert.deepEqual(
+    bodies.map((body) => body.trimEnd().replace(/^> ?/gm, '')),
+    [
+      ...texts.values(),
+      '📊 Lunch?\n\n- 1️⃣ Soup · 0 votes\n- 2️⃣ Rice · 1 vote (ann)\n\nReactions: 👍 ann',
+      '**Build** of @ann is [green](https://ci.example/1) (ci.example)\n\n\\[Ship\\]',
+    ],
+  );
+});
+
 test('nothing is saved after a failure, a cancellation, or for days without messages', async () => {
   await send(scene.bob, 'general', 'hello');
   const page = await scene.open(scene.ann, '#general');
