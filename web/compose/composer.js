@@ -134,7 +134,15 @@ export class Composer {
   }
 
   // Shows the present text of the message that is edited or replied to.
-  refresh() { this.#status.render(this.#drafts); }
+  refresh() {
+    if (this.#timeline.isCurrent && this.#timeline.channelId === this.#channelId) {
+      this.#drafts?.forgetOriginals((sequence, text) => {
+        const present = this.#present(sequence);
+        return present.isGone || (present.isRewritten && present.text !== text);
+      });
+    }
+    this.#status.render(this.#drafts);
+  }
 
   // Says something about a message: above the box if that is where it was written, and otherwise on top of the page.
   tell(place, text) {
@@ -354,7 +362,7 @@ export class Composer {
   // How a message reads now, with the edits that are on their way. The text is undefined while it loads.
   #present(sequence) {
     const { view, isGone } = this.#timeline.quoteOf(sequence);
-    return { isGone: isGone || view?.isDeleted, version: view?.version, text: view && (withPending(view, this.#channelId, { withNewest: true }).message.text ?? '') };
+    return { isGone: isGone || view?.isDeleted, isRewritten: view?.message.isRewritten, version: view?.version, text: view && (withPending(view, this.#channelId, { withNewest: true }).message.text ?? '') };
   }
 
   #asksIfOvertaken(edit, text) {

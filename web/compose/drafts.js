@@ -226,6 +226,19 @@ export class Drafts {
     else this.#keep();
   }
 
+  /**
+   * Forgets the texts that edits were begun from, once the cluster has destroyed them. What the user has typed stays.
+   * @param {(sequence: number, text: string) => boolean} isDestroyed
+   */
+  forgetOriginals(isDestroyed) {
+    for (const edit of this.#work.edits) {
+      const { sequence, text, original, stored = original } = edit;
+      if (original === '' || text === original || !isDestroyed(sequence, edit.seen ?? stored)) continue;
+      Object.assign(edit, { original: '', stored: undefined, seen: undefined });
+      this.#keep();
+    }
+  }
+
   /** @param {number} sequence */
   dropEdit(sequence) {
     this.#work.edits = this.#work.edits.filter((edit) => edit.sequence !== sequence);

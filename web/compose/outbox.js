@@ -577,7 +577,7 @@ export class Outbox {
         this.#onChange();
         return true;
       }
-      const { sequence } = await this.#client.send({ ...message, ...content }, { signal });
+      const { sequence } = await this.#submit({ ...message, ...content }, signal);
       entry.controller = null;
       if (undoes) this.#takeBack(entry, Number(sequence));
       else this.#stored(entry, Number(sequence));
@@ -600,6 +600,17 @@ export class Outbox {
     } finally {
       entry.endAttempt = null;
       if (!this.#unsent.includes(entry)) clearDoubt(this.#memory, entry.clientMessageId);
+    }
+  }
+
+  // The user edits only their own messages, and that destroys the earlier texts. Until the upgrade is finalized, the
+  // cluster cannot do so, and the edit is sent as a plain one.
+  async #submit(message, signal) {
+    try {
+      return await this.#client.send(message.kind === 'EDIT' ? { ...message, erasesEarlier: true } : message, { signal });
+    } catch (error) {
+      if (message.kind !== 'EDIT' || error.reason !== 'MEMBER_TOO_OLD') throw error;
+      return this.#client.send(message, { signal });
     }
   }
 

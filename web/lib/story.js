@@ -12,6 +12,8 @@ const REPLIERS_MAX = 3; // named beside that count
 const sizeOf = ({ text, payload, layout = '' }) => OVERHEAD + (text ?? payload ?? '').length + layout.length;
 const totalOf = (messages) => [...messages.values()].reduce((sum, message) => sum + sizeOf(message), 0);
 
+const hasSameContent = (a, b) => a.text === b.text && (a.payload ?? '') === (b.payload ?? '') && a.layout === b.layout;
+
 export const isPlain = (message) => !message.kind || message.kind === 'MESSAGE';
 
 // Precedes the name of a webhook. No author's id has it, because a lone surrogate is not valid UTF-8.
@@ -54,7 +56,7 @@ function repliesOf(about) {
 }
 
 export class Story {
-  #about = new Map(); // sequence -> {edits, reactions, replies, hasMoreReplies, isDeleted}, with Maps by sequence
+  #about = new Map(); // sequence -> {edits, reactions, replies, hasMoreReplies, isDeleted, rewritten}, with Maps by sequence
   #targets = new Map(); // sequence of an edit, reaction or reply -> that of its message
   #taken = 0; // size taken since trim() last measured
 
@@ -62,6 +64,7 @@ export class Story {
   take(message, changed) {
     const target = Number(message.targetSequence ?? 0);
     const sequence = Number(message.sequence);
+    if (message.isRewritten) this.#rewrite(message, changed);
     if (target === 0 || this.isDeleted(message)) return;
     this.#taken += sizeOf(message);
     changed.add(target);
@@ -95,8 +98,8 @@ export class Story {
     this.#taken = 0;
     const shown = needed();
     const unshown = [...this.#about].filter(([sequence]) => !shown.has(sequence));
-    const size = unshown.reduce((sum, [, { edits, reactions, replies }]) =>
-      sum + ABOUT_OVERHEAD + totalOf(edits) + totalOf(reactions) + totalOf(replies), 0);
+    const size = unshown.reduce((sum, [, { edits, reactions, replies, rewritten }]) =>
+      sum + ABOUT_OVERHEAD + (rewritten ? sizeOf(rewritten) : 0) + totalOf(edits) + totalOf(reactions) + totalOf(replies), 0);
     if (size <= UNSHOWN_MAX) return false;
     for (const [sequence, { edits, reactions, replies }] of unshown) {
       for (const other of [...edits.keys(), ...reactions.keys(), ...replies.keys()]) this.#targets.delete(other);
@@ -110,6 +113,15 @@ export class Story {
       this.#about.set(sequence, { edits: new Map(), reactions: new Map(), replies: new Map(), hasMoreReplies: false, isDeleted: false });
     }
     return this.#about.get(sequence);
+  }
+
+  // The message was read with the content of an edit, so its earlier texts no longer exist.
+  #rewrite(message, changed) {
+    const about = this.#aboutOf(Number(message.sequence));
+    if (about.isDeleted) return;
+    this.#taken += sizeOf(message);
+    about.rewritten = message;
+    changed.add(Number(message.sequence));
   }
 
   // The replies to a deleted message stay.
@@ -126,15 +138,17 @@ export class Story {
     for (const other of [...about.edits.keys(), ...about.reactions.keys()]) this.#targets.delete(other);
     about.reactions.clear();
     about.edits.clear();
+    about.rewritten = undefined;
     about.isDeleted = true;
   }
 
   isDeleted(message) { return Boolean(message.isDeleted || this.#about.get(Number(message.sequence))?.isDeleted); }
 
   // Returns a View, which transcript.js describes.
-  of(message) {
-    const about = this.#about.get(Number(message.sequence));
-    const isDeleted = this.isDeleted(message);
+  of(stored) {
+    const about = this.#about.get(Number(stored.sequence));
+    const isDeleted = this.isDeleted(stored);
+    const message = about?.rewritten ?? stored;
     const edits = isDeleted ? [] : [...about?.edits.values() ?? []].sort((a, b) => a.sequence - b.sequence);
     const reactions = new Map();
     const all = isDeleted ? [] : [...about?.reactions ?? []].sort(([a], [b]) => a - b);
@@ -143,12 +157,16 @@ export class Story {
       reactions.get(text).push({ authorId, senderId, sequence });
     }
     const last = edits.at(-1);
-    const versions = edits[0]?.isStreamEnd ? edits : [message, ...edits];
+    const rewrite = message.isRewritten ? edits.findLast((edit) => hasSameContent(edit, message)) : undefined;
+    const versions = rewrite ? edits.slice(edits.indexOf(rewrite)) : edits[0]?.isStreamEnd ? edits : [message, ...edits];
     const changes = isDeleted ? { text: '', payload: undefined, files: [], buttons: [], layout: undefined }
       : last && { text: last.text, payload: last.payload, mentioned: last.mentioned, buttons: last.buttons, layout: last.layout };
     return {
       message: changes ? { ...message, ...changes, ...message.isStreaming && { isStreaming: false } } : message,
       versions: versions.length > 1 ? versions : [],
+      isEdited: !isDeleted && (versions.length > 1 || Boolean(message.isRewritten)),
+      editedUnixMs: Number(last?.timestampUnixMs ?? 0),
+      rewrittenAt: Number(rewrite?.sequence ?? 0),
       version: Number((last ?? message).sequence),
       editorId: editorOf(last ?? message, message),
       isDeleted,

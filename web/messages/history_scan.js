@@ -47,9 +47,10 @@ export async function scanHistory(client, channelId, after, last) {
     const page = await client.call('ReadHistory', params, { retry: true });
     end = page.hasMore && page.messages.length > 0 ? Number(page.messages[0].sequence) - 1 : after;
     for (const message of page.messages.reverse()) {
-      if (message.kind === 'EDIT' && !edits.has(message.targetSequence)) edits.set(message.targetSequence, message);
+      if (message.kind === 'EDIT' && !message.isDeleted && !edits.has(message.targetSequence))
+        edits.set(message.targetSequence, message);
       if (message.kind === 'EDIT' || message.kind === 'DELETE') changed.add(Number(message.targetSequence));
-      if (message.isStreamEnd && Number(message.targetSequence) <= after)
+      if (message.isStreamEnd && edits.has(message.targetSequence) && Number(message.targetSequence) <= after)
         ends.push({ ...message, ...currentOf(message, message.targetSequence) });
       if (!isPlain(message) || message.isDeleted || Number(message.sequence) <= after) continue;
       messages.push({

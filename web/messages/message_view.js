@@ -145,12 +145,12 @@ function quoteOf(quote, runs) {
 export const editorNote = (editorId) => tParts('edited by {name}', { name: nameElement(editorId) });
 
 // The current text. An edit by somebody else is not presented as the author's words.
-function editedContent({ message, versions, editorId }, me) {
+function editedContent({ message, versions, isEdited, editedUnixMs, editorId }, me) {
   const content = (message.files?.length > 0 || message.buttons?.length > 0) && textOf(message) === '' ? make('div', { class: 'text' }) : contentOf(message, me);
   // Bolt's assistants keep their context in the metadata of their greeting, by an edit that changes no text.
-  const isUnchanged = Boolean(message.layout) && versions.every((version) => textOf(version) === textOf(message));
-  if (versions.length === 0 || isUnchanged) return content.hasChildNodes() ? content : null;
-  const note = make('span', { class: 'edited', dir: NOTE_DIR, title: fullTime(new Date(Number(versions.at(-1).timestampUnixMs))) },
+  const isUnchanged = Boolean(message.layout) && !message.isRewritten && versions.every((version) => textOf(version) === textOf(message));
+  if (!isEdited || isUnchanged) return content.hasChildNodes() ? content : null;
+  const note = make('span', { class: 'edited', dir: NOTE_DIR, title: editedUnixMs ? fullTime(new Date(editedUnixMs)) : null },
     ...editorId ? editorNote(editorId) : [t('edited|message')]);
   // A line of its own is beyond the reach of the text's direction controls.
   note.classList.toggle('is-apart', editorId !== '' || hasDirectionControls(message.text ?? ''));
@@ -260,7 +260,7 @@ export function fillMessage(element, { view, place, isOwn, may, me, quote, threa
   const asRead = directory.asReadBy(message, me);
   element.classList.toggle('is-mention', !isDeleted && !isOwn && isAddressed(asRead, me));
   const quoted = quote !== null && quoteExcerpt(quote);
-  const version = `${versions.at(-1)?.sequence} ${pending?.editId} ${!asRead.mentioned}`;
+  const version = `${view.version} ${pending?.editId} ${!asRead.mentioned}`;
   let previews = null;
   const isRich = hasBlocks(message);
   const shown = setParts(body.firstChild, [

@@ -171,7 +171,7 @@ export class Thread {
 
   /** @param {StoredMessage[]} messages live ones */
   receive(messages) {
-    this.#transcript.take(messages);
+    this.#transcript.takeLive(messages);
     const replies = messages.filter(
       (message) => isPlain(message) && Number(message.threadSequence ?? message.targetSequence) === this.sequence,
     );

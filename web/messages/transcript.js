@@ -9,7 +9,10 @@ import { sleep } from '../client/timing.js';
 /**
  * @typedef {object} View
  * @property {StoredMessage} message with its current text
- * @property {StoredMessage[]} versions the original and its edits; empty if there are no edits
+ * @property {StoredMessage[]} versions the original and its edits, as far as they still exist; empty if that is only one
+ * @property {boolean} isEdited
+ * @property {number} editedUnixMs 0 if the edit is not known
+ * @property {number} rewrittenAt the sequence of the edit that has destroyed the earlier versions, or 0
  * @property {number} [version] the sequence of its latest edit, or else its own
  * @property {string} editorId who wrote the current text, if not the author
  * @property {boolean} isDeleted
@@ -44,6 +47,8 @@ export class Transcript {
   #uncounted = new Set();
   /** @type {Set<number>} messages for which the scan did not reach the end of the channel */
   #partlyCounted = new Set();
+  /** @type {Set<number>} messages that were edited live, and are yet to be read again */
+  #edited = new Set();
   #countTimer = 0;
   #isCounting = false;
   /** @type {Map<number, Summary>} by root: the cluster counts the replies in threads, and the story counts plain ones */
@@ -83,8 +88,19 @@ export class Transcript {
   }
 
   /** @param {StoredMessage[]} messages live ones */
-  receive(messages) {
+  takeLive(messages) {
+    for (const { kind, targetSequence, isStreamEnd } of messages)
+      if (kind === 'EDIT' && !isStreamEnd) this.#edited.add(Number(targetSequence));
+    if (this.#edited.size > QUOTES_MAX) {
+      const needed = this.#needed();
+      for (const sequence of this.#edited) if (!needed.has(sequence)) this.#edited.delete(sequence);
+    }
     this.take(messages);
+  }
+
+  /** @param {StoredMessage[]} messages live ones, whose threads are counted again */
+  receive(messages) {
+    this.takeLive(messages);
     const roots = messages.filter(isPlain).map(({ threadSequence }) => Number(threadSequence));
     this.refreshThreads(messages.some(({ kind }) => kind === 'DELETE') ? [...roots, ...this.#threads.keys()] : roots);
   }
@@ -169,6 +185,7 @@ export class Transcript {
    * @returns {View}
    */
   viewOf(message) {
+    if (this.#edited.delete(Number(message.sequence))) this.#readAgain(Number(message.sequence));
     const view = withPending(this.#story.of(message), this.channelId);
     const { replies } = view;
     const thread = this.#threads.get(Number(message.sequence));
@@ -312,6 +329,15 @@ export class Transcript {
     } catch {
       // The quote stays a link without text, and following it shows the error.
     }
+  }
+
+  /**
+   * An edit does not say whether it has destroyed the earlier texts. Only its message does.
+   * @param {number} sequence
+   */
+  async #readAgain(sequence) {
+    const message = await this.history.message(sequence).catch(() => null);
+    if (message?.isRewritten) this.take([message]);
   }
 
   /** What the story forgets is read again with its message. A page that is being read relies on it. */

@@ -1,4 +1,4 @@
-// The edit history of a message. It follows further edits, and closes when the message goes.
+// The edit history of a message. It follows further edits, and closes when the message or its history goes.
 import { byId, make } from '../lib/dom.js';
 import { fullTime } from '../lib/format.js';
 import { withTickets } from '../markup/tickets.js';
@@ -36,7 +36,7 @@ export class VersionsDialog {
   #dialog = /** @type {HTMLDialogElement} */ (byId('versions-dialog'));
   #list = /** @type {HTMLElement} */ (byId('versions-list'));
   #sequence = 0;
-  #newest = ''; // the sequence of the last version in the list
+  #listed = ''; // the sequences of the versions in the list
 
   /** @param {import('./timeline.js').Timeline} timeline */
   constructor(timeline) {
@@ -52,7 +52,7 @@ export class VersionsDialog {
   /** @param {number} sequence */
   show(sequence) {
     this.#sequence = sequence;
-    this.#newest = '';
+    this.#listed = '';
     this.#dialog.showModal();
     this.#draw();
   }
@@ -60,14 +60,16 @@ export class VersionsDialog {
   #draw() {
     /** @type {import('./transcript.js').Quote} */
     const { view, isGone } = this.#timeline.quoteOf(this.#sequence);
-    if (!this.#timeline.isLive || isGone || view?.isDeleted) {
+    if (!this.#timeline.isLive || isGone || view?.versions.length === 0) {
       this.#list.replaceChildren();
       this.#dialog.close();
       return;
     }
-    const newest = view?.versions.at(-1)?.sequence ?? '';
-    if (!view || newest === this.#newest) return;
-    this.#newest = newest;
-    this.#list.replaceChildren(...view.versions.map((version) => versionElement(version, view.versions[0])));
+    const listed = view?.versions.map(({ sequence }) => sequence).join() ?? '';
+    if (!view || listed === this.#listed) return;
+    this.#listed = listed;
+    this.#list.replaceChildren(
+      ...view.versions.map((version) => versionElement(version, version.kind === 'EDIT' ? view.message : version)),
+    );
   }
 }

@@ -1,7 +1,7 @@
 // Keeps the tails current in the background, and fetches those of unread conversations.
 import { memory } from '../lib/memory.js';
 import { slices, tab } from '../store/state.js';
-import { allOf, firstOf, lastOf } from './tail.js';
+import { allOf, firstOf, lastOf, withoutOrphans } from './tail.js';
 import { OPENED_MAX, UNREAD_MAX } from './tails.js';
 import { sleep } from '../client/timing.js';
 
@@ -29,8 +29,9 @@ function lagOf(channelId, tail) {
   const { firstSequence, lastSequence } = { ...slices.channels.get(channelId), ...slices.counts.get(channelId) };
   const roots =
     tail?.threads.filter(({ root, pages }) => root < firstOf(tail) && pages.length === 0).map(({ root }) => root) ?? [];
-  const isBehind =
-    !tail || lastSequence > lastOf(tail) || firstSequence > Number(allOf(tail)[0]?.sequence) || roots.length > 0;
+  const hasTrimmed =
+    tail && (firstSequence > Number(allOf(tail)[0]?.sequence) || withoutOrphans(tail, firstSequence) !== tail);
+  const isBehind = !tail || lastSequence > lastOf(tail) || hasTrimmed || roots.length > 0;
   return isBehind ? `${firstSequence} ${lastSequence} ${roots}` : '';
 }
 

@@ -3,7 +3,7 @@
 //
 // A tail consists of two responses of ReadHistory with their tags: a base, and what has followed. New messages leave
 // the base's tag as it is, while deletions, erasure and retention change it.
-import { isPlain } from '../lib/story.js';
+import { authorOf, isPlain } from '../lib/story.js';
 
 /** @typedef {import('../raftogram.js').StoredMessage} StoredMessage */
 /** @typedef {import('../messages/transcript.js').Summary} Summary */
@@ -104,46 +104,92 @@ export function fitted(tail) {
   return count > 0 ? fitted(rebased(tail, count)) : null;
 }
 
+/** @type {(message: StoredMessage) => StoredMessage} */
+const erased = (message) => ({
+  ...message,
+  isDeleted: true,
+  text: '',
+  payload: undefined,
+  layout: undefined,
+  files: [],
+  buttons: undefined,
+  interaction: undefined,
+});
+
 /**
- * Appends those live messages that follow the tail. What they delete loses its content, as it does in the cluster.
+ * A page that changes loses its tag. Returns the same tail if nothing changes.
+ * @type {(tail: Tail, change: (message: StoredMessage) => StoredMessage) => Tail}
+ */
+function mapped(tail, change) {
+  let hasChanged = false;
+  /** @type {(page: Page) => Page} */
+  const mapPage = (page) => {
+    const messages = page.messages.map((message) => (message.isDeleted ? message : change(message)));
+    if (messages.every((message, i) => message === page.messages[i])) return page;
+    hasChanged = true;
+    return { ...page, tag: '', messages };
+  };
+  const threads = tail.threads.map(({ root, pages }) => ({ root, pages: pages.map(mapPage) }));
+  const [base, rest] = [tail.base, tail.rest].map(mapPage);
+  return hasChanged ? { ...tail, base, rest, threads } : tail;
+}
+
+/**
+ * Erases the edits and reactions of messages that retention or a purge has removed.
+ * @type {(tail: Tail, firstSequence: number) => Tail}
+ */
+export const withoutOrphans = (tail, firstSequence) =>
+  mapped(tail, (message) =>
+    (message.kind === 'EDIT' || message.kind === 'REACTION') && Number(message.targetSequence) < firstSequence
+      ? erased(message)
+      : message,
+  );
+
+/**
+ * An edit does not say whether it has destroyed the earlier texts. An author's own is taken to have done so, until the
+ * next read tells. That spares apps' edits with layouts, which seldom do and come often.
+ * @type {(message: StoredMessage, edit: StoredMessage | undefined) => StoredMessage}
+ */
+function afterEdit(message, edit) {
+  const isEarlier = edit && Number(message.sequence) < Number(edit.sequence);
+  if (!isEarlier || authorOf(message) !== authorOf(edit)) return message;
+  if (message.kind === 'EDIT') return erased(message);
+  const { text, payload, mentioned } = edit;
+  return { ...message, text, payload, mentioned, layout: undefined, isRewritten: true };
+}
+
+/**
+ * Appends those live messages that follow the tail. What they delete or replace loses its content, as it does in the
+ * cluster.
  * @type {(tail: Tail, messages: StoredMessage[]) => Tail}
  */
 export function extended(tail, messages) {
   const start = messages.findIndex(({ sequence }) => Number(sequence) === lastOf(tail) + 1);
   if (start < 0) return tail;
   const deleted = new Set(messages.filter(({ kind }) => kind === 'DELETE').map(({ targetSequence }) => targetSequence));
-  /** @param {StoredMessage} message */
-  const isHit = ({ sequence, kind, targetSequence }) =>
-    deleted.has(sequence) || (kind === 'EDIT' && deleted.has(targetSequence));
-  const erased = {
-    isDeleted: true,
-    text: '',
-    payload: undefined,
-    files: [],
-    buttons: undefined,
-    interaction: undefined,
-  };
-  /** @type {(page: Page) => Page} */
-  const scrubbed = (page) =>
-    page.messages.some(isHit)
-      ? {
-          ...page,
-          tag: '',
-          messages: page.messages.map((message) => (isHit(message) ? { ...message, ...erased } : message)),
-        }
-      : page;
-  const rest = scrubbed({ ...NO_PAGE, messages: [...tail.rest.messages, ...messages.slice(start)] });
-  const next = {
-    ...tail,
-    base: scrubbed(tail.base),
-    rest,
-    threads: tail.threads.map(({ root, pages }) => ({ root, pages: pages.map(scrubbed) })),
-  };
+  const edits = new Map(
+    messages
+      .slice(start)
+      .filter(({ kind, isDeleted, isStreamEnd, layout }) => kind === 'EDIT' && !isDeleted && !isStreamEnd && !layout)
+      .map((edit) => [edit.targetSequence, edit]),
+  );
+  const rest = { ...NO_PAGE, messages: [...tail.rest.messages, ...messages.slice(start)] };
+  const next = mapped({ ...tail, rest }, (message) => {
+    const subject = message.kind === 'EDIT' ? message.targetSequence : message.sequence;
+    return deleted.has(message.sequence) || deleted.has(subject)
+      ? erased(message)
+      : afterEdit(message, edits.get(subject));
+  });
   return rest.messages.length > ENTRIES ? rebased(next) : next;
 }
 
 /** @type {(messages: StoredMessage[], limit: number) => {messages: StoredMessage[], hasMore: boolean}} */
 const pageOf = (messages, limit) => ({ messages: messages.slice(0, limit), hasMore: messages.length > limit });
+
+/** @type {(tail: Tail, root: number) => boolean} Its first message may be gone. */
+const isThreadKept = (tail, root) =>
+  (!tail.base.hasMore && root < firstOf(tail)) ||
+  tail.threads.some((thread) => thread.root === root && thread.pages.length > 0);
 
 /**
  * `isKept`: the response is from a tail. `isEdge`: that has no earlier messages.
@@ -161,7 +207,9 @@ function readHistory(tail, { beforeSequence, afterSequence, limit }) {
     };
   if (!leadsTo(tail, before)) {
     const messages = limit === 1 ? allOf(tail).filter(({ sequence }) => Number(sequence) === before - 1) : [];
-    return messages.length > 0 ? { messages, hasMore: true } : undefined;
+    return messages.length > 0 || (limit === 1 && isThreadKept(tail, before - 1))
+      ? { messages, hasMore: true }
+      : undefined;
   }
   const earlier = entries.filter(({ sequence }) => Number(sequence) < before);
   return {
@@ -182,7 +230,7 @@ export function respond(tail, method, params) {
   const kept = new Set(all.map(({ sequence }) => sequence));
   /** @type {string[]} */
   const targets = params.targetSequences ?? params.rootSequences ?? [params.rootSequence];
-  if (!targets.every((target) => kept.has(target))) return undefined;
+  if (!targets.every((target) => kept.has(target) || isThreadKept(tail, Number(target)))) return undefined;
   if (method === 'GetThreads')
     return { threads: tail.summaries.threads.filter(({ rootSequence }) => targets.includes(rootSequence)) };
   const about = all.filter(({ targetSequence, isDeleted }) => targets.includes(targetSequence) && !isDeleted);

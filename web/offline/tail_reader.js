@@ -79,9 +79,9 @@ export class TailReader {
       { encoding: 'text', beforeSequence: String(root + 1), limit: 1 },
       pages[0],
     );
-    if (first.messages.length === 0) return { root: 0, pages: [] }; // it was trimmed
     const replies = await this.#page('ReadThread', { rootSequence: String(root), limit: ENTRIES }, pages[1]);
     const targetSequences = [...first.messages, ...replies.messages].map(({ sequence }) => sequence);
+    if (targetSequences.length === 0) return { root: 0, pages: [] }; // all of it was trimmed
     return { root, pages: [first, replies, await this.#page('ReadRelated', { targetSequences }, pages[2])] };
   }
 

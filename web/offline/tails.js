@@ -1,8 +1,9 @@
 // The tails that this tab knows, in memory and in the vault. Only what the cluster has just confirmed is written, so a
 // tab without a connection cannot bring back what another has removed.
 import { isPassing } from '../raftogram.js';
+import { slices } from '../store/state.js';
 import { READS_MAX, unchangedOf } from './read_check.js';
-import { emptyTail, extended, fitted, rebased } from './tail.js';
+import { emptyTail, extended, firstOf, fitted, rebased, withoutOrphans } from './tail.js';
 import { TailReader } from './tail_reader.js';
 
 /** @typedef {import('./tail.js').Tail} Tail */
@@ -208,7 +209,8 @@ export class Tails {
 
   /** @param {Tail} tail */
   #set(tail) {
-    this.#tails.set(tail.channelId, tail);
+    const first = tail.base.hasMore ? (slices.counts.get(tail.channelId)?.firstSequence ?? 1) : firstOf(tail);
+    this.#tails.set(tail.channelId, withoutOrphans(tail, first));
     if (this.#client.state === 'open') this.#unsaved.add(tail.channelId);
     this.#saveTimer ||= window.setTimeout(() => this.save());
     this.onChange();

@@ -1,0 +1,127 @@
+// Deleted means gone: an edit in the web UI destroys the earlier texts, and so does retention. A thread outlives its
+// first message.
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { until } from '../../integration/lib/cluster.mjs';
+import { exposeApp, say } from '../lib/browser.mjs';
+import { RETRY, interceptCalls, office, see } from '../lib/office.mjs';
+
+const scene = office();
+
+const send = async (client, channelId, text, more) =>
+  (await client.call('SendMessage', { channelId, text, ...more }, RETRY)).sequence;
+const history = async (channelId) =>
+  (await scene.root.call('ReadHistory', { channelId, encoding: 'text' }, RETRY)).messages;
+const keptText = (page, channelId) =>
+  page.evaluate(
+    async (id) => JSON.stringify(await (await window.importApp()).copy.vault.get('tail', id)) ?? '',
+    channelId,
+  );
+const storedText = (page) => page.evaluate(() => JSON.stringify({ ...localStorage, ...sessionStorage }));
+const versionButtons = (page) => page.locator('#messages [data-action=versions]');
+
+async function openExposed(client, hash) {
+  const page = await scene.open(client, hash);
+  await exposeApp(page);
+  await page.reload();
+  return page;
+}
+
+async function editLast(page, text) {
+  await page.locator('#composer-text').press('ArrowUp');
+  await page.locator('#composer.is-editing').waitFor();
+  await page.fill('#composer-text', text);
+  await page.keyboard.press('Enter');
+  await see(page, '#messages .message:not(.is-pending)', text);
+}
+
+test('an edit leaves no earlier text in the cluster, in a reader’s history or in the offline copies', async () => {
+  await scene.channel('edits');
+  const targetSequence = await send(scene.ann, 'edits', 'secret one');
+  await send(scene.ann, 'edits', 'secret two', { kind: 'EDIT', targetSequence });
+  const pages = [await openExposed(scene.ann, '#edits'), await openExposed(scene.bob, '#edits')];
+  const [author, reader] = pages;
+  for (const page of pages) await until('the copy', async () => (await keptText(page, 'edits')).includes('secret two'));
+  await reader.hover('#messages .message');
+  await versionButtons(reader).dispatchEvent('click');
+  await see(reader, '#versions-list', 'secret one');
+
+  await editLast(author, 'harmless');
+  assert.doesNotMatch(JSON.stringify(await history('edits')), /secret/);
+  await reader.locator('#versions-dialog').waitFor({ state: 'hidden' });
+  for (const page of pages) {
+    await until('a clean copy', async () => /^(?!.*secret).*harmless/.test(await keptText(page, 'edits')));
+    await see(page, '#messages .text', 'harmless edited');
+    await versionButtons(page).waitFor({ state: 'detached' });
+  }
+
+  await send(scene.ann, 'edits', 'kept beside it', { kind: 'EDIT', targetSequence });
+  await reader.reload();
+  await see(reader, '#messages .text', 'kept beside it edited');
+  await versionButtons(reader).dispatchEvent('click');
+  assert.deepEqual(await reader.locator('#versions-list .text').allTextContents(), ['harmless', 'kept beside it']);
+});
+
+test('before the upgrade is finalized, an edit is stored as a plain one', async () => {
+  await scene.channel('early');
+  await send(scene.ann, 'early', 'first');
+  const page = await scene.open(scene.ann, '#early');
+  await interceptCalls(page, ({ id, params }, socket) => {
+    if (!JSON.stringify(params ?? {}).includes('erasesEarlier')) return false;
+    const error = { code: 9, message: 'too old', data: { reason: 'MEMBER_TOO_OLD' } };
+    socket.send(JSON.stringify({ jsonrpc: '2.0', id, error }));
+    return true;
+  });
+  await see(page, '#messages', 'first');
+  await editLast(page, 'second');
+  await versionButtons(page).waitFor({ state: 'attached' });
+  assert.deepEqual(
+    (await history('early')).map(({ text }) => text),
+    ['first', 'second'],
+  );
+});
+
+test('an unfinished edit forgets the text that another device has destroyed', async () => {
+  await scene.channel('drafts');
+  const targetSequence = await send(scene.ann, 'drafts', 'a secret');
+  const page = await scene.open(scene.ann, '#drafts');
+  await see(page, '#messages', 'a secret');
+  await page.locator('#composer-text').press('ArrowUp');
+  await page.fill('#composer-text', 'unfinished');
+  await until('the draft', async () => /unfinished.*a secret/.test(await storedText(page)));
+  await send(scene.ann, 'drafts', 'harmless', { kind: 'EDIT', targetSequence, erasesEarlier: true });
+  await until('a clean draft', async () => /^(?!.*secret).*unfinished/.test(await storedText(page)));
+  await page.keyboard.press('Enter');
+  await see(page, 'body', 'The message was changed while you were editing it.');
+});
+
+test('a poll says that it was changed after votes, although its earlier text is gone', async () => {
+  await scene.channel('polls');
+  const targetSequence = await send(scene.ann, 'polls', '📊 Ship?\n1️⃣ Yes\n2️⃣ No');
+  await send(scene.bob, 'polls', '1️⃣', { kind: 'REACTION', targetSequence });
+  await send(scene.ann, 'polls', '📊 Ship?\n1️⃣ No\n2️⃣ Yes', { kind: 'EDIT', targetSequence, erasesEarlier: true });
+  const page = await scene.open(scene.bob, '#polls');
+  await see(page, '.poll-note', 'Changed after people had voted');
+  assert.equal(await versionButtons(page).count(), 0);
+});
+
+test('a thread whose first message is purged is read and continued, and the copy drops that message’s edit', async () => {
+  await scene.channel('threads');
+  const root = await send(scene.ann, 'threads', 'perishable');
+  await send(scene.ann, 'threads', 'filler');
+  await send(scene.ann, 'threads', 'an answer', { targetSequence: root, inThread: true });
+  await send(scene.ann, 'threads', 'perishable edit', { kind: 'EDIT', targetSequence: root });
+  const page = await openExposed(scene.bob, '#threads');
+  await until('the copy', async () => (await keptText(page, 'threads')).includes('perishable edit'));
+  await scene.root.call('PurgeChannel', { channelId: 'threads', upToSequence: Number(root) + 1 }, RETRY);
+  await until('a clean copy', async () => /^(?!.*perishable).*an answer/.test(await keptText(page, 'threads')));
+
+  await page.evaluate((hash) => window.location.assign(hash), `#threads/${root}/thread`);
+  await see(page, '#thread', /no longer available.*an answer/);
+  await say(page, 'and another');
+  await see(page, '#thread-messages', 'and another');
+  assert.equal((await history('threads')).at(-1).threadSequence, root);
+  await page.reload();
+  await see(page, '#thread', /no longer available.*an answer.*and another/);
+  await see(page, '#thread-count', '2 replies');
+});
