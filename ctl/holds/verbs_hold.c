@@ -9,9 +9,11 @@
 #include "verbs.h"
 #include "json/json.h"
 
+#include <inttypes.h>
 #include <string.h>
 
 #define HOLD_IDS_MAX 1000 /* people, and channels */
+#define COUNTING_MS 60000 /* GetHold looks at every kept message */
 #define OPTIONS_OF_IDS (OPTION(USERS) | OPTION(CHANNELS))
 
 /* Replaces `*page`, which is NULL at first, with the next one. Free it in every case. */
@@ -44,6 +46,14 @@ static void add_hold(struct table *table, const Raftogram__V1__Hold *hold)
     table_add_text(table, hold->name[0] != '\0' ? hold->name : "-");
     conversation_add_users_cell(table, hold->user_ids, hold->n_user_ids);
     conversation_add_users_cell(table, hold->channel_ids, hold->n_channel_ids);
+}
+
+static void print_hold(const Raftogram__V1__Hold *hold)
+{
+    struct table table = hold_table();
+    add_hold(&table, hold);
+    table_print(&table);
+    table_finish(&table);
 }
 
 static void append_erasures(const Raftogram__V1__ListHoldsResponse *page, struct buf *json)
@@ -101,6 +111,67 @@ static int run_list(struct cluster *cluster, const struct arguments *arguments)
     table_finish(&table);
     buf_finish(&json);
     return code;
+}
+
+/* ---- show ---- */
+
+static int get_hold(struct cluster *cluster, const struct arguments *arguments,
+                    struct answer *refusal, Raftogram__V1__GetHoldResponse **out)
+{
+    Raftogram__V1__GetHoldRequest request = RAFTOGRAM__V1__GET_HOLD_REQUEST__INIT;
+    request.hold_id = arguments->operands[1];
+    const struct cluster_call call = {
+        .kind = CALL_READ,
+        .path = ACCOUNTS_PATH("GetHold"),
+        .what = "hold",
+        .name = request.hold_id,
+        .attempt_ms_min = COUNTING_MS,
+        .refusal = refusal,
+        .request = &request.base,
+        .response = &raftogram__v1__get_hold_response__descriptor,
+    };
+    cluster_set_timeout(cluster, arguments->has_timeout ? arguments->timeout_ms : COUNTING_MS);
+    const int code = cluster_call(cluster, &call, (ProtobufCMessage **)out);
+    cluster_set_timeout(cluster, arguments->timeout_ms);
+    return code;
+}
+
+static const char *plural(uint64_t count)
+{
+    return count == 1 ? "" : "s";
+}
+
+static void print_counts(FILE *file, const Raftogram__V1__GetHoldResponse *counts)
+{
+    accounts_say(file,
+                 "The hold covers %" PRIu64 " conversation%s. Releasing it destroys %" PRIu64
+                 " message%s and %" PRIu64 " file%s that no other hold keeps.",
+                 counts->conversation_count, plural(counts->conversation_count),
+                 counts->kept_message_count, plural(counts->kept_message_count),
+                 counts->kept_file_count, plural(counts->kept_file_count));
+    if (!counts->is_complete) {
+        accounts_say(file, "It is still finding its people's conversations. Until then it covers "
+                           "all, and these numbers may grow.");
+    }
+}
+
+static int run_show(struct cluster *cluster, const struct arguments *arguments)
+{
+    Raftogram__V1__GetHoldResponse *response;
+    const int code = get_hold(cluster, arguments, NULL, &response);
+    if (code != 0) {
+        return code;
+    }
+    if (arguments->is_json) {
+        output_json(&response->base, NULL);
+    } else if (response->hold != NULL) {
+        print_hold(response->hold);
+        print_counts(stdout, response);
+        accounts_say(stdout, "To export all of it: raftogramctl export -format html OUT -hold %s",
+                     response->hold->hold_id);
+    }
+    raftogram__v1__get_hold_response__free_unpacked(response, NULL);
+    return 0;
 }
 
 /* ---- the ids of a hold ---- */
@@ -267,21 +338,31 @@ static int save(struct cluster *cluster, const struct arguments *arguments, stru
     if (code == 0 && arguments->is_json) {
         output_json(&hold.base, NULL);
     } else if (code == 0) {
-        struct table table = hold_table();
-        add_hold(&table, &hold);
-        table_print(&table);
-        table_finish(&table);
+        print_hold(&hold);
     }
     return code;
 }
 
-static int confirm(const struct arguments *arguments, const struct draft *draft, const char *verb)
+/* A hold can end without its counts, which do not exist before the upgrade is finalized. */
+static int confirm(struct cluster *cluster, const struct arguments *arguments,
+                   const struct draft *draft, bool is_release)
 {
+    struct answer refusal;
+    Raftogram__V1__GetHoldResponse *counts = NULL;
+    if (get_hold(cluster, arguments, &refusal, &counts) != 0 || counts == NULL) {
+        accounts_say(stderr, "What the hold keeps cannot be counted; \"hold show\" says why.");
+    } else {
+        print_counts(stderr, counts);
+    }
+    if (counts != NULL && !is_release) {
+        accounts_say(stderr, "Narrowing it destroys at most as much.");
+    }
+    raftogram__v1__get_hold_response__free_unpacked(counts, NULL);
     accounts_say(stderr,
                  "This %s the hold %s. In conversations that no hold covers afterwards, the "
                  "deletions that have waited are carried out for good:",
-                 verb, arguments->operands[1]);
-    accounts_say(stderr, "deleted messages and files, retention, the trash and erasures.");
+                 is_release ? "ends" : "narrows", arguments->operands[1]);
+    accounts_say(stderr, "deleted and expired messages and files, the trash and erasures.");
     print_erasures(stderr, draft->page);
     return prompt_require_yes(arguments, "the hold was not changed");
 }
@@ -308,7 +389,7 @@ static int run_set(struct cluster *cluster, const struct arguments *arguments)
         complain("a new hold needs -users or -channels; see raftogramctl hold -h");
         code = EXIT_USAGE;
     }
-    code = code == 0 && narrows ? confirm(arguments, &draft, "narrows") : code;
+    code = code == 0 && narrows ? confirm(cluster, arguments, &draft, false) : code;
     code = code != 0 ? code : save(cluster, arguments, &draft);
     draft_finish(&draft);
     return code;
@@ -334,7 +415,7 @@ static int run_remove(struct cluster *cluster, const struct arguments *arguments
     }
     struct draft draft = {0};
     int code = edit_for_removal(cluster, arguments, &draft);
-    code = code != 0 ? code : confirm(arguments, &draft, "narrows");
+    code = code != 0 ? code : confirm(cluster, arguments, &draft, false);
     draft_finish(&draft);
     /* Another admin may have added to the hold while the question was open. */
     draft = (struct draft){0};
@@ -350,7 +431,7 @@ static int run_release(struct cluster *cluster, const struct arguments *argument
     request.hold_id = arguments->operands[1];
     struct draft draft = {0};
     int code = draft_load_existing(cluster, request.hold_id, &draft);
-    code = code != 0 ? code : confirm(arguments, &draft, "ends");
+    code = code != 0 ? code : confirm(cluster, arguments, &draft, true);
     draft_finish(&draft);
     if (code != 0) {
         return code;
@@ -367,6 +448,7 @@ static int run_release(struct cluster *cluster, const struct arguments *argument
 
 static const struct action actions[] = {
     {"list", "no arguments", 0, 0, 0, run_list},
+    {"show", "HOLD", 1, 1, 0, run_show},
     {"set", "HOLD", 1, 1, OPTION(NAME) | OPTION(YES) | OPTIONS_OF_IDS, run_set},
     {"remove", "HOLD", 1, 1, OPTION(YES) | OPTIONS_OF_IDS, run_remove},
     {"release", "HOLD", 1, 1, OPTION(YES), run_release},
@@ -377,7 +459,7 @@ static int run_hold(struct cluster *cluster, const struct arguments *arguments)
     const struct action *action =
         action_find(actions, sizeof(actions) / sizeof(actions[0]), arguments);
     if (action == NULL) {
-        complain("hold is followed by list, set, remove or release, not by \"%s\"; see "
+        complain("hold is followed by list, show, set, remove or release, not by \"%s\"; see "
                  "raftogramctl hold -h",
                  arguments->operands[0]);
         return EXIT_USAGE;
@@ -387,19 +469,21 @@ static int run_hold(struct cluster *cluster, const struct arguments *arguments)
 
 const struct verb verb_hold = {
     .name = "hold",
-    .synopsis = "list|set|remove|release [HOLD]",
-    .summary = "Manages legal holds, which stop all deletion",
+    .synopsis = "list|show|set|remove|release [HOLD]",
+    .summary = "Manages legal holds, which keep what is deleted",
     .help = "  list          shows the holds, and the erasures that wait for them\n"
+            "  show HOLD     counts what it covers, and what its release would destroy\n"
             "  set HOLD      creates a hold, or adds to it; what it has stays\n"
-            "    -users U[,...]      covers the conversations that they are in, join or write in\n"
+            "    -users U[,...]      covers the conversations that they ever were or wrote in\n"
             "    -channels ID[,...]  covers these channels\n"
             "    -name NAME          its display name\n"
             "  remove HOLD   takes -users or -channels out of it\n"
             "  release HOLD  ends it\n"
             "    -yes                remove and release do not ask; needed without a terminal\n"
             "\n"
-            "When a conversation's last hold ends, the deletions that have waited are carried out\n"
-            "for good. All of this needs the permission users.\n"
+            "What people or retention delete under a hold disappears as usual, but is kept for\n"
+            "export -hold. It is destroyed when the conversation's last hold ends. All of this\n"
+            "needs the permission users.\n"
             "\n"
             "Examples:\n"
             "  raftogramctl hold set case-17 -users ann,bob -name \"Case 17\"\n"
@@ -408,6 +492,6 @@ const struct verb verb_hold = {
     .operands_min = 1,
     .operands_max = 2,
     .options = OPTION(NAME) | OPTION(YES) | OPTIONS_OF_IDS,
-    .first_operand = "list|set|remove|release",
+    .first_operand = "list|show|set|remove|release",
     .run = run_hold,
 };

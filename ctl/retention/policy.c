@@ -15,7 +15,9 @@ static void take_ages(const Raftogram__V1__RetentionPolicy *policy, uint64_t *ou
 
 struct retention_view retention_view_of(const Raftogram__V1__RetentionPolicyResponse *response)
 {
-    struct retention_view view = {.effective_unix_ms = response->effective_unix_ms};
+    struct retention_view view = {.effective_unix_ms = response->effective_unix_ms,
+                                  .erase_within_ms = response->erase_within_ms,
+                                  .backups_kept_ms = response->backups_kept_ms};
     take_ages(response->policy, view.present_ms);
     take_ages(response->pending != NULL ? response->pending : response->policy, view.pending_ms);
     return view;

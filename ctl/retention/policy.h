@@ -12,6 +12,9 @@ struct retention_view {
     uint64_t present_ms[RETENTION_KIND_COUNT];
     uint64_t pending_ms[RETENTION_KIND_COUNT]; /* the present ages if nothing is pending */
     int64_t effective_unix_ms;                 /* 0: nothing is pending */
+    /* As in RetentionPolicyResponse: 0 unless an admin has asked. */
+    uint64_t erase_within_ms; /* also 0 until the upgrade is finalized */
+    uint64_t backups_kept_ms;
 };
 
 struct retention_view retention_view_of(const Raftogram__V1__RetentionPolicyResponse *response);

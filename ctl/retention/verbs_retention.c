@@ -79,6 +79,25 @@ static void print_table(const struct retention_view *view)
     table_finish(&table);
 }
 
+/* A limit of more than a day is rounded up to days. */
+static const char *format_limit(uint64_t ms, char out[AGE_TEXT_BYTES])
+{
+    return age_format(ms > AGE_DAY_MS ? roundup(ms, AGE_DAY_MS) : ms, out);
+}
+
+static void print_erasure(const struct retention_view *view)
+{
+    char limit[AGE_TEXT_BYTES];
+    if (view->erase_within_ms != 0) {
+        accounts_say(stdout, "What is deleted for good leaves the nodes' disks within %s.",
+                     format_limit(view->erase_within_ms, limit));
+    }
+    if (view->backups_kept_ms != 0) {
+        accounts_say(stdout, "What is deleted for good leaves the scheduled backups within %s.",
+                     format_limit(view->backups_kept_ms, limit));
+    }
+}
+
 /* Frees the response. */
 static void print_policy(const struct arguments *arguments,
                          Raftogram__V1__RetentionPolicyResponse *response)
@@ -88,6 +107,7 @@ static void print_policy(const struct arguments *arguments,
         output_json(&response->base, NULL);
     } else {
         print_table(&view);
+        print_erasure(&view);
     }
     raftogram__v1__retention_policy_response__free_unpacked(response, NULL);
 }
@@ -243,7 +263,17 @@ static void explain(FILE *file, const struct retention_view *view, const struct 
                  is_now ? "" : accounts_format_time(preview->effective_unix_ms, time),
                  preview->message_count, plural(preview->message_count),
                  preview->conversation_count, plural(preview->conversation_count));
-    if (preview->held_conversation_count > 0) {
+    if (preview->pin_count > 0) {
+        accounts_say(file, "That includes %" PRIu64 " pinned message%s.", preview->pin_count,
+                     plural(preview->pin_count));
+    }
+    const bool is_finalized = view->erase_within_ms != 0;
+    if (preview->held_conversation_count > 0 && is_finalized) {
+        accounts_say(file,
+                     "Legal holds cover %" PRIu64 " of these conversations. There the messages "
+                     "disappear too, but are kept for exports.",
+                     preview->held_conversation_count);
+    } else if (preview->held_conversation_count > 0) {
         accounts_say(file, "Legal holds postpone it in %" PRIu64 " more conversation%s.",
                      preview->held_conversation_count, plural(preview->held_conversation_count));
     }
@@ -332,7 +362,8 @@ const struct verb verb_retention = {
     .synopsis = "show|set|cancel [KIND=AGE]...",
     .summary = "Deletes old messages in all conversations",
     .help =
-        "  show             shows how long messages are kept, and a change that is pending\n"
+        "  show             shows how long messages are kept, a change that is pending, and when\n"
+        "                   deleted data leaves the disks and backups\n"
         "  set KIND=AGE...  KIND is public, private or direct. AGE is forever, or like 12h, 90d,\n"
         "                   6w or 2y (365 days each). Other kinds stay, also if they are pending\n"
         "    -delay D         when a shorter age takes effect: like an age, or now (default 7d)\n"

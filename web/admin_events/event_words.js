@@ -55,6 +55,7 @@ const SENTENCES = {
   SetHold: ['hold', (names) => tParts('{actor} created or changed the hold {hold}', names)],
   ReleaseHold: ['hold', (names) => tParts('{actor} released the hold {hold}', names)],
   Backup: ['self', (names) => tParts('{actor} downloaded a backup', names)],
+  Export: ['self', (names) => tParts('{actor} started an export', names)],
   AddChannelMembers: ['guest', (names) => tParts('{actor} added {name} to {channel}', names)],
   CreatePrivateChannel: ['guest', (names) => tParts('{actor} added the guest {name} to {channel}', names)],
   ImportChannel: ['guest', (names) => tParts('{actor} imported the guest {name} into {channel}', names)],

@@ -1,4 +1,5 @@
 // The admin's list of who has changed accounts, groups and channels.
+import { selectedChannelIds, selectionLines } from './event_selection.js';
 import { isPrivateId, labelOf } from '../people/channel_names.js';
 import { findChannel, nameOfChannel } from '../people/channel_pages.js';
 import { icon, make } from '../lib/dom.js';
@@ -85,6 +86,10 @@ function rowOf(event, channels) {
     hold: make('b', { dir: 'ltr' }, target),
     channel: channels.element(channelIdOf(event)),
   });
+  const selection = selectionLines(event, {
+    person: (userId) => nameElement(userId),
+    channel: (id) => channels.element(id),
+  });
   return make(
     'li',
     {},
@@ -92,6 +97,7 @@ function rowOf(event, channels) {
       'div',
       { class: 'row-text' },
       make('span', {}, ...words, splitDetail(event.detail).repeats),
+      ...selection.map((line) => make('div', { class: 'event-selection' }, ...line)),
       ' ',
       make('small', {}, make('time', { datetime: new Date(Number(unixMs)).toISOString() }, timeText(unixMs))),
     ),
@@ -118,7 +124,7 @@ export function eventsTab(admin) {
         { pageToken, limit: ROWS_PER_STEP, ...(id && { [field]: id }) },
         CALL_OPTIONS,
       );
-      await channels.load(events.map(channelIdOf));
+      await channels.load(events.flatMap((event) => [channelIdOf(event), ...selectedChannelIds(event)]));
       return { items: events, next: nextPageToken };
     },
     rowOf: (event) => rowOf(event, channels),

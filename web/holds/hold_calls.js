@@ -9,6 +9,7 @@ import { t } from '../languages/translate.js';
 
 const ID_LENGTH_MAX = 32;
 const SUFFIX_LENGTH = 4;
+const COUNT_OPTIONS = { ...CALL_OPTIONS, timeoutMs: 60000 }; // it looks at every kept message
 
 /** @param {Client} client */
 export async function listHolds(client) {
@@ -20,6 +21,9 @@ export async function listHolds(client) {
     if (!page.hasMore) return { holds, waitingIds: page.waitingErasureUserIds };
   }
 }
+
+/** @type {(client: Client, holdId: string) => Promise<import('../raftogram.js').Methods['GetHold'][1]>} */
+export const countHold = (client, holdId) => client.call('GetHold', { holdId }, COUNT_OPTIONS);
 
 /** @type {(client: Client, userId: string) => Promise<boolean>} */
 export async function isErasureWaiting(client, userId) {

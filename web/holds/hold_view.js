@@ -1,14 +1,14 @@
-// One legal hold: the form that creates or changes it, the command that exports it, and its release.
-import { isPrivateId, labelOf, titleOf } from '../people/channel_names.js';
+// One legal hold: the form that creates or changes it, what it keeps, the command that exports it, and its release.
+import { isPrivateId } from '../people/channel_names.js';
 import { findChannel } from '../people/channel_pages.js';
 import { ChannelPicker } from '../people/channel_picker.js';
 import { confirmed } from '../lib/confirm.js';
 import { make } from '../lib/dom.js';
-import { CALL_OPTIONS, copyButton, field, form, input, select } from '../lib/forms.js';
-import { createHold, replaceHold } from './hold_calls.js';
+import { CALL_OPTIONS, copyButton, describe, field, form, input } from '../lib/forms.js';
+import { countHold, createHold, replaceHold } from './hold_calls.js';
 import { PeoplePicker } from '../people/people_picker.js';
 import { section } from '../lib/tabbed_dialog.js';
-import { sentences, t, tParts } from '../languages/translate.js';
+import { numberText, sentences, t, tParts } from '../languages/translate.js';
 
 /** @typedef {import('../raftogram.js').Client} Client */
 /** @typedef {import('../raftogram.js').Channel} Channel */
@@ -45,6 +45,47 @@ export async function channelsOf(client, channelIds) {
   );
 }
 
+/**
+ * Resolves to the counts, or to why there are none. A hold can be changed and released without them.
+ * @type {(client: Client, hold: Hold) => Promise<HTMLElement>}
+ */
+async function countsOf(client, { holdId }) {
+  try {
+    const { isComplete, conversationCount, keptMessageCount, keptFileCount } = await countHold(client, holdId);
+    const rows = [
+      [t('Conversations covered'), conversationCount],
+      [t('Messages that only this hold keeps'), keptMessageCount],
+      [t('Files that only this hold keeps'), keptFileCount],
+    ].flatMap(([label, count]) => [make('dt', {}, label), make('dd', {}, numberText(Number(count)))]);
+    const searching = t(
+      'It is still finding its people’s conversations. Until then it covers all, and these numbers may grow.',
+    );
+    return make('div', {}, make('dl', { class: 'hold-counts' }, ...rows), isComplete ? null : make('p', {}, searching));
+  } catch (error) {
+    return make('p', {}, sentences(t('What this hold keeps could not be counted.'), describe(error)));
+  }
+}
+
+/** @type {(client: Client, hold: Hold) => HTMLElement} */
+function countsSection(client, hold) {
+  const box = make('div', { id: 'hold-counts', role: 'status' }, make('p', { class: 'part-note' }, t('Loading…')));
+  countsOf(client, hold).then((counts) => box.replaceChildren(counts));
+  return make('section', { class: 'part' }, box);
+}
+
+/** @type {(client: Client, hold: Hold) => Promise<boolean>} */
+const confirmNarrowing = async (client, hold) =>
+  confirmed({
+    title: t('Narrow this hold?'),
+    quote: await countsOf(client, hold),
+    text: sentences(
+      t('It ends for the people and channels that you have removed.'),
+      t('The numbers are for the whole hold, so you may lose less.'),
+      WARNING,
+    ),
+    action: t('Narrow the hold'),
+  });
+
 /** @type {(client: Client, hold: Hold | undefined, chosen: Channel[], onDone: (news: string) => unknown) => HTMLElement} */
 function holdForm(client, hold, chosen, onDone) {
   const name = input(
@@ -61,12 +102,7 @@ function holdForm(client, hold, chosen, onDone) {
     const isNarrower =
       hold?.userIds.some((userId) => !changed.userIds.includes(userId)) ||
       hold?.channelIds.some((channelId) => !changed.channelIds.includes(channelId));
-    const question = {
-      title: t('Narrow this hold?'),
-      text: sentences(t('It ends for the people and channels that you have removed.'), WARNING),
-      action: t('Narrow the hold'),
-    };
-    if (isNarrower && !(await confirmed(question))) return;
+    if (hold && isNarrower && !(await confirmNarrowing(client, hold))) return;
     await (hold ? replaceHold(client, hold, changed) : createHold(client, changed));
     await onDone(t('The hold is saved.'));
   };
@@ -77,57 +113,41 @@ function holdForm(client, hold, chosen, onDone) {
       'fieldset',
       { id: 'hold-people' },
       make('legend', {}, t('People')),
-      make('p', { class: 'part-note' }, t('It covers every conversation that they are in, join or write in.')),
+      make(
+        'p',
+        { class: 'part-note' },
+        t('It covers every conversation that they are or ever were in, or have written or reacted in.'),
+      ),
       people.element,
     ),
     make('fieldset', { id: 'hold-channels' }, make('legend', {}, t('Channels')), channels.element),
   );
 }
 
-/** @param {string} word */
-const forShell = (word) => (/^\w[\w.-]*$/.test(word) ? word : `'${word.replaceAll("'", String.raw`'\''`)}'`);
-
 /** @param {string} text */
 const literal = (text) => make('code', { class: 'hold-literal', dir: 'ltr', translate: 'no' }, text);
 
-/** @type {(hold: Hold, channels: Channel[]) => HTMLElement} */
-function exportSection({ userIds }, channels) {
-  /** @type {[string, string][]} */
-  const people = userIds.map((userId) => [`@${userId}`, `-user ${forShell(userId)}`]); // not translated: a flag
-  /** @type {[string, string][]} */
-  const places = channels.map((channel) => [
-    labelOf({ name: titleOf(channel, '') || channel.channelId, isPrivate: channel.isPrivate }),
-    `-channel ${forShell(channel.channelId)}`, // not translated: a flag
-  ]);
-  const subject = select('hold-subject', [...people, ...places]);
-  const result = make('div');
-  const draw = () => {
-    const command = `raftogramctl export -format html OUT ${subject.value} -private -deleted`; // not translated: a command
-    const code = make('code', { id: 'hold-command', dir: 'ltr', translate: 'no' }, command);
-    result.replaceChildren(
-      code,
-      copyButton(command, () => getSelection()?.selectAllChildren(code)),
-    );
-  };
-  subject.addEventListener('change', draw);
-  draw();
+/** @type {(hold: Hold) => HTMLElement} A hold's id needs no quotes in a shell. */
+function exportSection({ holdId }) {
+  const command = `raftogramctl export -format html OUT -hold ${holdId}`; // not translated: a command
+  const code = make('code', { id: 'hold-command', dir: 'ltr', translate: 'no' }, command);
   const note = tParts(
-    'This command writes a channel, or the conversations that a person has written in, as web pages, with deleted messages. Replace {folder} with a new folder. For a period, add {since} and {before}.',
+    'This command writes all that the hold covers as web pages, with deleted messages. Replace {folder} with a new folder. For a period, add {since} and {before}.',
     { folder: literal('OUT'), since: literal('-since'), before: literal('-before') }, // not translated: parts of the command
   );
   return section(
     t('Export for a lawyer'),
     '',
     make('p', { class: 'part-note' }, ...note),
-    subject.length > 1 ? field(t('Person or channel'), subject) : null,
-    result,
+    code,
+    copyButton(command, () => getSelection()?.selectAllChildren(code)),
   );
 }
 
 /** @type {(client: Client, hold: Hold, onDone: (news: string) => unknown) => HTMLElement} */
 function releaseSection(client, hold, onDone) {
   const action = async () => {
-    const quote = hold.name || hold.holdId;
+    const quote = make('div', {}, make('b', {}, hold.name || hold.holdId), await countsOf(client, hold));
     if (!(await confirmed({ title: t('Release this hold?'), quote, text: WARNING, action: t('Release the hold') })))
       return;
     await replaceHold(client, hold, null);
@@ -147,7 +167,8 @@ function releaseSection(client, hold, onDone) {
  * @param {(news: string) => unknown} onDone
  */
 export const holdView = (client, hold, channels, onDone) => [
+  hold ? countsSection(client, hold) : null,
   make('section', { class: 'part' }, holdForm(client, hold, channels, onDone)),
-  hold ? exportSection(hold, channels) : null,
+  hold ? exportSection(hold) : null,
   hold ? releaseSection(client, hold, onDone) : null,
 ];

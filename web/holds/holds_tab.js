@@ -87,7 +87,7 @@ export function holdsTab({ client }, show) {
       section(
         '',
         t(
-          'Nothing is destroyed in a conversation on legal hold. What people delete there is kept for exports. Only admins see holds.',
+          'In a conversation on legal hold, whatever people or retention delete disappears as usual, but is kept for exports. Only admins see holds.',
         ),
       ),
       button(t('New hold'), () => open(), 'button primary'),

@@ -73,14 +73,46 @@ function ageField({ id, label }, ageMs) {
   };
 }
 
+/** @param {Policies} known */
+const isFinalized = ({ eraseWithinMs }) => Number(eraseWithinMs) > 0;
+
+/** @type {(count: number, known: Policies) => string} */
+const holdsText = (count, known) =>
+  isFinalized(known)
+    ? t('Conversations on hold among them: {count}. Their messages disappear too, but are kept for exports.', {
+        count: numberText(count),
+      })
+    : tn(
+        '{count} conversation is on hold, and loses its old messages when that ends.',
+        '{count} conversations are on hold, and lose their old messages when that ends.',
+        count,
+      );
+
+/** @param {string} limitMs One of more than a day is rounded up to days. */
+const limitText = (limitMs) =>
+  ageText(Number(limitMs) > UNITS.day ? Math.ceil(Number(limitMs) / UNITS.day) * UNITS.day : Number(limitMs));
+
+/** @param {Policies} known */
+const erasureText = (known) =>
+  sentences(
+    isFinalized(known)
+      ? t('What is deleted for good leaves the servers’ disks within {time}.', { time: limitText(known.eraseWithinMs) })
+      : t('Until the upgrade is finalized, deleted data can stay on the servers’ disks.'),
+    Number(known.backupsKeptMs) > 0 &&
+      t('It leaves the scheduled backups within {time}.', { time: limitText(known.backupsKeptMs) }),
+    t('Exports, and backups made by hand, keep it.'),
+  );
+
 /**
  * Says what a policy will delete, and resolves to whether the admin wants that.
  * @param {Client} client
  * @param {Policy} policy
+ * @param {Policies} known
  */
-async function confirmDeleting(client, policy) {
+async function confirmDeleting(client, policy, known) {
   const preview = await client.call('PreviewRetentionPolicy', policy, PREVIEW_OPTIONS);
   const [conversations, onHold] = [Number(preview.conversationCount), Number(preview.heldConversationCount)];
+  const pins = Number(preview.pinCount);
   const time = timeText(preview.effectiveUnixMs);
   const loss = t('On {time}, this deletes old messages and their files for good.', { time });
   const counts = t('Conversations: {conversations}. Messages: about {messages}.', {
@@ -92,16 +124,11 @@ async function confirmDeleting(client, policy) {
     quote: ageList(policy),
     text: sentences(
       conversations > 0
-        ? sentences(loss, counts)
+        ? sentences(loss, counts, pins > 0 && t('Pinned messages among them: {count}.', { count: numberText(pins) }))
         : t('This takes effect on {time}. It deletes nothing at first, and then each message that reaches its age.', {
             time,
           }),
-      onHold > 0 &&
-        tn(
-          '{count} conversation is on hold, and loses its old messages when that ends.',
-          '{count} conversations are on hold, and lose their old messages when that ends.',
-          onHold,
-        ),
+      onHold > 0 && holdsText(onHold, known),
       t('You can take it back until that date.'),
     ),
     action: t('Schedule the deletion'),
@@ -113,8 +140,6 @@ export function retentionTab({ client }) {
   const outcome = new Outcome();
   const content = make('div', { id: 'retention' }, make('p', { class: 'part-note' }, t('Loading…')));
   const read = () => client.call('GetRetentionPolicy', {}, CALL_OPTIONS);
-  // Another admin may have changed it since it was shown.
-  const readPresent = async () => (await held('SetRetentionPolicy', read)).policy;
   /** @param {Policy} policy */
   const save = async (policy) => draw(await client.call('SetRetentionPolicy', policy, CALL_OPTIONS));
 
@@ -145,9 +170,9 @@ export function retentionTab({ client }) {
     const fields = KINDS.map((kind) => ageField(kind, Number(shown[kind.key])));
     const action = async () => {
       const policy = /** @type {Policy} */ (Object.fromEntries(KINDS.map(({ key }, i) => [key, fields[i].read()])));
-      const present = await readPresent();
-      const deletesMore = KINDS.some(({ key }) => isShorter(Number(policy[key]), Number(present[key])));
-      if (deletesMore && !(await confirmDeleting(client, policy))) return;
+      const now = await held('SetRetentionPolicy', read); // another admin may have changed it since it was shown
+      const deletesMore = KINDS.some(({ key }) => isShorter(Number(policy[key]), Number(now.policy[key])));
+      if (deletesMore && !(await confirmDeleting(client, policy, now))) return;
       await save(policy);
       outcome.tell(t('The policy is saved.'));
     };
@@ -157,7 +182,11 @@ export function retentionTab({ client }) {
   /** @param {Policies} known */
   function draw(known) {
     policies.value = known;
-    content.replaceChildren(known.pending ? pendingPart(known) : '', policyForm(known.pending ?? known.policy));
+    content.replaceChildren(
+      known.pending ? pendingPart(known) : '',
+      policyForm(known.pending ?? known.policy),
+      make('p', { id: 'retention-erasure', class: 'part-note' }, erasureText(known)),
+    );
   }
 
   outcome.attempt(async () => draw(await read().finally(() => content.replaceChildren())));

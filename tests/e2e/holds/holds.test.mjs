@@ -1,9 +1,10 @@
 // Legal holds in the admin's area.
 import assert from 'node:assert/strict';
 import { afterEach, test } from 'node:test';
+import { until } from '../../integration/lib/cluster.mjs';
 import { openAdmin } from '../lib/admin.mjs';
 import { findings } from '../lib/axe.mjs';
-import { RETRY, office, press, see } from '../lib/office.mjs';
+import { RETRY, interceptCalls, office, press, see } from '../lib/office.mjs';
 
 const scene = office();
 
@@ -42,11 +43,9 @@ test('holds with the same name get their own ids, and each shows its export comm
   assert.deepEqual(both.map(({ userIds, channelIds }) => `${userIds}/${channelIds}`).sort(), ['/closed', 'ann/']);
   for (const { holdId } of both) assert.match(holdId, /^hold-2031-muller-b-v-b-us-[0-9a-f]{4}$/);
   await page.locator('#hold-list button', { hasText: '<b>v.</b> us 1 person' }).click();
-  await see(page, '#hold-command', /^raftogramctl export -format html OUT -user ann -private -deleted$/);
+  const { holdId } = both.find(({ userIds }) => userIds.length > 0);
+  await see(page, '#hold-command', new RegExp(`^raftogramctl export -format html OUT -hold ${holdId}$`));
   assert.deepEqual(await findings(page), []);
-  await press(page, 'Back', '#admin-page');
-  await page.locator('#hold-list button', { hasText: '1 channel' }).click();
-  await see(page, '#hold-command', /^raftogramctl export -format html OUT -channel closed -private -deleted$/);
   await openAdmin(page, 'Events');
   await see(page, '#event-list', `created or changed the hold ${both[0].holdId}`);
 });
@@ -85,15 +84,55 @@ test('narrowing and releasing warn first, and never drop what another admin has 
   assert.deepEqual(await holds(), []);
 });
 
-test('the export command quotes a channel’s id, and a held channel cannot be deleted from the trash', async () => {
-  const channelId = "it's $HOME";
+test('the page and its questions count what only this hold keeps, or say why they cannot', async () => {
+  await scene.channel('kept');
+  await call('SetHold', { holdId: 'case', channelIds: ['kept'] });
+  await until('the hold', async () => (await call('GetHold', { holdId: 'case' })).isComplete);
+  const sendAndDelete = async () => {
+    const { sequence } = await call('SendMessage', { channelId: 'kept', text: 'evidence' });
+    await call('SendMessage', { channelId: 'kept', kind: 'DELETE', targetSequence: sequence });
+  };
+  await sendAndDelete();
+  const page = await openTab('Holds');
+  await page.click('#hold-list button');
+  await see(page, '#hold-counts', /^Conversations covered1Messages that only this hold keeps1Files .*0$/);
+  await sendAndDelete();
+  await press(page, 'Release…');
+  await see(page, '#confirm-dialog', 'Messages that only this hold keeps2');
+  await press(page, 'Cancel', '#confirm-dialog');
+
+  await interceptCalls(page, ({ id, method }, socket) => {
+    if (method !== 'GetHold') return false;
+    const error = { code: 9, message: 'too old', data: { reason: 'MEMBER_TOO_OLD' } };
+    socket.send(JSON.stringify({ jsonrpc: '2.0', id, error }));
+    return true;
+  });
+  await openAdmin(page, 'Holds');
+  await page.click('#hold-list button');
+  await press(page, 'Release…');
+  await see(page, '#confirm-dialog', /could not be counted.*finalized/);
+  await press(page, 'Release the hold', '#confirm-dialog');
+  await see(page, '#admin-page', 'No holds yet.');
+});
+
+test('events name what a hold has gained or lost, and a held channel cannot be deleted from the trash', async () => {
+  const channelId = "it's 100%, a=b";
   await call('CreateChannel', { channelId });
   await call('SetHold', { holdId: 'case', userIds: ['ann'], channelIds: [channelId] });
   await call('TrashChannel', { channelId });
-  const page = await openTab('Holds');
-  await page.click('#hold-list button');
-  await page.selectOption('#hold-subject', { label: `#${channelId}` });
-  await see(page, '#hold-command', String.raw`-channel 'it'\''s $HOME' -private`);
+  await call('SetHold', { holdId: 'case', userIds: ['bob'], channelIds: [channelId] });
+  await call('Export', {
+    format: 'html',
+    userIds: ['ann'],
+    channelIds: [channelId],
+    sinceUnixMs: 1e12,
+    hasPrivate: true,
+  });
+  const page = await openTab('Events');
+  await see(page, '#event-list', `the hold caseAdded: ann, #${channelId}`);
+  await see(page, '#event-list', 'the hold caseAdded: bobRemoved: ann');
+  await see(page, '#event-list', `started an exportSelected: ann, #${channelId}From`);
+  await see(page, '#event-list', /2001.* · With private conversations · Format: html/);
   await openAdmin(page, 'Trash');
   await press(page, `Delete now: #${channelId}`);
   await press(page, 'Delete permanently');

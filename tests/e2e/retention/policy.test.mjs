@@ -24,7 +24,11 @@ async function openTab() {
 
 test('a policy says what it will delete before it is saved, and is taken back with one click', async () => {
   for (const text of ['one', 'two', 'three']) await send('general', text);
+  await send('general', '👍', { kind: 'REACTION', targetSequence: 1 });
+  await scene.root.call('SetPinned', { channelId: 'general', sequence: 1, isPinned: true }, RETRY);
+  await scene.root.call('SetHold', { holdId: 'case', channelIds: ['general'] }, RETRY);
   const page = await openTab();
+  await see(page, '#retention-erasure', 'leaves the servers’ disks within 7 days.');
   await page.selectOption('#retention-public-unit', 'days');
   await page.fill('#retention-public', '2');
   await page.selectOption('#retention-direct-unit', 'years');
@@ -32,6 +36,8 @@ test('a policy says what it will delete before it is saved, and is taken back wi
   await press(page, 'Save', '#retention-form');
   await see(page, '#confirm-dialog', /Public channels2 daysPrivate channelsfor everDirect messages2 years/);
   await see(page, '#confirm-text', /^On .+ for good\. Conversations: 1\. Messages: about 3\./);
+  await see(page, '#confirm-text', /Pinned messages among them: 1\. Conversations on hold among them: 1\. .*kept for/);
+  await scene.root.call('ReleaseHold', { holdId: 'case' }, RETRY);
   await press(page, 'Cancel', '#confirm-dialog');
   await page.locator('#retention-form [type=submit]:not([aria-disabled])').waitFor();
   assert.ok(!(await get()).pending);

@@ -54,6 +54,21 @@ test('set only adds; remove and release say what follows, and ask', async () => 
   assert.deepEqual(await holds(), []);
 });
 
+test('show, remove and release count what only this hold keeps', async () => {
+  await target.call('CreateChannel', { channelId: 'kept' });
+  await text('hold', 'set', 'case', '-channels', 'kept,free');
+  const { sequence } = await target.call('SendMessage', { channelId: 'kept', payload: base64('evidence') });
+  await target.call('SendMessage', { channelId: 'kept', kind: 'DELETE', targetSequence: sequence });
+  await until('the hold', async () => (await json('hold', 'show', 'case')).isComplete);
+  assert.equal((await json('hold', 'show', 'case')).keptMessageCount, '1');
+  const counts = /covers 2 conversations\. Releasing it destroys 1 message and 0 files/;
+  assert.match(await text('hold', 'show', 'case'), counts);
+  assert.match(await refusal(2, 'remove', 'case', '-channels', 'kept'), counts);
+  assert.match(await refusal(2, 'release', 'case'), counts);
+  assert.deepEqual(await json('hold', 'release', 'case', '-yes'), {});
+  assert.match(await refusal(1, 'show', 'case'), /HOLD_NOT_FOUND/);
+});
+
 test('set asks before it replaces what a salvage has left of a hold', async () => {
   await target.call('CreateChannel', { channelId: '*' });
   await target.call('SetHold', { holdId: 'lost', name: 'Damaged: covers everything', channelIds: ['*'] });

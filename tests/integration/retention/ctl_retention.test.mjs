@@ -65,6 +65,18 @@ test('every age is read alike: 6m is ambiguous, and 1y is a year', async () => {
   for (const age of ['1d1y', '1m1min', 'd', '101y']) await target.run(commands[0](age), { code: 2 });
 });
 
+test('the preview names pins and holds, and show says when data leaves the disks', async () => {
+  await target.run(['channel', 'create', 'pinned']);
+  const { sequence } = await target.call('SendMessage', { channelId: 'pinned', payload: 'aGk=' });
+  await target.call('SetPinned', { channelId: 'pinned', sequence, isPinned: true });
+  await target.call('SetHold', { holdId: 'pins', channelIds: ['pinned'] });
+  const { stdout } = await run('set', 'public=1d', '-dry-run');
+  assert.match(stdout, /includes 1 pinned message\.\nLegal holds cover 1 of these .* kept for exports/);
+  await target.call('ReleaseHold', { holdId: 'pins' });
+  await target.call('DeleteChannel', { channelId: 'pinned' });
+  assert.match((await run('show')).stdout, /leaves the nodes' disks within 7 days/);
+});
+
 test('other kinds stay as they are, and only -delay brings a pending date closer', async () => {
   await run('set', 'public=2y', '-delay', 'now', '-yes');
   await run('set', 'direct=90d', '-delay', '30d');
