@@ -688,12 +688,15 @@ export interface Methods {
     eraseWithinMs: string; backupsKeptMs: string }];
   PreviewRetentionPolicy: [{ publicMaxAgeMs?: string | number; privateMaxAgeMs?: string | number;
     directMaxAgeMs?: string | number; delayMs?: string | number }, { effectiveUnixMs: string; conversationCount: string;
-    messageCount: string; heldConversationCount: string }];
+    messageCount: string; heldConversationCount: string; pinCount: string }];
   SetHold: [{ holdId?: string; name?: string; userIds?: ReadonlyArray<string>; channelIds?: ReadonlyArray<string> },
     Empty];
   ReleaseHold: [{ holdId?: string }, Empty];
   ListHolds: [{ afterHoldId?: string }, { holds: Array<{ holdId: string; name: string; userIds: Array<string>;
     channelIds: Array<string> }>; hasMore: boolean; waitingErasureUserIds: Array<string> }];
+  GetHold: [{ holdId?: string }, { hold: { holdId: string; name: string; userIds: Array<string>;
+    channelIds: Array<string> }; isComplete: boolean; conversationCount: string; keptMessageCount: string;
+    keptFileCount: string }];
   GetOrganization: [Empty, { name: string; logoUrl: string; callUrl: string; patterns: Array<{ prefix: string;
     url: string }> }];
   GetLogo: [Empty, { image: string; contentType: string; logoUrl: string }];
@@ -924,6 +927,8 @@ export interface Methods {
   TransferLeadership: [{ targetNodeId?: string }, { leaderId: string; term: string }];
   Compact: [Empty, { damagedFolders: Array<string>; deletedObjectCount?: string }];
   ListKeys: [{ afterKey?: string; limit?: number; prefix?: string }, { keys: Array<string>; hasMore: boolean }];
+  Export: [{ format?: string; userIds?: ReadonlyArray<string>; channelIds?: ReadonlyArray<string>; holdId?: string;
+    sinceUnixMs?: string | number; beforeUnixMs?: string | number; hasPrivate?: boolean; hasDeleted?: boolean }, Empty];
   TakeBackup: [{ takeOwnership?: boolean }, { backupId: string; unixMs: string; isUnchanged: boolean;
     storedBytes: string }];
   Verify: [Empty, { index: string; isConsistent: boolean; members: Array<{ nodeId: string; index: string;

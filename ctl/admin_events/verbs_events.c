@@ -25,7 +25,8 @@ struct listing {
 static bool may_lack_target(const char *method)
 {
     return strcmp(method, "CreateInvite") == 0 || strcmp(method, "Backup") == 0 ||
-           strcmp(method, "SetLinks") == 0 || strcmp(method, "SetRetentionPolicy") == 0;
+           strcmp(method, "Export") == 0 || strcmp(method, "SetLinks") == 0 ||
+           strcmp(method, "SetRetentionPolicy") == 0;
 }
 
 static void add_event(struct listing *listing, const Raftogram__V1__AdminEvent *event)

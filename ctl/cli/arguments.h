@@ -113,6 +113,7 @@ struct arguments {
     struct mappings users;
     struct mappings channel_ids;  /* each -channel */
     const char *backup;           /* a path, as given; NULL: not given */
+    const char *hold_id;          /* NULL: not given */
     const char *team;             /* NULL: not given */
     const char *files_token_file; /* a path; NULL: not given */
     const char *files_origin;     /* NULL: not given */

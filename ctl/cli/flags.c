@@ -346,6 +346,11 @@ const struct flag flags[FLAGS_COUNT] = {
                      .summary = "export from this backup",
                      .repeat = REPEAT_FAILS},
     [FLAG_DELETED] = {.name = "deleted", .summary = "also what a hold has kept, and the trash"},
+    [FLAG_HOLD] = {.name = "hold",
+                   TEXT(hold_id),
+                   .value = "ID",
+                   .summary = "export all that this hold covers",
+                   .repeat = REPEAT_FAILS},
 };
 
 const struct flag *flag_of_options(option_set options)

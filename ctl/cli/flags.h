@@ -113,6 +113,7 @@ enum flag_id {
     FLAG_FILE_TYPE,
     FLAG_BACKUP,
     FLAG_DELETED,
+    FLAG_HOLD,
     FLAGS_COUNT,
 };
 /* An abbreviation that fits a flag before one of these never means a later one, so that new flags
@@ -120,7 +121,7 @@ enum flag_id {
 #define FLAGS_FIRST_LATE                                                                     \
     FLAG_INVITE, FLAG_FILE, FLAG_FORMAT, FLAG_CREATOR, FLAG_THREAD, FLAG_ACME, FLAG_DRY_RUN, \
         FLAG_REPLICA, FLAG_QUICK, FLAG_WITHOUT, FLAG_GUEST, FLAG_BACKUP_KEY, FLAG_KINDS,     \
-        FLAG_BACKUP
+        FLAG_BACKUP, FLAG_HOLD
 
 /* Every subcommand takes the flags before this one. The others are options. */
 #define FLAGS_FIRST_OPTION FLAG_AUTHOR

@@ -41,7 +41,9 @@ enum dispatch_method_id {
     DISPATCH_LIST_KEYS,
     DISPATCH_GET_PRESENCE,
     DISPATCH_SEND_SIGNAL,
-    DISPATCH_BACKUP, /* streaming: dispatch_stream_open() */
+    DISPATCH_BACKUP,       /* streaming: dispatch_stream_open() */
+    DISPATCH_BACKUP_FILES, /* the same */
+    DISPATCH_EXPORT,
     DISPATCH_VERIFY,
     DISPATCH_UPDATE_CHANNEL,
     DISPATCH_PURGE_CHANNEL,

@@ -14,6 +14,7 @@
 #include "services/channels/channels.h"
 #include "services/cluster/cluster.h"
 #include "services/emoji/emoji.h"
+#include "services/export/export.h"
 #include "services/files/files.h"
 #include "services/groups/groups.h"
 #include "services/holds/holds.h"
@@ -86,5 +87,6 @@ const struct service *const services[] = {
     &holds_service,
     &provisioning_service,
     &activity_service,
+    &export_service,
     NULL,
 };

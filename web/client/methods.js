@@ -4,10 +4,10 @@
 // prettier-ignore
 export const READS = new Set([
   'Discover', 'FindChannelName', 'FindImported', 'GetActivity', 'GetAssistantThreads', 'GetAvatar', 'GetEmoji',
-  'GetInteraction', 'GetLoginOptions', 'GetLogo', 'GetMailStatus', 'GetNotifications', 'GetOnline', 'GetOrganization',
-  'GetPresence', 'GetProvisioningStatus', 'GetRetentionPolicy', 'GetThreads', 'GetUsers', 'GetViews', 'ListAdminEvents',
-  'ListApps', 'ListChannelMembers', 'ListChannels', 'ListCommands', 'ListEmoji', 'ListFileUsage', 'ListGroups',
-  'ListHandovers', 'ListHolds', 'ListHooks', 'ListInbox', 'ListKeys', 'ListPins', 'ListPreferences',
+  'GetHold', 'GetInteraction', 'GetLoginOptions', 'GetLogo', 'GetMailStatus', 'GetNotifications', 'GetOnline',
+  'GetOrganization', 'GetPresence', 'GetProvisioningStatus', 'GetRetentionPolicy', 'GetThreads', 'GetUsers', 'GetViews',
+  'ListAdminEvents', 'ListApps', 'ListChannelMembers', 'ListChannels', 'ListCommands', 'ListEmoji', 'ListFileUsage',
+  'ListGroups', 'ListHandovers', 'ListHolds', 'ListHooks', 'ListInbox', 'ListKeys', 'ListPins', 'ListPreferences',
   'ListProvisionedGroups', 'ListProvisionedUsers', 'ListScheduled', 'ListThreads', 'ListTokens', 'ListTrash',
   'ListUnread', 'ListUsers', 'PreviewRetentionPolicy', 'Read', 'ReadHistory', 'ReadInteraction', 'ReadRelated',
   'ReadReplies', 'ReadStreams', 'ReadThread', 'SearchMessages', 'Status', 'SuggestUserId', 'WhoAmI',

@@ -5500,11 +5500,14 @@ func (x *RetentionPolicyResponse) GetBackupsKeptMs() uint64 {
 }
 
 type PreviewRetentionPolicyResponse struct {
-	state                 protoimpl.MessageState `protogen:"open.v1"`
-	EffectiveUnixMs       int64                  `protobuf:"varint,1,opt,name=effective_unix_ms,json=effectiveUnixMs,proto3" json:"effective_unix_ms,omitempty"`                   // when the policy would be in effect in full
-	ConversationCount     uint64                 `protobuf:"varint,2,opt,name=conversation_count,json=conversationCount,proto3" json:"conversation_count,omitempty"`               // that would have lost messages by then
-	MessageCount          uint64                 `protobuf:"varint,3,opt,name=message_count,json=messageCount,proto3" json:"message_count,omitempty"`                              // that they would lose, with edits and reactions
-	HeldConversationCount uint64                 `protobuf:"varint,4,opt,name=held_conversation_count,json=heldConversationCount,proto3" json:"held_conversation_count,omitempty"` // further ones, which would lose messages once their holds end
+	state             protoimpl.MessageState `protogen:"open.v1"`
+	EffectiveUnixMs   int64                  `protobuf:"varint,1,opt,name=effective_unix_ms,json=effectiveUnixMs,proto3" json:"effective_unix_ms,omitempty"`     // when the policy would be in effect in full
+	ConversationCount uint64                 `protobuf:"varint,2,opt,name=conversation_count,json=conversationCount,proto3" json:"conversation_count,omitempty"` // that would have lost messages by then
+	MessageCount      uint64                 `protobuf:"varint,3,opt,name=message_count,json=messageCount,proto3" json:"message_count,omitempty"`                // that they would lose; edits, reactions and deleted messages are not counted
+	// Of those conversations, the ones in which a hold would keep the messages for exports. Before the upgrade is
+	// finalized: further ones, which would lose messages once their holds end.
+	HeldConversationCount uint64 `protobuf:"varint,4,opt,name=held_conversation_count,json=heldConversationCount,proto3" json:"held_conversation_count,omitempty"`
+	PinCount              uint64 `protobuf:"varint,5,opt,name=pin_count,json=pinCount,proto3" json:"pin_count,omitempty"` // the pinned ones among the messages
 	unknownFields         protoimpl.UnknownFields
 	sizeCache             protoimpl.SizeCache
 }
@@ -5563,6 +5566,13 @@ func (x *PreviewRetentionPolicyResponse) GetMessageCount() uint64 {
 func (x *PreviewRetentionPolicyResponse) GetHeldConversationCount() uint64 {
 	if x != nil {
 		return x.HeldConversationCount
+	}
+	return 0
+}
+
+func (x *PreviewRetentionPolicyResponse) GetPinCount() uint64 {
+	if x != nil {
+		return x.PinCount
 	}
 	return 0
 }
@@ -5923,6 +5933,127 @@ func (x *ListHoldsResponse) GetWaitingErasureUserIds() []string {
 	return nil
 }
 
+type GetHoldRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	HoldId        string                 `protobuf:"bytes,1,opt,name=hold_id,json=holdId,proto3" json:"hold_id,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *GetHoldRequest) Reset() {
+	*x = GetHoldRequest{}
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[97]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *GetHoldRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*GetHoldRequest) ProtoMessage() {}
+
+func (x *GetHoldRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[97]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use GetHoldRequest.ProtoReflect.Descriptor instead.
+func (*GetHoldRequest) Descriptor() ([]byte, []int) {
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{97}
+}
+
+func (x *GetHoldRequest) GetHoldId() string {
+	if x != nil {
+		return x.HoldId
+	}
+	return ""
+}
+
+type GetHoldResponse struct {
+	state             protoimpl.MessageState `protogen:"open.v1"`
+	Hold              *Hold                  `protobuf:"bytes,1,opt,name=hold,proto3" json:"hold,omitempty"`
+	IsComplete        bool                   `protobuf:"varint,2,opt,name=is_complete,json=isComplete,proto3" json:"is_complete,omitempty"`                      // it has found all its people's conversations; until then, every conversation is covered
+	ConversationCount uint64                 `protobuf:"varint,3,opt,name=conversation_count,json=conversationCount,proto3" json:"conversation_count,omitempty"` // that it names or has found
+	// What only this hold still keeps, which its release destroys. Edits and reactions are not counted.
+	KeptMessageCount uint64 `protobuf:"varint,4,opt,name=kept_message_count,json=keptMessageCount,proto3" json:"kept_message_count,omitempty"`
+	KeptFileCount    uint64 `protobuf:"varint,5,opt,name=kept_file_count,json=keptFileCount,proto3" json:"kept_file_count,omitempty"` // the same
+	unknownFields    protoimpl.UnknownFields
+	sizeCache        protoimpl.SizeCache
+}
+
+func (x *GetHoldResponse) Reset() {
+	*x = GetHoldResponse{}
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[98]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *GetHoldResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*GetHoldResponse) ProtoMessage() {}
+
+func (x *GetHoldResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[98]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use GetHoldResponse.ProtoReflect.Descriptor instead.
+func (*GetHoldResponse) Descriptor() ([]byte, []int) {
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{98}
+}
+
+func (x *GetHoldResponse) GetHold() *Hold {
+	if x != nil {
+		return x.Hold
+	}
+	return nil
+}
+
+func (x *GetHoldResponse) GetIsComplete() bool {
+	if x != nil {
+		return x.IsComplete
+	}
+	return false
+}
+
+func (x *GetHoldResponse) GetConversationCount() uint64 {
+	if x != nil {
+		return x.ConversationCount
+	}
+	return 0
+}
+
+func (x *GetHoldResponse) GetKeptMessageCount() uint64 {
+	if x != nil {
+		return x.KeptMessageCount
+	}
+	return 0
+}
+
+func (x *GetHoldResponse) GetKeptFileCount() uint64 {
+	if x != nil {
+		return x.KeptFileCount
+	}
+	return 0
+}
+
 type GetLogoRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
@@ -5931,7 +6062,7 @@ type GetLogoRequest struct {
 
 func (x *GetLogoRequest) Reset() {
 	*x = GetLogoRequest{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[97]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[99]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5943,7 +6074,7 @@ func (x *GetLogoRequest) String() string {
 func (*GetLogoRequest) ProtoMessage() {}
 
 func (x *GetLogoRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[97]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[99]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5956,7 +6087,7 @@ func (x *GetLogoRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetLogoRequest.ProtoReflect.Descriptor instead.
 func (*GetLogoRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{97}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{99}
 }
 
 type GetLogoResponse struct {
@@ -5970,7 +6101,7 @@ type GetLogoResponse struct {
 
 func (x *GetLogoResponse) Reset() {
 	*x = GetLogoResponse{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[98]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[100]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5982,7 +6113,7 @@ func (x *GetLogoResponse) String() string {
 func (*GetLogoResponse) ProtoMessage() {}
 
 func (x *GetLogoResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[98]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[100]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5995,7 +6126,7 @@ func (x *GetLogoResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetLogoResponse.ProtoReflect.Descriptor instead.
 func (*GetLogoResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{98}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{100}
 }
 
 func (x *GetLogoResponse) GetImage() []byte {
@@ -6031,7 +6162,7 @@ type ListAdminEventsRequest struct {
 
 func (x *ListAdminEventsRequest) Reset() {
 	*x = ListAdminEventsRequest{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[99]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[101]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6043,7 +6174,7 @@ func (x *ListAdminEventsRequest) String() string {
 func (*ListAdminEventsRequest) ProtoMessage() {}
 
 func (x *ListAdminEventsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[99]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[101]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6056,7 +6187,7 @@ func (x *ListAdminEventsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListAdminEventsRequest.ProtoReflect.Descriptor instead.
 func (*ListAdminEventsRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{99}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{101}
 }
 
 func (x *ListAdminEventsRequest) GetLimit() uint32 {
@@ -6108,7 +6239,7 @@ type AdminEvent struct {
 
 func (x *AdminEvent) Reset() {
 	*x = AdminEvent{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[100]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[102]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6120,7 +6251,7 @@ func (x *AdminEvent) String() string {
 func (*AdminEvent) ProtoMessage() {}
 
 func (x *AdminEvent) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[100]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[102]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6133,7 +6264,7 @@ func (x *AdminEvent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AdminEvent.ProtoReflect.Descriptor instead.
 func (*AdminEvent) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{100}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{102}
 }
 
 func (x *AdminEvent) GetUnixMs() int64 {
@@ -6200,7 +6331,7 @@ type ListAdminEventsResponse struct {
 
 func (x *ListAdminEventsResponse) Reset() {
 	*x = ListAdminEventsResponse{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[101]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[103]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6212,7 +6343,7 @@ func (x *ListAdminEventsResponse) String() string {
 func (*ListAdminEventsResponse) ProtoMessage() {}
 
 func (x *ListAdminEventsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[101]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[103]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6225,7 +6356,7 @@ func (x *ListAdminEventsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListAdminEventsResponse.ProtoReflect.Descriptor instead.
 func (*ListAdminEventsResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{101}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{103}
 }
 
 func (x *ListAdminEventsResponse) GetEvents() []*AdminEvent {
@@ -6251,7 +6382,7 @@ type RenewSessionRequest struct {
 
 func (x *RenewSessionRequest) Reset() {
 	*x = RenewSessionRequest{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[102]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[104]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6263,7 +6394,7 @@ func (x *RenewSessionRequest) String() string {
 func (*RenewSessionRequest) ProtoMessage() {}
 
 func (x *RenewSessionRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[102]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[104]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6276,7 +6407,7 @@ func (x *RenewSessionRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RenewSessionRequest.ProtoReflect.Descriptor instead.
 func (*RenewSessionRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{102}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{104}
 }
 
 func (x *RenewSessionRequest) GetTtlMs() uint64 {
@@ -6295,7 +6426,7 @@ type RequestPasswordResetRequest struct {
 
 func (x *RequestPasswordResetRequest) Reset() {
 	*x = RequestPasswordResetRequest{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[103]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[105]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6307,7 +6438,7 @@ func (x *RequestPasswordResetRequest) String() string {
 func (*RequestPasswordResetRequest) ProtoMessage() {}
 
 func (x *RequestPasswordResetRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[103]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[105]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6320,7 +6451,7 @@ func (x *RequestPasswordResetRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RequestPasswordResetRequest.ProtoReflect.Descriptor instead.
 func (*RequestPasswordResetRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{103}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{105}
 }
 
 func (x *RequestPasswordResetRequest) GetLogin() string {
@@ -6338,7 +6469,7 @@ type RequestPasswordResetResponse struct {
 
 func (x *RequestPasswordResetResponse) Reset() {
 	*x = RequestPasswordResetResponse{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[104]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[106]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6350,7 +6481,7 @@ func (x *RequestPasswordResetResponse) String() string {
 func (*RequestPasswordResetResponse) ProtoMessage() {}
 
 func (x *RequestPasswordResetResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[104]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[106]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6363,7 +6494,7 @@ func (x *RequestPasswordResetResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RequestPasswordResetResponse.ProtoReflect.Descriptor instead.
 func (*RequestPasswordResetResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{104}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{106}
 }
 
 type SetEmailRequest struct {
@@ -6377,7 +6508,7 @@ type SetEmailRequest struct {
 
 func (x *SetEmailRequest) Reset() {
 	*x = SetEmailRequest{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[105]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[107]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6389,7 +6520,7 @@ func (x *SetEmailRequest) String() string {
 func (*SetEmailRequest) ProtoMessage() {}
 
 func (x *SetEmailRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[105]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[107]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6402,7 +6533,7 @@ func (x *SetEmailRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetEmailRequest.ProtoReflect.Descriptor instead.
 func (*SetEmailRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{105}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{107}
 }
 
 func (x *SetEmailRequest) GetEmail() string {
@@ -6434,7 +6565,7 @@ type SetEmailResponse struct {
 
 func (x *SetEmailResponse) Reset() {
 	*x = SetEmailResponse{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[106]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[108]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6446,7 +6577,7 @@ func (x *SetEmailResponse) String() string {
 func (*SetEmailResponse) ProtoMessage() {}
 
 func (x *SetEmailResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[106]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[108]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6459,7 +6590,7 @@ func (x *SetEmailResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetEmailResponse.ProtoReflect.Descriptor instead.
 func (*SetEmailResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{106}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{108}
 }
 
 type ConfirmEmailRequest struct {
@@ -6471,7 +6602,7 @@ type ConfirmEmailRequest struct {
 
 func (x *ConfirmEmailRequest) Reset() {
 	*x = ConfirmEmailRequest{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[107]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[109]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6483,7 +6614,7 @@ func (x *ConfirmEmailRequest) String() string {
 func (*ConfirmEmailRequest) ProtoMessage() {}
 
 func (x *ConfirmEmailRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[107]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[109]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6496,7 +6627,7 @@ func (x *ConfirmEmailRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfirmEmailRequest.ProtoReflect.Descriptor instead.
 func (*ConfirmEmailRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{107}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{109}
 }
 
 func (x *ConfirmEmailRequest) GetCode() string {
@@ -6515,7 +6646,7 @@ type TestMailRequest struct {
 
 func (x *TestMailRequest) Reset() {
 	*x = TestMailRequest{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[108]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[110]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6527,7 +6658,7 @@ func (x *TestMailRequest) String() string {
 func (*TestMailRequest) ProtoMessage() {}
 
 func (x *TestMailRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[108]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[110]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6540,7 +6671,7 @@ func (x *TestMailRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TestMailRequest.ProtoReflect.Descriptor instead.
 func (*TestMailRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{108}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{110}
 }
 
 func (x *TestMailRequest) GetEmail() string {
@@ -6558,7 +6689,7 @@ type TestMailResponse struct {
 
 func (x *TestMailResponse) Reset() {
 	*x = TestMailResponse{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[109]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[111]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6570,7 +6701,7 @@ func (x *TestMailResponse) String() string {
 func (*TestMailResponse) ProtoMessage() {}
 
 func (x *TestMailResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[109]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[111]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6583,7 +6714,7 @@ func (x *TestMailResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TestMailResponse.ProtoReflect.Descriptor instead.
 func (*TestMailResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{109}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{111}
 }
 
 type GetMailStatusRequest struct {
@@ -6596,7 +6727,7 @@ type GetMailStatusRequest struct {
 
 func (x *GetMailStatusRequest) Reset() {
 	*x = GetMailStatusRequest{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[110]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[112]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6608,7 +6739,7 @@ func (x *GetMailStatusRequest) String() string {
 func (*GetMailStatusRequest) ProtoMessage() {}
 
 func (x *GetMailStatusRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[110]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[112]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6621,7 +6752,7 @@ func (x *GetMailStatusRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetMailStatusRequest.ProtoReflect.Descriptor instead.
 func (*GetMailStatusRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{110}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{112}
 }
 
 func (x *GetMailStatusRequest) GetWithInvites() bool {
@@ -6652,7 +6783,7 @@ type MailedInvite struct {
 
 func (x *MailedInvite) Reset() {
 	*x = MailedInvite{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[111]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[113]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6664,7 +6795,7 @@ func (x *MailedInvite) String() string {
 func (*MailedInvite) ProtoMessage() {}
 
 func (x *MailedInvite) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[111]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[113]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6677,7 +6808,7 @@ func (x *MailedInvite) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MailedInvite.ProtoReflect.Descriptor instead.
 func (*MailedInvite) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{111}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{113}
 }
 
 func (x *MailedInvite) GetTokenId() string {
@@ -6734,7 +6865,7 @@ type MailFailure struct {
 
 func (x *MailFailure) Reset() {
 	*x = MailFailure{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[112]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[114]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6746,7 +6877,7 @@ func (x *MailFailure) String() string {
 func (*MailFailure) ProtoMessage() {}
 
 func (x *MailFailure) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[112]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[114]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6759,7 +6890,7 @@ func (x *MailFailure) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MailFailure.ProtoReflect.Descriptor instead.
 func (*MailFailure) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{112}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{114}
 }
 
 func (x *MailFailure) GetUnixMs() int64 {
@@ -6804,7 +6935,7 @@ type GetMailStatusResponse struct {
 
 func (x *GetMailStatusResponse) Reset() {
 	*x = GetMailStatusResponse{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[113]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[115]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6816,7 +6947,7 @@ func (x *GetMailStatusResponse) String() string {
 func (*GetMailStatusResponse) ProtoMessage() {}
 
 func (x *GetMailStatusResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[113]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[115]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6829,7 +6960,7 @@ func (x *GetMailStatusResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetMailStatusResponse.ProtoReflect.Descriptor instead.
 func (*GetMailStatusResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{113}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{115}
 }
 
 func (x *GetMailStatusResponse) GetIsEnabled() bool {
@@ -6885,7 +7016,7 @@ type NotificationHours struct {
 
 func (x *NotificationHours) Reset() {
 	*x = NotificationHours{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[114]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[116]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6897,7 +7028,7 @@ func (x *NotificationHours) String() string {
 func (*NotificationHours) ProtoMessage() {}
 
 func (x *NotificationHours) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[114]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[116]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6910,7 +7041,7 @@ func (x *NotificationHours) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NotificationHours.ProtoReflect.Descriptor instead.
 func (*NotificationHours) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{114}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{116}
 }
 
 func (x *NotificationHours) GetWeekday() uint32 {
@@ -6947,7 +7078,7 @@ type NotificationSettings struct {
 
 func (x *NotificationSettings) Reset() {
 	*x = NotificationSettings{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[115]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[117]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6959,7 +7090,7 @@ func (x *NotificationSettings) String() string {
 func (*NotificationSettings) ProtoMessage() {}
 
 func (x *NotificationSettings) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[115]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[117]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6972,7 +7103,7 @@ func (x *NotificationSettings) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NotificationSettings.ProtoReflect.Descriptor instead.
 func (*NotificationSettings) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{115}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{117}
 }
 
 func (x *NotificationSettings) GetIsMailOff() bool {
@@ -7014,7 +7145,7 @@ type SetNotificationsRequest struct {
 
 func (x *SetNotificationsRequest) Reset() {
 	*x = SetNotificationsRequest{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[116]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[118]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7026,7 +7157,7 @@ func (x *SetNotificationsRequest) String() string {
 func (*SetNotificationsRequest) ProtoMessage() {}
 
 func (x *SetNotificationsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[116]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[118]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7039,7 +7170,7 @@ func (x *SetNotificationsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetNotificationsRequest.ProtoReflect.Descriptor instead.
 func (*SetNotificationsRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{116}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{118}
 }
 
 func (x *SetNotificationsRequest) GetSettings() *NotificationSettings {
@@ -7064,7 +7195,7 @@ type GetNotificationsRequest struct {
 
 func (x *GetNotificationsRequest) Reset() {
 	*x = GetNotificationsRequest{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[117]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[119]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7076,7 +7207,7 @@ func (x *GetNotificationsRequest) String() string {
 func (*GetNotificationsRequest) ProtoMessage() {}
 
 func (x *GetNotificationsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[117]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[119]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7089,7 +7220,7 @@ func (x *GetNotificationsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetNotificationsRequest.ProtoReflect.Descriptor instead.
 func (*GetNotificationsRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{117}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{119}
 }
 
 type NotificationsResponse struct {
@@ -7101,7 +7232,7 @@ type NotificationsResponse struct {
 
 func (x *NotificationsResponse) Reset() {
 	*x = NotificationsResponse{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[118]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[120]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7113,7 +7244,7 @@ func (x *NotificationsResponse) String() string {
 func (*NotificationsResponse) ProtoMessage() {}
 
 func (x *NotificationsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[118]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[120]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7126,7 +7257,7 @@ func (x *NotificationsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NotificationsResponse.ProtoReflect.Descriptor instead.
 func (*NotificationsResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{118}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{120}
 }
 
 func (x *NotificationsResponse) GetSettings() *NotificationSettings {
@@ -7145,7 +7276,7 @@ type StopMailRequest struct {
 
 func (x *StopMailRequest) Reset() {
 	*x = StopMailRequest{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[119]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[121]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7157,7 +7288,7 @@ func (x *StopMailRequest) String() string {
 func (*StopMailRequest) ProtoMessage() {}
 
 func (x *StopMailRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[119]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[121]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7170,7 +7301,7 @@ func (x *StopMailRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StopMailRequest.ProtoReflect.Descriptor instead.
 func (*StopMailRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{119}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{121}
 }
 
 func (x *StopMailRequest) GetCode() string {
@@ -7188,7 +7319,7 @@ type StopMailResponse struct {
 
 func (x *StopMailResponse) Reset() {
 	*x = StopMailResponse{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[120]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[122]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7200,7 +7331,7 @@ func (x *StopMailResponse) String() string {
 func (*StopMailResponse) ProtoMessage() {}
 
 func (x *StopMailResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[120]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[122]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7213,7 +7344,7 @@ func (x *StopMailResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StopMailResponse.ProtoReflect.Descriptor instead.
 func (*StopMailResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{120}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{122}
 }
 
 type BeginTotpRequest struct {
@@ -7225,7 +7356,7 @@ type BeginTotpRequest struct {
 
 func (x *BeginTotpRequest) Reset() {
 	*x = BeginTotpRequest{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[121]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[123]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7237,7 +7368,7 @@ func (x *BeginTotpRequest) String() string {
 func (*BeginTotpRequest) ProtoMessage() {}
 
 func (x *BeginTotpRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[121]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[123]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7250,7 +7381,7 @@ func (x *BeginTotpRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BeginTotpRequest.ProtoReflect.Descriptor instead.
 func (*BeginTotpRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{121}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{123}
 }
 
 func (x *BeginTotpRequest) GetPassword() string {
@@ -7270,7 +7401,7 @@ type BeginTotpResponse struct {
 
 func (x *BeginTotpResponse) Reset() {
 	*x = BeginTotpResponse{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[122]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[124]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7282,7 +7413,7 @@ func (x *BeginTotpResponse) String() string {
 func (*BeginTotpResponse) ProtoMessage() {}
 
 func (x *BeginTotpResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[122]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[124]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7295,7 +7426,7 @@ func (x *BeginTotpResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BeginTotpResponse.ProtoReflect.Descriptor instead.
 func (*BeginTotpResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{122}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{124}
 }
 
 func (x *BeginTotpResponse) GetSecret() string {
@@ -7321,7 +7452,7 @@ type ConfirmTotpRequest struct {
 
 func (x *ConfirmTotpRequest) Reset() {
 	*x = ConfirmTotpRequest{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[123]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[125]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7333,7 +7464,7 @@ func (x *ConfirmTotpRequest) String() string {
 func (*ConfirmTotpRequest) ProtoMessage() {}
 
 func (x *ConfirmTotpRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[123]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[125]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7346,7 +7477,7 @@ func (x *ConfirmTotpRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfirmTotpRequest.ProtoReflect.Descriptor instead.
 func (*ConfirmTotpRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{123}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{125}
 }
 
 func (x *ConfirmTotpRequest) GetCode() string {
@@ -7365,7 +7496,7 @@ type ConfirmTotpResponse struct {
 
 func (x *ConfirmTotpResponse) Reset() {
 	*x = ConfirmTotpResponse{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[124]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[126]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7377,7 +7508,7 @@ func (x *ConfirmTotpResponse) String() string {
 func (*ConfirmTotpResponse) ProtoMessage() {}
 
 func (x *ConfirmTotpResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[124]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[126]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7390,7 +7521,7 @@ func (x *ConfirmTotpResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfirmTotpResponse.ProtoReflect.Descriptor instead.
 func (*ConfirmTotpResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{124}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{126}
 }
 
 func (x *ConfirmTotpResponse) GetRecoveryCodes() []string {
@@ -7411,7 +7542,7 @@ type RemoveTotpRequest struct {
 
 func (x *RemoveTotpRequest) Reset() {
 	*x = RemoveTotpRequest{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[125]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[127]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7423,7 +7554,7 @@ func (x *RemoveTotpRequest) String() string {
 func (*RemoveTotpRequest) ProtoMessage() {}
 
 func (x *RemoveTotpRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[125]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[127]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7436,7 +7567,7 @@ func (x *RemoveTotpRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveTotpRequest.ProtoReflect.Descriptor instead.
 func (*RemoveTotpRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{125}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{127}
 }
 
 func (x *RemoveTotpRequest) GetPassword() string {
@@ -7468,7 +7599,7 @@ type RemoveTotpResponse struct {
 
 func (x *RemoveTotpResponse) Reset() {
 	*x = RemoveTotpResponse{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[126]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[128]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7480,7 +7611,7 @@ func (x *RemoveTotpResponse) String() string {
 func (*RemoveTotpResponse) ProtoMessage() {}
 
 func (x *RemoveTotpResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[126]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[128]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7493,7 +7624,7 @@ func (x *RemoveTotpResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveTotpResponse.ProtoReflect.Descriptor instead.
 func (*RemoveTotpResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{126}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{128}
 }
 
 var File_raftogram_v1_accounts_proto protoreflect.FileDescriptor
@@ -7878,12 +8009,13 @@ const file_raftogram_v1_accounts_proto_rawDesc = "" +
 	"\apending\x18\x02 \x01(\v2\x1d.raftogram.v1.RetentionPolicyR\apending\x12*\n" +
 	"\x11effective_unix_ms\x18\x03 \x01(\x03R\x0feffectiveUnixMs\x12&\n" +
 	"\x0ferase_within_ms\x18\x04 \x01(\x04R\reraseWithinMs\x12&\n" +
-	"\x0fbackups_kept_ms\x18\x05 \x01(\x04R\rbackupsKeptMs\"\xd8\x01\n" +
+	"\x0fbackups_kept_ms\x18\x05 \x01(\x04R\rbackupsKeptMs\"\xf5\x01\n" +
 	"\x1ePreviewRetentionPolicyResponse\x12*\n" +
 	"\x11effective_unix_ms\x18\x01 \x01(\x03R\x0feffectiveUnixMs\x12-\n" +
 	"\x12conversation_count\x18\x02 \x01(\x04R\x11conversationCount\x12#\n" +
 	"\rmessage_count\x18\x03 \x01(\x04R\fmessageCount\x126\n" +
-	"\x17held_conversation_count\x18\x04 \x01(\x04R\x15heldConversationCount\"o\n" +
+	"\x17held_conversation_count\x18\x04 \x01(\x04R\x15heldConversationCount\x12\x1b\n" +
+	"\tpin_count\x18\x05 \x01(\x04R\bpinCount\"o\n" +
 	"\x04Hold\x12\x17\n" +
 	"\ahold_id\x18\x01 \x01(\tR\x06holdId\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x19\n" +
@@ -7905,7 +8037,16 @@ const file_raftogram_v1_accounts_proto_rawDesc = "" +
 	"\x11ListHoldsResponse\x12(\n" +
 	"\x05holds\x18\x01 \x03(\v2\x12.raftogram.v1.HoldR\x05holds\x12\x19\n" +
 	"\bhas_more\x18\x02 \x01(\bR\ahasMore\x127\n" +
-	"\x18waiting_erasure_user_ids\x18\x03 \x03(\tR\x15waitingErasureUserIds\"\x10\n" +
+	"\x18waiting_erasure_user_ids\x18\x03 \x03(\tR\x15waitingErasureUserIds\")\n" +
+	"\x0eGetHoldRequest\x12\x17\n" +
+	"\ahold_id\x18\x01 \x01(\tR\x06holdId\"\xdf\x01\n" +
+	"\x0fGetHoldResponse\x12&\n" +
+	"\x04hold\x18\x01 \x01(\v2\x12.raftogram.v1.HoldR\x04hold\x12\x1f\n" +
+	"\vis_complete\x18\x02 \x01(\bR\n" +
+	"isComplete\x12-\n" +
+	"\x12conversation_count\x18\x03 \x01(\x04R\x11conversationCount\x12,\n" +
+	"\x12kept_message_count\x18\x04 \x01(\x04R\x10keptMessageCount\x12&\n" +
+	"\x0fkept_file_count\x18\x05 \x01(\x04R\rkeptFileCount\"\x10\n" +
 	"\x0eGetLogoRequest\"e\n" +
 	"\x0fGetLogoResponse\x12\x14\n" +
 	"\x05image\x18\x01 \x01(\fR\x05image\x12!\n" +
@@ -8006,7 +8147,7 @@ const file_raftogram_v1_accounts_proto_rawDesc = "" +
 	"\aSESSION\x10\x01\x12\a\n" +
 	"\x03API\x10\x02\x12\n" +
 	"\n" +
-	"\x06INVITE\x10\x032\xca*\n" +
+	"\x06INVITE\x10\x032\x97+\n" +
 	"\bAccounts\x12F\n" +
 	"\bRegister\x12\x1d.raftogram.v1.RegisterRequest\x1a\x1b.raftogram.v1.LoginResponse\x12E\n" +
 	"\x05Login\x12\x1a.raftogram.v1.LoginRequest\x1a\x1b.raftogram.v1.LoginResponse\"\x03\x90\x02\x02\x12C\n" +
@@ -8059,7 +8200,8 @@ const file_raftogram_v1_accounts_proto_rawDesc = "" +
 	"\x16PreviewRetentionPolicy\x12'.raftogram.v1.SetRetentionPolicyRequest\x1a,.raftogram.v1.PreviewRetentionPolicyResponse\"\x03\x90\x02\x01\x12F\n" +
 	"\aSetHold\x12\x1c.raftogram.v1.SetHoldRequest\x1a\x1d.raftogram.v1.SetHoldResponse\x12R\n" +
 	"\vReleaseHold\x12 .raftogram.v1.ReleaseHoldRequest\x1a!.raftogram.v1.ReleaseHoldResponse\x12Q\n" +
-	"\tListHolds\x12\x1e.raftogram.v1.ListHoldsRequest\x1a\x1f.raftogram.v1.ListHoldsResponse\"\x03\x90\x02\x01\x12`\n" +
+	"\tListHolds\x12\x1e.raftogram.v1.ListHoldsRequest\x1a\x1f.raftogram.v1.ListHoldsResponse\"\x03\x90\x02\x01\x12K\n" +
+	"\aGetHold\x12\x1c.raftogram.v1.GetHoldRequest\x1a\x1d.raftogram.v1.GetHoldResponse\"\x03\x90\x02\x01\x12`\n" +
 	"\x0fGetOrganization\x12$.raftogram.v1.GetOrganizationRequest\x1a\".raftogram.v1.OrganizationResponse\"\x03\x90\x02\x01\x12K\n" +
 	"\aGetLogo\x12\x1c.raftogram.v1.GetLogoRequest\x1a\x1d.raftogram.v1.GetLogoResponse\"\x03\x90\x02\x01\x12c\n" +
 	"\x0fListAdminEvents\x12$.raftogram.v1.ListAdminEventsRequest\x1a%.raftogram.v1.ListAdminEventsResponse\"\x03\x90\x02\x01\x12N\n" +
@@ -8092,7 +8234,7 @@ func file_raftogram_v1_accounts_proto_rawDescGZIP() []byte {
 }
 
 var file_raftogram_v1_accounts_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_raftogram_v1_accounts_proto_msgTypes = make([]protoimpl.MessageInfo, 127)
+var file_raftogram_v1_accounts_proto_msgTypes = make([]protoimpl.MessageInfo, 129)
 var file_raftogram_v1_accounts_proto_goTypes = []any{
 	(TokenKind)(0),                         // 0: raftogram.v1.TokenKind
 	(ListUsersRequest_Filter)(0),           // 1: raftogram.v1.ListUsersRequest.Filter
@@ -8193,37 +8335,39 @@ var file_raftogram_v1_accounts_proto_goTypes = []any{
 	(*ReleaseHoldResponse)(nil),            // 96: raftogram.v1.ReleaseHoldResponse
 	(*ListHoldsRequest)(nil),               // 97: raftogram.v1.ListHoldsRequest
 	(*ListHoldsResponse)(nil),              // 98: raftogram.v1.ListHoldsResponse
-	(*GetLogoRequest)(nil),                 // 99: raftogram.v1.GetLogoRequest
-	(*GetLogoResponse)(nil),                // 100: raftogram.v1.GetLogoResponse
-	(*ListAdminEventsRequest)(nil),         // 101: raftogram.v1.ListAdminEventsRequest
-	(*AdminEvent)(nil),                     // 102: raftogram.v1.AdminEvent
-	(*ListAdminEventsResponse)(nil),        // 103: raftogram.v1.ListAdminEventsResponse
-	(*RenewSessionRequest)(nil),            // 104: raftogram.v1.RenewSessionRequest
-	(*RequestPasswordResetRequest)(nil),    // 105: raftogram.v1.RequestPasswordResetRequest
-	(*RequestPasswordResetResponse)(nil),   // 106: raftogram.v1.RequestPasswordResetResponse
-	(*SetEmailRequest)(nil),                // 107: raftogram.v1.SetEmailRequest
-	(*SetEmailResponse)(nil),               // 108: raftogram.v1.SetEmailResponse
-	(*ConfirmEmailRequest)(nil),            // 109: raftogram.v1.ConfirmEmailRequest
-	(*TestMailRequest)(nil),                // 110: raftogram.v1.TestMailRequest
-	(*TestMailResponse)(nil),               // 111: raftogram.v1.TestMailResponse
-	(*GetMailStatusRequest)(nil),           // 112: raftogram.v1.GetMailStatusRequest
-	(*MailedInvite)(nil),                   // 113: raftogram.v1.MailedInvite
-	(*MailFailure)(nil),                    // 114: raftogram.v1.MailFailure
-	(*GetMailStatusResponse)(nil),          // 115: raftogram.v1.GetMailStatusResponse
-	(*NotificationHours)(nil),              // 116: raftogram.v1.NotificationHours
-	(*NotificationSettings)(nil),           // 117: raftogram.v1.NotificationSettings
-	(*SetNotificationsRequest)(nil),        // 118: raftogram.v1.SetNotificationsRequest
-	(*GetNotificationsRequest)(nil),        // 119: raftogram.v1.GetNotificationsRequest
-	(*NotificationsResponse)(nil),          // 120: raftogram.v1.NotificationsResponse
-	(*StopMailRequest)(nil),                // 121: raftogram.v1.StopMailRequest
-	(*StopMailResponse)(nil),               // 122: raftogram.v1.StopMailResponse
-	(*BeginTotpRequest)(nil),               // 123: raftogram.v1.BeginTotpRequest
-	(*BeginTotpResponse)(nil),              // 124: raftogram.v1.BeginTotpResponse
-	(*ConfirmTotpRequest)(nil),             // 125: raftogram.v1.ConfirmTotpRequest
-	(*ConfirmTotpResponse)(nil),            // 126: raftogram.v1.ConfirmTotpResponse
-	(*RemoveTotpRequest)(nil),              // 127: raftogram.v1.RemoveTotpRequest
-	(*RemoveTotpResponse)(nil),             // 128: raftogram.v1.RemoveTotpResponse
-	(*Hook)(nil),                           // 129: raftogram.v1.Hook
+	(*GetHoldRequest)(nil),                 // 99: raftogram.v1.GetHoldRequest
+	(*GetHoldResponse)(nil),                // 100: raftogram.v1.GetHoldResponse
+	(*GetLogoRequest)(nil),                 // 101: raftogram.v1.GetLogoRequest
+	(*GetLogoResponse)(nil),                // 102: raftogram.v1.GetLogoResponse
+	(*ListAdminEventsRequest)(nil),         // 103: raftogram.v1.ListAdminEventsRequest
+	(*AdminEvent)(nil),                     // 104: raftogram.v1.AdminEvent
+	(*ListAdminEventsResponse)(nil),        // 105: raftogram.v1.ListAdminEventsResponse
+	(*RenewSessionRequest)(nil),            // 106: raftogram.v1.RenewSessionRequest
+	(*RequestPasswordResetRequest)(nil),    // 107: raftogram.v1.RequestPasswordResetRequest
+	(*RequestPasswordResetResponse)(nil),   // 108: raftogram.v1.RequestPasswordResetResponse
+	(*SetEmailRequest)(nil),                // 109: raftogram.v1.SetEmailRequest
+	(*SetEmailResponse)(nil),               // 110: raftogram.v1.SetEmailResponse
+	(*ConfirmEmailRequest)(nil),            // 111: raftogram.v1.ConfirmEmailRequest
+	(*TestMailRequest)(nil),                // 112: raftogram.v1.TestMailRequest
+	(*TestMailResponse)(nil),               // 113: raftogram.v1.TestMailResponse
+	(*GetMailStatusRequest)(nil),           // 114: raftogram.v1.GetMailStatusRequest
+	(*MailedInvite)(nil),                   // 115: raftogram.v1.MailedInvite
+	(*MailFailure)(nil),                    // 116: raftogram.v1.MailFailure
+	(*GetMailStatusResponse)(nil),          // 117: raftogram.v1.GetMailStatusResponse
+	(*NotificationHours)(nil),              // 118: raftogram.v1.NotificationHours
+	(*NotificationSettings)(nil),           // 119: raftogram.v1.NotificationSettings
+	(*SetNotificationsRequest)(nil),        // 120: raftogram.v1.SetNotificationsRequest
+	(*GetNotificationsRequest)(nil),        // 121: raftogram.v1.GetNotificationsRequest
+	(*NotificationsResponse)(nil),          // 122: raftogram.v1.NotificationsResponse
+	(*StopMailRequest)(nil),                // 123: raftogram.v1.StopMailRequest
+	(*StopMailResponse)(nil),               // 124: raftogram.v1.StopMailResponse
+	(*BeginTotpRequest)(nil),               // 125: raftogram.v1.BeginTotpRequest
+	(*BeginTotpResponse)(nil),              // 126: raftogram.v1.BeginTotpResponse
+	(*ConfirmTotpRequest)(nil),             // 127: raftogram.v1.ConfirmTotpRequest
+	(*ConfirmTotpResponse)(nil),            // 128: raftogram.v1.ConfirmTotpResponse
+	(*RemoveTotpRequest)(nil),              // 129: raftogram.v1.RemoveTotpRequest
+	(*RemoveTotpResponse)(nil),             // 130: raftogram.v1.RemoveTotpResponse
+	(*Hook)(nil),                           // 131: raftogram.v1.Hook
 }
 var file_raftogram_v1_accounts_proto_depIdxs = []int32{
 	3,   // 0: raftogram.v1.User.status:type_name -> raftogram.v1.UserStatus
@@ -8232,7 +8376,7 @@ var file_raftogram_v1_accounts_proto_depIdxs = []int32{
 	2,   // 3: raftogram.v1.GetUsersResponse.users:type_name -> raftogram.v1.User
 	1,   // 4: raftogram.v1.ListUsersRequest.filter:type_name -> raftogram.v1.ListUsersRequest.Filter
 	2,   // 5: raftogram.v1.ListUsersResponse.users:type_name -> raftogram.v1.User
-	129, // 6: raftogram.v1.SetDisabledResponse.paused_hooks:type_name -> raftogram.v1.Hook
+	131, // 6: raftogram.v1.SetDisabledResponse.paused_hooks:type_name -> raftogram.v1.Hook
 	0,   // 7: raftogram.v1.Token.kind:type_name -> raftogram.v1.TokenKind
 	29,  // 8: raftogram.v1.ListTokensResponse.tokens:type_name -> raftogram.v1.Token
 	29,  // 9: raftogram.v1.BotToken.token:type_name -> raftogram.v1.Token
@@ -8256,143 +8400,146 @@ var file_raftogram_v1_accounts_proto_depIdxs = []int32{
 	87,  // 27: raftogram.v1.RetentionPolicyResponse.policy:type_name -> raftogram.v1.RetentionPolicy
 	87,  // 28: raftogram.v1.RetentionPolicyResponse.pending:type_name -> raftogram.v1.RetentionPolicy
 	92,  // 29: raftogram.v1.ListHoldsResponse.holds:type_name -> raftogram.v1.Hold
-	102, // 30: raftogram.v1.ListAdminEventsResponse.events:type_name -> raftogram.v1.AdminEvent
-	114, // 31: raftogram.v1.GetMailStatusResponse.failures:type_name -> raftogram.v1.MailFailure
-	113, // 32: raftogram.v1.GetMailStatusResponse.invites:type_name -> raftogram.v1.MailedInvite
-	116, // 33: raftogram.v1.NotificationSettings.hours:type_name -> raftogram.v1.NotificationHours
-	117, // 34: raftogram.v1.SetNotificationsRequest.settings:type_name -> raftogram.v1.NotificationSettings
-	117, // 35: raftogram.v1.NotificationsResponse.settings:type_name -> raftogram.v1.NotificationSettings
-	5,   // 36: raftogram.v1.Accounts.Register:input_type -> raftogram.v1.RegisterRequest
-	6,   // 37: raftogram.v1.Accounts.Login:input_type -> raftogram.v1.LoginRequest
-	10,  // 38: raftogram.v1.Accounts.Logout:input_type -> raftogram.v1.LogoutRequest
-	12,  // 39: raftogram.v1.Accounts.WhoAmI:input_type -> raftogram.v1.WhoAmIRequest
-	13,  // 40: raftogram.v1.Accounts.SetProfile:input_type -> raftogram.v1.SetProfileRequest
-	14,  // 41: raftogram.v1.Accounts.ChangePassword:input_type -> raftogram.v1.ChangePasswordRequest
-	16,  // 42: raftogram.v1.Accounts.GetUsers:input_type -> raftogram.v1.GetUsersRequest
-	18,  // 43: raftogram.v1.Accounts.ListUsers:input_type -> raftogram.v1.ListUsersRequest
-	20,  // 44: raftogram.v1.Accounts.CreateInvite:input_type -> raftogram.v1.CreateInviteRequest
-	22,  // 45: raftogram.v1.Accounts.CreateBot:input_type -> raftogram.v1.CreateBotRequest
-	23,  // 46: raftogram.v1.Accounts.SetRoles:input_type -> raftogram.v1.SetRolesRequest
-	24,  // 47: raftogram.v1.Accounts.SetDisabled:input_type -> raftogram.v1.SetDisabledRequest
-	26,  // 48: raftogram.v1.Accounts.CreateToken:input_type -> raftogram.v1.CreateTokenRequest
-	28,  // 49: raftogram.v1.Accounts.ListTokens:input_type -> raftogram.v1.ListTokensRequest
-	31,  // 50: raftogram.v1.Accounts.RevokeToken:input_type -> raftogram.v1.RevokeTokenRequest
-	33,  // 51: raftogram.v1.Accounts.AdoptToken:input_type -> raftogram.v1.AdoptTokenRequest
-	35,  // 52: raftogram.v1.Accounts.SuggestUserId:input_type -> raftogram.v1.SuggestUserIdRequest
-	37,  // 53: raftogram.v1.Accounts.GetLoginOptions:input_type -> raftogram.v1.GetLoginOptionsRequest
-	39,  // 54: raftogram.v1.Accounts.CreateUser:input_type -> raftogram.v1.CreateUserRequest
-	40,  // 55: raftogram.v1.Accounts.LinkIdentity:input_type -> raftogram.v1.LinkIdentityRequest
-	41,  // 56: raftogram.v1.Accounts.ConnectIdentity:input_type -> raftogram.v1.ConnectIdentityRequest
-	43,  // 57: raftogram.v1.Accounts.SetStatus:input_type -> raftogram.v1.SetStatusRequest
-	44,  // 58: raftogram.v1.Accounts.SetAvatar:input_type -> raftogram.v1.SetAvatarRequest
-	45,  // 59: raftogram.v1.Accounts.GetAvatar:input_type -> raftogram.v1.GetAvatarRequest
-	47,  // 60: raftogram.v1.Accounts.GetOnline:input_type -> raftogram.v1.GetOnlineRequest
-	49,  // 61: raftogram.v1.Accounts.EraseUser:input_type -> raftogram.v1.EraseUserRequest
-	51,  // 62: raftogram.v1.Accounts.ListHandovers:input_type -> raftogram.v1.ListHandoversRequest
-	55,  // 63: raftogram.v1.Accounts.SetGuest:input_type -> raftogram.v1.SetGuestRequest
-	58,  // 64: raftogram.v1.Accounts.SetGroup:input_type -> raftogram.v1.SetGroupRequest
-	59,  // 65: raftogram.v1.Accounts.DeleteGroup:input_type -> raftogram.v1.DeleteGroupRequest
-	60,  // 66: raftogram.v1.Accounts.ListGroups:input_type -> raftogram.v1.ListGroupsRequest
-	62,  // 67: raftogram.v1.Accounts.SetGroupChannels:input_type -> raftogram.v1.SetGroupChannelsRequest
-	64,  // 68: raftogram.v1.Accounts.ProvisionUser:input_type -> raftogram.v1.ProvisionUserRequest
-	66,  // 69: raftogram.v1.Accounts.DeprovisionUser:input_type -> raftogram.v1.DeprovisionUserRequest
-	68,  // 70: raftogram.v1.Accounts.ListProvisionedUsers:input_type -> raftogram.v1.ListProvisionedUsersRequest
-	71,  // 71: raftogram.v1.Accounts.ProvisionGroup:input_type -> raftogram.v1.ProvisionGroupRequest
-	73,  // 72: raftogram.v1.Accounts.ListProvisionedGroups:input_type -> raftogram.v1.ListProvisionedGroupsRequest
-	75,  // 73: raftogram.v1.Accounts.GetProvisioningStatus:input_type -> raftogram.v1.GetProvisioningStatusRequest
-	78,  // 74: raftogram.v1.Accounts.GetActivity:input_type -> raftogram.v1.GetActivityRequest
-	81,  // 75: raftogram.v1.Accounts.SetOrganization:input_type -> raftogram.v1.SetOrganizationRequest
-	85,  // 76: raftogram.v1.Accounts.SetLinks:input_type -> raftogram.v1.SetLinksRequest
-	88,  // 77: raftogram.v1.Accounts.SetRetentionPolicy:input_type -> raftogram.v1.SetRetentionPolicyRequest
-	89,  // 78: raftogram.v1.Accounts.GetRetentionPolicy:input_type -> raftogram.v1.GetRetentionPolicyRequest
-	88,  // 79: raftogram.v1.Accounts.PreviewRetentionPolicy:input_type -> raftogram.v1.SetRetentionPolicyRequest
-	93,  // 80: raftogram.v1.Accounts.SetHold:input_type -> raftogram.v1.SetHoldRequest
-	95,  // 81: raftogram.v1.Accounts.ReleaseHold:input_type -> raftogram.v1.ReleaseHoldRequest
-	97,  // 82: raftogram.v1.Accounts.ListHolds:input_type -> raftogram.v1.ListHoldsRequest
-	82,  // 83: raftogram.v1.Accounts.GetOrganization:input_type -> raftogram.v1.GetOrganizationRequest
-	99,  // 84: raftogram.v1.Accounts.GetLogo:input_type -> raftogram.v1.GetLogoRequest
-	101, // 85: raftogram.v1.Accounts.ListAdminEvents:input_type -> raftogram.v1.ListAdminEventsRequest
-	104, // 86: raftogram.v1.Accounts.RenewSession:input_type -> raftogram.v1.RenewSessionRequest
-	105, // 87: raftogram.v1.Accounts.RequestPasswordReset:input_type -> raftogram.v1.RequestPasswordResetRequest
-	107, // 88: raftogram.v1.Accounts.SetEmail:input_type -> raftogram.v1.SetEmailRequest
-	109, // 89: raftogram.v1.Accounts.ConfirmEmail:input_type -> raftogram.v1.ConfirmEmailRequest
-	110, // 90: raftogram.v1.Accounts.TestMail:input_type -> raftogram.v1.TestMailRequest
-	112, // 91: raftogram.v1.Accounts.GetMailStatus:input_type -> raftogram.v1.GetMailStatusRequest
-	118, // 92: raftogram.v1.Accounts.SetNotifications:input_type -> raftogram.v1.SetNotificationsRequest
-	119, // 93: raftogram.v1.Accounts.GetNotifications:input_type -> raftogram.v1.GetNotificationsRequest
-	121, // 94: raftogram.v1.Accounts.StopMail:input_type -> raftogram.v1.StopMailRequest
-	123, // 95: raftogram.v1.Accounts.BeginTotp:input_type -> raftogram.v1.BeginTotpRequest
-	125, // 96: raftogram.v1.Accounts.ConfirmTotp:input_type -> raftogram.v1.ConfirmTotpRequest
-	127, // 97: raftogram.v1.Accounts.RemoveTotp:input_type -> raftogram.v1.RemoveTotpRequest
-	8,   // 98: raftogram.v1.Accounts.ConfirmLogin:input_type -> raftogram.v1.ConfirmLoginRequest
-	7,   // 99: raftogram.v1.Accounts.Register:output_type -> raftogram.v1.LoginResponse
-	7,   // 100: raftogram.v1.Accounts.Login:output_type -> raftogram.v1.LoginResponse
-	11,  // 101: raftogram.v1.Accounts.Logout:output_type -> raftogram.v1.LogoutResponse
-	4,   // 102: raftogram.v1.Accounts.WhoAmI:output_type -> raftogram.v1.UserResponse
-	4,   // 103: raftogram.v1.Accounts.SetProfile:output_type -> raftogram.v1.UserResponse
-	15,  // 104: raftogram.v1.Accounts.ChangePassword:output_type -> raftogram.v1.ChangePasswordResponse
-	17,  // 105: raftogram.v1.Accounts.GetUsers:output_type -> raftogram.v1.GetUsersResponse
-	19,  // 106: raftogram.v1.Accounts.ListUsers:output_type -> raftogram.v1.ListUsersResponse
-	21,  // 107: raftogram.v1.Accounts.CreateInvite:output_type -> raftogram.v1.CreateInviteResponse
-	4,   // 108: raftogram.v1.Accounts.CreateBot:output_type -> raftogram.v1.UserResponse
-	4,   // 109: raftogram.v1.Accounts.SetRoles:output_type -> raftogram.v1.UserResponse
-	25,  // 110: raftogram.v1.Accounts.SetDisabled:output_type -> raftogram.v1.SetDisabledResponse
-	27,  // 111: raftogram.v1.Accounts.CreateToken:output_type -> raftogram.v1.CreateTokenResponse
-	30,  // 112: raftogram.v1.Accounts.ListTokens:output_type -> raftogram.v1.ListTokensResponse
-	32,  // 113: raftogram.v1.Accounts.RevokeToken:output_type -> raftogram.v1.RevokeTokenResponse
-	34,  // 114: raftogram.v1.Accounts.AdoptToken:output_type -> raftogram.v1.AdoptTokenResponse
-	36,  // 115: raftogram.v1.Accounts.SuggestUserId:output_type -> raftogram.v1.SuggestUserIdResponse
-	38,  // 116: raftogram.v1.Accounts.GetLoginOptions:output_type -> raftogram.v1.GetLoginOptionsResponse
-	4,   // 117: raftogram.v1.Accounts.CreateUser:output_type -> raftogram.v1.UserResponse
-	4,   // 118: raftogram.v1.Accounts.LinkIdentity:output_type -> raftogram.v1.UserResponse
-	42,  // 119: raftogram.v1.Accounts.ConnectIdentity:output_type -> raftogram.v1.ConnectIdentityResponse
-	4,   // 120: raftogram.v1.Accounts.SetStatus:output_type -> raftogram.v1.UserResponse
-	4,   // 121: raftogram.v1.Accounts.SetAvatar:output_type -> raftogram.v1.UserResponse
-	46,  // 122: raftogram.v1.Accounts.GetAvatar:output_type -> raftogram.v1.GetAvatarResponse
-	48,  // 123: raftogram.v1.Accounts.GetOnline:output_type -> raftogram.v1.GetOnlineResponse
-	50,  // 124: raftogram.v1.Accounts.EraseUser:output_type -> raftogram.v1.EraseUserResponse
-	54,  // 125: raftogram.v1.Accounts.ListHandovers:output_type -> raftogram.v1.ListHandoversResponse
-	4,   // 126: raftogram.v1.Accounts.SetGuest:output_type -> raftogram.v1.UserResponse
-	57,  // 127: raftogram.v1.Accounts.SetGroup:output_type -> raftogram.v1.GroupResponse
-	57,  // 128: raftogram.v1.Accounts.DeleteGroup:output_type -> raftogram.v1.GroupResponse
-	61,  // 129: raftogram.v1.Accounts.ListGroups:output_type -> raftogram.v1.ListGroupsResponse
-	57,  // 130: raftogram.v1.Accounts.SetGroupChannels:output_type -> raftogram.v1.GroupResponse
-	65,  // 131: raftogram.v1.Accounts.ProvisionUser:output_type -> raftogram.v1.ProvisionUserResponse
-	67,  // 132: raftogram.v1.Accounts.DeprovisionUser:output_type -> raftogram.v1.DeprovisionUserResponse
-	69,  // 133: raftogram.v1.Accounts.ListProvisionedUsers:output_type -> raftogram.v1.ListProvisionedUsersResponse
-	72,  // 134: raftogram.v1.Accounts.ProvisionGroup:output_type -> raftogram.v1.ProvisionGroupResponse
-	74,  // 135: raftogram.v1.Accounts.ListProvisionedGroups:output_type -> raftogram.v1.ListProvisionedGroupsResponse
-	77,  // 136: raftogram.v1.Accounts.GetProvisioningStatus:output_type -> raftogram.v1.GetProvisioningStatusResponse
-	80,  // 137: raftogram.v1.Accounts.GetActivity:output_type -> raftogram.v1.GetActivityResponse
-	83,  // 138: raftogram.v1.Accounts.SetOrganization:output_type -> raftogram.v1.OrganizationResponse
-	86,  // 139: raftogram.v1.Accounts.SetLinks:output_type -> raftogram.v1.SetLinksResponse
-	90,  // 140: raftogram.v1.Accounts.SetRetentionPolicy:output_type -> raftogram.v1.RetentionPolicyResponse
-	90,  // 141: raftogram.v1.Accounts.GetRetentionPolicy:output_type -> raftogram.v1.RetentionPolicyResponse
-	91,  // 142: raftogram.v1.Accounts.PreviewRetentionPolicy:output_type -> raftogram.v1.PreviewRetentionPolicyResponse
-	94,  // 143: raftogram.v1.Accounts.SetHold:output_type -> raftogram.v1.SetHoldResponse
-	96,  // 144: raftogram.v1.Accounts.ReleaseHold:output_type -> raftogram.v1.ReleaseHoldResponse
-	98,  // 145: raftogram.v1.Accounts.ListHolds:output_type -> raftogram.v1.ListHoldsResponse
-	83,  // 146: raftogram.v1.Accounts.GetOrganization:output_type -> raftogram.v1.OrganizationResponse
-	100, // 147: raftogram.v1.Accounts.GetLogo:output_type -> raftogram.v1.GetLogoResponse
-	103, // 148: raftogram.v1.Accounts.ListAdminEvents:output_type -> raftogram.v1.ListAdminEventsResponse
-	7,   // 149: raftogram.v1.Accounts.RenewSession:output_type -> raftogram.v1.LoginResponse
-	106, // 150: raftogram.v1.Accounts.RequestPasswordReset:output_type -> raftogram.v1.RequestPasswordResetResponse
-	108, // 151: raftogram.v1.Accounts.SetEmail:output_type -> raftogram.v1.SetEmailResponse
-	4,   // 152: raftogram.v1.Accounts.ConfirmEmail:output_type -> raftogram.v1.UserResponse
-	111, // 153: raftogram.v1.Accounts.TestMail:output_type -> raftogram.v1.TestMailResponse
-	115, // 154: raftogram.v1.Accounts.GetMailStatus:output_type -> raftogram.v1.GetMailStatusResponse
-	120, // 155: raftogram.v1.Accounts.SetNotifications:output_type -> raftogram.v1.NotificationsResponse
-	120, // 156: raftogram.v1.Accounts.GetNotifications:output_type -> raftogram.v1.NotificationsResponse
-	122, // 157: raftogram.v1.Accounts.StopMail:output_type -> raftogram.v1.StopMailResponse
-	124, // 158: raftogram.v1.Accounts.BeginTotp:output_type -> raftogram.v1.BeginTotpResponse
-	126, // 159: raftogram.v1.Accounts.ConfirmTotp:output_type -> raftogram.v1.ConfirmTotpResponse
-	128, // 160: raftogram.v1.Accounts.RemoveTotp:output_type -> raftogram.v1.RemoveTotpResponse
-	9,   // 161: raftogram.v1.Accounts.ConfirmLogin:output_type -> raftogram.v1.ConfirmLoginResponse
-	99,  // [99:162] is the sub-list for method output_type
-	36,  // [36:99] is the sub-list for method input_type
-	36,  // [36:36] is the sub-list for extension type_name
-	36,  // [36:36] is the sub-list for extension extendee
-	0,   // [0:36] is the sub-list for field type_name
+	92,  // 30: raftogram.v1.GetHoldResponse.hold:type_name -> raftogram.v1.Hold
+	104, // 31: raftogram.v1.ListAdminEventsResponse.events:type_name -> raftogram.v1.AdminEvent
+	116, // 32: raftogram.v1.GetMailStatusResponse.failures:type_name -> raftogram.v1.MailFailure
+	115, // 33: raftogram.v1.GetMailStatusResponse.invites:type_name -> raftogram.v1.MailedInvite
+	118, // 34: raftogram.v1.NotificationSettings.hours:type_name -> raftogram.v1.NotificationHours
+	119, // 35: raftogram.v1.SetNotificationsRequest.settings:type_name -> raftogram.v1.NotificationSettings
+	119, // 36: raftogram.v1.NotificationsResponse.settings:type_name -> raftogram.v1.NotificationSettings
+	5,   // 37: raftogram.v1.Accounts.Register:input_type -> raftogram.v1.RegisterRequest
+	6,   // 38: raftogram.v1.Accounts.Login:input_type -> raftogram.v1.LoginRequest
+	10,  // 39: raftogram.v1.Accounts.Logout:input_type -> raftogram.v1.LogoutRequest
+	12,  // 40: raftogram.v1.Accounts.WhoAmI:input_type -> raftogram.v1.WhoAmIRequest
+	13,  // 41: raftogram.v1.Accounts.SetProfile:input_type -> raftogram.v1.SetProfileRequest
+	14,  // 42: raftogram.v1.Accounts.ChangePassword:input_type -> raftogram.v1.ChangePasswordRequest
+	16,  // 43: raftogram.v1.Accounts.GetUsers:input_type -> raftogram.v1.GetUsersRequest
+	18,  // 44: raftogram.v1.Accounts.ListUsers:input_type -> raftogram.v1.ListUsersRequest
+	20,  // 45: raftogram.v1.Accounts.CreateInvite:input_type -> raftogram.v1.CreateInviteRequest
+	22,  // 46: raftogram.v1.Accounts.CreateBot:input_type -> raftogram.v1.CreateBotRequest
+	23,  // 47: raftogram.v1.Accounts.SetRoles:input_type -> raftogram.v1.SetRolesRequest
+	24,  // 48: raftogram.v1.Accounts.SetDisabled:input_type -> raftogram.v1.SetDisabledRequest
+	26,  // 49: raftogram.v1.Accounts.CreateToken:input_type -> raftogram.v1.CreateTokenRequest
+	28,  // 50: raftogram.v1.Accounts.ListTokens:input_type -> raftogram.v1.ListTokensRequest
+	31,  // 51: raftogram.v1.Accounts.RevokeToken:input_type -> raftogram.v1.RevokeTokenRequest
+	33,  // 52: raftogram.v1.Accounts.AdoptToken:input_type -> raftogram.v1.AdoptTokenRequest
+	35,  // 53: raftogram.v1.Accounts.SuggestUserId:input_type -> raftogram.v1.SuggestUserIdRequest
+	37,  // 54: raftogram.v1.Accounts.GetLoginOptions:input_type -> raftogram.v1.GetLoginOptionsRequest
+	39,  // 55: raftogram.v1.Accounts.CreateUser:input_type -> raftogram.v1.CreateUserRequest
+	40,  // 56: raftogram.v1.Accounts.LinkIdentity:input_type -> raftogram.v1.LinkIdentityRequest
+	41,  // 57: raftogram.v1.Accounts.ConnectIdentity:input_type -> raftogram.v1.ConnectIdentityRequest
+	43,  // 58: raftogram.v1.Accounts.SetStatus:input_type -> raftogram.v1.SetStatusRequest
+	44,  // 59: raftogram.v1.Accounts.SetAvatar:input_type -> raftogram.v1.SetAvatarRequest
+	45,  // 60: raftogram.v1.Accounts.GetAvatar:input_type -> raftogram.v1.GetAvatarRequest
+	47,  // 61: raftogram.v1.Accounts.GetOnline:input_type -> raftogram.v1.GetOnlineRequest
+	49,  // 62: raftogram.v1.Accounts.EraseUser:input_type -> raftogram.v1.EraseUserRequest
+	51,  // 63: raftogram.v1.Accounts.ListHandovers:input_type -> raftogram.v1.ListHandoversRequest
+	55,  // 64: raftogram.v1.Accounts.SetGuest:input_type -> raftogram.v1.SetGuestRequest
+	58,  // 65: raftogram.v1.Accounts.SetGroup:input_type -> raftogram.v1.SetGroupRequest
+	59,  // 66: raftogram.v1.Accounts.DeleteGroup:input_type -> raftogram.v1.DeleteGroupRequest
+	60,  // 67: raftogram.v1.Accounts.ListGroups:input_type -> raftogram.v1.ListGroupsRequest
+	62,  // 68: raftogram.v1.Accounts.SetGroupChannels:input_type -> raftogram.v1.SetGroupChannelsRequest
+	64,  // 69: raftogram.v1.Accounts.ProvisionUser:input_type -> raftogram.v1.ProvisionUserRequest
+	66,  // 70: raftogram.v1.Accounts.DeprovisionUser:input_type -> raftogram.v1.DeprovisionUserRequest
+	68,  // 71: raftogram.v1.Accounts.ListProvisionedUsers:input_type -> raftogram.v1.ListProvisionedUsersRequest
+	71,  // 72: raftogram.v1.Accounts.ProvisionGroup:input_type -> raftogram.v1.ProvisionGroupRequest
+	73,  // 73: raftogram.v1.Accounts.ListProvisionedGroups:input_type -> raftogram.v1.ListProvisionedGroupsRequest
+	75,  // 74: raftogram.v1.Accounts.GetProvisioningStatus:input_type -> raftogram.v1.GetProvisioningStatusRequest
+	78,  // 75: raftogram.v1.Accounts.GetActivity:input_type -> raftogram.v1.GetActivityRequest
+	81,  // 76: raftogram.v1.Accounts.SetOrganization:input_type -> raftogram.v1.SetOrganizationRequest
+	85,  // 77: raftogram.v1.Accounts.SetLinks:input_type -> raftogram.v1.SetLinksRequest
+	88,  // 78: raftogram.v1.Accounts.SetRetentionPolicy:input_type -> raftogram.v1.SetRetentionPolicyRequest
+	89,  // 79: raftogram.v1.Accounts.GetRetentionPolicy:input_type -> raftogram.v1.GetRetentionPolicyRequest
+	88,  // 80: raftogram.v1.Accounts.PreviewRetentionPolicy:input_type -> raftogram.v1.SetRetentionPolicyRequest
+	93,  // 81: raftogram.v1.Accounts.SetHold:input_type -> raftogram.v1.SetHoldRequest
+	95,  // 82: raftogram.v1.Accounts.ReleaseHold:input_type -> raftogram.v1.ReleaseHoldRequest
+	97,  // 83: raftogram.v1.Accounts.ListHolds:input_type -> raftogram.v1.ListHoldsRequest
+	99,  // 84: raftogram.v1.Accounts.GetHold:input_type -> raftogram.v1.GetHoldRequest
+	82,  // 85: raftogram.v1.Accounts.GetOrganization:input_type -> raftogram.v1.GetOrganizationRequest
+	101, // 86: raftogram.v1.Accounts.GetLogo:input_type -> raftogram.v1.GetLogoRequest
+	103, // 87: raftogram.v1.Accounts.ListAdminEvents:input_type -> raftogram.v1.ListAdminEventsRequest
+	106, // 88: raftogram.v1.Accounts.RenewSession:input_type -> raftogram.v1.RenewSessionRequest
+	107, // 89: raftogram.v1.Accounts.RequestPasswordReset:input_type -> raftogram.v1.RequestPasswordResetRequest
+	109, // 90: raftogram.v1.Accounts.SetEmail:input_type -> raftogram.v1.SetEmailRequest
+	111, // 91: raftogram.v1.Accounts.ConfirmEmail:input_type -> raftogram.v1.ConfirmEmailRequest
+	112, // 92: raftogram.v1.Accounts.TestMail:input_type -> raftogram.v1.TestMailRequest
+	114, // 93: raftogram.v1.Accounts.GetMailStatus:input_type -> raftogram.v1.GetMailStatusRequest
+	120, // 94: raftogram.v1.Accounts.SetNotifications:input_type -> raftogram.v1.SetNotificationsRequest
+	121, // 95: raftogram.v1.Accounts.GetNotifications:input_type -> raftogram.v1.GetNotificationsRequest
+	123, // 96: raftogram.v1.Accounts.StopMail:input_type -> raftogram.v1.StopMailRequest
+	125, // 97: raftogram.v1.Accounts.BeginTotp:input_type -> raftogram.v1.BeginTotpRequest
+	127, // 98: raftogram.v1.Accounts.ConfirmTotp:input_type -> raftogram.v1.ConfirmTotpRequest
+	129, // 99: raftogram.v1.Accounts.RemoveTotp:input_type -> raftogram.v1.RemoveTotpRequest
+	8,   // 100: raftogram.v1.Accounts.ConfirmLogin:input_type -> raftogram.v1.ConfirmLoginRequest
+	7,   // 101: raftogram.v1.Accounts.Register:output_type -> raftogram.v1.LoginResponse
+	7,   // 102: raftogram.v1.Accounts.Login:output_type -> raftogram.v1.LoginResponse
+	11,  // 103: raftogram.v1.Accounts.Logout:output_type -> raftogram.v1.LogoutResponse
+	4,   // 104: raftogram.v1.Accounts.WhoAmI:output_type -> raftogram.v1.UserResponse
+	4,   // 105: raftogram.v1.Accounts.SetProfile:output_type -> raftogram.v1.UserResponse
+	15,  // 106: raftogram.v1.Accounts.ChangePassword:output_type -> raftogram.v1.ChangePasswordResponse
+	17,  // 107: raftogram.v1.Accounts.GetUsers:output_type -> raftogram.v1.GetUsersResponse
+	19,  // 108: raftogram.v1.Accounts.ListUsers:output_type -> raftogram.v1.ListUsersResponse
+	21,  // 109: raftogram.v1.Accounts.CreateInvite:output_type -> raftogram.v1.CreateInviteResponse
+	4,   // 110: raftogram.v1.Accounts.CreateBot:output_type -> raftogram.v1.UserResponse
+	4,   // 111: raftogram.v1.Accounts.SetRoles:output_type -> raftogram.v1.UserResponse
+	25,  // 112: raftogram.v1.Accounts.SetDisabled:output_type -> raftogram.v1.SetDisabledResponse
+	27,  // 113: raftogram.v1.Accounts.CreateToken:output_type -> raftogram.v1.CreateTokenResponse
+	30,  // 114: raftogram.v1.Accounts.ListTokens:output_type -> raftogram.v1.ListTokensResponse
+	32,  // 115: raftogram.v1.Accounts.RevokeToken:output_type -> raftogram.v1.RevokeTokenResponse
+	34,  // 116: raftogram.v1.Accounts.AdoptToken:output_type -> raftogram.v1.AdoptTokenResponse
+	36,  // 117: raftogram.v1.Accounts.SuggestUserId:output_type -> raftogram.v1.SuggestUserIdResponse
+	38,  // 118: raftogram.v1.Accounts.GetLoginOptions:output_type -> raftogram.v1.GetLoginOptionsResponse
+	4,   // 119: raftogram.v1.Accounts.CreateUser:output_type -> raftogram.v1.UserResponse
+	4,   // 120: raftogram.v1.Accounts.LinkIdentity:output_type -> raftogram.v1.UserResponse
+	42,  // 121: raftogram.v1.Accounts.ConnectIdentity:output_type -> raftogram.v1.ConnectIdentityResponse
+	4,   // 122: raftogram.v1.Accounts.SetStatus:output_type -> raftogram.v1.UserResponse
+	4,   // 123: raftogram.v1.Accounts.SetAvatar:output_type -> raftogram.v1.UserResponse
+	46,  // 124: raftogram.v1.Accounts.GetAvatar:output_type -> raftogram.v1.GetAvatarResponse
+	48,  // 125: raftogram.v1.Accounts.GetOnline:output_type -> raftogram.v1.GetOnlineResponse
+	50,  // 126: raftogram.v1.Accounts.EraseUser:output_type -> raftogram.v1.EraseUserResponse
+	54,  // 127: raftogram.v1.Accounts.ListHandovers:output_type -> raftogram.v1.ListHandoversResponse
+	4,   // 128: raftogram.v1.Accounts.SetGuest:output_type -> raftogram.v1.UserResponse
+	57,  // 129: raftogram.v1.Accounts.SetGroup:output_type -> raftogram.v1.GroupResponse
+	57,  // 130: raftogram.v1.Accounts.DeleteGroup:output_type -> raftogram.v1.GroupResponse
+	61,  // 131: raftogram.v1.Accounts.ListGroups:output_type -> raftogram.v1.ListGroupsResponse
+	57,  // 132: raftogram.v1.Accounts.SetGroupChannels:output_type -> raftogram.v1.GroupResponse
+	65,  // 133: raftogram.v1.Accounts.ProvisionUser:output_type -> raftogram.v1.ProvisionUserResponse
+	67,  // 134: raftogram.v1.Accounts.DeprovisionUser:output_type -> raftogram.v1.DeprovisionUserResponse
+	69,  // 135: raftogram.v1.Accounts.ListProvisionedUsers:output_type -> raftogram.v1.ListProvisionedUsersResponse
+	72,  // 136: raftogram.v1.Accounts.ProvisionGroup:output_type -> raftogram.v1.ProvisionGroupResponse
+	74,  // 137: raftogram.v1.Accounts.ListProvisionedGroups:output_type -> raftogram.v1.ListProvisionedGroupsResponse
+	77,  // 138: raftogram.v1.Accounts.GetProvisioningStatus:output_type -> raftogram.v1.GetProvisioningStatusResponse
+	80,  // 139: raftogram.v1.Accounts.GetActivity:output_type -> raftogram.v1.GetActivityResponse
+	83,  // 140: raftogram.v1.Accounts.SetOrganization:output_type -> raftogram.v1.OrganizationResponse
+	86,  // 141: raftogram.v1.Accounts.SetLinks:output_type -> raftogram.v1.SetLinksResponse
+	90,  // 142: raftogram.v1.Accounts.SetRetentionPolicy:output_type -> raftogram.v1.RetentionPolicyResponse
+	90,  // 143: raftogram.v1.Accounts.GetRetentionPolicy:output_type -> raftogram.v1.RetentionPolicyResponse
+	91,  // 144: raftogram.v1.Accounts.PreviewRetentionPolicy:output_type -> raftogram.v1.PreviewRetentionPolicyResponse
+	94,  // 145: raftogram.v1.Accounts.SetHold:output_type -> raftogram.v1.SetHoldResponse
+	96,  // 146: raftogram.v1.Accounts.ReleaseHold:output_type -> raftogram.v1.ReleaseHoldResponse
+	98,  // 147: raftogram.v1.Accounts.ListHolds:output_type -> raftogram.v1.ListHoldsResponse
+	100, // 148: raftogram.v1.Accounts.GetHold:output_type -> raftogram.v1.GetHoldResponse
+	83,  // 149: raftogram.v1.Accounts.GetOrganization:output_type -> raftogram.v1.OrganizationResponse
+	102, // 150: raftogram.v1.Accounts.GetLogo:output_type -> raftogram.v1.GetLogoResponse
+	105, // 151: raftogram.v1.Accounts.ListAdminEvents:output_type -> raftogram.v1.ListAdminEventsResponse
+	7,   // 152: raftogram.v1.Accounts.RenewSession:output_type -> raftogram.v1.LoginResponse
+	108, // 153: raftogram.v1.Accounts.RequestPasswordReset:output_type -> raftogram.v1.RequestPasswordResetResponse
+	110, // 154: raftogram.v1.Accounts.SetEmail:output_type -> raftogram.v1.SetEmailResponse
+	4,   // 155: raftogram.v1.Accounts.ConfirmEmail:output_type -> raftogram.v1.UserResponse
+	113, // 156: raftogram.v1.Accounts.TestMail:output_type -> raftogram.v1.TestMailResponse
+	117, // 157: raftogram.v1.Accounts.GetMailStatus:output_type -> raftogram.v1.GetMailStatusResponse
+	122, // 158: raftogram.v1.Accounts.SetNotifications:output_type -> raftogram.v1.NotificationsResponse
+	122, // 159: raftogram.v1.Accounts.GetNotifications:output_type -> raftogram.v1.NotificationsResponse
+	124, // 160: raftogram.v1.Accounts.StopMail:output_type -> raftogram.v1.StopMailResponse
+	126, // 161: raftogram.v1.Accounts.BeginTotp:output_type -> raftogram.v1.BeginTotpResponse
+	128, // 162: raftogram.v1.Accounts.ConfirmTotp:output_type -> raftogram.v1.ConfirmTotpResponse
+	130, // 163: raftogram.v1.Accounts.RemoveTotp:output_type -> raftogram.v1.RemoveTotpResponse
+	9,   // 164: raftogram.v1.Accounts.ConfirmLogin:output_type -> raftogram.v1.ConfirmLoginResponse
+	101, // [101:165] is the sub-list for method output_type
+	37,  // [37:101] is the sub-list for method input_type
+	37,  // [37:37] is the sub-list for extension type_name
+	37,  // [37:37] is the sub-list for extension extendee
+	0,   // [0:37] is the sub-list for field type_name
 }
 
 func init() { file_raftogram_v1_accounts_proto_init() }
@@ -8415,7 +8562,7 @@ func file_raftogram_v1_accounts_proto_init() {
 	file_raftogram_v1_accounts_proto_msgTypes[36].OneofWrappers = []any{
 		(*GetLoginOptionsResponse_LimitsPasswords)(nil),
 	}
-	file_raftogram_v1_accounts_proto_msgTypes[100].OneofWrappers = []any{
+	file_raftogram_v1_accounts_proto_msgTypes[102].OneofWrappers = []any{
 		(*AdminEvent_Detail)(nil),
 	}
 	type x struct{}
@@ -8424,7 +8571,7 @@ func file_raftogram_v1_accounts_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_raftogram_v1_accounts_proto_rawDesc), len(file_raftogram_v1_accounts_proto_rawDesc)),
 			NumEnums:      2,
-			NumMessages:   127,
+			NumMessages:   129,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -69,6 +69,7 @@ const (
 	Accounts_SetHold_FullMethodName                = "/raftogram.v1.Accounts/SetHold"
 	Accounts_ReleaseHold_FullMethodName            = "/raftogram.v1.Accounts/ReleaseHold"
 	Accounts_ListHolds_FullMethodName              = "/raftogram.v1.Accounts/ListHolds"
+	Accounts_GetHold_FullMethodName                = "/raftogram.v1.Accounts/GetHold"
 	Accounts_GetOrganization_FullMethodName        = "/raftogram.v1.Accounts/GetOrganization"
 	Accounts_GetLogo_FullMethodName                = "/raftogram.v1.Accounts/GetLogo"
 	Accounts_ListAdminEvents_FullMethodName        = "/raftogram.v1.Accounts/ListAdminEvents"
@@ -228,13 +229,15 @@ type AccountsClient interface {
 	GetRetentionPolicy(ctx context.Context, in *GetRetentionPolicyRequest, opts ...grpc.CallOption) (*RetentionPolicyResponse, error)
 	// Says what SetRetentionPolicy would delete, and when.
 	PreviewRetentionPolicy(ctx context.Context, in *SetRetentionPolicyRequest, opts ...grpc.CallOption) (*PreviewRetentionPolicyResponse, error)
-	// Creates or replaces a legal hold. It covers its channels, and each conversation that one of its people is in, enters
-	// or writes in while it names them, also after they have left. Nothing in a covered conversation is destroyed.
+	// Creates or replaces a legal hold. It covers its channels, and each conversation that one of its people is or ever
+	// was in, or has written, edited or reacted in. What is deleted there, also by retention, is kept for exports.
 	SetHold(ctx context.Context, in *SetHoldRequest, opts ...grpc.CallOption) (*SetHoldResponse, error)
 	// Ends a hold. The deletions that have waited only for it are then carried out, and cannot be undone.
 	ReleaseHold(ctx context.Context, in *ReleaseHoldRequest, opts ...grpc.CallOption) (*ReleaseHoldResponse, error)
 	// Lists the holds, in the order of their ids.
 	ListHolds(ctx context.Context, in *ListHoldsRequest, opts ...grpc.CallOption) (*ListHoldsResponse, error)
+	// Returns a hold, and counts what it covers and keeps. That can take seconds if it keeps millions of messages.
+	GetHold(ctx context.Context, in *GetHoldRequest, opts ...grpc.CallOption) (*GetHoldResponse, error)
 	// Returns the organization's name, and the path of its logo. A caller who has logged in also gets its links.
 	GetOrganization(ctx context.Context, in *GetOrganizationRequest, opts ...grpc.CallOption) (*OrganizationResponse, error)
 	// Returns the organization's logo, or fails with AVATAR_NOT_FOUND. Over HTTP, a GET of logo_url returns the image
@@ -758,6 +761,16 @@ func (c *accountsClient) ListHolds(ctx context.Context, in *ListHoldsRequest, op
 	return out, nil
 }
 
+func (c *accountsClient) GetHold(ctx context.Context, in *GetHoldRequest, opts ...grpc.CallOption) (*GetHoldResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(GetHoldResponse)
+	err := c.cc.Invoke(ctx, Accounts_GetHold_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
 func (c *accountsClient) GetOrganization(ctx context.Context, in *GetOrganizationRequest, opts ...grpc.CallOption) (*OrganizationResponse, error) {
 	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
 	out := new(OrganizationResponse)
@@ -1059,13 +1072,15 @@ type AccountsServer interface {
 	GetRetentionPolicy(context.Context, *GetRetentionPolicyRequest) (*RetentionPolicyResponse, error)
 	// Says what SetRetentionPolicy would delete, and when.
 	PreviewRetentionPolicy(context.Context, *SetRetentionPolicyRequest) (*PreviewRetentionPolicyResponse, error)
-	// Creates or replaces a legal hold. It covers its channels, and each conversation that one of its people is in, enters
-	// or writes in while it names them, also after they have left. Nothing in a covered conversation is destroyed.
+	// Creates or replaces a legal hold. It covers its channels, and each conversation that one of its people is or ever
+	// was in, or has written, edited or reacted in. What is deleted there, also by retention, is kept for exports.
 	SetHold(context.Context, *SetHoldRequest) (*SetHoldResponse, error)
 	// Ends a hold. The deletions that have waited only for it are then carried out, and cannot be undone.
 	ReleaseHold(context.Context, *ReleaseHoldRequest) (*ReleaseHoldResponse, error)
 	// Lists the holds, in the order of their ids.
 	ListHolds(context.Context, *ListHoldsRequest) (*ListHoldsResponse, error)
+	// Returns a hold, and counts what it covers and keeps. That can take seconds if it keeps millions of messages.
+	GetHold(context.Context, *GetHoldRequest) (*GetHoldResponse, error)
 	// Returns the organization's name, and the path of its logo. A caller who has logged in also gets its links.
 	GetOrganization(context.Context, *GetOrganizationRequest) (*OrganizationResponse, error)
 	// Returns the organization's logo, or fails with AVATAR_NOT_FOUND. Over HTTP, a GET of logo_url returns the image
@@ -1259,6 +1274,9 @@ func (UnimplementedAccountsServer) ReleaseHold(context.Context, *ReleaseHoldRequ
 }
 func (UnimplementedAccountsServer) ListHolds(context.Context, *ListHoldsRequest) (*ListHoldsResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method ListHolds not implemented")
+}
+func (UnimplementedAccountsServer) GetHold(context.Context, *GetHoldRequest) (*GetHoldResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method GetHold not implemented")
 }
 func (UnimplementedAccountsServer) GetOrganization(context.Context, *GetOrganizationRequest) (*OrganizationResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method GetOrganization not implemented")
@@ -2175,6 +2193,24 @@ func _Accounts_ListHolds_Handler(srv interface{}, ctx context.Context, dec func(
 	return interceptor(ctx, in, info, handler)
 }
 
+func _Accounts_GetHold_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(GetHoldRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(AccountsServer).GetHold(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Accounts_GetHold_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(AccountsServer).GetHold(ctx, req.(*GetHoldRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
 func _Accounts_GetOrganization_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
 	in := new(GetOrganizationRequest)
 	if err := dec(in); err != nil {
@@ -2657,6 +2693,10 @@ var Accounts_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "ListHolds",
 			Handler:    _Accounts_ListHolds_Handler,
+		},
+		{
+			MethodName: "GetHold",
+			Handler:    _Accounts_GetHold_Handler,
 		},
 		{
 			MethodName: "GetOrganization",

@@ -2720,6 +2720,343 @@ type BucketFiles_MissingObjectCount struct {
 
 func (*BucketFiles_MissingObjectCount) isBucketFiles_Objects() {}
 
+type BackupFilesRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Objects       []*BucketObject        `protobuf:"bytes,1,rep,name=objects,proto3" json:"objects,omitempty"` // at most 256
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *BackupFilesRequest) Reset() {
+	*x = BackupFilesRequest{}
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[41]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *BackupFilesRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*BackupFilesRequest) ProtoMessage() {}
+
+func (x *BackupFilesRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[41]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use BackupFilesRequest.ProtoReflect.Descriptor instead.
+func (*BackupFilesRequest) Descriptor() ([]byte, []int) {
+	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{41}
+}
+
+func (x *BackupFilesRequest) GetObjects() []*BucketObject {
+	if x != nil {
+		return x.Objects
+	}
+	return nil
+}
+
+type BucketObject struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Key           string                 `protobuf:"bytes,1,opt,name=key,proto3" json:"key,omitempty"` // in the bucket, without the prefix: the end of an object's `path` in `backup export`
+	SizeBytes     uint64                 `protobuf:"varint,2,opt,name=size_bytes,json=sizeBytes,proto3" json:"size_bytes,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *BucketObject) Reset() {
+	*x = BucketObject{}
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[42]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *BucketObject) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*BucketObject) ProtoMessage() {}
+
+func (x *BucketObject) ProtoReflect() protoreflect.Message {
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[42]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use BucketObject.ProtoReflect.Descriptor instead.
+func (*BucketObject) Descriptor() ([]byte, []int) {
+	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{42}
+}
+
+func (x *BucketObject) GetKey() string {
+	if x != nil {
+		return x.Key
+	}
+	return ""
+}
+
+func (x *BucketObject) GetSizeBytes() uint64 {
+	if x != nil {
+		return x.SizeBytes
+	}
+	return 0
+}
+
+type BackupFilesChunk struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Position      uint32                 `protobuf:"varint,1,opt,name=position,proto3" json:"position,omitempty"`                    // of the object in the request
+	Data          []byte                 `protobuf:"bytes,2,opt,name=data,proto3" json:"data,omitempty"`                             // its next bytes
+	IsMissing     bool                   `protobuf:"varint,3,opt,name=is_missing,json=isMissing,proto3" json:"is_missing,omitempty"` // the bucket lacks the object, or the rest of it
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *BackupFilesChunk) Reset() {
+	*x = BackupFilesChunk{}
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[43]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *BackupFilesChunk) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*BackupFilesChunk) ProtoMessage() {}
+
+func (x *BackupFilesChunk) ProtoReflect() protoreflect.Message {
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[43]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use BackupFilesChunk.ProtoReflect.Descriptor instead.
+func (*BackupFilesChunk) Descriptor() ([]byte, []int) {
+	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{43}
+}
+
+func (x *BackupFilesChunk) GetPosition() uint32 {
+	if x != nil {
+		return x.Position
+	}
+	return 0
+}
+
+func (x *BackupFilesChunk) GetData() []byte {
+	if x != nil {
+		return x.Data
+	}
+	return nil
+}
+
+func (x *BackupFilesChunk) GetIsMissing() bool {
+	if x != nil {
+		return x.IsMissing
+	}
+	return false
+}
+
+// What an export selects, as in the flags of `raftogramctl export`.
+type ExportRequest struct {
+	state      protoimpl.MessageState `protogen:"open.v1"`
+	Format     string                 `protobuf:"bytes,1,opt,name=format,proto3" json:"format,omitempty"` // "slack" or "html"
+	UserIds    []string               `protobuf:"bytes,2,rep,name=user_ids,json=userIds,proto3" json:"user_ids,omitempty"`
+	ChannelIds []string               `protobuf:"bytes,3,rep,name=channel_ids,json=channelIds,proto3" json:"channel_ids,omitempty"`
+	HoldId     string                 `protobuf:"bytes,4,opt,name=hold_id,json=holdId,proto3" json:"hold_id,omitempty"`
+	// Types that are valid to be assigned to Since:
+	//
+	//	*ExportRequest_SinceUnixMs
+	Since isExportRequest_Since `protobuf_oneof:"since"`
+	// Types that are valid to be assigned to Before:
+	//
+	//	*ExportRequest_BeforeUnixMs
+	Before        isExportRequest_Before `protobuf_oneof:"before"`
+	HasPrivate    bool                   `protobuf:"varint,7,opt,name=has_private,json=hasPrivate,proto3" json:"has_private,omitempty"`
+	HasDeleted    bool                   `protobuf:"varint,8,opt,name=has_deleted,json=hasDeleted,proto3" json:"has_deleted,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ExportRequest) Reset() {
+	*x = ExportRequest{}
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[44]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ExportRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ExportRequest) ProtoMessage() {}
+
+func (x *ExportRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[44]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ExportRequest.ProtoReflect.Descriptor instead.
+func (*ExportRequest) Descriptor() ([]byte, []int) {
+	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{44}
+}
+
+func (x *ExportRequest) GetFormat() string {
+	if x != nil {
+		return x.Format
+	}
+	return ""
+}
+
+func (x *ExportRequest) GetUserIds() []string {
+	if x != nil {
+		return x.UserIds
+	}
+	return nil
+}
+
+func (x *ExportRequest) GetChannelIds() []string {
+	if x != nil {
+		return x.ChannelIds
+	}
+	return nil
+}
+
+func (x *ExportRequest) GetHoldId() string {
+	if x != nil {
+		return x.HoldId
+	}
+	return ""
+}
+
+func (x *ExportRequest) GetSince() isExportRequest_Since {
+	if x != nil {
+		return x.Since
+	}
+	return nil
+}
+
+func (x *ExportRequest) GetSinceUnixMs() int64 {
+	if x != nil {
+		if x, ok := x.Since.(*ExportRequest_SinceUnixMs); ok {
+			return x.SinceUnixMs
+		}
+	}
+	return 0
+}
+
+func (x *ExportRequest) GetBefore() isExportRequest_Before {
+	if x != nil {
+		return x.Before
+	}
+	return nil
+}
+
+func (x *ExportRequest) GetBeforeUnixMs() int64 {
+	if x != nil {
+		if x, ok := x.Before.(*ExportRequest_BeforeUnixMs); ok {
+			return x.BeforeUnixMs
+		}
+	}
+	return 0
+}
+
+func (x *ExportRequest) GetHasPrivate() bool {
+	if x != nil {
+		return x.HasPrivate
+	}
+	return false
+}
+
+func (x *ExportRequest) GetHasDeleted() bool {
+	if x != nil {
+		return x.HasDeleted
+	}
+	return false
+}
+
+type isExportRequest_Since interface {
+	isExportRequest_Since()
+}
+
+type ExportRequest_SinceUnixMs struct {
+	SinceUnixMs int64 `protobuf:"varint,5,opt,name=since_unix_ms,json=sinceUnixMs,proto3,oneof"`
+}
+
+func (*ExportRequest_SinceUnixMs) isExportRequest_Since() {}
+
+type isExportRequest_Before interface {
+	isExportRequest_Before()
+}
+
+type ExportRequest_BeforeUnixMs struct {
+	BeforeUnixMs int64 `protobuf:"varint,6,opt,name=before_unix_ms,json=beforeUnixMs,proto3,oneof"`
+}
+
+func (*ExportRequest_BeforeUnixMs) isExportRequest_Before() {}
+
+type ExportResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ExportResponse) Reset() {
+	*x = ExportResponse{}
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[45]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ExportResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ExportResponse) ProtoMessage() {}
+
+func (x *ExportResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[45]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ExportResponse.ProtoReflect.Descriptor instead.
+func (*ExportResponse) Descriptor() ([]byte, []int) {
+	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{45}
+}
+
 type VerifyRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
@@ -2728,7 +3065,7 @@ type VerifyRequest struct {
 
 func (x *VerifyRequest) Reset() {
 	*x = VerifyRequest{}
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[41]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2740,7 +3077,7 @@ func (x *VerifyRequest) String() string {
 func (*VerifyRequest) ProtoMessage() {}
 
 func (x *VerifyRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[41]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2753,7 +3090,7 @@ func (x *VerifyRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use VerifyRequest.ProtoReflect.Descriptor instead.
 func (*VerifyRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{41}
+	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{46}
 }
 
 type VerifyResponse struct {
@@ -2767,7 +3104,7 @@ type VerifyResponse struct {
 
 func (x *VerifyResponse) Reset() {
 	*x = VerifyResponse{}
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[42]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2779,7 +3116,7 @@ func (x *VerifyResponse) String() string {
 func (*VerifyResponse) ProtoMessage() {}
 
 func (x *VerifyResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[42]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2792,7 +3129,7 @@ func (x *VerifyResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use VerifyResponse.ProtoReflect.Descriptor instead.
 func (*VerifyResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{42}
+	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *VerifyResponse) GetIndex() uint64 {
@@ -2829,7 +3166,7 @@ type VerifiedMember struct {
 
 func (x *VerifiedMember) Reset() {
 	*x = VerifiedMember{}
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[43]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2841,7 +3178,7 @@ func (x *VerifiedMember) String() string {
 func (*VerifiedMember) ProtoMessage() {}
 
 func (x *VerifiedMember) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[43]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2854,7 +3191,7 @@ func (x *VerifiedMember) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use VerifiedMember.ProtoReflect.Descriptor instead.
 func (*VerifiedMember) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{43}
+	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *VerifiedMember) GetNodeId() string {
@@ -3112,7 +3449,33 @@ const file_raftogram_v1_cluster_proto_rawDesc = "" +
 	"file_count\x18\x02 \x01(\x04R\tfileCount\x12\x14\n" +
 	"\x05bytes\x18\x03 \x01(\x04R\x05bytes\x122\n" +
 	"\x14missing_object_count\x18\x04 \x01(\x04H\x00R\x12missingObjectCountB\t\n" +
-	"\aobjects\"\x0f\n" +
+	"\aobjects\"J\n" +
+	"\x12BackupFilesRequest\x124\n" +
+	"\aobjects\x18\x01 \x03(\v2\x1a.raftogram.v1.BucketObjectR\aobjects\"?\n" +
+	"\fBucketObject\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12\x1d\n" +
+	"\n" +
+	"size_bytes\x18\x02 \x01(\x04R\tsizeBytes\"a\n" +
+	"\x10BackupFilesChunk\x12\x1a\n" +
+	"\bposition\x18\x01 \x01(\rR\bposition\x12\x12\n" +
+	"\x04data\x18\x02 \x01(\fR\x04data\x12\x1d\n" +
+	"\n" +
+	"is_missing\x18\x03 \x01(\bR\tisMissing\"\x9f\x02\n" +
+	"\rExportRequest\x12\x16\n" +
+	"\x06format\x18\x01 \x01(\tR\x06format\x12\x19\n" +
+	"\buser_ids\x18\x02 \x03(\tR\auserIds\x12\x1f\n" +
+	"\vchannel_ids\x18\x03 \x03(\tR\n" +
+	"channelIds\x12\x17\n" +
+	"\ahold_id\x18\x04 \x01(\tR\x06holdId\x12$\n" +
+	"\rsince_unix_ms\x18\x05 \x01(\x03H\x00R\vsinceUnixMs\x12&\n" +
+	"\x0ebefore_unix_ms\x18\x06 \x01(\x03H\x01R\fbeforeUnixMs\x12\x1f\n" +
+	"\vhas_private\x18\a \x01(\bR\n" +
+	"hasPrivate\x12\x1f\n" +
+	"\vhas_deleted\x18\b \x01(\bR\n" +
+	"hasDeletedB\a\n" +
+	"\x05sinceB\b\n" +
+	"\x06before\"\x10\n" +
+	"\x0eExportResponse\"\x0f\n" +
 	"\rVerifyRequest\"\x83\x01\n" +
 	"\x0eVerifyResponse\x12\x14\n" +
 	"\x05index\x18\x01 \x01(\x04R\x05index\x12#\n" +
@@ -3124,13 +3487,15 @@ const file_raftogram_v1_cluster_proto_rawDesc = "" +
 	"\n" +
 	"state_hash\x18\x03 \x01(\tR\tstateHash\x12+\n" +
 	"\x12last_scrub_unix_ms\x18\x04 \x01(\x04R\x0flastScrubUnixMs\x12\x14\n" +
-	"\x05error\x18\x05 \x01(\tR\x05error2\x87\f\n" +
+	"\x05error\x18\x05 \x01(\tR\x05error2\x9f\r\n" +
 	"\aCluster\x12H\n" +
 	"\x06Status\x12\x1b.raftogram.v1.StatusRequest\x1a\x1c.raftogram.v1.StatusResponse\"\x03\x90\x02\x01\x12g\n" +
 	"\x12TransferLeadership\x12'.raftogram.v1.TransferLeadershipRequest\x1a(.raftogram.v1.TransferLeadershipResponse\x12F\n" +
 	"\aCompact\x12\x1c.raftogram.v1.CompactRequest\x1a\x1d.raftogram.v1.CompactResponse\x12N\n" +
 	"\bListKeys\x12\x1d.raftogram.v1.ListKeysRequest\x1a\x1e.raftogram.v1.ListKeysResponse\"\x03\x90\x02\x01\x12B\n" +
-	"\x06Backup\x12\x1b.raftogram.v1.BackupRequest\x1a\x19.raftogram.v1.BackupChunk0\x01\x12O\n" +
+	"\x06Backup\x12\x1b.raftogram.v1.BackupRequest\x1a\x19.raftogram.v1.BackupChunk0\x01\x12Q\n" +
+	"\vBackupFiles\x12 .raftogram.v1.BackupFilesRequest\x1a\x1e.raftogram.v1.BackupFilesChunk0\x01\x12C\n" +
+	"\x06Export\x12\x1b.raftogram.v1.ExportRequest\x1a\x1c.raftogram.v1.ExportResponse\x12O\n" +
 	"\n" +
 	"TakeBackup\x12\x1f.raftogram.v1.TakeBackupRequest\x1a .raftogram.v1.TakeBackupResponse\x12C\n" +
 	"\x06Verify\x12\x1b.raftogram.v1.VerifyRequest\x1a\x1c.raftogram.v1.VerifyResponse\x12L\n" +
@@ -3161,7 +3526,7 @@ func file_raftogram_v1_cluster_proto_rawDescGZIP() []byte {
 	return file_raftogram_v1_cluster_proto_rawDescData
 }
 
-var file_raftogram_v1_cluster_proto_msgTypes = make([]protoimpl.MessageInfo, 44)
+var file_raftogram_v1_cluster_proto_msgTypes = make([]protoimpl.MessageInfo, 49)
 var file_raftogram_v1_cluster_proto_goTypes = []any{
 	(*DiscoverRequest)(nil),            // 0: raftogram.v1.DiscoverRequest
 	(*DiscoverResponse)(nil),           // 1: raftogram.v1.DiscoverResponse
@@ -3204,9 +3569,14 @@ var file_raftogram_v1_cluster_proto_goTypes = []any{
 	(*BackupChunk)(nil),                // 38: raftogram.v1.BackupChunk
 	(*BackupHeader)(nil),               // 39: raftogram.v1.BackupHeader
 	(*BucketFiles)(nil),                // 40: raftogram.v1.BucketFiles
-	(*VerifyRequest)(nil),              // 41: raftogram.v1.VerifyRequest
-	(*VerifyResponse)(nil),             // 42: raftogram.v1.VerifyResponse
-	(*VerifiedMember)(nil),             // 43: raftogram.v1.VerifiedMember
+	(*BackupFilesRequest)(nil),         // 41: raftogram.v1.BackupFilesRequest
+	(*BucketObject)(nil),               // 42: raftogram.v1.BucketObject
+	(*BackupFilesChunk)(nil),           // 43: raftogram.v1.BackupFilesChunk
+	(*ExportRequest)(nil),              // 44: raftogram.v1.ExportRequest
+	(*ExportResponse)(nil),             // 45: raftogram.v1.ExportResponse
+	(*VerifyRequest)(nil),              // 46: raftogram.v1.VerifyRequest
+	(*VerifyResponse)(nil),             // 47: raftogram.v1.VerifyResponse
+	(*VerifiedMember)(nil),             // 48: raftogram.v1.VerifiedMember
 }
 var file_raftogram_v1_cluster_proto_depIdxs = []int32{
 	2,  // 0: raftogram.v1.DiscoverResponse.nodes:type_name -> raftogram.v1.Node
@@ -3224,50 +3594,55 @@ var file_raftogram_v1_cluster_proto_depIdxs = []int32{
 	34, // 12: raftogram.v1.VerifyFilesResponse.damaged_files:type_name -> raftogram.v1.DamagedFile
 	39, // 13: raftogram.v1.BackupChunk.header:type_name -> raftogram.v1.BackupHeader
 	40, // 14: raftogram.v1.BackupHeader.bucket_files:type_name -> raftogram.v1.BucketFiles
-	43, // 15: raftogram.v1.VerifyResponse.members:type_name -> raftogram.v1.VerifiedMember
-	3,  // 16: raftogram.v1.Cluster.Status:input_type -> raftogram.v1.StatusRequest
-	24, // 17: raftogram.v1.Cluster.TransferLeadership:input_type -> raftogram.v1.TransferLeadershipRequest
-	26, // 18: raftogram.v1.Cluster.Compact:input_type -> raftogram.v1.CompactRequest
-	35, // 19: raftogram.v1.Cluster.ListKeys:input_type -> raftogram.v1.ListKeysRequest
-	37, // 20: raftogram.v1.Cluster.Backup:input_type -> raftogram.v1.BackupRequest
-	9,  // 21: raftogram.v1.Cluster.TakeBackup:input_type -> raftogram.v1.TakeBackupRequest
-	41, // 22: raftogram.v1.Cluster.Verify:input_type -> raftogram.v1.VerifyRequest
-	28, // 23: raftogram.v1.Cluster.MoveFiles:input_type -> raftogram.v1.MoveFilesRequest
-	30, // 24: raftogram.v1.Cluster.OwnFiles:input_type -> raftogram.v1.OwnFilesRequest
-	32, // 25: raftogram.v1.Cluster.VerifyFiles:input_type -> raftogram.v1.VerifyFilesRequest
-	13, // 26: raftogram.v1.Cluster.FinalizeUpgrade:input_type -> raftogram.v1.FinalizeUpgradeRequest
-	17, // 27: raftogram.v1.Cluster.AddMember:input_type -> raftogram.v1.AddMemberRequest
-	18, // 28: raftogram.v1.Cluster.RemoveMember:input_type -> raftogram.v1.RemoveMemberRequest
-	19, // 29: raftogram.v1.Cluster.ReplaceMember:input_type -> raftogram.v1.ReplaceMemberRequest
-	20, // 30: raftogram.v1.Cluster.UpdateMember:input_type -> raftogram.v1.UpdateMemberRequest
-	17, // 31: raftogram.v1.Cluster.AddReplica:input_type -> raftogram.v1.AddMemberRequest
-	21, // 32: raftogram.v1.Cluster.PromoteMember:input_type -> raftogram.v1.PromoteMemberRequest
-	22, // 33: raftogram.v1.Cluster.DemoteMember:input_type -> raftogram.v1.DemoteMemberRequest
-	0,  // 34: raftogram.v1.Cluster.Discover:input_type -> raftogram.v1.DiscoverRequest
-	4,  // 35: raftogram.v1.Cluster.Status:output_type -> raftogram.v1.StatusResponse
-	25, // 36: raftogram.v1.Cluster.TransferLeadership:output_type -> raftogram.v1.TransferLeadershipResponse
-	27, // 37: raftogram.v1.Cluster.Compact:output_type -> raftogram.v1.CompactResponse
-	36, // 38: raftogram.v1.Cluster.ListKeys:output_type -> raftogram.v1.ListKeysResponse
-	38, // 39: raftogram.v1.Cluster.Backup:output_type -> raftogram.v1.BackupChunk
-	10, // 40: raftogram.v1.Cluster.TakeBackup:output_type -> raftogram.v1.TakeBackupResponse
-	42, // 41: raftogram.v1.Cluster.Verify:output_type -> raftogram.v1.VerifyResponse
-	29, // 42: raftogram.v1.Cluster.MoveFiles:output_type -> raftogram.v1.MoveFilesResponse
-	31, // 43: raftogram.v1.Cluster.OwnFiles:output_type -> raftogram.v1.OwnFilesResponse
-	33, // 44: raftogram.v1.Cluster.VerifyFiles:output_type -> raftogram.v1.VerifyFilesResponse
-	14, // 45: raftogram.v1.Cluster.FinalizeUpgrade:output_type -> raftogram.v1.FinalizeUpgradeResponse
-	23, // 46: raftogram.v1.Cluster.AddMember:output_type -> raftogram.v1.MembersResponse
-	23, // 47: raftogram.v1.Cluster.RemoveMember:output_type -> raftogram.v1.MembersResponse
-	23, // 48: raftogram.v1.Cluster.ReplaceMember:output_type -> raftogram.v1.MembersResponse
-	23, // 49: raftogram.v1.Cluster.UpdateMember:output_type -> raftogram.v1.MembersResponse
-	23, // 50: raftogram.v1.Cluster.AddReplica:output_type -> raftogram.v1.MembersResponse
-	23, // 51: raftogram.v1.Cluster.PromoteMember:output_type -> raftogram.v1.MembersResponse
-	23, // 52: raftogram.v1.Cluster.DemoteMember:output_type -> raftogram.v1.MembersResponse
-	1,  // 53: raftogram.v1.Cluster.Discover:output_type -> raftogram.v1.DiscoverResponse
-	35, // [35:54] is the sub-list for method output_type
-	16, // [16:35] is the sub-list for method input_type
-	16, // [16:16] is the sub-list for extension type_name
-	16, // [16:16] is the sub-list for extension extendee
-	0,  // [0:16] is the sub-list for field type_name
+	42, // 15: raftogram.v1.BackupFilesRequest.objects:type_name -> raftogram.v1.BucketObject
+	48, // 16: raftogram.v1.VerifyResponse.members:type_name -> raftogram.v1.VerifiedMember
+	3,  // 17: raftogram.v1.Cluster.Status:input_type -> raftogram.v1.StatusRequest
+	24, // 18: raftogram.v1.Cluster.TransferLeadership:input_type -> raftogram.v1.TransferLeadershipRequest
+	26, // 19: raftogram.v1.Cluster.Compact:input_type -> raftogram.v1.CompactRequest
+	35, // 20: raftogram.v1.Cluster.ListKeys:input_type -> raftogram.v1.ListKeysRequest
+	37, // 21: raftogram.v1.Cluster.Backup:input_type -> raftogram.v1.BackupRequest
+	41, // 22: raftogram.v1.Cluster.BackupFiles:input_type -> raftogram.v1.BackupFilesRequest
+	44, // 23: raftogram.v1.Cluster.Export:input_type -> raftogram.v1.ExportRequest
+	9,  // 24: raftogram.v1.Cluster.TakeBackup:input_type -> raftogram.v1.TakeBackupRequest
+	46, // 25: raftogram.v1.Cluster.Verify:input_type -> raftogram.v1.VerifyRequest
+	28, // 26: raftogram.v1.Cluster.MoveFiles:input_type -> raftogram.v1.MoveFilesRequest
+	30, // 27: raftogram.v1.Cluster.OwnFiles:input_type -> raftogram.v1.OwnFilesRequest
+	32, // 28: raftogram.v1.Cluster.VerifyFiles:input_type -> raftogram.v1.VerifyFilesRequest
+	13, // 29: raftogram.v1.Cluster.FinalizeUpgrade:input_type -> raftogram.v1.FinalizeUpgradeRequest
+	17, // 30: raftogram.v1.Cluster.AddMember:input_type -> raftogram.v1.AddMemberRequest
+	18, // 31: raftogram.v1.Cluster.RemoveMember:input_type -> raftogram.v1.RemoveMemberRequest
+	19, // 32: raftogram.v1.Cluster.ReplaceMember:input_type -> raftogram.v1.ReplaceMemberRequest
+	20, // 33: raftogram.v1.Cluster.UpdateMember:input_type -> raftogram.v1.UpdateMemberRequest
+	17, // 34: raftogram.v1.Cluster.AddReplica:input_type -> raftogram.v1.AddMemberRequest
+	21, // 35: raftogram.v1.Cluster.PromoteMember:input_type -> raftogram.v1.PromoteMemberRequest
+	22, // 36: raftogram.v1.Cluster.DemoteMember:input_type -> raftogram.v1.DemoteMemberRequest
+	0,  // 37: raftogram.v1.Cluster.Discover:input_type -> raftogram.v1.DiscoverRequest
+	4,  // 38: raftogram.v1.Cluster.Status:output_type -> raftogram.v1.StatusResponse
+	25, // 39: raftogram.v1.Cluster.TransferLeadership:output_type -> raftogram.v1.TransferLeadershipResponse
+	27, // 40: raftogram.v1.Cluster.Compact:output_type -> raftogram.v1.CompactResponse
+	36, // 41: raftogram.v1.Cluster.ListKeys:output_type -> raftogram.v1.ListKeysResponse
+	38, // 42: raftogram.v1.Cluster.Backup:output_type -> raftogram.v1.BackupChunk
+	43, // 43: raftogram.v1.Cluster.BackupFiles:output_type -> raftogram.v1.BackupFilesChunk
+	45, // 44: raftogram.v1.Cluster.Export:output_type -> raftogram.v1.ExportResponse
+	10, // 45: raftogram.v1.Cluster.TakeBackup:output_type -> raftogram.v1.TakeBackupResponse
+	47, // 46: raftogram.v1.Cluster.Verify:output_type -> raftogram.v1.VerifyResponse
+	29, // 47: raftogram.v1.Cluster.MoveFiles:output_type -> raftogram.v1.MoveFilesResponse
+	31, // 48: raftogram.v1.Cluster.OwnFiles:output_type -> raftogram.v1.OwnFilesResponse
+	33, // 49: raftogram.v1.Cluster.VerifyFiles:output_type -> raftogram.v1.VerifyFilesResponse
+	14, // 50: raftogram.v1.Cluster.FinalizeUpgrade:output_type -> raftogram.v1.FinalizeUpgradeResponse
+	23, // 51: raftogram.v1.Cluster.AddMember:output_type -> raftogram.v1.MembersResponse
+	23, // 52: raftogram.v1.Cluster.RemoveMember:output_type -> raftogram.v1.MembersResponse
+	23, // 53: raftogram.v1.Cluster.ReplaceMember:output_type -> raftogram.v1.MembersResponse
+	23, // 54: raftogram.v1.Cluster.UpdateMember:output_type -> raftogram.v1.MembersResponse
+	23, // 55: raftogram.v1.Cluster.AddReplica:output_type -> raftogram.v1.MembersResponse
+	23, // 56: raftogram.v1.Cluster.PromoteMember:output_type -> raftogram.v1.MembersResponse
+	23, // 57: raftogram.v1.Cluster.DemoteMember:output_type -> raftogram.v1.MembersResponse
+	1,  // 58: raftogram.v1.Cluster.Discover:output_type -> raftogram.v1.DiscoverResponse
+	38, // [38:59] is the sub-list for method output_type
+	17, // [17:38] is the sub-list for method input_type
+	17, // [17:17] is the sub-list for extension type_name
+	17, // [17:17] is the sub-list for extension extendee
+	0,  // [0:17] is the sub-list for field type_name
 }
 
 func init() { file_raftogram_v1_cluster_proto_init() }
@@ -3284,13 +3659,17 @@ func file_raftogram_v1_cluster_proto_init() {
 	file_raftogram_v1_cluster_proto_msgTypes[40].OneofWrappers = []any{
 		(*BucketFiles_MissingObjectCount)(nil),
 	}
+	file_raftogram_v1_cluster_proto_msgTypes[44].OneofWrappers = []any{
+		(*ExportRequest_SinceUnixMs)(nil),
+		(*ExportRequest_BeforeUnixMs)(nil),
+	}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_raftogram_v1_cluster_proto_rawDesc), len(file_raftogram_v1_cluster_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   44,
+			NumMessages:   49,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -27,6 +27,8 @@ const (
 	Cluster_Compact_FullMethodName            = "/raftogram.v1.Cluster/Compact"
 	Cluster_ListKeys_FullMethodName           = "/raftogram.v1.Cluster/ListKeys"
 	Cluster_Backup_FullMethodName             = "/raftogram.v1.Cluster/Backup"
+	Cluster_BackupFiles_FullMethodName        = "/raftogram.v1.Cluster/BackupFiles"
+	Cluster_Export_FullMethodName             = "/raftogram.v1.Cluster/Export"
 	Cluster_TakeBackup_FullMethodName         = "/raftogram.v1.Cluster/TakeBackup"
 	Cluster_Verify_FullMethodName             = "/raftogram.v1.Cluster/Verify"
 	Cluster_MoveFiles_FullMethodName          = "/raftogram.v1.Cluster/MoveFiles"
@@ -70,6 +72,12 @@ type ClusterClient interface {
 	// The first chunk has the header. All `data` together make up the file of `raftogramctl backup save`. Fails with
 	// BACKUP_RUNNING if the node is already streaming one.
 	Backup(ctx context.Context, in *BackupRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[BackupChunk], error)
+	// Streams the contents of files in S3 that a backup describes, in the order of the request. That includes files that
+	// a hold keeps, and those deleted since, while their objects exist. Compare each with the SHA-256 in the backup.
+	// Fails with FILE_STORE_UNAVAILABLE, or with OVERLOADED if the node is already serving four such calls.
+	BackupFiles(ctx context.Context, in *BackupFilesRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[BackupFilesChunk], error)
+	// Records an admin event about an export, which `raftogramctl export` then writes from a backup.
+	Export(ctx context.Context, in *ExportRequest, opts ...grpc.CallOption) (*ExportResponse, error)
 	// Makes the asked node take an automatic backup now. It responds once the backup is complete and verified. Fails with
 	// BACKUPS_DISABLED or BACKUP_FAILED.
 	TakeBackup(ctx context.Context, in *TakeBackupRequest, opts ...grpc.CallOption) (*TakeBackupResponse, error)
@@ -177,6 +185,35 @@ func (c *clusterClient) Backup(ctx context.Context, in *BackupRequest, opts ...g
 
 // This type alias is provided for backwards compatibility with existing code that references the prior non-generic stream type by name.
 type Cluster_BackupClient = grpc.ServerStreamingClient[BackupChunk]
+
+func (c *clusterClient) BackupFiles(ctx context.Context, in *BackupFilesRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[BackupFilesChunk], error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	stream, err := c.cc.NewStream(ctx, &Cluster_ServiceDesc.Streams[1], Cluster_BackupFiles_FullMethodName, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	x := &grpc.GenericClientStream[BackupFilesRequest, BackupFilesChunk]{ClientStream: stream}
+	if err := x.ClientStream.SendMsg(in); err != nil {
+		return nil, err
+	}
+	if err := x.ClientStream.CloseSend(); err != nil {
+		return nil, err
+	}
+	return x, nil
+}
+
+// This type alias is provided for backwards compatibility with existing code that references the prior non-generic stream type by name.
+type Cluster_BackupFilesClient = grpc.ServerStreamingClient[BackupFilesChunk]
+
+func (c *clusterClient) Export(ctx context.Context, in *ExportRequest, opts ...grpc.CallOption) (*ExportResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(ExportResponse)
+	err := c.cc.Invoke(ctx, Cluster_Export_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
 
 func (c *clusterClient) TakeBackup(ctx context.Context, in *TakeBackupRequest, opts ...grpc.CallOption) (*TakeBackupResponse, error) {
 	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
@@ -345,6 +382,12 @@ type ClusterServer interface {
 	// The first chunk has the header. All `data` together make up the file of `raftogramctl backup save`. Fails with
 	// BACKUP_RUNNING if the node is already streaming one.
 	Backup(*BackupRequest, grpc.ServerStreamingServer[BackupChunk]) error
+	// Streams the contents of files in S3 that a backup describes, in the order of the request. That includes files that
+	// a hold keeps, and those deleted since, while their objects exist. Compare each with the SHA-256 in the backup.
+	// Fails with FILE_STORE_UNAVAILABLE, or with OVERLOADED if the node is already serving four such calls.
+	BackupFiles(*BackupFilesRequest, grpc.ServerStreamingServer[BackupFilesChunk]) error
+	// Records an admin event about an export, which `raftogramctl export` then writes from a backup.
+	Export(context.Context, *ExportRequest) (*ExportResponse, error)
 	// Makes the asked node take an automatic backup now. It responds once the backup is complete and verified. Fails with
 	// BACKUPS_DISABLED or BACKUP_FAILED.
 	TakeBackup(context.Context, *TakeBackupRequest) (*TakeBackupResponse, error)
@@ -408,6 +451,12 @@ func (UnimplementedClusterServer) ListKeys(context.Context, *ListKeysRequest) (*
 }
 func (UnimplementedClusterServer) Backup(*BackupRequest, grpc.ServerStreamingServer[BackupChunk]) error {
 	return status.Error(codes.Unimplemented, "method Backup not implemented")
+}
+func (UnimplementedClusterServer) BackupFiles(*BackupFilesRequest, grpc.ServerStreamingServer[BackupFilesChunk]) error {
+	return status.Error(codes.Unimplemented, "method BackupFiles not implemented")
+}
+func (UnimplementedClusterServer) Export(context.Context, *ExportRequest) (*ExportResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method Export not implemented")
 }
 func (UnimplementedClusterServer) TakeBackup(context.Context, *TakeBackupRequest) (*TakeBackupResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method TakeBackup not implemented")
@@ -554,6 +603,35 @@ func _Cluster_Backup_Handler(srv interface{}, stream grpc.ServerStream) error {
 
 // This type alias is provided for backwards compatibility with existing code that references the prior non-generic stream type by name.
 type Cluster_BackupServer = grpc.ServerStreamingServer[BackupChunk]
+
+func _Cluster_BackupFiles_Handler(srv interface{}, stream grpc.ServerStream) error {
+	m := new(BackupFilesRequest)
+	if err := stream.RecvMsg(m); err != nil {
+		return err
+	}
+	return srv.(ClusterServer).BackupFiles(m, &grpc.GenericServerStream[BackupFilesRequest, BackupFilesChunk]{ServerStream: stream})
+}
+
+// This type alias is provided for backwards compatibility with existing code that references the prior non-generic stream type by name.
+type Cluster_BackupFilesServer = grpc.ServerStreamingServer[BackupFilesChunk]
+
+func _Cluster_Export_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(ExportRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(ClusterServer).Export(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Cluster_Export_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(ClusterServer).Export(ctx, req.(*ExportRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
 
 func _Cluster_TakeBackup_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
 	in := new(TakeBackupRequest)
@@ -831,6 +909,10 @@ var Cluster_ServiceDesc = grpc.ServiceDesc{
 			Handler:    _Cluster_ListKeys_Handler,
 		},
 		{
+			MethodName: "Export",
+			Handler:    _Cluster_Export_Handler,
+		},
+		{
 			MethodName: "TakeBackup",
 			Handler:    _Cluster_TakeBackup_Handler,
 		},
@@ -891,6 +973,11 @@ var Cluster_ServiceDesc = grpc.ServiceDesc{
 		{
 			StreamName:    "Backup",
 			Handler:       _Cluster_Backup_Handler,
+			ServerStreams: true,
+		},
+		{
+			StreamName:    "BackupFiles",
+			Handler:       _Cluster_BackupFiles_Handler,
 			ServerStreams: true,
 		},
 	},

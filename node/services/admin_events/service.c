@@ -1,6 +1,7 @@
 /* ListAdminEvents. */
 #include "base/errors.h"
 #include "base/hex.h"
+#include "base/percent.h"
 #include "chat/admin_events/admin_event.h"
 #include "chat/make_private/move_queries.h"
 #include "dispatch/handler.h"
@@ -80,6 +81,54 @@ static int is_private(struct chat *chat, struct bytes channel_id, bool *out)
     return rc == ERR_NOT_FOUND ? 0 : rc;
 }
 
+/* Appends one id of a detail's list of channels, in which separators are percent-encoded. */
+static int append_listed_channel(struct chat *chat, struct bytes listed, struct buf *out)
+{
+    uint8_t id[COMMAND_ID_BYTES_MAX];
+    size_t size = 0;
+    for (size_t at = 0; at < listed.size && size < sizeof(id); size++) {
+        const int escaped = percent_escape_at(listed, at);
+        id[size] = escaped >= 0 ? (uint8_t)escaped : ((const uint8_t *)listed.data)[at];
+        at += escaped >= 0 ? PERCENT_ESCAPE_BYTES : 1;
+    }
+    bool is_hidden = false;
+    const int rc = size > 0 ? is_private(chat, (struct bytes){id, size}, &is_hidden) : 0;
+    const struct bytes shown = is_hidden ? bytes_of_text("(private)") : listed;
+    buf_append(out, shown.data, shown.size);
+    return rc;
+}
+
+static bool is_list_of_channels(struct bytes name)
+{
+    return bytes_equal(name, bytes_of_text("channels")) ||
+           bytes_equal(name, bytes_of_text("addedChannels")) ||
+           bytes_equal(name, bytes_of_text("removedChannels"));
+}
+
+/* Copies a detail without the ids of private channels in its lists, such as "channels=a,b". */
+static int hide_listed_channels(struct chat *chat, struct bytes detail, struct buf *out)
+{
+    const char *text = detail.data;
+    bool is_in_list = false;
+    int rc = 0;
+    for (size_t at = 0, end = 0; rc == 0 && at < detail.size; at = ++end) {
+        while (end < detail.size && strchr(is_in_list ? ", " : "= ", text[end]) == NULL) {
+            end++;
+        }
+        const struct bytes part = {text + at, end - at};
+        if (is_in_list) {
+            rc = append_listed_channel(chat, part, out);
+        } else {
+            buf_append(out, part.data, part.size);
+        }
+        if (end < detail.size) {
+            buf_append(out, text + end, 1);
+            is_in_list = text[end] == ',' || (text[end] == '=' && is_list_of_channels(part));
+        }
+    }
+    return rc == 0 && buf_failed(out) ? ERR_NOMEM : rc;
+}
+
 /* Returns the copy, and moves `*at` past its NUL. */
 static char *put_text(char **at, struct bytes text)
 {
@@ -134,16 +183,26 @@ static int consider(void *context, const struct admin_event *event)
     struct admin_event shown = *event;
     struct bytes *channel_id = shown.is_of_channel ? &shown.target : &shown.channel_id;
     bool is_hidden = false;
-    const int rc = channel_id->size > 0 && !page->shows_private
-                       ? is_private(page->chat, *channel_id, &is_hidden)
-                       : 0;
+    int rc = channel_id->size > 0 && !page->shows_private
+                 ? is_private(page->chat, *channel_id, &is_hidden)
+                 : 0;
     if (is_hidden) {
         *channel_id = (struct bytes){0};
     }
     if (rc != 0 || !matches(page, &shown)) {
         return rc;
     }
-    return page->count < page->limit ? add_row(page, &shown) : ERR_FULL;
+    if (page->count == page->limit) {
+        return ERR_FULL;
+    }
+    struct buf detail = {0};
+    if (!page->shows_private) {
+        rc = hide_listed_channels(page->chat, event->detail, &detail);
+        shown.detail = buf_bytes(&detail);
+    }
+    rc = rc == 0 ? add_row(page, &shown) : rc;
+    buf_finish(&detail);
+    return rc;
 }
 
 static void list_slice(struct reader_job *job, struct reader *reader)

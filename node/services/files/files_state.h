@@ -11,7 +11,8 @@ struct files_state {
     struct spools spools;
     struct deleter deleter;
     struct metric_source metrics;
-    atomic_bool has_bucket_call; /* bucket_call.h */
+    atomic_bool has_bucket_call;     /* bucket_call.h */
+    atomic_uint backup_stream_count; /* of BackupFiles */
 };
 
 static inline struct files_state *files_state_of(const struct dispatch *dispatch)

@@ -6,6 +6,7 @@
 
 extern const struct command_rule files_rules[];
 extern const struct refusal_row files_refusals[];
+extern const struct method_row backup_files_methods[];
 extern const struct method_row file_usage_methods[];
 extern const struct method_row file_methods[];
 extern const struct method_row file_move_methods[];
@@ -135,7 +136,8 @@ uint64_t files_count_missing(const struct dispatch *dispatch)
 }
 
 const struct service files_service = {
-    .methods = {file_usage_methods, file_methods, file_move_methods, file_verify_methods},
+    .methods = {file_usage_methods, file_methods, file_move_methods, file_verify_methods,
+                backup_files_methods},
     .rules = files_rules,
     .refusals = files_refusals,
     .state_size = sizeof(struct files_state),

@@ -93,6 +93,8 @@ const TABLE = {
   'raftogram.v1.Cluster': {
     Status: { right: 'status', request: {}, on: unary },
     Backup: { right: 'backup', request: {}, on: [] },
+    BackupFiles: { right: 'backup', request: {}, on: [] },
+    Export: { right: 'backup', request: { format: 'html' }, on: unary },
     Verify: { right: 'status', request: {}, on: unary },
     // To the leader itself: nothing moves.
     TransferLeadership: { right: 'operate', request: () => ({ targetNodeId: leader.id }), on: unary },

@@ -460,7 +460,7 @@ const ELSEWHERE = [
 // guest may call is in accounts/access.test.mjs.
 const UNRELATED =
   `Status TransferLeadership Compact ListKeys Backup Verify AddMember RemoveMember ReplaceMember UpdateMember
-  AddReplica PromoteMember DemoteMember FinalizeUpgrade TakeBackup
+  AddReplica PromoteMember DemoteMember FinalizeUpgrade TakeBackup BackupFiles Export
   Register Login ConfirmLogin RenewSession Logout WhoAmI SetProfile ChangePassword ListUsers CreateBot SetRoles
   SuggestUserId GetLoginOptions CreateUser LinkIdentity ConnectIdentity SetStatus SetAvatar GetAvatar GetOnline EraseUser
   CreateToken ListTokens RevokeToken AdoptToken

@@ -2485,14 +2485,19 @@ class PreviewRetentionPolicyResponse(_message.Message):
     CONVERSATION_COUNT_FIELD_NUMBER: _builtins.int
     MESSAGE_COUNT_FIELD_NUMBER: _builtins.int
     HELD_CONVERSATION_COUNT_FIELD_NUMBER: _builtins.int
+    PIN_COUNT_FIELD_NUMBER: _builtins.int
     effective_unix_ms: _builtins.int
     """when the policy would be in effect in full"""
     conversation_count: _builtins.int
     """that would have lost messages by then"""
     message_count: _builtins.int
-    """that they would lose, with edits and reactions"""
+    """that they would lose; edits, reactions and deleted messages are not counted"""
     held_conversation_count: _builtins.int
-    """further ones, which would lose messages once their holds end"""
+    """Of those conversations, the ones in which a hold would keep the messages for exports. Before the upgrade is
+    finalized: further ones, which would lose messages once their holds end.
+    """
+    pin_count: _builtins.int
+    """the pinned ones among the messages"""
     def __init__(
         self,
         *,
@@ -2500,10 +2505,11 @@ class PreviewRetentionPolicyResponse(_message.Message):
         conversation_count: _builtins.int = ...,
         message_count: _builtins.int = ...,
         held_conversation_count: _builtins.int = ...,
+        pin_count: _builtins.int = ...,
     ) -> None: ...
     _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["conversation_count", b"conversation_count", "effective_unix_ms", b"effective_unix_ms", "held_conversation_count", b"held_conversation_count", "message_count", b"message_count"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["conversation_count", b"conversation_count", "effective_unix_ms", b"effective_unix_ms", "held_conversation_count", b"held_conversation_count", "message_count", b"message_count", "pin_count", b"pin_count"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 
@@ -2675,6 +2681,61 @@ class ListHoldsResponse(_message.Message):
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 
 Global___ListHoldsResponse: _TypeAlias = ListHoldsResponse  # noqa: Y015
+
+@_typing.final
+class GetHoldRequest(_message.Message):
+    DESCRIPTOR: _descriptor.Descriptor
+
+    HOLD_ID_FIELD_NUMBER: _builtins.int
+    hold_id: _builtins.str
+    def __init__(
+        self,
+        *,
+        hold_id: _builtins.str = ...,
+    ) -> None: ...
+    _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
+    def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["hold_id", b"hold_id"]  # noqa: Y015
+    def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
+    def WhichOneof(self, oneof_group: _Never) -> None: ...
+
+Global___GetHoldRequest: _TypeAlias = GetHoldRequest  # noqa: Y015
+
+@_typing.final
+class GetHoldResponse(_message.Message):
+    DESCRIPTOR: _descriptor.Descriptor
+
+    HOLD_FIELD_NUMBER: _builtins.int
+    IS_COMPLETE_FIELD_NUMBER: _builtins.int
+    CONVERSATION_COUNT_FIELD_NUMBER: _builtins.int
+    KEPT_MESSAGE_COUNT_FIELD_NUMBER: _builtins.int
+    KEPT_FILE_COUNT_FIELD_NUMBER: _builtins.int
+    is_complete: _builtins.bool
+    """it has found all its people's conversations; until then, every conversation is covered"""
+    conversation_count: _builtins.int
+    """that it names or has found"""
+    kept_message_count: _builtins.int
+    """What only this hold still keeps, which its release destroys. Edits and reactions are not counted."""
+    kept_file_count: _builtins.int
+    """the same"""
+    @_builtins.property
+    def hold(self) -> Global___Hold: ...
+    def __init__(
+        self,
+        *,
+        hold: Global___Hold | None = ...,
+        is_complete: _builtins.bool = ...,
+        conversation_count: _builtins.int = ...,
+        kept_message_count: _builtins.int = ...,
+        kept_file_count: _builtins.int = ...,
+    ) -> None: ...
+    _HasFieldArgType: _TypeAlias = _typing.Literal["hold", b"hold"]  # noqa: Y015
+    def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["conversation_count", b"conversation_count", "hold", b"hold", "is_complete", b"is_complete", "kept_file_count", b"kept_file_count", "kept_message_count", b"kept_message_count"]  # noqa: Y015
+    def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
+    def WhichOneof(self, oneof_group: _Never) -> None: ...
+
+Global___GetHoldResponse: _TypeAlias = GetHoldResponse  # noqa: Y015
 
 @_typing.final
 class GetLogoRequest(_message.Message):

@@ -253,6 +253,11 @@ class AccountsStub(object):
                 request_serializer=raftogram_dot_v1_dot_accounts__pb2.ListHoldsRequest.SerializeToString,
                 response_deserializer=raftogram_dot_v1_dot_accounts__pb2.ListHoldsResponse.FromString,
                 )
+        self.GetHold = channel.unary_unary(
+                '/raftogram.v1.Accounts/GetHold',
+                request_serializer=raftogram_dot_v1_dot_accounts__pb2.GetHoldRequest.SerializeToString,
+                response_deserializer=raftogram_dot_v1_dot_accounts__pb2.GetHoldResponse.FromString,
+                )
         self.GetOrganization = channel.unary_unary(
                 '/raftogram.v1.Accounts/GetOrganization',
                 request_serializer=raftogram_dot_v1_dot_accounts__pb2.GetOrganizationRequest.SerializeToString,
@@ -695,8 +700,8 @@ class AccountsServicer(object):
         raise NotImplementedError('Method not implemented!')
 
     def SetHold(self, request, context):
-        """Creates or replaces a legal hold. It covers its channels, and each conversation that one of its people is in, enters
-        or writes in while it names them, also after they have left. Nothing in a covered conversation is destroyed.
+        """Creates or replaces a legal hold. It covers its channels, and each conversation that one of its people is or ever
+        was in, or has written, edited or reacted in. What is deleted there, also by retention, is kept for exports.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
@@ -711,6 +716,13 @@ class AccountsServicer(object):
 
     def ListHolds(self, request, context):
         """Lists the holds, in the order of their ids.
+        """
+        context.set_code(grpc.StatusCode.UNIMPLEMENTED)
+        context.set_details('Method not implemented!')
+        raise NotImplementedError('Method not implemented!')
+
+    def GetHold(self, request, context):
+        """Returns a hold, and counts what it covers and keeps. That can take seconds if it keeps millions of messages.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
@@ -1076,6 +1088,11 @@ def add_AccountsServicer_to_server(servicer, server):
                     servicer.ListHolds,
                     request_deserializer=raftogram_dot_v1_dot_accounts__pb2.ListHoldsRequest.FromString,
                     response_serializer=raftogram_dot_v1_dot_accounts__pb2.ListHoldsResponse.SerializeToString,
+            ),
+            'GetHold': grpc.unary_unary_rpc_method_handler(
+                    servicer.GetHold,
+                    request_deserializer=raftogram_dot_v1_dot_accounts__pb2.GetHoldRequest.FromString,
+                    response_serializer=raftogram_dot_v1_dot_accounts__pb2.GetHoldResponse.SerializeToString,
             ),
             'GetOrganization': grpc.unary_unary_rpc_method_handler(
                     servicer.GetOrganization,
@@ -1967,6 +1984,23 @@ class Accounts(object):
         return grpc.experimental.unary_unary(request, target, '/raftogram.v1.Accounts/ListHolds',
             raftogram_dot_v1_dot_accounts__pb2.ListHoldsRequest.SerializeToString,
             raftogram_dot_v1_dot_accounts__pb2.ListHoldsResponse.FromString,
+            options, channel_credentials,
+            insecure, call_credentials, compression, wait_for_ready, timeout, metadata)
+
+    @staticmethod
+    def GetHold(request,
+            target,
+            options=(),
+            channel_credentials=None,
+            call_credentials=None,
+            insecure=False,
+            compression=None,
+            wait_for_ready=None,
+            timeout=None,
+            metadata=None):
+        return grpc.experimental.unary_unary(request, target, '/raftogram.v1.Accounts/GetHold',
+            raftogram_dot_v1_dot_accounts__pb2.GetHoldRequest.SerializeToString,
+            raftogram_dot_v1_dot_accounts__pb2.GetHoldResponse.FromString,
             options, channel_credentials,
             insecure, call_credentials, compression, wait_for_ready, timeout, metadata)
 

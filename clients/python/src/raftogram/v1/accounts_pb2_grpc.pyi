@@ -195,13 +195,15 @@ class AccountsStub:
     PreviewRetentionPolicy: _grpc.UnaryUnaryMultiCallable[_accounts_pb2.SetRetentionPolicyRequest, _accounts_pb2.PreviewRetentionPolicyResponse]
     """Says what SetRetentionPolicy would delete, and when."""
     SetHold: _grpc.UnaryUnaryMultiCallable[_accounts_pb2.SetHoldRequest, _accounts_pb2.SetHoldResponse]
-    """Creates or replaces a legal hold. It covers its channels, and each conversation that one of its people is in, enters
-    or writes in while it names them, also after they have left. Nothing in a covered conversation is destroyed.
+    """Creates or replaces a legal hold. It covers its channels, and each conversation that one of its people is or ever
+    was in, or has written, edited or reacted in. What is deleted there, also by retention, is kept for exports.
     """
     ReleaseHold: _grpc.UnaryUnaryMultiCallable[_accounts_pb2.ReleaseHoldRequest, _accounts_pb2.ReleaseHoldResponse]
     """Ends a hold. The deletions that have waited only for it are then carried out, and cannot be undone."""
     ListHolds: _grpc.UnaryUnaryMultiCallable[_accounts_pb2.ListHoldsRequest, _accounts_pb2.ListHoldsResponse]
     """Lists the holds, in the order of their ids."""
+    GetHold: _grpc.UnaryUnaryMultiCallable[_accounts_pb2.GetHoldRequest, _accounts_pb2.GetHoldResponse]
+    """Returns a hold, and counts what it covers and keeps. That can take seconds if it keeps millions of messages."""
     GetOrganization: _grpc.UnaryUnaryMultiCallable[_accounts_pb2.GetOrganizationRequest, _accounts_pb2.OrganizationResponse]
     """Returns the organization's name, and the path of its logo. A caller who has logged in also gets its links."""
     GetLogo: _grpc.UnaryUnaryMultiCallable[_accounts_pb2.GetLogoRequest, _accounts_pb2.GetLogoResponse]
@@ -418,13 +420,15 @@ class AccountsAsyncStub(AccountsStub):
     PreviewRetentionPolicy: _aio.UnaryUnaryMultiCallable[_accounts_pb2.SetRetentionPolicyRequest, _accounts_pb2.PreviewRetentionPolicyResponse]  # type: ignore[assignment]
     """Says what SetRetentionPolicy would delete, and when."""
     SetHold: _aio.UnaryUnaryMultiCallable[_accounts_pb2.SetHoldRequest, _accounts_pb2.SetHoldResponse]  # type: ignore[assignment]
-    """Creates or replaces a legal hold. It covers its channels, and each conversation that one of its people is in, enters
-    or writes in while it names them, also after they have left. Nothing in a covered conversation is destroyed.
+    """Creates or replaces a legal hold. It covers its channels, and each conversation that one of its people is or ever
+    was in, or has written, edited or reacted in. What is deleted there, also by retention, is kept for exports.
     """
     ReleaseHold: _aio.UnaryUnaryMultiCallable[_accounts_pb2.ReleaseHoldRequest, _accounts_pb2.ReleaseHoldResponse]  # type: ignore[assignment]
     """Ends a hold. The deletions that have waited only for it are then carried out, and cannot be undone."""
     ListHolds: _aio.UnaryUnaryMultiCallable[_accounts_pb2.ListHoldsRequest, _accounts_pb2.ListHoldsResponse]  # type: ignore[assignment]
     """Lists the holds, in the order of their ids."""
+    GetHold: _aio.UnaryUnaryMultiCallable[_accounts_pb2.GetHoldRequest, _accounts_pb2.GetHoldResponse]  # type: ignore[assignment]
+    """Returns a hold, and counts what it covers and keeps. That can take seconds if it keeps millions of messages."""
     GetOrganization: _aio.UnaryUnaryMultiCallable[_accounts_pb2.GetOrganizationRequest, _accounts_pb2.OrganizationResponse]  # type: ignore[assignment]
     """Returns the organization's name, and the path of its logo. A caller who has logged in also gets its links."""
     GetLogo: _aio.UnaryUnaryMultiCallable[_accounts_pb2.GetLogoRequest, _accounts_pb2.GetLogoResponse]  # type: ignore[assignment]
@@ -908,8 +912,8 @@ class AccountsServicer(metaclass=_abc_1.ABCMeta):
         request: _accounts_pb2.SetHoldRequest,
         context: _ServicerContext,
     ) -> _typing.Union[_accounts_pb2.SetHoldResponse, _abc.Awaitable[_accounts_pb2.SetHoldResponse]]:
-        """Creates or replaces a legal hold. It covers its channels, and each conversation that one of its people is in, enters
-        or writes in while it names them, also after they have left. Nothing in a covered conversation is destroyed.
+        """Creates or replaces a legal hold. It covers its channels, and each conversation that one of its people is or ever
+        was in, or has written, edited or reacted in. What is deleted there, also by retention, is kept for exports.
         """
 
     @_abc_1.abstractmethod
@@ -927,6 +931,14 @@ class AccountsServicer(metaclass=_abc_1.ABCMeta):
         context: _ServicerContext,
     ) -> _typing.Union[_accounts_pb2.ListHoldsResponse, _abc.Awaitable[_accounts_pb2.ListHoldsResponse]]:
         """Lists the holds, in the order of their ids."""
+
+    @_abc_1.abstractmethod
+    def GetHold(
+        self,
+        request: _accounts_pb2.GetHoldRequest,
+        context: _ServicerContext,
+    ) -> _typing.Union[_accounts_pb2.GetHoldResponse, _abc.Awaitable[_accounts_pb2.GetHoldResponse]]:
+        """Returns a hold, and counts what it covers and keeps. That can take seconds if it keeps millions of messages."""
 
     @_abc_1.abstractmethod
     def GetOrganization(

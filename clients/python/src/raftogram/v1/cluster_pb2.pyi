@@ -1230,6 +1230,146 @@ class BucketFiles(_message.Message):
 Global___BucketFiles: _TypeAlias = BucketFiles  # noqa: Y015
 
 @_typing.final
+class BackupFilesRequest(_message.Message):
+    DESCRIPTOR: _descriptor.Descriptor
+
+    OBJECTS_FIELD_NUMBER: _builtins.int
+    @_builtins.property
+    def objects(self) -> _containers.RepeatedCompositeFieldContainer[Global___BucketObject]:
+        """at most 256"""
+
+    def __init__(
+        self,
+        *,
+        objects: _abc.Iterable[Global___BucketObject] | None = ...,
+    ) -> None: ...
+    _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
+    def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["objects", b"objects"]  # noqa: Y015
+    def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
+    def WhichOneof(self, oneof_group: _Never) -> None: ...
+
+Global___BackupFilesRequest: _TypeAlias = BackupFilesRequest  # noqa: Y015
+
+@_typing.final
+class BucketObject(_message.Message):
+    DESCRIPTOR: _descriptor.Descriptor
+
+    KEY_FIELD_NUMBER: _builtins.int
+    SIZE_BYTES_FIELD_NUMBER: _builtins.int
+    key: _builtins.str
+    """in the bucket, without the prefix: the end of an object's `path` in `backup export`"""
+    size_bytes: _builtins.int
+    def __init__(
+        self,
+        *,
+        key: _builtins.str = ...,
+        size_bytes: _builtins.int = ...,
+    ) -> None: ...
+    _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
+    def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["key", b"key", "size_bytes", b"size_bytes"]  # noqa: Y015
+    def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
+    def WhichOneof(self, oneof_group: _Never) -> None: ...
+
+Global___BucketObject: _TypeAlias = BucketObject  # noqa: Y015
+
+@_typing.final
+class BackupFilesChunk(_message.Message):
+    DESCRIPTOR: _descriptor.Descriptor
+
+    POSITION_FIELD_NUMBER: _builtins.int
+    DATA_FIELD_NUMBER: _builtins.int
+    IS_MISSING_FIELD_NUMBER: _builtins.int
+    position: _builtins.int
+    """of the object in the request"""
+    data: _builtins.bytes
+    """its next bytes"""
+    is_missing: _builtins.bool
+    """the bucket lacks the object, or the rest of it"""
+    def __init__(
+        self,
+        *,
+        position: _builtins.int = ...,
+        data: _builtins.bytes = ...,
+        is_missing: _builtins.bool = ...,
+    ) -> None: ...
+    _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
+    def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["data", b"data", "is_missing", b"is_missing", "position", b"position"]  # noqa: Y015
+    def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
+    def WhichOneof(self, oneof_group: _Never) -> None: ...
+
+Global___BackupFilesChunk: _TypeAlias = BackupFilesChunk  # noqa: Y015
+
+@_typing.final
+class ExportRequest(_message.Message):
+    """What an export selects, as in the flags of `raftogramctl export`."""
+
+    DESCRIPTOR: _descriptor.Descriptor
+
+    FORMAT_FIELD_NUMBER: _builtins.int
+    USER_IDS_FIELD_NUMBER: _builtins.int
+    CHANNEL_IDS_FIELD_NUMBER: _builtins.int
+    HOLD_ID_FIELD_NUMBER: _builtins.int
+    SINCE_UNIX_MS_FIELD_NUMBER: _builtins.int
+    BEFORE_UNIX_MS_FIELD_NUMBER: _builtins.int
+    HAS_PRIVATE_FIELD_NUMBER: _builtins.int
+    HAS_DELETED_FIELD_NUMBER: _builtins.int
+    format: _builtins.str
+    """"slack" or "html" """
+    hold_id: _builtins.str
+    since_unix_ms: _builtins.int
+    before_unix_ms: _builtins.int
+    has_private: _builtins.bool
+    has_deleted: _builtins.bool
+    @_builtins.property
+    def user_ids(self) -> _containers.RepeatedScalarFieldContainer[_builtins.str]: ...
+    @_builtins.property
+    def channel_ids(self) -> _containers.RepeatedScalarFieldContainer[_builtins.str]: ...
+    def __init__(
+        self,
+        *,
+        format: _builtins.str = ...,
+        user_ids: _abc.Iterable[_builtins.str] | None = ...,
+        channel_ids: _abc.Iterable[_builtins.str] | None = ...,
+        hold_id: _builtins.str = ...,
+        since_unix_ms: _builtins.int = ...,
+        before_unix_ms: _builtins.int = ...,
+        has_private: _builtins.bool = ...,
+        has_deleted: _builtins.bool = ...,
+    ) -> None: ...
+    _HasFieldArgType: _TypeAlias = _typing.Literal["before", b"before", "before_unix_ms", b"before_unix_ms", "since", b"since", "since_unix_ms", b"since_unix_ms"]  # noqa: Y015
+    def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["before", b"before", "before_unix_ms", b"before_unix_ms", "channel_ids", b"channel_ids", "format", b"format", "has_deleted", b"has_deleted", "has_private", b"has_private", "hold_id", b"hold_id", "since", b"since", "since_unix_ms", b"since_unix_ms", "user_ids", b"user_ids"]  # noqa: Y015
+    def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
+    _WhichOneofReturnType_before: _TypeAlias = _typing.Literal["before_unix_ms"]  # noqa: Y015
+    _WhichOneofArgType_before: _TypeAlias = _typing.Literal["before", b"before"]  # noqa: Y015
+    _WhichOneofReturnType_since: _TypeAlias = _typing.Literal["since_unix_ms"]  # noqa: Y015
+    _WhichOneofArgType_since: _TypeAlias = _typing.Literal["since", b"since"]  # noqa: Y015
+    @_typing.overload
+    def WhichOneof(self, oneof_group: _WhichOneofArgType_before) -> _WhichOneofReturnType_before | None: ...
+    @_typing.overload
+    def WhichOneof(self, oneof_group: _WhichOneofArgType_since) -> _WhichOneofReturnType_since | None: ...
+
+Global___ExportRequest: _TypeAlias = ExportRequest  # noqa: Y015
+
+@_typing.final
+class ExportResponse(_message.Message):
+    DESCRIPTOR: _descriptor.Descriptor
+
+    def __init__(
+        self,
+    ) -> None: ...
+    _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
+    def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
+    _ClearFieldArgType: _TypeAlias = _Never  # noqa: Y015
+    def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
+    def WhichOneof(self, oneof_group: _Never) -> None: ...
+
+Global___ExportResponse: _TypeAlias = ExportResponse  # noqa: Y015
+
+@_typing.final
 class VerifyRequest(_message.Message):
     DESCRIPTOR: _descriptor.Descriptor
 

@@ -43,6 +43,16 @@ class ClusterStub(object):
                 request_serializer=raftogram_dot_v1_dot_cluster__pb2.BackupRequest.SerializeToString,
                 response_deserializer=raftogram_dot_v1_dot_cluster__pb2.BackupChunk.FromString,
                 )
+        self.BackupFiles = channel.unary_stream(
+                '/raftogram.v1.Cluster/BackupFiles',
+                request_serializer=raftogram_dot_v1_dot_cluster__pb2.BackupFilesRequest.SerializeToString,
+                response_deserializer=raftogram_dot_v1_dot_cluster__pb2.BackupFilesChunk.FromString,
+                )
+        self.Export = channel.unary_unary(
+                '/raftogram.v1.Cluster/Export',
+                request_serializer=raftogram_dot_v1_dot_cluster__pb2.ExportRequest.SerializeToString,
+                response_deserializer=raftogram_dot_v1_dot_cluster__pb2.ExportResponse.FromString,
+                )
         self.TakeBackup = channel.unary_unary(
                 '/raftogram.v1.Cluster/TakeBackup',
                 request_serializer=raftogram_dot_v1_dot_cluster__pb2.TakeBackupRequest.SerializeToString,
@@ -160,6 +170,22 @@ class ClusterServicer(object):
         """Streams a backup of the whole state at one log index. It covers everything that was acknowledged before the call.
         The first chunk has the header. All `data` together make up the file of `raftogramctl backup save`. Fails with
         BACKUP_RUNNING if the node is already streaming one.
+        """
+        context.set_code(grpc.StatusCode.UNIMPLEMENTED)
+        context.set_details('Method not implemented!')
+        raise NotImplementedError('Method not implemented!')
+
+    def BackupFiles(self, request, context):
+        """Streams the contents of files in S3 that a backup describes, in the order of the request. That includes files that
+        a hold keeps, and those deleted since, while their objects exist. Compare each with the SHA-256 in the backup.
+        Fails with FILE_STORE_UNAVAILABLE, or with OVERLOADED if the node is already serving four such calls.
+        """
+        context.set_code(grpc.StatusCode.UNIMPLEMENTED)
+        context.set_details('Method not implemented!')
+        raise NotImplementedError('Method not implemented!')
+
+    def Export(self, request, context):
+        """Records an admin event about an export, which `raftogramctl export` then writes from a backup.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
@@ -301,6 +327,16 @@ def add_ClusterServicer_to_server(servicer, server):
                     servicer.Backup,
                     request_deserializer=raftogram_dot_v1_dot_cluster__pb2.BackupRequest.FromString,
                     response_serializer=raftogram_dot_v1_dot_cluster__pb2.BackupChunk.SerializeToString,
+            ),
+            'BackupFiles': grpc.unary_stream_rpc_method_handler(
+                    servicer.BackupFiles,
+                    request_deserializer=raftogram_dot_v1_dot_cluster__pb2.BackupFilesRequest.FromString,
+                    response_serializer=raftogram_dot_v1_dot_cluster__pb2.BackupFilesChunk.SerializeToString,
+            ),
+            'Export': grpc.unary_unary_rpc_method_handler(
+                    servicer.Export,
+                    request_deserializer=raftogram_dot_v1_dot_cluster__pb2.ExportRequest.FromString,
+                    response_serializer=raftogram_dot_v1_dot_cluster__pb2.ExportResponse.SerializeToString,
             ),
             'TakeBackup': grpc.unary_unary_rpc_method_handler(
                     servicer.TakeBackup,
@@ -468,6 +504,40 @@ class Cluster(object):
         return grpc.experimental.unary_stream(request, target, '/raftogram.v1.Cluster/Backup',
             raftogram_dot_v1_dot_cluster__pb2.BackupRequest.SerializeToString,
             raftogram_dot_v1_dot_cluster__pb2.BackupChunk.FromString,
+            options, channel_credentials,
+            insecure, call_credentials, compression, wait_for_ready, timeout, metadata)
+
+    @staticmethod
+    def BackupFiles(request,
+            target,
+            options=(),
+            channel_credentials=None,
+            call_credentials=None,
+            insecure=False,
+            compression=None,
+            wait_for_ready=None,
+            timeout=None,
+            metadata=None):
+        return grpc.experimental.unary_stream(request, target, '/raftogram.v1.Cluster/BackupFiles',
+            raftogram_dot_v1_dot_cluster__pb2.BackupFilesRequest.SerializeToString,
+            raftogram_dot_v1_dot_cluster__pb2.BackupFilesChunk.FromString,
+            options, channel_credentials,
+            insecure, call_credentials, compression, wait_for_ready, timeout, metadata)
+
+    @staticmethod
+    def Export(request,
+            target,
+            options=(),
+            channel_credentials=None,
+            call_credentials=None,
+            insecure=False,
+            compression=None,
+            wait_for_ready=None,
+            timeout=None,
+            metadata=None):
+        return grpc.experimental.unary_unary(request, target, '/raftogram.v1.Cluster/Export',
+            raftogram_dot_v1_dot_cluster__pb2.ExportRequest.SerializeToString,
+            raftogram_dot_v1_dot_cluster__pb2.ExportResponse.FromString,
             options, channel_credentials,
             insecure, call_credentials, compression, wait_for_ready, timeout, metadata)
 

@@ -60,6 +60,13 @@ class ClusterStub:
     The first chunk has the header. All `data` together make up the file of `raftogramctl backup save`. Fails with
     BACKUP_RUNNING if the node is already streaming one.
     """
+    BackupFiles: _grpc.UnaryStreamMultiCallable[_cluster_pb2.BackupFilesRequest, _cluster_pb2.BackupFilesChunk]
+    """Streams the contents of files in S3 that a backup describes, in the order of the request. That includes files that
+    a hold keeps, and those deleted since, while their objects exist. Compare each with the SHA-256 in the backup.
+    Fails with FILE_STORE_UNAVAILABLE, or with OVERLOADED if the node is already serving four such calls.
+    """
+    Export: _grpc.UnaryUnaryMultiCallable[_cluster_pb2.ExportRequest, _cluster_pb2.ExportResponse]
+    """Records an admin event about an export, which `raftogramctl export` then writes from a backup."""
     TakeBackup: _grpc.UnaryUnaryMultiCallable[_cluster_pb2.TakeBackupRequest, _cluster_pb2.TakeBackupResponse]
     """Makes the asked node take an automatic backup now. It responds once the backup is complete and verified. Fails with
     BACKUPS_DISABLED or BACKUP_FAILED.
@@ -140,6 +147,13 @@ class ClusterAsyncStub(ClusterStub):
     The first chunk has the header. All `data` together make up the file of `raftogramctl backup save`. Fails with
     BACKUP_RUNNING if the node is already streaming one.
     """
+    BackupFiles: _aio.UnaryStreamMultiCallable[_cluster_pb2.BackupFilesRequest, _cluster_pb2.BackupFilesChunk]  # type: ignore[assignment]
+    """Streams the contents of files in S3 that a backup describes, in the order of the request. That includes files that
+    a hold keeps, and those deleted since, while their objects exist. Compare each with the SHA-256 in the backup.
+    Fails with FILE_STORE_UNAVAILABLE, or with OVERLOADED if the node is already serving four such calls.
+    """
+    Export: _aio.UnaryUnaryMultiCallable[_cluster_pb2.ExportRequest, _cluster_pb2.ExportResponse]  # type: ignore[assignment]
+    """Records an admin event about an export, which `raftogramctl export` then writes from a backup."""
     TakeBackup: _aio.UnaryUnaryMultiCallable[_cluster_pb2.TakeBackupRequest, _cluster_pb2.TakeBackupResponse]  # type: ignore[assignment]
     """Makes the asked node take an automatic backup now. It responds once the backup is complete and verified. Fails with
     BACKUPS_DISABLED or BACKUP_FAILED.
@@ -247,6 +261,25 @@ class ClusterServicer(metaclass=_abc_1.ABCMeta):
         The first chunk has the header. All `data` together make up the file of `raftogramctl backup save`. Fails with
         BACKUP_RUNNING if the node is already streaming one.
         """
+
+    @_abc_1.abstractmethod
+    def BackupFiles(
+        self,
+        request: _cluster_pb2.BackupFilesRequest,
+        context: _ServicerContext,
+    ) -> _typing.Union[_abc.Iterator[_cluster_pb2.BackupFilesChunk], _abc.AsyncIterator[_cluster_pb2.BackupFilesChunk]]:
+        """Streams the contents of files in S3 that a backup describes, in the order of the request. That includes files that
+        a hold keeps, and those deleted since, while their objects exist. Compare each with the SHA-256 in the backup.
+        Fails with FILE_STORE_UNAVAILABLE, or with OVERLOADED if the node is already serving four such calls.
+        """
+
+    @_abc_1.abstractmethod
+    def Export(
+        self,
+        request: _cluster_pb2.ExportRequest,
+        context: _ServicerContext,
+    ) -> _typing.Union[_cluster_pb2.ExportResponse, _abc.Awaitable[_cluster_pb2.ExportResponse]]:
+        """Records an admin event about an export, which `raftogramctl export` then writes from a backup."""
 
     @_abc_1.abstractmethod
     def TakeBackup(
