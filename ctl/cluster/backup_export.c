@@ -222,6 +222,10 @@ static int export_message(void *context, const struct store_channel *channel,
         row.kind = (Raftogram__V1__MessageKind)message->kind;
         row.target_sequence = message->target_sequence;
         row.is_deleted = message->is_deleted;
+        if (message->is_rewritten) {
+            row.revision_case = RAFTOGRAM__V1__STORED_MESSAGE__REVISION_IS_REWRITTEN;
+            row.is_rewritten = true;
+        }
         if (message_is_imported(message)) {
             row.origin_case = RAFTOGRAM__V1__STORED_MESSAGE__ORIGIN_IS_IMPORTED;
             row.is_imported = true;

@@ -16,6 +16,11 @@ static void end_write(struct mcp_call *call)
 
 /* ---- sends ---- */
 
+static bool is_rewritten(const Raftogram__V1__StoredMessage *stored)
+{
+    return stored->revision_case == RAFTOGRAM__V1__STORED_MESSAGE__REVISION_IS_REWRITTEN;
+}
+
 static struct bytes payload_of(const Raftogram__V1__StoredMessage *entry)
 {
     return (struct bytes){entry->payload.data, entry->payload.len};
@@ -28,7 +33,7 @@ static bool is_repeat_of(const struct mcp_call *call, const Raftogram__V1__Store
     return stored->kind == RAFTOGRAM__V1__MESSAGE_KIND__MESSAGE &&
            strcmp(stored->author_id, mcp_caller_id(call)) == 0 &&
            stored->target_sequence == mcp_number(call->arguments, "targetSequence", 0) &&
-           (stored->is_deleted || bytes_equal(payload_of(stored), text));
+           (stored->is_deleted || is_rewritten(stored) || bytes_equal(payload_of(stored), text));
 }
 
 static void on_first_found(struct mcp_call *call)
@@ -40,7 +45,7 @@ static void on_first_found(struct mcp_call *call)
             "this message was not sent: its clientMessageId belongs to another one, "
             "sequence %" PRIu64 ". Send it again with a new id, or with none",
             stored->sequence);
-    } else if (stored == NULL || stored->is_deleted) {
+    } else if (stored == NULL || stored->is_deleted || is_rewritten(stored)) {
         mcp_show_string(call, call->result, "hint",
                         "Not sent now: this clientMessageId was used before, for a message that "
                         "cannot be read. If that was another text, send this one with a new id");

@@ -554,19 +554,41 @@ int overlay_set_value(struct overlay *overlay, struct bytes key, struct bytes va
 
 /* ---- erased messages ---- */
 
+/* A generation lists a message as it was sent, so the entry that stays must keep that alive. */
+static void take_first_version(struct erased_message *later, struct erased_message *earlier)
+{
+    struct message *first = earlier->replaced;
+    earlier->replaced = later->replaced;
+    later->replaced = first;
+}
+
 void overlay_erase(struct overlay *overlay, struct overlay_channel *channel,
                    struct erased_message *erased)
 {
     struct generation *active = overlay->active;
     uint64_t sequence = erased->message->sequence;
     CHECK(channel->generation == active->number);
+    /* A message that this generation has rewritten can be rewritten again, or deleted. */
+    struct ordered_node *node = ordered_find(&active->erased, erased->order.key);
+    struct erased_message *earlier = NULL;
+    if (node != NULL) {
+        earlier = CONTAINER_OF(node, struct erased_message, order);
+        ordered_remove(&active->erased, node);
+    } else {
+        active->erased_count++;
+    }
     ordered_insert(&active->erased, &erased->order);
-    active->erased_count++;
-    add_memory(overlay, sizeof(*erased) + overlay_message_bytes(erased->message));
+    add_memory(overlay,
+               sizeof(*erased) + overlay_message_bytes(erased->message) +
+                   (erased->message->is_rewritten ? message_data_bytes(erased->message) : 0));
     if (sequence >= channel_run_first(channel)) {
         struct message **slot = run_slot(channel, (size_t)(sequence - channel_run_first(channel)));
         erased->replaced = *slot;
         *slot = message_ref(erased->message);
+    }
+    if (earlier != NULL) {
+        take_first_version(erased, earlier);
+        erased_destroy(earlier);
     }
 }
 
@@ -818,6 +840,12 @@ int overlay_thaw(struct overlay *overlay)
     merge_channels(active, frozen);
     active->value_count += merge_ordered(&active->values, &frozen->values);
     active->erased_count += merge_ordered(&active->erased, &frozen->erased);
+    for (struct ordered_node *node = ordered_first(&frozen->erased); node != NULL;
+         node = ordered_next(node)) {
+        struct ordered_node *later = ordered_find(&active->erased, node->key);
+        take_first_version(CONTAINER_OF(later, struct erased_message, order),
+                           CONTAINER_OF(node, struct erased_message, order));
+    }
     active->entry_count += frozen->entry_count;
     active->data_bytes += frozen->data_bytes;
     active->file_bytes += frozen->file_bytes;

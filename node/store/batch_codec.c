@@ -30,7 +30,8 @@ static void put_message(struct buf *out, const struct store_message *row)
                    head.kind | (uint32_t)head.is_deleted << 8 |
                        (uint32_t)head.is_id_of_author << 9 | (uint32_t)head.is_from_hook << 10 |
                        (uint32_t)(head.sender_size > 0) << 11 | (uint32_t)has_more << 12 |
-                       message_attention(message) << 13 | (uint32_t)(head.extras_size > 0) << 17);
+                       message_attention(message) << 13 | (uint32_t)(head.extras_size > 0) << 17 |
+ (uint32_t)head.is_rewritten << 18);
     put_bytes(out, message_author_id(message));
     put_bytes(out, message_stored_client_id(message));
     put_bytes(out, message_payload(message));
@@ -141,10 +142,11 @@ static int take_message(struct bytes_reader *reader, struct store_message *out)
     message->erased_bytes = erased_bytes;
     message->kind = (uint8_t)flags;
     message->is_deleted = (flags >> 8 & 1) != 0;
+    message->is_rewritten = (flags >> 18 & 1) != 0;
     message->is_id_of_author = (flags >> 9 & 1) != 0;
     message->is_from_hook = (flags >> 10 & 1) != 0;
     message->thread_sequence = thread_sequence;
-    message_set_attention(message, flags >> 13);
+    message_set_attention(message, flags >> 13 & MESSAGE_ATTENTION_MAX);
     out->message = message;
     return 0;
 }

@@ -357,10 +357,8 @@ int store_next_extent(struct store_read *read, uint64_t channel_number, uint64_t
     struct row_message row;
     int rc = next_row(read, channel_number, after_sequence, &row);
     if (rc == 0) {
-        *out = (struct store_extent){
-            .bytes = row.author_id.size + row.client_id.size + row.payload.size + row.extras.size +
-                     row.erased_bytes + message_files_content_bytes(row.files),
-            .timestamp_ms = row.timestamp_ms};
+        *out = (struct store_extent){.bytes = row_message_stored_bytes(&row),
+                                     .timestamp_ms = row.timestamp_ms};
     }
     return rc;
 }

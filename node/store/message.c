@@ -88,9 +88,8 @@ struct message *message_erased(const struct message *message)
     struct message *erased = message_create_from(message->sequence, message->timestamp_ms, &parts);
     if (erased != NULL) {
         erased->target_sequence = message->target_sequence;
-        erased->erased_bytes = message->payload_size + message->extras_size +
-                               message->erased_bytes +
-                               message_files_content_bytes(message_files(message));
+        erased->erased_bytes = (uint32_t)(message_stored_bytes(message) - message->author_size -
+                                          message->client_id_size);
         erased->first_blocks = message->first_blocks;
         erased->kind = message->kind;
         erased->is_deleted = true;
@@ -145,8 +144,11 @@ size_t message_data_bytes(const struct message *message)
 
 size_t message_first_bytes(const struct message *message)
 {
-    return message->first_blocks != 0 ? (size_t)message->first_blocks * BLOCK_BYTES
-                                      : message_data_bytes(message) + message->erased_bytes;
+    if (message->first_blocks != 0) {
+        return (size_t)message->first_blocks * BLOCK_BYTES;
+    }
+    return message->is_rewritten ? (size_t)message_stored_bytes(message) + message->sender_size
+                                 : message_data_bytes(message) + message->erased_bytes;
 }
 
 struct bytes message_files(const struct message *message)
@@ -237,6 +239,9 @@ void message_set_attention(struct message *message, unsigned flags)
 
 uint64_t message_stored_bytes(const struct message *message)
 {
+    if (message->is_rewritten) { /* its new content counts in the edit */
+        return (uint64_t)message->author_size + message->client_id_size + message->erased_bytes;
+    }
     return (uint64_t)message->author_size + message->client_id_size + message->payload_size +
            message->extras_size + message->erased_bytes +
            (message->files_size == 0 ? 0 : message_files_content_bytes(message_files(message)));
@@ -252,7 +257,7 @@ uint64_t message_hash(const struct message *message)
     store_u64(numbers + 32, (uint64_t)message->payload_size << 32 | message->erased_bytes);
     store_u64(numbers + 40,
               (uint64_t)message->mentions_size << 48 | (uint64_t)message->sender_size << 32 |
-                  (uint64_t)message_attention(message) << 25 |
+                  (uint64_t)message->is_rewritten << 31 | (uint64_t)message_attention(message) << 25 |
                   (uint64_t)message->is_from_hook << 24 | (uint64_t)message->kind << 16 |
                   (uint64_t)message->is_deleted << 8 | (uint64_t)message->is_id_of_author);
     store_u64(numbers + 48, message->thread_sequence);

@@ -266,14 +266,6 @@ static int add_lost_channels(struct lanes *lanes)
 
 /* ---- messages ---- */
 
-static uint64_t stored_bytes(const struct row_message *row)
-{
-    struct message *message = row_message_create(row);
-    uint64_t bytes = message != NULL ? message_stored_bytes(message) : 0;
-    message_unref(message);
-    return bytes;
-}
-
 static int measure_message(void *context, struct bytes key, struct bytes body)
 {
     struct row_message row;
@@ -292,7 +284,7 @@ static int measure_message(void *context, struct bytes key, struct bytes body)
         }
         lane->last_found = row.sequence;
         lane->last_found_ms = row.timestamp_ms;
-        lane->found_bytes += stored_bytes(&row);
+        lane->found_bytes += row_message_stored_bytes(&row);
     }
     return 0;
 }
@@ -391,7 +383,7 @@ static int copy_message(void *context, struct bytes key, struct bytes value)
     const struct store_rescue *options = lanes->rescue->options;
     int rc = row.sequence % STORE_SUM_MESSAGES == 0 ? options->look(options->context) : 0;
     rc = rc == 0 ? fill_gap(lanes, lane, row.sequence - 1) : rc;
-    uint64_t bytes = stored_bytes(&row);
+    uint64_t bytes = row_message_stored_bytes(&row);
     lane->sequence = row.sequence;
     lane->timestamp_ms = row.timestamp_ms;
     lane->total_bytes += bytes;

@@ -256,8 +256,12 @@ enum {
     MESSAGE_EXTRAS_SIZE = 12, /* of what follows the mentions */
     /* In its place, for extras of command format 12. */
     MESSAGE_RICH_EXTRAS_SIZE = 13,
+    /* In place of MESSAGE_IS_DELETED and MESSAGE_ERASED_BYTES: erased_bytes + 1. */
+    MESSAGE_REWRITTEN_BYTES = 14,
     MESSAGE_FIELDS = 12, /* of one row */
 };
+
+#define CONTENT_BYTES_MAX (STORE_PAYLOAD_BYTES_MAX + (uint64_t)MESSAGE_FILES_MAX * FILE_BYTES_MAX)
 
 /* Returns the field that has their size; 0 if they are malformed. */
 static unsigned choose_extras_field(struct bytes data)
@@ -274,7 +278,7 @@ static bool has_fields(const struct message *message)
     return message->kind != 0 || message->target_sequence != 0 || message->is_deleted ||
            message->is_id_of_author || message->files_size != 0 || message->is_from_hook ||
            message->sender_size != 0 || message_attention(message) != 0 ||
-           message->extras_size != 0;
+           message->extras_size != 0 || message->is_rewritten;
 }
 
 static size_t put_message_fields(uint8_t *out, const struct message *message)
@@ -282,7 +286,8 @@ static size_t put_message_fields(uint8_t *out, const struct message *message)
     size_t size = fields_put(out, MESSAGE_KIND, message->kind);
     size += fields_put(out + size, MESSAGE_TARGET_SEQUENCE, message->target_sequence);
     size += fields_put(out + size, MESSAGE_IS_DELETED, message->is_deleted);
-    size += fields_put(out + size, MESSAGE_ERASED_BYTES, message->erased_bytes);
+    size += fields_put(out + size, MESSAGE_ERASED_BYTES,
+                       message->is_rewritten ? 0 : message->erased_bytes);
     size += fields_put(out + size, MESSAGE_IS_ID_OF_AUTHOR, message->is_id_of_author);
     size += fields_put(out + size, MESSAGE_FILES_SIZE, message->files_size);
     size += fields_put(out + size, MESSAGE_IS_FROM_HOOK, message->is_from_hook);
@@ -293,6 +298,9 @@ static size_t put_message_fields(uint8_t *out, const struct message *message)
     if (message->extras_size > 0) {
         size += fields_put(out + size, choose_extras_field(message_extras(message)),
                            message->extras_size);
+    }
+    if (message->is_rewritten) {
+        size += fields_put(out + size, MESSAGE_REWRITTEN_BYTES, (uint64_t)message->erased_bytes + 1);
     }
     return size;
 }
@@ -343,10 +351,12 @@ static int take_message_fields(struct bytes_reader *reader, struct row_message *
             out->target_sequence = value;
         } else if (number == MESSAGE_IS_DELETED && value == 1) {
             out->is_deleted = true;
-        } else if (number == MESSAGE_ERASED_BYTES && out->is_deleted &&
-                   value <=
-                       STORE_PAYLOAD_BYTES_MAX + (uint64_t)MESSAGE_FILES_MAX * FILE_BYTES_MAX) {
+        } else if (number == MESSAGE_ERASED_BYTES && out->is_deleted && value <= CONTENT_BYTES_MAX) {
             out->erased_bytes = (uint32_t)value;
+        } else if (number == MESSAGE_REWRITTEN_BYTES && !out->is_deleted &&
+                   value - 1 <= CONTENT_BYTES_MAX) {
+            out->is_rewritten = true;
+            out->erased_bytes = (uint32_t)(value - 1);
         } else if (number == MESSAGE_IS_ID_OF_AUTHOR && value == 1) {
             out->is_id_of_author = true;
         } else if (number == MESSAGE_FILES_SIZE && value <= MESSAGE_FILES_BYTES_MAX) {
@@ -420,12 +430,21 @@ struct message *row_message_create(const struct row_message *row)
         message->erased_bytes = row->erased_bytes;
         message->kind = row->kind;
         message->is_deleted = row->is_deleted;
+        message->is_rewritten = row->is_rewritten;
         message->is_id_of_author = row->is_id_of_author;
         message->is_from_hook = row->is_from_hook;
         message->thread_sequence = row->thread_sequence;
         message_set_attention(message, row->attention);
     }
     return message;
+}
+
+uint64_t row_message_stored_bytes(const struct row_message *row)
+{
+    const uint64_t content_bytes =
+        row->payload.size + row->extras.size + message_files_content_bytes(row->files);
+    return row->author_id.size + row->client_id.size + row->erased_bytes +
+           (row->is_rewritten ? 0 : content_bytes);
 }
 
 /* ---- items ---- */

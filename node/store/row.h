@@ -133,6 +133,8 @@ struct row_message {
 int row_message_decode(struct bytes body, struct row_message *out);
 /* Makes a message of it, with one reference. NULL: out of memory. */
 struct message *row_message_create(const struct row_message *row);
+/* As message_stored_bytes(). */
+uint64_t row_message_stored_bytes(const struct row_message *row);
 
 /* ---- items: of runs and of client ids ---- */
 

@@ -52,6 +52,13 @@ void attention_note_account(struct record_access *records, struct bytes user_id,
 /* One bounded step of removing an erased reader's joins and inbox. True: nothing is left. */
 bool attention_forget_reader(struct record_access *records, struct bytes user_id);
 
+/* ---- apply_threads.c ---- */
+
+/* Creates a deleted message that stands in for the trimmed root of a thread that still has replies.
+ * Errors: ERR_NOT_FOUND (there is no such thread), ERR_NOMEM, those of the store. */
+int attention_find_gone_root(struct chat *chat, struct overlay_channel *channel, uint64_t sequence,
+                             struct message **out);
+
 /* ---- apply_recipients.c ---- */
 
 /* For a message that is about to be the channel's next one. `target` may be NULL. Fills in

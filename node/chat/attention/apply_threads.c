@@ -233,6 +233,27 @@ uint64_t threads_find(const struct attended *at, uint64_t sequence, uint64_t flo
     return root;
 }
 
+int attention_find_gone_root(struct chat *chat, struct overlay_channel *channel, uint64_t sequence,
+                             struct message **out)
+{
+    struct record_access records = {.chat = chat};
+    const struct attended at = attended_of(&records, channel);
+    const uint64_t trimmed = channel->state.trimmed_sequence;
+    const bool has_replies = sequence <= trimmed && has_reply_from(&at, sequence, trimmed + 1);
+    const int rc = records_finish(&records);
+    if (rc != 0 || !has_replies) {
+        return rc != 0 ? rc : ERR_NOT_FOUND;
+    }
+    const struct bytes none = {0};
+    struct message *root = message_create(sequence, 0, none, none, none);
+    if (root == NULL) {
+        return ERR_NOMEM;
+    }
+    root->is_deleted = true;
+    *out = root;
+    return 0;
+}
+
 void threads_release(const struct attended *at, uint64_t root)
 {
     struct thread thread;

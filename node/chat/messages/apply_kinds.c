@@ -73,12 +73,9 @@ int apply_find_target(struct chat *chat, struct overlay_channel *channel, uint64
     return apply_find_message(chat, channel, sequence, out);
 }
 
-static int erase(struct chat *chat, const struct overlay_channel *channel,
-                 const struct message *message)
+int apply_replace_message(struct chat *chat, const struct overlay_channel *channel,
+                          const struct message *message, struct message *replacement)
 {
-    if (message->is_deleted) {
-        return 0;
-    }
     const int rc = holds_preserve_message(chat, channel, message);
     if (rc != 0) {
         return rc;
@@ -87,11 +84,27 @@ static int erase(struct chat *chat, const struct overlay_channel *channel,
     if (erased == NULL) {
         return ERR_NOMEM;
     }
+    if (replacement != NULL) {
+        message_unref(erased->message);
+        erased->message = message_ref(replacement);
+    }
     erased->hash_before = message_hash(message);
+    /* A batch may change a message twice. The changes are settled in order. */
+    struct ordered *latest = &chat->applier.erased_by_key;
+    struct ordered_node *node = ordered_add(latest, &erased->order, NULL);
+    if (node != &erased->order) {
+        ordered_remove(latest, node);
+        ordered_insert(latest, &erased->order);
+    }
     list_push_back(&chat->applier.erased, &erased->link);
-    (void)ordered_add(&chat->applier.erased_by_key, &erased->order, NULL);
     meter_count_lookup(&chat->applier.meter, METER_COPY_BYTES + message->payload_size);
     return 0;
+}
+
+static int erase(struct chat *chat, const struct overlay_channel *channel,
+                 const struct message *message)
+{
+    return message->is_deleted ? 0 : apply_replace_message(chat, channel, message, NULL);
 }
 
 /* ---- the kinds ---- */
@@ -145,12 +158,36 @@ static int check_replaced(struct chat *chat, const struct record_key *edits,
     return rc;
 }
 
-static int prepare_edit(struct chat *chat, const struct overlay_channel *channel,
+/* Erases the edits of a message, and removes their list. */
+static int erase_edits(struct chat *chat, struct overlay_channel *channel, uint64_t sequence)
+{
+    const struct record_key key = RECORD_KEY(edit_list_record, apply_life_of(channel), sequence);
+    struct buf edits = {0};
+    int rc = get_record(chat, &key, &edits);
+    for (size_t at = 0; at + sizeof(uint64_t) <= edits.size && rc == 0; at += sizeof(uint64_t)) {
+        struct message *edit = NULL;
+        rc = apply_find_target(chat, channel, load_u64(edits.data + at), &edit);
+        if (rc == 0) {
+            rc = erase(chat, channel, edit);
+        }
+        message_unref(edit);
+    }
+    if (rc == 0 && edits.size > 0) {
+        rc = change_record(chat, &key, (struct bytes){0});
+    }
+    buf_finish(&edits);
+    return rc == ERR_NOT_FOUND ? ERR_CORRUPT : rc;
+}
+
+static int prepare_edit(struct chat *chat, struct overlay_channel *channel,
                         const struct command *edit, enum command_outcome *outcome)
 {
     const struct record_key key =
         RECORD_KEY(edit_list_record, apply_life_of(channel), edit->target_sequence);
     int rc = edit->replaced_sequence != 0 ? check_replaced(chat, &key, edit, outcome) : 0;
+    if (rc == 0 && *outcome == COMMAND_OK && edit->erases_earlier) {
+        rc = erase_edits(chat, channel, edit->target_sequence);
+    }
     if (rc != 0 || *outcome != COMMAND_OK) {
         return rc;
     }
@@ -160,20 +197,6 @@ static int prepare_edit(struct chat *chat, const struct overlay_channel *channel
         *outcome = COMMAND_TOO_MANY_EDITS;
     }
     return rc;
-}
-
-static int erase_edits(struct chat *chat, struct overlay_channel *channel, struct bytes edits)
-{
-    int rc = 0;
-    for (size_t at = 0; at + sizeof(uint64_t) <= edits.size && rc == 0; at += sizeof(uint64_t)) {
-        struct message *edit = NULL;
-        rc = apply_find_target(chat, channel, load_u64((const uint8_t *)edits.data + at), &edit);
-        if (rc == 0) {
-            rc = erase(chat, channel, edit);
-        }
-        message_unref(edit);
-    }
-    return rc == ERR_NOT_FOUND ? ERR_CORRUPT : rc;
 }
 
 static int prepare_delete(struct chat *chat, struct overlay_channel *channel,
@@ -204,23 +227,10 @@ static int prepare_delete(struct chat *chat, struct overlay_channel *channel,
         rc = change_record(chat, &key, (struct bytes){0});
         return rc == 0 ? remove_from_list(chat, &list, target->sequence) : rc;
     }
-    const struct record_key key =
-        RECORD_KEY(edit_list_record, apply_life_of(channel), target->sequence);
     const struct record_key reactions =
         RECORD_KEY(reaction_list_record, apply_life_of(channel), target->sequence);
-    struct buf edits = {0};
     rc = change_record(chat, &reactions, (struct bytes){0});
-    if (rc == 0) {
-        rc = get_record(chat, &key, &edits);
-    }
-    if (rc == 0 && edits.size > 0) {
-        rc = erase_edits(chat, channel, buf_bytes(&edits));
-        if (rc == 0) {
-            rc = change_record(chat, &key, (struct bytes){0});
-        }
-    }
-    buf_finish(&edits);
-    return rc;
+    return rc == 0 ? erase_edits(chat, channel, target->sequence) : rc;
 }
 
 int apply_prepare_erasure(struct chat *chat, struct overlay_channel *channel,
@@ -359,7 +369,7 @@ static enum command_outcome check_target(const struct command *command,
     bool is_author = bytes_equal(command->author_id, message_author_id(target));
     /* Whoever takes a hook's name must not put words under its label. */
     is_author = is_author && !(target->is_from_hook && command->message_kind == MESSAGE_EDIT);
-    return needs_author && !is_author && !command->is_moderator ? COMMAND_NOT_AUTHOR : COMMAND_OK;
+    return needs_author && !is_author && !apply_may_moderate(command) ? COMMAND_NOT_AUTHOR : COMMAND_OK;
 }
 
 int apply_prepare_kind(struct chat *chat, struct overlay_channel *channel,
@@ -373,6 +383,10 @@ int apply_prepare_kind(struct chat *chat, struct overlay_channel *channel,
     }
     struct message *target = NULL;
     int rc = apply_find_target(chat, channel, command->target_sequence, &target);
+    if (rc == ERR_NOT_FOUND && command->thread != THREAD_NONE &&
+        chat->applier.working.command_format >= COMMAND_EVIDENCE_FORMAT) {
+        rc = attention_find_gone_root(chat, channel, command->target_sequence, &target);
+    }
     if (rc != 0) {
         *outcome = COMMAND_TARGET_NOT_FOUND;
         return rc == ERR_NOT_FOUND ? 0 : rc;
@@ -413,7 +427,9 @@ static void settle_erased(struct chat *chat, struct erased_message *erased)
     channel->state.history_hash += message_hash(erased->message) - erased->hash_before;
     apply_hash_numbers(&chat->applier.working, channel->number, sequence, 0, 0);
     pages_forget(&chat->pages, channel->number, sequence);
-    erased_log_add(&chat->erased_log, channel->number, sequence);
+    if (erased->message->is_deleted) {
+        erased_log_add(&chat->erased_log, channel->number, sequence);
+    }
     overlay_erase(&chat->overlay, channel, erased);
 }
 

@@ -8,6 +8,12 @@
 
 #include "chat/apply_base.h"
 
+/* Whether the message may change what somebody else wrote. Only an author destroys earlier texts. */
+static inline bool apply_may_moderate(const struct command *message)
+{
+    return message->is_moderator && !message->erases_earlier;
+}
+
 /* Checks a message that is the channel's next one, and prepares its changes. `*outcome` says
  * whether it may be stored. `*repeated` is set if it repeats a reaction. `*target` is
  * a new reference if it has one, in every case. */
@@ -18,6 +24,11 @@ int apply_prepare_kind(struct chat *chat, struct overlay_channel *channel,
  * Errors: ERR_NOT_FOUND (also: it was trimmed), those of the store. */
 int apply_find_target(struct chat *chat, struct overlay_channel *channel, uint64_t sequence,
                       struct message **out);
+/* Prepares that a stored message, as apply_find_target() has it, loses its content: to
+ * `replacement`, or with NULL as by a deletion. A hold gets a copy, unless
+ * holds_have_copied_too_much(). The command must change the channel. */
+int apply_replace_message(struct chat *chat, const struct overlay_channel *channel,
+                          const struct message *message, struct message *replacement);
 /* Prepares what a DELETE of the message would do. It may also be an edit, or a deletion. The
  * command must change the channel. */
 int apply_prepare_erasure(struct chat *chat, struct overlay_channel *channel,

@@ -70,6 +70,17 @@ static struct message *create_message(const struct command *command, struct mess
     return message;
 }
 
+int apply_draft_message(struct chat *chat, const struct command *command, struct message **out)
+{
+    struct message_parts parts = {.payload = command->payload, .extras = command->extras};
+    const int rc = find_sender(chat, command, &parts.sender_id);
+    if (rc != 0) {
+        return rc;
+    }
+    *out = create_message(command, &parts, 0, 0);
+    return *out != NULL ? 0 : ERR_NOMEM;
+}
+
 /* Works out the channel's state with the message, trimmed to its limits. */
 static int next_state(struct chat *chat, struct overlay_channel *channel,
                       const struct message *message, struct store_channel_state *state)

@@ -9,6 +9,7 @@
 #include "chat/files/apply_files.h"
 #include "chat/messages/apply_kinds.h"
 #include "chat/messages/apply_message.h"
+#include "chat/messages/apply_rewrite.h"
 #include "chat/policy/apply_rules.h"
 #include "chat/streams/apply_log.h"
 
@@ -47,6 +48,9 @@ static int append_checked(struct chat *chat, struct overlay_channel *channel,
     if (rc == 0 && *outcome == COMMAND_OK && command->file_ids.size > 0) {
         rc = apply_attach_files(chat, channel, sender, command, &files, outcome);
     }
+    if (rc == 0 && *outcome == COMMAND_OK && command->erases_earlier && target != NULL) {
+        rc = apply_prepare_rewrite(chat, channel, command, target, outcome);
+    }
     if (rc == 0 && *outcome == COMMAND_OK && client_id != NULL) {
         rc = apply_append_message(chat, channel, command, buf_bytes(&files), client_id,
                                   apply_time_in(channel, command));
@@ -81,7 +85,7 @@ static int refuse_inherited(struct chat *chat, const struct overlay_channel *cha
 {
     uint8_t author[ACCOUNT_KEY_BYTES];
     account_subject_key(command->author_id, author);
-    if (command->is_moderator || memcmp(author, sender, sizeof(author)) != 0) {
+    if (apply_may_moderate(command) || memcmp(author, sender, sizeof(author)) != 0) {
         return 0;
     }
     struct record_access records = {.chat = chat};

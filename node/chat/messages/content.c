@@ -61,8 +61,13 @@ int content_read(struct chat *chat, const struct channel_key *channel, uint64_t 
     if (rc == 0 && edit != 0) {
         rc = read_message(chat, channel, edit, MESSAGE_EDIT, &out->edit);
     }
-    if (rc == 0) {
+    /* A later edit may just have erased this one. The original then has the current text. */
+    const bool is_edit_erased = rc == ERR_NOT_FOUND;
+    if (rc == 0 || is_edit_erased) {
         rc = content_read_original(chat, channel, sequence, &out->original);
+    }
+    if (rc == 0 && is_edit_erased && !out->original->is_rewritten) {
+        rc = ERR_NOT_FOUND;
     }
     if (rc != 0) {
         content_finish(out);

@@ -37,6 +37,7 @@ int command_take_messages(struct bytes_reader *reader, bool may_have_options, st
         command.claims |= message.claims;
         command.has_rich_extras |= message.has_rich_extras;
         command.replaced_sequence |= message.replaced_sequence;
+        command.erases_earlier |= message.erases_earlier;
         command.about_reach |= message.about_reach;
         command.extras = message.extras.size > 0 ? message.extras : command.extras;
         command.thread |= message.thread;
@@ -123,7 +124,8 @@ enum command_fault command_check_message(const struct command *command, uint32_t
     if (command->extras.size > 0 && extras_find_error(command) != NULL) {
         return COMMAND_FAULT_EXTRAS;
     }
-    if (command->replaced_sequence != 0 && command->message_kind != MESSAGE_EDIT) {
+    if ((command->replaced_sequence != 0 || command->erases_earlier) &&
+        command->message_kind != MESSAGE_EDIT) {
         return COMMAND_FAULT_REPLACED;
     }
     bool is_reaction = command->message_kind == MESSAGE_REACTION;

@@ -1,6 +1,7 @@
 /* Open subscriptions. A reader thread moves a cursor forward, one page at a time and only when the
  * frontend has asked for it. */
 #include "base/errors.h"
+#include "chat/messages/masks.h"
 #include "dispatch/access/moved.h"
 #include "dispatch/login/account_status.h"
 #include "dispatch/subscriptions/watch.h"
@@ -209,7 +210,8 @@ static uint64_t find_left(const struct dispatch_subscription *subscription, stru
     for (size_t i = 0; i < last->page->count; i++) {
         const struct message *message = last->page->messages[i];
         uint8_t key[ACCOUNT_KEY_BYTES];
-        is_plain = is_plain && message->kind != MESSAGE_LEFT && message->kind != MESSAGE_EDIT;
+        is_plain = is_plain && message->kind != MESSAGE_LEFT && message->kind != MESSAGE_EDIT &&
+                   !message->is_rewritten;
         if (message->kind == MESSAGE_LEFT && message->sequence > subscription->joined_sequence) {
             account_subject_key(message_payload(message), key);
             if (memcmp(key, subscription->member, sizeof(key)) == 0) {
@@ -219,6 +221,23 @@ static uint64_t find_left(const struct dispatch_subscription *subscription, stru
     }
     last->is_plain = is_plain;
     return 0;
+}
+
+/* A removed member still gets the messages before their LEFT, but a rewritten one may have its text
+ * from after it. */
+static int hide_later_texts(const struct dispatch_subscription *subscription,
+                            struct message_page **page)
+{
+    size_t i = 0;
+    while (i < (*page)->count && !(*page)->messages[i]->is_rewritten) {
+        i++;
+    }
+    if (i == (*page)->count) {
+        return 0;
+    }
+    struct channel_info channel;
+    const int rc = find_channel(subscription, &channel);
+    return rc == ERR_ACCESS ? masks_hide_rewritten(page) : rc;
 }
 
 /* Delivers `page`, which is `whole` or its beginning. Returns its last sequence; 0: none. */
@@ -277,6 +296,9 @@ static void serve_messages(struct dispatch_subscription *subscription, struct la
     uint64_t left = rc == 0 ? find_left(subscription, last) : 0;
     if (rc == 0) {
         rc = page_restrict(last->page, subscription->floor, left != 0 ? left + 1 : 0, &own);
+    }
+    if (rc == 0) {
+        rc = hide_later_texts(subscription, &own);
     }
     if (rc != 0) {
         end_with_error(subscription, rc);

@@ -49,7 +49,8 @@ const struct refusal_row messages_refusals[] = {
     {COMMAND_TARGET_NOT_FOUND, DISPATCH_NOT_FOUND, "TARGET_NOT_FOUND",
      "there is no such message, or it cannot be the target of this request"},
     {COMMAND_NOT_AUTHOR, DISPATCH_PERMISSION_DENIED, "NOT_AUTHOR",
-     "only its author, or somebody with the right moderate, may change it"},
+     "only its author, or somebody with the right moderate, may change it; only its author may "
+     "set erases_earlier"},
     {COMMAND_TOO_MANY_EDITS, DISPATCH_FAILED_PRECONDITION, "TOO_MANY_EDITS",
      "a message has at most 1000 edits"},
     {COMMAND_MESSAGE_CHANGED, DISPATCH_FAILED_PRECONDITION, "MESSAGE_CHANGED",

@@ -1,4 +1,4 @@
-/* The edits that deletions would erase. */
+/* The edits that deletions, and edits with erases_earlier, would erase. */
 #include "services/messages/deletions.h"
 
 #include "base/random.h"
@@ -13,7 +13,7 @@ static struct buf list_edits(const struct work *work,
                              struct channel_info *channel)
 {
     struct buf edits = {0};
-    if (message->kind == RAFTOGRAM__V1__MESSAGE_KIND__DELETE &&
+    if ((message->kind == RAFTOGRAM__V1__MESSAGE_KIND__DELETE || message->erases_earlier) &&
         channel_access_find_named(work->dispatch, &work->call->caller,
                                   bytes_of_text(message->channel_id), CHANNEL_WRITE,
                                   channel) == 0) {
@@ -73,7 +73,7 @@ bool deletions_check_batch(struct work *work, const Raftogram__V1__SendMessagesR
     }
     dispatch_status_set(&work->call->status, DISPATCH_INVALID_ARGUMENT, DISPATCH_BATCH_TOO_LARGE,
                         "the batch would erase more than %d edits, or about %u MiB of them: delete "
-                        "fewer messages at once",
+                        "or rewrite fewer messages at once",
                         DELETIONS_EDITS_MAX, DELETIONS_EDIT_BYTES_MAX >> 20);
     dispatch_finish_work(work, NULL);
     return false;

@@ -52,6 +52,7 @@ static struct command command_of_message(const struct work *work,
         .message_kind = kind > UINT8_MAX ? UINT8_MAX : (uint8_t)kind,
         .target_sequence = request->target_sequence,
         .replaced_sequence = request->replaced_sequence,
+        .erases_earlier = request->erases_earlier != 0,
         .is_id_of_author = access_is_on(work->dispatch),
         .thread = !request->in_thread        ? THREAD_NONE
                   : request->also_in_channel ? THREAD_AND_CHANNEL

@@ -1,5 +1,6 @@
 /* ReadRelated: what came after messages and is about them. */
 #include "base/errors.h"
+#include "chat/messages/content.h"
 #include "chat/messages/records.h"
 #include "dispatch/handler.h"
 
@@ -49,6 +50,18 @@ static bool read_related_prepare(struct work *work)
     return true;
 }
 
+/* Whether an edit with `erases_earlier` has erased it. */
+static bool is_superseded(struct chat *chat, const struct channel_key *channel,
+                          const struct message *entry)
+{
+    struct message *original = NULL;
+    const bool is_so = entry->kind == MESSAGE_EDIT && entry->is_deleted &&
+                       content_read_original(chat, channel, entry->target_sequence, &original) == 0 &&
+                       original->is_rewritten;
+    message_unref(original);
+    return is_so;
+}
+
 /* Adds the messages of a list of sequences. ERR_FULL: the page is full. */
 static int add_listed(struct chat *chat, const struct channel_key *channel,
                       const struct record_key *record, uint64_t number, struct collection *found)
@@ -63,7 +76,8 @@ static int add_listed(struct chat *chat, const struct channel_key *channel,
             continue;
         }
         rc = chat_read_page(chat, channel, sequence - 1, 1, &one);
-        if (rc != 0 || one->count == 0) {
+        /* An edit that was erased since the list was read would say that its target is deleted. */
+        if (rc != 0 || one->count == 0 || is_superseded(chat, channel, one->messages[0])) {
             page_unref(one);
             continue;
         }
