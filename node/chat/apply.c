@@ -16,6 +16,7 @@
 #include "chat/holds/apply_holds.h"
 #include "chat/hub_topics.h"
 #include "chat/messages/apply_kinds.h"
+#include "chat/messages/apply_leftovers.h"
 
 #include <string.h>
 
@@ -130,6 +131,9 @@ static int prepare_format(struct chat *chat, unsigned format, uint64_t now_ms)
     if (rc == 0 && has_accounts && format_before < COMMAND_EVIDENCE_FORMAT &&
         format >= COMMAND_EVIDENCE_FORMAT) {
         rc = holds_search_all(chat);
+    }
+    if (rc == 0 && format_before < COMMAND_EVIDENCE_FORMAT && format >= COMMAND_EVIDENCE_FORMAT) {
+        rc = leftovers_begin_scan(chat);
     }
     if (!has_accounts) {
         working->command_format = format_before; /* a new cluster's first command is known by it */

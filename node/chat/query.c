@@ -3,6 +3,7 @@
 #include "base/check.h"
 #include "base/errors.h"
 #include "chat/chat_internal.h"
+#include "chat/messages/masks.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -135,6 +136,7 @@ struct page_draft {
     uint64_t channel_number;
     size_t limit;
     uint64_t last_sequence; /* the channel's end */
+    uint64_t trimmed_sequence;
     size_t bytes;
     struct message_page *page;
     /* Stored messages that were deleted, in order, which the store may still have whole. */
@@ -280,6 +282,7 @@ static int read_stored_messages(struct chat *chat, struct page_draft *draft,
         return rc;
     }
     draft->last_sequence = row.state.last_sequence;
+    draft->trimmed_sequence = row.state.trimmed_sequence;
     uint64_t left =
         draft->last_sequence > after_sequence ? draft->last_sequence - after_sequence : 0;
     size_t capacity = left < draft->limit ? (size_t)left : draft->limit;
@@ -375,6 +378,7 @@ static int read_page_and_unlock(struct chat *chat, const struct overlay_channel 
     struct list dropped;
     list_init(&dropped);
     draft->last_sequence = channel->published.last_sequence;
+    draft->trimmed_sequence = channel->published.trimmed_sequence;
     uint64_t left =
         draft->last_sequence > after_sequence ? draft->last_sequence - after_sequence : 0;
     size_t capacity = left < draft->limit ? (size_t)left : draft->limit;
@@ -438,6 +442,10 @@ static int read_page(struct chat *chat, const struct position *position, size_t 
     if (channel == NULL) {
         chat_count(&chat->tail_misses);
         rc = read_stored_page(chat, &draft, position);
+    }
+    if (rc == 0 && draft.trimmed_sequence > 0 && !position->key->reads_kept &&
+        chat_command_format(chat) >= COMMAND_EVIDENCE_FORMAT) {
+        rc = masks_hide_leftovers(&draft.page, draft.trimmed_sequence);
     }
     if (rc != 0) {
         page_unref(draft.page);

@@ -26,12 +26,11 @@ static void put_message(struct buf *out, const struct store_message *row)
     buf_append_u64(out, head.target_sequence);
     buf_append_u32(out, head.erased_bytes);
     bool has_more = head.thread_sequence != 0 || head.mentions_size > 0;
-    buf_append_u32(out,
-                   head.kind | (uint32_t)head.is_deleted << 8 |
-                       (uint32_t)head.is_id_of_author << 9 | (uint32_t)head.is_from_hook << 10 |
-                       (uint32_t)(head.sender_size > 0) << 11 | (uint32_t)has_more << 12 |
-                       message_attention(message) << 13 | (uint32_t)(head.extras_size > 0) << 17 |
- (uint32_t)head.is_rewritten << 18);
+    buf_append_u32(
+        out, head.kind | (uint32_t)head.is_deleted << 8 | (uint32_t)head.is_id_of_author << 9 |
+                 (uint32_t)head.is_from_hook << 10 | (uint32_t)(head.sender_size > 0) << 11 |
+                 (uint32_t)has_more << 12 | message_attention(message) << 13 |
+                 (uint32_t)(head.extras_size > 0) << 17 | (uint32_t)head.is_rewritten << 18);
     put_bytes(out, message_author_id(message));
     put_bytes(out, message_stored_client_id(message));
     put_bytes(out, message_payload(message));

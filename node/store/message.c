@@ -257,7 +257,8 @@ uint64_t message_hash(const struct message *message)
     store_u64(numbers + 32, (uint64_t)message->payload_size << 32 | message->erased_bytes);
     store_u64(numbers + 40,
               (uint64_t)message->mentions_size << 48 | (uint64_t)message->sender_size << 32 |
-                  (uint64_t)message->is_rewritten << 31 | (uint64_t)message_attention(message) << 25 |
+                  (uint64_t)message->is_rewritten << 31 |
+                  (uint64_t)message_attention(message) << 25 |
                   (uint64_t)message->is_from_hook << 24 | (uint64_t)message->kind << 16 |
                   (uint64_t)message->is_deleted << 8 | (uint64_t)message->is_id_of_author);
     store_u64(numbers + 48, message->thread_sequence);

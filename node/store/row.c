@@ -300,7 +300,8 @@ static size_t put_message_fields(uint8_t *out, const struct message *message)
                            message->extras_size);
     }
     if (message->is_rewritten) {
-        size += fields_put(out + size, MESSAGE_REWRITTEN_BYTES, (uint64_t)message->erased_bytes + 1);
+        size +=
+            fields_put(out + size, MESSAGE_REWRITTEN_BYTES, (uint64_t)message->erased_bytes + 1);
     }
     return size;
 }
@@ -351,7 +352,8 @@ static int take_message_fields(struct bytes_reader *reader, struct row_message *
             out->target_sequence = value;
         } else if (number == MESSAGE_IS_DELETED && value == 1) {
             out->is_deleted = true;
-        } else if (number == MESSAGE_ERASED_BYTES && out->is_deleted && value <= CONTENT_BYTES_MAX) {
+        } else if (number == MESSAGE_ERASED_BYTES && out->is_deleted &&
+                   value <= CONTENT_BYTES_MAX) {
             out->erased_bytes = (uint32_t)value;
         } else if (number == MESSAGE_REWRITTEN_BYTES && !out->is_deleted &&
                    value - 1 <= CONTENT_BYTES_MAX) {

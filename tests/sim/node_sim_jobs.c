@@ -16,7 +16,7 @@ static int find_claims(void *context, const struct scheduled *scheduled,
 struct job_runner *sim_jobs_create_runner(const struct sim *sim)
 {
     static const struct leader_job *const *const with_retention[] = {channels_jobs, files_jobs,
-                                                                     NULL};
+                                                                     messages_jobs, NULL};
     static const struct leader_job *const *const without_retention[] = {files_jobs, NULL};
     const struct leader_job *const *const *features = sim->levels.has_team    ? feature_jobs
                                                       : sim->levels.has_lives ? with_retention

@@ -47,12 +47,17 @@ int apply_note_end(struct chat *chat, const struct overlay_channel *channel)
     return change_record(chat, &key, bytes_of_text("1"));
 }
 
+int apply_drop_record(struct chat *chat, struct bytes key)
+{
+    const int rc = attention_note_drop(chat, key);
+    return rc == 0 ? apply_change_record(chat, key, (struct bytes){0}) : rc;
+}
+
 int apply_drop_records(struct chat *chat, struct bytes keys)
 {
     struct bytes key;
     while (command_trim_next(&keys, &key)) {
-        int rc = attention_note_drop(chat, key);
-        rc = rc == 0 ? apply_change_record(chat, key, (struct bytes){0}) : rc;
+        const int rc = apply_drop_record(chat, key);
         if (rc != 0) {
             return rc;
         }
@@ -369,7 +374,8 @@ static enum command_outcome check_target(const struct command *command,
     bool is_author = bytes_equal(command->author_id, message_author_id(target));
     /* Whoever takes a hook's name must not put words under its label. */
     is_author = is_author && !(target->is_from_hook && command->message_kind == MESSAGE_EDIT);
-    return needs_author && !is_author && !apply_may_moderate(command) ? COMMAND_NOT_AUTHOR : COMMAND_OK;
+    return needs_author && !is_author && !apply_may_moderate(command) ? COMMAND_NOT_AUTHOR
+                                                                      : COMMAND_OK;
 }
 
 int apply_prepare_kind(struct chat *chat, struct overlay_channel *channel,

@@ -8,7 +8,8 @@
 
 #include "chat/apply_base.h"
 
-/* Whether the message may change what somebody else wrote. Only an author destroys earlier texts. */
+/* Whether the message may change what somebody else wrote. Only an author destroys earlier texts.
+ */
 static inline bool apply_may_moderate(const struct command *message)
 {
     return message->is_moderator && !message->erases_earlier;
@@ -43,7 +44,8 @@ int apply_roll_back(struct chat *chat, const struct list *savepoint, size_t *cou
 
 /* Notes that the channel's life is over, and its records are left over. Errors: ERR_NOMEM. */
 int apply_note_end(struct chat *chat, const struct overlay_channel *channel);
-/* Removes records by their keys, a list as in TRIM_CHANNELS. Errors: ERR_NOMEM. */
+/* These remove a record, and those of a list as in TRIM_CHANNELS. Errors: ERR_NOMEM. */
+int apply_drop_record(struct chat *chat, struct bytes key);
 int apply_drop_records(struct chat *chat, struct bytes keys);
 
 int apply_mark_read(struct chat *chat, const struct command *command, struct command_result *out);

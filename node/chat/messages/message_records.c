@@ -1,6 +1,7 @@
 /* The records about messages, and read marks. Those about edits and reactions are derived from the
  * messages. */
 #include "base/check.h"
+#include "chat/messages/leftovers.h"
 #include "chat/messages/message_checks.h"
 #include "chat/messages/records.h"
 #include "chat/records/checker.h"
@@ -248,6 +249,24 @@ const struct record_type redundant_reaction_record = {
     .is_stale = messages_is_gone,
 };
 
+static const struct record_field scan_fields[] = {
+    RECORD_FIELD(leftover_scan, channel_id, STORE_ID_BYTES_MAX, MEANS_CHANNEL_ID),
+    RECORD_NUMBER(leftover_scan, sequence),
+};
+
+const struct record_type leftover_scan_record = {
+    .name = "scan for leftovers",
+    .format = COMMAND_EVIDENCE_FORMAT,
+    .key = {KEY_TAG("Gl")},
+    .value = {VALUE_STRUCT(leftover_scan, scan_fields)},
+    .on_export = NOT_EXPORTED,
+    .if_lost =
+        "left out; edits of messages that were trimmed before the upgrade stay stored, but hidden",
+    .on_erasure = POLICY_UNRELATED,
+    .on_channel_deletion = POLICY_UNRELATED,
+    .on_restore = RESTORE_KEEPS,
+};
+
 /* ---- channels ---- */
 
 const struct record_type read_mark_record = {
@@ -305,6 +324,7 @@ const struct record_type channel_end_record = {
 };
 
 const struct record_type *const message_records[] = {
-    &edit_list_record,          &reaction_list_record, &reaction_record,    &reaction_share_record,
-    &redundant_reaction_record, &read_mark_record,     &channel_end_record, NULL,
+    &edit_list_record,      &reaction_list_record,      &reaction_record,
+    &reaction_share_record, &redundant_reaction_record, &read_mark_record,
+    &channel_end_record,    &leftover_scan_record,      NULL,
 };

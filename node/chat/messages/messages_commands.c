@@ -1,7 +1,9 @@
-/* The commands of messages: sends and read marks. */
+/* The commands of messages: sends, read marks, and the erasure of leftovers. */
 #include "chat/command_fields.h"
 #include "chat/messages/apply_kinds.h"
+#include "chat/messages/apply_leftovers.h"
 #include "chat/messages/apply_send.h"
+#include "chat/messages/leftovers.h"
 #include "chat/messages/send.h"
 
 #define THREAD_REPLY_ROWS 16 /* of a thread with a few followers */
@@ -55,6 +57,20 @@ static enum command_fault check_mark(const struct command *command, uint32_t pay
                : COMMAND_FAULT_READER_ID;
 }
 
+static struct command_footprint leftovers_footprint(const struct command *command)
+{
+    return command_footprint_of(FOOTPRINT_FREES, LEFTOVERS_ERASED_MAX);
+}
+
+static void describe_leftovers(const struct command *command, struct buf *out)
+{
+    static const char *const names[] = {"drop", "scan", "end_scan"};
+    struct leftovers_change change;
+    if (leftovers_change_decode(command->value, &change) == 0) {
+        buf_printf(out, " operation=%s", names[change.operation - LEFTOVERS_DROP]);
+    }
+}
+
 const struct command_type messages_commands[] = {
     {
         .number = COMMAND_SEND_MESSAGE,
@@ -89,6 +105,16 @@ const struct command_type messages_commands[] = {
         .check = check_mark,
         .apply = apply_mark_read,
         .footprint = command_adds_row,
+    },
+    {
+        .number = COMMAND_LEFTOVERS,
+        .name = "leftovers",
+        .format = COMMAND_EVIDENCE_FORMAT,
+        .fields = {COMMAND_FIELD(value, LEFTOVERS_CHANGE_BYTES_MAX)},
+        .check = command_check_in_apply,
+        .apply = apply_leftovers,
+        .footprint = leftovers_footprint,
+        .describe = describe_leftovers,
     },
     {0},
 };

@@ -3,7 +3,7 @@
  * proposes TRIM_CHANNELS for them: apply compares with the time in that command. So it does for the
  * organization's policy, and for the trimmed messages that a hold has kept, once it has ended.
  *
- * Records that trimmed messages and deleted channels have left go the same way, some at a time:
+ * Records that deleted channels and threads have left go the same way, some at a time:
  * some passes look for them, too. */
 #include "base/errors.h"
 #include "chat/channels/conversation_queries.h"
@@ -30,7 +30,6 @@ struct ageing {
     bool is_in_pass;
     unsigned record_steps;                /* of this pass */
     char after[COMMAND_ID_BYTES_MAX + 1]; /* the last channel that the pass has looked at */
-    struct record_key record_after;       /* in the channel behind `after`; size 0: none is done */
     struct channel_info infos[AGEING_CHANNELS];
     struct retention_kinds kinds;
 };
@@ -83,25 +82,6 @@ static bool looks_for_records(const struct ageing *ageing)
            ageing->record_steps < AGEING_RECORD_STEPS_MAX;
 }
 
-/* Adds what trimmed messages of the channel have left. Returns false if there is more: the channel
- * is looked at again. */
-static bool add_records(const struct job_step *step, const struct channel_info *info,
-                        struct findings *found)
-{
-    struct ageing *ageing = step->state;
-    bool has_more = false;
-    if (looks_for_records(ageing) && info->first_sequence > 1) {
-        int rc = stale_records_add_trimmed(&found->stale, step->chat, info, &ageing->record_after,
-                                           &has_more);
-        found->rc = rc != 0 ? rc : found->rc;
-    }
-    ageing->record_after.size = 0;
-    if (has_more && found->stale.count > 0) {
-        ageing->record_after = found->stale.newest;
-    }
-    return !has_more;
-}
-
 /* Looks at some channels. Returns whether the pass goes on. */
 static bool look(const struct job_step *step, struct findings *found)
 {
@@ -126,16 +106,14 @@ static bool look(const struct job_step *step, struct findings *found)
     found->settles_policy = !is_paused && retention_is_unsettled(&policy, step->node->log_time_ms);
     size_t done = 0;
     uint64_t reads = 0;
-    for (size_t i = 0;
-         i < count && done == i && old < COMMAND_TRIMS_MAX && reads < AGEING_READS_MAX; i++) {
-        const struct channel_info *info = &ageing->infos[i];
+    for (; done < count && old < COMMAND_TRIMS_MAX && reads < AGEING_READS_MAX; done++) {
+        const struct channel_info *info = &ageing->infos[done];
         if (!is_paused && is_due(step, &ages, info, found)) {
             const uint64_t messages = info->last_sequence + 1 - info->first_sequence;
             command_trim_add(&found->channel_ids, bytes_of_text(info->id));
             reads += messages < STORE_SUM_MESSAGES ? messages : STORE_SUM_MESSAGES;
             old++;
         }
-        done += add_records(step, &ageing->infos[i], found);
     }
     has_more |= done < count;
     if (done > 0) {
@@ -156,7 +134,6 @@ static bool end_pass(struct ageing *ageing)
     ageing->is_in_pass = false;
     ageing->record_steps = 0;
     ageing->after[0] = '\0';
-    ageing->record_after.size = 0;
     return has_records;
 }
 
@@ -164,7 +141,7 @@ static int take_step(struct job_step *step)
 {
     struct ageing *ageing = step->state;
     struct findings found = {0};
-    bool is_first = ageing->after[0] == '\0' && ageing->record_after.size == 0;
+    bool is_first = ageing->after[0] == '\0';
     bool has_ends = false;
     ageing->is_in_pass = true;
     step->is_partial = ageing->pass % AGEING_RECORD_PASSES != 0;

@@ -55,9 +55,10 @@ static bool is_superseded(struct chat *chat, const struct channel_key *channel,
                           const struct message *entry)
 {
     struct message *original = NULL;
-    const bool is_so = entry->kind == MESSAGE_EDIT && entry->is_deleted &&
-                       content_read_original(chat, channel, entry->target_sequence, &original) == 0 &&
-                       original->is_rewritten;
+    const bool is_so =
+        entry->kind == MESSAGE_EDIT && entry->is_deleted &&
+        content_read_original(chat, channel, entry->target_sequence, &original) == 0 &&
+        original->is_rewritten;
     message_unref(original);
     return is_so;
 }

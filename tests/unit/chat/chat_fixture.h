@@ -75,6 +75,7 @@ static inline struct command batch_command(const struct command *messages, size_
     for (size_t i = 0; i < count; i++) {
         command_batch_add(&batch, &messages[i]);
     }
+    command_batch_end(&batch, &(struct command_guard){0});
     assert_false(buf_failed(&encoded));
     assert_true(encoded.size <= sizeof(memory));
     memcpy(memory, encoded.data, encoded.size);

@@ -48,8 +48,11 @@ static uint64_t rewrite_twice_and_delete(int interrupted_step, enum interruption
         rewrite("ann", 1, "v3, which is much longer"), rewrite("ann", 1, ""),
         entry("ann", MESSAGE_DELETE, 1, "")};
     const char *const texts[STEPS][STEPS] = {
-        {"v1"}, {"v1", "v2"},           {"v3, which is much longer", NULL, "v3, which is much longer"},
-        {"", NULL, NULL, ""}, {NULL, NULL, NULL, NULL, ""}};
+        {"v1"},
+        {"v1", "v2"},
+        {"v3, which is much longer", NULL, "v3, which is much longer"},
+        {"", NULL, NULL, ""},
+        {NULL, NULL, NULL, NULL, ""}};
     uint64_t bytes = 0;
     open_room(NULL);
     for (int i = 0; i < STEPS; i++) {
@@ -110,6 +113,7 @@ static void test_a_message_may_be_rewritten_again_during_a_flush_that_fails(void
     struct message *first = read_message(1);
     DONE(f, rewrite("ann", 1, "v2"));
     assert_int_equal(chat_flush(f->chat, CHAT_FLUSH_NOW, 0), ERR_NO_SPACE);
+    assert_true(chat_thaw(f->chat));
     expect_rewritten(1, "v3"); /* which also frees the cached page with `first` */
     assert_int_equal(atomic_load(&first->references), 2);
     message_unref(first);
@@ -119,10 +123,8 @@ static void test_a_message_may_be_rewritten_again_during_a_flush_that_fails(void
 
 static void test_a_batch_may_change_a_message_again_and_again(void **state)
 {
-    const struct command batch[] = {entry("ann", MESSAGE_PLAIN, 0, "v1"),
-                                    rewrite("ann", 1, "v2"),
-                                    entry("ann", MESSAGE_EDIT, 1, "v3"),
-                                    rewrite("ann", 1, "v4"),
+    const struct command batch[] = {entry("ann", MESSAGE_PLAIN, 0, "v1"), rewrite("ann", 1, "v2"),
+                                    entry("ann", MESSAGE_EDIT, 1, "v3"), rewrite("ann", 1, "v4"),
                                     rewrite("root", 1, "refused")};
     const struct command_result refused = apply(f, batch_command(batch, 5));
     assert_int_equal(refused.outcome, COMMAND_NOT_AUTHOR);
@@ -236,7 +238,8 @@ static void test_the_original_has_the_mentions_of_the_edit(void **state)
 {
     struct command command = entry("ann", MESSAGE_PLAIN, 0, "hello @root");
     struct buf list = {0};
-    mention_list_add(&list, &(struct mention_entry){.is_decided = true, .count = 1, .ids = LIST("root")});
+    mention_list_add(&list,
+                     &(struct mention_entry){.is_decided = true, .count = 1, .ids = LIST("root")});
     command.mentions = buf_bytes(&list);
     DONE(f, command);
     buf_reset(&list);
