@@ -615,7 +615,7 @@ static int check_peers(struct config_reader *reader, struct config_cluster *clus
     if (cluster->max_format != 0 && cluster->max_format < CONFIG_MAX_FORMAT_MIN) {
         return config_reader_fail(
             reader, config_reader_line(reader, &cluster->max_format), "cluster.max_format",
-            "must be at least %d, which keeps the rollback to 0.3.0; there is no "
+            "must be at least %d, which keeps the rollback to 0.4.0; there is no "
             "rollback to older releases, so raise or remove the key",
             CONFIG_MAX_FORMAT_MIN);
     }

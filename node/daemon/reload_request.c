@@ -95,10 +95,8 @@ int reload_request_send(pid_t node, char config_path[static PATH_MAX], char *tex
     const int number = errno;
     close(listener);
     if (connection < 0) {
-        const char *reason = number == ETIMEDOUT
-                                 ? "no response; check that it is a node of 0.3.0 or later, and "
-                                   "that it is not stopped"
-                                 : strerror(number);
+        const char *reason =
+            number == ETIMEDOUT ? "no response; check that it is not stopped" : strerror(number);
         return fail(node, reason, text, text_size);
     }
     const int rc = receive(connection, node, text, text_size);

@@ -111,14 +111,15 @@ bool stream_await_read(struct dispatch_stream *stream, struct dispatch_status *s
     return stream->pending.outcome == NODE_OK && !is_refused(stream);
 }
 
-/* An event needs a command. Finalizing the floor is one that every release applies to no effect. */
+/* An event needs a command, and finalize_12 has no effect. A leader accepts no other kind for this,
+ * so it does not follow the floor. */
 static enum node_outcome propose_event(struct dispatch_stream *stream)
 {
     const struct dispatch_call call = {.caller = stream->caller.caller, .method = stream->method};
     struct buf command = {0};
     struct buf caller = {0};
     struct buf event = {0};
-    finalize_encode_command(COMMAND_FORMAT_FLOOR, &command);
+    finalize_encode_command(COMMAND_RESTRICTIONS_FORMAT, &command);
     struct command_guard guard;
     if (account_status_make_guard(stream->dispatch, call.caller.principal, &guard)) {
         command_set_guard(&command, &guard);
@@ -151,11 +152,8 @@ bool stream_store_event(struct dispatch_stream *stream, struct dispatch_status *
         dispatch_status_of_refusal(stream->pending.result.outcome, status);
         return false;
     }
-    /* A full log must not keep an operator from rescuing the data, nor must a leader of the
-     * previous release, which refuses the command. */
-    const bool is_excused =
-        outcome == NODE_DISK_FULL ||
-        (outcome == NODE_FORBIDDEN && chat_command_format(dispatch->chat) < COMMAND_SAFE_FORMAT);
+    /* A full log must not keep an operator from rescuing the data. */
+    const bool is_excused = outcome == NODE_DISK_FULL;
     if (is_excused) {
         log_warn("accounts", "an admin event could not be stored",
                  LOG_STR("method", stream->method->name),

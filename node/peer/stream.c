@@ -451,7 +451,7 @@ static void take_hello(struct peer_stream *stream, struct bytes wire,
     if (is_too_old(peer, header)) {
         *refusal = (struct peer_refusal){.is_too_old = true};
         peer_refuse(refusal, GRPC_STATUS_FAILED_PRECONDITION,
-                    "%s runs a release before 0.3.0, from which there is no rolling upgrade: stop "
+                    "%s runs a release before 0.4.0, from which there is no rolling upgrade: stop "
                     "all nodes, install the new release on each, and start them",
                     peer->members[*from].node_id);
         return;

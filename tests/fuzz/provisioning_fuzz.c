@@ -8,6 +8,7 @@
 #include "base/sha256.h"
 #include "chat/accounts/account_command.h"
 #include "chat/channels/permissions.h"
+#include "chat/cluster/finalize.h"
 #include "chat/groups/group_queries.h"
 #include "chat/people/erasure_walk.h"
 #include "chat/record_codec.h"
@@ -187,8 +188,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     uint64_t index = 1;
     replicas_init(&replicas);
     /* No leader proposes these commands before it. */
-    command_encode(&(struct command){.kind = COMMAND_FINALIZE_13, .value = {"\15", 1}},
-                   &replicas.entry);
+    finalize_encode_command(COMMAND_FORMAT_VERSION, &replicas.entry);
     apply_entry(&replicas, index++);
     for (; index <= ENTRIES_MAX && input.left > 0; index++) {
         take_entry(&input, replicas.chats[0], index, &replicas.entry);

@@ -553,6 +553,7 @@ static void apply_command(struct sim *sim, raft_index index, struct bytes data)
     case COMMAND_ACCOUNT_EXTENDED:
     case COMMAND_FINALIZE_12:
     case COMMAND_FINALIZE_13:
+    case COMMAND_FINALIZE_14:
         break;
     default:
         CHECK(!"a command that the clients send");

@@ -241,7 +241,7 @@ void sim_upgrade_check_fence(struct sim_node *node, unsigned stored_format)
 static void check_raise_to_newest(struct sim *sim, raft_index index, const struct command *command)
 {
     const struct sim_upgrade *upgrade = sim->upgrade;
-    if (command->kind != COMMAND_FINALIZE_13 ||
+    if (command->kind != COMMAND_FINALIZE_14 ||
         (upgrade->format != 0 && command->event.size == 0)) {
         sim_violation(sim, "entry %llu raises format %u to the newest, and nobody has finalized",
                       (unsigned long long)index, upgrade->format);
@@ -257,7 +257,7 @@ static void check_raise_to_newest(struct sim *sim, raft_index index, const struc
 static void check_first_command(struct sim *sim, raft_index index, const struct command *command)
 {
     const bool raises =
-        command->kind == COMMAND_FINALIZE_12 || command->kind == COMMAND_FINALIZE_13;
+        command->kind == COMMAND_FINALIZE_13 || command->kind == COMMAND_FINALIZE_14;
     if (!raises || command->event.size > 0) {
         sim_violation(sim, "entry %llu precedes the leader's first command",
                       (unsigned long long)index);

@@ -217,8 +217,7 @@ type AppFeatures struct {
 	Prompts     []*SuggestedPrompt     `protobuf:"bytes,5,rep,name=prompts,proto3" json:"prompts,omitempty"` // of an assistant, for a thread that has none of its own
 	// Which of Slack's optional events it gets in Socket Mode, such as "team_join" and "channel_rename".
 	Events []string `protobuf:"bytes,6,rep,name=events,proto3" json:"events,omitempty"`
-	// Which of Slack's other events it does not get, such as "message.channels". They are stored from command
-	// format 13 on.
+	// Which of Slack's other events it does not get, such as "message.channels".
 	MutedEvents   []string `protobuf:"bytes,7,rep,name=muted_events,json=mutedEvents,proto3" json:"muted_events,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

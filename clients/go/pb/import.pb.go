@@ -336,8 +336,7 @@ type ImportChannelRequest struct {
 	CreatedIndex uint64 `protobuf:"varint,12,opt,name=created_index,json=createdIndex,proto3" json:"created_index,omitempty"`
 	// With PRIVATE and without dry_run: removes member_ids from the source's private channel, and changes nothing else.
 	// It writes no LEFT message, and a later call can add them again. The last member, and whoever was added here, count
-	// as refused. Fails with MEMBER_TOO_OLD until an upgrade is finalized. Once people have used the channel, it
-	// needs `conversations: [manage]`.
+	// as refused. Once people have used the channel, it needs `conversations: [manage]`.
 	RemovesMembers bool `protobuf:"varint,13,opt,name=removes_members,json=removesMembers,proto3" json:"removes_members,omitempty"`
 	ReportsSpace   bool `protobuf:"varint,14,opt,name=reports_space,json=reportsSpace,proto3" json:"reports_space,omitempty"` // only in a dry run: asks for `space`
 	unknownFields  protoimpl.UnknownFields
@@ -1198,7 +1197,7 @@ type FindImportedResponse struct {
 	// sending messages, remove those whom the source no longer lists: see removes_members.
 	ImportedMemberIds []string `protobuf:"bytes,9,rep,name=imported_member_ids,json=importedMemberIds,proto3" json:"imported_member_ids,omitempty"`
 	HasOtherMembers   bool     `protobuf:"varint,10,opt,name=has_other_members,json=hasOtherMembers,proto3" json:"has_other_members,omitempty"`    // who were added here
-	CanRemoveMembers  bool     `protobuf:"varint,11,opt,name=can_remove_members,json=canRemoveMembers,proto3" json:"can_remove_members,omitempty"` // false until an upgrade is finalized
+	CanRemoveMembers  bool     `protobuf:"varint,11,opt,name=can_remove_members,json=canRemoveMembers,proto3" json:"can_remove_members,omitempty"` // always true
 	// The source's time of a private channel's newest imported message; 0: unknown. An export that ends before it has an
 	// outdated list of members.
 	NewestImportedUnixMs int64 `protobuf:"varint,12,opt,name=newest_imported_unix_ms,json=newestImportedUnixMs,proto3" json:"newest_imported_unix_ms,omitempty"`

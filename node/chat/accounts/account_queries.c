@@ -121,10 +121,8 @@ int chat_find_token(struct chat *chat, const uint8_t id[ACCOUNT_KEY_BYTES], stru
 int chat_find_token_pause(struct chat *chat, const struct account_token *token, bool *is_paused)
 {
     const struct bytes people[] = {token->creator, token->sponsor};
-    const bool has_rule = atomic_load(&chat->command_format) >= COMMAND_SAFE_FORMAT;
     struct account_standing standing = {0};
-    for (size_t i = 0;
-         has_rule && i < sizeof(people) / sizeof(people[0]) && standing.is_disabled == 0; i++) {
+    for (size_t i = 0; i < sizeof(people) / sizeof(people[0]) && standing.is_disabled == 0; i++) {
         if (people[i].size == 0) {
             continue;
         }

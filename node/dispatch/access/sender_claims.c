@@ -115,7 +115,7 @@ static bool approves_names(const struct work *work)
 static enum adder describe_adder(const struct work *work)
 {
     const struct principal *caller = work->call->caller.principal;
-    if (caller == NULL || chat_command_format(work->dispatch->chat) < COMMAND_SAFE_FORMAT) {
+    if (caller == NULL) {
         return ADDER_IS_UNSTATED;
     }
     if (work_is_granted(work, AUTH_PRIVATE_MANAGE) || work_is_granted(work, AUTH_PRIVATE_ACCESS)) {

@@ -95,8 +95,7 @@ void active_people_note(struct active_people *people, struct principal *principa
     }
     const int64_t now_ms = cluster_time_ms();
     const unsigned day = (unsigned)((uint64_t)now_ms / ACTIVITY_DAY_MS);
-    if (atomic_load_explicit(&principal->standing.active_day, memory_order_relaxed) == day ||
-        chat_command_format(people->dispatch->chat) < ACTIVITY_FORMAT) {
+    if (atomic_load_explicit(&principal->standing.active_day, memory_order_relaxed) == day) {
         return;
     }
     pthread_mutex_lock(&people->lock);

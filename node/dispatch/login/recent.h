@@ -1,7 +1,7 @@
 /* Whether a session's login is recent. Any thread.
  *
  * ConfirmLogin proposes an ordinary, short login, so apply checks its password and code like any
- * other's. That needs no command of its own, and so works before an upgrade is finalized. */
+ * other's. That needs no command of its own. */
 #ifndef RAFTOGRAM_DISPATCH_RECENT_H
 #define RAFTOGRAM_DISPATCH_RECENT_H
 

@@ -237,5 +237,11 @@ bool node_is_too_new_to_forward(const struct node *node, struct node_request *re
 {
     const unsigned format = format_of(request);
     request->lagging = node->leadership.leader;
-    return format > COMMAND_FORMAT_FLOOR && format > node->formats.readable[request->lagging];
+    const unsigned readable = node->formats.readable[request->lagging];
+    /* A leader of the previous release may leave its cluster below the floor. There, apply would
+     * delete a private channel for good when its last member leaves. */
+    const bool may_destroy =
+        readable == COMMAND_FORMAT_FLOOR && node->formats.used < COMMAND_FORMAT_FLOOR &&
+        command_is_of_kind(request->command, request->command_size, COMMAND_REMOVE_MEMBER);
+    return may_destroy || (format > COMMAND_FORMAT_FLOOR && format > readable);
 }

@@ -37,7 +37,8 @@ bool node_is_member_too_old(const struct node *node, raft_member member);
 /* For the leader: whether the command has a format that is not in use, and may not raise it. Sets
  * its `lagging`. */
 bool node_is_too_new(const struct node *node, struct node_request *request);
-/* The same for a follower: whether the leader could not even read it. */
+/* The same for a follower: whether the leader could not even read it, or would apply an unsafe
+ * rule. */
 bool node_is_too_new_to_forward(const struct node *node, struct node_request *request);
 
 #endif

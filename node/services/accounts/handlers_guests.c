@@ -190,7 +190,7 @@ static void submit_membership(struct account_work *task)
     struct buf memory = {0};
     struct account account;
     int rc = chat_find_account(chat, task->change.user_id, &memory, &account);
-    if (rc == 0 && account_is_guest(&account) && chat_command_format(chat) >= COMMAND_SAFE_FORMAT) {
+    if (rc == 0 && account_is_guest(&account)) {
         rc = check_kept_channels(task, &account);
     }
     buf_finish(&memory);

@@ -581,7 +581,7 @@ const struct method_row token_methods[] = {
            revoke_token_applied, .event = revoke_event),
     METHOD(ADOPT_TOKEN, "AdoptToken", AUTH_USERS,
            METHOD_WRITES | METHOD_AUDITED | METHOD_RECENT_LOGIN, adopt_token_prepare,
-           adopt_token_applied, .event = adopt_token_event, .format = COMMAND_SAFE_FORMAT),
+           adopt_token_applied, .event = adopt_token_event),
     METHOD(LOGOUT, "Logout", ANY_CALLER,
            METHOD_BEFORE_FACTOR | METHOD_BEFORE_SIGN_ON | METHOD_WRITES | METHOD_AUDITED |
                METHOD_NO_ALLOWANCE,

@@ -15,8 +15,6 @@
 #include <string.h>
 
 #define TOKEN_BYTES (EVENT_LISTS * sizeof(uint64_t)) /* a cursor, before its hex encoding */
-/* A node of 0.3.0 leaves the later lists out of its tokens if those have ended. */
-#define SHORT_TOKEN_LISTS EVENTS_OF_PEOPLE
 #define SLICE_EVENTS_MAX 256
 #define SLICES_MAX 400 /* of a call, whose page may then be short */
 
@@ -40,13 +38,11 @@ struct page {
 static bool read_token(const char *text, struct admin_event_cursor *out)
 {
     uint8_t token[TOKEN_BYTES] = {0};
-    const size_t count =
-        strlen(text) == 2 * sizeof(uint64_t) * SHORT_TOKEN_LISTS ? SHORT_TOKEN_LISTS : EVENT_LISTS;
-    if (text[0] != '\0' && !hex_read(text, count * sizeof(uint64_t), token)) {
+    if (text[0] != '\0' && !hex_read(text, sizeof(token), token)) {
         return false;
     }
     for (size_t i = 0; i < EVENT_LISTS; i++) {
-        out->before[i] = i < count ? load_u64(token + i * sizeof(uint64_t)) : 1;
+        out->before[i] = load_u64(token + i * sizeof(uint64_t));
     }
     return true;
 }

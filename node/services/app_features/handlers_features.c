@@ -59,22 +59,19 @@ static const char *list_events(const Raftogram__V1__AppFeatures *given, struct b
     return NULL;
 }
 
-static const char *list_muted_events(const Raftogram__V1__AppFeatures *given, bool is_stored,
-                                     struct buf *out)
+static const char *list_muted_events(const Raftogram__V1__AppFeatures *given, struct buf *out)
 {
     for (size_t i = 0; i < given->n_muted_events; i++) {
         if (i == APP_MUTED_EVENTS_MAX || !app_is_default_event(given->muted_events[i])) {
             return "muted_events: at most 11, of " APP_DEFAULT_EVENTS;
         }
-        if (is_stored) {
-            buf_append_byte(out, APP_MUTED_SIGN);
-            account_list_add(out, bytes_of_text(given->muted_events[i]));
-        }
+        buf_append_byte(out, APP_MUTED_SIGN);
+        account_list_add(out, bytes_of_text(given->muted_events[i]));
     }
     return NULL;
 }
 
-static const char *encode_change(struct features_change change, bool may_mute,
+static const char *encode_change(struct features_change change,
                                  const Raftogram__V1__AppFeatures *given, struct buf *out)
 {
     struct buf shortcuts = {0};
@@ -88,7 +85,7 @@ static const char *encode_change(struct features_change change, bool may_mute,
         error = list_events(given, &events);
     }
     if (error == NULL) {
-        error = list_muted_events(given, may_mute, &events);
+        error = list_muted_events(given, &events);
     }
     change.features = (struct app_features){
         given->has_home != 0,  given->is_assistant != 0, bytes_of_text(given->description),
@@ -124,10 +121,8 @@ static bool set_prepare(struct work *work)
     change.is_by_admin = work->further_right != 0 ||
                          access_is_granted(work->dispatch, caller, AUTH_USERS, (struct bytes){0});
     struct buf value = {0};
-    /* A refusal would break the scripts that apply a manifest during an upgrade. */
-    const bool may_mute = chat_command_format(work->dispatch->chat) >= APP_MUTED_EVENTS_FORMAT;
-    const char *error = encode_change(
-        change, may_mute, request->features != NULL ? request->features : &none, &value);
+    const char *error =
+        encode_change(change, request->features != NULL ? request->features : &none, &value);
     const struct command command = {.kind = COMMAND_APP_FEATURES, .value = buf_bytes(&value)};
     work->command.failed |= buf_failed(&value);
     const bool is_prepared = error == NULL ? work_prepare_command(work, &command)
@@ -136,28 +131,14 @@ static bool set_prepare(struct work *work)
     return is_prepared;
 }
 
-static bool mutes_events(struct bytes encoded)
-{
-    struct command command;
-    struct features_change change;
-    if (command_decode(encoded, &command) != 0 ||
-        features_change_decode(command.value, &change) != 0) {
-        return false;
-    }
-    for (struct bytes name; account_list_next(&change.features.events, &name);) {
-        if (*(const char *)name.data == APP_MUTED_SIGN) {
-            return true;
-        }
-    }
-    return false;
-}
-
 static void set_applied(struct work *work)
 {
+    const Raftogram__V1__SetAppFeaturesRequest *request = (const void *)work->call->request;
     if (!work_refuse_result(work)) {
         Raftogram__V1__SetAppFeaturesResponse response =
             RAFTOGRAM__V1__SET_APP_FEATURES_RESPONSE__INIT;
-        response.has_muted_events = mutes_events(buf_bytes(&work->command));
+        response.has_muted_events =
+            request->features != NULL && request->features->n_muted_events > 0;
         dispatch_finish_work(work, &response.base);
     }
 }

@@ -11,7 +11,6 @@
 #include "dispatch/subscriptions/channel_rows.h"
 #include "services/attention/attention.h"
 #include "services/guests/guests.h"
-#include "services/trash/trash.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -391,7 +390,6 @@ static bool remove_member_prepare(struct work *work)
     const Raftogram__V1__RemoveChannelMemberRequest *request = (const void *)work->call->request;
     const char *user_id = request->user_id[0] != '\0' ? request->user_id : subject_of(work);
     if (!is_public(work, request->channel_id)) {
-        trash_watch_leaving(work, request->channel_id, user_id);
         return prepare_change(work, COMMAND_REMOVE_MEMBER, request->channel_id, user_id);
     }
     return !auth_is_subject(bytes_of_text(user_id))

@@ -87,8 +87,7 @@ static struct dispatch_upload *create(struct dispatch *dispatch,
     upload->announced_bytes = head->size;
     /* An empty file is complete at once, so it is an ordinary upload. */
     upload->resumption = head->action == DISPATCH_UPLOAD_CREATE && head->size > 0;
-    upload->has_looked_up = head->action == DISPATCH_UPLOAD_WHOLE ||
-                            chat_command_format(dispatch->chat) >= COMMAND_SAFE_FORMAT;
+    upload->has_looked_up = true;
     if (head->unbound_id != NULL) {
         memcpy(upload->id, head->unbound_id, sizeof(upload->id));
         random_bytes(&upload->attempt, sizeof(upload->attempt));

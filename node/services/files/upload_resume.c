@@ -99,24 +99,11 @@ static int adopt(struct chat *chat, struct dispatch_upload *upload, const struct
     return is_continued && file->stored_bytes > 0 ? restore_hash(chat, upload, file) : 0;
 }
 
-static bool has_format(struct work *work)
-{
-    if (chat_command_format(work->dispatch->chat) >= COMMAND_SAFE_FORMAT) {
-        return true;
-    }
-    const struct node_request refused = {.outcome = NODE_FORMAT_TOO_NEW, .lagging = RAFT_NO_MEMBER};
-    dispatch_status_of_outcome(work->dispatch, &refused, &work->call->status);
-    return false;
-}
-
 bool upload_look_up(struct work *work)
 {
     struct dispatch_upload *upload = CONTAINER_OF(work->call, struct upload_step, call)->upload;
     struct dispatch_status *status = &work->call->status;
     struct chat *chat = work->dispatch->chat;
-    if (upload->action == DISPATCH_UPLOAD_CREATE) {
-        return has_format(work); /* the upgrade may just have been finalized */
-    }
     struct buf memory = {0};
     struct file file;
     int rc = chat_find_file(chat, upload->id, &memory, &file);

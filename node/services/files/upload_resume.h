@@ -5,7 +5,7 @@
  * next one on the same node takes it.
  *
  * raftogramctl and the libraries do not use these. They would still need their own retries, for
- * downloads and for clusters whose upgrade is not finalized. */
+ * downloads. */
 #ifndef RAFTOGRAM_SERVICES_UPLOAD_RESUME_H
 #define RAFTOGRAM_SERVICES_UPLOAD_RESUME_H
 

@@ -16,7 +16,7 @@ static int take_step(struct job_step *step)
 
 static bool is_needed(struct chat *chat)
 {
-    return chat_has_accounts(chat) && chat_command_format(chat) >= COMMAND_SAFE_FORMAT;
+    return chat_has_accounts(chat);
 }
 
 static const struct leader_job groups_job = {

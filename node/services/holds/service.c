@@ -401,11 +401,10 @@ static void get_read(struct work *work)
 
 static const struct method_row methods[] = {
     METHOD(SET_HOLD, "SetHold", AUTH_USERS, METHOD_WRITES | METHOD_AUDITED | METHOD_RECENT_LOGIN,
-           set_prepare, set_applied, .request_size = DISPATCH_REQUEST_LARGE, .event = hold_event,
-           .format = COMMAND_SAFE_FORMAT),
+           set_prepare, set_applied, .request_size = DISPATCH_REQUEST_LARGE, .event = hold_event),
     METHOD(RELEASE_HOLD, "ReleaseHold", AUTH_USERS,
            METHOD_WRITES | METHOD_AUDITED | METHOD_RECENT_LOGIN, release_prepare, release_applied,
-           .event = hold_event, .format = COMMAND_SAFE_FORMAT),
+           .event = hold_event),
     METHOD(LIST_HOLDS, "ListHolds", AUTH_USERS, 0, list_prepare, work_finish_with_outcome,
            list_read),
     METHOD(GET_HOLD, "GetHold", AUTH_USERS, 0, get_prepare, work_finish_with_outcome, get_read,

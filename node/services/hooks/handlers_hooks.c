@@ -17,8 +17,6 @@
 
 static_assert(HOOK_ID_BYTES == FILE_ID_BYTES, "both are written as 32 hex digits");
 
-#define CREATORS_FORMAT 13 /* from which a public channel's creator may add hooks */
-
 /* What a creation keeps for its response: work->kept. */
 struct creation {
     uint8_t id[HOOK_ID_BYTES];
@@ -61,14 +59,6 @@ static bool may_add(struct work *work, const struct channel_info *channel, uint6
     if (channel_is_private(channel) ||
         !hook_is_by_creator(work->dispatch, caller, bytes_of_text(id))) {
         return true;
-    }
-    /* A node of the previous release would take the hook for paused. */
-    if (chat_command_format(work->dispatch->chat) < CREATORS_FORMAT) {
-        dispatch_status_set(&work->call->status, DISPATCH_UNAVAILABLE, "MEMBER_TOO_OLD",
-                            "without manage, a hook in a public channel needs a finished upgrade: "
-                            "upgrade all members, then run raftogramctl upgrade finalize");
-        dispatch_finish_work(work, NULL);
-        return false;
     }
     const int rc = hook_check_addition(work->dispatch, caller, bytes_of_text(id), kind);
     if (rc == 0 || hook_call_look_again(work, rc)) {

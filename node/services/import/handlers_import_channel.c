@@ -127,14 +127,6 @@ static bool channel_prepare(struct work *work)
     if (!accounts_check_enabled(work)) {
         return false;
     }
-    if (request->removes_members &&
-        chat_command_format(work->dispatch->chat) < COMMAND_SAFE_FORMAT) {
-        dispatch_status_set(&work->call->status, DISPATCH_UNAVAILABLE, "MEMBER_TOO_OLD",
-                            "an import removes members only after a finished upgrade: run "
-                            "raftogramctl upgrade finalize");
-        dispatch_finish_work(work, NULL);
-        return false;
-    }
     const unsigned kind = request->removes_members ? IMPORT_REMOVAL : (unsigned)request->kind;
     uint8_t source[ACCOUNT_HASH_BYTES];
     struct buf members = {0};

@@ -290,7 +290,7 @@ static void respond_with_members(struct work *work, Raftogram__V1__FindImportedR
         response->imported_member_ids = pointers;
         response->n_imported_member_ids = count;
         response->has_other_members = has_others;
-        response->can_remove_members = chat_command_format(chat) >= COMMAND_SAFE_FORMAT;
+        response->can_remove_members = true;
         dispatch_finish_work(work, &response->base);
     } else {
         work_finish_with_error(work, rc);

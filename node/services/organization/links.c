@@ -167,7 +167,6 @@ static bool set_event(const struct command *command, struct admin_event *out)
 
 const struct method_row links_methods[] = {
     METHOD(SET_LINKS, "SetLinks", AUTH_USERS, METHOD_WRITES | METHOD_AUDITED, set_prepare,
-           set_applied, .request_size = DISPATCH_REQUEST_LARGE, .event = set_event,
-           .format = COMMAND_SAFE_FORMAT),
+           set_applied, .request_size = DISPATCH_REQUEST_LARGE, .event = set_event),
     {0},
 };

@@ -345,8 +345,7 @@ static void list_read(struct work *work)
 const struct method_row provisioned_group_methods[] = {
     METHOD(PROVISION_GROUP, "ProvisionGroup", AUTH_USERS,
            METHOD_WRITES | METHOD_AUDITED | METHOD_NO_ALLOWANCE, provision_prepare,
-           provision_applied, .request_size = DISPATCH_REQUEST_LARGE, .event = provision_event,
-           .format = COMMAND_SAFE_FORMAT),
+           provision_applied, .request_size = DISPATCH_REQUEST_LARGE, .event = provision_event),
     METHOD(LIST_PROVISIONED_GROUPS, "ListProvisionedGroups", AUTH_USERS, 0, list_prepare,
            work_finish_with_outcome, list_read),
     {0},

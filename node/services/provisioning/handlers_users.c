@@ -395,11 +395,10 @@ static void list_read(struct work *work)
 const struct method_row provisioned_user_methods[] = {
     METHOD(PROVISION_USER, "ProvisionUser", AUTH_USERS,
            METHOD_WRITES | METHOD_AUDITED | METHOD_RECENT_LOGIN | METHOD_NO_ALLOWANCE,
-           provision_prepare, provision_applied, .event = provision_event,
-           .format = COMMAND_SAFE_FORMAT),
+           provision_prepare, provision_applied, .event = provision_event),
     METHOD(DEPROVISION_USER, "DeprovisionUser", AUTH_USERS,
            METHOD_WRITES | METHOD_AUDITED | METHOD_NO_ALLOWANCE, deprovision_prepare,
-           deprovision_applied, .event = deprovision_event, .format = COMMAND_SAFE_FORMAT),
+           deprovision_applied, .event = deprovision_event),
     METHOD(LIST_PROVISIONED_USERS, "ListProvisionedUsers", AUTH_USERS, 0, list_prepare,
            work_finish_with_outcome, list_read),
     {0},

@@ -1,11 +1,7 @@
 /* TrashChannel and RestoreChannel. */
 #include "chat/trash/trash.h"
-#include "dispatch/access/channel_access.h"
 #include "dispatch/access/sender_claims.h"
 #include "dispatch/subscriptions/channel_rows.h"
-#include "services/trash/trash.h"
-
-#include <string.h>
 
 /* Neither is repeated when its outcome is unknown: it could undo the other. */
 static bool prepare(struct work *work, enum trash_operation operation, const char *channel_id)
@@ -25,64 +21,6 @@ static bool prepare(struct work *work, enum trash_operation operation, const cha
     work_name_sender(work, &command);
     trash_append_command(&change, command, &work->command);
     return work_prepare_encoded(work);
-}
-
-static bool is_last_member(const struct work *work, const char *channel_id)
-{
-    const struct principal *caller = work->call->caller.principal;
-    struct chat *chat = work->dispatch->chat;
-    struct channel_info info;
-    if (chat_command_format(chat) >= COMMAND_SAFE_FORMAT ||
-        channel_access_find_own(chat, bytes_of_text(channel_id), caller->standing.key, &info) !=
-            0) {
-        return false;
-    }
-    struct buf value = {0};
-    struct conversation conversation;
-    const bool is_last =
-        chat_find_conversation(chat, &info, &value) == 0 &&
-        RECORD_DECODE(conversation_record, buf_bytes(&value), &conversation) == 0 &&
-        conversation.member_count == 1;
-    buf_finish(&value);
-    return is_last;
-}
-
-static void submit_leaving(struct catch_up *catch_up, const struct dispatch_status *status)
-{
-    struct work *work = CONTAINER_OF(catch_up, struct work, catch_up);
-    const Raftogram__V1__RemoveChannelMemberRequest *request = (const void *)work->call->request;
-    if (status->code != DISPATCH_OK) {
-        work->call->status = *status;
-        dispatch_finish_work(work, NULL);
-        return;
-    }
-    if (is_last_member(work, request->channel_id)) {
-        buf_reset(&work->command);
-        work->request.may_repeat = false;
-        if (!prepare(work, TRASH_PUT, request->channel_id)) {
-            return;
-        }
-    }
-    work_submit(work);
-}
-
-/* A member may just have come or gone through another node. */
-static void start_leaving(struct work *work)
-{
-    work->catch_up.done = submit_leaving;
-    if (!catch_up_await(work->dispatch, &work->catch_up)) {
-        work->request.outcome = NODE_OVERLOADED;
-        work_finish_with_outcome(work);
-    }
-}
-
-void trash_watch_leaving(struct work *work, const char *channel_id, const char *user_id)
-{
-    const struct principal *caller = work->call->caller.principal;
-    const bool may_delete = chat_command_format(work->dispatch->chat) < COMMAND_SAFE_FORMAT &&
-                            caller != NULL && strcmp(caller->subject, user_id) == 0 &&
-                            conversation_may_be_private(bytes_of_text(channel_id));
-    work->start = may_delete ? start_leaving : NULL;
 }
 
 static bool trash_prepare(struct work *work)

@@ -198,7 +198,6 @@ test('a page token works on any node, and later events do not disturb it', async
     });
   } while (pageToken);
   assert.deepEqual(found, events);
-  assert.equal(await outcomeOf(list({ pageToken: 'f'.repeat(32) })), 'OK', 'the short token of 0.3.0');
   for (const token of ['x', 'f'.repeat(31), 'F'.repeat(32)])
     assert.equal(await outcomeOf(list({ pageToken: token })), 'INVALID_ARGUMENT INVALID_FIELD');
   assert.equal(await outcomeOf(list({}, kim)), 'PERMISSION_DENIED FORBIDDEN');

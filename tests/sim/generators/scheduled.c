@@ -196,7 +196,7 @@ static void follow_sending(struct model *model, const struct team_entry *entry)
 static void follow(void *context, const struct team_entry *entry)
 {
     struct model *model = context;
-    if (entry->command.kind == COMMAND_FINALIZE_13) {
+    if (entry->command.kind == COMMAND_FINALIZE_14) {
         /* The last check finalizes with a bare majority, whose clocks may be ahead of the others'.
          * Once those are back, log time is earlier again, so nothing is overdue by this time. */
         return;

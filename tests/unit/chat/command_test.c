@@ -150,6 +150,10 @@ static struct command example(enum command_kind kind)
     case COMMAND_FINALIZE_UPGRADE:
     case COMMAND_FINALIZE_12:
     case COMMAND_FINALIZE_13:
+    case COMMAND_FINALIZE_14:
+    case COMMAND_COVERAGE:
+    case COMMAND_LEFTOVERS:
+    case COMMAND_EXPORT:
         break; /* see private_format_test.c, guard_test.c, files_test.c and hooks_test.c */
     }
     return command;

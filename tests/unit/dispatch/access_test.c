@@ -330,7 +330,7 @@ static void test_each_method_needs_its_right_and_no_other(void **state)
 {
     struct testing testing = {0};
     open_guarded_with(&testing, true);
-    (void)apply(&testing.chat, (struct command){.kind = COMMAND_FINALIZE_13, .value = {"\15", 1}});
+    (void)apply(&testing.chat, (struct command){.kind = COMMAND_FINALIZE_14, .value = {"\16", 1}});
     assert_int_equal(sizeof(cases) / sizeof(cases[0]), DISPATCH_METHOD_COUNT);
     for (size_t i = 0; i < DISPATCH_METHOD_COUNT; i++) {
         const struct method_case *row = &cases[i];

@@ -87,7 +87,7 @@ static void test_a_method_that_needs_a_format_waits_for_what_the_leader_knows(vo
         struct node_request *catch_up = take_request(testing);
         if (is_finalized) {
             apply(&testing->chat,
-                  (struct command){.kind = COMMAND_FINALIZE_13, .value = {"\15", 1}});
+                  (struct command){.kind = COMMAND_FINALIZE_14, .value = {"\16", 1}});
         }
         end_request(catch_up, NODE_OK);
         if (is_finalized) {

@@ -653,7 +653,7 @@ static inline void net_log_text(struct net *net, int member, char *out, size_t s
         struct command command;
         assert_int_equal(wal_read(wal, index, &entry), 0);
         if (entry.type == RAFT_ENTRY_COMMAND && entry.data.size > 0 &&
-            command_decode(entry.data, &command) == 0 && command.kind != COMMAND_FINALIZE_13) {
+            command_decode(entry.data, &command) == 0 && command.kind != COMMAND_FINALIZE_14) {
             used += (size_t)snprintf(out + used, size - used, "%s%.*s", used == 0 ? "" : " ",
                                      (int)command.value.size, (const char *)command.value.data);
         }

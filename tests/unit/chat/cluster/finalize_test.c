@@ -42,24 +42,27 @@ static void test_format_12_has_a_kind_of_its_own(void **state)
     buf_finish(&encoded);
 }
 
-static void test_format_13_has_a_kind_of_its_own(void **state)
+static void test_later_formats_have_kinds_of_their_own(void **state)
 {
-    static const uint8_t expected[10 + 5 + 2 * ACCOUNT_KEY_BYTES + 8] = {13,
-                                                                         45, [10] = 1, [14] = 13};
-    struct buf encoded = {0};
-    finalize_encode_command(13, &encoded);
-    assert_int_equal(encoded.size, sizeof(expected));
-    assert_memory_equal(encoded.data, expected, sizeof(expected));
-    struct command command;
-    assert_int_equal(command_decode(buf_bytes(&encoded), &command), 0);
-    struct fixture fixture;
-    fixture_open(&fixture);
-    assert_int_equal(apply(&fixture, command).outcome, COMMAND_OK);
-    flush(&fixture);
-    fixture_restart(&fixture);
-    assert_int_equal(chat_command_format(fixture.chat), 13);
-    fixture_close(&fixture);
-    buf_finish(&encoded);
+    static const uint8_t kinds[COMMAND_FORMAT_VERSION + 1] = {[13] = 45, [14] = 64};
+    for (uint8_t format = 13; format <= COMMAND_FORMAT_VERSION; format++) {
+        const uint8_t expected[10 + 5 + 2 * ACCOUNT_KEY_BYTES + 8] = {
+            format, kinds[format], [10] = 1, [14] = format};
+        struct buf encoded = {0};
+        finalize_encode_command(format, &encoded);
+        assert_int_equal(encoded.size, sizeof(expected));
+        assert_memory_equal(encoded.data, expected, sizeof(expected));
+        struct command command;
+        assert_int_equal(command_decode(buf_bytes(&encoded), &command), 0);
+        struct fixture fixture;
+        fixture_open(&fixture);
+        assert_int_equal(apply(&fixture, command).outcome, COMMAND_OK);
+        flush(&fixture);
+        fixture_restart(&fixture);
+        assert_int_equal(chat_command_format(fixture.chat), format);
+        fixture_close(&fixture);
+        buf_finish(&encoded);
+    }
 }
 
 static void test_only_a_new_cluster_needs_no_backfill(void **state)
@@ -111,7 +114,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_its_encoding_is_fixed),
         cmocka_unit_test(test_format_12_has_a_kind_of_its_own),
-        cmocka_unit_test(test_format_13_has_a_kind_of_its_own),
+        cmocka_unit_test(test_later_formats_have_kinds_of_their_own),
         cmocka_unit_test(test_only_a_new_cluster_needs_no_backfill),
         cmocka_unit_test(test_it_may_be_repeated_and_the_store_keeps_its_format),
         cmocka_unit_test(test_another_value_is_refused),

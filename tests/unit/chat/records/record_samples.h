@@ -322,7 +322,7 @@ static inline void samples_create_bot_token(struct chat *chat, int64_t now_ms)
 {
     static const uint8_t hash[ACCOUNT_HASH_BYTES] = "a token of the bot";
     struct buf entry = {0};
-    finalize_encode_command(COMMAND_SAFE_FORMAT, &entry);
+    finalize_encode_command(COMMAND_FORMAT_VERSION, &entry);
     samples_take(chat, &entry, now_ms);
     account_change_append_command(&(struct account_change){.operation = ACCOUNT_CREATE_TOKEN,
                                                            .actor = bytes_of_text("operator"),

@@ -3,7 +3,6 @@
 
 #include "base/hex.h"
 #include "base/sha256.h"
-#include "chat/cluster/finalize.h"
 #include "chat/files/file_queries.h"
 #include "services/files/files_state.h"
 
@@ -282,12 +281,6 @@ static void test_the_removal_of_an_open_upload_is_repeated(void **state)
                                               .size = SIZE};
     struct dispatch_upload *upload;
     struct dispatch_status status;
-    struct buf encoded = {0};
-    struct command finalize;
-    finalize_encode_command(COMMAND_SAFE_FORMAT, &encoded);
-    assert_int_equal(command_decode(buf_bytes(&encoded), &finalize), 0);
-    assert_int_equal(apply(&testing->chat, finalize).outcome, COMMAND_OK);
-    buf_finish(&encoded);
     assert_int_equal(dispatch_upload_open(testing->dispatch, &nobody, &head,
                                           &(struct dispatch_upload_events){changed, NULL}, &upload,
                                           &status),

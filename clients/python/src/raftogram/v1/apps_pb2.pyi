@@ -80,9 +80,7 @@ class AppFeatures(_message.Message):
 
     @_builtins.property
     def muted_events(self) -> _containers.RepeatedScalarFieldContainer[_builtins.str]:
-        """Which of Slack's other events it does not get, such as "message.channels". They are stored from command
-        format 13 on.
-        """
+        """Which of Slack's other events it does not get, such as "message.channels"."""
 
     def __init__(
         self,

@@ -161,8 +161,7 @@ class ImportChannelRequest(_message.Message):
     removes_members: _builtins.bool
     """With PRIVATE and without dry_run: removes member_ids from the source's private channel, and changes nothing else.
     It writes no LEFT message, and a later call can add them again. The last member, and whoever was added here, count
-    as refused. Fails with MEMBER_TOO_OLD until an upgrade is finalized. Once people have used the channel, it
-    needs `conversations: [manage]`.
+    as refused. Once people have used the channel, it needs `conversations: [manage]`.
     """
     reports_space: _builtins.bool
     """only in a dry run: asks for `space`"""
@@ -618,7 +617,7 @@ class FindImportedResponse(_message.Message):
     has_other_members: _builtins.bool
     """who were added here"""
     can_remove_members: _builtins.bool
-    """false until an upgrade is finalized"""
+    """always true"""
     newest_imported_unix_ms: _builtins.int
     """The source's time of a private channel's newest imported message; 0: unknown. An export that ends before it has an
     outdated list of members.
