@@ -34,12 +34,12 @@ usage: ./do COMMAND [ARGUMENT...]
   check [BASE]     before a commit, in about five minutes: format and lint of the changed files, generated files,
                    whether the mutants apply, layers, man pages, and the quick tests of the changed features.
                    Changes count from BASE: by default the upstream branch, or else main
-  check --tree     the same static checks on all files, and clang-tidy on recently changed ones; CI's first step
+  check --tree     the same static checks on all files, and clang-tidy on recently changed ones; CI runs it
   test [--quick]   the quick tests, in about 5 minutes after the build: unit tests, structure, a short
                    simulation, and real clusters for each feature, frontend and library, and the web UI.
                    Installs only what these need
   test --rest      all other tests: long files, WebKit, compat, chaos, mutants, sanitizers, packages, hosts, lint
-  test --all       both, one after the other: run it before a release. CI runs webkit, the quick tests, and
+  test --all       both, one after the other: run it before a release. CI runs the quick tests, webkit, and
                    those of the others that fit into 45 minutes, as scripts/deep_stages.py chooses
   test FEATURE...  the unit, integration and browser tests of a feature, long ones included: messages
                    channels attention accounts people files hooks push search import presence cluster kv, or another folder

@@ -133,10 +133,11 @@ def run_do(arguments: list[str]) -> str:
 
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("spent", type=int, help="the seconds that CI has taken so far, last for ./do test")
-    spent = parser.parse_args().spent
-    end = time.monotonic() + END_SECONDS - spent
-    quick = sum(int(line.split()[0]) for line in STEP_TIMES.read_text().splitlines())
+    parser.add_argument("spent", type=int, help="the seconds that CI has taken so far")
+    parser.add_argument("quick_times", type=Path, help=f"a copy of {STEP_TIMES} after the quick tests")
+    arguments = parser.parse_args()
+    end = time.monotonic() + END_SECONDS - arguments.spent
+    quick = sum(int(line.split()[0]) for line in arguments.quick_times.read_text().splitlines())
     run = Run(max(1, quick / QUICK_SECONDS), lambda: end - time.monotonic(), run_do)
     run.all(recent_changes(), int(git("rev-list", "--count", "HEAD")))
     print(f"==> ci: the deep stages. The quick tests took {quick} s, so costs were multiplied by {run.slowness:.2f}")

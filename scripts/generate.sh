@@ -4,8 +4,7 @@ set -euo pipefail
 
 GENERATE_PACKAGES=(cpp protobuf-compiler protobuf-compiler-grpc python3 python3-venv ca-certificates git)
 
-# Without a full setup, the generators get a folder of their own. CI runs them before the quick tests, which must show
-# that they need none of these tools.
+# Without a full setup, the generators get a folder of their own, so that the quick tests cannot come to depend on them.
 use_generators() {
     if has_venv "$TOOLS/python" "${PYTHON_PACKAGES[@]}"; then
         setup_generators

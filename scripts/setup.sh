@@ -1,6 +1,8 @@
 # shellcheck shell=bash
 # ./do setup: Debian packages, and the tools that the tests use in build-tools/.
 set -euo pipefail
+# Otherwise the shell would go on running the machine's program after ours has been installed earlier on PATH.
+set +o hashall
 
 DAEMON_PACKAGES=(
     build-essential cmake ninja-build pkg-config esbuild libdeflate-tools
@@ -132,7 +134,6 @@ setup_go() {
         mv "$file" "${file%/_go.mod}/go.mod"
     done
     ln -sf "$dir/bin/go" "$TOOLS/bin/go"
-    hash -r
     has_go || fail "setup: the Go of $module does not run"
 }
 

@@ -17,7 +17,6 @@ setup_node() {
     local dir=$TOOLS/node lock=scripts/node/package-lock.json
     ! cmp -s "$lock" "$dir/installed.json" || return 0
     rm -rf "$dir"
-    hash -r
     [[ -z $(missing_npm) ]] || ensure npm
     say "setup: $lock"
     mkdir -p "$dir" "$TOOLS/bin"
@@ -26,7 +25,6 @@ setup_node() {
     link_node_program node "node-$(node -p process.arch)/bin/node"
     link_node_program npm npm/bin/npm-cli.js
     cp "$lock" "$dir/installed.json"
-    hash -r
 }
 
 ensure_node() {

@@ -115,8 +115,10 @@ echo "$*" >>calls
 
     def run_stages(self, spent, code=0, failing=""):
         (self.root / "calls").write_text("")
-        (self.root / "build/step_times").write_text(f"  {QUICK_SECONDS} s  unit\n  {QUICK_SECONDS} s  e2e:quick\n")
-        result = subprocess.run([sys.executable, "-B", ROOT / "scripts/deep_stages.py", str(spent)], cwd=self.root,
+        (self.root / "build/quick_times").write_text(f"  {QUICK_SECONDS} s  unit\n  {QUICK_SECONDS} s  e2e:quick\n")
+        (self.root / "build/step_times").write_text("  1 s  webkit\n")
+        result = subprocess.run([sys.executable, "-B", ROOT / "scripts/deep_stages.py", str(spent),
+                                 "build/quick_times"], cwd=self.root,
                                 env=self.env | {"FAILING": failing}, capture_output=True, text=True, check=False)
         self.assertEqual((result.returncode, result.stderr), (code, ""))
         return result.stdout, (self.root / "calls").read_text().splitlines()
