@@ -15,6 +15,7 @@ from collections.abc import Callable
 
 import clusters
 import decade_calls
+import decade_erasure
 import decade_exports
 import decade_peers
 import decade_retention
@@ -29,7 +30,7 @@ from decade_peers import READER
 from goals import Comparison, alternating
 from plain_clients import MESSENGER, running
 
-ROWS = ("move", "size", "calls", "backup", "verify", "peers", "export", "holds", "expiry")
+ROWS = ("move", "size", "calls", "backup", "verify", "peers", "export", "holds", "erasure", "expiry")
 MESSAGES = 5_000_000
 QUICK_MESSAGES = 20_000
 DIRECTS = 20_000
@@ -216,6 +217,7 @@ class Section(goals.Section):
             "backup": self.backups,
             "verify": lambda: [{size: company.verify_cost() for size, company in self.companies.items()}],
             "holds": lambda: [decade_retention.holds(self.companies["many"]) for _ in range(self.arguments.rounds)],
+            "erasure": lambda: [decade_erasure.measure(self.companies["many"])],
             "expiry": lambda: [decade_retention.expiry(self.companies["many"])],  # last, since it deletes
         }
         with contextlib.ExitStack() as stack:
@@ -253,6 +255,7 @@ LINES: list[goals.Line] = [
     growth("backup", f"after {MORE_MESSAGES} messages, MB written", "written", 2, 10**6),
     growth("verify", "of a file, CPU us for each message", "us", 1.3),
     *decade_peers.LINES,
+    *decade_erasure.LINES,
     *decade_exports.LINES,
     *decade_retention.LINES,
 ]

@@ -46,11 +46,11 @@ def settle(company: Company) -> None:
         before, now = now, metric(company, "applied_index")
 
 
-def send(company: Company) -> list[float]:
+def send(company: Company, count: int = SENDS) -> list[float]:
     """One at a time. Returns the seconds of each."""
     times: list[float] = []
     with contextlib.closing(company.service.client(company.tokens[READER])) as client:
-        for _ in range(SENDS):
+        for _ in range(count):
             begin = time.perf_counter()
             client.call("SendMessage", {"channelId": "random", "text": "benchmark"})
             times.append(time.perf_counter() - begin)

@@ -13,6 +13,7 @@
 #include "chat/attention/apply_attention.h"
 #include "chat/channel_names/apply_names.h"
 #include "chat/command_type.h"
+#include "chat/deletions.h"
 #include "chat/holds/apply_holds.h"
 #include "chat/hub_topics.h"
 #include "chat/messages/apply_kinds.h"
@@ -177,6 +178,7 @@ int chat_apply(struct chat *chat, uint64_t index, uint64_t term, struct bytes da
     begin_contents(working, index);
     pthread_mutex_lock(&chat->lock);
     const size_t memory_before = chat->overlay.active->memory_bytes;
+    const struct deletions_baseline baseline = deletions_baseline_of(chat);
     meter_begin(&chat->applier.meter, index, data.size);
     int rc = prepare_format(chat, command_format(data),
                             has_command ? (uint64_t)command.timestamp_ms : 0);
@@ -184,6 +186,9 @@ int chat_apply(struct chat *chat, uint64_t index, uint64_t term, struct bytes da
         chat->applier.command = &command;
         rc = apply_command(chat, type, &command, &result);
         chat->applier.command = NULL;
+    }
+    if (rc == 0 && has_command && result.outcome == COMMAND_OK) {
+        deletions_note_command(chat, &baseline, &command, command_format(data));
     }
     if (rc == 0 && result.outcome == COMMAND_OK) {
         apply_settle_changes(chat);

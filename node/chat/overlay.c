@@ -335,6 +335,17 @@ void overlay_take_back_channel(struct overlay *overlay, struct overlay_channel *
     free_channel(channel);
 }
 
+static void set_state(struct overlay *overlay, struct overlay_channel *channel,
+                      const struct store_channel_state *state)
+{
+    const struct store_channel_state *before = &channel->state;
+    if (state->trimmed_sequence > before->trimmed_sequence ||
+        state->kept_count < before->kept_count || (state->is_deleted && !before->is_deleted)) {
+        overlay->removal_count++;
+    }
+    channel->state = *state;
+}
+
 int overlay_change_channel(struct overlay *overlay, struct overlay_channel *channel,
                            const struct store_channel_state *state, const struct bytes *name)
 {
@@ -352,7 +363,7 @@ int overlay_change_channel(struct overlay *overlay, struct overlay_channel *chan
         name_unref(channel->name);
         channel->name = changed;
     }
-    channel->state = *state;
+    set_state(overlay, channel, state);
     list_channel(overlay, channel);
     return 0;
 }
@@ -426,7 +437,7 @@ int overlay_append_message(struct overlay *overlay, struct overlay_channel *chan
     }
     prefetch_ahead(&active->messages[active->message_count], 2 * CACHE_LINE_BYTES, 1);
     active->messages[active->message_count++] = row;
-    channel->state = *state;
+    set_state(overlay, channel, state);
     channel->run_count++;
     *run_slot(channel, channel->run_count - 1) = message;
     list_channel(overlay, channel);

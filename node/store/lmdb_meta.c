@@ -1,5 +1,5 @@
 /* The rows of the meta database: the format is written with its secret, the state, the contents'
- * hash and the format of the commands by each commit. */
+ * hash, the format of the commands and the marks of deletions by each commit. */
 #include "store/lmdb_internal.h"
 
 #include "base/check.h"
@@ -164,6 +164,40 @@ static int commands_write(struct lmdb_store *store, MDB_txn *txn, const struct s
                : rc;
 }
 
+/* Absent until the first mark, so no release that does not know the row ever meets it. */
+enum { DELETIONS_BODY_BYTES = 24 };
+
+static int deletions_read(const struct lmdb_store *store, MDB_txn *txn, struct store_deletions *out)
+{
+    struct bytes body;
+    int rc = store_meta_row_read(store, txn, "deletions", &body);
+    if (rc != 0) {
+        return rc == ERR_NOT_FOUND ? 0 : rc;
+    }
+    if (body.size != DELETIONS_BODY_BYTES) {
+        return ERR_CORRUPT;
+    }
+    const uint8_t *numbers = body.data;
+    out->first_ms = load_u64(numbers);
+    out->last_index = load_u64(numbers + 8);
+    out->account_index = load_u64(numbers + 16);
+    return 0;
+}
+
+static int deletions_write(struct lmdb_store *store, MDB_txn *txn,
+                           const struct store_deletions *deletions)
+{
+    if (deletions->last_index == 0 && deletions->account_index == 0) {
+        return 0;
+    }
+    uint8_t value[ROW_CHECKSUM_BYTES + DELETIONS_BODY_BYTES];
+    uint8_t *numbers = value + ROW_CHECKSUM_BYTES;
+    store_u64(numbers, deletions->first_ms);
+    store_u64(numbers + 8, deletions->last_index);
+    store_u64(numbers + 16, deletions->account_index);
+    return store_meta_row_write(store, txn, "deletions", value, sizeof(value));
+}
+
 static int read_state(const struct lmdb_store *store, MDB_txn *txn, bool is_old,
                       struct store_state *out)
 {
@@ -193,6 +227,7 @@ int store_state_read(const struct lmdb_store *store, MDB_txn *txn, struct store_
 {
     int rc = read_state(store, txn, false, out);
     rc = rc == 0 ? commands_read(store, txn, &out->meta) : rc;
+    rc = rc == 0 ? deletions_read(store, txn, &out->meta.deletions) : rc;
     return rc == 0 ? secret_read(store, txn, &out->meta.secret) : rc;
 }
 
@@ -216,6 +251,7 @@ int store_state_write(struct lmdb_store *store, MDB_txn *txn, const struct store
     int rc = store_meta_row_write(store, txn, "state", value,
                                   ROW_CHECKSUM_BYTES + STATE_FIXED_BYTES + copy.meta.config_size);
     rc = rc == 0 ? commands_write(store, txn, &copy.meta) : rc;
+    rc = rc == 0 ? deletions_write(store, txn, &copy.meta.deletions) : rc;
     return rc == 0 ? contents_write(store, txn, &copy.meta) : rc;
 }
 

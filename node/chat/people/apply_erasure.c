@@ -61,6 +61,7 @@ void records_repeat_erasure(struct record_access *records, struct bytes user_id,
     RECORDS_GET(records, &erasure, erasure_record, user_id);
     erasure = (struct erasure){.round = records->index,
                                .has_messages = has_messages || erasure.has_messages != 0};
+    atomic_store(&records->chat->erasure_index, records->index);
     set_erasing(records, user_id, true);
     RECORDS_PUT(records, &erasure, erasure_record, user_id);
 }
@@ -215,18 +216,51 @@ static int erase_messages(struct step *step)
 
 /* ---- commands ---- */
 
+static bool has_evidence_format(const struct chat *chat)
+{
+    return chat->applier.working.command_format >= COMMAND_EVIDENCE_FORMAT;
+}
+
+/* Only the end of a coverage brings the sweep that takes the erasure up again. */
+static void wait_for_holds(struct step *step)
+{
+    const struct bytes lives = step->change.items;
+    for (size_t at = 0; at < lives.size; at += sizeof(uint64_t)) {
+        if (records_is_covered(&step->records, load_u64((const uint8_t *)lives.data + at))) {
+            holds_defer_erasure(&step->records, step->change.user_id);
+        }
+    }
+}
+
+static void end(struct step *step)
+{
+    struct record_access *records = &step->records;
+    atomic_store(&records->chat->erasure_index, records->index);
+    set_erasing(records, step->change.user_id, false);
+    records_put(records, RECORD_KEY(erasure_record, step->change.user_id), (struct bytes){0});
+    /* Every change of a hold repeats a deferred erasure, mostly without anything to remove. */
+    struct store_deletions *deletions = &records->chat->applier.working.deletions;
+    const bool is_for_disks =
+        has_evidence_format(records->chat) &&
+        (deletions->last_index >= step->erasure.round ||
+         records_get(records, RECORD_KEY(deferred_erasure_record, step->change.user_id)).size == 0);
+    if (is_for_disks && records->rc == 0) {
+        deletions->account_index = records->index;
+    }
+}
+
 static int go_on(struct step *step)
 {
     const struct erasure_change *change = &step->change;
     if (change->operation == ERASURE_MESSAGES) {
         return step->erasure.has_messages != 0 ? erase_messages(step) : 0;
     }
-    if (change->operation != ERASURE_END) {
+    if (change->operation == ERASURE_WAIT) {
+        wait_for_holds(step);
+    } else if (change->operation != ERASURE_END) {
         remove_items(step);
     } else if (attention_forget_reader(&step->records, change->user_id)) {
-        atomic_store(&step->records.chat->erasure_index, step->records.index);
-        set_erasing(&step->records, change->user_id, false);
-        records_put(&step->records, RECORD_KEY(erasure_record, change->user_id), (struct bytes){0});
+        end(step);
     }
     return 0;
 }
@@ -239,7 +273,8 @@ int apply_erasure(struct chat *chat, uint64_t index, const struct command *comma
         .command = command,
     };
     int rc = 0;
-    if (erasure_change_decode(command->value, &step.change) != 0) {
+    if (erasure_change_decode(command->value, &step.change) != 0 ||
+        (step.change.operation == ERASURE_WAIT && !has_evidence_format(chat))) {
         out->outcome = COMMAND_REFUSED;
     } else if (step.change.operation == ERASURE_BEGIN) {
         out->outcome = begin(&step);

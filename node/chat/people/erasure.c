@@ -31,6 +31,7 @@ static const struct {
     [ERASURE_UPLOADS] = {"uploads", ERASURE_ID_BYTES},
     [ERASURE_MESSAGES] = {"messages", sizeof(uint64_t)},
     [ERASURE_END] = {"end", 1},
+    [ERASURE_WAIT] = {"wait", sizeof(uint64_t)},
 };
 
 void erasure_change_encode(const struct erasure_change *change, struct buf *out)
@@ -42,7 +43,7 @@ int erasure_change_decode(struct bytes data, struct erasure_change *out)
 {
     struct erasure_change change = {0};
     if (record_decode(change_fields, RECORD_COUNT(change_fields), data, &change) != 0 ||
-        change.operation < ERASURE_BEGIN || change.operation > ERASURE_END ||
+        change.operation < ERASURE_BEGIN || change.operation > ERASURE_WAIT ||
         !account_is_id(change.user_id) || change.has_messages > 1) {
         return ERR_CORRUPT;
     }

@@ -37,8 +37,9 @@ enum erasure_operation {
     ERASURE_HOOKS = 2,   /* items: ids */
     ERASURE_UPLOADS = 3, /* items: ids of files that no message has */
     ERASURE_MESSAGES =
-        4,           /* channel_id, items: sequences (u64), ascending; sequence: where to go on */
-    ERASURE_END = 5, /* removes some joins and inbox items, and after the last ones the record */
+        4,            /* channel_id, items: sequences (u64), ascending; sequence: where to go on */
+    ERASURE_END = 5,  /* removes some joins and inbox items, and after the last ones the record */
+    ERASURE_WAIT = 6, /* from format 14 on; items: lives (u64) in which a hold keeps something */
 };
 
 /* The value of a COMMAND_ERASURE. A step of another round does nothing. */

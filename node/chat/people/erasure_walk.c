@@ -257,6 +257,22 @@ static int look_at_messages(struct step *step, const struct erasure *erasure)
     return rc;
 }
 
+/* ---- what holds keep ---- */
+
+static int look_at_held(struct step *step)
+{
+    struct erasure_walk *walk = step->walk;
+    const int rc =
+        chat_command_format(step->chat) >= COMMAND_EVIDENCE_FORMAT
+            ? erasure_held_step(step->chat, &walk->held, step->user_id, walk->round, step->command)
+            : ERR_NOT_FOUND;
+    if (rc == ERR_NOT_FOUND) {
+        end_stage(walk);
+        return 0;
+    }
+    return rc;
+}
+
 /* ---- records that go by their policy ---- */
 
 static int look_at_records(struct step *step)
@@ -331,6 +347,8 @@ static int look(struct step *step, const struct erasure *erasure)
         return look_at_uploads(step, FILE_UNATTACHED);
     case ERASURE_AT_MESSAGES:
         return look_at_messages(step, erasure);
+    case ERASURE_AT_HELD:
+        return look_at_held(step);
     case ERASURE_AT_RECORDS:
         return look_at_records(step);
     case ERASURE_AT_END:

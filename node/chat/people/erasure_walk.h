@@ -6,6 +6,7 @@
 
 #include "chat/accounts/share_queries.h"
 #include "chat/people/erasure.h"
+#include "chat/people/erasure_held.h"
 #include "chat/records/record_sweep.h"
 
 enum erasure_stage {
@@ -14,6 +15,7 @@ enum erasure_stage {
     ERASURE_AT_UPLOADING,
     ERASURE_AT_UNATTACHED,
     ERASURE_AT_MESSAGES,
+    ERASURE_AT_HELD,
     ERASURE_AT_RECORDS,
     ERASURE_AT_END,
 };
@@ -25,6 +27,7 @@ struct erasure_walk {
     uint64_t round;
     enum erasure_stage stage;
     struct id_page page;
+    struct held_walk held;
     struct person_sweep sweep;
     char channel_id[COMMAND_ID_BYTES_MAX + 1]; /* the last one that was begun */
     uint64_t sequence;                         /* the last one that was read there */

@@ -5,6 +5,7 @@
 #include "base/log.h"
 #include "chat/people/erased_accounts.h"
 #include "chat/people/erasure_walk.h"
+#include "dispatch/awaited.h"
 #include "dispatch/handler.h"
 #include "driver/snapshots/backup_source.h"
 #include "search/search.h"
@@ -18,10 +19,14 @@
 #include <sys/param.h>
 #include <sys/statvfs.h>
 
-#define MARK_BYTES_MAX 24
+#define MARKS_BYTES_MAX 72
 #define UNFINISHED_MARK UINT64_MAX
 #define QUIET_NS (5 * NS_PER_S)          /* without an erasure, before the work begins */
 #define SETTLING_NS_MAX (600 * NS_PER_S) /* so that a stream of erasures does not put it off */
+/* A node claims a turn for so long before it takes one, so that it has heard the others. */
+#define NOTICE_NS_MIN (250 * NS_PER_MS)
+#define NOTICE_NS_MAX (2 * NS_PER_S)
+#define SHORT_PERIOD_PARTS 32 /* neither that nor QUIET_NS takes more than one of them */
 #define REST_NS_MIN (15 * NS_PER_S)
 #define REST_NS_MAX (3600 * NS_PER_S)
 #define INDEXING_NS_MIN NS_PER_S /* until the indexer has counted what it lacks */
@@ -36,10 +41,47 @@ static void enter(struct disk_erasure *erasure, enum disk_erasure_step step)
 static void fail(struct disk_erasure *erasure, int rc, const char *reason)
 {
     if (atomic_exchange(&erasure->error, rc) != rc && rc != ERR_CLOSED) {
-        log_warn("store", "an erased account's data is still on this node's disk; trying again",
+        log_warn("store", "deleted data is still on this node's disk; trying again",
                  LOG_STR("event", "disk_erasure_failed"), LOG_STR("reason", reason));
     }
     enter(erasure, DISK_ERASURE_RESTING);
+}
+
+/* ---- the period ---- */
+
+static uint64_t wall_ms(void)
+{
+    return (uint64_t)clock_wall_ms(clock_system());
+}
+
+static uint64_t part_of_period_ns(const struct disk_erasure *erasure)
+{
+    return erasure->within_ms * NS_PER_MS / SHORT_PERIOD_PARTS;
+}
+
+static struct store_deletions deletions_of(const struct disk_erasure *erasure)
+{
+    struct store_meta meta;
+    chat_get_meta(erasure->dispatch->chat, &meta);
+    return meta.deletions;
+}
+
+/* Returns since when deletions have been due to leave the disk, or 0 if none are. */
+static uint64_t find_due_ms(const struct disk_erasure *erasure)
+{
+    const struct store_deletions deletions = deletions_of(erasure);
+    const struct erasure_marks *done = &erasure->done;
+    if (deletions.last_index == 0 || deletions.last_index == done->deleted_index) {
+        return 0;
+    }
+    const uint64_t now_ms = wall_ms();
+    const uint64_t half_ms = erasure->within_ms / 2;
+    /* A time in the future is from a clock that was wrong, and must not put the work off. */
+    const uint64_t latest_ms = now_ms + half_ms;
+    const uint64_t first_ms = deletions.first_ms <= latest_ms ? deletions.first_ms : 0;
+    const uint64_t finished_ms = done->finished_ms <= latest_ms ? done->finished_ms : 0;
+    const uint64_t due_ms = MAX(first_ms, finished_ms) + half_ms;
+    return now_ms >= due_ms ? due_ms : 0;
 }
 
 /* ---- the file ---- */
@@ -49,20 +91,28 @@ static struct data_dir *dir_of(const struct disk_erasure *erasure)
     return erasure->dispatch->options.backups->dir;
 }
 
-/* A missing or damaged file only causes one more erasure. */
-static uint64_t read_mark(const struct disk_erasure *erasure)
+/* A missing or damaged file only causes one more erasure. Earlier releases wrote one number. */
+static struct erasure_marks read_marks(const struct disk_erasure *erasure)
 {
-    char text[MARK_BYTES_MAX];
+    char text[MARKS_BYTES_MAX];
     size_t size;
-    const int rc =
-        data_dir_read_file(dir_of(erasure), DATA_DIR_ERASED_NAME, text, sizeof(text), &size);
-    return rc == 0 ? strtoull(text, NULL, 10) : 0;
+    struct erasure_marks marks = {0};
+    if (data_dir_read_file(dir_of(erasure), DATA_DIR_ERASED_NAME, text, sizeof(text), &size) == 0) {
+        char *rest = text;
+        marks.accounts = strtoull(rest, &rest, 10);
+        marks.deleted_index = strtoull(rest, &rest, 10);
+        marks.finished_ms = strtoull(rest, &rest, 10);
+    }
+    return marks;
 }
 
 static void record_success(struct disk_erasure *erasure, enum disk_erasure_step next)
 {
-    char text[MARK_BYTES_MAX];
-    snprintf(text, sizeof(text), "%" PRIu64 "\n", erasure->mark);
+    struct erasure_marks *marks = &erasure->next;
+    char text[MARKS_BYTES_MAX];
+    marks->finished_ms = wall_ms();
+    snprintf(text, sizeof(text), "%" PRIu64 " %" PRIu64 " %" PRIu64 "\n", marks->accounts,
+             marks->deleted_index, marks->finished_ms);
     const int rc = data_dir_write_file(dir_of(erasure), DATA_DIR_ERASED_NAME, bytes_of_text(text));
     if (rc != 0) {
         fail(erasure, rc, error_text(rc));
@@ -70,7 +120,8 @@ static void record_success(struct disk_erasure *erasure, enum disk_erasure_step 
     }
     atomic_store(&erasure->error, 0);
     erasure->rest_ns = 0;
-    if (erasure->mark == UNFINISHED_MARK) {
+    erasure->done = *marks;
+    if (marks->accounts == UNFINISHED_MARK) {
         enter(erasure, next);
         return;
     }
@@ -78,9 +129,10 @@ static void record_success(struct disk_erasure *erasure, enum disk_erasure_step 
     size_t damaged_count;
     (void)copy_erasure_find_damaged(erasure->dispatch, &paths, &damaged_count);
     buf_finish(&paths);
-    log_info("store", "the data of erased accounts has left this node's log, store and index",
-             LOG_STR("event", "disk_erasure_finished"), LOG_U64("index", erasure->index),
-             LOG_U64("damaged_folders", damaged_count));
+    log_info("store", "deleted data has left this node's log, store and index",
+             LOG_STR("event", "disk_erasure_finished"),
+             LOG_U64("index", MAX(erasure->index, marks->deleted_index)),
+             LOG_U64("due_unix_ms", erasure->due_ms), LOG_U64("damaged_folders", damaged_count));
     atomic_store(&erasure->is_pending, false);
     enter(erasure, next);
 }
@@ -109,6 +161,21 @@ static bool has_space(const struct disk_erasure *erasure)
            (uint64_t)volume.f_bavail * volume.f_frsize > store.bytes - store.free_bytes;
 }
 
+/* An erasure that a hold has deferred changes only the second term when it is done again. */
+static int read_accounts_mark(const struct disk_erasure *erasure, uint64_t *mark)
+{
+    struct chat *chat = erasure->dispatch->chat;
+    struct erased_accounts erased;
+    const int rc = erased_accounts_read(chat, &erased);
+    *mark = erased.mark + deletions_of(erasure).account_index;
+    erased_accounts_finish(&erased);
+    /* An erasure that is under way has more to remove. */
+    if (is_erasure_running(chat)) {
+        *mark = UNFINISHED_MARK;
+    }
+    return rc;
+}
+
 static void prepare(void *context)
 {
     struct disk_erasure *erasure = context;
@@ -119,33 +186,37 @@ static void prepare(void *context)
         enter(erasure, DISK_ERASURE_SETTLING);
         return;
     }
-    struct erased_accounts erased;
-    const int rc = erased_accounts_read(dispatch->chat, &erased);
-    erasure->mark = erased.mark;
-    erased_accounts_finish(&erased);
+    const int rc = read_accounts_mark(erasure, &erasure->next.accounts);
     if (rc != 0) {
         fail(erasure, rc, error_text(rc));
         return;
     }
-    /* An erasure that is under way has its final mark already, but has more to remove. */
-    if (is_erasure_running(dispatch->chat)) {
-        erasure->mark = UNFINISHED_MARK;
-    } else if (erasure->mark == 0 || erasure->mark == read_mark(erasure)) {
-        atomic_store(&erasure->is_pending, false);
+    erasure->done = read_marks(erasure); /* a snapshot removes the file */
+    const uint64_t mark = erasure->next.accounts;
+    const bool has_account =
+        mark == UNFINISHED_MARK || (mark != 0 && mark != erasure->done.accounts);
+    erasure->due_ms = has_account ? 0 : find_due_ms(erasure);
+    const bool is_needed = has_account || erasure->due_ms != 0;
+    atomic_store(&erasure->is_pending, is_needed);
+    if (!is_needed) {
         enter(erasure, DISK_ERASURE_IDLE);
         return;
     }
-    atomic_store(&erasure->is_pending, true);
-    if (chat_erasure_index(dispatch->chat) <= atomic_load(&erasure->compacted_index)) {
+    erasure->next.deleted_index = deletions_of(erasure).last_index;
+    if (MAX(chat_erasure_index(dispatch->chat), erasure->next.deleted_index) <=
+        atomic_load(&erasure->compacted_index)) {
         record_success(erasure, DISK_ERASURE_IDLE);
         return;
     }
+    /* A node that was down must first apply all that it has missed, which may be overdue too. */
     struct dispatch_status status = {0};
-    if (!file_erasure_run(dispatch, NULL, &status)) {
+    if (!awaited_read(dispatch, &status) || !file_erasure_run(dispatch, NULL, &status)) {
         fail(erasure, ERR_BUSY, status.message);
         return;
     }
-    files_hasten_deletions(dispatch);
+    if (has_account) {
+        files_hasten_deletions(dispatch);
+    }
     if (!has_space(erasure)) {
         fail(erasure, ERR_NO_SPACE, "the volume has no space for a copy of the store");
         return;
@@ -188,6 +259,7 @@ static void work(struct disk_erasure *erasure)
     const struct dispatch_options *options = &erasure->dispatch->options;
     /* An attempt costs a copy of the store, so they become rarer while they fail. */
     erasure->rest_ns = MIN(MAX(2 * erasure->rest_ns, REST_NS_MIN), REST_NS_MAX);
+    erasure->next.deleted_index = deletions_of(erasure).last_index;
     enter(erasure, DISK_ERASURE_WORKING);
     const int rc = options->compact(options->context, true, on_compacted, erasure);
     if (rc != 0) {
@@ -209,9 +281,12 @@ static void settle(struct disk_erasure *erasure, uint64_t now_ns)
         erasure->index = index;
         erasure->changed_ns = now_ns;
     }
+    if (find_due_ms(erasure) != 0) {
+        atomic_store(&erasure->is_pending, true);
+    }
     struct node_status node;
     node_get_status(dispatch->node, &node);
-    const bool is_quiet = now_ns >= erasure->changed_ns + QUIET_NS;
+    const bool is_quiet = now_ns >= erasure->changed_ns + MIN(QUIET_NS, part_of_period_ns(erasure));
     if (node.is_ready && (is_quiet || is_overdue(erasure, now_ns))) {
         erasure->has_checked = true;
         enter(erasure, DISK_ERASURE_PREPARING);
@@ -226,18 +301,28 @@ static bool is_index_rebuilt(const struct disk_erasure *erasure, uint64_t now_ns
            (now_ns >= erasure->step_ns + INDEXING_NS_MIN && !search_is_catching_up(search));
 }
 
+static bool has_news(const struct disk_erasure *erasure)
+{
+    return chat_erasure_index(erasure->dispatch->chat) != erasure->index ||
+           find_due_ms(erasure) != 0;
+}
+
+static bool is_our_turn(const struct disk_erasure *erasure, uint64_t now_ns)
+{
+    const uint64_t notice_ns = MIN(MAX(part_of_period_ns(erasure), NOTICE_NS_MIN), NOTICE_NS_MAX);
+    return erasure->claim == ERASURE_WAITS && now_ns >= erasure->claimed_ns + notice_ns &&
+           erasure_turns_is_ours(&erasure->turns, erasure->dispatch, erasure->due_ms, now_ns);
+}
+
 static void advance(struct disk_erasure *erasure, uint64_t now_ns)
 {
     const int step = atomic_load(&erasure->step);
-    if (step == DISK_ERASURE_IDLE &&
-        chat_erasure_index(erasure->dispatch->chat) != erasure->index) {
+    if (step == DISK_ERASURE_IDLE && has_news(erasure)) {
         erasure->noticed_ns = now_ns;
         enter(erasure, DISK_ERASURE_SETTLING);
     } else if (step == DISK_ERASURE_SETTLING) {
         settle(erasure, now_ns);
-    } else if (step == DISK_ERASURE_WAITING &&
-               now_ns >= erasure->step_ns + ERASURE_TURN_NOTICE_NS &&
-               erasure_turns_is_ours(&erasure->turns, erasure->dispatch, now_ns)) {
+    } else if (step == DISK_ERASURE_WAITING && is_our_turn(erasure, now_ns)) {
         work(erasure);
     } else if (step == DISK_ERASURE_INDEXING && is_index_rebuilt(erasure, now_ns)) {
         enter(erasure, DISK_ERASURE_IDLE);
@@ -256,7 +341,11 @@ void disk_erasure_step(struct disk_erasure *erasure, uint64_t now_ns)
                                      : step == DISK_ERASURE_WAITING ? ERASURE_WAITS
                                                                     : ERASURE_NO_CLAIM;
     if (claim != ERASURE_NO_CLAIM || erasure->claim != ERASURE_NO_CLAIM) {
-        erasure_turns_announce(erasure->dispatch, claim);
+        erasure_turns_announce(erasure->dispatch, claim,
+                               claim == ERASURE_WAITS ? erasure->due_ms : 0);
+    }
+    if (claim != erasure->claim) {
+        erasure->claimed_ns = now_ns;
     }
     erasure->claim = claim;
 }
@@ -269,7 +358,7 @@ struct disk_erasure_stats {
 
 static const struct metric metric_rows[] = {
     METRIC_ROW_AS(METRIC_FLAG, disk_erasure_stats, is_pending, "erasure_pending", NULL,
-                  "1 while this node has yet to remove an erased account's data from its disk."),
+                  "1 while deleted data that is due to leave this node's disk is still there."),
 };
 
 static void read_stats(void *context, void *figures)
@@ -284,7 +373,7 @@ static void warn(void *context, struct buf *lines)
     const struct disk_erasure *erasure = context;
     const int rc = atomic_load(&erasure->error);
     if (rc != 0 && atomic_load(&erasure->is_pending)) {
-        buf_printf(lines, "ERASURE PENDING: an erased account's data is still on its disk; %s\n",
+        buf_printf(lines, "ERASURE PENDING: deleted data is still on its disk; %s\n",
                    rc == ERR_NO_SPACE ? "it needs free space for a copy of its store"
                                       : "its log says why");
     }
@@ -302,6 +391,12 @@ void disk_erasure_init(struct disk_erasure *erasure, struct dispatch *dispatch)
         .context = erasure,
     };
     dispatch_add_metrics(dispatch, &erasure->metrics);
+}
+
+void disk_erasure_start(struct disk_erasure *erasure, uint64_t within_ms)
+{
+    erasure->within_ms = within_ms;
+    erasure->done = read_marks(erasure);
 }
 
 void disk_erasure_finish(struct disk_erasure *erasure)

@@ -2,7 +2,6 @@
  * the erasure (driver/space/erasure.h). */
 #include "base/errors.h"
 #include "chat/files/file_queries.h"
-#include "chat/people/erased_accounts.h"
 #include "chat/people/erasure_walk.h"
 #include "dispatch/handler.h"
 #include "services/cluster/cluster_state.h"
@@ -64,7 +63,7 @@ static void conclude(struct work *work)
 
 /* What the call keeps between its steps. */
 struct compaction {
-    uint64_t erasure_index; /* chat_erasure_index() before it began */
+    uint64_t applied_index; /* before it began */
     uint64_t deleted_objects;
 };
 
@@ -108,8 +107,8 @@ static void erase_after_deletions(void *context)
     struct work *work = context;
     bool are_people_erased = people_await_erasure(work, "", PEOPLE_WAIT_NS);
     struct compaction *compaction = work->kept;
-    compaction->erasure_index = chat_erasure_index(work->dispatch->chat);
     bool is_swept = file_erasure_run(work->dispatch, work->call, &work->call->status);
+    compaction->applied_index = chat_applied(work->dispatch->chat);
     if (is_swept) {
         (void)files_delete_objects(work->dispatch, work->call, &compaction->deleted_objects);
     }
@@ -135,7 +134,7 @@ static void begin_erasure(struct work *work)
         erased(work, ERR_NOMEM, error_text(ERR_NOMEM));
         return;
     }
-    compaction->erasure_index = chat_erasure_index(dispatch->chat);
+    compaction->applied_index = chat_applied(dispatch->chat);
     if (!chat_has_files(dispatch->chat) &&
         chat_find_erasure(dispatch->chat, (struct bytes){0}) == ERR_NOT_FOUND) {
         erase(work);
@@ -224,7 +223,7 @@ static void compact_applied(struct work *work)
     } else {
         const struct compaction *compaction = work->kept;
         atomic_store(&cluster_state_of(work->dispatch)->disk_erasure.compacted_index,
-                     compaction->erasure_index);
+                     compaction->applied_index);
         respond(work);
     }
 }

@@ -29,7 +29,7 @@ static void finish(void *state)
 
 void cluster_set_erase_within(struct dispatch *dispatch, uint64_t within_ms)
 {
-    cluster_state_of(dispatch)->disk_erasure.within_ms = within_ms;
+    disk_erasure_start(&cluster_state_of(dispatch)->disk_erasure, within_ms);
 }
 
 uint64_t cluster_erase_within_ms(const struct dispatch *dispatch)

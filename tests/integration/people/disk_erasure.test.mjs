@@ -33,7 +33,7 @@ async function erase(team, userId) {
 const finished = (node) =>
   until(`${node.id} to erase`, () => node.process.events('disk_erasure_finished')[0], { timeout: 60000 });
 
-for (const maxFormat of [0, 12]) {
+for (const maxFormat of [0, 13]) {
   test(`two erasures share one turn on each node, also on one that was down (max_format ${maxFormat})`, async (t) => {
     const team = await start(t, { maxFormat, extra: 'files: {quota: 4MiB}\nsearch: {enabled: true}' });
     const { cluster } = team;
