@@ -1,14 +1,13 @@
 // The JavaScript, Python and Go libraries of the last release pass that release's own scenarios against today's daemon.
 // Long: it builds and runs the release's drivers.
 import assert from 'node:assert/strict';
-import { mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, rmSync, symlinkSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { lastRelease, TODAY, execute } from './lib/builds.mjs';
 
 const release = lastRelease();
-const IP_SERVERNAME = join(TODAY.source, 'tests/integration/lib/ip_servername.mjs');
 
 // Parts of the scenarios' names, by file. The others test a library's own timers and handling of faults. They are slow,
 // and a release's test cannot be fixed if it turns out to be flaky.
@@ -23,14 +22,26 @@ const SCENARIOS = {
     'keys are set',
     'the generated stubs',
   ],
-  sending: ['a repeat gets the first sequence', 'a rejected message fails alone', 'changes too many inbox items'],
+  sending: [
+    'a repeat gets the first sequence',
+    'a rejected message fails alone',
+    'changes too many inbox items',
+    'whose response was lost is created once',
+  ],
   subscribing: [
     'continues at the position',
     'in a trimmed channel',
     'ends an open subscription as lost access',
     'resumes the TLS session',
   ],
-  consumers: ['marks what is finished', 'takes up new ones', 'only with send_as', 'finds the same mentions'],
+  consumers: [
+    'marks what is finished',
+    'takes up new ones',
+    'only with send_as',
+    'finds the same mentions',
+    'tells its gap handler',
+    'without a gap handler',
+  ],
   attention: [
     'sends and reads threads',
     'joins, leaves, finds',
@@ -69,21 +80,10 @@ test(`the libraries of ${release.name}`, async (t) => {
     rmSync(join(release.source, installed), { force: true });
     symlinkSync(join(TODAY.source, installed), join(release.source, installed));
   }
-  // The release would look for Node.js 18, which is not installed.
-  writeFileSync(
-    join(release.source, 'tests/integration/lib/oldest_node.mjs'),
-    'export const oldestNode = () => process.execPath;\n',
-  );
 
   for (const [file, names] of Object.entries(SCENARIOS)) {
     await t.test(file, async () => {
-      const args = [
-        '--import',
-        IP_SERVERNAME,
-        '--test-reporter=spec',
-        `--test-name-pattern=${names.join('|')}`,
-        `${file}.test.mjs`,
-      ];
+      const args = ['--test-reporter=spec', `--test-name-pattern=${names.join('|')}`, `${file}.test.mjs`];
       const { code, stdout, stderr } = await execute(process.execPath, args, {
         cwd: join(release.source, 'tests/clients'),
         timeoutMs: 480000,

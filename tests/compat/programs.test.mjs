@@ -68,12 +68,7 @@ test(`programs written for ${release.name}`, async (t) => {
   );
 
   await t.test("today's interfaces include those of the release", async () => {
-    assert.deepEqual(Object.keys(then.brokenBy(await runs[1])), [
-      // It has gained presence, and is the same on the wire.
-      'proto raftogram.v1.Retention.expire_newest',
-      // These listen on every address without `auth.mode`. The changelog has the step.
-      ...[1, 2, 3].map((n) => `raftogram -check-config three-hosts/node${n}.yaml: exit code`),
-    ]);
+    assert.deepEqual(then.brokenBy(await runs[1]), {});
   });
 
   await t.test("its raftogramctl and raftogram.js work against today's daemon", async () => {

@@ -3,8 +3,9 @@ import assert from 'node:assert/strict';
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { Team, outcomeOf } from '../integration/lib/accounts.mjs';
+import { Team, bearer, outcomeOf } from '../integration/lib/accounts.mjs';
 import { until } from '../integration/lib/cluster.mjs';
+import { saveSecret } from '../integration/lib/logins.mjs';
 import {
   lastRelease,
   makeLeader,
@@ -21,7 +22,6 @@ import {
 const release = lastRelease();
 
 const MANY = 500;
-const DAY_MS = 86400000;
 
 const ctl = (node, words) => execute(TODAY.ctl, [...words.split(' '), '-addr', node.grpc, '-timeout', '20s']);
 const statusAt = async (node) => JSON.parse((await ctl(node, 'upgrade status -o json')).stdout);
@@ -161,15 +161,13 @@ test(`the methods of a new format are refused beside ${release.name}, and work a
   const [upgraded, ...old] = cluster.nodes;
   for (const node of cluster.nodes) node.program = release.daemon;
   await team.start();
+  await team.call(team.root, 'SetHold', { holdId: 'case', userIds: ['root'] });
+  const { sequence } = await team.call(team.root, 'SendMessage', { channelId: 'a', payload: btoa('first') });
+  const edit = { channelId: 'a', kind: 'EDIT', targetSequence: sequence, payload: btoa('second') };
   const calls = Object.entries({
-    SetLinks: {},
-    SetRetentionPolicy: { directMaxAgeMs: 90 * DAY_MS },
-    SetHold: { holdId: 'case', userIds: ['root'], channelIds: ['a'] },
-    ReleaseHold: { holdId: 'case' },
-    ProvisionUser: { user: { userName: 'hired' }, fields: ['userName'] },
-    ProvisionGroup: { group: { displayName: 'sales' }, fields: ['displayName'], addedMemberIds: ['hired'] },
-    SetGroupChannels: { groupId: 'sales', channelIds: ['a'] },
-    DeprovisionUser: { userId: 'hired' },
+    GetHold: { holdId: 'case' },
+    Export: { format: 'html' },
+    SendMessage: { ...edit, erasesEarlier: true },
   });
   const assertAll = async (outcome) => {
     for (const [method, request] of calls)
@@ -186,23 +184,78 @@ test(`the methods of a new format are refused beside ${release.name}, and work a
   await assertAll('OK');
 });
 
-test(`a cluster of ${release.name} that max_format holds at 11 is not too old, and a new leader raises it to 12`, async (t) => {
-  const cluster = await start(await createCluster(t, release, { size: 3, maxFormat: 11 }));
+test(`a cluster of ${release.name} that was never finalized is not too old, and an upgraded leader raises it`, async (t) => {
+  const auth = '    staff: {channels: {"*": [read, send]}, conversations: [create], cluster: [users]}';
+  const team = await Team.create({ size: 3, auth, maxFormat: release.format - 1 });
+  t.after(() => team.destroy());
+  const { cluster } = team;
   const [upgraded, ...held] = cluster.nodes;
+  for (const node of cluster.nodes) node.program = release.daemon;
+  await team.start();
+  const [ann, gone, gia] = [
+    await team.join('ann', ['staff']),
+    await team.join('gone', ['staff']),
+    await team.join('gia', ['staff']),
+  ];
+  const open = async (owner, memberIds) =>
+    (await team.call(owner, 'CreatePrivateChannel', { memberIds })).channel.channelId;
+  const [alone, shared] = [await open(ann, []), await open(gia, ['ann'])];
+  await team.call(team.root, 'SetGuest', { userId: 'gia', isGuest: true });
+  await team.call(team.root, 'CreateBot', { userId: 'script', roles: ['staff'] });
+  const script = bearer((await team.call(gone, 'CreateToken', { userId: 'script' })).token);
+  await team.call(team.root, 'SetDisabled', { userId: 'gone', isDisabled: true });
+  await team.call(script, 'WhoAmI');
+  const ownerOf = async (channelId) =>
+    (await team.call(ann, 'ListChannelMembers', { channelId })).members.find(({ isOwner }) => isOwner)?.userId;
   const usedFormat = async (node) => (await cluster.status(node)).upgrade.usedFormat;
-  await sendMany(cluster);
-  assert.ok((await usedFormat(upgraded)) <= 11);
-  delete upgraded.env;
+  const outcome = (...call) => outcomeOf(team.grpc(upgraded, ...call));
+
+  cluster.limitFormat(upgraded, 0);
   await restartAs(cluster, upgraded, TODAY);
-  await assertWhole(cluster, upgraded);
+  await makeLeader(cluster, held[0]);
+  await until('a write', () => team.grpc(upgraded, ann, 'SendMessage', { channelId: alone }));
+  assert.deepEqual([await usedFormat(upgraded), await ownerOf(shared)], [release.format - 1, 'gia']);
+  assert.equal(await outcome(script, 'WhoAmI'), 'UNAUTHENTICATED USER_DISABLED');
+  // That leader would delete the channel for good.
+  assert.equal(await outcome(ann, 'RemoveChannelMember', { channelId: alone }), 'UNAVAILABLE MEMBER_TOO_OLD');
 
   await makeLeader(cluster, upgraded);
-  await cluster.client(upgraded).createChannel({ channelId: 'b' });
-  for (const node of cluster.nodes) await until(`${node.id} to use 12`, async () => (await usedFormat(node)) === 12);
+  await team.call(ann, 'RemoveChannelMember', { channelId: alone });
+  await team.call(ann, 'RestoreChannel', { channelId: alone });
+  await until('an owner who is no guest', async () => (await ownerOf(shared)) === 'ann');
+  for (const node of cluster.nodes)
+    await until(`${node.id} to use the floor`, async () => (await usedFormat(node)) === release.format);
   await makeLeader(cluster, held[0]);
-  await cluster.client(held[0]).createChannel({ channelId: 'c' });
-  assert.equal((await ctl(upgraded, 'verify')).code, 0);
+  await team.call(ann, 'SendMessage', { channelId: alone });
+  await until('the same hashes', async () => (await team.call(team.operator, 'Verify')).isConsistent);
   assert.deepEqual(upgraded.process.events('peer_too_old'), []);
+});
+
+test(`a backup is an admin event, whichever of ${release.name} and this build leads`, async (t) => {
+  const team = await Team.create({ size: 3 });
+  t.after(() => team.destroy());
+  const { cluster } = team;
+  const [old, upgraded] = cluster.nodes;
+  old.program = release.daemon;
+  await team.start();
+  const token = saveSecret(cluster.dir, 'token', team.operator.authorization.slice('Bearer '.length));
+  for (const [leader, source] of [
+    [old, upgraded],
+    [upgraded, old],
+  ]) {
+    await makeLeader(cluster, leader);
+    await succeed(TODAY.ctl, [
+      'backup',
+      'save',
+      join(cluster.dir, source.id + '.backup'),
+      '-addr',
+      source.grpc,
+      '-token-file',
+      token,
+    ]);
+  }
+  const { events } = await team.call(team.root, 'ListAdminEvents');
+  assert.equal(events.filter(({ method }) => method === 'Backup').length, 2);
 });
 
 test(`${release.name} refuses the data of a new cluster, unless that has max_format`, async (t) => {

@@ -8,6 +8,7 @@ import { findings } from '../lib/axe.mjs';
 import { WITHOUT_WORKER, assertNoComplaints, launch, shot } from '../lib/browser.mjs';
 import { RETRY, press, see } from '../lib/office.mjs';
 import { SETUP_CODE, Team } from '../lib/team.mjs';
+import { FLOOR, FORMAT } from '../../integration/lib/formats.mjs';
 
 const PHONE = { width: 390, height: 664 };
 
@@ -16,7 +17,7 @@ let team;
 let root;
 
 before(async () => {
-  [browser, team] = await Promise.all([launch(), Team.start(3, { maxFormat: 12 })]);
+  [browser, team] = await Promise.all([launch(), Team.start(3, { maxFormat: FLOOR })]);
   root = await team.register(SETUP_CODE, 'root', 'Ruth Root');
 });
 after(async () => {
@@ -63,13 +64,13 @@ test('an unfinished upgrade is shown first, and is finished only after a questio
   await shot(page, 'upgrade-question');
   await press(page, 'Cancel', '#confirm-dialog');
   await page.locator('#finalize-form button:not([aria-disabled])').waitFor();
-  assert.equal((await status()).upgrade.usedFormat, 12);
+  assert.equal((await status()).upgrade.usedFormat, FLOOR);
 
   await press(page, 'Finalize the upgrade…');
   await press(page, 'Finalize', '#confirm-dialog');
   await see(page, '#upgrade-section :focus', 'The upgrade is finished.');
   await shot(page, 'upgrade-finished');
-  await until('format 13', async () => (await status()).upgrade.usedFormat === 13);
+  await until('the newest format', async () => (await status()).upgrade.usedFormat === FORMAT);
   assertNoComplaints(page);
 });
 

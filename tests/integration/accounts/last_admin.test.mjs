@@ -5,8 +5,8 @@ import { Team, bearer, outcomeOf } from '../lib/accounts.mjs';
 
 const LAST_ADMIN = 'FAILED_PRECONDITION LAST_ADMIN';
 
-async function startWithBot(t, maxFormat) {
-  const team = await Team.create({ size: 1, maxFormat });
+async function startWithBot(t) {
+  const team = await Team.create({ size: 1 });
   t.after(() => team.destroy());
   await team.start();
   await team.call(team.root, 'CreateBot', { userId: 'script', roles: ['admin'] });
@@ -42,9 +42,4 @@ test('the last person cannot give up their roles to a bot without a token', asyn
   assert.equal(await change('SetGuest', { isGuest: true }), LAST_ADMIN);
   await tokenBy(team.root);
   assert.equal(await change('SetGuest', { isGuest: true }), 'OK');
-});
-
-test('before format 13, no token pauses, and every bot counts', async (t) => {
-  const { team, tokenBy, disable } = await startWithBot(t, 12);
-  assert.equal(await disable(await tokenBy(team.root), 'root'), 'OK');
 });

@@ -1,5 +1,5 @@
 // What becomes of the bots' tokens, invites and scheduled messages of a credential that ends, or of a disabled person.
-// Long: it waits for the leader's job in each test, and upgrades a node.
+// Long: it waits for the leader's job in each test.
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
@@ -37,58 +37,14 @@ const run = (...args) =>
     ...['-token-file', saveSecret(world.cluster.dir, 'token', root.session.authorization.replace('Bearer ', ''))],
   ]);
 
-let early; // what was created before format 13
-
 before(async () => {
-  world = await Scheduling.start({ size: 1, maxFormat: 12, accounts: ', session_max: 365d' });
+  world = await Scheduling.start({ size: 1, accounts: ', session_max: 365d' });
   ({ boss } = world);
   root = await tokenBy(world.as(world.team.root));
-  for (const channelId of ['early', 'revoked', 'changed', 'paused']) await boss.call('CreateChannel', { channelId });
+  for (const channelId of ['revoked', 'changed', 'paused']) await boss.call('CreateChannel', { channelId });
   for (const userId of ['one', 'two', 'three']) await root.call('CreateBot', { userId, roles: ['boss'] });
-  const [gone, stays] = [await world.person('gone', ['boss']), await world.person('stays', ['boss'])];
-  early = {
-    stays,
-    ofGone: await tokenBy(gone, { userId: 'one' }),
-    ofStays: await tokenBy(stays, { userId: 'two' }),
-    api: await tokenBy(stays),
-  };
-  await early.api.schedule('early', 'old');
-  await boss.schedule('early', 'kept');
 });
 after(() => world?.team.destroy());
-
-test('the rules begin with format 13, also for what was stored before', async () => {
-  const adopt = () => outcomeOf(root.call('AdoptToken', { userId: 'one', tokenId: early.ofGone.tokenId }));
-  await disable('gone');
-  assert.deepEqual(await states(early.ofGone), ['OK']);
-  assert.match(await adopt(), /MEMBER_TOO_OLD/);
-  for (const [method, request] of Object.entries({
-    SetLinks: {},
-    SetRetentionPolicy: {},
-    SetHold: { holdId: 'a', userIds: ['a'] },
-    ReleaseHold: { holdId: 'a' },
-    SetGroupChannels: { groupId: 'a' },
-    ProvisionUser: { user: { userId: 'a' } },
-    DeprovisionUser: { userId: 'a' },
-    ProvisionGroup: { group: { groupId: 'a' } },
-  }))
-    assert.match(await outcomeOf(root.call(method, request)), /MEMBER_TOO_OLD/);
-
-  await world.cluster.liftMaxFormat();
-  assert.deepEqual(await states(early.ofGone), ['OK']);
-  await run('upgrade', 'finalize');
-  assert.deepEqual(await states(early.ofGone, early.ofStays), [PAUSED, 'OK']);
-  assert.equal(await adopt(), 'OK');
-  assert.deepEqual(await states(early.ofGone), ['OK']);
-
-  await root.call('RevokeToken', { tokenId: early.api.tokenId });
-  await boss.call('RevokeToken', { tokenId: (await tokenBy(boss)).tokenId });
-  world.advance();
-  assert.deepEqual([await early.stays.settled(), await boss.settled()], [{ old: 'REVOKED' }, {}]);
-  assert.deepEqual(await boss.texts('early'), ['kept']);
-  await disable('stays');
-  assert.deepEqual(await states(early.ofStays), [PAUSED]);
-});
 
 test('revoking stops what that credential has scheduled; a logout, a renewal and an expiry do not', async () => {
   const ann = await world.person('ann');

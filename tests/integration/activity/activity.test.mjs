@@ -98,19 +98,6 @@ test('a read on any node and protocol counts, once a day, and only admins see it
   );
 });
 
-test('nothing is noted before the upgrade is finalized', async (t) => {
-  const { team, admin, days, pass } = await start(t, { size: 1, maxFormat: 12 });
-  const [early, late] = [await team.join('early'), await team.join('late')];
-  await team.cluster.liftMaxFormat();
-  await team.call(early, 'ListChannels');
-  await team.call(team.operator, 'FinalizeUpgrade');
-  await team.call(late, 'ListChannels');
-  await admin('WhoAmI');
-  pass(REPORT_MS);
-  await until('the report', async () => 'late' in (await days()));
-  assert.deepEqual(await days(), { late: 0, root: 0 });
-});
-
 test('the weeks count the messages of all kinds of channels', async (t) => {
   const auth = '    talker: {channels: {"*": [read, send, create]}, conversations: [create]}';
   const { team, admin, dayMs, pass } = await start(t, { size: 1, auth });

@@ -14,6 +14,7 @@ import { Cluster, delay, until } from '../lib/cluster.mjs';
 import { prefix } from '../lib/frames.mjs';
 import { ROOT } from '../lib/paths.mjs';
 import { frame } from '../lib/raw.mjs';
+import { FLOOR } from '../lib/formats.mjs';
 
 const MiB = 1 << 20;
 
@@ -133,7 +134,7 @@ describe('a forger on the Raft port', () => {
     for (const node of nodes) assert.equal((await cluster.status(node)).lastIndex, lastIndex);
   });
 
-  test('a release before 0.3.0 is told how to upgrade, and a batch without a checksum is refused', async () => {
+  test('a release before the previous one is told how to upgrade, and a batch without a checksum is refused', async () => {
     const unsealed = (batch) => Consensus.service.Stream.requestSerialize({ ...batch, checksum: undefined });
     const refusalOf = async (node, extra, serialize) => {
       const forgery = new Forgery(node, serialize).send(headerTo(node, extra));
@@ -142,7 +143,7 @@ describe('a forger on the Raft port', () => {
       await forgery.close();
       return error.details;
     };
-    assert.match(await refusalOf(nodes[0], { command_format: 11 }), /stop all nodes/);
+    assert.match(await refusalOf(nodes[0], { command_format: FLOOR - 1 }), /stop all nodes/);
     assert.match(await refusalOf(nodes[1], { command_format: 0 }, unsealed), /stop all nodes/);
     for (const node of nodes) assert.match((await node.process.event('peer_too_old', { peer: dead.id })).reason, /stop all nodes/);
     assert.match(await refusalOf(nodes[0], {}, unsealed), /checksum/);

@@ -4,6 +4,7 @@ import { rmSync } from 'node:fs';
 import { test } from 'node:test';
 import { Cluster, runDaemon, until } from '../lib/cluster.mjs';
 import { ctl } from '../lib/ctl.mjs';
+import { FLOOR, FORMAT, PREVIOUS_RELEASE } from '../lib/formats.mjs';
 
 const upgradeOf = async (cluster, node) => (await cluster.client(node).status()).upgrade;
 const run = (node, words, code) => ctl([...words.split(' '), '-addr', node.grpc, '-timeout', '20s'], { code });
@@ -41,10 +42,10 @@ test('a new cluster uses the newest format before any write, and a node with a l
   for (const channelId of ['a', 'b', 'c']) await cluster.client(leader).createChannel({ channelId });
   for (const node of cluster.nodes) await run(node, 'compact');
   const [emptied] = cluster.followersOf(leader);
-  await restart(cluster, emptied, { maxFormat: 12, isEmptied: true });
+  await restart(cluster, emptied, { maxFormat: FLOOR, isEmptied: true });
   await emptied.process.event('snapshot_installed');
   await leadAndWrite(cluster, emptied);
-  await restart(cluster, emptied, { maxFormat: 12 });
+  await restart(cluster, emptied, { maxFormat: FLOOR });
   await emptied.process.event('max_format_exceeded', { format: supportedFormat });
 });
 
@@ -52,7 +53,7 @@ test('one voter with max_format holds the cluster back under any leader, until t
   const cluster = await Cluster.create();
   t.after(() => cluster.destroy());
   const [limited, other, emptied] = cluster.nodes;
-  cluster.limitFormat(limited, 12);
+  cluster.limitFormat(limited, FLOOR);
   cluster.startAll();
   for (const leader of [limited, other]) {
     await leadAndWrite(cluster, leader);
@@ -62,7 +63,10 @@ test('one voter with max_format holds the cluster back under any leader, until t
       new RegExp(`${limited.id} is not known.*max_format`),
     );
   }
-  assert.match((await run(other, 'upgrade status')).stdout, new RegExp(`^${limited.id} .* 12 \\(max_format\\) `, 'm'));
+  assert.match(
+    (await run(other, 'upgrade status')).stdout,
+    new RegExp(`^${limited.id} .* ${FLOOR} \\(max_format\\) `, 'm'),
+  );
   assert.match(
     (await run(other, 'upgrade finalize -dry-run', 1)).stderr,
     new RegExp(`${limited.id} has cluster.max_format`),
@@ -77,18 +81,18 @@ test('one voter with max_format holds the cluster back under any leader, until t
   await run(limited, `member replace ${other.id} ${added.id}=${added.raft},${added.grpc}`);
   for (const node of [limited, added]) {
     await leadAndWrite(cluster, node);
-    assert.equal((await upgradeOf(cluster, node)).usedFormat, 12);
+    assert.equal((await upgradeOf(cluster, node)).usedFormat, FLOOR);
   }
   await run(limited, 'upgrade finalize');
-  for (const node of cluster.running) await node.process.event('data_dir_fenced', { format: 13 });
+  for (const node of cluster.running) await node.process.event('data_dir_fenced', { format: FORMAT });
 });
 
-test('a max_format below 12 is refused', async (t) => {
+test('a max_format below the floor is refused', async (t) => {
   const cluster = await Cluster.create({ size: 1 });
   t.after(() => cluster.destroy());
   const check = await runDaemon(['-config', cluster.nodes[0].configPath, '-check-config'], {
-    env: { RAFTOGRAM_CLUSTER__MAX_FORMAT: '11' },
+    env: { RAFTOGRAM_CLUSTER__MAX_FORMAT: `${FLOOR - 1}` },
   });
   assert.equal(check.code, 2);
-  assert.match(check.stderr, /max_format.*at least 12/i);
+  assert.match(check.stderr, new RegExp(`max_format.*at least ${FLOOR}.*${PREVIOUS_RELEASE}`));
 });

@@ -8,6 +8,7 @@ import { after, before, beforeEach, test } from 'node:test';
 import { BUILD, Cluster, runDaemon } from '../lib/cluster.mjs';
 import { entries } from '../lib/log.mjs';
 import { canMount, mountDisk, needs, resizeDisk, unmountDisk } from '../lib/needs.mjs';
+import { FLOOR } from '../lib/formats.mjs';
 
 const MESSAGES = 50000;
 let cluster;
@@ -61,7 +62,7 @@ async function assertServesAll() {
 }
 
 before(async () => {
-  cluster = await Cluster.start({ size: 1, maxFormat: 12 });
+  cluster = await Cluster.start({ size: 1, maxFormat: FLOOR });
   [node] = cluster.nodes;
   // A backup flushes the first log entries, and so the membership, to the store.
   execFileSync(join(BUILD, 'raftogramctl'), ['backup', 'save', join(cluster.dir, 'backup'), '-addr', node.grpc]);
@@ -90,7 +91,7 @@ test('a store at 80 % of limits.store_size is converted, with progress lines', a
     [...new Set(events(node.process.stderr))],
     ['store_conversion_started', 'store_conversion_progress', 'store_conversion_finished'],
   );
-  assert.match(readFileSync(join(node.dataDir, 'identity'), 'utf8'), /^raftogram data_dir 12\n/);
+  assert.match(readFileSync(join(node.dataDir, 'identity'), 'utf8'), new RegExp(`^raftogram data_dir ${FLOOR}\n`));
   assert.deepEqual(readdirSync(join(node.dataDir, 'store')).sort(), ['data.mdb', 'lock.mdb']);
 });
 

@@ -8,12 +8,10 @@ import { test } from 'node:test';
 import { BUILD, Cluster, ROOT, until } from '../lib/cluster.mjs';
 import { ctl } from '../lib/ctl.mjs';
 import { needs, runs } from '../lib/needs.mjs';
+import { FLOOR, FORMAT, PREVIOUS_RELEASE } from '../lib/formats.mjs';
 
 const [, VERSION] = /^project\(raftogram VERSION (\S+)/m.exec(readFileSync(join(ROOT, 'CMakeLists.txt'), 'utf8'));
 const [, COMMIT] = /"(.+)"/.exec(readFileSync(join(BUILD, 'commit.c'), 'utf8'));
-const FORMAT = Number(
-  /#define COMMAND_FORMAT_VERSION (\d+)/.exec(readFileSync(join(ROOT, 'node/chat/command.h'), 'utf8'))[1],
-);
 
 async function startCluster(t, options) {
   const cluster = await Cluster.create(options);
@@ -25,7 +23,7 @@ async function startCluster(t, options) {
 }
 
 async function startUpgraded(t, options) {
-  const cluster = await startCluster(t, { ...options, maxFormat: 12 });
+  const cluster = await startCluster(t, { ...options, maxFormat: FLOOR });
   await cluster.liftMaxFormat();
   return cluster;
 }
@@ -84,7 +82,7 @@ test(
 );
 
 test('status and a metric say that an upgrade is unfinished, from the last member until finalizing', async (t) => {
-  const cluster = await startCluster(t, { maxFormat: 12 });
+  const cluster = await startCluster(t, { maxFormat: FLOOR });
   const awaitUnfinished = async (isUnfinished) => {
     for (const node of cluster.nodes) {
       await until(`${node.id} to report it`, async () => {
@@ -108,7 +106,7 @@ test('upgrade status has the rollback, and shows a node that is down as it was l
   await run(leader, 'create a');
   await run(leader, 'send a hello');
   const fresh = await statusAt(leader);
-  assert.deepEqual([fresh.rollback, fresh.rollbackRelease], ['open', '0.3.0']);
+  assert.deepEqual([fresh.rollback, fresh.rollbackRelease], ['open', PREVIOUS_RELEASE]);
   assert.deepEqual(
     fresh.nodes.map(({ nodeId, version, commit, supportedFormat }) => [nodeId, version, commit, supportedFormat]),
     cluster.nodes.map(({ id }) => [id, VERSION, COMMIT, FORMAT]),
@@ -124,7 +122,10 @@ test('upgrade status has the rollback, and shows a node that is down as it was l
   );
   const { stdout, stderr } = await run(leader, 'upgrade status', 3);
   assert.match(stdout, new RegExp(`^${down.id} +unreachable +- +${FORMAT} .*\\(last seen\\) +- +-$`, 'm'));
-  assert.match(stdout, /^rollback is open, as far back as 0\.3\.0, for the nodes that respond$/m);
+  assert.match(
+    stdout,
+    new RegExp(`^rollback is open, as far back as ${PREVIOUS_RELEASE}, for the nodes that respond$`, 'm'),
+  );
   assert.match(stderr, new RegExp(`${down.id} did not respond`));
   assert.equal((await run(down, 'upgrade status', 3)).stdout, '');
 });
@@ -133,7 +134,7 @@ test('upgrade finalize says what it ends, closes the rollback on every node, and
   const cluster = await startUpgraded(t);
   const leader = await cluster.leader();
   const [follower, down] = cluster.followersOf(leader);
-  const ending = /^finalizing ends the rollback as far back as 0\.3\.0: /;
+  const ending = new RegExp(`^finalizing ends the rollback as far back as ${PREVIOUS_RELEASE}: `);
   assert.match((await run(follower, 'upgrade finalize -dry-run')).stderr, ending);
   assert.equal((await statusAt(leader)).rollback, 'open');
   const client = cluster.client(follower);

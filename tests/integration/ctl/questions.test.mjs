@@ -6,13 +6,14 @@ import { ctl, onTerminal } from '../lib/ctl.mjs';
 import { upload } from '../lib/files.mjs';
 import { saveSecret } from '../lib/logins.mjs';
 import { change, create, listed } from '../lib/schedules.mjs';
+import { FLOOR } from '../lib/formats.mjs';
 
 let team;
 let flags;
 
 before(async () => {
   const auth = '    manager: {channels: {"*": [read, manage]}}';
-  team = await (await Team.create({ size: 1, maxFormat: 12, auth, extra: 'files: {quota: 64MiB}' })).start();
+  team = await (await Team.create({ size: 1, maxFormat: FLOOR, auth, extra: 'files: {quota: 64MiB}' })).start();
   await team.cluster.liftMaxFormat();
   await team.cluster.leader();
   const token = saveSecret(team.cluster.dir, 'token', team.issuer.token('operator', ['admin', 'manager']));

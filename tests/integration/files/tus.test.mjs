@@ -240,15 +240,6 @@ http: {allowed_origins: ["${ORIGIN}"], public_url: "https://example.com/chat/"}\
   });
 });
 
-test('until an upgrade is finalized, only /v1/files takes uploads', async (t) => {
-  const cluster = await Cluster.start({ size: 1, maxFormat: 12, extra: 'files: {quota: 1GiB}\n' });
-  t.after(() => cluster.destroy());
-  const [node] = cluster.nodes;
-  await call(node, 'Messenger/CreateChannel', { channelId: 'a' });
-  for (const length of [0, 1]) assert.equal(verdictOf(await postUpload(node, 'a', length)), '503 MEMBER_TOO_OLD');
-  assert.equal(verdictOf(await post(node, 'a', 'x')), '200');
-});
-
 test('beyond the rate limit, HEAD and PATCH get 423, which tus clients repeat', async (t) => {
   const extra = 'files: {quota: 1GiB}\nlimits: {per_client: {requests_per_second: 1, burst: 5}}\n';
   const cluster = await Cluster.start({ size: 1, extra });

@@ -1,4 +1,4 @@
-// No guest owns a channel, and a guest who becomes a member keeps theirs. The cluster begins before format 13.
+// No guest owns a channel, and a guest who becomes a member keeps theirs.
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { Team, outcomeOf } from '../lib/accounts.mjs';
@@ -19,28 +19,13 @@ before(async () => {
   const auth = `    staff: {channels: {"*": [read, send]}, conversations: [create]}
     boss: {channels: {"*": [read, send, create, manage, send_as]}, conversations: [create, manage], cluster: [users]}
     narrow: {channels: {"open-*": [read, send]}}`;
-  team = await (await Team.create({ size: 1, maxFormat: 12, auth })).start();
+  team = await (await Team.create({ size: 1, auth })).start();
   users.root = team.root;
   users.boss = await team.join('boss', ['boss']);
-  for (const who of ['ann', 'bob', 'gia', 'old']) users[who] = await team.join(who, ['staff']);
+  for (const who of ['ann', 'bob', 'gia']) users[who] = await team.join(who, ['staff']);
   await setGuest('gia');
 });
 after(() => team.destroy());
-
-test('finalizing the upgrade passes on the channels that guests own', async () => {
-  const [shared, alone, trashed] = [await create('old', 'gia', 'bob'), await create('old'), await create('old', 'bob')];
-  await call('old', 'TrashChannel', { channelId: trashed });
-  await setGuest('old');
-  assert.equal(await ownerOf(shared), 'old');
-  await team.cluster.liftMaxFormat();
-  await team.cluster.leader();
-  await call('root', 'FinalizeUpgrade', {});
-  assert.equal(await outcome('old', 'PurgeChannel', { channelId: shared }), FORBIDDEN);
-  await until('a new owner', async () => (await ownerOf(shared)) === 'bob');
-  assert.equal(await ownerOf(alone), undefined);
-  assert.equal((await call('bob', 'ListTrash', {})).channels.length, 1);
-  await call('bob', 'RestoreChannel', { channelId: trashed });
-});
 
 test('succession, a hand-over and the heir of a disabled owner skip guests', async () => {
   const channelId = await create('ann', 'gia', 'bob');

@@ -135,14 +135,3 @@ test('a creator who has become a guest has no hooks', async () => {
   assert.equal(await post(incoming), 403);
   assert.equal(await outcomeOf(addIncoming(creator, channelId)), FORBIDDEN);
 });
-
-test('until the upgrade is finalized, only a manager adds a hook', async (t) => {
-  const held = await Team.create({ size: 1, auth: ROLES, maxFormat: 12 });
-  t.after(() => held.destroy());
-  await held.start();
-  const [creator, manager] = [await held.join('ann', ['person']), await held.join('keeper', ['keeper'])];
-  await held.call(creator, 'CreateChannel', { channelId: 'own' });
-  const add = (caller) =>
-    outcomeOf(held.grpc(held.cluster.knownLeader, caller, 'CreateIncomingHook', { channelId: 'own', name: 'in' }));
-  assert.deepEqual([await add(creator), await add(manager)], ['UNAVAILABLE MEMBER_TOO_OLD', 'OK']);
-});

@@ -10,9 +10,9 @@ const auth = `    talker: {channels: {"*": [read, send]}, conversations: [create
 `;
 
 class Office {
-  static async start(options) {
+  static async start() {
     const office = new Office();
-    const target = (office.target = await Target.start({ size: 1, auth, ...options }));
+    const target = (office.target = await Target.start({ size: 1, auth }));
     office.boss = await target.team.join('boss', ['boss']);
     target.tokenFile = target.saveToken('boss.token', office.boss);
     await target.import(target.slack({ users: USERS }), ['-roles', 'talker']);
@@ -138,26 +138,4 @@ test('the last member stays, and gets no new messages', async () => {
   assert.deepEqual(removed(await office.import('last', ['bob'], 2, ['-dry-run'])), ['ann']);
   await office.import('last', ['bob'], 2);
   assert.deepEqual(await office.members('last'), ['bob*']);
-});
-
-test('until an upgrade is finalized the channel is refused, and then its earlier members are told apart', async (t) => {
-  const old = await Office.start({ maxFormat: 12 });
-  t.after(() => old.target.team.destroy());
-  await old.import('pay', ['ann', 'bob'], 1);
-  await old.add('pay', 'cyd', old.ann);
-  await old.import('pay', ['ann', 'bob', 'cyd', 'dan'], 1);
-  assert.equal(skipped(await old.import('pay', ['ann'], 1), /cannot be removed yet/), 1);
-  assert.equal(skipped(await old.import('pay', ['ann'], 2, ['-yes'], { code: 1 }), /^channels that were refused/), 1);
-  assert.deepEqual(await old.texts('pay', old.bob), ['pay 1']);
-
-  await old.target.team.cluster.liftMaxFormat();
-  await old.target.run(['upgrade', 'finalize']);
-  assert.deepEqual(removed(await old.import('pay', ['ann'], 2, ['-yes'])), ['bob', 'dan']);
-  assert.deepEqual(
-    [await old.members('pay'), await old.texts('pay', old.ann)],
-    [
-      ['ann*', 'cyd'],
-      ['pay 1', 'pay 2'],
-    ],
-  );
 });

@@ -300,8 +300,8 @@ ${irc}${typeof this.extra === 'function' ? this.extra(node) : this.extra}
   // Sets cluster.max_format for the node's next start.
   limitFormat(node, format) { node.env = { ...node.env, RAFTOGRAM_CLUSTER__MAX_FORMAT: `${format}` }; }
 
-  // Restarts all nodes without that limit. After a maxFormat of 12, the cluster is like one that was upgraded from
-  // 0.3.0 and is not finalized.
+  // Restarts all nodes without that limit. After a maxFormat of FLOOR, the cluster is like one that was upgraded from
+  // the previous release and is not finalized.
   async liftMaxFormat() {
     await Promise.all(this.running.map((node) => this.stopNode(node.index)));
     for (const node of this.nodes) this.limitFormat(node, 0);

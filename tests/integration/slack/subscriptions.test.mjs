@@ -14,11 +14,10 @@ const EVENTS = `app_home_opened app_mention assistant_thread_started member_join
 const PLACES = { channel: 'channels', group: 'groups' };
 let team, ann;
 
-const create = async (maxFormat) =>
+const create = async () =>
   (
     await Team.create({
       size: 1,
-      maxFormat,
       extra: 'slack: {enabled: true}',
       auth: '    bot: {channels: {"*": [read, send, create, manage]}, conversations: [create]}',
     })
@@ -112,13 +111,4 @@ test('each event goes only to the apps that list it, and to those without a mani
     team.call(team.root, 'SetAppFeatures', { botId: 'few', features: { mutedEvents: ['team_join'] } }),
     /muted_events/,
   );
-});
-
-test('before the upgrade is finalized, a manifest is applied without its limit, and a note says so', async (t) => {
-  const old = await create(12);
-  t.after(() => old.destroy());
-  assert.match((await applyManifest(old, 'add', 'early', ['team_join'])).stderr, /once the upgrade is finalized/);
-  const [{ features }] = (await old.call(old.root, 'ListApps')).apps;
-  assert.deepEqual([features.events, features.mutedEvents ?? []], [['team_join'], []]);
-  assert.doesNotMatch((await applyManifest(team, 'add', 'late', ['team_join'])).stderr, /finalized/);
 });
