@@ -4,7 +4,9 @@
 #include "export/formats.h"
 #include "export/html_file.h"
 #include "export/html_message.h"
+#include "export/manifest.h"
 #include "export/names.h"
+#include "export/sums.h"
 
 #include <fcntl.h>
 #include <inttypes.h>
@@ -92,17 +94,16 @@ static const struct timeline_entry *write_month(struct html *html, const struct 
     append_navigation(out, earlier, "");
     for (; entry != NULL && entry->unix_us < month.end_us;
          entry = timeline_next(html->timeline, entry)) {
-        count += entry->kind == MESSAGE_PLAIN;
-        struct message *row = timeline_read(html->timeline, entry);
-        if (row != NULL && !html_message_is_nested(html->timeline, &month, row)) {
-            if (entry->unix_us / DAY_US != day) {
-                day = entry->unix_us / DAY_US;
-                buf_printf(out, "<h2>%.10s</h2>\n",
-                           utc_format((int64_t)(entry->unix_us / 1000), UTC_SECONDS).text);
-            }
-            html_message_append(&html->page, html->timeline, &month, entry, row);
+        count += entry->kind == MESSAGE_PLAIN && !entry->is_stand_in;
+        if (html_message_is_nested(html->timeline, &month, entry)) {
+            continue;
         }
-        message_unref(row);
+        if (entry->unix_us / DAY_US != day && !entry->is_gone) {
+            day = entry->unix_us / DAY_US;
+            buf_printf(out, "<h2>%.10s</h2>\n",
+                       utc_format((int64_t)(entry->unix_us / 1000), UTC_SECONDS).text);
+        }
+        html_message_append(&html->page, html->timeline, &month, entry);
     }
     const struct html_month later = entry != NULL ? html_month_of(entry) : (struct html_month){0};
     append_navigation(out, earlier, later.name);
@@ -143,11 +144,11 @@ static void write_overview(struct html *html, const struct listing *listing)
                kinds[conversation->kind].noun, state_of(conversation));
     append_fact(page, "Id", conversation->id);
     append_fact(page, "Topic", conversation->topic);
-    if (conversation->trimmed_sequence > 0) {
+    if (conversation->gone_sequence > 0) {
         buf_printf(&page->text,
                    "<dt>History</dt><dd>Messages up to no. %" PRIu64
                    " had already expired or been purged.</dd>\n",
-                   conversation->trimmed_sequence);
+                   conversation->gone_sequence);
     }
     buf_append_text(&page->text, "</dl>\n<h2>Months</h2>\n<ul>\n");
     buf_append_text(&page->text,
@@ -238,32 +239,41 @@ static void append_scope(struct html_page *page)
     const struct export_source *source = page->source;
     const struct export_selection *selection = &source->selection;
     const struct export_counts *counts = &source->counts;
+    const uint64_t missing_count = export_count_missing_files(source);
+    const uint64_t trashed_count = source->omitted[OMITTED_TRASHED_CHANNELS].count;
     buf_append_text(&page->text, "<dl>\n");
     append_time_fact(page, "State as of", source->backup.info.taken_ms);
     append_time_fact(page, "Messages from", selection->since_ms);
     append_time_fact(page, "Messages before", selection->before_ms);
     append_fact(page, "Conversations",
-                selection->channel_count > 0 ? "Only selected ones"
-                : selection->has_private     ? "Public, private and direct ones"
-                                             : "Only public channels");
-    append_fact(page, "Only those in which this person has written",
-                selection->user_id != NULL ? selection->user_id : "");
+                selection->hold_id != NULL     ? "Those that the hold covers"
+                : selection->channel_count > 0 ? "Only selected ones"
+                : selection->has_private       ? "Public, private and direct ones"
+                                               : "Only public channels");
+    append_fact(page, "Hold", selection->hold_id != NULL ? selection->hold_id : "");
+    for (size_t i = 0; i < selection->user_count; i++) {
+        buf_append_text(&page->text, i == 0 ? "<dt>Only the conversations of</dt><dd>" : ", ");
+        html_page_name(page, selection->user_ids[i]);
+        buf_append_text(&page->text, i + 1 == selection->user_count ? "</dd>\n" : "");
+    }
     append_fact(page, "Deleted messages",
                 selection->has_deleted ? "Included and marked, if a hold has kept them"
                                        : "Not included");
     buf_printf(&page->text, "<dt>Contents</dt><dd>%" PRIu64 " message%s, %" PRIu64 " file%s</dd>\n",
                counts->messages, plural(counts->messages), counts->files, plural(counts->files));
-    if (counts->missing_files > 0) {
+    if (missing_count > 0) {
         buf_printf(&page->text, "<dt><strong>Missing files</strong></dt><dd>%" PRIu64 "</dd>\n",
-                   counts->missing_files);
+                   missing_count);
     }
-    if (counts->trashed_channels > 0) {
+    if (trashed_count > 0) {
         buf_printf(&page->text,
                    "<dt><strong>Channels in the trash, not included</strong></dt><dd>%" PRIu64
                    "</dd>\n",
-                   counts->trashed_channels);
+                   trashed_count);
     }
-    buf_append_text(&page->text, "</dl>\n");
+    buf_append_text(&page->text,
+                    "<dt>What was left out, and why</dt><dd><a href=\"" EXPORT_MANIFEST_NAME
+                    "\">" EXPORT_MANIFEST_NAME "</a></dd>\n</dl>\n");
 }
 
 static int compare_listings(const void *left, const void *right)
@@ -281,6 +291,7 @@ static void write_index(struct html *html)
     const size_t count = html->source->conversation_count;
     qsort(html->listings, count, sizeof(*html->listings), compare_listings);
     html_page_open(page, PARTIAL_INDEX_NAME);
+    (void)snprintf(page->path, sizeof(page->path), INDEX_NAME);
     html_page_head(page, 0, "Exported conversations", "");
     buf_append_text(&page->text, "<h1>Exported conversations</h1>\n");
     append_scope(page);
@@ -302,13 +313,27 @@ static void write_index(struct html *html)
     }
     buf_append_text(&page->text, count > 0 ? "</ul>\n" : "<p>No conversations</p>\n");
     html_page_close(page);
+}
+
+static void write_summary(struct html *html)
+{
+    struct html_page *page = &html->page;
+    write_index(html);
+    html_page_open(page, EXPORT_MANIFEST_NAME);
+    export_append_manifest(html->source, "html", &page->text);
+    html_page_close(page);
+    html_page_open(page, EXPORT_SUMS_NAME);
+    while (export_sums_read(html->source, &page->text)) {
+        html_page_drain(page);
+    }
+    html_page_close(page);
     const int root = page->target->fd;
     if (!html->source->has_failed) {
         (void)html_page_check(page, renameat(root, PARTIAL_INDEX_NAME, root, INDEX_NAME) == 0);
     }
 }
 
-/* The index is last, so that what a killed export leaves behind has none. */
+/* The index gets its name last, so that what a killed export leaves behind has none. */
 void export_write_html(struct timeline *timeline, const struct export_target *target)
 {
     struct export_source *source = timeline->source;
@@ -332,7 +357,7 @@ void export_write_html(struct timeline *timeline, const struct export_target *ta
         write_conversation(&html, &listings[i]);
     }
     if (!source->has_failed) {
-        write_index(&html);
+        write_summary(&html);
     }
     for (size_t i = 0; i < source->conversation_count; i++) {
         free(listings[i].title);

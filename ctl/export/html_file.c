@@ -5,7 +5,9 @@
 #include "base/hex.h"
 #include "base/percent.h"
 #include "base/progress.h"
+#include "export/files.h"
 #include "export/names.h"
+#include "export/sums.h"
 
 #include <fcntl.h>
 #include <strings.h>
@@ -58,7 +60,7 @@ static void copy(struct html_page *page, const struct message_file *file, int fo
         }
         return;
     }
-    export_source_copy_file(page->source, file, out);
+    export_files_copy(page->source, file, out);
     (void)html_page_check(page, ferror(out) == 0 && fflush(out) == 0);
     export_name_append(file->name, name);
     if (has_extension(buf_text(name), active_extensions) ||
@@ -93,6 +95,9 @@ static void add_present(struct html_page *page, const struct message_file *file,
     struct buf name = {0};
     copy(page, file, folder, &name);
     (void)close(folder);
+    char whole_path[PATH_MAX];
+    (void)snprintf(whole_path, sizeof(whole_path), "%s/%s", path, buf_text(&name));
+    export_sums_list(page->source, whole_path, file->sha256);
     buf_append_text(&page->text, "<a href=");
     append_address(page, path, &name);
     buf_append_byte(&page->text, '>');
@@ -108,7 +113,7 @@ static void add_present(struct html_page *page, const struct message_file *file,
 
 void html_file_add(struct html_page *page, const struct message_file *file)
 {
-    const enum export_file_state state = export_source_find_file(page->source, file);
+    const enum export_file_state state = export_files_take(page->source, file);
     char label[FILE_TEXT_BYTES_MAX + 1];
     char size[PROGRESS_SIZE_BYTES];
     (void)snprintf(label, sizeof(label), "%.*s", (int)file->name.size,
@@ -123,6 +128,5 @@ void html_file_add(struct html_page *page, const struct message_file *file)
                                          ? " <strong>This file was deleted.</strong>"
                                          : " <strong>This file is missing here.</strong>");
     }
-    page->source->counts.missing_files += state == EXPORT_FILE_MISSING;
     buf_printf(&page->text, " <small>(file, %s)</small></p>", size);
 }

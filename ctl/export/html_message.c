@@ -2,6 +2,7 @@
 #include "export/html_message.h"
 
 #include "base/base64.h"
+#include "chat/accounts/account.h"
 #include "export/html_file.h"
 
 #include <inttypes.h>
@@ -30,11 +31,10 @@ struct html_month html_month_of(const struct timeline_entry *entry)
 }
 
 bool html_message_is_nested(const struct timeline *timeline, const struct html_month *month,
-                            const struct message *row)
+                            const struct timeline_entry *entry)
 {
-    const struct timeline_entry *root = timeline_find(timeline, row->thread_sequence);
-    return root != NULL && row->thread_sequence < row->sequence && root->is_shown &&
-           root->unix_us >= month->begin_us;
+    return entry->kind == MESSAGE_PLAIN && entry->parent != 0 &&
+           timeline->entries[entry->parent].unix_us >= month->begin_us;
 }
 
 /* ---- parts ---- */
@@ -141,20 +141,40 @@ static void append_version(const struct writer *writer, const struct timeline_en
     html_page_drain(writer->page);
 }
 
-/* Appends the current text, and then the others from the oldest on. */
+static void append_streamed(const struct writer *writer, const struct timeline_entry *entry)
+{
+    struct buf texts = {0};
+    timeline_list_streamed(writer->timeline, entry, &texts);
+    struct bytes rest = buf_bytes(&texts);
+    for (struct bytes text; account_list_next(&rest, &text);) {
+        buf_append_text(writer->out, "<div class=\"version\"><p class=\"note\">Shown while it was "
+                                     "streamed</p><p class=\"text\">");
+        html_page_text(writer->page, text);
+        buf_append_text(writer->out, "</p></div>");
+        html_page_drain(writer->page);
+    }
+    buf_finish(&texts);
+}
+
+/* Appends the current text, and then the others from the oldest on. A stand-in has no `row`. */
 static void append_texts(const struct writer *writer, const struct timeline_entry *entry,
                          const struct message *row)
 {
     const struct timeline_entry *current = timeline_current(writer->timeline, entry);
     struct message *edited = current != entry ? timeline_read(writer->timeline, current) : NULL;
-    append_text(writer, edited != NULL ? edited : row);
     if (edited != NULL) {
+        append_text(writer, edited);
         buf_append_text(writer->out, "<p class=\"note\">");
         append_act(writer, "Edited", edited);
         buf_append_text(writer->out, "</p>");
         message_unref(edited);
+    } else if (row != NULL) {
+        append_text(writer, row);
+    }
+    if (current != entry && timeline_has_original(entry)) {
         append_version(writer, entry, false);
     }
+    append_streamed(writer, entry);
     for (const struct timeline_entry *edit = NULL;
          (edit = timeline_next_child(writer->timeline, entry, edit, MESSAGE_EDIT)) != NULL;) {
         if (edit != current) {
@@ -197,22 +217,40 @@ static void append_header(const struct writer *writer, const struct timeline_ent
     html_page_person(writer->page, entry->author);
     buf_append_text(writer->out, "</b>");
     append_origin(writer, row);
-    buf_printf(writer->out, " <small>no. %" PRIu64 "%s%s%s</small></header>", row->sequence,
+    buf_printf(writer->out, " <small>no. %" PRIu64 "%s%s%s%s</small></header>", row->sequence,
                entry->is_pinned ? ", pinned" : "", message_is_imported(row) ? ", imported" : "",
-               is_also_in_channel ? ", also sent to the channel" : "");
+               is_also_in_channel ? ", also sent to the channel" : "",
+               entry->is_in_range ? "" : ", included for its thread");
 }
 
-/* Leaves the article open. */
+/* These two leave the article open. */
+static void append_stand_in(const struct writer *writer, const struct timeline_entry *entry)
+{
+    const uint64_t sequence = timeline_sequence(writer->timeline, entry);
+    buf_printf(writer->out,
+               "<article id=\"m%" PRIu64 "\"><div%s><p class=\"note\">Message no. %" PRIu64
+               " %s.</p>",
+               sequence, entry->has_kept_parts ? " class=\"deleted\"" : "", sequence,
+               entry->is_gone ? "had already expired or been purged" : "was deleted");
+    append_texts(writer, entry, NULL);
+    append_reactions(writer, entry);
+    buf_append_text(writer->out, "</div>");
+}
+
 static void append_article(const struct writer *writer, const struct timeline_entry *entry,
                            const struct message *row, bool is_nested)
 {
     buf_printf(writer->out, "<article id=\"m%" PRIu64 "\"><div%s>", row->sequence,
-               entry->is_deleted ? " class=\"deleted\"" : "");
+               timeline_is_removed(entry) ? " class=\"deleted\"" : "");
     append_header(writer, entry, row);
     if (entry->is_deleted) {
         buf_append_text(writer->out, "<p>");
         append_deletion(writer, entry);
         buf_append_text(writer->out, "</p>");
+    }
+    if (entry->is_expired) {
+        buf_append_text(writer->out,
+                        "<p><strong>Removed by retention.</strong> A hold has kept it.</p>");
     }
     if (row->thread_sequence != 0 && !is_nested) {
         append_reference(writer, "In the thread of", row->thread_sequence);
@@ -274,15 +312,20 @@ static void append_notice(const struct writer *writer, const struct message *row
 }
 
 void html_message_append(struct html_page *page, const struct timeline *timeline,
-                         const struct html_month *month, const struct timeline_entry *entry,
-                         const struct message *row)
+                         const struct html_month *month, const struct timeline_entry *entry)
 {
     const struct writer writer = {page, &page->text, timeline, month};
-    if (entry->kind != MESSAGE_PLAIN) {
+    struct message *row = entry->is_stand_in ? NULL : timeline_read(timeline, entry);
+    if (entry->is_stand_in) {
+        append_stand_in(&writer, entry);
+    } else if (row != NULL && entry->kind == MESSAGE_PLAIN) {
+        append_article(&writer, entry, row, false);
+    } else if (row != NULL) {
         append_notice(&writer, row);
-        return;
     }
-    append_article(&writer, entry, row, false);
-    append_replies(&writer, entry);
-    buf_append_text(&page->text, "</article>\n");
+    message_unref(row);
+    if (entry->kind == MESSAGE_PLAIN) {
+        append_replies(&writer, entry);
+        buf_append_text(&page->text, "</article>\n");
+    }
 }

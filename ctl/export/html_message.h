@@ -14,10 +14,9 @@ struct html_month html_month_of(const struct timeline_entry *entry);
 
 /* True for a reply that stands below its root, which is on the same page. */
 bool html_message_is_nested(const struct timeline *timeline, const struct html_month *month,
-                            const struct message *row);
-/* Appends a message with its nested replies, or a notice. */
+                            const struct timeline_entry *entry);
+/* Appends a message or a stand-in with its nested replies, or a notice. */
 void html_message_append(struct html_page *page, const struct timeline *timeline,
-                         const struct html_month *month, const struct timeline_entry *entry,
-                         const struct message *row);
+                         const struct html_month *month, const struct timeline_entry *entry);
 
 #endif

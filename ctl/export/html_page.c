@@ -3,6 +3,7 @@
 
 #include "base/utc.h"
 #include "base/write.h"
+#include "export/sums.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -60,12 +61,14 @@ void html_page_open(struct html_page *page, const char *path)
         page->fd = openat(page->target->fd, path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC,
                           S_IRUSR | S_IWUSR);
         page->is_open = html_page_check(page, page->fd >= 0);
+        (void)snprintf(page->path, sizeof(page->path), "%s", path);
     }
 }
 
 static void write_text(struct html_page *page)
 {
     if (page->is_open && export_source_has_memory(page->source, !buf_failed(&page->text))) {
+        export_sums_add(page->source, buf_bytes(&page->text));
         errno = write_all(page->fd, page->text.data, page->text.size);
         (void)html_page_check(page, errno == 0);
     }
@@ -84,6 +87,7 @@ void html_page_close(struct html_page *page)
     write_text(page);
     if (page->is_open) {
         (void)html_page_check(page, close(page->fd) == 0);
+        export_sums_end_file(page->source, page->path);
     }
     page->is_open = false;
 }

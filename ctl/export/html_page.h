@@ -12,7 +12,8 @@ extern const char html_style[];
 struct html_page {
     struct export_source *source;
     const struct export_target *target;
-    struct buf text; /* callers append markup here */
+    struct buf text;     /* callers append markup here */
+    char path[PATH_MAX]; /* under which the file is listed in SHA256SUMS */
     int fd;
     bool is_open;
 };

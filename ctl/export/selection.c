@@ -2,9 +2,23 @@
 #include "export/selection.h"
 
 #include "base/array.h"
+#include "base/check.h"
 #include "base/progress.h"
 #include "chat/channels/conversation.h"
+#include "chat/holds/hold_queries.h"
 #include "chat/messages/records.h"
+
+struct selector {
+    struct export_source *source;
+    struct buf named_lives;
+    struct hold_scope *hold;    /* NULL: none */
+    struct participants people; /* of -user */
+    /* Without logins, or with tokens from elsewhere, people write without an account. These are the
+     * ids of -user that have none, and no conversation so far. */
+    const char *unknown_ids[PARTICIPANTS_MAX];
+    size_t unknown_count;
+    struct participants one; /* scratch memory */
+};
 
 /* Returns the life of a channel that -channel names, or 0 after a failure. An id from before the
  * channel was made private finds it too: its tombstone is named by the new one. */
@@ -46,23 +60,60 @@ static bool has_life(const struct buf *lives, uint64_t life)
     return false;
 }
 
-/* Messages and edits count, at any time, and also deleted ones. */
-static bool has_written(struct export_source *source,
-                        const struct export_conversation *conversation, struct bytes user_id)
+static bool takes_part(struct export_source *source, struct participants *people,
+                       const struct channel_info *channel)
 {
     bool is_found = false;
-    for (uint64_t sequence = conversation->last_sequence;
-         sequence > conversation->trimmed_sequence && !is_found; sequence--) {
-        struct message *row = export_source_read_row(source, conversation, sequence);
-        if (row == NULL) {
-            return false;
+    export_source_check_stop(source);
+    return !source->has_failed &&
+           export_source_ok(source,
+                            participation_check(source->chat, people, channel, &is_found)) &&
+           is_found;
+}
+
+static void find_unknown_people(struct selector *selector, const struct channel_info *channel)
+{
+    for (size_t i = selector->unknown_count; i > 0; i--) {
+        selector->one.entry_count = 0;
+        (void)participants_add(&selector->one, bytes_of_text(selector->unknown_ids[i - 1]));
+        if (takes_part(selector->source, &selector->one, channel)) {
+            selector->unknown_ids[i - 1] = selector->unknown_ids[--selector->unknown_count];
         }
-        const bool is_theirs = bytes_equal(message_author_id(row), user_id) ||
-                               bytes_equal(message_sender_id(row), user_id);
-        is_found = is_theirs && (row->kind == MESSAGE_PLAIN || row->kind == MESSAGE_EDIT);
-        message_unref(row);
     }
-    return is_found;
+}
+
+/* An incomplete hold covers every conversation for the time being. An export of them all would
+ * disclose too much, so it applies the rule by which the hold searches. */
+static bool is_covered(struct selector *selector, const struct channel_info *channel)
+{
+    struct export_source *source = selector->source;
+    struct hold_scope *hold = selector->hold;
+    struct hold_coverage coverage = {0};
+    (void)export_source_ok(
+        source, hold_scope_check(source->chat, hold, channel_info_life(channel), &coverage));
+    return coverage.is_covered ||
+           (!hold->is_complete && takes_part(source, &hold->people, channel));
+}
+
+static bool is_of_people(struct selector *selector, struct bytes stored_id)
+{
+    struct export_source *source = selector->source;
+    struct channel_info channel;
+    if (selector->hold == NULL && source->selection.user_count == 0) {
+        return true;
+    }
+    const int rc = chat_find_kept_channel(source->chat, stored_id, &channel);
+    if (!export_source_ok(source, rc == ERR_NOT_FOUND ? ERR_CORRUPT : rc)) {
+        return false;
+    }
+    if (selector->hold != NULL) {
+        return is_covered(selector, &channel);
+    }
+    const bool is_theirs = takes_part(source, &selector->people, &channel);
+    if (is_theirs) {
+        find_unknown_people(selector, &channel);
+    }
+    return is_theirs;
 }
 
 static void describe(struct export_source *source, struct export_conversation *conversation)
@@ -88,13 +139,11 @@ static void describe(struct export_source *source, struct export_conversation *c
 static bool add(struct export_source *source, const struct export_conversation *conversation)
 {
     const struct export_selection *selection = &source->selection;
-    if (source->has_failed ||
-        (selection->user_id != NULL &&
-         !has_written(source, conversation, bytes_of_text(selection->user_id)))) {
+    if (source->has_failed) {
         return false;
     }
     if (conversation->is_trashed && !selection->has_deleted && selection->channel_count == 0) {
-        source->counts.trashed_channels++;
+        export_source_omit(source, OMITTED_TRASHED_CHANNELS, "%s", conversation->id);
         return false;
     }
     const size_t place = source->conversation_count;
@@ -110,20 +159,24 @@ static bool add(struct export_source *source, const struct export_conversation *
     return true;
 }
 
-static void consider(struct export_source *source, const struct store_channel *channel,
-                     const struct buf *named_lives)
+static void consider(struct selector *selector, const struct store_channel *channel)
 {
+    struct export_source *source = selector->source;
+    const struct buf *named_lives = &selector->named_lives;
     struct export_conversation conversation = {
         .kind = conversation_is_marked(channel->id) ? EXPORT_PRIVATE : EXPORT_PUBLIC,
         .number = channel->number,
         .life = channel_life(channel->number, channel->state.created_index),
         .trimmed_sequence = channel->state.trimmed_sequence,
+        .gone_sequence = source->selection.has_deleted ? store_gone_sequence(&channel->state)
+                                                       : channel->state.trimmed_sequence,
         .last_sequence = channel->state.last_sequence,
         .first_ms = channel->state.first_timestamp_ms,
         .is_trashed = channel->state.is_trashed,
     };
     if ((conversation.kind != EXPORT_PUBLIC && !source->selection.has_private) ||
-        (named_lives->size > 0 && !has_life(named_lives, conversation.life))) {
+        (named_lives->size > 0 && !has_life(named_lives, conversation.life)) ||
+        !is_of_people(selector, channel->id)) {
         return;
     }
     conversation.id = export_copy_text(source, conversation_plain_id(channel->id));
@@ -134,34 +187,79 @@ static void consider(struct export_source *source, const struct store_channel *c
     }
 }
 
+static struct hold_scope *read_hold(struct export_source *source)
+{
+    const struct bytes id = bytes_of_text(source->selection.hold_id);
+    struct hold_scope *hold = NULL;
+    const int rc = id.size <= ACCOUNT_ID_BYTES_MAX ? hold_scope_create(source->chat, id, &hold)
+                                                   : ERR_NOT_FOUND;
+    if (!export_source_ok(source, rc)) {
+        export_source_fail(source, "the backup has no hold with the id %s",
+                           source->selection.hold_id);
+    }
+    return hold;
+}
+
+/* Before the upgrade is finalized, no hold searches. */
+bool export_is_hold_searching(struct export_source *source)
+{
+    struct hold_scope *hold = source->selection.hold_id != NULL ? read_hold(source) : NULL;
+    const bool is_searching = hold != NULL && !hold->is_complete &&
+                              chat_command_format(source->chat) >= COMMAND_EVIDENCE_FORMAT;
+    hold_scope_destroy(hold);
+    return is_searching;
+}
+
+static void read_flags(struct selector *selector)
+{
+    struct export_source *source = selector->source;
+    const struct export_selection *selection = &source->selection;
+    for (size_t i = 0; i < selection->channel_count; i++) {
+        buf_append_u64(&selector->named_lives, find_named(source, selection->channel_ids[i]));
+    }
+    (void)export_source_has_memory(source, !buf_failed(&selector->named_lives));
+    CHECK(selection->user_count <= PARTICIPANTS_MAX);
+    for (size_t i = 0; i < selection->user_count; i++) {
+        const struct bytes id = bytes_of_text(selection->user_ids[i]);
+        (void)participants_add(&selector->people, id);
+        if (export_source_find_person(source, id) == NULL) {
+            selector->unknown_ids[selector->unknown_count++] = selection->user_ids[i];
+        }
+    }
+    if (selection->hold_id != NULL) {
+        selector->hold = read_hold(source);
+        source->is_hold_incomplete = selector->hold != NULL && !selector->hold->is_complete;
+    }
+}
+
 void export_select(struct export_source *source)
 {
-    const struct export_selection *selection = &source->selection;
-    struct buf named_lives = {0};
-    struct buf last = {0};
-    for (size_t i = 0; i < selection->channel_count; i++) {
-        buf_append_u64(&named_lives, find_named(source, selection->channel_ids[i]));
+    struct selector *selector = calloc(1, sizeof(*selector));
+    if (selector == NULL) {
+        (void)export_source_has_memory(source, false);
+        return;
     }
+    selector->source = source;
+    read_flags(selector);
+    struct buf last = {0};
     struct progress progress;
     struct store_channel channel;
     progress_begin_count(&progress, "selecting", source->backup.info.channel_count);
-    while (export_source_has_memory(source, !buf_failed(&last) && !buf_failed(&named_lives)) &&
+    while (export_source_has_memory(source, !buf_failed(&last)) &&
            export_source_ok(source, source->store->ops->seek_channel(source->read, buf_bytes(&last),
                                                                      last.size > 0, &channel))) {
         buf_reset(&last);
         buf_append(&last, channel.id.data, channel.id.size);
-        consider(source, &channel, &named_lives);
+        consider(selector, &channel);
         progress_advance(&progress, 1);
     }
     progress_end(&progress);
-    buf_finish(&last);
-    buf_finish(&named_lives);
-    /* Without logins, or with tokens from elsewhere, people write without an account. */
-    if (selection->user_id != NULL &&
-        source->conversation_count + source->counts.trashed_channels == 0 &&
-        export_source_find_person(source, bytes_of_text(selection->user_id)) == NULL) {
-        export_source_fail(source,
-                           "%s has no account, and has written in none of these conversations",
-                           selection->user_id);
+    if (selector->unknown_count > 0) {
+        export_source_fail(source, "%s has no account, and none of these conversations is theirs",
+                           selector->unknown_ids[0]);
     }
+    buf_finish(&last);
+    buf_finish(&selector->named_lives);
+    hold_scope_destroy(selector->hold);
+    free(selector);
 }

@@ -1,21 +1,24 @@
 /* Writes a zip in the layout of Slack's export: a folder for each conversation with a file for each
  * day, and lists of conversations and people.
  *
- * We add two members to a conversation: display_name, if that is not its folder's name, and
- * is_from_raftogram, which tells `import slack` to keep lists, headings and tables as markup.
+ * docs/reference/backups.md lists the members that we add.
  * slack-export-viewer 3.5.0 shows everything, but its links to attachments do not work. */
 #include "base/utc.h"
 #include "chat/attention/attention.h"
 #include "cli/complain.h"
+#include "export/files.h"
 #include "export/formats.h"
+#include "export/manifest.h"
 #include "export/names.h"
 #include "export/slack_message.h"
+#include "export/sums.h"
 #include "json/json.h"
 
 #include <inttypes.h>
 
 #define DAY_US (UINT64_C(86400) * 1000000)
-#define DIRECT_MEMBERS_MAX 2 /* more are a group */
+#define DIRECT_MEMBERS_MAX 2              /* more are a group */
+#define LOGS_NAME "integration_logs.json" /* mmetl refuses a zip without it */
 
 enum list { LIST_CHANNELS, LIST_GROUPS, LIST_DMS, LIST_MPIMS, LIST_COUNT };
 static const char *const list_paths[LIST_COUNT] = {"channels.json", "groups.json", "dms.json",
@@ -27,7 +30,9 @@ static const char *const list_paths[LIST_COUNT] = {"channels.json", "groups.json
  * another conversation's id would give that one the messages, so all ids are reserved first. */
 static void reserve_names(const struct export_source *source, json_t *taken, struct buf *name)
 {
-    static const char *const others[] = {"users.json", "org_users.json", "__uploads", "__MACOSX"};
+    static const char *const others[] = {"users.json",    "org_users.json", "__uploads",
+                                         "__MACOSX",      LOGS_NAME,        EXPORT_MANIFEST_NAME,
+                                         EXPORT_SUMS_NAME};
     for (size_t i = 0; i < sizeof(others) / sizeof(others[0]); i++) {
         export_name_claim(taken, bytes_of_text(others[i]), "", name);
     }
@@ -124,15 +129,13 @@ static void write_files(struct slack_export *slack)
     const struct timeline *timeline = slack->timeline;
     for (size_t i = 1; i <= timeline->count && !slack->source->has_failed; i++) {
         const struct timeline_entry *entry = &timeline->entries[i];
-        if (!entry->has_files || !entry->is_shown || entry->kind != MESSAGE_PLAIN) {
+        if (!timeline_shows_files(entry)) {
             continue;
         }
         struct message *row = timeline_read(timeline, entry);
         struct bytes list = row != NULL ? message_files(row) : (struct bytes){0};
         for (struct message_file file; message_files_next(&list, &file);) {
-            const enum export_file_state state = export_source_find_file(slack->source, &file);
-            slack->source->counts.missing_files += state == EXPORT_FILE_MISSING;
-            if (state == EXPORT_FILE_PRESENT) {
+            if (export_files_take(slack->source, &file) == EXPORT_FILE_PRESENT) {
                 slack_export_append_file_path(&file, &slack->zip.path);
                 zip_writer_add_file(&slack->zip, &file);
             }
@@ -151,7 +154,8 @@ static void append_members(struct slack_export *slack, const char *name)
     buf_append_text(&slack->zip.text, ",\"members\":[");
     for (size_t i = 0; i < source->member_count; i++) {
         if (source->members[i].is_limited) {
-            source->counts.limited_members++;
+            export_source_omit(source, OMITTED_LIMITED_MEMBERS, "%s in %s",
+                               source->members[i].person->id, name);
             complain("%s is not listed as a member of %s, because their history is limited",
                      source->members[i].person->id, name);
         } else {
@@ -163,6 +167,18 @@ static void append_members(struct slack_export *slack, const char *name)
     buf_append_byte(&slack->zip.text, ']');
 }
 
+/* Rocket.Chat drops a channel without a creator. Where none is known, a member is named. */
+static struct export_person *choose_creator(const struct export_source *source,
+                                            const struct export_conversation *channel)
+{
+    struct export_person *creator = channel->creator;
+    for (size_t i = 0; creator == NULL && i < source->member_count; i++) {
+        creator = source->members[i].is_limited ? NULL : source->members[i].person;
+    }
+    return creator;
+}
+
+/* The members are read. Mattermost names a large group after its purpose. */
 static void append_channel(struct slack_export *slack, const struct export_conversation *channel,
                            const char *name)
 {
@@ -173,12 +189,13 @@ static void append_channel(struct slack_export *slack, const struct export_conve
         buf_append_text(out, ",\"display_name\":");
         json_append_string(out, bytes_of_text(channel->name));
     }
-    if (channel->creator != NULL) {
-        buf_append_text(out, ",\"creator\":");
-        slack_export_append_user(slack, channel->creator);
-    }
-    buf_printf(out, ",\"is_archived\":%s,\"purpose\":{\"value\":\"\"},\"topic\":{\"value\":",
+    buf_append_text(out, ",\"creator\":");
+    slack_export_append_user(slack, choose_creator(slack->source, channel));
+    buf_append_text(out, channel->creator == NULL ? ",\"is_creator_assumed\":true" : "");
+    buf_printf(out, ",\"is_archived\":%s,\"purpose\":{\"value\":",
                channel->is_archived || channel->is_trashed ? "true" : "false");
+    json_append_string(out, bytes_of_text(channel->kind == EXPORT_DIRECT ? name : ""));
+    buf_append_text(out, "},\"topic\":{\"value\":");
     slack_export_append_text(slack, bytes_of_text(channel->topic));
     buf_append_byte(out, '}');
 }
@@ -240,7 +257,7 @@ static void append_person(struct slack_export *slack, const struct export_person
 static void write_people(struct slack_export *slack)
 {
     struct export_source *source = slack->source;
-    const bool is_whole = source->selection.user_id == NULL && source->selection.channel_count == 0;
+    const bool is_whole = export_is_of_everybody(&source->selection);
     char team_key[EXPORT_KEY_BYTES + 1];
     export_make_key(source, bytes_of_text(""), team_key);
     buf_append_text(&slack->zip.path, "users.json");
@@ -253,7 +270,31 @@ static void write_people(struct slack_export *slack)
             zip_writer_drain(&slack->zip);
         }
     }
-    end_list(slack, source->counts.people == 0);
+    if (slack->is_nobody_named) {
+        /* mmetl needs an address for everybody, and a further flag for a bot. */
+        buf_printf(&slack->zip.text,
+                   "%s{\"id\":\"" SLACK_EXPORT_NOBODY "\",\"team_id\":\"T%s\",\"is_stand_in\":true,"
+                   "\"name\":\"export-stand-in\",\"real_name\":\"Nobody\",\"deleted\":true,"
+                   "\"is_bot\":false,\"is_restricted\":false,\"profile\":{\"real_name\":\"Nobody\","
+                   "\"display_name\":\"Nobody\",\"email\":\"nobody@export.invalid\"}}",
+                   source->counts.people == 0 ? "[\n" : ",\n", team_key);
+    }
+    end_list(slack, source->counts.people == 0 && !slack->is_nobody_named);
+}
+
+static void write_summary(struct slack_export *slack)
+{
+    struct zip_writer *zip = &slack->zip;
+    buf_append_text(&zip->path, LOGS_NAME);
+    end_list(slack, true);
+    buf_append_text(&zip->path, EXPORT_MANIFEST_NAME);
+    export_append_manifest(slack->source, "slack", &zip->text);
+    zip_writer_end_entry(zip);
+    buf_append_text(&zip->path, EXPORT_SUMS_NAME);
+    while (export_sums_read(slack->source, &zip->text)) {
+        zip_writer_drain(zip);
+    }
+    zip_writer_end_entry(zip);
 }
 
 void export_write_slack(struct timeline *timeline, const struct export_target *target)
@@ -273,6 +314,7 @@ void export_write_slack(struct timeline *timeline, const struct export_target *t
         write_list(&slack, list);
     }
     write_people(&slack);
+    write_summary(&slack);
     zip_writer_close(&slack.zip);
     json_decref(slack.names);
     buf_finish(&slack.markup);

@@ -1,9 +1,4 @@
-/* A message in Slack's format. These members are our additions:
- *   sender_id        who sent it in its author's name
- *   payload_base64   a payload that is not UTF-8
- *   deleted, earlier_versions, deleted_reactions
- *                    with -deleted: who deleted it and when, its earlier texts, and reactions
- *                    that were taken back
+/* A message in Slack's format. docs/reference/backups.md lists the members that we add.
  *
  * Slack has replies only in threads, so any other becomes one that was also sent to the channel.
  * An answer that is still being streamed has only its first piece. */
@@ -11,6 +6,8 @@
 
 #include "base/base64.h"
 #include "base/hex.h"
+#include "chat/accounts/account.h"
+#include "export/files.h"
 #include "export/names.h"
 #include "markup/markup.h"
 
@@ -26,6 +23,11 @@ char slack_export_id_letter(const struct export_conversation *conversation)
 
 void slack_export_append_user(struct slack_export *slack, struct export_person *person)
 {
+    if (person == NULL) {
+        slack->is_nobody_named = true;
+        buf_append_text(&slack->zip.text, "\"" SLACK_EXPORT_NOBODY "\"");
+        return;
+    }
     person->is_named = true;
     buf_append_text(&slack->zip.text, "\"U");
     buf_append_text(&slack->zip.text, person->key);
@@ -36,7 +38,7 @@ void slack_export_append_user(struct slack_export *slack, struct export_person *
 static void append_origin(struct slack_export *slack, const struct timeline_entry *entry)
 {
     buf_append_text(&slack->zip.text, "\"user\":");
-    slack_export_append_user(slack, entry->author);
+    slack_export_append_user(slack, entry->is_stand_in ? NULL : entry->author);
     buf_printf(&slack->zip.text, ",\"ts\":\"%" PRIu64 ".%06" PRIu64 "\"",
                entry->unix_us / SECOND_US, entry->unix_us % SECOND_US);
 }
@@ -136,9 +138,7 @@ static void append_replies(struct slack_export *slack, const struct timeline_ent
     }
 }
 
-/* A root that is trimmed has no time. Its replies are then ordinary messages. */
-static void append_thread(struct slack_export *slack, const struct timeline_entry *entry,
-                          const struct message *row)
+static void append_thread(struct slack_export *slack, const struct timeline_entry *entry)
 {
     if (entry->parent == 0) {
         append_replies(slack, entry);
@@ -146,11 +146,11 @@ static void append_thread(struct slack_export *slack, const struct timeline_entr
     }
     const struct timeline_entry *root = &slack->timeline->entries[entry->parent];
     append_time(slack, "thread_ts", root->unix_us);
-    if (root->is_shown) {
+    if (!root->is_stand_in) {
         buf_append_text(&slack->zip.text, ",\"parent_user_id\":");
         slack_export_append_user(slack, root->author);
     }
-    if (!row->is_thread_only && !entry->is_deleted) {
+    if (!entry->is_thread_only && !timeline_is_removed(entry)) {
         buf_append_text(&slack->zip.text, ",\"subtype\":\"thread_broadcast\"");
     }
 }
@@ -231,7 +231,7 @@ static void append_files(struct slack_export *slack, struct bytes list)
     struct buf *out = &slack->zip.text;
     const char *before = ",\"files\":[";
     for (struct message_file file; message_files_next(&list, &file); before = ",") {
-        const enum export_file_state state = export_source_find_file(slack->source, &file);
+        const enum export_file_state state = export_files_find(slack->source, &file);
         char id[FILE_ID_TEXT_BYTES];
         buf_printf(out, "%s{\"id\":\"%s\",\"mode\":\"%s\",\"size\":%" PRIu32 ",\"name\":", before,
                    write_file_id(&file, id), state == EXPORT_FILE_DELETED ? "tombstone" : "hosted",
@@ -264,47 +264,94 @@ static void append_deletion(struct slack_export *slack, const struct timeline_en
     if (deletion != NULL) {
         append_origin(slack, deletion);
     }
-    buf_append_text(out, "},\"attachments\":[{\"color\":\"danger\",\"service_name\":\"Deleted\","
-                         "\"text\":\"This message was deleted. A hold has kept it.\"}]");
+    buf_append_text(out, entry->is_expired ? "},\"is_expired\":true" : "}");
+    buf_printf(out,
+               ",\"attachments\":[{\"color\":\"danger\",\"service_name\":\"Deleted\","
+               "\"text\":\"%s\"}]",
+               entry->is_stand_in  ? "This message is gone. Its edits or reactions are left."
+               : entry->is_deleted ? "This message was deleted. A hold has kept it."
+                                   : "This message was removed by retention. A hold has kept it.");
+}
+
+/* With `streamed`, that is the text. */
+static void append_version(struct slack_export *slack, const struct timeline_entry *version,
+                           const struct bytes *streamed, size_t *count)
+{
+    struct buf *out = &slack->zip.text;
+    buf_append_text(out, (*count)++ == 0 ? "{" : ",{");
+    append_origin(slack, version);
+    if (streamed != NULL) {
+        buf_append_text(out, ",\"is_streamed\":true,\"text\":");
+        slack_export_append_text(slack, *streamed);
+    } else {
+        append_payload_of(slack, version);
+    }
+    buf_append_byte(out, '}');
+    zip_writer_drain(&slack->zip);
 }
 
 static void append_versions(struct slack_export *slack, const struct timeline_entry *entry,
                             const struct timeline_entry *current)
 {
-    struct buf *out = &slack->zip.text;
-    buf_append_text(out, ",\"earlier_versions\":[");
-    for (const struct timeline_entry *version = entry; version != NULL && version != current;
-         version = timeline_next_child(slack->timeline, entry, version == entry ? NULL : version,
-                                       MESSAGE_EDIT)) {
-        buf_append_text(out, version == entry ? "{" : ",{");
-        append_origin(slack, version);
-        append_payload_of(slack, version);
-        buf_append_byte(out, '}');
-        zip_writer_drain(&slack->zip);
+    size_t count = 0;
+    buf_append_text(&slack->zip.text, ",\"earlier_versions\":[");
+    if (current != entry && timeline_has_original(entry)) {
+        append_version(slack, entry, NULL, &count);
     }
-    buf_append_byte(out, ']');
+    struct buf texts = {0};
+    timeline_list_streamed(slack->timeline, entry, &texts);
+    struct bytes rest = buf_bytes(&texts);
+    for (struct bytes text; account_list_next(&rest, &text);) {
+        append_version(slack, entry, &text, &count);
+    }
+    buf_finish(&texts);
+    for (const struct timeline_entry *edit = NULL;
+         (edit = timeline_next_child(slack->timeline, entry, edit, MESSAGE_EDIT)) != NULL;) {
+        if (edit != current) {
+            append_version(slack, edit, NULL, &count);
+        }
+    }
+    buf_append_byte(&slack->zip.text, ']');
 }
 
-void slack_export_append_message(struct slack_export *slack, const struct timeline_entry *entry)
+/* A stand-in has no `row`. */
+static void append_texts(struct slack_export *slack, const struct timeline_entry *entry,
+                         const struct message *row)
 {
     struct buf *out = &slack->zip.text;
-    const struct export_conversation *conversation = slack->timeline->conversation;
     const struct timeline_entry *current = timeline_current(slack->timeline, entry);
-    struct message *row = timeline_read(slack->timeline, entry);
-    if (row == NULL) {
-        return;
-    }
-    buf_append_text(out, "{\"type\":\"message\",");
-    append_origin(slack, entry);
-    if (current == entry) {
-        append_payload(slack, row);
-    } else {
+    if (current != entry) {
         append_payload_of(slack, current);
         buf_append_text(out, ",\"edited\":{");
         append_origin(slack, current);
         buf_append_byte(out, '}');
+    } else if (row != NULL) {
+        append_payload(slack, row);
+    } else {
+        buf_append_text(out, ",\"text\":\"This message was deleted.\"");
     }
-    if (row->sender_size > 0) {
+    const struct timeline_entry *first_edit =
+        timeline_next_child(slack->timeline, entry, NULL, MESSAGE_EDIT);
+    if (!slack->source->selection.has_deleted) {
+        slack->source->omitted[OMITTED_EARLIER_VERSIONS].count +=
+            first_edit != NULL && (first_edit != current || timeline_has_original(entry));
+    } else if (first_edit != NULL || entry->is_preserved || entry->is_streamed) {
+        append_versions(slack, entry, current);
+    }
+}
+
+/* A stand-in has no subtype, although Slack has "tombstone" for it: Mattermost and Rocket.Chat skip
+ * that, and Mattermost then drops the replies too. */
+void slack_export_append_message(struct slack_export *slack, const struct timeline_entry *entry)
+{
+    struct buf *out = &slack->zip.text;
+    const struct export_conversation *conversation = slack->timeline->conversation;
+    struct message *row = entry->is_stand_in ? NULL : timeline_read(slack->timeline, entry);
+    buf_append_text(out, "{\"type\":\"message\",");
+    append_origin(slack, entry);
+    buf_append_text(out, entry->is_stand_in ? ",\"is_stand_in\":true" : "");
+    append_texts(slack, entry, row);
+    if (row != NULL && row->sender_size > 0) {
         buf_append_text(out, ",\"sender_id\":");
         json_append_string(out, message_sender_id(row));
     }
@@ -312,16 +359,13 @@ void slack_export_append_message(struct slack_export *slack, const struct timeli
         buf_printf(out, ",\"pinned_to\":[\"%c%s\"]", slack_export_id_letter(conversation),
                    conversation->key);
     }
-    if (entry->is_deleted) {
+    if (timeline_is_removed(entry)) {
         append_deletion(slack, entry);
     }
-    if (entry->is_preserved) {
-        append_versions(slack, entry, current);
-    }
-    append_thread(slack, entry, row);
+    append_thread(slack, entry);
     append_reactions(slack, entry, "reactions", false);
     append_reactions(slack, entry, "deleted_reactions", true);
-    append_files(slack, message_files(row));
+    append_files(slack, row != NULL ? message_files(row) : (struct bytes){0});
     buf_append_byte(out, '}');
     message_unref(row);
 }

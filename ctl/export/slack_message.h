@@ -5,6 +5,10 @@
 #include "export/timeline.h"
 #include "export/zip_writer.h"
 
+/* The author of stand-ins. Importers know this id as nobody's, and Rocket.Chat takes its own bot.
+ */
+#define SLACK_EXPORT_NOBODY "USLACKBOT"
+
 struct slack_export {
     struct export_source *source;
     struct timeline *timeline;
@@ -12,10 +16,12 @@ struct slack_export {
     json_t *names; /* of each conversation, which are also those of their folders */
     struct buf markup;
     struct buf mrkdwn;
+    bool is_nobody_named;
 };
 
 /* These append JSON to the zip's current entry. */
 void slack_export_append_message(struct slack_export *slack, const struct timeline_entry *entry);
+/* NULL is SLACK_EXPORT_NOBODY. */
 void slack_export_append_user(struct slack_export *slack, struct export_person *person);
 /* `markup` is UTF-8. */
 void slack_export_append_text(struct slack_export *slack, struct bytes markup);

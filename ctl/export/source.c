@@ -8,10 +8,10 @@
 #include "base/utf8.h"
 #include "chat/attention/attention.h"
 #include "chat/channels/conversation.h"
+#include "chat/chat.h"
 #include "chat/guests/guest.h"
 #include "cli/complain.h"
 #include "cli/stop.h"
-#include "cluster/backup_files.h"
 
 #include <ctype.h>
 #include <limits.h>
@@ -55,6 +55,21 @@ void export_source_check_stop(struct export_source *source)
     if (stop_is_wanted()) {
         export_source_fail(source, "interrupted: nothing was exported");
     }
+}
+
+void export_source_omit(struct export_source *source, enum export_omission kind, const char *format,
+                        ...)
+{
+    struct export_omitted *omitted = &source->omitted[kind];
+    if (omitted->count++ >= EXPORT_OMITTED_ITEMS_MAX) {
+        return;
+    }
+    va_list arguments;
+    va_start(arguments, format);
+    json_t *item = json_vsprintf(format, arguments);
+    va_end(arguments);
+    omitted->items = omitted->items != NULL ? omitted->items : json_array();
+    (void)export_source_has_memory(source, json_array_append_new(omitted->items, item) == 0);
 }
 
 /* ---- texts ---- */
@@ -109,17 +124,9 @@ struct message *export_source_read_row(struct export_source *source,
     return export_source_ok(source, rc == ERR_NOT_FOUND ? ERR_CORRUPT : rc) ? row : NULL;
 }
 
-struct record_walk {
-    const struct record_type *type;
-    struct record_key prefix;
-    struct record_key key; /* empty before the first record */
-    struct bytes value;
-};
-
 /* Other types may have keys with the same prefix. */
-static bool next_record(struct export_source *source, struct record_walk *walk)
+bool export_source_next(struct export_source *source, struct export_walk *walk)
 {
-    struct key_parts parts;
     do {
         struct bytes key;
         const bool has_begun = walk->key.size > 0;
@@ -131,7 +138,7 @@ static bool next_record(struct export_source *source, struct record_walk *walk)
             !export_source_ok(source, record_key_copy(key, &walk->key))) {
             return false;
         }
-    } while (!record_key_parse(walk->type, record_key_bytes(&walk->key), &parts));
+    } while (!record_key_parse(walk->type, record_key_bytes(&walk->key), &walk->parts));
     return true;
 }
 
@@ -176,9 +183,9 @@ struct export_person *export_source_person(struct export_source *source, struct 
 
 static void read_accounts(struct export_source *source)
 {
-    struct record_walk walk = {.type = &account_record, .prefix = RECORD_PREFIX(account_record)};
+    struct export_walk walk = {.type = &account_record, .prefix = RECORD_PREFIX(account_record)};
     struct account account;
-    while (next_record(source, &walk) &&
+    while (export_source_next(source, &walk) &&
            export_source_ok(source, RECORD_DECODE(account_record, walk.value, &account))) {
         struct export_person *person = add_person(source, &account);
         if (person != NULL) {
@@ -211,11 +218,11 @@ static struct export_person *person_of_key(struct export_source *source,
 /* A guest's join is not access: only their membership is. */
 static void read_public_members(struct export_source *source, uint64_t life)
 {
-    struct record_walk walk = {.type = &channel_settings_record,
+    struct export_walk walk = {.type = &channel_settings_record,
                                .prefix = RECORD_PREFIX(channel_settings_record, life)};
     struct channel_settings settings;
     while (
-        next_record(source, &walk) &&
+        export_source_next(source, &walk) &&
         export_source_ok(source, RECORD_DECODE(channel_settings_record, walk.value, &settings))) {
         struct export_person *person = person_of_key(source, &walk.key, sizeof(struct reader_key));
         if (person == NULL && settings.reader_id.size > 0) {
@@ -226,9 +233,9 @@ static void read_public_members(struct export_source *source, uint64_t life)
             add_member(source, person, false);
         }
     }
-    walk = (struct record_walk){.type = &guest_member_record,
+    walk = (struct export_walk){.type = &guest_member_record,
                                 .prefix = RECORD_PREFIX(guest_member_record, life)};
-    while (next_record(source, &walk)) {
+    while (export_source_next(source, &walk)) {
         add_member(source, person_of_key(source, &walk.key, ACCOUNT_KEY_BYTES), false);
     }
 }
@@ -251,40 +258,13 @@ void export_source_read_members(struct export_source *source,
         }
         return;
     }
-    struct record_walk walk = {.type = &member_record,
+    struct export_walk walk = {.type = &member_record,
                                .prefix = RECORD_PREFIX(member_record, conversation->life)};
     struct channel_member member;
-    while (next_record(source, &walk) &&
+    while (export_source_next(source, &walk) &&
            export_source_ok(source, RECORD_DECODE(member_record, walk.value, &member))) {
         add_member(source, export_source_person(source, member.subject),
                    member.floor > conversation->trimmed_sequence + 1);
-    }
-}
-
-/* ---- files ---- */
-
-enum export_file_state export_source_find_file(struct export_source *source,
-                                               const struct message_file *file)
-{
-    const struct file record = backup_files_find(source->store, source->read, file->id);
-    if (record.state == FILE_DISCARDED) {
-        return EXPORT_FILE_DELETED;
-    }
-    return backup_files_is_only_in_bucket(&source->backup, file, &record) ? EXPORT_FILE_MISSING
-                                                                          : EXPORT_FILE_PRESENT;
-}
-
-void export_source_copy_file(struct export_source *source, const struct message_file *file,
-                             FILE *out)
-{
-    export_source_check_stop(source);
-    if (source->has_failed) {
-        return;
-    }
-    const int rc = backup_files_copy(&source->backup, source->store, source->read, file, out);
-    if (ferror(out) == 0 && export_source_ok(source, rc == ERR_NOT_FOUND ? ERR_CORRUPT : rc)) {
-        source->counts.files++;
-        source->counts.file_bytes += file->size_bytes;
     }
 }
 
@@ -311,6 +291,9 @@ static int open_store(struct export_source *source, const char *path, char *erro
         return rc;
     }
     rc = backup_open_store(&source->backup, &source->store, error, size);
+    if (rc == 0) {
+        rc = chat_create(source->store, &source->chat);
+    }
     return rc == 0 ? source->store->ops->read_begin(source->store, &source->read) : rc;
 }
 
@@ -341,6 +324,9 @@ void export_source_close(struct export_source *source)
         free(source->conversations[i].name);
         free(source->conversations[i].topic);
     }
+    for (size_t i = 0; i < OMISSION_COUNT; i++) {
+        json_decref(source->omitted[i].items);
+    }
     free((void *)source->people);
     free(source->conversations);
     free(source->members);
@@ -350,6 +336,7 @@ void export_source_close(struct export_source *source)
     if (source->read != NULL) {
         source->store->ops->read_end(source->read);
     }
+    chat_destroy(source->chat);
     if (source->store != NULL) {
         source->store->ops->close(source->store);
     }

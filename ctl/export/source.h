@@ -15,7 +15,9 @@
 #define EXPORT_KEY_BYTES 12 /* upper-case hex digits, the same in each export of a cluster */
 
 struct export_selection {
-    const char *user_id; /* NULL: anybody */
+    const char *hold_id; /* NULL: none */
+    const char *const *user_ids;
+    size_t user_count; /* 0: anybody */
     const char *const *channel_ids;
     size_t channel_count; /* 0: all */
     int64_t since_ms;     /* INT64_MIN and INT64_MAX: no limit */
@@ -23,6 +25,11 @@ struct export_selection {
     bool has_private;
     bool has_deleted;
 };
+
+static inline bool export_is_of_everybody(const struct export_selection *selection)
+{
+    return selection->hold_id == NULL && selection->user_count + selection->channel_count == 0;
+}
 
 /* Texts are UTF-8. */
 struct export_person {
@@ -48,6 +55,8 @@ struct export_conversation {
     uint64_t number;
     uint64_t life;
     uint64_t trimmed_sequence;
+    uint64_t
+        gone_sequence; /* the export reads the rows after it; with -deleted also trimmed ones */
     uint64_t last_sequence;
     int64_t first_ms; /* of its oldest message; 0: it has none */
     bool is_archived;
@@ -63,11 +72,30 @@ struct export_counts {
     uint64_t people;
     uint64_t messages;
     uint64_t deleted_messages; /* of `messages` */
+    uint64_t expired_messages; /* of `deleted_messages` */
+    uint64_t stand_ins;
     uint64_t files;
     uint64_t file_bytes;
-    uint64_t missing_files;
-    uint64_t limited_members;  /* left out of a list */
-    uint64_t trashed_channels; /* left out */
+};
+
+/* What an export can leave out. manifest.c has the reasons. */
+enum export_omission {
+    OMITTED_TRASHED_CHANNELS,
+    OMITTED_OLDEST_MESSAGES, /* counts conversations */
+    OMITTED_OUTSIDE_RANGE,
+    OMITTED_DELETED_MESSAGES,
+    OMITTED_EARLIER_VERSIONS, /* counts messages */
+    OMITTED_DELETED_FILES,
+    OMITTED_FILES_IN_BUCKET,
+    OMITTED_LOST_FILES,
+    OMITTED_LIMITED_MEMBERS,
+    OMISSION_COUNT,
+};
+
+#define EXPORT_OMITTED_ITEMS_MAX 10000
+struct export_omitted {
+    uint64_t count;
+    json_t *items; /* texts that name the first of them; may be NULL */
 };
 
 /* Starts zeroed, with `selection` set. */
@@ -76,6 +104,7 @@ struct export_source {
     struct backup_file backup;
     struct store *store;
     struct store_read *read;
+    struct chat *chat; /* on the same store, for the rules that the export shares with the nodes */
     struct export_person **people;
     size_t person_count;
     size_t person_capacity;
@@ -89,6 +118,10 @@ struct export_source {
     size_t member_count;
     size_t member_capacity;
     struct export_counts counts;
+    struct export_omitted omitted[OMISSION_COUNT];
+    struct export_objects *objects; /* NULL: there is no cluster to ask for files in S3 */
+    struct export_sums *sums;       /* while the export is written */
+    bool is_hold_incomplete;        /* so the export has looked for its conversations itself */
     uint64_t steps;
     bool has_failed;
 };
@@ -105,6 +138,15 @@ bool export_source_has_memory(struct export_source *source, bool has_memory);
 /* Fails if a signal has asked the program to end. */
 void export_source_check_stop(struct export_source *source);
 
+/* Counts something that is left out, and notes its name. */
+void export_source_omit(struct export_source *source, enum export_omission kind, const char *format,
+                        ...) __attribute__((format(printf, 3, 4)));
+static inline uint64_t export_count_missing_files(const struct export_source *source)
+{
+    return source->omitted[OMITTED_FILES_IN_BUCKET].count +
+           source->omitted[OMITTED_LOST_FILES].count;
+}
+
 /* Returns a copy that is UTF-8, for free(); NULL after a failure. */
 char *export_copy_text(struct export_source *source, struct bytes text);
 void export_make_key(const struct export_source *source, struct bytes name,
@@ -112,10 +154,20 @@ void export_make_key(const struct export_source *source, struct bytes name,
 
 /* Returns a view until the next read; empty if there is no such record. */
 struct bytes export_source_get(struct export_source *source, struct record_key key);
-/* Returns a new reference to a row that is not trimmed; NULL after a failure. */
+/* Returns a new reference to a row after gone_sequence; NULL after a failure. */
 struct message *export_source_read_row(struct export_source *source,
                                        const struct export_conversation *conversation,
                                        uint64_t sequence);
+
+struct export_walk {
+    const struct record_type *type;
+    struct record_key prefix;
+    struct record_key key; /* empty before the first record */
+    struct key_parts parts;
+    struct bytes value; /* a view until the next read */
+};
+/* Advances to the next record of the type with that prefix. */
+bool export_source_next(struct export_source *source, struct export_walk *walk);
 
 /* Returns NULL if the id is unknown. */
 struct export_person *export_source_find_person(const struct export_source *source,
@@ -125,16 +177,5 @@ struct export_person *export_source_person(struct export_source *source, struct 
 /* Replaces source->members. */
 void export_source_read_members(struct export_source *source,
                                 const struct export_conversation *conversation);
-
-enum export_file_state {
-    EXPORT_FILE_PRESENT,
-    EXPORT_FILE_DELETED, /* its message has outlived it */
-    EXPORT_FILE_MISSING, /* it is only in S3 */
-};
-enum export_file_state export_source_find_file(struct export_source *source,
-                                               const struct message_file *file);
-/* Copies and counts a present file. A failure to write is left in the error indicator of `out`. */
-void export_source_copy_file(struct export_source *source, const struct message_file *file,
-                             FILE *out);
 
 #endif

@@ -4,6 +4,8 @@
 #include "export/zip_writer.h"
 
 #include "base/thread.h"
+#include "export/files.h"
+#include "export/sums.h"
 
 #include <archive.h>
 #include <archive_entry.h>
@@ -136,6 +138,7 @@ static void add_piece(struct zip_writer *zip, struct bytes data, int64_t entry_b
     buf_append(&zip->filled, &piece, sizeof(piece));
     buf_append(&zip->filled, path, piece.path_bytes);
     buf_append(&zip->filled, data.data, data.size);
+    export_sums_add(zip->source, data);
     zip->has_header = true;
     if (zip->filled.size >= BATCH_BYTES) {
         start_batch(zip);
@@ -153,6 +156,7 @@ void zip_writer_drain(struct zip_writer *zip)
 void zip_writer_end_entry(struct zip_writer *zip)
 {
     add_piece(zip, buf_bytes(&zip->text), (int64_t)zip->text.size);
+    export_sums_end_file(zip->source, buf_text(&zip->path));
     buf_reset(&zip->text);
     buf_reset(&zip->path);
     zip->has_header = false;
@@ -170,7 +174,7 @@ void zip_writer_add_file(struct zip_writer *zip, const struct message_file *file
     add_piece(zip, (struct bytes){0}, file->size_bytes);
     FILE *out = fopencookie(zip, "w", (cookie_io_functions_t){.write = add_file_data});
     if (export_source_has_memory(zip->source, out != NULL)) {
-        export_source_copy_file(zip->source, file, out);
+        export_files_copy(zip->source, file, out);
     }
     if (out != NULL) {
         (void)fclose(out); /* add_piece() has reported any failure */

@@ -161,6 +161,9 @@ static void set_names(struct slack *slack, struct source_person *person, const c
 static void read_user(void *context, const json_t *user)
 {
     struct slack *slack = context;
+    if (reader_is_set(user, "is_stand_in")) {
+        return;
+    }
     const json_t *profile = member(user, "profile");
     struct source_person *person = reader_person(slack->source, reader_string(user, "id"));
     if (person != NULL && !person->is_unlisted && slack->workspace[0] != '\0') {
@@ -480,7 +483,8 @@ static void read_message(void *context, const json_t *record)
                                           NULL};
     struct slack *slack = context;
     const char *subtype = reader_string(record, "subtype");
-    if (is_one_of(subtype, notices) || is_one_of(subtype, changes)) {
+    if (is_one_of(subtype, notices) || is_one_of(subtype, changes) ||
+        reader_is_set(record, "is_stand_in")) {
         reader_skip(slack->source,
                     is_one_of(subtype, notices) ? "join and leave notices"
                                                 : "earlier versions and deleted messages",
@@ -598,7 +602,9 @@ static void describe_channel(struct slack *slack, const json_t *record)
     /* Only raftogramctl export writes this. */
     channel->display_name = reader_keep(slack->source, reader_string(record, "display_name"));
     channel->is_archived = reader_is_set(record, "is_archived");
-    channel->creator = reader_find_person(slack->source, reader_string(record, "creator"));
+    if (!reader_is_set(record, "is_creator_assumed")) {
+        channel->creator = reader_find_person(slack->source, reader_string(record, "creator"));
+    }
     reader_check_memory(slack->source, !buf_failed(&topic) && !buf_failed(&purpose));
     buf_finish(&topic);
     buf_finish(&purpose);

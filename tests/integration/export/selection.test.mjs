@@ -2,14 +2,13 @@
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
-import { existsSync, mkdirSync, readFileSync, readdirSync, statSync, symlinkSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, readdirSync, statSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { BUILD } from '../lib/cluster.mjs';
 import { ctl } from '../lib/ctl.mjs';
 import { Company, everythingIn, messagesIn, readFolder } from '../lib/exports.mjs';
 import { EPOCH, said } from '../lib/imports.mjs';
-import { MockS3 } from '../lib/s3.mjs';
 
 const FORMATS = ['slack', 'html'];
 const KEPT = ['=kept-file', '=kept-first', '=kept-name', '=kept-reaction', '=kept-second'];
@@ -61,22 +60,18 @@ test('the flags select conversations and times', async () => {
   await selects([], ['=early', '=middle', '=late', '=visible']);
   await selects(['-private'], ['=early', '=middle', '=late', '=visible', '=direct']);
   await selects(['-private', '-user', 'cyd'], ['=direct']);
-  await selects(['-private', '-user', 'ann'], ['=visible']);
+  await selects(['-private', '-user', 'ann'], ['=direct', '=visible']);
+  await selects(['-private', '-user', 'cyd', '-user', 'old'], ['=direct', '=early', '=middle', '=late']);
   await selects(['-user', 'cyd'], []);
   await selects(['-private', '-channel', direct, '-channel', 'held'], ['=direct', '=visible']);
-  await selects(['-since', at(10), '-before', at(20)], ['=middle']);
+  await selects(['-since', at(10), '-before', at(20)], ['=early', '=middle']);
+  await selects(['-since', at(20), '-before', at(21)], ['=late']);
 });
 
 test('an export of all conversations says if it lacks the private ones', async () => {
   for (const flags of [[], ['-user', 'cyd']]) assert.match((await run('slack', ...flags)).stderr, /-private adds them/);
   for (const flags of [['-private'], ['-channel', 'held']])
     assert.doesNotMatch((await run('slack', ...flags)).stderr, /-private/);
-});
-
-test('a reply says that its root is outside the range', async () => {
-  const range = ['-since', at(10), '-before', at(20)];
-  assert.equal(messagesIn((await run('slack', ...range)).files, 'dated')[0].thread_ts, `${EPOCH}.000000`);
-  assert.match(everythingIn((await run('html', ...range)).files), /thread of message \d+, which is not in this export/);
 });
 
 test('a channel in the trash is reported, unless it is named or -deleted is given', async () => {
@@ -148,7 +143,10 @@ test('mistakes get an error that says what to do, and leave nothing', async () =
     [['-channel', direct], 1, /is a private conversation: add -private/],
     [['-channel', 'held', '-channel', 'nowhere'], 1, /no channel with the id nowhere/],
     [['-user', 'anne'], 1, /anne has no account/],
-    [['-user', 'ann', '-user', 'bob'], 2, /-user is given more than once/],
+    [['-user', 'ann', '-user', 'anne'], 1, /anne has no account/],
+    [['-hold', 'cold'], 1, /no hold with the id cold/],
+    [['-hold', 'case', '-user', 'ann'], 2, /cannot have -user or -channel/],
+    [['-hold', 'case', '-channel', 'held'], 2, /cannot have -user or -channel/],
     [['-since', at(5), '-before', at(5)], 2, /-since must be earlier than -before/],
     [['-format', 'json'], 2, /-format is slack or html, not json/],
     [['-backup', damaged], 1, /damaged|checksum/],
@@ -193,28 +191,3 @@ for (const format of FORMATS) {
     assert.deepEqual([status, readdirSync(folder)], [1, []]);
   });
 }
-
-test('files in S3 are counted as missing, unless the backup was fetched', async (t) => {
-  const store = await MockS3.start();
-  const other = await Company.start({ extra: (_, dir) => `${store.section()}\nbackups: {dir: ${dir}/series}` });
-  t.after(() => other.target.team.destroy().finally(() => store.destroy()));
-  await other.attach('ann', 'a', 'with a file', { 'far.txt': 'in the bucket' });
-  await other.by('boss', 'SetHold', { holdId: 'case', channelIds: ['a'] });
-  const targetSequence = await other.attach('ann', 'a', '', { 'gone.txt': '=kept-file' });
-  await other.say('ann', 'a', '', { kind: 'DELETE', targetSequence });
-  await other.target.run(['backup', 'now']);
-  const fetched = other.newPath();
-  await ctl(['backup', 'fetch', 'latest', fetched, '-config', other.node.configPath]);
-  for (const format of FORMATS) {
-    const { counts, stderr, files, path } = await other.export(format, [], { code: 4 });
-    assert.deepEqual([counts.files, counts.missingFiles, existsSync(path)], [0, 1, true]);
-    assert.match(stderr, /backup fetch/);
-    assert.match(everythingIn(files), /far\.txt/);
-    const whole = everythingIn((await other.export(format, ['-backup', fetched])).files);
-    assert.match(whole, /in the bucket/);
-    assert.doesNotMatch(whole, /gone\.txt|=kept/);
-    assert.match(everythingIn((await other.export(format, ['-backup', fetched, '-deleted'])).files), /=kept-file/);
-  }
-  const { stdout } = await ctl(['backup', 'export', fetched, '-all']);
-  assert.deepEqual([stdout.match(/"type":"object"/g).length, stdout.includes('gone.txt')], [1, false]);
-});

@@ -101,6 +101,7 @@ test('the import also gives an archived channel, an empty one, and the replies t
   assert.deepEqual([await empty.texts('closed', bob), await empty.texts('silent', bob)], [['the reply'], []]);
   const { channels } = await empty.call('ListChannels', { prefix: 'closed' }, bob);
   assert.ok(channels[0].isArchived);
+  assert.doesNotMatch(JSON.stringify(await empty.call('ListUsers', {}, bob)), /stand-in|slackbot/i);
 });
 
 test('a reply outside a thread joins the thread of its target, and stays in the channel', async () => {
@@ -141,6 +142,29 @@ test('the zip has the layout and the markup of Slack', () => {
   assert.deepEqual(root.reactions[0], { name: '+1', count: 2, users: [userId('ann'), userId('bob')] });
   assert.doesNotMatch(everythingIn(files), /first wording|oops/);
   assert.deepEqual([counts.messages, counts.files, counts.fileBytes], [TEXTS.length + 9, 2, 200000]);
+});
+
+// From mmetl's Precheck() and AddPostToThreads(), and Rocket.Chat's SlackImporter.
+test('the zip has what the importers of Mattermost and Rocket.Chat need', async () => {
+  const channelId = 'beheaded';
+  await company.by('boss', 'CreateChannel', { channelId });
+  const roots = [await company.say('ann', channelId, 'purged'), await company.say('ann', channelId, 'withdrawn')];
+  for (const targetSequence of roots) await company.say('bob', channelId, 'reply', { targetSequence, inThread: true });
+  await company.say('ann', channelId, '', { kind: 'DELETE', targetSequence: roots[1] });
+  await company.by('boss', 'PurgeChannel', { channelId, upToSequence: roots[0] });
+  const { files, counts } = await company.export('slack', ['-private']);
+  const list = (name) => JSON.parse(files.get(`${name}.json`));
+  const users = new Set(list('users').map(({ id }) => id));
+  assert.deepEqual(list('integration_logs'), []);
+  assert.ok(counts.standIns >= 2);
+  for (const { name, creator } of ['channels', 'groups', 'mpims'].flatMap(list)) {
+    assert.ok(users.has(creator), name);
+    const imported = new Set();
+    for (const { ts, thread_ts = ts, user, subtype } of messagesIn(files, name)) {
+      assert.ok(users.has(user) && [undefined, 'thread_broadcast'].includes(subtype), `${name} ${ts}`);
+      assert.ok(imported.add(ts).has(thread_ts), `${name} ${ts}`);
+    }
+  }
 });
 
 test('messages of one millisecond get their own ts, and a long day and binary payloads stay whole', async () => {

@@ -1,5 +1,7 @@
 // A small company for the tests of `raftogramctl export`, and readers of what that writes.
+import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
+import { createHash } from 'node:crypto';
 import { readFileSync, readdirSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import { ctl } from './ctl.mjs';
@@ -10,6 +12,8 @@ export const OPTIONS = {
   size: 1,
   extra: 'files: {quota: 64MiB}',
   auth: `    talker: {channels: {"*": [read, send]}, conversations: [create]}
+    archivist: {cluster: [backup]}
+    clerk: {cluster: [users]}
     boss: {channels: {"*": [read, send, create, moderate, manage]}, cluster: [status, operate, backup, users], conversations: [create, manage]}
 `,
 };
@@ -39,6 +43,14 @@ export const messagesIn = (files, folder) =>
 
 /** All paths and contents as one text. @param {Map<string, Buffer>} files */
 export const everythingIn = (files) => [...files].flat().join('\n');
+
+/** Checks that SHA256SUMS lists every other file. @param {Map<string, Buffer>} files */
+function checkSums(files) {
+  const lines = [...files]
+    .filter(([path]) => path !== 'SHA256SUMS')
+    .map(([path, data]) => `${createHash('sha256').update(data).digest('hex')}  ${path}`);
+  assert.deepEqual(String(files.get('SHA256SUMS')).split('\n').sort(), ['', ...lines].sort());
+}
 
 export class Company {
   /** @param {object} [options] more of those of Cluster */
@@ -92,6 +104,8 @@ export class Company {
     const { stdout, stderr } = await (flags.includes('-backup')
       ? ctl(words, options)
       : this.target.run(words, options));
-    return { path, stderr, counts: JSON.parse(stdout), files: (format === 'slack' ? readZip : readFolder)(path) };
+    const files = (format === 'slack' ? readZip : readFolder)(path);
+    checkSums(files);
+    return { path, stderr, counts: JSON.parse(stdout), files, manifest: JSON.parse(files.get('export.json')) };
   }
 }

@@ -289,6 +289,33 @@ static void test_a_command_is_as_before_once_its_event_is_removed(void **state)
     buf_finish(&again);
 }
 
+static int copy_detail(void *context, const struct admin_event *event)
+{
+    buf_append(context, event->detail.data, event->detail.size);
+    return 0;
+}
+
+static void test_an_export_is_an_event_if_its_selection_is_text(void **state)
+{
+    static const struct bytes selections[] = {{"", 0}, {"a\0b", 3}, {"\xff", 1}, {"hold=a", 6}};
+    struct fixture fixture;
+    fixture_open(&fixture);
+    for (unsigned i = 0; i < 4; i++) {
+        const struct command command = {.kind = COMMAND_EXPORT, .value = selections[i]};
+        assert_int_equal(
+            apply_with(&fixture, command, (struct admin_event){.is_conditional = 1}, i),
+            i == 3 ? COMMAND_OK : COMMAND_REFUSED);
+    }
+    struct buf details = {0};
+    bool has_more;
+    assert_int_equal(chat_walk_admin_events(fixture.chat, &(struct admin_event_cursor){0}, 10,
+                                            copy_detail, &details, &has_more),
+                     0);
+    assert_bytes(buf_bytes(&details), "hold=a");
+    buf_finish(&details);
+    fixture_close(&fixture);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -301,6 +328,7 @@ int main(void)
         cmocka_unit_test(test_only_a_success_has_an_event),
         cmocka_unit_test(test_only_a_command_that_may_repeat_is_deduplicated),
         cmocka_unit_test(test_a_command_is_as_before_once_its_event_is_removed),
+        cmocka_unit_test(test_an_export_is_an_event_if_its_selection_is_text),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
