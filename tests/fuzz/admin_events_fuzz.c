@@ -1,5 +1,6 @@
 /* Commands with any bytes as their admin event, applied by two replicas. Both must have one event
- * for each success, at most. Some entries set the organization from those bytes.
+ * for each success, at most. Some entries set the organization from those bytes, or record an
+ * export with them.
  *
  * An entry takes a byte that chooses its command, a size, and that many bytes. */
 #include "base/check.h"
@@ -40,7 +41,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     replicas_init(&replicas);
     size_t count = 0;
     for (uint64_t index = 1; index <= ENTRIES_MAX && input.left > 0; index++) {
-        const uint8_t choice = take_u8(&input) % 3;
+        const uint8_t choice = take_u8(&input) % 4;
         uint8_t memory[UINT8_MAX];
         const struct bytes any = {memory, take_u8(&input)};
         for (size_t i = 0; i < any.size; i++) {
@@ -50,6 +51,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
             {.kind = COMMAND_KV_SET, .key = {"k", 1}, .event = any},
             {.kind = COMMAND_DELETE_CHANNEL, .channel_id = {"missing", 7}, .event = any},
             {.kind = COMMAND_ORGANIZATION, .value = any},
+            {.kind = COMMAND_EXPORT, .value = any},
         };
         command_encode(&commands[choice], &replicas.entry);
         replicas_apply(&replicas, index);

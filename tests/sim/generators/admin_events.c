@@ -31,6 +31,11 @@ void team_describe_event(struct bytes command, struct buf *out)
                                   .target = decoded.channel_id,
                                   .list = is_of_admin ? EVENTS_OF_ADMINS : EVENTS_OF_MEMBERS},
             out);
+    } else if (decoded.kind == COMMAND_EXPORT) {
+        admin_event_encode(&(struct admin_event){.method = bytes_of_text("Export"),
+                                                 .list = EVENTS_OF_ADMINS,
+                                                 .is_conditional = 1},
+                           out);
     }
 }
 

@@ -12,6 +12,7 @@ extern const struct generator channels_generator;
 extern const struct generator cluster_generator;
 extern const struct generator emoji_generator;
 extern const struct generator erasure_generator;
+extern const struct generator export_generator;
 extern const struct generator guests_generator;
 extern const struct generator group_channels_generator;
 extern const struct generator groups_generator;
@@ -52,5 +53,6 @@ const struct generator *const team_generators[] = {
     &streams_generator,        &views_generator,         &tokens_generator,
     &retention_generator,      &holds_generator, /* those below get the coverage after an entry */
     &preservation_generator,   &attachments_generator,   &provisioning_generator,
-    &group_channels_generator, &activity_generator,      NULL,
+    &group_channels_generator, &activity_generator,
+    &export_generator,         NULL,
 };
