@@ -50,6 +50,9 @@ static const struct method_case {
     {DISPATCH_GET_PRESENCE, "{\"channelId\":\"a\"}", AUTH_READ},
     {DISPATCH_SEND_SIGNAL, "{\"channelId\":\"a\"}", AUTH_SEND},
     {DISPATCH_BACKUP, "", AUTH_BACKUP}, /* test_a_backup_needs_its_right */
+    /* These two: tests/integration/accounts/access.test.mjs. */
+    {DISPATCH_BACKUP_FILES, "", AUTH_BACKUP},
+    {DISPATCH_EXPORT, "", AUTH_BACKUP},
     {DISPATCH_VERIFY, "",
      AUTH_STATUS}, /* it waits for seconds: tests/integration/cluster/backup.test.mjs */
     {DISPATCH_UPDATE_CHANNEL, "{\"channelId\":\"a\"}", AUTH_MANAGE | AUTH_CREATE},
@@ -136,8 +139,6 @@ static const struct method_case {
     {DISPATCH_MOVE_FILES, "", AUTH_OPERATE},
     {DISPATCH_OWN_FILES, "", AUTH_OPERATE},
     {DISPATCH_VERIFY_FILES, "", AUTH_OPERATE},
-    {DISPATCH_BACKUP_FILES, "", AUTH_BACKUP},
-    {DISPATCH_EXPORT, "", AUTH_BACKUP},
     {DISPATCH_SET_PREFERENCE, "{\"key\":\"theme\"}", 0},
     {DISPATCH_LIST_PREFERENCES, "{}", 0},
     {DISPATCH_SUGGEST_USER_ID, "{}", 0},
