@@ -559,8 +559,9 @@ bool sim_team_apply(struct sim *sim, raft_index index, struct bytes data, uint64
 /* Compares the node with the generators' models, if it has applied all of the team's commands. */
 void sim_team_compare(struct sim_node *node);
 /* What the team's commands mean for the other clients' channels. A new hold covers those too, until
- * its backfill is complete. An age of 0 keeps for ever. */
+ * it is complete, which before format 14 also stops trims. An age of 0 keeps for ever. */
 bool sim_team_covers_all(const struct sim *sim);
+bool sim_team_stops_trims(const struct sim *sim);
 uint64_t sim_team_public_age_ms(const struct sim *sim, int64_t now_ms);
 
 /* ---- node_sim_jobs.c ---- */

@@ -9,9 +9,7 @@
 #include "chat/channels/channel_walk.h"
 #include "chat/holds/hold.h"
 
-#ifndef PARTICIPANTS_MAX /* the simulator has a smaller bound */
 #define PARTICIPANTS_MAX 2048
-#endif
 
 /* A set of people. It owns no memory, and is empty while `entry_count` is 0. */
 struct participants {

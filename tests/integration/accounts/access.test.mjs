@@ -170,6 +170,7 @@ const TABLE = {
     SetHold: { right: 'users', request: { holdId: 'case', userIds: ['nobody'] }, on: unary },
     ReleaseHold: { right: 'users', request: { holdId: 'case' }, on: unary },
     ListHolds: { right: 'users', request: {}, on: unary },
+    GetHold: { right: 'users', request: { holdId: 'case' }, on: unary },
     SetOrganization: { right: 'users', request: {}, on: unary },
     GetOrganization: { right: null, request: {}, on: unary },
     GetLogo: { right: null, request: {}, on: unary },

@@ -438,6 +438,7 @@ const LISTS = {
 const ELSEWHERE = [
   'SetHold',
   'ListHolds',
+  'GetHold',
   'SetGroup',
   'DeleteGroup',
   'ListGroups',

@@ -30,7 +30,15 @@ after(() => team.destroy());
 const call = (who, method, request) => team.grpc(follower, users[who], method, request, { isSteady: true });
 const say = (who, channelId, text, more) => call(who, 'SendMessage', { channelId, payload: base64(text), ...more });
 const create = async (channelId, more) => (await call('max', 'CreateChannel', { channelId, ...more })).channelId;
-const hold = (holdId, more) => call('root', 'SetHold', { holdId, name: 'A case', ...more });
+const get = (holdId) => call('root', 'GetHold', { holdId });
+async function hold(holdId, more) {
+  await call('root', 'SetHold', { holdId, name: 'A case', ...more });
+  await until('the hold to be complete', async () => (await get(holdId)).isComplete);
+}
+async function countsOf(holdId) {
+  const { conversationCount, keptMessageCount, keptFileCount } = await get(holdId);
+  return [conversationCount, keptMessageCount, keptFileCount].map(Number);
+}
 const release = (holdId) => call('root', 'ReleaseHold', { holdId });
 const purge = (who, channelId) => outcomeOf(call(who, 'PurgeChannel', { channelId, upToSequence: 1000 }));
 const texts = async (channelId, who = 'max') =>
@@ -38,8 +46,9 @@ const texts = async (channelId, who = 'max') =>
 const becomes = (channelId, expected, who) =>
   until(`${expected} in ${channelId}`, async () => `${await texts(channelId, who)}` === `${expected}`);
 
-test('a hold covers where its people are, come or write, also after they leave', async () => {
-  for (const id of ['before', 'later', 'written', 'left-early', 'other']) await create(id);
+test('a hold covers where its people are, were, come or write, also after they leave', async () => {
+  for (const id of ['before', 'later', 'written', 'left-early', 'wrote-early', 'other']) await create(id);
+  await say('ann', 'wrote-early', 'hello');
   await call('ann', 'JoinChannel', { channelId: 'before' });
   await call('ann', 'JoinChannel', { channelId: 'left-early' });
   await call('ann', 'LeaveChannel', { channelId: 'left-early' });
@@ -49,8 +58,10 @@ test('a hold covers where its people are, come or write, also after they leave',
   await say('ann', 'written', 'hello');
   for (const channelId of ['before', 'later', 'written']) await call('ann', 'LeaveChannel', { channelId });
 
-  for (const id of ['before', 'later', 'written']) assert.equal(await purge('root', id), ON_HOLD, id);
-  for (const id of ['left-early', 'other']) assert.equal(await purge('root', id), 'OK', id);
+  for (const id of ['before', 'later', 'written', 'left-early', 'wrote-early'])
+    assert.equal(await purge('root', id), ON_HOLD, id);
+  assert.equal(await purge('root', 'other'), 'OK');
+  assert.deepEqual(await countsOf('people'), [6, 0, 0]);
   assert.equal(await purge('max', 'written'), FORBIDDEN);
   assert.equal(await outcomeOf(call('max', 'DeleteChannel', { channelId: 'written' })), FORBIDDEN);
   assert.equal(await outcomeOf(call('root', 'DeleteChannel', { channelId: 'written' })), ON_HOLD);
@@ -60,10 +71,34 @@ test('a hold covers where its people are, come or write, also after they leave',
   assert.equal(await purge('root', 'before'), ON_HOLD, 'a change of the hold keeps what it has covered');
   await hold('second', { userIds: ['ann'] });
   await release('people');
-  assert.equal(await purge('root', 'before'), 'OK', 'she had left before the second hold');
+  assert.equal(await purge('root', 'before'), ON_HOLD, 'she had left before the second hold');
   assert.equal(await outcomeOf(call('root', 'DeleteChannel', { channelId: direct })), ON_HOLD);
   await release('second');
   assert.equal(await outcomeOf(call('root', 'DeleteChannel', { channelId: direct })), 'OK');
+  assert.equal(await outcomeOf(get('second')), 'NOT_FOUND HOLD_NOT_FOUND');
+});
+
+test('the admin events of a hold name whom and what it has gained and lost', async () => {
+  const many = [];
+  for (let i = 0; i < 30; i++) many.push(await create(`${'long'.repeat(50)}-${i}`));
+  await hold('events', { userIds: ['ann', 'bob'], channelIds: [await create('a, b')] });
+  await hold('events', { userIds: ['bob', 'cy'] });
+  await hold('events', { userIds: ['bob', 'cy'], channelIds: many });
+  await hold('events', { userIds: ['bob'] });
+  await release('events');
+  const { events } = await call('root', 'ListAdminEvents', {});
+  const details = events.filter(({ target }) => target === 'events').map(({ detail }) => detail);
+  details.reverse();
+  assert.deepEqual(
+    [details[0], details[1], details.at(-1)],
+    [
+      'addedUsers=ann,bob addedChannels=a%2C%20b',
+      'addedUsers=cy removedUsers=ann removedChannels=a%2C%20b',
+      'removedUsers=bob',
+    ],
+  );
+  const added = details.slice(2).flatMap((detail) => /^addedChannels=(\S+)$/.exec(detail)?.[1].split(',') ?? []);
+  assert.deepEqual(added, many);
 });
 
 test('a hold follows a channel that is made private, and names what it does not find', async () => {
@@ -78,10 +113,13 @@ test('a hold follows a channel that is made private, and names what it does not 
   assert.equal(await outcomeOf(release('moved')), 'NOT_FOUND HOLD_NOT_FOUND');
 });
 
-test('limits, the trash and deleted files wait for the end of the hold', async () => {
+test('limits hide messages as anywhere, and the trash and purged files wait for the end of the hold', async () => {
   const channelIds = [await create('limited', { retention: { maxMessages: 1 } }), await create('trashed')];
   await hold('waiting', { channelIds: [...channelIds, await create('files')] });
-  for (const text of ['one', 'two']) await say('bob', 'limited', text);
+  const expired = await upload(follower, 'limited', 'expired', { headers: users.bob });
+  await say('bob', 'limited', 'one', { fileIds: [expired.fileId] });
+  await say('bob', 'limited', 'two');
+  await say('bob', 'trashed', 'in the trash');
   await call('max', 'TrashChannel', { channelId: 'trashed' });
   await call('max', 'TrashChannel', { channelId: await create('uncovered') });
   const attach = async (text) => {
@@ -91,16 +129,21 @@ test('limits, the trash and deleted files wait for the end of the hold', async (
   const [deleted, purged] = [await attach('deleted'), await attach('purged')];
   const status = async ({ fileId }) => (await download(follower, fileId, users.bob)).status;
   await say('bob', 'files', '', { kind: 'DELETE', targetSequence: deleted.sequence });
+  const counted = async () => (await call('root', 'ListFileUsage', {})).users[0].fileCount;
+  await until('the expired file to leave the share', async () => Number(await counted()) === 1);
   const { fileCount, heldFileCount } = await call('root', 'DeleteUserFiles', { userId: 'bob' });
   const trash = async () => (await call('max', 'ListTrash', {})).channels.length;
   await until('the uncovered channel to go', async () => (await trash()) === 1);
 
   assert.deepEqual([Number(fileCount), Number(heldFileCount)], [0, 1]);
-  assert.deepEqual(await texts('limited'), ['one', 'two']);
+  assert.deepEqual(await texts('limited'), ['two']);
   assert.deepEqual(await texts('files'), ['purged']);
-  assert.deepEqual([await status(deleted), await status(purged)], [404, 200]);
+  assert.deepEqual([await status(deleted), await status(expired), await status(purged)], [404, 404, 200]);
+  assert.deepEqual(await countsOf('waiting'), [3, 3, 3]);
+  await hold('overlapping', { channelIds: ['files'] });
+  assert.deepEqual(await countsOf('waiting'), [3, 2, 1]);
+  await release('overlapping');
   await release('waiting');
-  await becomes('limited', ['two']);
   await until('the file to go', async () => (await status(purged)) === 404);
   await until('the trash to empty', async () => (await trash()) === 0);
 });
@@ -118,6 +161,7 @@ test('a named person cannot be erased, and the erasure of another waits where it
   await until('the erasure to wait', async () => (await waiting()) === 'dee');
   await becomes('free', []);
   assert.deepEqual(await texts('kept'), ['words']);
+  assert.deepEqual(await countsOf('erasure'), [1, 1, 0]);
   await release('erasure');
   await becomes('kept', []);
   assert.equal(await waiting(), '');

@@ -11,7 +11,7 @@ import { base64, textOf } from '../lib/conversations.mjs';
 import { ctl } from '../lib/ctl.mjs';
 import { download, post, upload } from '../lib/files.mjs';
 
-const SECRETS = ['zebra first', 'zebra edited', 'zebra attached', 'zebra streamed'];
+const SECRETS = ['zebra first', 'zebra edited', 'zebra attached', 'zebra streamed', 'zebra expired'];
 const people = {};
 let team;
 let node;
@@ -57,8 +57,10 @@ before(async () => {
 });
 after(() => team.destroy());
 
-test('a deleted message, its edits, its file and a streamed answer are kept, and no reader sees them', async () => {
+test('a deleted message, its edits, its file, a streamed answer and an expired one are kept, and no reader sees them', async () => {
   const { fileId } = await upload(node, 'held', SECRETS[2], { headers: people.ann });
+  await call('root', 'CreateChannel', { channelId: 'short', retention: { maxMessages: 1 } });
+  for (const text of [SECRETS[4], 'newest']) await say('ann', 'short', text);
   const first = await say('ann', 'held', SECRETS[0], { fileIds: [fileId], mentioned: { userIds: ['bob'] } });
   await say('ann', 'held', SECRETS[1], { kind: 'EDIT', targetSequence: first.sequence });
   const answer = await say('bot', 'held', 'zebra', { isStreaming: true });

@@ -48,17 +48,20 @@ test('each kind has its age, which takes the newest message too, as the preview 
   const count = async (channelId) =>
     (await call('ReadHistory', { channelId, beforeSequence: 100 })).messages.filter((m) => textOf(m) === 'hello')
       .length;
+  await call('SendMessage', { channelId: ids[3], kind: 'REACTION', targetSequence: 1, payload: base64('+1') });
+  await call('SendMessage', { channelId: ids[3], kind: 'EDIT', targetSequence: 1, payload: base64('edited') });
+  await call('SetPinned', { channelId: ids[3], sequence: 2, isPinned: true });
   await call('SetHold', { holdId: 'case', userIds: ['ann'] });
+  const hold = () => call('GetHold', { holdId: 'case' });
+  await until('the hold to be complete', async () => (await hold()).isComplete);
 
   const preview = await call('PreviewRetentionPolicy', { directMaxAgeMs: DAY_MS, privateMaxAgeMs: 8 * DAY_MS });
   assert.deepEqual(
-    [preview.conversationCount, preview.messageCount, preview.heldConversationCount].map(Number),
-    [1, 2, 1],
+    [preview.conversationCount, preview.messageCount, preview.pinCount, preview.heldConversationCount].map(Number),
+    [2, 4, 1, 1],
   );
   await set({ directMaxAgeMs: 1, privateMaxAgeMs: DAY_MS, delayMs: 1 });
-  await until('the notes to go', async () => (await count(ids[3])) === 0);
-  assert.deepEqual(await Promise.all(ids.map(count)), [2, 2, 2, 0]);
-  await call('ReleaseHold', { holdId: 'case' });
-  await until('the conversation to empty', async () => (await count(ids[2])) === 0);
+  await until('the direct messages to go', async () => (await count(ids[2])) + (await count(ids[3])) === 0);
   assert.deepEqual(await Promise.all(ids.map(count)), [2, 2, 0, 0]);
+  assert.equal(Number((await hold()).keptMessageCount), 2);
 });

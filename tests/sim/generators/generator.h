@@ -112,6 +112,10 @@ bool team_is_from_owner(const struct team_entry *entry, const struct channel_inf
 /* Calls `each` for the channel's messages after `after`. */
 void team_walk_messages(struct chat *chat, const struct channel_info *channel, uint64_t after,
                         void (*each)(void *context, const struct message *message), void *context);
+/* The same for all that the store has, also the trimmed ones that a hold keeps. */
+void team_walk_stored_messages(struct chat *chat, const struct channel_info *channel,
+                               void (*each)(void *context, const struct message *message),
+                               void *context);
 /* Returns one of the newest sequences of the draft's channel; 0 if it never had one. */
 uint64_t team_recent_sequence(const struct team_draft *draft);
 

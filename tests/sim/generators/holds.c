@@ -1,6 +1,7 @@
 /* Sets, changes and releases holds, and ends them all after the healing. The model has what each
- * hold covers: its channels, and those that one of its people is in, enters or writes in. It goes
- * by members and messages, never by the node's traces. preservation.c checks what that means. */
+ * hold covers: its channels, and those that one of its people is in, enters or writes in. From
+ * format 14 on, their past counts too. It goes by members and messages, never by the node's traces.
+ * preservation.c checks what that means. */
 #include "generators/holds.h"
 
 #include "chat/holds/hold.h"
@@ -20,10 +21,15 @@ struct model {
         unsigned channels;
         unsigned visited[TEAM_PEOPLE];
         unsigned doubtful;
+        unsigned searched; /* the people whose past is in `visited` */
     } holds[HOLDS];
     unsigned moved; /* the public channel that was made private */
+    /* Whether or not they were on hold. The store may have forgotten the first, but not a join. */
+    unsigned ever_present[TEAM_PEOPLE];
+    unsigned ever_joined[TEAM_PEOPLE];
     /* As the reference has them. */
-    bool is_backfilling;
+    bool has_searches;
+    bool is_incomplete;
     bool is_sweeping;
     bool is_cleaning; /* after the move: joins of the public channel are left */
 };
@@ -67,7 +73,7 @@ bool team_may_be_covered(const struct sim *sim, int channel)
     for (int i = 0; i < HOLDS; i++) {
         doubtful |= model->holds[i].doubtful;
     }
-    return model->is_backfilling || has(doubtful, channel) || team_is_covered(sim, channel);
+    return model->is_incomplete || has(doubtful, channel) || team_is_covered(sim, channel);
 }
 
 bool team_may_wait(const struct sim *sim, int channel)
@@ -79,7 +85,13 @@ bool team_may_wait(const struct sim *sim, int channel)
 bool sim_team_covers_all(const struct sim *sim)
 {
     const struct model *model = sim->team != NULL ? team_model(sim, &holds_generator) : NULL;
-    return model != NULL && model->is_backfilling;
+    return model != NULL && model->is_incomplete;
+}
+
+bool sim_team_stops_trims(const struct sim *sim)
+{
+    const struct model *model = sim->team != NULL ? team_model(sim, &holds_generator) : NULL;
+    return model != NULL && model->is_incomplete && !model->has_searches;
 }
 
 /* ---- commands ---- */
@@ -150,6 +162,7 @@ static enum command_outcome follow_set(struct model *model, struct modelled_hold
             return COMMAND_USER_NOT_FOUND;
         }
         after.people |= 1u << person;
+        after.searched |= hold->searched & 1u << person;
         after.visited[person] = hold->visited[person];
     }
     for (struct bytes id; account_list_next(&change.items, &id);) {
@@ -234,17 +247,58 @@ static bool is_present(const struct team_entry *entry, int person, int channel)
     return writing.is_found || team_is_in_channel(entry, person, channel);
 }
 
-static void follow_hold(struct modelled_hold *hold, const struct team_entry *entry)
+static void note_participant(void *context, const struct message *message)
+{
+    struct writing *writing = context;
+    if (message->kind == MESSAGE_JOINED || message->kind == MESSAGE_LEFT) {
+        writing->is_found |= bytes_equal(message_payload(message), writing->user_id);
+    } else if (message->kind != MESSAGE_DELETE && !message->is_from_hook) {
+        note_writer(context, message);
+    }
+}
+
+/* Returns the set of channels in which the store shows the person. */
+static unsigned find_past(const struct model *model, const struct team_entry *entry, int person)
+{
+    unsigned channels = model->ever_joined[person];
+    for (int i = 0; i < TEAM_CHANNELS; i++) {
+        struct writing writing = {team_person_id(person), false};
+        team_walk_stored_messages(entry->reference, &entry->after->channels[i], note_participant,
+                                  &writing);
+        channels |= (unsigned)writing.is_found << i;
+    }
+    return channels;
+}
+
+/* Returns the set of channels in which the person is, or has written with this entry. */
+static unsigned follow_person(struct model *model, const struct team_entry *entry, int person)
+{
+    unsigned present = 0;
+    model->ever_joined[person] = follow_channels(model->ever_joined[person], entry);
+    for (int i = 0; i < TEAM_CHANNELS; i++) {
+        if (entry->after->channels[i].number != 0 && is_present(entry, person, i)) {
+            present |= 1u << i;
+            model->ever_joined[person] |=
+                (unsigned)(i < TEAM_PUBLIC_CHANNELS && team_is_in_channel(entry, person, i)) << i;
+        }
+    }
+    model->ever_present[person] = follow_channels(model->ever_present[person], entry) | present;
+    return present;
+}
+
+static void follow_hold(const struct model *model, struct modelled_hold *hold,
+                        const struct team_entry *entry, const unsigned present[TEAM_PEOPLE])
 {
     hold->channels = follow_channels(hold->channels, entry);
     hold->doubtful = follow_channels(hold->doubtful, entry);
     for (int person = 0; person < TEAM_PEOPLE; person++) {
         unsigned *visited = &hold->visited[person];
         *visited = follow_channels(*visited, entry);
-        for (int i = 0; has(hold->people, person) && i < TEAM_CHANNELS; i++) {
-            if (entry->after->channels[i].number != 0 && !has(*visited, i)) {
-                *visited |= (unsigned)is_present(entry, person, i) << i;
-            }
+        *visited |= has(hold->people, person) ? present[person] : 0;
+        if (model->has_searches && has(hold->people & ~hold->searched, person)) {
+            *visited |= find_past(model, entry, person);
+            hold->doubtful |= model->ever_present[person];
+            hold->searched |= 1u << person;
         }
     }
 }
@@ -262,15 +316,24 @@ static void follow(void *context, const struct team_entry *entry)
     if (entry->command.kind == COMMAND_HOLD) {
         follow_change(model, entry);
     }
+    if (entry->command.kind == COMMAND_COVERAGE && sim_one_in(entry->sim, 16)) {
+        sim_faults_interrupt_leader(entry->sim); /* the next one must search again */
+    }
+    unsigned present[TEAM_PEOPLE];
+    for (int person = 0; person < TEAM_PEOPLE; person++) {
+        present[person] = follow_person(model, entry, person);
+    }
+    model->has_searches = chat_command_format(entry->reference) >= COMMAND_EVIDENCE_FORMAT;
     for (int i = 0; i < HOLDS; i++) {
-        follow_hold(&model->holds[i], entry);
+        follow_hold(model, &model->holds[i], entry, present);
         if (model->is_cleaning && model->holds[i].people != 0) {
             model->holds[i].doubtful |= 1u << TEAM_MOVED_CHANNEL;
         }
     }
     model->moved |= from != TEAM_NONE ? 1u << from : 0;
     model->is_cleaning = has_any(entry->reference, RECORD_PREFIX(move_cleanup_record));
-    model->is_backfilling = has_any(entry->reference, RECORD_PREFIX(hold_backfill_record));
+    model->is_incomplete = has_any(entry->reference, RECORD_PREFIX(hold_backfill_record)) ||
+                           has_any(entry->reference, RECORD_PREFIX(hold_search_record));
     model->is_sweeping =
         team_is_found(chat_get_record(entry->reference, RECORD_KEY(hold_sweep_record), NULL));
 }
@@ -283,7 +346,7 @@ static const char *find_open(const void *context, const struct team_state *state
             return "a hold is not released, because the jobs do not rest";
         }
     }
-    return model->is_sweeping || model->is_backfilling ? "the job of holds has not ended" : NULL;
+    return model->is_sweeping || model->is_incomplete ? "the job of holds has not ended" : NULL;
 }
 
 const struct generator holds_generator = {

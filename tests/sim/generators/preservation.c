@@ -1,5 +1,5 @@
 /* What holds promise, whatever the command. After each entry, every message, version and attached
- * file that a covered channel had is still there, readable or preserved. Nothing is preserved
+ * file that a covered channel had is still there, readable, kept or preserved. Nothing is preserved
  * elsewhere, once the leader's sweep has ended. */
 #include "chat/files/file_queries.h"
 #include "chat/holds/hold.h"
@@ -97,7 +97,7 @@ static void read_contents(struct chat *chat, const struct channel_info *info, st
     CHECK(info->last_sequence <= TEAM_SEQUENCE_MAX);
     out->last_sequence = info->last_sequence;
     memset(out->items, 0, (info->last_sequence + 1) * sizeof(out->items[0]));
-    team_walk_messages(chat, info, 0, note_message, &survey);
+    team_walk_stored_messages(chat, info, note_message, &survey);
     while (team_is_found(chat_next_record(chat, &prefix, &key, &value))) {
         note_copy(&survey, buf_bytes(&value));
     }

@@ -1,6 +1,6 @@
 /* Sets the organization's retention policy. The model has the ages that apply at each time. A trim
- * must take exactly the messages that they or a channel's own limit name, unless a hold covers it.
- * After the healing, the leader must trim what has waited. */
+ * must take exactly the messages that they or a channel's own limit name, also under a hold from
+ * format 14 on. After the healing, the leader must remove what has waited or was kept. */
 #include "chat/retention/retention.h"
 #include "generators/holds.h"
 
@@ -98,8 +98,9 @@ static void check_trim(const struct model *model, const struct team_entry *entry
 {
     const struct channel_info *before = &entry->before->channels[channel];
     const uint64_t first = entry->after->channels[channel].first_sequence;
-    const bool has_waited =
-        first == before->first_sequence && team_may_be_covered(entry->sim, channel);
+    const bool has_waited = chat_command_format(entry->reference) < COMMAND_EVIDENCE_FORMAT &&
+                            first == before->first_sequence &&
+                            team_may_be_covered(entry->sim, channel);
     if (before->number != 0 && !has_waited &&
         first != first_kept(model, before, channel, entry->command.timestamp_ms)) {
         sim_violation(entry->sim, "entry %llu has trimmed channel %d wrongly",
@@ -163,6 +164,9 @@ static const char *find_open(const void *context, const struct team_state *state
     const int64_t now_ms = model->now_ms != 0 ? find_reached_ms(model) : 0;
     for (int i = 0; now_ms != 0 && i < TEAM_CHANNELS; i++) {
         const struct channel_info *info = &state->channels[i];
+        if (info->kept_count > 0) {
+            return "a channel keeps trimmed messages for no hold";
+        }
         if (info->number != 0 && first_kept(model, info, i, now_ms) > info->first_sequence) {
             return "a channel is over its limit, or has messages that the policy deletes";
         }

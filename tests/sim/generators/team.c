@@ -131,7 +131,8 @@ bool team_is_from_owner(const struct team_entry *entry, const struct channel_inf
 void team_walk_messages(struct chat *chat, const struct channel_info *channel, uint64_t after,
                         void (*each)(void *context, const struct message *message), void *context)
 {
-    const struct channel_key key = channel_kept_key_of(channel);
+    struct channel_key key = channel_kept_key_of(channel);
+    key.reads_kept = true;
     if (after + 1 < channel->first_sequence) {
         after = channel->first_sequence - 1;
     }
@@ -145,6 +146,15 @@ void team_walk_messages(struct chat *chat, const struct channel_info *channel, u
         after = page->last_sequence;
         page_unref(page);
     }
+}
+
+void team_walk_stored_messages(struct chat *chat, const struct channel_info *channel,
+                               void (*each)(void *context, const struct message *message),
+                               void *context)
+{
+    struct channel_info stored = *channel;
+    stored.first_sequence -= channel->kept_count;
+    team_walk_messages(chat, &stored, 0, each, context);
 }
 
 uint64_t team_recent_sequence(const struct team_draft *draft)
@@ -192,10 +202,14 @@ static void compare(const struct team_replica *replica)
     }
 }
 
-static uint64_t count_messages(const struct chat *chat)
+/* Without the team's trimmed messages that a hold keeps. */
+static uint64_t count_messages(const struct sim_team *team)
 {
     struct store_meta meta;
-    chat_get_meta(chat, &meta);
+    chat_get_meta(team->reference, &meta);
+    for (int i = 0; i < TEAM_CHANNELS; i++) {
+        meta.message_count -= team->state.channels[i].kept_count;
+    }
     return meta.message_count;
 }
 
@@ -277,7 +291,7 @@ bool sim_team_apply(struct sim *sim, raft_index index, struct bytes data, uint64
         return false;
     }
     struct team_entry entry = {.sim = sim, .index = index, .reference = team->reference};
-    const uint64_t count_before = count_messages(team->reference);
+    const uint64_t count_before = count_messages(team);
     CHECK(command_decode(data, &entry.command) == 0);
     const uint64_t named_before = count_named(team->reference, entry.command.channel_ids);
     apply_to_reference(team->reference, index, data, &entry.result);
@@ -317,7 +331,7 @@ bool sim_team_apply(struct sim *sim, raft_index index, struct bytes data, uint64
         *message_count -= named_before - count_named(team->reference, entry.command.channel_ids);
         return false; /* it may name the channels of the other clients too */
     }
-    *message_count += count_messages(team->reference) - count_before;
+    *message_count += count_messages(team) - count_before;
     return true;
 }
 

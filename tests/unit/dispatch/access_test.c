@@ -187,6 +187,7 @@ static const struct method_case {
     {DISPATCH_SET_HOLD, "", AUTH_USERS}, /* these two: tests/integration/holds/ */
     {DISPATCH_RELEASE_HOLD, "", AUTH_USERS},
     {DISPATCH_LIST_HOLDS, "{}", AUTH_USERS},
+    {DISPATCH_GET_HOLD, "{\"holdId\":\"case\"}", AUTH_USERS},
     {DISPATCH_GET_ORGANIZATION, "{}", 0},
     {DISPATCH_GET_LOGO, "", 0}, /* it needs a picture: tests/integration/organization/ */
     {DISPATCH_LIST_ADMIN_EVENTS, "{}", AUTH_USERS},

@@ -2,8 +2,11 @@
  * tests/integration/holds has what callers see. */
 #include "unit/chat/private_fixture.h"
 
+#include "chat/cluster/finalize.h"
 #include "chat/files/file_queries.h"
 #include "chat/holds/coverage.h"
+#include "chat/holds/search.h"
+#include "chat/holds/tally.h"
 #include "chat/messages/records.h"
 #include "chat/record_codec.h"
 #include "chat/records/checker.h"
@@ -269,6 +272,220 @@ static void test_a_hold_that_comes_in_a_snapshot_counts_at_once(void **state)
     buf_finish(&value);
 }
 
+/* ---- from format 14 on ---- */
+
+static void apply_encoded(struct buf *encoded)
+{
+    struct command command;
+    assert_int_equal(command_decode(buf_bytes(encoded), &command), 0);
+    DONE(f, command);
+    buf_finish(encoded);
+}
+
+static void finalize(void)
+{
+    struct buf encoded = {0};
+    finalize_encode_command(COMMAND_EVIDENCE_FORMAT, &encoded);
+    apply_encoded(&encoded);
+}
+
+static struct hold_search search;
+
+/* Returns false if all holds were complete. */
+static bool take_search_step(void)
+{
+    struct buf encoded = {0};
+    const int rc = hold_search_step(f->chat, &search, &encoded);
+    assert_true(rc == 0 || rc == ERR_NOT_FOUND);
+    if (encoded.size > 0) {
+        apply_encoded(&encoded);
+    }
+    return rc == 0;
+}
+
+static void complete_holds(void)
+{
+    while (take_search_step()) {
+    }
+}
+
+static void attend(const char *who, const char *channel_id, enum attention_operation operation)
+{
+    struct command command = in(channel_id, plain(who, COMMAND_ATTEND));
+    command.operation = operation;
+    DONE(f, command);
+}
+
+static void limit_messages(const char *channel_id, uint64_t count)
+{
+    DONE(f, ((struct command){.kind = COMMAND_UPDATE_CHANNEL,
+                              .channel_id = bytes_of_text(channel_id),
+                              .has_retention = true,
+                              .retention.max_messages = count}));
+}
+
+static void trim(const char *channel_id)
+{
+    struct buf ids = {0};
+    command_trim_add(&ids, bytes_of_text(channel_id));
+    DONE(f, ((struct command){.kind = COMMAND_TRIM_CHANNELS, .channel_ids = buf_bytes(&ids)}));
+    buf_finish(&ids);
+}
+
+static struct hold_tally tally_of(const char *hold_id)
+{
+    struct hold_tally tally = {0};
+    assert_int_equal(hold_scope_create(f->chat, bytes_of_text(hold_id), &tally.scope), 0);
+    while (!tally.is_done) {
+        assert_int_equal(hold_tally_step(f->chat, &tally), 0);
+    }
+    hold_scope_destroy(tally.scope);
+    return tally;
+}
+
+static void test_finalizing_finds_the_past_of_an_existing_hold(void **state)
+{
+    static const char *const theirs[] = {"left", "wrote", "reacted", "deleted"};
+    static const char *const others[] = {"a", "read", "muted"};
+    for (size_t i = 0; i < RECORD_COUNT(theirs); i++) {
+        DONE(f, create_command(theirs[i], ""));
+    }
+    for (size_t i = 1; i < RECORD_COUNT(others); i++) {
+        DONE(f, create_command(others[i], ""));
+        DONE(f, in(others[i], saying("root", "text")));
+    }
+    attend("ann", "left", ATTENTION_JOIN);
+    attend("ann", "left", ATTENTION_LEAVE);
+    DONE(f, in("wrote", saying("ann", "text")));
+    DONE(f, in("reacted", saying("root", "text")));
+    struct command reaction = in("reacted", about("ann", MESSAGE_REACTION, 1));
+    reaction.payload = bytes_of_text("+1");
+    DONE(f, reaction);
+    DONE(f, in("deleted", saying("ann", "text")));
+    DONE(f, in("deleted", about("ann", MESSAGE_DELETE, 1)));
+    struct command mark = in("read", plain("ann", COMMAND_MARK_READ));
+    mark.sequence = 1;
+    DONE(f, mark);
+    struct command muting = in("muted", plain("ann", COMMAND_ATTEND));
+    muting.operation = ATTENTION_SET_SETTINGS;
+    muting.setting = ATTENTION_NONE;
+    DONE(f, muting);
+    DONE(f, creation(ROOM, LIST("root\0ann"), 0));
+    DONE(f, removal("root", "ann"));
+    const struct channel_info room = seen_by(f, "root");
+
+    bool is_paused;
+    DONE(f, hold("case", LIST("ann"), NONE));
+    assert_false(is_covered(life_of("wrote")));
+    assert_int_equal(chat_holds_pause_expiry(f->chat, &is_paused), 0);
+    assert_true(is_paused);
+    finalize();
+    assert_int_equal(chat_holds_pause_expiry(f->chat, &is_paused), 0);
+    assert_false(is_paused);
+    assert_true(is_covered(life_of("a")));
+    complete_holds();
+    for (size_t i = 0; i < RECORD_COUNT(theirs); i++) {
+        assert_true(is_covered(life_of(theirs[i])));
+    }
+    for (size_t i = 0; i < RECORD_COUNT(others); i++) {
+        assert_false(is_covered(life_of(others[i])));
+    }
+    assert_true(is_covered(channel_info_life(&room)));
+    assert_int_equal(tally_of("case").conversation_count, RECORD_COUNT(theirs) + 1);
+}
+
+static void test_a_person_who_is_added_during_a_search_gets_another(void **state)
+{
+    finalize();
+    DONE(f, in("a", saying("root", "text")));
+    DONE(f, create_command("long", ""));
+    for (int i = 0; i < WALK_STEP_BUDGET; i++) {
+        DONE(f, in("long", saying("somebody", "text")));
+    }
+    DONE(f, hold("case", LIST("ann"), NONE));
+    assert_true(take_search_step());
+    assert_true(search.is_in_pass);
+    DONE(f, hold("case", LIST("ann\0root"), NONE));
+    complete_holds();
+    assert_true(is_covered(life_of("a")));
+    assert_false(is_covered(life_of("long")));
+}
+
+static void test_a_malformed_coverage_is_refused(void **state)
+{
+    const struct coverage_change changes[] = {{.traces = bytes_of_text("short")},
+                                              {.hold_ids = bytes_of_text("unterminated")}};
+    finalize();
+    for (size_t i = 0; i < RECORD_COUNT(changes); i++) {
+        buf_reset(&value);
+        coverage_change_encode(&changes[i], &value);
+        NO_EFFECT_OF(f, ((struct command){.kind = COMMAND_COVERAGE, .value = buf_bytes(&value)}),
+                     COMMAND_REFUSED);
+    }
+}
+
+static void test_trimmed_messages_are_kept_until_the_last_hold_ends(void **state)
+{
+    finalize();
+    DONE(f, in("a", saying("ann", "gone before")));
+    DONE(f, in("a", saying("ann", "stored")));
+    limit_messages("a", 1);
+    flush(f);
+    DONE(f, hold("case", NONE, LIST("a")));
+    DONE(f, in("a", saying("root", "trimmed before its flush")));
+    DONE(f, in("a", about("root", MESSAGE_DELETE, 3)));
+    DONE(f, in("a", saying("root", "newest")));
+    flush(f);
+    assert_int_equal(find_channel(f, "a").first_sequence, 5);
+    assert_int_equal(find_channel(f, "a").kept_count, 3);
+    assert_int_equal(tally_of("case").message_count, 2);
+
+    DONE(f, hold("next", LIST("ann"), NONE)); /* only a kept message leads to the channel */
+    complete_holds();
+    assert_int_equal(tally_of("case").message_count, 0);
+    DONE(f, release("case"));
+    trim("a");
+    assert_int_equal(tally_of("next").message_count, 2);
+    DONE(f, release("next"));
+    trim("a");
+    assert_int_equal(find_channel(f, "a").kept_count, 0);
+    struct store_meta meta;
+    chat_get_meta(f->chat, &meta);
+    assert_int_equal(meta.message_count, 1);
+}
+
+static void test_the_texts_that_a_bot_has_replaced_are_kept(void **state)
+{
+    static const struct stream_piece pieces[] = {
+        {.text = {" draft", 6}},
+        {PIECE_REPLACES_TEXT, .text = {"other", 5}},
+        {PIECE_REPLACES_TEXT, .text = {"other words", 11}},
+    };
+    struct command answer = in("a", saying("bot", "first"));
+    answer.extras = (struct bytes){"s\1", 2};
+    answer.has_rich_extras = true;
+    finalize();
+    ACCEPT(f, new_bot("bot", "bot"));
+    DONE(f, hold("case", NONE, LIST("a")));
+    DONE(f, answer);
+    for (size_t i = 0; i < RECORD_COUNT(pieces); i++) {
+        buf_reset(&value);
+        stream_change_encode(&(struct stream_change){STREAM_APPEND, bytes_of_text("a"),
+                                                     .sequence = 1, .size_bytes = 100,
+                                                     .piece = pieces[i]},
+                             &value);
+        DONE(f, ((struct command){
+                    .kind = COMMAND_STREAM, .guard = answer.guard, .value = buf_bytes(&value)}));
+    }
+    struct command edit = in("a", about("bot", MESSAGE_EDIT, 1));
+    edit.payload = bytes_of_text("final");
+    DONE(f, edit);
+
+    buf_reset(&value);
+    assert_int_equal(chat_list_streamed_texts(f->chat, life_of("a"), 1, &value), 0);
+    assert_true(bytes_equal(buf_bytes(&value), LIST("first draft\0other words")));
+}
+
 #define HOLDS_TEST(test) cmocka_unit_test_setup_teardown(test, open_fixture, check_and_close)
 
 int main(void)
@@ -284,6 +501,11 @@ int main(void)
         HOLDS_TEST(test_a_deletion_that_would_copy_too_much_is_refused),
         HOLDS_TEST(test_a_deleted_answer_keeps_the_text_that_it_had_grown_to),
         cmocka_unit_test(test_a_hold_that_comes_in_a_snapshot_counts_at_once),
+        HOLDS_TEST(test_finalizing_finds_the_past_of_an_existing_hold),
+        HOLDS_TEST(test_a_person_who_is_added_during_a_search_gets_another),
+        HOLDS_TEST(test_a_malformed_coverage_is_refused),
+        HOLDS_TEST(test_trimmed_messages_are_kept_until_the_last_hold_ends),
+        HOLDS_TEST(test_the_texts_that_a_bot_has_replaced_are_kept),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
