@@ -7,6 +7,7 @@ import { Team, bearer } from '../lib/accounts.mjs';
 import { ChannelModel } from '../lib/attention_model.mjs';
 import { until } from '../lib/cluster.mjs';
 import { base64, openStream } from '../lib/conversations.mjs';
+import { randomOf } from '../lib/random.mjs';
 
 const SEEDS = (process.env.RAFTOGRAM_SEEDS ?? '1 2 3').split(' ').map(Number);
 const STEPS = 150;
@@ -27,15 +28,6 @@ const sweptAfter = (timeMs) =>
     const metrics = await (await fetch(`http://${leader.http}/metrics`, { headers: team.operator })).text();
     return 1000 * Number(/^raftogram_job_last_success\w*\{name="upkeep"\} (\S+)/m.exec(metrics)[1]) > timeMs;
   });
-
-function randomOf(seed) {
-  let state = seed * 7919;
-  const below = (count) => {
-    state = (Math.imul(state, 1103515245) + 12345) >>> 0;
-    return (state >>> 12) % count;
-  };
-  return { below, pick: (list) => list[below(list.length)] };
-}
 
 function draft({ below }) {
   const userIds = PEOPLE.filter(() => below(6) === 0);
