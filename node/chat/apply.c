@@ -327,8 +327,8 @@ void chat_apply_end(struct chat *chat)
         chat_freeze(chat, chat->spare);
         chat->spare = NULL;
         chat->is_freeze_wanted = false;
-        pthread_cond_signal(&chat->frozen);
     }
+    pthread_cond_signal(&chat->frozen); /* chat_swap_store() waits for it too */
     struct generation *active = chat->overlay.active;
     int urgency = (int)chat_urgency(chat);
     bool is_newly_due = urgency > active->urgency_told;

@@ -383,6 +383,11 @@ int chat_swap_store(struct chat *chat, struct chat_backing *from, struct store *
         chat->backing = backing;
         /* What apply reads next, it reads from the new store. */
         chat->overlay.epoch++;
+        /* Its last user closes the old store, and waits while the kernel frees the whole file. That
+         * must not be the batch that is being applied. */
+        if (chat->is_batch_open) {
+            pthread_cond_wait(&chat->frozen, &chat->lock);
+        }
         pthread_mutex_unlock(&chat->lock);
         known_ids_begin_again(&chat->known_ids);
         atomic_store(&chat->is_store_ours, true);

@@ -2,6 +2,7 @@
 #include "chat/deletions.h"
 
 #include "chat/apply_base.h"
+#include "chat/assistants/assistant.h"
 #include "chat/attention/preferences.h"
 #include "chat/emoji/emoji.h"
 #include "chat/groups/group.h"
@@ -17,6 +18,7 @@
  * come and go although nobody deletes anything. */
 static const struct record_type *const content_types[] = {
     &file_record,
+    &assistant_thread_record,
     &preserved_stream_record,
     &file_chunk_record,
     &preserved_message_record,

@@ -24,11 +24,14 @@
 #define QUIET_NS (5 * NS_PER_S)          /* without an erasure, before the work begins */
 #define SETTLING_NS_MAX (600 * NS_PER_S) /* so that a stream of erasures does not put it off */
 /* A node claims a turn for so long before it takes one, so that it has heard the others. */
-#define NOTICE_NS_MIN (250 * NS_PER_MS)
-#define NOTICE_NS_MAX (2 * NS_PER_S)
-#define SHORT_PERIOD_PARTS 32 /* neither that nor QUIET_NS takes more than one of them */
-#define REST_NS_MIN (15 * NS_PER_S)
+#define NOTICE_NS (2 * NS_PER_S)
+#define REST_NS_MIN (15 * NS_PER_S) /* after a failure */
 #define REST_NS_MAX (3600 * NS_PER_S)
+/* With a short defaults.erase_within, the quiet time, the notice and the rest shrink to such a part
+ * of it, but not below these. */
+#define SHORT_PERIOD_PARTS 32
+#define SHORT_NOTICE_NS (250 * NS_PER_MS)
+#define SHORT_REST_NS (2 * NS_PER_S)
 #define INDEXING_NS_MIN NS_PER_S /* until the indexer has counted what it lacks */
 #define INDEXING_NS_MAX (3600 * NS_PER_S)
 
@@ -309,9 +312,15 @@ static bool has_news(const struct disk_erasure *erasure)
 
 static bool is_our_turn(const struct disk_erasure *erasure, uint64_t now_ns)
 {
-    const uint64_t notice_ns = MIN(MAX(part_of_period_ns(erasure), NOTICE_NS_MIN), NOTICE_NS_MAX);
+    const uint64_t notice_ns = MIN(MAX(part_of_period_ns(erasure), SHORT_NOTICE_NS), NOTICE_NS);
     return erasure->claim == ERASURE_WAITS && now_ns >= erasure->claimed_ns + notice_ns &&
            erasure_turns_is_ours(&erasure->turns, erasure->dispatch, erasure->due_ms, now_ns);
+}
+
+static bool has_rested(const struct disk_erasure *erasure, uint64_t now_ns)
+{
+    const uint64_t limit_ns = MAX(part_of_period_ns(erasure), SHORT_REST_NS);
+    return now_ns >= erasure->step_ns + MIN(MAX(erasure->rest_ns, REST_NS_MIN), limit_ns);
 }
 
 static void advance(struct disk_erasure *erasure, uint64_t now_ns)
@@ -326,8 +335,7 @@ static void advance(struct disk_erasure *erasure, uint64_t now_ns)
         work(erasure);
     } else if (step == DISK_ERASURE_INDEXING && is_index_rebuilt(erasure, now_ns)) {
         enter(erasure, DISK_ERASURE_IDLE);
-    } else if (step == DISK_ERASURE_RESTING &&
-               now_ns >= erasure->step_ns + MAX(erasure->rest_ns, REST_NS_MIN)) {
+    } else if (step == DISK_ERASURE_RESTING && has_rested(erasure, now_ns)) {
         enter(erasure, DISK_ERASURE_SETTLING);
     }
 }
