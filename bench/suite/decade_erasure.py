@@ -1,4 +1,4 @@
-"""The row `erasure` of the section `decade`: sends while the node erases its disk, as defaults.erase_within has it do."""
+"""The row `erasure` of the section `decade`: sends while the node erases deleted data from its disk."""
 
 import secrets
 import time
