@@ -147,15 +147,24 @@ export const withoutOrphans = (tail, firstSequence) =>
 
 /**
  * An edit does not say whether it has destroyed the earlier texts. An author's own is taken to have done so, until the
- * next read tells. That spares apps' edits with layouts, which seldom do and come often.
- * @type {(message: StoredMessage, edit: StoredMessage | undefined) => StoredMessage}
+ * next read tells. Returns the last such edit of each message.
+ * @type {(tail: Tail, messages: StoredMessage[]) => Map<string, StoredMessage>}
  */
-function afterEdit(message, edit) {
-  const isEarlier = edit && Number(message.sequence) < Number(edit.sequence);
-  if (!isEarlier || authorOf(message) !== authorOf(edit)) return message;
+function rewritesIn(tail, messages) {
+  const edits = messages.filter(({ kind, isDeleted, isStreamEnd }) => kind === 'EDIT' && !isDeleted && !isStreamEnd);
+  const all = edits.length > 0 ? allOf(tail) : [];
+  const isOwn = (/** @type {StoredMessage} */ edit) =>
+    authorOf(all.find(({ sequence }) => sequence === edit.targetSequence) ?? edit) === authorOf(edit);
+  return new Map(edits.filter(isOwn).map((edit) => [edit.targetSequence, edit]));
+}
+
+/** @type {(message: StoredMessage, edit: StoredMessage | undefined) => StoredMessage} */
+function rewritten(message, edit) {
+  if (!edit || Number(message.sequence) >= Number(edit.sequence)) return message;
   if (message.kind === 'EDIT') return erased(message);
-  const { text, payload, mentioned } = edit;
-  return { ...message, text, payload, mentioned, layout: undefined, isRewritten: true };
+  const { text, payload, mentioned, buttons, layout } = edit;
+  const isUnchanged = Boolean(layout) && text === message.text; // an app has changed its metadata, which gets no mark
+  return { ...message, text, payload, mentioned, buttons, layout, isRewritten: message.isRewritten || !isUnchanged };
 }
 
 /**
@@ -167,18 +176,13 @@ export function extended(tail, messages) {
   const start = messages.findIndex(({ sequence }) => Number(sequence) === lastOf(tail) + 1);
   if (start < 0) return tail;
   const deleted = new Set(messages.filter(({ kind }) => kind === 'DELETE').map(({ targetSequence }) => targetSequence));
-  const edits = new Map(
-    messages
-      .slice(start)
-      .filter(({ kind, isDeleted, isStreamEnd, layout }) => kind === 'EDIT' && !isDeleted && !isStreamEnd && !layout)
-      .map((edit) => [edit.targetSequence, edit]),
-  );
   const rest = { ...NO_PAGE, messages: [...tail.rest.messages, ...messages.slice(start)] };
+  const edits = rewritesIn({ ...tail, rest }, messages.slice(start));
   const next = mapped({ ...tail, rest }, (message) => {
     const subject = message.kind === 'EDIT' ? message.targetSequence : message.sequence;
     return deleted.has(message.sequence) || deleted.has(subject)
       ? erased(message)
-      : afterEdit(message, edits.get(subject));
+      : rewritten(message, edits.get(subject));
   });
   return rest.messages.length > ENTRIES ? rebased(next) : next;
 }

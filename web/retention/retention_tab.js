@@ -79,7 +79,7 @@ const isFinalized = ({ eraseWithinMs }) => Number(eraseWithinMs) > 0;
 /** @type {(count: number, known: Policies) => string} */
 const holdsText = (count, known) =>
   isFinalized(known)
-    ? t('Conversations on hold among them: {count}. Their messages disappear too, but are kept for exports.', {
+    ? t('Holds cover {count} of these conversations. Their messages disappear too, but are kept for exports.', {
         count: numberText(count),
       })
     : tn(

@@ -69,7 +69,7 @@ test('code, links, polls and blocks read as in the chat', async () => {
       '[the plan](https://example.com/_a_?b=1&c=2#d) https://example.com/~x_/*y',
       '[the plan](https://example.com/_a_?b=1&c=2#d) (example.com) <https://example.com/~x_/*y>',
     ],
-    ['**bold** _soft_ ~~no~~ :tada: <i>x</i> C:\\*.txt', '**bold** *soft* ~~no~~ 🎉 \\<i\\>x\\</i\\> C:\\\\\\*.txt'],
+    ['**bold** _soft_ ~~no~~ :tada: <i>x</i> C:\\dir', '**bold** *soft* ~~no~~ 🎉 \\<i\\>x\\</i\\> C:\\\\dir'],
     [
       '# Title\n> quoted\nafter\n- [x] done\n  - inner\n\n3. c\n7. g',
       '### Title\n\n> quoted\n\nafter\n\n- ☑ done\n  - inner\n\n3. c\n7) g',

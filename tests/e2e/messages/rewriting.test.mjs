@@ -4,6 +4,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { until } from '../../integration/lib/cluster.mjs';
 import { exposeApp, say } from '../lib/browser.mjs';
+import { act, menuLabels } from '../lib/message_actions.mjs';
 import { RETRY, interceptCalls, office, see } from '../lib/office.mjs';
 
 const scene = office();
@@ -18,7 +19,8 @@ const keptText = (page, channelId) =>
     channelId,
   );
 const storedText = (page) => page.evaluate(() => JSON.stringify({ ...localStorage, ...sessionStorage }));
-const versionButtons = (page) => page.locator('#messages [data-action=versions]');
+const rowIn = (page) => page.locator('#messages > li').first();
+const offersHistory = async (page) => (await menuLabels(rowIn(page))).includes('Earlier versions');
 
 async function openExposed(client, hash) {
   const page = await scene.open(client, hash);
@@ -42,8 +44,7 @@ test('an edit leaves no earlier text in the cluster, in a reader’s history or 
   const pages = [await openExposed(scene.ann, '#edits'), await openExposed(scene.bob, '#edits')];
   const [author, reader] = pages;
   for (const page of pages) await until('the copy', async () => (await keptText(page, 'edits')).includes('secret two'));
-  await reader.hover('#messages .message');
-  await versionButtons(reader).dispatchEvent('click');
+  await act(rowIn(reader), 'Earlier versions');
   await see(reader, '#versions-list', 'secret one');
 
   await editLast(author, 'harmless');
@@ -52,13 +53,13 @@ test('an edit leaves no earlier text in the cluster, in a reader’s history or 
   for (const page of pages) {
     await until('a clean copy', async () => /^(?!.*secret).*harmless/.test(await keptText(page, 'edits')));
     await see(page, '#messages .text', 'harmless edited');
-    await versionButtons(page).waitFor({ state: 'detached' });
+    await until('no history', async () => !(await offersHistory(page)));
   }
 
   await send(scene.ann, 'edits', 'kept beside it', { kind: 'EDIT', targetSequence });
   await reader.reload();
   await see(reader, '#messages .text', 'kept beside it edited');
-  await versionButtons(reader).dispatchEvent('click');
+  await act(rowIn(reader), 'Earlier versions');
   assert.deepEqual(await reader.locator('#versions-list .text').allTextContents(), ['harmless', 'kept beside it']);
 });
 
@@ -74,7 +75,7 @@ test('before the upgrade is finalized, an edit is stored as a plain one', async 
   });
   await see(page, '#messages', 'first');
   await editLast(page, 'second');
-  await versionButtons(page).waitFor({ state: 'attached' });
+  await until('the history', () => offersHistory(page));
   assert.deepEqual(
     (await history('early')).map(({ text }) => text),
     ['first', 'second'],
@@ -102,7 +103,7 @@ test('a poll says that it was changed after votes, although its earlier text is 
   await send(scene.ann, 'polls', '📊 Ship?\n1️⃣ No\n2️⃣ Yes', { kind: 'EDIT', targetSequence, erasesEarlier: true });
   const page = await scene.open(scene.bob, '#polls');
   await see(page, '.poll-note', 'Changed after people had voted');
-  assert.equal(await versionButtons(page).count(), 0);
+  assert.equal(await page.locator('button.poll-note').count(), 0);
 });
 
 test('a thread whose first message is purged is read and continued, and the copy drops that message’s edit', async () => {

@@ -36,7 +36,7 @@ test('a policy says what it will delete before it is saved, and is taken back wi
   await press(page, 'Save', '#retention-form');
   await see(page, '#confirm-dialog', /Public channels2 daysPrivate channelsfor everDirect messages2 years/);
   await see(page, '#confirm-text', /^On .+ for good\. Conversations: 1\. Messages: about 3\./);
-  await see(page, '#confirm-text', /Pinned messages among them: 1\. Conversations on hold among them: 1\. .*kept for/);
+  await see(page, '#confirm-text', /Pinned messages among them: 1\. Holds cover 1 of these conversations\. .*kept for/);
   await scene.root.call('ReleaseHold', { holdId: 'case' }, RETRY);
   await press(page, 'Cancel', '#confirm-dialog');
   await page.locator('#retention-form [type=submit]:not([aria-disabled])').waitFor();

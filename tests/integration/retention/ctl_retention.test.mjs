@@ -9,8 +9,13 @@ import { EPOCH, Target, idOf, said, ts } from '../lib/imports.mjs';
 
 /** @type {Target} */
 let target;
+/** @type {string} of somebody who may manage channels */
+let tokenFile;
 
-before(async () => (target = await Target.start(OPTIONS)));
+before(async () => {
+  target = await Target.start(OPTIONS);
+  tokenFile = target.saveToken('boss.token', await target.team.join('boss', ['boss']));
+});
 afterEach(() => target.call('SetRetentionPolicy', {}));
 after(() => target.stop());
 
@@ -39,7 +44,7 @@ test('an age that could be misread is refused', async () => {
 });
 
 test('every age is read alike: 6m is ambiguous, and 1y is a year', async () => {
-  await target.run(['channel', 'create', 'plans']);
+  await target.run(['channel', 'create', 'plans'], { tokenFile });
   /** @type {((age: string) => string[])[]} */
   const commands = [
     (age) => ['channel', 'update', 'plans', '-max-age', age],
@@ -54,26 +59,18 @@ test('every age is read alike: 6m is ambiguous, and 1y is a year', async () => {
       const { stderr } = await target.run(command(age), { code: 2 });
       assert.match(stderr, /6m is ambiguous; write 6min for minutes, or 180d for months/);
     }
-    for (const age of ['1y', '1s']) await target.run(command(age));
+    for (const age of ['1y', '1s']) await target.run(command(age), { tokenFile });
   }
   const ages = { '1y': 365 * DAY_MS, '1w1d': 8 * DAY_MS, '6min': 360000, '1h30m': 5400000, '1m1s': 61000, '0m': 0 };
   for (const [age, ms] of Object.entries(ages)) {
-    await target.run(commands[0](age));
+    await target.run(commands[0](age), { tokenFile });
     const { stdout } = await target.run(['channel', 'info', 'plans', '-o', 'json']);
     assert.equal(JSON.parse(stdout).retention.maxAgeMs, String(ms), age);
   }
   for (const age of ['1d1y', '1m1min', 'd', '101y']) await target.run(commands[0](age), { code: 2 });
 });
 
-test('the preview names pins and holds, and show says when data leaves the disks', async () => {
-  await target.run(['channel', 'create', 'pinned']);
-  const { sequence } = await target.call('SendMessage', { channelId: 'pinned', payload: 'aGk=' });
-  await target.call('SetPinned', { channelId: 'pinned', sequence, isPinned: true });
-  await target.call('SetHold', { holdId: 'pins', channelIds: ['pinned'] });
-  const { stdout } = await run('set', 'public=1d', '-dry-run');
-  assert.match(stdout, /includes 1 pinned message\.\nLegal holds cover 1 of these .* kept for exports/);
-  await target.call('ReleaseHold', { holdId: 'pins' });
-  await target.call('DeleteChannel', { channelId: 'pinned' });
+test('show says when deleted data leaves the disks', async () => {
   assert.match((await run('show')).stdout, /leaves the nodes' disks within 7 days/);
 });
 
@@ -98,14 +95,15 @@ test('it says what it will delete and when, and asks first', async () => {
   const messages = [said('ann', 1, 'old'), said('ann', 2, 'old too'), said('ann', YESTERDAY, 'new')];
   await target.import(target.slack({ users: ['ann'], channels: { news: { messages }, held: { messages } } }));
   await target.call('SetHold', { holdId: 'case', channelIds: ['held'] });
-  const summary = /1 year instead of forever\s+On 20\S+, this deletes about 2 messages in 1 conversation [^]* 1 more/;
+  await target.call('SetPinned', { channelId: 'news', sequence: 1, isPinned: true });
+  const summary = /forever\s+On 20\S+, this deletes about 4 messages in 2 [^]* 1 pinned [^]* cover 1 of these/;
   const set = ['retention', 'set', 'public=1y', ...target.flags()];
 
   assert.match((await run('set', 'public=1y', '-dry-run')).stdout, summary);
-  assert.equal(JSON.parse((await run('set', 'public=1y', '-dry-run', '-o', 'json')).stdout).messageCount, '2');
+  assert.equal(JSON.parse((await run('set', 'public=1y', '-dry-run', '-o', 'json')).stdout).messageCount, '4');
   assert.match(await onTerminal('no', set, 1), summary);
   const { stderr } = await target.run(['retention', 'set', 'public=1y', '-delay', 'now'], { code: 2 });
-  assert.match(stderr, /At once, this deletes about 2 [^]*needs -yes/);
+  assert.match(stderr, /At once, this deletes about 4 [^]*needs -yes/);
   assert.deepEqual(await shown(), NOTHING);
 
   await onTerminal('yes', set, 0);
