@@ -1,4 +1,5 @@
 // What the detail of a hold's change or of an export names: people, channels, a period.
+import { make } from '../lib/dom.js';
 import { timeText } from '../lib/times.js';
 import { numberText, t, tParts } from '../languages/translate.js';
 import { splitDetail } from './event_words.js';
@@ -42,7 +43,7 @@ export function selectionLines(event, names) {
   const [added, removed] = [listOf('addedUsers', 'addedChannels'), listOf('removedUsers', 'removedChannels')];
   const chosen = listOf('users', 'channels');
   const unnamed = Number(valueOf('moreUsers')) + Number(valueOf('moreChannels'));
-  const timeOf = (/** @type {string} */ name) => timeText(Date.parse(valueOf(name)));
+  const timeOf = (/** @type {string} */ name) => timeText(String(Date.parse(valueOf(name))));
   const facts = [
     fields.has('hold') && t('Hold: {hold}', { hold: valueOf('hold') }),
     fields.has('since') && t('From {time}', { time: timeOf('since') }),
@@ -52,12 +53,10 @@ export function selectionLines(event, names) {
     fields.has('format') && t('Format: {format}', { format: valueOf('format') }),
   ].filter(Boolean);
   return [
-    added.length > 0 ? tParts('Added: {names}', { names: added }) : [],
-    removed.length > 0 ? tParts('Removed: {names}', { names: removed }) : [],
-    chosen.length > 0 ? tParts('Selected: {names}', { names: chosen }) : [],
+    added.length > 0 ? tParts('Added: {names}', { names: make('span', {}, ...added) }) : [],
+    removed.length > 0 ? tParts('Removed: {names}', { names: make('span', {}, ...removed) }) : [],
+    chosen.length > 0 ? tParts('Selected: {names}', { names: make('span', {}, ...chosen) }) : [],
     unnamed > 0 ? [t('Further people and channels: {count}', { count: numberText(unnamed) })] : [],
     facts.length > 0 ? [facts.join(' · ')] : [],
-  ]
-    .map((line) => line.flat())
-    .filter((line) => line.length > 0);
+  ].filter((line) => line.length > 0);
 }

@@ -589,7 +589,7 @@ export class Timeline extends EventTarget {
     if (target?.takesFocus) placeFocus(item?.element);
     if (!target?.isLink) return;
     if (item?.sequence === target.sequence) this.#mark(item);
-    else this.#notice.show(t('That message is not available. It may have been deleted.'));
+    else if (threadInAddress() !== target.sequence) this.#notice.show(t('That message is not available. It may have been deleted.')); // a thread says so itself
   }
 
   // Ends the reads for the window. Returns the number of the next one.

@@ -125,4 +125,5 @@ test('a thread whose first message is purged is read and continued, and the copy
   await page.reload();
   await see(page, '#thread', /no longer available.*an answer.*and another/);
   await see(page, '#thread-count', '2 replies');
+  assert.equal(await page.getByText('That message is not available').count(), 0);
 });
