@@ -205,6 +205,8 @@ export interface NewMessage {
   layout?: string;
   /** Of a bot's MESSAGE: it begins a streamed answer. */
   isStreaming?: boolean;
+  /** Of an EDIT of one's own message: it destroys the earlier texts. */
+  erasesEarlier?: boolean;
 }
 
 export interface Sent {

@@ -49,6 +49,7 @@ type Outgoing struct {
 	Mentioned     *Mentioned
 	InThread      bool // a reply in the thread of Target
 	AlsoInChannel bool // with InThread
+	ErasesEarlier bool // of an edit of one's own message: it destroys the earlier texts
 
 	Buttons      []*Button // of a bot's message or edit; an edit without any removes them
 	AboutChannel string    // of a bot's message in a direct channel: it is shown in that channel, to the person alone
@@ -80,6 +81,8 @@ type Message struct {
 
 	// Editor has written Payload, if that is the current text and the author has not.
 	Editor string
+	// Rewritten says that it has the content of an edit with ErasesEarlier.
+	Rewritten bool
 
 	Buttons      []*Button    // where Payload is the current text, those of the latest edit
 	Interaction  *Interaction // nil unless it is a command or a press
@@ -102,6 +105,7 @@ func messageOf(channel string, m *pb.StoredMessage) Message {
 		ThreadOnly: m.GetIsThreadOnly(), Imported: m.GetIsImported(), Buttons: m.GetButtons(),
 		Interaction: m.GetInteraction(), AboutChannel: m.GetAboutChannelId(), AboutThread: m.GetAboutThreadSequence(),
 		Layout: m.GetLayout(), Streaming: m.GetIsStreaming(), StreamEnd: m.GetIsStreamEnd(),
+		Rewritten: m.GetIsRewritten(),
 	}
 }
 

@@ -48,6 +48,7 @@ func (c *Client) send(ctx context.Context, message Outgoing, clusterID string) *
 		FileIds: slices.Clone(message.FileIDs), Mentioned: proto.CloneOf(message.Mentioned),
 		InThread: message.InThread, AlsoInChannel: message.AlsoInChannel, AboutChannelId: message.AboutChannel,
 		AboutThreadSequence: message.AboutThread, Layout: message.Layout, IsStreaming: message.Streaming,
+		ErasesEarlier: message.ErasesEarlier,
 	}
 	for _, button := range message.Buttons {
 		p.request.Buttons = append(p.request.Buttons, cmp.Or(proto.CloneOf(button), &Button{}))

@@ -28,6 +28,15 @@ describe('attention', () => {
     (await scene.call('ListInbox', { readerId: subject, unreadOnly: true })).items.map(({ text }) => text);
   const allRead = (client) => until('the marks', async () => (await unread(client)).length === 0);
 
+  scene.test('erases the earlier texts of a message', async (driver) => {
+    const client = await bot(driver);
+    const channel = await scene.channel(['root']);
+    await client.send({ channel, text: 'secret', target: 1, inThread: true });
+    await client.send({ channel, text: 'public', kind: 'EDIT', target: 2, erasesEarlier: true });
+    const [reply] = await client.call('thread', { channel, root: 1 });
+    assert.deepEqual([reply.text, reply.isRewritten], ['public', true]);
+  });
+
   scene.test('sends and reads threads', async (driver) => {
     const client = await bot(driver);
     const channel = await scene.channel(['root']);

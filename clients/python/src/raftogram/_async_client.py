@@ -109,6 +109,7 @@ class AsyncClient:
         about_channel_id: str = "",
         layout: Json = "",
         is_streaming: bool = False,
+        erases_earlier: bool = False,
         timeout: float | None = None,
     ) -> int:
         """Stores a message once, and returns its sequence. Concurrent sends are batched, and keep their order."""
@@ -118,7 +119,7 @@ class AsyncClient:
         future: asyncio.Future[int] = loop.create_future()
         request = session.sender.request(
             channel_id, payload, author_id, client_message_id, kind, target_sequence, files,
-            mentioned, in_thread, also_in_channel, buttons, about_channel_id, layout, is_streaming,
+            mentioned, in_thread, also_in_channel, buttons, about_channel_id, layout, is_streaming, erases_earlier,
         )  # fmt: skip
         session.sender.add(loop, future, request, timeout)
         return await future
@@ -140,6 +141,7 @@ class AsyncClient:
         about_channel_id: str = "",
         layout: Json = "",
         is_streaming: bool = False,
+        erases_earlier: bool = False,
         timeout: float | None = None,
     ) -> asyncio.Future[int]:
         """Queues a message, and returns a future of its sequence. It waits only if the queue is full."""
@@ -149,7 +151,7 @@ class AsyncClient:
         future: asyncio.Future[int] = loop.create_future()
         request = session.sender.request(
             channel_id, payload, author_id, client_message_id, kind, target_sequence, files,
-            mentioned, in_thread, also_in_channel, buttons, about_channel_id, layout, is_streaming,
+            mentioned, in_thread, also_in_channel, buttons, about_channel_id, layout, is_streaming, erases_earlier,
         )  # fmt: skip
         if not session.sender.add(loop, future, request, timeout):
             try:

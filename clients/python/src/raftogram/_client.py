@@ -329,13 +329,14 @@ class Client:
         about_channel_id: str = "",
         layout: Json = "",
         is_streaming: bool = False,
+        erases_earlier: bool = False,
         timeout: float | None = None,
     ) -> int:
         """Stores a message once, and returns its sequence. Concurrent sends are batched, and keep their order."""
         loop, sender = _background().loop, self._core._session.sender
         request = sender.request(
             channel_id, payload, author_id, client_message_id, kind, target_sequence, files,
-            mentioned, in_thread, also_in_channel, buttons, about_channel_id, layout, is_streaming,
+            mentioned, in_thread, also_in_channel, buttons, about_channel_id, layout, is_streaming, erases_earlier,
         )  # fmt: skip
         with _awaited() as future:
             sender.add(loop, future, request, timeout)
@@ -358,13 +359,14 @@ class Client:
         about_channel_id: str = "",
         layout: Json = "",
         is_streaming: bool = False,
+        erases_earlier: bool = False,
         timeout: float | None = None,
     ) -> concurrent.futures.Future[int]:
         """Queues a message, and returns a future of its sequence. It waits only if the queue is full."""
         loop, future, sender = _background().loop, _SendFuture(), self._core._session.sender
         request = sender.request(
             channel_id, payload, author_id, client_message_id, kind, target_sequence, files,
-            mentioned, in_thread, also_in_channel, buttons, about_channel_id, layout, is_streaming,
+            mentioned, in_thread, also_in_channel, buttons, about_channel_id, layout, is_streaming, erases_earlier,
         )  # fmt: skip
         try:
             if not sender.add(loop, future, request, timeout):

@@ -93,6 +93,8 @@ class Message:
     is_streaming: bool = dataclasses.field(default=False, kw_only=True)
     # This edit has the final text of a streamed answer, and does not count as editing it.
     is_stream_end: bool = dataclasses.field(default=False, kw_only=True)
+    # It has the content of an edit with `erases_earlier`.
+    is_rewritten: bool = dataclasses.field(default=False, kw_only=True)
 
     @property
     def text(self) -> str:
@@ -154,6 +156,7 @@ def to_message(channel_id: str, stored: pb.StoredMessage) -> Message:
         layout=stored.layout,
         is_streaming=stored.is_streaming,
         is_stream_end=stored.is_stream_end,
+        is_rewritten=stored.is_rewritten,
     )
 
 

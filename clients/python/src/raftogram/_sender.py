@@ -101,6 +101,7 @@ class Sender:
         about_channel_id: str = "",
         layout: Json = "",
         is_streaming: bool = False,
+        erases_earlier: bool = False,
     ) -> pb.SendMessageRequest:
         kind = by_name(Kind, kind) if isinstance(kind, str) else kind
         if payload is None and kind != Kind.DELETE and not files:  # protobuf would take it for an empty payload.
@@ -124,6 +125,8 @@ class Sender:
             request.about_channel_id = about_channel_id
         if layout or is_streaming:
             request.layout, request.is_streaming = json_of(layout), is_streaming
+        if erases_earlier:
+            request.erases_earlier = True
         return request
 
     def add(

@@ -53,6 +53,7 @@ type outgoing struct {
 	Target                          uint64
 	Files                           []string
 	InThread, AlsoInChannel         bool
+	ErasesEarlier                   bool
 	Mentioned                       *[]string
 	Layout                          json.RawMessage
 	IsStreaming                     bool
@@ -140,6 +141,7 @@ func describeMessage(m raftogram.Message) object {
 		"aboutThread": m.AboutThread, "layout": m.Layout, "isStreaming": m.Streaming, "isStreamEnd": m.StreamEnd,
 		"channel": m.Channel, "sequence": m.Sequence, "author": m.Author, "text": m.Text(), "id": m.ID,
 		"kind": m.Kind.String(), "target": m.Target, "isDeleted": m.Deleted, "files": files, "sender": m.Sender, "editor": m.Editor,
+		"isRewritten": m.Rewritten,
 		"isImported": m.Imported, "thread": m.Thread, "isThreadOnly": m.ThreadOnly, "mentioned": append([]string{}, m.Mentioned.GetUserIds()...),
 	}
 }

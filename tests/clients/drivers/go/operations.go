@@ -186,6 +186,7 @@ func (r *request) send(ctx context.Context, c *raftogram.Client) []object {
 			Kind: raftogram.Kind(pb.MessageKind_value[m.Kind]), Target: m.Target, FileIDs: m.Files,
 			Mentioned: mentioned, InThread: m.InThread, AlsoInChannel: m.AlsoInChannel,
 			Buttons: m.buttons(), AboutChannel: m.About, Layout: string(m.Layout), Streaming: m.IsStreaming,
+			ErasesEarlier: m.ErasesEarlier,
 		}))
 	}
 	results := []object{}

@@ -47,6 +47,7 @@ const messageOf = (channel, message) => ({
   thread: Number(message.threadSequence ?? 0),
   isThreadOnly: message.isThreadOnly,
   isImported: message.isImported,
+  isRewritten: message.isRewritten,
   mentioned: message.mentioned?.userIds ?? [],
   buttons: message.buttons ?? [],
   interaction: message.interaction && { ...message.interaction, sequence: Number(message.interaction.sequence) },

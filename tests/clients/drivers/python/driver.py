@@ -91,6 +91,7 @@ def describe(message: raftogram.Message) -> Json:
         "files": [file.file_id for file in message.files],
         "thread": message.thread_sequence,
         "isThreadOnly": message.is_thread_only,
+        "isRewritten": message.is_rewritten,
         "isImported": message.is_imported,
         "mentioned": list(message.mentioned.user_ids) if message.mentioned else [],
         "buttons": [
@@ -151,6 +152,7 @@ async def send(client: Client, messages: list[Json], timeout: float | None) -> l
             "mentioned": message.get("mentioned"),
             "in_thread": message.get("inThread", False),
             "also_in_channel": message.get("alsoInChannel", False),
+            "erases_earlier": message.get("erasesEarlier", False),
             "buttons": buttons_of(message),
             "about_channel_id": message.get("about", ""),
             "layout": message.get("layout", ""),
