@@ -6,6 +6,7 @@
 #include "chat/attention/inbox.h"
 #include "chat/attention/mention_list.h"
 #include "chat/attention/upkeep.h"
+#include "chat/messages/leftovers.h"
 #include "chat/messages/stale_records.h"
 #include "input.h"
 #include "replicas.h"
@@ -27,15 +28,23 @@ static bool encode_sweep(struct chat *chat, struct buf *out)
     struct channel_info info;
     bool has_more;
     CHECK(stale_records_add_deleted(&stale, chat, &has_more) == 0);
+    const bool has_deleted = stale.count > 0;
     for (size_t i = 0; i < 2; i++) {
         if (chat_find_channel(chat, bytes_of_text(ids[i]), &info) == 0) {
             CHECK(stale_records_add_trimmed(&stale, chat, &info, &(struct record_key){0},
                                             &has_more) == 0);
         }
     }
-    command_encode(
-        &(struct command){.kind = COMMAND_TRIM_CHANNELS, .record_keys = buf_bytes(&stale.keys)},
-        out);
+    if (has_deleted || chat_command_format(chat) < COMMAND_EVIDENCE_FORMAT) {
+        command_encode(
+            &(struct command){.kind = COMMAND_TRIM_CHANNELS, .record_keys = buf_bytes(&stale.keys)},
+            out);
+    } else {
+        const struct bytes both_ids = {"\1\0\0\0a\1\0\0\0b", 10};
+        leftovers_append_command(
+            &(struct leftovers_change){LEFTOVERS_DROP, both_ids, .items = buf_bytes(&stale.keys)},
+            out);
+    }
     buf_finish(&stale.keys);
     return stale.count > 0;
 }
@@ -75,6 +84,7 @@ static void take_entry(struct input *input, struct chat *chat, struct buf *out)
         command.message_kind = how % 2 == 0 ? MESSAGE_PLAIN : how / 2 % 4;
         command.thread = command.message_kind == MESSAGE_PLAIN && detail % 8 != 0 ? how / 8 % 3 : 0;
         command.is_moderator = true;
+        command.erases_earlier = command.message_kind == MESSAGE_EDIT && how >= 128;
         command.payload = person;
     } else if (command.kind == COMMAND_ATTEND) {
         command.operation = (uint8_t)(1 + how % ATTENTION_ARCHIVE);
@@ -93,8 +103,16 @@ static void take_entry(struct input *input, struct chat *chat, struct buf *out)
     }
     if (command.kind == COMMAND_TRIM_CHANNELS && how % 2 != 0) {
         upkeep_append_command(&(struct upkeep_change){0}, out);
+    } else if (command.kind == COMMAND_TRIM_CHANNELS && how >= 224) {
+        const uint8_t sequence[sizeof(uint64_t)] = {detail % 8};
+        leftovers_append_command(
+            &(struct leftovers_change){
+                how / 2 % 4, command.channel_id, {sequence, sizeof(sequence)}, command.sequence},
+            out);
     } else if (command.kind == COMMAND_TRIM_CHANNELS) {
-        (void)encode_sweep(chat, out);
+        if (leftovers_scan_step(chat, out) == ERR_NOT_FOUND) {
+            (void)encode_sweep(chat, out);
+        }
     } else {
         command_encode(&command, out);
     }

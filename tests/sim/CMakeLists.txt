@@ -83,6 +83,9 @@ set_tests_properties(node_sim_reads PROPERTIES TIMEOUT 600 LABELS sim_long)
 # must exercise every kind of command and every job.
 add_test(NAME node_sim_team COMMAND raftogram-sim --team --coverage --seed 15000000000 --runs 432)
 set_tests_properties(node_sim_team PROPERTIES TIMEOUT 600 LABELS sim_long)
+# From 14000000000 on, the team also rewrites its messages.
+add_test(NAME node_sim_rewrites COMMAND raftogram-sim --team --seed 14000000000 --runs 150)
+set_tests_properties(node_sim_rewrites PROPERTIES TIMEOUT 600 LABELS sim_long)
 # Seeds as ./do sim draws them: any of the above may come together.
 add_test(NAME node_sim_mixed COMMAND raftogram-sim --seed 9000000000 --runs 86)
 set_tests_properties(node_sim_mixed PROPERTIES TIMEOUT 600 LABELS sim_long)

@@ -550,6 +550,7 @@ static void apply_command(struct sim *sim, raft_index index, struct bytes data)
     case COMMAND_TRIM_CHANNELS:
         apply_trim_channels(sim, index, &command);
         break;
+    case COMMAND_LEFTOVERS: /* readers see no difference */
     case COMMAND_ACCOUNT:
     case COMMAND_ACCOUNT_EXTENDED:
     case COMMAND_FINALIZE_12:

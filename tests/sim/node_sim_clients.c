@@ -491,7 +491,10 @@ static void check_message(struct sim *sim, unsigned channel, uint64_t sequence,
                           const struct message *message, raft_index floor, const char *who)
 {
     raft_index erased = sim_check_erased_index(sim, channel, sequence);
-    if (message->is_deleted && erased != 0) {
+    const bool has_lost_target =
+        (message->kind == MESSAGE_EDIT || message->kind == MESSAGE_REACTION) &&
+        sim_check_trimmed_index(sim, channel, message->target_sequence) != 0;
+    if (message->is_deleted && (erased != 0 || has_lost_target)) {
         return;
     }
     if (erased != 0 && erased <= floor) {

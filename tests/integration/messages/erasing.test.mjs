@@ -164,7 +164,9 @@ test('no read has an earlier text, also after a crash', async () => {
 
 test("a removed member's stalled subscription gets no text from after the removal", async () => {
   const { channelId } = (await call('kay', 'CreatePrivateChannel', { name: 'Stalled', memberIds: ['bo'] })).channel;
-  const stream = team.client(node).messenger.Subscribe({ channelId }, grpc.Metadata.fromHttp2Headers(bearer(tokens.bo)));
+  const stream = team
+    .client(node)
+    .messenger.Subscribe({ channelId }, grpc.Metadata.fromHttp2Headers(bearer(tokens.bo)));
   await say('kay', channelId, 'first');
   await once(stream, 'readable', { signal: AbortSignal.timeout(20_000) });
   // More than the stream's buffers take, page by page.
@@ -210,7 +212,12 @@ test('a thread whose root is gone is read and continued on every protocol', asyn
   await say('bo', channelId, 'api', { targetSequence: 1, inThread: true });
   const { tags } = await irc.seen(/\[thread 1\] api/);
   await irc.ask(`@+draft/reply=${tags.msgid} PRIVMSG #${channelId} :irc`);
-  await callTool(node, bearer(tokens.bo), 'send_message', { channelId, text: 'mcp', targetSequence: 1, inThread: true });
+  await callTool(node, bearer(tokens.bo), 'send_message', {
+    channelId,
+    text: 'mcp',
+    targetSequence: 1,
+    inThread: true,
+  });
   const posted = await callSlack(node, tokens.bo, 'chat.postMessage', {
     channel: thread.channel,
     thread_ts: thread.ts,
@@ -221,7 +228,10 @@ test('a thread whose root is gone is read and continued on every protocol', asyn
   const texts = ['first', 'api', 'irc', 'mcp', 'slack'];
   assert.deepEqual(shown((await call('bo', 'ReadThread', { channelId, rootSequence: 1 })).messages), texts);
   const inMcp = await callTool(node, bearer(tokens.bo), 'read_thread', { channelId, rootSequence: 1 });
-  assert.deepEqual(inMcp.messages.map((/** @type {any} */ { text }) => text), texts);
+  assert.deepEqual(
+    inMcp.messages.map((/** @type {any} */ { text }) => text),
+    texts,
+  );
   const inSlack = await callSlack(node, tokens.bo, 'conversations.replies', thread);
   assert.deepEqual(inSlack.messages.map((/** @type {any} */ { text }) => text).slice(-texts.length), texts);
   await assert.rejects(say('bo', channelId, 'a quote', { targetSequence: 1 }), /TARGET_NOT_FOUND/);
@@ -245,7 +255,9 @@ test('nothing is erased before finalizing, and then also what was trimmed before
     const path = join(cluster.dir, `${backupCount++}.backup`);
     await ctl(['-addr', leader.grpc, 'backup', 'save', path]);
     const { stdout } = await ctl(['backup', 'export', path]);
-    return stdout.replace(/"payload":"(.*?)"/g, (/** @type {string} */ _, /** @type {string} */ payload) => textOf({ payload }));
+    return stdout.replace(/"payload":"(.*?)"/g, (/** @type {string} */ _, /** @type {string} */ payload) =>
+      textOf({ payload }),
+    );
   };
   await client.createChannel({ channelId });
   await client.send(message('one'));

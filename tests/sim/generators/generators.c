@@ -31,6 +31,7 @@ extern const struct generator provisioning_generator;
 extern const struct generator push_generator;
 extern const struct generator renewal_generator;
 extern const struct generator retention_generator;
+extern const struct generator rewrites_generator;
 extern const struct generator scheduled_generator;
 extern const struct generator second_factor_generator;
 extern const struct generator shares_generator;
@@ -41,18 +42,24 @@ extern const struct generator trash_generator;
 extern const struct generator views_generator;
 
 const struct generator *const team_generators[] = {
-    &accounts_generator,       &admin_events_generator,  &attention_generator,
-    &channels_generator,       &channel_names_generator, &cluster_generator,
-    &emoji_generator,          &erasure_generator,       &guests_generator,
-    &groups_generator,         &import_generator,        &mail_generator,
-    &make_private_generator,   &messages_generator,      &organization_generator,
-    &notifications_generator,  &policy_generator,        &preferences_generator,
-    &push_generator,           &renewal_generator,       &scheduled_generator,
-    &second_factor_generator,  &shares_generator,        &trash_generator,
-    &apps_generator,           &slack_generator,         &invites_generator,
-    &streams_generator,        &views_generator,         &tokens_generator,
-    &retention_generator,      &holds_generator, /* those below get the coverage after an entry */
-    &preservation_generator,   &attachments_generator,   &provisioning_generator,
-    &group_channels_generator, &activity_generator,
-    &export_generator,         NULL,
+    &accounts_generator,      &admin_events_generator,
+    &attention_generator,     &channels_generator,
+    &channel_names_generator, &cluster_generator,
+    &emoji_generator,         &erasure_generator,
+    &guests_generator,        &groups_generator,
+    &import_generator,        &mail_generator,
+    &make_private_generator,  &messages_generator,
+    &organization_generator,  &notifications_generator,
+    &policy_generator,        &preferences_generator,
+    &push_generator,          &renewal_generator,
+    &scheduled_generator,     &second_factor_generator,
+    &shares_generator,        &trash_generator,
+    &apps_generator,          &slack_generator,
+    &invites_generator,       &streams_generator,
+    &views_generator,         &tokens_generator,
+    &retention_generator,     &holds_generator, /* those below get the coverage after an entry */
+    &preservation_generator,  &attachments_generator,
+    &provisioning_generator,  &group_channels_generator,
+    &activity_generator,      &export_generator,
+    &rewrites_generator,      NULL,
 };

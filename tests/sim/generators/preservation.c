@@ -12,6 +12,7 @@
 struct item {
     uint64_t hash; /* 0: it is nowhere */
     bool is_preserved;
+    bool is_rewritten; /* a copy may have an earlier text, and then stands for it */
     bool has_file; /* with all its bytes */
 };
 
@@ -71,6 +72,7 @@ static void note_message(void *context, const struct message *message)
     if (!message->is_deleted) {
         survey->out->items[message->sequence] =
             (struct item){.hash = may_be_streamed(message) ? 1 : message_hash(message) | 1,
+                          .is_rewritten = message->is_rewritten,
                           .has_file = has_file(survey, message)};
     }
 }
@@ -82,7 +84,8 @@ static void note_copy(struct survey *survey, struct bytes value)
     CHECK(row.sequence <= survey->out->last_sequence);
     struct message *message = row_message_create(&row);
     CHECK(message != NULL);
-    CHECK(survey->out->items[row.sequence].hash == 0 || may_be_streamed(message));
+    const struct item stored = survey->out->items[row.sequence];
+    CHECK(stored.hash == 0 || stored.is_rewritten || may_be_streamed(message));
     note_message(survey, message);
     survey->out->items[row.sequence].is_preserved = true;
     message_unref(message);
