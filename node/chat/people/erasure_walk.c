@@ -189,7 +189,8 @@ static int read_page(struct step *step, size_t *bytes)
     struct message_page *page = NULL;
     int rc = chat_find_kept_channel(step->chat, bytes_of_text(walk->channel_id), &channel);
     if (rc == 0) {
-        const struct channel_key key = channel_kept_key_of(&channel);
+        struct channel_key key = channel_kept_key_of(&channel);
+        key.reads_kept = true; /* or the edits of trimmed messages would seem erased already */
         if (walk->sequence < channel.first_sequence) {
             walk->sequence = channel.first_sequence - 1;
         }
