@@ -16,6 +16,7 @@ from collections.abc import Callable
 import clusters
 import decade_calls
 import decade_erasure
+import decade_evidence
 import decade_exports
 import decade_peers
 import decade_retention
@@ -30,7 +31,8 @@ from decade_peers import READER
 from goals import Comparison, alternating
 from plain_clients import MESSENGER, running
 
-ROWS = ("move", "size", "calls", "backup", "verify", "peers", "export", "holds", "erasure", "expiry")
+ROWS = ("move", "size", "calls", "backup", "verify", "peers", "export", "search", "rewrites", "holds", "erasure",
+        "expiry")
 MESSAGES = 5_000_000
 QUICK_MESSAGES = 20_000
 DIRECTS = 20_000
@@ -216,6 +218,9 @@ class Section(goals.Section):
             "calls": self.calls,
             "backup": self.backups,
             "verify": lambda: [{size: company.verify_cost() for size, company in self.companies.items()}],
+            "search": lambda: [decade_evidence.search(self.companies["many"]) for _ in range(self.arguments.rounds)],
+            "rewrites": lambda: [decade_evidence.rewrites(self.companies["many"])
+                                 for _ in range(self.arguments.rounds)],
             "holds": lambda: [decade_retention.holds(self.companies["many"]) for _ in range(self.arguments.rounds)],
             "erasure": lambda: [decade_erasure.measure(self.companies["many"])],
             "expiry": lambda: [decade_retention.expiry(self.companies["many"])],  # last, since it deletes
@@ -256,6 +261,7 @@ LINES: list[goals.Line] = [
     growth("verify", "of a file, CPU us for each message", "us", 1.3),
     *decade_peers.LINES,
     *decade_erasure.LINES,
+    *decade_evidence.LINES,
     *decade_exports.LINES,
     *decade_retention.LINES,
 ]
