@@ -126,8 +126,6 @@ static struct command example(enum command_kind kind)
     case COMMAND_LINKS:
     case COMMAND_RETENTION:
     case COMMAND_HOLD:
-    case COMMAND_LEFTOVERS:
-    case COMMAND_COVERAGE:
     case COMMAND_EMOJI:
     case COMMAND_LANGUAGE:
     case COMMAND_RENEWAL:

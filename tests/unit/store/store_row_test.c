@@ -192,6 +192,21 @@ static void test_a_plain_message_costs_no_byte_for_what_it_is_not(void **state)
     assert_true(message_hash(back) == message_hash(message));
     assert_true(message_stored_bytes(back) == 5 + 2 + 5 + 99);
     message_unref(back);
+
+    /* A rewritten message counts only what it had at first, even if that was nothing. */
+    message->is_deleted = false;
+    message->is_rewritten = true;
+    for (message->erased_bytes = 0; message->erased_bytes <= 99; message->erased_bytes += 99) {
+        encoded.size = row_message_body_size(3, message);
+        row_message_encode(3, message, body);
+        assert_int_equal(row_message_decode(encoded, &row), 0);
+        back = row_message_create(&row);
+        assert_true(back->is_rewritten);
+        assert_true(message_hash(back) == message_hash(message));
+        assert_int_equal(message_stored_bytes(back), 5 + 2 + message->erased_bytes);
+        assert_int_equal(row_message_stored_bytes(&row), message_stored_bytes(back));
+        message_unref(back);
+    }
     message_unref(message);
 }
 
