@@ -218,7 +218,7 @@ struct overlay_change *overlay_prepare_value(struct bytes key, struct bytes valu
 void overlay_drop_change(struct overlay_change *change); /* accepts NULL */
 void overlay_carry_out(struct overlay *overlay, struct overlay_change *change,
                        struct ordered_hints *hints);
-/* Erases the payload of a message, for readers too, at once. Takes ownership. The active generation
+/* Erases or rewrites a message, for readers too, at once. Takes ownership. The active generation
  * must list the channel. */
 void overlay_erase(struct overlay *overlay, struct overlay_channel *channel,
                    struct erased_message *erased);

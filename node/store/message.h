@@ -32,7 +32,7 @@ struct message {
     int64_t timestamp_ms;
     uint64_t target_sequence; /* the message that this one is about; 0: none */
     uint64_t thread_sequence; /* the root of its thread; 0: none */
-    uint32_t erased_bytes;    /* is_deleted: what the payload, the files and the extras had */
+    uint32_t erased_bytes; /* is_deleted, is_rewritten: what payload, files and extras first had */
     uint32_t extras_size;
     uint16_t author_size;
     uint16_t client_id_size;
@@ -131,7 +131,7 @@ size_t message_data_bytes(const struct message *message);
 /* Returns about what `data` had before a deletion in this process. */
 size_t message_first_bytes(const struct message *message);
 /* Returns what the message counts in its channel's total_bytes: payload, files, extras, author and
- * client id, also what was erased of them. */
+ * client id as they were sent. It never changes. */
 uint64_t message_stored_bytes(const struct message *message);
 /* Hashes all fields: for the channel's history_hash. */
 uint64_t message_hash(const struct message *message);

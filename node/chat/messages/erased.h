@@ -1,5 +1,5 @@
-/* Messages that were deleted, as they are without their payloads: from the moment when the deletion
- * is applied until the store has them so. A generation holds them. */
+/* Messages that were deleted or rewritten, as they are afterwards: from the moment when that is
+ * applied until the store has them so. A generation holds the latest version of each. */
 #ifndef RAFTOGRAM_CHAT_ERASED_H
 #define RAFTOGRAM_CHAT_ERASED_H
 

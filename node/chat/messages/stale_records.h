@@ -1,6 +1,6 @@
 /* Finds records that nothing needs any more: those about trimmed messages, and all of channels that
- * were deleted. The leader proposes their removal (TRIM_CHANNELS), so that all nodes hold the same.
- * Any thread. */
+ * were deleted. The leader proposes their removal (TRIM_CHANNELS, LEFTOVERS), so that all nodes
+ * hold the same. Any thread. */
 #ifndef RAFTOGRAM_CHAT_STALE_RECORDS_H
 #define RAFTOGRAM_CHAT_STALE_RECORDS_H
 
