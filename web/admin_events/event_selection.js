@@ -8,7 +8,7 @@ import { splitDetail } from './event_words.js';
 /** @typedef {string | Node} Piece */
 /** @typedef {{person: (userId: string) => Piece, channel: (channelId: string) => Piece}} Names */
 
-const METHODS = ['SetHold', 'ReleaseHold', 'Export'];
+const METHODS = ['SetHold', 'ReleaseHold', 'Export']; // not translated: methods
 const HIDDEN = '(private)'; // in place of a channel that the caller may not know of
 
 /** @param {AdminEvent} event Its detail is like "addedUsers=ann,bob private", with percent-encoded ids. */
