@@ -344,6 +344,11 @@ static int prepare_reaction(struct chat *chat, const struct overlay_channel *cha
     return rc == 0 ? set_sequence(chat, &key, channel->state.last_sequence + 1) : rc;
 }
 
+bool apply_may_moderate(const struct command *message)
+{
+    return message->is_moderator && !message->erases_earlier;
+}
+
 /* Which targets a kind may have. */
 static enum command_outcome check_target(const struct command *command,
                                          const struct message *target)

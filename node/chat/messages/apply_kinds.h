@@ -10,10 +10,7 @@
 
 /* Whether the message may change what somebody else wrote. Only an author destroys earlier texts.
  */
-static inline bool apply_may_moderate(const struct command *message)
-{
-    return message->is_moderator && !message->erases_earlier;
-}
+bool apply_may_moderate(const struct command *message);
 
 /* Checks a message that is the channel's next one, and prepares its changes. `*outcome` says
  * whether it may be stored. `*repeated` is set if it repeats a reaction. `*target` is

@@ -692,6 +692,30 @@ static inline void samples_set_links(struct chat *chat, int64_t now_ms)
     samples_take(chat, &entry, now_ms);
 }
 
+/* "shipper" streams an answer of two pieces as the held channel's message 5, and ends it. */
+static inline void samples_stream_under_hold(struct chat *chat, int64_t now_ms)
+{
+    const struct bytes bot = bytes_of_text("shipper");
+    const struct bytes id = bytes_of_text("held");
+    struct buf value = {0};
+    stream_change_encode(&(struct stream_change){STREAM_APPEND, id, .sequence = 5, .size_bytes = 2,
+                                                 .piece.text = {"so", 2}},
+                         &value);
+    const struct command send = {.kind = COMMAND_SEND_MESSAGE, .channel_id = id, .author_id = bot};
+    struct command commands[] = {send, {.kind = COMMAND_STREAM, .value = buf_bytes(&value)}, send};
+    commands[0].extras = (struct bytes){"s\1", 2};
+    commands[0].has_rich_extras = true;
+    commands[2].message_kind = MESSAGE_EDIT;
+    commands[2].target_sequence = 5;
+    for (size_t i = 0; i < RECORD_COUNT(commands); i++) {
+        struct buf entry = {0};
+        account_subject_key(bot, commands[i].guard.subject);
+        command_encode(&commands[i], &entry);
+        samples_take(chat, &entry, now_ms);
+    }
+    buf_finish(&value);
+}
+
 /* In the held channel, "suspect" deletes a message with a file, and is then erased. */
 static inline void samples_hold(struct chat *chat, int64_t now_ms)
 {
@@ -741,6 +765,7 @@ static inline void samples_hold(struct chat *chat, int64_t now_ms)
     }
     buf_finish(&values[0]);
     buf_finish(&values[1]);
+    samples_stream_under_hold(chat, now_ms);
 
     account = (struct account_change){
         .operation = ACCOUNT_SET_DISABLED, .options = ACCOUNT_WITH_DISABLED, .user_id = id};
