@@ -31,8 +31,8 @@ function lagOf(channelId, tail) {
     tail?.threads.filter(({ root, pages }) => root < firstOf(tail) && pages.length === 0).map(({ root }) => root) ?? [];
   const hasTrimmed =
     tail && (firstSequence > Number(allOf(tail)[0]?.sequence) || withoutOrphans(tail, firstSequence) !== tail);
-  const isBehind = !tail || lastSequence > lastOf(tail) || hasTrimmed || roots.length > 0;
-  return isBehind ? `${firstSequence} ${lastSequence} ${roots}` : '';
+  const isBehind = !tail || lastSequence > lastOf(tail) || hasTrimmed || tail.presumedUpTo || roots.length > 0;
+  return isBehind ? `${firstSequence} ${lastSequence} ${roots} ${tail?.presumedUpTo}` : '';
 }
 
 export class Refresher {

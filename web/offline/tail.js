@@ -12,6 +12,7 @@ import { authorOf, isPlain } from '../lib/story.js';
  * @typedef {object} Tail
  * @property {string} channelId
  * @property {number} openedMs 0: it is only kept because it was unread
+ * @property {number} [presumedUpTo] set while it presumes what live edits have done, and is to be read again
  * @property {Page} base
  * @property {Page} rest what has followed, so that a new message does not change the tag of `base`
  * @property {{threads: Summary[], tag: string}} summaries
@@ -178,12 +179,15 @@ export function extended(tail, messages) {
   const deleted = new Set(messages.filter(({ kind }) => kind === 'DELETE').map(({ targetSequence }) => targetSequence));
   const rest = { ...NO_PAGE, messages: [...tail.rest.messages, ...messages.slice(start)] };
   const edits = rewritesIn({ ...tail, rest }, messages.slice(start));
-  const next = mapped({ ...tail, rest }, (message) => {
-    const subject = message.kind === 'EDIT' ? message.targetSequence : message.sequence;
-    return deleted.has(message.sequence) || deleted.has(subject)
-      ? erased(message)
-      : rewritten(message, edits.get(subject));
-  });
+  const next = mapped(
+    { ...tail, rest, ...(edits.size > 0 && { presumedUpTo: lastOf({ ...tail, rest }) }) },
+    (message) => {
+      const subject = message.kind === 'EDIT' ? message.targetSequence : message.sequence;
+      return deleted.has(message.sequence) || deleted.has(subject)
+        ? erased(message)
+        : rewritten(message, edits.get(subject));
+    },
+  );
   return rest.messages.length > ENTRIES ? rebased(next) : next;
 }
 

@@ -43,6 +43,7 @@ export class TailReader {
       ),
     ]);
     const tail = { ...old, ...pages, summaries, threads: threads.filter(({ root }) => root > 0) };
+    if (!isAwaited) delete tail.presumedUpTo; // only then are its older threads read too
     const isSummed = isAwaited
       ? rootsOf(tail).every((root) => guessed.includes(root) || root < firstOf(tail))
       : tail.base === old.base &&
