@@ -344,8 +344,8 @@ static int warn_of_channel(struct importer *importer, const struct source_person
     } else if (is_readable && newcomer == NULL) {
         complain(
             "warning: an earlier run gave a private channel of this \"%s\" to the account %s. If "
-            "that is somebody else, after the import, with the permission conversations: [manage], "
-            "run: raftogramctl channel remove %s %s",
+            "that is somebody else who is still a member after the import, with the permission "
+            "conversations: [manage], run: raftogramctl channel remove %s %s",
             person->key, holder, id, holder);
     }
     raftogram__v1__import_channel_response__free_unpacked(with.channel, NULL);
