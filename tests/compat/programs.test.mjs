@@ -2,7 +2,9 @@
 // and everything that they observe of the release must still hold.
 // Long: it runs every step three times.
 import assert from 'node:assert/strict';
+import { join } from 'node:path';
 import { test } from 'node:test';
+import { pathToFileURL } from 'node:url';
 import { TODAY, createCluster, lastRelease, start } from './lib/builds.mjs';
 import { ReleaseClient } from './lib/client.mjs';
 import { Facts } from './lib/facts.mjs';
@@ -27,7 +29,8 @@ const ALL_KEYS = release.read('conf/config.yaml.dist').replace(/^cluster:\n(^( .
 // The clients of `tools`, against a cluster of `build`.
 async function observeClients(t, facts, tools, build, cluster) {
   const served = await (await fetch(`http://${cluster.nodes[0].http}/raftogram.js`)).text();
-  await observeScript(facts, tools === build ? served : tools.read('web/raftogram.js'), cluster);
+  const shipped = `export * from '${pathToFileURL(join(tools.source, 'web/raftogram.js'))}';`;
+  await observeScript(facts, tools === build ? served : shipped, cluster);
   await observeCtl(facts, release, tools, cluster);
   await observeTeam(t, facts, release, tools, build);
 }

@@ -29,7 +29,7 @@ test(`the clients of ${release.name} beside a replica`, async (t) => {
   const { hasQuorum, nodes } = JSON.parse(await ctl('status', '-o', 'json'));
   assert.deepEqual([hasQuorum, nodes.map(({ role }) => role)], [true, ['leader', 'follower']]);
 
-  const { connect } = await import(`data:text/javascript,${encodeURIComponent(release.read('web/raftogram.js'))}`);
+  const { connect } = await import(join(release.source, 'web/raftogram.js'));
   const client = connect(`ws://${replica.http}/ws`, { WebSocket: require('ws') });
   t.after(() => client.close());
   const texts = [];

@@ -7,6 +7,7 @@ import { test } from 'node:test';
 import { until } from '../integration/lib/cluster.mjs';
 import { always } from '../integration/lib/faults.mjs';
 import { lastRelease, TODAY, assertNothingQuarantined, createCluster, start, stop, succeed } from './lib/builds.mjs';
+import { withRenewedTrash } from './lib/changes.mjs';
 import { ReleaseClient } from './lib/client.mjs';
 import { readContents, writeHistory } from './lib/workload.mjs';
 
@@ -24,11 +25,11 @@ test(`the way back to ${release.name}`, async (t) => {
   const contents = await read();
   const backup = join(cluster.dir, 'backup');
 
-  async function assertWhole() {
+  async function assertWhole(restored) {
     const now = await read();
     always(() => {
       cluster.running.forEach(assertNothingQuarantined);
-      assert.deepEqual(now, contents);
+      assert.deepEqual(now, restored ? withRenewedTrash(contents, now, restored) : contents);
     });
   }
 
@@ -65,8 +66,9 @@ test(`the way back to ${release.name}`, async (t) => {
   await t.test("it restores today's backup", async () => {
     await stop(cluster);
     rmSync(voter.dataDir, { recursive: true });
+    const fromMs = Date.now();
     await succeed(release.daemon, ['-config', voter.configPath, '-restore', backup, '-keep-credentials']);
     await cluster.ready(cluster.startNode(voter.index));
-    await assertWhole();
+    await assertWhole({ fromMs, toMs: Date.now() });
   });
 });

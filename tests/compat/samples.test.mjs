@@ -9,6 +9,7 @@ import { always } from '../integration/lib/faults.mjs';
 import { PASSWORD, saveSecret } from '../integration/lib/logins.mjs';
 import { parseMetrics, valueOf } from '../integration/lib/prometheus.mjs';
 import { RELEASES, TODAY, assertNothingQuarantined, execute, hashesOf, start, stop, succeed } from './lib/builds.mjs';
+import { withRenewedTrash, withoutLeftovers } from './lib/changes.mjs';
 import { ReleaseClient } from './lib/client.mjs';
 import { HELD, HELD_TEXT } from './lib/holds.mjs';
 import { Sample, readAll } from './lib/sample.mjs';
@@ -16,8 +17,6 @@ import { readSearch, writeSearch } from './lib/search.mjs';
 import { finishUpload } from './lib/uploads.mjs';
 import { sendAgain } from './lib/workload.mjs';
 import { WAITING_TEXT, WRITING } from './lib/writing.mjs';
-
-const TRASH_MS = 30 * DAY_MS;
 
 // Returns the state hash. The checker of records only warns.
 async function verifyBackup(path) {
@@ -38,19 +37,6 @@ async function assertVerifies(cluster) {
   await verifyBackup(join(cluster.dir, 'check'));
 }
 
-// A restore starts the trash's days again. Checks the new deadlines in `actual`, and returns `expected` with them.
-function withRenewedTrash(expected, actual, restored) {
-  if (typeof expected !== 'object' || expected === null) return expected;
-  if (Array.isArray(expected)) return expected.map((item, i) => withRenewedTrash(item, actual?.[i], restored));
-  const renew = ([key, value]) => {
-    if (key !== 'deleteUnixMs' || Number(value) === 0) return [key, withRenewedTrash(value, actual?.[key], restored)];
-    const startMs = Number(actual?.[key]) - TRASH_MS;
-    assert.ok(startMs >= restored.fromMs && startMs <= restored.toMs, `the trash's days start at ${startMs}`);
-    return [key, actual[key]];
-  };
-  return Object.fromEntries(Object.entries(expected).map(renew));
-}
-
 // Starts the nodes. They read as the release did, take writes, and keep all of it when they are finalized and restarted.
 async function assertWhole({ cluster, client, team, state, clockErrorMs, restoredMs }, { hasCredentials = true } = {}) {
   const read = () => readAll(client, team, { hasCredentials });
@@ -66,16 +52,17 @@ async function assertWhole({ cluster, client, team, state, clockErrorMs, restore
   });
   if (credentials && hasCredentials) await team.awaitDeliveries('after the upgrade');
 
-  const written = await read();
+  const written = withoutLeftovers(await read());
   const today = new ReleaseClient(TODAY, cluster);
   await until('the finalization', () => today.call('FinalizeUpgrade'));
   await stop(cluster);
   await start(cluster);
   assert.equal((await today.call('Status')).upgrade.usedFormat, TODAY.format);
-  await always(async () => {
-    cluster.nodes.forEach(assertNothingQuarantined);
+  await until('the same contents, once the leftovers are erased', async () => {
     assert.deepEqual(await read(), written);
+    return true;
   });
+  always(() => cluster.nodes.forEach(assertNothingQuarantined));
   await assertVerifies(cluster);
 }
 

@@ -24,7 +24,7 @@ const FORMAT_WITH_OBJECTS = 2;
 
 const DESTINATIONS = {
   'a folder': (cluster) => ({ dir: join(cluster.dir, 'backups') }),
-  'a bucket': (cluster, bucket) => ({ s3: bucketOf(bucket, 'backups/'), unencrypted: undefined }),
+  'a bucket': (cluster, bucket) => ({ s3: bucketOf(bucket, 'backups/'), unencrypted: true }),
 };
 
 for (const [name, destination] of Object.entries(DESTINATIONS)) {
@@ -44,7 +44,6 @@ for (const [name, destination] of Object.entries(DESTINATIONS)) {
     // The build adds a file in S3, and a backup that stores little more than that.
     async function continueWith(build) {
       node.program = build.daemon;
-      node.env = build === TODAY ? { RAFTOGRAM_BACKUPS__UNENCRYPTED: 'true' } : {}; // the release rejects this key
       await start(cluster);
       await cluster.client(node).createChannel({ channelId: 'a' });
       files.push(await attach(cluster, 'a', randomBytes(FILE_BYTES)));

@@ -143,8 +143,9 @@ export const IMPORTS = {
       const alexa = await target.team.join('alexa');
       const { stderr } = await target.run([...commands[1], '-user', 'alex=alexa']);
       const tokenFile = target.saveToken('keeper', await target.team.join('keeper', ['keeper']));
-      for (const [advice] of stderr.matchAll(/(?<=run: raftogramctl ).*/g))
-        await target.run([...advice.split(' '), ...(advice.includes('delete') ? ['-yes'] : [])], { tokenFile });
+      // The import itself has removed the wrong person from the private channel.
+      for (const [advice] of stderr.matchAll(/(?<=run: raftogramctl )channel delete .*/g))
+        await target.run([...advice.split(' '), '-yes'], { tokenFile });
       for (const command of commands) await target.run(command);
       assert.deepEqual(await target.secrets(await target.claim('alex')), ['secret c', 'secret c']);
       assert.deepEqual((await target.secrets(alexa)).join().match(/secret ./g), ['secret d', 'secret d']);
