@@ -5,6 +5,7 @@
 #include "cli/action.h"
 #include "cli/complain.h"
 #include "cli/field.h"
+#include "cli/plural.h"
 #include "raftogram/v1/messaging.pb-c.h"
 #include "verbs.h"
 
@@ -178,7 +179,7 @@ static void report(FILE *file, const struct arguments *arguments,
     const Raftogram__V1__AppFeatures *features =
         manifest->features != NULL ? manifest->features->features : NULL;
     accounts_say(file, "%s is an app with %zu command%s", bot_id_of(arguments, manifest), count,
-                 count == 1 ? "" : "s");
+                 plural(count));
     if (features != NULL) {
         accounts_say(file, "shortcuts: %zu, Home: %s, assistant: %s", features->n_shortcuts,
                      features->has_home ? "yes" : "no", features->is_assistant ? "yes" : "no");

@@ -3,6 +3,7 @@
 
 #include "cli/complain.h"
 #include "cli/field.h"
+#include "cli/plural.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -145,7 +146,7 @@ static void add_name(struct table *table, const Raftogram__V1__Channel *channel,
         buf_printf(&text, "%s(direct)", space);
     } else if (has_kind && channel->is_private) {
         buf_printf(&text, "%s(private, %" PRIu32 " member%s)", space, channel->member_count,
-                   channel->member_count == 1 ? "" : "s");
+                   plural(channel->member_count));
     }
     if (has_kind && channel->is_archived) {
         buf_printf(&text, "%s(archived)", text.size == 0 ? "" : " ");

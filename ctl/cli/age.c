@@ -24,6 +24,7 @@ static const struct unit {
 struct reading {
     uint64_t ms;
     uint64_t unclear_count; /* of an "m" that may stand for months; 0: there is none */
+    int minutes_offset;     /* in the text, of that count */
 };
 
 static bool scan(const char *text, struct reading *out)
@@ -43,7 +44,10 @@ static bool scan(const char *text, struct reading *out)
             return false;
         }
         out->ms += count * units[i].ms;
-        out->unclear_count += is_m ? count : 0;
+        if (is_m) {
+            out->unclear_count = count;
+            out->minutes_offset = (int)(rest - text);
+        }
         has_short_unit |= !is_m && units[i].ms <= AGE_DAY_MS;
         rest += digits.size + suffix.size;
     }
@@ -63,14 +67,25 @@ bool age_parse(const char *text, uint64_t *out_ms)
     return true;
 }
 
+bool age_parse_short(const char *text, uint64_t *out_ms)
+{
+    struct reading reading;
+    if (!scan(text, &reading) || (reading.unclear_count > 0 && reading.minutes_offset > 0)) {
+        return false;
+    }
+    *out_ms = reading.ms;
+    return true;
+}
+
 int age_complain(const char *name, const char *expected, const char *text)
 {
     struct reading reading;
     if (scan(text, &reading) && reading.unclear_count > 0) {
         const uint64_t count = reading.unclear_count;
-        complain("%s: %s is ambiguous; write %" PRIu64 "min for minutes, or %" PRIu64
+        complain("%s: %s is ambiguous; write %.*s%" PRIu64 "min for minutes, or %.*s%" PRIu64
                  "d for months",
-                 name, text, count, count * MONTH_DAYS);
+                 name, text, reading.minutes_offset, text, count, reading.minutes_offset, text,
+                 count * MONTH_DAYS);
     } else {
         complain("%s is %s, not %s", name, expected, text);
     }

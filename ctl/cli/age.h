@@ -1,4 +1,4 @@
-/* Ages as people write them: how long messages are kept, or how long ago something happened. */
+/* Ages as people write them: how long something lasts, or how long ago it happened. */
 #ifndef RAFTOGRAM_CTL_AGE_H
 #define RAFTOGRAM_CTL_AGE_H
 
@@ -16,6 +16,8 @@
  *
  * Returns false for anything else, and above AGE_MS_MAX. */
 bool age_parse(const char *text, uint64_t *out_ms);
+/* The same for a time that is usually short, such as a timeout: 15m alone is also minutes. */
+bool age_parse_short(const char *text, uint64_t *out_ms);
 /* Says why `text` is not a value of `name`. `expected` continues "NAME is ", and is not used if the
  * text is an ambiguous age. Returns EXIT_USAGE. */
 int age_complain(const char *name, const char *expected, const char *text);

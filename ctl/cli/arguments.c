@@ -7,7 +7,6 @@
 #include "base/check.h"
 #include "base/clock.h"
 #include "base/decimal.h"
-#include "base/duration.h"
 #include "base/home.h"
 #include "base/size.h"
 #include "base/text_file.h"
@@ -50,12 +49,7 @@ static int usage_error(const struct arguments *arguments, const char *text, cons
 /* Reads a duration of 1 to `max` ms. */
 static bool read_duration_ms(const char *text, uint64_t max, uint64_t *out)
 {
-    uint64_t ns;
-    if (duration_parse(text, &ns) != 0 || ns == 0 || ns / NS_PER_MS > max) {
-        return false;
-    }
-    *out = ns / NS_PER_MS;
-    return true;
+    return age_parse_short(text, out) && *out > 0 && *out <= max;
 }
 
 static int read_age(const char *flag, const char *value, uint64_t *out_ms)
@@ -160,7 +154,8 @@ static int take_option(struct arguments *arguments, enum flag_id id, const char 
         return read_duration_ms(value, TTL_MS_MAX, &arguments->ttl_ms)
                    ? 0
                    : usage_error(arguments,
-                                 "-ttl is like 15m, 1h30m or 7d (366 days at most), not ", value);
+                                 "-ttl is like 15m, 1h30m, 7d or 2w (366 days at most), not ",
+                                 value);
     case FLAG_MAX_MESSAGES:
         return decimal_parse(bytes_of_text(value), UINT64_MAX, &arguments->max_messages)
                    ? 0

@@ -4,6 +4,7 @@
 #include "auth/secret_file.h"
 #include "base/text_file.h"
 #include "cli/complain.h"
+#include "cli/plural.h"
 
 #include <errno.h>
 #include <limits.h>
@@ -203,7 +204,7 @@ static int split_lines(const char *name, const char *text, struct password *pass
         text += size;
     }
     if (found != count) {
-        complain("%s has %zu line%s of text; it must have %s", name, found, found == 1 ? "" : "s",
+        complain("%s has %zu line%s of text; it must have %s", name, found, plural(found),
                  count == 1 ? "the password alone, on one line"
                             : "the current password on one line, and the new one on the next");
         return EXIT_USAGE;

@@ -1,6 +1,7 @@
 /* compact: gives back the disk space of what was deleted, one node after the other. */
 #include "cli/complain.h"
 #include "cli/output.h"
+#include "cli/plural.h"
 #include "cluster/statuses.h"
 #include "verbs.h"
 
@@ -22,7 +23,7 @@ static void report(const char *node_id, const Raftogram__V1__CompactResponse *re
     if (count > 0) {
         complain("%s: deleted %" PRIu64 " removed or moved file%s from S3, which earlier backups "
                  "can no longer restore: take a new backup",
-                 node_id, count, count == 1 ? "" : "s");
+                 node_id, count, plural(count));
     }
 }
 

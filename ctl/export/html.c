@@ -1,6 +1,7 @@
 /* Writes a folder of pages: an index, and for each conversation an overview and its months. */
 #include "base/percent.h"
 #include "base/utc.h"
+#include "cli/plural.h"
 #include "export/formats.h"
 #include "export/html_file.h"
 #include "export/html_message.h"
@@ -58,11 +59,6 @@ static void open_page(struct html *html, const struct listing *listing, const ch
     buf_append_text(&html->page.text, "<h1>");
     html_page_name(&html->page, listing->title);
     buf_printf(&html->page.text, "%s%s</h1>\n", subtitle[0] != '\0' ? ", " : "", subtitle);
-}
-
-static const char *plural(uint64_t count)
-{
-    return count == 1 ? "" : "s";
 }
 
 /* ---- months ---- */

@@ -6,6 +6,7 @@
 #include "chat/files/file.h"
 #include "cli/complain.h"
 #include "cli/output.h"
+#include "cli/plural.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -44,7 +45,7 @@ static void print_moved(const struct moved *moved, const struct arguments *argum
     }
     progress_size(moved->bytes, text);
     accounts_say(stdout, "Moved %" PRIu64 " file%s (%s) %s.", moved->file_count,
-                 moved->file_count == 1 ? "" : "s", text,
+                 plural(moved->file_count), text,
                  strcmp(arguments->operands[1], "s3") == 0 ? "to S3" : "into the store");
 }
 
@@ -177,7 +178,7 @@ int bucket_verify(struct cluster *cluster, const struct arguments *arguments)
     } else {
         progress_size(verified.bytes, text);
         accounts_say(stdout, "Checked %" PRIu64 " file%s (%s) in S3.", verified.file_count,
-                     verified.file_count == 1 ? "" : "s", text);
+                     plural(verified.file_count), text);
     }
     return report_damage(&verified);
 }

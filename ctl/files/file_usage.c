@@ -5,6 +5,7 @@
 #include "base/progress.h"
 #include "channels/channel.h"
 #include "cli/complain.h"
+#include "cli/plural.h"
 #include "cli/prompt.h"
 #include "raftogram/v1/messaging.pb-c.h"
 
@@ -82,14 +83,14 @@ int file_usage_purge(struct cluster *cluster, const struct arguments *arguments)
         char size[PROGRESS_SIZE_BYTES];
         progress_size(response->bytes, size);
         accounts_say(stdout, "Deleted %" PRIu64 " file%s of %s (%s).", response->file_count,
-                     response->file_count == 1 ? "" : "s", request.user_id, size);
+                     plural(response->file_count), request.user_id, size);
     }
     if (response->held_file_count > 0) {
         accounts_say(arguments->is_json ? stderr : stdout,
                      "Kept %" PRIu64
                      " file%s in conversations that are on hold, to be deleted when "
                      "their holds end.",
-                     response->held_file_count, response->held_file_count == 1 ? "" : "s");
+                     response->held_file_count, plural(response->held_file_count));
     } else if (response->file_count == 0) {
         accounts_warn_if_unknown(cluster, arguments, request.user_id);
     }

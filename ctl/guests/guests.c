@@ -3,7 +3,7 @@
 
 #include "accounts/accounts.h"
 #include "base/clock.h"
-#include "base/duration.h"
+#include "cli/age.h"
 #include "cli/complain.h"
 #include "cli/moment.h"
 
@@ -14,20 +14,20 @@
 int guests_read_end(const struct arguments *arguments, int64_t *out_unix_ms)
 {
     const int64_t now_ms = clock_wall_ms(clock_system());
-    uint64_t duration_ns;
+    uint64_t ahead_ms;
     *out_unix_ms = 0;
     if (arguments->until == NULL || strcmp(arguments->until, "never") == 0) {
         return 0;
     }
-    if (duration_parse(arguments->until, &duration_ns) == 0) {
-        *out_unix_ms = now_ms + (int64_t)(duration_ns / NS_PER_MS);
+    if (age_parse(arguments->until, &ahead_ms)) {
+        *out_unix_ms = now_ms + (int64_t)ahead_ms;
     } else if (!moment_parse(arguments->until, out_unix_ms)) {
         *out_unix_ms = 0;
     }
     if (*out_unix_ms <= now_ms) {
-        complain("-until needs a future time, such as 2031-03-01 or 2031-03-01T17:00Z, a "
-                 "duration, such as 30d, or never");
-        return EXIT_USAGE;
+        return age_complain("-until",
+                            "never, or a future time like 2031-03-01, 2031-03-01T17:00Z, 30d or 1y",
+                            arguments->until);
     }
     return 0;
 }

@@ -4,6 +4,7 @@
 #include "cli/action.h"
 #include "cli/complain.h"
 #include "cli/field.h"
+#include "cli/plural.h"
 #include "cli/prompt.h"
 #include "holds/holds.h"
 #include "verbs.h"
@@ -134,11 +135,6 @@ static int get_hold(struct cluster *cluster, const struct arguments *arguments,
     const int code = cluster_call(cluster, &call, (ProtobufCMessage **)out);
     cluster_set_timeout(cluster, arguments->timeout_ms);
     return code;
-}
-
-static const char *plural(uint64_t count)
-{
-    return count == 1 ? "" : "s";
 }
 
 static void print_counts(FILE *file, const Raftogram__V1__GetHoldResponse *counts)

@@ -2,6 +2,7 @@
 #include "cli/action.h"
 #include "cli/age.h"
 #include "cli/complain.h"
+#include "cli/plural.h"
 #include "cli/prompt.h"
 #include "retention/policy.h"
 #include "verbs.h"
@@ -231,11 +232,6 @@ static int keep_pending_date(struct cluster *cluster, const struct retention_vie
     change->delay_ms = MIN((uint64_t)MAX(left_ms, least_ms), DELAY_MS_MAX);
     raftogram__v1__preview_retention_policy_response__free_unpacked(clock, NULL);
     return 0;
-}
-
-static const char *plural(uint64_t count)
-{
-    return count == 1 ? "" : "s";
 }
 
 static void explain(FILE *file, const struct retention_view *view, const struct change *change,

@@ -2,10 +2,10 @@
 #include "accounts/accounts.h"
 #include "attention/thread.h"
 #include "base/clock.h"
-#include "base/duration.h"
 #include "base/hex.h"
 #include "base/random.h"
 #include "cli/action.h"
+#include "cli/age.h"
 #include "cli/complain.h"
 #include "cli/field.h"
 #include "cli/moment.h"
@@ -19,10 +19,10 @@
 
 #define SERVICE "/raftogram.v1.Messenger/"
 #define ID_RANDOM_BYTES 16
-#define WHEN_HELP                                                                              \
-    "  WHEN        a duration from now (90m, 3d), or a time (2027-03-01T09:00+01:00) within\n" \
-    "              a year. Without an offset it is UTC.\n"                                     \
-    "  TEXT        the text; - reads it from stdin\n"                                          \
+#define WHEN_HELP                                                                           \
+    "  WHEN        a duration from now (90m, 3d, 2w), or a time (2027-03-01T09:00+01:00)\n" \
+    "              within a year. Without an offset it is UTC.\n"                           \
+    "  TEXT        the text; - reads it from stdin\n"                                       \
     "  -id ID      the client message id (default: random); a repeat returns the first result\n"
 
 static const char *const headers[] = {"ID", "TIME", "CHANNEL", "FILES", "STATE", "MESSAGE"};
@@ -55,11 +55,11 @@ static void print(const struct arguments *arguments, struct table *table,
 
 static bool parse_time(const char *text, int64_t *out_unix_ms)
 {
-    uint64_t ahead_ns;
-    if (duration_parse(text, &ahead_ns) != 0) {
+    uint64_t ahead_ms;
+    if (!age_parse_short(text, &ahead_ms)) {
         return moment_parse(text, out_unix_ms);
     }
-    *out_unix_ms = clock_wall_ms(clock_system()) + (int64_t)(ahead_ns / NS_PER_MS);
+    *out_unix_ms = clock_wall_ms(clock_system()) + (int64_t)ahead_ms;
     return true;
 }
 

@@ -53,11 +53,12 @@ test('every age is read alike: 6m is ambiguous, and 1y is a year', async () => {
     (age) => ['retention', 'set', 'direct=9y', '-delay', age, '-dry-run'],
     (age) => ['file', 'purge', 'root', '-since', age, '-yes'],
     (age) => ['history', 'plans', '-before', age],
+    (age) => ['invite', '-guest', '-channels', 'plans', '-until', age],
   ];
   for (const command of commands) {
-    for (const age of ['6m', '1y6m']) {
-      const { stderr } = await target.run(command(age), { code: 2 });
-      assert.match(stderr, /6m is ambiguous; write 6min for minutes, or 180d for months/);
+    for (const years of ['', '1y']) {
+      const { stderr } = await target.run(command(`${years}6m`), { code: 2 });
+      assert.match(stderr, RegExp(`6m is ambiguous; write ${years}6min for minutes, or ${years}180d for months`));
     }
     for (const age of ['1y', '1s']) await target.run(command(age), { tokenFile });
   }
@@ -68,6 +69,21 @@ test('every age is read alike: 6m is ambiguous, and 1y is a year', async () => {
     assert.equal(JSON.parse(stdout).retention.maxAgeMs, String(ms), age);
   }
   for (const age of ['1d1y', '1m1min', 'd', '101y']) await target.run(commands[0](age), { code: 2 });
+});
+
+test('-ttl and the time of a reminder have the same units, and 15m is minutes', async () => {
+  for (const [age, ms] of Object.entries({ '15m': 900000, '30min': 1800000, '2w': 14 * DAY_MS, '1y': 365 * DAY_MS })) {
+    for (const command of [
+      ['invite', '-ttl', age],
+      ['remind', age, 'tea'],
+    ]) {
+      const begunMs = Date.now();
+      const result = JSON.parse((await target.run([...command, '-o', 'json'], { tokenFile })).stdout);
+      const startMs = (result.expiresUnixMs ?? result.sendUnixMs) - ms;
+      assert.ok(begunMs <= startMs && startMs <= Date.now(), `${command} ${JSON.stringify(result)}`);
+    }
+  }
+  for (const age of ['0', '2y', '1y6m']) await target.run(['invite', '-ttl', age], { code: 2 });
 });
 
 test('show says when deleted data leaves the disks', async () => {
@@ -155,7 +171,6 @@ for (const dedupeWindowMs of [0, 1000]) {
 test('a script makes a channel private under a shorter age only with -yes', async () => {
   for (const channelId of ['kept', 'shortened']) await target.call('CreateChannel', { channelId });
   await run('set', 'public=1y', 'private=2y', '-delay', 'now', '-yes');
-  const tokenFile = target.saveToken('boss.token', await target.team.join('boss', ['boss']));
   await target.run(['channel', 'private', 'kept'], { tokenFile });
   await run('set', 'private=30d');
   const { stderr } = await target.run(['channel', 'private', 'shortened'], { tokenFile, code: 2 });
