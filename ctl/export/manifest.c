@@ -23,6 +23,11 @@ static const struct {
     [OMITTED_DELETED_MESSAGES] = {"deletedMessages",
                                   "They were deleted. -deleted adds any that a hold has kept.",
                                   "They were deleted, and no hold has kept them."},
+    [OMITTED_REWRITTEN_TEXTS] =
+        {"rewrittenTexts",
+         "An edit has destroyed earlier texts of these messages. -deleted adds any that a hold has "
+         "kept.",
+         "An edit has destroyed earlier texts of these messages, and no hold has kept them."},
     [OMITTED_EARLIER_VERSIONS] = {"earlierVersions",
                                   "These messages were edited. Slack's format has their earlier "
                                   "texts only with -deleted."},

@@ -102,9 +102,6 @@ static void write_days(struct slack_export *slack, const char *folder)
     uint64_t day = UINT64_MAX;
     for (const struct timeline_entry *entry = NULL;
          (entry = timeline_next(slack->timeline, entry)) != NULL;) {
-        if (entry->kind != MESSAGE_PLAIN) {
-            continue;
-        }
         const bool is_new_day = entry->unix_us / DAY_US != day;
         if (is_new_day && day != UINT64_MAX) {
             end_list(slack, false);
@@ -115,7 +112,11 @@ static void write_days(struct slack_export *slack, const char *folder)
                        utc_format((int64_t)(entry->unix_us / 1000), UTC_SECONDS).text);
         }
         buf_append_text(&slack->zip.text, is_new_day ? "[\n" : ",\n");
-        slack_export_append_message(slack, entry);
+        if (entry->kind == MESSAGE_PLAIN) {
+            slack_export_append_message(slack, entry);
+        } else {
+            slack_export_append_notice(slack, entry);
+        }
         zip_writer_drain(&slack->zip);
     }
     if (day != UINT64_MAX) {

@@ -49,6 +49,14 @@ static void append_time(struct slack_export *slack, const char *name, uint64_t u
                unix_us % SECOND_US);
 }
 
+static void append_sender(struct slack_export *slack, const struct message *row)
+{
+    if (row != NULL && row->sender_size > 0) {
+        buf_append_text(&slack->zip.text, ",\"sender_id\":");
+        json_append_string(&slack->zip.text, message_sender_id(row));
+    }
+}
+
 /* ---- texts ---- */
 
 static bool append_mention(struct slack_export *slack, struct bytes id, struct buf *out)
@@ -351,10 +359,7 @@ void slack_export_append_message(struct slack_export *slack, const struct timeli
     append_origin(slack, entry);
     buf_append_text(out, entry->is_stand_in ? ",\"is_stand_in\":true" : "");
     append_texts(slack, entry, row);
-    if (row != NULL && row->sender_size > 0) {
-        buf_append_text(out, ",\"sender_id\":");
-        json_append_string(out, message_sender_id(row));
-    }
+    append_sender(slack, row);
     if (entry->is_pinned) {
         buf_printf(out, ",\"pinned_to\":[\"%c%s\"]", slack_export_id_letter(conversation),
                    conversation->key);
@@ -367,5 +372,31 @@ void slack_export_append_message(struct slack_export *slack, const struct timeli
     append_reactions(slack, entry, "deleted_reactions", true);
     append_files(slack, row != NULL ? message_files(row) : (struct bytes){0});
     buf_append_byte(out, '}');
+    message_unref(row);
+}
+
+/* The row's payload is the member, and its author is whoever made the change. Private channels get
+ * the same subtypes, because Mattermost does not know group_join and group_leave. */
+void slack_export_append_notice(struct slack_export *slack, const struct timeline_entry *entry)
+{
+    struct buf *out = &slack->zip.text;
+    struct message *row = timeline_read(slack->timeline, entry);
+    struct export_person *member =
+        row != NULL ? export_source_person(slack->source, message_payload(row)) : NULL;
+    if (member != NULL) {
+        const bool has_joined = entry->kind == MESSAGE_JOINED;
+        buf_printf(out, "{\"type\":\"message\",\"subtype\":\"channel_%s\",\"user\":",
+                   has_joined ? "join" : "leave");
+        slack_export_append_user(slack, member);
+        append_time(slack, "ts", entry->unix_us);
+        buf_printf(out, ",\"text\":\"<@U%s> has %s the channel\"", member->key,
+                   has_joined ? "joined" : "left");
+        if (row->author_size > 0 && entry->author != member) {
+            buf_append_text(out, has_joined ? ",\"inviter\":" : ",\"removed_by\":");
+            slack_export_append_user(slack, entry->author);
+        }
+        append_sender(slack, row);
+        buf_append_text(out, entry->is_expired ? ",\"is_expired\":true}" : "}");
+    }
     message_unref(row);
 }

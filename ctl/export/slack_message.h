@@ -21,6 +21,8 @@ struct slack_export {
 
 /* These append JSON to the zip's current entry. */
 void slack_export_append_message(struct slack_export *slack, const struct timeline_entry *entry);
+/* For a join or a departure. */
+void slack_export_append_notice(struct slack_export *slack, const struct timeline_entry *entry);
 /* NULL is SLACK_EXPORT_NOBODY. */
 void slack_export_append_user(struct slack_export *slack, struct export_person *person);
 /* `markup` is UTF-8. */

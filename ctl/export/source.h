@@ -84,6 +84,7 @@ enum export_omission {
     OMITTED_OLDEST_MESSAGES, /* counts conversations */
     OMITTED_OUTSIDE_RANGE,
     OMITTED_DELETED_MESSAGES,
+    OMITTED_REWRITTEN_TEXTS,  /* counts messages */
     OMITTED_EARLIER_VERSIONS, /* counts messages */
     OMITTED_DELETED_FILES,
     OMITTED_FILES_IN_BUCKET,

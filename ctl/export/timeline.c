@@ -197,8 +197,7 @@ static void add_entry(struct timeline *timeline, const struct message *row)
 {
     struct export_source *source = timeline->source;
     const uint32_t index = (uint32_t)timeline->count + 1;
-    const uint64_t earliest_us =
-        timeline->entries[index - 1].unix_us + (row->kind == MESSAGE_PLAIN);
+    const uint64_t earliest_us = timeline->entries[index - 1].unix_us + stands_alone(row->kind);
     const uint64_t own_us = row->timestamp_ms > 0 ? (uint64_t)row->timestamp_ms * MS_US : 0;
     /* A hold also keeps the text of a streamed answer that a moderator's edit has ended. */
     const bool may_be_preserved = row->is_deleted || row->is_rewritten || row->extras_size > 0;
@@ -238,11 +237,12 @@ static void decide_about_part(struct timeline *timeline, struct timeline_entry *
 {
     struct timeline_entry *target = &timeline->entries[part->parent];
     part->is_shown = part->parent != 0 && !part->is_stand_in;
-    if (part->parent == 0 || target->kind != MESSAGE_PLAIN) {
+    if (part->parent == 0) {
         return;
     }
+    /* A reaction that was taken back in the range is decided later, and passes this on. */
     target->is_in_range |= part->is_in_range;
-    if (!is_part(part->kind)) {
+    if (target->kind != MESSAGE_PLAIN || !is_part(part->kind)) {
         return;
     }
     if (target->is_stand_in) {
@@ -276,6 +276,7 @@ static void decide_about_message(struct timeline *timeline, struct timeline_entr
         source->counts.messages++;
         source->counts.deleted_messages += timeline_is_removed(entry);
         source->counts.expired_messages += entry->is_expired;
+        source->omitted[OMITTED_REWRITTEN_TEXTS].count += entry->is_rewritten;
     } else {
         source->omitted[OMITTED_OUTSIDE_RANGE].count++;
     }

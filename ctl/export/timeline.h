@@ -16,7 +16,7 @@
 #define TIMELINE_ROWS_MAX (UINT32_MAX / 2)
 
 struct timeline_entry {
-    uint64_t unix_us; /* never descends, and differs between any two plain messages */
+    uint64_t unix_us; /* never descends, and differs between any two messages or notices */
     union {
         struct export_person *author;
         uint64_t gone_sequence; /* is_gone */

@@ -24,6 +24,7 @@
 #define HOLD_WAIT_MS_MIN 1000 /* between two backups; it doubles */
 #define HOLD_WAIT_MS_MAX 60000
 #define HOLD_IS_SEARCHING (-1) /* in place of an exit code */
+#define NOT_RECORDED "the export cannot be recorded as an admin event: "
 
 static bool is_given(const struct arguments *arguments, option_set option)
 {
@@ -157,6 +158,7 @@ static int record_event(struct cluster *cluster, const struct export_source *sou
 {
     const struct export_selection *selection = &source->selection;
     if (chat_command_format(source->chat) < COMMAND_EVIDENCE_FORMAT) {
+        complain(NOT_RECORDED "the upgrade is not finalized");
         return 0;
     }
     Raftogram__V1__ExportRequest request = RAFTOGRAM__V1__EXPORT_REQUEST__INIT;
@@ -188,8 +190,7 @@ static int record_event(struct cluster *cluster, const struct export_source *sou
     if (refusal.code == GRPC_STATUS_OK) {
         return code;
     }
-    complain("the export cannot be recorded as an admin event: %s (%s)", refusal.message,
-             refusal.reason);
+    complain(NOT_RECORDED "%s (%s)", refusal.message, refusal.reason);
     return strcmp(refusal.reason, "DISK_FULL") == 0 ? 0 : EXIT_REFUSED;
 }
 

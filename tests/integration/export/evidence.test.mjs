@@ -91,6 +91,7 @@ test('before finalizing, an export works, and finds the conversations that an in
   await selects(['-hold', 'dee'], theirs, old);
   const { stderr } = await old.export('html', ['-hold', 'dee', '-backup', await old.save()]);
   assert.match(stderr, /the hold had not found all its conversations/);
+  assert.match((await old.export('slack', [])).stderr, /cannot be recorded as an admin event: the upgrade is not/);
   await assert.rejects(old.target.team.grpc(old.node, old.as.boss, 'Export', { format: 'html' }), /MEMBER_TOO_OLD/);
 });
 
@@ -120,6 +121,18 @@ test('a range has what was written, edited, reacted to or deleted in it, and the
     manifest.leftOut.map((/** @type {any} */ { what, count }) => `${what} ${count}`),
     ['messagesOutsideRange 4', 'deletedMessages 1', 'earlierVersions 1', 'otherData undefined'],
   );
+});
+
+test('a range has a message whose reaction was taken back in it', async () => {
+  const say = await open('retracted');
+  await company.by('boss', 'SetHold', { holdId: 'retracted', channelIds: ['retracted'] });
+  await say('ann', 'untouched');
+  const targetSequence = await say('ann', 'approved');
+  const reaction = await say('bob', 'reaction', { kind: 'REACTION', targetSequence });
+  const since = await now();
+  await say('bob', '', { kind: 'DELETE', targetSequence: reaction });
+  await selects(['-channel', 'retracted', '-since', since], ['approved']);
+  await selects(['-hold', 'retracted', '-since', since], ['approved', 'reaction']);
 });
 
 test('a reply brings a stand-in for a root that is deleted or gone', async () => {
@@ -196,12 +209,16 @@ test('a rewritten message has its newest text once, and with -deleted the texts 
   }
   for (const flags of [['unheld'], ['unheld', '-deleted'], ['rewritten']]) {
     for (const format of FORMATS) {
-      const { files } = await company.export(format, ['-channel', ...flags]);
+      const { files, manifest } = await company.export(format, ['-channel', ...flags]);
+      const omission = manifest.leftOut.find((/** @type {any} */ { what }) => what === 'rewrittenTexts');
+      assert.equal(omission?.count, 1);
+      assert.match(omission.why, flags.includes('-deleted') ? /no hold has kept/ : /-deleted adds/);
       assert.deepEqual(everythingIn(files).match(/=x-[a-z]+/g), ['=x-newest'], `${format} ${flags}`);
     }
   }
   for (const format of FORMATS) {
-    const { files, counts } = await company.export(format, ['-hold', 'rewritten']);
+    const { files, counts, manifest } = await company.export(format, ['-hold', 'rewritten']);
+    assert.doesNotMatch(JSON.stringify(manifest), /rewrittenTexts/);
     assert.deepEqual(everythingIn(files).match(/(?<==x-)[a-z]+/g), ['newest', 'first', 'second', 'third'], format);
     assert.deepEqual([counts.messages, counts.deletedMessages], [1, 0]);
   }

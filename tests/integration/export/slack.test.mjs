@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { after, before, test } from 'node:test';
-import { Company, OPTIONS, everythingIn, messagesIn } from '../lib/exports.mjs';
+import { Company, OPTIONS, entriesIn, everythingIn, messagesIn } from '../lib/exports.mjs';
 import { Target } from '../lib/imports.mjs';
 
 const TEXTS = [
@@ -184,17 +184,46 @@ test('messages of one millisecond get their own ts, and a long day and binary pa
   assert.deepEqual([...new Set(times)].sort(), times);
 });
 
+test('joins and departures show who could read a message, and the import skips them', async (t) => {
+  const channelId = await company.createPrivate('ann', 'passing', []);
+  await company.by('ann', 'AddChannelMembers', { channelId, userIds: ['bob', 'cyd'] });
+  await company.say('ann', channelId, 'read by all');
+  await company.by('ann', 'RemoveChannelMember', { channelId, userId: 'bob' });
+  await company.by('cyd', 'RemoveChannelMember', { channelId, userId: 'cyd' });
+  const { files, counts, path } = await company.export('slack', ['-private', '-channel', channelId]);
+  const names = new Map(JSON.parse(files.get('users.json')).map(({ id, name }) => [id, name]));
+  const entries = entriesIn(files, 'passing');
+  assert.deepEqual(
+    entries
+      .slice(-5)
+      .map((entry) => [entry.subtype, ...[entry.user, entry.inviter, entry.removed_by].map((id) => names.get(id))]),
+    [
+      ['channel_join', 'bob', 'ann', undefined],
+      ['channel_join', 'cyd', 'ann', undefined],
+      [undefined, 'ann', undefined, undefined],
+      ['channel_leave', 'bob', undefined, 'ann'],
+      ['channel_leave', 'cyd', undefined, undefined],
+    ],
+  );
+  assert.equal(entries.at(-1).text, `<@${entries.at(-1).user}> has left the channel`);
+  assert.deepEqual([new Set(entries.map(({ ts }) => ts)).size, counts.messages], [entries.length, 1]);
+  const empty = await Target.start(OPTIONS);
+  t.after(() => empty.team.destroy());
+  const { skipped } = await empty.import(path, ['-roles', 'talker', '-yes']);
+  assert.deepEqual(
+    skipped.map(({ reason, count }) => `${count} ${reason}`),
+    ['4 join and leave notices'],
+  );
+});
+
 test('a member whose history is limited is left out, and reported', async () => {
   const channelId = await company.createPrivate('ann', 'late', ['bob'], { history: 'SINCE_JOIN' });
   await company.say('ann', channelId, 'before cyd');
   await company.by('ann', 'AddChannelMembers', { channelId, userIds: ['cyd'] });
   const { files, counts, stderr } = await company.export('slack', ['-private', '-channel', channelId]);
   const users = JSON.parse(files.get('users.json'));
-  assert.deepEqual(
-    users.map(({ name }) => name),
-    ['ann', 'bob'],
-  );
-  assert.deepEqual(JSON.parse(files.get('groups.json'))[0].members.sort(), users.map(({ id }) => id).sort());
+  const { members } = JSON.parse(files.get('groups.json'))[0];
+  assert.deepEqual(members.map((member) => users.find(({ id }) => id === member).name).sort(), ['ann', 'bob']);
   assert.equal(counts.limitedMembers, 1);
   assert.match(stderr, /cyd is not listed as a member of late/);
 });

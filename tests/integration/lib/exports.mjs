@@ -38,8 +38,12 @@ print(json.dumps([[name, base64.b64encode(archive.read(name)).decode()] for name
 }
 
 /** The messages in one folder of a zip. @param {Map<string, Buffer>} files @param {string} folder */
-export const messagesIn = (files, folder) =>
+export const entriesIn = (files, folder) =>
   [...files].filter(([path]) => path.startsWith(`${folder}/`)).flatMap(([, data]) => JSON.parse(data));
+
+/** The same without joins and departures. @param {Map<string, Buffer>} files @param {string} folder */
+export const messagesIn = (files, folder) =>
+  entriesIn(files, folder).filter(({ subtype }) => !['channel_join', 'channel_leave'].includes(subtype));
 
 /** All paths and contents as one text. @param {Map<string, Buffer>} files */
 export const everythingIn = (files) => [...files].flat().join('\n');
