@@ -135,13 +135,19 @@ export class Composer {
 
   // Shows the present text of the message that is edited or replied to.
   refresh() {
+    const edit = this.#drafts?.edit;
     if (this.#timeline.isCurrent && this.#timeline.channelId === this.#channelId) {
       this.#drafts?.forgetOriginals((sequence, text) => {
         const present = this.#present(sequence);
         return present.isGone || (present.isRewritten && present.text !== text);
       });
     }
-    this.#status.render(this.#drafts);
+    if (edit && !this.#drafts.edit) {
+      this.#status.notify(t('The edit was discarded.'));
+      this.#render({ takesFocus: false });
+    } else {
+      this.#status.render(this.#drafts);
+    }
   }
 
   // Says something about a message: above the box if that is where it was written, and otherwise on top of the page.

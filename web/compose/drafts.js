@@ -227,15 +227,17 @@ export class Drafts {
   }
 
   /**
-   * Forgets the texts that edits were begun from, once the cluster has destroyed them. What the user has typed stays.
+   * Forgets the texts that edits were begun from, once the cluster has destroyed them. What the user has typed stays,
+   * and an edit without any of that is dropped.
    * @param {(sequence: number, text: string) => boolean} isDestroyed
    */
   forgetOriginals(isDestroyed) {
     for (const edit of this.#work.edits) {
       const { sequence, text, original, stored = original } = edit;
-      if (original === '' || text === original || !isDestroyed(sequence, edit.seen ?? stored)) continue;
+      if (original === '' || !isDestroyed(sequence, edit.seen ?? stored)) continue;
       Object.assign(edit, { original: '', stored: undefined, seen: undefined });
-      this.#keep();
+      if (text === original) this.dropEdit(sequence);
+      else this.#keep();
     }
   }
 

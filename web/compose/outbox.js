@@ -603,13 +603,13 @@ export class Outbox {
     }
   }
 
-  // The user edits only their own messages, and that destroys the earlier texts. Until the upgrade is finalized, the
-  // cluster cannot do so, and the edit is sent as a plain one.
+  // The user edits only their own messages, and that destroys the earlier texts. The cluster refuses that until
+  // the upgrade is finalized, and for what somebody else has sent in the user's name. The edit is then sent as a plain one.
   async #submit(message, signal) {
     try {
       return await this.#client.send(message.kind === 'EDIT' ? { ...message, erasesEarlier: true } : message, { signal });
     } catch (error) {
-      if (message.kind !== 'EDIT' || error.reason !== 'MEMBER_TOO_OLD') throw error;
+      if (message.kind !== 'EDIT' || !['MEMBER_TOO_OLD', 'NOT_AUTHOR'].includes(error.reason)) throw error;
       return this.#client.send(message, { signal });
     }
   }

@@ -63,24 +63,29 @@ test('an edit leaves no earlier text in the cluster, in a reader’s history or 
   assert.deepEqual(await reader.locator('#versions-list .text').allTextContents(), ['harmless', 'kept beside it']);
 });
 
-test('before the upgrade is finalized, an edit is stored as a plain one', async () => {
-  await scene.channel('early');
-  await send(scene.ann, 'early', 'first');
-  const page = await scene.open(scene.ann, '#early');
-  await interceptCalls(page, ({ id, params }, socket) => {
-    if (!JSON.stringify(params ?? {}).includes('erasesEarlier')) return false;
-    const error = { code: 9, message: 'too old', data: { reason: 'MEMBER_TOO_OLD' } };
-    socket.send(JSON.stringify({ jsonrpc: '2.0', id, error }));
-    return true;
+for (const [when, channelId, reason] of [
+  ['before the upgrade is finalized', 'early', 'MEMBER_TOO_OLD'],
+  ['if somebody else has sent the message in the user’s name', 'relayed', 'NOT_AUTHOR'],
+]) {
+  test(`${when}, an edit is stored as a plain one`, async () => {
+    await scene.channel(channelId);
+    await send(scene.ann, channelId, 'first');
+    const page = await scene.open(scene.ann, `#${channelId}`);
+    await interceptCalls(page, ({ id, params }, socket) => {
+      if (!JSON.stringify(params ?? {}).includes('erasesEarlier')) return false;
+      const error = { code: 9, message: 'refused', data: { reason } };
+      socket.send(JSON.stringify({ jsonrpc: '2.0', id, error }));
+      return true;
+    });
+    await see(page, '#messages', 'first');
+    await editLast(page, 'second');
+    await until('the history', () => offersHistory(page));
+    assert.deepEqual(
+      (await history(channelId)).map(({ text }) => text),
+      ['first', 'second'],
+    );
   });
-  await see(page, '#messages', 'first');
-  await editLast(page, 'second');
-  await until('the history', () => offersHistory(page));
-  assert.deepEqual(
-    (await history('early')).map(({ text }) => text),
-    ['first', 'second'],
-  );
-});
+}
 
 test('an unfinished edit forgets the text that another device has destroyed', async () => {
   await scene.channel('drafts');
@@ -94,6 +99,19 @@ test('an unfinished edit forgets the text that another device has destroyed', as
   await until('a clean draft', async () => /^(?!.*secret).*unfinished/.test(await storedText(page)));
   await page.keyboard.press('Enter');
   await see(page, 'body', 'The message was changed while you were editing it.');
+});
+
+test('an edit that is open but untouched ends when another device destroys its text', async () => {
+  await scene.channel('untouched');
+  const targetSequence = await send(scene.ann, 'untouched', 'a secret');
+  const page = await scene.open(scene.ann, '#untouched');
+  await see(page, '#messages', 'a secret');
+  await page.locator('#composer-text').press('ArrowUp');
+  await until('the draft', async () => /a secret/.test(await storedText(page)));
+  await send(scene.ann, 'untouched', 'harmless', { kind: 'EDIT', targetSequence, erasesEarlier: true });
+  await see(page, '#composer:not(.is-editing)', '');
+  assert.equal(await page.inputValue('#composer-text'), '');
+  await until('no draft', async () => !/secret/.test(await storedText(page)));
 });
 
 test('a poll says that it was changed after votes, although its earlier text is gone', async () => {
