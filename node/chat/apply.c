@@ -187,7 +187,10 @@ int chat_apply(struct chat *chat, uint64_t index, uint64_t term, struct bytes da
         rc = apply_command(chat, type, &command, &result);
         chat->applier.command = NULL;
     }
-    if (rc == 0 && has_command && result.outcome == COMMAND_OK) {
+    /* A trim can stay after an error, and the next attempt then finds nothing to remove. */
+    const bool has_effect = rc == 0 ? result.outcome == COMMAND_OK
+                                    : chat->overlay.removal_count != baseline.removal_count;
+    if (has_command && has_effect) {
         deletions_note_command(chat, &baseline, &command, command_format(data));
     }
     if (rc == 0 && result.outcome == COMMAND_OK) {

@@ -1,5 +1,5 @@
 /* Notices the commands that destroy content, and marks them in store_meta.deletions. The marks are
- * stored with the state, so they survive a crash and travel with snapshots and backups. Each node
+ * stored with the state, so they survive a crash and travel with snapshots. Each node
  * erases its own disk by them (services/cluster/disk_erasure.h).
  *
  * No result of a command depends on a mark, and a needless one only costs an erasure. For apply,
@@ -23,7 +23,7 @@ static inline struct deletions_baseline deletions_baseline_of(const struct chat 
                                        chat->applier.working.command_format};
 }
 
-/* Call it once the command has succeeded, and before its changes are settled. `format` is the
+/* Call it once the command has had an effect, and before its changes are settled. `format` is the
  * command's own. */
 void deletions_note_command(struct chat *chat, const struct deletions_baseline *before,
                             const struct command *command, unsigned format);

@@ -43,8 +43,9 @@ static void describe_holds(struct chat *chat, struct buf *lines)
 {
     bool is_paused;
     if (chat_holds_pause_expiry(chat, &is_paused) == 0 && is_paused) {
-        buf_append_text(lines, "RETENTION PAUSED, and so is the trash's expiry: legal holds miss "
-                               "past conversations until you finalize the upgrade\n");
+        buf_append_text(lines, "RETENTION PAUSED for legal holds until you finalize the upgrade, "
+                               "and so is the trash's expiry; sends still apply a channel's own "
+                               "limits, and a leader of 0.4.0 pauses nothing\n");
     }
 }
 

@@ -33,6 +33,10 @@ static uint64_t choose_list(const struct record_access *records, const struct ad
         return event->list;
     }
     const bool is_by_admin = event->list == EVENTS_OF_ADMINS && event->actor_id.size > 0;
+    /* The caller chooses an export's detail, so those never merge, and their list must evict. */
+    if (!is_by_admin && bytes_equal(event->method, bytes_of_text("Export"))) {
+        return EVENTS_OF_MEMBERS;
+    }
     if (event->is_of_channel) {
         return is_by_admin ? EVENTS_OF_ADMINS_IN_CHANNELS : EVENTS_OF_MEMBERS;
     }

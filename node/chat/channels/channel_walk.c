@@ -5,7 +5,7 @@
 
 #include <sys/param.h>
 
-enum { PAGE_MESSAGES = 256, BYTES_PER_UNIT = 1024 };
+enum { PAGE_MESSAGES = 256 };
 
 int walk_next_channel(struct chat *chat, struct channel_info *channel, size_t *budget)
 {
@@ -51,11 +51,12 @@ int walk_messages(struct chat *chat, const struct channel_info *channel, struct 
             page_unref(page);
             return 0;
         }
-        for (size_t i = 0; rc == 0 && i<page->count && * budget> 0 && !walk_is_done(range); i++) {
+        for (size_t i = 0; rc == 0 && i < page->count && *budget != 0 && !walk_is_done(range);
+             i++) {
             const struct message *message = page->messages[i];
             range->after = message->sequence;
             rc = message->sequence <= range->last ? each(context, message) : 0;
-            walk_charge(budget, 1 + message_data_bytes(message) / BYTES_PER_UNIT);
+            walk_charge(budget, 1 + message_data_bytes(message) / WALK_UNIT_BYTES);
         }
         page_unref(page);
     }

@@ -9,7 +9,8 @@
 #ifndef WALK_STEP_BUDGET /* the simulator has a smaller one */
 #define WALK_STEP_BUDGET 2048
 #endif
-#define WALK_LOOKUP_COST 8 /* of a channel or a record */
+#define WALK_LOOKUP_COST 8   /* of a channel or a record */
+#define WALK_UNIT_BYTES 1024 /* so many bytes of a long one cost another unit */
 
 static inline void walk_charge(size_t *budget, size_t cost)
 {

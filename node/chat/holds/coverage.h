@@ -14,7 +14,8 @@ int coverage_needs(const struct record_reader *reader, struct bytes key, bool *i
 /* As coverage_check() of the published state. Any thread. */
 int chat_is_covered(struct chat *chat, uint64_t life, bool *is_covered);
 /* Until the upgrade is finalized, holds miss their people's past conversations. So while there is
- * one, the leader deletes nothing by age. Any thread. */
+ * one, the leader's jobs delete nothing by age. A send still trims its channel, as that format
+ * requires. Any thread. */
 int chat_holds_pause_expiry(struct chat *chat, bool *is_paused);
 
 #endif

@@ -2,6 +2,7 @@
 #include "chat/holds/hold_queries.h"
 
 #include "base/errors.h"
+#include "chat/people/erasure.h"
 #include "chat/streams/stream_queries.h"
 
 #include <stdlib.h>
@@ -86,6 +87,35 @@ int hold_scope_check(struct chat *chat, const struct hold_scope *scope, uint64_t
     }
     *out = found;
     return 0;
+}
+
+static int add_waiting(void *context, struct bytes key, struct bytes value)
+{
+    struct buf *list = context;
+    struct key_parts parts;
+    struct erasure erasure;
+    const bool is_waiting =
+        record_key_parse(&deferred_erasure_record, key, &parts) ||
+        (record_key_parse(&erasure_record, key, &parts) &&
+         RECORD_DECODE(erasure_record, value, &erasure) == 0 && erasure.has_waited != 0);
+    if (is_waiting && account_list_count(buf_bytes(list)) < WAITING_ERASURES_MAX &&
+        !account_list_has(buf_bytes(list), parts.person)) {
+        account_list_add(list, parts.person);
+    }
+    return 0;
+}
+
+/* A sweep turns a deferred erasure into a running one, which may be deferred again and end. Reading
+ * the deferred ones before and after the others misses neither change. */
+int chat_list_waiting_erasures(struct chat *chat, struct buf *out)
+{
+    const struct record_key deferred = RECORD_PREFIX(deferred_erasure_record);
+    const struct record_key prefixes[] = {deferred, RECORD_PREFIX(erasure_record), deferred};
+    int rc = 0;
+    for (size_t i = 0; rc == 0 && i < sizeof(prefixes) / sizeof(prefixes[0]); i++) {
+        rc = chat_walk_records(chat, NULL, prefixes[i], WAITING_ERASURES_MAX, add_waiting, out);
+    }
+    return rc == 0 && buf_failed(out) ? ERR_NOMEM : rc;
 }
 
 static int read_stream_log(struct chat *chat, uint64_t life, uint64_t sequence, struct buf *out)

@@ -23,6 +23,10 @@ struct hold_coverage {
 int hold_scope_check(struct chat *chat, const struct hold_scope *scope, uint64_t life,
                      struct hold_coverage *out);
 
+#define WAITING_ERASURES_MAX 1000
+/* Appends to a list the people whose erasure waits for a hold, or has not ended since. */
+int chat_list_waiting_erasures(struct chat *chat, struct buf *out);
+
 /* Appends to a list, oldest first, the texts that readers of a streamed answer have seen: each that
  * the bot then replaced with another beginning, and the last. It finds none once the answer has
  * ended, unless a hold has kept them. */

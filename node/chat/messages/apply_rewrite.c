@@ -8,8 +8,9 @@
 #include "chat/messages/apply_message.h"
 #include "store/message_extras.h"
 
-/* A private answer stays one. A streamed answer stays one only while the edit that ends it has its
- * content, so that readers meet exactly one entry with the whole message. */
+/* The original takes the edit's buttons and layout, and remains a private answer if it was one. It
+ * keeps its mark of a streamed answer only if this edit ends the stream. A later rewrite erases
+ * that edit, so readers would wait in vain for the stream's end. */
 static void merge_extras(const struct message *original, const struct message *edit,
                          struct buf *out)
 {
@@ -50,12 +51,16 @@ static struct message *create_rewritten(const struct message *original, const st
     return message;
 }
 
+static struct bytes writer_of(const struct message *message)
+{
+    return message->sender_size > 0 ? message_sender_id(message) : message_author_id(message);
+}
+
 static enum command_outcome check(const struct message *original, const struct message *edit,
                                   struct bytes extras)
 {
-    /* Whoever writes under another's account must not replace that person's own words unseen. */
-    if (edit->sender_size > 0 &&
-        !bytes_equal(message_sender_id(edit), message_sender_id(original))) {
+    /* Where several people write under one account, none may replace another's words unseen. */
+    if (!bytes_equal(writer_of(edit), writer_of(original))) {
         return COMMAND_NOT_AUTHOR;
     }
     return message_extras_are_valid(extras) ? COMMAND_OK : COMMAND_NOT_EDITABLE;

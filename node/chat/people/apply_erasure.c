@@ -59,8 +59,10 @@ void records_repeat_erasure(struct record_access *records, struct bytes user_id,
 {
     struct erasure erasure;
     RECORDS_GET(records, &erasure, erasure_record, user_id);
+    const bool has_ended_once = erasure.round == 0 || erasure.has_waited != 0;
     erasure = (struct erasure){.round = records->index,
-                               .has_messages = has_messages || erasure.has_messages != 0};
+                               .has_messages = has_messages || erasure.has_messages != 0,
+                               .has_waited = has_ended_once && holds_keep_evidence(records->chat)};
     atomic_store(&records->chat->erasure_index, records->index);
     set_erasing(records, user_id, true);
     RECORDS_PUT(records, &erasure, erasure_record, user_id);
@@ -216,11 +218,6 @@ static int erase_messages(struct step *step)
 
 /* ---- commands ---- */
 
-static bool has_evidence_format(const struct chat *chat)
-{
-    return chat->applier.working.command_format >= COMMAND_EVIDENCE_FORMAT;
-}
-
 /* Only the end of a coverage brings the sweep that takes the erasure up again. */
 static void wait_for_holds(struct step *step)
 {
@@ -238,14 +235,13 @@ static void end(struct step *step)
     atomic_store(&records->chat->erasure_index, records->index);
     set_erasing(records, step->change.user_id, false);
     records_put(records, RECORD_KEY(erasure_record, step->change.user_id), (struct bytes){0});
-    /* Every change of a hold repeats a deferred erasure, mostly without anything to remove. */
-    struct store_deletions *deletions = &records->chat->applier.working.deletions;
-    const bool is_for_disks =
-        has_evidence_format(records->chat) &&
-        (deletions->last_index >= step->erasure.round ||
-         records_get(records, RECORD_KEY(deferred_erasure_record, step->change.user_id)).size == 0);
-    if (is_for_disks && records->rc == 0) {
-        deletions->account_index = records->index;
+    /* Every change of a hold repeats a deferred erasure. The nodes erase their disks at once only
+     * after its first round and after its last. */
+    const bool waits_again =
+        step->erasure.has_waited != 0 &&
+        records_get(records, RECORD_KEY(deferred_erasure_record, step->change.user_id)).size > 0;
+    if (holds_keep_evidence(records->chat) && !waits_again && records->rc == 0) {
+        records->chat->applier.working.deletions.account_index = records->index;
     }
 }
 
@@ -274,7 +270,7 @@ int apply_erasure(struct chat *chat, uint64_t index, const struct command *comma
     };
     int rc = 0;
     if (erasure_change_decode(command->value, &step.change) != 0 ||
-        (step.change.operation == ERASURE_WAIT && !has_evidence_format(chat))) {
+        (step.change.operation == ERASURE_WAIT && !holds_keep_evidence(chat))) {
         out->outcome = COMMAND_REFUSED;
     } else if (step.change.operation == ERASURE_BEGIN) {
         out->outcome = begin(&step);

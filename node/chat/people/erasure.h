@@ -23,6 +23,8 @@ struct erasure {
     /* Messages are erased in all earlier channels, and in this one up to the sequence. */
     struct bytes channel_id; /* as it is stored (conversation.h); empty: before the first */
     uint64_t sequence;
+    /* From format 14 on: an earlier round has ended with something that a hold kept. */
+    uint64_t has_waited;
 };
 /* Until everything is removed. */
 RECORD_TYPE(erasure_record, struct erasure, struct bytes user_id);

@@ -1,5 +1,7 @@
-/* The position never passes an item of the person unless the erasure is deferred for it. So a
- * command that comes too late, after a release, only causes another look. */
+/* Looks for an erased person among the copies, files and trimmed messages that holds keep. If a
+ * hold still covers such an item, the erasure is deferred; otherwise the item must be removed
+ * first. The walk stays at an item until one of these has happened, so a release in between loses
+ * nothing. */
 #include "chat/people/erasure_held.h"
 
 #include "base/errors.h"
@@ -11,7 +13,7 @@
 #include "chat/records/record_types.h"
 #include "store/row.h"
 
-enum { FOUND = 1, BYTES_PER_UNIT = 1024 };
+enum { FOUND = 1 };
 
 struct search {
     struct chat *chat;
@@ -117,7 +119,7 @@ static int look_at_record(struct search *search)
     if (record_type_of(record_key_bytes(&key), &parts) == NULL) {
         return ERR_CORRUPT;
     }
-    walk_charge(&search->budget, WALK_LOOKUP_COST + search->value.size / BYTES_PER_UNIT);
+    walk_charge(&search->budget, WALK_LOOKUP_COST + search->value.size / WALK_UNIT_BYTES);
     rc = match_record(search, &parts);
     if (rc == 0) {
         rc = take_item(search, parts.life, &key);

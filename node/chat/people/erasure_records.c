@@ -8,13 +8,14 @@ static const struct record_field erasure_fields[] = {
     RECORD_NUMBER(erasure, has_messages),
     RECORD_FIELD(erasure, channel_id, STORE_ID_BYTES_MAX, MEANS_CHANNEL_ID),
     RECORD_NUMBER(erasure, sequence),
+    RECORD_NUMBER(erasure, has_waited),
 };
 
 const struct record_type erasure_record = {
     .name = "unfinished erasure",
     .format = 10,
     .key = {KEY_TAG("ze"), KEY_USER_ID},
-    .value = {VALUE_STRUCT(erasure, erasure_fields)},
+    .value = {VALUE_STRUCT(erasure, erasure_fields), .optional_count = 1},
     .on_export = NOT_EXPORTED,
     .if_lost = "left out; erase the account again",
     .has_spare = true,

@@ -40,18 +40,6 @@ static const char *check_request(const Raftogram__V1__ExportRequest *request)
                : NULL;
 }
 
-/* An id must not look like several, or like another part of the selection. */
-static void append_id(const char *id, struct buf *out)
-{
-    for (const uint8_t *at = (const uint8_t *)id; *at != '\0'; at++) {
-        if (*at <= ' ' || *at == ',' || *at == '%' || *at == 0x7f) {
-            percent_append_escape(out, *at);
-        } else {
-            buf_append_byte(out, *at);
-        }
-    }
-}
-
 /* Appends " name=a,b", and " more_name=N" if not all of them fit. */
 static void append_list(const char *name, const char *more_name, char *const *ids, size_t count,
                         struct buf *out)
@@ -64,7 +52,7 @@ static void append_list(const char *name, const char *more_name, char *const *id
         } else {
             buf_append_byte(out, ',');
         }
-        append_id(ids[i], out);
+        percent_append(out, bytes_of_text(ids[i]));
         if (out->size - start > LIST_BYTES_MAX) {
             buf_cut(out, before);
             buf_printf(out, " %s=%zu", more_name, count - i);
@@ -85,7 +73,7 @@ static void describe(const Raftogram__V1__ExportRequest *request, struct buf *ou
     buf_printf(out, "format=%s", request->format);
     if (request->hold_id[0] != '\0') {
         buf_append_text(out, " hold=");
-        append_id(request->hold_id, out);
+        percent_append(out, bytes_of_text(request->hold_id));
     }
     append_list("users", "moreUsers", request->user_ids, request->n_user_ids, out);
     append_list("channels", "moreChannels", request->channel_ids, request->n_channel_ids, out);

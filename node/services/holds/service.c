@@ -14,7 +14,6 @@
 #include <string.h>
 
 #define PAGE_BYTES (3u << 20)
-#define WAITING_ERASURES_MAX 1000
 
 /* The ids that a hold's channels have now. */
 static int list_channels(struct chat *chat, struct bytes channels, struct buf *out)
@@ -256,16 +255,6 @@ static int add_row(struct chat *chat, struct page *page, const struct record_key
     return row_fill(chat, parts.text, &hold, row);
 }
 
-static int add_erasure(void *context, struct bytes key, struct bytes value)
-{
-    struct key_parts parts;
-    if (!record_key_parse(&deferred_erasure_record, key, &parts)) {
-        return ERR_CORRUPT;
-    }
-    account_list_add(context, parts.person);
-    return 0;
-}
-
 static int fill_page(struct chat *chat, struct bytes after, struct page *page)
 {
     Raftogram__V1__ListHoldsResponse *response = &page->response;
@@ -283,8 +272,7 @@ static int fill_page(struct chat *chat, struct bytes after, struct page *page)
     }
     buf_finish(&value);
     if (rc == 0 || rc == ERR_NOT_FOUND) {
-        rc = chat_walk_records(chat, NULL, RECORD_PREFIX(deferred_erasure_record),
-                               WAITING_ERASURES_MAX, add_erasure, &page->erasures.list);
+        rc = chat_list_waiting_erasures(chat, &page->erasures.list);
     }
     return rc == 0 ? point_at(&page->erasures, &response->waiting_erasure_user_ids,
                               &response->n_waiting_erasure_user_ids)

@@ -2,6 +2,7 @@
 #include "chat/admin_events/admin_event.h"
 #include "chat/chat_internal.h"
 #include "chat/records/checker.h"
+#include "chat/records/record_queries.h"
 #include "unit/chat/chat_fixture.h"
 
 /* The target is a number, by which the tests know the event. */
@@ -316,6 +317,26 @@ static void test_an_export_is_an_event_if_its_selection_is_text(void **state)
     fixture_close(&fixture);
 }
 
+static void test_the_exports_of_others_than_admins_go_to_a_list_that_evicts(void **state)
+{
+    const struct command command = {.kind = COMMAND_EXPORT, .value = {"hold=a", 6}};
+    struct fixture fixture;
+    fixture_open(&fixture);
+    fixture.chat->applier.working.command_format = COMMAND_EVIDENCE_FORMAT;
+    struct admin_event event = {
+        .actor_id = bytes_of_text("robot"), .method = bytes_of_text("Export"), .is_conditional = 1};
+    struct buf encoded = {0};
+    struct command with_event = command;
+    admin_event_encode(&event, &encoded);
+    with_event.event = buf_bytes(&encoded);
+    assert_int_equal(apply(&fixture, with_event).outcome, COMMAND_OK);
+    assert_int_equal(
+        chat_get_record(fixture.chat, RECORD_KEY(admin_event_record, EVENTS_OF_MEMBERS, 1), NULL),
+        0);
+    buf_finish(&encoded);
+    fixture_close(&fixture);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -329,6 +350,7 @@ int main(void)
         cmocka_unit_test(test_only_a_command_that_may_repeat_is_deduplicated),
         cmocka_unit_test(test_a_command_is_as_before_once_its_event_is_removed),
         cmocka_unit_test(test_an_export_is_an_event_if_its_selection_is_text),
+        cmocka_unit_test(test_the_exports_of_others_than_admins_go_to_a_list_that_evicts),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -2,12 +2,14 @@
  * tests/integration/holds has what callers see. */
 #include "unit/chat/private_fixture.h"
 
+#include "chat/accounts/account_command.h"
 #include "chat/cluster/finalize.h"
 #include "chat/files/file_queries.h"
 #include "chat/holds/coverage.h"
 #include "chat/holds/search.h"
 #include "chat/holds/tally.h"
 #include "chat/messages/records.h"
+#include "chat/people/erasure_walk.h"
 #include "chat/record_codec.h"
 #include "chat/records/checker.h"
 #include "chat/records/record_queries.h"
@@ -486,6 +488,60 @@ static void test_the_texts_that_a_bot_has_replaced_are_kept(void **state)
     assert_true(bytes_equal(buf_bytes(&value), LIST("first draft\0other words")));
 }
 
+/* Returns the index of the last erasure for which the nodes erase their disks at once. */
+static uint64_t complete_erasures(void)
+{
+    static struct erasure_walk walk;
+    struct buf encoded = {0};
+    walk = (struct erasure_walk){0};
+    while (erasure_walk_step(f->chat, &walk, &encoded) == 0) {
+        if (encoded.size > 0) {
+            apply_encoded(&encoded);
+        }
+    }
+    struct store_meta meta;
+    chat_get_meta(f->chat, &meta);
+    return meta.deletions.account_index;
+}
+
+static bool is_ann_waiting(void)
+{
+    buf_reset(&value);
+    assert_int_equal(chat_list_waiting_erasures(f->chat, &value), 0);
+    return bytes_equal(buf_bytes(&value), LIST("ann"));
+}
+
+static void test_an_erasure_waits_through_changes_of_holds_until_it_has_ended(void **state)
+{
+    const struct bytes ann = bytes_of_text("ann");
+    struct buf encoded = {0};
+    finalize();
+    DONE(f, hold("case", NONE, LIST("a")));
+    DONE(f, in("a", saying("ann", "text")));
+    DONE(f, in("a", saying("root", "text")));
+    account_change_append_command(&(struct account_change){.operation = ACCOUNT_SET_DISABLED,
+                                                           .options = ACCOUNT_WITH_DISABLED,
+                                                           .user_id = ann},
+                                  &encoded);
+    apply_encoded(&encoded);
+    erasure_append_command(&(struct erasure_change){ERASURE_BEGIN, ann, .has_messages = 1},
+                           &encoded);
+    apply_encoded(&encoded);
+    const uint64_t first = complete_erasures();
+    assert_true(first != 0 && is_ann_waiting());
+
+    sweep(RECORD_KEY(deferred_erasure_record, ann));
+    assert_true(is_ann_waiting());
+    DONE(f, in("a", about("root", MESSAGE_DELETE, 2)));
+    assert_int_equal(complete_erasures(), first);
+
+    DONE(f, release("case"));
+    sweep(RECORD_KEY(deferred_erasure_record, ann));
+    assert_true(is_ann_waiting());
+    assert_true(complete_erasures() > first);
+    assert_false(is_ann_waiting());
+}
+
 #define HOLDS_TEST(test) cmocka_unit_test_setup_teardown(test, open_fixture, check_and_close)
 
 int main(void)
@@ -506,6 +562,7 @@ int main(void)
         HOLDS_TEST(test_a_malformed_coverage_is_refused),
         HOLDS_TEST(test_trimmed_messages_are_kept_until_the_last_hold_ends),
         HOLDS_TEST(test_the_texts_that_a_bot_has_replaced_are_kept),
+        HOLDS_TEST(test_an_erasure_waits_through_changes_of_holds_until_it_has_ended),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

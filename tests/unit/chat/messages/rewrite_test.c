@@ -138,6 +138,15 @@ static void test_a_batch_may_change_a_message_again_and_again(void **state)
     }
 }
 
+static void test_an_author_cannot_replace_what_another_wrote_in_their_name(void **state)
+{
+    struct command relayed = entry("ann", MESSAGE_PLAIN, 0, "v1");
+    relayed.sender_id = bytes_of_text("root");
+    DONE(f, relayed);
+    assert_int_equal(apply(f, rewrite("ann", 1, "x")).outcome, COMMAND_NOT_AUTHOR);
+    expect_text(1, "v1");
+}
+
 static void test_only_the_author_erases_and_only_with_an_edit(void **state)
 {
     DONE(f, entry("ann", MESSAGE_PLAIN, 0, "v1"));
@@ -328,6 +337,7 @@ int main(void)
         IN_ROOM(test_a_message_may_be_rewritten_again_during_a_flush_that_fails),
         IN_ROOM(test_a_batch_may_change_a_message_again_and_again),
         IN_ROOM(test_only_the_author_erases_and_only_with_an_edit),
+        IN_ROOM(test_an_author_cannot_replace_what_another_wrote_in_their_name),
         IN_ROOM(test_a_message_with_all_its_edits_can_still_be_rewritten),
         IN_ROOM(test_a_message_stays_readable_before_the_edit_is_published),
         IN_ROOM(test_a_trim_counts_a_rewritten_message_as_it_was_sent),
