@@ -84,6 +84,7 @@ struct command_type {
     bool is_bulk;         /* many follow it, so the flush waits for them */
     bool may_post;        /* a result with a sequence is that of a message, as for a send */
     bool widens_mentions; /* later sends may reach too many people because of it */
+    bool destroys_below_floor; /* before COMMAND_FORMAT_FLOOR, it may delete a channel for good */
     /* The result has only `items`, of at most this size. 0: it has a channel. */
     size_t result_items_bytes_max;
 };

@@ -244,6 +244,7 @@ const struct command_type channels_commands[] = {
         .apply = apply_change_conversation,
         .footprint = removal_footprint,
         .closes_channel = its_channel, /* to that member */
+        .destroys_below_floor = true,  /* with its last member */
     },
     {
         .number = COMMAND_SET_OWNER,

@@ -5,6 +5,7 @@
 #include "base/checksum.h"
 #include "base/errors.h"
 #include "base/log.h"
+#include "chat/command_type.h"
 #include "driver/node_internal.h"
 
 #include <stdio.h>
@@ -238,10 +239,11 @@ bool node_is_too_new_to_forward(const struct node *node, struct node_request *re
     const unsigned format = format_of(request);
     request->lagging = node->leadership.leader;
     const unsigned readable = node->formats.readable[request->lagging];
-    /* A leader of the previous release may leave its cluster below the floor. There, apply would
-     * delete a private channel for good when its last member leaves. */
-    const bool may_destroy =
-        readable == COMMAND_FORMAT_FLOOR && node->formats.used < COMMAND_FORMAT_FLOOR &&
-        command_is_of_kind(request->command, request->command_size, COMMAND_REMOVE_MEMBER);
+    /* A leader of the previous release may leave its cluster below the floor. */
+    const struct command_type *type =
+        readable == COMMAND_FORMAT_FLOOR && node->formats.used < COMMAND_FORMAT_FLOOR
+            ? command_type_of((struct bytes){request->command, request->command_size})
+            : NULL;
+    const bool may_destroy = type != NULL && type->destroys_below_floor;
     return may_destroy || (format > COMMAND_FORMAT_FLOOR && format > readable);
 }
