@@ -81,7 +81,7 @@
 #define COMMAND_UPKEEP_FORMAT 11
 #define COMMAND_TEAM_FORMAT 11 /* of policies, the trash, guests, groups and admin events */
 #define COMMAND_RESTRICTIONS_FORMAT 12
-#define COMMAND_SAFE_FORMAT 13 /* of the rules that make the defaults safe */
+#define COMMAND_SAFE_FORMAT 13     /* of the rules that make the defaults safe */
 #define COMMAND_EVIDENCE_FORMAT 14 /* of complete holds, and of deletions that leave nothing */
 #define COMMAND_ID_BYTES_MAX STORE_ID_BYTES_MAX
 #define COMMAND_NAME_BYTES_MAX STORE_NAME_BYTES_MAX

@@ -23,7 +23,8 @@
 #define STORE_PAYLOAD_BYTES_MAX (3u << 20) /* of a message; of a key's value */
 #define STORE_CONFIG_BYTES_MAX 6144
 
-/* Tells a node whether its files may hold deleted data (chat/deletions.h). All zero: they do not. */
+/* Tells a node whether its files may hold deleted data (chat/deletions.h). All zero: they do not.
+ */
 struct store_deletions {
     uint64_t first_ms;      /* the time of the first entry that destroyed something */
     uint64_t last_index;    /* the last such entry */
@@ -78,9 +79,9 @@ struct store_channel_state {
     uint64_t trimmed_bytes;     /* of those, what is gone */
     /* The newest so many of the trimmed messages are still stored, for a legal hold. */
     uint64_t kept_count;
-    uint64_t kept_bytes; /* their part of trimmed_bytes */
-    uint64_t history_hash;      /* sum of the hashes of all messages that it ever had */
-    uint64_t created_index;     /* log index that created it, the last time; 0: `number` */
+    uint64_t kept_bytes;    /* their part of trimmed_bytes */
+    uint64_t history_hash;  /* sum of the hashes of all messages that it ever had */
+    uint64_t created_index; /* log index that created it, the last time; 0: `number` */
     struct store_retention retention;
     /* Client ids of messages up to it are forgotten, once the messages are gone too. */
     uint64_t forgotten_sequence;
@@ -193,7 +194,8 @@ struct store_ops {
     int (*seek_channel)(struct store_read *read, struct bytes from, bool is_exclusive,
                         struct store_channel *out);
     /* The message with the sequence after `after_sequence` (sequences have no gaps); a new
-     * reference. Only for sequences after store_gone_sequence(): of those before, some may be left. */
+     * reference. Only for sequences after store_gone_sequence(): of those before, some may be left.
+     */
     int (*next_message)(struct store_read *read, uint64_t channel_number, uint64_t after_sequence,
                         struct message **out);
     /* The same message's extent. */

@@ -6,7 +6,7 @@
 #include "chat/attention/apply_attention.h"
 #include "chat/channels/apply_access.h"
 #include "chat/files/apply_bucket.h"
-#include "chat/holds/apply_preserve.h"
+#include "chat/holds/apply_coverage.h"
 #include "chat/import/apply_target.h"
 #include "chat/make_private/apply_former_ids.h"
 
@@ -610,9 +610,13 @@ static void sweep(struct record_access *records, struct bytes ids)
         const uint8_t *id = (const uint8_t *)ids.data + at;
         struct file file;
         bool is_kept = false;
-        if (get_file(records, id, &file) &&
-            file_is_obsolete(&file, find_home(records, &file, &is_kept), records->now_ms) &&
-            !(is_kept && holds_preserve_file(records, id))) {
+        if (!get_file(records, id, &file) ||
+            !file_is_obsolete(&file, find_home(records, &file, &is_kept), records->now_ms)) {
+            continue;
+        }
+        if (is_kept && holds_defer_file(records, id)) {
+            records_preserve_file(records, id);
+        } else {
             chunks_left -= discard(records, id, &file, chunks_left);
         }
     }

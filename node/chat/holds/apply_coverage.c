@@ -2,6 +2,7 @@
 
 #include "base/checksum.h"
 #include "base/errors.h"
+#include "chat/files/file.h"
 
 #include <string.h>
 
@@ -148,4 +149,16 @@ int holds_note_writer(struct chat *chat, uint64_t life, struct bytes user_id)
         memcpy(cached->user_id, user_id.data, user_id.size);
     }
     return rc;
+}
+
+bool holds_defer_file(struct record_access *records, const uint8_t *id)
+{
+    struct file file;
+    if (!RECORDS_FIND(records, &file, file_record, id) ||
+        (file.state != FILE_ATTACHED && file.state != FILE_PRESERVED) ||
+        !records_is_covered(records, file.life)) {
+        return false;
+    }
+    records_put(records, RECORD_KEY(deferred_file_record, file.life, id), bytes_of_text("1"));
+    return true;
 }

@@ -19,6 +19,9 @@ bool records_is_covered(struct record_access *records, uint64_t life);
 /* The same for a command that fails then: it sets COMMAND_ON_HOLD. Pins the channel itself. */
 int holds_refuse(struct chat *chat, struct overlay_channel *channel, enum command_outcome *outcome);
 
+/* Marks an attached file to be discarded once no hold covers its channel. False if none does. */
+bool holds_defer_file(struct record_access *records, const uint8_t *id);
+
 bool records_is_on_hold(struct record_access *records, struct bytes user_id);
 
 /* The person writes in the channel. */

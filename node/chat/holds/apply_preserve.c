@@ -56,33 +56,11 @@ int holds_preserve_text(struct chat *chat, const struct overlay_channel *channel
     return rc;
 }
 
-/* Returns false if nothing keeps the file. */
-static bool defer_file(struct record_access *records, const uint8_t *id)
-{
-    struct file file;
-    if (!RECORDS_FIND(records, &file, file_record, id) ||
-        (file.state != FILE_ATTACHED && file.state != FILE_PRESERVED) ||
-        !records_is_covered(records, file.life)) {
-        return false;
-    }
-    records_put(records, RECORD_KEY(deferred_file_record, file.life, id), bytes_of_text("1"));
-    return true;
-}
-
 void holds_discard_file(struct record_access *records, const uint8_t *id)
 {
-    if (!defer_file(records, id)) {
+    if (!holds_defer_file(records, id)) {
         records_discard_file(records, id);
     }
-}
-
-bool holds_preserve_file(struct record_access *records, const uint8_t *id)
-{
-    const bool is_deferred = defer_file(records, id);
-    if (is_deferred) {
-        records_preserve_file(records, id);
-    }
-    return is_deferred;
 }
 
 int holds_discard_files(struct chat *chat, const struct overlay_channel *channel, struct bytes list)
@@ -90,7 +68,9 @@ int holds_discard_files(struct chat *chat, const struct overlay_channel *channel
     struct record_access records = {.chat = chat};
     const bool is_covered = records_is_covered(&records, apply_life_of(channel));
     for (struct message_file listed; message_files_next(&list, &listed);) {
-        if (!is_covered || !holds_preserve_file(&records, listed.id)) {
+        if (is_covered && holds_defer_file(&records, listed.id)) {
+            records_preserve_file(&records, listed.id);
+        } else {
             records_discard_file(&records, listed.id);
         }
     }

@@ -16,8 +16,6 @@ static inline bool holds_have_copied_too_much(const struct chat *chat)
     return chat->applier.holds.preserved_bytes > HOLD_PRESERVED_BYTES_MAX;
 }
 
-/* Hides an attached file until no hold covers its channel. Returns false if none does. */
-bool holds_preserve_file(struct record_access *records, const uint8_t *id);
 /* For the list of a message that is deleted: discards its files, or else hides them. */
 int holds_discard_files(struct chat *chat, const struct overlay_channel *channel,
                         struct bytes list);

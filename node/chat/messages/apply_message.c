@@ -72,7 +72,8 @@ static struct message *create_message(const struct command *command, struct mess
 
 int apply_draft_message(struct chat *chat, const struct command *command, struct message **out)
 {
-    struct message_parts parts = {.payload = command->payload, .extras = command->extras};
+    struct message_parts parts = {
+        .author_id = command->author_id, .payload = command->payload, .extras = command->extras};
     const int rc = find_sender(chat, command, &parts.sender_id);
     if (rc != 0) {
         return rc;

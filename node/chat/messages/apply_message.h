@@ -18,8 +18,8 @@ static inline int64_t apply_time_in(const struct overlay_channel *channel,
 int apply_append_message(struct chat *chat, struct overlay_channel *channel,
                          const struct command *command, struct bytes files,
                          const struct client_id_digest *client_id, int64_t now_ms);
-/* Creates a message with the content, mentions and sender that the command's will have, and without
- * its ids. The channel must be pinned. */
+/* Creates a message with the content, mentions, author and sender that the command's will have.
+ * The channel must be pinned. */
 int apply_draft_message(struct chat *chat, const struct command *command, struct message **out);
 /* Takes the last one back. The caller restores the channel's state and the counts. */
 void apply_take_back_message(struct chat *chat, struct overlay_channel *channel);

@@ -45,6 +45,7 @@ struct leftovers_change {
 
 /* Appends the whole command. */
 void leftovers_append_command(const struct leftovers_change *change, struct buf *out);
+void leftovers_change_encode(const struct leftovers_change *change, struct buf *out);
 /* Also checks the fields. Errors: ERR_CORRUPT. */
 int leftovers_change_decode(struct bytes data, struct leftovers_change *out);
 

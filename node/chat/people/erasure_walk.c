@@ -30,15 +30,6 @@ struct step {
     uint8_t items[ERASURE_STEP_ITEMS * ERASURE_ID_BYTES];
 };
 
-void erasure_append_command(const struct erasure_change *change, struct buf *out)
-{
-    struct buf value = {0};
-    erasure_change_encode(change, &value);
-    command_encode(&(struct command){.kind = COMMAND_ERASURE, .value = buf_bytes(&value)}, out);
-    out->failed |= buf_failed(&value);
-    buf_finish(&value);
-}
-
 static void propose(struct step *step, struct erasure_change change)
 {
     change.user_id = step->user_id;

@@ -284,6 +284,7 @@ test('there is no secret, and no hash but the checksum of a file', () => {
       'scheduledMessage',
       'scheduledContent',
       'assistantChannel',
+      'addedChannels=held',
     ]),
   );
 });

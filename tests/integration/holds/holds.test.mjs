@@ -164,5 +164,5 @@ test('a named person cannot be erased, and the erasure of another waits where it
   assert.deepEqual(await countsOf('erasure'), [1, 1, 0]);
   await release('erasure');
   await becomes('kept', []);
-  assert.equal(await waiting(), '');
+  await until('the erasure to end', async () => (await waiting()) === '');
 });

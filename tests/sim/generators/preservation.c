@@ -13,7 +13,7 @@ struct item {
     uint64_t hash; /* 0: it is nowhere */
     bool is_preserved;
     bool is_rewritten; /* a copy may have an earlier text, and then stands for it */
-    bool has_file; /* with all its bytes */
+    bool has_file;     /* with all its bytes */
 };
 
 struct contents {

@@ -73,7 +73,7 @@ static void test_messenger_writes_look_as_the_contract_says(void **state)
                         "\"targetSequence\":\"0\",\"fileIds\":[],\"mentioned\":null,"
                         "\"inThread\":false,\"alsoInChannel\":false,\"aboutChannelId\":\"\","
                         "\"layout\":\"\",\"isStreaming\":false,\"aboutThreadSequence\":\"0\","
-                        "\"replacedSequence\":\"0\"}");
+                        "\"replacedSequence\":\"0\",\"erasesEarlier\":false}");
     send.channel_id = TEXT("c");
     send.author_id = TEXT("a\"b");
     send.payload = (ProtobufCBinaryData)BYTES("\xFB\xEF\xFF!");
@@ -83,7 +83,7 @@ static void test_messenger_writes_look_as_the_contract_says(void **state)
                         "\"targetSequence\":\"0\",\"fileIds\":[],\"mentioned\":null,"
                         "\"inThread\":false,\"alsoInChannel\":false,\"aboutChannelId\":\"\","
                         "\"layout\":\"\",\"isStreaming\":false,\"aboutThreadSequence\":\"0\","
-                        "\"replacedSequence\":\"0\"}");
+                        "\"replacedSequence\":\"0\",\"erasesEarlier\":false}");
 
     Raftogram__V1__SendMessageResponse sent = RAFTOGRAM__V1__SEND_MESSAGE_RESPONSE__INIT;
     assert_camel(&sent, "{\"sequence\":\"0\",\"deduplicated\":false}");
