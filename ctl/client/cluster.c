@@ -1436,7 +1436,8 @@ static int call_until_done(struct cluster *cluster, const struct cluster_call *c
         if (is_unknown && call->kind != CALL_READ) {
             attempts.is_unknown = true;
         }
-        bool is_refused = is_refusal(&answer, &attempts);
+        bool is_refused = is_refusal(&answer, &attempts) ||
+                          (call->refusal != NULL && strcmp(answer.reason, "MEMBER_TOO_OLD") == 0);
         bool is_final = is_refused || (is_unknown && call->kind == CALL_ONCE);
         size_t asked = cluster->current;
         if (is_final || !follow(cluster, &answer, &attempts)) {

@@ -153,10 +153,19 @@ static void print_counts(FILE *file, const Raftogram__V1__GetHoldResponse *count
 
 static int run_show(struct cluster *cluster, const struct arguments *arguments)
 {
+    struct answer refusal;
     Raftogram__V1__GetHoldResponse *response;
-    const int code = get_hold(cluster, arguments, NULL, &response);
+    const int code = get_hold(cluster, arguments, &refusal, &response);
     if (code != 0) {
         return code;
+    }
+    if (response == NULL) {
+        const bool is_early = strcmp(refusal.reason, "MEMBER_TOO_OLD") == 0;
+        complain("hold \"%s\": %s (%s)", arguments->operands[1],
+                 is_early ? "it can be counted once the upgrade is finalized; see hold list"
+                          : refusal.message,
+                 refusal.reason);
+        return EXIT_REFUSED;
     }
     if (arguments->is_json) {
         output_json(&response->base, NULL);

@@ -263,15 +263,13 @@ static void explain(FILE *file, const struct retention_view *view, const struct 
         accounts_say(file, "That includes %" PRIu64 " pinned message%s.", preview->pin_count,
                      plural(preview->pin_count));
     }
-    const bool is_finalized = view->erase_within_ms != 0;
-    if (preview->held_conversation_count > 0 && is_finalized) {
+    if (view->erase_within_ms == 0) {
+        accounts_say(file, "Until the upgrade is finalized, any legal hold pauses this.");
+    } else if (preview->held_conversation_count > 0) {
         accounts_say(file,
                      "Legal holds cover %" PRIu64 " of these conversations. There the messages "
                      "disappear too, but are kept for exports.",
                      preview->held_conversation_count);
-    } else if (preview->held_conversation_count > 0) {
-        accounts_say(file, "Legal holds postpone it in %" PRIu64 " more conversation%s.",
-                     preview->held_conversation_count, plural(preview->held_conversation_count));
     }
     if (!is_now) {
         accounts_say(file, "Until then, \"raftogramctl retention cancel\" takes it back.");

@@ -130,7 +130,8 @@ const literal = (text) => make('code', { class: 'hold-literal', dir: 'ltr', tran
 /** @type {(hold: Hold) => HTMLElement} A hold's id needs no quotes in a shell. */
 function exportSection({ holdId }) {
   const command = `raftogramctl export -format html OUT -hold ${holdId}`; // not translated: a command
-  const code = make('code', { id: 'hold-command', dir: 'ltr', translate: 'no' }, command);
+  const code = make('code', { id: 'hold-command', dir: 'ltr', translate: 'no' });
+  code.append(...command.split(/(-format|-hold)/).map((part, index) => (index % 2 ? literal(part) : part)));
   const note = tParts(
     'This command writes all that the hold covers as web pages, with deleted messages. Replace {folder} with a new folder. For a period, add {since} and {before}.',
     { folder: literal('OUT'), since: literal('-since'), before: literal('-before') }, // not translated: parts of the command

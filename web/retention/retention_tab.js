@@ -8,7 +8,7 @@ import { policies } from './known_policy.js';
 import { Outcome } from '../lib/outcome.js';
 import { section } from '../lib/tabbed_dialog.js';
 import { timeText } from '../lib/times.js';
-import { numberText, sentences, t, tn } from '../languages/translate.js';
+import { numberText, sentences, t } from '../languages/translate.js';
 
 /** @typedef {import('../raftogram.js').Client} Client */
 /** @typedef {import('./ages.js').Policy} Policy */
@@ -79,14 +79,11 @@ const isFinalized = ({ eraseWithinMs }) => Number(eraseWithinMs) > 0;
 /** @type {(count: number, known: Policies) => string} */
 const holdsText = (count, known) =>
   isFinalized(known)
-    ? t('Holds cover {count} of these conversations. Their messages disappear too, but are kept for exports.', {
+    ? count > 0 &&
+      t('Holds cover {count} of these conversations. Their messages disappear too, but are kept for exports.', {
         count: numberText(count),
       })
-    : tn(
-        '{count} conversation is on hold, and loses its old messages when that ends.',
-        '{count} conversations are on hold, and lose their old messages when that ends.',
-        count,
-      );
+    : t('Until the upgrade is finalized, any legal hold pauses this.');
 
 /** @param {string} limitMs One of more than a day is rounded up to days. */
 const limitText = (limitMs) =>
@@ -128,7 +125,7 @@ async function confirmDeleting(client, policy, known) {
         : t('This takes effect on {time}. It deletes nothing at first, and then each message that reaches its age.', {
             time,
           }),
-      onHold > 0 && holdsText(onHold, known),
+      holdsText(onHold, known),
       t('You can take it back until that date.'),
     ),
     action: t('Schedule the deletion'),

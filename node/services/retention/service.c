@@ -148,7 +148,7 @@ static int begin_channel(struct chat *chat, struct preview *preview, size_t *bud
     walk_charge(budget, (size_t)8 * WALK_LOOKUP_COST);
     rc = chat_is_covered(chat, channel_info_life(channel), &is_covered);
     response->held_conversation_count += is_covered;
-    if (rc != 0 || (is_covered && chat_command_format(chat) < COMMAND_EVIDENCE_FORMAT)) {
+    if (rc != 0) {
         return rc;
     }
     /* The whole channel also counts if it has gone meanwhile. */

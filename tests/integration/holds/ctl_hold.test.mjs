@@ -113,3 +113,18 @@ test('list and set reach the holds beyond the first page', async () => {
     ids.map((id) => `${id} 1000`),
   );
 });
+
+test('before finalizing, the commands say that a hold pauses retention, and do not wait for counts', async (t) => {
+  const old = await Target.start({ size: 1, maxFormat: 13 });
+  t.after(() => old.stop());
+  await old.call('CreateChannel', { channelId: 'sales' });
+  assert.doesNotMatch((await old.run(['status'])).stdout, /RETENTION PAUSED/);
+  await old.run(['hold', 'set', 'case', '-channels', 'sales']);
+  await until('the warning', async () => /RETENTION PAUSED/.test((await old.run(['status'])).stdout));
+  assert.match((await old.run(['retention', 'set', 'public=1d', '-dry-run'])).stdout, /any legal hold pauses this/);
+  const shown = await old.run(['hold', 'show', 'case'], { code: 1 });
+  assert.match(shown.stderr, /counted once the upgrade is finalized.*MEMBER_TOO_OLD/);
+  const released = await old.run(['hold', 'release', 'case', '-yes']);
+  assert.match(released.stderr, /cannot be counted/);
+  assert.doesNotMatch(released.stderr, /nothing was done/);
+});
