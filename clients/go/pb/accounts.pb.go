@@ -5504,8 +5504,7 @@ type PreviewRetentionPolicyResponse struct {
 	EffectiveUnixMs   int64                  `protobuf:"varint,1,opt,name=effective_unix_ms,json=effectiveUnixMs,proto3" json:"effective_unix_ms,omitempty"`     // when the policy would be in effect in full
 	ConversationCount uint64                 `protobuf:"varint,2,opt,name=conversation_count,json=conversationCount,proto3" json:"conversation_count,omitempty"` // that would have lost messages by then
 	MessageCount      uint64                 `protobuf:"varint,3,opt,name=message_count,json=messageCount,proto3" json:"message_count,omitempty"`                // that they would lose; edits, reactions and deleted messages are not counted
-	// Of those conversations, the ones in which a hold would keep the messages for exports. Before the upgrade is
-	// finalized: further ones, which would lose messages once their holds end.
+	// Of those conversations, the ones in which a hold would keep the messages for exports.
 	HeldConversationCount uint64 `protobuf:"varint,4,opt,name=held_conversation_count,json=heldConversationCount,proto3" json:"held_conversation_count,omitempty"`
 	PinCount              uint64 `protobuf:"varint,5,opt,name=pin_count,json=pinCount,proto3" json:"pin_count,omitempty"` // the pinned ones among the messages
 	unknownFields         protoimpl.UnknownFields

@@ -2493,9 +2493,7 @@ class PreviewRetentionPolicyResponse(_message.Message):
     message_count: _builtins.int
     """that they would lose; edits, reactions and deleted messages are not counted"""
     held_conversation_count: _builtins.int
-    """Of those conversations, the ones in which a hold would keep the messages for exports. Before the upgrade is
-    finalized: further ones, which would lose messages once their holds end.
-    """
+    """Of those conversations, the ones in which a hold would keep the messages for exports."""
     pin_count: _builtins.int
     """the pinned ones among the messages"""
     def __init__(
