@@ -5,10 +5,21 @@
 #include "chat/command_type.h"
 #include "chat/guests/apply_guests.h"
 
+extern const struct command_type cluster_commands[];
+
+static unsigned format_of(enum command_kind kind)
+{
+    const struct command_type *row = cluster_commands;
+    while (row->number != kind) {
+        row++;
+    }
+    return row->format;
+}
+
 static int apply(struct chat *chat, const struct command *command, struct command_result *out)
 {
     struct finalize finalize;
-    const unsigned format = command_type_find(command->kind)->format;
+    const unsigned format = format_of(command->kind);
     bool is_valid = finalize_decode(command->value, &finalize) == 0 && finalize.format == format;
     out->outcome = is_valid ? COMMAND_OK : COMMAND_REFUSED;
     /* So a new cluster is complete at once, and its log stays still until somebody writes. */
