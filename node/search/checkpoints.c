@@ -9,7 +9,7 @@
 #include <unistd.h>
 
 enum { FRAMES_OFFSET = 8, COMPLETE_OFFSET = 16, CHECKSUM_OFFSET = 24, RECORD_BYTES = 32 };
-enum { CHECKPOINT_FRAMES = 256 };
+enum { CHECKPOINT_FRAMES = 1024 };
 
 static bool save_record(const struct checkpoints *checkpoints, int frames, bool is_complete)
 {

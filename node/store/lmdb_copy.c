@@ -56,19 +56,22 @@ struct copy_file {
     off_t written_back; /* of that, what has been sent to the disk */
 };
 
-/* Waits for the last piece to reach the disk, and sends the next one there: a whole copy at once
- * would hold up the log's commits behind it. */
+int store_write_back(int fd)
+{
+    /* An error that the wait has met is not reported again by the last sync. Where the call is not
+     * possible, that sync does it all. */
+    const bool has_failed =
+        sync_file_range(fd, 0, 0, SYNC_FILE_RANGE_WAIT_BEFORE | SYNC_FILE_RANGE_WRITE) != 0;
+    return has_failed && (errno == EIO || errno == ENOSPC) ? store_error_of(errno) : 0;
+}
+
 static int write_back(struct copy_file *file)
 {
     if (file->size - file->written_back < WRITE_BACK_BYTES) {
         return 0;
     }
     file->written_back = file->size;
-    /* An error that the wait has met is not reported again by the last sync. Where the call is not
-     * possible, that sync does it all. */
-    const bool has_failed =
-        sync_file_range(file->fd, 0, 0, SYNC_FILE_RANGE_WAIT_BEFORE | SYNC_FILE_RANGE_WRITE) != 0;
-    return has_failed && (errno == EIO || errno == ENOSPC) ? store_error_of(errno) : 0;
+    return store_write_back(file->fd);
 }
 
 static int write_piece(void *context, struct bytes data)

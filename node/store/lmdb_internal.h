@@ -260,4 +260,8 @@ int store_get_value(struct store_read *read, struct bytes key, struct bytes *out
 int store_seek_value(struct store_read *read, struct bytes from, bool is_exclusive,
                      struct bytes *out_key, struct bytes *out_value);
 
+/* Waits for a new file's last piece to reach the disk, and sends the next one there: a whole file
+ * at once would hold up the log's commits behind it. Errors: ERR_IO, ERR_NO_SPACE. */
+int store_write_back(int fd);
+
 #endif

@@ -11,7 +11,7 @@
 #include <unistd.h>
 
 enum {
-    SLICE_BYTES = 4 << 20, /* of one transaction: a larger sync would delay the log's */
+    SLICE_BYTES = 256 << 10, /* of one transaction: a larger write would delay the log's syncs */
     RELEASE_BYTES = 64 << 20,
     MAP_SLACK_BYTES = 16 << 20,
     /* LMDB's layout: the header of a page, and a node's header with its pointer and padding. */
@@ -84,7 +84,12 @@ static int commit_slice(struct target *target)
     for (size_t i = 0; i < ROW_DATABASES; i++) {
         target->cursors[i] = NULL;
     }
-    return rc == EIO ? ERR_NO_SPACE : store_error_of(rc);
+    int fd;
+    rc = rc == 0 ? mdb_env_get_fd(target->env, &fd) : rc;
+    if (rc != 0) {
+        return rc == EIO ? ERR_NO_SPACE : store_error_of(rc);
+    }
+    return store_write_back(fd);
 }
 
 static int append_row(void *context, enum row_database database, MDB_val key, MDB_val value)
@@ -116,7 +121,7 @@ static int open_target(struct target *target, const char *dir, uint64_t used_byt
     }
     if (rc == 0) {
         /* Not MDB_NOSUBDIR: LMDB would record that flag in the meta pages. */
-        rc = mdb_env_open(target->env, dir, MDB_NOLOCK, 0600);
+        rc = mdb_env_open(target->env, dir, MDB_NOLOCK | MDB_NOSYNC, 0600);
     }
     if (rc == 0) {
         rc = mdb_txn_begin(target->env, NULL, 0, &target->txn);
@@ -150,6 +155,9 @@ int store_lmdb_rewrite(struct store *base, const char *dir, const atomic_bool *i
     }
     if (rc == 0 && target.txn != NULL) {
         rc = commit_slice(&target);
+    }
+    if (rc == 0) {
+        rc = store_error_of(mdb_env_sync(target.env, 1));
     }
     if (target.txn != NULL) {
         mdb_txn_abort(target.txn);
