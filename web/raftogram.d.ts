@@ -441,6 +441,10 @@ export interface Token {
   isCurrent: boolean;
   /** Of an invite. */
   usesLeft?: number;
+  /** Of a session, such as "Firefox on Linux". */
+  device?: string;
+  /** The start of that day in UTC. "0": no use is known. */
+  lastUsedUnixMs?: string;
 }
 
 /** The methods of raftogram.v1.Accounts, as [params, result]. Login and Register need no token. */
@@ -617,7 +621,8 @@ export interface Methods {
     isMailed?: boolean; language?: string }, { code: string; url: string; tokenId: string; expiresUnixMs: string }];
   CreateBot: [{ userId?: string; displayName?: string; roles?: ReadonlyArray<string> }, { user: User }];
   SetRoles: [{ userId?: string; roles?: ReadonlyArray<string> }, { user: User }];
-  SetDisabled: [{ userId?: string; isDisabled?: boolean }, { pausedHooks: Array<Hook>; hasMore: boolean }];
+  SetDisabled: [{ userId?: string; isDisabled?: boolean }, { pausedHooks: Array<Hook>; hasMore: boolean;
+    hasEndedInvite: boolean }];
   CreateToken: [{ name?: string; ttlMs?: string | number; userId?: string }, { token: string; tokenId: string;
     expiresUnixMs: string; slackApiUrl?: string }];
   ListTokens: [{ userId?: string }, { tokens: Array<Token> }];
@@ -668,7 +673,7 @@ export interface Methods {
     memberIds?: ReadonlyArray<string>; createdUnixMs?: string | number; modifiedUnixMs?: string | number };
     fields?: ReadonlyArray<string>; addedMemberIds?: ReadonlyArray<string>; removedMemberIds?: ReadonlyArray<string> },
     { group: { groupId: string; displayName: string; externalId: string; memberIds: Array<string>;
-    createdUnixMs: string; modifiedUnixMs: string } }];
+    createdUnixMs: string; modifiedUnixMs: string }; skippedMemberIds: Array<string>; skippedMemberCount: number }];
   ListProvisionedGroups: [{ filter?: { groupId?: string; displayName?: string; externalId?: string;
     memberIds?: ReadonlyArray<string>; createdUnixMs?: string | number; modifiedUnixMs?: string | number };
     fields?: ReadonlyArray<string>; offset?: number; limit?: number; withMembers?: boolean },

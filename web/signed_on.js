@@ -7,6 +7,7 @@ import './languages/document.js';
 import { loadSession, saveSession, tabNotes } from './accounts/session.js';
 import { make } from './lib/dom.js';
 import { t } from './languages/translate.js';
+import { noteSignOn } from './offline/lease.js';
 
 // A first login has matched an account that it may not take. The result has no reason, only the node's message.
 const NOT_LINKED = [
@@ -108,6 +109,7 @@ async function storeResult() {
     tabNotes.set('connected', result.connected); // the confirmed identity, which has ended the earlier session
   } else if (isOwn || (await isWanted(result.userId))) {
     revoke(loadSession()?.token);
+    noteSignOn();
   } else {
     revoke(result.token);
     return '';

@@ -44,5 +44,6 @@ auth:
       conversations: [create, manage]
     member: {channels: {"*": [read, send, create]}, conversations: [create]}
     bot: {channels: {"*": [read, send]}}
+    sender: {channels: {"*": [send]}}
     monitor: {cluster: [status]}
     backup: {cluster: [backup]}

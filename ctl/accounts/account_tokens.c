@@ -26,7 +26,8 @@ static const char *kind_name(Raftogram__V1__TokenKind kind)
 
 static void print_tokens(const Raftogram__V1__ListTokensResponse *response)
 {
-    static const char *const headers[] = {"ID", "KIND", "CREATED", "EXPIRES", "CURRENT", "NAME"};
+    static const char *const headers[] = {"ID",   "KIND",    "CREATED", "EXPIRES",
+                                          "USED", "CURRENT", "NAME"};
     struct table table = {.headers = headers, .columns = sizeof(headers) / sizeof(headers[0])};
     for (size_t i = 0; i < response->n_tokens; i++) {
         const Raftogram__V1__Token *token = response->tokens[i];
@@ -35,8 +36,11 @@ static void print_tokens(const Raftogram__V1__ListTokensResponse *response)
         table_add_text(&table, kind_name(token->kind));
         table_add_text(&table, accounts_format_time(token->created_unix_ms, time));
         table_add_text(&table, accounts_format_time(token->expires_unix_ms, time));
+        const char *used = accounts_format_time(token->last_used_unix_ms, time);
+        time[sizeof("YYYY-MM-DD") - 1] = '\0'; /* only the day is known */
+        table_add_text(&table, token->last_used_unix_ms != 0 ? used : "-");
         table_add_text(&table, token->is_current ? "yes" : "no");
-        table_add_text(&table, token->name);
+        table_add_text(&table, token->name[0] != '\0' ? token->name : token->device);
     }
     table_print(&table);
     table_finish(&table);

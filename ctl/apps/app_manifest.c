@@ -49,6 +49,7 @@ int app_manifest_read(struct app_manifest *manifest, const char *path, const cha
         return EXIT_REFUSED;
     }
     manifest->display_name = json_string_value(json_object_get(app, "displayName"));
+    manifest->only_sends = json_is_true(json_object_get(app, "onlySends"));
     const json_t *notes = json_object_get(app, "notes");
     for (size_t i = 0; i < json_array_size(notes); i++) {
         (void)fprintf(stderr, "note: %s\n", json_string_value(json_array_get(notes, i)));

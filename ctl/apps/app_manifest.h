@@ -13,7 +13,8 @@ struct app_manifest {
     const char *display_name;
     Raftogram__V1__SetCommandsRequest *commands;
     Raftogram__V1__SetAppFeaturesRequest *features;
-    bool is_new; /* the bot is yet to be created */
+    bool only_sends; /* see manifest_read_app() */
+    bool is_new;     /* the bot is yet to be created */
 };
 
 /* Prints what is not supported. `path` may be "-", and `bot_id` NULL for the manifest's own. */

@@ -13,6 +13,7 @@
 
 #define MESSENGER_PATH(method) "/raftogram.v1.Messenger/" method
 #define DEFAULT_ROLE "bot"
+#define SENDING_ROLE "sender" /* for a manifest that asks to read no public channel */
 #define COMMANDS_MAX (ARGUMENTS_OPERANDS_MAX - 2)
 
 /* `out` may be NULL. */
@@ -272,7 +273,11 @@ static int add(struct cluster *cluster, const struct arguments *arguments,
                const struct app_manifest *manifest)
 {
     struct roles roles;
-    int code = roles_split(arguments->roles != NULL ? arguments->roles : DEFAULT_ROLE, &roles);
+    const bool only_sends = arguments->roles == NULL && manifest->only_sends;
+    int code = roles_split(only_sends                 ? SENDING_ROLE
+                           : arguments->roles != NULL ? arguments->roles
+                                                      : DEFAULT_ROLE,
+                           &roles);
     if (code != 0) {
         return code;
     }
@@ -284,6 +289,11 @@ static int add(struct cluster *cluster, const struct arguments *arguments,
     request.n_roles = roles.count;
     code = call_for_bot(cluster, request.user_id, ACCOUNTS_PATH("CreateBot"), &request.base,
                         &raftogram__v1__user_response__descriptor, NULL);
+    if (only_sends) {
+        accounts_say(stderr,
+                     "note: the manifest asks to read no public channel, so the bot needs the "
+                     "role " SENDING_ROLE ": {channels: {\"*\": [send]}}. -roles chooses another.");
+    }
     if (code != 0) {
         return code;
     }
@@ -362,7 +372,8 @@ const struct verb verb_app = {
         "  add BOT [COMMAND]...  creates a bot, makes it an app, and prints its token\n"
         "    -manifest FILE        Slack's manifest, in place of COMMAND; BOT is then optional\n"
         "    -name NAME            the display name (default: the id)\n"
-        "    -roles R[,...]        its roles (default: " DEFAULT_ROLE ")\n"
+        "    -roles R[,...]        its roles (default: " DEFAULT_ROLE ", or " SENDING_ROLE
+        " if no scope reads)\n"
         "    -ttl DURATION         when the token expires (default: never)\n"
         "  set BOT [COMMAND]...  replaces a bot's commands, and makes it an app\n"
         "    -manifest FILE        also replaces its shortcuts, Home and assistant\n"

@@ -73,6 +73,10 @@ void leavers_report(struct cluster *cluster, const struct arguments *arguments, 
 {
     struct answer answer;
     FILE *out = arguments->is_json ? stderr : stdout;
+    if (response->has_ended_invite) {
+        accounts_say(out, "The shared invite link by which they came has ended. Create a new one "
+                          "for whoever still needs it.");
+    }
     print_hooks(out, response);
     Raftogram__V1__ListHandoversResponse *list =
         list_handovers(cluster, arguments, user_id, &answer);

@@ -120,8 +120,8 @@ struct client_call *client_call_create(struct client_session *session,
     call->dispatch.memory = session->host->memory;
     call->dispatch.method = method;
     call->dispatch.request = request;
-    call->dispatch.caller =
-        (struct dispatch_caller){session->caller.principal, call->address, session->is_private};
+    call->dispatch.caller = (struct dispatch_caller){session->caller.principal, call->address,
+                                                     session->is_private, session->caller.device};
     call->dispatch.deadline_ns = UINT64_MAX;
     call->dispatch.may_forward = true;
     call->dispatch.is_abandoned = &session->is_closed;

@@ -63,6 +63,7 @@ void client_session_move(struct client_session *to, struct client_session *from)
     memcpy(to->address, from->address, sizeof(to->address));
     to->is_private = from->is_private;
     to->caller.principal = from->caller.principal;
+    to->caller.device = from->caller.device;
     to->seat = from->seat;
     from->caller.principal = NULL;
     from->seat = (struct dispatch_seat){0};

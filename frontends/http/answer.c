@@ -130,6 +130,9 @@ static void append_fields(struct session *session, struct buf *out)
 {
     struct answer *answer = &session->answer;
     buf_append_text(out, "server: raftogram\r\n");
+    if (session->frontend->options.acme_thumbprint != NULL && net_tls(session->http.net) != NULL) {
+        buf_append_text(out, "strict-transport-security: max-age=31536000\r\n");
+    }
     if (answer->is_stream) {
         buf_append_text(out, "x-accel-buffering: no\r\n"); /* or nginx holds the pieces back */
     }

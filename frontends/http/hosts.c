@@ -1,5 +1,6 @@
 /* Which hosts and origins this node serves: origin.h applied to the configuration and the members.
  */
+#include "base/device.h"
 #include "base/log.h"
 #include "base/log_limit.h"
 #include "http_internal.h"
@@ -130,4 +131,12 @@ bool frontend_allows_host(struct http_frontend *frontend, const struct http_head
         return false;
     }
     return true;
+}
+
+void session_note_device(struct session *session)
+{
+    struct bytes fields = session->http.filter.head.fields;
+    struct bytes agent;
+    const bool has_agent = http_head_next_value(&fields, "user-agent", &agent);
+    session->client.caller.device = has_agent ? device_of_agent(agent) : 0;
 }

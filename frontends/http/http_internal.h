@@ -118,6 +118,8 @@ bool session_allows_origin(struct session *session);
 bool frontend_allows_reading(struct http_frontend *frontend, const struct http_head *head);
 /* True if the page of the head's Origin is the web UI of this cluster, from any node. */
 bool session_is_of_own_page(const struct session *session);
+/* Takes the device of a login from the request. */
+void session_note_device(struct session *session);
 /* Decides whether the Host of a new request is served here, and logs it if not. */
 void session_check_host(struct session *session);
 /* True if the head's Host is served here, else `answer` says why not. */

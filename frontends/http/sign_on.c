@@ -18,6 +18,7 @@
 #define IDENTITY_HEADER "raftogram-identity"
 #define TICKET_ALPHABET "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_."
 #define MOVED_ARGUMENT "moved"  /* marks a request that was redirected to public_url */
+#define ASK_ARGUMENT "ask"      /* the provider must ask for credentials */
 #define WAIT_NS (45 * NS_PER_S) /* longer than the provider and a commit together may take */
 
 enum argument { CODE, STATE, ISSUER, ERROR, ERROR_DESCRIPTION, ARGUMENT_COUNT };
@@ -285,6 +286,13 @@ static void on_begun(void *context, const struct sign_on_result *result)
     net_post(pending->session->client.loop, &pending->task);
 }
 
+static bool must_ask(const struct request *request)
+{
+    struct bytes unused;
+    return !is_connection(request) &&
+           http_find_argument(request->head->query, ASK_ARGUMENT, &unused);
+}
+
 static bool begin(const struct request *request, struct bytes ticket, struct bytes identity,
                   struct answer *answer)
 {
@@ -292,8 +300,10 @@ static bool begin(const struct request *request, struct bytes ticket, struct byt
     if (pending == NULL) {
         return false;
     }
-    const struct sign_on_request start = {
-        .redirect_uri = buf_text(&pending->redirect_uri), .ticket = ticket, .identity = identity};
+    const struct sign_on_request start = {.redirect_uri = buf_text(&pending->redirect_uri),
+                                          .ticket = ticket,
+                                          .identity = identity,
+                                          .must_ask = must_ask(request)};
     login_cookies_make_room(pending->public_url, request->head->fields, &pending->removals);
     sign_on_begin(request->session->frontend->dispatch, &start, on_begun, pending);
     return true;
@@ -313,7 +323,9 @@ bool serve_sign_on(const struct request *request, struct answer *answer)
                       (!is_tab(request) || origin_host_is_public(&rules, request->head->host));
     /* Only once, because behind a proxy that rewrites Host no request looks right. */
     if (!is_at_home && !http_find_argument(request->head->query, MOVED_ARGUMENT, &unused)) {
-        answer_redirect(answer, public_url, "login/oidc?" MOVED_ARGUMENT);
+        answer_redirect(answer, public_url,
+                        must_ask(request) ? "login/oidc?" ASK_ARGUMENT "&" MOVED_ARGUMENT
+                                          : "login/oidc?" MOVED_ARGUMENT);
         return false;
     }
     return begin(request, (struct bytes){0}, (struct bytes){0}, answer);
@@ -418,7 +430,9 @@ bool serve_sign_on_callback(const struct request *request, struct answer *answer
     struct buf arguments[ARGUMENT_COUNT] = {0};
     const struct bytes state = read_argument(request, "state", &arguments[STATE]);
     login_cookies_remove(pending->public_url, request->head->fields, state, &pending->removals);
+    session_note_device(request->session);
     const struct sign_on_request finish = {
+        .device = request->session->client.caller.device,
         .redirect_uri = buf_text(&pending->redirect_uri),
         .address = pending->address,
         .secrets = login_cookies_find(pending->public_url, request->head->fields, state),

@@ -93,6 +93,7 @@ bool upgrade_serve(const struct request *request, struct answer *answer)
         return false;
     }
     const struct dispatch_credential credential = identity_credential(session);
+    session_note_device(session);
     if (ws_open(&session->frontend->ws, session->http.net, &session->client, request->head,
                 dispatch_is_password(credential.authorization) ? &credential : NULL) != 0) {
         answer_error(answer, 503, "out of memory: try again later");

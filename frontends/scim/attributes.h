@@ -25,6 +25,7 @@ struct scim_attribute {
     const char *description; /* NULL: it is common to all resources, and in no schema */
     bool is_required;        /* and unique */
     bool is_list;
+    bool is_prose; /* it is shown to people, and identifies nobody */
 };
 
 struct scim_type {

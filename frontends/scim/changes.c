@@ -7,6 +7,8 @@
 #include "scim/query.h"
 #include "json/json.h"
 
+#include <stdio.h>
+
 #define EACH_MEMBER(at, object)                               \
     for (void *(at) = json_object_iter(object); (at) != NULL; \
          (at) = json_object_iter_next(object, at))
@@ -20,6 +22,7 @@ struct draft {
     json_t *added;  /* members, as keys */
     json_t *removed;
     bool replaces_members; /* with `added` */
+    bool passes_errors;    /* a part that is refused is left out, and the rest is read */
     /* Of the present operation. */
     enum operation operation;
     bool has_access; /* it has named `active` or `members` */
@@ -91,7 +94,8 @@ static bool set_text(struct draft *draft, const struct scim_attribute *row, json
         return refuse(draft, draft->change->is_patch ? "mutability" : "invalidValue", row->name,
                       "it is required");
     }
-    return put(draft, draft->fields, row->field, clears ? json_string("") : json_incref(value));
+    return put(draft, draft->fields, row->field,
+               clears ? json_string("") : scim_clean_text(row, value));
 }
 
 /* Sets the sub-attributes that `value` has. Without a value, it clears all. */
@@ -193,40 +197,66 @@ static bool set_active(struct draft *draft, json_t *value)
                : refuse(draft, "invalidValue", "active", "it must be true or false");
 }
 
+static bool skip_member(struct draft *draft, const char *id)
+{
+    struct scim_change *change = draft->change;
+    if (change->skipped_count++ == 0) {
+        (void)snprintf(change->skipped_id, sizeof(change->skipped_id), "%s", id);
+    }
+    return true;
+}
+
 /* The last operation on a member counts. */
 static bool set_member(struct draft *draft, const char *id)
 {
+    if (!scim_is_id(bytes_of_text(id))) {
+        return skip_member(draft, id);
+    }
     const bool is_member = draft->operation != REMOVE;
     (void)json_object_del(is_member ? draft->removed : draft->added, id);
     return (!is_member && draft->replaces_members) ||
            put(draft, is_member ? draft->added : draft->removed, id, json_true());
 }
 
+static bool set_listed_member(struct draft *draft, json_t *item)
+{
+    json_t *id, *type, *operation;
+    if (!find(draft, item, "value", &id) || !find(draft, item, "type", &type) ||
+        !find(draft, item, "operation", &operation)) {
+        return false;
+    }
+    if (scim_text(id) == NULL) {
+        return refuse(draft, "invalidValue", "members",
+                      "each must be an object whose value is the id of a user");
+    }
+    if (!is_absent(operation)) {
+        return refuse(draft, "invalidValue", "members",
+                      "a member's operation is SCIM 1.1: use the op remove");
+    }
+    return is_word(type, "Group") ? skip_member(draft, scim_text(id))
+                                  : set_member(draft, scim_text(id));
+}
+
 static bool set_listed_members(struct draft *draft, json_t *list)
 {
     for (size_t i = 0; i < count_items(list); i++) {
-        json_t *item = item_at(list, i);
-        json_t *id, *type, *operation;
-        if (!find(draft, item, "value", &id) || !find(draft, item, "type", &type) ||
-            !find(draft, item, "operation", &operation)) {
-            return false;
-        }
-        if (scim_text(id) == NULL) {
-            return refuse(draft, "invalidValue", "members",
-                          "each must be an object whose value is the id of a user");
-        }
-        if (is_word(type, "Group")) {
-            return refuse(draft, "invalidValue", "members", "a group cannot be a member");
-        }
-        if (!is_absent(operation)) {
-            return refuse(draft, "invalidValue", "members",
-                          "a member's operation is SCIM 1.1: use the op remove");
-        }
-        if (!set_member(draft, scim_text(id))) {
+        if (!set_listed_member(draft, item_at(list, i)) && !draft->passes_errors) {
             return false;
         }
     }
     return true;
+}
+
+/* A list of which nothing can be read must not pass for an empty one. */
+static bool is_unreadable(struct draft *draft, json_t *list)
+{
+    for (size_t i = 0; i < count_items(list); i++) {
+        json_t *id;
+        if (find(draft, item_at(list, i), "value", &id) && scim_text(id) != NULL) {
+            return false;
+        }
+    }
+    return count_items(list) > 0;
 }
 
 static bool remove_selected_member(struct draft *draft, const struct scim_path *path)
@@ -265,7 +295,8 @@ static bool set_members(struct draft *draft, const struct scim_path *path, json_
     if (json_is_null(value) && draft->operation != REPLACE) {
         return refuse(draft, "invalidValue", "members", "the value must be a list, not null");
     }
-    const bool clears = draft->operation == REPLACE || value == NULL;
+    const bool clears =
+        (draft->operation == REPLACE || value == NULL) && !is_unreadable(draft, value);
     return (!clears || clear_members(draft)) && set_listed_members(draft, value);
 }
 
@@ -352,14 +383,12 @@ static bool set_resource(struct draft *draft, json_t *resource, bool is_nested)
         const char *key = json_object_iter_key(at);
         json_t *value = json_object_iter_value(at);
         struct scim_path path;
-        if (!parse_path(draft, key, &path)) {
-            return false;
-        }
-        if (is_whole(&path) && is_nested) {
-            return refuse(draft, "invalidPath", key, "a schema cannot be inside itself");
-        }
-        if (is_whole(&path) ? !set_resource(draft, value, true)
-                            : !set_attribute(draft, key, &path, value)) {
+        const bool is_set =
+            parse_path(draft, key, &path) &&
+            (!is_whole(&path) ? set_attribute(draft, key, &path, value)
+             : is_nested ? refuse(draft, "invalidPath", key, "a schema cannot be inside itself")
+                         : set_resource(draft, value, true));
+        if (!is_set && !draft->passes_errors) {
             return false;
         }
     }
@@ -413,7 +442,7 @@ static bool apply_patch(struct draft *draft, json_t *body)
     }
     EACH_MEMBER(at, body)
     {
-        if (is_access(bytes_of_text(json_object_iter_key(at)))) {
+        if (is_access(bytes_of_text(json_object_iter_key(at))) && !draft->passes_errors) {
             return refuse(draft, "invalidSyntax", json_object_iter_key(at),
                           "a patch changes it only in Operations");
         }
@@ -423,25 +452,31 @@ static bool apply_patch(struct draft *draft, json_t *body)
         return refuse(draft, "invalidSyntax", "Operations", "it must be a list of 1 to 10000");
     }
     for (size_t i = 0; i < count; i++) {
-        if (!apply_operation(draft, json_array_get(operations, i))) {
+        if (!apply_operation(draft, json_array_get(operations, i)) && !draft->passes_errors) {
             return false;
         }
     }
     return true;
 }
 
-/* What a PUT leaves out is cleared. Only `active` stays, or a rename could bring a leaver back. */
+/* What a PUT leaves out is cleared. But `active` stays, or a rename could bring a leaver back, and
+ * so does a person's externalId, by which they return. */
 static bool apply_resource(struct draft *draft, json_t *body)
 {
     for (const struct scim_attribute *row = draft->change->type->attributes; row->name != NULL;
          row++) {
         if ((row->kind == SCIM_TEXT && !put(draft, draft->fields, row->field, json_string(""))) ||
-            (row->kind == SCIM_MEMBERS && !clear_members(draft))) {
+            (row->kind == SCIM_MEMBERS && !draft->passes_errors && !clear_members(draft))) {
             return false;
         }
     }
     draft->operation = REPLACE;
-    return set_resource(draft, body, false);
+    const bool is_set = set_resource(draft, body, false);
+    if (draft->change->type == &scim_users &&
+        is_word(json_object_get(draft->fields, "externalId"), "")) {
+        (void)json_object_del(draft->fields, "externalId");
+    }
+    return is_set;
 }
 
 static json_t *make_request(struct draft *draft)
@@ -466,15 +501,31 @@ static json_t *make_request(struct draft *draft)
     return request;
 }
 
-json_t *scim_request_change(struct scim_change *change, json_t *body, struct scim_error *error)
+/* Returns false if nothing is left. */
+static bool keep_revocation(struct draft *draft)
+{
+    const bool disables = json_is_false(json_object_get(draft->fields, "isActive"));
+    (void)json_object_clear(draft->fields);
+    if (!draft->replaces_members) {
+        (void)json_object_clear(draft->added);
+    }
+    return disables ? put(draft, draft->fields, "isActive", json_false())
+                    : draft->replaces_members || json_object_size(draft->removed) > 0;
+}
+
+static json_t *read_body(struct scim_change *change, json_t *body, bool is_revocation,
+                         struct scim_error *error)
 {
     struct draft draft = {.change = change,
                           .error = error,
                           .fields = json_object(),
                           .added = json_object(),
-                          .removed = json_object()};
+                          .removed = json_object(),
+                          .passes_errors = is_revocation};
+    change->skipped_count = 0;
     const bool is_read =
-        change->is_patch ? apply_patch(&draft, body) : apply_resource(&draft, body);
+        (change->is_patch ? apply_patch(&draft, body) : apply_resource(&draft, body)) &&
+        (!is_revocation || keep_revocation(&draft));
     json_t *request = is_read ? make_request(&draft) : NULL;
     json_decref(draft.fields);
     json_decref(draft.added);
@@ -482,17 +533,58 @@ json_t *scim_request_change(struct scim_change *change, json_t *body, struct sci
     return request;
 }
 
+json_t *scim_request_change(struct scim_change *change, json_t *body, struct scim_error *error)
+{
+    return read_body(change, body, false, error);
+}
+
+json_t *scim_request_revocation(struct scim_change *change, json_t *body)
+{
+    struct scim_error ignored;
+    return read_body(change, body, true, &ignored);
+}
+
+static const json_t *stayers_of(const json_t *revocation)
+{
+    return json_object_get(json_object_get(revocation, scim_groups.field), "memberIds");
+}
+
+bool scim_replaces_members(const json_t *revocation)
+{
+    return stayers_of(revocation) != NULL;
+}
+
+json_t *scim_request_removal(const json_t *revocation, char *const *member_ids, size_t count,
+                             const char *group_id)
+{
+    const json_t *stayers = stayers_of(revocation);
+    json_t *leavers = json_object();
+    int rc = 0;
+    for (size_t i = 0; rc == 0 && i < count; i++) {
+        rc = json_object_set_new(leavers, member_ids[i], json_true());
+    }
+    for (size_t i = 0; i < json_array_size(stayers); i++) {
+        (void)json_object_del(leavers, json_string_value(json_array_get(stayers, i)));
+    }
+    json_t *request = rc == 0 ? json_pack("{s{ss} so}", scim_groups.field, scim_groups.id_field,
+                                          group_id, "removedMemberIds", scim_keys_of(leavers))
+                              : NULL;
+    json_decref(leavers);
+    return request;
+}
+
 /* json_parse() limits the tree, but lets the last of two equal keys win. */
-static bool has_unique_keys(struct bytes text, struct scim_error *error)
+static void check_unique_keys(struct bytes text, struct scim_error *error)
 {
     json_error_t cause;
     text = ascii_skip(text, ascii_has_prefix(text, "\xef\xbb\xbf") ? 3 : 0);
     json_t *tree =
         json_loadb(text.data, text.size,
                    JSON_REJECT_DUPLICATES | JSON_ALLOW_NUL | JSON_DECODE_INT_AS_REAL, &cause);
-    const bool is_unique = tree != NULL;
+    if (tree == NULL) {
+        (void)scim_fail(error, 400, "invalidSyntax", "the body: %s", cause.text);
+    }
     json_decref(tree);
-    return is_unique || scim_fail(error, 400, "invalidSyntax", "the body: %s", cause.text);
 }
 
 json_t *scim_parse_body(struct bytes text, struct scim_error *error)
@@ -505,7 +597,8 @@ json_t *scim_parse_body(struct bytes text, struct scim_error *error)
     } else if (rc != 0 || !json_is_object(body)) {
         (void)scim_fail(error, 400, "invalidSyntax", "the body: %s",
                         rc != 0 ? cause.text : "it must be a JSON object");
-    } else if (has_unique_keys(text, error)) {
+    } else {
+        check_unique_keys(text, error);
         return body;
     }
     json_decref(body);

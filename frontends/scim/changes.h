@@ -16,11 +16,24 @@ struct scim_change {
     const char *email_type;
     /* Out: the request depends on those two. If they were not read, read them and ask again. */
     bool uses_email;
+    /* Out: members that were left out because they are groups, or no user could have their id. */
+    size_t skipped_count;
+    char skipped_id[48]; /* the start of the first one */
 };
 
-/* Returns the tree of a body, or NULL: see `error`. */
+/* Returns the tree of a body, or NULL. With a duplicate key it sets `error`, and still returns one.
+ */
 json_t *scim_parse_body(struct bytes text, struct scim_error *error);
 /* Returns the request of type->write, or NULL: see `error`. */
 json_t *scim_request_change(struct scim_change *change, json_t *body, struct scim_error *error);
+
+/* For a body that is refused: returns a request of type->write with only what takes access away, as
+ * far as that can be understood. NULL: there is nothing, or no memory. */
+json_t *scim_request_revocation(struct scim_change *change, json_t *body);
+/* True if such a request lists who stays. It would add people too, so it must not be sent. */
+bool scim_replaces_members(const json_t *revocation);
+/* Returns the one to send instead, given the group's present members. NULL without memory. */
+json_t *scim_request_removal(const json_t *revocation, char *const *member_ids, size_t count,
+                             const char *group_id);
 
 #endif

@@ -2,6 +2,7 @@
 #include "scim/paths.h"
 
 #include "base/ascii.h"
+#include "base/text.h"
 #include "json/json.h"
 
 const char *scim_text(const json_t *value)
@@ -100,6 +101,29 @@ bool scim_parse_path(const struct scim_type *type, struct bytes text, struct sci
     return text.size <= SCIM_FILTER_BYTES_MAX && take_path(type, &text, out) && text.size == 0;
 }
 
+json_t *scim_clean_text(const struct scim_attribute *row, json_t *value)
+{
+    if (!row->is_prose) {
+        return json_incref(value);
+    }
+    struct bytes rest = bytes_of_text(json_string_value(value));
+    struct buf text = {0};
+    for (size_t size; (size = bytes_utf8_character(rest)) > 0; rest = ascii_skip(rest, size)) {
+        const bool is_control = text_is_control(text_code_point((struct bytes){rest.data, size}));
+        buf_append(&text, is_control ? " " : rest.data, is_control ? 1 : size);
+    }
+    const struct bytes trimmed = ascii_trim(bytes_of_text(buf_text(&text)));
+    json_t *clean = buf_failed(&text) ? NULL : json_stringn(trimmed.data, trimmed.size);
+    buf_finish(&text);
+    return clean;
+}
+
+bool scim_is_id(struct bytes id)
+{
+    return id.size > 0 && id.size <= SCIM_ID_BYTES_MAX && islower(*(const uint8_t *)id.data) &&
+           strspn(id.data, "abcdefghijklmnopqrstuvwxyz0123456789_-") == id.size;
+}
+
 /* ---- filters ---- */
 
 struct filter {
@@ -107,6 +131,8 @@ struct filter {
     struct scim_error *error;
     json_t *fields;
     size_t term_count;
+    bool is_selector;
+    bool matches_nothing; /* it compares an attribute that is not kept */
 };
 
 static bool refuse(struct filter *filter, struct bytes name, const char *reason)
@@ -155,7 +181,7 @@ static bool require(struct filter *filter, const struct scim_attribute *row, jso
     }
     json_t *kept = row->kind == SCIM_MEMBERS  ? json_pack("[O]", value)
                    : row->kind == SCIM_ACTIVE ? json_boolean(flag)
-                                              : json_incref(value);
+                                              : scim_clean_text(row, value);
     return json_object_set_new(filter->fields, row->field, kept) == 0 ||
            scim_fail_for_memory(filter->error);
 }
@@ -166,15 +192,17 @@ static bool take_comparison(struct filter *filter, const struct scim_path *path,
     if (++filter->term_count > SCIM_FILTER_TERMS_MAX) {
         return refuse(filter, bytes_of_text("filter"), "it may have at most 16 comparisons");
     }
-    if (path->is_foreign || row == NULL || row->kind == SCIM_META) {
+    const bool is_kept = !path->is_foreign && row != NULL;
+    if (is_kept ? row->kind == SCIM_META : filter->is_selector || ascii_equal(path->name, "meta")) {
         return refuse(filter, path->name, "a filter cannot compare this attribute");
     }
     if (!ascii_equal(take_word(rest), "eq")) {
         return refuse(filter, path->name, "the only operator is eq");
     }
     json_t *value = take_value(rest);
+    filter->matches_nothing |= !is_kept;
     const bool is_taken = scim_text(value) != NULL
-                              ? require(filter, row, value)
+                              ? !is_kept || require(filter, row, value)
                               : refuse(filter, path->name, "compare it with a string in quotes");
     json_decref(value);
     return is_taken;
@@ -235,11 +263,15 @@ static bool read_terms(struct filter *filter, struct bytes parent, struct bytes 
 json_t *scim_parse_filter(const struct scim_type *type, struct bytes parent, struct bytes text,
                           struct scim_error *error)
 {
-    struct filter filter = {.type = type, .error = error, .fields = json_object()};
-    const bool is_read =
-        text.size <= SCIM_FILTER_BYTES_MAX
-            ? read_terms(&filter, parent, text)
-            : refuse(&filter, bytes_of_text("filter"), "it may have at most 4096 bytes");
+    struct filter filter = {
+        .type = type, .error = error, .fields = json_object(), .is_selector = parent.size > 0};
+    bool is_read = text.size <= SCIM_FILTER_BYTES_MAX
+                       ? read_terms(&filter, parent, text)
+                       : refuse(&filter, bytes_of_text("filter"), "it may have at most 4096 bytes");
+    if (is_read && filter.matches_nothing) { /* no resource has an empty id */
+        is_read = json_object_set_new(filter.fields, type->id_field, json_string("")) == 0 ||
+                  scim_fail_for_memory(error);
+    }
     if (!is_read) {
         json_decref(filter.fields);
         return NULL;

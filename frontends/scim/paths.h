@@ -9,6 +9,7 @@
 
 #define SCIM_FILTER_BYTES_MAX 4096 /* also of a path */
 #define SCIM_FILTER_TERMS_MAX 16
+#define SCIM_ID_BYTES_MAX 32
 
 /* URN:name[selector].sub, as views. */
 struct scim_path {
@@ -29,6 +30,11 @@ json_t *scim_parse_filter(const struct scim_type *type, struct bytes parent, str
 
 /* Returns a string's text, or NULL for another type and for a string with NUL. */
 const char *scim_text(const json_t *value);
+/* Returns a new reference to a string for this attribute. In prose, control characters become
+ * spaces, and spaces at the ends go. NULL without memory. */
+json_t *scim_clean_text(const struct scim_attribute *row, json_t *value);
+/* True if a user or a group could have this id. A NUL or a slash must follow it. */
+bool scim_is_id(struct bytes id);
 /* Reads a boolean, or a string that spells one in any case. False: it is neither. */
 bool scim_read_flag(const json_t *value, bool *out);
 

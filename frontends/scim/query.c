@@ -65,11 +65,10 @@ static bool read_argument(const struct scim_type *type, struct bytes name, struc
         }
         out->offset = (uint32_t)(number > 0 ? number - 1 : 0);
     } else if (ascii_equal(name, "count")) {
-        if (!read_number(value, &number) || number > SCIM_PAGE_MAX) {
-            return scim_fail(error, 400, "invalidValue", "count: it must be an integer up to %d",
-                             SCIM_PAGE_MAX);
+        if (!read_number(value, &number)) {
+            return scim_fail(error, 400, "invalidValue", "count: it must be a 32-bit integer");
         }
-        out->count = (uint32_t)number;
+        out->count = number < SCIM_PAGE_MAX ? (uint32_t)number : SCIM_PAGE_MAX;
     } else if (ascii_equal(name, "attributes") && value.size > 0) {
         out->shown = (out->has_attributes ? out->shown : 0) | find_named(type, value, false);
         out->has_attributes = true;

@@ -1,4 +1,5 @@
-/* From a request to its calls of dispatch, of which at most one writes, and to its response. */
+/* From a request to its calls of dispatch, and to its response. At most one write
+ * succeeds: that of the whole request, or else that of what it takes away. */
 #include "scim/scim.h"
 
 #include "base/ascii.h"
@@ -19,7 +20,6 @@
 
 #define USER_BODY_BYTES_MAX (256u << 10)
 #define GROUP_BODY_BYTES_MAX (4u << 20) /* 10,000 members, each with a name and a URL */
-#define ID_BYTES_MAX 32
 #define PATIENCE_NS (DISPATCH_DEADLINE_MAX_MS * NS_PER_MS) /* of each call */
 #define LATE_NS (3 * PATIENCE_NS)
 #define RETRY_AFTER_S 5
@@ -34,7 +34,7 @@ struct call {
     char label[PROVISIONING_REQUEST_BYTES]; /* the method and the path */
     struct buf base_url;
     const struct scim_type *type;
-    char id[ID_BYTES_MAX + 1]; /* "": the endpoint itself */
+    char id[SCIM_ID_BYTES_MAX + 1]; /* "": the endpoint itself */
     struct scim_query query;
     struct buf text; /* the body, until it is parsed */
     size_t arriving_bytes;
@@ -43,6 +43,9 @@ struct call {
     struct scim_change change;
     ProtobufCMessage *request; /* of the latest call */
     struct scim_error error;
+    struct scim_error refusal; /* the response, once what the request takes away is done */
+    json_t *revocation;        /* the request for that */
+    struct buf skipped;        /* for the report: the members that a success has left out */
     struct scim_response response;
 };
 
@@ -88,12 +91,15 @@ static void report(struct call *call, const struct scim_error *error)
 {
     const bool is_probe =
         error->http_status == 404 && call->method == HTTP_METHOD_GET && call->type != NULL;
-    provisioning_report(call->exchange.session->host->dispatch,
-                        &(struct provisioning_outcome){
-                            .request = call->label,
-                            .http_status = error->http_status,
-                            .detail = error->http_status == 0 || is_probe ? NULL : error->detail,
-                            .is_authorized = true});
+    struct provisioning_outcome outcome = {.request = call->label,
+                                           .http_status = error->http_status,
+                                           .detail = is_probe ? NULL : error->detail,
+                                           .is_authorized = true};
+    if (error->http_status == 0) {
+        outcome.http_status = call->response.http_status;
+        outcome.detail = call->skipped.size > 0 ? buf_text(&call->skipped) : NULL;
+    }
+    provisioning_report(call->exchange.session->host->dispatch, &outcome);
 }
 
 /* Responds with call->error, or else with call->response, and frees the call. */
@@ -117,6 +123,8 @@ static void finish(struct call *call)
     exchange_finish(&call->exchange);
     protobuf_c_message_free_unpacked(call->request, NULL);
     json_decref(call->body);
+    json_decref(call->revocation);
+    buf_finish(&call->skipped);
     json_decref(call->query.filter);
     buf_finish(&call->base_url);
     buf_finish(&call->text);
@@ -225,23 +233,99 @@ static void on_removed(struct exchange *exchange)
     }
 }
 
+/* ---- a refused change still takes access away ---- */
+
+static void on_revoked(struct exchange *exchange)
+{
+    struct call *call = CONTAINER_OF(exchange, struct call, exchange);
+    if (!has_failed(call)) {
+        call->error = call->refusal;
+        finish(call);
+    }
+}
+
+/* Turns the list of those who stay into a removal of the others. */
+static void on_members_read(struct exchange *exchange)
+{
+    struct call *call = CONTAINER_OF(exchange, struct call, exchange);
+    const Raftogram__V1__ListProvisionedGroupsResponse *response = exchange->response;
+    if (has_failed(call)) {
+        return;
+    }
+    if (response->n_groups == 0) {
+        finish_not_found(call);
+        return;
+    }
+    set_request(call, call->type->write,
+                scim_request_removal(call->revocation, response->groups[0]->member_ids,
+                                     response->groups[0]->n_member_ids, call->id));
+    submit(call, call->type->write, on_revoked);
+}
+
+/* `is_full`: the cluster has no room for additions, but may have some for removals. */
+static void refuse_change(struct call *call, bool is_full)
+{
+    const int http_status = call->error.http_status;
+    if ((http_status == 400 || http_status == 409 || is_full) && call->id[0] != '\0' &&
+        call->body != NULL) {
+        call->revocation = scim_request_revocation(&call->change, call->body);
+    }
+    if (call->revocation == NULL) {
+        finish(call);
+        return;
+    }
+    call->refusal = call->error;
+    call->error = (struct scim_error){0};
+    if (scim_replaces_members(call->revocation)) {
+        call->query.shown = UINT32_MAX;
+        list(call, on_members_read);
+    } else {
+        set_request(call, call->type->write, json_incref(call->revocation));
+        submit(call, call->type->write, on_revoked);
+    }
+}
+
+/* ---- changes ---- */
+
+static void note_skipped(struct call *call, const Raftogram__V1__ProvisionGroupResponse *response)
+{
+    const size_t count = call->change.skipped_count + response->skipped_member_count;
+    if (count == 0) {
+        return;
+    }
+    buf_printf(&call->skipped,
+               "members: skipped %zu who are unknown, erased, guests or groups:", count);
+    if (call->change.skipped_count > 0) {
+        buf_printf(&call->skipped, " %s", call->change.skipped_id);
+    }
+    for (size_t i = 0; i < response->n_skipped_member_ids; i++) {
+        buf_printf(&call->skipped, " %s", response->skipped_member_ids[i]);
+    }
+}
+
 static void on_written(struct exchange *exchange)
 {
     struct call *call = CONTAINER_OF(exchange, struct call, exchange);
-    if (has_failed(call)) {
+    if (exchange->response == NULL) {
+        scim_error_of_status(&exchange->status, call->type == &scim_groups, &call->error);
+        refuse_change(call, exchange->status.code == DISPATCH_RESOURCE_EXHAUSTED);
         return;
     }
     if (call->type == &scim_users) {
         const Raftogram__V1__ProvisionUserResponse *response = exchange->response;
         finish_with_resource(call, response->user);
-    } else if (!call->change.is_patch) {
+        return;
+    }
+    const Raftogram__V1__ProvisionGroupResponse *response = exchange->response;
+    note_skipped(call, response);
+    if (!call->change.is_patch && response->skipped_member_count == 0) {
         const Raftogram__V1__ProvisionGroupRequest *request = (const void *)call->request;
-        const Raftogram__V1__ProvisionGroupResponse *response = exchange->response;
         Raftogram__V1__ProvisionedGroup group = *response->group;
         group.member_ids = request->group->member_ids;
         group.n_member_ids = request->group->n_member_ids;
         finish_with_resource(call, &group);
-    } else if (call->query.has_attributes) { /* RFC 7644, 3.5.2 */
+    } else if (!call->change.is_patch || call->query.has_attributes) { /* RFC 7644, 3.5.2 */
+        (void)snprintf(call->id, sizeof(call->id), "%s", response->group->group_id);
         list(call, on_listed);
     } else {
         call->response.http_status = 204;
@@ -253,6 +337,15 @@ static void prepare_change(struct call *call)
 {
     set_request(call, call->type->write,
                 scim_request_change(&call->change, call->body, &call->error));
+}
+
+static void write_change(struct call *call)
+{
+    if (call->error.http_status != 0) {
+        refuse_change(call, false);
+    } else {
+        submit(call, call->type->write, on_written);
+    }
 }
 
 static void on_email_read(struct exchange *exchange)
@@ -267,7 +360,8 @@ static void on_email_read(struct exchange *exchange)
         call->change.email_type = response->users[0]->email_type;
     }
     prepare_change(call);
-    submit(call, call->type->write, on_written);
+    call->change.email = call->change.email_type = NULL; /* the response does not outlast this */
+    write_change(call);
 }
 
 /* On the parser's thread if the body is large. */
@@ -275,7 +369,7 @@ static void parse_body(struct errand *errand)
 {
     struct call *call = CONTAINER_OF(errand, struct call, errand);
     call->body = scim_parse_body(buf_bytes(&call->text), &call->error);
-    if (call->body != NULL) {
+    if (call->error.http_status == 0) {
         prepare_change(call);
     }
 }
@@ -283,10 +377,10 @@ static void parse_body(struct errand *errand)
 static void on_parsed(struct errand *errand)
 {
     struct call *call = CONTAINER_OF(errand, struct call, errand);
-    if (call->change.uses_email) {
+    if (call->change.uses_email && call->error.http_status == 0) {
         list(call, on_email_read);
     } else {
-        submit(call, call->type->write, on_written);
+        write_change(call);
     }
 }
 
@@ -328,12 +422,6 @@ size_t scim_body_bytes_max(const char *path)
                                                         : USER_BODY_BYTES_MAX;
 }
 
-static bool is_id(struct bytes id)
-{
-    return id.size <= ID_BYTES_MAX && islower(*(const uint8_t *)id.data) &&
-           strspn(id.data, "abcdefghijklmnopqrstuvwxyz0123456789_-") == id.size;
-}
-
 static void refuse_method(struct call *call, const char *allow)
 {
     call->response.allow = allow;
@@ -346,9 +434,10 @@ static void serve_resources(struct call *call, struct bytes query)
     const struct scim_type *type = call->type;
     const enum http_method method = call->method;
     const bool has_id = call->id[0] != '\0';
-    if (!scim_parse_query(type, query, &call->query, &call->error)) {
-        finish(call);
-    } else if (method == HTTP_METHOD_GET) {
+    if (method != HTTP_METHOD_DELETE) { /* the next step responds with its error */
+        (void)scim_parse_query(type, query, &call->query, &call->error);
+    }
+    if (method == HTTP_METHOD_GET) {
         list(call, on_listed);
     } else if (has_id && method == HTTP_METHOD_DELETE) {
         set_request(call, type->remove, json_pack("{ss}", type->id_field, call->id));
@@ -371,7 +460,7 @@ static void route(struct call *call, const char *path, struct bytes query)
         ascii_equal(endpoint, ".search") || ascii_equal(id, ".search")) {
         (void)scim_fail(&call->error, 501, NULL, "Me, Bulk and .search are not served");
         finish(call);
-    } else if (call->type != NULL && id.size > 0 && !is_id(id)) {
+    } else if (call->type != NULL && id.size > 0 && !scim_is_id(id)) {
         finish_not_found(call);
     } else if (call->type != NULL) {
         memcpy(call->id, id.data, id.size);
@@ -422,7 +511,7 @@ static void write_label(struct call *call, const char *path)
                                                                 [HTTP_METHOD_DELETE] = "DELETE "};
     const struct scim_type *type = type_of(take_segment(&path));
     const struct bytes id = take_segment(&path);
-    const bool shows_id = type != NULL && is_id(id);
+    const bool shows_id = type != NULL && scim_is_id(id);
     (void)snprintf(call->label, sizeof(call->label), "%s" SCIM_PATH "/%s%s%.*s",
                    names[call->method] != NULL ? names[call->method] : "",
                    type != NULL ? type->endpoint : "", shows_id ? "/" : "",

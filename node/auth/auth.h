@@ -112,6 +112,7 @@ struct auth_profile {
     const char *name;
     const char *email; /* only a verified one */
     const char *oid;   /* Entra ID's id of the person, which is the same for all applications */
+    int64_t authenticated_ms; /* auth_time; 0: it has none */
 };
 
 /* Immutable, except for `standing`. Whoever keeps the pointer keeps a reference. */

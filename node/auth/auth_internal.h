@@ -147,6 +147,8 @@ const char *auth_check_id_claims(const struct auth_rules *rules, const struct js
                                  struct bytes nonce, int64_t now_ms, int64_t *expires_ms);
 const char *auth_check_auth_time(const struct auth_rules *rules, const struct json_t *claims,
                                  int64_t not_before_ms);
+/* Returns 0 if the claim is absent. */
+int64_t auth_read_auth_time(const struct json_t *claims);
 /* True if an ID token for auth.oidc.client_id could have passed the audience check. */
 bool auth_is_for_client(const struct auth_rules *rules, const struct json_t *claims);
 

@@ -174,12 +174,21 @@ const char *auth_check_id_claims(const struct auth_rules *rules, const json_t *c
     return check_times(rules, claims, now_ms, INT64_MAX, expires_ms);
 }
 
+int64_t auth_read_auth_time(const json_t *claims)
+{
+    int64_t time_ms;
+    if (!read_time(json_object_get(claims, "auth_time"), &time_ms)) {
+        return 0;
+    }
+    return time_ms > 0 ? time_ms : 1;
+}
+
 /* OpenID Connect Core, 3.1.3.7, step 13. auth_time may be cut to whole seconds. */
 const char *auth_check_auth_time(const struct auth_rules *rules, const json_t *claims,
                                  int64_t not_before_ms)
 {
-    int64_t time_ms;
-    if (!read_time(json_object_get(claims, "auth_time"), &time_ms)) {
+    const int64_t time_ms = auth_read_auth_time(claims);
+    if (time_ms == 0) {
         return "has no auth_time, although max_age was sent";
     }
     return time_ms + rules->clock_skew_ms < not_before_ms - not_before_ms % 1000

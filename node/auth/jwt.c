@@ -308,6 +308,7 @@ static enum auth_result create_principal(struct check *check, struct bytes role_
         profile.email = find_verified_email(check);
         profile.name = find_name(check, "name");
         profile.oid = find_name(check, "oid");
+        profile.authenticated_ms = auth_read_auth_time(check->token->claims);
     }
     if (principal_create_with(PRINCIPAL_TOKEN, bytes_of_text(subject), rules,
                               auth_map_roles(rules, role_values), check->expires_ms, &profile,

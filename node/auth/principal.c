@@ -58,6 +58,7 @@ int principal_create_with(enum principal_kind kind, struct bytes subject,
         principal->profile.email = copy_text(&text, profile->email);
         principal->profile.name = copy_text(&text, profile->name);
         principal->profile.oid = copy_text(&text, profile->oid);
+        principal->profile.authenticated_ms = profile->authenticated_ms;
     }
     if (role_values.data != NULL) {
         memcpy(text, role_values.data, role_values.size);

@@ -14,6 +14,7 @@
 #include "chat/channel_names/apply_names.h"
 #include "chat/command_type.h"
 #include "chat/deletions.h"
+#include "chat/groups/apply_group_grants.h"
 #include "chat/holds/apply_holds.h"
 #include "chat/hub_topics.h"
 #include "chat/messages/apply_kinds.h"
@@ -132,6 +133,7 @@ static int prepare_format(struct chat *chat, unsigned format, uint64_t now_ms)
     if (rc == 0 && has_accounts && format_before < COMMAND_EVIDENCE_FORMAT &&
         format >= COMMAND_EVIDENCE_FORMAT) {
         rc = holds_search_all(chat);
+        rc = rc == 0 ? grants_put_all(chat) : rc;
     }
     if (rc == 0 && format_before < COMMAND_EVIDENCE_FORMAT && format >= COMMAND_EVIDENCE_FORMAT) {
         rc = leftovers_begin_scan(chat);

@@ -60,6 +60,13 @@ void records_put_value(struct record_access *records, const struct record_type *
 
 /* ---- accounts ---- */
 
+/* True once a leaver's credentials end for good, their names go to a new account, and groups take
+ * away only what they gave. */
+static inline bool records_has_identity_rules(const struct record_access *records)
+{
+    return records->chat->applier.working.command_format >= COMMAND_EVIDENCE_FORMAT;
+}
+
 bool records_get_account(struct record_access *records, struct bytes id, struct account *out);
 /* True from the beginning of an erasure on. A record that is written later would outlast it. */
 bool records_is_erased(struct record_access *records, struct bytes id);

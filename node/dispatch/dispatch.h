@@ -340,6 +340,7 @@ struct dispatch_caller {
     struct principal *principal;
     const char *address; /* the client's, without a port; NULL: unknown */
     bool is_private;     /* as in struct dispatch_credential: a request may hold a password */
+    uint16_t device;     /* for a login: see base/device.h */
 };
 
 /* Names the caller where callers take turns: a hash of its subject, or else of its address (IPv6:

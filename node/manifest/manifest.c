@@ -244,8 +244,10 @@ static json_t *read_app(struct reading *reading)
     json_t *commands =
         read_list(reading, "features.slash_commands", APP_COMMANDS_MAX, read_command);
     json_t *features = read_features(reading);
-    json_t *app = json_pack("{ss,so,so,so,so}", "botId", id, "displayName", name, "commands",
-                            commands, "features", features, "notes", list_notes(reading));
+    json_t *app =
+        json_pack("{ss,so,so,so,sb,so}", "botId", id, "displayName", name, "commands", commands,
+                  "features", features, "onlySends", !manifest_needs_reading(reading->document),
+                  "notes", list_notes(reading));
     if (reading->has_failed) {
         json_decref(app);
         return NULL;

@@ -22,6 +22,7 @@
  *   displayName
  *   commands     as in SetCommandsRequest
  *   features     as in SetAppFeaturesRequest
+ *   onlySends    no scope needs the permission read in public channels
  *   notes        sentences that name what is not supported */
 json_t *manifest_read_app(struct bytes text, struct json_error *error);
 

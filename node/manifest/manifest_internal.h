@@ -18,5 +18,8 @@ bool document_append_line(const char *text, size_t bytes_max, struct buf *out);
 
 /* Appends a line for each kind of setting that has no effect here. */
 void unsupported_list(json_t *document, struct buf *notes);
+/* True if a scope, or an event in a manifest without scopes, is about what is in public channels.
+ */
+bool manifest_needs_reading(json_t *document);
 
 #endif

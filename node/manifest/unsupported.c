@@ -115,6 +115,23 @@ static bool has_scope(json_t *document, const char *scope)
     return false;
 }
 
+bool manifest_needs_reading(json_t *document)
+{
+    static const char *const families[] = {
+        "app_mentions:", "bookmarks:", "channels:", "files:", "pins:", "reactions:"};
+    const json_t *scopes = document_find(document, "oauth_config.scopes.bot");
+    for (size_t i = 0; i < json_array_size(scopes); i++) {
+        const char *name = json_string_value(json_array_get(scopes, i));
+        for (size_t j = 0; name != NULL && j < sizeof(families) / sizeof(families[0]); j++) {
+            if (strncmp(name, families[j], strlen(families[j])) == 0) {
+                return true;
+            }
+        }
+    }
+    return json_array_size(scopes) == 0 &&
+           is_used(document_find(document, "settings.event_subscriptions.bot_events"));
+}
+
 void unsupported_list(json_t *document, struct buf *notes)
 {
     const bool listens = is_used(document_find(document, "settings.event_subscriptions")) ||

@@ -36,6 +36,7 @@ struct login {
     bool has_asked_userinfo;
     bool misses_email; /* because of an outage of userinfo */
     bool wants_email;
+    bool needs_email;
     bool has_addresses;
     enum flow_grant grant;
     struct auth_claims claims;
@@ -235,7 +236,7 @@ static void warn(const struct login *login, const char *event, const char *text)
  * the operator can excuse it. */
 static bool is_email_withheld(const struct login *login)
 {
-    if (!login->wants_email || !login->claims.lacks_requested_email ||
+    if (!login->needs_email || !login->claims.lacks_requested_email ||
         login->config->oidc.allows_missing_email) {
         return false;
     }
@@ -410,6 +411,7 @@ void provider_finish_login(struct provider *provider, const struct provider_call
     login->redirect_uri = callback->redirect_uri;
     login->not_before_ms = callback->not_before_ms;
     login->wants_email = callback->wants_email;
+    login->needs_email = callback->needs_email;
     login->has_addresses = callback->has_addresses;
     login->has_issuer = callback->issuer.data != NULL;
     buf_append(&login->code, callback->code.data, callback->code.size);

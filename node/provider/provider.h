@@ -89,7 +89,8 @@ struct provider_callback {
     const char *redirect_uri; /* must stay valid until the login ends */
     const char *address;      /* the client's */
     int64_t not_before_ms;    /* not 0: the person must have authenticated since this wall time */
-    bool wants_email;         /* an address could restrict a newcomer */
+    bool wants_email;         /* a newcomer's address is checked */
+    bool needs_email;         /* it could restrict them */
     bool has_addresses;       /* the cluster knows any */
 };
 

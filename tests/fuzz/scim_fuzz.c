@@ -53,6 +53,12 @@ static void check_change(struct scim_change change, json_t *body)
 {
     struct scim_error error = {0};
     check_request(change.type->write, scim_request_change(&change, body, &error), &error);
+    json_t *revocation = scim_request_revocation(&change, body);
+    if (revocation != NULL) {
+        CHECK(json_array_size(json_object_get(revocation, "addedMemberIds")) == 0);
+        CHECK(!json_is_true(json_object_get(json_object_get(revocation, "user"), "isActive")));
+        check_request(change.type->write, revocation, &(struct scim_error){0});
+    }
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)

@@ -18,6 +18,7 @@ struct sim_user {
     uint8_t key[ACCOUNT_KEY_BYTES];
     bool exists;
     bool is_disabled;
+    unsigned invite; /* that they came by, from format 14 on; 0: none */
     unsigned roles;
     raft_index restricted; /* the last entry that took access away */
 };

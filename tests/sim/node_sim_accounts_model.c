@@ -56,11 +56,11 @@ void sim_accounts_init_model(struct sim_accounts *accounts)
 
 /* ---- changes ---- */
 
-static void end_invites(struct sim_accounts *accounts, unsigned owner)
+static void end_tokens(struct sim_accounts *accounts, unsigned owner, unsigned kind)
 {
     for (unsigned i = 1; i <= accounts->operation_count; i++) {
         struct sim_token *token = &accounts->tokens[i];
-        if (token->kind == ACCOUNT_INVITE && token->owner == owner) {
+        if (token->kind == kind && token->owner == owner) {
             token->is_valid = false;
         }
     }
@@ -76,9 +76,10 @@ static bool is_last_admin(const struct sim_accounts *accounts, unsigned number)
     return admins == 1u << number;
 }
 
-static enum command_outcome open_session(struct sim_accounts *accounts, raft_index index,
+static enum command_outcome open_session(struct sim *sim, raft_index index,
                                          const struct account_change *change)
 {
+    struct sim_accounts *accounts = sim->accounts;
     unsigned owner = number_in(change->user_id);
     struct sim_user *user = &accounts->users[owner];
     struct sim_token *session = &accounts->tokens[load_u64(change->token.data)];
@@ -94,6 +95,9 @@ static enum command_outcome open_session(struct sim_accounts *accounts, raft_ind
             return COMMAND_USER_EXISTS;
         }
         invite->is_valid = --invite->uses_left > 0;
+        if (sim_upgrade_format(sim) >= COMMAND_EVIDENCE_FORMAT) {
+            user->invite = (unsigned)load_u64(change->proof.data);
+        }
         user->exists = true;
         user->roles = invite->roles;
         user->restricted = index;
@@ -106,9 +110,10 @@ static enum command_outcome open_session(struct sim_accounts *accounts, raft_ind
 }
 
 /* SET_ROLES and SET_DISABLED. */
-static enum command_outcome change_user(struct sim_accounts *accounts, raft_index index,
+static enum command_outcome change_user(struct sim *sim, raft_index index,
                                         const struct account_change *change)
 {
+    struct sim_accounts *accounts = sim->accounts;
     unsigned number = number_in(change->user_id);
     struct sim_user *user = &accounts->users[number];
     struct sim_user after = *user;
@@ -122,10 +127,17 @@ static enum command_outcome change_user(struct sim_accounts *accounts, raft_inde
         return COMMAND_LAST_ADMIN;
     }
     if (!is_admin) {
-        end_invites(accounts, number);
+        end_tokens(accounts, number, ACCOUNT_INVITE);
     }
     if ((user->roles & ~after.roles) != 0 || (after.is_disabled && !user->is_disabled)) {
         after.restricted = index;
+    }
+    if (after.is_disabled && user->invite != 0) {
+        accounts->tokens[user->invite].is_valid = false;
+    }
+    if (user->is_disabled && !after.is_disabled &&
+        sim_upgrade_format(sim) >= COMMAND_EVIDENCE_FORMAT) {
+        end_tokens(accounts, number, ACCOUNT_SESSION);
     }
     *user = after;
     return COMMAND_OK;
@@ -139,7 +151,7 @@ static enum command_outcome apply_change(struct sim *sim, raft_index index,
     switch (change->operation) {
     case ACCOUNT_REGISTER:
     case ACCOUNT_LOGIN:
-        return open_session(accounts, index, change);
+        return open_session(sim, index, change);
     case ACCOUNT_CREATE_INVITE:
         accounts->tokens[load_u64(change->token.data)] = (struct sim_token){
             .kind = ACCOUNT_INVITE,
@@ -162,7 +174,7 @@ static enum command_outcome apply_change(struct sim *sim, raft_index index,
         return was_valid ? COMMAND_OK : COMMAND_TOKEN_NOT_FOUND;
     }
     default:
-        return change_user(accounts, index, change);
+        return change_user(sim, index, change);
     }
 }
 

@@ -2,11 +2,11 @@
 import { CodeStep } from '../second_factor/code_step.js';
 import { confirmSection, connectSection } from './connect_sign_on.js';
 import { directory } from '../people/directory.js';
-import { make } from '../lib/dom.js';
+import { make, setText } from '../lib/dom.js';
 import { loadSession, tabNotes } from './session.js';
 import { emailSection } from '../mail/email_forms.js';
 import { ownFactorSection } from '../second_factor/factor_sections.js';
-import { button, field, form, input, passwordField, usernameHint } from '../lib/forms.js';
+import { CALL_OPTIONS, button, field, form, input, passwordField, usernameHint } from '../lib/forms.js';
 import { mail } from '../mail/mail.js';
 import { avatar, nameElement } from '../people/names.js';
 import { pictureEditor } from './picture_editor.js';
@@ -16,7 +16,7 @@ import { openTabbedDialog, section } from '../lib/tabbed_dialog.js';
 import { TokenList, apiTokenSections } from './token_list.js';
 import { actions } from '../store/actions.js';
 import { queuedNote } from '../lib/connection.js';
-import { commaList, sentences, t, tParts } from '../languages/translate.js';
+import { commaList, sentences, t, tParts, tn } from '../languages/translate.js';
 import { asSentence } from '../lib/errors.js';
 
 /** @typedef {import('../raftogram.js').Client} Client */
@@ -58,11 +58,26 @@ function profileSection(options) {
   );
 }
 
+/** @param {Client} client */
+function inviteWarning(client) {
+  const warning = make('p', { id: 'password-invites', class: 'part-news', hidden: '' });
+  client.call('ListTokens', {}, CALL_OPTIONS).then(
+    ({ tokens }) => {
+      const count = tokens.filter(({ kind }) => kind === 'INVITE').length;
+      setText(warning, tn('It also ends your {count} open invite.', 'It also ends your {count} open invites.', count));
+      warning.hidden = count === 0;
+    },
+    () => {}, // without a connection, the password cannot be changed either
+  );
+  return warning;
+}
+
 /** @param {Options} options */
 function passwordSection({ client, userId }) {
   const current = passwordField('password-current', t('Current password'), 'current-password');
   const next = passwordField('password-new', t('New password'), 'new-password');
   const code = new CodeStep('password-code');
+  const invites = inviteWarning(client);
   let wrong = t('The current password is wrong.');
   const action = async () => {
     const params = { oldPassword: current.control.value, newPassword: next.control.value };
@@ -75,6 +90,7 @@ function passwordSection({ client, userId }) {
     });
     if (!isChanged) return '';
     element.reset();
+    invites.hidden = true;
     return t('Password changed.');
   };
   const element = form(
@@ -86,6 +102,7 @@ function passwordSection({ client, userId }) {
   return section(
     t('Password'),
     t('Changing it logs you out on your other devices, and programs that use your API tokens stop working.'),
+    invites,
     element,
   );
 }

@@ -8,7 +8,7 @@ import { loadSession, tabNotes } from './session.js';
 import { t } from '../languages/translate.js';
 
 function signOnAgain() {
-  const link = make('a', { class: 'button primary', href: 'login/oidc' }, t('Log in again'));
+  const link = make('a', { class: 'button primary', href: 'login/oidc?ask' }, t('Log in again'));
   link.addEventListener('click', () => tabNotes.set('returnTo', window.location.hash));
   return make('div', { class: 'form' }, make('p', {}, t('Log in again, then repeat this step.')), link);
 }

@@ -6,7 +6,7 @@ import { button, field, form, input, passwordField } from '../lib/forms.js';
 import { forgetInvite, pendingConfirmation } from './invite_link.js';
 import { mail } from '../mail/mail.js';
 import { loadSheet, withNote } from '../lib/on_demand.js';
-import { isSharedComputer, setSharedComputer } from '../offline/lease.js';
+import { isSharedComputer, setSharedComputer, wasSharedComputer } from '../offline/lease.js';
 import { organization } from '../organization/organization.js';
 import { loadSession, tabNotes } from './session.js';
 import { imported } from '../lib/download.js';
@@ -59,6 +59,8 @@ const NEEDS_HTTPS = t(
 
 /** @param {string} text */
 const lead = (text) => make('p', { id: 'login-why' }, text);
+
+const signOnPath = () => (wasSharedComputer() ? 'login/oidc?ask' : 'login/oidc');
 
 // The choice is stored at once, so it also holds for single sign-on, and for the next person.
 function sharedChoice() {
@@ -292,12 +294,15 @@ export class LoginScreen {
     if (!hello?.hasSignOn) return null;
     const link = make(
       'a',
-      { id: 'login-sign-on', class: 'button primary', href: 'login/oidc' },
+      { id: 'login-sign-on', class: 'button primary', href: signOnPath() },
       hello.signOnLabel
         ? t('Continue with {provider}', { provider: String(hello.signOnLabel) })
         : t('Continue with single sign-on'),
     );
-    link.addEventListener('click', () => tabNotes.set('returnTo', window.location.hash));
+    link.addEventListener('click', () => {
+      link.href = signOnPath();
+      tabNotes.set('returnTo', window.location.hash);
+    });
     return link;
   }
 

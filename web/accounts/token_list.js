@@ -3,7 +3,7 @@ import { confirmed } from '../lib/confirm.js';
 import { make, setText } from '../lib/dom.js';
 import { CALL_OPTIONS, button, describe, field, form, input, secret, select } from '../lib/forms.js';
 import { section } from '../lib/tabbed_dialog.js';
-import { DAY_MS, timeText } from '../lib/times.js';
+import { DAY_MS, dayText, timeText } from '../lib/times.js';
 import { whenConnected } from '../lib/connection.js';
 import { sentences, t, tn } from '../languages/translate.js';
 import { explainWrite } from '../lib/errors.js';
@@ -33,9 +33,11 @@ const NO_EXTERNAL_TOKENS = t(
   'API tokens are turned off for people with single sign-on. Whoever runs your servers can allow them with auth.oidc.token_lifetime.',
 );
 
-/** @param {Token} token The node names invites in English. */
-function nameOf({ kind, name }) {
-  if (kind !== 'INVITE') return name;
+/** @param {Token} token The node names devices and invites in English. */
+function nameOf({ kind, name, device = '' }) {
+  const [browser, system] = device.split(' on ');
+  if (system) return t('{browser} on {system}', { browser, system });
+  if (kind !== 'INVITE') return name || device;
   if (name === 'guest') return t('guest|beside a name');
   const [, isClaim, username] = /^(?:(claim link)|password reset) for (.+)$/.exec(name) ?? [];
   if (!username) return name;
@@ -85,19 +87,22 @@ export class TokenList {
     const began =
       token.kind === 'SESSION' ? t('Logged in {date}', { date: created }) : t('Created {date}', { date: created });
     const date = Number(token.expiresUnixMs) > 0 ? timeText(token.expiresUnixMs) : '';
-    const times = token.name
-      ? `${began} · ${date ? t('expires {date}', { date }) : t('never expires')}`
-      : date
-        ? t('Expires {date}', { date })
-        : t('Never expires');
+    const times =
+      token.name || token.device
+        ? `${began} · ${date ? t('expires {date}', { date }) : t('never expires')}`
+        : date
+          ? t('Expires {date}', { date })
+          : t('Never expires');
     const title = nameOf(token) || began;
     const uses = token.usesLeft ? ` · ${tn('{count} use left', '{count} uses left', token.usesLeft)}` : '';
+    const used =
+      Number(token.lastUsedUnixMs) > 0 ? ` · ${t('last used {date}', { date: dayText(token.lastUsedUnixMs) })}` : '';
     const revoke = button(t('Revoke'), () => this.#revoke(token), 'button is-warning');
     revoke.setAttribute('aria-label', t('Revoke: {name}', { name: title }));
     return make(
       'li',
       {},
-      make('div', { class: 'row-text' }, make('bdi', {}, title), make('small', {}, times, uses)),
+      make('div', { class: 'row-text' }, make('bdi', {}, title), make('small', {}, times, used, uses)),
       token.isCurrent ? make('span', { class: 'tag is-good' }, t('This browser')) : revoke,
     );
   }

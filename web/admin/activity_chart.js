@@ -2,12 +2,12 @@
 import { whenConnected } from '../lib/connection.js';
 import { make, setText } from '../lib/dom.js';
 import { CALL_OPTIONS, describe } from '../lib/forms.js';
+import { dayText } from '../lib/times.js';
 import { section } from '../lib/tabbed_dialog.js';
 import { locale, sentences, t, tn } from '../languages/translate.js';
 
 const WEEKS_MAX = 12;
 
-const day = new Intl.DateTimeFormat(locale, { dateStyle: 'medium', timeZone: 'UTC' });
 const compact = new Intl.NumberFormat(locale, { notation: 'compact' });
 
 /** @param {import('../raftogram.js').Methods['GetActivity'][1]['weeks']} weeks */
@@ -16,7 +16,7 @@ function chartOf(weeks) {
   const items = weeks.map(({ startUnixMs, messageCount }) => {
     const count = Number(messageCount);
     const text = tn('Week of {date}: {count} message', 'Week of {date}: {count} messages', count, {
-      date: day.format(Number(startUnixMs)),
+      date: dayText(startUnixMs),
     });
     const bar = make('span', { class: 'activity-bar', 'aria-hidden': 'true' }, make('span', {}, compact.format(count)));
     bar.style.height = `${(100 * count) / highest}%`;
@@ -36,10 +36,7 @@ export function activitySection(client) {
         return;
       }
       note.before(chartOf(weeks));
-      setText(
-        note,
-        t('Since {date}. The last week has not ended.', { date: day.format(Number(weeks[0].startUnixMs)) }),
-      );
+      setText(note, t('Since {date}. The last week has not ended.', { date: dayText(weeks[0].startUnixMs) }));
     },
     (error) => setText(note, sentences(t('This could not be checked.'), describe(error))),
   );

@@ -26,6 +26,12 @@ const ERASED = t(
 export const PROVIDED_ACCESS = t(
   'Turn people off and on at the identity provider. It cannot enable an account that you disable here, and may disable one that you enable.',
 );
+export const WHAT_ENDS = t(
+  'Sessions and own API tokens end for good, and so does a shared invite link by which they came.',
+);
+const INVITE_ENDED = t(
+  'The shared invite link by which they came has ended. Create a new one for whoever still needs it.',
+);
 const WAITING = t('A legal hold covers some of their conversations. What is there is erased when the hold ends.');
 
 /**
@@ -38,8 +44,11 @@ async function confirmDisabling({ client, ownUserId }, userId) {
   const title = t('Disable {name}?', { name: nameText(userId) });
   const text = isOwn
     ? t('You are logged out at once, and only another admin can enable you again.')
-    : t(
-        'The account is locked out at once, and its webhooks pause until somebody adopts them. Its messages stay, and you can enable it again.',
+    : sentences(
+        t(
+          'The account is locked out at once, and its webhooks pause until somebody adopts them. Its messages stay, and you can enable it again.',
+        ),
+        !directory.account(userId)?.isBot && WHAT_ENDS,
       );
   const { botTokens } = await held('SetDisabled', () => client.call('ListHandovers', { userId }, CALL_OPTIONS));
   const choices = botTokens
@@ -75,13 +84,13 @@ function accessSection(admin, user, redraw, news) {
   const { userId, isDisabled } = user;
   const action = async () => {
     if (!isDisabled && !(await confirmDisabling(admin, userId))) return;
-    const { pausedHooks = [], hasMore } = await client.call(
-      'SetDisabled',
-      { userId, isDisabled: !isDisabled },
-      CALL_OPTIONS,
-    );
+    const {
+      pausedHooks = [],
+      hasMore,
+      hasEndedInvite,
+    } = await client.call('SetDisabled', { userId, isDisabled: !isDisabled }, CALL_OPTIONS);
     directory.learn([{ ...(directory.account(userId) ?? user), isDisabled: !isDisabled }]);
-    redraw(
+    const hookNews =
       pausedHooks.length === 0
         ? ''
         : hasMore
@@ -94,8 +103,8 @@ function accessSection(admin, user, redraw, news) {
               '{count} webhook has paused. Adopt what the team still needs.',
               '{count} webhooks have paused. Adopt what the team still needs.',
               pausedHooks.length,
-            ),
-    );
+            );
+    redraw(sentences(hasEndedInvite && INVITE_ENDED, hookNews));
   };
   return section(
     t('Access|noun'),

@@ -4,7 +4,7 @@ import { openDialog } from '../lib/dialog.js';
 import { make, setText } from '../lib/dom.js';
 import { roleNote } from '../accounts/account_fields.js';
 import { CALL_OPTIONS, button, describe, field, form, select } from '../lib/forms.js';
-import { PROVIDED_ACCESS } from './leaver.js';
+import { PROVIDED_ACCESS, WHAT_ENDS } from './leaver.js';
 import { isolate, sentences, t, tn } from '../languages/translate.js';
 
 /** @typedef {import('./admin_account.js').Admin} Admin */
@@ -64,7 +64,8 @@ export const ACTIONS = [
   {
     label: t('Enable…'),
     submit: t('Enable accounts'),
-    effect: () => t('They can log in again, and their sessions and tokens work again.'),
+    effect: () =>
+      t('They can log in again, and the tokens of bots work again. A person’s earlier sessions and API tokens do not.'),
     isDone: ({ isDisabled }) => !isDisabled,
     run: setDisabled(false),
   },
@@ -73,8 +74,11 @@ export const ACTIONS = [
     submit: t('Disable accounts'),
     isDangerous: true,
     effect: () =>
-      t(
-        'They are locked out at once. Their webhooks pause, and so do the tokens that they created for bots. Their messages stay, and you can enable them again.',
+      sentences(
+        t(
+          'They are locked out at once. Their webhooks pause, and so do the tokens that they created for bots. Their messages stay, and you can enable them again.',
+        ),
+        WHAT_ENDS,
       ),
     isDone: ({ isDisabled }) => isDisabled,
     run: setDisabled(true),

@@ -2,7 +2,7 @@
 import { make } from '../lib/dom.js';
 import { avatar, nameElement } from '../people/names.js';
 import { loginOf } from './people_csv.js';
-import { dateText } from '../lib/times.js';
+import { dateText, dayText } from '../lib/times.js';
 import { commaList, locale, t } from '../languages/translate.js';
 
 /** @typedef {import('../raftogram.js').User} User */
@@ -22,8 +22,6 @@ const LOGINS = {
   unclaimed: t('unclaimed|account'),
   password: t('Password'),
 };
-
-const day = new Intl.DateTimeFormat(locale, { dateStyle: 'medium', timeZone: 'UTC' });
 
 /** @type {(text: string, look?: string) => HTMLElement} */
 const tag = (text, look = '') => make('span', { class: `tag ${look}` }, text);
@@ -67,7 +65,7 @@ export const COLUMNS = [
     id: 'active',
     label: t('Last active'),
     key: ({ lastActiveUnixMs }) => Number(lastActiveUnixMs ?? 0),
-    cell: ({ lastActiveUnixMs }) => (lastActiveUnixMs ? [day.format(Number(lastActiveUnixMs))] : []),
+    cell: ({ lastActiveUnixMs }) => (lastActiveUnixMs ? [dayText(lastActiveUnixMs)] : []),
     needsLabel: true,
   },
   {

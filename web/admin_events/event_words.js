@@ -117,6 +117,7 @@ const VALUES = {
   publicMaxAgeMs: (ms) => t('public channels: {age}', { age: ageText(Number(ms)) }),
   privateMaxAgeMs: (ms) => t('private channels: {age}', { age: ageText(Number(ms)) }),
   directMaxAgeMs: (ms) => t('direct messages: {age}', { age: ageText(Number(ms)) }),
+  endedInvite: () => t('the shared invite link by which they came has ended'),
   expireNewest: () => t('the newest message expires too'),
 };
 

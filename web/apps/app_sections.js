@@ -28,11 +28,13 @@ const URL_IGNORED = t(
 const slackWarning = (client) => (client.hello?.hasSlack ? null : make('p', { class: 'app-warning' }, SLACK_OFF));
 
 /**
- * `bot` if it exists. Otherwise the role with the fewest permissions among those that read and write, and manage nothing.
+ * The standard role if it exists. Otherwise the one with the fewest permissions among those that write, manage nothing,
+ * and read unless the app only sends.
  * @param {Admin['allRoles']} all
  */
-function fittingRoles(all) {
-  if (all.has('bot')) return ['bot'];
+function fittingRoles(all, onlySends = false) {
+  const standard = onlySends ? 'sender' : 'bot';
+  if (all.has(standard)) return [standard];
   const fitting = [...all]
     .map(([role, { channels = {}, cluster = [], conversations = [] } = {}]) => ({
       role,
@@ -40,7 +42,7 @@ function fittingRoles(all) {
     }))
     .filter(
       ({ granted }) =>
-        granted.includes('read') &&
+        granted.includes('read') !== onlySends &&
         granted.includes('send') &&
         granted.every((permission) => ['read', 'send', 'create'].includes(permission)),
     );
@@ -148,17 +150,22 @@ function showNewApp({ client, allRoles }, show, onBack) {
   const name = input('app-name', { autocomplete: 'off', dir: 'auto', placeholder: t('Deploy bot|example of a name') });
   const userId = newUsernameInput('app-username', 'off');
   userId.placeholder = 'deploy'; // not translated: a username
-  const roles = roleChoice(allRoles, fittingRoles(allRoles));
+  let roles = roleChoice(allRoles, fittingRoles(allRoles));
+  let hasChosenRoles = false;
+  const roleDetails = make(
+    'details',
+    { open: roles.read().length === 0 ? '' : null },
+    make('summary', {}, t('Choose roles')),
+    roles.element,
+  );
+  roleDetails.addEventListener('change', () => {
+    hasChosenRoles = true;
+  });
   const account = make(
     'fieldset',
     { class: 'app-account' },
     make('div', { class: 'field-pair' }, field(t('Display name'), name), field(t('Username'), userId, USERNAME_RULE)),
-    make(
-      'details',
-      { open: roles.read().length === 0 ? '' : null },
-      make('summary', {}, t('Choose roles')),
-      roles.element,
-    ),
+    roleDetails,
   );
   let commands = commandEditor([]);
   /** @type {User | null} */
@@ -168,6 +175,12 @@ function showNewApp({ client, allRoles }, show, onBack) {
       // an input shows its default until the admin types in it
       name.defaultValue = manifest.displayName;
       userId.defaultValue = manifest.botId;
+    }
+    if (!bot && !hasChosenRoles) {
+      const fitting = roleChoice(allRoles, fittingRoles(allRoles, manifest.onlySends));
+      roles.element.replaceWith(fitting.element);
+      roles = fitting;
+      roleDetails.open ||= roles.read().length === 0;
     }
     const editor = commandEditor(manifest.commands);
     commands.element.replaceWith(editor.element);

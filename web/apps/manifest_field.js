@@ -12,6 +12,7 @@ import { reportObstacle } from '../lib/obstacle.js';
  * @property {string} displayName
  * @property {import('./command_editor.js').Command[]} commands
  * @property {{shortcuts: {name: string}[], hasHome: boolean, isAssistant: boolean}} features
+ * @property {boolean} onlySends
  * @property {string[]} notes
  */
 
@@ -73,12 +74,15 @@ export const manifestNotes = (manifest) =>
     : null;
 
 /** @param {Manifest} manifest */
-const summaryOf = ({ features }) =>
+const summaryOf = ({ features, onlySends }) =>
   make(
     'p',
     { class: 'part-note' },
     sentences(
       t('The manifest was read.'),
+      onlySends
+        ? t('It does not need to read public channels.')
+        : t('It needs a role that reads, which covers the whole history of public channels.'),
       features.hasHome && t('The app has a Home.'),
       features.isAssistant && t('It is an assistant.'),
       features.shortcuts.length &&

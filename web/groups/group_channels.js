@@ -58,6 +58,28 @@ function channelsForm(client, { groupId, channelIds: shownIds = [] }, chosen, on
 }
 
 /**
+ * Gives a new group as many of the channels as this admin may. One that is refused must not cost it the others.
+ * @param {Client} client
+ * @param {string} groupId
+ * @param {string[]} wanted
+ * @returns {Promise<unknown>} the last refusal, or null
+ */
+export async function restoreChannels(client, groupId, wanted) {
+  /** @type {string[]} */
+  const channelIds = [];
+  let refusal = null;
+  for (const channelId of wanted) {
+    try {
+      await client.call('SetGroupChannels', { groupId, channelIds: [...channelIds, channelId] }, CALL_OPTIONS);
+      channelIds.push(channelId);
+    } catch (error) {
+      refusal = error;
+    }
+  }
+  return refusal;
+}
+
+/**
  * @param {Client} client
  * @param {Group} group
  * @param {(groupId: string) => Promise<void>} onSaved
@@ -71,7 +93,7 @@ export function channelsSection(client, group, onSaved) {
   return section(
     t('Channels'),
     t(
-      'Members are added to these, except for guests and you. Whoever leaves the group is removed from the private ones. Taking a channel off this list removes nobody.',
+      'Members are added to these, except for guests and you. Whoever leaves the group is removed from the private ones that it gave them, unless they own one. Taking a channel off this list removes nobody.',
     ),
     status,
   );

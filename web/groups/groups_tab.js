@@ -2,7 +2,7 @@
 import { backHead } from '../lib/back_head.js';
 import { withoutControls } from '../lib/bidi.js';
 import { confirmed } from '../lib/confirm.js';
-import { channelsSection } from './group_channels.js';
+import { channelsSection, restoreChannels } from './group_channels.js';
 import { currentGroup, withEdits } from './group_edits.js';
 import { isLarge } from './large_groups.js';
 import { hasWords } from '../people/channel_pages.js';
@@ -133,13 +133,14 @@ export function groupsTab({ client }, show) {
       const undo = async () => {
         const { channelIds = [] } = group;
         await create(client, group);
-        try {
-          if (channelIds.length > 0) await client.call('SetGroupChannels', { groupId, channelIds }, CALL_OPTIONS);
-        } catch (error) {
-          const text = t('{group} is back, but without its channels.', { group: `@${groupId}` });
-          return finish(groupId, sentences(text, describe(error)));
-        }
-        return finish(groupId, t('{group} is back.', { group: `@${groupId}` }));
+        const error = await restoreChannels(client, groupId, channelIds);
+        const names = { group: `@${groupId}` };
+        return finish(
+          groupId,
+          error
+            ? sentences(t('{group} is back, but not with all its channels.', names), describe(error))
+            : t('{group} is back.', names),
+        );
       };
       const text = t('{group} is deleted.', { group: `@${groupId}` });
       await finish(groupId, text, group.isProvisioned || isLarge(group) ? undefined : undo);

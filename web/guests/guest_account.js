@@ -32,21 +32,18 @@ const consequences = (...lines) =>
   make('ul', { class: 'bullets consequences' }, ...lines.map((line) => make('li', {}, line)));
 
 /**
- * Without `conversations: [access]`, these are the public ones.
+ * All of the person's channels that this admin may list, also archived ones.
  * @param {Admin['client']} client
- * @param {string} readerId
+ * @param {string} memberId
  * @param {string} afterChannelId
  */
-async function joinedPage(client, readerId, afterChannelId) {
+async function joinedPage(client, memberId, afterChannelId) {
   const { channels, hasMore } = await client.call(
     'ListChannels',
-    { kinds: ['PUBLIC', 'PRIVATE'], joinedOnly: true, readerId, afterChannelId, limit: ROWS_PER_STEP },
+    { kinds: ['PUBLIC', 'PRIVATE'], memberId, afterChannelId, limit: ROWS_PER_STEP },
     CALL_OPTIONS,
   );
-  return {
-    items: channels.filter(({ isDirect }) => !isDirect),
-    next: hasMore ? (channels.at(-1)?.channelId ?? '') : '',
-  };
+  return { items: channels, next: hasMore ? (channels.at(-1)?.channelId ?? '') : '' };
 }
 
 /**
@@ -171,13 +168,18 @@ function channelsSection({ client }, { userId }) {
   const rowOf = (channel) => {
     const control = button(t('Remove'), () => outcome.attempt(() => remove(channel)), 'button is-warning');
     control.setAttribute('aria-label', t('Remove from {channel}', { channel: labelOfChannel(channel) }));
-    return make('li', { 'data-key': channel.channelId }, ...channelRowContent(channel), control);
+    return make(
+      'li',
+      { 'data-key': channel.channelId },
+      ...channelRowContent(channel, channel.isArchived ? t('Archived|channel') : ''),
+      control,
+    );
   };
   const list = new PagedList({
     id: 'guest-channels',
     load: (cursor) => joinedPage(client, userId, cursor),
     rowOf,
-    emptyText: () => t('They are in no public channel.'),
+    emptyText: () => t('They are in no channel that you can see.'),
     countText: (count, isPartial) =>
       isPartial
         ? tn('The first {count} channel', 'The first {count} channels', count)
@@ -204,7 +206,7 @@ function channelsSection({ client }, { userId }) {
   };
   return section(
     t('Channels'),
-    t('Archived channels may be missing here. A private one is managed by its members.'),
+    t('They can read these and their direct messages. A private channel is listed if you are in it or may manage it.'),
     outcome.element,
     make('div', { class: 'token-list' }, list.element),
     button(t('Add to channels…'), add),

@@ -126,7 +126,7 @@ async function setWithoutPassword(client, email, beforeLogin) {
     return sentText(email);
   } catch (/** @type {any} */ error) {
     if (error.reason !== 'FORBIDDEN') throw error;
-    const link = make('a', { href: 'login/oidc' }, t('Log in again'));
+    const link = make('a', { href: 'login/oidc?ask' }, t('Log in again'));
     link.addEventListener('click', () => beforeLogin(email));
     return make(
       'span',

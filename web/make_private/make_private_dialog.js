@@ -8,10 +8,11 @@ import { labelOf, titleOf } from '../people/channel_names.js';
 import { directory } from '../people/directory.js';
 import { PeoplePicker } from '../people/people_picker.js';
 import { IRREVERSIBLE_WARNING, held } from '../lib/held_calls.js';
-import { t, tn } from '../languages/translate.js';
+import { commaList, isolate, sentences, t, tn } from '../languages/translate.js';
 
 /** @typedef {import('../raftogram.js').Channel} Channel */
 /** @typedef {import('../raftogram.js').Client} Client */
+/** @typedef {import('../groups/known_groups.js').Group} Group */
 
 const MEMBERS_MAX = 1000; // beside the caller
 
@@ -52,7 +53,41 @@ async function readLoss(client, channel, warning) {
 }
 
 /**
- * Rejects if the members or the retention policy cannot be loaded.
+ * @param {Client} client
+ * @param {string} channelId
+ * @returns {Promise<Group[]>} those that have the channel
+ */
+async function groupsWith(client, channelId) {
+  /** @type {Group[]} */
+  const found = [];
+  for (let afterGroupId = '', hasMore = Boolean(client.hello?.hasAccounts); hasMore;) {
+    const page = await client.call('ListGroups', { afterGroupId }, CALL_OPTIONS);
+    found.push(...page.groups.filter(({ channelIds }) => channelIds?.includes(channelId)));
+    afterGroupId = page.groups.at(-1)?.groupId ?? '';
+    ({ hasMore } = page);
+  }
+  return found;
+}
+
+/**
+ * @param {Group[]} groups
+ * @param {Set<string>} stayers
+ */
+function groupsText(groups, stayers) {
+  /** @param {Group} group A large one comes without its members. */
+  const keeps = ({ memberIds, memberCount }) => memberIds.filter((id) => stayers.has(id)).length === memberCount;
+  /** @param {Group[]} some */
+  const named = (some) => ({ groups: commaList(some.map(({ groupId }) => isolate(`@${groupId}`))) });
+  const [keeping, losing] = [groups.filter(keeps), groups.filter((group) => !keeps(group))];
+  return sentences(
+    keeping.length > 0 &&
+      t('Groups that keep the channel, so that their later members join it too: {groups}.', named(keeping)),
+    losing.length > 0 && t('Groups that lose it, because not all their members stay: {groups}.', named(losing)),
+  );
+}
+
+/**
+ * Rejects if the members, the groups or the retention policy cannot be loaded.
  * @param {{client: Client, channel: Channel, onDone?: (channel: Channel) => void}} options `onDone` gets it with its new id
  */
 export async function openMakePrivate({ client, channel, onDone }) {
@@ -62,13 +97,18 @@ export async function openMakePrivate({ client, channel, onDone }) {
   const loss = make('p', { id: 'make-private-loss' }, await readLoss(client, channel));
   const picker = new PeoplePicker({ max: MEMBERS_MAX, chosen: joined ?? [], present: new Map([[me, t('You')]]) });
   const count = make('h3', { 'aria-live': 'polite' });
-  const showCount = () =>
+  const groups = await groupsWith(client, channelId);
+  const groupNote = make('p', { id: 'make-private-groups', class: 'part-note', 'aria-live': 'polite' });
+  const showCount = () => {
+    setText(groupNote, groupsText(groups, new Set([me, ...picker.userIds])));
+    groupNote.hidden = groups.length === 0;
     setText(
       count,
       picker.userIds.length === 0
         ? t('Only you will be in it')
         : tn('You and {count} other will be in it', 'You and {count} others will be in it', picker.userIds.length),
     );
+  };
   new MutationObserver(showCount).observe(picker.element, { childList: true, subtree: true });
 
   async function action() {
@@ -107,6 +147,7 @@ export async function openMakePrivate({ client, channel, onDone }) {
     { id: 'make-private-form', submit: t('Make private'), look: 'danger', action },
     count,
     tooMany,
+    groupNote,
     picker.element,
   );
   // Enter in the search box must not do what cannot be undone.

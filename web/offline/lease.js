@@ -36,11 +36,20 @@ function unlessDenied(use) {
   }
 }
 
-export const isSharedComputer = () => Boolean(unlessDenied(() => localStorage.getItem(SHARED_KEY)));
+const sharing = () => unlessDenied(() => localStorage.getItem(SHARED_KEY));
+
+export const isSharedComputer = () => sharing() === 'true';
+
+/** Also true from the end of the sharing to the next single sign-on: the provider may still know the last person. */
+export const wasSharedComputer = () => sharing() !== null;
 
 /** @param {boolean} isShared */
 export function setSharedComputer(isShared) {
-  unlessDenied(() => (isShared ? localStorage.setItem(SHARED_KEY, 'true') : localStorage.removeItem(SHARED_KEY)));
+  unlessDenied(() => localStorage.setItem(SHARED_KEY, isShared ? 'true' : 'formerly'));
+}
+
+export function noteSignOn() {
+  if (!isSharedComputer()) unlessDenied(() => localStorage.removeItem(SHARED_KEY));
 }
 
 /**

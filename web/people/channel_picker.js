@@ -91,6 +91,7 @@ export class ChannelPicker {
     if (!this.#chosen.delete(channelId) && !isFull) this.#chosen.set(channelId, channel);
     this.#drawChips();
     this.#list.focus(channelId, channel);
+    this.element.dispatchEvent(new Event('change', { bubbles: true })); // as any other field of a form
   }
 
   #drawChips() {

@@ -40,7 +40,8 @@ function statusSection({ client }) {
     try {
       const status = await whenConnected(note, () => client.call('GetProvisioningStatus', {}, CALL_OPTIONS));
       const errors =
-        status.errors.length > 0 && t('These requests have failed. A server forgets them when it restarts.');
+        status.errors.length > 0 &&
+        t('These requests have failed, or have skipped members. A server forgets them when it restarts.');
       setText(note, sentences(...statusTexts(status), errors));
       list.replaceChildren(...status.errors.map(errorRow));
     } catch (error) {

@@ -1738,11 +1738,12 @@ func (x *SetDisabledRequest) GetIsDisabled() bool {
 }
 
 type SetDisabledResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	PausedHooks   []*Hook                `protobuf:"bytes,1,rep,name=paused_hooks,json=pausedHooks,proto3" json:"paused_hooks,omitempty"` // of a subject that is now disabled, as ListHooks shows them
-	HasMore       bool                   `protobuf:"varint,2,opt,name=has_more,json=hasMore,proto3" json:"has_more,omitempty"`            // there are more than these 1000: ListHooks has the rest
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state          protoimpl.MessageState `protogen:"open.v1"`
+	PausedHooks    []*Hook                `protobuf:"bytes,1,rep,name=paused_hooks,json=pausedHooks,proto3" json:"paused_hooks,omitempty"`             // of a subject that is now disabled, as ListHooks shows them
+	HasMore        bool                   `protobuf:"varint,2,opt,name=has_more,json=hasMore,proto3" json:"has_more,omitempty"`                        // there are more than these 1000: ListHooks has the rest
+	HasEndedInvite bool                   `protobuf:"varint,3,opt,name=has_ended_invite,json=hasEndedInvite,proto3" json:"has_ended_invite,omitempty"` // the person came by a shared invite that was still open, and has now ended
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *SetDisabledResponse) Reset() {
@@ -1785,6 +1786,13 @@ func (x *SetDisabledResponse) GetPausedHooks() []*Hook {
 func (x *SetDisabledResponse) GetHasMore() bool {
 	if x != nil {
 		return x.HasMore
+	}
+	return false
+}
+
+func (x *SetDisabledResponse) GetHasEndedInvite() bool {
+	if x != nil {
+		return x.HasEndedInvite
 	}
 	return false
 }
@@ -1994,8 +2002,11 @@ type Token struct {
 	ExpiresUnixMs int64                  `protobuf:"varint,5,opt,name=expires_unix_ms,json=expiresUnixMs,proto3" json:"expires_unix_ms,omitempty"` // 0: never
 	IsCurrent     bool                   `protobuf:"varint,6,opt,name=is_current,json=isCurrent,proto3" json:"is_current,omitempty"`               // the token of this call
 	UsesLeft      uint32                 `protobuf:"varint,7,opt,name=uses_left,json=usesLeft,proto3" json:"uses_left,omitempty"`                  // of an invite
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	// Of a session, such as "Firefox on Linux": what is known from the User-Agent of its login over HTTP or WebSocket.
+	Device         string `protobuf:"bytes,8,opt,name=device,proto3" json:"device,omitempty"`
+	LastUsedUnixMs int64  `protobuf:"varint,9,opt,name=last_used_unix_ms,json=lastUsedUnixMs,proto3" json:"last_used_unix_ms,omitempty"` // the start of that day in UTC, a few minutes after the use; 0: none is known
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *Token) Reset() {
@@ -2073,6 +2084,20 @@ func (x *Token) GetIsCurrent() bool {
 func (x *Token) GetUsesLeft() uint32 {
 	if x != nil {
 		return x.UsesLeft
+	}
+	return 0
+}
+
+func (x *Token) GetDevice() string {
+	if x != nil {
+		return x.Device
+	}
+	return ""
+}
+
+func (x *Token) GetLastUsedUnixMs() int64 {
+	if x != nil {
+		return x.LastUsedUnixMs
 	}
 	return 0
 }
@@ -3447,7 +3472,7 @@ type Group struct {
 	Name          string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
 	MemberIds     []string               `protobuf:"bytes,3,rep,name=member_ids,json=memberIds,proto3" json:"member_ids,omitempty"` // sorted; empty if there are more than 1000, and a mention then notifies nobody
 	MemberCount   uint32                 `protobuf:"varint,4,opt,name=member_count,json=memberCount,proto3" json:"member_count,omitempty"`
-	ChannelIds    []string               `protobuf:"bytes,5,rep,name=channel_ids,json=channelIds,proto3" json:"channel_ids,omitempty"`           // only for admins: see SetGroupChannels
+	ChannelIds    []string               `protobuf:"bytes,5,rep,name=channel_ids,json=channelIds,proto3" json:"channel_ids,omitempty"`           // see SetGroupChannels; except for admins, only public ones that they may read
 	IsProvisioned bool                   `protobuf:"varint,6,opt,name=is_provisioned,json=isProvisioned,proto3" json:"is_provisioned,omitempty"` // the identity provider manages its name and members
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -4296,13 +4321,14 @@ func (x *ListProvisionedUsersResponse) GetTotalCount() uint32 {
 }
 
 type ProvisionedGroup struct {
-	state          protoimpl.MessageState `protogen:"open.v1"`
-	GroupId        string                 `protobuf:"bytes,1,opt,name=group_id,json=groupId,proto3" json:"group_id,omitempty"`
-	DisplayName    string                 `protobuf:"bytes,2,opt,name=display_name,json=displayName,proto3" json:"display_name,omitempty"`          // at most 128 bytes; unique regardless of the case of ASCII letters
-	ExternalId     string                 `protobuf:"bytes,3,opt,name=external_id,json=externalId,proto3" json:"external_id,omitempty"`             // at most 1024 bytes
-	MemberIds      []string               `protobuf:"bytes,4,rep,name=member_ids,json=memberIds,proto3" json:"member_ids,omitempty"`                // without bots and guests
-	CreatedUnixMs  int64                  `protobuf:"varint,5,opt,name=created_unix_ms,json=createdUnixMs,proto3" json:"created_unix_ms,omitempty"` // when the provider first changed it; 0: never
-	ModifiedUnixMs int64                  `protobuf:"varint,6,opt,name=modified_unix_ms,json=modifiedUnixMs,proto3" json:"modified_unix_ms,omitempty"`
+	state   protoimpl.MessageState `protogen:"open.v1"`
+	GroupId string                 `protobuf:"bytes,1,opt,name=group_id,json=groupId,proto3" json:"group_id,omitempty"`
+	// At most 1024 bytes, of which others see 128. Unique regardless of the case of ASCII letters.
+	DisplayName    string   `protobuf:"bytes,2,opt,name=display_name,json=displayName,proto3" json:"display_name,omitempty"`
+	ExternalId     string   `protobuf:"bytes,3,opt,name=external_id,json=externalId,proto3" json:"external_id,omitempty"`             // at most 1024 bytes
+	MemberIds      []string `protobuf:"bytes,4,rep,name=member_ids,json=memberIds,proto3" json:"member_ids,omitempty"`                // without those whom the provider does not see
+	CreatedUnixMs  int64    `protobuf:"varint,5,opt,name=created_unix_ms,json=createdUnixMs,proto3" json:"created_unix_ms,omitempty"` // when the provider first changed it; 0: never
+	ModifiedUnixMs int64    `protobuf:"varint,6,opt,name=modified_unix_ms,json=modifiedUnixMs,proto3" json:"modified_unix_ms,omitempty"`
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -4450,10 +4476,13 @@ func (x *ProvisionGroupRequest) GetRemovedMemberIds() []string {
 }
 
 type ProvisionGroupResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Group         *ProvisionedGroup      `protobuf:"bytes,1,opt,name=group,proto3" json:"group,omitempty"` // without member_ids
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Group *ProvisionedGroup      `protobuf:"bytes,1,opt,name=group,proto3" json:"group,omitempty"` // without member_ids
+	// The first 100 who were not added, because they are unknown, deleted, erased, guests, bots or groups.
+	SkippedMemberIds   []string `protobuf:"bytes,2,rep,name=skipped_member_ids,json=skippedMemberIds,proto3" json:"skipped_member_ids,omitempty"`
+	SkippedMemberCount uint32   `protobuf:"varint,3,opt,name=skipped_member_count,json=skippedMemberCount,proto3" json:"skipped_member_count,omitempty"`
+	unknownFields      protoimpl.UnknownFields
+	sizeCache          protoimpl.SizeCache
 }
 
 func (x *ProvisionGroupResponse) Reset() {
@@ -4491,6 +4520,20 @@ func (x *ProvisionGroupResponse) GetGroup() *ProvisionedGroup {
 		return x.Group
 	}
 	return nil
+}
+
+func (x *ProvisionGroupResponse) GetSkippedMemberIds() []string {
+	if x != nil {
+		return x.SkippedMemberIds
+	}
+	return nil
+}
+
+func (x *ProvisionGroupResponse) GetSkippedMemberCount() uint32 {
+	if x != nil {
+		return x.SkippedMemberCount
+	}
+	return 0
 }
 
 type ListProvisionedGroupsRequest struct {
@@ -7755,10 +7798,11 @@ const file_raftogram_v1_accounts_proto_rawDesc = "" +
 	"\x12SetDisabledRequest\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x1f\n" +
 	"\vis_disabled\x18\x02 \x01(\bR\n" +
-	"isDisabled\"g\n" +
+	"isDisabled\"\x91\x01\n" +
 	"\x13SetDisabledResponse\x125\n" +
 	"\fpaused_hooks\x18\x01 \x03(\v2\x12.raftogram.v1.HookR\vpausedHooks\x12\x19\n" +
-	"\bhas_more\x18\x02 \x01(\bR\ahasMore\"X\n" +
+	"\bhas_more\x18\x02 \x01(\bR\ahasMore\x12(\n" +
+	"\x10has_ended_invite\x18\x03 \x01(\bR\x0ehasEndedInvite\"X\n" +
 	"\x12CreateTokenRequest\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x15\n" +
 	"\x06ttl_ms\x18\x02 \x01(\x04R\x05ttlMs\x12\x17\n" +
@@ -7770,7 +7814,7 @@ const file_raftogram_v1_accounts_proto_rawDesc = "" +
 	"\rslack_api_url\x18\x04 \x01(\tH\x00R\vslackApiUrlB\a\n" +
 	"\x05slack\",\n" +
 	"\x11ListTokensRequest\x12\x17\n" +
-	"\auser_id\x18\x01 \x01(\tR\x06userId\"\xef\x01\n" +
+	"\auser_id\x18\x01 \x01(\tR\x06userId\"\xb2\x02\n" +
 	"\x05Token\x12\x19\n" +
 	"\btoken_id\x18\x01 \x01(\tR\atokenId\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12+\n" +
@@ -7779,7 +7823,9 @@ const file_raftogram_v1_accounts_proto_rawDesc = "" +
 	"\x0fexpires_unix_ms\x18\x05 \x01(\x03R\rexpiresUnixMs\x12\x1d\n" +
 	"\n" +
 	"is_current\x18\x06 \x01(\bR\tisCurrent\x12\x1b\n" +
-	"\tuses_left\x18\a \x01(\rR\busesLeft\"A\n" +
+	"\tuses_left\x18\a \x01(\rR\busesLeft\x12\x16\n" +
+	"\x06device\x18\b \x01(\tR\x06device\x12)\n" +
+	"\x11last_used_unix_ms\x18\t \x01(\x03R\x0elastUsedUnixMs\"A\n" +
 	"\x12ListTokensResponse\x12+\n" +
 	"\x06tokens\x18\x01 \x03(\v2\x13.raftogram.v1.TokenR\x06tokens\"/\n" +
 	"\x12RevokeTokenRequest\x12\x19\n" +
@@ -7942,9 +7988,11 @@ const file_raftogram_v1_accounts_proto_rawDesc = "" +
 	"\x05group\x18\x01 \x01(\v2\x1e.raftogram.v1.ProvisionedGroupR\x05group\x12\x16\n" +
 	"\x06fields\x18\x02 \x03(\tR\x06fields\x12(\n" +
 	"\x10added_member_ids\x18\x03 \x03(\tR\x0eaddedMemberIds\x12,\n" +
-	"\x12removed_member_ids\x18\x04 \x03(\tR\x10removedMemberIds\"N\n" +
+	"\x12removed_member_ids\x18\x04 \x03(\tR\x10removedMemberIds\"\xae\x01\n" +
 	"\x16ProvisionGroupResponse\x124\n" +
-	"\x05group\x18\x01 \x01(\v2\x1e.raftogram.v1.ProvisionedGroupR\x05group\"\xbf\x01\n" +
+	"\x05group\x18\x01 \x01(\v2\x1e.raftogram.v1.ProvisionedGroupR\x05group\x12,\n" +
+	"\x12skipped_member_ids\x18\x02 \x03(\tR\x10skippedMemberIds\x120\n" +
+	"\x14skipped_member_count\x18\x03 \x01(\rR\x12skippedMemberCount\"\xbf\x01\n" +
 	"\x1cListProvisionedGroupsRequest\x126\n" +
 	"\x06filter\x18\x01 \x01(\v2\x1e.raftogram.v1.ProvisionedGroupR\x06filter\x12\x16\n" +
 	"\x06fields\x18\x02 \x03(\tR\x06fields\x12\x16\n" +

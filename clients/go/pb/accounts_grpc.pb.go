@@ -124,7 +124,7 @@ type AccountsClient interface {
 	// Replaces an account's roles. Fails with LAST_ADMIN if no enabled admin would be left.
 	SetRoles(ctx context.Context, in *SetRolesRequest, opts ...grpc.CallOption) (*UserResponse, error)
 	// Disables or enables a user. It also works for the subject of a JWT, a certificate or the users file. Fails with
-	// LAST_ADMIN if no enabled admin would be left.
+	// LAST_ADMIN if no enabled admin would be left. A person's sessions and own API tokens never work again.
 	SetDisabled(ctx context.Context, in *SetDisabledRequest, opts ...grpc.CallOption) (*SetDisabledResponse, error)
 	// Creates an API token for the caller or for a bot. A token for the caller needs a session, and one for a bot needs
 	// an admin. An account of the OpenID provider gets one only with auth.oidc.token_lifetime, and for at most that long.
@@ -195,19 +195,20 @@ type AccountsClient interface {
 	// Lists the groups, by id. The caller needs an account.
 	ListGroups(ctx context.Context, in *ListGroupsRequest, opts ...grpc.CallOption) (*ListGroupsResponse, error)
 	// Replaces a group's channels. Its members are added to new ones in the background, now and whenever they enter the
-	// group, except for guests and the caller. Whoever leaves the group is removed from its private channels, unless
-	// another of their groups has the channel. The caller must be allowed to add members to each channel that changes.
+	// group, except for guests and the caller. Whoever leaves the group is removed from the private channels that a
+	// group gave them, unless they own the channel or another of their groups has it. The caller must be allowed to add
+	// members to each channel that changes.
 	SetGroupChannels(ctx context.Context, in *SetGroupChannelsRequest, opts ...grpc.CallOption) (*GroupResponse, error)
 	// Creates or changes a person for the identity provider. SCIM clients use /scim/v2/ instead. Fails with
-	// ATTRIBUTE_TAKEN, DISABLED_BY_ADMIN, TOKEN_CREATOR or LAST_ADMIN.
+	// ATTRIBUTE_TAKEN, EXTERNAL_ID_FIXED, DISABLED_BY_ADMIN, TOKEN_CREATOR or LAST_ADMIN.
 	ProvisionUser(ctx context.Context, in *ProvisionUserRequest, opts ...grpc.CallOption) (*ProvisionUserResponse, error)
 	// Disables a person, takes them out of the provider's groups, and hides them from the provider. It erases nothing,
-	// and creating their user_name again enables the same account.
+	// and creating a person with their external_id enables the same account.
 	DeprovisionUser(ctx context.Context, in *DeprovisionUserRequest, opts ...grpc.CallOption) (*DeprovisionUserResponse, error)
-	// Lists people as the identity provider sees them, by id. Bots and guests are absent.
+	// Lists people as the identity provider sees them, by id. Bots and unprovisioned guests are absent.
 	ListProvisionedUsers(ctx context.Context, in *ListProvisionedUsersRequest, opts ...grpc.CallOption) (*ListProvisionedUsersResponse, error)
-	// Creates or changes a group for the identity provider. DeleteGroup deletes one. Fails with ATTRIBUTE_TAKEN,
-	// USER_NOT_FOUND or GROUP_TOO_LARGE.
+	// Creates or changes a group for the identity provider. DeleteGroup deletes one. Fails with ATTRIBUTE_TAKEN or
+	// GROUP_TOO_LARGE.
 	ProvisionGroup(ctx context.Context, in *ProvisionGroupRequest, opts ...grpc.CallOption) (*ProvisionGroupResponse, error)
 	// Lists all groups as the identity provider sees them, by id.
 	ListProvisionedGroups(ctx context.Context, in *ListProvisionedGroupsRequest, opts ...grpc.CallOption) (*ListProvisionedGroupsResponse, error)
@@ -967,7 +968,7 @@ type AccountsServer interface {
 	// Replaces an account's roles. Fails with LAST_ADMIN if no enabled admin would be left.
 	SetRoles(context.Context, *SetRolesRequest) (*UserResponse, error)
 	// Disables or enables a user. It also works for the subject of a JWT, a certificate or the users file. Fails with
-	// LAST_ADMIN if no enabled admin would be left.
+	// LAST_ADMIN if no enabled admin would be left. A person's sessions and own API tokens never work again.
 	SetDisabled(context.Context, *SetDisabledRequest) (*SetDisabledResponse, error)
 	// Creates an API token for the caller or for a bot. A token for the caller needs a session, and one for a bot needs
 	// an admin. An account of the OpenID provider gets one only with auth.oidc.token_lifetime, and for at most that long.
@@ -1038,19 +1039,20 @@ type AccountsServer interface {
 	// Lists the groups, by id. The caller needs an account.
 	ListGroups(context.Context, *ListGroupsRequest) (*ListGroupsResponse, error)
 	// Replaces a group's channels. Its members are added to new ones in the background, now and whenever they enter the
-	// group, except for guests and the caller. Whoever leaves the group is removed from its private channels, unless
-	// another of their groups has the channel. The caller must be allowed to add members to each channel that changes.
+	// group, except for guests and the caller. Whoever leaves the group is removed from the private channels that a
+	// group gave them, unless they own the channel or another of their groups has it. The caller must be allowed to add
+	// members to each channel that changes.
 	SetGroupChannels(context.Context, *SetGroupChannelsRequest) (*GroupResponse, error)
 	// Creates or changes a person for the identity provider. SCIM clients use /scim/v2/ instead. Fails with
-	// ATTRIBUTE_TAKEN, DISABLED_BY_ADMIN, TOKEN_CREATOR or LAST_ADMIN.
+	// ATTRIBUTE_TAKEN, EXTERNAL_ID_FIXED, DISABLED_BY_ADMIN, TOKEN_CREATOR or LAST_ADMIN.
 	ProvisionUser(context.Context, *ProvisionUserRequest) (*ProvisionUserResponse, error)
 	// Disables a person, takes them out of the provider's groups, and hides them from the provider. It erases nothing,
-	// and creating their user_name again enables the same account.
+	// and creating a person with their external_id enables the same account.
 	DeprovisionUser(context.Context, *DeprovisionUserRequest) (*DeprovisionUserResponse, error)
-	// Lists people as the identity provider sees them, by id. Bots and guests are absent.
+	// Lists people as the identity provider sees them, by id. Bots and unprovisioned guests are absent.
 	ListProvisionedUsers(context.Context, *ListProvisionedUsersRequest) (*ListProvisionedUsersResponse, error)
-	// Creates or changes a group for the identity provider. DeleteGroup deletes one. Fails with ATTRIBUTE_TAKEN,
-	// USER_NOT_FOUND or GROUP_TOO_LARGE.
+	// Creates or changes a group for the identity provider. DeleteGroup deletes one. Fails with ATTRIBUTE_TAKEN or
+	// GROUP_TOO_LARGE.
 	ProvisionGroup(context.Context, *ProvisionGroupRequest) (*ProvisionGroupResponse, error)
 	// Lists all groups as the identity provider sees them, by id.
 	ListProvisionedGroups(context.Context, *ListProvisionedGroupsRequest) (*ListProvisionedGroupsResponse, error)

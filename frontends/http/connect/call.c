@@ -125,6 +125,9 @@ bool connect_call(const struct request *request, const struct connect_request *c
         connect_answer_status(&status, answer);
         return false;
     }
+    if (call->method->is_open && !call->method->is_probe) {
+        session_note_device(session);
+    }
     /* A probe always has room: it is small, and a connection has one call at a time. */
     struct client_call *base = client_call_create(&session->client, &call_kind, call->method,
                                                   message, call->method->is_probe);

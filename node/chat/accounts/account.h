@@ -128,6 +128,11 @@ static inline bool account_has_second_factor(const struct account *account)
     return (account->flags & ACCOUNT_HAS_SECOND_FACTOR) != 0;
 }
 
+static inline bool account_has_left_provider(const struct account *account)
+{
+    return (account->flags & (ACCOUNT_IS_DEPROVISIONED | ACCOUNT_IS_DISABLED_BY_PROVIDER)) != 0;
+}
+
 /* False for an unclaimed account too, because nobody may ever log in to it. */
 static inline bool account_has_active_roles(const struct account *account)
 {
@@ -174,6 +179,7 @@ struct account_origin {
     uint64_t index; /* of the log entry */
     uint64_t time_ms;
     uint64_t is_imported; /* an import has created it, or has matched a person with it */
+    struct bytes invite;  /* from format 14 on: the id of the shared link that it came by */
 };
 RECORD_TYPE(account_origin_record, struct account_origin, const uint8_t subject[ACCOUNT_KEY_BYTES]);
 
@@ -219,7 +225,17 @@ struct account_token {
      * ends before. An invite that a bot has made also has the creator of that bot's token. */
     struct bytes ancestors; /* the ids of the credentials that led to it; the last one created it */
     struct bytes sponsor;   /* the creator of the first bot's token among those */
+    /* Since command format 14. Without them, the record ends before. */
+    uint64_t used_day_ms;      /* as in activity/activity.h; 0: no use is known */
+    uint64_t device;           /* of a session: see base/device.h */
+    uint64_t authenticated_ms; /* of a session: the provider's auth_time; 0: as created_ms */
 };
+
+/* When the person of a session has last proved who they are. */
+static inline uint64_t account_login_ms(const struct account_token *session)
+{
+    return session->authenticated_ms != 0 ? session->authenticated_ms : session->created_ms;
+}
 RECORD_TYPE(token_record, struct account_token, const uint8_t id[ACCOUNT_KEY_BYTES]);
 
 /* An item of an owner's list. */
@@ -325,7 +341,10 @@ struct account_change {
     struct bytes password;
     struct bytes token; /* its hash */
     uint64_t ttl_ms;    /* 0: no end */
-    uint64_t uses;
+    union {
+        uint64_t uses;
+        uint64_t device; /* from format 14 on: of a new session */
+    };
     bool is_extended; /* it has the fields below, and the kind COMMAND_ACCOUNT_EXTENDED */
     struct bytes email;
     struct bytes previous; /* the hashes of the same sub under earlier issuers */
@@ -335,7 +354,10 @@ struct account_change {
         struct bytes status;
         struct bytes external_ids; /* from format 13 on: the hashes of the claims `sub` and `oid` */
     };
-    uint64_t until_ms;
+    union {
+        uint64_t until_ms;
+        uint64_t authenticated_ms; /* from format 14 on: the provider's auth_time; 0: unknown */
+    };
     struct bytes image;
     bool is_of_guests;     /* it is extended, has the field below, and the kind COMMAND_GUEST */
     struct bytes channels; /* a list of ids */

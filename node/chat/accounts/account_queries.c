@@ -86,6 +86,13 @@ bool chat_restricts_addresses(struct chat *chat)
             may_have_any(chat, RECORD_PREFIX(provisioned_user_record)));
 }
 
+bool chat_checks_addresses(struct chat *chat)
+{
+    return chat_restricts_addresses(chat) ||
+           (atomic_load(&chat->command_format) >= COMMAND_EVIDENCE_FORMAT &&
+            may_have_any(chat, RECORD_PREFIX(email_index_record)));
+}
+
 bool chat_has_addresses(struct chat *chat)
 {
     return may_have_any(chat, RECORD_PREFIX(restricted_address_record)) ||

@@ -476,13 +476,14 @@ static const struct record_field origin_fields[] = {
     RECORD_NUMBER(account_origin, index),
     RECORD_NUMBER(account_origin, time_ms),
     RECORD_NUMBER(account_origin, is_imported),
+    RECORD_BYTES(account_origin, invite, ACCOUNT_KEY_BYTES),
 };
 
 const struct record_type account_origin_record = {
     .name = "origin of an account",
     .format = COMMAND_SAFE_FORMAT,
     .key = {KEY_TAG("ao"), KEY_SUBJECT},
-    .value = {VALUE_STRUCT(account_origin, origin_fields)},
+    .value = {VALUE_STRUCT(account_origin, origin_fields), .optional_count = 1},
     .on_export = NOT_EXPORTED,
     .if_lost = "left out; the account can now change what its id had written before it existed",
     .has_spare = true,
@@ -513,6 +514,9 @@ static const struct record_field token_fields[] = {
     RECORD_NUMBER(account_token, mailing),
     RECORD_BYTES(account_token, ancestors, ACCOUNT_ANCESTORS_BYTES_MAX),
     RECORD_FIELD(account_token, sponsor, ACCOUNT_SUBJECT_BYTES_MAX, MEANS_USER_ID),
+    RECORD_NUMBER(account_token, used_day_ms),
+    RECORD_NUMBER(account_token, device),
+    RECORD_NUMBER(account_token, authenticated_ms),
 };
 
 static bool is_token(const void *value)
@@ -542,8 +546,8 @@ const struct record_type token_record = {
     .name = "token",
     .format = 5,
     .key = {KEY_TAG("ct"), KEY_ID("id", ACCOUNT_KEY_BYTES)},
-    .value = {VALUE_STRUCT(account_token, token_fields), .optional_count = 8, .later_count = 7,
-              .latest_count = 2, .is_valid = is_token},
+    .value = {VALUE_STRUCT(account_token, token_fields), .optional_count = 11, .later_count = 10,
+              .latest_counts = {5, 3}, .is_valid = is_token},
     .on_export = NOT_EXPORTED,
     .if_lost = "left out; create it again",
     .on_erasure = POLICY_REMOVED,

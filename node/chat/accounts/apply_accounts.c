@@ -5,8 +5,10 @@
 #include "chat/accounts/account_email.h"
 #include "chat/accounts/apply_addresses.h"
 #include "chat/accounts/apply_identities.h"
+#include "chat/accounts/apply_leavers.h"
 #include "chat/accounts/apply_origins.h"
 #include "chat/accounts/newcomers.h"
+#include "chat/activity/activity.h"
 #include "chat/admin_events/apply_events.h"
 #include "chat/apply_record_access.h"
 #include "chat/attention/apply_attention.h"
@@ -30,6 +32,7 @@ struct step {
     const struct account_change *change;
     bool minds_leavers;
     bool is_imported;       /* the account is new */
+    bool has_ended_invite;  /* that a disabled person came by */
     struct account account; /* for the result; without an id: none */
     uint64_t expires_ms;    /* of a new token */
     char id[ACCOUNT_ID_BYTES_MAX];
@@ -202,7 +205,13 @@ static enum command_outcome open_session(struct step *step)
     if (has_flag(&step->account, ACCOUNT_IS_DISABLED)) {
         return COMMAND_USER_DISABLED;
     }
-    const struct account_token token = new_token(step, ACCOUNT_SESSION, step->account.id);
+    struct account_token token = new_token(step, ACCOUNT_SESSION, step->account.id);
+    if (records_has_identity_rules(&step->records)) {
+        const uint64_t authenticated_ms = step->change->authenticated_ms;
+        token.used_day_ms = activity_day_of((int64_t)token.created_ms);
+        token.device = step->change->device;
+        token.authenticated_ms = authenticated_ms < token.created_ms ? authenticated_ms : 0;
+    }
     (void)records_add_token(&step->records, &token);
     return COMMAND_OK;
 }
@@ -359,6 +368,9 @@ static bool redeem(struct step *step, struct account_token *invite)
     }
     if (invite->uses_left > 1) {
         invite->uses_left--;
+        if (records_has_identity_rules(records)) {
+            invite->used_day_ms = activity_day_of((int64_t)records->now_ms);
+        }
         records_put_token(records, invite);
     } else {
         records_end_tokens(records, invite->owner,
@@ -405,6 +417,7 @@ static enum command_outcome apply_register(struct step *step)
         update_account(step, &after);
         addresses_end_invites(&step->records, &after);
     }
+    leavers_note_invite(&step->records, id, &invite);
     invites_admit(&step->records, &invite, id, &step->notices);
     return open_session(step);
 }
@@ -566,6 +579,10 @@ static enum command_outcome admit_newcomer(struct step *step)
     }
     if (known.is_guest && !may_redeem) {
         return COMMAND_EMAIL_TAKEN;
+    }
+    if (records_has_identity_rules(&step->records) &&
+        records_has_login_at(&step->records, change->email)) {
+        return COMMAND_NOT_CONNECTED; /* a second account would survive a disabling */
     }
     step->guest_until_ms = known.guest_until_ms;
     create_account(step, find_free_id(step), change->roles,
@@ -857,10 +874,15 @@ static enum command_outcome set_disabled(struct step *step, bool is_disabled)
             after.flags &= ~(uint64_t)ACCOUNT_HAS_PROVEN_EMAIL;
             after.password_index = step->records.index; /* ends a pending code */
         }
+        if (!is_disabled) {
+            leavers_prepare_return(&step->records, &after);
+            standing = records_get_standing(&step->records, subject);
+        }
         update_account(step, &after);
         if (is_disabled) {
             addresses_end_invites(&step->records, &after);
             scheduled_note_disabling(&step->records, subject);
+            step->has_ended_invite = leavers_end_invite(&step->records, subject);
         }
     }
     standing.is_disabled = is_disabled;
@@ -935,9 +957,12 @@ static enum command_outcome apply_end_guest(struct step *step)
         !records_is_expired(&step->records, guest_end_of(&step->account))) {
         return COMMAND_OK;
     }
+    const char *detail =
+        leavers_has_invite(&step->records, step->account.id) ? LEAVERS_ENDED_INVITE : "";
     records_add_admin_event(&step->records,
                             &(struct admin_event){.method = bytes_of_text("SetDisabled"),
                                                   .target = step->account.id,
+                                                  .detail = bytes_of_text(detail),
                                                   .list = EVENTS_OF_ADMINS});
     return set_disabled(step, true);
 }
@@ -1111,7 +1136,7 @@ int apply_account(struct chat *chat, uint64_t index, const struct command *comma
     if (rc == 0 && out->outcome == COMMAND_OK) {
         atomic_store(&chat->account_changes.has_accounts, true);
         out->sequence = step.expires_ms;
-        out->created = step.is_imported || step.notices.is_incomplete;
+        out->created = step.is_imported || step.notices.is_incomplete || step.has_ended_invite;
         out->items = buf_bytes(result);
     }
     return rc;

@@ -9,8 +9,8 @@
 /* Sets `*outcome` to COMMAND_ACCOUNT_CHANGED if the guard no longer holds. */
 int apply_check_guard(struct chat *chat, const struct command_guard *guard,
                       enum command_outcome *outcome);
-/* out->created means that an ACCOUNT_IMPORT has made its account, or that an ACCOUNT_REGISTER has
- * made one without some channel of its invite. */
+/* out->created means that an ACCOUNT_IMPORT has made its account, that an ACCOUNT_REGISTER has
+ * made one without some channel of its invite, or that disabling has ended a shared invite. */
 int apply_account(struct chat *chat, uint64_t index, const struct command *command,
                   struct command_result *out);
 /* True if no new account or group can have this id. */

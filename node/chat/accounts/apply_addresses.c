@@ -13,16 +13,40 @@ static bool is_indexed(const struct record_access *records, struct bytes recipie
     return recipient.size > 0 && records_has_address_indexes(records);
 }
 
+/* A second mark says that a bar is only for newcomers whom the provider has not sent. No address
+ * has the hash that it is kept under. */
+static const uint8_t *hash_freed(struct bytes email, uint8_t out[ACCOUNT_HASH_BYTES])
+{
+    (void)address_hash(email, out);
+    out[0] ^= 1;
+    return out;
+}
+
+static bool has_mark(struct record_access *records, const uint8_t hash[ACCOUNT_HASH_BYTES])
+{
+    return records_has_erased(records, (struct bytes){hash, ACCOUNT_HASH_BYTES});
+}
+
+static void remove_mark(struct record_access *records, const uint8_t hash[ACCOUNT_HASH_BYTES])
+{
+    if (has_mark(records, hash)) {
+        records_put(records, account_key_of_erased(records_get_erasure_key(records), hash),
+                    (struct bytes){0});
+    }
+}
+
 static void bar(struct record_access *records, struct bytes email)
 {
     uint8_t hash[ACCOUNT_HASH_BYTES];
     records_mark_erased(records, address_hash(email, hash));
+    remove_mark(records, hash_freed(email, hash));
 }
 
-static bool is_barred(struct record_access *records, struct bytes email)
+static bool is_barred(struct record_access *records, struct bytes email, bool ignores_freed)
 {
     uint8_t hash[ACCOUNT_HASH_BYTES];
-    return records_has_erased(records, (struct bytes){address_hash(email, hash), sizeof(hash)});
+    return has_mark(records, address_hash(email, hash)) &&
+           !(ignores_freed && has_mark(records, hash_freed(email, hash)));
 }
 
 static bool is_for_known_guest(const struct account_token *invite)
@@ -159,49 +183,69 @@ void addresses_end_invites(struct record_access *records, const struct account *
 
 void addresses_release(struct record_access *records, const struct account *account)
 {
-    addresses_end_invites(records, account);
+    const bool has_left = records_has_identity_rules(records) && account_has_left_provider(account);
+    /* A newcomer who has got the address keeps their links. */
+    const bool is_handed_on =
+        has_left && records_get(records, account_key_of_email(account->email)).size > 0;
+    if (!is_handed_on) {
+        addresses_end_invites(records, account);
+    }
     if (!is_indexed(records, account->email)) {
         return;
     }
-    records_remove_mail_failures(records, account->email);
+    if (!is_handed_on) {
+        records_remove_mail_failures(records, account->email);
+    }
     if (address_keys_of_account(account).count > 0) {
         bar(records, account->email);
+    }
+    if (has_left) {
+        uint8_t hash[ACCOUNT_HASH_BYTES];
+        records_mark_erased(records, hash_freed(account->email, hash));
     }
 }
 
 /* ---- restrictions ---- */
 
-static bool find_holder(struct record_access *records, struct bytes email, uint64_t restriction,
-                        struct account *out)
+/* Moves `key` to the next account that has the address with this restriction. */
+static bool next_holder(struct record_access *records, struct bytes email, uint64_t restriction,
+                        bool ignores_freed, struct record_key *key, struct account *out)
 {
     uint8_t memory[ACCOUNT_HASH_BYTES];
     const uint8_t *hash = address_hash(email, memory);
     const struct record_key prefix = RECORD_PREFIX(restricted_address_record, hash, restriction);
+    while (is_indexed(records, email) && records_next(records, prefix, key, NULL)) {
+        *out = (struct account){0};
+        (void)records_get_account(
+            records, (struct bytes){key->data + prefix.size, key->size - prefix.size}, out);
+        if (!ignores_freed || (out->flags & ACCOUNT_IS_DEPROVISIONED) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool find_holder(struct record_access *records, struct bytes email, uint64_t restriction,
+                        bool ignores_freed, struct account *out)
+{
     struct record_key key = {0};
-    return is_indexed(records, email) && records_next(records, prefix, &key, NULL) &&
-           records_get_account(records,
-                               (struct bytes){key.data + prefix.size, key.size - prefix.size}, out);
+    return next_holder(records, email, restriction, ignores_freed, &key, out) && out->id.size > 0;
 }
 
 bool addresses_has_disabled(struct record_access *records, struct bytes email)
 {
     struct account account;
-    return find_holder(records, email, ADDRESS_OF_DISABLED, &account);
+    return find_holder(records, email, ADDRESS_OF_DISABLED, false, &account);
 }
 
 /* Disabling an unclaimed account is how an admin chooses among duplicates, and one with single
  * sign-on is blocked by its own identity. */
-static bool has_leaver(struct record_access *records, struct bytes email)
+static bool has_leaver(struct record_access *records, struct bytes email, bool ignores_freed)
 {
-    uint8_t memory[ACCOUNT_HASH_BYTES];
-    const uint8_t *hash = address_hash(email, memory);
-    const uint64_t restriction = ADDRESS_OF_DISABLED;
-    const struct record_key prefix = RECORD_PREFIX(restricted_address_record, hash, restriction);
     struct record_key key = {0};
-    for (size_t count = 0; records_next(records, prefix, &key, NULL); count++) {
-        struct account holder = {0};
-        (void)records_get_account(
-            records, (struct bytes){key.data + prefix.size, key.size - prefix.size}, &holder);
+    struct account holder;
+    for (size_t count = 0;
+         next_holder(records, email, ADDRESS_OF_DISABLED, ignores_freed, &key, &holder); count++) {
         if (count == DUPLICATES_MAX ||
             (holder.flags & (ACCOUNT_IS_UNCLAIMED | ACCOUNT_IS_EXTERNAL)) == 0) {
             return true;
@@ -213,18 +257,18 @@ static bool has_leaver(struct record_access *records, struct bytes email)
 /* A guest's own invite bars their address. */
 bool addresses_refuses_claim(struct record_access *records, const struct account *account)
 {
+    const bool ignores_freed =
+        records_has_identity_rules(records) && (account->flags & ACCOUNT_IS_PROVISIONED) != 0;
     return is_indexed(records, account->email) &&
-           (has_leaver(records, account->email) ||
-            (!account_is_guest(account) && is_barred(records, account->email)));
+           (has_leaver(records, account->email, ignores_freed) ||
+            (!account_is_guest(account) && is_barred(records, account->email, ignores_freed)));
 }
 
 void addresses_readmit(struct record_access *records, struct bytes email)
 {
     uint8_t hash[ACCOUNT_HASH_BYTES];
-    if (is_indexed(records, email) && is_barred(records, email)) {
-        const struct bytes key = records_get_erasure_key(records);
-        records_put(records, account_key_of_erased(key, address_hash(email, hash)),
-                    (struct bytes){0});
+    if (is_indexed(records, email)) {
+        remove_mark(records, address_hash(email, hash));
     }
 }
 
@@ -243,24 +287,36 @@ static struct account_token find_open_invite(struct record_access *records, stru
     return has_ended ? (struct account_token){0} : newest;
 }
 
-struct address_check addresses_check(struct record_access *records, struct bytes email)
+static struct address_check check(struct record_access *records, struct bytes email,
+                                  bool ignores_freed)
 {
     struct account holder;
     if (!is_indexed(records, email)) {
         return (struct address_check){0};
     }
-    if (find_holder(records, email, ADDRESS_OF_DISABLED, &holder)) {
+    if (find_holder(records, email, ADDRESS_OF_DISABLED, ignores_freed, &holder)) {
         return (struct address_check){.is_refused = true, .is_guest = account_is_guest(&holder)};
     }
-    if (find_holder(records, email, ADDRESS_OF_GUEST, &holder)) {
+    if (find_holder(records, email, ADDRESS_OF_GUEST, false, &holder)) {
         return (struct address_check){.is_guest = true, .guest_until_ms = holder.guest_until_ms};
     }
     if (records_get(records, account_key_of_email(email)).size > 0) {
         return (struct address_check){0}; /* a member has it */
     }
     const struct account_token invite = find_open_invite(records, email);
-    return (struct address_check){.is_refused = is_barred(records, email) && invite.hash.size == 0,
+    return (struct address_check){.is_refused = is_barred(records, email, ignores_freed) &&
+                                                invite.hash.size == 0,
                                   .is_guest = invite.is_guest != 0,
                                   .guest_until_ms = invite.guest_until_ms,
                                   .invite = invite};
+}
+
+struct address_check addresses_check(struct record_access *records, struct bytes email)
+{
+    return check(records, email, false);
+}
+
+struct address_check addresses_check_provided(struct record_access *records, struct bytes email)
+{
+    return check(records, email, records_has_identity_rules(records));
 }

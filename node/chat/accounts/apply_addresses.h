@@ -2,7 +2,11 @@
  * with the chat's lock held. Before COMMAND_RESTRICTIONS_FORMAT, nothing is found or changed.
  *
  * An address is *barred* when its restriction has to outlast the invite or the account that has it.
- * Its keyed hash is then stored like that of an erased identity. */
+ * Its keyed hash is then stored like that of an erased identity.
+ *
+ * From format 14 on, the address of somebody whom the provider has deleted is *freed*, and so is
+ * one that a leaver of the provider has lost. It still refuses newcomers, but not provisioned ones.
+ */
 #ifndef RAFTOGRAM_CHAT_APPLY_ADDRESSES_H
 #define RAFTOGRAM_CHAT_APPLY_ADDRESSES_H
 
@@ -19,6 +23,8 @@ struct address_check {
     struct account_token invite; /* the open one that decides; without a hash: none */
 };
 struct address_check addresses_check(struct record_access *records, struct bytes email);
+/* The same for an account that the provider creates or changes. */
+struct address_check addresses_check_provided(struct record_access *records, struct bytes email);
 bool addresses_has_disabled(struct record_access *records, struct bytes email);
 /* True if claiming this account by its address would evade the restriction of another one. */
 bool addresses_refuses_claim(struct record_access *records, const struct account *account);

@@ -49,6 +49,13 @@ bool records_find_claimable(struct record_access *records, struct bytes email, s
     return true;
 }
 
+bool records_has_login_at(struct record_access *records, struct bytes email)
+{
+    struct account unclaimed;
+    return email.size > 0 && records_get(records, account_key_of_email(email)).size > 0 &&
+           !records_find_claimable(records, email, &unclaimed);
+}
+
 void records_add_identity(struct record_access *records, struct account *account,
                           const uint8_t hash[ACCOUNT_HASH_BYTES],
                           uint8_t memory[ACCOUNT_IDENTITIES_BYTES_MAX])

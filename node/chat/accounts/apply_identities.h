@@ -12,6 +12,8 @@ bool records_find_identity(struct record_access *records, const uint8_t hash[ACC
 bool records_has_erased(struct record_access *records, struct bytes identities);
 /* Finds the only enabled person with this address, if that account is unclaimed. */
 bool records_find_claimable(struct record_access *records, struct bytes email, struct account *out);
+/* True if an enabled person with this address has a way to log in, or several have the address. */
+bool records_has_login_at(struct record_access *records, struct bytes email);
 
 /* Makes the identity log in to the account too. `account->identities` becomes a view of `memory`,
  * and the caller stores the account. */

@@ -22,6 +22,8 @@ bool chat_refuses_newcomer(struct chat *chat, const struct account_change *chang
 /* False if no address can restrict a newcomer. An erased identity counts, since its hash looks like
  * that of an address. Any thread. */
 bool chat_restricts_addresses(struct chat *chat);
+/* True also if an address could show that a newcomer has an account already. Any thread. */
+bool chat_checks_addresses(struct chat *chat);
 /* False if no account and no guest's invite has an address. Any thread. */
 bool chat_has_addresses(struct chat *chat);
 

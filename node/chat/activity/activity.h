@@ -1,4 +1,4 @@
-/* The day on which each person was last active. The nodes report it
+/* The day on which each person was last active, and each token last used. The nodes report it
  * (dispatch/login/active_people.h). A day is the time at which it begins, in UTC. */
 #ifndef RAFTOGRAM_CHAT_ACTIVITY_H
 #define RAFTOGRAM_CHAT_ACTIVITY_H
@@ -7,7 +7,7 @@
 
 #define ACTIVITY_FORMAT 13
 #define ACTIVITY_DAY_MS (UINT64_C(24) * 3600 * 1000)
-#define ACTIVITY_REPORTED_MAX 256 /* people in one command */
+#define ACTIVITY_REPORTED_MAX 256 /* people and tokens in one command */
 
 struct last_activity {
     uint64_t day_unix_ms;
@@ -31,10 +31,14 @@ static inline bool activity_replaces(uint64_t day_ms, uint64_t stored_ms, uint64
 }
 
 /* A report is the value of a COMMAND_ACTIVITY: a list of user ids, each numbered with a day
- * (account_list_next_numbered()). */
+ * (account_list_next_numbered()). From format 14 on, it also has the names of tokens. */
 void activity_report_add(struct buf *report, struct bytes user_id, uint64_t day_ms);
-/* Returns how many people it has; 0 if it is invalid. */
+/* Returns how many entries it has; 0 if it is invalid. */
 size_t activity_report_count(struct bytes report);
+/* A token's name is "#" and its id in hexadecimal. */
+void activity_name_token(const uint8_t id[ACCOUNT_KEY_BYTES], char out[ACCOUNT_ID_BYTES_MAX + 1]);
+/* `name` is terminated. Returns false if it is not a token's. */
+bool activity_read_token(struct bytes name, uint8_t out[ACCOUNT_KEY_BYTES]);
 void activity_append_command(struct bytes report, struct buf *out);
 
 #endif

@@ -10,11 +10,22 @@ static void put_day(struct record_access *records, struct bytes id, uint64_t day
 {
     struct account account;
     struct last_activity stored;
-    const struct last_activity reported = {day_ms < today_ms ? day_ms : today_ms};
+    const struct last_activity reported = {day_ms};
     RECORDS_GET(records, &stored, last_activity_record, id);
     if (activity_replaces(reported.day_unix_ms, stored.day_unix_ms, today_ms) &&
         records_get_account(records, id, &account) && activity_is_kept_for(&account)) {
         RECORDS_PUT(records, &reported, last_activity_record, id);
+    }
+}
+
+static void put_use(struct record_access *records, const uint8_t id[ACCOUNT_KEY_BYTES],
+                    uint64_t day_ms, uint64_t today_ms)
+{
+    struct account_token token;
+    if (records_has_identity_rules(records) && records_get_token(records, id, &token) &&
+        activity_replaces(day_ms, token.used_day_ms, today_ms)) {
+        token.used_day_ms = day_ms;
+        records_put_token(records, &token);
     }
 }
 
@@ -28,7 +39,14 @@ static int apply(struct chat *chat, const struct command *command, struct comman
     struct bytes report = command->value;
     uint64_t day_ms;
     for (struct bytes id; account_list_next_numbered(&report, &day_ms, &id);) {
-        put_day(&records, id, day_ms, activity_day_of(command->timestamp_ms));
+        const uint64_t today_ms = activity_day_of(command->timestamp_ms);
+        uint8_t token_id[ACCOUNT_KEY_BYTES];
+        day_ms = day_ms < today_ms ? day_ms : today_ms;
+        if (activity_read_token(id, token_id)) {
+            put_use(&records, token_id, day_ms, today_ms);
+        } else {
+            put_day(&records, id, day_ms, today_ms);
+        }
     }
     return records_finish(&records);
 }

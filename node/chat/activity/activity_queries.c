@@ -18,9 +18,26 @@ int chat_get_last_activity(struct chat *chat, struct bytes user_id, uint64_t *da
     return rc;
 }
 
+static int find_use_new(struct chat *chat, const uint8_t id[ACCOUNT_KEY_BYTES], uint64_t day_ms,
+                        int64_t now_ms, bool *out)
+{
+    struct buf memory = {0};
+    struct account_token token;
+    const int rc = chat_find_token(chat, id, &memory, &token);
+    if (rc == 0 || rc == ERR_NOT_FOUND) {
+        *out = rc == 0 && activity_replaces(day_ms, token.used_day_ms, activity_day_of(now_ms));
+    }
+    buf_finish(&memory);
+    return rc == ERR_NOT_FOUND ? 0 : rc;
+}
+
 int chat_is_activity_new(struct chat *chat, struct bytes user_id, uint64_t day_ms, int64_t now_ms,
                          bool *out)
 {
+    uint8_t token_id[ACCOUNT_KEY_BYTES];
+    if (activity_read_token(user_id, token_id)) {
+        return find_use_new(chat, token_id, day_ms, now_ms, out);
+    }
     uint64_t stored_ms = 0;
     int rc = chat_get_last_activity(chat, user_id, &stored_ms);
     if (rc != 0) {

@@ -11,7 +11,7 @@
 
 /* `*day_ms` is 0 if none is known. */
 int chat_get_last_activity(struct chat *chat, struct bytes user_id, uint64_t *day_ms);
-/* Finds whether a report of this day would change anything. */
+/* Finds whether a report of this day would change anything. `user_id` may be a token's name. */
 int chat_is_activity_new(struct chat *chat, struct bytes user_id, uint64_t day_ms, int64_t now_ms,
                          bool *out);
 

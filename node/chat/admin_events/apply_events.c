@@ -3,6 +3,7 @@
 
 #include "base/errors.h"
 #include "chat/accounts/account_command.h"
+#include "chat/accounts/apply_leavers.h"
 #include "chat/accounts/shares.h"
 #include "chat/attention/attention.h"
 #include "chat/channels/conversation.h"
@@ -74,8 +75,8 @@ static bool describe_account(struct record_access *records, const struct account
         append_roles(false, change->roles, detail);
         return true;
     case ACCOUNT_SET_DISABLED:
-        buf_append_text(detail,
-                        (change->options & ACCOUNT_WITH_DISABLED) != 0 ? "disabled" : "enabled");
+        buf_append_text(detail, leavers_describe(records, change->user_id,
+                                                 (change->options & ACCOUNT_WITH_DISABLED) != 0));
         return true;
     case ACCOUNT_SET_GUEST:
         buf_append_text(detail, is_guest ? "guest" : "member");

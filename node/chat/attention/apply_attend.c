@@ -3,6 +3,7 @@
 #include "chat/admin_events/admin_event.h"
 #include "chat/attention/apply_shared.h"
 #include "chat/channels/apply_channels.h"
+#include "chat/groups/apply_group_grants.h"
 #include "chat/guests/apply_guests.h"
 #include "chat/hooks/apply_hooks.h"
 #include "chat/slack/members.h"
@@ -73,6 +74,9 @@ static void archive(const struct step *step)
         slack_note_channel_in(step->at.records, step->at.channel,
                               step->command->setting != 0 ? SLACK_CHANGE_ARCHIVED
                                                           : SLACK_CHANGE_UNARCHIVED);
+    }
+    if (step->command->setting == 0) {
+        grants_admit_waiters(step->at.records, step->at.life, step->at.stored_id);
     }
     set_flag(step, flags);
     step->at.channel->is_archive_known = false;

@@ -3,6 +3,7 @@
 
 #include "base/errors.h"
 #include "chat/channels/apply_owners.h"
+#include "chat/groups/group.h"
 #include "chat/guests/apply_guests.h"
 #include "chat/holds/apply_coverage.h"
 #include "chat/slack/members.h"
@@ -70,6 +71,14 @@ static void tell_holds(struct member_list *members, const struct channel_member 
     holds_note_member(&members->records, members->life, &reader);
 }
 
+void members_forget_grant(struct member_list *members, const uint8_t key[ACCOUNT_KEY_BYTES])
+{
+    const struct record_key grant = RECORD_KEY(group_grant_record, members->life, key);
+    if (records_get(&members->records, grant).size > 0) {
+        records_put(&members->records, grant, (struct bytes){0});
+    }
+}
+
 void members_add(struct member_list *members, const struct members_entry *entries, size_t count)
 {
     struct conversation *conversation = &members->conversation;
@@ -90,6 +99,9 @@ void members_add(struct member_list *members, const struct members_entry *entrie
         member.newer = i + 1 == count ? (struct bytes){0} : key_bytes(entries[i + 1].key);
         put_member(members, entries[i].key, &member);
         put_membership(members, entries[i].key, "1");
+        if (member.is_direct == 0) {
+            members_forget_grant(members, entries[i].key);
+        }
         note_joining(members, &member);
         tell_holds(members, &member);
         guests_note_member(&members->records, members->life, member.subject, conversation);
@@ -123,6 +135,7 @@ void members_remove(struct member_list *members, const uint8_t key[ACCOUNT_KEY_B
             owners_find_next(&members->records, members->life, conversation->oldest, false);
     }
     conversation->member_count--;
+    members_forget_grant(members, key);
     tell_holds(members, member);
     guests_note_departure(&members->records, members->life, member->subject, conversation);
     drop_member(members, key);

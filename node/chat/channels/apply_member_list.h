@@ -24,6 +24,8 @@ void members_add(struct member_list *members, const struct members_entry *entrie
 /* The member of longest standing who may own the channel takes over from an owner. */
 void members_remove(struct member_list *members, const uint8_t key[ACCOUNT_KEY_BYTES],
                     const struct channel_member *member);
+/* No group has a claim to the membership any longer (groups/group.h). The two above do this too. */
+void members_forget_grant(struct member_list *members, const uint8_t key[ACCOUNT_KEY_BYTES]);
 /* Returns the key of the enabled member of longest standing who may own it; empty if none is. */
 struct bytes members_find_enabled(struct member_list *members);
 void members_store(struct member_list *members);

@@ -11,6 +11,7 @@
 #include "chat/channels/apply_channels.h"
 #include "chat/channels/apply_member_list.h"
 #include "chat/channels/apply_owners.h"
+#include "chat/groups/apply_group_grants.h"
 #include "chat/holds/apply_preserve.h"
 #include "chat/hooks/apply_hooks.h"
 #include "chat/import/import.h"
@@ -33,6 +34,7 @@ struct step {
     uint8_t key[ACCOUNT_KEY_BYTES];
     bool is_last_leaving;
     bool is_of_import;
+    bool is_of_group;
 };
 
 static bool has_flag(const struct step *step, unsigned flag)
@@ -72,11 +74,16 @@ static enum command_outcome list_newcomers(struct step *step)
         struct channel_member member;
         struct account account;
         account_subject_key(subject, entry.key);
-        if (is_listed(step, entry.key) ||
-            records_get_member(records, step->members.life, entry.key, &member)) {
+        bool is_sender = memcmp(entry.key, step->command->guard.subject, sizeof(entry.key)) == 0;
+        if (is_listed(step, entry.key)) {
             continue;
         }
-        bool is_sender = memcmp(entry.key, step->command->guard.subject, sizeof(entry.key)) == 0;
+        if (records_get_member(records, step->members.life, entry.key, &member)) {
+            if (!is_sender && !step->is_of_import) { /* they now stay when they leave a group */
+                members_forget_grant(&step->members, entry.key);
+            }
+            continue;
+        }
         if (is_sender && step->access.channel != NULL && !may_read(&step->access)) {
             return COMMAND_FORBIDDEN; /* a manager */
         }
@@ -144,10 +151,16 @@ static void admit_entries(struct step *step)
         member->floor = state->last_sequence + 1 + i;
         member->bytes_before = bytes;
         bytes += step->command->author_id.size + member->subject.size;
+        if (step->is_of_group && !has_flag(step, CONVERSATION_SINCE_JOIN)) {
+            grants_regain_history(&step->members.records, step->members.life, member);
+        }
     }
     members_add(&step->members, step->entries, step->entry_count);
     for (size_t i = 0; i < step->entry_count; i++) {
         note_added_here(step, step->entries[i].key);
+        if (step->is_of_group) {
+            grants_put(&step->members.records, step->members.life, &step->entries[i].member);
+        }
         attention_note_member(&step->members.records, adder->channel,
                               step->entries[i].member.subject);
     }
@@ -443,9 +456,12 @@ static void follow_group(struct step *step)
             struct members_entry *entry = &step->entries[step->entry_count++];
             entry->member.subject = id;
             memcpy(entry->key, step->key, sizeof(entry->key));
-        } else if (!is_added && is_member) {
+        } else if (!is_added && is_member &&
+                   grants_allow_removal(&members->records, members->life, &members->conversation,
+                                        step->key)) {
             slack_note_member(&members->records, members->life, members->stored_id, id, false);
             take_out(step, id, &member, true);
+            grants_put(&members->records, members->life, &member);
         }
     }
     if (!is_added) {
@@ -469,6 +485,7 @@ int apply_group_membership(struct chat *chat, const struct command *command,
                     .stored_id = channel_id(channel)},
         .command = command,
         .access = {.channel = channel, .facts.is_private = true},
+        .is_of_group = true,
         .entries = calloc(account_list_count(command->payload) + 1, sizeof(*step.entries)),
     };
     if (step.entries == NULL) {

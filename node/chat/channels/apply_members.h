@@ -14,8 +14,8 @@ int apply_change_conversation(struct chat *chat, const struct command *command,
 int apply_add_imported_members(struct chat *chat, const struct command *command);
 /* Adds the people of command->payload, a list, to a pinned private channel, or removes them, as a
  * manager who is no member would. The command is an ADD_MEMBERS or a REMOVE_MEMBER. It adds only as
- * many as fit. The channel outlives its last member, because a group may bring new ones, of whom
- * the first then owns it. */
+ * many as fit, and removes only those whom grants_allow_removal(). The channel outlives its last
+ * member, because a group may bring new ones, of whom the first then owns it. */
 int apply_group_membership(struct chat *chat, const struct command *command,
                            struct overlay_channel *channel);
 

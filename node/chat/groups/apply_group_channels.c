@@ -6,24 +6,6 @@
 #include "chat/channels/apply_members.h"
 #include "chat/groups/apply_group_members.h"
 
-/* A channel that was made private has kept its life, but not its id. */
-static bool has_channel(struct bytes channels, const struct attended *wanted)
-{
-    uint64_t life;
-    for (struct bytes id; account_list_next_numbered(&channels, &life, &id);) {
-        if (life == wanted->life && bytes_equal(id, wanted->stored_id)) {
-            return true;
-        }
-    }
-    return false;
-}
-
-static void append_channel(struct buf *channels, uint64_t life, struct bytes stored_id)
-{
-    buf_append_u64(channels, life);
-    account_list_add(channels, stored_id);
-}
-
 /* Finds and pins a channel of a list, also in the trash. */
 static bool open_listed(struct record_access *records, uint64_t life, struct bytes stored_id,
                         struct attended *out)
@@ -56,8 +38,20 @@ static enum command_outcome find_open(struct setting *setting, struct bytes id,
         .is_not_public = !account_list_has(setting->change->public_ids, id),
     };
     setting->refused_id = id;
-    return records_find_access(setting->records, setting->command->guard.subject, id, claims,
-                               CHANNEL_ADD_MEMBERS, out);
+    const uint8_t *sender = setting->command->guard.subject;
+    const enum command_outcome outcome =
+        records_find_access(setting->records, sender, id, claims, CHANNEL_ADD_MEMBERS, out);
+    /* An archived one is refused only after all permissions have been checked. */
+    if (outcome != COMMAND_CHANNEL_ARCHIVED || !records_has_identity_rules(setting->records)) {
+        return outcome;
+    }
+    struct private_id memory;
+    records_fail(
+        setting->records,
+        apply_find_kept_channel(setting->records->chat,
+                                out->facts.is_private ? conversation_mark_id(id, &memory) : id,
+                                &out->channel));
+    return setting->records->rc == 0 ? COMMAND_OK : outcome;
 }
 
 /* A channel that stays needs no permission. One that nobody can be added to may always go. */
@@ -73,7 +67,7 @@ static enum command_outcome check_former(struct setting *setting, uint64_t life,
     const bool is_trashed = at.channel->state.is_trashed;
     at.channel->pins--;
     if (account_list_has(setting->change->channel_ids, id)) {
-        append_channel(&setting->after, life, stored_id);
+        groups_append_channel(&setting->after, life, stored_id);
         return COMMAND_OK;
     }
     const enum command_outcome outcome = is_trashed ? COMMAND_OK : find_open(setting, id, &access);
@@ -93,8 +87,10 @@ static enum command_outcome check_named(struct setting *setting, struct bytes id
     struct channel_access access;
     const enum command_outcome outcome = find_open(setting, id, &access);
     if (outcome == COMMAND_OK) {
-        append_channel(&setting->after, apply_life_of(access.channel), channel_id(access.channel));
-        append_channel(&setting->added, apply_life_of(access.channel), channel_id(access.channel));
+        groups_append_channel(&setting->after, apply_life_of(access.channel),
+                              channel_id(access.channel));
+        groups_append_channel(&setting->added, apply_life_of(access.channel),
+                              channel_id(access.channel));
     }
     return outcome;
 }
@@ -169,7 +165,8 @@ static void list_newcomers(const struct attended *at, const struct group_task *t
 {
     struct record_access *records = at->records;
     struct bytes people = task->user_ids;
-    if (!has_channel(records_get(records, RECORD_KEY(group_channels_record, task->group_id)), at)) {
+    if (!groups_has_channel(records_get(records, RECORD_KEY(group_channels_record, task->group_id)),
+                            at->life, at->stored_id)) {
         return;
     }
     for (struct bytes id; account_list_next(&people, &id);) {
@@ -189,7 +186,7 @@ static void list_leavers(const struct attended *at, const struct group_task *tas
     struct record_key key = {0};
     struct buf group_ids = {0};
     for (struct bytes channels; records_next(records, prefix, &key, &channels);) {
-        if (has_channel(channels, at)) {
+        if (groups_has_channel(channels, at->life, at->stored_id)) {
             account_list_add(&group_ids,
                              (struct bytes){key.data + prefix.size, key.size - prefix.size});
         }
@@ -209,6 +206,20 @@ static void list_leavers(const struct attended *at, const struct group_task *tas
     buf_finish(&group_ids);
 }
 
+static void put_waiters(const struct attended *at, struct bytes group_id, struct bytes user_ids)
+{
+    for (struct bytes id;
+         records_has_identity_rules(at->records) && account_list_next(&user_ids, &id);) {
+        uint8_t key[ACCOUNT_KEY_BYTES];
+        struct channel_member member;
+        account_subject_key(id, key);
+        if (!records_get_member(at->records, at->life, key, &member)) {
+            records_put(at->records, RECORD_KEY(group_waiter_record, at->life, group_id, id),
+                        bytes_of_text("1"));
+        }
+    }
+}
+
 /* It may change the channel, so it comes last. */
 static void sync_channel(const struct attended *at, const struct command *command,
                          const struct group_task *task, bool is_added)
@@ -219,13 +230,17 @@ static void sync_channel(const struct attended *at, const struct command *comman
         at->channel->state.is_trashed ||
         (records_get_conversation(records, at->life).flags & CONVERSATION_IS_ARCHIVED) != 0;
     struct buf people = {0};
-    if (is_added && !is_closed) {
+    if (is_added) {
         list_newcomers(at, task, &people);
-    } else if (!is_added && is_private) {
+    } else if (is_private) {
         list_leavers(at, task, &people);
     }
     records_fail(records, buf_failed(&people) ? ERR_NOMEM : 0);
     struct bytes list = buf_bytes(&people);
+    if (is_added && is_closed) {
+        put_waiters(at, task->group_id, list);
+        list = (struct bytes){0};
+    }
     if (is_private && list.size > 0 && records->rc == 0) {
         const struct command change = {
             .kind = is_added ? COMMAND_ADD_MEMBERS : COMMAND_REMOVE_MEMBER,

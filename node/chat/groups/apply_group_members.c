@@ -78,7 +78,7 @@ enum command_outcome groups_add_tasks(const struct group_edit *edit, enum group_
     enum command_outcome outcome = COMMAND_OK;
     uint64_t sequence = apply_index(edit->records->chat) << TASKS_OF_COMMAND_BITS;
     struct buf people = {0};
-    for (bool has_more = channels.size > 0; has_more && outcome == COMMAND_OK;) {
+    for (bool has_more = channels.size > 0; has_more;) {
         buf_reset(&people);
         struct bytes id;
         for (size_t i = 0; i < GROUP_TASK_PEOPLE_MAX && has_more; i++) {
@@ -89,7 +89,7 @@ enum command_outcome groups_add_tasks(const struct group_edit *edit, enum group_
         }
         records_fail(edit->records, buf_failed(&people) ? ERR_NOMEM : 0);
         task.user_ids = buf_bytes(&people);
-        outcome = people.size > 0 ? add_task(edit->records, kind, &sequence, &task) : COMMAND_OK;
+        outcome = people.size > 0 ? add_task(edit->records, kind, &sequence, &task) : outcome;
     }
     buf_finish(&people);
     return outcome;

@@ -2,6 +2,7 @@
 #include "chat/groups/group.h"
 
 #include "base/errors.h"
+#include "base/utf8.h"
 #include "chat/channels/permissions.h"
 #include "chat/command_fields.h"
 #include "chat/record_codec.h"
@@ -42,6 +43,18 @@ bool groups_take_least(struct bytes *a, struct bytes *b, struct bytes *out, int 
     return has_a || has_b;
 }
 
+struct bytes group_cut_name(struct bytes full_name)
+{
+    return (struct bytes){full_name.data, utf8_fit(full_name, ACCOUNT_NAME_BYTES_MAX)};
+}
+
+struct bytes group_full_name(struct bytes name, const struct group_details *details)
+{
+    return details->full_name.size > 0 && bytes_equal(name, group_cut_name(details->full_name))
+               ? details->full_name
+               : name;
+}
+
 static bool is_valid(const struct group_change *change)
 {
     if (change->operation == GROUP_DELETE) {
@@ -76,6 +89,23 @@ void group_change_encode(const struct group_change *change, struct buf *out)
 }
 
 /* ---- channels ---- */
+
+bool groups_has_channel(struct bytes channels, uint64_t life, struct bytes stored_id)
+{
+    uint64_t other;
+    for (struct bytes id; account_list_next_numbered(&channels, &other, &id);) {
+        if (other == life && bytes_equal(id, stored_id)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+void groups_append_channel(struct buf *channels, uint64_t life, struct bytes stored_id)
+{
+    buf_append_u64(channels, life);
+    account_list_add(channels, stored_id);
+}
 
 static const struct record_field channels_fields[] = {
     RECORD_NUMBER(group_channels_change, operation),

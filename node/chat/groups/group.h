@@ -19,6 +19,7 @@
 #define GROUP_LARGE_MEMBERS_MAX 10000
 #define GROUP_LARGE_MEMBERS_BYTES_MAX ((size_t)GROUP_LARGE_MEMBERS_MAX * (ACCOUNT_ID_BYTES_MAX + 1))
 #define GROUP_EXTERNAL_ID_BYTES_MAX 1024
+#define GROUP_FULL_NAME_BYTES_MAX 1024 /* at the provider */
 #define GROUP_CHANNELS_MAX 50
 #define GROUP_CHANNELS_BYTES_MAX \
     (GROUP_CHANNELS_MAX * (sizeof(uint64_t) + ACCOUNT_CHANNEL_ID_BYTES_MAX + 1))
@@ -45,11 +46,23 @@ struct group_details {
     struct bytes external_id;
     uint64_t created_ms; /* these two: by the provider */
     uint64_t modified_ms;
+    struct bytes
+        full_name; /* from format 14 on: the provider's, if the group's is only its start */
 };
 RECORD_TYPE(group_details_record, struct group_details, struct bytes group_id);
-/* A numbered list (account.h) of lives and stored ids. A channel that has since been deleted or
- * made private no longer counts. */
+
+/* Returns as much of the provider's name as a group's name can hold. */
+struct bytes group_cut_name(struct bytes full_name);
+/* Returns the name as the provider knows it, unless an admin has renamed the group since. */
+struct bytes group_full_name(struct bytes name, const struct group_details *details);
+
+/* A numbered list (account.h) of lives and stored ids. A channel that has since been deleted, or
+ * has got another id, no longer counts. */
 RECORD_TYPE(group_channels_record, struct bytes, struct bytes group_id);
+
+/* A channel that was made private has kept its life, but not its id. */
+bool groups_has_channel(struct bytes channels, uint64_t life, struct bytes stored_id);
+void groups_append_channel(struct buf *channels, uint64_t life, struct bytes stored_id);
 
 /* The numbers are stored. Removals come first. */
 enum group_task_kind { GROUP_TASK_REMOVE = 1, GROUP_TASK_ADD = 2 };
@@ -64,6 +77,18 @@ struct group_task {
 };
 RECORD_TYPE(group_task_record, struct group_task, uint64_t kind, uint64_t sequence);
 RECORD_TYPE(group_task_count_record, struct bytes, void);
+
+/* From format 14 on, a group takes a private channel only from those who have a grant. It stays
+ * after such a removal, with the position from which the person could read. */
+struct group_grant {
+    uint64_t floor; /* these two: as in struct channel_member, after a removal */
+    uint64_t bytes_before;
+};
+RECORD_TYPE(group_grant_record, struct group_grant, uint64_t life,
+            const uint8_t subject[ACCOUNT_KEY_BYTES]);
+/* The person has entered the group while this channel was archived or in the trash. */
+RECORD_TYPE(group_waiter_record, struct bytes, uint64_t life, struct bytes group_id,
+            struct bytes user_id);
 
 /* ---- the value of a COMMAND_GROUP ---- */
 

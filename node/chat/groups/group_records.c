@@ -80,6 +80,7 @@ static const struct record_field details_fields[] = {
     RECORD_FIELD(group_details, external_id, GROUP_EXTERNAL_ID_BYTES_MAX, MEANS_TEXT),
     RECORD_NUMBER(group_details, created_ms),
     RECORD_NUMBER(group_details, modified_ms),
+    RECORD_FIELD(group_details, full_name, GROUP_FULL_NAME_BYTES_MAX, MEANS_TEXT),
 };
 
 /* A large group, and one with channels, must have details. */
@@ -106,7 +107,7 @@ const struct record_type group_details_record = {
     .name = "group details",
     .format = 13,
     .key = {KEY_TAG("gd"), KEY_TEXT(KEY_IS_REST, "group_id", ACCOUNT_ID_BYTES_MAX)},
-    .value = {VALUE_STRUCT(group_details, details_fields)},
+    .value = {VALUE_STRUCT(group_details, details_fields), .optional_count = 1},
     .on_export = EXPORTED,
     .if_lost = "the group loses its externalId until the provider sends it again",
     .reconcile = reconcile_details,
@@ -180,7 +181,56 @@ const struct record_type group_task_count_record = {
     .on_restore = RESTORE_KEEPS,
 };
 
+static const struct record_field grant_fields[] = {
+    RECORD_NUMBER(group_grant, floor),
+    RECORD_NUMBER(group_grant, bytes_before),
+};
+
+/* With this position, a person whom a group adds again reads only what is new. */
+static void replace_grant(struct checker *checker, const struct record *lost)
+{
+    const struct group_grant grant = {.floor = UINT64_MAX};
+    CHECKER_REQUIRE(checker, &grant, group_grant_record, lost->parts.life, lost->parts.person.data);
+}
+
+const struct record_type group_grant_record = {
+    .name = "membership through a group",
+    .format = 14,
+    .key = {KEY_TAG("C"), KEY_LIFE, KEY_TAG("G"), KEY_SUBJECT},
+    .value = {VALUE_STRUCT(group_grant, grant_fields)},
+    .on_export = NOT_EXPORTED,
+    .if_lost = "written again from its key; a group that adds the person again gives no history",
+    .replace_lost = replace_grant,
+    .if_gap = "left out; remove by hand whoever leaves a group that has this channel",
+    .on_erasure = POLICY_KEPT("it has only a hash of the id, which is never given out again"),
+    .on_channel_deletion = POLICY_REMOVED,
+    .on_restore = RESTORE_KEEPS,
+};
+
+const struct record_type group_waiter_record = {
+    .name = "group member who waits for a channel",
+    .format = 14,
+    .key = {KEY_TAG("C"), KEY_LIFE, KEY_TAG("W"),
+            KEY_TEXT(KEY_IS_SIZED, "group_id", ACCOUNT_ID_BYTES_MAX), KEY_USER_ID},
+    .value = {VALUE_MARK},
+    .on_export = NOT_EXPORTED,
+    .if_lost = RECORD_MARK_REPLACED,
+    .replace_lost = record_replace_mark,
+    .if_gap = "left out; check the members of this channel when it is opened again",
+    .on_erasure = POLICY_KEPT("it has only ids, and goes when the channel is opened again"),
+    .on_channel_deletion = POLICY_REMOVED,
+    .on_restore = RESTORE_KEEPS,
+};
+
 const struct record_type *const group_records[] = {
-    &group_record,          &group_member_record, &group_count_record,      &group_details_record,
-    &group_channels_record, &group_task_record,   &group_task_count_record, NULL,
+    &group_record,
+    &group_member_record,
+    &group_count_record,
+    &group_details_record,
+    &group_channels_record,
+    &group_task_record,
+    &group_task_count_record,
+    &group_grant_record,
+    &group_waiter_record,
+    NULL,
 };

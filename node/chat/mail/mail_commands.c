@@ -100,7 +100,7 @@ static bool has_proof(struct step *step)
         return false;
     }
     return session.kind == ACCOUNT_SESSION && bytes_equal(session.owner, step->account.id) &&
-           step->records.now_ms < session.created_ms + ACCOUNT_RECENT_LOGIN_MS;
+           step->records.now_ms < account_login_ms(&session) + ACCOUNT_RECENT_LOGIN_MS;
 }
 
 /* No admin has invited a person of the provider, so they must not take the address of a guest or a

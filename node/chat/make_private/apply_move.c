@@ -8,6 +8,7 @@
 #include "chat/channels/apply_channels.h"
 #include "chat/channels/apply_member_list.h"
 #include "chat/channels/apply_writers.h"
+#include "chat/groups/apply_group_grants.h"
 #include "chat/guests/apply_guests.h"
 #include "chat/hooks/apply_hooks.h"
 #include "chat/import/import.h"
@@ -214,6 +215,7 @@ static void put_records(struct step *step)
     members->life = at.life;
     note_stayers(step, &at);
     put_members(step);
+    grants_follow_move(&members->records, at.life, step->change->channel_id, members->stored_id);
     put_readers(step, &at);
     records_move_hooks(&members->records, &heir);
     /* An import may write to its channels without being a member. Unread counts need the rest. */

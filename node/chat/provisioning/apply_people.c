@@ -4,6 +4,7 @@
 #include "chat/accounts/apply_accounts.h"
 #include "chat/accounts/apply_addresses.h"
 #include "chat/accounts/apply_identities.h"
+#include "chat/accounts/apply_leavers.h"
 #include "chat/accounts/apply_origins.h"
 #include "chat/accounts/origins.h"
 #include "chat/admin_events/apply_events.h"
@@ -42,7 +43,7 @@ static bool load_person(struct step *step, struct bytes id)
 {
     const int rc = lookup_person(&step->reader, id, &step->before);
     records_fail(step->records, rc == ERR_NOT_FOUND ? 0 : rc);
-    return rc == 0;
+    return rc == 0 && provisioning_may_change(step->records, &step->before.account);
 }
 
 /* Returns the id that a lookup has appended to step->ids, or nothing. */
@@ -55,12 +56,24 @@ static struct bytes take_found(struct step *step, int rc)
     return id;
 }
 
-static struct bytes find_user_name(struct step *step)
+/* Returns who has the user name that was sent. From format 14 on, a deleted person loses it. */
+static struct bytes claim_user_name(struct step *step)
 {
     buf_reset(&step->ids);
-    return take_found(step,
-                      lookup_user_name(&step->reader, step->sent.texts[PROVISIONED_USER_NAME],
-                                       step->sent.folded[PROVISIONED_USER_NAME].data, &step->ids));
+    const struct bytes id = take_found(
+        step, lookup_user_name(&step->reader, step->sent.texts[PROVISIONED_USER_NAME],
+                               step->sent.folded[PROVISIONED_USER_NAME].data, &step->ids));
+    const struct account holder = get_account(step, id);
+    struct provisioned_user user;
+    if (!records_has_identity_rules(step->records) ||
+        !has_flag(&holder, ACCOUNT_IS_DEPROVISIONED)) {
+        return id;
+    }
+    if (RECORDS_FIND(step->records, &user, provisioned_user_record, id)) {
+        user.texts[PROVISIONED_USER_NAME] = user.folded[PROVISIONED_USER_NAME] = (struct bytes){0};
+        provisioning_put_user(step->records, id, &user);
+    }
+    return (struct bytes){0};
 }
 
 static enum command_outcome refuse(struct step *step, enum command_outcome outcome, struct bytes id)
@@ -116,15 +129,19 @@ static struct shown_name name_of(const struct provisioned_user *user)
 }
 
 /* Nobody could log in by an address that two accounts have. That of a guest, a leaver or an erased
- * person needs an admin's decision. */
+ * person needs an admin's decision, unless it is freed (apply_addresses.h). */
 static enum command_outcome check_address(struct step *step)
 {
     const struct bytes email = step->after.texts[PROVISIONED_EMAIL];
-    if (email.size == 0 || lookup_is_same_name(email, step->before.account.email) ||
-        lookup_is_same_name(email, step->before.user.texts[PROVISIONED_EMAIL])) {
+    const bool is_own = lookup_is_same_name(email, step->before.account.email) ||
+                        lookup_is_same_name(email, step->before.user.texts[PROVISIONED_EMAIL]);
+    const bool was_freed = records_has_identity_rules(step->records) &&
+                           has_flag(&step->before.account, ACCOUNT_IS_DEPROVISIONED);
+    if (email.size == 0 || (is_own && !was_freed)) {
         return COMMAND_OK;
     }
-    const struct address_check known = addresses_check(step->records, email);
+    const struct address_check known =
+        is_own ? (struct address_check){0} : addresses_check_provided(step->records, email);
     if (!known.is_refused && !known.is_guest &&
         records_get(step->records, account_key_of_email(email)).size == 0) {
         return COMMAND_OK;
@@ -218,7 +235,8 @@ static enum command_outcome set_active(struct step *step, struct bytes id, bool 
     if (is_active != has_flag(&account, ACCOUNT_IS_DISABLED)) {
         return COMMAND_OK;
     }
-    if (is_active && !has_flag(&account, ACCOUNT_IS_DISABLED_BY_PROVIDER)) {
+    if (is_active && (!has_flag(&account, ACCOUNT_IS_DISABLED_BY_PROVIDER) ||
+                      records_is_expired(step->records, account.guest_until_ms))) {
         return COMMAND_DISABLED_BY_ADMIN;
     }
     if (!is_active && is_behind_caller(step, id)) {
@@ -265,14 +283,24 @@ static bool is_handed_on(struct step *step)
            !bytes_equal(former, sent) && (sent.size > 0 || step->change->is_new != 0);
 }
 
+static bool replaces_leaver(const struct step *step)
+{
+    const struct bytes former = step->before.user.texts[PROVISIONED_EXTERNAL_ID];
+    return step->change->is_new == 0 && has_flag(&step->before.account, ACCOUNT_IS_DISABLED) &&
+           former.size > 0 && !bytes_equal(former, step->after.texts[PROVISIONED_EXTERNAL_ID]);
+}
+
 static enum command_outcome change_person(struct step *step, uint64_t fields, bool is_active,
                                           struct command_result *out)
 {
     const struct account *account = &step->before.account;
     merge(step, fields);
+    if (records_has_identity_rules(step->records) && replaces_leaver(step)) {
+        return COMMAND_EXTERNAL_ID_FIXED;
+    }
     if (!bytes_equal(step->after.folded[PROVISIONED_USER_NAME],
                      step->before.user.folded[PROVISIONED_USER_NAME])) {
-        const struct bytes other = find_user_name(step);
+        const struct bytes other = claim_user_name(step);
         if (other.size > 0 && !bytes_equal(other, account->id)) {
             return refuse(step, COMMAND_USER_NAME_TAKEN, other);
         }
@@ -287,9 +315,9 @@ static enum command_outcome change_person(struct step *step, uint64_t fields, bo
     store_attributes(step, account->id);
     if ((fields & PROVISION_IS_ACTIVE) != 0 &&
         is_active == has_flag(account, ACCOUNT_IS_DISABLED)) {
+        const char *detail = leavers_describe(step->records, account->id, !is_active);
         outcome = set_active(step, account->id, is_active);
-        events_note_change(step->records, step->command, account->id,
-                           is_active ? "enabled" : "disabled", false);
+        events_note_change(step->records, step->command, account->id, detail, false);
     }
     if (outcome == COMMAND_OK) {
         append_result(step, account->id, out);
@@ -303,6 +331,33 @@ static enum command_outcome take_over(struct step *step, bool is_active, struct 
 {
     change_flags(step, step->before.account.id, 0, ACCOUNT_IS_DEPROVISIONED);
     return change_person(step, UINT64_MAX, is_active, out);
+}
+
+/* Loads the deleted person with the external id that was sent; of several, the last to leave. */
+static bool load_returning(struct step *step)
+{
+    const struct bytes external_id = step->sent.texts[PROVISIONED_EXTERNAL_ID];
+    uint8_t hash[ACCOUNT_HASH_BYTES];
+    if (external_id.size == 0) {
+        return false;
+    }
+    provisioned_hash_external_id(external_id, hash);
+    buf_reset(&step->ids);
+    records_fail(step->records,
+                 lookup_index(&step->reader, PROVISIONED_BY_EXTERNAL_ID, hash, &step->ids));
+    struct bytes list = buf_bytes(&step->ids);
+    struct bytes latest = {0};
+    uint64_t latest_ms = 0;
+    for (struct bytes id; account_list_next(&list, &id);) {
+        const struct account account = get_account(step, id);
+        struct provisioned_user user;
+        RECORDS_GET(step->records, &user, provisioned_user_record, id);
+        if (has_flag(&account, ACCOUNT_IS_DEPROVISIONED) && user.modified_ms >= latest_ms) {
+            latest = id;
+            latest_ms = user.modified_ms;
+        }
+    }
+    return latest.size > 0 && load_person(step, latest);
 }
 
 static enum command_outcome create_account(struct step *step, bool is_active,
@@ -334,14 +389,17 @@ static enum command_outcome create_person(struct step *step, struct command_resu
 {
     const struct provision_change *change = step->change;
     const bool is_active = (change->fields & PROVISION_IS_ACTIVE) == 0 || change->is_active != 0;
-    const struct bytes holder = find_user_name(step);
+    if (records_has_identity_rules(step->records) && load_returning(step)) {
+        return take_over(step, is_active, out);
+    }
+    const struct bytes holder = claim_user_name(step);
     if (holder.size > 0) {
         return load_person(step, holder) && !provisioning_sees(&step->before.account)
                    ? take_over(step, is_active, out)
                    : refuse(step, COMMAND_USER_NAME_TAKEN, holder);
     }
     struct account known;
-    if (find_by_identity(step, &known) && provisioning_covers(&known) &&
+    if (find_by_identity(step, &known) && provisioning_may_change(step->records, &known) &&
         (!has_flag(&known, ACCOUNT_IS_PROVISIONED) || !provisioning_sees(&known)) &&
         load_person(step, known.id)) {
         return take_over(step, is_active, out);
@@ -362,10 +420,11 @@ static enum command_outcome delete_person(struct step *step)
     const struct bytes id = step->before.account.id;
     merge(step, 0);
     store_attributes(step, id);
+    const char *detail = leavers_has_invite(step->records, id) ? LEAVERS_ENDED_INVITE : "";
     const enum command_outcome outcome = set_active(step, id, false);
     change_flags(step, id, ACCOUNT_IS_DEPROVISIONED, 0);
     groups_leave_provisioned(step->records, step->command, id);
-    events_note_change(step->records, step->command, id, "", false);
+    events_note_change(step->records, step->command, id, detail, false);
     return outcome;
 }
 
@@ -373,7 +432,8 @@ static enum command_outcome decide(struct step *step, struct command_result *out
 {
     const struct provision_change *change = step->change;
     if (change->operation == PROVISION_GROUP) {
-        return provisioning_change_group(step->records, step->command, change, step->result);
+        return provisioning_change_group(step->records, step->command, change, step->result,
+                                         &out->sequence);
     }
     (void)RECORD_DECODE(provisioned_user_record, change->user, &step->sent);
     if (change->is_new != 0) {

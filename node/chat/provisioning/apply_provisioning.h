@@ -6,6 +6,14 @@
 #include "chat/apply_record_access.h"
 #include "chat/provisioning/provisioning.h"
 
+/* As provisioning_covers(), which included no guest before format 14. */
+static inline bool provisioning_may_change(const struct record_access *records,
+                                           const struct account *account)
+{
+    return provisioning_covers(account) &&
+           (!account_is_guest(account) || records_has_identity_rules(records));
+}
+
 /* ---- apply_people.c ---- */
 
 int apply_provision(struct chat *chat, const struct command *command, struct command_result *out);
@@ -15,7 +23,7 @@ int apply_provision(struct chat *chat, const struct command *command, struct com
 enum command_outcome provisioning_change_group(struct record_access *records,
                                                const struct command *command,
                                                const struct provision_change *change,
-                                               struct buf *result);
+                                               struct buf *result, uint64_t *skipped_count);
 
 /* ---- apply_matching.c ---- */
 

@@ -113,8 +113,14 @@ int lookup_person(const struct record_reader *reader, struct bytes user_id,
     if (rc != 0) {
         return rc;
     }
-    return user->size > 0 ? RECORD_DECODE(provisioned_user_record, buf_bytes(user), &out->user)
-                          : describe(reader, out);
+    if (user->size == 0) {
+        return describe(reader, out);
+    }
+    rc = RECORD_DECODE(provisioned_user_record, buf_bytes(user), &out->user);
+    if (out->user.texts[PROVISIONED_USER_NAME].size == 0) { /* somebody else has got it */
+        out->user.texts[PROVISIONED_USER_NAME] = out->account.id;
+    }
+    return rc;
 }
 
 void lookup_finish(struct provisioned_person *person)

@@ -15,7 +15,7 @@ static const struct record_field fields[] = {
     RECORD_BYTES(provision_change, roles, ACCOUNT_ROLES_BYTES_MAX),
     RECORD_BYTES(provision_change, admin_roles, ACCOUNT_ROLES_BYTES_MAX),
     RECORD_BYTES(provision_change, identity, ACCOUNT_HASH_BYTES),
-    RECORD_BYTES(provision_change, name, ACCOUNT_NAME_BYTES_MAX),
+    RECORD_BYTES(provision_change, name, GROUP_FULL_NAME_BYTES_MAX),
     RECORD_BYTES(provision_change, external_id, GROUP_EXTERNAL_ID_BYTES_MAX),
     RECORD_BYTES(provision_change, added, GROUP_LARGE_MEMBERS_BYTES_MAX),
     RECORD_BYTES(provision_change, removed, GROUP_LARGE_MEMBERS_BYTES_MAX),

@@ -1,8 +1,9 @@
 /* People and groups as the identity provider manages them (docs/admin/provisioning.md).
  *
- * The provider sees every person who is no guest. An account that it has changed is *provisioned*,
- * and has a record of the attributes as they were sent. One that it has deleted is *deprovisioned*:
- * disabled and hidden, but with its user name, by which it can return. */
+ * An account that the provider has changed is *provisioned*, and has a record of the attributes as
+ * they were sent. The provider sees those, and every other person who is no guest. One that it has
+ * deleted is *deprovisioned*: disabled and hidden. It can return by its external id, and before
+ * format 14 by its user name. It loses that name when the provider gives it to somebody else. */
 #ifndef RAFTOGRAM_CHAT_PROVISIONING_H
 #define RAFTOGRAM_CHAT_PROVISIONING_H
 
@@ -57,7 +58,8 @@ struct provisioned_keys provisioned_keys_of(struct bytes user_id,
 /* True if the provider sees the account, or would if it had not deleted it. */
 static inline bool provisioning_covers(const struct account *account)
 {
-    return (account->flags & (ACCOUNT_IS_BOT | ACCOUNT_IS_GUEST | ACCOUNT_IS_ERASED)) == 0;
+    return (account->flags & (ACCOUNT_IS_BOT | ACCOUNT_IS_ERASED)) == 0 &&
+           (!account_is_guest(account) || (account->flags & ACCOUNT_IS_PROVISIONED) != 0);
 }
 
 static inline bool provisioning_sees(const struct account *account)
@@ -73,9 +75,11 @@ enum provision_operation {
      * Its `sequence` is 1 if the account is enabled. */
     PROVISION_USER = 1,
     PROVISION_DELETE_USER = 2,
-    /* The same with the group's id and name, followed by its details. */
+    /* The same with the group's id and name, the first members that were skipped, and its details.
+     * Its `sequence` counts all that were skipped. */
     PROVISION_GROUP = 3,
 };
+#define PROVISION_SKIPPED_MAX 100 /* that a result names */
 
 /* The bits of `fields`. A text of a person has the bit of its number. */
 enum provision_field {

@@ -60,7 +60,7 @@ struct record_value {
     size_t struct_size;
     size_t optional_count; /* so many of the last fields are left out while all of them are zero */
     size_t later_count;    /* the same within those, for fields that a later format has added */
-    size_t latest_count;   /* and within those, for a still later format */
+    size_t latest_counts[2];             /* and within those, for each still later format */
     bool (*is_valid)(const void *value); /* beyond the sizes of the fields; may be NULL */
     /* Or bytes as they are, whose size is a multiple of `unit`. */
     const char *name;

@@ -12,21 +12,27 @@ static bool is_zero(const struct record_field *field, const void *object)
                                 : ((const struct bytes *)member)->size == 0;
 }
 
+enum { LENGTHS = 5 };
+
+/* Returns how many fields each of the value's encodings has, the shortest first. */
+static size_t length_of(const struct record_value *row, size_t position)
+{
+    const size_t omitted[LENGTHS] = {row->optional_count, row->later_count, row->latest_counts[0],
+                                     row->latest_counts[1]};
+    return row->field_count - omitted[position];
+}
+
 void record_value_encode(const struct record_type *type, const void *value, struct buf *out)
 {
     const struct record_value *row = &type->value;
-    const size_t earlier_count = row->field_count - row->later_count;
-    const size_t later_count = row->field_count - row->latest_count;
-    size_t count = row->field_count - row->optional_count;
+    size_t position = 0;
     CHECK(row->fields != NULL);
-    for (size_t i = count; i < row->field_count; i++) {
-        if (!is_zero(&row->fields[i], value)) {
-            count = i < earlier_count ? earlier_count
-                    : i < later_count ? later_count
-                                      : row->field_count;
+    for (size_t i = length_of(row, 0); i < row->field_count; i++) {
+        while (length_of(row, position) <= i && !is_zero(&row->fields[i], value)) {
+            position++;
         }
     }
-    record_encode(row->fields, count, value, out);
+    record_encode(row->fields, length_of(row, position), value, out);
 }
 
 int record_value_decode(const struct record_type *type, struct bytes data, void *out)
@@ -34,17 +40,9 @@ int record_value_decode(const struct record_type *type, struct bytes data, void 
     const struct record_value *row = &type->value;
     CHECK(row->fields != NULL);
     memset(out, 0, row->struct_size);
-    int rc = data.size == 0
-                 ? 0
-                 : record_decode(row->fields, row->field_count - row->optional_count, data, out);
-    if (rc != 0 && row->later_count > 0) {
-        rc = record_decode(row->fields, row->field_count - row->later_count, data, out);
-    }
-    if (rc != 0 && row->latest_count > 0) {
-        rc = record_decode(row->fields, row->field_count - row->latest_count, data, out);
-    }
-    if (rc != 0 && row->optional_count > 0) {
-        rc = record_decode(row->fields, row->field_count, data, out);
+    int rc = data.size == 0 ? 0 : record_decode(row->fields, length_of(row, 0), data, out);
+    for (size_t i = 1; rc != 0 && length_of(row, i - 1) < row->field_count; i++) {
+        rc = record_decode(row->fields, length_of(row, i), data, out);
     }
     if (rc != 0 || (row->is_valid != NULL && !row->is_valid(out))) {
         memset(out, 0, row->struct_size);

@@ -8,6 +8,7 @@
 #include "chat/attention/apply_shared.h"
 #include "chat/channels/apply_channels.h"
 #include "chat/channels/apply_writers.h"
+#include "chat/groups/apply_group_grants.h"
 #include "chat/holds/apply_coverage.h"
 #include "chat/hooks/apply_hooks.h"
 #include "chat/messages/apply_message.h"
@@ -99,6 +100,7 @@ static enum command_outcome restore(struct record_access *records, const struct 
     attend_answer(&at, access, out);
     if (channel->state.is_trashed) {
         (void)records_take_trashed(records, channel);
+        grants_admit_waiters(records, at.life, at.stored_id);
         move(records, channel, false);
         items_tell_channel(records, channel_id(channel), NEWS_INBOX);
     } else {

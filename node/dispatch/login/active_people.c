@@ -98,8 +98,13 @@ void active_people_note(struct active_people *people, struct principal *principa
     if (atomic_load_explicit(&principal->standing.active_day, memory_order_relaxed) == day) {
         return;
     }
+    char token[ACCOUNT_ID_BYTES_MAX + 1];
+    const bool has_token = principal->standing.token_kind != 0 &&
+                           chat_command_format(people->dispatch->chat) >= COMMAND_EVIDENCE_FORMAT;
+    activity_name_token(principal->token, token);
     pthread_mutex_lock(&people->lock);
-    const bool is_added = add(people, principal->subject, now_ms);
+    const bool is_added =
+        add(people, principal->subject, now_ms) && (!has_token || add(people, token, now_ms));
     pthread_mutex_unlock(&people->lock);
     if (is_added) {
         atomic_store_explicit(&principal->standing.active_day, day, memory_order_relaxed);

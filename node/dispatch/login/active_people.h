@@ -1,5 +1,6 @@
-/* Collects who has made a request at this node, and reports those whose day is not stored yet
- * (chat/activity/activity.h). What a node has not reported when it stops is lost. */
+/* Collects who has made a request at this node, and with which token, and reports those whose day
+ * is not stored yet (chat/activity/activity.h). What a node has not reported when it stops is lost.
+ */
 #ifndef RAFTOGRAM_DISPATCH_ACTIVE_PEOPLE_H
 #define RAFTOGRAM_DISPATCH_ACTIVE_PEOPLE_H
 

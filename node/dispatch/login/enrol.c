@@ -122,6 +122,8 @@ static bool encode(struct dispatch *dispatch, const struct auth_rules *rules,
         .email = find_verified_email(enrolment),
         .previous = buf_bytes(&texts[PREVIOUS]),
         .external_ids = {external_ids, sizeof(external_ids)},
+        .device = enrolment->device,
+        .authenticated_ms = (uint64_t)person->profile.authenticated_ms,
         .is_extended = true,
     };
     if (enrolment->ticket.size > 0) {
@@ -129,7 +131,7 @@ static bool encode(struct dispatch *dispatch, const struct auth_rules *rules,
         change.operation = ACCOUNT_CONNECT;
         change.user_id = user_of_ticket(enrolment->ticket);
         change.ticket = (struct bytes){ticket, sizeof(ticket)};
-    } else if (change.email.size == 0 && chat_restricts_addresses(dispatch->chat)) {
+    } else if (change.email.size == 0 && chat_checks_addresses(dispatch->chat)) {
         change.email = find_unverified_email(enrolment);
         change.options |= ACCOUNT_WITH_UNVERIFIED_EMAIL;
     }

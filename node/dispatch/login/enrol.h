@@ -17,6 +17,7 @@ struct enrolment {
     struct bytes ticket;       /* not empty: a login that connects to this ticket's account */
     struct bytes stated_email; /* the claim, verified or not; only read during enrol() */
     bool keeps_email;          /* the account does not take even a verified address */
+    uint16_t device;           /* see base/device.h */
     /* Runs once, on any thread, possibly inside enrol(). Must not block. */
     void (*done)(struct enrolment *enrolment);
     /* Out. The rest is valid if `status` is OK. */

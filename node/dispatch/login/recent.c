@@ -14,8 +14,9 @@
 static bool is_recent(const struct account_token *token)
 {
     const uint64_t now_ms = (uint64_t)cluster_time_ms();
-    return now_ms < token->created_ms + ACCOUNT_RECENT_LOGIN_MS &&
-           token->created_ms < now_ms + ACCOUNT_RECENT_LOGIN_MS;
+    const uint64_t login_ms = account_login_ms(token);
+    return now_ms < login_ms + ACCOUNT_RECENT_LOGIN_MS &&
+           login_ms < now_ms + ACCOUNT_RECENT_LOGIN_MS;
 }
 
 bool recent_is_confirmation(const struct account_token *token)

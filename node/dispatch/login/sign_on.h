@@ -59,6 +59,8 @@ struct sign_on_request {
     struct bytes secrets;  /* the value of the cookie */
     struct bytes ticket;   /* for sign_on_begin(): of ConnectIdentity; empty: an ordinary login */
     struct bytes identity; /* with a ticket: the confirmed one; empty: the first flow */
+    bool must_ask;         /* for sign_on_begin(): the provider's own session does not suffice */
+    uint16_t device;       /* for sign_on_finish(): see base/device.h */
     /* The decoded arguments of the provider's response. An absent one has data NULL. */
     struct bytes code;
     struct bytes state;
@@ -69,8 +71,8 @@ struct sign_on_request {
 
 /* Both need sign_on_label() to have returned a label. */
 
-/* Starts a login. Reads only `redirect_uri`, `ticket` and `identity`. The secrets begin with the
- * state and a dot. */
+/* Starts a login. Reads only `redirect_uri`, `ticket`, `identity` and `must_ask`. The secrets
+ * begin with the state and a dot. */
 void sign_on_begin(struct dispatch *dispatch, const struct sign_on_request *request,
                    sign_on_done_fn done, void *context);
 /* Redeems the code, and creates a session, with an account for it if there is none. If the

@@ -27,6 +27,9 @@
 #define TICKET_MARK '!'
 /* With one more character, it marks a login that was restarted without the added scope `email`. */
 #define RETRY_MARK '~'
+/* The same for a login at which the provider must ask, and has to after such a restart too. */
+#define ASK_MARK '*'
+#define ASK_ARGUMENTS "&prompt=login&max_age=0"
 
 struct step {
     struct dispatch *dispatch;
@@ -36,6 +39,8 @@ struct step {
     struct enrolment enrolment;
     bool is_connection;
     bool is_retry;
+    bool must_ask;
+    uint16_t device;
     /* Both are empty, except in the second flow of a connection. */
     char identity[SIGN_ON_IDENTITY_CHARS + 1];
     char ticket[SIGN_ON_TICKET_BYTES_MAX + 1];
@@ -64,6 +69,8 @@ static struct step *create_step(struct dispatch *dispatch, const struct sign_on_
                           .redirect_uri = request->redirect_uri,
                           .address = request->address,
                           .is_connection = request->ticket.size > 0,
+                          .must_ask = request->must_ask,
+                          .device = request->device,
                           .done = done,
                           .context = context};
     CHECK(request->ticket.size <= SIGN_ON_TICKET_BYTES_MAX);
@@ -78,7 +85,7 @@ static struct step *create_step(struct dispatch *dispatch, const struct sign_on_
 
 static bool wants_email(const struct step *step)
 {
-    return !step->is_connection && chat_restricts_addresses(step->dispatch->chat);
+    return !step->is_connection && chat_checks_addresses(step->dispatch->chat);
 }
 
 static bool adds_email(const struct step *step)
@@ -97,10 +104,14 @@ static void redirect(void *context)
         buf_printf(&secrets, "%c%s%s", TICKET_MARK, step->identity, step->ticket);
     } else if (step->is_connection) {
         /* The browser's session at the provider may be someone else's. */
-        buf_append_text(&location, "&prompt=login&max_age=0");
+        buf_append_text(&location, ASK_ARGUMENTS);
         buf_printf(&secrets, "%c%0*" PRId64, START_MARK, START_DIGITS, cluster_time_ms());
     } else if (step->is_retry) {
         buf_printf(&secrets, "%c1", RETRY_MARK);
+    }
+    if (step->must_ask) {
+        buf_append_text(&location, ASK_ARGUMENTS);
+        buf_printf(&secrets, "%c1", ASK_MARK);
     }
     if (rc == 0 && (buf_failed(&location) || buf_failed(&secrets))) {
         rc = ERR_NOMEM;
@@ -243,6 +254,7 @@ static void on_identified(void *context, int rc, struct principal *person, const
                                              .address = step->address,
                                              .stated_email = bytes_of_text(email),
                                              .is_login = true,
+                                             .device = step->device,
                                              .ticket = bytes_of_text(step->ticket),
                                              .done = on_enrolled};
         /* The scope was added to check newcomers, not to start mail for everybody. */
@@ -310,6 +322,7 @@ void sign_on_finish(struct dispatch *dispatch, const struct sign_on_request *req
     struct sign_on_request split = *request;
     const int64_t start_ms = take_start(&split.secrets);
     take_ticket(&split);
+    split.must_ask = take_suffix(&split.secrets, ASK_MARK, 1, 1).size > 0;
     const struct bytes retry = take_suffix(&split.secrets, RETRY_MARK, 1, 1);
     struct provider_callback callback = {.code = request->code,
                                          .state = request->state,
@@ -326,6 +339,7 @@ void sign_on_finish(struct dispatch *dispatch, const struct sign_on_request *req
     }
     step->is_connection |= start_ms > 0;
     callback.wants_email = wants_email(step);
+    callback.needs_email = callback.wants_email && chat_restricts_addresses(dispatch->chat);
     callback.has_addresses = chat_has_addresses(step->dispatch->chat);
     /* Not every provider reports a refused scope as invalid_scope. */
     const bool has_failed = split.secrets.size > 0 && request->error.size > 0;

@@ -77,6 +77,7 @@ static bool check_attempts(struct account_work *task)
 static bool take_session(struct account_work *task)
 {
     task->change.ttl_ms = auth_accounts_of(task->rules)->session_lifetime_ms;
+    task->change.device = task->work->call->caller.device;
     task->work->request.may_forward = true;
     task->work->request.may_repeat = true;
     return accounts_take_secret(task, AUTH_TOKEN_PREFIX);

@@ -1,10 +1,12 @@
 /* CreateInvite, CreateToken, GetLoginOptions, ListTokens, RevokeToken, Logout and AdoptToken. */
 #include "base/cluster_time.h"
+#include "base/device.h"
 #include "base/errors.h"
 #include "base/hex.h"
 #include "base/text_file.h"
 #include "base/unconst.h"
 #include "chat/accounts/origins.h"
+#include "chat/activity/activity.h"
 #include "dispatch/handler.h"
 #include "dispatch/login/account_status.h"
 #include "dispatch/login/recent.h"
@@ -16,6 +18,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #define TOKEN_ID_TEXT_BYTES (2 * ACCOUNT_KEY_BYTES + 1)
 
@@ -309,6 +312,7 @@ struct token_row {
     Raftogram__V1__Token token;
     char id[TOKEN_ID_TEXT_BYTES];
     char name[ACCOUNT_NAME_BYTES_MAX + 1];
+    char device[DEVICE_NAME_BYTES];
     uint64_t created_index;
 };
 
@@ -385,6 +389,10 @@ static int fill_row(struct work *work, const struct account_owned *item, struct 
         row->token.expires_unix_ms = end_of_invite(token.expires_ms, token.guest_until_ms);
         row->token.uses_left = (uint32_t)token.uses_left;
         row->token.is_current = memcmp(caller->token, token.hash.data, ACCOUNT_HASH_BYTES) == 0;
+        row->token.device = device_name(token.device, row->device);
+        row->token.last_used_unix_ms =
+            (int64_t)(row->token.is_current ? activity_day_of(cluster_time_ms())
+                                            : token.used_day_ms);
     }
     buf_finish(&memory);
     return rc;
@@ -398,6 +406,8 @@ static void join_renewed(const struct token_row *earlier, struct token_row *row)
         row->token.kind == earlier->token.kind && row->created_index == earlier->created_index) {
         memcpy(row->id, earlier->id, sizeof(row->id));
         row->token.is_current |= earlier->token.is_current;
+        row->token.last_used_unix_ms =
+            MAX(row->token.last_used_unix_ms, earlier->token.last_used_unix_ms);
     }
 }
 

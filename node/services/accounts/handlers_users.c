@@ -584,6 +584,7 @@ static void respond_with_hooks(struct work *work, const Raftogram__V1__ListHooks
     response.n_paused_hooks = page->n_hooks;
     response.paused_hooks = page->hooks;
     response.has_more = page->has_more;
+    response.has_ended_invite = work->request.result.created;
     dispatch_finish_work(work, &response.base);
 }
 

@@ -3,10 +3,30 @@
 
 #include "base/errors.h"
 #include "base/unconst.h"
+#include "chat/channels/conversation.h"
 #include "chat/groups/group_queries.h"
 #include "dispatch/login/account_fields.h"
 
 #include <stdlib.h>
+
+/* Whoever makes a channel private has to see which groups have it. */
+static int append_channels(struct work *work, struct bytes channels, struct buf *out)
+{
+    const bool is_admin = work_is_granted(work, AUTH_USERS);
+    struct buf shown = {0};
+    uint64_t life;
+    for (struct bytes id; account_list_next_numbered(&channels, &life, &id);) {
+        if (is_admin || (!conversation_is_marked(id) &&
+                         access_is_granted(work->dispatch, &work->call->caller, AUTH_READ, id))) {
+            groups_append_channel(&shown, life, id);
+        }
+    }
+    const int rc = buf_failed(&shown)
+                       ? ERR_NOMEM
+                       : chat_list_group_channels(work->dispatch->chat, buf_bytes(&shown), out);
+    buf_finish(&shown);
+    return rc;
+}
 
 int group_row_fill(struct work *work, struct bytes result, struct group_row *row)
 {
@@ -18,9 +38,7 @@ int group_row_fill(struct work *work, struct bytes result, struct group_row *row
     account_list_add(&row->texts, group.group_id);
     account_list_add(&row->texts, group.name);
     buf_append(&row->texts, group.members.data, group.members.size);
-    if (group.channels.size > 0 && work_is_granted(work, AUTH_USERS)) {
-        rc = chat_list_group_channels(work->dispatch->chat, group.channels, &row->texts);
-    }
+    rc = group.channels.size > 0 ? append_channels(work, group.channels, &row->texts) : 0;
     struct bytes list = buf_bytes(&row->texts);
     const size_t count = account_list_count(list);
     row->items = (char **)calloc(count + 1, sizeof(char *));

@@ -12,6 +12,7 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #define FILTER_MEMBERS_MAX 16
 #define PAGE_MEMBERS 50000 /* a page ends with the group that passes it */
@@ -85,7 +86,10 @@ static bool check_group(struct work *work, const Raftogram__V1__ProvisionGroupRe
         return work_refuse_field(work, "INVALID_FIELD",
                                  "members: replace them, or add and remove some, but not both");
     }
-    return provisioning_check_text(work, "displayName", change->name, ACCOUNT_NAME_BYTES_MAX) &&
+    const bool is_finalized = chat_command_format(work->dispatch->chat) >= COMMAND_EVIDENCE_FORMAT;
+    return provisioning_check_text(work, "displayName", change->name,
+                                   is_finalized ? GROUP_FULL_NAME_BYTES_MAX
+                                                : ACCOUNT_NAME_BYTES_MAX) &&
            provisioning_check_text(work, "externalId", change->external_id,
                                    GROUP_EXTERNAL_ID_BYTES_MAX);
 }
@@ -158,8 +162,16 @@ static void provision_applied(struct work *work)
     struct bytes id, name;
     struct group_details details;
     struct group_row row = {0};
-    if (account_list_next(&items, &id) && account_list_next(&items, &name) &&
-        RECORD_DECODE(group_details_record, items, &details) == 0) {
+    char *skipped_ids[PROVISION_SKIPPED_MAX];
+    const bool has_name = account_list_next(&items, &id) && account_list_next(&items, &name);
+    response.skipped_member_count = (uint32_t)work->request.result.sequence;
+    response.skipped_member_ids = skipped_ids;
+    for (struct bytes skipped; response.n_skipped_member_ids <
+                                   MIN(response.skipped_member_count, PROVISION_SKIPPED_MAX) &&
+                               account_list_next(&items, &skipped);) {
+        skipped_ids[response.n_skipped_member_ids++] = unconst(skipped.data);
+    }
+    if (has_name && RECORD_DECODE(group_details_record, items, &details) == 0) {
         begin_row(&row, id, name, &details);
         response.group = end_row(&row) == 0 ? &row.group : NULL;
     }
@@ -215,7 +227,7 @@ static int add_candidate(void *context, struct bytes key, struct bytes name)
     if (((listing->fields & FIELD_GROUP_ID) == 0 ||
          bytes_equal(parts.text, bytes_of_text(listing->filter->group_id))) &&
         ((listing->fields & PROVISION_GROUP_NAME) == 0 ||
-         lookup_is_same_name(name, bytes_of_text(listing->filter->display_name)))) {
+         lookup_is_same_name(name, group_cut_name(bytes_of_text(listing->filter->display_name))))) {
         account_list_add(&listing->groups, parts.text);
         account_list_add(&listing->groups, name);
     }
@@ -278,12 +290,16 @@ static int consider(struct listing *listing, struct bytes id, struct bytes name)
     const bool has_external_id = (listing->fields & PROVISION_GROUP_EXTERNAL_ID) != 0;
     struct group_details details = {0};
     int rc = (listing->fields & PROVISION_GROUP_MEMBERS) != 0 ? find_members(listing, id) : 0;
-    if (rc == 0 && (is_wanted || has_external_id)) {
+    const bool has_name = (listing->fields & PROVISION_GROUP_NAME) != 0;
+    if (rc == 0 && (is_wanted || has_external_id || has_name)) {
         buf_reset(&listing->memory);
         rc = CHAT_READ(listing->chat, &listing->memory, &details, group_details_record, id);
     }
-    if (rc != 0 || (has_external_id && !bytes_equal(details.external_id,
-                                                    bytes_of_text(listing->filter->external_id)))) {
+    name = group_full_name(name, &details);
+    if (rc != 0 ||
+        (has_name && !lookup_is_same_name(name, bytes_of_text(listing->filter->display_name))) ||
+        (has_external_id &&
+         !bytes_equal(details.external_id, bytes_of_text(listing->filter->external_id)))) {
         return rc == ERR_NOT_FOUND ? 0 : rc;
     }
     listing->page.total_count++;

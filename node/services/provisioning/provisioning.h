@@ -15,7 +15,7 @@ extern const struct service provisioning_service;
 struct provisioning_outcome {
     const char *request; /* the method and the path, without a query */
     int http_status;
-    const char *detail; /* of an error; NULL: a success */
+    const char *detail; /* of an error, or of what a success has skipped; may be NULL */
     /* The caller has the permission. Errors of others have places of their own. */
     bool is_authorized;
 };

@@ -28,6 +28,9 @@ static const struct refusal_row refusals[] = {
      "emails: the address is that of another member, a guest or a leaver"},
     {COMMAND_GROUP_NAME_TAKEN, DISPATCH_ALREADY_EXISTS, "ATTRIBUTE_TAKEN",
      "displayName: another group has it"},
+    {COMMAND_EXTERNAL_ID_FIXED, DISPATCH_FAILED_PRECONDITION, "EXTERNAL_ID_FIXED",
+     "externalId: that of a disabled account cannot change: delete this user, and create a new "
+     "one"},
     {COMMAND_DISABLED_BY_ADMIN, DISPATCH_FAILED_PRECONDITION, "DISABLED_BY_ADMIN",
      "active: the provider has not disabled this account, so only an admin can enable it"},
     {COMMAND_TOKEN_CREATOR, DISPATCH_FAILED_PRECONDITION, "TOKEN_CREATOR",

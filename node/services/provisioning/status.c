@@ -62,12 +62,12 @@ void provisioning_report(struct dispatch *dispatch, const struct provisioning_ou
     const int64_t now_ms = cluster_time_ms();
     pthread_mutex_lock(&status->lock);
     status->counts.requests_total++;
-    status->counts.errors_total += outcome->detail != NULL;
-    if (outcome->detail == NULL) {
-        status->success_ms = now_ms;
-    } else if (outcome->is_authorized) {
+    const bool has_failed = outcome->detail != NULL && outcome->http_status >= 400;
+    status->counts.errors_total += has_failed;
+    status->success_ms = has_failed ? status->success_ms : now_ms;
+    if (outcome->detail != NULL && outcome->is_authorized) {
         keep(status->errors, PROVISIONING_ERRORS_MAX, outcome, now_ms);
-    } else {
+    } else if (outcome->detail != NULL) {
         keep(status->errors + PROVISIONING_ERRORS_MAX, PROVISIONING_REFUSALS_MAX, outcome, now_ms);
     }
     pthread_mutex_unlock(&status->lock);

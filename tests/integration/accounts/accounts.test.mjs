@@ -211,11 +211,12 @@ describe('accounts', () => {
   });
 
   test('an invite ends when it expires or is revoked, or its maker is disabled or no longer an admin', async () => {
-    const maker = await team.join('maker', ['admin']);
+    let maker = await team.join('maker', ['admin']);
     const ends = [
       ({ tokenId }) => call(maker, 'RevokeToken', { tokenId }),
       async () => {
         for (const isDisabled of [true, false]) await call(root, 'SetDisabled', { userId: 'maker', isDisabled });
+        maker = await team.login('maker');
       },
       () => call(root, 'SetRoles', { userId: 'maker', roles: ['member'] }),
     ];

@@ -192,6 +192,7 @@ describe('ACME', { ...needs(hasPebble, 'no pebble'), concurrency: true }, () => 
         headers: { host: 'team.test' },
       });
       assert.equal(page.status, 200);
+      assert.equal(page.headers['strict-transport-security'], 'max-age=31536000');
     }
     assert.equal(keys.size, 3);
   });

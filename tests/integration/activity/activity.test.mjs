@@ -93,8 +93,8 @@ test('a read on any node and protocol counts, once a day, and only admins see it
   );
   assert.equal(
     reports.reduce((sum, [, , people]) => sum + Number(people), 0),
-    6,
-    'each person once on the first day',
+    7,
+    'each person, and the token of the bot, once on the first day',
   );
 });
 
@@ -120,4 +120,22 @@ test('the weeks count the messages of all kinds of channels', async (t) => {
     weeks.map((week) => Number(week.messageCount)),
     [...Array(9).fill(0), 41, 0, 3],
   );
+});
+
+test('each token has the day of its last use', async (t) => {
+  const { team, admin, dayMs, pass } = await start(t, {});
+  const session = await team.join('ann');
+  const used = bearer((await team.call(session, 'CreateToken', { name: 'used' })).token);
+  await team.call(session, 'CreateToken', { name: 'idle' });
+  pass(3 * DAY_MS);
+  await until('the report', async () => {
+    await team.call(used, 'ListChannels');
+    pass(REPORT_MS);
+    const { tokens } = await admin('ListTokens', { userId: 'ann' });
+    assert.deepEqual(
+      tokens.map(({ lastUsedUnixMs }) => Number(lastUsedUnixMs)),
+      [dayMs, dayMs + 3 * DAY_MS, 0],
+    );
+    return true;
+  });
 });

@@ -42,7 +42,10 @@ test('who enters a group gets its channels, and who leaves loses the private one
   await call('ida', 'SendMessage', { channelId: sales, payload: base64('later') });
   const texts = (await call('bob', 'ReadHistory', { channelId: sales })).messages.map(textOf);
   assert.deepEqual([texts.includes('earlier'), texts.includes('later')], [false, true]);
-  assert.ok((await call('cy', 'ListGroups', {})).groups.every(({ channelIds }) => channelIds.length === 0));
+  assert.deepEqual(
+    (await call('cy', 'ListGroups', {})).groups.flatMap(({ channelIds }) => channelIds),
+    ['lobby'],
+  );
 
   await provider.group({ groupId, memberIds: [] });
   await becomes(sales, 'ida');

@@ -60,7 +60,7 @@ export class Browser {
 export class SignOnTeam {
   // options: those of Team; `oidc`, more keys of auth.oidc, each after a comma; and `prepare`, which gets the cluster
   // before it starts.
-  static async start({ oidc = '', prepare = () => {}, ...options } = {}) {
+  static async start({ oidc = '', extra = '', prepare = () => {}, ...options } = {}) {
     const self = new SignOnTeam();
     self.provider = await MockProvider.start();
     self.providers = [self.provider];
@@ -68,7 +68,7 @@ export class SignOnTeam {
     self.team = await Team.create({
       ...options,
       extra: (node) =>
-        `  oidc: {issuer: "${self.provider.url}", client_id: chat${self.oidcOf(node)}}\nhttp: {public_url: "${PUBLIC_URL}"}`,
+        `  oidc: {issuer: "${self.provider.url}", client_id: chat${self.oidcOf(node)}}\nhttp: {public_url: "${PUBLIC_URL}"}\n${extra}`,
     });
     prepare(self.team.cluster);
     await self.team.start();

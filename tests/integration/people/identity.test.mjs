@@ -239,17 +239,17 @@ test('a verified address claims the one enabled account that has it and was neve
     assert.match((await logIn(claims, userinfo)).userId, /^someone/);
   const user = await userOf((await logIn(person(), { email: 'quinn.k@example.com', email_verified: true })).token);
   assert.deepEqual([user.userId, user.email, user.roles], ['quinn', 'quinn.k@example.com', ['member']]);
-  assert.notEqual((await logIn(verified('quinn.k@example.com'))).userId, 'quinn');
+  const assertRefused = async (email) => assert.match((await logIn(verified(email))).error, /connect single sign-on/);
+  await assertRefused('quinn.k@example.com');
 
   for (const userId of ['rae', 'rae-b']) await create(userId, 'rae@example.com');
-  const stray = (await logIn(verified('rae@example.com'))).userId;
-  assert.match(stray, /^someone/);
-  for (const userId of [stray, 'rae-b']) await call(team.root, 'SetDisabled', { userId, isDisabled: true });
+  await assertRefused('rae@example.com');
+  await call(team.root, 'SetDisabled', { userId: 'rae-b', isDisabled: true });
   assert.equal((await logIn(verified('rae@example.com'))).userId, 'rae');
 
   await create('sol', 'sol@example.com');
   await call({}, 'Register', { code: await team.invite({ userId: 'sol' }), password: PASSWORD });
-  assert.notEqual((await logIn(verified('sol@example.com'))).userId, 'sol');
+  await assertRefused('sol@example.com');
 });
 
 test('an access token claims no account, and makes no second one', async () => {

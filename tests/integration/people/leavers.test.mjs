@@ -137,7 +137,7 @@ describe('leavers', () => {
     assert.deepEqual(receiver.at('/hers'), []);
     await pausedCount(0);
     assert.deepEqual((await disable('ann', false)).pausedHooks, []);
-    assert.deepEqual((await call(ann, 'ListHooks', { creatorId: 'ann' })).hooks, []);
+    assert.deepEqual((await call(await team.login('ann'), 'ListHooks', { creatorId: 'ann' })).hooks, []);
     assert.match((await run(heir, ['hook', 'list', '-creator', 'heir'])).stdout, / alerts +incoming .* ok +a$/m);
   });
 

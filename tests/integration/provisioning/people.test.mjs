@@ -93,7 +93,6 @@ test('a deleted person is hidden and disabled, and returns to the same account',
   assert.match(await outcomeOf(team.call(session, 'WhoAmI')), /^UNAUTHENTICATED/);
   assert.equal((await logIn({ sub: 'b-1' })).token, undefined);
   assert.deepEqual(await provider.find({ userName: 'boomerang' }), []);
-  assert.equal(await outcomeOf(provider.user({ userName: 'heir', email: person.email })), TAKEN);
   assert.equal((await provider.user(person)).userId, userId);
   assert.equal((await logIn({ sub: 'b-1' })).userId, userId);
 });

@@ -143,16 +143,7 @@ test('a change of active that is not understood is an error, and changes nothing
 });
 
 test('a change of members that is not understood is an error, and changes nothing', async () => {
-  const values = [
-    'ann',
-    ['ann'],
-    null,
-    [{}],
-    [{ value: 7 }],
-    [{ value: 'Ann' }],
-    [{ value: 'devs', type: 'Group' }],
-    [{ value: 'ann', operation: 'delete' }],
-  ];
+  const values = ['ann', ['ann'], null, [{}], [{ value: 7 }], [{ value: 'ann', operation: 'delete' }]];
   const selectors = ['', 'value eq "ann" or value eq "bob"', 'value eq "ann" and value eq "bob"', 'display eq "ann"'];
   await assertRefused('/Groups/devs', [
     ...['add', 'remove'].flatMap((op) =>
@@ -168,8 +159,6 @@ test('a change of members that is not understood is an error, and changes nothin
     [replace('members'), '400 invalidValue', /^members/],
     [{ op: 'remove', path: 'members', values: asMembers('ann') }, '400 invalidSyntax'],
     [{ op: 'remove', value: { members: asMembers('ann') } }, '400 noTarget'],
-    [{ op: 'add', path: 'members', value: asMembers('cyd', 'nobody') }, '400 invalidValue', /^members.*nobody/],
-    [{ op: 'add', path: 'members', value: asMembers('directory') }, '400 invalidValue', /^members/],
     [{ op: 'remove', path: 'displayName' }, '400 mutability', /^displayName/],
   ]);
 });
@@ -207,7 +196,7 @@ test('an invalid attribute is named', async () => {
   await assertRefused('/Users/ann', [
     [replace('title', 7), '400 invalidValue', /^title/],
     [replace('title', 'a\0b'), '400 invalidValue', /^title/],
-    [replace('title', 'a\nb'), '400 invalidValue', /^title/],
+    [replace('userName', 'a\nb'), '400 invalidValue', /^userName/],
     [replace('title', 'x'.repeat(1025)), '400 invalidValue', /^title/],
     [replace('name', 'Ann'), '400 invalidValue', /^name/],
     [replace('name', { givenName: [] }), '400 invalidValue', /^name\.givenName/],
@@ -233,8 +222,8 @@ test('a filter that is not understood is an error, never a list of everybody', a
     'userName eq "ann" and',
     'not (userName eq "ann")',
     '(userName eq "ann"',
-    'nickName eq "ann"',
-    `${ENTERPRISE}:userName eq "ann"`,
+    'meta.version eq "1"',
+    `${ENTERPRISE}:userName sw "ann"`,
     'active eq "perhaps"',
     'emails[emails[type eq "a"]]',
   ])
@@ -247,7 +236,7 @@ test('what is past a limit is refused', async () => {
   assertError(await scim.send('GET', `/Groups?filter=${encodeURI(filterOf(17))}`), '400 invalidFilter', /16/);
   assertError(await scim.send('GET', `/Users?filter=id+eq+${'a'.repeat(4096)}`), '400 invalidFilter', /4096/);
   await scim.get('/Users?count=1000');
-  for (const query of ['count=1001', 'count=many', 'startIndex=4294967296'])
+  for (const query of ['count=many', 'startIndex=4294967296'])
     assertError(await scim.send('GET', `/Users?${query}`), '400 invalidValue', /^(count|startIndex)/);
   const operations = Array(10000).fill({ op: 'add', path: 'members', value: asMembers('ann') });
   await scim.expect(204, 'PATCH', '/Groups/devs', { Operations: operations });

@@ -77,7 +77,7 @@ test('Entra ID creates, finds, changes, disables, enables and deletes a person',
   assert.equal((await scim.patchUser(id, { op: 'Replace', path: 'active', value: 'True' })).active, true);
   await scim.expect(204, 'DELETE', `/Users/${id}`);
   for (const method of ['GET', 'DELETE']) assertError(await scim.send(method, `/Users/${id}`), '404');
-  const back = await scim.createUser('mara.lind@example.com');
+  const back = await scim.createUser('mara.lind@example.com', { externalId: kept.externalId });
   assert.deepEqual([back.id, back.active], [id, true]);
 });
 

@@ -124,6 +124,14 @@ static inline bool team_has_flag(const struct team_state *state, int person, enu
     return (state->people[person].flags & flag) != 0;
 }
 
+/* True if the entry has enabled the person, and so has ended all their tokens. */
+static inline bool team_has_returned(const struct team_entry *entry, int person)
+{
+    return team_has_flag(entry->before, person, ACCOUNT_IS_DISABLED) &&
+           !team_has_flag(entry->after, person, ACCOUNT_IS_DISABLED) &&
+           chat_command_format(entry->reference) >= COMMAND_EVIDENCE_FORMAT;
+}
+
 /* True once the person's erasure has ended. */
 static inline bool team_is_gone(const struct team_state *state, int person)
 {

@@ -4,11 +4,10 @@
 #include "chat/channels/conversation_queries.h"
 #include "chat/channels/permissions.h"
 #include "chat/groups/group_queries.h"
+#include "chat/make_private/move.h"
 #include "chat/provisioning/provisioning.h"
 #include "chat/records/record_queries.h"
 #include "generators/provisioning.h"
-
-#include <string.h>
 
 #define GROUPS 2
 
@@ -29,8 +28,11 @@ struct model {
     struct group groups[GROUPS];
     struct debt additions[GROUPS][TEAM_CHANNELS];
     struct debt removals[TEAM_CHANNELS];
+    struct debt grants[TEAM_CHANNELS]; /* the memberships that a group may or must take away */
     /* As the reference has them. */
+    bool has_identity_rules;
     unsigned present[TEAM_CHANNELS];
+    unsigned owners[TEAM_CHANNELS];
     bool has_tasks;
 };
 
@@ -172,16 +174,20 @@ static void owe(struct debt *debt, unsigned people)
     debt->must |= people;
 }
 
-static unsigned sender_of(const struct team_entry *entry)
+static unsigned person_of(struct bytes key)
 {
-    unsigned sender = 0;
+    unsigned person = 0;
     for (int i = 0; i < TEAM_PEOPLE; i++) {
         uint8_t subject[ACCOUNT_KEY_BYTES];
         account_subject_key(team_person_id(i), subject);
-        sender |= (unsigned)(memcmp(subject, entry->command.guard.subject, sizeof(subject)) == 0)
-                  << i;
+        person |= (unsigned)bytes_equal(key, (struct bytes){subject, sizeof(subject)}) << i;
     }
-    return sender;
+    return person;
+}
+
+static unsigned sender_of(const struct team_entry *entry)
+{
+    return person_of((struct bytes){entry->command.guard.subject, ACCOUNT_KEY_BYTES});
 }
 
 static void set_members(struct model *model, const struct team_entry *entry, int index,
@@ -237,11 +243,11 @@ static void follow_provision(struct model *model, const struct team_entry *entry
     const unsigned removed = set_of(change.removed, team_find_person);
     if (group->exists == (change.is_new != 0)) {
         team_expect(entry, group->exists ? COMMAND_GROUP_NAME_TAKEN : COMMAND_GROUP_NOT_FOUND);
-    } else if ((added & unseen) != 0) {
+    } else if ((added & unseen) != 0 && !model->has_identity_rules) {
         team_expect(entry, COMMAND_USER_NOT_FOUND);
     } else {
         team_expect(entry, COMMAND_OK);
-        set_members(model, entry, index, (group->members | added) & ~removed);
+        set_members(model, entry, index, (group->members | (added & ~unseen)) & ~removed);
         group->is_provisioned = true;
     }
 }
@@ -272,7 +278,8 @@ static void follow_setting(struct model *model, const struct team_entry *entry,
         }
         const bool is_outsider = i >= TEAM_PUBLIC_CHANNELS && change->grants == 0 &&
                                  (model->present[i] & sender_of(entry)) == 0;
-        if (is_outsider || is_closed(entry, i)) {
+        if (is_outsider || (model->has_identity_rules ? entry->after->channels[i].is_trashed
+                                                      : is_closed(entry, i))) {
             sim_violation(entry->sim, "entry %llu may not give channel %d to a group",
                           (unsigned long long)entry->index, i);
         }
@@ -282,6 +289,31 @@ static void follow_setting(struct model *model, const struct team_entry *entry,
 }
 
 /* ---- steps ---- */
+
+static unsigned owner_of(const struct team_entry *entry, int channel)
+{
+    struct buf memory = {0};
+    struct conversation conversation;
+    CHECK(CHAT_READ(entry->reference, &memory, &conversation, conversation_record,
+                    team_life(&entry->after->channels[channel])) == 0);
+    const unsigned owner = person_of(conversation.owner);
+    buf_finish(&memory);
+    return owner;
+}
+
+static unsigned added_by_hand(const struct team_entry *entry, int channel)
+{
+    const struct command *command = &entry->command;
+    unsigned people = 0;
+    for (int i = 0; i < TEAM_PEOPLE; i++) {
+        people |= (unsigned)(command->kind == COMMAND_ADD_MEMBERS &&
+                             entry->result.outcome == COMMAND_OK &&
+                             team_find_channel(command->channel_id) == channel &&
+                             account_list_has(command->payload, team_person_id(i)))
+                  << i;
+    }
+    return people & ~sender_of(entry);
+}
 
 /* Returns whether a debt is left. What has once been moot may have been skipped then. */
 static bool follow_channel(struct model *model, const struct team_entry *entry, int channel,
@@ -301,20 +333,56 @@ static bool follow_channel(struct model *model, const struct team_entry *entry, 
         entitled |= members;
         expected |= addition->may & members & ~barred;
         addition->must &= members & ~barred & ~present;
-        addition->may = model->has_tasks ? addition->may : 0;
+        const bool may_wait = model->has_identity_rules && is_closed(entry, channel);
+        addition->may = model->has_tasks || may_wait ? addition->may : 0;
         owed |= addition->must;
     }
     struct debt *removal = &model->removals[channel];
     const unsigned gained = present & ~model->present[channel];
     const unsigned lost = model->present[channel] & ~present;
-    if (is_step && ((gained & ~expected) != 0 || (lost & ~(removal->may & ~entitled)) != 0)) {
+    struct debt *grants = &model->grants[channel];
+    const unsigned owner = model->has_identity_rules ? owner_of(entry, channel) : 0;
+    const unsigned removable =
+        model->has_identity_rules ? grants->may & ~model->owners[channel] : ~0u;
+    if (is_step &&
+        ((gained & ~expected) != 0 || (lost & ~(removal->may & removable & ~entitled)) != 0)) {
         sim_violation(entry->sim, "entry %llu has changed the wrong members of channel %d",
                       (unsigned long long)entry->index, channel);
     }
+    if (model->has_identity_rules) {
+        const unsigned kept = present & ~added_by_hand(entry, channel);
+        *grants = (struct debt){grants->may & kept, grants->must & kept};
+        owe(grants, is_step ? gained : 0);
+        removal->must &= grants->must & ~owner;
+    }
     removal->must &= present & ~entitled;
+    if (!model->has_identity_rules) { /* as if the next entry were the first of format 14 */
+        *grants = (struct debt){present & (entitled | removal->may),
+                                present & (entitled | removal->must)};
+    }
+    model->owners[channel] = owner;
     removal->may = model->has_tasks ? removal->may : 0;
     model->present[channel] = present;
     return (owed | removal->must) != 0;
+}
+
+/* Returns the groups that keep the channel which this entry makes private. */
+static unsigned find_keepers(const struct model *model, const struct team_entry *entry)
+{
+    struct move_change change;
+    if (!model->has_identity_rules || entry->command.kind != COMMAND_MAKE_PRIVATE ||
+        !team_is_new_life(entry, TEAM_MOVED_CHANNEL) ||
+        move_change_decode(entry->command.value, &change) != 0) {
+        return 0;
+    }
+    unsigned keepers = 0;
+    for (int i = 0; i < GROUPS; i++) {
+        const struct group *group = &model->groups[i];
+        keepers |= (unsigned)(has(group->channels, team_find_channel(change.channel_id)) &&
+                              (group->members & ~set_of(change.member_ids, team_find_person)) == 0)
+                   << i;
+    }
+    return keepers;
 }
 
 static void follow(void *context, const struct team_entry *entry)
@@ -322,6 +390,7 @@ static void follow(void *context, const struct team_entry *entry)
     struct model *model = context;
     struct group_channels_change change = {0};
     const bool is_admitted = entry->result.outcome != COMMAND_ACCOUNT_CHANGED;
+    model->has_identity_rules = chat_command_format(entry->reference) >= COMMAND_EVIDENCE_FORMAT;
     if (is_admitted && entry->command.kind == COMMAND_GROUP) {
         follow_group(model, entry);
     } else if (is_admitted && entry->command.kind == COMMAND_PROVISION) {
@@ -337,10 +406,15 @@ static void follow(void *context, const struct team_entry *entry)
     }
     model->has_tasks =
         team_is_found(chat_get_record(entry->reference, RECORD_KEY(group_task_count_record), NULL));
+    const unsigned keepers = find_keepers(model, entry);
     for (int i = 0; i < TEAM_CHANNELS; i++) {
         for (int group = 0; group < GROUPS; group++) {
             model->groups[group].members &= ~people_with(entry->after, ACCOUNT_IS_ERASED);
             model->groups[group].channels &= ~((unsigned)team_is_new_life(entry, i) << i);
+            if (i == TEAM_MOVED_CHANNEL && has(keepers, group)) {
+                model->groups[group].channels |= 1u << i;
+                owe(&model->grants[i], model->groups[group].members);
+            }
         }
         if (follow_channel(model, entry, i, is_step) && !model->has_tasks) {
             sim_violation(entry->sim, "after entry %llu, channel %d will not follow its groups",

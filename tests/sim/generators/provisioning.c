@@ -18,6 +18,8 @@ struct model {
         bool is_deleted;
         int name; /* 0: none of `names` */
     } people[PEOPLE];
+    bool has_identity_rules;
+    bool is_of_stranger[1 + NAMES]; /* the name has gone to a further account, which keeps it */
 };
 
 static const char *const names[1 + NAMES] = {NULL, "hire-a", "hire-b", "hire-c", "hire-d"};
@@ -94,15 +96,30 @@ static enum command_outcome set_active(struct person *person, bool is_active)
 static bool is_covered(const struct model *model, const struct team_state *state, int index)
 {
     return model->people[index].exists &&
-           (index >= TEAM_PEOPLE || (!team_has_flag(state, index, ACCOUNT_IS_GUEST) &&
-                                     !team_has_flag(state, index, ACCOUNT_IS_ERASED)));
+           (index >= TEAM_PEOPLE ||
+            (!team_has_flag(state, index, ACCOUNT_IS_ERASED) &&
+             (!team_has_flag(state, index, ACCOUNT_IS_GUEST) ||
+              (model->has_identity_rules && team_has_flag(state, index, ACCOUNT_IS_PROVISIONED)))));
+}
+
+/* Returns the holder of the name, once a deleted one has lost it. */
+static int free_name(struct model *model, int name)
+{
+    const int holder = find_holder(model, name);
+    if (holder == TEAM_NONE || !model->has_identity_rules || !model->people[holder].is_deleted) {
+        return holder;
+    }
+    model->people[holder].name = 0;
+    return TEAM_NONE;
 }
 
 static enum command_outcome create(struct model *model, const struct team_state *state, int name)
 {
-    const int holder = find_holder(model, name);
+    const int holder = free_name(model, name);
+    struct person *hire = &model->people[TEAM_PEOPLE + name - 1];
     if (holder == TEAM_NONE) {
-        model->people[TEAM_PEOPLE + name - 1] = (struct person){.exists = true, .name = name};
+        model->is_of_stranger[name] = hire->exists;
+        *hire = hire->exists ? *hire : (struct person){.exists = true, .name = name};
         return COMMAND_OK;
     }
     if (!is_covered(model, state, holder) || !model->people[holder].is_deleted) {
@@ -112,14 +129,25 @@ static enum command_outcome create(struct model *model, const struct team_state 
     return set_active(&model->people[holder], true);
 }
 
-static enum command_outcome decide(struct model *model, const struct team_state *state,
+static bool has_ended_as_guest(const struct team_entry *entry, int index)
+{
+    struct buf memory = {0};
+    struct account account;
+    CHECK(chat_find_account(entry->reference, id_of(index), &memory, &account) == 0);
+    buf_finish(&memory);
+    return account.guest_until_ms != 0 &&
+           account.guest_until_ms <= (uint64_t)entry->command.timestamp_ms;
+}
+
+static enum command_outcome decide(struct model *model, const struct team_entry *entry,
                                    const struct provision_change *change)
 {
+    const struct team_state *state = entry->before;
     struct provisioned_user user;
     CHECK(RECORD_DECODE(provisioned_user_record, change->user, &user) == 0);
     const int name = find_name(user.texts[PROVISIONED_USER_NAME]);
     if (change->is_new != 0) {
-        return create(model, state, name);
+        return model->is_of_stranger[name] ? COMMAND_USER_NAME_TAKEN : create(model, state, name);
     }
     const int hired = find_name(change->id);
     const int index = hired != 0 ? TEAM_PEOPLE + hired - 1 : team_find_person(change->id);
@@ -127,11 +155,16 @@ static enum command_outcome decide(struct model *model, const struct team_state 
     if (!is_covered(model, state, index) || person->is_deleted) {
         return COMMAND_USER_NOT_FOUND;
     }
+    if (name == 0 && change->is_active != 0 && person->is_disabled &&
+        has_ended_as_guest(entry, index)) {
+        return COMMAND_DISABLED_BY_ADMIN;
+    }
     if (name == 0) {
         person->is_deleted = change->operation == PROVISION_DELETE_USER;
         return set_active(person, change->is_active != 0);
     }
-    if (person->name != name && find_holder(model, name) != TEAM_NONE) {
+    if (person->name != name &&
+        (model->is_of_stranger[name] || free_name(model, name) != TEAM_NONE)) {
         return COMMAND_USER_NAME_TAKEN;
     }
     person->name = name;
@@ -162,6 +195,7 @@ static void follow(void *context, const struct team_entry *entry)
 {
     struct model *model = context;
     struct provision_change change;
+    model->has_identity_rules = chat_command_format(entry->reference) >= COMMAND_EVIDENCE_FORMAT;
     if (entry->command.kind != COMMAND_PROVISION) {
         follow_others(model, entry);
         return;
@@ -169,7 +203,7 @@ static void follow(void *context, const struct team_entry *entry)
     CHECK(provision_change_decode(entry->command.value, &change) == 0);
     if (change.operation != PROVISION_GROUP) {
         struct model changed = *model;
-        team_expect(entry, decide(&changed, entry->before, &change));
+        team_expect(entry, decide(&changed, entry, &change));
         *model = entry->result.outcome == COMMAND_OK ? changed : *model;
     }
 }
@@ -182,7 +216,8 @@ static void compare_name(const struct model *model, const struct team_replica *r
     struct buf ids = {0};
     CHECK(lookup_index(&reader, PROVISIONED_BY_USER_NAME,
                        address_hash(bytes_of_text(names[name]), hash), &ids) == 0);
-    if (account_list_count(buf_bytes(&ids)) != (holder != TEAM_NONE) ||
+    if (account_list_count(buf_bytes(&ids)) !=
+            (holder != TEAM_NONE || model->is_of_stranger[name]) ||
         (holder != TEAM_NONE && !account_list_has(buf_bytes(&ids), id_of(holder)))) {
         sim_violation(replica->sim, "user name %d has the wrong holder on %s", name, replica->name);
     }

@@ -182,6 +182,7 @@ static void follow_disabling(struct model *model, const struct team_entry *entry
                                  team_has_flag(entry->after, number, ACCOUNT_IS_DISABLED);
         for (uint8_t i = 0; has_changed && i < TEAM_SESSIONS; i++) {
             end_subscriptions(&model->people[number], entry, i);
+            model->people[number].has_session[i] &= !team_has_returned(entry, number);
         }
     }
 }

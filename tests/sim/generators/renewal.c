@@ -181,6 +181,9 @@ static void follow(void *context, const struct team_entry *entry)
     /* Whatever else ends a token, such as an erasure, must end the others of its login. */
     for (size_t i = 0; i < model->drawn; i++) {
         struct token *token = &model->tokens[i];
+        if (token->login != 0 && team_has_returned(entry, token->person)) {
+            token->until_ms = 0;
+        }
         token->is_stored = find_end(model, entry->reference, i) != 0;
         if (!is_renewal && !token->is_stored && token->until_ms > model->now_ms) {
             end_login(model, token->login, 0);

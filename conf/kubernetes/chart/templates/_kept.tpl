@@ -29,7 +29,8 @@ an upgrade that gives any, and what is forgotten may protect or hold data. */ -}
 {{- $present := lookup "v1" "ConfigMap" $.Release.Namespace .name | dig "data" "config.yaml" "" | fromYaml }}
 {{- $next := fromYaml .config }}
 {{- /* The standard roles are no loss. They fill in for forgotten ones, though, and may have all their keys. */}}
-{{- if deepEqual $standard (dig "auth" "roles" dict $present) }}
+{{- $presentRoles := dig "auth" "roles" dict $present }}
+{{- if or (deepEqual $standard $presentRoles) (deepEqual (omit $standard "sender") $presentRoles) }}
 {{- $_ := unset $present.auth "roles" }}
 {{- else if and (deepEqual $standard (dig "auth" "roles" dict $next)) (not (dig "auth" "roles" dict $.Values.config)) }}
 {{- $_ := unset $next.auth "roles" }}

@@ -3,6 +3,7 @@
 
 #include "chat/attention/attention_queries.h"
 #include "chat/channels/claims.h"
+#include "chat/cluster/finalize.h"
 #include "chat/command_type.h"
 #include "chat/make_private/move.h"
 #include "chat/record_codec.h"
@@ -320,6 +321,28 @@ static void test_too_many_tasks_stop_additions_but_no_removal(void **state)
     assert_false(is_in_room("ann"));
 }
 
+static void test_finalizing_gives_a_group_its_members_and_those_who_are_leaving(void **state)
+{
+    DONE(f, creation(ROOM, LIST("root\0cat"), 0));
+    DONE(f, new_group("ops", "Ops", LIST("ann\0bob")));
+    DONE(f, setting("root", "ops", LIST(ROOM)));
+    run_job();
+    DONE(f, regroup("ops", NONE, LIST("bob")));
+    struct command finalizing;
+    buf_reset(&value);
+    finalize_encode_command(COMMAND_EVIDENCE_FORMAT, &value);
+    assert_int_equal(command_decode(buf_bytes(&value), &finalizing), 0);
+    DONE(f, finalizing);
+    DONE(f, regroup("ops", LIST("cat\0root"), NONE));
+    run_job();
+    assert_false(is_in_room("bob"));
+    DONE(f, regroup("ops", NONE, LIST("ann\0cat\0root")));
+    run_job();
+    assert_false(is_in_room("ann"));
+    assert_true(is_in_room("cat"));
+    assert_true(is_in_room("root"));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -335,6 +358,7 @@ int main(void)
         TEAM_TEST(test_a_removal_comes_first_and_names_its_channel),
         TEAM_TEST(test_a_step_takes_a_limited_number_of_people),
         TEAM_TEST(test_too_many_tasks_stop_additions_but_no_removal),
+        TEAM_TEST(test_finalizing_gives_a_group_its_members_and_those_who_are_leaving),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

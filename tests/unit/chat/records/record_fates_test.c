@@ -286,25 +286,42 @@ static void test_an_erasure_leaves_what_the_rows_say(void **state)
     assert_covered(&coverage, false);
 }
 
-static void test_the_deletion_of_a_channel_leaves_what_the_rows_say(void **state)
+/* Deletes the channel of the samples that is called `only_id`, or all of them if that is NULL. */
+static void check_deletions(enum samples_extent extent, const char *only_id,
+                            struct coverage *coverage)
 {
     struct channel_info channels[SAMPLES_CHANNELS_MAX];
-    struct coverage coverage = {0};
     struct samples samples;
-    open_idle(&samples, SAMPLES_ALL, &coverage);
+    open_idle(&samples, extent, coverage);
+    if (extent == SAMPLES_HELD) {
+        struct buf release = {0};
+        hold_append_command(&(struct hold_change){HOLD_RELEASE, .hold_id = {"case", 4}}, &release);
+        samples_submit(&samples, &release);
+        samples_run_jobs(&samples);
+    }
     const size_t count = samples_list_channels(samples.chat, channels);
     for (size_t i = 0; i < count; i++) {
         const char *id = channel_plain_id(&channels[i]);
         struct buf entry = {0};
+        if (only_id != NULL && strcmp(id, only_id) != 0) {
+            continue;
+        }
         command_encode(&(struct command){.kind = COMMAND_DELETE_CHANNEL,
                                          .channel_id = bytes_of_text(id),
                                          .reach = REACH_PRIVATE | REACH_MANAGE},
                        &entry);
         check_removal(&samples, &entry,
-                      (struct owner){.id = id, .life = channel_info_life(&channels[i])}, &coverage);
+                      (struct owner){.id = id, .life = channel_info_life(&channels[i])}, coverage);
     }
-    assert_covered(&coverage, true);
     close_samples(&samples);
+}
+
+static void test_the_deletion_of_a_channel_leaves_what_the_rows_say(void **state)
+{
+    struct coverage coverage = {0};
+    check_deletions(SAMPLES_ALL, NULL, &coverage);
+    check_deletions(SAMPLES_HELD, SAMPLES_CLOSED_GROUP_CHANNEL, &coverage);
+    assert_covered(&coverage, true);
 }
 
 static void test_a_restore_leaves_what_the_rows_say(void **state)

@@ -48,6 +48,7 @@
 #include "lib/provided.h"
 #include "unit/chat/recorded_log.h"
 
+#define SAMPLES_CLOSED_GROUP_CHANNEL "pv0000000000000000000000000000beef"
 #define SAMPLES_CHANNELS_MAX 32
 
 /* ---- the state machine ---- */
@@ -825,6 +826,36 @@ static inline void samples_provision(struct chat *chat, int64_t now_ms)
     }
 }
 
+/* The group's channel is archived before its task is done, and then made private. */
+static inline void samples_close_group_channel(struct chat *chat, int64_t now_ms)
+{
+    const struct move_change change = {
+        .operation = MOVE_CHANNEL,
+        .claims = CLAIM_MANAGE,
+        .channel_id = {"grouped", 7},
+        .private_id = bytes_of_text(SAMPLES_CLOSED_GROUP_CHANNEL),
+        .member_ids = {"mover\0latecomer", 16},
+    };
+    struct buf value = {0};
+    struct buf entry = {0};
+    command_encode(&(struct command){.kind = COMMAND_ATTEND,
+                                     .channel_id = change.channel_id,
+                                     .author_id = bytes_of_text("mover"),
+                                     .operation = ATTENTION_ARCHIVE,
+                                     .setting = 1},
+                   &entry);
+    samples_take(chat, &entry, now_ms);
+    assert_int_equal(chat_find_group_step(chat, &entry), 0);
+    samples_take(chat, &entry, now_ms);
+    move_change_encode(&change, &value);
+    struct command move = {.kind = COMMAND_MAKE_PRIVATE, .value = buf_bytes(&value)};
+    account_subject_key(bytes_of_text("mover"), move.guard.subject);
+    command_encode(&move, &entry);
+    samples_take(chat, &entry, now_ms);
+    buf_finish(&entry);
+    buf_finish(&value);
+}
+
 static inline void samples_apply(struct samples *samples, struct store *store,
                                  const char *tests_dir, enum samples_extent extent)
 {
@@ -874,6 +905,7 @@ static inline void samples_apply(struct samples *samples, struct store *store,
     samples_provision(samples->chat, samples->now_ms);
     if (extent == SAMPLES_HELD) {
         samples_hold(samples->chat, samples->now_ms);
+        samples_close_group_channel(samples->chat, samples->now_ms);
     }
     assert_int_equal(chat_flush(samples->chat, CHAT_FLUSH_NOW, 0), 0);
 }

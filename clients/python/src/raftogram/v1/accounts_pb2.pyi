@@ -755,8 +755,11 @@ class SetDisabledResponse(_message.Message):
 
     PAUSED_HOOKS_FIELD_NUMBER: _builtins.int
     HAS_MORE_FIELD_NUMBER: _builtins.int
+    HAS_ENDED_INVITE_FIELD_NUMBER: _builtins.int
     has_more: _builtins.bool
     """there are more than these 1000: ListHooks has the rest"""
+    has_ended_invite: _builtins.bool
+    """the person came by a shared invite that was still open, and has now ended"""
     @_builtins.property
     def paused_hooks(self) -> _containers.RepeatedCompositeFieldContainer[_hooks_pb2.Hook]:
         """of a subject that is now disabled, as ListHooks shows them"""
@@ -766,10 +769,11 @@ class SetDisabledResponse(_message.Message):
         *,
         paused_hooks: _abc.Iterable[_hooks_pb2.Hook] | None = ...,
         has_more: _builtins.bool = ...,
+        has_ended_invite: _builtins.bool = ...,
     ) -> None: ...
     _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["has_more", b"has_more", "paused_hooks", b"paused_hooks"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["has_ended_invite", b"has_ended_invite", "has_more", b"has_more", "paused_hooks", b"paused_hooks"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 
@@ -866,6 +870,8 @@ class Token(_message.Message):
     EXPIRES_UNIX_MS_FIELD_NUMBER: _builtins.int
     IS_CURRENT_FIELD_NUMBER: _builtins.int
     USES_LEFT_FIELD_NUMBER: _builtins.int
+    DEVICE_FIELD_NUMBER: _builtins.int
+    LAST_USED_UNIX_MS_FIELD_NUMBER: _builtins.int
     token_id: _builtins.str
     name: _builtins.str
     kind: Global___TokenKind.ValueType
@@ -876,6 +882,10 @@ class Token(_message.Message):
     """the token of this call"""
     uses_left: _builtins.int
     """of an invite"""
+    device: _builtins.str
+    """Of a session, such as "Firefox on Linux": what is known from the User-Agent of its login over HTTP or WebSocket."""
+    last_used_unix_ms: _builtins.int
+    """the start of that day in UTC, a few minutes after the use; 0: none is known"""
     def __init__(
         self,
         *,
@@ -886,10 +896,12 @@ class Token(_message.Message):
         expires_unix_ms: _builtins.int = ...,
         is_current: _builtins.bool = ...,
         uses_left: _builtins.int = ...,
+        device: _builtins.str = ...,
+        last_used_unix_ms: _builtins.int = ...,
     ) -> None: ...
     _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["created_unix_ms", b"created_unix_ms", "expires_unix_ms", b"expires_unix_ms", "is_current", b"is_current", "kind", b"kind", "name", b"name", "token_id", b"token_id", "uses_left", b"uses_left"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["created_unix_ms", b"created_unix_ms", "device", b"device", "expires_unix_ms", b"expires_unix_ms", "is_current", b"is_current", "kind", b"kind", "last_used_unix_ms", b"last_used_unix_ms", "name", b"name", "token_id", b"token_id", "uses_left", b"uses_left"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 
@@ -1529,7 +1541,7 @@ class Group(_message.Message):
 
     @_builtins.property
     def channel_ids(self) -> _containers.RepeatedScalarFieldContainer[_builtins.str]:
-        """only for admins: see SetGroupChannels"""
+        """see SetGroupChannels; except for admins, only public ones that they may read"""
 
     def __init__(
         self,
@@ -1914,7 +1926,7 @@ class ProvisionedGroup(_message.Message):
     MODIFIED_UNIX_MS_FIELD_NUMBER: _builtins.int
     group_id: _builtins.str
     display_name: _builtins.str
-    """at most 128 bytes; unique regardless of the case of ASCII letters"""
+    """At most 1024 bytes, of which others see 128. Unique regardless of the case of ASCII letters."""
     external_id: _builtins.str
     """at most 1024 bytes"""
     created_unix_ms: _builtins.int
@@ -1922,7 +1934,7 @@ class ProvisionedGroup(_message.Message):
     modified_unix_ms: _builtins.int
     @_builtins.property
     def member_ids(self) -> _containers.RepeatedScalarFieldContainer[_builtins.str]:
-        """without bots and guests"""
+        """without those whom the provider does not see"""
 
     def __init__(
         self,
@@ -1987,18 +1999,27 @@ class ProvisionGroupResponse(_message.Message):
     DESCRIPTOR: _descriptor.Descriptor
 
     GROUP_FIELD_NUMBER: _builtins.int
+    SKIPPED_MEMBER_IDS_FIELD_NUMBER: _builtins.int
+    SKIPPED_MEMBER_COUNT_FIELD_NUMBER: _builtins.int
+    skipped_member_count: _builtins.int
     @_builtins.property
     def group(self) -> Global___ProvisionedGroup:
         """without member_ids"""
+
+    @_builtins.property
+    def skipped_member_ids(self) -> _containers.RepeatedScalarFieldContainer[_builtins.str]:
+        """The first 100 who were not added, because they are unknown, deleted, erased, guests, bots or groups."""
 
     def __init__(
         self,
         *,
         group: Global___ProvisionedGroup | None = ...,
+        skipped_member_ids: _abc.Iterable[_builtins.str] | None = ...,
+        skipped_member_count: _builtins.int = ...,
     ) -> None: ...
     _HasFieldArgType: _TypeAlias = _typing.Literal["group", b"group"]  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["group", b"group"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["group", b"group", "skipped_member_count", b"skipped_member_count", "skipped_member_ids", b"skipped_member_ids"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 

@@ -430,7 +430,7 @@ class AccountsServicer(object):
 
     def SetDisabled(self, request, context):
         """Disables or enables a user. It also works for the subject of a JWT, a certificate or the users file. Fails with
-        LAST_ADMIN if no enabled admin would be left.
+        LAST_ADMIN if no enabled admin would be left. A person's sessions and own API tokens never work again.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
@@ -601,8 +601,9 @@ class AccountsServicer(object):
 
     def SetGroupChannels(self, request, context):
         """Replaces a group's channels. Its members are added to new ones in the background, now and whenever they enter the
-        group, except for guests and the caller. Whoever leaves the group is removed from its private channels, unless
-        another of their groups has the channel. The caller must be allowed to add members to each channel that changes.
+        group, except for guests and the caller. Whoever leaves the group is removed from the private channels that a
+        group gave them, unless they own the channel or another of their groups has it. The caller must be allowed to add
+        members to each channel that changes.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
@@ -610,7 +611,7 @@ class AccountsServicer(object):
 
     def ProvisionUser(self, request, context):
         """Creates or changes a person for the identity provider. SCIM clients use /scim/v2/ instead. Fails with
-        ATTRIBUTE_TAKEN, DISABLED_BY_ADMIN, TOKEN_CREATOR or LAST_ADMIN.
+        ATTRIBUTE_TAKEN, EXTERNAL_ID_FIXED, DISABLED_BY_ADMIN, TOKEN_CREATOR or LAST_ADMIN.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
@@ -618,22 +619,22 @@ class AccountsServicer(object):
 
     def DeprovisionUser(self, request, context):
         """Disables a person, takes them out of the provider's groups, and hides them from the provider. It erases nothing,
-        and creating their user_name again enables the same account.
+        and creating a person with their external_id enables the same account.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def ListProvisionedUsers(self, request, context):
-        """Lists people as the identity provider sees them, by id. Bots and guests are absent.
+        """Lists people as the identity provider sees them, by id. Bots and unprovisioned guests are absent.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def ProvisionGroup(self, request, context):
-        """Creates or changes a group for the identity provider. DeleteGroup deletes one. Fails with ATTRIBUTE_TAKEN,
-        USER_NOT_FOUND or GROUP_TOO_LARGE.
+        """Creates or changes a group for the identity provider. DeleteGroup deletes one. Fails with ATTRIBUTE_TAKEN or
+        GROUP_TOO_LARGE.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')

@@ -70,7 +70,7 @@ class AccountsStub:
     """Replaces an account's roles. Fails with LAST_ADMIN if no enabled admin would be left."""
     SetDisabled: _grpc.UnaryUnaryMultiCallable[_accounts_pb2.SetDisabledRequest, _accounts_pb2.SetDisabledResponse]
     """Disables or enables a user. It also works for the subject of a JWT, a certificate or the users file. Fails with
-    LAST_ADMIN if no enabled admin would be left.
+    LAST_ADMIN if no enabled admin would be left. A person's sessions and own API tokens never work again.
     """
     CreateToken: _grpc.UnaryUnaryMultiCallable[_accounts_pb2.CreateTokenRequest, _accounts_pb2.CreateTokenResponse]
     """Creates an API token for the caller or for a bot. A token for the caller needs a session, and one for a bot needs
@@ -155,22 +155,23 @@ class AccountsStub:
     """Lists the groups, by id. The caller needs an account."""
     SetGroupChannels: _grpc.UnaryUnaryMultiCallable[_accounts_pb2.SetGroupChannelsRequest, _accounts_pb2.GroupResponse]
     """Replaces a group's channels. Its members are added to new ones in the background, now and whenever they enter the
-    group, except for guests and the caller. Whoever leaves the group is removed from its private channels, unless
-    another of their groups has the channel. The caller must be allowed to add members to each channel that changes.
+    group, except for guests and the caller. Whoever leaves the group is removed from the private channels that a
+    group gave them, unless they own the channel or another of their groups has it. The caller must be allowed to add
+    members to each channel that changes.
     """
     ProvisionUser: _grpc.UnaryUnaryMultiCallable[_accounts_pb2.ProvisionUserRequest, _accounts_pb2.ProvisionUserResponse]
     """Creates or changes a person for the identity provider. SCIM clients use /scim/v2/ instead. Fails with
-    ATTRIBUTE_TAKEN, DISABLED_BY_ADMIN, TOKEN_CREATOR or LAST_ADMIN.
+    ATTRIBUTE_TAKEN, EXTERNAL_ID_FIXED, DISABLED_BY_ADMIN, TOKEN_CREATOR or LAST_ADMIN.
     """
     DeprovisionUser: _grpc.UnaryUnaryMultiCallable[_accounts_pb2.DeprovisionUserRequest, _accounts_pb2.DeprovisionUserResponse]
     """Disables a person, takes them out of the provider's groups, and hides them from the provider. It erases nothing,
-    and creating their user_name again enables the same account.
+    and creating a person with their external_id enables the same account.
     """
     ListProvisionedUsers: _grpc.UnaryUnaryMultiCallable[_accounts_pb2.ListProvisionedUsersRequest, _accounts_pb2.ListProvisionedUsersResponse]
-    """Lists people as the identity provider sees them, by id. Bots and guests are absent."""
+    """Lists people as the identity provider sees them, by id. Bots and unprovisioned guests are absent."""
     ProvisionGroup: _grpc.UnaryUnaryMultiCallable[_accounts_pb2.ProvisionGroupRequest, _accounts_pb2.ProvisionGroupResponse]
-    """Creates or changes a group for the identity provider. DeleteGroup deletes one. Fails with ATTRIBUTE_TAKEN,
-    USER_NOT_FOUND or GROUP_TOO_LARGE.
+    """Creates or changes a group for the identity provider. DeleteGroup deletes one. Fails with ATTRIBUTE_TAKEN or
+    GROUP_TOO_LARGE.
     """
     ListProvisionedGroups: _grpc.UnaryUnaryMultiCallable[_accounts_pb2.ListProvisionedGroupsRequest, _accounts_pb2.ListProvisionedGroupsResponse]
     """Lists all groups as the identity provider sees them, by id."""
@@ -295,7 +296,7 @@ class AccountsAsyncStub(AccountsStub):
     """Replaces an account's roles. Fails with LAST_ADMIN if no enabled admin would be left."""
     SetDisabled: _aio.UnaryUnaryMultiCallable[_accounts_pb2.SetDisabledRequest, _accounts_pb2.SetDisabledResponse]  # type: ignore[assignment]
     """Disables or enables a user. It also works for the subject of a JWT, a certificate or the users file. Fails with
-    LAST_ADMIN if no enabled admin would be left.
+    LAST_ADMIN if no enabled admin would be left. A person's sessions and own API tokens never work again.
     """
     CreateToken: _aio.UnaryUnaryMultiCallable[_accounts_pb2.CreateTokenRequest, _accounts_pb2.CreateTokenResponse]  # type: ignore[assignment]
     """Creates an API token for the caller or for a bot. A token for the caller needs a session, and one for a bot needs
@@ -380,22 +381,23 @@ class AccountsAsyncStub(AccountsStub):
     """Lists the groups, by id. The caller needs an account."""
     SetGroupChannels: _aio.UnaryUnaryMultiCallable[_accounts_pb2.SetGroupChannelsRequest, _accounts_pb2.GroupResponse]  # type: ignore[assignment]
     """Replaces a group's channels. Its members are added to new ones in the background, now and whenever they enter the
-    group, except for guests and the caller. Whoever leaves the group is removed from its private channels, unless
-    another of their groups has the channel. The caller must be allowed to add members to each channel that changes.
+    group, except for guests and the caller. Whoever leaves the group is removed from the private channels that a
+    group gave them, unless they own the channel or another of their groups has it. The caller must be allowed to add
+    members to each channel that changes.
     """
     ProvisionUser: _aio.UnaryUnaryMultiCallable[_accounts_pb2.ProvisionUserRequest, _accounts_pb2.ProvisionUserResponse]  # type: ignore[assignment]
     """Creates or changes a person for the identity provider. SCIM clients use /scim/v2/ instead. Fails with
-    ATTRIBUTE_TAKEN, DISABLED_BY_ADMIN, TOKEN_CREATOR or LAST_ADMIN.
+    ATTRIBUTE_TAKEN, EXTERNAL_ID_FIXED, DISABLED_BY_ADMIN, TOKEN_CREATOR or LAST_ADMIN.
     """
     DeprovisionUser: _aio.UnaryUnaryMultiCallable[_accounts_pb2.DeprovisionUserRequest, _accounts_pb2.DeprovisionUserResponse]  # type: ignore[assignment]
     """Disables a person, takes them out of the provider's groups, and hides them from the provider. It erases nothing,
-    and creating their user_name again enables the same account.
+    and creating a person with their external_id enables the same account.
     """
     ListProvisionedUsers: _aio.UnaryUnaryMultiCallable[_accounts_pb2.ListProvisionedUsersRequest, _accounts_pb2.ListProvisionedUsersResponse]  # type: ignore[assignment]
-    """Lists people as the identity provider sees them, by id. Bots and guests are absent."""
+    """Lists people as the identity provider sees them, by id. Bots and unprovisioned guests are absent."""
     ProvisionGroup: _aio.UnaryUnaryMultiCallable[_accounts_pb2.ProvisionGroupRequest, _accounts_pb2.ProvisionGroupResponse]  # type: ignore[assignment]
-    """Creates or changes a group for the identity provider. DeleteGroup deletes one. Fails with ATTRIBUTE_TAKEN,
-    USER_NOT_FOUND or GROUP_TOO_LARGE.
+    """Creates or changes a group for the identity provider. DeleteGroup deletes one. Fails with ATTRIBUTE_TAKEN or
+    GROUP_TOO_LARGE.
     """
     ListProvisionedGroups: _aio.UnaryUnaryMultiCallable[_accounts_pb2.ListProvisionedGroupsRequest, _accounts_pb2.ListProvisionedGroupsResponse]  # type: ignore[assignment]
     """Lists all groups as the identity provider sees them, by id."""
@@ -589,7 +591,7 @@ class AccountsServicer(metaclass=_abc_1.ABCMeta):
         context: _ServicerContext,
     ) -> _typing.Union[_accounts_pb2.SetDisabledResponse, _abc.Awaitable[_accounts_pb2.SetDisabledResponse]]:
         """Disables or enables a user. It also works for the subject of a JWT, a certificate or the users file. Fails with
-        LAST_ADMIN if no enabled admin would be left.
+        LAST_ADMIN if no enabled admin would be left. A person's sessions and own API tokens never work again.
         """
 
     @_abc_1.abstractmethod
@@ -794,8 +796,9 @@ class AccountsServicer(metaclass=_abc_1.ABCMeta):
         context: _ServicerContext,
     ) -> _typing.Union[_accounts_pb2.GroupResponse, _abc.Awaitable[_accounts_pb2.GroupResponse]]:
         """Replaces a group's channels. Its members are added to new ones in the background, now and whenever they enter the
-        group, except for guests and the caller. Whoever leaves the group is removed from its private channels, unless
-        another of their groups has the channel. The caller must be allowed to add members to each channel that changes.
+        group, except for guests and the caller. Whoever leaves the group is removed from the private channels that a
+        group gave them, unless they own the channel or another of their groups has it. The caller must be allowed to add
+        members to each channel that changes.
         """
 
     @_abc_1.abstractmethod
@@ -805,7 +808,7 @@ class AccountsServicer(metaclass=_abc_1.ABCMeta):
         context: _ServicerContext,
     ) -> _typing.Union[_accounts_pb2.ProvisionUserResponse, _abc.Awaitable[_accounts_pb2.ProvisionUserResponse]]:
         """Creates or changes a person for the identity provider. SCIM clients use /scim/v2/ instead. Fails with
-        ATTRIBUTE_TAKEN, DISABLED_BY_ADMIN, TOKEN_CREATOR or LAST_ADMIN.
+        ATTRIBUTE_TAKEN, EXTERNAL_ID_FIXED, DISABLED_BY_ADMIN, TOKEN_CREATOR or LAST_ADMIN.
         """
 
     @_abc_1.abstractmethod
@@ -815,7 +818,7 @@ class AccountsServicer(metaclass=_abc_1.ABCMeta):
         context: _ServicerContext,
     ) -> _typing.Union[_accounts_pb2.DeprovisionUserResponse, _abc.Awaitable[_accounts_pb2.DeprovisionUserResponse]]:
         """Disables a person, takes them out of the provider's groups, and hides them from the provider. It erases nothing,
-        and creating their user_name again enables the same account.
+        and creating a person with their external_id enables the same account.
         """
 
     @_abc_1.abstractmethod
@@ -824,7 +827,7 @@ class AccountsServicer(metaclass=_abc_1.ABCMeta):
         request: _accounts_pb2.ListProvisionedUsersRequest,
         context: _ServicerContext,
     ) -> _typing.Union[_accounts_pb2.ListProvisionedUsersResponse, _abc.Awaitable[_accounts_pb2.ListProvisionedUsersResponse]]:
-        """Lists people as the identity provider sees them, by id. Bots and guests are absent."""
+        """Lists people as the identity provider sees them, by id. Bots and unprovisioned guests are absent."""
 
     @_abc_1.abstractmethod
     def ProvisionGroup(
@@ -832,8 +835,8 @@ class AccountsServicer(metaclass=_abc_1.ABCMeta):
         request: _accounts_pb2.ProvisionGroupRequest,
         context: _ServicerContext,
     ) -> _typing.Union[_accounts_pb2.ProvisionGroupResponse, _abc.Awaitable[_accounts_pb2.ProvisionGroupResponse]]:
-        """Creates or changes a group for the identity provider. DeleteGroup deletes one. Fails with ATTRIBUTE_TAKEN,
-        USER_NOT_FOUND or GROUP_TOO_LARGE.
+        """Creates or changes a group for the identity provider. DeleteGroup deletes one. Fails with ATTRIBUTE_TAKEN or
+        GROUP_TOO_LARGE.
         """
 
     @_abc_1.abstractmethod
