@@ -47,6 +47,8 @@ PACKAGED_HELM=kubernetes-helm-4.2.0-h519d9b9_0
 PACKAGED_HELM_SHA256=3ffe57d53a8e727ac8c896efad0c2cd334bda2aa9d79332a0b63beccbbff693b
 SEAWEEDFS=seaweedfs-4.18-hfc2019e_0
 SEAWEEDFS_SHA256=9267bfd6eaa3b3c0fd8278f28cca98b8f63c8593b1ab02b309aad26043445288
+KEYCLOAK_VERSION=26.7.3
+KEYCLOAK_SHA256=77657f30b7e90d70f727712ce1c967f430fd6a5e9f458d32d8c6df0635345f47
 
 is_installed() {
     [[ $(dpkg-query -W -f='${db:Status-Status}' "$1" 2>/dev/null) == installed ]]
@@ -309,6 +311,26 @@ setup_conda_program() {
 # The S3 store of the long tests, which Debian lacks.
 setup_seaweedfs() {
     setup_conda_program seaweedfs weed "$SEAWEEDFS" "$SEAWEEDFS_SHA256"
+}
+
+# Keycloak's own distribution, for tests/keycloak/.
+setup_keycloak() {
+    local stamp=$TOOLS/keycloak-version dir=$TOOLS/keycloak name=keycloak-quarkus-dist
+    command -v java >/dev/null || ensure_packages default-jre-headless
+    ensure_packages iproute2 libfaketime
+    [[ $(cat "$stamp" 2>/dev/null) != "$KEYCLOAK_VERSION" ]] || return 0
+    say "setup: Keycloak $KEYCLOAK_VERSION"
+    rm -rf "$dir" "$stamp"
+    mkdir -p "$dir"
+    curl -fsSL --retry 3 -o "$dir/$name.tar.gz" \
+        "https://repo.maven.apache.org/maven2/org/keycloak/$name/$KEYCLOAK_VERSION/$name-$KEYCLOAK_VERSION.tar.gz"
+    sha256sum --check --quiet <<<"$KEYCLOAK_SHA256  $dir/$name.tar.gz" ||
+        fail "setup: Keycloak $KEYCLOAK_VERSION has another checksum"
+    tar --no-same-owner --strip-components=1 -xzf "$dir/$name.tar.gz" -C "$dir"
+    rm "$dir/$name.tar.gz"
+    # The SSSD provider would look for its service on the machine's D-Bus.
+    DBUS_SYSTEM_BUS_ADDRESS=unix:path=$PWD/$dir/no-bus "$dir/bin/kc.sh" build --db=dev-mem --spi-storage--sssd--enabled=false
+    echo "$KEYCLOAK_VERSION" >"$stamp"
 }
 
 # The apps of tests/integration/slack/; Bolt for Python is among PYTHON_PACKAGES. slack-go is large, and compiles

@@ -135,6 +135,7 @@ setup_steps() {
         [[ " ${QUICK_STEPS[*]} mutants " != *" $step "* ]] || continue
         case $step in
         lint | lint:*) needs_linters=1 ;;
+        keycloak) ;;
         webkit) packages+=("${WEBKIT_PACKAGES[@]}") ;;
         asan | tsan) packages+=("${SANITIZER_PACKAGES[@]}") ;;
         integration_asan) needs_tools=1 packages+=("${SANITIZER_PACKAGES[@]}") ;;
@@ -148,6 +149,7 @@ setup_steps() {
         setup_quick "${packages[@]}"
     fi
     ((!needs_linters)) || setup_lint
+    [[ " $* " != *" keycloak "* ]] || setup_keycloak
     [[ " $* " != *" clients"* ]] || build_go_client
 }
 

@@ -31,5 +31,8 @@ export default [
     },
   },
   // The end-to-end tests pass functions to the browser.
-  { files: ['web/**', 'examples/*/public/**', 'tests/{e2e,webkit}/**'], languageOptions: { globals: globals.browser } },
+  {
+    files: ['web/**', 'examples/*/public/**', 'tests/{e2e,keycloak,webkit}/**'],
+    languageOptions: { globals: globals.browser },
+  },
 ];

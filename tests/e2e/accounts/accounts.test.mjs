@@ -231,8 +231,11 @@ test('users manage their password, sessions and API tokens', async () => {
   await waitForText(page, 'still here');
 });
 
+// Disabling somebody ends the shared invite by which they came.
+const ownInvite = async () => (await admin.call('CreateInvite', { roles: ['member'] })).code;
+
 test('an admin sets roles, disables an account and resets its password; its open tab follows', async () => {
-  const page = await openAs(await team.register(code, 'emil', 'Zoë Emil'));
+  const page = await openAs(await team.register(await ownInvite(), 'emil', 'Zoë Emil'));
   await leaveUnsent(page);
   const manager = await openAs(admin);
   await openAdmin(manager, 'People');
@@ -318,7 +321,7 @@ test('nothing unsent stays on a shared computer, or for an account that was disa
   await seeLogin(shared, 'somewhere else');
   assert.doesNotMatch(await traces(shared), /(unsent|drafted) words/);
 
-  const page = await openAs(await team.register(code, 'kim'));
+  const page = await openAs(await team.register(await ownInvite(), 'kim'));
   await leaveUnsent(page);
   await page.goto('about:blank');
   await admin.call('SetDisabled', { userId: 'kim', isDisabled: true });

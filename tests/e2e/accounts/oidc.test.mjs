@@ -13,6 +13,7 @@ import { assertNoComplaints, launch, say, visit } from '../lib/browser.mjs';
 import { CLIENT, OpenIdProvider } from '../lib/openid_provider.mjs';
 import { waitForText } from '../lib/people.mjs';
 import { Shipped } from '../lib/shipped.mjs';
+import { fromAccountMenu } from '../lib/sidebar.mjs';
 
 const OPTIONS = { timeout: 120000 };
 const metadata = { authorization: OPS };
@@ -139,6 +140,43 @@ test('a second login ends the session that it replaces', OPTIONS, async () => {
   await until('the first session to end', async () => (await whoAmI(cluster.nodes[0], token)).status === 401);
   assert.equal((await whoAmI(cluster.nodes[0], (await sessionOf(annPage)).token)).status, 200);
 });
+
+test(
+  'after a logout on a shared computer the provider asks, also if the box is unchecked first',
+  OPTIONS,
+  async (t) => {
+    const page = await logIn(t, publicUrl, 'id-1');
+    const shared = page.getByLabel('This is a shared computer');
+    const logOut = async () => {
+      await fromAccountMenu(page, '#name-button');
+      await page.getByRole('button', { name: 'Log out' }).click();
+      await shared.waitFor();
+    };
+    // Resolves to the `prompt` that the provider gets.
+    const signOn = async () => {
+      const [request] = await Promise.all([
+        page.waitForRequest(/code_challenge=/),
+        page.getByRole('link', { name: 'Continue with Acme' }).click(),
+      ]);
+      const prompt = new URL(request.url()).searchParams.get('prompt');
+      if (prompt) await submit(page, 'id-1');
+      await page.locator('#my-name', { hasText: 'Ann Lee' }).waitFor();
+      return prompt;
+    };
+    await logOut();
+    assert.equal(await signOn(), null);
+    await logOut();
+    await shared.check();
+    assert.equal(await signOn(), 'login');
+    await logOut();
+    assert.equal(await signOn(), 'login');
+    await logOut();
+    await shared.uncheck();
+    assert.equal(await signOn(), 'login');
+    await logOut();
+    assert.equal(await signOn(), null);
+  },
+);
 
 test('a page that is not encrypted asks for no password', OPTIONS, async (t) => {
   const page = await (await annPage.context().browser().newContext()).newPage();

@@ -57,3 +57,29 @@ test('a manifest adds a whole app or none, names what is not supported, and upda
   assert.equal((await features()).hasHome, false);
   assertNoComplaints(page);
 });
+
+test('an app with only commands and chat:write gets the role sender', async () => {
+  const page = await scene.open(scene.root, '#general');
+  const paste = (...bot) =>
+    page.fill(
+      '#app-manifest',
+      JSON.stringify({
+        display_information: { name: 'Lunch' },
+        features: { bot_user: { display_name: 'lunch' }, slash_commands: [{ command: '/lunch' }] },
+        oauth_config: { scopes: { bot } },
+      }),
+    );
+  const chosen = () => page.locator('.app-account :checked').evaluateAll((boxes) => boxes.map(({ value }) => value));
+  await openAdmin(page, 'Integrations');
+  await press(page, 'Add an app');
+  await paste('commands', 'chat:write', 'channels:history');
+  await see(page, '.app-manifest', 'It needs a role that reads');
+  assert.deepEqual(await chosen(), ['bot']);
+  await paste('commands', 'chat:write');
+  await see(page, '.app-manifest', 'It does not need to read public channels.');
+  assert.deepEqual(await chosen(), ['sender']);
+  await checkScreen(page, 'apps-sender', '#admin-page');
+  await press(page, 'Add app');
+  await see(page, '.app-preload');
+  assert.deepEqual((await scene.root.call('GetUsers', { userIds: ['lunch'] }, RETRY)).users[0].roles, ['sender']);
+});

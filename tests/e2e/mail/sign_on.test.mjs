@@ -103,6 +103,8 @@ describe('mail and single sign-on', needsRelay(), () => {
     await page.keyboard.press('Enter');
     const loaded = page.waitForRequest(/login\/callback/);
     await page.getByRole('link', { name: 'Log in again' }).click();
+    await page.getByLabel('Account', { exact: true }).fill('ann');
+    await page.getByRole('button', { name: 'Sign in' }).click();
     await loaded;
     await page.locator('#email-address:focus').press('Enter');
     await page.getByText('Open the link that was mailed to later@x.test').waitFor();
