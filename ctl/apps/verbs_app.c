@@ -291,8 +291,11 @@ static int add(struct cluster *cluster, const struct arguments *arguments,
                         &raftogram__v1__user_response__descriptor, NULL);
     if (only_sends) {
         accounts_say(stderr,
-                     "note: the manifest asks to read no public channel, so the bot needs the "
-                     "role " SENDING_ROLE ": {channels: {\"*\": [send]}}. -roles chooses another.");
+                     "note: the manifest asks to read no public channel, so the bot gets the "
+                     "role " SENDING_ROLE "%s. -roles chooses another.",
+                     code == 0 ? ""
+                               : ", which every node needs in auth.roles as "
+                                 "{channels: {\"*\": [send]}}");
     }
     if (code != 0) {
         return code;

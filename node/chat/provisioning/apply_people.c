@@ -283,11 +283,14 @@ static bool is_handed_on(struct step *step)
            !bytes_equal(former, sent) && (sent.size > 0 || step->change->is_new != 0);
 }
 
+/* Also if the provider has sent no external id so far. */
 static bool replaces_leaver(const struct step *step)
 {
-    const struct bytes former = step->before.user.texts[PROVISIONED_EXTERNAL_ID];
-    return step->change->is_new == 0 && has_flag(&step->before.account, ACCOUNT_IS_DISABLED) &&
-           former.size > 0 && !bytes_equal(former, step->after.texts[PROVISIONED_EXTERNAL_ID]);
+    const struct account *account = &step->before.account;
+    return step->change->is_new == 0 && has_flag(account, ACCOUNT_IS_DISABLED) &&
+           has_flag(account, ACCOUNT_IS_PROVISIONED) &&
+           !bytes_equal(step->before.user.texts[PROVISIONED_EXTERNAL_ID],
+                        step->after.texts[PROVISIONED_EXTERNAL_ID]);
 }
 
 static enum command_outcome change_person(struct step *step, uint64_t fields, bool is_active,
@@ -333,13 +336,14 @@ static enum command_outcome take_over(struct step *step, bool is_active, struct 
     return change_person(step, UINT64_MAX, is_active, out);
 }
 
-/* Loads the deleted person with the external id that was sent; of several, the last to leave. */
-static bool load_returning(struct step *step)
+/* Returns who has the external id that was sent: a person whom the provider sees, or else the last
+ * one that it has deleted. */
+static struct bytes find_by_external_id(struct step *step)
 {
     const struct bytes external_id = step->sent.texts[PROVISIONED_EXTERNAL_ID];
     uint8_t hash[ACCOUNT_HASH_BYTES];
-    if (external_id.size == 0) {
-        return false;
+    if (external_id.size == 0 || !records_has_identity_rules(step->records)) {
+        return (struct bytes){0};
     }
     provisioned_hash_external_id(external_id, hash);
     buf_reset(&step->ids);
@@ -350,6 +354,9 @@ static bool load_returning(struct step *step)
     uint64_t latest_ms = 0;
     for (struct bytes id; account_list_next(&list, &id);) {
         const struct account account = get_account(step, id);
+        if (provisioning_sees(&account)) {
+            return id;
+        }
         struct provisioned_user user;
         RECORDS_GET(step->records, &user, provisioned_user_record, id);
         if (has_flag(&account, ACCOUNT_IS_DEPROVISIONED) && user.modified_ms >= latest_ms) {
@@ -357,7 +364,7 @@ static bool load_returning(struct step *step)
             latest_ms = user.modified_ms;
         }
     }
-    return latest.size > 0 && load_person(step, latest);
+    return latest;
 }
 
 static enum command_outcome create_account(struct step *step, bool is_active,
@@ -389,8 +396,11 @@ static enum command_outcome create_person(struct step *step, struct command_resu
 {
     const struct provision_change *change = step->change;
     const bool is_active = (change->fields & PROVISION_IS_ACTIVE) == 0 || change->is_active != 0;
-    if (records_has_identity_rules(step->records) && load_returning(step)) {
-        return take_over(step, is_active, out);
+    const struct bytes same = find_by_external_id(step);
+    if (same.size > 0 && load_person(step, same)) {
+        return provisioning_sees(&step->before.account)
+                   ? refuse(step, COMMAND_EXTERNAL_ID_TAKEN, same)
+                   : take_over(step, is_active, out);
     }
     const struct bytes holder = claim_user_name(step);
     if (holder.size > 0) {

@@ -327,13 +327,25 @@ static bool list_tokens_prepare(struct work *work)
     return true;
 }
 
-static bool is_unclaimed(struct chat *chat, struct bytes user_id)
+static uint64_t flags_of(struct chat *chat, struct bytes user_id)
 {
     struct buf memory = {0};
     struct account account;
     const int rc = chat_find_account(chat, user_id, &memory, &account);
     buf_finish(&memory);
-    return rc == 0 && (account.flags & ACCOUNT_IS_UNCLAIMED) != 0;
+    return rc == 0 ? account.flags : 0;
+}
+
+static bool is_unclaimed(struct chat *chat, struct bytes user_id)
+{
+    return (flags_of(chat, user_id) & ACCOUNT_IS_UNCLAIMED) != 0;
+}
+
+/* A disabled person's tokens stay stored, so that their refusal can say why. */
+static bool have_ended_for_good(struct chat *chat, struct bytes owner)
+{
+    return chat_command_format(chat) >= COMMAND_EVIDENCE_FORMAT &&
+           (flags_of(chat, owner) & (ACCOUNT_IS_DISABLED | ACCOUNT_IS_BOT)) == ACCOUNT_IS_DISABLED;
 }
 
 /* An invite is named after whom it is for, or what it grants. */
@@ -418,7 +430,9 @@ static void list_tokens_read(struct work *work)
         request->user_id[0] != '\0' ? request->user_id : work->call->caller.principal->subject;
     int rc = chat_list_tokens(work->dispatch->chat, bytes_of_text(owner), &work->command);
     const struct account_owned *items = (const void *)work->command.data;
-    size_t count = work->command.size / sizeof(*items);
+    const size_t count = have_ended_for_good(work->dispatch->chat, bytes_of_text(owner))
+                             ? 0
+                             : work->command.size / sizeof(*items);
     struct token_row *rows = calloc(count + 1, sizeof(*rows));
     Raftogram__V1__ListTokensResponse response = RAFTOGRAM__V1__LIST_TOKENS_RESPONSE__INIT;
     response.tokens = calloc(count + 1, sizeof(Raftogram__V1__Token *));

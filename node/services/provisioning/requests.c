@@ -100,6 +100,9 @@ bool provisioning_refuse(struct work *work)
     if (result->outcome == COMMAND_USER_NOT_FOUND) {
         dispatch_status_set(status, plain.code, plain.reason, "members: there is no user %.*s",
                             size, id);
+    } else if (result->outcome == COMMAND_EXTERNAL_ID_TAKEN) {
+        dispatch_status_set(status, plain.code, "ATTRIBUTE_TAKEN",
+                            "externalId: another account has it: %.*s", size, id);
     } else {
         dispatch_status_set(status, plain.code, plain.reason, "%s: %.*s", plain.message, size, id);
     }

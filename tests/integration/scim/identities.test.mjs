@@ -47,6 +47,28 @@ test('a disabled account keeps its externalId', async () => {
   assert.deepEqual([kept.externalId, kept.active], ['o-1', false]);
 });
 
+test('a disabled account without an externalId gets none', async () => {
+  const { id } = await scim.createUser('nameless', { active: false });
+  const newcomer = { schemas: [USER], userName: 'nameless', externalId: 'n-1', active: true };
+  assertError(await scim.send('PUT', `/Users/${id}`, newcomer), '409 mutability', /^externalId/);
+});
+
+test('an externalId whose account an admin has enabled again makes no second one', async () => {
+  const { id } = await scim.createUser('back', { externalId: 'b-1' });
+  await remove(id);
+  await admin('SetDisabled', { userId: id, isDisabled: false });
+  const again = { schemas: [USER], userName: 'back.again', externalId: 'b-1' };
+  assertError(await scim.send('POST', '/Users', again), '409 uniqueness', /^externalId.*: back$/);
+});
+
+test('a disabled person’s tokens are no longer listed', async () => {
+  await scim.team.join('listed');
+  const count = async () => (await admin('ListTokens', { userId: 'listed' })).tokens.length;
+  assert.equal(await count(), 1);
+  await admin('SetDisabled', { userId: 'listed', isDisabled: true });
+  assert.equal(await count(), 0);
+});
+
 test('a refused request still deactivates, and changes nothing else', async () => {
   await scim.createUser('manager', mailbox('manager@example.com'));
   const { id } = await scim.createUser('leaver', { title: 'Clerk' });

@@ -44,6 +44,7 @@ async function applyManifest({ cluster, root }, verb, id, events) {
     id,
     '-manifest',
     path,
+    ...(verb === 'add' ? ['-roles', 'bot'] : []),
   ]);
 }
 

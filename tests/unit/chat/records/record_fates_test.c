@@ -293,12 +293,6 @@ static void check_deletions(enum samples_extent extent, const char *only_id,
     struct channel_info channels[SAMPLES_CHANNELS_MAX];
     struct samples samples;
     open_idle(&samples, extent, coverage);
-    if (extent == SAMPLES_HELD) {
-        struct buf release = {0};
-        hold_append_command(&(struct hold_change){HOLD_RELEASE, .hold_id = {"case", 4}}, &release);
-        samples_submit(&samples, &release);
-        samples_run_jobs(&samples);
-    }
     const size_t count = samples_list_channels(samples.chat, channels);
     for (size_t i = 0; i < count; i++) {
         const char *id = channel_plain_id(&channels[i]);
@@ -320,7 +314,7 @@ static void test_the_deletion_of_a_channel_leaves_what_the_rows_say(void **state
 {
     struct coverage coverage = {0};
     check_deletions(SAMPLES_ALL, NULL, &coverage);
-    check_deletions(SAMPLES_HELD, SAMPLES_CLOSED_GROUP_CHANNEL, &coverage);
+    check_deletions(SAMPLES_CLOSED, SAMPLES_CLOSED_GROUP_CHANNEL, &coverage);
     assert_covered(&coverage, true);
 }
 

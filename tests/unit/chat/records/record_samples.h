@@ -60,8 +60,9 @@ struct samples {
 };
 
 /* The log ends with thousands of reactions, which only one type needs. So does a flood of events.
- * SAMPLES_HELD has neither, but a hold, which stops deletions and erasures. */
-enum samples_extent { SAMPLES_FEW_REACTIONS, SAMPLES_ALL, SAMPLES_HELD };
+ * SAMPLES_HELD has neither, but a hold, which stops deletions and erasures. SAMPLES_CLOSED has
+ * none of the three. Both end with a group's channel that is made private. */
+enum samples_extent { SAMPLES_FEW_REACTIONS, SAMPLES_ALL, SAMPLES_CLOSED, SAMPLES_HELD };
 
 /* Stops before the sweeps, so that their records are left. */
 static inline void samples_backfill(struct chat *chat)
@@ -905,6 +906,8 @@ static inline void samples_apply(struct samples *samples, struct store *store,
     samples_provision(samples->chat, samples->now_ms);
     if (extent == SAMPLES_HELD) {
         samples_hold(samples->chat, samples->now_ms);
+    }
+    if (extent >= SAMPLES_CLOSED) {
         samples_close_group_channel(samples->chat, samples->now_ms);
     }
     assert_int_equal(chat_flush(samples->chat, CHAT_FLUSH_NOW, 0), 0);
