@@ -930,7 +930,13 @@ export interface Methods {
     isOnDataDisk: boolean; isUnowned: boolean; series: string; isEncrypted: boolean; verifyEveryMs: string;
     lastVerifiedUnixMs: string; damagedCount: number; histories: Array<{ backupId: string; unixMs: string;
     host: string }> }; configDifferences: Array<{ key: string; groups: Array<{ nodeIds: Array<string> }> }>;
-    warnings: Array<string> }];
+    warnings: Array<string>; peerReports: Array<{ nodeId: string; version: string; hasQuorum: boolean;
+    acme: { names: Array<string>; expiresUnixMs: string; nextOrderUnixMs: string; failures: number; error: string };
+    backups: { destination: string; lastSuccessUnixMs: string; lastBackupId: string; everyMs: string;
+    isRunning: boolean; error: string; isOnDataDisk: boolean; isUnowned: boolean; series: string; isEncrypted: boolean;
+    verifyEveryMs: string; lastVerifiedUnixMs: string; damagedCount: number; histories: Array<{ backupId: string;
+    unixMs: string; host: string }> }; isBucketUnowned: boolean; missingObjectCount: string;
+    warnings: Array<string> }> }];
   TransferLeadership: [{ targetNodeId?: string }, { leaderId: string; term: string }];
   Compact: [Empty, { damagedFolders: Array<string>; deletedObjectCount?: string }];
   ListKeys: [{ afterKey?: string; limit?: number; prefix?: string }, { keys: Array<string>; hasMore: boolean }];

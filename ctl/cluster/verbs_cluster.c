@@ -299,7 +299,9 @@ static void append_node(struct buf *out, const struct node *node)
     append_member(out, "grpcAddr", node->address);
     buf_printf(out, ",\"isReachable\":%s,", status != NULL ? "true" : "false");
     if (status != NULL) {
-        json_encode(&status->base, JSON_NAMES_CAMEL, &own);
+        Raftogram__V1__StatusResponse alone = *status;
+        alone.n_peer_reports = 0; /* each node has its own object */
+        json_encode(&alone.base, JSON_NAMES_CAMEL, &own);
         buf_append_text(out, buf_text(&own) + 1);
     } else {
         append_member(out, "nodeId", node->id);

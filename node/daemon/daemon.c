@@ -133,8 +133,8 @@ static void take_note(void *context, raft_member from, struct bytes note)
 {
     if (!dispatch_verify_take_note(context, from, note) &&
         !cluster_take_erasure_note(context, from, note) &&
-        !agreement_take_note(context, from, note) && !keyring_take_note(context, note) &&
-        !provisioning_take_note(context, from, note)) {
+        !cluster_take_report(context, from, note) && !agreement_take_note(context, from, note) &&
+        !keyring_take_note(context, note) && !provisioning_take_note(context, from, note)) {
         dispatch_take_note(context, from, note);
     }
 }

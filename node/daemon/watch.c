@@ -85,6 +85,7 @@ void daemon_watch_node(struct daemon *daemon, uint64_t now_ns)
     feed_watchdog(&daemon->watch, status.taken_ns, now_ns);
     tell_status(daemon);
     agreement_exchange(daemon->dispatch, now_ns);
+    cluster_report_if_due(daemon->dispatch, now_ns);
     cluster_erase_if_due(daemon->dispatch, now_ns);
     keyring_exchange(daemon->dispatch, now_ns);
     provisioning_exchange(daemon->dispatch, now_ns);

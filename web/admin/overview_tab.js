@@ -7,10 +7,12 @@ import {
   NO_RESPONSE,
   checkBackups,
   checkCertificates,
+  checkMail,
   checkProvisioning,
   checkServers,
   checkUpgrade,
 } from './overview_checks.js';
+import { mail } from '../mail/mail.js';
 import { checkLeavers } from './overview_leavers.js';
 import { afterChange, isEqual } from '../store/effects.js';
 import { tab } from '../store/state.js';
@@ -86,7 +88,7 @@ export function overviewTab({ client, allows, health }) {
   ];
   const render = () => polled.forEach(({ report, check }) => report(allows('status') ? check(tab) : NOT_ALLOWED));
   const stop = afterChange(
-    () => [tab.health, tab.node, tab.backups, tab.isUpgradeUnfinished],
+    () => [tab.health, tab.nodes, tab.isUpgradeUnfinished],
     () => (checks.list.isConnected ? render() : stop()),
   );
   render();
@@ -100,6 +102,10 @@ export function overviewTab({ client, allows, health }) {
     whenConnected(null, () => client.call('GetProvisioningStatus', {}, CALL_OPTIONS))
       .then((status) => checkProvisioning(status, Date.now()), failure)
       .then(provisioning);
+    if (mail.isOn)
+      whenConnected(null, () => client.call('GetMailStatus', {}, CALL_OPTIONS))
+        .then((status) => checkMail(status, Date.now()), failure)
+        .then(checks.add('mail', t('Mail|noun'), 'mail'));
   }
   return [
     make('section', { class: 'part' }, checks.summary, checks.list),

@@ -1,7 +1,6 @@
 // The admin's view of the cluster: which servers are running, and what that means for the team.
-import { backupHealthOf } from '../backups/backup_health.js';
 import { backupsSection } from '../backups/backups_section.js';
-import { certificateHealthOf, otherWarningsOf } from './node_health.js';
+import { certificateHealthOf, clusterBackupsOf, otherWarningsOf, releasesOf, silenceOf } from './node_health.js';
 import { make, setText } from '../lib/dom.js';
 import { button } from '../lib/forms.js';
 import { section } from '../lib/tabbed_dialog.js';
@@ -41,16 +40,21 @@ export function serversTab(admin) {
   const upgrade = upgradeSection(admin);
   const render = () => {
     upgrade.render(tab.isUpgradeUnfinished);
-    backups.render(tab.backups && backupHealthOf(tab.backups.status, tab.backups.atMs));
+    const { nodes } = tab;
+    backups.render(nodes && clusterBackupsOf(nodes));
     setText(summary, tab.health?.text ?? t('Waiting for the server to respond…'));
     summary.className = tab.health?.sign ? 'part-news' : 'part-note';
     list.replaceChildren(...(tab.health?.servers.map(rowOf) ?? []));
-    warnings.replaceChildren(...(tab.node ? otherWarningsOf(tab.node) : []).map(newsOf));
-    const { problems = [], text = summary.textContent } = tab.node ? certificateHealthOf(tab.node) : {};
-    certificates.replaceChildren(...problems.map(newsOf), make('p', { class: 'part-note' }, text));
+    const news = nodes ? [otherWarningsOf, releasesOf, silenceOf].flatMap((textsOf) => textsOf(nodes)) : [];
+    warnings.replaceChildren(...news.map(newsOf));
+    const { problems = [], texts = [summary.textContent] } = nodes ? certificateHealthOf(nodes) : {};
+    certificates.replaceChildren(
+      ...problems.map(newsOf),
+      make('p', { class: 'part-note has-lines' }, texts.join('\n')),
+    );
   };
   const stop = afterChange(
-    () => [tab.health, tab.node, tab.backups, tab.isUpgradeUnfinished, session.identity],
+    () => [tab.health, tab.nodes, tab.isUpgradeUnfinished, session.identity],
     () => (list.isConnected ? render() : stop()),
   );
   render();

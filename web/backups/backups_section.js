@@ -4,6 +4,17 @@ import { form } from '../lib/forms.js';
 import { section } from '../lib/tabbed_dialog.js';
 import { t } from '../languages/translate.js';
 
+/**
+ * @typedef {object} ClusterBackups the sentences are about all nodes
+ * @property {import('./backup_health.js').BackupHealth} own of the connected node, which "Back up now" asks
+ * @property {boolean} isAtRisk
+ * @property {boolean} lacksBackup
+ * @property {string[]} texts
+ * @property {string[]} verifications
+ * @property {string[]} destinations
+ * @property {string[]} problems
+ */
+
 const BACKUP_TIMEOUT_MS = 10 * 60 * 1000;
 
 /** @param {import('../admin/admin_account.js').Admin} admin */
@@ -25,31 +36,32 @@ function backUpForm({ client, health }) {
 
 /** @param {import('../admin/admin_account.js').Admin} admin */
 export function backupsSection(admin) {
-  const summary = make('p', { id: 'backups-summary', class: 'part-note' });
-  const verification = make('p', { id: 'backups-verification', class: 'part-note' });
-  const place = make('p', { id: 'backups-destination', class: 'part-note' });
+  const summary = make('p', { id: 'backups-summary', class: 'part-note has-lines' });
+  const verification = make('p', { id: 'backups-verification', class: 'part-note has-lines' });
+  const place = make('p', { id: 'backups-destination', class: 'part-note has-lines' });
   const warnings = make('div', { id: 'backups-warnings', role: 'status' });
   const backUp = backUpForm(admin);
   const element = section(t('Backups'), '', summary, verification, place, warnings, backUp);
   let shown = '';
   let wasFailing = false;
-  /** @param {import('./backup_health.js').BackupHealth | undefined} health */
-  const render = (health) => {
-    element.hidden = !health;
-    if (!health) return;
-    setText(summary, health.text);
-    setText(verification, health.verification);
-    setText(place, health.destination);
-    backUp.hidden = !health.destination || !admin.allows('backup');
-    warnings.classList.toggle('is-urgent', health.sign !== '');
-    if (wasFailing && !health.isFailing) backUp.querySelector('.form-error')?.setAttribute('hidden', '');
-    wasFailing = health.isFailing;
+  /** @param {ClusterBackups | null} backups */
+  const render = (backups) => {
+    element.hidden = !backups;
+    if (!backups) return;
+    const { own, isAtRisk, problems } = backups;
+    setText(summary, backups.texts.join('\n'));
+    setText(verification, backups.verifications.join('\n'));
+    setText(place, backups.destinations.join('\n'));
+    backUp.hidden = !own.destination || !admin.allows('backup');
+    warnings.classList.toggle('is-urgent', isAtRisk);
+    if (wasFailing && !own.isFailing) backUp.querySelector('.form-error')?.setAttribute('hidden', '');
+    wasFailing = own.isFailing;
     // A screen reader would announce the warnings again at every poll.
-    if (shown === health.warnings.join()) return;
-    shown = health.warnings.join();
+    if (shown === problems.join()) return;
+    shown = problems.join();
     // An earlier success would contradict the new warning.
-    if (health.sign) backUp.querySelector('.form-result')?.replaceChildren();
-    warnings.replaceChildren(...health.warnings.map((text) => make('p', { class: 'part-news' }, text)));
+    if (own.sign) backUp.querySelector('.form-result')?.replaceChildren();
+    warnings.replaceChildren(...problems.map((text) => make('p', { class: 'part-news' }, text)));
   };
   return { element, render };
 }

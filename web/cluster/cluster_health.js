@@ -5,7 +5,13 @@ import { tab } from '../store/state.js';
 import { commaList, language, sentences, t, tn } from '../languages/translate.js';
 
 /** @typedef {import('../raftogram.js').Methods['Status'][1]} Status */
-/** @typedef {Pick<Status, 'nodeId' | 'acme' | 'warnings'>} NodeReport what the connected node says of itself */
+/** @typedef {Status['peerReports'][number]} NodeReport */
+/**
+ * @typedef {object} Nodes
+ * @property {NodeReport[]} reports what each says of itself, the connected one first
+ * @property {string[]} silentIds the members without a report
+ * @property {number} atMs
+ */
 /** @typedef {{nodeId: string, isDown: boolean, isVoter: boolean, isReplica: boolean}} Server */
 /** @typedef {{servers: Server[], sign: string, text: string}} Health `sign` is empty while all servers are running and agree */
 
@@ -78,6 +84,17 @@ export function healthOf({ nodeId: ownId, role: ownRole, members, configDifferen
   return { servers, sign: '', text: sentences(running, margin) };
 }
 
+/** @type {(status: Status) => Nodes} */
+function nodesOf({ nodeId, version, hasQuorum, acme, backups, isBucketUnowned, warnings, ...status }) {
+  const { missingObjectCount = '0', peerReports = [], members } = status;
+  const own = { nodeId, version, hasQuorum, acme, backups, isBucketUnowned, missingObjectCount, warnings };
+  const reports = [own, ...peerReports];
+  const silentIds = members
+    .map((member) => member.nodeId)
+    .filter((id) => !reports.some((other) => other.nodeId === id));
+  return { reports, silentIds, atMs: Date.now() };
+}
+
 export class ClusterHealth {
   #client;
   #mayAsk;
@@ -86,7 +103,7 @@ export class ClusterHealth {
 
   /** What is wrong, in two or three words; empty while all is well. */
   get sign() {
-    return tab.health?.sign || backupSign(tab.backups?.status);
+    return tab.health?.sign || backupSign(...(tab.nodes?.reports ?? []).map(({ backups }) => backups));
   }
 
   /** @param {{client: import('../raftogram.js').Client, mayAsk: () => boolean}} options */
@@ -108,8 +125,7 @@ export class ClusterHealth {
       : null;
     if (round !== this.#round) return;
     tab.health = status?.members.length ? healthOf(status) : null;
-    tab.backups = status && tab.health ? { status: status.backups, atMs: Date.now() } : undefined;
-    tab.node = status && { nodeId: status.nodeId, acme: status.acme, warnings: status.warnings };
+    tab.nodes = status && tab.health && nodesOf(status);
     if (status) tab.isUpgradeUnfinished = status.upgrade.isUnfinished;
     this.#timer = window.setTimeout(() => this.poll(), tab.health?.sign ? POLL_WHILE_DOWN_MS : POLL_MS);
   }

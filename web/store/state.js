@@ -94,11 +94,7 @@ export const tab = store.record(
     obstacle: /** @type {import('../lib/obstacle.js').Obstacle} */ (''),
     health: /** @type {import('../cluster/cluster_health.js').Health | null} */ (null),
     isUpgradeUnfinished: false,
-    node: /** @type {import('../cluster/cluster_health.js').NodeReport | null} */ (null),
-    backups:
-      /** @type {{status?: import('../backups/backup_health.js').BackupsStatus | null, atMs: number} | undefined} */ (
-        undefined
-      ),
+    nodes: /** @type {import('../cluster/cluster_health.js').Nodes | null} */ (null),
     inboxChanges: 0, // grows when the inbox is worth reading again
     inboxExcess: Infinity, // unread items beyond those that the cluster counts, if a scan has told
     threadChanges: 0, // that the inbox may not know of

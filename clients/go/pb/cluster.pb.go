@@ -280,7 +280,10 @@ type StatusResponse struct {
 	// on the members that it is connected to.
 	ConfigDifferences []*ConfigDifference `protobuf:"bytes,22,rep,name=config_differences,json=configDifferences,proto3" json:"config_differences,omitempty"`
 	// What needs an operator on this node, such as a full disk: at most 16 lines. The wording may change.
-	Warnings      []string `protobuf:"bytes,23,rep,name=warnings,proto3" json:"warnings,omitempty"`
+	Warnings []string `protobuf:"bytes,23,rep,name=warnings,proto3" json:"warnings,omitempty"`
+	// What the other members have said of themselves in the last 10 s. Nothing is known of one that is missing here: it
+	// is down, hangs, or runs 0.4.0.
+	PeerReports   []*NodeReport `protobuf:"bytes,24,rep,name=peer_reports,json=peerReports,proto3" json:"peer_reports,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -485,6 +488,13 @@ func (x *StatusResponse) GetWarnings() []string {
 	return nil
 }
 
+func (x *StatusResponse) GetPeerReports() []*NodeReport {
+	if x != nil {
+		return x.PeerReports
+	}
+	return nil
+}
+
 type isStatusResponse_Objects interface {
 	isStatusResponse_Objects()
 }
@@ -496,6 +506,107 @@ type StatusResponse_MissingObjectCount struct {
 
 func (*StatusResponse_MissingObjectCount) isStatusResponse_Objects() {}
 
+// The fields of a node's StatusResponse that may show a problem.
+type NodeReport struct {
+	state              protoimpl.MessageState `protogen:"open.v1"`
+	NodeId             string                 `protobuf:"bytes,1,opt,name=node_id,json=nodeId,proto3" json:"node_id,omitempty"`
+	Version            string                 `protobuf:"bytes,2,opt,name=version,proto3" json:"version,omitempty"`
+	HasQuorum          bool                   `protobuf:"varint,3,opt,name=has_quorum,json=hasQuorum,proto3" json:"has_quorum,omitempty"`
+	Acme               *AcmeStatus            `protobuf:"bytes,4,opt,name=acme,proto3" json:"acme,omitempty"`
+	Backups            *BackupsStatus         `protobuf:"bytes,5,opt,name=backups,proto3" json:"backups,omitempty"`
+	IsBucketUnowned    bool                   `protobuf:"varint,6,opt,name=is_bucket_unowned,json=isBucketUnowned,proto3" json:"is_bucket_unowned,omitempty"`
+	MissingObjectCount uint64                 `protobuf:"varint,7,opt,name=missing_object_count,json=missingObjectCount,proto3" json:"missing_object_count,omitempty"`
+	Warnings           []string               `protobuf:"bytes,8,rep,name=warnings,proto3" json:"warnings,omitempty"`
+	unknownFields      protoimpl.UnknownFields
+	sizeCache          protoimpl.SizeCache
+}
+
+func (x *NodeReport) Reset() {
+	*x = NodeReport{}
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[5]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *NodeReport) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*NodeReport) ProtoMessage() {}
+
+func (x *NodeReport) ProtoReflect() protoreflect.Message {
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[5]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use NodeReport.ProtoReflect.Descriptor instead.
+func (*NodeReport) Descriptor() ([]byte, []int) {
+	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{5}
+}
+
+func (x *NodeReport) GetNodeId() string {
+	if x != nil {
+		return x.NodeId
+	}
+	return ""
+}
+
+func (x *NodeReport) GetVersion() string {
+	if x != nil {
+		return x.Version
+	}
+	return ""
+}
+
+func (x *NodeReport) GetHasQuorum() bool {
+	if x != nil {
+		return x.HasQuorum
+	}
+	return false
+}
+
+func (x *NodeReport) GetAcme() *AcmeStatus {
+	if x != nil {
+		return x.Acme
+	}
+	return nil
+}
+
+func (x *NodeReport) GetBackups() *BackupsStatus {
+	if x != nil {
+		return x.Backups
+	}
+	return nil
+}
+
+func (x *NodeReport) GetIsBucketUnowned() bool {
+	if x != nil {
+		return x.IsBucketUnowned
+	}
+	return false
+}
+
+func (x *NodeReport) GetMissingObjectCount() uint64 {
+	if x != nil {
+		return x.MissingObjectCount
+	}
+	return 0
+}
+
+func (x *NodeReport) GetWarnings() []string {
+	if x != nil {
+		return x.Warnings
+	}
+	return nil
+}
+
 type ConfigDifference struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Key           string                 `protobuf:"bytes,1,opt,name=key,proto3" json:"key,omitempty"`       // such as "mail.url"
@@ -506,7 +617,7 @@ type ConfigDifference struct {
 
 func (x *ConfigDifference) Reset() {
 	*x = ConfigDifference{}
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[5]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -518,7 +629,7 @@ func (x *ConfigDifference) String() string {
 func (*ConfigDifference) ProtoMessage() {}
 
 func (x *ConfigDifference) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[5]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -531,7 +642,7 @@ func (x *ConfigDifference) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfigDifference.ProtoReflect.Descriptor instead.
 func (*ConfigDifference) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{5}
+	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *ConfigDifference) GetKey() string {
@@ -557,7 +668,7 @@ type NodeGroup struct {
 
 func (x *NodeGroup) Reset() {
 	*x = NodeGroup{}
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[6]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -569,7 +680,7 @@ func (x *NodeGroup) String() string {
 func (*NodeGroup) ProtoMessage() {}
 
 func (x *NodeGroup) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[6]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -582,7 +693,7 @@ func (x *NodeGroup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeGroup.ProtoReflect.Descriptor instead.
 func (*NodeGroup) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{6}
+	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *NodeGroup) GetNodeIds() []string {
@@ -615,7 +726,7 @@ type BackupsStatus struct {
 
 func (x *BackupsStatus) Reset() {
 	*x = BackupsStatus{}
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[7]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -627,7 +738,7 @@ func (x *BackupsStatus) String() string {
 func (*BackupsStatus) ProtoMessage() {}
 
 func (x *BackupsStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[7]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -640,7 +751,7 @@ func (x *BackupsStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupsStatus.ProtoReflect.Descriptor instead.
 func (*BackupsStatus) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{7}
+	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *BackupsStatus) GetDestination() string {
@@ -753,7 +864,7 @@ type BackupHistory struct {
 
 func (x *BackupHistory) Reset() {
 	*x = BackupHistory{}
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[8]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -765,7 +876,7 @@ func (x *BackupHistory) String() string {
 func (*BackupHistory) ProtoMessage() {}
 
 func (x *BackupHistory) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[8]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -778,7 +889,7 @@ func (x *BackupHistory) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupHistory.ProtoReflect.Descriptor instead.
 func (*BackupHistory) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{8}
+	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *BackupHistory) GetBackupId() string {
@@ -813,7 +924,7 @@ type TakeBackupRequest struct {
 
 func (x *TakeBackupRequest) Reset() {
 	*x = TakeBackupRequest{}
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[9]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -825,7 +936,7 @@ func (x *TakeBackupRequest) String() string {
 func (*TakeBackupRequest) ProtoMessage() {}
 
 func (x *TakeBackupRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[9]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -838,7 +949,7 @@ func (x *TakeBackupRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TakeBackupRequest.ProtoReflect.Descriptor instead.
 func (*TakeBackupRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{9}
+	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *TakeBackupRequest) GetTakeOwnership() bool {
@@ -860,7 +971,7 @@ type TakeBackupResponse struct {
 
 func (x *TakeBackupResponse) Reset() {
 	*x = TakeBackupResponse{}
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[10]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -872,7 +983,7 @@ func (x *TakeBackupResponse) String() string {
 func (*TakeBackupResponse) ProtoMessage() {}
 
 func (x *TakeBackupResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[10]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -885,7 +996,7 @@ func (x *TakeBackupResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TakeBackupResponse.ProtoReflect.Descriptor instead.
 func (*TakeBackupResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{10}
+	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *TakeBackupResponse) GetBackupId() string {
@@ -932,7 +1043,7 @@ type UpgradeStatus struct {
 
 func (x *UpgradeStatus) Reset() {
 	*x = UpgradeStatus{}
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[11]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -944,7 +1055,7 @@ func (x *UpgradeStatus) String() string {
 func (*UpgradeStatus) ProtoMessage() {}
 
 func (x *UpgradeStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[11]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -957,7 +1068,7 @@ func (x *UpgradeStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpgradeStatus.ProtoReflect.Descriptor instead.
 func (*UpgradeStatus) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{11}
+	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *UpgradeStatus) GetSupportedFormat() uint32 {
@@ -1021,7 +1132,7 @@ type MemberFormat struct {
 
 func (x *MemberFormat) Reset() {
 	*x = MemberFormat{}
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[12]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1033,7 +1144,7 @@ func (x *MemberFormat) String() string {
 func (*MemberFormat) ProtoMessage() {}
 
 func (x *MemberFormat) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[12]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1046,7 +1157,7 @@ func (x *MemberFormat) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MemberFormat.ProtoReflect.Descriptor instead.
 func (*MemberFormat) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{12}
+	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *MemberFormat) GetNodeId() string {
@@ -1078,7 +1189,7 @@ type FinalizeUpgradeRequest struct {
 
 func (x *FinalizeUpgradeRequest) Reset() {
 	*x = FinalizeUpgradeRequest{}
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[13]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1090,7 +1201,7 @@ func (x *FinalizeUpgradeRequest) String() string {
 func (*FinalizeUpgradeRequest) ProtoMessage() {}
 
 func (x *FinalizeUpgradeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[13]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1103,7 +1214,7 @@ func (x *FinalizeUpgradeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FinalizeUpgradeRequest.ProtoReflect.Descriptor instead.
 func (*FinalizeUpgradeRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{13}
+	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{14}
 }
 
 type FinalizeUpgradeResponse struct {
@@ -1115,7 +1226,7 @@ type FinalizeUpgradeResponse struct {
 
 func (x *FinalizeUpgradeResponse) Reset() {
 	*x = FinalizeUpgradeResponse{}
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[14]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1127,7 +1238,7 @@ func (x *FinalizeUpgradeResponse) String() string {
 func (*FinalizeUpgradeResponse) ProtoMessage() {}
 
 func (x *FinalizeUpgradeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[14]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1140,7 +1251,7 @@ func (x *FinalizeUpgradeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FinalizeUpgradeResponse.ProtoReflect.Descriptor instead.
 func (*FinalizeUpgradeResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{14}
+	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *FinalizeUpgradeResponse) GetUsedFormat() uint32 {
@@ -1164,7 +1275,7 @@ type AcmeStatus struct {
 
 func (x *AcmeStatus) Reset() {
 	*x = AcmeStatus{}
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[15]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1176,7 +1287,7 @@ func (x *AcmeStatus) String() string {
 func (*AcmeStatus) ProtoMessage() {}
 
 func (x *AcmeStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[15]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1189,7 +1300,7 @@ func (x *AcmeStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AcmeStatus.ProtoReflect.Descriptor instead.
 func (*AcmeStatus) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{15}
+	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *AcmeStatus) GetNames() []string {
@@ -1246,7 +1357,7 @@ type Member struct {
 
 func (x *Member) Reset() {
 	*x = Member{}
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[16]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1258,7 +1369,7 @@ func (x *Member) String() string {
 func (*Member) ProtoMessage() {}
 
 func (x *Member) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[16]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1271,7 +1382,7 @@ func (x *Member) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Member.ProtoReflect.Descriptor instead.
 func (*Member) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{16}
+	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *Member) GetNodeId() string {
@@ -1356,7 +1467,7 @@ type AddMemberRequest struct {
 
 func (x *AddMemberRequest) Reset() {
 	*x = AddMemberRequest{}
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[17]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1368,7 +1479,7 @@ func (x *AddMemberRequest) String() string {
 func (*AddMemberRequest) ProtoMessage() {}
 
 func (x *AddMemberRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[17]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1381,7 +1492,7 @@ func (x *AddMemberRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddMemberRequest.ProtoReflect.Descriptor instead.
 func (*AddMemberRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{17}
+	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *AddMemberRequest) GetNodeId() string {
@@ -1421,7 +1532,7 @@ type RemoveMemberRequest struct {
 
 func (x *RemoveMemberRequest) Reset() {
 	*x = RemoveMemberRequest{}
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[18]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1433,7 +1544,7 @@ func (x *RemoveMemberRequest) String() string {
 func (*RemoveMemberRequest) ProtoMessage() {}
 
 func (x *RemoveMemberRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[18]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1446,7 +1557,7 @@ func (x *RemoveMemberRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveMemberRequest.ProtoReflect.Descriptor instead.
 func (*RemoveMemberRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{18}
+	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *RemoveMemberRequest) GetNodeId() string {
@@ -1466,7 +1577,7 @@ type ReplaceMemberRequest struct {
 
 func (x *ReplaceMemberRequest) Reset() {
 	*x = ReplaceMemberRequest{}
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[19]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1478,7 +1589,7 @@ func (x *ReplaceMemberRequest) String() string {
 func (*ReplaceMemberRequest) ProtoMessage() {}
 
 func (x *ReplaceMemberRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[19]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1491,7 +1602,7 @@ func (x *ReplaceMemberRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplaceMemberRequest.ProtoReflect.Descriptor instead.
 func (*ReplaceMemberRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{19}
+	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *ReplaceMemberRequest) GetOldNodeId() string {
@@ -1520,7 +1631,7 @@ type UpdateMemberRequest struct {
 
 func (x *UpdateMemberRequest) Reset() {
 	*x = UpdateMemberRequest{}
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[20]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1532,7 +1643,7 @@ func (x *UpdateMemberRequest) String() string {
 func (*UpdateMemberRequest) ProtoMessage() {}
 
 func (x *UpdateMemberRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[20]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1545,7 +1656,7 @@ func (x *UpdateMemberRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpdateMemberRequest.ProtoReflect.Descriptor instead.
 func (*UpdateMemberRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{20}
+	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *UpdateMemberRequest) GetNodeId() string {
@@ -1585,7 +1696,7 @@ type PromoteMemberRequest struct {
 
 func (x *PromoteMemberRequest) Reset() {
 	*x = PromoteMemberRequest{}
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[21]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1597,7 +1708,7 @@ func (x *PromoteMemberRequest) String() string {
 func (*PromoteMemberRequest) ProtoMessage() {}
 
 func (x *PromoteMemberRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[21]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1610,7 +1721,7 @@ func (x *PromoteMemberRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PromoteMemberRequest.ProtoReflect.Descriptor instead.
 func (*PromoteMemberRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{21}
+	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *PromoteMemberRequest) GetNodeId() string {
@@ -1629,7 +1740,7 @@ type DemoteMemberRequest struct {
 
 func (x *DemoteMemberRequest) Reset() {
 	*x = DemoteMemberRequest{}
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[22]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1641,7 +1752,7 @@ func (x *DemoteMemberRequest) String() string {
 func (*DemoteMemberRequest) ProtoMessage() {}
 
 func (x *DemoteMemberRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[22]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1654,7 +1765,7 @@ func (x *DemoteMemberRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DemoteMemberRequest.ProtoReflect.Descriptor instead.
 func (*DemoteMemberRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{22}
+	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *DemoteMemberRequest) GetNodeId() string {
@@ -1673,7 +1784,7 @@ type MembersResponse struct {
 
 func (x *MembersResponse) Reset() {
 	*x = MembersResponse{}
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[23]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1685,7 +1796,7 @@ func (x *MembersResponse) String() string {
 func (*MembersResponse) ProtoMessage() {}
 
 func (x *MembersResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[23]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1698,7 +1809,7 @@ func (x *MembersResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MembersResponse.ProtoReflect.Descriptor instead.
 func (*MembersResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{23}
+	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *MembersResponse) GetMembers() []*Member {
@@ -1717,7 +1828,7 @@ type TransferLeadershipRequest struct {
 
 func (x *TransferLeadershipRequest) Reset() {
 	*x = TransferLeadershipRequest{}
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[24]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1729,7 +1840,7 @@ func (x *TransferLeadershipRequest) String() string {
 func (*TransferLeadershipRequest) ProtoMessage() {}
 
 func (x *TransferLeadershipRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[24]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1742,7 +1853,7 @@ func (x *TransferLeadershipRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TransferLeadershipRequest.ProtoReflect.Descriptor instead.
 func (*TransferLeadershipRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{24}
+	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *TransferLeadershipRequest) GetTargetNodeId() string {
@@ -1762,7 +1873,7 @@ type TransferLeadershipResponse struct {
 
 func (x *TransferLeadershipResponse) Reset() {
 	*x = TransferLeadershipResponse{}
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[25]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1774,7 +1885,7 @@ func (x *TransferLeadershipResponse) String() string {
 func (*TransferLeadershipResponse) ProtoMessage() {}
 
 func (x *TransferLeadershipResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[25]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1787,7 +1898,7 @@ func (x *TransferLeadershipResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TransferLeadershipResponse.ProtoReflect.Descriptor instead.
 func (*TransferLeadershipResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{25}
+	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *TransferLeadershipResponse) GetLeaderId() string {
@@ -1812,7 +1923,7 @@ type CompactRequest struct {
 
 func (x *CompactRequest) Reset() {
 	*x = CompactRequest{}
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[26]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1824,7 +1935,7 @@ func (x *CompactRequest) String() string {
 func (*CompactRequest) ProtoMessage() {}
 
 func (x *CompactRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[26]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1837,7 +1948,7 @@ func (x *CompactRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CompactRequest.ProtoReflect.Descriptor instead.
 func (*CompactRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{26}
+	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{27}
 }
 
 type CompactResponse struct {
@@ -1854,7 +1965,7 @@ type CompactResponse struct {
 
 func (x *CompactResponse) Reset() {
 	*x = CompactResponse{}
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[27]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1866,7 +1977,7 @@ func (x *CompactResponse) String() string {
 func (*CompactResponse) ProtoMessage() {}
 
 func (x *CompactResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[27]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1879,7 +1990,7 @@ func (x *CompactResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CompactResponse.ProtoReflect.Descriptor instead.
 func (*CompactResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{27}
+	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *CompactResponse) GetDamagedFolders() []string {
@@ -1927,7 +2038,7 @@ type MoveFilesRequest struct {
 
 func (x *MoveFilesRequest) Reset() {
 	*x = MoveFilesRequest{}
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[28]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1939,7 +2050,7 @@ func (x *MoveFilesRequest) String() string {
 func (*MoveFilesRequest) ProtoMessage() {}
 
 func (x *MoveFilesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[28]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1952,7 +2063,7 @@ func (x *MoveFilesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MoveFilesRequest.ProtoReflect.Descriptor instead.
 func (*MoveFilesRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{28}
+	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *MoveFilesRequest) GetTo() string {
@@ -1981,7 +2092,7 @@ type MoveFilesResponse struct {
 
 func (x *MoveFilesResponse) Reset() {
 	*x = MoveFilesResponse{}
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[29]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1993,7 +2104,7 @@ func (x *MoveFilesResponse) String() string {
 func (*MoveFilesResponse) ProtoMessage() {}
 
 func (x *MoveFilesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[29]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2006,7 +2117,7 @@ func (x *MoveFilesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MoveFilesResponse.ProtoReflect.Descriptor instead.
 func (*MoveFilesResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{29}
+	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *MoveFilesResponse) GetFileCount() uint64 {
@@ -2045,7 +2156,7 @@ type OwnFilesRequest struct {
 
 func (x *OwnFilesRequest) Reset() {
 	*x = OwnFilesRequest{}
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[30]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2057,7 +2168,7 @@ func (x *OwnFilesRequest) String() string {
 func (*OwnFilesRequest) ProtoMessage() {}
 
 func (x *OwnFilesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[30]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2070,7 +2181,7 @@ func (x *OwnFilesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OwnFilesRequest.ProtoReflect.Descriptor instead.
 func (*OwnFilesRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{30}
+	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{31}
 }
 
 type OwnFilesResponse struct {
@@ -2083,7 +2194,7 @@ type OwnFilesResponse struct {
 
 func (x *OwnFilesResponse) Reset() {
 	*x = OwnFilesResponse{}
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[31]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2095,7 +2206,7 @@ func (x *OwnFilesResponse) String() string {
 func (*OwnFilesResponse) ProtoMessage() {}
 
 func (x *OwnFilesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[31]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2108,7 +2219,7 @@ func (x *OwnFilesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OwnFilesResponse.ProtoReflect.Descriptor instead.
 func (*OwnFilesResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{31}
+	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *OwnFilesResponse) GetBucket() string {
@@ -2135,7 +2246,7 @@ type VerifyFilesRequest struct {
 
 func (x *VerifyFilesRequest) Reset() {
 	*x = VerifyFilesRequest{}
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[32]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2147,7 +2258,7 @@ func (x *VerifyFilesRequest) String() string {
 func (*VerifyFilesRequest) ProtoMessage() {}
 
 func (x *VerifyFilesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[32]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2160,7 +2271,7 @@ func (x *VerifyFilesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use VerifyFilesRequest.ProtoReflect.Descriptor instead.
 func (*VerifyFilesRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{32}
+	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *VerifyFilesRequest) GetPageToken() string {
@@ -2189,7 +2300,7 @@ type VerifyFilesResponse struct {
 
 func (x *VerifyFilesResponse) Reset() {
 	*x = VerifyFilesResponse{}
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[33]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2201,7 +2312,7 @@ func (x *VerifyFilesResponse) String() string {
 func (*VerifyFilesResponse) ProtoMessage() {}
 
 func (x *VerifyFilesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[33]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2214,7 +2325,7 @@ func (x *VerifyFilesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use VerifyFilesResponse.ProtoReflect.Descriptor instead.
 func (*VerifyFilesResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{33}
+	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *VerifyFilesResponse) GetFileCount() uint64 {
@@ -2256,7 +2367,7 @@ type DamagedFile struct {
 
 func (x *DamagedFile) Reset() {
 	*x = DamagedFile{}
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[34]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2268,7 +2379,7 @@ func (x *DamagedFile) String() string {
 func (*DamagedFile) ProtoMessage() {}
 
 func (x *DamagedFile) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[34]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2281,7 +2392,7 @@ func (x *DamagedFile) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DamagedFile.ProtoReflect.Descriptor instead.
 func (*DamagedFile) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{34}
+	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *DamagedFile) GetFileId() string {
@@ -2316,7 +2427,7 @@ type ListKeysRequest struct {
 
 func (x *ListKeysRequest) Reset() {
 	*x = ListKeysRequest{}
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[35]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2328,7 +2439,7 @@ func (x *ListKeysRequest) String() string {
 func (*ListKeysRequest) ProtoMessage() {}
 
 func (x *ListKeysRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[35]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2341,7 +2452,7 @@ func (x *ListKeysRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListKeysRequest.ProtoReflect.Descriptor instead.
 func (*ListKeysRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{35}
+	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *ListKeysRequest) GetAfterKey() string {
@@ -2375,7 +2486,7 @@ type ListKeysResponse struct {
 
 func (x *ListKeysResponse) Reset() {
 	*x = ListKeysResponse{}
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[36]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2387,7 +2498,7 @@ func (x *ListKeysResponse) String() string {
 func (*ListKeysResponse) ProtoMessage() {}
 
 func (x *ListKeysResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[36]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2400,7 +2511,7 @@ func (x *ListKeysResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListKeysResponse.ProtoReflect.Descriptor instead.
 func (*ListKeysResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{36}
+	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *ListKeysResponse) GetKeys() []string {
@@ -2425,7 +2536,7 @@ type BackupRequest struct {
 
 func (x *BackupRequest) Reset() {
 	*x = BackupRequest{}
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[37]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2437,7 +2548,7 @@ func (x *BackupRequest) String() string {
 func (*BackupRequest) ProtoMessage() {}
 
 func (x *BackupRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[37]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2450,7 +2561,7 @@ func (x *BackupRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupRequest.ProtoReflect.Descriptor instead.
 func (*BackupRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{37}
+	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{38}
 }
 
 type BackupChunk struct {
@@ -2463,7 +2574,7 @@ type BackupChunk struct {
 
 func (x *BackupChunk) Reset() {
 	*x = BackupChunk{}
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[38]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2475,7 +2586,7 @@ func (x *BackupChunk) String() string {
 func (*BackupChunk) ProtoMessage() {}
 
 func (x *BackupChunk) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[38]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2488,7 +2599,7 @@ func (x *BackupChunk) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupChunk.ProtoReflect.Descriptor instead.
 func (*BackupChunk) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{38}
+	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *BackupChunk) GetHeader() *BackupHeader {
@@ -2524,7 +2635,7 @@ type BackupHeader struct {
 
 func (x *BackupHeader) Reset() {
 	*x = BackupHeader{}
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[39]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2536,7 +2647,7 @@ func (x *BackupHeader) String() string {
 func (*BackupHeader) ProtoMessage() {}
 
 func (x *BackupHeader) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[39]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2549,7 +2660,7 @@ func (x *BackupHeader) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupHeader.ProtoReflect.Descriptor instead.
 func (*BackupHeader) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{39}
+	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *BackupHeader) GetFormat() uint32 {
@@ -2645,7 +2756,7 @@ type BucketFiles struct {
 
 func (x *BucketFiles) Reset() {
 	*x = BucketFiles{}
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[40]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2657,7 +2768,7 @@ func (x *BucketFiles) String() string {
 func (*BucketFiles) ProtoMessage() {}
 
 func (x *BucketFiles) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[40]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2670,7 +2781,7 @@ func (x *BucketFiles) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BucketFiles.ProtoReflect.Descriptor instead.
 func (*BucketFiles) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{40}
+	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *BucketFiles) GetBucket() string {
@@ -2729,7 +2840,7 @@ type BackupFilesRequest struct {
 
 func (x *BackupFilesRequest) Reset() {
 	*x = BackupFilesRequest{}
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[41]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2741,7 +2852,7 @@ func (x *BackupFilesRequest) String() string {
 func (*BackupFilesRequest) ProtoMessage() {}
 
 func (x *BackupFilesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[41]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2754,7 +2865,7 @@ func (x *BackupFilesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupFilesRequest.ProtoReflect.Descriptor instead.
 func (*BackupFilesRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{41}
+	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *BackupFilesRequest) GetObjects() []*BucketObject {
@@ -2774,7 +2885,7 @@ type BucketObject struct {
 
 func (x *BucketObject) Reset() {
 	*x = BucketObject{}
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[42]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2786,7 +2897,7 @@ func (x *BucketObject) String() string {
 func (*BucketObject) ProtoMessage() {}
 
 func (x *BucketObject) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[42]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2799,7 +2910,7 @@ func (x *BucketObject) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BucketObject.ProtoReflect.Descriptor instead.
 func (*BucketObject) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{42}
+	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *BucketObject) GetKey() string {
@@ -2827,7 +2938,7 @@ type BackupFilesChunk struct {
 
 func (x *BackupFilesChunk) Reset() {
 	*x = BackupFilesChunk{}
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[43]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2839,7 +2950,7 @@ func (x *BackupFilesChunk) String() string {
 func (*BackupFilesChunk) ProtoMessage() {}
 
 func (x *BackupFilesChunk) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[43]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2852,7 +2963,7 @@ func (x *BackupFilesChunk) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupFilesChunk.ProtoReflect.Descriptor instead.
 func (*BackupFilesChunk) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{43}
+	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *BackupFilesChunk) GetPosition() uint32 {
@@ -2899,7 +3010,7 @@ type ExportRequest struct {
 
 func (x *ExportRequest) Reset() {
 	*x = ExportRequest{}
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[44]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2911,7 +3022,7 @@ func (x *ExportRequest) String() string {
 func (*ExportRequest) ProtoMessage() {}
 
 func (x *ExportRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[44]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2924,7 +3035,7 @@ func (x *ExportRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExportRequest.ProtoReflect.Descriptor instead.
 func (*ExportRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{44}
+	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *ExportRequest) GetFormat() string {
@@ -3029,7 +3140,7 @@ type ExportResponse struct {
 
 func (x *ExportResponse) Reset() {
 	*x = ExportResponse{}
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[45]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3041,7 +3152,7 @@ func (x *ExportResponse) String() string {
 func (*ExportResponse) ProtoMessage() {}
 
 func (x *ExportResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[45]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3054,7 +3165,7 @@ func (x *ExportResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExportResponse.ProtoReflect.Descriptor instead.
 func (*ExportResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{45}
+	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{46}
 }
 
 type VerifyRequest struct {
@@ -3065,7 +3176,7 @@ type VerifyRequest struct {
 
 func (x *VerifyRequest) Reset() {
 	*x = VerifyRequest{}
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[46]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3077,7 +3188,7 @@ func (x *VerifyRequest) String() string {
 func (*VerifyRequest) ProtoMessage() {}
 
 func (x *VerifyRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[46]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3090,7 +3201,7 @@ func (x *VerifyRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use VerifyRequest.ProtoReflect.Descriptor instead.
 func (*VerifyRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{46}
+	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{47}
 }
 
 type VerifyResponse struct {
@@ -3104,7 +3215,7 @@ type VerifyResponse struct {
 
 func (x *VerifyResponse) Reset() {
 	*x = VerifyResponse{}
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[47]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3116,7 +3227,7 @@ func (x *VerifyResponse) String() string {
 func (*VerifyResponse) ProtoMessage() {}
 
 func (x *VerifyResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[47]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3129,7 +3240,7 @@ func (x *VerifyResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use VerifyResponse.ProtoReflect.Descriptor instead.
 func (*VerifyResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{47}
+	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *VerifyResponse) GetIndex() uint64 {
@@ -3166,7 +3277,7 @@ type VerifiedMember struct {
 
 func (x *VerifiedMember) Reset() {
 	*x = VerifiedMember{}
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[48]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3178,7 +3289,7 @@ func (x *VerifiedMember) String() string {
 func (*VerifiedMember) ProtoMessage() {}
 
 func (x *VerifiedMember) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[48]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3191,7 +3302,7 @@ func (x *VerifiedMember) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use VerifiedMember.ProtoReflect.Descriptor instead.
 func (*VerifiedMember) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{48}
+	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *VerifiedMember) GetNodeId() string {
@@ -3250,7 +3361,7 @@ const file_raftogram_v1_cluster_proto_rawDesc = "" +
 	"\thttp_addr\x18\x03 \x01(\tR\bhttpAddr\x12\x1d\n" +
 	"\n" +
 	"is_replica\x18\x04 \x01(\bR\tisReplica\"\x0f\n" +
-	"\rStatusRequest\"\xf5\x06\n" +
+	"\rStatusRequest\"\xb2\a\n" +
 	"\x0eStatusResponse\x12\x17\n" +
 	"\anode_id\x18\x01 \x01(\tR\x06nodeId\x12\x12\n" +
 	"\x04role\x18\x02 \x01(\tR\x04role\x12\x1b\n" +
@@ -3280,8 +3391,20 @@ const file_raftogram_v1_cluster_proto_rawDesc = "" +
 	"\aupgrade\x18\x14 \x01(\v2\x1b.raftogram.v1.UpgradeStatusR\aupgrade\x125\n" +
 	"\abackups\x18\x15 \x01(\v2\x1b.raftogram.v1.BackupsStatusR\abackups\x12M\n" +
 	"\x12config_differences\x18\x16 \x03(\v2\x1e.raftogram.v1.ConfigDifferenceR\x11configDifferences\x12\x1a\n" +
-	"\bwarnings\x18\x17 \x03(\tR\bwarningsB\t\n" +
-	"\aobjects\"U\n" +
+	"\bwarnings\x18\x17 \x03(\tR\bwarnings\x12;\n" +
+	"\fpeer_reports\x18\x18 \x03(\v2\x18.raftogram.v1.NodeReportR\vpeerReportsB\t\n" +
+	"\aobjects\"\xbd\x02\n" +
+	"\n" +
+	"NodeReport\x12\x17\n" +
+	"\anode_id\x18\x01 \x01(\tR\x06nodeId\x12\x18\n" +
+	"\aversion\x18\x02 \x01(\tR\aversion\x12\x1d\n" +
+	"\n" +
+	"has_quorum\x18\x03 \x01(\bR\thasQuorum\x12,\n" +
+	"\x04acme\x18\x04 \x01(\v2\x18.raftogram.v1.AcmeStatusR\x04acme\x125\n" +
+	"\abackups\x18\x05 \x01(\v2\x1b.raftogram.v1.BackupsStatusR\abackups\x12*\n" +
+	"\x11is_bucket_unowned\x18\x06 \x01(\bR\x0fisBucketUnowned\x120\n" +
+	"\x14missing_object_count\x18\a \x01(\x04R\x12missingObjectCount\x12\x1a\n" +
+	"\bwarnings\x18\b \x03(\tR\bwarnings\"U\n" +
 	"\x10ConfigDifference\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12/\n" +
 	"\x06groups\x18\x02 \x03(\v2\x17.raftogram.v1.NodeGroupR\x06groups\"&\n" +
@@ -3526,123 +3649,127 @@ func file_raftogram_v1_cluster_proto_rawDescGZIP() []byte {
 	return file_raftogram_v1_cluster_proto_rawDescData
 }
 
-var file_raftogram_v1_cluster_proto_msgTypes = make([]protoimpl.MessageInfo, 49)
+var file_raftogram_v1_cluster_proto_msgTypes = make([]protoimpl.MessageInfo, 50)
 var file_raftogram_v1_cluster_proto_goTypes = []any{
 	(*DiscoverRequest)(nil),            // 0: raftogram.v1.DiscoverRequest
 	(*DiscoverResponse)(nil),           // 1: raftogram.v1.DiscoverResponse
 	(*Node)(nil),                       // 2: raftogram.v1.Node
 	(*StatusRequest)(nil),              // 3: raftogram.v1.StatusRequest
 	(*StatusResponse)(nil),             // 4: raftogram.v1.StatusResponse
-	(*ConfigDifference)(nil),           // 5: raftogram.v1.ConfigDifference
-	(*NodeGroup)(nil),                  // 6: raftogram.v1.NodeGroup
-	(*BackupsStatus)(nil),              // 7: raftogram.v1.BackupsStatus
-	(*BackupHistory)(nil),              // 8: raftogram.v1.BackupHistory
-	(*TakeBackupRequest)(nil),          // 9: raftogram.v1.TakeBackupRequest
-	(*TakeBackupResponse)(nil),         // 10: raftogram.v1.TakeBackupResponse
-	(*UpgradeStatus)(nil),              // 11: raftogram.v1.UpgradeStatus
-	(*MemberFormat)(nil),               // 12: raftogram.v1.MemberFormat
-	(*FinalizeUpgradeRequest)(nil),     // 13: raftogram.v1.FinalizeUpgradeRequest
-	(*FinalizeUpgradeResponse)(nil),    // 14: raftogram.v1.FinalizeUpgradeResponse
-	(*AcmeStatus)(nil),                 // 15: raftogram.v1.AcmeStatus
-	(*Member)(nil),                     // 16: raftogram.v1.Member
-	(*AddMemberRequest)(nil),           // 17: raftogram.v1.AddMemberRequest
-	(*RemoveMemberRequest)(nil),        // 18: raftogram.v1.RemoveMemberRequest
-	(*ReplaceMemberRequest)(nil),       // 19: raftogram.v1.ReplaceMemberRequest
-	(*UpdateMemberRequest)(nil),        // 20: raftogram.v1.UpdateMemberRequest
-	(*PromoteMemberRequest)(nil),       // 21: raftogram.v1.PromoteMemberRequest
-	(*DemoteMemberRequest)(nil),        // 22: raftogram.v1.DemoteMemberRequest
-	(*MembersResponse)(nil),            // 23: raftogram.v1.MembersResponse
-	(*TransferLeadershipRequest)(nil),  // 24: raftogram.v1.TransferLeadershipRequest
-	(*TransferLeadershipResponse)(nil), // 25: raftogram.v1.TransferLeadershipResponse
-	(*CompactRequest)(nil),             // 26: raftogram.v1.CompactRequest
-	(*CompactResponse)(nil),            // 27: raftogram.v1.CompactResponse
-	(*MoveFilesRequest)(nil),           // 28: raftogram.v1.MoveFilesRequest
-	(*MoveFilesResponse)(nil),          // 29: raftogram.v1.MoveFilesResponse
-	(*OwnFilesRequest)(nil),            // 30: raftogram.v1.OwnFilesRequest
-	(*OwnFilesResponse)(nil),           // 31: raftogram.v1.OwnFilesResponse
-	(*VerifyFilesRequest)(nil),         // 32: raftogram.v1.VerifyFilesRequest
-	(*VerifyFilesResponse)(nil),        // 33: raftogram.v1.VerifyFilesResponse
-	(*DamagedFile)(nil),                // 34: raftogram.v1.DamagedFile
-	(*ListKeysRequest)(nil),            // 35: raftogram.v1.ListKeysRequest
-	(*ListKeysResponse)(nil),           // 36: raftogram.v1.ListKeysResponse
-	(*BackupRequest)(nil),              // 37: raftogram.v1.BackupRequest
-	(*BackupChunk)(nil),                // 38: raftogram.v1.BackupChunk
-	(*BackupHeader)(nil),               // 39: raftogram.v1.BackupHeader
-	(*BucketFiles)(nil),                // 40: raftogram.v1.BucketFiles
-	(*BackupFilesRequest)(nil),         // 41: raftogram.v1.BackupFilesRequest
-	(*BucketObject)(nil),               // 42: raftogram.v1.BucketObject
-	(*BackupFilesChunk)(nil),           // 43: raftogram.v1.BackupFilesChunk
-	(*ExportRequest)(nil),              // 44: raftogram.v1.ExportRequest
-	(*ExportResponse)(nil),             // 45: raftogram.v1.ExportResponse
-	(*VerifyRequest)(nil),              // 46: raftogram.v1.VerifyRequest
-	(*VerifyResponse)(nil),             // 47: raftogram.v1.VerifyResponse
-	(*VerifiedMember)(nil),             // 48: raftogram.v1.VerifiedMember
+	(*NodeReport)(nil),                 // 5: raftogram.v1.NodeReport
+	(*ConfigDifference)(nil),           // 6: raftogram.v1.ConfigDifference
+	(*NodeGroup)(nil),                  // 7: raftogram.v1.NodeGroup
+	(*BackupsStatus)(nil),              // 8: raftogram.v1.BackupsStatus
+	(*BackupHistory)(nil),              // 9: raftogram.v1.BackupHistory
+	(*TakeBackupRequest)(nil),          // 10: raftogram.v1.TakeBackupRequest
+	(*TakeBackupResponse)(nil),         // 11: raftogram.v1.TakeBackupResponse
+	(*UpgradeStatus)(nil),              // 12: raftogram.v1.UpgradeStatus
+	(*MemberFormat)(nil),               // 13: raftogram.v1.MemberFormat
+	(*FinalizeUpgradeRequest)(nil),     // 14: raftogram.v1.FinalizeUpgradeRequest
+	(*FinalizeUpgradeResponse)(nil),    // 15: raftogram.v1.FinalizeUpgradeResponse
+	(*AcmeStatus)(nil),                 // 16: raftogram.v1.AcmeStatus
+	(*Member)(nil),                     // 17: raftogram.v1.Member
+	(*AddMemberRequest)(nil),           // 18: raftogram.v1.AddMemberRequest
+	(*RemoveMemberRequest)(nil),        // 19: raftogram.v1.RemoveMemberRequest
+	(*ReplaceMemberRequest)(nil),       // 20: raftogram.v1.ReplaceMemberRequest
+	(*UpdateMemberRequest)(nil),        // 21: raftogram.v1.UpdateMemberRequest
+	(*PromoteMemberRequest)(nil),       // 22: raftogram.v1.PromoteMemberRequest
+	(*DemoteMemberRequest)(nil),        // 23: raftogram.v1.DemoteMemberRequest
+	(*MembersResponse)(nil),            // 24: raftogram.v1.MembersResponse
+	(*TransferLeadershipRequest)(nil),  // 25: raftogram.v1.TransferLeadershipRequest
+	(*TransferLeadershipResponse)(nil), // 26: raftogram.v1.TransferLeadershipResponse
+	(*CompactRequest)(nil),             // 27: raftogram.v1.CompactRequest
+	(*CompactResponse)(nil),            // 28: raftogram.v1.CompactResponse
+	(*MoveFilesRequest)(nil),           // 29: raftogram.v1.MoveFilesRequest
+	(*MoveFilesResponse)(nil),          // 30: raftogram.v1.MoveFilesResponse
+	(*OwnFilesRequest)(nil),            // 31: raftogram.v1.OwnFilesRequest
+	(*OwnFilesResponse)(nil),           // 32: raftogram.v1.OwnFilesResponse
+	(*VerifyFilesRequest)(nil),         // 33: raftogram.v1.VerifyFilesRequest
+	(*VerifyFilesResponse)(nil),        // 34: raftogram.v1.VerifyFilesResponse
+	(*DamagedFile)(nil),                // 35: raftogram.v1.DamagedFile
+	(*ListKeysRequest)(nil),            // 36: raftogram.v1.ListKeysRequest
+	(*ListKeysResponse)(nil),           // 37: raftogram.v1.ListKeysResponse
+	(*BackupRequest)(nil),              // 38: raftogram.v1.BackupRequest
+	(*BackupChunk)(nil),                // 39: raftogram.v1.BackupChunk
+	(*BackupHeader)(nil),               // 40: raftogram.v1.BackupHeader
+	(*BucketFiles)(nil),                // 41: raftogram.v1.BucketFiles
+	(*BackupFilesRequest)(nil),         // 42: raftogram.v1.BackupFilesRequest
+	(*BucketObject)(nil),               // 43: raftogram.v1.BucketObject
+	(*BackupFilesChunk)(nil),           // 44: raftogram.v1.BackupFilesChunk
+	(*ExportRequest)(nil),              // 45: raftogram.v1.ExportRequest
+	(*ExportResponse)(nil),             // 46: raftogram.v1.ExportResponse
+	(*VerifyRequest)(nil),              // 47: raftogram.v1.VerifyRequest
+	(*VerifyResponse)(nil),             // 48: raftogram.v1.VerifyResponse
+	(*VerifiedMember)(nil),             // 49: raftogram.v1.VerifiedMember
 }
 var file_raftogram_v1_cluster_proto_depIdxs = []int32{
 	2,  // 0: raftogram.v1.DiscoverResponse.nodes:type_name -> raftogram.v1.Node
-	16, // 1: raftogram.v1.StatusResponse.members:type_name -> raftogram.v1.Member
-	15, // 2: raftogram.v1.StatusResponse.acme:type_name -> raftogram.v1.AcmeStatus
-	11, // 3: raftogram.v1.StatusResponse.upgrade:type_name -> raftogram.v1.UpgradeStatus
-	7,  // 4: raftogram.v1.StatusResponse.backups:type_name -> raftogram.v1.BackupsStatus
-	5,  // 5: raftogram.v1.StatusResponse.config_differences:type_name -> raftogram.v1.ConfigDifference
-	6,  // 6: raftogram.v1.ConfigDifference.groups:type_name -> raftogram.v1.NodeGroup
-	8,  // 7: raftogram.v1.BackupsStatus.histories:type_name -> raftogram.v1.BackupHistory
-	12, // 8: raftogram.v1.UpgradeStatus.members:type_name -> raftogram.v1.MemberFormat
-	17, // 9: raftogram.v1.ReplaceMemberRequest.new:type_name -> raftogram.v1.AddMemberRequest
-	16, // 10: raftogram.v1.MembersResponse.members:type_name -> raftogram.v1.Member
-	33, // 11: raftogram.v1.OwnFilesResponse.check:type_name -> raftogram.v1.VerifyFilesResponse
-	34, // 12: raftogram.v1.VerifyFilesResponse.damaged_files:type_name -> raftogram.v1.DamagedFile
-	39, // 13: raftogram.v1.BackupChunk.header:type_name -> raftogram.v1.BackupHeader
-	40, // 14: raftogram.v1.BackupHeader.bucket_files:type_name -> raftogram.v1.BucketFiles
-	42, // 15: raftogram.v1.BackupFilesRequest.objects:type_name -> raftogram.v1.BucketObject
-	48, // 16: raftogram.v1.VerifyResponse.members:type_name -> raftogram.v1.VerifiedMember
-	3,  // 17: raftogram.v1.Cluster.Status:input_type -> raftogram.v1.StatusRequest
-	24, // 18: raftogram.v1.Cluster.TransferLeadership:input_type -> raftogram.v1.TransferLeadershipRequest
-	26, // 19: raftogram.v1.Cluster.Compact:input_type -> raftogram.v1.CompactRequest
-	35, // 20: raftogram.v1.Cluster.ListKeys:input_type -> raftogram.v1.ListKeysRequest
-	37, // 21: raftogram.v1.Cluster.Backup:input_type -> raftogram.v1.BackupRequest
-	41, // 22: raftogram.v1.Cluster.BackupFiles:input_type -> raftogram.v1.BackupFilesRequest
-	44, // 23: raftogram.v1.Cluster.Export:input_type -> raftogram.v1.ExportRequest
-	9,  // 24: raftogram.v1.Cluster.TakeBackup:input_type -> raftogram.v1.TakeBackupRequest
-	46, // 25: raftogram.v1.Cluster.Verify:input_type -> raftogram.v1.VerifyRequest
-	28, // 26: raftogram.v1.Cluster.MoveFiles:input_type -> raftogram.v1.MoveFilesRequest
-	30, // 27: raftogram.v1.Cluster.OwnFiles:input_type -> raftogram.v1.OwnFilesRequest
-	32, // 28: raftogram.v1.Cluster.VerifyFiles:input_type -> raftogram.v1.VerifyFilesRequest
-	13, // 29: raftogram.v1.Cluster.FinalizeUpgrade:input_type -> raftogram.v1.FinalizeUpgradeRequest
-	17, // 30: raftogram.v1.Cluster.AddMember:input_type -> raftogram.v1.AddMemberRequest
-	18, // 31: raftogram.v1.Cluster.RemoveMember:input_type -> raftogram.v1.RemoveMemberRequest
-	19, // 32: raftogram.v1.Cluster.ReplaceMember:input_type -> raftogram.v1.ReplaceMemberRequest
-	20, // 33: raftogram.v1.Cluster.UpdateMember:input_type -> raftogram.v1.UpdateMemberRequest
-	17, // 34: raftogram.v1.Cluster.AddReplica:input_type -> raftogram.v1.AddMemberRequest
-	21, // 35: raftogram.v1.Cluster.PromoteMember:input_type -> raftogram.v1.PromoteMemberRequest
-	22, // 36: raftogram.v1.Cluster.DemoteMember:input_type -> raftogram.v1.DemoteMemberRequest
-	0,  // 37: raftogram.v1.Cluster.Discover:input_type -> raftogram.v1.DiscoverRequest
-	4,  // 38: raftogram.v1.Cluster.Status:output_type -> raftogram.v1.StatusResponse
-	25, // 39: raftogram.v1.Cluster.TransferLeadership:output_type -> raftogram.v1.TransferLeadershipResponse
-	27, // 40: raftogram.v1.Cluster.Compact:output_type -> raftogram.v1.CompactResponse
-	36, // 41: raftogram.v1.Cluster.ListKeys:output_type -> raftogram.v1.ListKeysResponse
-	38, // 42: raftogram.v1.Cluster.Backup:output_type -> raftogram.v1.BackupChunk
-	43, // 43: raftogram.v1.Cluster.BackupFiles:output_type -> raftogram.v1.BackupFilesChunk
-	45, // 44: raftogram.v1.Cluster.Export:output_type -> raftogram.v1.ExportResponse
-	10, // 45: raftogram.v1.Cluster.TakeBackup:output_type -> raftogram.v1.TakeBackupResponse
-	47, // 46: raftogram.v1.Cluster.Verify:output_type -> raftogram.v1.VerifyResponse
-	29, // 47: raftogram.v1.Cluster.MoveFiles:output_type -> raftogram.v1.MoveFilesResponse
-	31, // 48: raftogram.v1.Cluster.OwnFiles:output_type -> raftogram.v1.OwnFilesResponse
-	33, // 49: raftogram.v1.Cluster.VerifyFiles:output_type -> raftogram.v1.VerifyFilesResponse
-	14, // 50: raftogram.v1.Cluster.FinalizeUpgrade:output_type -> raftogram.v1.FinalizeUpgradeResponse
-	23, // 51: raftogram.v1.Cluster.AddMember:output_type -> raftogram.v1.MembersResponse
-	23, // 52: raftogram.v1.Cluster.RemoveMember:output_type -> raftogram.v1.MembersResponse
-	23, // 53: raftogram.v1.Cluster.ReplaceMember:output_type -> raftogram.v1.MembersResponse
-	23, // 54: raftogram.v1.Cluster.UpdateMember:output_type -> raftogram.v1.MembersResponse
-	23, // 55: raftogram.v1.Cluster.AddReplica:output_type -> raftogram.v1.MembersResponse
-	23, // 56: raftogram.v1.Cluster.PromoteMember:output_type -> raftogram.v1.MembersResponse
-	23, // 57: raftogram.v1.Cluster.DemoteMember:output_type -> raftogram.v1.MembersResponse
-	1,  // 58: raftogram.v1.Cluster.Discover:output_type -> raftogram.v1.DiscoverResponse
-	38, // [38:59] is the sub-list for method output_type
-	17, // [17:38] is the sub-list for method input_type
-	17, // [17:17] is the sub-list for extension type_name
-	17, // [17:17] is the sub-list for extension extendee
-	0,  // [0:17] is the sub-list for field type_name
+	17, // 1: raftogram.v1.StatusResponse.members:type_name -> raftogram.v1.Member
+	16, // 2: raftogram.v1.StatusResponse.acme:type_name -> raftogram.v1.AcmeStatus
+	12, // 3: raftogram.v1.StatusResponse.upgrade:type_name -> raftogram.v1.UpgradeStatus
+	8,  // 4: raftogram.v1.StatusResponse.backups:type_name -> raftogram.v1.BackupsStatus
+	6,  // 5: raftogram.v1.StatusResponse.config_differences:type_name -> raftogram.v1.ConfigDifference
+	5,  // 6: raftogram.v1.StatusResponse.peer_reports:type_name -> raftogram.v1.NodeReport
+	16, // 7: raftogram.v1.NodeReport.acme:type_name -> raftogram.v1.AcmeStatus
+	8,  // 8: raftogram.v1.NodeReport.backups:type_name -> raftogram.v1.BackupsStatus
+	7,  // 9: raftogram.v1.ConfigDifference.groups:type_name -> raftogram.v1.NodeGroup
+	9,  // 10: raftogram.v1.BackupsStatus.histories:type_name -> raftogram.v1.BackupHistory
+	13, // 11: raftogram.v1.UpgradeStatus.members:type_name -> raftogram.v1.MemberFormat
+	18, // 12: raftogram.v1.ReplaceMemberRequest.new:type_name -> raftogram.v1.AddMemberRequest
+	17, // 13: raftogram.v1.MembersResponse.members:type_name -> raftogram.v1.Member
+	34, // 14: raftogram.v1.OwnFilesResponse.check:type_name -> raftogram.v1.VerifyFilesResponse
+	35, // 15: raftogram.v1.VerifyFilesResponse.damaged_files:type_name -> raftogram.v1.DamagedFile
+	40, // 16: raftogram.v1.BackupChunk.header:type_name -> raftogram.v1.BackupHeader
+	41, // 17: raftogram.v1.BackupHeader.bucket_files:type_name -> raftogram.v1.BucketFiles
+	43, // 18: raftogram.v1.BackupFilesRequest.objects:type_name -> raftogram.v1.BucketObject
+	49, // 19: raftogram.v1.VerifyResponse.members:type_name -> raftogram.v1.VerifiedMember
+	3,  // 20: raftogram.v1.Cluster.Status:input_type -> raftogram.v1.StatusRequest
+	25, // 21: raftogram.v1.Cluster.TransferLeadership:input_type -> raftogram.v1.TransferLeadershipRequest
+	27, // 22: raftogram.v1.Cluster.Compact:input_type -> raftogram.v1.CompactRequest
+	36, // 23: raftogram.v1.Cluster.ListKeys:input_type -> raftogram.v1.ListKeysRequest
+	38, // 24: raftogram.v1.Cluster.Backup:input_type -> raftogram.v1.BackupRequest
+	42, // 25: raftogram.v1.Cluster.BackupFiles:input_type -> raftogram.v1.BackupFilesRequest
+	45, // 26: raftogram.v1.Cluster.Export:input_type -> raftogram.v1.ExportRequest
+	10, // 27: raftogram.v1.Cluster.TakeBackup:input_type -> raftogram.v1.TakeBackupRequest
+	47, // 28: raftogram.v1.Cluster.Verify:input_type -> raftogram.v1.VerifyRequest
+	29, // 29: raftogram.v1.Cluster.MoveFiles:input_type -> raftogram.v1.MoveFilesRequest
+	31, // 30: raftogram.v1.Cluster.OwnFiles:input_type -> raftogram.v1.OwnFilesRequest
+	33, // 31: raftogram.v1.Cluster.VerifyFiles:input_type -> raftogram.v1.VerifyFilesRequest
+	14, // 32: raftogram.v1.Cluster.FinalizeUpgrade:input_type -> raftogram.v1.FinalizeUpgradeRequest
+	18, // 33: raftogram.v1.Cluster.AddMember:input_type -> raftogram.v1.AddMemberRequest
+	19, // 34: raftogram.v1.Cluster.RemoveMember:input_type -> raftogram.v1.RemoveMemberRequest
+	20, // 35: raftogram.v1.Cluster.ReplaceMember:input_type -> raftogram.v1.ReplaceMemberRequest
+	21, // 36: raftogram.v1.Cluster.UpdateMember:input_type -> raftogram.v1.UpdateMemberRequest
+	18, // 37: raftogram.v1.Cluster.AddReplica:input_type -> raftogram.v1.AddMemberRequest
+	22, // 38: raftogram.v1.Cluster.PromoteMember:input_type -> raftogram.v1.PromoteMemberRequest
+	23, // 39: raftogram.v1.Cluster.DemoteMember:input_type -> raftogram.v1.DemoteMemberRequest
+	0,  // 40: raftogram.v1.Cluster.Discover:input_type -> raftogram.v1.DiscoverRequest
+	4,  // 41: raftogram.v1.Cluster.Status:output_type -> raftogram.v1.StatusResponse
+	26, // 42: raftogram.v1.Cluster.TransferLeadership:output_type -> raftogram.v1.TransferLeadershipResponse
+	28, // 43: raftogram.v1.Cluster.Compact:output_type -> raftogram.v1.CompactResponse
+	37, // 44: raftogram.v1.Cluster.ListKeys:output_type -> raftogram.v1.ListKeysResponse
+	39, // 45: raftogram.v1.Cluster.Backup:output_type -> raftogram.v1.BackupChunk
+	44, // 46: raftogram.v1.Cluster.BackupFiles:output_type -> raftogram.v1.BackupFilesChunk
+	46, // 47: raftogram.v1.Cluster.Export:output_type -> raftogram.v1.ExportResponse
+	11, // 48: raftogram.v1.Cluster.TakeBackup:output_type -> raftogram.v1.TakeBackupResponse
+	48, // 49: raftogram.v1.Cluster.Verify:output_type -> raftogram.v1.VerifyResponse
+	30, // 50: raftogram.v1.Cluster.MoveFiles:output_type -> raftogram.v1.MoveFilesResponse
+	32, // 51: raftogram.v1.Cluster.OwnFiles:output_type -> raftogram.v1.OwnFilesResponse
+	34, // 52: raftogram.v1.Cluster.VerifyFiles:output_type -> raftogram.v1.VerifyFilesResponse
+	15, // 53: raftogram.v1.Cluster.FinalizeUpgrade:output_type -> raftogram.v1.FinalizeUpgradeResponse
+	24, // 54: raftogram.v1.Cluster.AddMember:output_type -> raftogram.v1.MembersResponse
+	24, // 55: raftogram.v1.Cluster.RemoveMember:output_type -> raftogram.v1.MembersResponse
+	24, // 56: raftogram.v1.Cluster.ReplaceMember:output_type -> raftogram.v1.MembersResponse
+	24, // 57: raftogram.v1.Cluster.UpdateMember:output_type -> raftogram.v1.MembersResponse
+	24, // 58: raftogram.v1.Cluster.AddReplica:output_type -> raftogram.v1.MembersResponse
+	24, // 59: raftogram.v1.Cluster.PromoteMember:output_type -> raftogram.v1.MembersResponse
+	24, // 60: raftogram.v1.Cluster.DemoteMember:output_type -> raftogram.v1.MembersResponse
+	1,  // 61: raftogram.v1.Cluster.Discover:output_type -> raftogram.v1.DiscoverResponse
+	41, // [41:62] is the sub-list for method output_type
+	20, // [20:41] is the sub-list for method input_type
+	20, // [20:20] is the sub-list for extension type_name
+	20, // [20:20] is the sub-list for extension extendee
+	0,  // [0:20] is the sub-list for field type_name
 }
 
 func init() { file_raftogram_v1_cluster_proto_init() }
@@ -3653,13 +3780,13 @@ func file_raftogram_v1_cluster_proto_init() {
 	file_raftogram_v1_cluster_proto_msgTypes[4].OneofWrappers = []any{
 		(*StatusResponse_MissingObjectCount)(nil),
 	}
-	file_raftogram_v1_cluster_proto_msgTypes[27].OneofWrappers = []any{
+	file_raftogram_v1_cluster_proto_msgTypes[28].OneofWrappers = []any{
 		(*CompactResponse_DeletedObjectCount)(nil),
 	}
-	file_raftogram_v1_cluster_proto_msgTypes[40].OneofWrappers = []any{
+	file_raftogram_v1_cluster_proto_msgTypes[41].OneofWrappers = []any{
 		(*BucketFiles_MissingObjectCount)(nil),
 	}
-	file_raftogram_v1_cluster_proto_msgTypes[44].OneofWrappers = []any{
+	file_raftogram_v1_cluster_proto_msgTypes[45].OneofWrappers = []any{
 		(*ExportRequest_SinceUnixMs)(nil),
 		(*ExportRequest_BeforeUnixMs)(nil),
 	}
@@ -3669,7 +3796,7 @@ func file_raftogram_v1_cluster_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_raftogram_v1_cluster_proto_rawDesc), len(file_raftogram_v1_cluster_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   49,
+			NumMessages:   50,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

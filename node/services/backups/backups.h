@@ -50,8 +50,9 @@ struct backups_report {
         char host[72];
     } histories[BACKUPS_HISTORIES_MAX];
 };
-/* Returns the message in `out`, or NULL without a destination. Never waits for the destination. */
-Raftogram__V1__BackupsStatus *backups_fill_report(struct dispatch *dispatch,
+/* Returns the message in `out`, or NULL without a destination. Never waits for the destination.
+ * `is_watched`: somebody has asked, so the next report should be fresh. */
+Raftogram__V1__BackupsStatus *backups_fill_report(struct dispatch *dispatch, bool is_watched,
                                                   struct backups_report *out);
 
 /* Returns the longest that backups.keep keeps a backup while new ones are stored on schedule, or 0

@@ -83,15 +83,16 @@ static void describe(struct board *board, struct backups_report *out)
     message->is_unowned = atomic_load(&board->is_unowned);
 }
 
-Raftogram__V1__BackupsStatus *backups_fill_report(struct dispatch *dispatch,
+Raftogram__V1__BackupsStatus *backups_fill_report(struct dispatch *dispatch, bool is_watched,
                                                   struct backups_report *out)
 {
     struct board *board = board_of(dispatch);
     if (board->options.config == NULL) {
         return NULL;
     }
-    /* Somebody is watching, so the next response should be fresh. */
-    atomic_store(&board->wants_poll, true);
+    if (is_watched) {
+        atomic_store(&board->wants_poll, true);
+    }
     describe(board, out);
     return &out->message;
 }

@@ -18,6 +18,11 @@ void dispatch_note_scrub(struct dispatch *dispatch);
  * every second or so. */
 void dispatch_compare_if_due(struct dispatch *dispatch, uint64_t now_ns);
 
+/* Tells the other nodes about this one's health. The main thread, a few times a second. */
+void cluster_report_if_due(struct dispatch *dispatch, uint64_t now_ns);
+/* Takes a note if it is such a report. Returns false for any other. Any thread. */
+bool cluster_take_report(struct dispatch *dispatch, int from, struct bytes note);
+
 /* Sets defaults.erase_within. Call it before the first request. */
 void cluster_set_erase_within(struct dispatch *dispatch, uint64_t within_ms);
 /* Returns that setting, or 0 until the upgrade is finalized. Any thread. */

@@ -5,6 +5,7 @@
 #include "dispatch/handler.h"
 #include "services/cluster/cluster.h"
 #include "services/cluster/disk_erasure.h"
+#include "services/cluster/reports.h"
 
 /* The state of a member after one entry of the log. */
 struct state_report {
@@ -36,6 +37,7 @@ struct cluster_state {
     struct dispatch *dispatch;
     struct dispatch_verify verify;
     struct disk_erasure disk_erasure;
+    struct report_exchange reports;
     atomic_uint file_erasures; /* threads of Compact calls */
     atomic_bool is_backup_running;
     atomic_uint backup_copy_steps; /* odd while a backup has a file in the data_dir */

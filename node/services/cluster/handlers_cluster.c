@@ -1,14 +1,11 @@
 /* raftogram.v1.Cluster: Status and TransferLeadership. */
-#include "base/isolation.h"
 #include "base/unconst.h"
 #include "base/version.h"
 #include "dispatch/handler.h"
-#include "dispatch/warnings.h"
 #include "services/agreement/agreement.h"
-#include "services/backups/backups.h"
 #include "services/cluster/cluster_state.h"
+#include "services/cluster/reports.h"
 #include "services/cluster/upgrade.h"
-#include "services/files/files.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -19,14 +16,36 @@ static bool status_prepare(struct work *work)
     return true;
 }
 
+static void copy_report(const Raftogram__V1__NodeReport *own, Raftogram__V1__StatusResponse *out)
+{
+    out->node_id = own->node_id;
+    out->version = own->version;
+    out->has_quorum = own->has_quorum;
+    out->acme = own->acme;
+    out->backups = own->backups;
+    out->is_bucket_unowned = own->is_bucket_unowned;
+    out->missing_object_count = own->missing_object_count;
+    if (own->missing_object_count > 0) {
+        out->objects_case = RAFTOGRAM__V1__STATUS_RESPONSE__OBJECTS_MISSING_OBJECT_COUNT;
+    }
+    out->n_warnings = own->n_warnings;
+    out->warnings = own->warnings;
+}
+
 static void status_applied(struct work *work)
 {
     struct dispatch_node_status node;
     dispatch_get_node_status(work->dispatch, &node);
+    struct own_report own;
+    int rc = own_report_init(&own, work->dispatch, &node, true);
+    if (rc != 0) {
+        work_finish_with_error(work, rc);
+        return;
+    }
     Raftogram__V1__StatusResponse response = RAFTOGRAM__V1__STATUS_RESPONSE__INIT;
     struct member_rows rows;
     dispatch_fill_members(&node, &rows);
-    response.node_id = unconst(node.node_id);
+    copy_report(&own.message, &response);
     response.role = unconst(node.role);
     response.leader_id = unconst(node.leader_id);
     response.term = node.term;
@@ -36,56 +55,28 @@ static void status_applied(struct work *work)
     response.last_index = node.last_index;
     response.snapshot_index = node.snapshot_index;
     response.cluster_id = node.cluster_id;
-    response.version = unconst(RAFTOGRAM_VERSION);
     response.commit = unconst(version_commit);
     struct upgrade_report upgrade;
     upgrade_fill_report(work->dispatch, &upgrade);
     response.upgrade = &upgrade.message;
-    struct backups_report backups;
-    Raftogram__V1__BackupsStatus isolated = RAFTOGRAM__V1__BACKUPS_STATUS__INIT;
-    isolated.error = unconst(ISOLATION_REASON);
-    response.backups =
-        isolation_is_on() ? &isolated : backups_fill_report(work->dispatch, &backups);
     response.uptime_seconds = node.uptime_seconds;
-    response.has_quorum = node.has_quorum;
     response.is_replica = node.is_replica;
-    response.is_bucket_unowned = files_is_bucket_unowned(work->dispatch);
-    response.missing_object_count = files_count_missing(work->dispatch);
-    if (response.missing_object_count > 0) {
-        response.objects_case = RAFTOGRAM__V1__STATUS_RESPONSE__OBJECTS_MISSING_OBJECT_COUNT;
-    }
     response.n_members = rows.count;
     response.members = rows.list;
-    const struct dispatch_options *options = &work->dispatch->options;
-    Raftogram__V1__AcmeStatus acme = RAFTOGRAM__V1__ACME_STATUS__INIT;
-    struct dispatch_acme_status certificate;
-    if (options->get_acme_status != NULL) {
-        options->get_acme_status(options->context, &certificate);
-        acme.n_names = certificate.name_count;
-        acme.names = unconst(certificate.names);
-        acme.expires_unix_ms = certificate.expires_ms;
-        acme.next_order_unix_ms = certificate.next_order_ms;
-        acme.failures = certificate.failures;
-        acme.error = certificate.error;
-        response.acme = &acme;
-    }
+    struct peer_reports peers;
+    peer_reports_init(&peers, work->dispatch);
+    response.n_peer_reports = peers.count;
+    response.peer_reports = peers.list;
     void *differences;
-    int rc = agreement_fill_report(work->dispatch, &response, &differences);
-    if (rc != 0) {
-        work_finish_with_error(work, rc);
-        return;
-    }
-    struct dispatch_warnings warnings;
-    rc = dispatch_list_warnings(work->dispatch, &warnings);
-    response.n_warnings = warnings.count;
-    response.warnings = warnings.lines;
+    rc = agreement_fill_report(work->dispatch, &response, &differences);
     if (rc != 0) {
         work_finish_with_error(work, rc);
     } else {
         dispatch_finish_work(work, &response.base);
     }
-    buf_finish(&warnings.text);
     free(differences);
+    peer_reports_finish(&peers);
+    own_report_finish(&own);
 }
 
 static bool transfer_prepare(struct work *work)

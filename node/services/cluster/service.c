@@ -17,6 +17,7 @@ static int start(struct dispatch *dispatch, void *state)
 {
     ((struct cluster_state *)state)->dispatch = dispatch;
     dispatch_verify_init(dispatch);
+    report_exchange_init(&cluster_state_of(dispatch)->reports);
     disk_erasure_init(&cluster_state_of(dispatch)->disk_erasure, dispatch);
     return 0;
 }
@@ -24,6 +25,7 @@ static int start(struct dispatch *dispatch, void *state)
 static void finish(void *state)
 {
     disk_erasure_finish(&((struct cluster_state *)state)->disk_erasure);
+    report_exchange_finish(&((struct cluster_state *)state)->reports);
     dispatch_verify_finish(((struct cluster_state *)state)->dispatch);
 }
 

@@ -29,7 +29,7 @@ Raftogram__V1__NodeSpace *import_fill_space(struct dispatch *dispatch,
         stats.bytes_used - stats.bytes_free + MIN(stats.bytes_max / 8, KEPT_STORE_BYTES_MAX);
 
     struct backups_report report;
-    const Raftogram__V1__BackupsStatus *backups = backups_fill_report(dispatch, &report);
+    const Raftogram__V1__BackupsStatus *backups = backups_fill_report(dispatch, true, &report);
     dispatch_get_node_status(dispatch, &out->node);
     Raftogram__V1__NodeSpace *space = &out->message;
     raftogram__v1__node_space__init(space);

@@ -6,6 +6,7 @@ import { linkTable } from '../../../web/admin/link_table.js';
 import {
   checkBackups,
   checkCertificates,
+  checkMail,
   checkProvisioning,
   checkServers,
   checkUpgrade,
@@ -44,16 +45,9 @@ test('no cell of the CSV file is a formula, also where a spreadsheet splits at s
 });
 
 test('the overview calls nothing fine that it could not check', () => {
-  const silent = { health: null, node: null, backups: undefined, isUpgradeUnfinished: false };
+  const silent = { health: null, nodes: null, isUpgradeUnfinished: false };
   for (const check of [checkServers, checkBackups, checkCertificates, checkUpgrade])
     assert.equal(check(silent).state, 'unknown', check.name);
-
-  const certificates = (serverCount, report) =>
-    checkCertificates({ health: { servers: Array(serverCount) }, node: { nodeId: 'node1', ...report } }).state;
-  assert.equal(certificates(1, {}), 'good');
-  assert.equal(certificates(3, {}), 'partial');
-  assert.equal(certificates(1, { warnings: ['CERTIFICATE EXPIRES 2027-01-09: renew tls.cert_file'] }), 'urgent');
-  assert.equal(certificates(1, { acme: { expiresUnixMs: '1900000000000', failures: 1, error: 'refused' } }), 'urgent');
 
   const nowMs = 100 * 86400000;
   const working = { isEnabled: true, lastSuccessUnixMs: String(nowMs), errors: [], missingNodeIds: [] };
@@ -65,6 +59,54 @@ test('the overview calls nothing fine that it could not check', () => {
   assert.equal(provisioning({ errors: [{ unixMs: String(nowMs - 1000) }] }), 'urgent');
   assert.equal(provisioning({ errors: [{ unixMs: '2000' }] }), 'good');
   assert.equal(provisioning({ errors: [{ unixMs: '2000' }], lastSuccessUnixMs: '1000' }), 'urgent');
+});
+
+const BACKUPS = { destination: '/backups', series: 's', lastSuccessUnixMs: '1000', everyMs: '1000', error: '' };
+
+// What the page knows when node1 is fine, and the others differ from it as given.
+function polled(others, silentIds = []) {
+  const fine = { version: '1.0.0', hasQuorum: true, backups: BACKUPS, warnings: [] };
+  const reports = [{}, ...others].map((report, i) => ({ ...fine, nodeId: `node${i + 1}`, ...report }));
+  return { health: { sign: '', text: 'Running.' }, nodes: { reports, silentIds, atMs: 2000 } };
+}
+
+test('each line of the overview names the other node that has a problem, or could not be checked', () => {
+  for (const [check, report] of [
+    [checkServers, { warnings: ['DISK FULL: free or add space'] }],
+    [checkServers, { hasQuorum: false }],
+    [checkServers, { isBucketUnowned: true }],
+    [checkBackups, { backups: { ...BACKUPS, error: 'cannot write' } }],
+    [checkBackups, { backups: { ...BACKUPS, damagedCount: 1 } }],
+    [checkBackups, { backups: { ...BACKUPS, lastSuccessUnixMs: '0' } }],
+    [checkCertificates, { warnings: ['CERTIFICATE EXPIRES 2027-01-09: renew tls.cert_file'] }],
+    [checkCertificates, { acme: { expiresUnixMs: '1900000000000', failures: 1, error: 'refused' } }],
+    [checkUpgrade, { version: '1.0.1' }],
+  ]) {
+    const { state, texts } = check(polled([{}, report]));
+    assert.equal(state, 'urgent', JSON.stringify(report));
+    assert.match(texts.join(), /node3/);
+    assert.equal(check(polled([{}, {}])).state, 'good');
+    const partial = check(polled([{}], ['node3']));
+    assert.deepEqual([partial.state, partial.texts.at(-1)], ['partial', 'Could not be checked: node3.']);
+  }
+  assert.match(checkServers(polled([{ missingObjectCount: '2' }])).texts.join(), /2 files are missing/);
+});
+
+test('a node needs no backups of its own, and one that shares a bucket may learn of a backup late', () => {
+  assert.equal(checkBackups(polled([{ backups: undefined }])).state, 'good');
+  const shared = { ...BACKUPS, destination: 's3://b/' };
+  const late = { ...shared, lastSuccessUnixMs: '0' };
+  assert.equal(checkBackups(polled([{ backups: shared }, { backups: late }])).state, 'good');
+  assert.equal(checkBackups(polled([{ backups: shared }, { backups: { ...late, series: 'other' } }])).state, 'urgent');
+});
+
+test('a failed mail needs the admin for a day, and until another is accepted', () => {
+  const dayMs = 86400000;
+  const state = (failedDay, sentDay) =>
+    checkMail({ failures: [{ unixMs: failedDay * dayMs, error: '' }], lastSentUnixMs: sentDay * dayMs }, 10 * dayMs)
+      .state;
+  assert.deepEqual([state(9.5, 9.9), state(5, 4), state(5, 6)], ['urgent', 'urgent', 'good']);
+  assert.equal(checkMail({ failures: [], lastSentUnixMs: '0' }, dayMs).state, 'unknown');
 });
 
 test('every event in the manual has a sentence', () => {

@@ -53,7 +53,7 @@ test('an unfinished upgrade is shown first, and is finished only after a questio
   await until('an unfinished upgrade', async () => (await status()).upgrade.isUnfinished);
   const page = await openOverview(t);
   await see(page, '#check-upgrade', 'Needs attention');
-  await see(page, '#check-certificates', 'Partly checked');
+  await see(page, '#check-certificates', 'Fine');
   await page.click('#check-upgrade a');
   await see(page, '#upgrade-section', 'The upgrade is unfinished');
   assert.deepEqual(await findings(page, '#admin-page'), []);

@@ -6,9 +6,11 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { backupHealthOf } from '../../../web/backups/backup_health.js';
+import { until } from '../../integration/lib/cluster.mjs';
 import { openAdmin } from '../lib/admin.mjs';
 import { findings } from '../lib/axe.mjs';
 import { assertNoComplaints, launch, WITHOUT_WORKER } from '../lib/browser.mjs';
+import { checkScreen } from '../lib/screens.mjs';
 import { SETUP_CODE, Team } from '../lib/team.mjs';
 
 test('the words give the age, and say when there are no backups', () => {
@@ -101,4 +103,40 @@ test('an admin takes a backup, and sees a failure also in the sidebar', async (t
   await root.call('TakeBackup', {});
   await page.locator('#backup-form .form-error').waitFor({ state: 'hidden' });
   assertNoComplaints(page);
+});
+
+test('the overview names the other nodes whose backups fail, and one that hangs', async (t) => {
+  const folder = mkdtempSync(join(tmpdir(), 'raftogram-backups-'));
+  const extra = ({ id }) => `backups: {dir: ${join(folder, id)}, every: 1s}`;
+  const [browser, team] = await Promise.all([launch(), Team.start(3, { extra })]);
+  t.after(async () => {
+    await Promise.all([browser.close(), team.stop()]);
+    rmSync(folder, { recursive: true });
+  });
+  const [own, ...others] = team.cluster.nodes;
+  const root = await team.register(SETUP_CODE, 'root');
+  await until('a backup on each node', async () => {
+    const { backups, peerReports } = await root.call('Status', {}, { retry: true });
+    const all = [backups, ...peerReports.map((report) => report.backups)];
+    return all.filter(({ lastSuccessUnixMs }) => lastSuccessUnixMs > 0).length === 3;
+  });
+  for (const { id } of others) {
+    renameSync(join(folder, id), join(folder, `${id}.away`));
+    writeFileSync(join(folder, id), '');
+  }
+  await root.call('CreateChannel', { channelId: 'general' }, { retry: true });
+  const page = await team.open(browser, root, '#/admin/overview', WITHOUT_WORKER);
+  const see = (selector, hasText) => page.locator(selector, { hasText }).waitFor();
+  for (const { id } of others) await see('#check-backups p', new RegExp(`${id}.*Backups are failing`));
+  assert.doesNotMatch(await page.textContent('#check-backups'), new RegExp(`${own.id}: Backups are failing`));
+  assert.equal(await page.textContent('#cluster-sign'), 'Backups failing');
+  await see('#check-certificates', 'Fine');
+  await checkScreen(page, 'admin-overview-nodes');
+
+  others[1].process.signal('SIGSTOP');
+  try {
+    await see('#check-certificates', new RegExp(`Partly checked.*Could not be checked: ${others[1].id}`));
+  } finally {
+    others[1].process.signal('SIGCONT');
+  }
 });

@@ -145,6 +145,7 @@ class StatusResponse(_message.Message):
     BACKUPS_FIELD_NUMBER: _builtins.int
     CONFIG_DIFFERENCES_FIELD_NUMBER: _builtins.int
     WARNINGS_FIELD_NUMBER: _builtins.int
+    PEER_REPORTS_FIELD_NUMBER: _builtins.int
     node_id: _builtins.str
     role: _builtins.str
     """leader, follower or candidate"""
@@ -193,6 +194,12 @@ class StatusResponse(_message.Message):
     def warnings(self) -> _containers.RepeatedScalarFieldContainer[_builtins.str]:
         """What needs an operator on this node, such as a full disk: at most 16 lines. The wording may change."""
 
+    @_builtins.property
+    def peer_reports(self) -> _containers.RepeatedCompositeFieldContainer[Global___NodeReport]:
+        """What the other members have said of themselves in the last 10 s. Nothing is known of one that is missing here: it
+        is down, hangs, or runs 0.4.0.
+        """
+
     def __init__(
         self,
         *,
@@ -219,16 +226,62 @@ class StatusResponse(_message.Message):
         backups: Global___BackupsStatus | None = ...,
         config_differences: _abc.Iterable[Global___ConfigDifference] | None = ...,
         warnings: _abc.Iterable[_builtins.str] | None = ...,
+        peer_reports: _abc.Iterable[Global___NodeReport] | None = ...,
     ) -> None: ...
     _HasFieldArgType: _TypeAlias = _typing.Literal["acme", b"acme", "backups", b"backups", "missing_object_count", b"missing_object_count", "objects", b"objects", "upgrade", b"upgrade"]  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["acme", b"acme", "applied_index", b"applied_index", "backups", b"backups", "cluster_id", b"cluster_id", "commit", b"commit", "commit_index", b"commit_index", "config_differences", b"config_differences", "first_index", b"first_index", "has_quorum", b"has_quorum", "is_bucket_unowned", b"is_bucket_unowned", "is_replica", b"is_replica", "last_index", b"last_index", "leader_id", b"leader_id", "members", b"members", "missing_object_count", b"missing_object_count", "node_id", b"node_id", "objects", b"objects", "role", b"role", "snapshot_index", b"snapshot_index", "term", b"term", "upgrade", b"upgrade", "uptime_seconds", b"uptime_seconds", "version", b"version", "warnings", b"warnings"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["acme", b"acme", "applied_index", b"applied_index", "backups", b"backups", "cluster_id", b"cluster_id", "commit", b"commit", "commit_index", b"commit_index", "config_differences", b"config_differences", "first_index", b"first_index", "has_quorum", b"has_quorum", "is_bucket_unowned", b"is_bucket_unowned", "is_replica", b"is_replica", "last_index", b"last_index", "leader_id", b"leader_id", "members", b"members", "missing_object_count", b"missing_object_count", "node_id", b"node_id", "objects", b"objects", "peer_reports", b"peer_reports", "role", b"role", "snapshot_index", b"snapshot_index", "term", b"term", "upgrade", b"upgrade", "uptime_seconds", b"uptime_seconds", "version", b"version", "warnings", b"warnings"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     _WhichOneofReturnType_objects: _TypeAlias = _typing.Literal["missing_object_count"]  # noqa: Y015
     _WhichOneofArgType_objects: _TypeAlias = _typing.Literal["objects", b"objects"]  # noqa: Y015
     def WhichOneof(self, oneof_group: _WhichOneofArgType_objects) -> _WhichOneofReturnType_objects | None: ...
 
 Global___StatusResponse: _TypeAlias = StatusResponse  # noqa: Y015
+
+@_typing.final
+class NodeReport(_message.Message):
+    """The fields of a node's StatusResponse that may show a problem."""
+
+    DESCRIPTOR: _descriptor.Descriptor
+
+    NODE_ID_FIELD_NUMBER: _builtins.int
+    VERSION_FIELD_NUMBER: _builtins.int
+    HAS_QUORUM_FIELD_NUMBER: _builtins.int
+    ACME_FIELD_NUMBER: _builtins.int
+    BACKUPS_FIELD_NUMBER: _builtins.int
+    IS_BUCKET_UNOWNED_FIELD_NUMBER: _builtins.int
+    MISSING_OBJECT_COUNT_FIELD_NUMBER: _builtins.int
+    WARNINGS_FIELD_NUMBER: _builtins.int
+    node_id: _builtins.str
+    version: _builtins.str
+    has_quorum: _builtins.bool
+    is_bucket_unowned: _builtins.bool
+    missing_object_count: _builtins.int
+    @_builtins.property
+    def acme(self) -> Global___AcmeStatus: ...
+    @_builtins.property
+    def backups(self) -> Global___BackupsStatus: ...
+    @_builtins.property
+    def warnings(self) -> _containers.RepeatedScalarFieldContainer[_builtins.str]: ...
+    def __init__(
+        self,
+        *,
+        node_id: _builtins.str = ...,
+        version: _builtins.str = ...,
+        has_quorum: _builtins.bool = ...,
+        acme: Global___AcmeStatus | None = ...,
+        backups: Global___BackupsStatus | None = ...,
+        is_bucket_unowned: _builtins.bool = ...,
+        missing_object_count: _builtins.int = ...,
+        warnings: _abc.Iterable[_builtins.str] | None = ...,
+    ) -> None: ...
+    _HasFieldArgType: _TypeAlias = _typing.Literal["acme", b"acme", "backups", b"backups"]  # noqa: Y015
+    def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["acme", b"acme", "backups", b"backups", "has_quorum", b"has_quorum", "is_bucket_unowned", b"is_bucket_unowned", "missing_object_count", b"missing_object_count", "node_id", b"node_id", "version", b"version", "warnings", b"warnings"]  # noqa: Y015
+    def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
+    def WhichOneof(self, oneof_group: _Never) -> None: ...
+
+Global___NodeReport: _TypeAlias = NodeReport  # noqa: Y015
 
 @_typing.final
 class ConfigDifference(_message.Message):
