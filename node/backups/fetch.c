@@ -1,7 +1,7 @@
 /* Makes a backup file: the store from its rows, the objects from their pieces, and the end. */
 #include "backups/fetch.h"
 
-#include "backup/backup_limit.h"
+#include "backup/measure.h"
 #include "backups/fetch_internal.h"
 #include "base/array.h"
 #include "base/random.h"
@@ -175,22 +175,16 @@ static int write_objects(struct fetch *fetch)
 
 /* ---- the whole file ---- */
 
+static int look(void *context)
+{
+    return errand_look(context);
+}
+
 static int measure(struct fetch *fetch, struct snapshot_manifest *manifest)
 {
-    uint8_t *data = malloc(SNAPSHOT_CHUNK_BYTES);
-    int rc = data != NULL ? 0 : ERR_NOMEM;
-    for (uint64_t at = 0; rc == 0 && at < fetch->file_bytes; at += SNAPSHOT_CHUNK_BYTES) {
-        const uint64_t left = fetch->file_bytes - at;
-        const size_t size = left < SNAPSHOT_CHUNK_BYTES ? (size_t)left : SNAPSHOT_CHUNK_BYTES;
-        errno = EIO; /* for a short read */
-        rc = pread(fetch->fd, data, size, (off_t)at) == (ssize_t)size
-                 ? snapshot_manifest_add_within(manifest, (struct bytes){data, size},
-                                                BACKUP_FILE_CHUNKS_MAX)
-                 : fail_output(fetch);
-        rc = rc == 0 ? errand_look(&fetch->backups->errand) : rc;
-    }
-    free(data);
-    return rc;
+    const struct backup_watch watch = {.look = look, .context = &fetch->backups->errand};
+    const int rc = backup_measure(fetch->fd, fetch->file_bytes, &watch, manifest);
+    return rc == ERR_IO ? fail_output(fetch) : rc;
 }
 
 static int write_end(struct fetch *fetch, const struct run *run, struct backup_info *out)
