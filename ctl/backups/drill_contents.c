@@ -9,6 +9,7 @@
 #include "cli/complain.h"
 #include "cli/stop.h"
 #include "cluster/backup_files.h"
+#include "cluster/backup_walk.h"
 
 #define SHOWN_MAX 100 /* of the lost files, and of the findings */
 
@@ -37,8 +38,9 @@ static void report(void *context, const struct finding *finding)
 }
 
 /* Here and below, the checker has reported a record that does not decode. */
-static int count_account(struct check *check, struct bytes key, struct bytes value)
+static int count_account(void *context, struct bytes key, struct bytes value)
 {
+    struct check *check = context;
     struct account account;
     if (RECORD_DECODE(account_record, value, &account) == 0 &&
         (account.flags & ACCOUNT_IS_ERASED) == 0) {
@@ -47,8 +49,9 @@ static int count_account(struct check *check, struct bytes key, struct bytes val
     return 0;
 }
 
-static int read_file(struct check *check, struct bytes key, struct bytes value)
+static int read_file(void *context, struct bytes key, struct bytes value)
 {
+    struct check *check = context;
     struct key_parts parts;
     struct file record;
     if (!record_key_parse(&file_record, key, &parts) ||
@@ -75,34 +78,6 @@ static int read_file(struct check *check, struct bytes key, struct bytes value)
     return 0;
 }
 
-/* `visit` gets copies, because a read's views end with its next call. */
-static int walk(struct check *check, struct record_key prefix,
-                int (*visit)(struct check *check, struct bytes key, struct bytes value))
-{
-    struct record_key after = prefix;
-    struct buf copy = {0};
-    int rc;
-    while ((rc = look(check, NULL)) == 0) {
-        struct bytes key, value;
-        rc = check->store->ops->seek_value(check->read, record_key_bytes(&after), true, &key,
-                                           &value);
-        if (rc != 0 || !bytes_has_prefix(key, record_key_bytes(&prefix))) {
-            break;
-        }
-        buf_reset(&copy);
-        buf_append(&copy, value.data, value.size);
-        rc = buf_failed(&copy) ? ERR_NOMEM : record_key_copy(key, &after);
-        if (rc == 0) {
-            rc = visit(check, record_key_bytes(&after), buf_bytes(&copy));
-        }
-        if (rc != 0) {
-            break;
-        }
-    }
-    buf_finish(&copy);
-    return rc == ERR_NOT_FOUND ? 0 : rc;
-}
-
 static int check_store(struct check *check)
 {
     const struct checker_options options = {.report = report, .look = look, .context = check};
@@ -116,9 +91,10 @@ static int check_store(struct check *check)
         return rc;
     }
     progress_begin(&check->progress, "reading the files", check->backup->bytes);
-    rc = walk(check, RECORD_PREFIX(account_record), count_account);
+    rc =
+        backup_walk(check->store, check->read, RECORD_PREFIX(account_record), count_account, check);
     if (rc == 0) {
-        rc = walk(check, RECORD_PREFIX(file_record), read_file);
+        rc = backup_walk(check->store, check->read, RECORD_PREFIX(file_record), read_file, check);
     }
     progress_end(&check->progress);
     check->store->ops->read_end(check->read);

@@ -3,6 +3,7 @@
 
 #include "base/progress.h"
 #include "cli/complain.h"
+#include "cli/temporary.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -204,11 +205,7 @@ static bool create(struct drill_folder *folder, const char *parent)
 
 bool drill_folder_open(struct drill_folder *folder)
 {
-    const char *parent = getenv("TMPDIR");
-    if (parent == NULL || parent[0] == '\0') {
-        /* /tmp is often in memory, which the running node needs. */
-        parent = access("/var/tmp", W_OK) == 0 ? "/var/tmp" : "/tmp";
-    }
+    const char *parent = temporary_folder();
     remove_abandoned(parent);
     (void)signal(SIGCHLD, SIG_DFL); /* if the caller has ignored it, no child can be waited for */
     /* Signals wait until there is a watcher, and the watcher never gets any. */

@@ -7,7 +7,7 @@ enum {
     EXIT_REFUSED = 1, /* failed or not found */
     EXIT_USAGE = 2,
     EXIT_UNAVAILABLE = 3, /* the cluster gave no answer, or has no quorum */
-    EXIT_INCOMPLETE = 4,  /* a damaged backup was fetched without some of its data */
+    EXIT_INCOMPLETE = 4,  /* a backup or an export was written without some of its data */
 };
 
 /* Prints one line to stderr: "raftogramctl: …". Control characters in it are escaped. */

@@ -351,6 +351,8 @@ const struct flag flags[FLAGS_COUNT] = {
                    .value = "ID",
                    .summary = "export all that this hold covers",
                    .repeat = REPEAT_FAILS},
+    [FLAG_WITHOUT_S3_FILES] = {.name = "without-s3-files",
+                               .summary = "leave out the contents of files in S3"},
 };
 
 const struct flag *flag_of_options(option_set options)

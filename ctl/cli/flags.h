@@ -114,6 +114,7 @@ enum flag_id {
     FLAG_BACKUP,
     FLAG_DELETED,
     FLAG_HOLD,
+    FLAG_WITHOUT_S3_FILES,
     FLAGS_COUNT,
 };
 /* An abbreviation that fits a flag before one of these never means a later one, so that new flags
@@ -121,7 +122,7 @@ enum flag_id {
 #define FLAGS_FIRST_LATE                                                                     \
     FLAG_INVITE, FLAG_FILE, FLAG_FORMAT, FLAG_CREATOR, FLAG_THREAD, FLAG_ACME, FLAG_DRY_RUN, \
         FLAG_REPLICA, FLAG_QUICK, FLAG_WITHOUT, FLAG_GUEST, FLAG_BACKUP_KEY, FLAG_KINDS,     \
-        FLAG_BACKUP, FLAG_HOLD
+        FLAG_BACKUP, FLAG_HOLD, FLAG_WITHOUT_S3_FILES
 
 /* Every subcommand takes the flags before this one. The others are options. */
 #define FLAGS_FIRST_OPTION FLAG_AUTHOR

@@ -330,8 +330,9 @@ int backup_export(struct backup_file *backup, const char *files_path, bool has_r
                  rc == ERR_CORRUPT ? "damaged: the export is not complete" : error_text(rc));
     } else if (files_path != NULL && exporting.bucket.message.file_count > 0 &&
                backup->object_count == 0) {
-        complain("files in S3 are not written, because a backup has only their descriptions: the "
-                 "lines of type object say where they are");
+        complain(
+            "files in S3 are not written, because this backup has only their descriptions: the "
+            "lines of type object say where they are");
     }
     return rc;
 }

@@ -49,7 +49,7 @@ int backup_files_open_directory(const char *path)
     return open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 }
 
-/* `backup fetch` puts the contents of files in S3 behind the store. */
+/* The contents of files in S3 follow the store. */
 static int find_object(struct backup_file *backup, const struct message_file *file,
                        const struct file *record, struct backup_object *out)
 {

@@ -43,13 +43,9 @@ void backup_print_info(struct backup_file *backup, bool is_json, const char *mem
     header.size_bytes = backup->bytes;
     struct backup_bucket bucket = {0};
     read_bucket(backup, &bucket);
-    const bool shows_objects = backup->object_count > 0 && !is_json;
-    header.bucket_files = bucket.message.file_count > 0 && !shows_objects ? &bucket.message : NULL;
-    backup_print(&header, backup->path, is_json, members, stdout);
-    if (shows_objects) {
-        printf("files in S3 %" PRIu64 ", of which %" PRIu64 " have their contents in this file\n",
-               bucket.message.file_count, backup->object_count);
-    } else if (header.bucket_files != NULL && !is_json) {
+    header.bucket_files = bucket.message.file_count > 0 ? &bucket.message : NULL;
+    backup_print(&header, backup->object_count, backup->path, is_json, members, stdout);
+    if (header.bucket_files != NULL && backup->object_count == 0 && !is_json) {
         puts("            not checked here: after a restore, run raftogramctl file verify");
     }
 }

@@ -6,11 +6,14 @@
 #include "base/errors.h"
 #include "base/progress.h"
 #include "base/sync_folder.h"
+#include "base/unnamed_file.h"
 #include "base/write.h"
 #include "cli/complain.h"
 #include "cli/output.h"
 #include "cli/stop.h"
+#include "cli/temporary.h"
 #include "cli/text.h"
+#include "cluster/backup_complete.h"
 #include "json/json.h"
 
 #include <errno.h>
@@ -33,10 +36,13 @@ struct save {
     const char *path;
     char partial[PATH_MAX];
     int fd;
+    bool wants_s3_files;
+    struct backup_completed completed;
     struct rpc_client_call *call;
     atomic_bool is_closed;
     /* The loop's thread while the stream is open, else the main thread. */
     Raftogram__V1__BackupHeader *header;
+    bool is_spooled; /* `fd` is a temporary file in place of stdout */
     uint64_t bytes;
     int write_error; /* an errno */
     struct progress progress;
@@ -48,6 +54,11 @@ static bool is_stdout(const struct save *save)
     return strcmp(save->path, "-") == 0;
 }
 
+static bool needs_s3_files(const struct save *save)
+{
+    return save->wants_s3_files && save->header->bucket_files != NULL;
+}
+
 /* ---- the stream, on the loop's thread ---- */
 
 static void take_header(struct save *save, Raftogram__V1__BackupChunk *chunk)
@@ -56,6 +67,12 @@ static void take_header(struct save *save, Raftogram__V1__BackupChunk *chunk)
     chunk->header = NULL;
     progress_end(&save->progress);
     progress_begin(&save->progress, "saving", save->header->size_bytes);
+    /* Only the store tells which objects to add. */
+    if (is_stdout(save) && needs_s3_files(save)) {
+        save->is_spooled = true;
+        save->fd = unnamed_file_create(temporary_folder());
+        save->write_error = save->fd < 0 ? errno : 0;
+    }
 }
 
 static void on_message(void *context, struct bytes message)
@@ -71,7 +88,9 @@ static void on_message(void *context, struct bytes message)
     if (chunk->header != NULL && save->header == NULL) {
         take_header(save, chunk);
     }
-    save->write_error = write_all(save->fd, chunk->data.data, chunk->data.len);
+    if (save->write_error == 0) {
+        save->write_error = write_all(save->fd, chunk->data.data, chunk->data.len);
+    }
     save->bytes += chunk->data.len;
     progress_show(&save->progress, save->bytes);
     raftogram__v1__backup_chunk__free_unpacked(chunk, NULL);
@@ -166,6 +185,13 @@ static int read_cluster(struct save *save, struct cluster *cluster,
     free(answers);
     if (stop_is_wanted() && last.code != GRPC_STATUS_OK) {
         complain("interrupted: nothing was saved");
+        return EXIT_REFUSED;
+    }
+    if (save->write_error != 0 && save->is_spooled) {
+        complain(
+            "cannot write a temporary file in %s: %s; set TMPDIR to a folder with space for the "
+            "store; " BACKUP_COMPLETE_ADVICE,
+            temporary_folder(), strerror(save->write_error));
         return EXIT_REFUSED;
     }
     if (save->write_error != 0) {
@@ -309,38 +335,74 @@ struct saving {
     const struct arguments *arguments;
 };
 
+/* Makes the header describe the completed backup. */
+static int add_s3_files(const struct saving *saving)
+{
+    struct save *save = saving->save;
+    const struct backup_completed *completed = &save->completed;
+    const int code = backup_complete(saving->cluster, saving->arguments,
+                                     save->is_spooled ? temporary_folder() : save->path, save->fd,
+                                     save->is_spooled, &save->completed);
+    if (code != 0) {
+        return code;
+    }
+    Raftogram__V1__BucketFiles *files = save->header->bucket_files;
+    save->header->format = completed->format;
+    save->header->size_bytes = completed->size_bytes;
+    files->file_count = completed->file_count;
+    files->bytes = completed->file_bytes;
+    files->missing_object_count = completed->lost_count;
+    files->objects_case = completed->lost_count > 0
+                              ? RAFTOGRAM__V1__BUCKET_FILES__OBJECTS_MISSING_OBJECT_COUNT
+                              : RAFTOGRAM__V1__BUCKET_FILES__OBJECTS__NOT_SET;
+    return 0;
+}
+
 static int write_stream(void *context, int fd)
 {
     const struct saving *saving = context;
     struct save *save = saving->save;
     save->fd = fd;
     (void)snprintf(save->partial, sizeof(save->partial), "%s" PARTIAL_SUFFIX, save->path);
-    return read_cluster(save, saving->cluster, saving->arguments);
+    const int code = read_cluster(save, saving->cluster, saving->arguments);
+    return code == 0 && needs_s3_files(save) ? add_s3_files(saving) : code;
+}
+
+static int report(const struct save *save, bool is_json)
+{
+    const struct backup_completed *completed = &save->completed;
+    const Raftogram__V1__BucketFiles *files = save->header->bucket_files;
+    backup_print(save->header, completed->file_count - completed->lost_count,
+                 is_stdout(save) ? NULL : save->path, is_json, "",
+                 is_stdout(save) ? stderr : stdout);
+    if (files != NULL && files->missing_object_count > 0) {
+        complain("files are missing from S3 (%" PRIu64
+                 "), and this backup cannot restore them: raftogramctl file verify lists them",
+                 files->missing_object_count);
+    }
+    return completed->lost_count > 0 ? EXIT_INCOMPLETE : EXIT_DONE;
 }
 
 int backup_save(struct cluster *cluster, const struct arguments *arguments, const char *path)
 {
-    struct save save = {.path = path, .fd = -1};
+    struct save save = {.path = path,
+                        .fd = -1,
+                        .wants_s3_files = (arguments->options & OPTION(WITHOUT_S3_FILES)) == 0};
+    struct saving saving = {&save, cluster, arguments};
     if (is_stdout(&save) && isatty(STDOUT_FILENO) == 1) {
         complain("a backup is no text for a terminal: redirect stdout, or name a file");
         return EXIT_USAGE;
     }
     int code = stop_catch();
-    if (code == 0 && is_stdout(&save)) {
-        save.fd = STDOUT_FILENO;
-        code = read_cluster(&save, cluster, arguments);
-    } else if (code == 0) {
-        code = backup_write_file(path, write_stream, &(struct saving){&save, cluster, arguments});
+    if (code == 0) {
+        code = is_stdout(&save) ? write_stream(&saving, STDOUT_FILENO)
+                                : backup_write_file(path, write_stream, &saving);
     }
     if (code == 0) {
-        backup_print(save.header, is_stdout(&save) ? NULL : path, arguments->is_json, "",
-                     is_stdout(&save) ? stderr : stdout);
-        const Raftogram__V1__BucketFiles *files = save.header->bucket_files;
-        if (files != NULL && files->missing_object_count > 0) {
-            complain("files are missing from S3 (%" PRIu64
-                     "), and this backup cannot restore them: raftogramctl file verify lists them",
-                     files->missing_object_count);
-        }
+        code = report(&save, arguments->is_json);
+    }
+    if (save.is_spooled && save.fd >= 0) {
+        close(save.fd);
     }
     if (save.header != NULL) {
         raftogram__v1__backup_header__free_unpacked(save.header, NULL);
@@ -361,28 +423,50 @@ int backup_save_to(struct cluster *cluster, const struct arguments *arguments, c
 
 /* ---- what a backup is ---- */
 
-static void print_json(const Raftogram__V1__BackupHeader *header, const char *path,
-                       const char *members, FILE *file)
+static void print_json(const Raftogram__V1__BackupHeader *header, uint64_t included_count,
+                       const char *path, const char *members, FILE *file)
 {
     struct buf text = {0};
+    buf_append_text(&text, "{");
     if (path != NULL) {
-        buf_append_text(&text, "{\"file\":");
+        buf_append_text(&text, "\"file\":");
         json_append_string(&text, bytes_of_text(path));
         buf_printf(&text, ",%s%s", members, members[0] != '\0' ? "," : "");
     }
+    if (header->bucket_files != NULL) {
+        buf_printf(&text, "\"includedBucketFileCount\":\"%" PRIu64 "\",", included_count);
+    }
     struct buf fields = {0};
     json_encode(&header->base, JSON_NAMES_CAMEL, &fields);
-    buf_append_text(&text, buf_text(&fields) + (path != NULL ? 1 : 0));
+    buf_append_text(&text, buf_text(&fields) + 1);
     fprintf(file, "%s\n", buf_text(&text));
     buf_finish(&fields);
     buf_finish(&text);
 }
 
-void backup_print(const Raftogram__V1__BackupHeader *header, const char *path, bool is_json,
-                  const char *members, FILE *file)
+static void print_bucket(const Raftogram__V1__BucketFiles *files, uint64_t included_count,
+                         FILE *file)
+{
+    if (included_count > 0 || files->file_count == 0) {
+        fprintf(file,
+                "files in S3 %" PRIu64 ", of which %" PRIu64 " have their contents in this file\n",
+                files->file_count, included_count);
+        return;
+    }
+    char size[PROGRESS_SIZE_BYTES];
+    struct buf bucket = {0};
+    text_append_printable(&bucket, bytes_of_text(files->bucket));
+    progress_size(files->bytes, size);
+    fprintf(file, "files in S3 %" PRIu64 " (%s), descriptions only: back up %s separately\n",
+            files->file_count, size, buf_text(&bucket));
+    buf_finish(&bucket);
+}
+
+void backup_print(const Raftogram__V1__BackupHeader *header, uint64_t included_count,
+                  const char *path, bool is_json, const char *members, FILE *file)
 {
     if (is_json) {
-        print_json(header, path, members, file);
+        print_json(header, included_count, path, members, file);
         return;
     }
     char taken[64];
@@ -407,11 +491,6 @@ void backup_print(const Raftogram__V1__BackupHeader *header, const char *path, b
             taken, header->cluster_id, header->index, header->term, header->channel_count,
             header->message_count, header->value_count, header->state_hash, size);
     if (header->bucket_files != NULL) {
-        struct buf bucket = {0};
-        text_append_printable(&bucket, bytes_of_text(header->bucket_files->bucket));
-        progress_size(header->bucket_files->bytes, size);
-        fprintf(file, "files in S3 %" PRIu64 " (%s), descriptions only: back up %s separately\n",
-                header->bucket_files->file_count, size, buf_text(&bucket));
-        buf_finish(&bucket);
+        print_bucket(header->bucket_files, included_count, file);
     }
 }

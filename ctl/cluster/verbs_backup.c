@@ -106,7 +106,8 @@ static int run_backup(struct cluster *cluster, const struct arguments *arguments
         {"now", "", 0, 0, 0, backup_now},
         {"own", "", 0, 0, 0, backup_own},
         {"series", "", 0, 0, 0, backup_series},
-        {"save", "FILE|-", 1, 1, OPTION(ALL) | OPTION(FILES), run_on_file},
+        {"save", "FILE|-", 1, 1, OPTION(ALL) | OPTION(FILES) | OPTION(WITHOUT_S3_FILES),
+         run_on_file},
         {"info", "FILE", 1, 1, OPTION(ALL) | OPTION(FILES), run_on_file},
         {"verify", "FILE", 1, 1, OPTION(ALL) | OPTION(FILES), run_on_file},
         {"export", "FILE", 1, 1, OPTION(ALL) | OPTION(FILES), run_on_file},
@@ -156,11 +157,14 @@ const struct verb verb_backup = {
         "\n"
         "save asks the first given address that answers, leader or not. The backup has everything\n"
         "that was acknowledged before. It gets its name when it is complete, synced and read\n"
-        "again. With - it goes to stdout; exit code 0 says that it is complete.\n"
+        "again. With - it goes to stdout; exit code 0 says that it is complete. It includes the\n"
+        "files in S3, which with - pass through $TMPDIR or /var/tmp, after the store. If S3 has "
+        "lost\n"
+        "some, save writes the rest, names them, and exits with 4.\n"
         "info prints what a file is. verify also reads every row and checksum: exit code 1 when a\n"
         "byte is missing or wrong. export prints one JSON object a line, with the type channel,\n"
         "message, object (where a file is in S3), key or hook (without its secret). These three\n"
-        "need no cluster. Of files in S3, a saved backup has only the descriptions.\n"
+        "need no cluster.\n"
         "verify warns of records that contradict each other, and then still exits with 0.\n"
         "\n"
         "  -config FILE  a node's configuration, which names the destination\n"
@@ -170,6 +174,8 @@ const struct verb verb_backup = {
         "                there has a newer intact backup\n"
         "  -yes          prune does not ask on a terminal; with -cluster, it ends that series\n"
         "  -skip-damaged fetch writes all that can be read, names what is lost, and exits with 4\n"
+        "  -without-s3-files\n"
+        "                save writes only the descriptions of files in S3, not their contents\n"
         "  -all          export also prints accounts, members, preferences, read marks and the\n"
         "                like, but no passwords, tokens or other secrets\n"
         "  -files DIR    export also writes the files of the messages to DIR, each named by its "
@@ -187,7 +193,7 @@ const struct verb verb_backup = {
     .operands_min = 1,
     .operands_max = 3,
     .options = OPTION(ALL) | OPTION(FILES) | OPTION(CONFIG) | OPTION(CLUSTER) | OPTION(BEFORE) |
-               OPTION(YES) | OPTION(SKIP_DAMAGED),
+               OPTION(YES) | OPTION(SKIP_DAMAGED) | OPTION(WITHOUT_S3_FILES),
     .is_local = true,
     .needs_cluster = needs_cluster,
     .first_operand = "now|own|series|list|fetch|drill|prune|save|info|verify|export",

@@ -138,7 +138,7 @@ static int report(const struct export_source *source, const struct arguments *ar
     }
     if (bucket_count > 0) {
         complain("files in S3 are missing (%" PRIu64 "): %s, or give -backup a file that "
-                 "raftogramctl backup fetch has written",
+                 "has their contents",
                  bucket_count, arguments->backup != NULL ? "leave out -backup" : "try again");
     }
     if (lost_count > 0) {

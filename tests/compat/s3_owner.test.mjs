@@ -32,7 +32,9 @@ async function prepare(t) {
   while (files.length < 3) files.push(await attach(original, 'a', randomBytes(10)));
   await run(original, 'file', 'own');
   const backup = join(original.dir, 'backup');
-  await run(original, 'backup', 'save', backup);
+  const { stderr } = await ctl(['backup', 'save', backup, '-addr', original.nodes[0].grpc], { code: 1 });
+  assert.match(stderr, /its release is too old\n.*-without-s3-files/);
+  await run(original, 'backup', 'save', backup, '-without-s3-files');
   await stop(original);
 
   async function restoreAndOwn() {

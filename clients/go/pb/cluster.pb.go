@@ -2740,7 +2740,7 @@ func (x *BackupHeader) GetBucketFiles() *BucketFiles {
 	return nil
 }
 
-// Files in S3. A backup has only their descriptions.
+// Files in S3. The stream of Backup has only their descriptions, and BackupFiles has their contents.
 type BucketFiles struct {
 	state     protoimpl.MessageState `protogen:"open.v1"`
 	Bucket    string                 `protobuf:"bytes,1,opt,name=bucket,proto3" json:"bucket,omitempty"` // BUCKET/PREFIX

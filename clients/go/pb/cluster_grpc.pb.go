@@ -69,7 +69,7 @@ type ClusterClient interface {
 	// Lists the keys of the key-value store, in order.
 	ListKeys(ctx context.Context, in *ListKeysRequest, opts ...grpc.CallOption) (*ListKeysResponse, error)
 	// Streams a backup of the whole state at one log index. It covers everything that was acknowledged before the call.
-	// The first chunk has the header. All `data` together make up the file of `raftogramctl backup save`. Fails with
+	// The first chunk has the header. All `data` together make up the file of `backup save -without-s3-files`. Fails with
 	// BACKUP_RUNNING if the node is already streaming one.
 	Backup(ctx context.Context, in *BackupRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[BackupChunk], error)
 	// Streams the contents of files in S3 that a backup describes, in the order of the request. That includes files that
@@ -379,7 +379,7 @@ type ClusterServer interface {
 	// Lists the keys of the key-value store, in order.
 	ListKeys(context.Context, *ListKeysRequest) (*ListKeysResponse, error)
 	// Streams a backup of the whole state at one log index. It covers everything that was acknowledged before the call.
-	// The first chunk has the header. All `data` together make up the file of `raftogramctl backup save`. Fails with
+	// The first chunk has the header. All `data` together make up the file of `backup save -without-s3-files`. Fails with
 	// BACKUP_RUNNING if the node is already streaming one.
 	Backup(*BackupRequest, grpc.ServerStreamingServer[BackupChunk]) error
 	// Streams the contents of files in S3 that a backup describes, in the order of the request. That includes files that

@@ -31,14 +31,14 @@ before(async () => {
 });
 after(() => company?.target.team.destroy().finally(() => store.destroy()));
 
-test('a saved backup lacks the files, and a fetched one has them', async () => {
+test('a backup -without-s3-files lacks the files, and a fetched one has them', async () => {
   await company.target.run(['backup', 'now']);
-  const [saved, fetched] = [await company.save(), company.newPath()];
+  const [saved, fetched] = [await company.save('-without-s3-files'), company.newPath()];
   await ctl(['backup', 'fetch', 'latest', fetched, '-config', company.node.configPath]);
   for (const format of FORMATS) {
     const { counts, stderr, manifest } = await company.export(format, ['-backup', saved], { code: 4 });
     assert.equal(counts.files + counts.missingFiles, 3);
-    assert.match(stderr, /leave out -backup, or .* backup fetch/);
+    assert.match(stderr, /leave out -backup, or .* has their contents/);
     assert.match(JSON.stringify(manifest.leftOut), /"filesInS3".*\/far\.txt/);
     const whole = everythingIn((await company.export(format, ['-backup', fetched])).files);
     assert.match(whole, /in the bucket/);

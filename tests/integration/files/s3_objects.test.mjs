@@ -111,7 +111,10 @@ describe('objects in S3', () => {
   test('a backup says that it has only descriptions, and its export where the objects are', async () => {
     const path = join(cluster.dir, 'backup');
     const folder = join(cluster.dir, 'exported');
-    assert.match((await run(['backup', 'save', path])).stdout, /files in S3 4 \(1\.2 MiB\), descriptions only/);
+    assert.match(
+      (await run(['backup', 'save', path, '-without-s3-files'])).stdout,
+      /files in S3 4 \(1\.2 MiB\), descriptions only/,
+    );
     assert.deepEqual(JSON.parse((await ctl(['backup', 'info', path, '-o', 'json'])).stdout).bucketFiles, {
       bucket: `${store.bucket}/`,
       fileCount: '4',

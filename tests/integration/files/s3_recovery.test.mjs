@@ -47,7 +47,7 @@ describe('recovery with files in S3', () => {
     }
     await until('a marker', () => store.markers.size > 0);
     const backup = join(original.dir, 'backup');
-    await run(original, ['backup', 'save', backup]);
+    await run(original, ['backup', 'save', backup, '-without-s3-files']);
     return { original, files, backup };
   }
 
@@ -149,7 +149,10 @@ describe('recovery with files in S3', () => {
     await node.process.event('objects_missing');
     assert.match((await run(restored, ['status'])).stdout, /130 files are MISSING/);
     assert.match((await download(node, files[0].fileId)).json.message, /missing from S3.*backup.*file verify/);
-    assert.match((await run(restored, ['backup', 'save', `${backup}2`])).stderr, /missing from S3 \(130\)/);
+    assert.match(
+      (await run(restored, ['backup', 'save', `${backup}2`, '-without-s3-files'])).stderr,
+      /missing from S3 \(130\)/,
+    );
     const { stderr } = await run(restored, ['file', 'own'], { code: 1 });
     assert.deepEqual(stderr.match(/(?<=is missing: chat-files\/).*/g), [...objects.keys()].sort());
     await restored.kill(0);

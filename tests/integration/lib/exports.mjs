@@ -95,9 +95,10 @@ export class Company {
     return join(this.target.dir, `out-${(this.count += 1)}`);
   }
 
-  async save() {
+  /** @param {string[]} flags */
+  async save(...flags) {
     const path = this.newPath();
-    await this.target.run(['backup', 'save', path]);
+    await this.target.run(['backup', 'save', path, ...flags]);
     return path;
   }
 

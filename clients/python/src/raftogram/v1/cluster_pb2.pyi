@@ -1250,7 +1250,7 @@ Global___BackupHeader: _TypeAlias = BackupHeader  # noqa: Y015
 
 @_typing.final
 class BucketFiles(_message.Message):
-    """Files in S3. A backup has only their descriptions."""
+    """Files in S3. The stream of Backup has only their descriptions, and BackupFiles has their contents."""
 
     DESCRIPTOR: _descriptor.Descriptor
 

@@ -168,7 +168,7 @@ class ClusterServicer(object):
 
     def Backup(self, request, context):
         """Streams a backup of the whole state at one log index. It covers everything that was acknowledged before the call.
-        The first chunk has the header. All `data` together make up the file of `raftogramctl backup save`. Fails with
+        The first chunk has the header. All `data` together make up the file of `backup save -without-s3-files`. Fails with
         BACKUP_RUNNING if the node is already streaming one.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)

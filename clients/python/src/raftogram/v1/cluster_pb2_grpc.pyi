@@ -57,7 +57,7 @@ class ClusterStub:
     """Lists the keys of the key-value store, in order."""
     Backup: _grpc.UnaryStreamMultiCallable[_cluster_pb2.BackupRequest, _cluster_pb2.BackupChunk]
     """Streams a backup of the whole state at one log index. It covers everything that was acknowledged before the call.
-    The first chunk has the header. All `data` together make up the file of `raftogramctl backup save`. Fails with
+    The first chunk has the header. All `data` together make up the file of `backup save -without-s3-files`. Fails with
     BACKUP_RUNNING if the node is already streaming one.
     """
     BackupFiles: _grpc.UnaryStreamMultiCallable[_cluster_pb2.BackupFilesRequest, _cluster_pb2.BackupFilesChunk]
@@ -144,7 +144,7 @@ class ClusterAsyncStub(ClusterStub):
     """Lists the keys of the key-value store, in order."""
     Backup: _aio.UnaryStreamMultiCallable[_cluster_pb2.BackupRequest, _cluster_pb2.BackupChunk]  # type: ignore[assignment]
     """Streams a backup of the whole state at one log index. It covers everything that was acknowledged before the call.
-    The first chunk has the header. All `data` together make up the file of `raftogramctl backup save`. Fails with
+    The first chunk has the header. All `data` together make up the file of `backup save -without-s3-files`. Fails with
     BACKUP_RUNNING if the node is already streaming one.
     """
     BackupFiles: _aio.UnaryStreamMultiCallable[_cluster_pb2.BackupFilesRequest, _cluster_pb2.BackupFilesChunk]  # type: ignore[assignment]
@@ -258,7 +258,7 @@ class ClusterServicer(metaclass=_abc_1.ABCMeta):
         context: _ServicerContext,
     ) -> _typing.Union[_abc.Iterator[_cluster_pb2.BackupChunk], _abc.AsyncIterator[_cluster_pb2.BackupChunk]]:
         """Streams a backup of the whole state at one log index. It covers everything that was acknowledged before the call.
-        The first chunk has the header. All `data` together make up the file of `raftogramctl backup save`. Fails with
+        The first chunk has the header. All `data` together make up the file of `backup save -without-s3-files`. Fails with
         BACKUP_RUNNING if the node is already streaming one.
         """
 
