@@ -15,6 +15,7 @@
 #include "daemon/daemon_internal.h"
 #include "daemon/guard.h"
 #include "daemon/isolated.h"
+#include "daemon/series_guard.h"
 #include "provider/provider.h"
 #include "services/hooks/hooks.h"
 #include "storage/fs_dry_run.h"
@@ -256,6 +257,9 @@ int daemon_check_config(const struct config *config, char *error, size_t error_s
     int rc = daemon_check_isolation(config, error, error_size);
     if (rc == 0) {
         rc = check_files(config, error, error_size);
+    }
+    if (rc == 0) {
+        rc = series_guard_check(config, error, error_size);
     }
     if (rc == 0) {
         rc = check_bucket(config, "files.s3", &config->files.s3, error, error_size);

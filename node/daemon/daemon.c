@@ -12,6 +12,7 @@
 #include "daemon/daemon_internal.h"
 #include "daemon/digests.h"
 #include "daemon/isolated.h"
+#include "daemon/series_guard.h"
 #include "daemon/start_watch.h"
 #include "driver/jobs/job_runner.h"
 #include "fetch/fetch.h"
@@ -119,6 +120,10 @@ static int create_node(struct daemon *daemon, char *error, size_t error_size)
     if (digest != 0) {
         store_u64(options.new_cluster_id + NODE_DIGEST_OFFSET, digest);
         cluster_id_mark_restored(options.new_cluster_id, (uint64_t)clock_wall_ms(clock_system()));
+    } else if (node_is_fresh(daemon->boot.wal, daemon->boot.chat)) {
+        start_watch_step("backups.dir");
+        options.refuses_bootstrap = series_guard_applies(config);
+        start_watch_step("cluster.data_dir");
     }
     char reason[256] = "";
     int rc = node_create(&options, &daemon->node, reason, sizeof(reason));
@@ -487,7 +492,11 @@ static int open_modules(struct daemon *daemon, char *error, size_t error_size)
     store_lmdb_kind_init(&daemon->store, config->limits.store_size_bytes);
     store_lmdb_install_fault_handler();
     budget_init(&daemon->memory, config->limits.memory_bytes);
-    int rc = open_tls(daemon, error, error_size);
+    start_watch_step("cluster.data_dir and backups.dir");
+    int rc = series_guard_check(config, error, error_size);
+    if (rc == 0) {
+        rc = open_tls(daemon, error, error_size);
+    }
     if (rc == 0) {
         start_watch_step("the files of auth, and audit.file");
         rc = daemon_open_guard(daemon, error, error_size);
@@ -725,7 +734,8 @@ static uint64_t turn_node(void *context)
     notice_removal(daemon);
     wipe_guard_note_bootstrap(&daemon->wipe_guard, daemon->node);
     notice_damage(daemon, now_ns); /* first, because a damaged row may be what ended the node */
-    if (node_fatal(daemon->node) != NULL || daemon_finds_accounts_late(daemon)) {
+    if (node_fatal(daemon->node) != NULL || node_has_refused_bootstrap(daemon->node) ||
+        daemon_finds_accounts_late(daemon)) {
         node_fail_all(
             daemon->node); /* else frontends that are being stopped would wait indefinitely */
         atomic_store(&daemon->is_node_over, true);
@@ -774,6 +784,9 @@ static int find_failure(struct daemon *daemon, uint64_t now_ns, char *error, siz
     if (atomic_load(&daemon->is_node_over)) {
         if (atomic_load(&daemon->has_late_accounts)) {
             return daemon_check_auth_mode(daemon, daemon->config, error, error_size);
+        }
+        if (node_has_refused_bootstrap(daemon->node)) {
+            return series_guard_explain(daemon->config, error, error_size);
         }
         if (node_is_superseded(daemon->node)) {
             daemon_begin_again(daemon); /* returns only if it cannot */

@@ -159,6 +159,7 @@ static int create_core(struct node *node, char *error, size_t error_size)
         .config = node->config,
         .incarnation = state->incarnation,
         .is_fresh = node_is_fresh(node->wal, node->chat),
+        .refuses_founding = node->options.refuses_bootstrap,
         .is_eligible = true,
         .now_ns = node->now_ns,
     };

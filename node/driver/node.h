@@ -214,6 +214,7 @@ struct node_options {
     /* This node joins a cluster, or joined it once: `members` has only itself, and founds nothing.
      */
     bool is_joining;
+    bool refuses_bootstrap;      /* see node_has_refused_bootstrap() */
     const char *const *contacts; /* raft_addrs to ask who the members are; must outlive the node */
     size_t contact_count;
     uint64_t election_timeout_ns;
@@ -285,6 +286,8 @@ bool node_is_superseded(const struct node *node);
 /* True once this process has applied the first entry of a cluster that began without a backup, and
  * with this data_dir as a founder. The node's thread. */
 bool node_has_bootstrapped_empty(const struct node *node);
+/* All voters have been seen empty, and only `refuses_bootstrap` keeps them from a new cluster. */
+bool node_has_refused_bootstrap(const struct node *node);
 
 /* Checks that the log holds every entry after durable_applied and agrees with the store.
  * Errors: ERR_CORRUPT (they do not fit together; `error` gets one line). */

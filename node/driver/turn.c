@@ -300,9 +300,16 @@ static void say_who_is_missing(struct node *node)
     } else if (missing.size > 0) {
         log_info("node", "waiting for all nodes to bootstrap or join the cluster",
                  LOG_STR("event", "waiting_for_nodes"), LOG_STR("missing", buf_text(&missing)));
+    } else {
+        node->turns.has_refused_bootstrap = node->options.refuses_bootstrap;
     }
     buf_finish(&missing);
     buf_finish(&begun);
+}
+
+bool node_has_refused_bootstrap(const struct node *node)
+{
+    return node->turns.has_refused_bootstrap;
 }
 
 static void follow_leader(struct node *node)

@@ -12,6 +12,7 @@ struct node_turns {
     struct raft_change *change_scratch;
     size_t change_capacity;
     uint64_t missing_log_ns; /* time of the next such line */
+    bool has_refused_bootstrap;
 };
 
 void node_turns_finish(struct node *node);

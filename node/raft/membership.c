@@ -176,7 +176,8 @@ bool raft_membership_is_removed(const struct raft *raft)
 
 bool raft_membership_can_found(const struct raft *raft)
 {
-    if (!raft->is_fresh || raft->last_index != raft->origin || raft->founders == 0) {
+    if (!raft->is_fresh || raft->last_index != raft->origin || raft->founders == 0 ||
+        raft->refuses_founding) {
         return false;
     }
     RAFT_FOR_EACH (i, raft->founders) {

@@ -55,6 +55,7 @@ static void init_durable(struct raft *raft, const struct raft_options *o)
     raft->config = o->config;
     raft->origin = o->config.is_founded ? 0 : o->applied_index;
     raft->is_fresh = o->is_fresh && o->last_index == raft->origin;
+    raft->refuses_founding = o->refuses_founding;
     for (size_t i = 0; i < o->change_count; i++) {
         raft_membership_append(raft, o->change_indexes[i], &o->changes[i]);
     }

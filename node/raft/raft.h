@@ -399,7 +399,8 @@ struct raft_options {
      * so that a restart before the founding changes nothing): may take part in founding a cluster.
      */
     bool is_fresh;
-    bool is_eligible;                         /* may campaign */
+    bool refuses_founding; /* which is unanimous, so nobody founds; it still joins a cluster */
+    bool is_eligible;      /* may campaign */
     uint8_t new_cluster_id[CLUSTER_ID_BYTES]; /* used if this node founds the cluster */
     uint64_t now_ns;
 };

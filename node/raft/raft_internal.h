@@ -105,6 +105,7 @@ struct raft {
     uint64_t own_before;
     uint32_t unsealed; /* a bit per member whose ADMIT was committed once, not yet twice */
     bool is_fresh;
+    bool refuses_founding;
     raft_index origin; /* GENESIS is the entry behind it; 0 once the cluster was founded before */
 
     /* Elections. */

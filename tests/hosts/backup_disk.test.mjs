@@ -75,12 +75,13 @@ network.step(
     await shell.type(await download(host, install));
     assert.notEqual(await shell.type('id -u raftogram'), oldUser);
     await mountDisk(); // with a reboot, which starts the service
-    await shell.type(`sudo chown -R raftogram: ${BACKUPS}; sudo systemctl restart raftogram`);
-    await host.event('backup_stored');
+    await shell.type(`sudo chown -R raftogram: ${BACKUPS}`);
+    assert.match(
+      await host.asRoot(`runuser -u raftogram -- raftogram -config ${CONFIG}`, { code: 1 }),
+      /does not bootstrap/,
+    );
 
-    await shell.type(restore('Restoring a backup file')[0]);
-    assert.match(await host.asRoot(fetchAndStart, { code: 2 }), new RegExp(`-cluster: .*${oldSeries} \\(newest`));
-    await host.asRoot(fetchAndStart.with('raftogramctl backup', `raftogramctl -cluster ${oldSeries} backup`));
+    await host.asRoot(fetchAndStart);
     assert.match(
       await shell.type(logIn.with('-ca system', '-ca ~/cluster/ca.pem'), { input: PASSWORD }),
       /backup \d+-/,

@@ -91,4 +91,16 @@ describe('as root', needs(runs(...ROOT_RUNS, 'true'), 'not as root'), () => {
       /warning: the restored data belongs to root/,
     );
   });
+
+  test('an empty node does not bootstrap beside backups that belong to another user', () => {
+    copyNode('moved');
+    shell(`chown -R 0:0 moved/backups; chmod 700 moved/backups; cp ${DAEMON} moved/daemon`);
+    assert.throws(
+      () =>
+        shell(
+          `timeout 30 setpriv --reuid ${SERVICE} --regid ${SERVICE} --clear-groups moved/daemon -config moved.yaml`,
+        ),
+      /cannot be read and may have backups/,
+    );
+  });
 });

@@ -124,16 +124,9 @@ test('with a key', needs(runs('age', '--version'), 'age is missing; ./do setup i
 
 test('prune -before fails while the series from before a restore is left, and asks before it ends that', async (t) => {
   const [cluster, node] = await create(t);
-  const [other] = await create(
-    t,
-    {},
-    {
-      prepare: (each) => {
-        each.backups = node.backups;
-      },
-    },
-  );
+  const [other, otherNode] = await create(t);
   await other.kill(0);
+  cpSync(otherNode.backups, node.backups, { recursive: true });
   const [former, file] = [await seriesOf(node), join(cluster.dir, 'fetched')];
   await offline(node, ['fetch', await change(cluster, node), file]);
   await cluster.stopNode(0);

@@ -89,6 +89,7 @@ test('a wiped sole voter from init stops, stays stopped, and is restored from it
   await cluster.ready(replica);
 
   await empty(voter);
+  rmSync(join(folder(voter), 'backups'), { recursive: true, force: true }); // with them, it would not bootstrap
   cluster.run(voter);
   await assertStops(voter);
   await replica.process.stop();

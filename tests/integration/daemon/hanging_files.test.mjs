@@ -29,12 +29,11 @@ describe('files that hang', { concurrency: true }, () => {
 
   // Without -f, strace sees only the main thread. On a mount that hangs, even access() blocks.
   test(
-    'the thread that starts and stops the node never touches backups.dir',
+    'the thread that starts and stops a node with data never touches backups.dir',
     needs(runs('strace', '-DD', '-qq', 'true'), 'no strace'),
     async (t) => {
-      const cluster = await Cluster.create({ size: 1 });
-      t.after(() => cluster.destroy());
-      const [node] = cluster.nodes;
+      const [cluster, node] = await start(t);
+      await cluster.stopNode(0);
       const dir = join(cluster.dir, 'second-disk');
       const trace = join(cluster.dir, 'trace');
       node.wrapper = ['strace', '-DD', '-qq', '-e', 'trace=%file,exit_group', '-o', trace];

@@ -1,0 +1,19 @@
+/* Keeps an empty node from bootstrapping a cluster while its backups.dir has a series of backups.
+ *
+ * The data was probably lost, and a new cluster would serve an empty chat in its place. The node
+ * still joins a cluster that lives, and a restored node bootstraps as always. */
+#ifndef RAFTOGRAM_DAEMON_SERIES_GUARD_H
+#define RAFTOGRAM_DAEMON_SERIES_GUARD_H
+
+#include "config/config.h"
+
+/* Reads backups.dir. True also if that is forbidden. False for a node with cluster.join, which
+ * never bootstraps. */
+bool series_guard_applies(const struct config *config);
+/* Writes what to do into `error`. Returns ERR_EXISTS. */
+int series_guard_explain(const struct config *config, char *error, size_t error_size);
+/* For the time before the data_dir is opened, so that it stays empty for -restore. Only a sole
+ * voter knows then that it would bootstrap, and others get a warning. Errors: ERR_EXISTS. */
+int series_guard_check(const struct config *config, char *error, size_t error_size);
+
+#endif
