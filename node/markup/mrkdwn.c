@@ -148,7 +148,8 @@ static const char *take_joiner(struct span span, const char *at, struct buf *out
 /* ---- <target|label> ---- */
 
 /* Code has no links, and shows what was typed there: the label. */
-static void append_link(struct span span, struct bytes target, struct bytes label, struct buf *out)
+static void append_link(struct span span, const char *scheme, struct bytes target,
+                        struct bytes label, struct buf *out)
 {
     if (span.is_code) {
         mrkdwn_unescape(label.size > 0 ? label : target, out);
@@ -156,6 +157,7 @@ static void append_link(struct span span, struct bytes target, struct bytes labe
     }
     struct buf url = {0};
     size_t start = out->size;
+    buf_append_text(&url, scheme);
     mrkdwn_unescape(target, &url);
     if (!bytes_equal(target, label)) {
         append_plain(span, label, out);
@@ -163,6 +165,25 @@ static void append_link(struct span span, struct bytes target, struct bytes labe
     markup_link(start, buf_bytes(&url), "", out);
     out->failed |= buf_failed(&url);
     buf_finish(&url);
+}
+
+/* As in <www.example.org> and <example.org/menu|the menu>, but not <notes.txt> or <1.5|2>.
+ * SCHEMELESS in web/blocks/texts.js is the same rule. */
+static bool is_schemeless_link(const char *at, const char *end, bool has_label)
+{
+    const char *host_end = at;
+    while (host_end < end &&
+           (isalnum((unsigned char)*host_end) || is_one_of(host_end, end, ".-"))) {
+        host_end++;
+    }
+    const char *suffix = host_end;
+    while (suffix > at && isalpha((unsigned char)suffix[-1])) {
+        suffix--;
+    }
+    const bool is_host = suffix - at >= 2 && suffix[-1] == '.' && host_end - suffix >= 2;
+    const bool is_whole = host_end == end || is_one_of(host_end, end, ":/?#");
+    return is_host && is_whole && find(at, end, " ") == end &&
+           (has_label || begins_with(at, end, "www."));
 }
 
 void mrkdwn_append_reference(const struct markup_dialect *dialect, char sign, struct bytes id,
@@ -228,9 +249,11 @@ static const char *take_reference(struct span span, const char *at, struct buf *
     } else if (*at == '@' || *at == '#') {
         mrkdwn_append_reference(span.dialect, *at, text_trim(bytes_of(at + 1, bar)), label, out);
     } else if (begins_with(at, bar, "mailto:")) {
-        append_link(span, text_trim(bytes_of(colon + 1, bar)), label, out);
+        append_link(span, "", text_trim(bytes_of(colon + 1, bar)), label, out);
     } else if (colon > at && begins_with(colon, bar, "://")) {
-        append_link(span, target, label, out);
+        append_link(span, "", target, label, out);
+    } else if (!span.is_code && is_schemeless_link(at, bar, label.size > 0)) {
+        append_link(span, "https://", target, label, out);
     } else {
         return NULL;
     }

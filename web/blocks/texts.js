@@ -22,9 +22,17 @@ import { ownId, textOf } from './json.js';
 /** @typedef {import('./inline.js').Piece} Piece */
 /** @typedef {import('./inline.js').Budget} Budget */
 
+// The start of a link's address without a scheme, as is_schemeless_link() in node/markup/mrkdwn.c takes it.
+const SCHEMELESS = String.raw`(?=www\.|[^\s<>|]+\|[^<>\n])[A-Za-z\d.-]+\.[A-Za-z]{2,}(?:[:/?#][^\s<>|]*)?[|>]`;
 // Marks within these mean nothing.
-const ATOM =
-  /(`[^`\n]+`|<(?:[@#!]|https?:|mailto:|tel:|[a-z]{1,20}:\/\/)[^<>\n]+>|(?<![a-z\d])https?:\/\/[^\s<>`]*[^\s<>`*_~.,;:!?])/gi;
+const ATOM = new RegExp(
+  String.raw`(\x60[^\x60\n]+\x60|<(?:[@#!]|https?:|mailto:|tel:|[a-z]{1,20}:\/\/|(?=${SCHEMELESS}))[^<>\n]+>|(?<![a-z\d])https?:\/\/[^\s<>\x60]*[^\s<>\x60*_~.,;:!?])`,
+  'gi',
+);
+const MARKDOWN_ATOM = new RegExp(
+  String.raw`\x60{3}[^]*?\x60{3}|\x60[^\x60\n]+\x60|<(@|#|!subteam\^|!(?=here|channel|everyone)|(?=https?:|${SCHEMELESS}))([^\s<>|]+)(?:\|([^<>\n]*))?>`,
+  'g',
+);
 const EMPHASIS =
   /(?<![A-Za-z\d/\\])(?:\*\*[^\s*][^*\n]*\*\*|\*[^\s*][^*\n]*\*|~[^\s~][^~\n]*~)(?![A-Za-z\d])|(?<![\p{L}\p{N}_/\\])_[^\s_](?:[^_\n]|(?<=[\p{L}\p{N}])_(?=[\p{L}\p{N}]))*_(?![\p{L}\p{N}_])/gu;
 const QUOTATION = /(^(?:>|&gt;){3}[^]*|(?:^(?:>|&gt;).*\n?)+)/m;
@@ -34,6 +42,9 @@ const TAGS = { '*': 'strong', _: 'em', '~': 's' };
 /** @type {(text: string, pattern: RegExp, budget: Budget, outside: (text: string) => Piece[], inside: (text: string) => Piece | Piece[]) => Piece[]} */
 const divided = (text, pattern, budget, outside, inside) =>
   drawEach([...text.split(pattern).entries()], budget, ([i, part]) => (i % 2 ? inside : outside)(part));
+
+/** @param {string} target of a link in angle brackets */
+const urlOf = (target) => unescaped(/^[a-z]+:/i.test(target) ? target : `https://${target}`);
 
 /** @type {(inner: string, budget: Budget) => Piece | Piece[]} */
 function bracketed(inner, budget) {
@@ -46,7 +57,7 @@ function bracketed(inner, budget) {
   if (word === '!date') return dateNodes({ timestamp: id, format, url, fallback: unescaped(label) });
   if (/^!(here|channel|everyone)$/.test(word)) return broadcast(word.slice(1));
   if (target[0] === '!') return wordNodes(label || `<${inner}>`, budget);
-  return linkNodes(unescaped(target), unescaped(label), (text) =>
+  return linkNodes(urlOf(target), unescaped(label), (text) =>
     emphasized(text.replaceAll('&', '&amp;'), budget, wordNodes),
   );
 }
@@ -120,16 +131,13 @@ export function markdownElement(source, budget, { isCut = false } = {}) {
     isEveryone: false,
   };
   const closing = isCut ? '\n```' : ''; // so that a reference in open code stays as it is
-  const text = (source + closing).replace(
-    /```[^]*?```|`[^`\n]+`|<(@|#|!subteam\^|!(?=here|channel|everyone)|(?=https?:))([^\s<>|]+)(?:\|([^<>\n]*))?>/g,
-    (whole, sign, id, label) => {
-      if (!sign) return label ? `[${label}](<${unescaped(id)}>)` : whole;
-      if (sign === '#') return `#${ownId(id)}`;
-      if (sign === '!') mentioned.isEveryone = true;
-      else mentioned[sign === '@' ? 'userIds' : 'groupIds'].push(ownId(id));
-      return `@${ownId(id)}`;
-    },
-  );
+  const text = (source + closing).replace(MARKDOWN_ATOM, (whole, sign, id, label) => {
+    if (!sign) return label ? `[${label}](<${urlOf(id)}>)` : whole;
+    if (sign === '#') return `#${ownId(id)}`;
+    if (sign === '!') mentioned.isEveryone = true;
+    else mentioned[sign === '@' ? 'userIds' : 'groupIds'].push(ownId(id));
+    return `@${ownId(id)}`;
+  });
   const element = paragraph(textNodes(text.slice(0, text.length - closing.length), tab.name, { mentioned, isCut }));
   budget.left -= element.getElementsByTagName('*').length;
   return element;

@@ -176,6 +176,9 @@ static void test_links_and_escapes_become_markup(void **state)
     assert_mrkdwn("<https://a/?b=1&amp;c=(2)|x &amp; y>", "[x & y](https://a/?b=1&c=(2))");
     assert_mrkdwn("*<http://a/b>* <http://a/*b*>", "**http://a/b** <http://a/*b*>");
     assert_mrkdwn("<http://a|[1] b>", "[[1] b](http://a)");
+    assert_mrkdwn("<www.a.org/menu|the menu> <a.org:81?b|c> <www.a.org>",
+                  "[the menu](https://www.a.org/menu) [c](https://a.org:81?b) https://www.a.org");
+    assert_mrkdwn("<a.txt> <on|off> <1.5|2> <a.org b|c>", "<a.txt> <on|off> <1.5|2> <a.org b|c>");
     assert_mrkdwn("<mailto:a@b.c|Ann> <ssh://a|b>", "Ann (a@b.c) b (ssh://a)");
     assert_mrkdwn("<!here> <!everyone> <@U1|ann> <#C1|ops> <!date^1^{date}|May 1>",
                   "@here @channel @ann #ops May 1");
