@@ -52,7 +52,9 @@ export class OfflineCopy {
     this.#images = new KeptImages(this.tails, this.vault, () => this.#changed());
     if (!this.#isValid) eraseCopy();
     else touchLease(login.sessionUserId, this.#clusterId, false);
-    this.restored = this.vault.get('state', '').then((kept) => Boolean(kept) && restore(parseState(kept.text)));
+    this.restored = this.vault
+      .get('state', '', { waits: true })
+      .then((kept) => Boolean(kept) && restore(parseState(kept.text)));
     this.tails.onChange = () => this.#changed();
     store.observe(() => this.#changed());
     watch(
@@ -95,7 +97,7 @@ export class OfflineCopy {
    */
   visit(channelId, onRead) {
     if (!memory.subject) return null;
-    const kept = Promise.all([this.tails.load(channelId), this.restored]).then(([tail]) => {
+    const kept = Promise.all([this.tails.load(channelId, { waits: true }), this.restored]).then(([tail]) => {
       if (tail) directory.noteMessages(channelId, allOf(tail));
       return tail;
     });

@@ -65,10 +65,10 @@ export class Tails {
     return this.#tails.get(channelId);
   }
 
-  /** @param {string} channelId */
-  async load(channelId) {
+  /** @type {(channelId: string, options?: {waits?: boolean}) => Promise<Tail | undefined>} `waits`: see the vault */
+  async load(channelId, options) {
     const drops = this.#drops;
-    const stored = this.get(channelId) ?? (await this.#vault.get('tail', channelId));
+    const stored = this.get(channelId) ?? (await this.#vault.get('tail', channelId, options));
     if (stored && drops === this.#drops && !this.get(channelId)) this.#tails.set(channelId, stored);
     return this.get(channelId);
   }

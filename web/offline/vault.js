@@ -1,5 +1,5 @@
 // The storage of the offline copy: encrypted rows in IndexedDB, under hashed names. No method rejects, and what is
-// missing, damaged or too slow reads as absent.
+// missing, damaged or too slow reads as absent, unless the caller waits.
 //
 // The key is stored beside the session (lease.js), so the encryption is no defense against somebody who has the device.
 // It makes erasure one synchronous step, even if a frozen tab writes rows back.
@@ -95,9 +95,10 @@ export class Vault {
   /**
    * @param {Kind} kind
    * @param {string} name
+   * @param {{waits?: boolean}} [options] `waits` for as long as the storage takes, which may be for ever
    */
-  get(kind, name) {
-    return this.#read(async (opened) => readRow(opened, await idOf(opened, kind, name)));
+  get(kind, name, options) {
+    return this.#read(async (opened) => readRow(opened, await idOf(opened, kind, name)), options);
   }
 
   /**
@@ -107,15 +108,18 @@ export class Vault {
    * @returns {Promise<any[] | undefined>}
    */
   others(kind, names) {
-    return this.#read(async (opened) => {
-      await this.#lastWrite;
-      const known = await Promise.all(names.map((name) => idOf(opened, kind, name)));
-      const ids = (await idsOf(opened, kind)).filter((id) => !known.includes(id));
-      const discard = async (/** @type {string} */ id) => {
-        await write(opened, (rows) => rows.delete(id));
-      };
-      return (await Promise.all(ids.map((id) => readRow(opened, id).catch(() => discard(id))))).filter(Boolean);
-    }, 10 * PATIENCE_MS);
+    return this.#read(
+      async (opened) => {
+        await this.#lastWrite;
+        const known = await Promise.all(names.map((name) => idOf(opened, kind, name)));
+        const ids = (await idsOf(opened, kind)).filter((id) => !known.includes(id));
+        const discard = async (/** @type {string} */ id) => {
+          await write(opened, (rows) => rows.delete(id));
+        };
+        return (await Promise.all(ids.map((id) => readRow(opened, id).catch(() => discard(id))))).filter(Boolean);
+      },
+      { patienceMs: 10 * PATIENCE_MS },
+    );
   }
 
   /**
@@ -169,12 +173,12 @@ export class Vault {
   }
 
   /**
-   * While one read is overdue, no other waits.
+   * While one read is overdue, the others give up at once, except with `waits`.
    * @param {(opened: Opened) => Promise<any>} read
    * @returns {Promise<any>}
    */
-  async #read(read, patienceMs = PATIENCE_MS) {
-    if (this.#lateReads > 0) return undefined;
+  async #read(read, { patienceMs = PATIENCE_MS, waits = false } = {}) {
+    if (this.#lateReads > 0 && !waits) return undefined;
     return new Promise((done) => {
       const reading = this.#use(read).catch(() => undefined);
       const timer = setTimeout(() => {
@@ -182,7 +186,7 @@ export class Vault {
         reading.then(() => {
           this.#lateReads -= 1;
         });
-        done(undefined);
+        if (!waits) done(undefined);
       }, patienceMs);
       reading.then((value) => {
         clearTimeout(timer);

@@ -27,10 +27,19 @@ function sabotage() {
       super(...given);
     }
   };
+  // Longer than any read of the vault waits for.
+  function slowly(begin) {
+    const late = {};
+    setTimeout(() => {
+      begin().onsuccess = ({ target: { result } }) => Object.assign(late, { result }).onsuccess();
+    }, 3500);
+    return late;
+  }
   const [{ open }, { put }] = [IDBFactory.prototype, IDBObjectStore.prototype];
   IDBFactory.prototype.open = function openOrFail(name, version) {
     const fault = name.includes('copy') && localStorage.fault;
     if (fault === 'denied') throw new DOMException('', 'SecurityError');
+    if (fault === 'slow') return slowly(() => open.call(this, name, version));
     return fault === 'hanging' ? {} : open.call(this, name, version);
   };
   IDBObjectStore.prototype.put = function putOrFail(...given) {
@@ -276,6 +285,17 @@ test('the copy ends after 30 days without a connection, and when the clock is se
     await erased();
     await set({ shiftMs: 0 }).then(connect).then(whole);
   }
+});
+
+test('a copy that is slow to read appears late', async () => {
+  await go('general');
+  await reload().then(current).then(whole);
+  await reload({ isOffline: 'yes', fault: 'slow' });
+  await see('#messages', /Rita Root.*hello/s);
+  await go('');
+  await see('#sidebar', 'unread');
+  await go('general');
+  await reload().then(current);
 });
 
 // open-webui#29538 and Dexie.js#1139: a page that waits for a hanging database, or fails with a closed one.
