@@ -79,7 +79,7 @@ import { commaList, t } from './languages/translate.js';
 
 export { memory, restore, store };
 
-const login = new Login({ onLock: () => lock(), onResume: () => resume() });
+const login = new Login({ onLock: () => lock(), onResume: () => resume(), unsentCount: () => outbox.unsentCount + actions.deferredCount });
 // Under a path prefix the page is behind a proxy, which is then its only way to the cluster. The client
 // recognises http.public_url by itself.
 const ownSocket = new URL('ws', window.location.href.replace(/^http/, 'ws'));
@@ -97,7 +97,7 @@ directory.start(client);
 organization.start(client);
 customEmoji.use = onDemand(() => import('./emoji/custom_emoji.js'), { isOptional: true });
 startAttachments(client);
-const accounts = new AccountControls({ client, login, unsentCount: () => outbox.unsentCount + actions.deferredCount, onProfileChange: () => people.renamed() });
+const accounts = new AccountControls({ client, login, onProfileChange: () => people.renamed() });
 const admin = new AdminControls({
   client, login, health, goTo, showList, showCluster: () => panel.open(), isMemberOf: (channelId) => channels.isListed(channelId),
 });

@@ -1,6 +1,5 @@
 // Connects the account dialog to the login, and asks for what the account lacks.
 import { AddressPrompt } from './address_prompt.js';
-import { confirmed } from '../lib/confirm.js';
 import { directory } from '../people/directory.js';
 import { CALL_OPTIONS } from '../lib/forms.js';
 import { mail } from '../mail/mail.js';
@@ -8,7 +7,6 @@ import { onDemand } from '../lib/on_demand.js';
 import { tabNotes } from './session.js';
 import { part } from '../lib/dom.js';
 import { followLanguage } from '../notifications/language.js';
-import { t, tn } from '../languages/translate.js';
 
 const withLanguageDialog = onDemand(() => import('../notifications/language_dialog.js'), {
   sheet: new URL('../lib/dialogs.css', import.meta.url),
@@ -22,7 +20,6 @@ const RELOAD_MS = 50000; // a node confirms the identity about once a minute
 export class AccountControls {
   #client;
   #login;
-  #unsentCount;
   #onProfileChange;
   #prompt = new AddressPrompt(() => this.showOwn(undefined, true));
   #loaded = { atMs: 0, roles: '' };
@@ -34,13 +31,11 @@ export class AccountControls {
    * @param {object} options
    * @param {import('../raftogram.js').Client} options.client
    * @param {import('./login.js').Login} options.login
-   * @param {() => number} options.unsentCount
    * @param {() => void} options.onProfileChange
    */
-  constructor({ client, login, unsentCount, onProfileChange }) {
+  constructor({ client, login, onProfileChange }) {
     this.#client = client;
     this.#login = login;
-    this.#unsentCount = unsentCount;
     this.#onProfileChange = onProfileChange;
     client.on('hello', () => {
       this.#loaded.atMs = 0;
@@ -104,7 +99,7 @@ export class AccountControls {
           isForAddress,
           typedAddress,
           onProfileChange: this.#onProfileChange,
-          onLogout: () => this.#logOut(),
+          onLogout: () => this.#login.logOut(),
           reloadAccount: () => this.#reloadAccount(),
         }),
       );
@@ -112,16 +107,5 @@ export class AccountControls {
       this.#login.show();
     }
     return Boolean(sessionUserId || subject);
-  }
-
-  async #logOut() {
-    const count = this.#unsentCount();
-    const text = tn(
-      '{count} message or change has not been sent, and will be discarded.',
-      '{count} messages or changes have not been sent, and will be discarded.',
-      count,
-    );
-    if (count === 0 || (await confirmed({ title: t('Log out?'), text, action: t('Discard and log out') })))
-      this.#login.logOut();
   }
 }

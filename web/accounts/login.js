@@ -4,7 +4,7 @@
 // an address or a cookie.
 import { forgetInvite, hasPendingLink, pendingInvite } from './invite_link.js';
 import { LoginScreen } from './login_screen.js';
-import { leaveSession, logOut } from './logout.js';
+import { leaveSession, logOut, mayDiscard } from './logout.js';
 import { memory } from '../lib/memory.js';
 import { reportObstacle } from '../lib/obstacle.js';
 import { onDemand } from '../lib/on_demand.js';
@@ -62,6 +62,7 @@ function rank(pattern, name) {
 export class Login {
   #onLock;
   #onResume;
+  #unsentCount;
   #client = null;
   #session = null; // the one that this page uses
   #isEnding = false; // the page is about to reload
@@ -72,7 +73,8 @@ export class Login {
   #renewal = null;
 
   // onLock(): the chat must not be readable until the next learn(), or onResume().
-  constructor({ onLock, onResume }) {
+  constructor({ onLock, onResume, unsentCount }) {
+    this.#unsentCount = unsentCount;
     this.#onLock = onLock;
     this.#onResume = onResume;
     const session = kept() ? null : loadSession();
@@ -156,6 +158,7 @@ export class Login {
     this.#onLock();
     this.#asked ??= this.#screen.ask({
       client: this.#client, reason: wanted.reason, tokenProblem, invite: pendingInvite(), currentUserId: this.#session?.userId ?? '',
+      mayLogIn: async (userId) => !this.#session || this.#session.userId === userId || mayDiscard(this.#unsentCount()),
     }).finally(() => { this.#asked = null; });
     const answer = await this.#asked;
     this.#screen.wait();
@@ -231,7 +234,7 @@ export class Login {
     how(this.#client, this.#session, detail);
   }
 
-  logOut() { this.#end(logOut); }
+  async logOut() { if (await mayDiscard(this.#unsentCount())) this.#end(logOut); }
 
   // What a node says of the user; for the event `identity` of the client.
   learn(identity) {

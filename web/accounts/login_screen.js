@@ -23,6 +23,7 @@ import { asSentence } from '../lib/errors.js';
  * @property {string} tokenProblem why http.token_url gave none
  * @property {Invite | null} invite
  * @property {string} currentUserId who is logged in while an invite is opened
+ * @property {(userId: string) => Promise<boolean>} mayLogIn asks, if that would erase what somebody has not sent
  */
 
 /** @type {Record<string, string>} */
@@ -345,7 +346,7 @@ export class LoginScreen {
    * @param {Question} question
    * @param {Invite} invite
    */
-  async #showInvite({ client, currentUserId }, invite) {
+  async #showInvite({ client, currentUserId, mayLogIn }, invite) {
     const { userId } = invite;
     const module = await withNote(imported(() => import('./sign_up.js'))).catch(() => null);
     const dismiss = () => {
@@ -367,7 +368,8 @@ export class LoginScreen {
           ? sentences(purpose, t('Continuing logs {username} out of this browser.', { username: currentUserId }))
           : purpose,
       ),
-      module?.inviteForm(client, invite, (result) => this.#loggedIn(result), sharedChoice()) ?? alert(NOT_LOADED),
+      module?.inviteForm(client, invite, { mayLogIn, onDone: (result) => this.#loggedIn(result) }, sharedChoice()) ??
+        alert(NOT_LOADED),
       make(
         'footer',
         {},

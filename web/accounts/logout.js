@@ -1,5 +1,6 @@
 // Ends the session in this browser. The document is reloaded, so nothing of the user stays in memory.
-import { t } from '../languages/translate.js';
+import { t, tn } from '../languages/translate.js';
+import { confirmed } from '../lib/confirm.js';
 import { explainRefusal } from '../lib/errors.js';
 import { memory } from '../lib/memory.js';
 import { ownRegistration } from '../lib/worker_registration.js';
@@ -15,18 +16,31 @@ import { hasDoubt } from '../store/attempts.js';
 /** @typedef {import('../raftogram.js').Client} Client */
 /** @typedef {import('./session.js').Session} Session */
 
-/** @param {string} [subject] whose data to erase; everybody's if absent. What is held stays. */
-async function erase(subject) {
-  const spared = isSharedComputer() ? [] : memory.heldSubjects;
-  memory.erase(subject, spared);
+/**
+ * @param {string} [subject] whose data to erase; everybody's if absent
+ * @param {(owner: string) => boolean} isKept whose drafts and unsent messages stay, unless the computer is shared
+ */
+async function erase(subject, isKept = (owner) => memory.isHeld(owner)) {
+  const isSpared = (owner = '') => owner !== '' && !isSharedComputer() && isKept(owner);
+  memory.erase(subject, isSpared);
   showBadge(0);
   tabNotes.set('erased', 'yes');
   window.history.replaceState(null, '', window.location.pathname); // the fragment names a channel
-  await Promise.all([OutboxStore.erase(subject, spared), forgetRegistration(), eraseShares(subject !== undefined)]); // the tab may be closed before it reloads
+  await Promise.all([OutboxStore.erase(subject, isSpared), forgetRegistration(), eraseShares(subject !== undefined)]); // the tab may be closed before it reloads
+}
+
+/** @param {number} count of the things that a logout would erase before they are sent */
+export async function mayDiscard(count) {
+  const text = tn(
+    '{count} message or change has not been sent, and will be discarded.',
+    '{count} messages or changes have not been sent, and will be discarded.',
+    count,
+  );
+  return count === 0 || confirmed({ title: t('Log out?'), text, action: t('Discard and log out') });
 }
 
 /**
- * The user logs out: revokes the session and erases all stored data.
+ * The user logs out: revokes the session and erases all stored data, except what other people have left unsent.
  * @param {Client} client
  * @param {Session} session
  * @param {Session} [next] the session of the account that takes over
@@ -36,9 +50,9 @@ export async function logOut(client, session, next) {
   eraseCopy();
   memory.release(session.userId);
   const revoked = revoke(client, session.token);
-  const erased = erase();
+  const erased = erase(undefined, (owner) => owner !== session.userId);
+  removeSession(session, 'LOGGED_OUT');
   if (next) saveSession(next);
-  else removeSession(session, 'LOGGED_OUT');
   await erased;
   const reason = await revoked;
   if (!next) tabNotes.set('ended', reason);
@@ -58,7 +72,7 @@ function hold(subject) {
 
 /**
  * A node or another tab has ended the session. After an expiry, or if the user has a new session already,
- * all is kept for that user. After a logout from elsewhere, only drafts and unsent messages are.
+ * all is kept for that user. After a logout from elsewhere, or somebody else's login, only drafts and unsent messages are.
  * @param {Client} client
  * @param {Session} session
  * @param {string} reason

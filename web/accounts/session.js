@@ -138,11 +138,13 @@ export function takeClosedLogin() {
 
 /** @param {(reason: string) => void} handler called when another tab may have changed the session */
 export function watchSession(handler) {
+  // A session that another has replaced without a logout, as by single sign-on, has ended like a revoked one.
+  const unstated = () => (loadSession() ? 'TOKEN_INVALID' : 'LOGGED_OUT');
   window.addEventListener('storage', ({ key, newValue }) => {
-    if (key === KEY || key === null) handler(parse(newValue)?.reason ?? 'LOGGED_OUT');
+    if (key === KEY || key === null) handler(parse(newValue)?.reason ?? unstated());
   });
   window.addEventListener('pageshow', ({ persisted }) => {
-    if (persisted) handler('LOGGED_OUT');
+    if (persisted) handler(unstated());
   });
   tabs().onmessage = ({ data: { isWanted, text, ended, reason = 'LOGGED_OUT' } }) => {
     const own = sharedText();

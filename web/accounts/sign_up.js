@@ -45,10 +45,12 @@ function suggestUserId(client, name, username) {
 /**
  * @param {Client} client
  * @param {import('./invite_link.js').Invite} invite
- * @param {(result: import('../raftogram.js').LoginResult) => void} onDone
+ * @param {object} handlers
+ * @param {(userId: string) => Promise<boolean>} handlers.mayLogIn is asked before the link is used up
+ * @param {(result: import('../raftogram.js').LoginResult) => void} handlers.onDone
  * @param {HTMLElement | null} choice stands above the button
  */
-export function inviteForm(client, { code, userId }, onDone, choice) {
+export function inviteForm(client, { code, userId }, { mayLogIn, onDone }, choice) {
   const name = input('invite-name', { name: 'name', autocomplete: 'name', dir: 'auto' });
   const username = newUsernameInput('invite-username', 'username');
   const password = passwordField('invite-password', t('Password'), 'new-password');
@@ -58,6 +60,7 @@ export function inviteForm(client, { code, userId }, onDone, choice) {
   suggestUserId(client, name, username);
   let isInDoubt = false; // a try whose response was lost may have used the link
   const action = async () => {
+    if (!(await mayLogIn(username.value))) return;
     const secondFactor = step.code;
     const params = { code, userId: username.value, password: password.control.value, displayName: name.value.trim() };
     const result = await step.call(client, 'Register', params).catch(async (error) => {

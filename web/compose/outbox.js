@@ -12,6 +12,7 @@ import { Status, isPassing, newClientMessageId } from '../raftogram.js';
 import { explainFileError } from '../files/file_words.js';
 import { explain, explainRefusal } from '../lib/errors.js';
 import { movedTo } from '../make_private/moves.js';
+import { Drafts } from './drafts.js';
 import { OutboxStore } from './outbox_store.js';
 import { SenderLease } from './sender_lease.js';
 import { wellFormed } from '../lib/text.js';
@@ -121,9 +122,13 @@ export class Outbox {
   // Messages that are sent without an action of the user.
   get waitingCount() { return this.unsentMessages.filter(({ state }) => state === 'sending').length; }
 
-  // Messages, and drafts with files, that would be lost with a logout.
+  // Messages and drafts that would be lost with a logout.
   get unsentCount() {
-    return this.#own.filter(({ state }) => state !== 'sent').length + new Set(this.files.drafts.map(({ record }) => `${record.thread} ${record.channelId}`)).size;
+    const texts = this.#memory.unfinishedChannelIds.flatMap((channelId) =>
+      Drafts.entriesIn(this.#memory, channelId).filter(({ text }) => text.trim()).map((entry) => ({ ...entry, channelId })));
+    const drafts = [...texts, ...this.files.drafts.map(({ record }) => record)];
+    const places = new Set(drafts.map(({ channelId, thread, edit }) => `${thread} ${edit?.sequence} ${channelId}`));
+    return this.#own.filter(({ state }) => state !== 'sent').length + places.size;
   }
 
   // Messages that would be lost with this page.

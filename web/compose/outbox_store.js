@@ -26,8 +26,7 @@ const databaseWith = (onClosed) => new Database({
 });
 
 // Calls each(row, rows) for every message and file, in one transaction.
-const visit = (each, { clears = false } = {}) => databaseWith().run('readwrite', async (rows) => {
-  if (clears) rows.clear();
+const visit = (each) => databaseWith().run('readwrite', async (rows) => {
   for (const row of await resultOf(rows.getAll(withoutPieces()))) each(row, rows);
 }).catch(() => {}); // forbidden: nothing was stored
 
@@ -49,14 +48,14 @@ export class OutboxStore {
     };
   }
 
-  // Removes the entries of one subject, or all, but not those of the subjects in `spared`.
-  static erase(subject, spared) {
+  // Removes the entries of one subject, or all, but not those of the subjects for whom `isSpared` is true.
+  static erase(subject, isSpared) {
     OutboxStore.isErased = true;
     return visit(({ clientMessageId, subject: owner, file }, rows) => {
-      if (spared.includes(owner) || (subject && owner !== subject)) return;
+      if (isSpared(owner) || (subject && owner !== subject)) return;
       if (file) rows.delete(piecesOf(file.id));
       rows.delete(clientMessageId);
-    }, { clears: !subject && spared.length === 0 });
+    });
   }
 
   // Fails the messages of a subject that would be sent, so that they wait for Retry. noteOf(clientMessageId) says why.

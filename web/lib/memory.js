@@ -188,7 +188,8 @@ globalThis.addEventListener('pagehide', leaveDrafts);
 
 const HELD = 'held'; // the subject was logged out from elsewhere, and has not logged in here since
 const prefixOf = (owner) => `@${encodeURIComponent(owner)}/`;
-const isHeld = (key, owners) => owners.some((owner) => key.startsWith(prefixOf(owner))) && (isUnfinished(nameOf(key)) || [HELD, 'attempts'].includes(nameOf(key)));
+const ownerOf = (key) => (key[0] === '@' ? decodeURIComponent(key.slice(1, key.indexOf('/'))) : '');
+const isUnsent = (name) => isUnfinished(name) || [HELD, 'attempts'].includes(name);
 
 export const memory = {
   // Who last logged in in this tab; '': no login. It is known before a node answers.
@@ -214,10 +215,8 @@ export const memory = {
     for (const key of keysIn('sessionStorage')) if (!IMPERSONAL.test(key)) writeKey('sessionStorage', key, undefined);
   },
 
-  // The subjects whose drafts and unsent messages wait for their next login.
-  get heldSubjects() {
-    return keysIn('localStorage').filter((key) => key[0] === '@' && nameOf(key) === HELD).map((key) => decodeURIComponent(key.slice(1, key.indexOf('/'))));
-  },
+  // Whether a subject's drafts and unsent messages wait for their next login.
+  isHeld(owner) { return readKey('localStorage', prefixOf(owner) + HELD, false); },
 
   hold(owner) {
     leaveDrafts();
@@ -226,13 +225,13 @@ export const memory = {
 
   release(owner) { writeKey('localStorage', prefixOf(owner) + HELD, undefined); },
 
-  // Erases the values of one subject, or everybody's, but not the drafts of those in `spared`.
-  erase(owner, spared) {
+  // Erases the values of one subject, or everybody's, but not the drafts of those for whom `isSpared` is true.
+  erase(owner, isSpared) {
     isErased = true;
     this.forgetTab();
     for (const key of keysIn('localStorage')) {
       const isMeant = owner ? key.startsWith(prefixOf(owner)) : !IMPERSONAL.test(key);
-      if (isMeant && !isHeld(key, spared)) writeKey('localStorage', key, undefined);
+      if (isMeant && !(isUnsent(nameOf(key)) && isSpared(ownerOf(key)))) writeKey('localStorage', key, undefined);
     }
   },
 

@@ -5,7 +5,7 @@ import { after, afterEach, before, test } from 'node:test';
 import { until } from '../../integration/lib/cluster.mjs';
 import { openAdmin } from '../lib/admin.mjs';
 import { findings } from '../lib/axe.mjs';
-import { WITHOUT_WORKER, assertNoComplaints, launch, say, visit } from '../lib/browser.mjs';
+import { WITHOUT_WORKER, assertNoComplaints, launch, say, shot, visit } from '../lib/browser.mjs';
 import { waitForText } from '../lib/people.mjs';
 import { startProxy } from '../lib/prefix_proxy.mjs';
 import { fromAccountMenu } from '../lib/sidebar.mjs';
@@ -273,9 +273,16 @@ test('after an expiry, the unsent text waits for its author and reaches nobody e
   await logIn(page, 'bob');
   await waitForText(page, 'private words');
   assert.deepEqual([await page.inputValue('#composer-text'), await page.locator('#outbox > li').count()], ['', 0]);
+  await fromAccountMenu(page, '#name-button');
+  await click(page, 'Log out');
+  await seeLogin(page, 'You have logged out');
+  await logIn(page, 'bob');
+  await seeName(page, /bob/i);
   await admin.call('SetDisabled', { userId: 'bob', isDisabled: true });
   await seeLogin(page, 'disabled');
   await logIn(page, 'finn');
+  await seeName(page, 'finn');
+  await page.goto(`${team.url}#general`);
   await page.locator('#messages > li', { hasText: 'unsent words' }).locator('[data-user=finn]').waitFor();
   assert.equal(await page.inputValue('#composer-text'), 'drafted words');
 });
@@ -310,6 +317,46 @@ test('after a logout from elsewhere, unsent messages wait for Retry by their aut
     .getByRole('button', { name: /^Retry/ })
     .click();
   await page.locator('#messages > li', { hasText: 'unsent words' }).getByText('words.txt').waitFor();
+});
+
+test('an invite for another account warns of what is unsent, before the link is used', async () => {
+  const page = await openAs(await team.register(await ownInvite(), 'carla'));
+  await leaveUnsent(page);
+  await page.setViewportSize({ width: 360, height: 640 });
+  await page.goto(`${team.url}#invite=${await ownInvite()}`);
+  await fill(page, 'Username', 'dora');
+  await fill(page, 'Password', PASSWORD);
+  await click(page, 'Create account');
+  await page.locator('#confirm-dialog', { hasText: '2 messages or changes have not been sent' }).waitFor();
+  await shot(page, 'invite-unsent');
+  await click(page, 'Cancel');
+  assert.match(await traces(page), /drafted words.*unsent words/);
+  await click(page, 'Create account');
+  await Promise.all([page.waitForEvent('load'), click(page, 'Discard and log out')]);
+  await seeName(page, 'dora');
+  assert.doesNotMatch(await traces(page), /(unsent|drafted) words/);
+});
+
+test('when another tab logs in as somebody else, what is unsent waits for its author', async () => {
+  const [lea, max] = [await team.register(await ownInvite(), 'lea'), await team.register(await ownInvite(), 'max')];
+  const page = await openAs(lea);
+  await leaveUnsent(page);
+  const other = await open('readyz', page);
+  // As the end of a single sign-on does.
+  const signOn = ({ session: { token, expiresUnixMs, user } }) =>
+    other.evaluate((session) => localStorage.setItem('raftogram.session', JSON.stringify(session)), {
+      token,
+      expiresUnixMs,
+      userId: user.userId,
+    });
+  await page.bringToFront();
+  await signOn(max);
+  await seeName(page, 'max');
+  await signOn(lea);
+  await seeName(page, 'lea');
+  await page.goto(`${team.url}#general`);
+  await page.locator('#outbox > li', { hasText: 'unsent words' }).waitFor();
+  assert.equal(await page.inputValue('#composer-text'), 'drafted words');
 });
 
 test('nothing unsent stays on a shared computer, or for an account that was disabled while the page was closed', async () => {

@@ -30,9 +30,10 @@ async function logIn(page) {
   return page;
 }
 
-async function logOut(page) {
+async function logOut(page, { hasDraft = false } = {}) {
   await page.dispatchEvent('#name-button', 'click');
   await page.getByRole('button', { name: 'Log out', exact: true }).click();
+  if (hasDraft) await page.getByRole('button', { name: 'Discard and log out' }).click();
   await page.locator('#login-username').waitFor();
 }
 
@@ -103,7 +104,7 @@ test('each path prefix has its own unsent text and notifications', { timeout: 24
         await waitForText(again, `unsent ${which}`);
         assert.equal(await box(again).inputValue(), 'a draft');
         await again.locator('#outbox li').waitFor({ state: 'detached' });
-        await logOut(again);
+        await logOut(again, { hasDraft: true });
         assert.doesNotMatch(await stored(again), /a draft|@ann/);
         await context.close();
       },

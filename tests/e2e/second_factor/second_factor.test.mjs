@@ -181,11 +181,13 @@ describe(
       }); // as in a hidden tab
       await reload('second_factor: everyone, ', true);
       await page.locator('#login-dialog', { hasText: 'Set up a second factor' }).waitFor();
+      await page.evaluate(async () => (await window.importApp()).memory.setDraftIn('general', 'unsent words', ''));
       await page.reload();
       await page
         .locator('#login-dialog', { hasText: 'Set up a second factor' })
         .getByRole('button', { name: 'Log out' })
         .click();
+      await page.getByRole('button', { name: 'Discard and log out' }).click();
       await logIn();
       await setUp('demanded', '#login-dialog');
       await page.locator('#my-name', { hasText: 'Ann Archer' }).waitFor();
