@@ -386,21 +386,21 @@ async function addressMessage(entry, text) {
 function placeOfEntry({ channelId, inThread, targetSequence }) { return { channelId, thread: inThread ? targetSequence : 0 }; }
 
 // Returns whether the edit was accepted.
-function edit({ text, targetSequence, original, replaces }) {
+function edit({ text, targetSequence, original, replaces, keepsEarlier }) {
   if (attention.holdsBack(text, () => composer.submit(), original)) return false;
-  change({ kind: 'EDIT', text, targetSequence, replaces });
+  change({ kind: 'EDIT', text, targetSequence, replaces, keepsEarlier });
   attention.warn(text, true);
   return true;
 }
 
 // Sends an edit, a deletion or a reaction.
-function change({ kind, text, targetSequence, replaces }) {
+function change({ kind, text, targetSequence, replaces, keepsEarlier }) {
   if (!person.name) {
-    person.ask(() => change({ kind, text, targetSequence, replaces }));
+    person.ask(() => change({ kind, text, targetSequence, replaces, keepsEarlier }));
     return;
   }
   byId('change-error').hidden = true;
-  outbox.add({ channelId: timeline.channelId, authorId: person.name, kind, text, targetSequence, replaces });
+  outbox.add({ channelId: timeline.channelId, authorId: person.name, kind, text, targetSequence, replaces, keepsEarlier });
 }
 
 // Reports it above the messages, because the user may be far from the outbox.

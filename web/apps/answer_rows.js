@@ -4,6 +4,8 @@ import { t } from '../languages/translate.js';
 import { icon, make, setText } from '../lib/dom.js';
 import { button } from '../lib/forms.js';
 import { memory } from '../lib/memory.js';
+import { excerptText } from '../markup/excerpt.js';
+import { messageExcerpt } from '../messages/excerpts.js';
 import { dayAndTime, fillMessage, messageElement } from '../messages/message_view.js';
 import { nameText } from '../people/names.js';
 import { cut } from '../lib/text.js';
@@ -65,17 +67,7 @@ export class AnswerRows {
     const unixMs = Number(message.timestampUnixMs);
     const element = this.#elements.get(answer) ?? this.#createAnswer(answer);
     const view = story.of(message);
-    fillMessage(element, {
-      view,
-      place: { channelId, shownIn },
-      isOwn: false,
-      may: null,
-      me: memory.subject,
-      quote: null,
-      threadLink: '',
-      isErased: false,
-      flags: '',
-    });
+    fillMessage(element, { view, place: { channelId, shownIn }, me: memory.subject });
     setText(element.querySelector('time'), dayAndTime(unixMs)); // no line for a day precedes it
     const interaction = this.#interactions.all.find(
       ({ stored }) => stored?.channelId === channelId && stored.sequence === cause,
@@ -86,7 +78,7 @@ export class AnswerRows {
       thread: Number(message.aboutThreadSequence ?? interaction?.thread ?? 0),
       words: t('{name}, only visible to you: {text}', {
         name: nameText(message.authorId),
-        text: view.message.text ?? '',
+        text: excerptText(messageExcerpt(view, Infinity)),
       }),
     };
   }

@@ -4,22 +4,19 @@ import { icon, make } from '../lib/dom.js';
 import { button } from '../lib/forms.js';
 import { hitElement } from '../search/search_hit.js';
 import { excerptNodes } from '../markup/excerpt.js';
-import { excerptOf } from '../messages/excerpts.js';
-import { plainName } from '../files/file_words.js';
+import { currentOf } from '../messages/content.js';
+import { messageExcerpt } from '../messages/excerpts.js';
 
 export const GONE = t('This message is no longer available.');
 
 /** @param {import('./lists.js').Item['root']} root */
 function titleOf(root) {
-  const runs = excerptOf(root?.text || plainName(root?.message.files?.[0]?.name ?? ''), {
-    mentioned: root?.message.mentioned,
-    isLiteral: !root?.text,
-  });
+  const runs = root ? messageExcerpt({ message: currentOf(root) }) : [{ text: GONE }];
   return make(
     'span',
     { class: 'item-title' },
     icon('thread', t('Thread:')),
-    make('span', { dir: 'auto' }, ...(root ? excerptNodes(runs) : [GONE])),
+    make('span', { dir: 'auto' }, ...excerptNodes(runs)),
   );
 }
 

@@ -5,8 +5,8 @@ import { dayAndTime } from '../messages/message_view.js';
 import { newId } from './app_dialog.js';
 import { imageElement } from './images.js';
 import { dateOf, drawEach, imageLink, linkNodes, unescaped, wordNodes } from './inline.js';
-import { isObject, objectsOf, rowOf, stringOf, textOf } from './json.js';
-import { chartElement, richNodes, tableElement } from './rich_text.js';
+import { isObject, objectsOf, parseObject, rowOf, stringOf, textOf } from './json.js';
+import { chartElement, hasUnknownPart, richNodes, tableElement } from './rich_text.js';
 import { planElement, taskElement } from './tasks.js';
 import { markdownElement, mrkdwnNodes, objectNodes, paragraph } from './texts.js';
 
@@ -200,6 +200,29 @@ const BLOCKS = {
 /** @type {Drawer} */
 export const blockElement = (block, context) => (rowOf(BLOCKS, block.type) ?? unknown)(block, context);
 
+/** @type {(blocks: unknown) => boolean} */
+const hasUnknown = (blocks) =>
+  objectsOf(blocks).some((block) => {
+    if (block.type === 'rich_text') return hasUnknownPart(block);
+    return !rowOf(BLOCKS, block.type) || hasUnknown(block.type === 'carousel' ? block.elements : block.child_blocks);
+  });
+
+/**
+ * What to draw of a message's layout; null if that is only its text. Beside blocks, the text is for notifications,
+ * unless it has to stand in for an unknown one.
+ * @param {string} [layout]
+ * @returns {{blocks: Json[], attachments: Json[]} | null}
+ */
+export function drawnLayout(layout) {
+  const root = parseObject(layout);
+  const [blocks, attachments, text] = [objectsOf(root.blocks), objectsOf(root.attachments), stringOf(root.text)];
+  if (blocks.length + attachments.length === 0) return null;
+  const isSaid = blocks.some((block) => textOf(block.text) === text);
+  if (text && !isSaid && (blocks.length === 0 || hasUnknown(blocks)))
+    blocks.unshift({ type: 'section', text: { type: root.mrkdwn === false ? 'plain_text' : 'mrkdwn', text } });
+  return { blocks, attachments };
+}
+
 /** @type {Drawer} Only its link is served. */
 const legacyAction = (action, context) =>
   action.url ? paragraph(linkNodes(action.url, textOf(action.text))) : unusable(action, context);
@@ -246,7 +269,8 @@ export function attachmentElement(attachment, context) {
         )
       : null,
   );
-  if (!body.hasChildNodes() && !attachment.pretext) body.append(marked(attachment.fallback) ?? '');
+  const isEmpty = !body.hasChildNodes() && !attachment.pretext;
+  if (isEmpty || hasUnknown(attachment.blocks)) body.append(marked(attachment.fallback) ?? '');
   const hex = /^#?((?:[\da-f]{3}){1,2})$/i.exec(stringOf(attachment.color))?.[1];
   body.style.borderColor = hex ? `#${hex}` : (rowOf(COLORS, attachment.color) ?? '');
   return make('div', { class: 'block-stack' }, marked(attachment.pretext), body);

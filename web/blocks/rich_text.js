@@ -69,7 +69,15 @@ const PARTS = {
 
 /** @type {(block: Json, budget: Budget) => Piece[]} */
 export const richNodes = ({ elements }, budget) =>
-  drawEach(objectsOf(elements), budget, (part) => rowOf(PARTS, part.type)?.(part, budget) ?? []);
+  drawEach(objectsOf(elements), budget, (part) => (rowOf(PARTS, part.type) ?? PARTS.rich_text_section)(part, budget));
+
+/** @type {(json: Json) => boolean} Whether some of a rich text may not be drawn. */
+export const hasUnknownPart = ({ elements }) =>
+  objectsOf(elements).some((element) =>
+    rowOf(PARTS, element.type)
+      ? hasUnknownPart(element)
+      : !rowOf(LEAVES, element.type) && !element.text && !element.url,
+  );
 
 /** @type {(block: Json, budget: Budget) => HTMLElement} */
 export function tableElement(block, budget) {

@@ -19,6 +19,8 @@ import { toTyped, withEmoji } from '../markup/typed.js';
 import { isInFence } from '../writing/lines.js';
 import { outgoing } from '../writing/marks.js';
 import { assistWriting } from '../writing/writing.js';
+import { pollIn } from '../polls/polls.js';
+import { withNewOptions } from '../polls/typed_poll.js';
 import { withPending } from '../messages/pending_changes.js';
 import { tab } from '../store/state.js';
 import { byteLength } from '../lib/text.js';
@@ -35,7 +37,7 @@ export class Composer {
   #files;
   #maySend; // (text, again) => whether nothing needs to be asked first
   #onSend; // ({channelId, text, targetSequence, files}) => whether it was accepted
-  #onEdit; // ({channelId, text, targetSequence, original, replaces}) => whether it was accepted
+  #onEdit; // ({channelId, text, targetSequence, original, replaces, keepsEarlier}) => whether it was accepted
   #onDraft;
   #timeline;
   #form = byId('composer');
@@ -349,7 +351,9 @@ export class Composer {
     const { command, rest } = (!edit && commandIn(written)) || {};
     const isDirect = ['dm', 'msg'].includes(command?.name);
     const typed = isDirect ? rest.replace(/^\S+\s*/, '') : command?.run ? '' : written;
-    return { typed, text: outgoing(withEmoji(rest && command?.write ? command.write(rest) : typed), edit?.stored ?? edit?.original) };
+    const text = outgoing(withEmoji(rest && command?.write ? command.write(rest) : typed), edit?.stored ?? edit?.original);
+    const wasPoll = Boolean(edit && pollIn(edit.stored ?? edit.original));
+    return { typed, text: wasPoll ? withNewOptions(text) : text, wasPoll };
   }
 
   #submitEdit(written) {
@@ -358,8 +362,17 @@ export class Composer {
     const refusal = this.#commands.refusalOfEdit(written, original);
     this.#status.notify(refusal);
     if (refusal) return;
-    const { text } = this.#message();
-    if (written !== original.trimEnd() && (this.#asksIfOvertaken(edit, text) || !this.#onEdit({ channelId: this.#channelId, text, targetSequence: sequence, original, replaces: this.#present(sequence).version ?? edit.version }))) return;
+    const { text, wasPoll } = this.#message();
+    if (wasPoll && !pollIn(text) && edit.asText !== text) {
+      this.#status.ask(t('This is no longer a poll. A poll has 2 to 10 options, whose numbers stay in order.'), [t('Save as text'), () => {
+        edit.asText = text;
+        this.submit();
+      }]);
+      return;
+    }
+    // Only the earlier text shows that the votes still hold, and the new one has all of it.
+    const keepsEarlier = wasPoll && text.startsWith(`${this.#present(sequence).text}\n`);
+    if (written !== original.trimEnd() && (this.#asksIfOvertaken(edit, text) || !this.#onEdit({ channelId: this.#channelId, text, targetSequence: sequence, original, keepsEarlier, replaces: this.#present(sequence).version ?? edit.version }))) return;
     this.#drafts.dropEdit(sequence);
     this.#memory.announceSent({ owner: tab.name, ...this.place, text: edit.text, edit });
     this.#render();

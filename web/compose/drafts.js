@@ -2,7 +2,7 @@
 // for each thread. Every change is stored at once, so it survives another channel and a reload.
 
 /** @typedef {{sequence: number, authorId: string}} Target */
-/** @typedef {{sequence: number, text: string, original: string, hasFiles: boolean, stored?: string, seen?: string, version?: number}} Edit `stored` if that is not `original`; `seen`: a newer text that it may replace; `version`: the one that it was made for */
+/** @typedef {{sequence: number, text: string, original: string, hasFiles: boolean, stored?: string, seen?: string, version?: number, asText?: string}} Edit `stored` if that is not `original`; `seen`: a newer text that it may replace; `version`: the one that it was made for; `asText`: the text that may end a poll */
 /**
  * @typedef {object} Work
  * @property {string} clusterId in which the sequences are valid

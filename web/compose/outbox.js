@@ -183,7 +183,7 @@ export class Outbox {
 
   // Adds a message with `files`, the Uploads of its draft, which is that of `thread`. Returns false if the outbox is full.
   // The same reaction as one that still waits takes that one back.
-  add({ channelId, thread, authorId, kind, text, targetSequence = 0, files = [], inThread, alsoInChannel, sendUnixMs, replaces }) {
+  add({ channelId, thread, authorId, kind, text, targetSequence = 0, files = [], inThread, alsoInChannel, sendUnixMs, replaces, keepsEarlier }) {
     if (this.isFull) return false;
     const same = kind === 'REACTION' && this.entriesIn(channelId).findLast((other) => other.kind === kind && other.state === 'sending' &&
       other.authorId === authorId && other.targetSequence === targetSequence && other.text === text);
@@ -204,6 +204,7 @@ export class Outbox {
       followsFiles: !kind && this.#unsent.some((other) => other.channelId === channelId && (other.uploads || other.followsFiles)),
       undoes: same && !same.undoes ? same.clientMessageId : undefined,
       replaces, // the version of the message that an edit was made for
+      keepsEarlier,
       targetSequence, // of the message that it is about; 0: none
       inThread,
       alsoInChannel,
@@ -582,7 +583,7 @@ export class Outbox {
         this.#onChange();
         return true;
       }
-      const { sequence } = await this.#submit({ ...message, ...content }, signal);
+      const { sequence } = await this.#submit({ ...message, ...content }, signal, entry.keepsEarlier);
       entry.controller = null;
       if (undoes) this.#takeBack(entry, Number(sequence));
       else this.#stored(entry, Number(sequence));
@@ -610,9 +611,9 @@ export class Outbox {
 
   // The user edits only their own messages, and that destroys the earlier texts. The cluster refuses that until
   // the upgrade is finalized, and for what somebody else has sent in the user's name. The edit is then sent as a plain one.
-  async #submit(message, signal) {
+  async #submit(message, signal, keepsEarlier) {
     try {
-      return await this.#client.send(message.kind === 'EDIT' ? { ...message, erasesEarlier: true } : message, { signal });
+      return await this.#client.send(message.kind === 'EDIT' && !keepsEarlier ? { ...message, erasesEarlier: true } : message, { signal });
     } catch (error) {
       if (message.kind !== 'EDIT' || !['MEMBER_TOO_OLD', 'NOT_AUTHOR'].includes(error.reason)) throw error;
       return this.#client.send(message, { signal });

@@ -1,6 +1,6 @@
 // Reads the messages of a thread or of a range of days, with their current texts and reactions. It delivers all of them, or fails.
-import { payloadBytes } from '../raftogram.js';
 import { Story, isPlain } from '../lib/story.js';
+import { withText } from '../messages/content.js';
 import { t } from '../languages/translate.js';
 
 /** @typedef {import('../raftogram.js').StoredMessage} StoredMessage */
@@ -11,17 +11,6 @@ const CHARACTERS_MAX = 32 * 1024 * 1024;
 const CALLS_MAX = 2000;
 const PAGE = 1000; // the limit of ReadHistory, ReadThread and ReadReplies
 const RELATED_TARGETS_MAX = 100;
-
-const decoder = new TextDecoder('utf-8', { fatal: true });
-
-/** @param {StoredMessage} message */
-function withText(message) {
-  try {
-    return { ...message, text: decoder.decode(payloadBytes(message)), payload: undefined };
-  } catch {
-    return message;
-  }
-}
 
 const tooMuch = () => new Error(t('This is too much for one file. Choose fewer days, or ask an admin for an export.'));
 

@@ -9,6 +9,8 @@ import { describe, field, form } from '../lib/forms.js';
 import { dayOf, fileNameOf, markdownOf } from './markdown_file.js';
 import { catalog } from '../markup/emoji.js';
 import { bodyOf } from './message_body.js';
+import { excerptNodes } from '../markup/excerpt.js';
+import { forwardedExcerpts } from '../messages/link_previews.js';
 import { markdownUrl } from '../messages/message_links.js';
 import { mentionText, nameText } from '../people/names.js';
 import { authorOf } from '../lib/story.js';
@@ -92,6 +94,8 @@ async function withBodies(entries, context, signal) {
   let pauseAtMs = performance.now() + SLICE_MS;
   for (const entry of entries) {
     const { element, reactions } = bodyOf(entry, context);
+    for (const runs of directory.client ? await forwardedExcerpts(directory.client, entry.message.text) : [])
+      element.append(make('blockquote', {}, ...excerptNodes(runs)));
     // An app's blocks name people who are not among the message's mentions.
     const mentions = [...element.querySelectorAll('[data-mention]')];
     const idOf = (/** @type {Element} */ mention) => mention.getAttribute('data-mention') ?? '';

@@ -33,12 +33,11 @@ function stampOf(unixMs) {
 
 /** @type {(entry: Entry, heading: string, note: string, context: Context) => string[]} */
 function blocksOf({ message, body, reactions, editorId, isEdited, isDeleted }, heading, note, { nameOf, urlOf }) {
-  const { text, senderId, files = [] } = message;
+  const { senderId, files = [] } = message;
   const name = (/** @type {string} */ userId) => inline(nameOf(userId));
   const notes = [
     note,
     isDeleted && t('This message was deleted.'),
-    !isDeleted && text === undefined && !body && t('This message is not text.'),
     senderId && !isReminder(message) && t('Sent by {name}.', { name: name(senderId) }),
     isEdited && (editorId ? t('Edited by {name}.', { name: name(editorId) }) : t('Edited.')),
   ];

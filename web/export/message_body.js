@@ -1,13 +1,13 @@
 // Draws a message for a saved file, with the chat's own code. Polls, controls and images become what can be read of them.
-import { attachmentElement, blockElement } from '../blocks/blocks.js';
+import { attachmentElement, blockElement, drawnLayout } from '../blocks/blocks.js';
 import { lineOf, linkNodes } from '../blocks/inline.js';
-import { objectsOf, parseObject } from '../blocks/json.js';
+import { objectsOf } from '../blocks/json.js';
 import { make } from '../lib/dom.js';
 import { withTickets } from '../markup/tickets.js';
-import { aliasElement, mayHaveAlias } from '../messages/alias.js';
-import { readableText } from '../messages/excerpts.js';
+import { aliasElement } from '../messages/alias.js';
+import { contentIn } from '../messages/content.js';
 import { textNodes } from '../messages/message_view.js';
-import { NUMBERS, pollIn, tallyOf } from '../polls/polls.js';
+import { NUMBERS, tallyOf } from '../polls/polls.js';
 import { commaList, t, tn } from '../languages/translate.js';
 
 /** @typedef {import('../blocks/json.js').Json} Json */
@@ -28,17 +28,14 @@ function control(_, spec) {
   return label ? controlElement(label, spec.url) : make('span');
 }
 
-/** @type {(layout: Json, urlOf: (fragment: string) => string) => HTMLElement} */
-function layoutElement({ blocks, attachments, text }, urlOf) {
-  // Beside blocks, the text is only for notifications.
-  const shown =
-    objectsOf(blocks).length > 0 ? objectsOf(blocks) : [{ type: 'section', text: { type: 'mrkdwn', text } }];
+/** @type {(layout: Record<string, Json[]>, urlOf: (fragment: string) => string) => HTMLElement} */
+function layoutElement({ blocks, attachments }, urlOf) {
   const context = { budget: { left: ELEMENTS_MAX }, control };
   const element = make(
     'div',
     {},
-    ...shown.map((block) => blockElement(block, context)),
-    ...objectsOf(attachments).map((attachment) => attachmentElement(attachment, context)),
+    ...blocks.map((block) => blockElement(block, context)),
+    ...attachments.map((attachment) => attachmentElement(attachment, context)),
     context.budget.left < 0 ? make('p', {}, t('The rest is too long to show.')) : null,
   );
   for (const image of element.querySelectorAll('[data-file-id]'))
@@ -55,11 +52,9 @@ function layoutElement({ blocks, attachments, text }, urlOf) {
  */
 export function bodyOf(entry, { nameOf, urlOf }) {
   const { message } = entry;
-  const text = readableText(message, message.text ?? '');
-  const layout = parseObject(message.layout);
-  const isRich = objectsOf(layout.blocks).length + objectsOf(layout.attachments).length > 0;
-  const element = make('div', {}, mayHaveAlias(message) ? aliasElement({ layout: message.layout ?? '' }) : null);
-  const poll = !isRich && pollIn(text);
+  const { text, note, poll, buttons } = contentIn(message);
+  const layout = drawnLayout(message.layout);
+  const element = make('div', {}, aliasElement(message));
   let { reactions } = entry;
   if (poll) {
     const { voters, others, isOutdated } = tallyOf(poll.options.length, entry);
@@ -69,13 +64,18 @@ export function bodyOf(entry, { nameOf, urlOf }) {
       line.append(` · ${tn('{count} vote', '{count} votes', voters[i].length)}${names}`);
       return make('li', {}, line);
     });
-    element.append(textElement(poll.question, message), make('ul', {}, ...options));
+    element.append(
+      textElement(poll.question, message),
+      make('ul', {}, ...options),
+      make('p', {}, t('Several choices are allowed.')),
+    );
     if (isOutdated) element.append(t('Changed after people had voted'));
     reactions = others;
-  } else {
-    element.append(isRich ? layoutElement(layout, urlOf) : textElement(text, message));
+  } else if (layout) {
+    element.append(layoutElement(layout, urlOf));
+  } else if (!entry.isDeleted) {
+    element.append(note || textElement(text, message));
   }
-  if (!(isRich && message.layout?.includes('"type":"button"')))
-    element.append(make('div', {}, ...(message.buttons ?? []).map(({ label }) => controlElement(label))));
+  element.append(make('div', {}, ...buttons.map(({ label }) => controlElement(label))));
   return { element, reactions };
 }

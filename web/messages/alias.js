@@ -9,8 +9,9 @@ const NAME_MAX = 80; // code points
 /** @type {(message: {layout?: string}) => boolean} A first sieve: metadata may match too. */
 export const mayHaveAlias = ({ layout = '' }) => /"(username|icon_emoji)":"/.test(layout);
 
-/** @param {{layout: string}} message */
-export function aliasElement({ layout }) {
+/** @param {{layout?: string}} message Returns null if it has none. */
+export function aliasElement({ layout = '' }) {
+  if (!mayHaveAlias({ layout })) return null;
   const { username, icon_emoji: emoji } = JSON.parse(layout);
   const name = typeof username === 'string' ? [...withoutControls(username)].slice(0, NAME_MAX).join('').trim() : '';
   const code = typeof emoji === 'string' && /^:?([a-z0-9_+-]{1,62}):?$/.exec(emoji)?.[1];

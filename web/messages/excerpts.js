@@ -6,28 +6,11 @@ import { isReminder } from '../lib/story.js';
 import { shorten } from '../markup/excerpt.js';
 import { directory } from '../people/directory.js';
 import { mentionText, nameText } from '../people/names.js';
+import { contentIn } from './content.js';
 
 /** @typedef {import('../markup/excerpt.js').Run} Run */
 
 const LOOK_UPS_MAX = 16; // for one text that is not sent yet
-
-// As node/chat/scheduled/failures.c stores it. The node's texts put its words into the catalogs.
-const FAILURE =
-  /^(Your reminder|Your scheduled message)(?: to (#.+))? was not sent: (.+?)(?: \(`\w+`\))?\. (It is still among your scheduled messages\.)$/s;
-
-/** @param {{authorId?: string, senderId?: string, text?: string}} message The notice of a failure is stored like a reminder. */
-export const hasChosenTime = (message) => isReminder(message) && !FAILURE.test(message.text ?? '');
-
-/**
- * Returns a message's text, or a node's notice in the reader's language.
- * @type {(message: {authorId?: string, senderId?: string}, text: string) => string}
- */
-export function readableText(message, text) {
-  const [, what, channel, reason, rest] = (isReminder(message) && FAILURE.exec(text)) || [];
-  if (!what) return text;
-  const key = `${what}${channel ? ' to {channel}' : ''} was not sent: {reason}. ${rest}`; // not translated: a key
-  return t(key, { channel, reason: t(reason) }); // not translated: keys of the node's texts
-}
 
 /**
  * The one way to shorten a text. `isUnsent`: the cluster has not yet decided whom it mentions.
@@ -47,18 +30,28 @@ export function excerptOf(text, { isUnsent, ...options } = {}) {
 /** @type {(parts: any[]) => Run[]} */
 const runsIn = (parts) => parts.flat().map((part) => (typeof part === 'string' ? { text: part } : part));
 
+/** @type {(message: any, options?: import('../markup/excerpt.js').Options) => Run[]} Without its files and buttons. */
+export function wordsExcerpt(message, options) {
+  const { text, note } = contentIn(message);
+  return note ? [{ text: note }] : excerptOf(text, { ...options, mentioned: message.mentioned });
+}
+
+/** @param {Pick<import('../raftogram.js').StoredMessage, 'files' | 'buttons'>} message */
+const extrasOf = ({ files = [], buttons = [] }) =>
+  withoutControls([filesExcerpt(files), ...new Set(buttons.map(({ label }) => `[${label}]`))].join(' ').trim());
+
 /**
- * The beginning of a message's text, or else the names of its files. It also names anybody but the author who has sent
- * or edited it.
- * @type {(view: {message: any, editorId?: string}, length?: number) => Run[]}
+ * The beginning of a message's text. The names of its files and buttons follow if it has no text, or with `hasExtras`. It
+ * also names anybody but the author who has sent or edited it.
+ * @type {(view: {message: any, editorId?: string, isDeleted?: boolean}, length?: number, options?: {hasExtras?: boolean}) => Run[]}
  */
-export function messageExcerpt({ message, editorId }, length) {
-  const { text = message.payload ? t('data|a message that is not text') : '', files, mentioned, senderId } = message;
+export function messageExcerpt({ message, editorId, isDeleted }, length, { hasExtras = false } = {}) {
+  if (isDeleted) return [{ text: t('a deleted message') }];
+  const { senderId } = message;
   /** @type {any} */
-  let runs =
-    text === '' && files?.length > 0
-      ? [withoutControls(filesExcerpt(files))]
-      : excerptOf(readableText(message, text), { length, mentioned });
+  let runs = wordsExcerpt(message, { length });
+  const extras = runs.length === 0 || hasExtras ? extrasOf(message) : '';
+  if (extras) runs.push({ text: runs.length > 0 ? ` · ${extras}` : extras });
   if (editorId) runs = tParts('(edited by {name}) {text}', { name: nameText(editorId), text: runs }).flat();
   if (senderId && !isReminder(message))
     runs = tParts('(sent by {name}) {text}', { name: nameText(senderId), text: runs });
@@ -68,5 +61,5 @@ export function messageExcerpt({ message, editorId }, length) {
 /** @type {(quote: {view?: any, isGone?: boolean}) => Run[]} The same of a Quote of transcript.js. */
 export function quoteExcerpt({ view, isGone }) {
   if (!view) return [{ text: isGone ? t('a message that is no longer available') : t('an earlier message') }];
-  return view.isDeleted ? [{ text: t('a deleted message') }] : messageExcerpt(view);
+  return messageExcerpt(view);
 }

@@ -1,9 +1,10 @@
 // Reads the stored messages of one channel. A call is repeated for as long as that may help.
 // After close() no promise settles, so a caller never sees a response for a channel that the user has left.
-import { isPassing, payloadBytes } from '../raftogram.js';
+import { isPassing } from '../raftogram.js';
 import { outage } from '../lib/outage.js';
 import { hasRow, staysInThread } from '../lib/story.js';
 import { overrides } from '../store/overrides.js';
+import { withText } from './content.js';
 import { sleep } from '../client/timing.js';
 
 /** @typedef {import('../raftogram.js').StoredMessage} StoredMessage */
@@ -20,23 +21,8 @@ const SEEK_FIRST = 50; // the limit of the first of these calls
 const RELATED_TARGETS_MAX = 100; // in one call
 const RELATED_CALLS_MAX = 200; // for one page of rows
 
-const decoder = new TextDecoder('utf-8', { fatal: true });
-
 /** @returns {Promise<never>} */
 const never = () => new Promise(() => {});
-
-/**
- * Only ReadHistory has the option `encoding`.
- * @param {StoredMessage} message
- * @returns {StoredMessage}
- */
-function withText(message) {
-  try {
-    return { ...message, text: decoder.decode(payloadBytes(message)), payload: undefined };
-  } catch {
-    return message;
-  }
-}
 
 export class History {
   #client;

@@ -1,9 +1,7 @@
 // Previews of links to messages of this chat. The page reads the message as the user, so nothing is stored with the link.
 // A message that the user may not read has no preview, like one that is deleted or never existed.
 import { attachmentsElement, forgetHiddenFiles } from '../files/attachments.js';
-import { filesExcerpt } from '../files/file_words.js';
 import { isImage } from '../files/image_cache.js';
-import { withoutControls } from '../lib/bidi.js';
 import { promptly } from '../lib/connection.js';
 import { make } from '../lib/dom.js';
 import { excerptNodes } from '../markup/excerpt.js';
@@ -18,14 +16,15 @@ import { tab } from '../store/state.js';
 import { labelOf } from '../people/channel_names.js';
 import { directory } from '../people/directory.js';
 import { avatar, nameElement, nameText } from '../people/names.js';
+import { aliasElement, mayHaveAlias } from './alias.js';
 import { History } from './history.js';
 import { PREVIEWS_MAX, forwardQuery, keyOf, linkedPlaces, placeOfLink } from './message_links.js';
 import { placeOf } from './message_rows.js';
 import { messageExcerpt } from './excerpts.js';
-import { dayAndTime } from './message_view.js';
+import { dayAndTime, textNodes } from './message_view.js';
 import { t } from '../languages/translate.js';
 
-/** @typedef {{href: string, authorId: string, unixMs: number, label: string, words: import('../markup/excerpt.js').Run[], isReply: boolean, photos: StoredFile[]}} Card */
+/** @typedef {{href: string, authorId: string, unixMs: number, label: string, layout?: string, words: import('../markup/excerpt.js').Run[], isReply: boolean, photos: StoredFile[]}} Card */
 /** @typedef {import('../raftogram.js').StoredFile} StoredFile */
 /** @typedef {import('./message_links.js').LinkedPlace} LinkedPlace */
 /**
@@ -52,6 +51,9 @@ const NOTES = {
   waiting: t('This message is shown once you are connected.'),
 };
 
+/** @param {ReturnType<Story['of']>} view */
+const wordsOf = (view) => messageExcerpt(view, WORDS_MAX, { hasExtras: true });
+
 /**
  * A message as it reads now, or null.
  * @param {import('../raftogram.js').Client} client
@@ -68,26 +70,44 @@ export async function readLinked(client, { channelId, sequence }) {
 }
 
 /**
- * A reminder without a note is only a link, so that it keeps nothing of a message that is deleted. Resolves to the author
- * and the words of that message; to nothing for any other text, and if they cannot be read now.
- * @type {(client: import('../raftogram.js').Client, text: string) => Promise<Card['words'] | undefined>}
+ * The author and the words of a linked message; nothing if they cannot be read now.
+ * @type {(client: import('../raftogram.js').Client, place: LinkedPlace) => Promise<Card['words'] | undefined>}
  */
-export async function remindedExcerpt(client, text) {
-  const [, address, query] = ONLY_LINK.exec(text) ?? [];
-  const [place] = query === forwardQuery() ? placeOfLink(make('a', { href: address })) : [];
-  if (!place) return undefined;
+async function linkedExcerpt(client, place) {
   try {
     const view = await promptly(() => readLinked(client, place));
     if (view === undefined) return undefined;
     if (view !== null) {
       const { authorId = '', isFromHook } = view.message;
       if (!isFromHook && !directory.account(authorId)) await directory.load(authorId);
-      return [{ text: `${nameText(authorOf(view.message))}: ` }, ...messageExcerpt(view, WORDS_MAX)];
+      return [{ text: `${nameText(authorOf(view.message))}: ` }, ...wordsOf(view)];
     }
   } catch (error) {
     if (isTransient(error)) return undefined;
   }
   return [{ text: NOTES.unavailable }];
+}
+
+/**
+ * A reminder without a note is only a link, so that it keeps nothing of a message that is deleted. Resolves to the excerpt
+ * of that message, and to nothing for any other text.
+ * @type {(client: import('../raftogram.js').Client, text: string) => Promise<Card['words'] | undefined>}
+ */
+export async function remindedExcerpt(client, text) {
+  const [, address, query] = ONLY_LINK.exec(text) ?? [];
+  const [place] = query === forwardQuery() ? placeOfLink(make('a', { href: address })) : [];
+  return place && linkedExcerpt(client, place);
+}
+
+/**
+ * A forward is only a link too. Resolves to the excerpts of what a text forwards, for a place without previews.
+ * @type {(client: import('../raftogram.js').Client, text?: string) => Promise<Card['words'][]>}
+ */
+export async function forwardedExcerpts(client, text = '') {
+  if (!text.includes('?forward=')) return [];
+  const places = linkedPlaces(make('div', { class: 'text' }, ...textNodes(text, ''))).slice(0, PREVIEWS_MAX);
+  const excerpts = places.filter(({ isForward }) => isForward).map((place) => linkedExcerpt(client, place));
+  return (await Promise.all(excerpts)).filter((runs) => runs !== undefined);
 }
 
 /**
@@ -246,8 +266,9 @@ export class LinkPreviews {
     try {
       if (tab.isConnected && !outage.isOn) {
         const view = await readLinked(this.#client, linked);
-        if (view) await this.#channels.learn([linked.channelId]);
-        return view ? this.#cardOf(linked.channelId, view) : 'unavailable';
+        if (!view) return 'unavailable';
+        await this.#channels.learn([linked.channelId]);
+        return this.#cardOf(linked.channelId, view, await forwardedExcerpts(this.#client, view.message.text));
       }
     } catch (/** @type {any} */ error) {
       if (movedTo(error)) return this.#read(Object.assign(linked, { channelId: movedTo(error) }));
@@ -259,16 +280,16 @@ export class LinkPreviews {
     return kept ? this.#cardOf(linked.channelId, kept) : 'waiting';
   }
 
-  /** @type {(channelId: string, view: ReturnType<Story['of']>) => Card} */
-  #cardOf(channelId, view) {
+  /** @type {(channelId: string, view: ReturnType<Story['of']>, forwarded?: Card['words'][]) => Card} */
+  #cardOf(channelId, view, forwarded = []) {
     const { message } = view;
-    const files = message.text && message.files?.length ? ` · ${withoutControls(filesExcerpt(message.files))}` : '';
     return {
       href: placeOf(channelId, message),
       authorId: authorOf(message),
       unixMs: Number(message.timestampUnixMs),
       label: labelOf({ name: this.#channels.nameOf(channelId), isPrivate: this.#channels.isPrivate(channelId) }),
-      words: [...messageExcerpt(view, WORDS_MAX), { text: files }],
+      layout: mayHaveAlias(message) ? message.layout : undefined,
+      words: [...wordsOf(view), ...forwarded.flatMap((runs) => [{ text: ' · ' }, ...runs])],
       isReply: Boolean(message.isThreadOnly),
       photos: (message.files ?? []).filter(isImage).slice(0, PHOTOS_MAX),
     };
@@ -299,7 +320,7 @@ export class LinkPreviews {
 }
 
 /** @param {Card} card */
-function cardElement({ href, authorId, unixMs, label, words, isReply, photos }) {
+function cardElement({ href, authorId, unixMs, label, layout, words, isReply, photos }) {
   return make(
     'a',
     { class: 'link-preview', href },
@@ -318,6 +339,7 @@ function cardElement({ href, authorId, unixMs, label, words, isReply, photos }) 
       ),
     ),
     ' ',
+    aliasElement({ layout }),
     make('span', { class: 'link-preview-words', dir: 'auto' }, ...excerptNodes(words)),
     photos.length > 0 ? make('div', { inert: '' }, attachmentsElement(photos)) : null,
   ); // a click leads to the message

@@ -1,22 +1,21 @@
 // One message as an element of the list: author, time, text, and the state of those that are on their way.
-import { payloadBytes } from '../raftogram.js';
 import { attachmentsElement } from '../files/attachments.js';
 import { hasDirectionControls } from '../lib/bidi.js';
 import { directory } from '../people/directory.js';
 import { icon, make, perFrame, setText } from '../lib/dom.js';
 import { excerptNodes, excerptText, setExcerpt } from '../markup/excerpt.js';
-import { byteCount, clockTime, dayName, dayNumber, fullTime } from '../lib/format.js';
+import { clockTime, dayName, dayNumber, fullTime } from '../lib/format.js';
 import { groupMention } from '../groups/group_mentions.js';
 import { isGuest } from '../guests/guests.js';
 import { markedNodes } from '../markup/markdown.js';
 import { withFewMarks } from '../markup/parser.js';
 import { withTickets } from '../markup/tickets.js';
 import { pollElement, showVotes } from '../polls/poll_view.js';
-import { pollIn } from '../polls/polls.js';
 import { avatar, mentionText, nameElement, senderNote } from '../people/names.js';
 import { actionBar } from './action_list.js';
 import { aliasElement, mayHaveAlias } from './alias.js';
-import { quoteExcerpt, readableText } from './excerpts.js';
+import { TEXT_MAX, contentIn, hasBlocks } from './content.js';
+import { quoteExcerpt } from './excerpts.js';
 import { showReactions } from './reactions_view.js';
 import { EVERYONE, isAddressed, isMentioned, references } from '../references.js';
 import { authorOf, isMemberChange } from '../lib/story.js';
@@ -28,7 +27,6 @@ import { tab } from '../store/state.js';
 import { isRightToLeft, locale, t, tParts, tn } from '../languages/translate.js';
 
 const GROUP_MS = 5 * 60 * 1000; // consecutive messages of one author within this time are grouped
-const TEXT_MAX = 4000; // UTF-16 units shown of a long message until it is expanded
 const NOTE_DIR = isRightToLeft ? 'rtl' : null; // keeps a note in a text from deciding its direction
 const LINK_WITH_PLACE = /#[^\s/#]+\/\d/; // a first sieve for links to messages
 const SIGN_PART = String.raw`[\p{Emoji_Modifier}\u200d\ufe0f\p{Extended_Pictographic}]`;
@@ -43,15 +41,6 @@ export const botButtons = {
   showBlocks: /** @type {ShowBlocks} */ (() => {}),
   showStream: /** @type {(box: HTMLElement, channelId: string, sequence: string) => unknown} */ (() => {}),
 };
-
-// A first sieve: metadata may match too.
-export const hasBlocks = ({ layout = '' }) => /"(blocks|attachments)"\s*:\s*\[\s*\{/.test(layout);
-
-function textOf(message) {
-  if (typeof message.text === 'string') return readableText(message, message.text);
-  if (!message.payload) return '';
-  return null;
-}
 
 // A #channel that the page does not know yet has no address: see linkChannels().
 /** @type {(found: any, me: string) => HTMLElement} */
@@ -88,17 +77,13 @@ export function textNodes(text, me, options = {}) {
 }
 
 function contentOf(message, me) {
-  const text = textOf(message);
+  const { text, note: absence, poll } = contentIn(message);
   const { mentioned } = directory.asReadBy(message, me);
   const content = make('div', { class: 'text', dir: 'auto' });
-  const poll = message.sequence && text?.length <= TEXT_MAX && pollIn(text);
-  if (poll) return pollElement(poll, (line) => contentOf({ ...message, text: line }, me));
-  if (text === null) {
+  if (poll && message.sequence) return pollElement(poll, (line) => contentOf({ ...message, text: line }, me));
+  if (absence) {
     content.classList.add('is-note');
-    content.textContent = t('Data for a program ({size}). It cannot be shown here.', { size: byteCount(payloadBytes(message).length) });
-  } else if (text === '') {
-    content.classList.add('is-note');
-    content.textContent = t('An empty message');
+    content.textContent = absence;
   } else if (text.length <= TEXT_MAX) {
     content.append(...textNodes(text, me, { mentioned }));
     if (message.isFromHook) imported(() => import('../markup/color_bars.js')).then((bars) => bars.drawColorBars(content), () => {});
@@ -146,9 +131,9 @@ export const editorNote = (editorId) => tParts('edited by {name}', { name: nameE
 
 // The current text. An edit by somebody else is not presented as the author's words.
 function editedContent({ message, versions, isEdited, editedUnixMs, editorId }, me) {
-  const content = (message.files?.length > 0 || message.buttons?.length > 0) && textOf(message) === '' ? make('div', { class: 'text' }) : contentOf(message, me);
+  const content = contentOf(message, me);
   // Bolt's assistants keep their context in the metadata of their greeting, by an edit that changes no text.
-  const isUnchanged = Boolean(message.layout) && !message.isRewritten && versions.every((version) => textOf(version) === textOf(message));
+  const isUnchanged = Boolean(message.layout) && !message.isRewritten && versions.every((version) => (version.text ?? '') === (message.text ?? ''));
   if (!isEdited || isUnchanged) return content.hasChildNodes() ? content : null;
   const note = make('span', { class: 'edited', dir: NOTE_DIR, title: editedUnixMs ? fullTime(new Date(editedUnixMs)) : null },
     ...editorId ? editorNote(editorId) : [t('edited|message')]);
@@ -215,7 +200,7 @@ export function memberChangeElement({ sequence, kind, authorId, text: memberId =
 }
 
 function streamBox({ channelId }, message, me) {
-  const box = make('div', { class: 'stream', 'aria-busy': 'true' }, contentOf({ ...message, text: message.text || '…' }, me));
+  const box = make('div', { class: 'stream', 'aria-busy': 'true' }, contentOf(message, me));
   botButtons.showStream(box, channelId, message.sequence);
   return box;
 }
@@ -249,7 +234,7 @@ function setParts(first, wanted) {
 // Shows how a stored message reads now. `view` and `quote` are described in transcript.js; `quote` also has a `link` and
 // `isThread`. `place` is described in apps/buttons.js. Without `may` it has no actions. Returns the box for previews of
 // links, if it is a new one.
-export function fillMessage(element, { view, place, isOwn, may, me, quote, threadLink, isErased, flags }) {
+export function fillMessage(element, { view, place, me, isOwn = false, may = /** @type {any} */ (null), quote = /** @type {any} */ (null), threadLink = '', isErased = false, flags = '' }) {
   const { message, isDeleted, versions, reactions, replies, pending } = view;
   const body = element.querySelector('.message-body');
   const hadFocus = element.contains(document.activeElement);
@@ -271,8 +256,7 @@ export function fillMessage(element, { view, place, isOwn, may, me, quote, threa
     ['blocks', isRich, () => make('div', { class: 'bot-layout' })], // it outlasts edits, with what was typed into it
     ['files', message.files?.length > 0, () => attachmentsElement(message.files.map((file) => ({ ...file, authorId: message.authorId })))],
     ['previews', LINK_WITH_PLACE.test(message.text ?? '') && version, () => { previews = make('div'); return previews; }],
-    // Those that a node has derived from blocks are drawn in their rows.
-    ['buttons', !(isRich && message.layout.includes('"type":"button"')) && message.buttons?.length > 0 && version + JSON.stringify(message.buttons), () => botButtons.elementOf(place, message)],
+    ['buttons', contentIn(message).buttons.length > 0 && version + JSON.stringify(message.buttons), () => botButtons.elementOf(place, message)],
     ['flags', !isDeleted && flags !== '' && flags, () => make('div', { class: 'edited is-apart flags' }, flags)],
     ['reactions', reactions.length > 0, () => make('div', { class: 'reactions' })],
     ['pending', Boolean(pending) && `${pending.note} ${pending.editId}`, () => pendingNote(pending)],

@@ -3,7 +3,7 @@ import { make } from '../lib/dom.js';
 import { button, field } from '../lib/forms.js';
 import { pollText } from './polls.js';
 import { isComplete, typedPoll } from './typed_poll.js';
-import { t } from '../languages/translate.js';
+import { sentences, t } from '../languages/translate.js';
 
 /** @typedef {import('./polls.js').Poll} Poll */
 
@@ -41,7 +41,11 @@ export async function askForPoll(typed) {
     { method: 'dialog' },
     make('h2', { id: 'poll-dialog-title' }, t('New poll')),
     field(t('Question'), question),
-    field(t('Options|of a poll'), options, t('One on each line. Everybody sees who has voted for what.')),
+    field(
+      t('Options|of a poll'),
+      options,
+      sentences(t('One on each line. Everybody sees who has voted for what.'), t('Several choices are allowed.')),
+    ),
     problem,
     make(
       'menu',

@@ -26,6 +26,7 @@ export const pollElement = ({ question, options }, draw) =>
         make('p', { class: 'poll-voters' }),
       );
     }),
+    make('p', { class: 'poll-hint' }, t('Several choices are allowed.')),
   );
 
 /** @type {(list: HTMLElement, voters: string[]) => void} */

@@ -4,7 +4,7 @@
 export const NUMBERS = [...[...'123456789'].map((digit) => `${digit}\ufe0f\u20e3`), '🔟'];
 
 /** @param {string} text Returns the position of the option that it begins with, or -1. The selector is optional. */
-const optionAt = (text) =>
+export const optionAt = (text) =>
   NUMBERS.findIndex((number) => text.replace('\ufe0f', '').startsWith(number.replace('\ufe0f', '')));
 
 /** @param {string} reaction Returns the position of the option that it is a vote for, or -1. */

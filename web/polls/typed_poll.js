@@ -1,5 +1,5 @@
-// Reads what follows /poll.
-import { NUMBERS } from './polls.js';
+// Reads what follows /poll, and the edit of a poll.
+import { NUMBERS, optionAt, pollIn } from './polls.js';
 
 const QUOTED = /["“„«「]([^"“”„«»「」]*)["”“»」]/g;
 const BULLET = /^[-*•] +(?!\d)/; // "- 5 %" keeps its sign, as "3. Mai" keeps its number
@@ -35,3 +35,17 @@ export const isComplete = ({ question, options }) =>
   options.length >= 2 &&
   options.length <= NUMBERS.length &&
   ![question, ...options].join().includes('```');
+
+/**
+ * Makes options of the lines that an edit has added to a poll. Those with a number keep it, since votes belong to numbers.
+ * @param {string} text
+ * @returns {string} `text` itself if that does not make it a poll
+ */
+export function withNewOptions(text) {
+  const [question, ...lines] = text.split('\n').filter((line) => line.trim());
+  const options = lines
+    .map((line) => line.trim())
+    .map((line, i) => (optionAt(line) < 0 && i < NUMBERS.length ? `${NUMBERS[i]} ${line.replace(BULLET, '')}` : line));
+  const numbered = [question, ...options].join('\n');
+  return pollIn(numbered) ? numbered : text;
+}

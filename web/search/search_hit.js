@@ -4,13 +4,15 @@ import { attachmentsElement } from '../files/attachments.js';
 import { plainName } from '../files/file_words.js';
 import { isImage, playerOf } from '../files/media_types.js';
 import { byteCount, clockTime, dayNumber, fullTime } from '../lib/format.js';
-import { remindedExcerpt } from '../messages/link_previews.js';
+import { aliasElement } from '../messages/alias.js';
+import { currentOf, hasBlocks } from '../messages/content.js';
+import { forwardedExcerpts, remindedExcerpt } from '../messages/link_previews.js';
 import { placeOf } from '../messages/message_rows.js';
-import { botButtons, editorNote, hasBlocks } from '../messages/message_view.js';
+import { botButtons, editorNote } from '../messages/message_view.js';
 import { directory } from '../people/directory.js';
 import { avatar, nameElement, senderNote } from '../people/names.js';
 import { excerptNodes } from '../markup/excerpt.js';
-import { excerptOf, readableText } from '../messages/excerpts.js';
+import { excerptOf, wordsExcerpt } from '../messages/excerpts.js';
 import { matchesIn } from './search_marks.js';
 import { authorOf, isReminder } from '../lib/story.js';
 import { locale, t } from '../languages/translate.js';
@@ -40,6 +42,24 @@ function hasButtons(message) {
 }
 
 /**
+ * Adds what a message only links to. A bare reminder's link makes way for it, unless a search has marked the link.
+ * @param {HTMLElement} words
+ * @param {Pick<import('../raftogram.js').SearchHit, 'message' | 'text'>} hit
+ * @param {boolean} hasMarks
+ */
+async function showLinked(words, { message, text }, hasMarks) {
+  const { client } = directory;
+  if (!client) return;
+  const reminded = isReminder(message) && !hasMarks && (await remindedExcerpt(client, text));
+  if (reminded) {
+    words.replaceChildren(...excerptNodes(reminded));
+    return;
+  }
+  for (const runs of await forwardedExcerpts(client, text))
+    words.append(make('span', { class: 'hit-forward', dir: 'auto' }, ...excerptNodes(runs)));
+}
+
+/**
  * @param {import('../raftogram.js').SearchHit} hit
  * @param {Phrase[]} phrases
  * @param {import('../channels/channels.js').Channels} channels
@@ -50,7 +70,7 @@ export function hitElement({ channelId, message, text, editorId }, phrases, chan
   const date = new Date(Number(message.timestampUnixMs));
   const find = (/** @type {string} */ line) => matchesIn(line, phrases);
   const options = { length: SNIPPET_MAX, find: phrases.length > 0 ? find : undefined };
-  const runs = excerptOf(readableText(message, text), { ...options, mentioned: message.mentioned });
+  const runs = wordsExcerpt(currentOf({ message, text }), options);
   const sign = channels.get(channelId)?.isDirect
     ? icon('people', t('Direct messages'))
     : channels.isPrivate(channelId)
@@ -79,8 +99,7 @@ export function hitElement({ channelId, message, text, editorId }, phrases, chan
     );
   };
   const words = make('span', { class: 'hit-text', dir: 'auto' }, ...excerptNodes(runs));
-  if (isReminder(message) && directory.client && phrases.length === 0)
-    remindedExcerpt(directory.client, text).then((found) => found && words.replaceChildren(...excerptNodes(found)));
+  showLinked(words, { message, text }, phrases.length > 0);
   return make(
     'li',
     {},
@@ -105,6 +124,7 @@ export function hitElement({ channelId, message, text, editorId }, phrases, chan
       ),
       ' ',
       editorId ? make('span', { class: 'edited' }, ...editorNote(editorId)) : null,
+      aliasElement(message),
       runs.length > 0 ? words : null,
       pictures.length > 0 ? make('div', { inert: '' }, attachmentsElement(pictures)) : null, // a click opens the message
       ...files.map(fileElement),

@@ -191,18 +191,13 @@ export class UnreadGroup {
             isThread: Boolean(message.threadSequence),
           }
         : null;
-      const view = { ...transcript.viewOf(message), reactions: [] };
       const threadLink = message.threadSequence ? '' : threadHash(channelId, sequence);
       const previews = fillMessage(element, {
-        view,
+        view: transcript.viewOf(message),
         place: { channelId, isCard: true },
-        isOwn: false,
-        may: null,
         me: this.#parts.person.name,
         quote,
         threadLink,
-        isErased: false,
-        flags: '',
       });
       if (previews) this.#parts.timeline.rows.preview(previews);
     });

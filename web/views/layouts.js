@@ -1,6 +1,6 @@
 // Draws the layouts of messages.
 import { messageKey } from '../apps/interactions.js';
-import { objectsOf, parseObject, stringOf } from '../blocks/json.js';
+import { drawnLayout } from '../blocks/blocks.js';
 import { CALL_OPTIONS } from '../lib/forms.js';
 import { LiveBlocks } from './live_blocks.js';
 
@@ -31,9 +31,8 @@ export class Layouts {
   show(box, place, { sequence, authorId, layout }, plain) {
     const { apps, client } = this.#parts;
     const { channelId } = place;
-    const { blocks, attachments, text } = parseObject(layout);
-    const hasBlocks = objectsOf(blocks).length > 0;
-    if (!hasBlocks && objectsOf(attachments).length === 0) {
+    const drawn = drawnLayout(layout);
+    if (!drawn) {
       box.replaceChildren(plain() ?? '');
       return;
     }
@@ -43,11 +42,7 @@ export class Layouts {
         client.call('UseElement', { channelId, sequence, ...request }, CALL_OPTIONS),
       );
     this.#shown.set(box, live);
-    // Beside blocks, the text is only for notifications.
-    live.surface.show({
-      blocks: hasBlocks || !stringOf(text) ? blocks : [{ type: 'section', text: { type: 'mrkdwn', text } }],
-      attachments,
-    });
+    live.surface.show(drawn);
     if (!box.contains(live.status)) box.replaceChildren(live.surface.element, live.status);
     live.refresh();
     hideDrawnFiles(box);

@@ -57,7 +57,7 @@ test('blocks and attachments are drawn, and a moderator replaces them', async ()
   ])
     await see(page, `.blocks ${selector}`, text);
   assert.equal(await page.locator('.blocks [data-mention=bob]').count(), 2);
-  assert.doesNotMatch(await page.textContent('#messages'), /notifications/);
+  await see(page, '.blocks', REPORT.text);
   await checkScreen(page, 'blocks-report', '#timeline');
   await scene.root.send({ channelId: 'general', kind: 'EDIT', targetSequence: sequence, text: 'Moderated' });
   await see(page, '#messages', 'Moderated');

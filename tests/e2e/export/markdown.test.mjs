@@ -96,7 +96,7 @@ test('code, links, polls and blocks read as in the chat', async () => {
     bodies.map((body) => body.trimEnd().replace(/^> ?/gm, '')),
     [
       ...texts.values(),
-      '📊 Lunch?\n\n- 1️⃣ Soup · 0 votes\n- 2️⃣ Rice · 1 vote (ann)\n\nReactions: 👍 ann',
+      '📊 Lunch?\n\n- 1️⃣ Soup · 0 votes\n- 2️⃣ Rice · 1 vote (ann)\n\nSeveral choices are allowed.\n\nReactions: 👍 ann',
       '**Build** of @ann is [green](https://ci.example/1) (ci.example)\n\n\\[Ship\\]',
     ],
   );

@@ -25,7 +25,7 @@ const leaves = [
 ];
 
 export const REPORT = {
-  text: 'Only for notifications',
+  text: 'In place of the unknown block',
   blocks: [
     { type: 'header', text: plain('Checkout is slow :fire:') },
     {

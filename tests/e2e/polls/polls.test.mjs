@@ -2,7 +2,9 @@
 // Polls in the web UI, with votes from the page and from programs.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { until } from '../../integration/lib/cluster.mjs';
 import { findings } from '../lib/axe.mjs';
+import { shot } from '../lib/browser.mjs';
 import { RETRY, office, press, see } from '../lib/office.mjs';
 
 const scene = office();
@@ -78,6 +80,35 @@ test('a poll says that it was changed after votes, unless it only got another op
   await send(scene.root, { kind: 'EDIT', targetSequence, text: '📊 Ship?\n1️⃣ No\n2️⃣ Yes' });
   await press(page, 'Changed after people had voted');
   await see(page, '#versions-list', 'Later');
+});
+
+test('a line that an edit adds is another option, and an edit that ends the poll asks first', async () => {
+  await scene.channel('more');
+  const page = await scene.open(scene.ann, '#more', { viewport: { width: 360, height: 640 } });
+  await enter(page, '/poll Lunch? | Soup | Rice');
+  await press(page, '2️⃣ Rice: 0 votes');
+  await see(page, '.poll', 'Several choices are allowed.');
+  const edit = async (change) => {
+    await page.press('#composer-text', 'ArrowUp');
+    await enter(page, change(await page.inputValue('#composer-text')));
+  };
+  await edit((text) => `${text}\n\n- Salad`);
+  await page.getByRole('button', { name: '3️⃣ Salad: 0 votes' }).waitFor();
+  assert.deepEqual(await rowsOf(page), ['0% ', '100% ann', '0% ']);
+  await until('the stored edit', async () => (await history('more')).at(-1).text.endsWith('Salad'));
+  const other = await scene.open(scene.bob, '#more');
+  await see(other, '.poll', 'Salad');
+  assert.equal(await page.locator('.poll-note').count(), 0);
+  assert.equal(await other.locator('.poll-note').count(), 0);
+  await page.bringToFront();
+
+  // New numbers would give the votes for rice to the salad.
+  await edit((text) => text.replace('2️⃣ Rice\n', ''));
+  await page.getByText('no longer a poll').waitFor();
+  await shot(page, 'poll-edit');
+  assert.match((await history('more')).at(-1).text, /Rice\n3️⃣ Salad$/);
+  await press(page, 'Save as text');
+  await see(page, '#messages .message-body > .text', /Soup\s+3️⃣ Salad/);
 });
 
 test("an app's own /poll and /call win", async () => {
