@@ -1,6 +1,7 @@
 /* Calls about one channel, and how a channel is printed. */
 #include "channels/channel.h"
 
+#include "channels/member_pages.h"
 #include "cli/complain.h"
 #include "cli/field.h"
 #include "cli/plural.h"
@@ -160,7 +161,8 @@ void channel_add_name(struct table *table, const Raftogram__V1__Channel *channel
     add_name(table, channel, true);
 }
 
-static void print_channel(const Raftogram__V1__Channel *channel)
+/* `owner` may be NULL. */
+static void print_channel(const Raftogram__V1__Channel *channel, const char *owner)
 {
     static const char *const headers[] = {"FIELD", "VALUE"};
     const Raftogram__V1__Retention none = RAFTOGRAM__V1__RETENTION__INIT;
@@ -194,6 +196,10 @@ static void print_channel(const Raftogram__V1__Channel *channel)
     } else if (channel->joined_count > 0) {
         add_number(&table, "joined", channel->joined_count);
     }
+    if (owner != NULL) {
+        table_add_text(&table, "owner");
+        table_add_text(&table, owner);
+    }
     if (channel->creator_id[0] != '\0') {
         table_add_text(&table, "creator");
         table_add_text(&table, channel->creator_id);
@@ -209,6 +215,33 @@ void channel_show(const struct arguments *arguments, const Raftogram__V1__Channe
     if (arguments->is_json) {
         output_json(&channel->base, NULL);
     } else {
-        print_channel(channel);
+        print_channel(channel, NULL);
     }
+}
+
+static const char *find_owner(const Raftogram__V1__ListChannelMembersResponse *page)
+{
+    for (size_t i = 0; i < page->n_members; i++) {
+        if (page->members[i]->is_owner) {
+            return page->members[i]->user_id;
+        }
+    }
+    return page->has_more ? NULL : "none: add a member who is no guest, and run channel owner";
+}
+
+int channel_show_with_owner(struct cluster *cluster, const struct arguments *arguments,
+                            const Raftogram__V1__Channel *channel)
+{
+    if (arguments->is_json || !channel->is_private || channel->is_direct) {
+        channel_show(arguments, channel);
+        return 0;
+    }
+    struct member_pages pages = {.channel_id = channel->channel_id, .may_be_refused = true};
+    const char *owner = NULL;
+    while (owner == NULL && member_pages_next(cluster, &pages)) {
+        owner = find_owner(pages.page);
+    }
+    print_channel(channel, owner);
+    member_pages_finish(&pages);
+    return pages.code;
 }

@@ -31,6 +31,9 @@ void channel_set_retention(const struct arguments *arguments, Raftogram__V1__Ret
 
 /* Prints the channel as a table of its fields, or as JSON. */
 void channel_show(const struct arguments *arguments, const Raftogram__V1__Channel *channel);
+/* The same, but the table also names a private channel's owner. Returns 0 or an exit code. */
+int channel_show_with_owner(struct cluster *cluster, const struct arguments *arguments,
+                            const Raftogram__V1__Channel *channel);
 /* Adds a cell for a list: "General", "Plans (private, 3 members)" or "ann, bob (direct)". */
 void channel_add_name(struct table *table, const Raftogram__V1__Channel *channel);
 

@@ -282,8 +282,8 @@ static int run_info(struct cluster *cluster, const struct arguments *arguments)
         return channel_report_absent(arguments, arguments->operands[1]);
     }
     if (code == 0) {
-        channel_show(arguments, page->channels[0]);
-        if (!arguments->is_json && arguments_have_login(arguments)) {
+        code = channel_show_with_owner(cluster, arguments, page->channels[0]);
+        if (code == 0 && !arguments->is_json && arguments_have_login(arguments)) {
             code = explain_policy(cluster, page->channels[0]);
         }
         raftogram__v1__list_channels_response__free_unpacked(page, NULL);

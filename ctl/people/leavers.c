@@ -40,8 +40,11 @@ static void print_handovers(FILE *out, const Raftogram__V1__ListHandoversRespons
     }
     for (size_t i = 0; i < list->n_channels; i++) {
         const Raftogram__V1__OwnedChannel *channel = list->channels[i];
+        const char *nobody = channel->member_count > 1
+                                 ? "nobody; only guests or disabled people are left"
+                                 : "nobody";
         accounts_say(out, "  %s  %s (next in line: %s)", channel->channel_id, channel->name,
-                     channel->successor_id[0] != '\0' ? channel->successor_id : "nobody");
+                     channel->successor_id[0] != '\0' ? channel->successor_id : nobody);
     }
     if (list->hidden_channel_count > 0) {
         accounts_say(out, "  %u that only their members and conversations: [manage] can see",

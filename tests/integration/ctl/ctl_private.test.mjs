@@ -56,7 +56,10 @@ test('a private channel has members, an owner and a topic, and its history shows
   await ann.run(['send', id, 'before cat']);
   await bob.run(['channel', 'add', id, 'cat']);
   await cat.run(['channel', 'topic', id, 'new\ntopic']);
-  assert.match(await text(ann, 'channel', 'info', id), /^topic +new\\ntopic\nkind +private\nmembers +3\n$/m);
+  assert.match(
+    await text(ann, 'channel', 'info', id),
+    /^topic +new\\ntopic\nkind +private\nmembers +3\nowner +ann\n$/m,
+  );
   assert.match(await bob.fails(1, ['channel', 'remove', id, 'cat']), /FORBIDDEN/);
   await ann.run(['channel', 'owner', id, 'bob']);
   assert.match(await text(cat, 'channel', 'members', id), /^ann +member +1\nbob +owner +1\ncat +member +2\n$/m);
