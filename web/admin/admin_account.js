@@ -10,6 +10,7 @@ import { CALL_OPTIONS, button, field, form, input, secret } from '../lib/forms.j
 import { guestSections } from '../guests/guest_account.js';
 import { HookList } from '../accounts/hook_list.js';
 import { inviteLink } from '../accounts/invite_link.js';
+import { goUp } from '../lib/item_views.js';
 import { leaverSections } from './leaver.js';
 import { mail } from '../mail/mail.js';
 import { MAIL_OPTIONS, requireMail } from '../mail/mailing.js';
@@ -21,6 +22,7 @@ import { TokenList, apiTokenSections } from '../accounts/token_list.js';
 import { commaList, t } from '../languages/translate.js';
 
 /** @typedef {import('../raftogram.js').User} User */
+/** @typedef {import('../lib/item_views.js').View} View */
 /**
  * @typedef {object} Admin
  * @property {import('../raftogram.js').Client} client
@@ -226,26 +228,42 @@ function showWithHead({ userId, email }, sections, show, onBack) {
 }
 
 /**
+ * What itemViews() needs for a list of accounts.
+ * @param {Admin} admin
+ */
+export const accountItems = (admin) => ({
+  /** @param {string} userId */
+  async load(userId) {
+    const { users } = await admin.client.call('GetUsers', { userIds: [userId] }, CALL_OPTIONS);
+    directory.learn(users);
+    return users.at(0);
+  },
+  missing: t('There is no such account.'),
+  /** @type {(user: User, view: View) => void} */
+  draw: (user, view) => showAccount(admin, user, view),
+});
+
+/**
+ * Its part `leaving` has what they have to hand over.
  * @param {Admin} admin
  * @param {User} listed may be older than the directory's
- * @param {Show} show
- * @param {() => void} onBack
- * @param {boolean} [isLeaving] begins with what they have to hand over
+ * @param {View} view
  */
-export function showAccount(admin, listed, show, onBack, isLeaving = false) {
+function showAccount(admin, listed, view) {
   const { client } = admin;
+  const { show, back, address } = view;
   const current = () => directory.account(listed.userId) ?? listed;
   const user = current();
   const { userId, isBot, isExternal, isDisabled, isGuest, isUnclaimed, avatarUrl, roles } = user;
-  const redraw = () => showAccount(admin, listed, show, onBack);
+  const redraw = () => showAccount(admin, listed, view);
   const showLeaver = (news = '') =>
     showWithHead(
       current(),
       leaverSections(admin, current(), showLeaver, news),
       show,
-      current().isErased ? onBack : redraw,
+      current().isErased ? back : () => goUp(address),
     );
-  if (user.isErased || isLeaving) {
+  if (user.isErased || view.part === 'leaving') {
     showLeaver();
     return;
   }
@@ -275,7 +293,9 @@ export function showAccount(admin, listed, show, onBack, isLeaving = false) {
         isDisabled
           ? t('This account is disabled.')
           : t('When somebody leaves: lock the account, and pass on what the team still needs.'),
-        button(isDisabled ? t('Enable, hand over or erase…') : t('Disable, hand over or erase…'), () => showLeaver()),
+        button(isDisabled ? t('Enable, hand over or erase…') : t('Disable, hand over or erase…'), () => {
+          window.location.hash = `${address}/leaving`;
+        }),
       ),
       hasPassword && !isUnclaimed ? passwordSection(admin, user) : null,
       hasPassword && !isUnclaimed ? adminFactorSection(admin, user, redraw) : null,
@@ -299,6 +319,6 @@ export function showAccount(admin, listed, show, onBack, isLeaving = false) {
       section(t('Webhooks'), '', new HookList(client, { creatorId: userId }).element),
     ],
     show,
-    onBack,
+    back,
   );
 }

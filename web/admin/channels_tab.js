@@ -4,11 +4,13 @@ import { withoutControls } from '../lib/bidi.js';
 import { labelOf, signOf } from '../people/channel_names.js';
 import { channelPage, findChannel, nameOfChannel } from '../people/channel_pages.js';
 import { channelRowContent } from '../people/channel_picker.js';
-import { make } from '../lib/dom.js';
+import { whenConnected } from '../lib/connection.js';
+import { make, setText } from '../lib/dom.js';
 import { byteCount } from '../lib/format.js';
-import { CALL_OPTIONS, button, form } from '../lib/forms.js';
+import { CALL_OPTIONS, button, describe, form } from '../lib/forms.js';
 import { openMakePrivate } from '../make_private/make_private_dialog.js';
 import { plainText } from '../markup/excerpt.js';
+import { itemViews, openItem } from '../lib/item_views.js';
 import { Outcome } from '../lib/outcome.js';
 import { PagedList, filterChoice } from '../lib/paged_list.js';
 import { permits } from '../policy/permissions.js';
@@ -17,7 +19,7 @@ import { policyText, restrictedRules } from '../policy/rules.js';
 import { section } from '../lib/tabbed_dialog.js';
 import { restoreChannel, trashChannel } from '../trash/trash.js';
 import { trashList } from '../trash/trash_list.js';
-import { chooseOwner } from './choose_owner.js';
+import { chooseOwner, ownerText } from './choose_owner.js';
 import { t, tn } from '../languages/translate.js';
 
 /** @typedef {import('./admin_account.js').Admin} Admin */
@@ -28,6 +30,8 @@ import { t, tn } from '../languages/translate.js';
  * @property {(channel: Channel, focusId: string) => void} redraw
  * @property {(text: string, undo?: () => Promise<unknown>) => Promise<void>} finish returns to the list
  */
+
+const ADDRESS = '#/admin/channels';
 
 /**
  * Each is a filter and a tag.
@@ -60,6 +64,19 @@ const factsOf = ({ joinedCount = 0, storedBytes, formerId }) => [
 function setting(title, note, control) {
   const element = section(title, note, control);
   element.classList.add('is-setting');
+  return element;
+}
+
+/** @type {(client: Admin['client'], channel: Channel) => HTMLElement} */
+function ownerSection(client, channel) {
+  const action = () => chooseOwner(client, channel, labelOfChannel(channel)).then(load);
+  const control = form({ id: 'admin-owner', submit: t('Choose an owner…'), action, look: '' });
+  const element = setting(t('Owner'), t('Loading…'), control);
+  const [note] = element.getElementsByTagName('p');
+  note.id = 'admin-owner-name';
+  const load = async () =>
+    setText(note, await whenConnected(note, () => ownerText(client, channel.channelId)).catch(describe));
+  load();
   return element;
 }
 
@@ -106,13 +123,7 @@ function managingSections({ client, login }, channel, { redraw, finish }) {
   };
   const maySetDefault = !isPrivate && login.manages(channel) && (isDefault || !isArchived);
   const sections = [
-    isPrivate &&
-      permits(channel, 'remove_members') &&
-      setting(
-        t('Owner'),
-        t('A channel in which only guests were left has no owner until you choose one.'),
-        control('admin-owner', t('Choose an owner…'), () => chooseOwner(client, channel, label)),
-      ),
+    isPrivate && permits(channel, 'remove_members') && ownerSection(client, channel),
     permits(channel, 'set_policy') &&
       setting(
         t('Posting'),
@@ -152,11 +163,8 @@ function managingSections({ client, login }, channel, { redraw, finish }) {
   return sections.length > 0 ? sections : [section(t('Settings'), t('Your roles do not let you manage this channel.'))];
 }
 
-/**
- * @param {Admin} admin
- * @param {import('./admin_account.js').Show} show
- */
-export function channelsTab(admin, show) {
+/** @type {import('./sections.js').Section['render']} */
+export function channelsTab(admin, show, onItem) {
   const outcome = new Outcome();
   const choice = filterChoice('channel-filter', {
     All: t('All|channels'),
@@ -166,27 +174,30 @@ export function channelsTab(admin, show) {
     Guests: t('Guests'),
     Archived: t('Archived|channels'),
   });
-  /** @type {View['finish']} */
-  const finish = async (text, undo) => {
-    await list.reload();
-    show([overview]);
-    outcome.tell(text, undo);
-  };
-  /** @type {View['redraw']} */
-  const showChannel = (channel, focusId) => {
+  /** @type {Channel | undefined} the open one, for its row */
+  let shown;
+  /** @type {(channel: Channel, view: import('../lib/item_views.js').View, focusId?: string) => void} */
+  const draw = (channel, view, focusId = '') => {
+    shown = channel;
     const { channelId, topic } = channel;
+    /** @type {View['finish']} */
+    const finish = async (text, undo) => {
+      await list.reload();
+      shown = undefined;
+      await view.back();
+      outcome.tell(text, undo);
+    };
+    /** @type {View['redraw']} */
+    const redraw = (changed, id) => draw(changed, view, id);
     const head = backHead(
-      () => {
-        show([overview]);
-        list.focus(channelId, channel);
-      },
+      view.back,
       signOf(channel, ''),
       make('bdi', {}, nameOfChannel(channel)),
       [...factsOf(channel), withoutControls(plainText(topic))].filter(Boolean).join(' · '),
     );
     const open = button(t('Open|verb'), () => admin.goTo(channelId));
     if (permits(channel, 'read')) head.element.append(open);
-    show([head.element, ...managingSections(admin, channel, { redraw: showChannel, finish })]);
+    view.show([head.element, ...managingSections(admin, channel, { redraw, finish })]);
     (document.getElementById(focusId)?.querySelector('button') ?? head).focus();
   };
   /** @param {Channel} channel */
@@ -194,7 +205,7 @@ export function channelsTab(admin, show) {
     const tags = Object.values(STATES)
       .filter(({ holds }) => holds(channel))
       .map(({ tag }) => make('span', { class: 'tag' }, tag));
-    const row = button('', () => showChannel(channel, ''), 'row-button');
+    const row = button('', () => openItem(ADDRESS, channel.channelId), 'row-button');
     row.append(...channelRowContent(channel, ...factsOf(channel)), make('span', { class: 'tags' }, ...tags));
     return make('li', { 'data-key': channel.channelId }, row);
   };
@@ -218,7 +229,16 @@ export function channelsTab(admin, show) {
     filter: choice.element,
   });
   const overview = make('div', {}, outcome.element, list.element);
-  return [overview];
+  /** @param {string} channelId */
+  const load = (channelId) =>
+    findChannel(admin.client, channelId).then((found) => (found?.isDirect ? undefined : found));
+  /** @param {string} [previousId] */
+  const showList = (previousId) => {
+    show([overview]);
+    if (previousId !== undefined) list.focus(previousId, shown?.channelId === previousId ? shown : undefined);
+  };
+  onItem(itemViews({ address: ADDRESS, show, showList, load, missing: t('No channel found.'), draw }));
+  return [];
 }
 
 /** @param {Admin} admin */

@@ -1,4 +1,4 @@
-// Lets an admin name the owner of a private channel, also of one that they are not in.
+// Shows an admin the owner of a private channel, also of one that they are not in, and lets them name another.
 import { openAddMembers } from '../channels/conversation_dialogs.js';
 import { confirmed } from '../lib/confirm.js';
 import { directory } from '../people/directory.js';
@@ -12,6 +12,25 @@ import { t } from '../languages/translate.js';
 /** @typedef {import('../raftogram.js').Client} Client */
 
 const MEMBERS_MAX = 1000; // offered as a new owner
+
+/** @type {(client: Client, channelId: string) => Promise<string | undefined>} */
+async function findOwner(client, channelId) {
+  for (let afterUserId = ''; ;) {
+    const request = { channelId, afterUserId, limit: MEMBERS_MAX };
+    const { members, hasMore } = await client.call('ListChannelMembers', request, CALL_OPTIONS);
+    const owner = members.find(({ isOwner }) => isOwner);
+    if (owner || !hasMore) return owner?.userId;
+    afterUserId = members[members.length - 1].userId;
+  }
+}
+
+/** @type {(client: Client, channelId: string) => Promise<string>} */
+export async function ownerText(client, channelId) {
+  const userId = await findOwner(client, channelId);
+  if (!userId) return t('A channel in which only guests were left has no owner until you choose one.');
+  await directory.load(userId, 0);
+  return t('Its owner is {name}.', { name: nameText(userId) });
+}
 
 /**
  * @param {Client} client

@@ -124,11 +124,12 @@ export class Handovers {
         make('bdi', {}, name),
         make('small', {}, tn('{count} member', '{count} members', channel.memberCount)),
       ),
-      channel.successorId
+      channel.successorId ? null : make('span', { class: 'tag' }, t('No member who can own it')),
+      channel.memberCount > 1
         ? rowButton(t('Hand over'), name, () =>
             this.#attempt(this.#channels, () => chooseOwner(this.#client, channel, name)),
           )
-        : make('span', { class: 'tag' }, t('No member who can own it')),
+        : null,
     );
   }
 

@@ -1,5 +1,6 @@
 // Finds the disabled people who still have something to hand over. That takes two calls for each, so it goes in steps.
 import { allAccounts } from '../people/all_accounts.js';
+import { findChannel } from '../people/channel_pages.js';
 import { directory } from '../people/directory.js';
 import { make } from '../lib/dom.js';
 import { CALL_OPTIONS, describe, moreButton } from '../lib/forms.js';
@@ -18,7 +19,11 @@ async function hasLeftovers(client, userId) {
     client.call('ListHandovers', { userId }, CALL_OPTIONS),
   ]);
   const hasChannels = hiddenChannelCount > 0 || channels.some(({ successorId }) => successorId);
-  return hooks.length > 0 || hasChannels || hasMore || botTokens.some(({ isPaused }) => isPaused);
+  if (hooks.length > 0 || hasChannels || hasMore || botTokens.some(({ isPaused }) => isPaused)) return true;
+  // Guests cannot own a channel, but they still use it.
+  for (const { channelId, memberCount } of channels)
+    if (memberCount > 1 && (await findChannel(client, channelId))?.hasGuests) return true;
+  return false;
 }
 
 /** @param {User} user */

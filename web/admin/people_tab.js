@@ -1,5 +1,5 @@
 // The admin's section People: the table with its filters and actions, and one account at #/admin/people/ID.
-import { NO_LINK_NEEDED, showAccount } from './admin_account.js';
+import { NO_LINK_NEEDED, accountItems } from './admin_account.js';
 import { allAccounts } from '../people/all_accounts.js';
 import { openClaimLinks } from './claim_links.js';
 import { openClaimMails } from '../mail/claim_mails.js';
@@ -8,13 +8,13 @@ import { directory } from '../people/directory.js';
 import { icon, make, setText } from '../lib/dom.js';
 import { saveBlob } from '../files/file_saves.js';
 import { CALL_OPTIONS, button, describe, select } from '../lib/forms.js';
+import { itemViews } from '../lib/item_views.js';
 import { mail } from '../mail/mail.js';
 import { filterChoice } from '../lib/paged_list.js';
 import { ACTIONS, openAction } from './people_actions.js';
 import { FILTERS } from './people_columns.js';
 import { peopleCsv } from './people_csv.js';
 import { PeopleTable } from './people_table.js';
-import { redirect } from '../lib/trail.js';
 import { sentences, t, tn } from '../languages/translate.js';
 
 /** @typedef {import('./admin_account.js').Admin} Admin */
@@ -168,42 +168,16 @@ class PeopleList {
   }
 }
 
-function goBack() {
-  if (window.history.state?.trail?.from === ADDRESS) window.history.back();
-  else redirect(ADDRESS);
-}
-
 /** @type {import('./sections.js').Section['render']} */
 export function peopleTab(admin, show, onItem) {
   /** @type {PeopleList | undefined} it keeps its filters and its selection while an account is open */
   let list;
-  let openId = '';
-  onItem(async ([userId = '', view]) => {
-    const previousId = openId;
-    openId = userId;
-    if (!userId) {
-      list ??= new PeopleList(admin);
-      show([list.element]);
-      if (previousId) list.returnFrom(previousId);
-      return;
-    }
-    const status = make('p', { class: 'part-note', role: 'status' }, t('Loading…'));
-    show([status]);
-    try {
-      const { users } = await whenConnected(status, () =>
-        admin.client.call('GetUsers', { userIds: [userId] }, CALL_OPTIONS),
-      );
-      if (!status.isConnected) return;
-      directory.learn(users);
-      /** @type {typeof show} */
-      const showOwn = (content) => {
-        if (openId === userId) show(content);
-      };
-      if (users.length === 0) setText(status, t('There is no such account.'));
-      else showAccount(admin, users[0], showOwn, goBack, view === 'leaving');
-    } catch (error) {
-      setText(status, describe(error));
-    }
-  });
+  /** @param {string} [previousId] */
+  const showList = (previousId) => {
+    list ??= new PeopleList(admin);
+    show([list.element]);
+    if (previousId) list.returnFrom(previousId);
+  };
+  onItem(itemViews({ address: ADDRESS, show, showList, ...accountItems(admin) }));
   return [];
 }

@@ -1,9 +1,8 @@
 // The sections of the admin's page. A new one is a row of SECTIONS.
 import { USERNAME_RULE, newRoleChoice, newUsernameInput, roleNote } from '../accounts/account_fields.js';
-import { showAccount } from './admin_account.js';
-import { appsSection } from '../apps/app_sections.js';
+import { accountItems } from './admin_account.js';
+import { appsSection, showNewApp } from '../apps/app_sections.js';
 import { channelsTab, trashTab } from './channels_tab.js';
-import { directory } from '../people/directory.js';
 import { make } from '../lib/dom.js';
 import { eventsTab } from '../admin_events/events_tab.js';
 import { CALL_OPTIONS, field, form, input } from '../lib/forms.js';
@@ -11,6 +10,7 @@ import { groupsTab } from '../groups/groups_tab.js';
 import { holdsTab } from '../holds/holds_tab.js';
 import { HookList } from '../accounts/hook_list.js';
 import { inviteTab } from './invite_tab.js';
+import { itemViews, openItem } from '../lib/item_views.js';
 import { mail } from '../mail/mail.js';
 import { mailTab } from '../mail/mail_tab.js';
 import { organizationTab } from '../organization/organization_form.js';
@@ -25,12 +25,13 @@ import { t } from '../languages/translate.js';
 /** @typedef {import('./admin_account.js').Admin} Admin */
 /** @typedef {import('./admin_account.js').Show} Show */
 
+const INTEGRATIONS = '#/admin/integrations';
+
 /**
  * @param {Admin} admin
- * @param {Show} show
  * @returns {HTMLElement[]}
  */
-function botTab(admin, show) {
+function botSections(admin) {
   const name = input('bot-name', {
     autocomplete: 'off',
     dir: 'auto',
@@ -45,18 +46,10 @@ function botTab(admin, show) {
       { userId: userId.value, displayName: name.value.trim(), roles: roles.read() },
       CALL_OPTIONS,
     );
-    directory.learn([user]);
-    showAccount(admin, user, show, () => {
-      show(botTab(admin, show));
-      document.getElementById('bot-name')?.focus();
-    });
-  };
-  const onBack = () => {
-    show(botTab(admin, show));
-    document.getElementById('add-app-button')?.focus();
+    openItem(INTEGRATIONS, user.userId);
   };
   return [
-    appsSection(admin, show, { onBack, onChoose: (bot) => showAccount(admin, bot, show, onBack) }),
+    appsSection(admin, (botId) => openItem(INTEGRATIONS, botId)),
     section(
       t('Create a bot'),
       t(
@@ -77,6 +70,23 @@ function botTab(admin, show) {
       new HookList(admin.client, { creatorId: admin.ownUserId }).element,
     ),
   ];
+}
+
+/** @type {Section['render']} */
+function botTab(admin, show, onItem) {
+  onItem(
+    itemViews({
+      address: INTEGRATIONS,
+      show,
+      showList(previousId) {
+        show(botSections(admin));
+        if (previousId !== undefined) document.getElementById('add-app-button')?.focus();
+      },
+      ...accountItems(admin),
+      drawNew: (view) => showNewApp(admin, view.show, view.back),
+    }),
+  );
+  return [];
 }
 
 /** @param {Admin} admin */

@@ -145,7 +145,7 @@ async function createBot(client, bot) {
  * @param {Show} show
  * @param {() => void} onBack
  */
-function showNewApp({ client, allRoles }, show, onBack) {
+export function showNewApp({ client, allRoles }, show, onBack) {
   const head = backHead(onBack, null, t('Add an app'));
   const name = input('app-name', { autocomplete: 'off', dir: 'auto', placeholder: t('Deploy bot|example of a name') });
   const userId = newUsernameInput('app-username', 'off');
@@ -235,24 +235,16 @@ function showNewApp({ client, allRoles }, show, onBack) {
 
 /**
  * @param {Admin} admin
- * @param {Show} show
- * @param {{onBack: () => void, onChoose: (bot: User) => void}} callbacks
+ * @param {(botId?: string) => void} open without an id, the form for a new app
  */
-export function appsSection(admin, show, { onBack, onChoose }) {
+export function appsSection(admin, open) {
   const list = make('ul', { class: 'rows', id: 'app-list' });
   const status = make('p', { class: 'part-note', role: 'status' }, t('Loading…'));
-  /** @param {string} botId */
-  const choose = async (botId) => {
-    await directory.load(botId);
-    const bot = directory.account(botId);
-    if (bot) onChoose(bot);
-    else setText(status, t('That account could not be loaded. Try again.'));
-  };
   whenConnected(status, () => admin.client.call('ListCommands', { withApps: true }, CALL_OPTIONS)).then(
     ({ commands, apps }) => {
       const botIds = apps?.botIds ?? [];
       for (const botId of botIds) {
-        const choice = button('', () => choose(botId), 'row-button');
+        const choice = button('', () => open(botId), 'row-button');
         const names = commands.filter((command) => command.botId === botId).map(({ name }) => `/${name}`);
         choice.append(
           avatar(botId),
@@ -270,7 +262,7 @@ export function appsSection(admin, show, { onBack, onChoose }) {
     },
     (error) => setText(status, sentences(t('The list could not be loaded.'), describe(error))),
   );
-  const add = button(t('Add an app'), () => showNewApp(admin, show, onBack), 'button primary');
+  const add = button(t('Add an app'), () => open(), 'button primary');
   add.id = 'add-app-button';
   return make(
     'div',

@@ -1,10 +1,12 @@
 // The dialog that creates a channel, public or private, and says who will see it. The id of a public one follows the
 // name until the user enters another one.
 import { Status, newClientMessageId } from '../raftogram.js';
+import { findChannel } from '../people/channel_pages.js';
 import { part, setText } from '../lib/dom.js';
 import { acquit, isFilled } from '../lib/fields.js';
 import { ID_BYTES_MAX, slug } from '../lib/format.js';
 import { button as makeButton } from '../lib/forms.js';
+import { held } from '../lib/held_calls.js';
 import { isNameAgreed } from './namesakes.js';
 import { PeoplePicker } from '../people/people_picker.js';
 import { sentences, t } from '../languages/translate.js';
@@ -43,6 +45,7 @@ export class ChannelDialog {
   #picker = null;
   /** @type {{key: string, requestId: string} | null} sending the same form again finds the channel that it has made */
   #attempt = null;
+  #freeId = ''; // it was free when this form was first sent
 
   /**
    * @param {object} options
@@ -94,6 +97,7 @@ export class ChannelDialog {
   // The name and the members of a private channel must not outlast the user's access to it.
   #clear() {
     this.#form.reset();
+    this.#freeId = '';
     this.#picker?.element.remove();
     this.#picker = null;
   }
@@ -142,12 +146,17 @@ export class ChannelDialog {
         this.#dialog.close();
         this.#onCreated(channel, true);
       } else if (isAgreed) {
-        const made = await this.#client.call('CreateChannel', { channelId, name }, CALL_OPTIONS);
-        isCreated = true;
-        if (isDefault)
-          await this.#client.call('SetChannelDefault', { channelId: made.channelId, isDefault }, CALL_OPTIONS);
-        this.#dialog.close();
-        this.#onCreated({ channelId: made.channelId, name: made.name }, made.created);
+        isCreated = await this.#createPublic(channelId, name);
+        if (isCreated) {
+          if (isDefault) await this.#client.call('SetChannelDefault', { channelId, isDefault }, CALL_OPTIONS);
+          this.#dialog.close();
+          this.#onCreated({ channelId, name }, true);
+        } else {
+          setText(this.#error, t('This id is taken by another channel. Choose another one.'));
+          this.#error.hidden = false;
+          this.#id.select();
+          this.#id.focus();
+        }
       }
     } catch (/** @type {any} */ problem) {
       const isInTrash = problem.reason === 'CHANNEL_IN_TRASH';
@@ -169,6 +178,20 @@ export class ChannelDialog {
       this.#error.hidden = false;
     }
     button.disabled = false;
+  }
+
+  /**
+   * Resolves to false if the id is taken. CreateChannel then succeeds too, just as when it is repeated after a lost
+   * response, so only a look beforehand tells the two apart.
+   * @param {string} channelId
+   * @param {string} name
+   */
+  async #createPublic(channelId, name) {
+    const find = () => findChannel(this.#client, channelId).catch(() => undefined);
+    if (this.#freeId !== channelId && (await held('CreateChannel', find))) return false;
+    this.#freeId = channelId;
+    const made = await this.#client.call('CreateChannel', { channelId, name }, CALL_OPTIONS);
+    return made.created || made.name === name;
   }
 
   /** @param {string} channelId */

@@ -61,7 +61,8 @@ const TABS = [
  */
 export function openPanel(details, opened, first) {
   const channel = () => details.channel ?? opened;
-  let stopTab = () => {};
+  /** @type {Map<string, () => void>} */
+  const tabStops = new Map();
   const heading = make('bdi');
   const title = tParts('Details of {channel}', { channel: heading }).map((piece) =>
     piece === heading ? piece : make('span', { class: 'visually-hidden' }, piece),
@@ -71,14 +72,14 @@ export function openPanel(details, opened, first) {
   const tabs = TABS.map(({ name, label, view, isOffered }) => ({
     label: name === 'Members' && details.memberCount === undefined ? t('People') : label,
     isOffered: () => isOffered?.(details, channel()) ?? true,
+    discard: () => tabStops.get(name)?.(),
     render() {
-      stopTab();
       const { content, stop } = scope(() => {
         const shown = view(details, channel());
         follow(() => shown.follow?.(channel()));
         return shown;
       });
-      stopTab = stop;
+      tabStops.set(name, stop);
       return content;
     },
   }));
@@ -91,6 +92,6 @@ export function openPanel(details, opened, first) {
   });
   const frame = new Panel({ name: 'details', id, kind: 'details', title, content, onDismiss: () => details.close() });
   frame.open();
-  const stops = [follow(showTitle), follow(offerTabs), () => stopTab()];
+  const stops = [follow(showTitle), follow(offerTabs), () => tabStops.forEach((stop) => stop())];
   return { frame, stop: () => stops.forEach((stop) => stop()) };
 }

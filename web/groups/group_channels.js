@@ -1,14 +1,11 @@
-// The form for the channels that a group's members are added to.
+// The field for the channels that a group's members are added to.
 import { isPrivateId } from '../people/channel_names.js';
 import { findChannel, nameOfChannel } from '../people/channel_pages.js';
 import { ChannelPicker } from '../people/channel_picker.js';
 import { confirmed } from '../lib/confirm.js';
-import { whenConnected } from '../lib/connection.js';
-import { make, setText } from '../lib/dom.js';
-import { CALL_OPTIONS, describe, form } from '../lib/forms.js';
-import { currentGroup, withEdits } from './group_edits.js';
-import { section } from '../lib/tabbed_dialog.js';
-import { commaList, isolate, sentences, t } from '../languages/translate.js';
+import { make } from '../lib/dom.js';
+import { CALL_OPTIONS } from '../lib/forms.js';
+import { commaList, isolate, t } from '../languages/translate.js';
 
 /** @typedef {import('../raftogram.js').Channel} Channel */
 /** @typedef {import('../raftogram.js').Client} Client */
@@ -18,26 +15,30 @@ const CHANNELS_MAX = 50; // the limit of SetGroupChannels
 
 /**
  * A channel that this admin cannot see must stay in the list, or saving would take it from the group.
- * @type {(client: Client, channelId: string) => Promise<Channel>}
+ * @type {(client: Client, group: Group) => Promise<Channel[]>}
  */
-const channelOf = async (client, channelId) =>
-  (await findChannel(client, channelId)) ??
-  /** @type {Channel} */ ({ channelId, name: '', isPrivate: isPrivateId(channelId) });
+export const channelsOf = (client, { channelIds = [] }) =>
+  Promise.all(
+    channelIds.map(
+      async (channelId) =>
+        (await findChannel(client, channelId)) ??
+        /** @type {Channel} */ ({ channelId, name: '', isPrivate: isPrivateId(channelId) }),
+    ),
+  );
 
 /**
  * @param {Client} client
- * @param {Group} group
+ * @param {string} groupId
  * @param {Channel[]} chosen
- * @param {(groupId: string) => Promise<void>} onSaved
  */
-function channelsForm(client, { groupId, channelIds: shownIds = [] }, chosen, onSaved) {
+export function channelsField(client, groupId, chosen) {
   const picker = new ChannelPicker({
     client,
     max: CHANNELS_MAX,
     chosen,
     isOffered: ({ isPrivate, permissions }) => !isPrivate || Boolean(permissions?.includes('add_members')),
   });
-  const action = async () => {
+  const isAgreed = async () => {
     const exposed = picker.channels.filter(
       ({ channelId, isPrivate }) => isPrivate && !chosen.some((before) => before.channelId === channelId),
     );
@@ -49,12 +50,19 @@ function channelsForm(client, { groupId, channelIds: shownIds = [] }, chosen, on
       ),
       action: t('Add channels'),
     };
-    if (exposed.length > 0 && !(await confirmed(question))) return;
-    const channelIds = withEdits((await currentGroup(groupId)).channelIds ?? [], shownIds, picker.channelIds);
-    await client.call('SetGroupChannels', { groupId, channelIds }, CALL_OPTIONS);
-    await onSaved(groupId);
+    return exposed.length === 0 || confirmed(question);
   };
-  return form({ id: 'group-channels-form', submit: t('Save channels'), action }, picker.element);
+  const note = t(
+    'Members are added to these, except for guests and you. Whoever leaves the group is removed from the private ones that it gave them, unless they own one. Taking a channel off this list removes nobody.',
+  );
+  const element = make(
+    'fieldset',
+    { id: 'group-channels' },
+    make('legend', {}, t('Channels')),
+    make('p', { class: 'part-note' }, note),
+    picker.element,
+  );
+  return { element, isAgreed, read: () => picker.channelIds };
 }
 
 /**
@@ -77,24 +85,4 @@ export async function restoreChannels(client, groupId, wanted) {
     }
   }
   return refusal;
-}
-
-/**
- * @param {Client} client
- * @param {Group} group
- * @param {(groupId: string) => Promise<void>} onSaved
- */
-export function channelsSection(client, group, onSaved) {
-  const status = make('p', { class: 'part-note', role: 'status' }, t('Loading…'));
-  whenConnected(status, () => Promise.all((group.channelIds ?? []).map((id) => channelOf(client, id)))).then(
-    (chosen) => status.replaceWith(channelsForm(client, group, chosen, onSaved)),
-    (error) => setText(status, sentences(t('The list could not be loaded.'), describe(error))),
-  );
-  return section(
-    t('Channels'),
-    t(
-      'Members are added to these, except for guests and you. Whoever leaves the group is removed from the private ones that it gave them, unless they own one. Taking a channel off this list removes nobody.',
-    ),
-    status,
-  );
 }

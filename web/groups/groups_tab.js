@@ -2,13 +2,14 @@
 import { backHead } from '../lib/back_head.js';
 import { withoutControls } from '../lib/bidi.js';
 import { confirmed } from '../lib/confirm.js';
-import { channelsSection, restoreChannels } from './group_channels.js';
-import { currentGroup, withEdits } from './group_edits.js';
+import { channelsField, channelsOf, restoreChannels } from './group_channels.js';
+import { saveGroup } from './group_edits.js';
 import { isLarge } from './large_groups.js';
 import { hasWords } from '../people/channel_pages.js';
 import { icon, make } from '../lib/dom.js';
 import { CALL_OPTIONS, button, describe, field, form, input } from '../lib/forms.js';
 import { groups as knownGroups } from './known_groups.js';
+import { itemViews, openItem } from '../lib/item_views.js';
 import { Outcome } from '../lib/outcome.js';
 import { PagedList } from '../lib/paged_list.js';
 import { PeoplePicker } from '../people/people_picker.js';
@@ -18,7 +19,10 @@ import { isolate, sentences, t, tn } from '../languages/translate.js';
 
 /** @typedef {import('../raftogram.js').Client} Client */
 /** @typedef {import('../raftogram.js').Methods['SetGroup'][1]['group']} Group */
+/** @typedef {{group: Group, channels: import('../raftogram.js').Channel[]}} Loaded */
+/** @typedef {import('../lib/item_views.js').View} View */
 
+const ADDRESS = '#/admin/groups';
 const MEMBERS_MAX = 1000; // the limit of SetGroup
 const PAGE = 100;
 
@@ -43,23 +47,11 @@ async function create(client, { groupId, name, memberIds }) {
 
 /**
  * @param {Client} client
- * @param {Group} shown
- * @param {Pick<Group, 'groupId' | 'name' | 'memberIds'>} edited
- */
-async function save(client, shown, edited) {
-  const { groupId } = shown;
-  const current = await currentGroup(groupId);
-  const name = edited.name === shown.name ? current.name : edited.name;
-  const memberIds = withEdits(current.memberIds, shown.memberIds, edited.memberIds);
-  await client.call('SetGroup', { groupId, name, memberIds }, CALL_OPTIONS);
-}
-
-/**
- * @param {Client} client
- * @param {Group | undefined} group none creates one
+ * @param {Loaded | undefined} loaded none creates a group
  * @param {(groupId: string) => Promise<void>} onSaved
  */
-function groupForm(client, group, onSaved) {
+function groupForm(client, loaded, onSaved) {
+  const group = loaded?.group;
   const name = input('group-name', {
     autocomplete: 'off',
     dir: 'auto',
@@ -77,50 +69,63 @@ function groupForm(client, group, onSaved) {
     title: t('Begin with a letter, and use only lowercase letters, digits, - and _'),
   });
   const picker = new PeoplePicker({ max: MEMBERS_MAX, chosen: group?.memberIds });
+  const channels = loaded && channelsField(client, loaded.group.groupId, loaded.channels);
   const action = async () => {
     const changed = { groupId: group?.groupId ?? id.value, name: name.value.trim(), memberIds: picker.userIds };
-    await (group ? save(client, group, changed) : create(client, changed));
+    if (!group || !channels) await create(client, changed);
+    else if (await channels.isAgreed()) await saveGroup(client, group, { ...changed, channelIds: channels.read() });
+    else return;
     await onSaved(changed.groupId);
   };
+  const members =
+    group && isLarge(group)
+      ? [section(sizeText(group), t('It is too large to be listed, and a mention of it notifies nobody.'))]
+      : [
+          make(
+            'div',
+            { class: 'field-pair' },
+            field(t('Name'), name),
+            group ? null : field(t('Handle|of a group'), id, t('what follows the @')),
+          ),
+          make(
+            'fieldset',
+            { id: 'group-members' },
+            make('legend', {}, t('Members')),
+            group?.channelIds?.length
+              ? make(
+                  'p',
+                  { class: 'part-note' },
+                  t('Whoever you add joins the group’s channels, also the private ones.'),
+                )
+              : null,
+            picker.element,
+          ),
+        ];
+  const element = channels?.element ?? null;
   return form(
     { id: 'group-form', submit: group ? t('Save group') : t('Create group'), action },
-    make(
-      'div',
-      { class: 'field-pair' },
-      field(t('Name'), name),
-      group ? null : field(t('Handle|of a group'), id, t('what follows the @')),
-    ),
-    make(
-      'fieldset',
-      {},
-      make('legend', {}, t('Members')),
-      group?.channelIds?.length
-        ? make('p', { class: 'part-note' }, t('Whoever you add joins the group’s channels, also the private ones.'))
-        : null,
-      picker.element,
-    ),
+    // The provider's groups come here for their channels.
+    ...(group?.isProvisioned ? [element, ...members] : [...members, element]),
   );
 }
 
-/**
- * @param {import('../admin/admin_account.js').Admin} admin
- * @param {import('../admin/admin_account.js').Show} show
- */
-export function groupsTab({ client }, show) {
+/** @type {import('../admin/sections.js').Section['render']} */
+export function groupsTab({ client }, show, onItem) {
   const outcome = new Outcome();
   /**
+   * @param {View} view
    * @param {string} groupId
    * @param {string} text
    * @param {() => Promise<unknown>} [undo]
    */
-  const finish = async (groupId, text, undo) => {
+  const finish = async (view, groupId, text, undo) => {
     knownGroups.load(groupId, 0).catch(() => {}); // for this tab's mentions
     await list.reload();
-    show([overview]);
+    await view.back();
     outcome.tell(text, undo);
   };
-  /** @param {Group} listed */
-  const deleteSection = (listed) => {
+  /** @type {(listed: Group, view: View) => HTMLElement} */
+  const deleteSection = (listed, view) => {
     const { groupId } = listed;
     const question = {
       title: t('Delete {group}?', { group: `@${groupId}` }),
@@ -136,6 +141,7 @@ export function groupsTab({ client }, show) {
         const error = await restoreChannels(client, groupId, channelIds);
         const names = { group: `@${groupId}` };
         return finish(
+          view,
           groupId,
           error
             ? sentences(t('{group} is back, but not with all its channels.', names), describe(error))
@@ -143,7 +149,7 @@ export function groupsTab({ client }, show) {
         );
       };
       const text = t('{group} is deleted.', { group: `@${groupId}` });
-      await finish(groupId, text, group.isProvisioned || isLarge(group) ? undefined : undo);
+      await finish(view, groupId, text, group.isProvisioned || isLarge(group) ? undefined : undo);
     };
     return section(
       t('Delete'),
@@ -151,23 +157,18 @@ export function groupsTab({ client }, show) {
       form({ id: 'delete-group-form', submit: t('Delete group'), action, look: 'is-warning' }),
     );
   };
-  /** @param {Group} [group] */
-  const edit = (group) => {
-    const head = backHead(
-      () => {
-        show([overview]);
-        list.focus(group?.groupId ?? '');
-      },
-      null,
-      group ? `@${group.groupId}` : t('New group'),
-    );
+  /** @param {string} groupId */
+  const load = async (groupId) => {
+    const group = await knownGroups.load(groupId, 0);
+    return group && { group, channels: await channelsOf(client, group) };
+  };
+  /** @type {(loaded: Loaded | undefined, view: View) => void} */
+  const draw = (loaded, view) => {
+    const group = loaded?.group;
+    const head = backHead(view.back, null, group ? `@${group.groupId}` : t('New group'));
     /** @param {string} groupId */
-    const onSaved = (groupId) => finish(groupId, t('{group} is saved.', { group: `@${groupId}` }));
-    const members =
-      group && isLarge(group)
-        ? section(sizeText(group), t('It is too large to be listed, and a mention of it notifies nobody.'))
-        : make('section', { class: 'part' }, groupForm(client, group, onSaved));
-    show([
+    const onSaved = (groupId) => finish(view, groupId, t('{group} is saved.', { group: `@${groupId}` }));
+    view.show([
       head.element,
       group?.isProvisioned
         ? section(
@@ -175,11 +176,8 @@ export function groupsTab({ client }, show) {
             t('It sets this group’s name and members, and may undo what you change here. You choose the channels.'),
           )
         : null,
-      // The provider's groups come here for their channels.
-      ...(group?.isProvisioned
-        ? [channelsSection(client, group, onSaved), members]
-        : [members, group ? channelsSection(client, group, onSaved) : null]),
-      group ? deleteSection(group) : null,
+      make('section', { class: 'part' }, groupForm(client, loaded, onSaved)),
+      group ? deleteSection(group, view) : null,
     ]);
     head.focus();
   };
@@ -191,7 +189,7 @@ export function groupsTab({ client }, show) {
       sizeText(group),
       count && tn('{count} channel', '{count} channels', count),
     ];
-    const choice = button('', () => edit(group), 'row-button');
+    const choice = button('', () => openItem(ADDRESS, group.groupId), 'row-button');
     choice.append(
       make('span', { class: 'avatar is-group' }, icon('people')),
       make(
@@ -232,10 +230,26 @@ export function groupsTab({ client }, show) {
           'A mention such as @oncall notifies the group’s members. If the group has channels, they are added to those.',
         ),
       ),
-      button(t('New group'), () => edit(), 'button primary'),
+      button(t('New group'), () => openItem(ADDRESS), 'button primary'),
     ),
     outcome.element,
     list.element,
   );
-  return [overview];
+  /** @param {string} [previousId] */
+  const showList = (previousId) => {
+    show([overview]);
+    if (previousId !== undefined) list.focus(previousId);
+  };
+  onItem(
+    itemViews({
+      address: ADDRESS,
+      show,
+      showList,
+      load,
+      missing: t('There is no such group.'),
+      draw,
+      drawNew: (view) => draw(undefined, view),
+    }),
+  );
+  return [];
 }

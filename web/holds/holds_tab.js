@@ -5,6 +5,7 @@ import { make } from '../lib/dom.js';
 import { button } from '../lib/forms.js';
 import { listHolds } from './hold_calls.js';
 import { channelsOf, holdView } from './hold_view.js';
+import { itemViews, openItem } from '../lib/item_views.js';
 import { Outcome } from '../lib/outcome.js';
 import { PagedList } from '../lib/paged_list.js';
 import { section } from '../lib/tabbed_dialog.js';
@@ -12,18 +13,20 @@ import { isolate, t, tn } from '../languages/translate.js';
 
 /** @typedef {import('./hold_calls.js').Hold} Hold */
 
+const ADDRESS = '#/admin/holds';
+
 /** @param {Hold} hold */
 const nameOf = ({ name, holdId }) => withVisibleControls(name) || holdId;
 
-/** @type {(hold: Hold, open: (hold: Hold) => unknown) => HTMLElement} */
-function rowOf(hold, open) {
+/** @param {Hold} hold */
+function rowOf(hold) {
   const { holdId, userIds, channelIds } = hold;
   const facts = [
     userIds.length > 0 && tn('{count} person', '{count} people', userIds.length),
     channelIds.length > 0 && tn('{count} channel', '{count} channels', channelIds.length),
     isolate(holdId),
   ];
-  const choice = button('', () => open(hold), 'row-button');
+  const choice = button('', () => openItem(ADDRESS, holdId), 'row-button');
   choice.append(
     make(
       'span',
@@ -44,11 +47,8 @@ const waitingSection = (userIds) =>
     make('ul', { id: 'waiting-erasures' }, ...userIds.map((userId) => make('li', {}, make('bdi', {}, `@${userId}`)))),
   );
 
-/**
- * @param {{client: import('../raftogram.js').Client}} admin
- * @param {import('../admin/admin_account.js').Show} show
- */
-export function holdsTab({ client }, show) {
+/** @type {import('../admin/sections.js').Section['render']} */
+export function holdsTab({ client }, show, onItem) {
   const outcome = new Outcome();
   const waiting = make('div');
   const list = new PagedList({
@@ -58,26 +58,22 @@ export function holdsTab({ client }, show) {
       waiting.replaceChildren(waitingIds.length > 0 ? waitingSection(waitingIds) : '');
       return { items: holds, next: '' };
     },
-    rowOf: (hold) => rowOf(hold, () => outcome.attempt(() => open(hold))),
+    rowOf,
     countText: () => '',
     emptyText: () => t('No holds yet.'),
   });
-  /** @param {Hold} [hold] */
-  async function open(hold) {
-    const channels = await channelsOf(client, hold?.channelIds ?? []);
-    const back = async () => {
-      await list.reload();
-      show([overview]);
-    };
-    const head = backHead(
-      () => back().then(() => list.focus(hold?.holdId ?? '')),
-      null,
-      hold ? make('bdi', {}, nameOf(hold)) : t('New hold'),
-      hold?.holdId,
-    );
-    show([head.element, ...holdView(client, hold, channels, (news) => back().then(() => outcome.tell(news)))]);
+  /** @param {string} holdId */
+  const load = async (holdId) => {
+    const hold = (await listHolds(client)).holds.find((other) => other.holdId === holdId);
+    return hold && { hold, channels: await channelsOf(client, hold.channelIds) };
+  };
+  /** @type {(item: {hold?: Hold, channels: import('../raftogram.js').Channel[]}, view: import('../lib/item_views.js').View) => void} */
+  const draw = ({ hold, channels }, view) => {
+    const back = () => list.reload().then(view.back);
+    const head = backHead(back, null, hold ? make('bdi', {}, nameOf(hold)) : t('New hold'), hold?.holdId);
+    view.show([head.element, ...holdView(client, hold, channels, (news) => back().then(() => outcome.tell(news)))]);
     head.focus();
-  }
+  };
   const overview = make(
     'div',
     {},
@@ -90,11 +86,27 @@ export function holdsTab({ client }, show) {
           'In a conversation on legal hold, whatever people or retention delete disappears as usual, but is kept for exports. Only admins see holds.',
         ),
       ),
-      button(t('New hold'), () => open(), 'button primary'),
+      button(t('New hold'), () => openItem(ADDRESS), 'button primary'),
     ),
     outcome.element,
     list.element,
     waiting,
   );
-  return [overview];
+  /** @param {string} [previousId] */
+  const showList = (previousId) => {
+    show([overview]);
+    if (previousId !== undefined) list.focus(previousId);
+  };
+  onItem(
+    itemViews({
+      address: ADDRESS,
+      show,
+      showList,
+      load,
+      missing: t('There is no such hold.'),
+      draw,
+      drawNew: (view) => draw({ channels: [] }, view),
+    }),
+  );
+  return [];
 }

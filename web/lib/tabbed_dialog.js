@@ -6,7 +6,8 @@ import { isRightToLeft, t } from '../languages/translate.js';
 /**
  * @typedef {object} Tab
  * @property {string} label
- * @property {(show: (content: Content) => void) => Content} render `show` replaces the tab's content, until a tab is selected again
+ * @property {(show: (content: Content) => void) => Content} render `show` replaces the tab's content, until that is discarded
+ * @property {() => void} [discard] its content will not be shown again
  * @property {() => boolean} [isOffered] true for at least one tab
  */
 
@@ -27,9 +28,17 @@ export function makeTabs({ id, titleId, tabs, first }) {
     panel.scrollTop = 0;
   };
   let selected = -1;
-  let selections = 0;
+  /** @type {Map<number, {content: Content}>} the selected tab, and those in which something was entered and not sent */
+  const views = new Map();
+  const unsent = new WeakSet();
+  panel.addEventListener('input', (/** @type {any} */ { target }) => target.form && unsent.add(target.form));
+  panel.addEventListener('submit', (/** @type {any} */ { target }) => unsent.delete(target));
   /** @param {number} index */
   const select = (index) => {
+    const left = views.get(selected);
+    if (left && [...panel.querySelectorAll('form')].some((form) => unsent.has(form)))
+      left.content = [...panel.childNodes];
+    else if (views.delete(selected)) tabs[selected].discard?.();
     selected = index;
     buttons.forEach((button, i) => {
       button.setAttribute('aria-selected', String(i === index));
@@ -37,13 +46,15 @@ export function makeTabs({ id, titleId, tabs, first }) {
     });
     panel.setAttribute('aria-labelledby', buttons[index].id);
     buttons[index].focus();
-    selections += 1;
-    const own = selections;
-    show(
-      tabs[index].render((content) => {
-        if (own === selections) show(content);
-      }),
-    );
+    const view = views.get(index) ?? { content: [] };
+    if (!views.has(index)) {
+      views.set(index, view);
+      view.content = tabs[index].render((content) => {
+        view.content = content;
+        if (views.get(selected) === view) show(content);
+      });
+    }
+    show(view.content);
   };
   buttons.forEach((button, i) => {
     button.addEventListener('click', () => select(i));

@@ -102,6 +102,7 @@ test('an admin names an owner for a channel of guests, and a guest is never offe
   await openAdmin(admin, 'Channels');
   await admin.setViewportSize({ width: 360, height: 664 });
   await admin.locator('#admin-channels .row-button', { hasText: 'clients' }).click();
+  await see(admin, '#admin-owner-name', 'has no owner');
   await shot(admin, 'owner-setting');
   await press(admin, 'Choose an owner…');
   await see(admin, '#confirm-dialog', 'No member who can own it');
@@ -116,7 +117,7 @@ test('an admin names an owner for a channel of guests, and a guest is never offe
   assert.deepEqual(await admin.locator('#handover-owner option').allTextContents(), ['ann']);
   await shot(admin, 'owner-choice');
   await press(admin, 'Make owner');
-  await admin.locator('#handover-dialog').waitFor({ state: 'hidden' });
+  await see(admin, '#admin-owner-name', 'Its owner is ann.');
 
   await ann.call('AddChannelMembers', { channelId, userIds: ['bob'] }, RETRY);
   const owner = await scene.open(ann, `#${channelId}`);

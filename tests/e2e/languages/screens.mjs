@@ -312,7 +312,7 @@ const TOURS = [
   ],
   [
     ['admin-groups', row('Дежурные'), admin('groups')],
-    ['admin-group', '#group-channels-form', row('Дежурные')],
+    ['admin-group', '#group-channels', row('Дежурные')],
     ['admin-channels', row('Общий'), '#admin-to-channels'],
     ['admin-channel', '.account-head', row('Общий')],
     ['admin-trash', '#trash-list li', '#admin-to-trash'],

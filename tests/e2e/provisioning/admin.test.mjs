@@ -56,9 +56,9 @@ test('a private channel is added to a group only after a question', async () => 
   const { groupId } = await newGroup('Finance', ['ann']);
   const page = await scene.open(scene.root, '#/admin/groups');
   await page.locator('#group-list .row-button', { hasText: /Finance.*managed by the provider/ }).click();
-  await page.locator('#group-channels-form .row-button', { hasText: 'payroll' }).click();
+  await page.locator('#group-channels .row-button', { hasText: 'payroll' }).click();
   await checkScreen(page, 'group-channels');
-  await press(page, 'Save channels');
+  await press(page, 'Save group');
   await see(page, '#confirm-dialog', /payroll.*written from then on/);
   assert.deepEqual((await groupOf(groupId)).channelIds, []);
   await press(page, 'Add channels');
@@ -67,16 +67,16 @@ test('a private channel is added to a group only after a question', async () => 
     (await scene.ann.call('ListChannels')).channels.some(({ channelId }) => channelId === channel.channelId),
   );
   await page.locator('#group-list .row-button').click();
-  await see(page, '#group-channels-form .chip', 'payroll');
+  await see(page, '#group-channels .chip', 'payroll');
 });
 
 test('saving a group does not undo what the provider has changed since it was listed', async () => {
   const page = await scene.open(scene.root, '#/admin/groups');
   await page.locator('#group-list .row-button').click();
-  await see(page, '#group-form .chip', 'ann');
+  await see(page, '#group-members .chip', 'ann');
   const group = { groupId: 'finance', displayName: 'Accounting', memberIds: ['bob'] };
   await call('ProvisionGroup', { group, fields: ['displayName', 'memberIds'] });
-  await page.locator('#group-form .row-button', { hasText: 'root' }).click();
+  await page.locator('#group-members .row-button', { hasText: 'root' }).click();
   await press(page, 'Save group');
   await see(page, '#admin-content', 'is saved');
   const { name, memberIds } = await groupOf('finance');
@@ -86,10 +86,10 @@ test('saving a group does not undo what the provider has changed since it was li
 test('saving its channels does not bring back one that another admin has taken away', async () => {
   const page = await scene.open(scene.root, '#/admin/groups');
   await page.locator('#group-list .row-button').click();
-  await see(page, '#group-channels-form .chip', 'payroll');
+  await see(page, '#group-channels .chip', 'payroll');
   await call('SetGroupChannels', { groupId: 'finance', channelIds: [] });
-  await page.locator('#group-channels-form .row-button', { hasText: 'general' }).click();
-  await press(page, 'Save channels');
+  await page.locator('#group-channels .row-button', { hasText: 'general' }).click();
+  await press(page, 'Save group');
   await see(page, '#admin-content', 'is saved');
   assert.deepEqual((await groupOf('finance')).channelIds, ['general']);
 });
@@ -129,7 +129,7 @@ test('a group of more than 1000 is not taken for an empty one', async () => {
   await openAdmin(page, 'Groups');
   await page.locator('#group-list .row-button', { hasText: '1,001 members' }).click();
   await see(page, '#admin-content', 'too large to be listed');
-  assert.equal(await page.locator('#group-form').count(), 0);
+  assert.equal(await page.locator('#group-members').count(), 0);
   await openAdmin(page, 'People');
   await see(page, '#people-status', '1,006 accounts · 50 are shown');
 });
