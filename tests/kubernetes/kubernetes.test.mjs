@@ -91,6 +91,13 @@ if (!IS_INSIDE) {
     assert.deepEqual(all['NetworkPolicy raftogram'].spec.ingress[0].ports.at(-1), { port: 'irc' });
   });
 
+  test('an empty section of the values counts as absent', hasHelm, () => {
+    const sections = ['http', 'auth', 'cluster', 'irc', 'tls', 'peer_tls', 'mail', 'backups', 'files.s3'].map((name) => `config.${name}`);
+    const empty = Object.fromEntries([...sections, 'auth', 'tls', 'peerTls', 'service', 'storage', 'backups'].map((name) => [name, null]));
+    assert.deepEqual(compared(render(...set(empty))), compared(render()));
+    assert.ok(compared(render(...set({ config: null })))['ConfigMap raftogram']);
+  });
+
   test('the chart mounts the secrets for S3, and needs them with an endpoint', hasHelm, () => {
     const store = { 'config.files.s3.endpoint': 'https://s3.example', 'config.files.s3.bucket': 'chat' };
     const all = compared(render(...set({ ...store, 's3.credentialsSecret': 'aws', 's3.caSecret': 'authority' })));

@@ -81,7 +81,8 @@ mail:
   credentialsSecret: ""
   caSecret: ""
 
-# Anything else of the configuration: docs/reference/configuration.md. Wins over what the chart writes.
+# Anything else of the configuration: docs/reference/configuration.md. Wins over what the chart writes. An empty
+# section counts as absent, and Helm then drops its defaults below too.
 config:
   files: {quota: 5GiB, quota_per_user: 1GiB} # a quarter of storage.size: backups and snapshots copy the store
   webhooks: {max_incoming_per_user: 500, max_outgoing_per_user: 100}

@@ -3,7 +3,7 @@ check.yaml. `value` names the value for the error, and `prefix` is the section, 
 {{- define "raftogram.checkKeys" -}}
 {{- range $key, $below := .config }}
 {{- $path := print $.prefix $key }}
-{{- if or (kindIs "invalid" $below) (contains (printf "\n%s\n" $path) $.keys) }}
+{{- if contains (printf "\n%s\n" $path) $.keys }}
 {{- else if not (contains (printf "\n%s." $path) $.keys) }}
 {{- fail (printf "nothing was changed, because %s.%s is not a key of the configuration: see docs/reference/configuration.md" $.value $path) }}
 {{- else if kindIs "map" $below }}

@@ -1,5 +1,6 @@
 {{- /* A wrong value must fail before anything changes: pods that restart would crash with it. Unknown keys fail here.
 For all else, a pod runs -check-config before an upgrade, with the new image, configuration and secrets. */}}
+{{- include "raftogram.prepareValues" . }}
 {{- range $value, $config := dict "config" .Values.config "readReplicas.config" (.Values.readReplicas | default dict).config }}
 {{- include "raftogram.checkKeys" (dict "config" $config "keys" ($.Files.Get "keys.txt" | replace "\r" "") "value" $value "prefix" "") }}
 {{- end }}

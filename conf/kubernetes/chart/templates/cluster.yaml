@@ -1,3 +1,4 @@
+{{- include "raftogram.prepareValues" . }}
 {{- include "raftogram.keepSettings" . }}
 {{- $groups := include "raftogram.groups" . | fromJsonArray }}
 {{- range $group := $groups }}

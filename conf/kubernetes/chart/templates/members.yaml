@@ -1,3 +1,4 @@
+{{- include "raftogram.prepareValues" . }}
 {{- $replicas := .Values.readReplicas | default dict }}
 {{- if and $replicas.enabled $replicas.job.enabled (not .Values.maintenance) }}
 {{- $job := $replicas.job }}

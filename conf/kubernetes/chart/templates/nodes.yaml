@@ -1,3 +1,4 @@
+{{- include "raftogram.prepareValues" . }}
 {{- $choices := include "raftogram.choices" . | fromJson }}
 {{- $secrets := include "raftogram.secrets" . | fromYaml }}
 {{- with lookup "apps/v1" "StatefulSet" .Release.Namespace .Release.Name }}

@@ -1,4 +1,5 @@
 {{- /* The secrets that the values do not name. Each is generated once, and an upgrade keeps it. */}}
+{{- include "raftogram.prepareValues" . }}
 {{- $choices := include "raftogram.choices" . | fromJson }}
 {{- range $suffix, $isOwn := dict "setup-code" $choices.hasOwnCode "peer-tls" $choices.hasOwnCertificate }}
 {{- if $isOwn }}
