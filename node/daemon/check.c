@@ -132,8 +132,13 @@ static int check_contents(const struct data_dir *dir, char *error, size_t error_
 {
     struct fs *fs = fs_dry_run();
     struct walk walk = {dir->path, error, error_size};
-    int rc = check_entry(&walk, DATA_DIR_RESTORED_NAME);
-    const char *const parts[] = {dir->log_path, dir->store_path};
+    char search_path[PATH_MAX];
+    snprintf(search_path, sizeof(search_path), "%s/search", dir->path);
+    int rc = check_writable(dir->path, &walk);
+    rc = rc == 0 ? check_entry(&walk, DATA_DIR_RESTORED_NAME) : rc;
+    const char *const parts[] = {dir->log_path,      dir->store_path,  dir->snapshots_path,
+                                 dir->incoming_path, dir->backup_path, dir->compacted_path,
+                                 search_path};
     for (size_t i = 0; rc == 0 && i < sizeof(parts) / sizeof(parts[0]); i++) {
         walk.dir = parts[i];
         rc = check_writable(walk.dir, &walk);
@@ -141,9 +146,16 @@ static int check_contents(const struct data_dir *dir, char *error, size_t error_
             snprintf(error, error_size, "%s: is not a directory that can be read; check its disk",
                      walk.dir);
             rc = fs->ops->list_dir(fs, walk.dir, check_entry, &walk);
+            rc = rc == ERR_NOT_FOUND ? 0 : rc; /* a running node has removed it meanwhile */
         }
     }
     return rc;
+}
+
+/* Whether a folder that this user cannot create is one that the service manager creates. */
+static bool is_state_directory(const char *path)
+{
+    return is_absent(path) && strncmp(path, STATE_DIRECTORIES, strlen(STATE_DIRECTORIES)) == 0;
 }
 
 static int check_data_dir(const struct config_cluster *cluster, char *error, size_t error_size)
@@ -156,11 +168,36 @@ static int check_data_dir(const struct config_cluster *cluster, char *error, siz
         rc = check_contents(&dir, error, error_size);
         rc = rc == 0 ? wipe_guard_check_dir(&dir, error, error_size) : rc;
         data_dir_close(&dir);
-    } else if (rc == ERR_ACCESS && is_absent(path) &&
-               strncmp(path, STATE_DIRECTORIES, strlen(STATE_DIRECTORIES)) == 0) {
+    } else if (rc == ERR_ACCESS && is_state_directory(path)) {
         log_warn("daemon", "this user cannot create the data_dir: the service manager has to",
                  LOG_STR("event", "data_dir_left_to_service_manager"), LOG_STR("dir", path));
         rc = 0;
+    }
+    return rc;
+}
+
+/* As with a bucket, a start or a reload does not depend on it. */
+static int check_backups_dir(const char *path, char *error, size_t error_size)
+{
+    if (path[0] == '\0') {
+        return 0;
+    }
+    struct fs *fs = fs_dry_run();
+    int rc = fs->ops->make_dir(fs, path);
+    if (rc == ERR_ACCESS && is_state_directory(path)) {
+        log_warn("daemon", "this user cannot create backups.dir: the service manager has to",
+                 LOG_STR("event", "backups_dir_left_to_service_manager"), LOG_STR("dir", path));
+        return 0;
+    }
+    if (rc == 0 && !is_absent(path) &&
+        faccessat(AT_FDCWD, path, R_OK | W_OK | X_OK, AT_EACCESS) != 0) {
+        rc = errno == EROFS ? ERR_READ_ONLY : ERR_ACCESS;
+    }
+    if (rc != 0) {
+        snprintf(error, error_size,
+                 "backups.dir: %s cannot be written: %s; make it a directory that this user can "
+                 "read and write",
+                 path, rc == ERR_EXISTS ? "a file is in its way" : error_text(rc));
     }
     return rc;
 }
@@ -257,6 +294,9 @@ int daemon_check_config(const struct config *config, char *error, size_t error_s
     int rc = daemon_check_isolation(config, error, error_size);
     if (rc == 0) {
         rc = check_files(config, error, error_size);
+    }
+    if (rc == 0) {
+        rc = check_backups_dir(config->backups.dir, error, error_size);
     }
     if (rc == 0) {
         rc = series_guard_check(config, error, error_size);

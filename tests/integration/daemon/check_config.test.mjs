@@ -4,6 +4,7 @@ import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { X509Certificate, createPrivateKey } from 'node:crypto';
 import {
+  appendFileSync,
   chmodSync,
   existsSync,
   mkdirSync,
@@ -272,6 +273,24 @@ audit: {file: ${at('logs/audit')}}`,
     const { code, stderr } = await check(unprivileged);
     assert.equal(code, 1);
     assert.match(stderr, /data\.mdb: cannot be opened/);
+  });
+
+  test('the check finds a backups.dir or a folder of the data_dir that this user cannot write', async () => {
+    appendFileSync(node.configPath, `\nbackups: {dir: ${at('nas/backups')}}\n`);
+    const outcome = async () => (await check(unprivileged)).stderr;
+    for (const [folder, cause] of [
+      [at('nas'), /backups\.dir: .* cannot be written/],
+      [at('nas/backups'), /backups\.dir: .* cannot be written/],
+      ...['search', 'snapshots', 'backup'].map((name) => [join(node.dataDir, name), RegExp(`/${name}: cannot be`)]),
+    ]) {
+      mkdirSync(folder, { recursive: true });
+      chmodSync(folder, 0o500);
+      assert.match(await outcome(), cause);
+      chmodSync(folder, 0o700);
+      assert.equal(await outcome(), '');
+    }
+    replace('nas/backups', (path) => writeFileSync(path, ''));
+    assert.match(await outcome(), /a file is in its way/);
   });
 
   const hasRoot = needs(canMount(), 'no permission to mount');
