@@ -31,10 +31,25 @@ static void run_done(struct net_task *task)
     }
 }
 
+/* A stopping node ends by forwarding no more. These clients cannot follow NOT_LEADER, which names a
+ * gRPC address, and neither they nor a proxy would repeat the call after it. */
+static void explain_stop(struct client_call *call)
+{
+    struct dispatch_node_status node;
+    dispatch_get_node_status(call->session->host->dispatch, &node);
+    if (node.is_draining) {
+        dispatch_status_set(&call->dispatch.status, DISPATCH_UNAVAILABLE, "DRAINING",
+                            "this node is shutting down: use another");
+    }
+}
+
 /* Any thread. */
 static void on_done(struct dispatch_call *dispatch)
 {
     struct client_call *call = CONTAINER_OF(dispatch, struct client_call, dispatch);
+    if (dispatch->status.is_not_leader) {
+        explain_stop(call);
+    }
     client_call_take_over(call, call->kind->encode(call));
     if (completing == call) {
         completing = NULL;

@@ -23,7 +23,7 @@ bool client_is_transient(const struct dispatch_status *status)
 {
     return status->code == DISPATCH_ABORTED || status->code == DISPATCH_DEADLINE_EXCEEDED ||
            status->is_not_leader || client_has_reason(status, "NO_QUORUM") ||
-           client_has_reason(status, "OVERLOADED");
+           client_has_reason(status, "OVERLOADED") || client_has_reason(status, "DRAINING");
 }
 
 static void pack(const ProtobufCMessage *message, struct buf *out)

@@ -8,6 +8,8 @@
 #define SMALL_ANSWER_BYTES 65536
 #define PACKED_BYTES_MIN 1024 /* smaller bodies are not worth compressing */
 
+#include <string.h>
+
 void answer_error(struct answer *answer, int status, const char *message)
 {
     answer->status = status;
@@ -150,6 +152,9 @@ static void append_fields(struct session *session, struct buf *out)
         buf_append_text(out, "upgrade: websocket\r\nsec-websocket-version: 13\r\n");
     }
     buf_append(out, answer->fields.data, answer->fields.size);
+    if (answer->status == 503 && strstr(buf_text(&answer->fields), "retry-after:") == NULL) {
+        buf_append_text(out, "retry-after: 1\r\n");
+    }
     if (answer->status == 401 && !answer->takes_only_tokens && offers_basic(session)) {
         buf_append_text(out, "www-authenticate: Basic realm=\"raftogram\", charset=\"UTF-8\"\r\n");
     }

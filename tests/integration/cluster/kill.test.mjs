@@ -112,6 +112,30 @@ describe('kills under load', () => {
     await finish();
   });
 
+  test('HTTP writes to a node that leaves are forwarded, or get 503 with Retry-After', async () => {
+    const leader = await cluster.leader();
+    await cluster.client(leader).createChannel({ channelId: 'posted' });
+    const outcomes = new Set();
+    let count = 0;
+    const hammer = async () => {
+      for (;; count += 1) {
+        const response = await fetch(`http://${leader.http}/raftogram.v1.Messenger/SendMessage`, {
+          method: 'POST', headers: { 'content-type': 'application/json' }, body: '{"channelId":"posted","payload":"eA=="}',
+        }).catch(() => null);
+        if (!response) return;
+        await response.arrayBuffer().catch(() => {});
+        outcomes.add(`${response.status} ${response.headers.get('retry-after')}`);
+      }
+    };
+    const hammers = Array.from({ length: 32 }, hammer);
+    await until('some writes', () => count > 100);
+    assert.deepEqual(await cluster.stopNode(leader.index), { code: 0, signal: null });
+    await Promise.all(hammers);
+    cluster.startNode(leader.index);
+    await cluster.leader();
+    for (const outcome of outcomes) assert.match(outcome, /^(200 null|503 1)$/);
+  });
+
   // Stops a follower while it forwards writes. Returns the codes that they heard from then on.
   async function leaveWhileForwarding(channelId) {
     const leader = await cluster.leader();
