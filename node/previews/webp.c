@@ -1,4 +1,5 @@
-/* Reads WebP, or its first frame, with libwebp, which scales while it decodes. */
+/* Reads WebP, or its first frame, with libwebp, which scales while it decodes. An Exif orientation
+ * is ignored, as in a browser that shows the original. */
 #include "previews/preview_internal.h"
 
 #include <webp/decode.h>
@@ -39,7 +40,6 @@ void picture_read_webp(struct picture *picture, struct bytes file, uint32_t side
     const uint32_t width = WebPDemuxGetI(demuxer, WEBP_FF_CANVAS_WIDTH);
     const uint32_t height = WebPDemuxGetI(demuxer, WEBP_FF_CANVAS_HEIGHT);
     picture_init(picture, width, height, side);
-    picture->orientation = exif_orientation(find_chunk(demuxer, "EXIF"));
     picture->profile = find_chunk(demuxer, "ICCP");
     const struct span x = scale_span(frame.x_offset, frame.width, width, picture->width);
     const struct span y = scale_span(frame.y_offset, frame.height, height, picture->height);

@@ -49,8 +49,8 @@ const bytesOf = async (blob) => new Uint8Array(await blob.arrayBuffer());
 export const isJpeg = async (blob) => textAt(await bytesOf(blob.slice(0, 2)), 0, 2) === '\xff\xd8';
 
 /**
- * Applies the orientation of a PNG or WebP, as a node's preview does: browsers disagree about it. Resolves to any other
- * image as it is.
+ * Applies the orientation of a PNG and removes that of a WebP, as a node's preview does: browsers disagree about them.
+ * Resolves to any other image as it is.
  * @param {Blob} blob
  * @returns {Promise<Blob>}
  */
@@ -64,9 +64,9 @@ export async function upright(blob) {
       const end = at + 8 + size + (isPng ? 4 : size % 2);
       const isExif = /^exif$/i.test(textAt(bytes, isPng ? at + 4 : at, 4));
       const turn = isExif && TURNS[orientationIn(bytes.subarray(at + 8, end)) - 2];
+      if (turn && !isPng) return new Blob([bytes.fill(0, at + 8, end)], { type: 'image/webp' });
       if (turn) {
-        // The browser must not turn it as well. A WebP declares its length, and a PNG's chunk has a checksum.
-        const parts = isPng ? [blob.slice(0, at), blob.slice(end)] : [bytes.fill(0, at + 8, end)];
+        const parts = [blob.slice(0, at), blob.slice(end)]; // the browser must not turn it as well
         const { canvas } = await draw(new Blob(parts), ({ width, height }) => [width, height], turn);
         return await canvas.convertToBlob();
       }

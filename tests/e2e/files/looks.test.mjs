@@ -157,17 +157,17 @@ test('the original of a PNG or WebP is turned as its preview is', async () => {
       [`turn${i}.png`, quarters({ [i % 2 ? 'before' : 'after']: [chunk('eXIf', exif(i + 1))] })],
     ]) {
       await post(name, data, `image/${name.split('.')[1]}`);
-      await shows(box(name).locator('img'), corners);
+      await shows(box(name).locator('img'), name.endsWith('webp') ? 'rgbw' : corners);
     }
   }
   await post('large.webp', webp(6, riff('PADD', PADDING)), 'image/webp');
-  await shows(box('large.webp').locator('img'), 'brwg');
+  await shows(box('large.webp').locator('img'), 'rgbw');
   await box('large.webp').tap();
   await viewed('large.webp').tap();
-  await hasWidth(viewed('large.webp'), 400);
+  await hasWidth(viewed('large.webp'), 600);
   await page.getByText('Loading the original').waitFor({ state: 'detached' });
   await page.locator('.viewer-zoom').dispatchEvent('click');
-  await shows(viewed('large.webp'), 'brwg');
+  await shows(viewed('large.webp'), 'rgbw');
 });
 
 test("one's own picture is upright after its location was removed", async () => {

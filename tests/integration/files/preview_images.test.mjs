@@ -89,19 +89,21 @@ describe('previews of images', needs(runs('vips', '--version'), 'vips (libvips-t
   });
 
   // matrix-org/synapse#2384 and #6046, zulip/zulip#8177: thumbnails were turned, or squashed.
-  test('every orientation of every format is upright, and has no Exif data', async () => {
+  test('every orientation of a JPEG or PNG is applied, that of a WebP is not, and no Exif data is left', async () => {
     const [jpeg, frame] = [vips(quarters(), 'jpg[strip]'), frameOf(vips(quarters(), 'webp[lossless]'))];
     for (const [index, corners] of ['rgbw', 'grwb', 'wbgr', 'bwrg', 'rbgw', 'brwg', 'wgbr', 'gwrb'].entries()) {
       const data = exif(index + 1);
       for (const file of [
         withSegment(jpeg, 0xe1, Buffer.concat([Buffer.from('Exif\0\0'), data])),
         quarters({ [index % 2 ? 'before' : 'after']: [chunk('eXIf', data)] }),
-        webp(8, 1000, 500, frame, riff('EXIF', data)),
       ]) {
         const image = await preview(file);
         assert.deepEqual([sizeOf(image), image.includes('secret')], [index < 4 ? [400, 200] : [200, 400], false]);
         assertCorners(image, corners);
       }
+      const image = await preview(webp(8, 1000, 500, frame, riff('EXIF', data)));
+      assert.deepEqual([sizeOf(image), image.includes('secret')], [[400, 200], false]);
+      assertCorners(image, 'rgbw');
     }
   });
 
