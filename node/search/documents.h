@@ -23,7 +23,7 @@
 
 #include "base/buf.h"
 
-#define DOCUMENTS_FORMAT_VERSION 5
+#define DOCUMENTS_FORMAT_VERSION 6
 #define BLOCK_DOCUMENTS 128
 #define ZONE_DOCUMENTS 2048
 #define SHARD_DOCUMENTS_MAX (1u << 18)

@@ -3,6 +3,7 @@
 
 #include "search/documents.h"
 
+#include <ctype.h>
 #include <string.h>
 #include <strings.h>
 
@@ -51,21 +52,52 @@ static bool is_of_medium(const struct message_file *file, const struct medium *m
     return false;
 }
 
+static bool has_scheme(const uint8_t *start, const uint8_t *end)
+{
+    for (const uint8_t *at = start; (at = memchr(at, ':', (size_t)(end - at))) != NULL; at++) {
+        const struct bytes before = {start, (size_t)(at - start)};
+        const bool has_host = end - at > 3 && at[1] == '/' && at[2] == '/' && at[3] > ' ';
+        if (has_host && (ends_with(before, bytes_of_text("http")) ||
+                         ends_with(before, bytes_of_text("https")))) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool is_of_label(uint8_t byte)
+{
+    return isalnum(byte) || byte == '-' || byte >= 0x80;
+}
+
+/* Finds "www.example.org" where the web UI makes it a link: see web/markup/chat_inline.js. */
+static bool has_www(const uint8_t *start, const uint8_t *end)
+{
+    for (const uint8_t *at = start; (at = memchr(at, '.', (size_t)(end - at))) != NULL; at++) {
+        const struct bytes before = {start, (size_t)(at - start)};
+        if (!ends_with(before, bytes_of_text("www"))) {
+            continue;
+        }
+        const uint8_t previous = before.size > 3 ? at[-4] : ' ';
+        const uint8_t *dot = at + 1;
+        while (dot < end && is_of_label(*dot)) {
+            dot++;
+        }
+        const bool has_host = dot > at + 1 && end - dot > 1 && *dot == '.' && is_of_label(dot[1]);
+        if (has_host && !isalnum(previous) && strchr("@./\\-", previous) == NULL) {
+            return true;
+        }
+    }
+    return false;
+}
+
 bool filters_has_link(const struct content *content)
 {
     const struct bytes payload =
         message_payload(content->edit != NULL ? content->edit : content->original);
     const uint8_t *start = payload.data;
     const uint8_t *end = start + payload.size;
-    for (const uint8_t *at = start; (at = memchr(at, ':', (size_t)(end - at))) != NULL; at++) {
-        const struct bytes before = {start, (size_t)(at - start)};
-        const bool has_host = end - at > 3 && at[1] == '/' && at[2] == '/' && at[3] > ' ';
-        if (has_host && (ends_with(before, bytes_of_text("http")) ||
-                         ends_with(before, bytes_of_text("https")))) {
-            return content_text(content).size > 0;
-        }
-    }
-    return false;
+    return (has_scheme(start, end) || has_www(start, end)) && content_text(content).size > 0;
 }
 
 bool filters_has_file_type(const struct content *content, struct bytes type)

@@ -160,30 +160,62 @@ static int add_part(struct query *query, struct bytes text, bool is_quoted, bool
     return rc;
 }
 
-int query_parse(struct query *query, struct bytes text, struct bytes languages)
+/* Writes every language's double quotes as ", and every kind of space as " ". Single quotes are
+ * apostrophes too. web/search/search_query.js has the same list. */
+static void simplify(struct bytes text, struct buf *out)
+{
+    static const char quotes[] = "“”„‟«»‹›「」『』｢｣《》〝〞〟＂";
+    for (size_t at = 0, size; at < text.size; at += size) {
+        const struct bytes rest = {(const char *)text.data + at, text.size - at};
+        size = MAX(bytes_utf8_character(rest), 1);
+        if (size > 1 && memmem(quotes, sizeof(quotes), rest.data, size) != NULL) {
+            buf_append_byte(out, '"');
+        } else if (words_begins_with_blank(rest)) {
+            buf_append_byte(out, ' ');
+        } else {
+            buf_append(out, rest.data, size);
+        }
+    }
+}
+
+static int add_parts(struct query *query, struct bytes text)
 {
     const char *data = text.data;
-    *query = (struct query){0};
-    int rc = languages.size > 0 ? forms_create(languages, &query->forms) : 0;
+    int rc = 0;
     for (size_t at = 0; at < text.size && rc == 0;) {
         const char *close = data[at] == '"' ? memchr(data + at + 1, '"', text.size - at - 1) : NULL;
         if (close != NULL) {
-            bool has_star = close[-1] == '*';
             size_t end = (size_t)(close - data);
+            while (data[end - 1] == ' ') { /* French has spaces within its quotes */
+                end--;
+            }
+            const bool has_star = data[end - 1] == '*';
             rc = add_part(query, (struct bytes){data + at + 1, end - at - 1 - has_star}, true,
                           has_star);
-            at = end + 1;
+            at = (size_t)(close - data) + 1;
             continue;
         }
         size_t end = at + 1;
-        while (end < text.size && data[end] != '"' && data[end] != '*' &&
-               !words_begins_with_blank((struct bytes){data + end, text.size - end})) {
+        while (end < text.size && data[end] != '"' && data[end] != '*' && data[end] != ' ') {
             end++;
         }
         rc = add_part(query, (struct bytes){data + at, end - at}, false,
                       end < text.size && data[end] == '*');
         at = end;
     }
+    return rc;
+}
+
+int query_parse(struct query *query, struct bytes text, struct bytes languages)
+{
+    struct buf simple = {0};
+    *query = (struct query){0};
+    simplify(text, &simple);
+    int rc = languages.size > 0 ? forms_create(languages, &query->forms) : 0;
+    if (rc == 0) {
+        rc = buf_failed(&simple) ? ERR_NOMEM : add_parts(query, buf_bytes(&simple));
+    }
+    buf_finish(&simple);
     return buf_failed(&query->patterns) || buf_failed(&query->expression) ? ERR_NOMEM : rc;
 }
 

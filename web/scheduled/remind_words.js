@@ -1,6 +1,7 @@
 // Reads what follows /remind. Chrono finds the dates, and always settles on one reading. The rules here say when there
 // is another, so that the dialog asks.
 import { language, locale } from '../languages/translate.js';
+import { plainText } from '../lib/plain_text.js';
 import { DAY_MS } from '../lib/times.js';
 import * as chrono from '../vendor/chrono/chrono.js';
 import { AHEAD_MAX_MS, HOUR_MS, MORNING_MS, daysUntil, instantsOf, midnightOf, wallOf } from './zoned_time.js';
@@ -159,7 +160,7 @@ function readTime(parser, words, nowMs, zone) {
  */
 function textBeside(words, found, isEnglish) {
   const before = words.slice(0, found.index).replace(LEAD_IN, '');
-  const after = words.slice(found.index + found.text.length);
+  const after = words.slice(found.index + found.text.trimEnd().length);
   const isLeading = before.trim() === '';
   if (!isLeading && !(isEnglish && /^[.!]?$/.test(after))) return undefined;
   const rest = isLeading ? after : before;
@@ -190,8 +191,13 @@ function findDates(words, wall, tag) {
  * @type {(rest: string, nowMs: number, zones: string[], tag?: string) => {text: string, unixMs?: number, isSure: boolean}}
  */
 export function readReminder(rest, nowMs, zones, tag = language) {
-  const words = rest.replace(ME, '');
-  const whole = words.replace(JOINT, '');
+  const words = plainText(rest).replace(ME, '');
+  /** @param {string} part of `words`, at its end or else at its start */
+  const asTyped = (part) => {
+    const at = rest.length - words.length + (words.endsWith(part) ? words.lastIndexOf(part) : words.indexOf(part));
+    return rest.slice(at, at + part.length);
+  };
+  const whole = asTyped(words.replace(JOINT, ''));
   const { parser, all, isEnglish } = findDates(words, wallOf(nowMs, zones[0]), tag.split('-')[0]);
   const time = all.map(({ text }) => text).join(' '); // "tomorrow to call at 3pm" is suggested as one
   const [{ unixMs, isSure }, ...others] = zones.map((zone) => readTime(parser, time, nowMs, zone));
@@ -200,8 +206,12 @@ export function readReminder(rest, nowMs, zones, tag = language) {
   const text = isSingle ? textBeside(words, all[0], isEnglish) : undefined;
   const isAgreed = others.every((other) => other.unixMs === unixMs);
   const isComplete = isEnglish || all[0].start.isCertain('hour') || isSpan(all[0]); // or the hour may be in the text
-  return { text: text ?? whole, unixMs, isSure: Boolean(text) && isSure && isAgreed && isComplete };
+  return {
+    text: text === undefined ? whole : asTyped(text),
+    unixMs,
+    isSure: Boolean(text) && isSure && isAgreed && isComplete,
+  };
 }
 
 /** @param {string} words */
-export const isRepeated = (words) => REPEAT.test(words);
+export const isRepeated = (words) => REPEAT.test(plainText(words));

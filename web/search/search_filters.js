@@ -1,12 +1,14 @@
 // Finds the person of from: and the channel of in:.
 import { promptly } from '../lib/connection.js';
 import { candidatesFor } from '../people/candidates.js';
-import { QueryError } from './search_query.js';
+import { QueryError, simplified } from './search_query.js';
 import { commaList, t } from '../languages/translate.js';
 
 /** @typedef {import('./search_controls.js').Parts} Parts */
 
-const NAME_OF_TWO = /(?=from)(?<=^[^"“”„]*(?:^|\s))(from[:：]\s*)([^\s"“”„:]+ [^\s"“”„:]+)(?=\s|$)/iu;
+// The filter, and up to ten words that may be a name.
+const UNQUOTED_NAME = /(?=from)(?<=^(?:[^"]*"[^"]*")*(?:[^"]* )?)(from[:：] *)([^ ":：]+(?: +[^ ":：]+){1,9})(?= |$)/iu;
+const CANDIDATES_MAX = 100;
 
 /** @type {(a: string, b: string) => boolean} */
 const isSame = (a, b) => a.localeCompare(b, undefined, { sensitivity: 'base' }) === 0;
@@ -17,12 +19,20 @@ async function mayHaveWritten(client, authorId) {
   return !found || found.hits.length > 0 || found.isPartial || Boolean(found.nextPageToken);
 }
 
-/** @param {string} words Puts the quotes around `from:Ann Archer`, if that is somebody's name. */
-export async function withWholeName(words) {
-  const [typed, filter, name] = NAME_OF_TWO.exec(words) ?? [];
-  const users = name ? await candidatesFor(name, 10) : [];
-  const isName = users.some(({ displayName }) => isSame(displayName, name));
-  return typed && isName ? words.replace(typed, () => `${filter}"${name}"`) : words;
+/** @param {string} typed Puts the quotes around `from:Ann Archer`, for the most words that are somebody's name. */
+export async function withWholeName(typed) {
+  const query = simplified(typed);
+  const found = UNQUOTED_NAME.exec(query);
+  if (!found) return query;
+  const [whole, filter, following] = found;
+  const words = following.replace(/^[@＠]/, '').split(/ +/);
+  const users = await candidatesFor(words.slice(0, 2).join(' '), CANDIDATES_MAX);
+  const count = words.findLastIndex((_, last) =>
+    users.some(({ displayName }) => isSame(displayName, words.slice(0, last + 1).join(' '))),
+  );
+  if (count < 1) return query;
+  const quoted = [`${filter}"${words.slice(0, count + 1).join(' ')}"`, ...words.slice(count + 1)].join(' ');
+  return query.slice(0, found.index) + quoted + query.slice(found.index + whole.length);
 }
 
 /**

@@ -1,5 +1,6 @@
 // Splits what the user has typed into words, -exclusions and filters: from:, in:, has:, type:, before:, after: and on:.
-import { t } from '../languages/translate.js';
+import { language, t } from '../languages/translate.js';
+import { plainText } from '../lib/plain_text.js';
 
 /** @typedef {{query: string, excluded?: string, has?: string, link?: string, type?: string, from?: string, in?: string, before?: string, after?: string, on?: string}} Typed */
 
@@ -8,6 +9,19 @@ const KEY = 'from|in|has|type|before|after|on';
 const FILTER = String.raw`(-?)(?!type[:：]\s)(${KEY})[:：]\s*(?:"([^"]*)"|(?!-?(?:${KEY})[:：])(\S+))?`;
 const FILTER_OR_PHRASE = new RegExp(String.raw`(?<=^|\s)${FILTER}|(?<=^|\s)-("[^"]*"|[^\s"-][^\s"]*)|"[^"]*"`, 'giu');
 const FOREIGN_FILTER = /(?:^|\s)((?:to|is|with|during|since|until):)\S/i; // those of other chats
+const YEAR_FIRST = /^(\d{4})[-/.年년](\d\d?)[-/.月월](\d\d?)[日일.]?$/;
+const DAY_FIRST = /^(\d\d?)\.(\d\d?)\.(\d{4})$/;
+
+/**
+ * Writes every language's double quotes as ", as the nodes do (node/search/query.c), and filters as they are read here.
+ * French has a no-break space before a colon.
+ * @param {string} typed
+ */
+export const simplified = (typed) =>
+  typed
+    .replace(/[“”„‟«»‹›「」『』｢｣《》〝〞〟＂]/gu, '"')
+    .replace(new RegExp(String.raw`(?<=^|\s)(${KEY})[\u00a0\u202f]:`, 'giu'), '$1:')
+    .replace(/\s/g, ' ');
 
 /** What the user has to change. Its message is for them. */
 export class QueryError extends Error {}
@@ -19,23 +33,21 @@ export class QueryError extends Error {}
 export function parseQuery(typed) {
   /** @type {Record<string, string>} */
   const filters = {};
-  const query = typed
-    .replace(/[“”„]/gu, '"') // what phones type
-    .replace(FILTER_OR_PHRASE, (whole, minus, key, quoted, bare, excluded) => {
-      if (excluded) filters.excluded = `${filters.excluded ?? ''} ${excluded}`.trim();
-      if (!key) return excluded ? '' : whole;
-      if (minus)
-        throw new QueryError(
-          t('A minus leaves out words, but does not work with {filter}.', { filter: `${key.toLowerCase()}:` }),
-        );
-      const value = (quoted ?? bare ?? '').trim();
-      const filter = `${key.toLowerCase()}:`;
-      const name = filter === 'has:' && /^links?$/i.test(value) ? 'link' : key.toLowerCase();
-      if (name in filters) throw new QueryError(t('Use {filter} only once.', { filter }));
-      if (!value) throw new QueryError(t('Something is missing after “{filter}”.', { filter }));
-      filters[name] = value;
-      return '';
-    });
+  const query = simplified(typed).replace(FILTER_OR_PHRASE, (whole, minus, key, quoted, bare, excluded) => {
+    if (excluded) filters.excluded = `${filters.excluded ?? ''} ${excluded}`.trim();
+    if (!key) return excluded ? '' : whole;
+    if (minus)
+      throw new QueryError(
+        t('A minus leaves out words, but does not work with {filter}.', { filter: `${key.toLowerCase()}:` }),
+      );
+    const value = (quoted ?? bare ?? '').trim().replace(/^[＠＃]/, plainText);
+    const filter = `${key.toLowerCase()}:`;
+    const name = filter === 'has:' && /^links?$/i.test(value) ? 'link' : key.toLowerCase();
+    if (name in filters) throw new QueryError(t('Use {filter} only once.', { filter }));
+    if (!value) throw new QueryError(t('Something is missing after “{filter}”.', { filter }));
+    filters[name] = value;
+    return '';
+  });
   if (filters.has !== undefined && !/^files?$/i.test(filters.has))
     throw new QueryError(t('Search knows has:file and has:link, but not {filter}.', { filter: `has:${filters.has}` }));
   const [, foreign] = FOREIGN_FILTER.exec(query.replace(/"[^"]*"/g, '')) ?? [];
@@ -52,11 +64,15 @@ export function parseQuery(typed) {
  * @param {Date} now
  */
 function dayOf(text, now) {
-  const daysAgo = ['today', 'yesterday'].indexOf(text.toLowerCase());
+  const own = new Intl.RelativeTimeFormat(language, { numeric: 'auto' });
+  const typed = plainText(text).toLowerCase().replace('’', "'");
+  const daysAgo = ['today', 'yesterday'].findIndex((word, days) =>
+    [word, own.format(-days, 'day').replace('’', "'")].includes(typed),
+  );
+  // With slashes, only a leading year shows which number is the month.
+  const written = YEAR_FIRST.exec(typed)?.slice(1) ?? DAY_FIRST.exec(typed)?.slice(1).reverse() ?? [];
   const [year, month, day] =
-    daysAgo >= 0
-      ? [now.getFullYear(), now.getMonth() + 1, now.getDate() - daysAgo]
-      : (/^(\d{4})-(\d\d?)-(\d\d?)$/.exec(text)?.slice(1).map(Number) ?? []);
+    daysAgo >= 0 ? [now.getFullYear(), now.getMonth() + 1, now.getDate() - daysAgo] : written.map(Number);
   const first = new Date(year, month - 1, day);
   if (daysAgo < 0 && (first.getMonth() !== month - 1 || first.getFullYear() !== year)) {
     throw new QueryError(

@@ -179,3 +179,16 @@ test('/remind asks, with the whole text, if the time goes on or belongs to the s
   assert.equal(readReminder('morgen gleich anrufen', SATURDAY, [BERLIN], 'de').isSure, false);
   assert.equal(readReminder('in 20 Minuten anrufen', SATURDAY, [BERLIN], 'de').isSure, true);
 });
+
+test('/remind reads other digits and spaces, and keeps them in the text', () => {
+  for (const [tag, rest, text] of [
+    ['ja', '４月２０日１５時に会議室３\u3000予約', '会議室３\u3000予約'],
+    ['ja', '4月20日\u3000１５：００\u3000会議', '会議'],
+    ['fr', 'le\u00a020\u00a0avril à\u202f15h appeler\u00a0Ann', 'appeler\u00a0Ann'],
+    ['ar', '٢٠ أبريل الساعة ١٥:٠٠ غرفة ٣', 'غرفة ٣'],
+    ['en', 'me to\u00a0call\u00a0Ann on\u00a020\u00a0April at 3\u202fpm', 'call\u00a0Ann'],
+  ]) {
+    const expected = { text, unixMs: at('04-20T13:00'), isSure: true };
+    assert.deepEqual(readReminder(rest, SATURDAY, [BERLIN], tag), expected, rest);
+  }
+});

@@ -22,6 +22,9 @@ test('a filter may have a space or a whole name, and one that matches nothing sa
   await search(page, 'from: ann plan', '1 message.');
   await search(page, 'from:nobody plan', 'Nobody named “nobody”');
   await search(page, 'from:Ann Archer plan', '1 message.');
+  await scene.bob.call('SetProfile', { displayName: 'María de la Cruz' }, RETRY);
+  await search(page, 'from:María de\u00a0la Cruz', '1 message.');
+  await search(page, '« a plan » from:maria de la cruz plan', '1 message.');
   await search(page, 'in:@nemo plan', 'Nobody named “nemo”');
   await search(page, 'plan from:ann in:general after:2020-01-01 before:2999-01-01 -draft', '1 message.');
   assert.ok(

@@ -109,3 +109,15 @@ test('dates are local days, also when the clocks change', () => {
     assert.throws(() => timeBounds(days), QueryError);
   }
 });
+
+test('quotes, spaces and dates may be those of any language', () => {
+  assert.deepEqual(parseQuery('«\u00a0in:x y\u00a0» from\u202f: «\u00a0Ann B\u00a0»\u3000-「a b」\u3000in：＃ops'), {
+    query: '" in:x y "',
+    from: 'Ann B',
+    excluded: '"a b"',
+    in: '#ops',
+  });
+  for (const on of ['２０２５－０３－３０', '2025/3/30', '2025年3月30日', '30.03.2025', '٢٠٢٥-٠٣-٣٠'])
+    assert.deepEqual(timeBounds({ on }), timeBounds({ on: '2025-03-30' }), on);
+  assert.throws(() => timeBounds({ on: '3/4/2025' }), QueryError);
+});

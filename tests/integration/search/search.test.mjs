@@ -181,6 +181,19 @@ describe('search', () => {
     assert.equal((await search({ query: 'wiki' })).isFiltered, undefined);
   });
 
+  test('hasLink finds an address that begins with www', async () => {
+    for (const text of ['menu: www.example.org', 'menu www. or awww.so.cute', 'menu /var/www.old.d'])
+      await say('general', text);
+    assert.deepEqual(await texts({ query: 'menu', hasLink: true }), ['menu: www.example.org']);
+  });
+
+  test("every language's quotes make a phrase", async () => {
+    for (const text of ['la mise en production', 'production en mise']) await say('general', text);
+    for (const [open, close] of [['«\u202f', '\u00a0»'], '»«', '„“', '“”', '「」', '『』', '＂＂', '‹›'])
+      for (const words of ['mise en production', 'mise\u3000en prod*'])
+        assert.deepEqual(await texts({ query: open + words + close }), ['la mise en production'], open + words);
+  });
+
   test('fileType is an extension, or image, video or audio', async () => {
     const files = [
       ['shot', 'image/png'],
