@@ -16,6 +16,7 @@
 #include "cli/flags.h"
 #include "cli/moment.h"
 #include "cli/suggest.h"
+#include "cli/text.h"
 #include "cli/verb.h"
 
 #include <getopt.h>
@@ -89,12 +90,14 @@ int arguments_read_sequence(const struct arguments *arguments, const char *text,
 
 static int read_past_time(const char *flag, const char *value, int64_t *out_unix_ms)
 {
+    char memory[TEXT_TIME_BYTES];
+    const char *time = text_simplify_time(value, memory);
     uint64_t age_ms;
-    if (age_parse(value, &age_ms) && strcmp(value, "0") != 0) {
+    if (age_parse(time, &age_ms) && strcmp(time, "0") != 0) {
         *out_unix_ms = clock_wall_ms(clock_system()) - (int64_t)age_ms;
         return 0;
     }
-    return moment_parse(value, out_unix_ms)
+    return moment_parse(time, out_unix_ms)
                ? 0
                : age_complain(flag, "like 2026-03-01, 2026-03-01T14:30+01:00 or 7d", value);
 }
@@ -359,6 +362,10 @@ static int refuse_address(const char *source, const char *address, const char *r
                  "(leave out http://), with the gRPC port (grpc_bind_addr), such as %s, not the "
                  "HTTP port",
                  source, address, ADDRESS_DEFAULT);
+    } else if (strstr(reason, ":7000") != NULL) { /* its example has the Raft port */
+        complain("%s: \"%s\" %.*s; write HOST:PORT with the gRPC port (grpc_bind_addr), such as "
+                 "%s or [::1]:9000",
+                 source, address, (int)strcspn(reason, ";:"), reason, ADDRESS_DEFAULT);
     } else {
         complain("%s: \"%s\" %s", source, address, reason);
     }
@@ -458,6 +465,30 @@ static int check_values(const struct arguments *arguments)
     return 0;
 }
 
+/* An abbreviation is named as it was typed, since the flag that it fits was not meant. */
+static int refuse_option(const struct arguments *arguments, const struct flag *flag)
+{
+    const struct verb *verb = arguments->verb;
+    const char *typed = arguments->typed_flags[flag - flags];
+    const char *name = typed + strspn(typed, "-");
+    const size_t size = strcspn(name, "=");
+    const bool is_count = size == 1 && name[0] == 'n'; /* as for head and tail */
+    const char *meant = is_count && (verb->options & OPTION(LAST)) != 0    ? "last"
+                        : is_count && (verb->options & OPTION(LIMIT)) != 0 ? "limit"
+                                                                           : NULL;
+    for (size_t id = FLAGS_FIRST_OPTION; meant == NULL && id < FLAGS_COUNT; id++) {
+        const bool is_taken = (verb->options & OPTION_OF(id)) != 0;
+        const bool is_abbreviation = size < strlen(flag->name);
+        meant = is_taken && is_abbreviation && strncmp(flags[id].name, name, size) == 0
+                    ? flags[id].name
+                    : NULL;
+    }
+    complain("%s does not take -%.*s%s%s%s; see raftogramctl %s -h", verb->name, (int)size, name,
+             meant != NULL ? "; did you mean -" : "", meant != NULL ? meant : "",
+             meant != NULL ? "?" : "", verb->name);
+    return EXIT_USAGE;
+}
+
 static int check(const struct arguments *arguments)
 {
     const struct verb *verb = arguments->verb;
@@ -466,9 +497,7 @@ static int check(const struct arguments *arguments)
     }
     option_set excess = arguments->options & ~verb->options;
     if (excess != 0) {
-        complain("%s does not take -%s; see raftogramctl %s -h", verb->name,
-                 flag_of_options(excess)->name, verb->name);
-        return EXIT_USAGE;
+        return refuse_option(arguments, flag_of_options(excess));
     }
     if (arguments->operand_count < verb->operands_min) {
         complain("%s wants %s; see raftogramctl %s -h", verb->name, verb->synopsis, verb->name);
@@ -533,6 +562,7 @@ static int take_word(struct arguments *arguments, int flag, const struct option 
         return usage_error(arguments, "put the secret into a file, and name it with -",
                            flags[id].name);
     }
+    arguments->typed_flags[id] = word;
     char *value = optarg;
     if (!repeats_note(&arguments->repeats, id, &value)) {
         complain("out of memory");

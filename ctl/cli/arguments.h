@@ -30,7 +30,8 @@ struct arguments {
     bool is_version;
     char *operands[ARGUMENTS_OPERANDS_MAX];
     size_t operand_count;
-    option_set options; /* the OPTION()s (flags.h) that were given */
+    option_set options;                   /* the OPTION()s (flags.h) that were given */
+    const char *typed_flags[FLAGS_COUNT]; /* the words that have given them */
     struct repeats repeats;
     char *address_text;
     char *addresses[CLUSTER_ADDRESSES_MAX];

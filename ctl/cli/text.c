@@ -71,3 +71,36 @@ size_t text_width(const char *text)
     }
     return width;
 }
+
+static char ascii_for(uint32_t point)
+{
+    static const struct {
+        uint32_t first;
+        uint32_t last;
+        char ascii; /* of the first; a space stands for all */
+    } ranges[] = {{1, 0x7f, 1},          {0xff01, 0xff5e, '!'}, {0x660, 0x669, '0'},
+                  {0x6f0, 0x6f9, '0'},   {0x2212, 0x2212, '-'}, {0xa0, 0xa0, ' '},
+                  {0x2000, 0x200a, ' '}, {0x202f, 0x202f, ' '}, {0x3000, 0x3000, ' '}};
+    for (size_t i = 0; i < sizeof(ranges) / sizeof(ranges[0]); i++) {
+        if (point >= ranges[i].first && point <= ranges[i].last) {
+            const uint32_t offset = ranges[i].ascii == ' ' ? 0 : point - ranges[i].first;
+            return (char)((uint32_t)ranges[i].ascii + offset);
+        }
+    }
+    return '?';
+}
+
+const char *text_simplify_time(const char *text, char out[TEXT_TIME_BYTES])
+{
+    size_t used = 0;
+    for (const char *at = text; *at != '\0';) {
+        const size_t size = bytes_utf8_character(bytes_of_text(at));
+        if (size == 0 || used + 1 == TEXT_TIME_BYTES) {
+            return text;
+        }
+        out[used++] = ascii_for(text_code_point((struct bytes){at, size}));
+        at += size;
+    }
+    out[used] = '\0';
+    return out;
+}

@@ -10,6 +10,7 @@
 #include "cli/field.h"
 #include "cli/moment.h"
 #include "cli/output.h"
+#include "cli/text.h"
 #include "client/input.h"
 #include "files/attachments.h"
 #include "verbs.h"
@@ -55,6 +56,8 @@ static void print(const struct arguments *arguments, struct table *table,
 
 static bool parse_time(const char *text, int64_t *out_unix_ms)
 {
+    char memory[TEXT_TIME_BYTES];
+    text = text_simplify_time(text, memory);
     uint64_t ahead_ms;
     if (!age_parse_short(text, &ahead_ms)) {
         return moment_parse(text, out_unix_ms);

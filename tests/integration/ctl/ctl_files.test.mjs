@@ -314,7 +314,7 @@ test('search refuses times that are invalid or ambiguous', async () => {
 });
 
 test('new flags leave the abbreviations of older ones alone', async () => {
-  assert.match(await fails(2, ['status', '-s', 'x']), /does not take -san/);
+  assert.match(await fails(2, ['status', '-s', 'x']), /does not take -s;/);
   assert.match(await fails(2, ['status', '-pa', 'x']), /name it with -password-file/);
 });
 
