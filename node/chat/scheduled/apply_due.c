@@ -27,6 +27,21 @@ struct batch {
 
 /* ---- storing ---- */
 
+/* What somebody schedules to themselves arrives as a reminder does, and so is unread. */
+static bool is_to_self(struct record_access *records, const struct command *message)
+{
+    const struct bytes author = message->author_id;
+    uint8_t people[ACCOUNT_ID_BYTES_MAX + 1] = {0};
+    if (records->chat->applier.working.command_format < COMMAND_EVIDENCE_FORMAT ||
+        author.size >= sizeof(people) || !conversation_may_be_private(message->channel_id)) {
+        return false;
+    }
+    memcpy(people, author.data, author.size);
+    const struct record_key key =
+        conversation_key_of_direct((struct bytes){people, author.size + 1});
+    return bytes_equal(records_get(records, key), message->channel_id);
+}
+
 static enum command_outcome store(struct batch *batch, struct overlay_channel *channel,
                                   struct command message, bool is_reminder)
 {
@@ -34,9 +49,10 @@ static enum command_outcome store(struct batch *batch, struct overlay_channel *c
     const struct stored stored = {channel, channel->state};
     struct command_result result = {.outcome = COMMAND_OK};
     message.channel_id = conversation_plain_id(channel_id(channel));
-    message.kind = is_reminder ? COMMAND_SEND_DUE : COMMAND_SEND_MESSAGE; /* see reminder.h */
     chat->applier.item_count = 0;
     channel->pins++;
+    const bool is_marked = is_reminder || is_to_self(&batch->records, &message);
+    message.kind = is_marked ? COMMAND_SEND_DUE : COMMAND_SEND_MESSAGE; /* see reminder.h */
     records_fail(&batch->records, is_reminder ? apply_send_to(chat, channel, &message, &result)
                                               : apply_send_message(chat, &message, &result));
     channel->pins--;

@@ -210,6 +210,15 @@ test('a reminder is unread, is pushed and reopens its channel; a note to oneself
   assert.equal(await joined(), 1);
 });
 
+test('a message that is scheduled to oneself arrives unread', async () => {
+  const di = await world.person('di', ['boss']);
+  const { channelId } = (await di.call('OpenDirect')).channel;
+  await di.schedule(channelId, 'milk');
+  world.advance();
+  await until('the message', async () => (await di.history(channelId)).length > 0);
+  assert.equal(Number((await di.call('ListUnread')).rows.find((row) => row.channelId === channelId)?.unread), 1);
+});
+
 test('a reminder opens no channel for an account that may send nowhere', async () => {
   const [viewer, outsider] = [await world.person('viewer', ['reader']), await world.person('outsider', ['reader'])];
   await refuses(viewer.schedule('', 'x'), 'PERMISSION_DENIED FORBIDDEN');
@@ -320,6 +329,7 @@ test('raftogramctl schedules, reminds, lists and cancels', async () => {
   );
   assert.match(await run(['scheduled', 'list']), / a +1 +waiting +Søren\n.*\(reminder\) +0 +waiting +tea\n/);
   await run(['remind', 'soon', 'tea'], { code: 2 });
+  for (const when of ['９０ｍ', '٩٠m', time.toISOString().replace('T', '\u3000')]) await run(['remind', when, 'tea']);
   for (const { scheduledId } of await boss.list())
     for (const code of [0, 1]) await run(['scheduled', 'cancel', scheduledId], { code });
 });
