@@ -44,7 +44,7 @@ int emoji_call_set(struct cluster *cluster, const struct emoji_item *item, struc
 const char *emoji_find_name_problem(const char *name)
 {
     if (!emoji_is_name(bytes_of_text(name))) {
-        return "the name must be 1 to 62 of a-z, 0-9, _, + and -";
+        return "the name must be " EMOJI_NAME_RULE;
     }
     return markup_is_standard_emoji(bytes_of_text(name)) ? "a standard emoji has the name" : NULL;
 }

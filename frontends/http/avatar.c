@@ -1,5 +1,6 @@
 /* GET and HEAD of a User.avatar_url, a logo_url or an Emoji.url: a GetAvatar, GetLogo or GetEmoji,
  * with the headers of a file. */
+#include "base/percent.h"
 #include "connect/connect.h"
 #include "files.h"
 #include "raftogram/v1/accounts.pb-c.h"
@@ -181,6 +182,14 @@ static ProtobufCMessage *make_emoji_request(const char *name, size_t size)
         free(copy);
         return NULL;
     }
+    size_t used = 0;
+    for (size_t at = 0; at < size; at++) {
+        const int escaped = percent_escape_at((struct bytes){name, size}, at);
+        const bool is_decoded = escaped > 0;
+        copy[used++] = (char)(is_decoded ? escaped : name[at]);
+        at += is_decoded ? PERCENT_ESCAPE_BYTES - 1 : 0;
+    }
+    copy[used] = '\0';
     raftogram__v1__get_emoji_request__init(request);
     request->name = copy;
     return &request->base;

@@ -39,7 +39,7 @@ async function download(url) {
   const kept = await pictureStorage()?.get(url);
   if (kept) return kept;
   if (!tab.isConnected) throw new Error('there is no connection'); // not translated: never shown
-  const name = url.split('/').at(-2) ?? '';
+  const name = decodeURIComponent(url.split('/').at(-2) ?? '');
   const response = await client().call('GetEmoji', { name });
   if (response.url !== url) {
     ask(name, 0);

@@ -8,7 +8,7 @@ import { withCustomEmoji } from '../markup/emoji_element.js';
 import { nameElement } from '../people/names.js';
 import { session, slices } from '../store/state.js';
 import { imageOf, nameOf } from './emoji_file.js';
-import { NAME, client, learn, list, queryOf } from './known_emoji.js';
+import { client, isName, learn, list, queryOf } from './known_emoji.js';
 import { t, tn } from '../languages/translate.js';
 
 /** @typedef {import('./known_emoji.js').Emoji} Emoji */
@@ -56,8 +56,8 @@ function addForm(onAdded) {
   const action = async () => {
     const wanted = queryOf(name.value);
     if (!chosen) throw new Error(t('Choose a picture first.'));
-    if (!NAME.test(wanted))
-      throw new Error(t('A name has up to 62 of the letters a to z, digits, and the signs _ + -.'));
+    if (!isName(wanted))
+      throw new Error(t('A name has only letters, digits and the signs _ + -, and at most 62 bytes.'));
     const { emoji } = await client()
       .call('SetEmoji', { name: wanted, image: (await chosen).image }, CALL_OPTIONS)
       .catch((error) => {
@@ -136,7 +136,7 @@ export function manageEmoji() {
     emptyText: (text) => (text ? t('No emoji matches.') : t('There are no custom emoji yet.')),
     async load(afterName, text) {
       const query = queryOf(text);
-      if (query !== '' && !NAME.test(query)) return { items: [], next: '' };
+      if (query !== '' && !isName(query)) return { items: [], next: '' };
       const { emoji, hasMore } = await list({ afterName, query, limit: ROWS_PER_STEP });
       return { items: emoji, next: hasMore ? emoji[emoji.length - 1].name : '' };
     },

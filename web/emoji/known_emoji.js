@@ -4,6 +4,7 @@
 // announce such changes either, so the names near the view are polled (short_code.js).
 import { promptly } from '../lib/connection.js';
 import { CALL_OPTIONS } from '../lib/forms.js';
+import { NAME_CHARACTER } from '../markup/emoji.js';
 import { directory } from '../people/directory.js';
 import { untracked } from '../store/effects.js';
 import { session, slices, tab } from '../store/state.js';
@@ -11,7 +12,8 @@ import { sleep } from '../client/timing.js';
 
 /** @typedef {{name: string, url: string, aliasOf: string, creatorId: string}} Emoji */
 
-export const NAME = /^[a-z0-9_+-]{1,62}$/;
+const NAME = new RegExp(`^${NAME_CHARACTER}+$`, 'u');
+const NAME_BYTES_MAX = 62;
 const KNOWN_MAX = 2000;
 const WANTED_MAX = 1000;
 const NAMES_MAX = 100; // in a call
@@ -24,6 +26,9 @@ const wanted = new Set();
 const learntAtMs = new Map();
 let isAsking = false;
 let failedAtMs = -Infinity;
+
+/** @param {string} text */
+export const isName = (text) => NAME.test(text) && new TextEncoder().encode(text).length <= NAME_BYTES_MAX;
 
 export const client = () => /** @type {import('../raftogram.js').Client} */ (directory.client);
 
@@ -95,7 +100,7 @@ export function matches(query) {
  * @param {number} limit
  */
 export async function seek(query, limit) {
-  if (!canAsk() || (query !== '' && !NAME.test(query))) return false;
+  if (!canAsk() || (query !== '' && !isName(query))) return false;
   const read = async () => {
     if ((await list({ query, limit })).hasMore && query !== '')
       await Promise.all([list({ names: [query] }), list({ query, limit, afterName: query })]);

@@ -86,8 +86,11 @@ class ShortCode extends HTMLElement {
     const standard = emoji?.url === '' ? standardText(emoji.aliasOf) : fallback;
     const needsCatalog = emoji?.url === '' && catalog.groups.size === 0;
     if (needsCatalog) catalog.load().then((isLoaded) => isLoaded && update());
+    const mayBeProse = /[^ -~]/.test(this.name); // without spaces, words often stand between colons
     const isPending =
-      (emoji === undefined || needsCatalog) && canAsk() && performance.now() - this.sinceMs < PENDING_MS;
+      ((emoji === undefined && !mayBeProse) || needsCatalog) &&
+      canAsk() &&
+      performance.now() - this.sinceMs < PENDING_MS;
     if (isPending) {
       pendingTimer ||= window.setTimeout(() => {
         pendingTimer = 0;

@@ -20,7 +20,7 @@ import { addressAt, bracketedAt, labelledAt } from './links.js';
 /** @typedef {(state: InlineState) => boolean} Rule */
 
 const SPECIAL =
-  /[\\`*_~@＠#[\u2060]|:(?=[\w+-]{1,62}:(?!\/\/))|<(?=https?:|www\.)|https?:\/\/|(?<![\w@./\\-])www\.(?=[\p{L}\p{N}-]{1,63}\.[\p{L}\p{N}])/giu;
+  /[\\`*_~@＠#[\u2060]|:(?=[\w+\-\u00df-\u{3ffff}]{1,62}:(?!\/\/))|<(?=https?:|www\.)|https?:\/\/|(?<![\w@./\\-])www\.(?=[\p{L}\p{N}-]{1,63}\.[\p{L}\p{N}])/giu;
 const RUN = /`+|\*+|_+|~+/y;
 const MARKS = ['*', '**', '***', '_', '~~'];
 const BLOCK_ELEMENTS = 4; // that draw a block of code

@@ -15,12 +15,14 @@ import { download } from '../lib/download.js';
 // The letters of Chinese, Japanese, Korean, Thai and their neighbors: a word needs no space before what follows it.
 const UNSPACED = String.raw`[\u0e00-\u109f\u1780-\u17ff\u3005-\u9fff\uac00-\ud7a3\uff66-\uff9f\u{20000}-\u{3ffff}]`;
 export const SPACED_LETTER = String.raw`(?!${UNSPACED})[\p{L}\p{N}]`;
+// One character of an emoji's name, as in node/chat/emoji/emoji.c.
+export const NAME_CHARACTER = String.raw`[a-z0-9_+\-\u00df-\u061b\u061d-\u167f\u1681-\u1fff\u3005-\ud7ff\uf900-\ufdff\ufe70-\ufefc\uff01-\uffdc\u{20000}-\u{3ffff}]`;
 // A number must stand alone, and not be the port in "[::1]:443: refused".
 const CODE = new RegExp(
-  String.raw`(?<!${SPACED_LETTER}|[/\\])(?!(?<=[\]\p{L}\p{N}]):\d+:|:\d+:[\p{L}\p{N}]):([a-z0-9_+-]{1,62}):(?!${SPACED_LETTER})`,
+  String.raw`(?<!${SPACED_LETTER}|[/\\])(?!(?<=[\]\p{L}\p{N}]):\d+:|:\d+:[\p{L}\p{N}]):(${NAME_CHARACTER}{1,62}):(?!${SPACED_LETTER})`,
   'uy',
 );
-const CODES_BEFORE = /(?:^|[^\w:])(?::[a-z0-9_+-]+:)+$/;
+const CODES_BEFORE = new RegExp(String.raw`(?:^|[^\w:])(?::${NAME_CHARACTER}+:)+$`, 'u');
 const BEFORE_MAX = 200; // UTF-16 units
 
 /** @param {string} text */

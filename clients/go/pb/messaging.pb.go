@@ -3305,7 +3305,7 @@ type SearchMessagesRequest struct {
 	MatchForms   bool   `protobuf:"varint,8,opt,name=match_forms,json=matchForms,proto3" json:"match_forms,omitempty"`         // a single word without quotes also matches its inflections in search.languages
 	Excluded     string `protobuf:"bytes,9,opt,name=excluded,proto3" json:"excluded,omitempty"`                                // words, "phrases" and `prefix*` as in the query, none of which may occur; at most 1 KiB
 	HasFile      bool   `protobuf:"varint,10,opt,name=has_file,json=hasFile,proto3" json:"has_file,omitempty"`                 // only messages with a file
-	HasLink      bool   `protobuf:"varint,11,opt,name=has_link,json=hasLink,proto3" json:"has_link,omitempty"`                 // only messages whose text has an http or https URL
+	HasLink      bool   `protobuf:"varint,11,opt,name=has_link,json=hasLink,proto3" json:"has_link,omitempty"`                 // only messages whose text has an http or https URL, or an address that begins with www
 	// Only messages with such a file: an extension such as `pdf`, or `image`, `video` or `audio`. At most 32 bytes.
 	FileType      string `protobuf:"bytes,12,opt,name=file_type,json=fileType,proto3" json:"file_type,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -8940,10 +8940,11 @@ func (x *Emoji) GetCreatorId() string {
 }
 
 type SetEmojiRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`                      // 1 to 62 of a-z, 0-9, "_", "+" and "-"; neither a standard name nor taken
-	Image         []byte                 `protobuf:"bytes,2,opt,name=image,proto3" json:"image,omitempty"`                    // PNG, GIF, JPEG or WebP of up to 256 KiB and 512 by 512 pixels
-	AliasOf       string                 `protobuf:"bytes,3,opt,name=alias_of,json=aliasOf,proto3" json:"alias_of,omitempty"` // instead of an image: the name of another emoji
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// 1 to 62 bytes of a-z, 0-9, "_", "+", "-" and letters beyond ASCII; neither a standard name nor taken
+	Name          string `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	Image         []byte `protobuf:"bytes,2,opt,name=image,proto3" json:"image,omitempty"`                    // PNG, GIF, JPEG or WebP of up to 256 KiB and 512 by 512 pixels
+	AliasOf       string `protobuf:"bytes,3,opt,name=alias_of,json=aliasOf,proto3" json:"alias_of,omitempty"` // instead of an image: the name of another emoji
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }

@@ -3,16 +3,48 @@
 
 #include "base/errors.h"
 #include "base/image.h"
+#include "base/text.h"
+#include "chat/command.h"
 #include "chat/record_codec.h"
+
+/* The ranges are fixed, because apply must not depend on a version of Unicode. */
+static bool is_of_name(uint32_t point)
+{
+    static const struct {
+        uint32_t first;
+        uint32_t last;
+    } ranges[] = {
+        {'a', 'z'},       {'0', '9'},       {'_', '_'},         {'+', '+'},       {'-', '-'},
+        {0xdf, 0x61b},    {0x61d, 0x167f},  {0x1681, 0x1fff},   {0x3005, 0xd7ff}, {0xf900, 0xfdff},
+        {0xfe70, 0xfefc}, {0xff01, 0xffdc}, {0x20000, 0x3ffff},
+    };
+    for (size_t i = 0; i < sizeof(ranges) / sizeof(ranges[0]); i++) {
+        if (point >= ranges[i].first && point <= ranges[i].last) {
+            return true;
+        }
+    }
+    return false;
+}
 
 bool emoji_is_name(struct bytes name)
 {
-    static const char signs[] = "abcdefghijklmnopqrstuvwxyz0123456789_+-";
     if (name.size == 0 || name.size > EMOJI_NAME_BYTES_MAX) {
         return false;
     }
-    for (size_t i = 0; i < name.size; i++) {
-        if (memchr(signs, ((const uint8_t *)name.data)[i], sizeof(signs) - 1) == NULL) {
+    for (size_t at = 0, size; at < name.size; at += size) {
+        const uint8_t *start = (const uint8_t *)name.data + at;
+        size = bytes_utf8_character((struct bytes){start, name.size - at});
+        if (size == 0 || !is_of_name(text_code_point((struct bytes){start, size}))) {
+            return false;
+        }
+    }
+    return true;
+}
+
+bool emoji_fits_format(struct bytes name, unsigned format)
+{
+    for (size_t i = 0; format < COMMAND_EVIDENCE_FORMAT && i < name.size; i++) {
+        if (((const uint8_t *)name.data)[i] >= 0x80) {
             return false;
         }
     }

@@ -52,7 +52,11 @@ static inline bool emoji_has_custom_target(const struct emoji *emoji)
     return emoji->alias_of.size > 0 && emoji->version.size > 0;
 }
 
+#define EMOJI_NAME_RULE "1 to 62 bytes of a-z, 0-9, _, +, - and letters beyond ASCII"
+
 bool emoji_is_name(struct bytes name);
+/* Before command format 14, names are ASCII. */
+bool emoji_fits_format(struct bytes name, unsigned format);
 /* Returns NULL, or why it is no emoji's image, as in "must be at most 256 KiB". */
 const char *emoji_find_image_problem(struct bytes image);
 /* Returns a view of `memory`. */

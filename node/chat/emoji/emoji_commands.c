@@ -207,7 +207,8 @@ static int apply(struct chat *chat, const struct command *command, struct comman
     struct buf *result = &chat->applier.result;
     struct emoji_change change;
     buf_reset(result);
-    if (emoji_change_decode(command->value, &change) != 0) {
+    if (emoji_change_decode(command->value, &change) != 0 ||
+        !emoji_fits_format(change.name, chat->applier.working.command_format)) {
         out->outcome = COMMAND_REFUSED;
     } else if (change.operation == EMOJI_DELETE) {
         out->outcome = delete_emoji(&records, &change);

@@ -3,6 +3,7 @@
 #include "base/errors.h"
 #include "base/hex.h"
 #include "base/image.h"
+#include "base/percent.h"
 #include "base/unconst.h"
 #include "chat/emoji/emoji.h"
 #include "chat/records/record_queries.h"
@@ -15,7 +16,8 @@
 #include <stdlib.h>
 
 #define NAMES_MAX 100 /* in a ListEmojiRequest */
-#define URL_BYTES (sizeof(EMOJI_PATH) + EMOJI_NAME_BYTES_MAX + 1 + (size_t)2 * EMOJI_VERSION_BYTES)
+#define ESCAPED_BYTES (PERCENT_ESCAPE_BYTES * EMOJI_NAME_BYTES_MAX + 1)
+#define URL_BYTES (sizeof(EMOJI_PATH) + ESCAPED_BYTES + (size_t)2 * EMOJI_VERSION_BYTES)
 
 /* An emoji of a response. */
 struct row {
@@ -30,8 +32,13 @@ static void write_url(struct bytes name, struct bytes version, char out[URL_BYTE
 {
     char digits[2 * EMOJI_VERSION_BYTES + 1];
     hex_write(version.data, version.size, digits);
-    (void)snprintf(out, URL_BYTES, EMOJI_PATH "%.*s/%s", (int)name.size, (const char *)name.data,
-                   digits);
+    char escaped[ESCAPED_BYTES] = "";
+    for (size_t i = 0, used = 0; i < name.size; i++) {
+        const unsigned byte = ((const uint8_t *)name.data)[i];
+        used += (size_t)snprintf(escaped + used, sizeof(escaped) - used,
+                                 byte < 0x80 ? "%c" : "%%%02X", byte);
+    }
+    (void)snprintf(out, URL_BYTES, EMOJI_PATH "%s/%s", escaped, digits);
 }
 
 static void copy_text(struct bytes text, char *out)
@@ -71,9 +78,13 @@ static Raftogram__V1__Emoji *row_message(struct row *row, const struct work *wor
 
 static bool check_name(struct work *work, struct bytes name)
 {
-    return emoji_is_name(name) ||
+    if (!emoji_is_name(name)) {
+        return work_refuse_field(work, "INVALID_FIELD",
+                                 "name must be " EMOJI_NAME_RULE ", without colons");
+    }
+    return emoji_fits_format(name, chat_command_format(work->dispatch->chat)) ||
            work_refuse_field(work, "INVALID_FIELD",
-                             "name must be 1 to 62 of a-z, 0-9, _, + and -, without colons");
+                             "name must be ASCII until raftogramctl upgrade finalize has run");
 }
 
 static bool prepare_change(struct work *work, struct emoji_change change)

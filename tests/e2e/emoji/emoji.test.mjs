@@ -189,3 +189,14 @@ test('a word between colons keeps its italics unless there is such an emoji', as
   await returnTo(page);
   await see(page, '#messages .text', ':word: :real: :__init__:');
 });
+
+test('a name in Japanese shows in a reaction and in a text, and other words between colons stay', async () => {
+  await add('承知しました', blackPng(8, 8));
+  const { sequence } = await scene.root.send({ channelId: 'general', text: '日時:明日:午後' });
+  await scene.root.send({ channelId: 'general', kind: 'REACTION', targetSequence: sequence, text: ':承知しました:' });
+  const page = await scene.open(scene.ann, '#general');
+  await image(page, '#messages', '承知しました').waitFor();
+  await see(page, '#messages', '日時:明日:午後');
+  await scene.root.send({ channelId: 'general', text: 'はい:承知しました:' });
+  await page.locator('#messages img[alt=":承知しました:"]').nth(1).waitFor();
+});

@@ -63,7 +63,7 @@ test('the largest image is added over every protocol, and served like a picture'
 });
 
 test('invalid names and images are refused', async () => {
-  for (const name of ['', 'Party', ':a:', 'a b', 'søren', 'n'.repeat(63)])
+  for (const name of ['', 'Party', ':a:', 'a b', '了\u3000解', 'a\u202eb', '承'.repeat(21), 'n'.repeat(63)])
     assert.equal(await outcomeOf(set(name)), INVALID, name);
   for (const image of [
     LARGE,
@@ -175,7 +175,7 @@ test('raftogramctl imports a folder as people save it, and names what it skips',
     'f-large.png': LARGE,
     'pack/f-twice.gif': GIF,
     'tada.png': PNG,
-    '张伟.png': PNG,
+    'why?.png': PNG,
   };
   const dir = writeFolder(target.dir, {
     ...good,
@@ -268,7 +268,7 @@ test("a later run with a token brings Slack's, and names each one that it skips"
     'sl-page': `${origin}/page`,
     'sl-gone': `${origin}/gone`,
     'sl-foreign': `${origin.replace('127.0.0.1', 'localhost')}/gif`,
-    了解: `${origin}/gif`,
+    "it's": `${origin}/gif`,
     parrot: `${origin}/gif`,
     'sl-orphan': 'alias:sl-large',
     'sl-loop': 'alias:sl-loop',
@@ -278,7 +278,8 @@ test("a later run with a token brings Slack's, and names each one that it skips"
     'sl-c': 'alias:sl-b',
     'sl-b': 'alias:sl-a',
     'sl-a': `${origin}/moved`,
-    'sl-ok': 'alias:了解',
+    'sl-ok': "alias:it's",
+    承知しました: `${origin}/gif`,
     'sl-yes': 'alias:+1',
     ...bad,
   };
@@ -295,7 +296,9 @@ test("a later run with a token brings Slack's, and names each one that it skips"
   assert.deepEqual([...stderr.matchAll(/:(\S+): is skipped/g)].map(([, name]) => name).sort(), Object.keys(bad).sort());
   assert.deepEqual(
     [report.emoji, skipped(report, /^custom emoji/), skipped(report, /256 KiB/), [...authorized]],
-    [5, 9, 1, ['/api/emoji.list', '/moved', '/large', '/page', '/gone', '/gif']],
+    [6, 9, 1, ['/api/emoji.list', '/moved', '/gif', '/large', '/page', '/gone']],
   );
   assert.deepEqual(await target.import(path, flags('right')), report);
+  const [{ url }] = (await call(bob, 'ListEmoji', { names: ['承知しました'] })).emoji;
+  assert.ok((await exchange(node, url, { headers: bob })).bytes.equals(GIF));
 });

@@ -1358,7 +1358,7 @@ class SearchMessagesRequest(_message.Message):
     has_file: _builtins.bool
     """only messages with a file"""
     has_link: _builtins.bool
-    """only messages whose text has an http or https URL"""
+    """only messages whose text has an http or https URL, or an address that begins with www"""
     file_type: _builtins.str
     """Only messages with such a file: an extension such as `pdf`, or `image`, `video` or `audio`. At most 32 bytes."""
     def __init__(
@@ -3875,7 +3875,7 @@ class SetEmojiRequest(_message.Message):
     IMAGE_FIELD_NUMBER: _builtins.int
     ALIAS_OF_FIELD_NUMBER: _builtins.int
     name: _builtins.str
-    """1 to 62 of a-z, 0-9, "_", "+" and "-"; neither a standard name nor taken"""
+    """1 to 62 bytes of a-z, 0-9, "_", "+", "-" and letters beyond ASCII; neither a standard name nor taken"""
     image: _builtins.bytes
     """PNG, GIF, JPEG or WebP of up to 256 KiB and 512 by 512 pixels"""
     alias_of: _builtins.str
