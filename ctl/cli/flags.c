@@ -353,6 +353,7 @@ const struct flag flags[FLAGS_COUNT] = {
                    .repeat = REPEAT_FAILS},
     [FLAG_WITHOUT_S3_FILES] = {.name = "without-s3-files",
                                .summary = "leave out the contents of files in S3"},
+    [FLAG_KEEP_ACCESS] = {.name = "keep-access", .summary = "restrict nobody who is here already"},
 };
 
 const struct flag *flag_of_options(option_set options)

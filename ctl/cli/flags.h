@@ -115,6 +115,7 @@ enum flag_id {
     FLAG_DELETED,
     FLAG_HOLD,
     FLAG_WITHOUT_S3_FILES,
+    FLAG_KEEP_ACCESS,
     FLAGS_COUNT,
 };
 /* An abbreviation that fits a flag before one of these never means a later one, so that new flags

@@ -279,27 +279,6 @@ static bool becomes_guest(const struct source_person *person)
     return person->is_guest && !person->is_bot;
 }
 
-/* ImportUser has no field for it. */
-static int set_end_date(struct importer *importer, const struct source_person *person)
-{
-    Raftogram__V1__SetGuestRequest request = RAFTOGRAM__V1__SET_GUEST_REQUEST__INIT;
-    request.user_id = importer->accounts[person->index].id;
-    request.is_guest = true;
-    request.until_unix_ms = (int64_t)person->guest_until_ms;
-    const struct cluster_call call = {
-        .kind = CALL_REPEATABLE,
-        .path = ACCOUNTS_PATH("SetGuest"),
-        .what = "person",
-        .name = person->name,
-        .request = &request.base,
-        .response = &raftogram__v1__user_response__descriptor,
-    };
-    ProtobufCMessage *response = NULL;
-    int code = overlap_call(importer, &call, &response);
-    protobuf_c_message_free_unpacked(response, NULL);
-    return code;
-}
-
 static void advise_roles(const struct importer *importer, const char *prefix, const char *id,
                          struct buf *out)
 {
@@ -309,19 +288,8 @@ static void advise_roles(const struct importer *importer, const char *prefix, co
     }
 }
 
-static void advise_guest(const struct source_person *person, const char *prefix, const char *id,
-                         struct buf *out)
-{
-    char time[ACCOUNTS_TIME_BYTES];
-    buf_printf(out, "%s; to follow: raftogramctl user guest %s", prefix, id);
-    if (person->guest_until_ms != 0) {
-        buf_printf(out, " -until %s", accounts_format_time((int64_t)person->guest_until_ms, time));
-    }
-}
-
-/* An import never changes an account. So it names each one that is no longer as in the export, with
- * the command that helps: a leaver would get an invite, and a former guest would see no channel.
- * Leaves `outcome` empty for the others. */
+/* An import never gives an account more access. So it names each one that has less than in the
+ * export, with the command that helps. Leaves `outcome` empty for the others. */
 static int compare_account(struct importer *importer, const struct source_person *person,
                            struct buf *outcome)
 {
@@ -333,33 +301,21 @@ static int compare_account(struct importer *importer, const struct source_person
     }
     overlap_await_earlier(importer);
     const Raftogram__V1__User *user = response->n_users == 1 ? response->users[0] : NULL;
-    bool is_enabled = user != NULL && !user->is_disabled;
+    const bool is_active = user != NULL && !person->has_left;
+    const bool is_enabled = is_active && !user->is_disabled;
     bool lacks_role = user != NULL && user->n_roles == 0 && !user->is_external &&
                       gets_roles(person) && importer->roles.count > 0;
     importer->accounts[person->index].is_guest_only_here =
         user != NULL && user->is_guest && !becomes_guest(person);
     struct report *report = &importer->report;
-    if (is_enabled && person->has_left) {
-        buf_printf(outcome, "enabled, but has left; to follow: raftogramctl user disable %s", id);
-        report_tally(report, &report->skipped, "departures of people whose account is enabled", 1,
-                     id);
-    } else if (is_enabled && !user->is_guest && becomes_guest(person) &&
-               (user->n_roles == 0 || !person->is_of_other_team)) {
-        advise_guest(person, "is a guest only there", id, outcome);
-        report_tally(report, &report->skipped, "restrictions of guests whose account is no guest",
-                     1, id);
-    } else if (is_enabled && user->is_guest && user->guest_until_unix_ms == 0 &&
-               person->guest_until_ms != 0) {
-        advise_guest(person, "has an end date only there", id, outcome);
-        report_tally(report, &report->skipped, "end dates of guests whose account has none", 1, id);
-    } else if (is_enabled && user->is_guest && gets_roles(person)) {
+    if (is_enabled && user->is_guest && gets_roles(person)) {
         buf_printf(outcome, "is a guest only here; to follow: raftogramctl user unguest %s", id);
         if (lacks_role) {
             advise_roles(importer, " &&", id, outcome);
         }
         report_tally(report, &report->skipped, "promotions of people whose account is a guest", 1,
                      id);
-    } else if (user != NULL && !is_enabled && !person->has_left) {
+    } else if (is_active && !is_enabled) {
         buf_printf(outcome, "disabled, but is active there; to follow: raftogramctl user enable %s",
                    id);
         if (lacks_role) {
@@ -451,21 +407,13 @@ static int import_person(struct step *step, const struct source_person *person,
     request.is_bot = person->is_bot;
     request.is_disabled = person->has_left;
     request.dry_run = importer->is_dry_run || account->has_own_key;
-    const bool needs_end_date = !importer->is_dry_run && request.is_guest && !person->has_left &&
-                                person->guest_until_ms != 0;
+    account->is_newly_mapped = account->id[0] == '\0' && wish->mapped_id != NULL;
     if (existing_id == NULL) {
         overlap_claim(importer, bytes_of_text(preferred)); /* a taken id gets a suffix */
     }
-    if (needs_end_date) { /* an interruption leaves at most one guest without it */
-        overlap_await_earlier(importer);
-    }
-    /* Such a guest's calls block, so that nobody else's failure comes between the two. */
-    struct overlap *const overlap = importer->overlap;
-    importer->overlap = needs_end_date ? NULL : overlap;
     Raftogram__V1__ImportUserResponse *response;
     int code = import_leniently(importer, person, &request, &response);
     if (code != 0) {
-        importer->overlap = overlap;
         return code;
     }
     importer_fit(response->user_id, account->id, sizeof(account->id));
@@ -475,10 +423,6 @@ static int import_person(struct step *step, const struct source_person *person,
     if (importer->is_dry_run && response->created) {
         code = plan_id(step, preferred, request, account);
     }
-    if (needs_end_date && response->created) {
-        code = set_end_date(importer, person);
-    }
-    importer->overlap = overlap;
     code = code != 0 || importer->comeback != NULL ? code : identity_store(importer, person);
     code = code != 0 ? code : report_account(importer, person, preferred, response->created);
     protobuf_c_message_free_unpacked(&response->base, NULL);

@@ -202,6 +202,7 @@ static bool suggest_id(struct importer *importer, const struct source_conversati
 {
     make_draft(importer, conversation, draft);
     draft->request.dry_run = true;
+    draft->request.source_key = field_of_text(IMPORT_UNUSED_NAME); /* its own may have a channel */
     char base[ID_BYTES_MAX / 2];
     importer_fit(conversation->name, base, sizeof(base));
     for (int number = 1; number <= SUGGESTIONS_MAX; number++) {
@@ -225,8 +226,7 @@ static bool suggest_id(struct importer *importer, const struct source_conversati
     return false;
 }
 
-/* Appends a name, or OLD=NEW with a `new_name`, as one word for a shell. */
-static void append_word(const char *old, const char *new_name, struct buf *out)
+void import_channel_append_word(const char *old, const char *new_name, struct buf *out)
 {
     const char *const parts[] = {old, new_name[0] != '\0' ? "=" : "", new_name};
     static const char signs[] = " \"$&'()*;<>?[\\]`|{}!#~";
@@ -238,6 +238,22 @@ static void append_word(const char *old, const char *new_name, struct buf *out)
         }
     }
     buf_append_text(out, quote);
+}
+
+bool import_channel_suggest_rename(struct importer *importer,
+                                   const struct source_conversation *conversation,
+                                   const char *new_name, struct buf *out)
+{
+    struct draft draft;
+    if (new_name == NULL && !suggest_id(importer, conversation, &draft)) {
+        return false;
+    }
+    /* A name with control characters cannot be typed. */
+    char name[ID_BYTES_MAX + 1];
+    importer_fit(conversation->name, name, sizeof(name));
+    import_channel_append_word(strcmp(name, conversation->name) == 0 ? name : conversation->key,
+                               new_name != NULL ? new_name : draft.id, out);
+    return true;
 }
 
 void import_channel_refuse(struct importer *importer,
@@ -255,14 +271,9 @@ void import_channel_refuse(struct importer *importer,
     const char *cause = has_newer       ? "it holds newer messages that were not imported"
                         : has_retention ? "its retention would remove the history"
                                         : refusal->message;
-    struct draft draft;
-    if (conversation->kind == SOURCE_PUBLIC && suggest_id(importer, conversation, &draft)) {
-        /* A name with control characters cannot be typed. */
-        char name[ID_BYTES_MAX + 1];
-        importer_fit(conversation->name, name, sizeof(name));
-        struct buf word = {0};
-        append_word(strcmp(name, conversation->name) == 0 ? name : conversation->key, draft.id,
-                    &word);
+    struct buf word = {0};
+    if (conversation->kind == SOURCE_PUBLIC &&
+        import_channel_suggest_rename(importer, conversation, NULL, &word)) {
         complain(
             "channel \"%s\" is refused: %s (%s); to import it as a new channel, add -rename %s",
             label, cause, refusal->reason, buf_text(&word));
@@ -291,7 +302,7 @@ static void warn_of_late(const struct importer *importer,
     if (channel->is_public) {
         buf_append_text(&remedy, "delete the channel, with all that was written in it here, and "
                                  "import the whole history: raftogramctl channel delete ");
-        append_word(channel->id, "", &remedy);
+        import_channel_append_word(channel->id, "", &remedy);
     } else {
         buf_append_text(&remedy, "restore the backup from before the first import, or start a new "
                                  "cluster, and import the whole history");
@@ -601,6 +612,23 @@ static void claim_channel(struct importer *importer, const struct source_convers
     overlap_claim(importer, (struct bytes){&hash, sizeof(hash)});
 }
 
+/* A public channel may meet another import's, and a private one its own public past. */
+static int find_exposure(struct importer *importer, const struct source_conversation *conversation,
+                         const char *key)
+{
+    struct import_channel *channel = &importer->channels[conversation->index];
+    const bool keeps_access = (importer->arguments->options & OPTION(KEEP_ACCESS)) != 0;
+    const bool may_meet = conversation->kind == SOURCE_PUBLIC && channel->new_name == NULL &&
+                          (channel->is_key_free || channel->is_shared);
+    const bool may_close =
+        conversation->kind == SOURCE_PRIVATE && !channel->is_key_free && !keeps_access;
+    if (!may_meet && !may_close) {
+        return 0;
+    }
+    return earlier_find_open_history(importer, key, may_meet ? conversation->name : NULL,
+                                     &channel->exposing_id);
+}
+
 /* `members` has room for those of the conversation. */
 static int import_channel(struct importer *importer, const struct source_conversation *conversation,
                           char **members)
@@ -619,6 +647,12 @@ static int import_channel(struct importer *importer, const struct source_convers
     }
     struct draft draft;
     make_draft(importer, conversation, &draft);
+    if (importer->comeback == NULL && importer->is_dry_run) {
+        code = find_exposure(importer, conversation, draft.key);
+    }
+    if (code != 0 || importer->channels[conversation->index].exposing_id.size > 0) {
+        return code;
+    }
     bool is_direct = conversation->kind == SOURCE_DIRECT && count <= CONVERSATION_DIRECT_MAX;
     if (is_direct) {
         draft.request.kind = KIND(DIRECT);

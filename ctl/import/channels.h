@@ -23,6 +23,13 @@ bool import_channels_warn_of_late(struct importer *importer);
 /* Names a conversation for people. Returns `out`. */
 char *import_channel_label(const struct source_conversation *conversation,
                            char out[IMPORT_LABEL_BYTES]);
+/* Appends a name, or OLD=NEW with a `new_name`, as one word for a shell. */
+void import_channel_append_word(const char *old, const char *new_name, struct buf *out);
+/* Appends the value of a -rename to `new_name`, or with NULL to a free id. Returns false if it
+ * finds none. */
+bool import_channel_suggest_rename(struct importer *importer,
+                                   const struct source_conversation *conversation,
+                                   const char *new_name, struct buf *out);
 /* Adds to the report, with the conversation and the time of a message as the example. */
 void import_channel_tally(struct importer *importer, struct tallies *tallies, const char *reason,
                           uint64_t count, const struct source_conversation *conversation,

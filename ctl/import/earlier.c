@@ -15,6 +15,7 @@
 
 #define CALL_KEYS_MAX 100
 #define CALL_MEMBERS_MAX 1000
+#define CHANNEL_ID_BYTES_MAX 256
 #define VARIANTS_MAX 100
 /* Deleting a public channel frees its variant, so the search goes on until so many are free. */
 #define FREE_VARIANTS_MAX 3
@@ -58,14 +59,15 @@ static bool is_out_of_reach(const Channel *channel)
     return channel->is_deleted || channel->is_trashed || channel->is_made_private;
 }
 
-/* Finds the channel of a key, or else the direct channel of any `people`. NULL: there is none. */
-static int find_channel(struct importer *importer, const char *key, char **people, size_t count,
-                        Channel **out)
+/* Finds the channel of a key, or else the direct channel of any `people`, or else the public one
+ * with this id. NULL: there is none. */
+static int find_channel_or(struct importer *importer, const char *key, const char *id,
+                           char **people, size_t count, Channel **out)
 {
     Raftogram__V1__ImportChannelRequest request = RAFTOGRAM__V1__IMPORT_CHANNEL_REQUEST__INIT;
     request.source_key = field_of_text(key);
     request.kind = count > 0 ? KIND(DIRECT) : KIND(PUBLIC);
-    request.channel_id = field_of_text(IMPORT_UNUSED_NAME);
+    request.channel_id = field_of_text(id);
     request.member_ids = people;
     request.n_member_ids = count;
     request.dry_run = true;
@@ -82,6 +84,12 @@ static int find_channel(struct importer *importer, const char *key, char **peopl
         *out = NULL;
     }
     return code;
+}
+
+static int find_channel(struct importer *importer, const char *key, char **people, size_t count,
+                        Channel **out)
+{
+    return find_channel_or(importer, key, IMPORT_UNUSED_NAME, people, count, out);
 }
 
 int earlier_find_channel(struct importer *importer, const char *key, Channel **out)
@@ -154,6 +162,28 @@ static int compare_members(struct comparison *with)
     }
     qsort((void *)with->newcomers, with->newcomer_count, sizeof(char *), compare_ids);
     return code;
+}
+
+int earlier_find_open_history(struct importer *importer, const char *key, const char *name,
+                              struct buf *id)
+{
+    char fitted[CHANNEL_ID_BYTES_MAX + 1];
+    char *anybody = field_of_text("anybody"); /* without a member, it is not told of messages */
+    const char *newcomer = NULL;
+    struct comparison with = {
+        .importer = importer, .members = &anybody, .member_count = 1, .newcomers = &newcomer};
+    const bool has_name =
+        name != NULL && name[0] != '\0' && !conversation_may_be_private(bytes_of_text(name));
+    int code = find_channel_or(
+        importer, key, has_name ? importer_fit(name, fitted, sizeof(fitted)) : IMPORT_UNUSED_NAME,
+        NULL, 0, &with.channel);
+    if (with.channel != NULL && with.channel->kind == KIND(PUBLIC) &&
+        !is_out_of_reach(with.channel)) {
+        code = compare_members(&with);
+        buf_append_text(id, with.has_messages ? with.channel->channel_id : "");
+    }
+    raftogram__v1__import_channel_response__free_unpacked(with.channel, NULL);
+    return buf_failed(id) ? importer_fail_without_memory() : code;
 }
 
 /* Where the members are unknown, the accounts are all there is to go by. */

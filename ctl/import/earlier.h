@@ -19,6 +19,11 @@ int earlier_has_key(struct importer *importer, char *key, bool *out);
 int earlier_find_channel(struct importer *importer, const char *key,
                          Raftogram__V1__ImportChannelResponse **out);
 
+/* Appends the id of the public channel that a key has, or else that `name` would get, if an import
+ * has brought messages into it. `name` may be NULL. */
+int earlier_find_open_history(struct importer *importer, const char *key, const char *name,
+                              struct buf *id);
+
 /* Finds whether the cluster has a message of this export. `author` may be NULL for anybody's. */
 int earlier_find_history(struct importer *importer, const struct source_person *author, bool *out);
 

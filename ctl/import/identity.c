@@ -19,6 +19,7 @@
 
 #define QUALIFIER_HASH_BYTES 16
 #define FINGERPRINTS_PER_KIND ((IMPORT_FINGERPRINTS_MAX - 1) / (SOURCE_DIRECT + 1))
+#define FACT_KEY_BYTES 1024
 #define ID_BYTES (IMPORT_USER_ID_BYTES_MAX + 1)
 
 enum verdict { VERDICT_SAME, VERDICT_OTHER, VERDICT_UNKNOWN };
@@ -165,6 +166,24 @@ int identity_get_user(struct importer *importer, const char *id,
         .response = &raftogram__v1__get_users_response__descriptor,
     };
     return overlap_call(importer, &call, (ProtobufCMessage **)out);
+}
+
+int identity_find_caller(struct importer *importer, char out[ID_BYTES])
+{
+    const Raftogram__V1__WhoAmIRequest request = RAFTOGRAM__V1__WHO_AM_IREQUEST__INIT;
+    const struct cluster_call call = {
+        .kind = CALL_READ,
+        .path = ACCOUNTS_PATH("WhoAmI"),
+        .request = &request.base,
+        .response = &raftogram__v1__user_response__descriptor,
+    };
+    Raftogram__V1__UserResponse *response;
+    const int code = overlap_call(importer, &call, (ProtobufCMessage **)&response);
+    if (code == 0) {
+        importer_fit(response->user != NULL ? response->user->user_id : "", out, ID_BYTES);
+        protobuf_c_message_free_unpacked(&response->base, NULL);
+    }
+    return code;
 }
 
 /* ---- the holder of the plain key ---- */
@@ -396,4 +415,31 @@ int identity_store(struct importer *importer, const struct source_person *person
     return code != 0 ? code
                      : resolve(importer, importer_key(importer, person->key, key), account->id,
                                account->holder_id);
+}
+
+/* ---- facts ---- */
+
+static char *fact_key(const struct importer *importer, const struct import_account *account,
+                      const char *fact, char out[FACT_KEY_BYTES])
+{
+    (void)snprintf(out, FACT_KEY_BYTES, "%s!%s:%s", importer->format, account->id, fact);
+    return out;
+}
+
+int identity_has_fact(struct importer *importer, const struct source_person *person,
+                      const char *fact, bool *out)
+{
+    char key[FACT_KEY_BYTES];
+    const struct import_account *account = &importer->accounts[person->index];
+    return identity_has_key(importer, fact_key(importer, account, fact, key), out);
+}
+
+int identity_store_fact(struct importer *importer, const struct source_person *person,
+                        const char *fact)
+{
+    char key[FACT_KEY_BYTES];
+    const struct import_account *account = &importer->accounts[person->index];
+    return importer->is_dry_run
+               ? 0
+               : claim_key(importer, fact_key(importer, account, fact, key), account);
 }

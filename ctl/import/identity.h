@@ -34,6 +34,16 @@ int identity_store(struct importer *importer, const struct source_person *person
 /* Finds out whether a source key has an account. */
 int identity_has_key(struct importer *importer, char *key, bool *out);
 
+/* A *fact* is a further key of the account, by which one run tells later ones what it has seen or
+ * done. A dry run stores none. */
+int identity_has_fact(struct importer *importer, const struct source_person *person,
+                      const char *fact, bool *out);
+int identity_store_fact(struct importer *importer, const struct source_person *person,
+                        const char *fact);
+
+/* Writes the id of the caller's account, or "". */
+int identity_find_caller(struct importer *importer, char out[IMPORT_USER_ID_BYTES_MAX + 1]);
+
 /* Calls GetUsers for one account. The caller frees the response. */
 int identity_get_user(struct importer *importer, const char *id,
                       Raftogram__V1__GetUsersResponse **out);

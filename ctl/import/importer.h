@@ -1,5 +1,6 @@
-/* The state of one run of `import`, which its steps share: accounts.h, channels.h and history.h, in
- * this order. Nothing is kept between runs, because the cluster knows what it has imported.
+/* The state of one run of `import`, which its steps share: accounts.h, channels.h, restrictions.h
+ * and history.h, in this order. Nothing is kept between runs, because the cluster knows what it has
+ * imported.
  *
  * In the importer, a function that returns an int returns 0, or an exit code after a line on
  * stderr.
@@ -29,6 +30,7 @@ struct import_account {
     bool is_namesake;                             /* the holder is somebody else */
     bool is_assumed;                              /* to be the holder, for this run only */
     bool is_new;                                  /* this run creates it */
+    bool is_newly_mapped;                         /* this run follows a -user for it */
     bool is_erased;
     bool is_guest_only_here; /* it gets no public channel */
     bool has_own_key;        /* identity_key() has its account already */
@@ -43,9 +45,10 @@ struct import_channel {
     bool is_shared;       /* with messages that were imported from elsewhere under that key */
     bool is_public;
     enum retention_kind kind;
-    bool is_refused; /* after it was found: somebody has written to it, or deleted it */
-    bool is_new;     /* this run creates it */
-    bool is_busy;    /* one of its batches is in flight */
+    bool is_refused;        /* after it was found: somebody has written to it, or deleted it */
+    bool is_new;            /* this run creates it */
+    bool is_busy;           /* one of its batches is in flight */
+    struct buf exposing_id; /* of the public channel that is in its way: see exposure.h */
     uint64_t pin_count;
     /* The messages that get the channel's last time, and their own times. */
     uint64_t late_count;
@@ -76,6 +79,7 @@ struct importer {
     uint64_t fingerprints[IMPORT_FINGERPRINTS_MAX]; /* of the server: see identity.h */
     size_t fingerprint_count;
     bool needs_mapping; /* only -user can tell who somebody is */
+    bool is_exposing;   /* see exposure.h */
     bool is_history_checked;
     bool has_history; /* the cluster has a message of this export */
     struct retention_view policy;

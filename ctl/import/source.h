@@ -36,8 +36,9 @@ struct source_person {
     const char *qualifier;
     bool has_id; /* the key is one that the source has generated, not a name */
     bool is_bot;
-    bool has_left;           /* deactivated, erased, removed or never admitted */
-    bool is_guest;           /* or of another organization */
+    bool has_left;   /* deactivated, erased, removed or never admitted */
+    bool is_guest;   /* or of another organization */
+    bool is_foreign; /* restricted only in this team or workspace, and may be a member of another */
     bool is_of_other_team;   /* or of none; an account of theirs may well have a role */
     uint64_t guest_until_ms; /* when a guest's access ends; 0: never */
     /* The export has no record of them, but they wrote, reacted or are a member. Unless they are a
@@ -178,6 +179,7 @@ struct source_options {
      * source_open() with that result. */
     int (*on_progress)(void *context, uint64_t done, uint64_t total);
     void *context;
+    bool makes_private;       /* no conversation is public */
     bool garbles_keys;        /* all keys are as source_garble() spells them */
     bool keeps_earlier_names; /* see read/earlier_names.h */
     size_t held_mib_max;      /* for names, topics and memberships; 0: SOURCE_HELD_MIB_MAX */

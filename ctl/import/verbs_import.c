@@ -8,9 +8,11 @@
 #include "import/channels.h"
 #include "import/emoji.h"
 #include "import/expiry.h"
+#include "import/exposure.h"
 #include "import/garbled.h"
 #include "import/history.h"
 #include "import/invalid_text.h"
+#include "import/restrictions.h"
 #include "import/space.h"
 #include "verbs.h"
 
@@ -90,6 +92,7 @@ static int read_export(const struct importer *importer, const char *path,
     options.format = importer->format;
     options.path = path;
     options.team = importer->arguments->team;
+    options.makes_private = (importer->arguments->options & OPTION(PRIVATE)) != 0;
     options.on_progress = show_reading;
     options.context = &progress;
     struct export_error error;
@@ -176,6 +179,10 @@ static int print_report(struct importer *importer)
         complain("the import would not start, because a node does not have enough space");
         return EXIT_REFUSED;
     }
+    if (importer->is_exposing) {
+        complain("the import would not start: see the first lines for the choices");
+        return EXIT_REFUSED;
+    }
     if (report->refused_channels > 0) {
         complain("%" PRIu64 " channel%s refused: see the first lines for what helps",
                  report->refused_channels, report->refused_channels == 1 ? " was" : "s were");
@@ -198,8 +205,15 @@ static int run_steps(struct importer *importer, struct carrier *carrier)
     } else {
         code = code != 0 ? code : import_accounts(importer);
         code = code != 0 ? code : import_channels(importer);
+        importer->is_exposing = code == 0 && exposure_explain(importer);
+        code = code != 0 || importer->is_rehearsal ? code : import_restrictions(importer);
     }
-    return code != 0 ? code : import_history(importer, carrier);
+    if (code == 0 && importer->is_rehearsal && importer->is_exposing) {
+        complain("nothing was imported");
+        return EXIT_REFUSED;
+    }
+    const bool needs_history = !importer->is_partial || !has_yes(importer);
+    return code == 0 && needs_history ? import_history(importer, carrier) : code;
 }
 
 /* Leaves the source open. */
@@ -208,6 +222,7 @@ static void finish_steps(struct importer *importer)
     for (size_t i = 0; importer->channels != NULL && i < importer->contents->conversation_count;
          i++) {
         free(importer->channels[i].id);
+        buf_finish(&importer->channels[i].exposing_id);
     }
     free(importer->channels);
     free(importer->accounts);
@@ -228,14 +243,12 @@ static int check_space(struct importer *importer)
     return EXIT_REFUSED;
 }
 
-/* Finds what must be known before the first write: whether the import fits, and whether messages
- * would lose their times. That cannot be repaired, so a person is asked. */
+/* Finds what must be known before the first write: whether the import exposes a channel, whether it
+ * fits, and whether messages would lose their times. That cannot be repaired, so a person is asked.
+ */
 static int rehearse(struct importer *importer, struct carrier *carrier, bool *has_asked)
 {
     const bool is_sure_to_fit = space_fits_everything(importer);
-    if (is_sure_to_fit && has_yes(importer)) {
-        return 0;
-    }
     const struct importer real = *importer; /* the carrier points to `importer` */
     importer->is_dry_run = importer->is_rehearsal = true;
     importer->is_partial = is_sure_to_fit;
@@ -289,9 +302,9 @@ static int check_flags(const struct importer *importer)
     }
     const option_set foreign =
         importer->arguments->options &
-        (is_of_backup(importer)
-             ? OPTION(USER) | OPTION(TEAM) | OPTION(FILES_TOKEN_FILE) | OPTION(FILES_ORIGIN)
-             : OPTION(CHANNEL) | (is_slack ? OPTION(TEAM) : 0));
+        (is_of_backup(importer) ? OPTION(USER) | OPTION(TEAM) | OPTION(FILES_TOKEN_FILE) |
+                                      OPTION(FILES_ORIGIN) | OPTION(PRIVATE) | OPTION(KEEP_ACCESS)
+                                : OPTION(CHANNEL) | (is_slack ? OPTION(TEAM) : 0));
     if (foreign != 0) {
         complain("import %s does not take -%s; see raftogramctl import -h", format,
                  flag_of_options(foreign)->name);
@@ -347,6 +360,9 @@ const struct verb verb_import = {
         "                          account ID; may be repeated\n"
         "  -roles R                roles of new accounts (default member); guests get none\n"
         "  -team NAME              the team, if a Mattermost export has several\n"
+        "  -private                import public channels as private ones, with their members\n"
+        "  -keep-access            only name those who have left or become guests, and leave\n"
+        "                          open the channels that have become private\n"
         "  -files-token-file FILE  a token for emoji, and for files whose links have none\n"
         "  -files-origin URL,...   the hosts that get this token\n"
         "                          (default https://files.slack.com)\n"
@@ -354,14 +370,11 @@ const struct verb verb_import = {
         "                          late messages may lose their dates\n"
         "\n"
         "It needs the permission users. A run that is repeated, also with a later export, adds\n"
-        "what is missing. It first removes the imported members whom the export no longer lists "
-        "in\n"
-        "a private channel. -timeout limits each call (default 30s). Skipped records leave the "
-        "exit\n"
-        "code 0; it is 1 if a channel is refused. Afterwards, the verb invite lets people in.\n"
-        "Messages that would lose their dates need a yes on a terminal, or -yes. So does an "
-        "export\n"
-        "that is not UTF-8, or UTF-16 with a byte order mark.\n"
+        "what is missing. It first restricts those who have left the source or one of its\n"
+        "channels, or have become guests. -timeout limits each call (default 30s). Skipped\n"
+        "records leave the exit code 0; it is 1 if a channel is refused. Afterwards, the verb\n"
+        "invite lets people in. Messages that would lose their dates need a yes on a terminal,\n"
+        "or -yes. So does an export that is not UTF-8, or UTF-16 with a byte order mark.\n"
         "\n"
         "Examples:\n"
         "  raftogramctl import slack export.zip -dry-run\n"
@@ -371,7 +384,8 @@ const struct verb verb_import = {
     .operands_min = 2,
     .operands_max = 2,
     .options = OPTION(DRY_RUN) | OPTION(RENAME) | OPTION(USER) | OPTION(ROLES) | OPTION(TEAM) |
-               OPTION(FILES_TOKEN_FILE) | OPTION(FILES_ORIGIN) | OPTION(CHANNEL) | OPTION(YES),
+               OPTION(FILES_TOKEN_FILE) | OPTION(FILES_ORIGIN) | OPTION(CHANNEL) | OPTION(YES) |
+               OPTION(PRIVATE) | OPTION(KEEP_ACCESS),
     .first_operand = "slack|mattermost|backup",
     .run = run_import,
 };

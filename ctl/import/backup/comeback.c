@@ -122,22 +122,12 @@ static int list_present_members(struct comeback *comeback, const char *id)
 
 static int add_caller(struct comeback *comeback)
 {
-    const Raftogram__V1__WhoAmIRequest request = RAFTOGRAM__V1__WHO_AM_IREQUEST__INIT;
-    const struct cluster_call call = {
-        .kind = CALL_READ,
-        .path = ACCOUNTS_PATH("WhoAmI"),
-        .request = &request.base,
-        .response = &raftogram__v1__user_response__descriptor,
-    };
-    Raftogram__V1__UserResponse *response;
-    int code = cluster_call(comeback->importer->cluster, &call, (ProtobufCMessage **)&response);
-    if (code == 0) {
-        if (response->user != NULL) {
-            account_list_add(&comeback->members, bytes_of_text(response->user->user_id));
-        }
-        comeback->is_callers = true;
-        protobuf_c_message_free_unpacked(&response->base, NULL);
+    char id[IMPORT_USER_ID_BYTES_MAX + 1] = "";
+    const int code = identity_find_caller(comeback->importer, id);
+    if (id[0] != '\0') {
+        account_list_add(&comeback->members, bytes_of_text(id));
     }
+    comeback->is_callers = code == 0;
     return code;
 }
 

@@ -196,7 +196,9 @@ static void read_user(struct mattermost *state, const json_t *record)
 {
     const json_t *teams = reader_list(state->source, record, "teams");
     const json_t *membership = NULL;
+    bool has_any_team = false;
     for (size_t i = 0; i < json_array_size(teams); i++) {
+        has_any_team |= !has_time(json_array_get(teams, i), "delete_at");
         if (state->team != NULL &&
             markup_is(member(json_array_get(teams, i), "name"), state->team)) {
             membership = json_array_get(teams, i);
@@ -213,6 +215,7 @@ static void read_user(struct mattermost *state, const json_t *record)
     /* Without a team, they were removed from the last one, or have only signed up. */
     const bool is_out =
         !person->is_bot && (membership == NULL || has_time(membership, "delete_at"));
+    person->is_foreign = is_out && has_any_team && !person->has_left;
     person->has_left |= is_out;
     person->is_of_other_team |= is_out;
     person->is_guest |= has_guest_role(membership);

@@ -511,7 +511,7 @@ struct source_conversation *reader_conversation(struct source *source, const cha
     if (conversation != NULL) {
         *conversation = (struct source_conversation){
             .index = index,
-            .kind = kind,
+            .kind = kind == SOURCE_PUBLIC && source->options.makes_private ? SOURCE_PRIVATE : kind,
             .key = enter(source, source->conversation_keys, key, index),
             .name = "",
             .display_name = "",

@@ -186,6 +186,7 @@ static void read_user(void *context, const json_t *user)
     person->is_bot = reader_is_set(user, "is_bot") || reader_is_set(user, "is_workflow_bot") ||
                      strcmp(person->key, "USLACKBOT") == 0;
     person->is_guest = is_restricted(user);
+    person->is_foreign = reader_is_set(user, "is_stranger") || reader_is_set(user, "is_external");
     person->guest_until_ms = guest_until_ms(user);
     reader_hold(slack->source, strlen(reader_string(user, "team_id")));
     count_team(slack, user);
@@ -204,7 +205,7 @@ static void mark_foreign_people(struct slack *slack)
         struct source_person *person = reader_find_person(slack->source, key);
         if (person != NULL && is_outsider(slack, affiliation)) {
             person->is_of_other_team = !person->is_guest;
-            person->is_guest = true;
+            person->is_guest = person->is_foreign = true;
         }
     }
 }

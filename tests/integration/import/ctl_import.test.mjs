@@ -190,15 +190,12 @@ test('a later run names those who have left since, or are guests no more', async
   await target.import(target.slack({ users: ['quits', person('hired', { is_restricted: true }), 'stays'] }));
   const path = target.slack({ users: [person('quits', { deleted: true }), 'hired', 'stays'] });
   const { stdout } = await target.run(['import', 'slack', path]);
-  assert.match(stdout, /^person +quits .*has left.*user disable quits$/m);
+  assert.match(stdout, /^person +quits .*disabled; has left/m);
   assert.match(stdout, /^person +hired .*guest only here.*user roles hired member$/m);
   assert.match(stdout, /\(umask 077; raftogramctl invite -unclaimed/);
   assert.deepEqual(
     (await target.import(path)).skipped.map(({ count, example }) => [count, example]),
-    [
-      [1, 'hired'],
-      [1, 'quits'],
-    ],
+    [[1, 'hired']],
   );
   await target.call('SetDisabled', { userId: 'quits', isDisabled: true });
   await target.call('SetGuest', { userId: 'hired', isGuest: false });
@@ -412,8 +409,8 @@ test('a channel that continues the history of another source is named, once', as
   const warning = async (...args) => (await target.run(['import', 'slack', '-o', 'json', ...args])).stderr;
   assert.equal(await warning(exportOf('CRED', 0)), '');
   const later = exportOf('CBLUE', 1);
-  assert.match(await warning(later, '-dry-run'), /"square" would be merged into square.*-rename/);
-  assert.match(await warning(later), /"square" is merged into square/);
+  assert.match(await warning(later, '-rename', 'square=square', '-dry-run'), /"square" would be merged into square/);
+  assert.match(await warning(later, '-rename', 'square=square'), /"square" is merged into square/);
   assert.equal(await warning(later), '');
 });
 

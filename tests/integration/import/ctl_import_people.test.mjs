@@ -41,8 +41,7 @@ test('a Mattermost user without a team gets no link, and a guest of any kind is 
     'in-e',
     'in-f',
   ]);
-  const [, advice] = (await bring('in', { 'in-a': guest })).stdout.match(/is a guest only there.*raftogramctl (.*)/);
-  await target.run(advice.split(' '));
+  await bring('in', { 'in-a': guest });
   assert.equal((await target.user('in-a')).isGuest, true);
   const [, remedies] = (await bring('in', { 'in-e': {} })).stdout.match(/is a guest only here.*?raftogramctl (.*)/);
   for (const remedy of remedies.split(' && raftogramctl ')) await target.run(remedy.split(' '));
@@ -114,7 +113,7 @@ test('a later run gives their channels to a guest whom an older release has impo
   assert.deepEqual(await counts(), [1, 0]);
 });
 
-test('a guest who lacks the end date of the export is reported, with a command that sets it', async () => {
+test('a guest who lacks the end date of the export gets it', async () => {
   const UNTIL = 4000000000;
   const write = (more) =>
     target.slack({
@@ -126,8 +125,7 @@ test('a guest who lacks the end date of the export is reported, with a command t
   // As after a run that was interrupted between the account and its date.
   await target.import(write({}));
   const path = write({ profile: { guest_expiration_ts: UNTIL } });
-  const { stdout } = await target.run(['import', 'slack', path]);
-  for (const [, advice] of stdout.matchAll(/to follow: raftogramctl (.*)/g)) await target.run(advice.split(' '));
+  await target.import(path);
   for (const userId of ['dated', 'demoted'])
     assert.equal(Number((await target.user(userId)).guestUntilUnixMs), UNTIL * 1000, userId);
   assert.deepEqual((await target.import(path)).skipped, []);

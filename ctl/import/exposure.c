@@ -1,0 +1,57 @@
+/* Every member reads every public channel. So a second team opens the channels of both. */
+#include "import/exposure.h"
+
+#include "cli/complain.h"
+#include "import/channels.h"
+
+static void explain_meeting(struct importer *importer,
+                            const struct source_conversation *conversation, const char *id)
+{
+    char label[IMPORT_LABEL_BYTES];
+    struct buf apart = {0};
+    struct buf merged = {0};
+    if (!import_channel_suggest_rename(importer, conversation, NULL, &apart)) {
+        buf_append_text(&apart, "OLD=NEW");
+    }
+    (void)import_channel_suggest_rename(importer, conversation, id, &merged);
+    complain("channel \"%s\" would be merged into %s, which has the history of another team, "
+             "server or channel. To keep them apart, add -rename %s; to merge them, -rename %s",
+             import_channel_label(conversation, label), id, buf_text(&apart), buf_text(&merged));
+    buf_finish(&apart);
+    buf_finish(&merged);
+}
+
+static void explain_closing(const struct source_conversation *conversation, const char *id)
+{
+    char label[IMPORT_LABEL_BYTES];
+    struct buf word = {0};
+    import_channel_append_word(id, "", &word);
+    complain("channel \"%s\" is private now, but everybody can read its earlier import, %s. To "
+             "replace that with a private one, first run: raftogramctl channel trash %s. To leave "
+             "it open beside the private one, add -keep-access",
+             import_channel_label(conversation, label), id, buf_text(&word));
+    buf_finish(&word);
+}
+
+bool exposure_explain(struct importer *importer)
+{
+    bool has_meeting = false;
+    bool has_closing = false;
+    for (size_t i = 0; i < importer->contents->conversation_count; i++) {
+        const struct source_conversation *conversation = importer->contents->conversations[i];
+        struct buf *id = &importer->channels[i].exposing_id;
+        if (id->size > 0 && conversation->kind == SOURCE_PUBLIC) {
+            explain_meeting(importer, conversation, buf_text(id));
+            has_meeting = true;
+        } else if (id->size > 0) {
+            explain_closing(conversation, buf_text(id));
+            has_closing = true;
+        }
+    }
+    if (has_meeting) {
+        complain("with any -rename, the people of both imports can read each other's public "
+                 "channels. To prevent that, add -private, which imports this export's channels as "
+                 "private ones, and -roles '', which gives its people no other channel");
+    }
+    return has_meeting || has_closing;
+}
