@@ -167,6 +167,7 @@ test('so do the roles, and what a disabled account had scheduled is never sent',
   world.advance();
   await boss.settled();
   await boss.call('SetDisabled', { userId: 'away', isDisabled: false });
+  for (const userId of ['away', 'back']) people[userId].session = await world.team.login(userId);
   const failures = Object.assign(...(await Promise.all(Object.values(people).map((person) => person.settled()))));
   assert.deepEqual(failures, {
     demoted: 'FORBIDDEN',
@@ -329,7 +330,7 @@ test('raftogramctl schedules, reminds, lists and cancels', async () => {
   );
   assert.match(await run(['scheduled', 'list']), / a +1 +waiting +Søren\n.*\(reminder\) +0 +waiting +tea\n/);
   await run(['remind', 'soon', 'tea'], { code: 2 });
-  for (const when of ['９０ｍ', '٩٠m', time.toISOString().replace('T', '\u3000')]) await run(['remind', when, 'tea']);
+  for (const when of ['３０ｄ', '٣٠d', time.toISOString().replace('T', '\u3000')]) await run(['remind', when, 'tea']);
   for (const { scheduledId } of await boss.list())
     for (const code of [0, 1]) await run(['scheduled', 'cancel', scheduledId], { code });
 });
