@@ -487,7 +487,7 @@ const struct verb verb_hold = {
             "    -yes                remove and release do not ask; needed without a terminal\n"
             "\n"
             "What people or retention delete under a hold disappears as usual, but is kept for\n"
-            "export -hold. It is destroyed when the conversation's last hold ends. All of this\n"
+            "its export. It is destroyed when the conversation's last hold ends. All of this\n"
             "needs the permission users.\n"
             "\n"
             "Examples:\n"

@@ -35,7 +35,7 @@ const NO_EXTERNAL_TOKENS = t(
 
 /** @param {Token} token The node names devices and invites in English. */
 function nameOf({ kind, name, device = '' }) {
-  const [browser, system] = device.split(' on ');
+  const [browser, system] = device.split(/ on /);
   if (system) return t('{browser} on {system}', { browser, system });
   if (kind !== 'INVITE') return name || device;
   if (name === 'guest') return t('guest|beside a name');
@@ -96,7 +96,9 @@ export class TokenList {
     const title = nameOf(token) || began;
     const uses = token.usesLeft ? ` · ${tn('{count} use left', '{count} uses left', token.usesLeft)}` : '';
     const used =
-      Number(token.lastUsedUnixMs) > 0 ? ` · ${t('last used {date}', { date: dayText(token.lastUsedUnixMs) })}` : '';
+      Number(token.lastUsedUnixMs) > 0
+        ? ` · ${t('last used {date}', { date: dayText(token.lastUsedUnixMs ?? '0') })}`
+        : '';
     const revoke = button(t('Revoke'), () => this.#revoke(token), 'button is-warning');
     revoke.setAttribute('aria-label', t('Revoke: {name}', { name: title }));
     return make(
