@@ -689,10 +689,11 @@ export interface Methods {
   SetRetentionPolicy: [{ publicMaxAgeMs?: string | number; privateMaxAgeMs?: string | number;
     directMaxAgeMs?: string | number; delayMs?: string | number }, { policy: { publicMaxAgeMs: string;
     privateMaxAgeMs: string; directMaxAgeMs: string }; pending: { publicMaxAgeMs: string; privateMaxAgeMs: string;
-    directMaxAgeMs: string }; effectiveUnixMs: string; eraseWithinMs: string; backupsKeptMs: string }];
+    directMaxAgeMs: string }; effectiveUnixMs: string; eraseWithinMs: string; backupsKeptMs: string;
+    pausedUntilUnixMs: string }];
   GetRetentionPolicy: [Empty, { policy: { publicMaxAgeMs: string; privateMaxAgeMs: string; directMaxAgeMs: string };
     pending: { publicMaxAgeMs: string; privateMaxAgeMs: string; directMaxAgeMs: string }; effectiveUnixMs: string;
-    eraseWithinMs: string; backupsKeptMs: string }];
+    eraseWithinMs: string; backupsKeptMs: string; pausedUntilUnixMs: string }];
   PreviewRetentionPolicy: [{ publicMaxAgeMs?: string | number; privateMaxAgeMs?: string | number;
     directMaxAgeMs?: string | number; delayMs?: string | number }, { effectiveUnixMs: string; conversationCount: string;
     messageCount: string; heldConversationCount: string; pinCount: string }];

@@ -197,6 +197,7 @@ int drill_run(struct cluster *cluster, const struct arguments *arguments)
         arguments->operand_count > 1 ? arguments->operands[1] : unconst("latest");
     drill.fetch.operands[2] = drill.path;
     drill.fetch.operand_count = 3;
+    drill.fetch.options |= OPTION(AS_IT_WAS);
     const int code = series_run(&drill.fetch, "fetching", run_steps);
     const bool is_removed = drill_folder_close(&drill.folder);
     if (drill.is_damaged) {

@@ -2,9 +2,7 @@
 #include "backups/fetch_losses.h"
 
 #include "auth/secret_file.h"
-#include "backups/fetch.h"
 #include "base/errors.h"
-#include "base/sha256.h"
 #include "base/text_file.h"
 #include "cli/complain.h"
 #include "cli/text.h"
@@ -17,7 +15,7 @@
 
 #define SETUP_FILE_BYTES_MAX 4096
 
-static void append_member(struct buf *json, const char *name, struct bytes text)
+void fetch_append_member(struct buf *json, const char *name, struct bytes text)
 {
     if (text.size > 0) {
         buf_printf(json, ",\"%s\":", name);
@@ -30,14 +28,14 @@ static void note_loss(void *context, const struct backups_loss *loss)
     struct fetch_losses *losses = context;
     struct buf *json = &losses->json;
     buf_printf(json, "%s{\"kind\":\"%s\"", losses->lines.size > 0 ? "," : "", loss->kind);
-    append_member(json, "channelId", loss->channel_id);
-    append_member(json, "fileId", loss->file_id);
-    append_member(json, "name", loss->name);
+    fetch_append_member(json, "channelId", loss->channel_id);
+    fetch_append_member(json, "fileId", loss->file_id);
+    fetch_append_member(json, "name", loss->name);
     if (loss->first_sequence != 0) {
         buf_printf(json, ",\"firstSequence\":\"%" PRIu64 "\",\"lastSequence\":\"%" PRIu64 "\"",
                    loss->first_sequence, loss->last_sequence);
     }
-    append_member(json, "text", loss->text);
+    fetch_append_member(json, "text", loss->text);
     buf_append_byte(json, '}');
     buf_append_text(&losses->lines, "damaged: ");
     text_append_printable(&losses->lines, loss->text);
@@ -73,12 +71,11 @@ static bool hash_setup_code(const struct series_session *session,
     return (path[0] != '/' && hash_file(beside, hash)) || hash_file(path, hash);
 }
 
-int fetch_losses_collect(struct fetch_losses *losses, const struct series_session *session,
-                         const char *id, int fd, const char *scratch_dir)
+const struct backups_skipping *fetch_losses_begin(struct fetch_losses *losses,
+                                                  const struct series_session *session)
 {
-    uint8_t hash[SHA256_DIGEST_LENGTH];
-    struct backup_info info;
-    const struct backups_skipping skipping = {
+    uint8_t *hash = losses->setup_code_hash;
+    losses->skipping = (struct backups_skipping){
         .report = note_loss,
         .context = losses,
         .setup_code_hash = hash_setup_code(session, hash) ? hash : NULL,
@@ -86,10 +83,7 @@ int fetch_losses_collect(struct fetch_losses *losses, const struct series_sessio
     };
     buf_reset(&losses->lines);
     buf_reset(&losses->json);
-    buf_append_text(&losses->json, "\"lost\":[");
-    const int rc = backups_fetch_readable(session->backups, id, fd, scratch_dir, &skipping, &info);
-    buf_append_byte(&losses->json, ']');
-    return rc;
+    return &losses->skipping;
 }
 
 int fetch_losses_print(struct fetch_losses *losses)

@@ -33,6 +33,9 @@ static void print_json(const struct series_session *session)
         const size_t history = history_number(session, entry);
         printf("%s{\"id\":\"%s\",\"unixMs\":\"%" PRId64 "\"%s", i > 0 ? "," : "", entry->id,
                entry->unix_ms, entry->is_damaged ? ",\"isDamaged\":true" : "");
+        if (entry->is_extra) {
+            printf(",\"isExtra\":true");
+        }
         if (entry->host[0] != '\0') {
             printf(",\"host\":\"%s\"", entry->host);
         }
@@ -68,6 +71,7 @@ static void add_row(struct table *table, const struct backups_entry *entry, size
     const char *note = entry->is_damaged   ? "damaged"
                        : entry->is_foreign ? "not by the owner"
                        : is_future         ? "date in the future"
+                       : entry->is_extra   ? "extra"
                                            : "";
     (void)snprintf(text, sizeof(text), "history %zu%s%s", history, note[0] != '\0' ? ", " : "",
                    note);
@@ -173,7 +177,8 @@ const struct action *series_find_action(const struct arguments *arguments)
 #define SERIES (OPTION(CONFIG) | OPTION(CLUSTER))
     static const struct action actions[] = {
         {"list", "no operand", 0, 0, SERIES, run_list},
-        {"fetch", "ID|latest OUT", 2, 2, SERIES | OPTION(SKIP_DAMAGED), series_fetch},
+        {"fetch", "ID|latest OUT", 2, 2, SERIES | OPTION(SKIP_DAMAGED) | OPTION(AS_IT_WAS),
+         series_fetch},
         {"verify", "either FILE or -config FILE", 0, 0, SERIES, run_verify},
         {"prune", "no operand", 0, 0, SERIES | OPTION(BEFORE) | OPTION(YES), series_prune},
     };

@@ -3,6 +3,7 @@
 
 #include "backups/fetch.h"
 #include "backups/fetch_losses.h"
+#include "backups/fetch_restrictions.h"
 #include "backups/node_user.h"
 #include "base/errors.h"
 #include "cli/complain.h"
@@ -22,6 +23,7 @@ struct fetching {
     char latest[BACKUPS_ID_BYTES];
     char folder[PATH_MAX];
     struct fetch_losses losses;
+    struct fetch_restrictions restrictions;
     bool is_damaged;
 };
 
@@ -40,6 +42,20 @@ static bool find_later(struct fetching *fetching)
     return is_later;
 }
 
+static struct backups_amending begin_amending(struct fetching *fetching)
+{
+    const struct series_session *session = fetching->session;
+    struct backups_amending amending = {0};
+    if ((session->arguments->options & OPTION(SKIP_DAMAGED)) != 0) {
+        amending.skipping = fetch_losses_begin(&fetching->losses, session);
+    }
+    if ((session->arguments->options & OPTION(AS_IT_WAS)) == 0) {
+        amending.carrying =
+            fetch_restrictions_begin(&fetching->restrictions, &session->config->auth);
+    }
+    return amending;
+}
+
 static int write_backup(void *context, int fd)
 {
     struct fetching *fetching = context;
@@ -49,10 +65,8 @@ static int write_backup(void *context, int fd)
     for (int attempt = 1;; attempt++) {
         struct backup_info info;
         char error[BACKUPS_ERROR_BYTES];
-        const int rc =
-            (session->arguments->options & OPTION(SKIP_DAMAGED)) != 0
-                ? fetch_losses_collect(&fetching->losses, session, fetching->id, fd, folder)
-                : backups_fetch(session->backups, fetching->id, fd, folder, &info);
+        const int rc = backups_fetch_amended(session->backups, fetching->id, fd, folder,
+                                             begin_amending(fetching), &info);
         progress_end(&session->progress);
         if (rc != ERR_NOT_FOUND && rc != ERR_CORRUPT) {
             return rc == 0 ? 0 : series_refuse(session, rc);
@@ -67,11 +81,13 @@ static int write_backup(void *context, int fd)
     }
 }
 
-static int print_result(const char *path, struct fetch_losses *losses, bool is_json)
+static int print_result(const char *path, struct fetching *fetching)
 {
+    const struct arguments *arguments = fetching->session->arguments;
     char error[BACKUP_ERROR_BYTES_MAX];
     struct backup_file backup;
-    const int code = fetch_losses_print(losses);
+    fetch_restrictions_print(&fetching->restrictions);
+    const int code = fetch_losses_print(&fetching->losses);
     if (code == EXIT_REFUSED) {
         return code;
     }
@@ -79,7 +95,16 @@ static int print_result(const char *path, struct fetch_losses *losses, bool is_j
         complain("%s", error);
         return EXIT_REFUSED;
     }
-    backup_print_info(&backup, is_json, buf_text(&losses->json));
+    struct buf members = {0};
+    if ((arguments->options & OPTION(SKIP_DAMAGED)) != 0) {
+        buf_printf(&members, "\"lost\":[%s]", buf_text(&fetching->losses.json));
+    }
+    if (fetching->restrictions.json.size > 0) {
+        buf_printf(&members, "%s\"restrictions\":[%s]", members.size > 0 ? "," : "",
+                   buf_text(&fetching->restrictions.json));
+    }
+    backup_print_info(&backup, arguments->is_json, buf_text(&members));
+    buf_finish(&members);
     backup_close(&backup);
     return code;
 }
@@ -116,8 +141,9 @@ int series_fetch_from(struct series_session *session, bool *is_damaged)
         memcpy(fetching.folder, path, strlen(path) + 1);
         code = backup_write_file(path, write_backup, &fetching);
     }
-    code = code == 0 ? print_result(path, &fetching.losses, arguments->is_json) : code;
+    code = code == 0 ? print_result(path, &fetching) : code;
     fetch_losses_finish(&fetching.losses);
+    fetch_restrictions_finish(&fetching.restrictions);
     *is_damaged = fetching.is_damaged;
     return code;
 }

@@ -520,7 +520,8 @@ static int check(const struct arguments *arguments)
 static bool is_guessed_shortcut(enum flag_id id, const char *word)
 {
     const option_set shortcuts = OPTION(HELP) | OPTION(FORWARD) | OPTION(DRY_RUN) | OPTION(QUICK) |
-                                 OPTION(SKIP_DAMAGED) | OPTION(WITHOUT_S3_FILES);
+                                 OPTION(SKIP_DAMAGED) | OPTION(WITHOUT_S3_FILES) |
+                                 OPTION(AS_IT_WAS);
     const char *name = word + strspn(word, "-");
     const bool is_whole = strcmp(name, flags[id].name) == 0 ||
                           (flags[id].alias != NULL && strcmp(name, flags[id].alias) == 0);

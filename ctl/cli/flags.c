@@ -248,6 +248,7 @@ const struct flag flags[FLAGS_COUNT] = {
                             .value = "REGION",
                             .summary = "the bucket's region"},
     [FLAG_BACKUP_KEY] = {.name = "backup-key", .summary = "encrypt the backups with a new key"},
+    [FLAG_AS_IT_WAS] = {.name = "as-it-was", .summary = "leave out the later restrictions"},
     [FLAG_SKIP_DAMAGED] = {.name = "skip-damaged", .summary = "write all that can be read"},
     [FLAG_ACTOR] = {.name = "actor",
                     TEXT(actor),

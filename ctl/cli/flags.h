@@ -116,6 +116,7 @@ enum flag_id {
     FLAG_HOLD,
     FLAG_WITHOUT_S3_FILES,
     FLAG_KEEP_ACCESS,
+    FLAG_AS_IT_WAS,
     FLAGS_COUNT,
 };
 /* An abbreviation that fits a flag before one of these never means a later one, so that new flags

@@ -147,7 +147,9 @@ const struct verb verb_backup = {
         "With -config, these work on the destination in a node's section backups, without a\n"
         "cluster. Run them with sudo, or as the node's user:\n"
         "  list                 prints the complete backups, oldest first\n"
-        "  fetch ID|latest OUT  writes one as a file for raftogram -restore, with its files in S3\n"
+        "  fetch ID|latest OUT  writes one as a file for raftogram -restore, with its files in "
+        "S3.\n"
+        "                       It adds the restrictions of the newest one, and lists them\n"
         "  verify               reads them all: exit code 1 on damage, which the next backup "
         "avoids\n"
         "  drill [ID]           restores the latest, or ID, in $TMPDIR or /var/tmp, checks its\n"
@@ -176,6 +178,9 @@ const struct verb verb_backup = {
         "  -skip-damaged fetch writes all that can be read, names what is lost, and exits with 4\n"
         "  -without-s3-files\n"
         "                save writes only the descriptions of files in S3, not their contents\n"
+        "  -as-it-was    fetch leaves out the restrictions of the newest backup, so that "
+        "disabled,\n"
+        "                erased and removed people are back. For undoing such a mistake\n"
         "  -all          export also prints accounts, members, preferences, read marks and the\n"
         "                like, but no passwords, tokens or other secrets\n"
         "  -files DIR    export also writes the files of the messages to DIR, each named by its "
@@ -193,7 +198,7 @@ const struct verb verb_backup = {
     .operands_min = 1,
     .operands_max = 3,
     .options = OPTION(ALL) | OPTION(FILES) | OPTION(CONFIG) | OPTION(CLUSTER) | OPTION(BEFORE) |
-               OPTION(YES) | OPTION(SKIP_DAMAGED) | OPTION(WITHOUT_S3_FILES),
+               OPTION(YES) | OPTION(SKIP_DAMAGED) | OPTION(WITHOUT_S3_FILES) | OPTION(AS_IT_WAS),
     .is_local = true,
     .needs_cluster = needs_cluster,
     .first_operand = "now|own|series|list|fetch|drill|prune|save|info|verify|export",

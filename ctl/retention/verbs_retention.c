@@ -99,6 +99,15 @@ static void print_erasure(const struct retention_view *view)
     }
 }
 
+static void print_pause(int64_t until_ms)
+{
+    char time[ACCOUNTS_TIME_BYTES];
+    if (until_ms != 0) {
+        accounts_say(stdout, "The cluster was restored, so retention deletes nothing until %s.",
+                     accounts_format_time(until_ms, time));
+    }
+}
+
 /* Frees the response. */
 static void print_policy(const struct arguments *arguments,
                          Raftogram__V1__RetentionPolicyResponse *response)
@@ -108,6 +117,7 @@ static void print_policy(const struct arguments *arguments,
         output_json(&response->base, NULL);
     } else {
         print_table(&view);
+        print_pause(response->paused_until_unix_ms);
         print_erasure(&view);
     }
     raftogram__v1__retention_policy_response__free_unpacked(response, NULL);

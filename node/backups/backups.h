@@ -74,7 +74,8 @@ struct backups_entry {
     uint64_t index; /* of its last log entry */
     uint64_t state_hash;
     bool is_damaged; /* as the last verification found it */
-    bool is_foreign; /* see backups_source */
+    bool is_foreign; /* these two: see backups_source */
+    bool is_extra;
     /* The rest is set only in lists. */
     bool is_unrepaired; /* it is damaged, and backups_repair() could not change that */
     bool is_encrypted;
@@ -128,6 +129,7 @@ struct backups_source {
     const char *scratch_dir; /* for unnamed files: the new chunks, and client ids that are sorted */
     struct s3 *files;        /* the client of files.s3, or NULL */
     bool is_foreign;         /* of a node that does not own the series: it displaces no backup */
+    bool is_extra;           /* beside the schedule: it displaces none either */
     struct backups_author author;
 };
 struct backups_taken {
@@ -164,6 +166,11 @@ struct backups_pruned {
  * of each history always stays, and so does its newest that is not damaged. Reads no clock. */
 int backups_prune(struct backups *backups, const struct backups_keep *keep,
                   struct backups_pruned *out);
+
+/* Sets `*out` if the series has as many intact backups of its owner as `keep` names, and all of
+ * those are later than `unix_ms`. */
+int backups_keep_only_later(struct backups *backups, const struct backups_keep *keep,
+                            int64_t unix_ms, bool *out);
 
 /* Removes the whole series. Needs no key. No cluster may be using it. */
 int backups_remove_series(struct backups *backups, struct backups_pruned *out);

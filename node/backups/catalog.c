@@ -90,6 +90,7 @@ struct backups_entry run_describe(const struct run *run)
                                   .state_hash = run->is_encrypted ? 0 : run->state_hash,
                                   .is_damaged = run->has[RUN_DAMAGED],
                                   .is_foreign = (run->flags & RUN_IS_FOREIGN) != 0,
+                                  .is_extra = (run->flags & RUN_IS_EXTRA) != 0,
                                   .is_unrepaired =
                                       run->has[RUN_DAMAGED] && run->has[RUN_UNREPAIRED],
                                   .is_encrypted = run->is_encrypted,

@@ -48,6 +48,7 @@ enum run_part {
 enum run_flag {
     RUN_IS_FOREIGN = 1,
     RUN_HAS_LABEL = 2, /* so that it stays out of the first history if its origin is lost */
+    RUN_IS_EXTRA = 4,  /* see backups_source. 0.4.0 ignores it. */
 };
 
 struct run {

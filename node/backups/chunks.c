@@ -221,7 +221,7 @@ void chunk_append_row(struct buf *contents, const struct store_dump_row *row)
     buf_append(contents, row->body.data, row->body.size);
 }
 
-int chunk_load_rows(struct bytes contents, struct store_loader *loader)
+int chunk_visit_rows(struct bytes contents, chunk_row_fn each, void *context)
 {
     struct bytes_reader reader = bytes_reader_of(contents);
     int rc = 0;
@@ -231,7 +231,17 @@ int chunk_load_rows(struct bytes contents, struct store_loader *loader)
         row.body.size = fields_take_integer(&reader);
         row.key.data = bytes_reader_take(&reader, row.key.size);
         row.body.data = bytes_reader_take(&reader, row.body.size);
-        rc = reader.failed ? ERR_CORRUPT : store_loader_add(loader, &row);
+        rc = reader.failed ? ERR_CORRUPT : each(context, &row);
     }
     return rc;
+}
+
+static int load_row(void *loader, const struct store_dump_row *row)
+{
+    return store_loader_add(loader, row);
+}
+
+int chunk_load_rows(struct bytes contents, struct store_loader *loader)
+{
+    return chunk_visit_rows(contents, load_row, loader);
 }

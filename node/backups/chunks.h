@@ -73,6 +73,9 @@ int chunks_read(struct backups *backups, struct chunk *chunks, size_t count,
 /* ---- the rows in a chunk ---- */
 
 void chunk_append_row(struct buf *contents, const struct store_dump_row *row);
+/* Returns 0 to go on. */
+typedef int (*chunk_row_fn)(void *context, const struct store_dump_row *row);
+int chunk_visit_rows(struct bytes contents, chunk_row_fn each, void *context);
 /* Errors: those of store_loader_add(). */
 int chunk_load_rows(struct bytes contents, struct store_loader *loader);
 

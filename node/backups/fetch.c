@@ -276,16 +276,19 @@ static int explain_damage(struct fetch *fetch, const struct run *run, int result
     return result == 0 ? rc : advise(fetch, run, finding);
 }
 
-int backups_fetch_readable(struct backups *backups, const char *id, int fd, const char *scratch_dir,
-                           const struct backups_skipping *skipping, struct backup_info *out)
+int backups_fetch_amended(struct backups *backups, const char *id, int fd, const char *scratch_dir,
+                          struct backups_amending amending, struct backup_info *out)
 {
     series_begin(backups);
     struct fetch fetch = {
-        .backups = backups, .fd = fd, .scratch_dir = scratch_dir, .skipping = skipping};
+        .backups = backups, .fd = fd, .scratch_dir = scratch_dir, .skipping = amending.skipping};
     struct run run = {0};
     int rc = find_backup(&fetch, id, &run);
     rc = rc == 0 ? chunks_list(backups, &fetch.stock) : rc;
     rc = rc == 0 ? write_store(&fetch) : rc;
+    if (rc == 0 && amending.carrying != NULL) {
+        rc = fetch_carry_restrictions(&fetch, &run, amending.carrying);
+    }
     rc = rc == 0 ? write_objects(&fetch) : rc;
     if ((rc == ERR_CORRUPT && run.id != 0) || (rc == 0 && fetch.damaged != NULL)) {
         rc = explain_damage(&fetch, &run, rc);
@@ -301,5 +304,5 @@ int backups_fetch_readable(struct backups *backups, const char *id, int fd, cons
 int backups_fetch(struct backups *backups, const char *id, int fd, const char *scratch_dir,
                   struct backup_info *out)
 {
-    return backups_fetch_readable(backups, id, fd, scratch_dir, NULL, out);
+    return backups_fetch_amended(backups, id, fd, scratch_dir, (struct backups_amending){0}, out);
 }

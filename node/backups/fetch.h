@@ -3,6 +3,7 @@
 #define RAFTOGRAM_BACKUPS_FETCH_H
 
 #include "backups/backups.h"
+#include "chat/restrictions/restrictions.h"
 
 /* Writes a backup file (backup/backup.h) into `fd`, an empty regular file that is open for reading
  * and writing. Does not sync it. If the backup is damaged, it reads the others, so that the error
@@ -31,9 +32,16 @@ struct backups_skipping {
     bool has_no_accounts;
 };
 
-/* The same, but leaves out what is damaged (docs/design/store.md). Without a report nothing is
- * lost. `scratch_dir` may need room for a second copy of the store. */
-int backups_fetch_readable(struct backups *backups, const char *id, int fd, const char *scratch_dir,
-                           const struct backups_skipping *skipping, struct backup_info *out);
+/* Either may be NULL. `scratch_dir` may need room for a second copy of the store. */
+struct backups_amending {
+    /* Leaves out what is damaged (docs/design/store.md). Without a report nothing is lost. */
+    const struct backups_skipping *skipping;
+    /* Gives the store the restrictions of the newest backup of its history. */
+    const struct carry_options *carrying;
+};
+
+/* As backups_fetch(), but the file need not equal the backup. */
+int backups_fetch_amended(struct backups *backups, const char *id, int fd, const char *scratch_dir,
+                          struct backups_amending amending, struct backup_info *out);
 
 #endif

@@ -35,6 +35,12 @@ int fetch_find_file(struct fetch *fetch, const struct chunk *piece);
  * lacked it when the backup was taken. */
 int fetch_report_absent_files(struct fetch *fetch);
 
+/* fetch_restrictions.c: follows the writing of the store, and updates its size and the index's
+ * head.
+ */
+int fetch_carry_restrictions(struct fetch *fetch, const struct run *run,
+                             const struct carry_options *options);
+
 /* fetch_intact.c: reads the other backups, newest first, until one is whole. `out` is 0 if none is.
  */
 int fetch_find_intact(struct fetch *fetch, uint64_t except, uint64_t *out);

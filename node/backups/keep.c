@@ -24,7 +24,7 @@ static bool view_has(const struct view *view, size_t place)
     const struct run *run = &view->catalog->runs[place];
     return run_is_backup(run) && run->history == view->history &&
            !(view->only_intact && run->has[RUN_DAMAGED]) &&
-           !(view->only_own && (run->flags & RUN_IS_FOREIGN) != 0);
+           !(view->only_own && (run->flags & (RUN_IS_FOREIGN | RUN_IS_EXTRA)) != 0);
 }
 
 static uint64_t period_of(const struct rule *rule, const struct run *run)
@@ -88,7 +88,7 @@ static void apply_rules(const struct view *view, const struct backups_keep *keep
     }
 }
 
-/* A damaged or foreign backup takes no other's place. */
+/* A damaged, foreign or extra backup takes no other's place. */
 static void choose_in_history(const struct catalog *catalog, uint64_t history,
                               const struct backups_keep *keep, bool *is_kept)
 {
@@ -112,4 +112,41 @@ void keep_choose(const struct catalog *catalog, const struct backups_keep *keep,
             choose_in_history(catalog, run->history, is_own ? keep : &keep_all, is_kept);
         }
     }
+}
+
+static bool keeps_only_later(const struct view *view, const struct backups_keep *keep,
+                             int64_t unix_ms)
+{
+    struct rule daily = {keep->daily, 1};
+    struct rule weekly = {keep->weekly, 7};
+    uint64_t count = 0;
+    for (size_t i = view->catalog->count; i-- > 0;) {
+        if (!view_has(view, i)) {
+            continue;
+        }
+        if ((int64_t)view->catalog->runs[i].unix_ms <= unix_ms) {
+            return false;
+        }
+        (void)rule_keeps(&daily, view, i);
+        (void)rule_keeps(&weekly, view, i);
+        if (++count >= keep->last && daily.left == 0 && weekly.left == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+int backups_keep_only_later(struct backups *backups, const struct backups_keep *keep,
+                            int64_t unix_ms, bool *out)
+{
+    series_begin(backups);
+    struct catalog catalog = {0};
+    const int rc = catalog_read(backups, &catalog);
+    if (rc == 0) {
+        const struct run *own = catalog_find(&catalog, run_id_of(keep->own_id));
+        *out = own != NULL &&
+               keeps_only_later(&(struct view){&catalog, own->history, true, true}, keep, unix_ms);
+    }
+    catalog_finish(&catalog);
+    return series_end(backups, rc);
 }

@@ -140,6 +140,7 @@ static int publish(struct take *take)
     take->run.state_hash = take->run.is_encrypted ? index_lineage(&take->writer.index)
                                                   : take->writer.index.head.state_hash;
     take->run.flags = (take->source->is_foreign ? RUN_IS_FOREIGN : 0) |
+                      (take->source->is_extra ? RUN_IS_EXTRA : 0) |
                       (take->run.label != 0 ? RUN_HAS_LABEL : 0);
     take->may_be_listed = true;
     int rc = write_index(take);
@@ -155,8 +156,9 @@ static bool is_base_enough(const struct take *take)
 {
     const struct run *base = &take->base;
     const bool is_continued = take->run.label == base->history && take->run.epoch != take->run.id;
-    const bool is_own =
-        is_continued && (take->source->is_foreign || (base->flags & RUN_IS_FOREIGN) == 0);
+    const bool is_own = is_continued &&
+                        (take->source->is_foreign || (base->flags & RUN_IS_FOREIGN) == 0) &&
+                        (take->source->is_extra || (base->flags & RUN_IS_EXTRA) == 0);
     const bool is_past = (int64_t)base->unix_ms - BACKUPS_CLOCK_SKEW_MS <= take->source->unix_ms;
     return writer_is_unchanged(&take->writer) && !take->has_leftovers && is_own && is_past;
 }

@@ -58,6 +58,12 @@ bool records_find_value(struct record_access *records, const struct record_type 
 void records_put_value(struct record_access *records, const struct record_type *type,
                        const void *value, struct record_key key);
 
+/* Call it for a restriction (restrictions/restrictions.h). A needless call only costs a backup. */
+static inline void records_note_restriction(const struct record_access *records)
+{
+    atomic_store(&records->chat->restriction_index, apply_index(records->chat));
+}
+
 /* ---- accounts ---- */
 
 /* True once a leaver's credentials end for good, their names go to a new account, and groups take

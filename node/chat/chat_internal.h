@@ -143,9 +143,10 @@ struct chat {
     atomic_bool has_files;
     atomic_bool has_hooks;
     atomic_uint_fast64_t hooks_index;
-    atomic_uint_fast64_t removal_index; /* no member was removed after it */
-    atomic_uint_fast64_t private_index; /* only direct channels became private after it */
-    atomic_uint_fast64_t erasure_index; /* no message was erased without a DELETE after it */
+    atomic_uint_fast64_t removal_index;     /* no member was removed after it */
+    atomic_uint_fast64_t private_index;     /* only direct channels became private after it */
+    atomic_uint_fast64_t erasure_index;     /* no message was erased without a DELETE after it */
+    atomic_uint_fast64_t restriction_index; /* restrictions/restrictions.h */
     atomic_bool is_damaged;
     atomic_uint_fast64_t applied;
     atomic_uint_fast64_t durable_applied;

@@ -39,6 +39,7 @@ void markers_take(struct chat *chat, uint64_t index, const struct markers *marke
     atomic_store(&chat->removal_index, index);
     atomic_store(&chat->private_index, index);
     atomic_store(&chat->erasure_index, index);
+    atomic_store(&chat->restriction_index, index);
     atomic_store(&chat->command_format, markers->command_format);
     atomic_store(&chat->has_conversations, markers->has_conversations);
     atomic_store(&chat->has_files, markers->has_files);

@@ -357,7 +357,8 @@ static void explain_credentials(bool are_kept)
                   : "The backup's tokens and invites are void: users must log in again, bots need "
                     "new tokens, and incoming and outgoing webhooks must be created again "
                     "(-keep-credentials keeps them).");
-    puts("Passwords, roles and disabled users are as of the backup: repeat any later changes.");
+    puts("Passwords, roles and disabled users are as of the backup, with the restrictions that "
+         "backup fetch has listed: repeat any later changes.");
 }
 
 static void explain_bucket(const struct restore_result *result, bool has_s3)

@@ -6,6 +6,7 @@
 #include "daemon/restore.h"
 
 #include "backup/backup.h"
+#include "backups/backups.h"
 #include "base/errors.h"
 #include "base/isolation.h"
 #include "base/progress.h"
@@ -14,7 +15,9 @@
 #include "chat/records/record_restore.h"
 #include "daemon/isolated.h"
 #include "daemon/restore_objects.h"
+#include "services/backups/backups.h"
 #include "storage/data_dir.h"
+#include "storage/whole_file.h"
 #include "store/copy.h"
 
 #include <dirent.h>
@@ -203,6 +206,28 @@ static int name_file(struct restore *restore)
     return 0;
 }
 
+/* Lets the new cluster remove the backup's series in time. After a failure that series just stays.
+ */
+static void note_former_series(const struct restore *restore, const struct config_backups *config)
+{
+    char text[BACKUPS_ERROR_BYTES];
+    struct backups *backups;
+    struct stat store;
+    if (backups_open(config, NULL, &backups, text, sizeof(text)) != 0) {
+        return;
+    }
+    const struct backups_series series =
+        backups_series_of(backups, restore->backup.info.cluster_id);
+    backups_close(backups);
+    cluster_id_to_hex(series.id, text);
+    if (whole_file_replace(fs_posix(), restore->data_dir, BACKUPS_FORMER_NAME,
+                           bytes_of_text(text)) == 0 &&
+        fstat(restore->fd, &store) == 0 &&
+        fchownat(restore->dir_fd, BACKUPS_FORMER_NAME, store.st_uid, store.st_gid, 0) != 0) {
+        (void)unlinkat(restore->dir_fd, BACKUPS_FORMER_NAME, 0);
+    }
+}
+
 /* The store has been checked, and the node reports missing objects anyway, so errors are ignored.
  */
 static void read_bucket(struct restore *restore, struct restore_result *out)
@@ -260,6 +285,9 @@ int daemon_restore(const struct config *config, const char *backup, bool keeps_c
                                        .object_count = restore.backup.object_count,
                                        .stored_count = stored_count};
         read_bucket(&restore, out);
+    }
+    if (rc == 0 && !isolation_is_on()) {
+        note_former_series(&restore, &config->backups);
     }
     if (restore.fd >= 0) {
         close(restore.fd);

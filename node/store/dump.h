@@ -143,5 +143,7 @@ void store_loader_destroy(struct store_loader *loader);
 int store_loaded_create(int fd, uint64_t row_bytes, struct store **out);
 int store_loaded_close(struct store *store, int fd, uint64_t *file_bytes);
 int store_loaded_open(int fd, struct store **out);
+/* Opens a complete one for commits, which may rewrite all of it. store_loaded_close() closes it. */
+int store_loaded_change(int fd, uint64_t file_bytes, struct store **out);
 
 #endif

@@ -149,8 +149,8 @@ static int open_environment(struct lmdb_store *store, const struct store_lmdb_op
         if (stat(options->copy, &stat_of_copy) != 0) {
             return store_error_of(errno);
         }
-        map_bytes =
-            (uint64_t)stat_of_copy.st_size + (options->is_copy_writable ? ROOM_TO_CHANGE : 0);
+        map_bytes = (uint64_t)stat_of_copy.st_size +
+                    (options->is_copy_writable ? ROOM_TO_CHANGE + options->map_bytes_max : 0);
     }
     unsigned readers = options->readers_max != 0 ? options->readers_max : READERS_DEFAULT;
     mdb_env_set_userctx(store->env, store);

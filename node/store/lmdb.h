@@ -17,7 +17,7 @@ struct store_lmdb_options {
     /* A file that is only read (copy.h), and mapped at its own size; NULL: none. `dir` may then be
      * NULL; else it must exist, and holds the fault marks. */
     const char *copy;
-    bool is_copy_writable; /* it is changed nevertheless */
+    bool is_copy_writable; /* it is changed nevertheless, and may grow by map_bytes_max */
     bool is_copy_new;      /* it is writable and empty, and becomes a store of map_bytes_max */
     bool is_any_format;    /* for conversions: only the format version is read */
 };

@@ -59,6 +59,13 @@ int store_loaded_create(int fd, uint64_t row_bytes, struct store **out)
     return rc;
 }
 
+int store_loaded_change(int fd, uint64_t file_bytes, struct store **out)
+{
+    const struct store_lmdb_options options = {.is_copy_writable = true,
+                                               .map_bytes_max = 2 * file_bytes};
+    return open_file(fd, options, out);
+}
+
 int store_loaded_close(struct store *store, int fd, uint64_t *file_bytes)
 {
     MDB_envinfo info;

@@ -4,7 +4,7 @@ import { errorText, statusTexts } from '../provisioning/provisioning_words.js';
 import { DAY_MS, timeText } from '../lib/times.js';
 import { isolate, sentences, t } from '../languages/translate.js';
 
-/** @typedef {'urgent' | 'unknown' | 'partial' | 'off' | 'good'} State */
+/** @typedef {'urgent' | 'unknown' | 'partial' | 'off' | 'paused' | 'good'} State */
 /** @typedef {{state: State, texts: string[], extras?: Node[]}} Finding */
 /** @typedef {Pick<typeof import('../store/state.js').tab, 'health' | 'nodes' | 'isUpgradeUnfinished'>} Polled */
 

@@ -14,6 +14,7 @@ import {
 } from './overview_checks.js';
 import { mail } from '../mail/mail.js';
 import { checkLeavers } from './overview_leavers.js';
+import { pauseText } from '../retention/pause_text.js';
 import { afterChange, isEqual } from '../store/effects.js';
 import { tab } from '../store/state.js';
 import { sentences, t, tn } from '../languages/translate.js';
@@ -26,6 +27,7 @@ const TAGS = {
   unknown: [t('Not checked'), 'is-waiting'],
   partial: [t('Partly checked'), ''],
   off: [t('Not in use'), ''],
+  paused: [t('Paused|retention'), 'is-waiting'],
   good: [t('Fine|the result of a check'), 'is-good'],
 };
 
@@ -102,6 +104,9 @@ export function overviewTab({ client, allows, health }) {
     whenConnected(null, () => client.call('GetProvisioningStatus', {}, CALL_OPTIONS))
       .then((status) => checkProvisioning(status, Date.now()), failure)
       .then(provisioning);
+    whenConnected(null, () => client.call('GetRetentionPolicy', {}, CALL_OPTIONS))
+      .then(pauseText, () => '')
+      .then((text) => text && checks.add('retention', t('Retention'), 'retention')({ state: 'paused', texts: [text] }));
     if (mail.isOn)
       whenConnected(null, () => client.call('GetMailStatus', {}, CALL_OPTIONS))
         .then((status) => checkMail(status, Date.now()), failure)

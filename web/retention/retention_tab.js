@@ -6,6 +6,7 @@ import { CALL_OPTIONS, button, form, select } from '../lib/forms.js';
 import { held } from '../lib/held_calls.js';
 import { policies } from './known_policy.js';
 import { Outcome } from '../lib/outcome.js';
+import { pauseText } from './pause_text.js';
 import { section } from '../lib/tabbed_dialog.js';
 import { timeText } from '../lib/times.js';
 import { numberText, sentences, t } from '../languages/translate.js';
@@ -76,7 +77,7 @@ function ageField({ id, label }, ageMs) {
 /** @param {Policies} known */
 const isFinalized = ({ eraseWithinMs }) => Number(eraseWithinMs) > 0;
 
-/** @type {(count: number, known: Policies) => string} */
+/** @type {(count: number, known: Policies) => string | false} */
 const holdsText = (count, known) =>
   isFinalized(known)
     ? count > 0 &&
@@ -180,6 +181,7 @@ export function retentionTab({ client }) {
   function draw(known) {
     policies.value = known;
     content.replaceChildren(
+      pauseText(known) && make('p', { id: 'retention-paused', class: 'part-note' }, pauseText(known)),
       known.pending ? pendingPart(known) : '',
       policyForm(known.pending ?? known.policy),
       make('p', { id: 'retention-erasure', class: 'part-note' }, erasureText(known)),

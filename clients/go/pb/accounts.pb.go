@@ -5473,8 +5473,10 @@ type RetentionPolicyResponse struct {
 	EraseWithinMs uint64 `protobuf:"varint,4,opt,name=erase_within_ms,json=eraseWithinMs,proto3" json:"erase_within_ms,omitempty"`
 	// For admins: the longest that backups.keep keeps a backup, while new ones are stored on schedule. 0 without a schedule.
 	BackupsKeptMs uint64 `protobuf:"varint,5,opt,name=backups_kept_ms,json=backupsKeptMs,proto3" json:"backups_kept_ms,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	// After a restore: until then neither the policy nor a channel's own limits delete anything. Otherwise 0.
+	PausedUntilUnixMs int64 `protobuf:"varint,6,opt,name=paused_until_unix_ms,json=pausedUntilUnixMs,proto3" json:"paused_until_unix_ms,omitempty"`
+	unknownFields     protoimpl.UnknownFields
+	sizeCache         protoimpl.SizeCache
 }
 
 func (x *RetentionPolicyResponse) Reset() {
@@ -5538,6 +5540,13 @@ func (x *RetentionPolicyResponse) GetEraseWithinMs() uint64 {
 func (x *RetentionPolicyResponse) GetBackupsKeptMs() uint64 {
 	if x != nil {
 		return x.BackupsKeptMs
+	}
+	return 0
+}
+
+func (x *RetentionPolicyResponse) GetPausedUntilUnixMs() int64 {
+	if x != nil {
+		return x.PausedUntilUnixMs
 	}
 	return 0
 }
@@ -8050,13 +8059,14 @@ const file_raftogram_v1_accounts_proto_rawDesc = "" +
 	"\x12private_max_age_ms\x18\x02 \x01(\x04R\x0fprivateMaxAgeMs\x12)\n" +
 	"\x11direct_max_age_ms\x18\x03 \x01(\x04R\x0edirectMaxAgeMs\x12\x19\n" +
 	"\bdelay_ms\x18\x04 \x01(\x04R\adelayMs\"\x1b\n" +
-	"\x19GetRetentionPolicyRequest\"\x85\x02\n" +
+	"\x19GetRetentionPolicyRequest\"\xb6\x02\n" +
 	"\x17RetentionPolicyResponse\x125\n" +
 	"\x06policy\x18\x01 \x01(\v2\x1d.raftogram.v1.RetentionPolicyR\x06policy\x127\n" +
 	"\apending\x18\x02 \x01(\v2\x1d.raftogram.v1.RetentionPolicyR\apending\x12*\n" +
 	"\x11effective_unix_ms\x18\x03 \x01(\x03R\x0feffectiveUnixMs\x12&\n" +
 	"\x0ferase_within_ms\x18\x04 \x01(\x04R\reraseWithinMs\x12&\n" +
-	"\x0fbackups_kept_ms\x18\x05 \x01(\x04R\rbackupsKeptMs\"\xf5\x01\n" +
+	"\x0fbackups_kept_ms\x18\x05 \x01(\x04R\rbackupsKeptMs\x12/\n" +
+	"\x14paused_until_unix_ms\x18\x06 \x01(\x03R\x11pausedUntilUnixMs\"\xf5\x01\n" +
 	"\x1ePreviewRetentionPolicyResponse\x12*\n" +
 	"\x11effective_unix_ms\x18\x01 \x01(\x03R\x0feffectiveUnixMs\x12-\n" +
 	"\x12conversation_count\x18\x02 \x01(\x04R\x11conversationCount\x12#\n" +

@@ -219,6 +219,9 @@ static enum command_outcome open_session(struct step *step)
 /* `kept` is the id of a token that stays, or NULL. */
 static void replace_password(struct step *step, struct account *after, const uint8_t *kept)
 {
+    if (!has_flag(after, ACCOUNT_IS_UNCLAIMED)) {
+        records_note_restriction(&step->records);
+    }
     after->password = step->change->password;
     after->password_index = step->records.index;
     after->flags &= ~(uint64_t)ACCOUNT_IS_UNCLAIMED;
@@ -246,6 +249,7 @@ void records_end_credentials(struct record_access *records, struct bytes user_id
     origins_note_reset(records, user_id, NULL);
     records_end_tokens(records, user_id, (struct records_choice){0});
     records_restrict(records, user_id);
+    records_note_restriction(records);
 }
 
 static bool is_last_admin(struct step *step)
@@ -278,6 +282,7 @@ static void replace_roles(struct step *step, struct account *after)
     while (account_list_next(&before, &role)) {
         if (!account_list_has(change->roles, role)) {
             standing.restricted_index = step->records.index;
+            records_note_restriction(&step->records);
         }
     }
     after->roles = change->roles;
@@ -498,6 +503,9 @@ static void follow_issuer(struct step *step, const uint8_t *earlier)
 static void link_identity(struct step *step, const uint8_t *session)
 {
     struct account after = step->account;
+    if (!has_flag(&after, ACCOUNT_IS_UNCLAIMED)) {
+        records_note_restriction(&step->records);
+    }
     records_drop_identities(&step->records, &after);
     records_add_identity(&step->records, &after, step->change->proof.data, step->identities);
     records_drop_second_factor(&step->records, &after);
@@ -892,6 +900,7 @@ static enum command_outcome set_disabled(struct step *step, bool is_disabled)
     records_end_push(&step->records, subject, (struct records_choice){0});
     if (is_disabled) {
         origins_note_disabling(&step->records, subject);
+        records_note_restriction(&step->records);
     }
     return COMMAND_OK;
 }
@@ -934,6 +943,9 @@ static enum command_outcome apply_set_guest(struct step *step)
     after.flags ^= is_guest != was_guest ? ACCOUNT_IS_GUEST : 0;
     after.guest_until_ms = is_guest ? change->until_ms : 0;
     update_account(step, &after);
+    if (is_guest) {
+        records_note_restriction(&step->records);
+    }
     if (is_guest == was_guest) {
         return COMMAND_OK;
     }

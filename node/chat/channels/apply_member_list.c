@@ -47,6 +47,7 @@ static void drop_member(struct member_list *members, const uint8_t key[ACCOUNT_K
                 (struct bytes){0});
     put_membership(members, key, "");
     atomic_store(&chat->removal_index, chat->applier.working.applied_index + 1);
+    records_note_restriction(&members->records);
     channel_news_add(&chat->news,
                      (struct channel_news_item){members->stored_id, key, .may_be_gone = true});
 }

@@ -438,9 +438,9 @@ int apply_add_imported_members(struct chat *chat, const struct command *command)
     return change(chat, command, true, &(struct command_result){.kind = command->kind});
 }
 
-/* ---- for groups ---- */
+/* ---- for groups and restores ---- */
 
-static void follow_group(struct step *step)
+static void follow_list(struct step *step)
 {
     struct member_list *members = &step->members;
     const bool is_added = step->command->kind == COMMAND_ADD_MEMBERS;
@@ -457,11 +457,14 @@ static void follow_group(struct step *step)
             entry->member.subject = id;
             memcpy(entry->key, step->key, sizeof(entry->key));
         } else if (!is_added && is_member &&
-                   grants_allow_removal(&members->records, members->life, &members->conversation,
-                                        step->key)) {
+                   (!step->is_of_group ||
+                    grants_allow_removal(&members->records, members->life, &members->conversation,
+                                         step->key))) {
             slack_note_member(&members->records, members->life, members->stored_id, id, false);
             take_out(step, id, &member, true);
-            grants_put(&members->records, members->life, &member);
+            if (step->is_of_group) {
+                grants_put(&members->records, members->life, &member);
+            }
         }
     }
     if (!is_added) {
@@ -476,8 +479,8 @@ static void follow_group(struct step *step)
     }
 }
 
-int apply_group_membership(struct chat *chat, const struct command *command,
-                           struct overlay_channel *channel)
+static int change_listed(struct chat *chat, const struct command *command,
+                         struct overlay_channel *channel, bool is_of_group)
 {
     struct step step = {
         .members = {.records.chat = chat,
@@ -485,19 +488,31 @@ int apply_group_membership(struct chat *chat, const struct command *command,
                     .stored_id = channel_id(channel)},
         .command = command,
         .access = {.channel = channel, .facts.is_private = true},
-        .is_of_group = true,
+        .is_of_group = is_of_group,
         .entries = calloc(account_list_count(command->payload) + 1, sizeof(*step.entries)),
     };
     if (step.entries == NULL) {
         return ERR_NOMEM;
     }
     step.members.conversation = records_get_conversation(&step.members.records, step.members.life);
-    follow_group(&step);
+    follow_list(&step);
     int rc = step.entry_count > 0 ? store(chat, &step) : 0;
     rc = rc == 0 ? append_notices(chat, &step) : rc;
     free(step.entries);
     const int records_rc = records_finish(&step.members.records);
     return rc != 0 ? rc : records_rc;
+}
+
+int apply_group_membership(struct chat *chat, const struct command *command,
+                           struct overlay_channel *channel)
+{
+    return change_listed(chat, command, channel, true);
+}
+
+int apply_restored_removal(struct chat *chat, const struct command *command,
+                           struct overlay_channel *channel)
+{
+    return change_listed(chat, command, channel, false);
 }
 
 /* ---- creating ---- */

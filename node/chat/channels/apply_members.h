@@ -18,5 +18,8 @@ int apply_add_imported_members(struct chat *chat, const struct command *command)
  * member, because a group may bring new ones, of whom the first then owns it. */
 int apply_group_membership(struct chat *chat, const struct command *command,
                            struct overlay_channel *channel);
+/* The same for a REMOVE_MEMBER, which takes out anybody (restrictions/restrictions.h). */
+int apply_restored_removal(struct chat *chat, const struct command *command,
+                           struct overlay_channel *channel);
 
 #endif

@@ -4,6 +4,7 @@
 #include "base/check.h"
 #include "chat/apply_base.h"
 #include "chat/holds/apply_coverage.h"
+#include "chat/retention/retention.h"
 
 #include <assert.h>
 
@@ -106,6 +107,13 @@ static bool is_over(const struct store_channel_state *state, int64_t oldest_ms)
                             state->first_timestamp_ms <= oldest_ms);
 }
 
+static bool is_paused(const struct chat *chat)
+{
+    const struct applier *applier = &chat->applier;
+    return applier->working.command_format >= COMMAND_EVIDENCE_FORMAT &&
+           retention_pause_end(applier->working.cluster_id, applier->command->timestamp_ms) != 0;
+}
+
 int apply_trim(struct chat *chat, struct overlay_channel *channel,
                struct store_channel_state *state, int64_t now_ms)
 {
@@ -114,7 +122,7 @@ int apply_trim(struct chat *chat, struct overlay_channel *channel,
     int64_t oldest_ms = has_age ? now_ms - (int64_t)max_age_ms : INT64_MIN;
     const bool has_expired =
         state->retention.expire_newest != 0 && has_age && state->last_timestamp_ms <= oldest_ms;
-    if (!has_expired && !is_over(state, oldest_ms)) {
+    if ((!has_expired && !is_over(state, oldest_ms)) || is_paused(chat)) {
         return 0;
     }
     bool is_covered;

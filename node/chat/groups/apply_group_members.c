@@ -133,6 +133,9 @@ void groups_set_member(struct group_edit *edit, struct bytes user_id, bool is_me
     edit->details.member_count += is_member;
     edit->details.member_count -= !is_member && edit->details.member_count > 0;
     account_list_add(is_member ? &edit->added : &edit->removed, user_id);
+    if (!is_member) {
+        records_note_restriction(edit->records);
+    }
 }
 
 enum command_outcome groups_end_edit(struct group_edit *edit)

@@ -107,6 +107,7 @@ void guests_revoke(const struct attended *at, struct bytes user_id)
 {
     if (attention_has_upkeep(at->records) && change_channel(at, user_id, false)) {
         attention_order_sweep(at->records, user_id);
+        records_note_restriction(at->records);
     }
 }
 

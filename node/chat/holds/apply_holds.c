@@ -113,6 +113,7 @@ static void replace_hold(struct record_access *records, struct bytes hold_id,
     }
     count_channels(records, before->channels, -1);
     count_channels(records, after->channels, 1);
+    records_note_restriction(records);
     request_sweep(records); /* even a new hold may complete the last backfill */
 }
 

@@ -213,6 +213,7 @@ static void put_records(struct step *step)
     };
     at.stored_id = members->stored_id;
     members->life = at.life;
+    records_note_restriction(&members->records);
     note_stayers(step, &at);
     put_members(step);
     grants_follow_move(&members->records, at.life, step->change->channel_id, members->stored_id);

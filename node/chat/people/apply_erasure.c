@@ -86,6 +86,7 @@ static enum command_outcome begin(struct step *step)
     if (get_erasure(step) && step->erasure.has_messages >= change->has_messages) {
         return COMMAND_OK;
     }
+    records_note_restriction(&step->records);
     addresses_release(&step->records, &account);
     records_erase_account(&step->records, &account, change->items);
     if (account_is_guest(&account)) {

@@ -4,6 +4,7 @@
 #include "chat/record_codec.h"
 
 #include <inttypes.h>
+#include <stdlib.h>
 
 void retention_restart_delay(struct retention_policy *policy,
                              const uint8_t cluster_id[CLUSTER_ID_BYTES])
@@ -13,6 +14,14 @@ void retention_restart_delay(struct retention_policy *policy,
         policy->effective_unix_ms < restored_ms + RETENTION_DELAY_MS) {
         policy->effective_unix_ms = restored_ms + RETENTION_DELAY_MS;
     }
+}
+
+uint64_t retention_pause_end(const uint8_t cluster_id[CLUSTER_ID_BYTES], int64_t now_ms)
+{
+    const uint64_t restored_ms = cluster_id_restored_ms(cluster_id);
+    /* A restore that is dated far ahead had a wrong clock. */
+    const bool is_near = (uint64_t)llabs(now_ms - (int64_t)restored_ms) < RETENTION_DELAY_MS;
+    return restored_ms != 0 && is_near ? restored_ms + RETENTION_DELAY_MS : 0;
 }
 
 struct retention_ages retention_at(const struct retention_policy *policy, int64_t now_ms)

@@ -37,6 +37,9 @@ RECORD_TYPE(retention_record, struct retention_policy, void);
  * be undoing it, and gets the whole delay again. */
 void retention_restart_delay(struct retention_policy *policy,
                              const uint8_t cluster_id[CLUSTER_ID_BYTES]);
+/* A restored cluster may lack a later hold or a longer limit, so for RETENTION_DELAY_MS it trims
+ * nothing. Returns when that ends, or 0 if `now_ms` is not in such a pause. */
+uint64_t retention_pause_end(const uint8_t cluster_id[CLUSTER_ID_BYTES], int64_t now_ms);
 static inline bool retention_is_pending(const struct retention_policy *policy, int64_t now_ms)
 {
     return (int64_t)policy->effective_unix_ms > now_ms && policy->effective_unix_ms != 0;

@@ -200,6 +200,7 @@ static void activate(struct step *step)
         (struct records_choice){.kind = ACCOUNT_SESSION, .except = step->change->session.data});
     records_end_tokens(records, after.id, (struct records_choice){.kind = ACCOUNT_API});
     records_restrict(records, after.id);
+    records_note_restriction(records);
 }
 
 static bool is_setup_open(struct step *step)

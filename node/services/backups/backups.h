@@ -12,6 +12,8 @@
 
 #define BACKUPS_PROBLEM_BYTES 1024
 #define BACKUPS_HISTORIES_MAX 8 /* that Status shows */
+/* In the data_dir: the id, in hex, of the series that a restore or a new key has left behind. */
+#define BACKUPS_FORMER_NAME "backups.former"
 
 struct config_backups;
 struct dispatch;

@@ -10,6 +10,11 @@ static void summarize(struct inventory *inventory, const struct backups_entry *e
     for (size_t i = count; i-- > 0;) {
         summary->damaged_count += entries[i].is_damaged;
         inventory->has_new_damage |= entries[i].is_damaged && !entries[i].is_unrepaired;
+        int64_t *newest_ms =
+            entries[i].is_extra ? &inventory->newest_extra_ms : &inventory->newest_regular_ms;
+        if (*newest_ms == 0 && !entries[i].is_foreign && !entries[i].is_damaged) {
+            *newest_ms = entries[i].unix_ms;
+        }
         if (entries[i].is_head && summary->history_count++ < BACKUPS_HISTORIES_MAX) {
             summary->heads[summary->history_count - 1] = entries[i];
         }

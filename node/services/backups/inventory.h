@@ -6,7 +6,9 @@
 
 struct inventory {
     struct series_summary summary;
-    bool has_new_damage; /* which nobody has tried to repair */
+    bool has_new_damage;       /* which nobody has tried to repair */
+    int64_t newest_regular_ms; /* these two: of such a backup of the owner; 0: there is none */
+    int64_t newest_extra_ms;
     /* The last success, if it is damaged or gone, and what the board shows instead. */
     char lost_id[BACKUPS_ID_BYTES];
     bool is_gone;

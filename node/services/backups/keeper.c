@@ -6,6 +6,7 @@
 #include "base/log.h"
 #include "base/thread.h"
 #include "driver/snapshots/backup_source.h"
+#include "services/backups/former.h"
 #include "services/backups/mounts.h"
 
 #include <stdio.h>
@@ -190,6 +191,11 @@ static void select_series(struct keeper *keeper, struct backups *notes)
     if (key != keeper->memory.key) {
         const bool has_backups = keeper->memory.success.unix_ms != 0;
         if (has_backups) {
+            struct backups_series former = series;
+            store_u64(former.id + BACKUPS_SERIES_PREFIX_BYTES,
+                      keeper->memory.key ^
+                          load_u64(keeper->cluster_id + BACKUPS_SERIES_PREFIX_BYTES));
+            former_remember(keeper->board, &former);
             log_warn("backups",
                      "backups.key_file has changed, which begins a new series: keep a copy of the "
                      "key elsewhere, and see raftogramctl backup list for the former series",

@@ -229,6 +229,23 @@ int notes_write_schedule(struct backups *notes, bool is_unowned, const struct sc
     return write_note(notes, schedule_name(is_unowned), (struct bytes){data, sizeof(data)});
 }
 
+int notes_read_former(struct backups *notes, struct former_note *out)
+{
+    uint8_t data[2 * WORD];
+    const uint8_t *at = data;
+    const int rc = read_note(notes, "former", data, sizeof(data), sizeof(data));
+    out->lineage = take(&at);
+    out->marked_ms = (int64_t)(take(&at) & INT64_MAX);
+    return rc;
+}
+
+int notes_write_former(struct backups *notes, const struct former_note *note)
+{
+    uint8_t data[2 * WORD];
+    (void)put(put(data, note->lineage), (uint64_t)note->marked_ms);
+    return write_note(notes, "former", (struct bytes){data, sizeof(data)});
+}
+
 int notes_remove_unowned_schedule(struct backups *notes)
 {
     const int rc = backups_remove_note(notes, schedule_name(true));

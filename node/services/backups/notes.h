@@ -1,9 +1,10 @@
 /* Reads and writes the notes through which nodes coordinate, and the node's own file
  * `backups.state`. Both are lists of numbers. A later release may append to them.
  *
- * The notes are node-HASH (struct owner_note), last-HASH (struct backup_success), and schedule or
- * schedule-unowned (struct schedule_note). HASH is that of the node's id, in hex. Each has its
- * numbers as little-endian u64s, a backup's id as text, and then a checksum. */
+ * The notes are node-HASH (struct owner_note), last-HASH (struct backup_success), former (struct
+ * former_note), and schedule or schedule-unowned (struct schedule_note). HASH is that of the node's
+ * id, in hex. Each has its numbers as little-endian u64s, a backup's id as text, and then a
+ * checksum. */
 #ifndef RAFTOGRAM_SERVICES_BACKUPS_NOTES_H
 #define RAFTOGRAM_SERVICES_BACKUPS_NOTES_H
 
@@ -46,6 +47,11 @@ struct schedule_note {
     struct backup_success success;
     struct verification verification; /* zeroed by 0.2.0 */
 };
+/* In a series that has been left behind: see former.h. */
+struct former_note {
+    uint64_t lineage; /* backups_read_lineage() */
+    int64_t marked_ms;
+};
 
 /* Errors: ERR_NOT_FOUND (of a read; also for a damaged note, and `out` is then zeroed), the
  * destination's. */
@@ -57,6 +63,8 @@ int notes_write_last(struct backups *notes, uint64_t node, const struct backup_s
 /* Nodes that do not own the series have their own note, and so never delay the owner's backups. */
 int notes_read_schedule(struct backups *notes, bool is_unowned, struct schedule_note *out);
 int notes_write_schedule(struct backups *notes, bool is_unowned, const struct schedule_note *note);
+int notes_read_former(struct backups *notes, struct former_note *out);
+int notes_write_former(struct backups *notes, const struct former_note *note);
 /* For a cluster that has taken the ownership. */
 int notes_remove_unowned_schedule(struct backups *notes);
 

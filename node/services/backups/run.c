@@ -5,6 +5,7 @@
 #include "base/log.h"
 #include "dispatch/awaited.h"
 #include "driver/snapshots/backup_source.h"
+#include "services/backups/former.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -29,6 +30,7 @@ struct run {
     uint64_t checked_ns;
     struct chat_backing *backing; /* NULL unless the store is held */
     uint64_t held_ns;
+    bool is_extra;
     bool has_spool_file;
     bool has_lease;
     bool is_interrupted;
@@ -197,14 +199,15 @@ static int look_back(struct run *run, struct backups_author *author, struct back
 }
 
 /* True if the node's last backup is known to cover `index`. Files that it lacks may be back. */
-static bool is_unchanged(const struct keeper *keeper, const struct backups_entry *own,
-                         uint64_t index)
+static bool is_unchanged(const struct run *run, const struct backups_entry *own, uint64_t index)
 {
+    const struct keeper *keeper = run->keeper;
     const struct backup_success *last = &keeper->memory.own;
     const bool is_sound = own->is_head && !own->is_damaged && !own->has_leftovers &&
                           own->unix_ms <= clock_wall_ms(clock_system()) + BACKUPS_CLOCK_SKEW_MS;
     return is_sound && last->index == index && last->missing_file_count == 0 &&
-           (keeper->ownership.state == OWNERSHIP_DENIED || !own->is_foreign);
+           (keeper->ownership.state == OWNERSHIP_DENIED || !own->is_foreign) &&
+           (run->is_extra || !own->is_extra);
 }
 
 static int hold_store(void *context, bool is_long, struct store **out)
@@ -269,6 +272,7 @@ static int store_backup(struct run *run, const struct backups_author *author, ui
         .unix_ms = clock_wall_ms(clock_system()),
         .scratch_dir = options->backups->dir->path,
         .files = options->s3,
+        .is_extra = run->is_extra,
         .author = *author,
     };
     keeper_set_waiting(keeper, false);
@@ -290,11 +294,12 @@ enum run_result run_take(struct keeper *keeper, enum run_cause cause, struct bac
     struct backups_entry own = {0};
     describe_author(keeper, &author);
     int rc = begin(&run, keeper, keeper->run_error);
+    run.is_extra = cause == RUN_AS_EXTRA;
     if (rc == 0) {
         rc = look_back(&run, &author, &own);
     }
     *index = chat_applied(keeper->board->dispatch->chat);
-    const bool is_current = rc == 0 && !author.ends_histories && is_unchanged(keeper, &own, *index);
+    const bool is_current = rc == 0 && !author.ends_histories && is_unchanged(&run, &own, *index);
     struct backups_verified verified = {0};
     if (is_current && cause == RUN_ON_REQUEST) {
         /* Whoever asks is about to rely on it, so its objects must at least be there. */
@@ -358,13 +363,18 @@ enum run_result run_repair(struct keeper *keeper)
     return end(&run, rc);
 }
 
-bool run_prune(struct keeper *keeper)
+static struct backups_keep keep_of(const struct keeper *keeper)
 {
     const struct config_backups *config = keeper->board->options.config;
-    const struct backups_keep keep = {.last = config->keep_last,
-                                      .daily = config->keep_daily,
-                                      .weekly = config->keep_weekly,
-                                      .own_id = keeper->memory.own.id};
+    return (struct backups_keep){.last = config->keep_last,
+                                 .daily = config->keep_daily,
+                                 .weekly = config->keep_weekly,
+                                 .own_id = keeper->memory.own.id};
+}
+
+bool run_prune(struct keeper *keeper)
+{
+    const struct backups_keep keep = keep_of(keeper);
     struct backups_pruned pruned = {0};
     struct run run;
     int rc = begin(&run, keeper, keeper->run_error);
@@ -377,4 +387,19 @@ bool run_prune(struct keeper *keeper)
                  LOG_U64("freed_bytes", pruned.freed_bytes));
     }
     return end(&run, rc) == RUN_DONE && !pruned.is_deferred;
+}
+
+void run_remove_former(struct keeper *keeper)
+{
+    if (cluster_id_restored_ms(keeper->cluster_id) == 0 && !keeper->memory.has_former_series) {
+        return;
+    }
+    const struct backups_keep keep = keep_of(keeper);
+    struct run run;
+    int rc = begin(&run, keeper, keeper->run_error);
+    if (rc == 0) {
+        rc = former_remove(keeper->board, run.backups, &keeper->series, keeper->ownership.node,
+                           &keep);
+    }
+    (void)end(&run, rc);
 }

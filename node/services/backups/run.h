@@ -10,7 +10,12 @@ enum run_result {
     RUN_INTERRUPTED, /* by a shutdown, an erasure or another node's run: nothing is wrong */
 };
 
-enum run_cause { RUN_ON_SCHEDULE, RUN_ON_REQUEST, RUN_FOR_OWNERSHIP };
+enum run_cause {
+    RUN_ON_SCHEDULE,
+    RUN_AS_EXTRA, /* see urgency.h */
+    RUN_ON_REQUEST,
+    RUN_FOR_OWNERSHIP,
+};
 
 /* Backs up at least what is applied now. The destination is written from a copy of the store, so it
  * never holds up the store itself. `*index` is the last log entry that the result covers. */
@@ -22,5 +27,7 @@ enum run_result run_verify(struct keeper *keeper, unsigned count);
 enum run_result run_repair(struct keeper *keeper);
 /* True if it has left nothing to free. */
 bool run_prune(struct keeper *keeper);
+/* Follows that: see former.h. */
+void run_remove_former(struct keeper *keeper);
 
 #endif

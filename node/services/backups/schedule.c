@@ -3,8 +3,10 @@
 
 #include "base/random.h"
 #include "base/thread.h"
+#include "chat/restrictions/restrictions.h"
 #include "dispatch/awaited.h"
 #include "services/backups/run.h"
+#include "services/backups/urgency.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -29,6 +31,7 @@ struct schedule {
     struct keeper keeper;
     struct pause backup;
     struct pause verification;
+    struct urgency urgency;
     bool has_verified;     /* since the last backup */
     uint64_t due_since_ns; /* with a free lease; 0: it is not due */
     uint64_t owned_for;    /* the last request for which the ownership was taken */
@@ -102,20 +105,47 @@ static void serve(struct board *board, const struct requests *requests,
 
 /* ---- when ---- */
 
+static bool is_regular_due(const struct schedule *schedule)
+{
+    const struct keeper *keeper = &schedule->keeper;
+    const int64_t last_ms = keeper->memory.success.unix_ms;
+    const bool is_old = last_ms == 0 || distance_ms(last_ms) >= every_ns_of(schedule) / NS_PER_MS;
+    const bool is_repair_due = verify_ms_of(schedule) != 0 && keeper_needs_repair(keeper);
+    /* After a contest, the last success in the bucket may be the clone's. */
+    return is_old || is_repair_due || keeper->ownership.was_contested;
+}
+
+static void note_restrictions(struct schedule *schedule)
+{
+    const uint64_t index = chat_restriction_index(schedule->board->dispatch->chat);
+    urgency_note(&schedule->urgency, index > schedule->keeper.memory.success.index,
+                 clock_wall_ms(clock_system()));
+}
+
 static bool is_backup_due(const struct schedule *schedule, const struct node_status *node)
 {
     const struct keeper *keeper = &schedule->keeper;
-    const struct backup_memory *memory = &keeper->memory;
     const uint64_t every_ms = every_ns_of(schedule) / NS_PER_MS;
-    const bool is_old =
-        memory->success.unix_ms == 0 || distance_ms(memory->success.unix_ms) >= every_ms;
-    const bool is_repair_due = verify_ms_of(schedule) != 0 && keeper_needs_repair(keeper);
     const bool is_allowed =
         node->is_ready && board_now_ns() >= schedule->backup.not_before_ns &&
         !(schedule->awaits_trial && keeper->ownership.state == OWNERSHIP_ON_TRIAL) &&
-        distance_ms(memory->attempt_ms) >= least(every_ms, CRASH_PAUSE_MS);
-    /* After a contest, the last success in the bucket may be the clone's. */
-    return is_allowed && (is_old || is_repair_due || keeper->ownership.was_contested);
+        distance_ms(keeper->memory.attempt_ms) >= least(every_ms, CRASH_PAUSE_MS);
+    return is_allowed && (is_regular_due(schedule) ||
+                          urgency_is_due(&schedule->urgency, keeper->inventory.newest_extra_ms,
+                                         clock_wall_ms(clock_system())));
+}
+
+/* Every backup puts the next regular one off. So an urgent one counts as regular once the last of
+ * those is old, or a stream of restrictions would leave the series without any. */
+static enum run_cause cause_of(const struct schedule *schedule, const struct requests *requests)
+{
+    const int64_t regular_ms = schedule->keeper.inventory.newest_regular_ms;
+    if (requests->has_any) {
+        return requests->takes_ownership ? RUN_FOR_OWNERSHIP : RUN_ON_REQUEST;
+    }
+    return is_regular_due(schedule) || distance_ms(regular_ms) >= every_ns_of(schedule) / NS_PER_MS
+               ? RUN_ON_SCHEDULE
+               : RUN_AS_EXTRA;
 }
 
 static unsigned count_due_slices(const struct schedule *schedule)
@@ -179,6 +209,7 @@ static void prune(struct schedule *schedule)
         if (keeper_poll(keeper, false) && keeper->ownership.state == OWNERSHIP_HELD &&
             run_prune(keeper)) {
             memcpy(schedule->pruned_id, keeper->memory.own.id, BACKUPS_ID_BYTES);
+            run_remove_former(keeper);
         }
     }
 }
@@ -261,10 +292,12 @@ static void take(struct schedule *schedule, const struct requests *requests, int
     const bool has_damage = keeper->inventory.summary.damaged_count > 0;
     struct backups_taken taken = {0};
     atomic_store(&board->running_since_ns, begun_ns);
-    const enum run_cause cause = requests->takes_ownership ? RUN_FOR_OWNERSHIP
-                                 : requests->has_any       ? RUN_ON_REQUEST
-                                                           : RUN_ON_SCHEDULE;
-    const enum run_result result = store_backup(keeper, cause, begun_ms, &taken);
+    const bool is_urgent = !requests->has_any && !is_regular_due(schedule);
+    const enum run_result result =
+        store_backup(keeper, cause_of(schedule, requests), begun_ms, &taken);
+    if (is_urgent && result == RUN_DONE && !taken.is_unchanged) {
+        schedule->urgency.served_ms = begun_ms;
+    }
     /* A pruning lists all chunks and reads all indexes, which an idle node need not repeat. */
     const bool is_pruned = !has_damage && strcmp(schedule->pruned_id, taken.backup.id) == 0;
     /* What a failed run has left may be what fills the destination. */
@@ -330,6 +363,7 @@ static void work(struct schedule *schedule, const struct node_status *node,
 {
     struct keeper *keeper = &schedule->keeper;
     const unsigned slice_count = count_due_slices(schedule);
+    note_restrictions(schedule); /* the poll may have shown another node's backup */
     const bool wants_backup = requests->has_any || is_backup_due(schedule, node);
     const bool verifies = slice_count > 0 && (!wants_backup || !schedule->has_verified);
     if (!verifies && !wants_backup) {
@@ -362,6 +396,7 @@ static void step(struct schedule *schedule, const struct node_status *node)
         prune(schedule);
         keeper_list(keeper, is_watched);
     }
+    note_restrictions(schedule);
     if (!requests.has_any && !has_turn(schedule, node)) {
         return;
     }

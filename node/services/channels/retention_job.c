@@ -97,7 +97,8 @@ static bool look(const struct job_step *step, struct findings *found)
     bool is_paused = false;
     rc = rc == 0 ? chat_get_retention(step->chat, &policy) : rc;
     rc = rc == 0 ? chat_holds_pause_expiry(step->chat, &is_paused) : rc;
-    is_paused |= step->node->is_expiry_held;
+    is_paused |= step->node->is_expiry_held ||
+                 retention_pause_end(step->node->cluster_id, step->node->log_time_ms) != 0;
     if (rc != 0) {
         found->rc = rc;
         return false;

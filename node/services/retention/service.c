@@ -1,5 +1,6 @@
 /* SetRetentionPolicy, GetRetentionPolicy and PreviewRetentionPolicy. The job `retention` of
  * services/channels/ carries the policy out. */
+#include "base/cluster_time.h"
 #include "base/errors.h"
 #include "chat/channels/channel_walk.h"
 #include "chat/holds/coverage.h"
@@ -40,7 +41,11 @@ static void respond(struct work *work, int rc, const struct retention_policy *po
     Raftogram__V1__RetentionPolicy pending = message_of(retention_at(policy, INT64_MAX));
     Raftogram__V1__RetentionPolicyResponse response =
         RAFTOGRAM__V1__RETENTION_POLICY_RESPONSE__INIT;
+    struct node_status node;
+    node_get_status(work->dispatch->node, &node);
     response.policy = &present;
+    response.paused_until_unix_ms =
+        (int64_t)retention_pause_end(node.cluster_id, cluster_time_ms());
     if (retention_is_pending(policy, at_ms)) {
         response.pending = &pending;
         response.effective_unix_ms = (int64_t)policy->effective_unix_ms;

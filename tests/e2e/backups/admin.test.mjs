@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { backupHealthOf } from '../../../web/backups/backup_health.js';
-import { until } from '../../integration/lib/cluster.mjs';
+import { runDaemon, until } from '../../integration/lib/cluster.mjs';
 import { openAdmin } from '../lib/admin.mjs';
 import { findings } from '../lib/axe.mjs';
 import { assertNoComplaints, launch, WITHOUT_WORKER } from '../lib/browser.mjs';
@@ -139,4 +139,26 @@ test('the overview names the other nodes whose backups fail, and one that hangs'
   } finally {
     others[1].process.signal('SIGCONT');
   }
+});
+
+test('after a restore, the overview says until when retention deletes nothing', async (t) => {
+  const [browser, team] = await Promise.all([launch(), Team.start(1)]);
+  t.after(() => Promise.all([browser.close(), team.stop()]));
+  const { cluster } = team;
+  const [node] = cluster.nodes;
+  const file = join(cluster.dir, 'salvaged');
+  const root = await team.register(SETUP_CODE, 'root');
+  await root.call('CreateChannel', { channelId: 'general' }, { retry: true });
+  await cluster.stopNode(0);
+  assert.equal((await runDaemon(['-config', node.configPath, '-salvage', file])).code, 0);
+  rmSync(node.dataDir, { recursive: true });
+  assert.equal((await runDaemon(['-config', node.configPath, '-restore', file, '-keep-credentials'])).code, 0);
+  cluster.startAll();
+  await cluster.ready(node);
+  const page = await team.open(browser, root, '#general', WITHOUT_WORKER);
+  await openAdmin(page, 'Overview');
+  await page.locator('#check-retention', { hasText: /Paused.*retention deletes nothing until/ }).waitFor();
+  await page.click('#check-retention a');
+  await page.locator('#retention-paused').waitFor();
+  assertNoComplaints(page);
 });

@@ -147,6 +147,59 @@ static void test_a_kill_at_any_operation_loses_nothing(void **state)
     interrupt_everywhere(die);
 }
 
+static void test_an_extra_backup_displaces_none_wherever_it_is_killed(void **state)
+{
+    struct node *node = start(3, 2, 300, false);
+    const struct backups_taken regular = take(bench.other, node);
+    bench.then = die;
+    bench.is_extra = true;
+    for (int at = 0, rc = ERR_IO; rc != 0; at++) {
+        struct backups_taken taken;
+        struct backups_pruned pruned;
+        change(node, 30, 5);
+        bench.countdown = at;
+        rc = try_take(bench.backups, node, &taken);
+        rc =
+            rc == 0 ? backups_prune(bench.backups, &(struct backups_keep){.last = 1}, &pruned) : rc;
+        bench.countdown = -1;
+        bench.is_dead = false;
+        (void)take(bench.other, node);
+        assert_int_equal(prune(bench.other).kept_count, 2);
+        assert_int_equal(try_restore(&regular.backup), 0);
+    }
+    bench.is_extra = false;
+    assert_false(take(bench.other, node).is_unchanged);
+    assert_int_equal(prune(bench.other).kept_count, 1);
+}
+
+static bool keeps_only_later(struct backups_keep keep, int64_t unix_ms)
+{
+    bool is_so = false;
+    assert_int_equal(backups_keep_only_later(bench.other, &keep, unix_ms, &is_so), 0);
+    return is_so;
+}
+
+static void test_a_former_series_expires_only_once_every_rule_is_filled(void **state)
+{
+    struct node *node = start(3, 2, 30, false);
+    const int64_t former_ms = bench.now_ms;
+    struct backups_taken last;
+    for (int day = 0; day < 3; day++, bench.now_ms += DAY_MS) {
+        change(node, 3, 1);
+        last = take(bench.other, node);
+    }
+    const char *id = last.backup.id;
+    assert_true(keeps_only_later((struct backups_keep){3, 3, 1, .own_id = id}, former_ms));
+    assert_false(keeps_only_later((struct backups_keep){4, 3, 1, .own_id = id}, former_ms));
+    assert_false(keeps_only_later((struct backups_keep){3, 4, 1, .own_id = id}, former_ms));
+    assert_false(keeps_only_later((struct backups_keep){3, 3, 3, .own_id = id}, former_ms));
+    assert_false(keeps_only_later((struct backups_keep){3, .own_id = id}, former_ms + DAY_MS));
+    struct run damaged = {0};
+    assert_true(run_read_id(id, &damaged.id));
+    assert_int_equal(run_mark(bench.other, &damaged, RUN_DAMAGED), 0);
+    assert_false(keeps_only_later((struct backups_keep){3, .own_id = id}, former_ms));
+}
+
 static void overtake(void)
 {
     change(&bench.nodes[0], 30, 5);
@@ -469,6 +522,8 @@ int main(void)
         TEST(test_chosen_keys_make_no_tiny_chunks),
         TEST(test_a_kill_at_any_operation_loses_nothing),
         LOCKED(test_a_kill_at_any_operation_loses_nothing),
+        TEST(test_an_extra_backup_displaces_none_wherever_it_is_killed),
+        TEST(test_a_former_series_expires_only_once_every_rule_is_filled),
         ENCRYPTED(test_an_interrupted_backup_is_continued),
         TEST(test_a_second_writer_at_any_operation_damages_nothing),
         TEST(test_a_pruning_at_any_operation_damages_nothing),

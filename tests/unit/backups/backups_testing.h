@@ -38,6 +38,7 @@ static struct {
     void (*then)(void);
     bool is_dead;
     bool holds_store;
+    bool is_extra; /* the backups that are taken */
     uint64_t spooled_bytes;
     uint64_t read_bytes;
     uint64_t space_bytes;
@@ -221,6 +222,7 @@ static inline int try_take(struct backups *backups, struct node *node, struct ba
                                           .outline = &node->outline,
                                           .unix_ms = ++bench.now_ms,
                                           .scratch_dir = bench.dir,
+                                          .is_extra = bench.is_extra,
                                           .author = node->author};
     return backups_take(backups, &source, out);
 }

@@ -2467,12 +2467,15 @@ class RetentionPolicyResponse(_message.Message):
     EFFECTIVE_UNIX_MS_FIELD_NUMBER: _builtins.int
     ERASE_WITHIN_MS_FIELD_NUMBER: _builtins.int
     BACKUPS_KEPT_MS_FIELD_NUMBER: _builtins.int
+    PAUSED_UNTIL_UNIX_MS_FIELD_NUMBER: _builtins.int
     effective_unix_ms: _builtins.int
     """when `pending` takes effect"""
     erase_within_ms: _builtins.int
     """For admins: what is deleted for good leaves the nodes' disks within this time. 0 until the upgrade is finalized."""
     backups_kept_ms: _builtins.int
     """For admins: the longest that backups.keep keeps a backup, while new ones are stored on schedule. 0 without a schedule."""
+    paused_until_unix_ms: _builtins.int
+    """After a restore: until then neither the policy nor a channel's own limits delete anything. Otherwise 0."""
     @_builtins.property
     def policy(self) -> Global___RetentionPolicy:
         """in effect now"""
@@ -2489,10 +2492,11 @@ class RetentionPolicyResponse(_message.Message):
         effective_unix_ms: _builtins.int = ...,
         erase_within_ms: _builtins.int = ...,
         backups_kept_ms: _builtins.int = ...,
+        paused_until_unix_ms: _builtins.int = ...,
     ) -> None: ...
     _HasFieldArgType: _TypeAlias = _typing.Literal["pending", b"pending", "policy", b"policy"]  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["backups_kept_ms", b"backups_kept_ms", "effective_unix_ms", b"effective_unix_ms", "erase_within_ms", b"erase_within_ms", "pending", b"pending", "policy", b"policy"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["backups_kept_ms", b"backups_kept_ms", "effective_unix_ms", b"effective_unix_ms", "erase_within_ms", b"erase_within_ms", "paused_until_unix_ms", b"paused_until_unix_ms", "pending", b"pending", "policy", b"policy"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 
