@@ -207,8 +207,10 @@ static int apply(struct chat *chat, const struct command *command, struct comman
     struct buf *result = &chat->applier.result;
     struct emoji_change change;
     buf_reset(result);
+    const unsigned format = chat->applier.working.command_format;
     if (emoji_change_decode(command->value, &change) != 0 ||
-        !emoji_fits_format(change.name, chat->applier.working.command_format)) {
+        !emoji_fits_format(change.name, format) ||
+        (change.operation == EMOJI_ADD_ALIAS && !emoji_fits_format(change.content, format))) {
         out->outcome = COMMAND_REFUSED;
     } else if (change.operation == EMOJI_DELETE) {
         out->outcome = delete_emoji(&records, &change);

@@ -119,7 +119,8 @@ static bool prepare_alias(struct work *work, struct bytes name, struct bytes tar
 {
     const bool is_standard =
         target.size <= EMOJI_TARGET_BYTES_MAX && markup_find_emoji(target).size > 0;
-    if (!is_standard && !emoji_is_name(target)) {
+    if (!is_standard && (!emoji_is_name(target) ||
+                         !emoji_fits_format(target, chat_command_format(work->dispatch->chat)))) {
         return work_refuse_field(work, "INVALID_FIELD",
                                  "alias_of must be the name of an emoji, without colons");
     }

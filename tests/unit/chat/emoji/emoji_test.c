@@ -84,11 +84,21 @@ static void test_the_limits_on_aliases_and_on_all_emoji_hold_for_admins(void **s
     fixture_close(&f);
 }
 
+/* 0.4.0 refuses such a target, and another outcome would make the nodes diverge. */
+static void test_an_alias_of_a_name_beyond_ascii_is_refused_before_format_14(void **state)
+{
+    struct fixture f;
+    fixture_open(&f);
+    assert_int_equal(run(&f, "ann", EMOJI_ADD_ALIAS, 1, bytes_of_text("承知")), COMMAND_REFUSED);
+    fixture_close(&f);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_a_share_limits_bytes_emoji_and_deleted_names),
         cmocka_unit_test(test_the_limits_on_aliases_and_on_all_emoji_hold_for_admins),
+        cmocka_unit_test(test_an_alias_of_a_name_beyond_ascii_is_refused_before_format_14),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
