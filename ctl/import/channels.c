@@ -612,7 +612,7 @@ static void claim_channel(struct importer *importer, const struct source_convers
     overlap_claim(importer, (struct bytes){&hash, sizeof(hash)});
 }
 
-/* A public channel may meet another import's, and a private one its own public past. */
+/* A public channel may meet another import's, and either kind its own past as the other. */
 static int find_exposure(struct importer *importer, const struct source_conversation *conversation,
                          const char *key)
 {
@@ -622,8 +622,11 @@ static int find_exposure(struct importer *importer, const struct source_conversa
                           (channel->is_key_free || channel->is_shared);
     const bool may_close =
         conversation->kind == SOURCE_PRIVATE && !channel->is_key_free && !keeps_access;
-    if (!may_meet && !may_close) {
-        return 0;
+    const int code = conversation->kind == SOURCE_PUBLIC && !keeps_access
+                         ? earlier_was_private(importer, conversation, &channel->was_private)
+                         : 0;
+    if (code != 0 || (!may_meet && !may_close)) {
+        return code;
     }
     return earlier_find_open_history(importer, key, may_meet ? conversation->name : NULL,
                                      &channel->exposing_id);

@@ -164,6 +164,18 @@ static int compare_members(struct comparison *with)
     return code;
 }
 
+int earlier_was_private(struct importer *importer, const struct source_conversation *conversation,
+                        bool *out)
+{
+    char key[IMPORT_KEY_BYTES];
+    Channel *channel;
+    const int code =
+        earlier_find_channel(importer, earlier_key(importer, conversation, 1, key), &channel);
+    *out = channel != NULL && channel->kind == KIND(PRIVATE) && !channel->is_made_private;
+    raftogram__v1__import_channel_response__free_unpacked(channel, NULL);
+    return code;
+}
+
 int earlier_find_open_history(struct importer *importer, const char *key, const char *name,
                               struct buf *id)
 {

@@ -33,8 +33,27 @@ static void explain_closing(const struct source_conversation *conversation, cons
     buf_finish(&word);
 }
 
+/* The cluster does not know whether -private had made it so, or the source. */
+static bool explain_opening(const struct importer *importer)
+{
+    for (size_t i = 0; i < importer->contents->conversation_count; i++) {
+        char label[IMPORT_LABEL_BYTES];
+        if (importer->channels[i].was_private) {
+            complain("channel \"%s\" is public in this export, but was imported as a private one. "
+                     "To keep this export's channels private, add -private; to import new ones as "
+                     "public, add -keep-access",
+                     import_channel_label(importer->contents->conversations[i], label));
+            return true;
+        }
+    }
+    return false;
+}
+
 bool exposure_explain(struct importer *importer)
 {
+    if (explain_opening(importer)) {
+        return true;
+    }
     bool has_meeting = false;
     bool has_closing = false;
     for (size_t i = 0; i < importer->contents->conversation_count; i++) {

@@ -48,6 +48,7 @@ struct import_channel {
     bool is_refused;        /* after it was found: somebody has written to it, or deleted it */
     bool is_new;            /* this run creates it */
     bool is_busy;           /* one of its batches is in flight */
+    bool was_private;       /* it is public, but an earlier run has imported it as a private one */
     struct buf exposing_id; /* of the public channel that is in its way: see exposure.h */
     uint64_t pin_count;
     /* The messages that get the channel's last time, and their own times. */

@@ -95,7 +95,9 @@ test('a second team stops before it writes, and the choices keep the teams apart
     assert.deepEqual([await target.user('sales'), await target.texts('town-square')], [undefined, ['of board']]);
   }
   await target.import(team('sales', 9), ['-private', '-roles', ''], MATTERMOST);
-  await target.import(team('sales', 9), [], MATTERMOST);
+  const forgotten = await target.run(['import', 'mattermost', team('sales', 11)], { code: 1 });
+  assert.match(forgotten.stderr, /was imported as a private one.*-private/);
+  await target.import(team('sales', 9), ['-private'], MATTERMOST);
   const sales = await target.claim('sales');
   assert.deepEqual([await publicIds(sales), await target.secrets(sales)], [[], ['of sales']]);
   assert.deepEqual(await target.texts('town-square'), ['of board']);
