@@ -87,11 +87,20 @@ static void note(void *context, const struct restriction *restriction)
     struct fetch_restrictions *restrictions = context;
     struct buf *json = &restrictions->json;
     struct buf *lines = restriction->is_warning ? &restrictions->warnings : &restrictions->lines;
-    buf_printf(json, "%s{\"kind\":\"%s\"", json->size > 0 ? "," : "", restriction->kind);
+    const size_t before = json->size;
+    buf_printf(json, "%s{\"kind\":\"%s\"", before > 0 ? "," : "", restriction->kind);
     fetch_append_member(json, "userId", restriction->user_id);
     fetch_append_member(json, "id", restriction->id);
     fetch_append_member(json, "text", restriction->text);
     buf_append_byte(json, '}');
+    /* Each later backup that is read may give the same warning. */
+    if (restriction->is_warning && before > 0 && json->size > before &&
+        memmem(json->data, before, json->data + before + 1, json->size - before - 1) != NULL) {
+        buf_cut(json, before);
+        return;
+    }
+    restrictions->is_incomplete |=
+        strcmp(restriction->kind, "refused") == 0 || strcmp(restriction->kind, "damaged") == 0;
     buf_append_text(lines, restriction->is_warning ? "warning: " : "since then: ");
     text_append_printable(lines, restriction->text);
     buf_append_byte(lines, '\n');
@@ -112,7 +121,7 @@ const struct carry_options *fetch_restrictions_begin(struct fetch_restrictions *
     return &restrictions->options;
 }
 
-void fetch_restrictions_print(struct fetch_restrictions *restrictions)
+int fetch_restrictions_print(struct fetch_restrictions *restrictions)
 {
     if (restrictions->lines.size > 0) {
         (void)fputs(buf_text(&restrictions->lines), stderr);
@@ -120,6 +129,12 @@ void fetch_restrictions_print(struct fetch_restrictions *restrictions)
                  "out");
     }
     (void)fputs(buf_text(&restrictions->warnings), stderr);
+    if (!restrictions->is_incomplete) {
+        return EXIT_DONE;
+    }
+    complain("the file is whole, but may let people back in; read the warnings above before you "
+             "restore it");
+    return EXIT_INCOMPLETE;
 }
 
 void fetch_restrictions_finish(struct fetch_restrictions *restrictions)
@@ -128,4 +143,5 @@ void fetch_restrictions_finish(struct fetch_restrictions *restrictions)
     buf_finish(&restrictions->warnings);
     buf_finish(&restrictions->json);
     buf_finish(&restrictions->admin_roles);
+    restrictions->is_incomplete = false;
 }

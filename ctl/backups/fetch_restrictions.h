@@ -9,7 +9,8 @@
 struct fetch_restrictions {
     struct buf lines; /* these two: fit for a terminal */
     struct buf warnings;
-    struct buf json; /* the items of an array */
+    struct buf json;    /* the items of an array */
+    bool is_incomplete; /* the file may lack one */
     struct carry_options options;
     const struct auth_settings *auth;
     struct buf admin_roles;
@@ -18,8 +19,8 @@ struct fetch_restrictions {
 /* Empties `restrictions`, and returns the options with which a fetch fills it. */
 const struct carry_options *fetch_restrictions_begin(struct fetch_restrictions *restrictions,
                                                      const struct auth_settings *auth);
-/* Prints them on stderr, once the file is written. */
-void fetch_restrictions_print(struct fetch_restrictions *restrictions);
+/* Prints them on stderr, once the file is written. Returns the exit code. */
+int fetch_restrictions_print(struct fetch_restrictions *restrictions);
 void fetch_restrictions_finish(struct fetch_restrictions *restrictions);
 
 #endif

@@ -86,7 +86,7 @@ static int print_result(const char *path, struct fetching *fetching)
     const struct arguments *arguments = fetching->session->arguments;
     char error[BACKUP_ERROR_BYTES_MAX];
     struct backup_file backup;
-    fetch_restrictions_print(&fetching->restrictions);
+    const int carried_code = fetch_restrictions_print(&fetching->restrictions);
     const int code = fetch_losses_print(&fetching->losses);
     if (code == EXIT_REFUSED) {
         return code;
@@ -106,7 +106,7 @@ static int print_result(const char *path, struct fetching *fetching)
     backup_print_info(&backup, arguments->is_json, buf_text(&members));
     buf_finish(&members);
     backup_close(&backup);
-    return code;
+    return code != EXIT_DONE ? code : carried_code;
 }
 
 static void explain_unlisted(const struct series_session *session, const char *id)

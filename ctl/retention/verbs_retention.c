@@ -99,12 +99,15 @@ static void print_erasure(const struct retention_view *view)
     }
 }
 
-static void print_pause(int64_t until_ms)
+static void print_pause(int64_t until_ms, bool is_finalized)
 {
     char time[ACCOUNTS_TIME_BYTES];
     if (until_ms != 0) {
-        accounts_say(stdout, "The cluster was restored, so retention deletes nothing until %s.",
-                     accounts_format_time(until_ms, time));
+        accounts_say(stdout, "The cluster was restored, so retention deletes nothing until %s.%s",
+                     accounts_format_time(until_ms, time),
+                     is_finalized ? ""
+                                  : " But until the upgrade is finalized, a send applies its "
+                                    "channel's own limits.");
     }
 }
 
@@ -117,7 +120,7 @@ static void print_policy(const struct arguments *arguments,
         output_json(&response->base, NULL);
     } else {
         print_table(&view);
-        print_pause(response->paused_until_unix_ms);
+        print_pause(response->paused_until_unix_ms, view.erase_within_ms != 0);
         print_erasure(&view);
     }
     raftogram__v1__retention_policy_response__free_unpacked(response, NULL);

@@ -65,7 +65,9 @@ static int read_later(struct backups *backups, const struct run *fetched, struct
     bool is_enough = false;
     for (size_t i = catalog.count; rc == 0 && !is_enough && i-- > 0;) {
         const struct run *run = &catalog.runs[i];
-        if (run->id <= fetched->id || !run_is_backup(run) || run->history != fetched->history) {
+        /* After a rollback of the machine, a later backup can have an earlier state. */
+        if (run->id <= fetched->id || run->log_index <= fetched->log_index || !run_is_backup(run) ||
+            run->history != fetched->history) {
             continue;
         }
         struct reading *reading = &out->items[out->count++];

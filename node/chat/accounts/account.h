@@ -85,6 +85,7 @@ enum account_flag {
     /* From format 12 on: disabling has once withdrawn the proof of its address, so only
      * ACCOUNT_HAS_PROVEN_EMAIL counts. */
     ACCOUNT_NEEDS_EMAIL_PROOF = 1 << 15,
+    ACCOUNT_HAS_KEPT_MESSAGES = 1 << 16, /* from format 14 on: it was erased without them */
 };
 
 struct account {

@@ -44,15 +44,20 @@ static void put_erasure(struct step *step)
     RECORDS_PUT(&step->records, &step->erasure, erasure_record, step->change.user_id);
 }
 
-static void set_erasing(struct record_access *records, struct bytes user_id, bool is_erasing)
+static void set_flag(struct record_access *records, struct bytes user_id, uint64_t flag,
+                     bool is_set)
 {
     struct account before;
     if (records_get_account(records, user_id, &before)) {
         struct account after = before;
-        after.flags &= ~(uint64_t)ACCOUNT_IS_ERASING;
-        after.flags |= is_erasing ? ACCOUNT_IS_ERASING : 0;
+        after.flags = is_set ? after.flags | flag : after.flags & ~flag;
         records_put_account(records, &before, &after);
     }
+}
+
+static void set_erasing(struct record_access *records, struct bytes user_id, bool is_erasing)
+{
+    set_flag(records, user_id, ACCOUNT_IS_ERASING, is_erasing);
 }
 
 void records_repeat_erasure(struct record_access *records, struct bytes user_id, bool has_messages)
@@ -97,6 +102,11 @@ static enum command_outcome begin(struct step *step)
     if (step->records.chat->applier.working.command_format >= COMMAND_SAFE_FORMAT) {
         groups_note_erasure(&step->records, change->user_id);
         provisioning_note_erasure(&step->records, change->user_id);
+    }
+    const bool had_messages =
+        (account.flags & (ACCOUNT_IS_ERASED | ACCOUNT_HAS_KEPT_MESSAGES)) != ACCOUNT_IS_ERASED;
+    if (holds_keep_evidence(step->records.chat) && had_messages && change->has_messages == 0) {
+        set_flag(&step->records, change->user_id, ACCOUNT_HAS_KEPT_MESSAGES, true);
     }
     set_erasing(&step->records, change->user_id, true);
     step->erasure =

@@ -8,16 +8,18 @@
 #include "chat/channels/claims.h"
 #include "chat/groups/apply_group_members.h"
 #include "chat/guests/apply_guests.h"
+#include "chat/hooks/apply_hooks.h"
 #include "chat/make_private/move.h"
 #include "chat/messages/records.h"
 #include "chat/records/record_queries.h"
 
-/* One channel of the earlier backup that the later one still has. */
+/* One channel of the earlier backup. */
 struct place {
     struct carry *carry;
     struct channel_info info;
     uint64_t life;
-    struct conversation later;
+    struct conversation later; /* all zero unless `is_known` */
+    bool is_known;
 };
 
 static void for_each_channel(struct carry *carry, void (*each)(const struct place *))
@@ -27,8 +29,8 @@ static void for_each_channel(struct carry *carry, void (*each)(const struct plac
         place.life = channel_info_life(&place.info);
         const struct bytes value =
             later_get(carry->later, RECORD_KEY(conversation_record, place.life));
-        if (value.size > 0 &&
-            carry_check(carry, RECORD_DECODE(conversation_record, value, &place.later))) {
+        place.is_known = value.size > 0;
+        if (carry_check(carry, RECORD_DECODE(conversation_record, value, &place.later))) {
             each(&place);
         }
     }
@@ -136,6 +138,24 @@ void carry_moves(struct carry *carry)
 
 /* ---- removals ---- */
 
+/* Otherwise the member of longest standing would take over. */
+static void hand_over(const struct place *place, struct record_access *records,
+                      struct bytes user_id)
+{
+    const struct bytes heir = place->later.owner;
+    struct conversation conversation = records_get_conversation(records, place->life);
+    struct channel_member member;
+    uint8_t subject[ACCOUNT_KEY_BYTES];
+    account_subject_key(user_id, subject);
+    if (bytes_equal(conversation.owner, (struct bytes){subject, sizeof(subject)}) &&
+        heir.size > 0 && records_get_member(records, place->life, heir.data, &member) &&
+        records_may_own(records, member.subject)) {
+        conversation.owner = heir;
+        RECORDS_PUT(records, &conversation, conversation_record, place->life);
+        records_note_new_owner(records, place->life);
+    }
+}
+
 static void take_out(const struct place *place, struct bytes user_id)
 {
     struct carry *carry = place->carry;
@@ -149,6 +169,9 @@ static void take_out(const struct place *place, struct bytes user_id)
     if (records.rc == 0) {
         channel->pins++;
         if (channel_is_private(&place->info)) {
+            if (!place->info.is_trashed) { /* there the removal also names a new keeper */
+                hand_over(place, &records, user_id);
+            }
             carry->command.kind = COMMAND_REMOVE_MEMBER;
             carry->command.author_id = user_id;
             carry->command.payload = buf_bytes(&list);
@@ -174,8 +197,31 @@ static bool is_still_guest(struct carry *carry, struct bytes user_id)
     return carry_find_later_account(carry, user_id, &account) && account_is_guest(&account);
 }
 
+/* Its members' removals have gone with it. Those of a direct channel never change. */
+static void warn_if_deleted(const struct place *place)
+{
+    struct carry *carry = place->carry;
+    struct conversation earlier;
+    if (channel_is_private(&place->info) &&
+        later_lacks(carry->later, RECORD_KEY(conversation_record, place->life)) &&
+        carry_check(carry,
+                    CHAT_READ(carry->chat, NULL, &earlier, conversation_record, place->life)) &&
+        (earlier.flags & CONVERSATION_IS_DIRECT) == 0) {
+        struct restriction restriction = restriction_at(place, "deleted", (struct bytes){0});
+        restriction.is_warning = true;
+        carry_report(carry, restriction,
+                     "private channel \"%s\" was deleted since, and is back with its earlier "
+                     "members: check them",
+                     name_of(place));
+    }
+}
+
 static void carry_members(const struct place *place)
 {
+    if (!place->is_known) {
+        warn_if_deleted(place);
+        return;
+    }
     struct carry *carry = place->carry;
     const bool is_private = channel_is_private(&place->info);
     const struct record_key prefix = is_private ? RECORD_PREFIX(member_record, place->life)

@@ -89,7 +89,7 @@ static void replace_login(const struct pair *pair, bool takes_factor)
     struct account after = before;
     after.password = pair->later.password;
     after.identities = pair->later.identities;
-    take_flags(&after, &pair->later, ACCOUNT_IS_EXTERNAL);
+    take_flags(&after, &pair->later, ACCOUNT_IS_EXTERNAL | ACCOUNT_IS_UNCLAIMED);
     if (account_has_email(&pair->earlier, pair->later.email)) {
         take_flags(&after, &pair->later, PROOF_FLAGS);
     }
@@ -105,10 +105,31 @@ static void replace_login(const struct pair *pair, bool takes_factor)
     carry_end_edit(pair->carry, &records);
 }
 
-/* An account that had no login gets none. */
+/* Using a recovery code only shortens their list. */
+static void carry_used_codes(const struct pair *pair)
+{
+    struct carry *carry = pair->carry;
+    const struct record_key key = RECORD_KEY(recovery_codes_record, pair->id);
+    const struct bytes later = later_get(carry->later, key);
+    struct buf earlier = {0};
+    if (carry_check(carry, chat_read_record(carry->chat, key, &earlier)) &&
+        later.size < earlier.size && (later.size > 0 || later_lacks(carry->later, key))) {
+        struct record_access records = carry_begin_edit(carry);
+        records_put(&records, key, later);
+        carry_end_edit(carry, &records);
+        report(pair, "login", "has used recovery codes");
+    }
+    buf_finish(&earlier);
+}
+
+/* An account that had no login gets none, unless it is disabled: its identity must then lead to it,
+ * or single sign-on would take the person for a newcomer. */
 static void carry_login(const struct pair *pair)
 {
-    if (has_flag(&pair->earlier, ACCOUNT_IS_UNCLAIMED | ACCOUNT_IS_BOT)) {
+    const bool is_shut_out =
+        has_flag(&pair->later, ACCOUNT_IS_DISABLED) && has_flag(&pair->later, ACCOUNT_IS_EXTERNAL);
+    if (pair->later.password_index <= pair->carry->first_index ||
+        (has_flag(&pair->earlier, ACCOUNT_IS_UNCLAIMED) && !is_shut_out)) {
         return;
     }
     const bool has_password = !bytes_equal(pair->earlier.password, pair->later.password);
@@ -268,6 +289,9 @@ static void carry_person(struct pair *pair, struct buf *memory)
         add_leaver(pair);
     } else if (!has_flag(&pair->later, ACCOUNT_IS_ERASED)) {
         carry_login(pair);
+        if (account_has_second_factor(&pair->later)) {
+            carry_used_codes(pair);
+        }
         carry_roles(pair);
         carry_guest(pair);
     }
@@ -325,10 +349,13 @@ void carry_people(struct carry *carry)
 
 /* ---- erasures ---- */
 
-/* Only an erasure that has not ended says whether it takes the messages. Of any other, the messages
- * themselves tell. */
+/* Before format 14, only an erasure that has not ended says whether it takes the messages. Of any
+ * other, the messages themselves tell. */
 static bool erases_messages(const struct pair *pair)
 {
+    if (has_flag(&pair->later, ACCOUNT_HAS_KEPT_MESSAGES)) {
+        return false;
+    }
     struct later_state *later = pair->carry->later;
     struct erasure erasure;
     (void)carry_check(pair->carry,

@@ -18,7 +18,7 @@ struct restriction {
     struct bytes text; /* one line that says it all */
     struct bytes user_id;
     struct bytes id; /* of a channel, a group or a hold */
-    bool is_warning; /* something was not carried, or needs the operator */
+    bool is_warning; /* it needs the operator */
 };
 
 struct carry_options {

@@ -8,9 +8,10 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
-#define QUIET_INTERVALS 3 /* of backups.every */
-#define OUTLIVED_QUIET_MS (INT64_C(7) * 86400000)
+#define QUIET_INTERVALS 3
+#define QUIET_MS_MAX (INT64_C(7) * 86400000)
 
 struct sweep {
     const struct board *board;
@@ -46,7 +47,8 @@ static int find_note(const struct sweep *sweep, const char *id, struct former_no
     return rc == 0 && out->lineage != sweep->lineage ? ERR_NOT_FOUND : rc;
 }
 
-static int find_last_life(const struct sweep *sweep, int64_t *out)
+/* The series' own interval is unknown, so the widest gap between its backups stands for it. */
+static int find_last_life(const struct sweep *sweep, int64_t *out, int64_t *interval_ms)
 {
     struct schedule_note note;
     struct backups_entry *entries;
@@ -58,8 +60,10 @@ static int find_last_life(const struct sweep *sweep, int64_t *out)
         return rc;
     }
     *out = note.success.unix_ms;
+    *interval_ms = count == 1 ? QUIET_MS_MAX : 0;
     for (size_t i = 0; i < count; i++) {
-        *out = entries[i].unix_ms > *out ? entries[i].unix_ms : *out;
+        *out = MAX(*out, entries[i].unix_ms);
+        *interval_ms = MAX(*interval_ms, i > 0 ? entries[i].unix_ms - entries[i - 1].unix_ms : 0);
     }
     free(entries);
     return 0;
@@ -70,17 +74,19 @@ static int sweep_series(const struct sweep *sweep, const struct backups_series *
     char id[CLUSTER_ID_HEX_BYTES + 1];
     struct former_note note;
     int64_t life_ms = 0;
+    int64_t interval_ms = 0;
     cluster_id_to_hex(series->id, id);
     backups_select(sweep->backups, series->id);
     int rc = find_note(sweep, id, &note);
-    rc = rc == 0 ? find_last_life(sweep, &life_ms) : rc;
+    rc = rc == 0 ? find_last_life(sweep, &life_ms, &interval_ms) : rc;
     if (rc != 0) {
         /* In a shared bucket, the credentials may reach no other cluster's series. */
         return rc == ERR_NOT_FOUND || rc == ERR_ACCESS ? 0 : rc;
     }
     const int64_t every_ms = (int64_t)(sweep->board->options.config->every_ns / NS_PER_MS);
-    const int64_t quiet_ms =
-        life_ms > note.marked_ms ? OUTLIVED_QUIET_MS : QUIET_INTERVALS * every_ms;
+    const int64_t quiet_ms = life_ms > note.marked_ms
+                                 ? QUIET_MS_MAX
+                                 : MIN(QUIET_INTERVALS * MAX(every_ms, interval_ms), QUIET_MS_MAX);
     bool has_expired = false;
     if (sweep->now_ms - life_ms >= quiet_ms) {
         backups_select(sweep->backups, sweep->present->id);

@@ -5,8 +5,8 @@
  * One with it goes once all backups that backups.keep names are later than its last sign of life.
  *
  * The original of a restored copy may still be running, and would lose all its backups. So an idle
- * run counts as a sign of life, and a series that has outlived the note must be quiet for a week.
- */
+ * run counts as a sign of life, and the series must have been quiet for three of its intervals, or
+ * for a week if it has outlived the note. */
 #ifndef RAFTOGRAM_SERVICES_BACKUPS_FORMER_H
 #define RAFTOGRAM_SERVICES_BACKUPS_FORMER_H
 

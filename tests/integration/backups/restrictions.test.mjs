@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { Team, bearer, outcomeOf } from '../lib/accounts.mjs';
 import { runDaemon, until } from '../lib/cluster.mjs';
-import { ctl } from '../lib/ctl.mjs';
+import { Command, ctl } from '../lib/ctl.mjs';
 import { chunksIn, whileDamaged } from '../lib/damaged_series.mjs';
 import { upload } from '../lib/files.mjs';
 import { PASSWORD } from '../lib/logins.mjs';
@@ -32,8 +32,9 @@ const SINCE = [
   'ian is no longer member',
   'kim is erased',
   'lea is disabled',
-  'lou is erased, with their messages',
+  'lou is erased',
   'pam has the newer password',
+  'private channel "gone" was deleted since, and is back with its earlier members: check them',
   'rex is removed from channel "plans"',
   'rex is removed from channel "solo"',
   'sam has the newer single sign-on',
@@ -41,9 +42,12 @@ const SINCE = [
   'sue is removed from group oncall',
   'tom has the newer second factor',
   'una is no longer reader, and has no role',
+  'val has the newer single sign-on',
+  'val is disabled',
+  'zoe has used recovery codes',
 ];
 
-let team, node, provider, config, out, boss, earlier, middle, plans, solo, board, recoveryCodes;
+let team, node, provider, config, out, boss, earlier, middle, plans, solo, board, gone, recoveryCodes, usedCode;
 const people = {};
 
 const call = (caller, method, request) => team.connect(node, caller, method, request);
@@ -51,6 +55,7 @@ const outcome = (...args) => outcomeOf(call(...args));
 const subject = (name, role) => bearer(team.issuer.token(name, [role]));
 const signOn = (sub) => new Browser(node, provider).logIn({ sub, preferred_username: sub });
 const say = (caller, channelId, text) => call(caller, 'SendMessage', { channelId, payload: btoa(text) });
+const isWarning = (text) => /^the newest backup is damaged|could not be/.test(text);
 const userOf = async (userId) => (await call(boss, 'GetUsers', { userIds: [userId] })).users?.[0];
 const createPrivate = async (caller, name, memberIds) =>
   (await call(caller, 'CreatePrivateChannel', { name, memberIds })).channel.channelId;
@@ -66,17 +71,21 @@ async function erase(userId, eraseMessages) {
 }
 
 async function admit() {
-  for (const id of 'ann bob eve gil gus kim pam rex sue tom'.split(' ')) people[id] = await team.join(id, ['talker']);
+  for (const id of 'ann bob eve gil gus kim pam rex sue tom zoe'.split(' '))
+    people[id] = await team.join(id, ['talker']);
   for (const [id, role] of Object.entries({ dan: 'admin', ian: 'member', una: 'reader', max: 'member' }))
     people[id] = await team.join(id, [role]);
   await signOn('sam');
+  await call(boss, 'CreateUser', { userId: 'val' });
+  [usedCode] = (await enableTotp((method, request) => call(people.zoe, method, request))).recoveryCodes;
+  gone = await createPrivate(people.bob, 'gone', []);
   for (const channelId of ['board', 'shared', 'mistake']) await call(people.bob, 'CreateChannel', { channelId });
   for (const id of ['ann', 'kim']) await say(people[id], 'a', `by ${id}`);
-  await say(people.bob, 'mistake', 'deleted by mistake');
+  await say(people.kim, 'mistake', 'deleted by mistake');
   await call(people.gil, 'JoinChannel', { channelId: 'a' });
   await call(boss, 'SetGuest', { userId: 'gus', isGuest: true });
   await call(boss, 'AddChannelMembers', { channelId: 'shared', userIds: ['gus'] });
-  plans = await createPrivate(people.rex, 'plans', ['bob']);
+  plans = await createPrivate(people.rex, 'plans', ['bob', 'pam']);
   solo = await createPrivate(people.rex, 'solo', []);
   await say(people.rex, solo, 'kept for the next owner');
   await call(boss, 'SetGroup', { groupId: 'oncall', memberIds: ['sue', 'bob'] });
@@ -86,7 +95,10 @@ async function admit() {
 
 async function restrict() {
   for (const sub of ['lea', 'lou']) await signOn(sub);
-  for (const userId of ['eve', 'lea', 'blocked']) await call(boss, 'SetDisabled', { userId, isDisabled: true });
+  await call(boss, 'LinkIdentity', { userId: 'val', subject: 'valerie' });
+  await call({}, 'Login', { userId: 'zoe', password: PASSWORD, secondFactor: usedCode });
+  await call(people.rex, 'SetChannelOwner', { channelId: plans, userId: 'pam' });
+  for (const userId of ['eve', 'lea', 'val', 'blocked']) await call(boss, 'SetDisabled', { userId, isDisabled: true });
   await erase('ann', true);
   await erase('kim', false);
   await erase('lou', false);
@@ -102,7 +114,7 @@ async function restrict() {
   await call(boss, 'SetGroup', { groupId: 'oncall', memberIds: ['bob'] });
   await until('the group', async () => (await outcome(people.sue, 'ReadHistory', { channelId: plans })) !== 'OK');
   board = (await call(people.bob, 'MakeChannelPrivate', { channelId: 'board', memberIds: ['max'] })).channel.channelId;
-  await call(boss, 'DeleteChannel', { channelId: 'mistake' });
+  for (const channelId of ['mistake', gone]) await call(boss, 'DeleteChannel', { channelId });
   await call(boss, 'SetHold', { holdId: 'case', userIds: ['rex'], channelIds: [board] });
   await upload(node, 'a', randomBytes(20000), { name: 'later.bin', headers: people.bob });
 }
@@ -136,10 +148,21 @@ before(async () => {
 after(() => Promise.all([team?.destroy(), provider?.down()]));
 
 async function fetchBackup(id, ...flags) {
-  const { stdout, stderr } = await ctl(['backup', 'fetch', id, out, '-config', config, '-o', 'json', ...flags]);
+  const { code, stdout, stderr } = await new Command([
+    'backup',
+    'fetch',
+    id,
+    out,
+    '-config',
+    config,
+    '-o',
+    'json',
+    ...flags,
+  ]).exited;
   const { restrictions = [], stateHash } = JSON.parse(stdout);
   const texts = restrictions.map(({ text }) => text);
   assert.deepEqual(stderr.match(/(?<=^(since then|warning): ).*/gm)?.sort() ?? [], texts.sort());
+  assert.equal(code, texts.some(isWarning) ? 4 : 0);
   return { texts, stateHash };
 }
 
@@ -159,7 +182,7 @@ async function assertAllAreOut() {
   for (const userId of ['ann', 'eve', 'kim', 'pam', 'tom'])
     assert.notEqual(await outcome({}, 'Login', { userId, password: PASSWORD }), 'OK', userId);
   for (const userId of ['ann', 'kim', 'lou']) assert.ok((await userOf(userId)).isErased, userId);
-  for (const sub of ['lea', 'lou']) assert.equal((await signOn(sub)).status, 403, sub);
+  for (const sub of ['lea', 'lou', 'valerie']) assert.equal((await signOn(sub)).status, 403, sub);
   assert.notEqual((await signOn('sam')).userId, 'sam');
   assert.notEqual(await outcome(subject('blocked', 'talker'), 'WhoAmI'), 'OK');
   assert.deepEqual((await userOf('dan')).roles, ['member']);
@@ -181,7 +204,9 @@ async function assertAllAreOut() {
   const [{ userIds, channelIds }] = (await call(boss, 'ListHolds')).holds;
   assert.deepEqual([userIds, channelIds], [['rex'], [board]]);
 
-  await team.login('pam', NEW_PASSWORD);
+  assert.notEqual(await outcome({}, 'Login', { userId: 'zoe', password: PASSWORD, secondFactor: usedCode }), 'OK');
+
+  await call(await team.login('pam', NEW_PASSWORD), 'SetChannelOwner', { channelId: plans, userId: 'bob' });
   await call({}, 'Login', { userId: 'tom', password: PASSWORD, secondFactor: recoveryCodes[0] });
   assert.equal((await signOn('sam-again')).userId, 'sam');
   const bob = await team.login('bob');
@@ -221,7 +246,6 @@ test('-as-it-was leaves them out', async () => {
 
 const seriesDir = () => join(team.cluster.dir, 'series');
 const isAfter = (id, path) => /\/(v1-)?([0-9a-f]{8}-[0-9a-f]{8})-[^/]*$/.exec(path)?.[2] > id;
-const isWarning = (text) => /^the newest backup is damaged|could not be/.test(text);
 
 // The indexes of the backups after this one, and then each chunk that those have added.
 function damagesAfter(id) {
