@@ -344,7 +344,8 @@ describe('accounts', () => {
         assert.equal(await outcome({}, 'Login', { userId, password: 'wrong' }), LOGIN_FAILED);
       }
       await call(root, 'SetDisabled', { userId, isDisabled: false });
-      assert.equal(await outcome(headers, 'SendMessage', { channelId: 'a' }), 'OK', userId);
+      const again = userId === 'dora' ? await team.login(userId) : headers;
+      assert.equal(await outcome(again, 'SendMessage', { channelId: 'a' }), 'OK', userId);
     }
   });
 

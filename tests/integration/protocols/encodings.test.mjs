@@ -55,7 +55,7 @@ describe('JSON over gRPC', () => {
   test('Cluster/Status writes every field', async () => {
     const status = await json.unary(`${CLUSTER}/Status`, {});
     assert.deepEqual(Object.keys(status).sort(), ['acme', 'appliedIndex', 'backups', 'clusterId', 'commit', 'commitIndex', 'configDifferences', 'firstIndex', 'hasQuorum', 'isBucketUnowned',
-      'isReplica', 'lastIndex', 'leaderId', 'members', 'nodeId', 'role', 'snapshotIndex', 'term', 'upgrade', 'uptimeSeconds', 'version', 'warnings']);
+      'isReplica', 'lastIndex', 'leaderId', 'members', 'nodeId', 'peerReports', 'role', 'snapshotIndex', 'term', 'upgrade', 'uptimeSeconds', 'version', 'warnings']);
     assert.equal(status.role, 'leader');
     assert.equal(status.hasQuorum, true);
     for (const key of ['term', 'commitIndex', 'appliedIndex', 'firstIndex', 'lastIndex', 'snapshotIndex', 'uptimeSeconds']) assert.match(status[key], /^\d+$/, key);

@@ -46,7 +46,8 @@ test('Entra ID creates, finds, changes, disables, enables and deletes a person',
   assert.equal(created.headers.location, `http://${scim.node.http}/scim/v2/Users/${id}`);
   assert.deepEqual([meta.resourceType, meta.location], ['User', created.headers.location]);
   assert.deepEqual(await scim.get(`/Users/${id}`), created.json);
-  assertError(await scim.send('POST', '/Users', sent), '409 uniqueness', /^userName/);
+  assertError(await scim.send('POST', '/Users', sent), '409 uniqueness', /^externalId/);
+  assertError(await scim.send('POST', '/Users', { ...sent, externalId: 'other' }), '409 uniqueness', /^userName/);
   for (const filter of [
     'userName eq "mara.voß@example.COM"',
     `externalId eq "${kept.externalId}"`,

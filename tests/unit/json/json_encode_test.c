@@ -180,7 +180,7 @@ static void test_cluster_messages_look_as_the_contract_says(void **state)
         "\"httpAddr\":\"\",\"state\":\"\",\"matchIndex\":\"3\",\"lastContactMs\":\"0\",\"role\":"
         "\"\",\"progress\":0,\"isReplica\":false}],\"acme\":null,\"isReplica\":false,"
         "\"isBucketUnowned\":false,\"commit\":\"\",\"upgrade\":null,\"backups\":null,"
-        "\"configDifferences\":[],\"warnings\":[]}");
+        "\"configDifferences\":[],\"warnings\":[],\"peerReports\":[]}");
 
     Raftogram__V1__TransferLeadershipRequest transfer =
         RAFTOGRAM__V1__TRANSFER_LEADERSHIP_REQUEST__INIT;
