@@ -99,8 +99,9 @@ static void note(void *context, const struct restriction *restriction)
         buf_cut(json, before);
         return;
     }
-    restrictions->is_incomplete |=
-        strcmp(restriction->kind, "refused") == 0 || strcmp(restriction->kind, "damaged") == 0;
+    restrictions->is_incomplete |= strcmp(restriction->kind, "refused") == 0 ||
+                                   strcmp(restriction->kind, "damaged") == 0 ||
+                                   strcmp(restriction->kind, "superseded") == 0;
     buf_append_text(lines, restriction->is_warning ? "warning: " : "since then: ");
     text_append_printable(lines, restriction->text);
     buf_append_byte(lines, '\n');

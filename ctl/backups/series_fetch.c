@@ -5,6 +5,7 @@
 #include "backups/fetch_losses.h"
 #include "backups/fetch_restrictions.h"
 #include "backups/node_user.h"
+#include "backups/series_relations.h"
 #include "base/errors.h"
 #include "cli/complain.h"
 #include "cluster/backup_info.h"
@@ -56,6 +57,30 @@ static struct backups_amending begin_amending(struct fetching *fetching)
     return amending;
 }
 
+/* A later series of the same chat may be a trial's, so its restrictions are not taken. */
+static void warn_of_successors(struct series_session *session, const struct carry_options *carrying)
+{
+    enum relation relations[BACKUPS_CLUSTERS_MAX] = {0};
+    if (carrying == NULL || session->all_count < 2) {
+        return;
+    }
+    (void)series_find_relations(session, relations);
+    for (size_t i = 0; i < session->all_count; i++) {
+        const struct series_info *other = &session->all[i];
+        if (relations[i] == RELATION_CERTAIN && other->newest_ms > session->chosen->newest_ms) {
+            char text[256];
+            (void)snprintf(text, sizeof(text),
+                           "the series %s continues this one, and its restrictions are not in the "
+                           "file: fetch from it with -cluster, or repeat them after the restore",
+                           other->id);
+            carrying->report(carrying->context,
+                             &(struct restriction){"superseded", bytes_of_text(text),
+                                                   .id = bytes_of_text(other->id),
+                                                   .is_warning = true});
+        }
+    }
+}
+
 static int write_backup(void *context, int fd)
 {
     struct fetching *fetching = context;
@@ -65,8 +90,10 @@ static int write_backup(void *context, int fd)
     for (int attempt = 1;; attempt++) {
         struct backup_info info;
         char error[BACKUPS_ERROR_BYTES];
-        const int rc = backups_fetch_amended(session->backups, fetching->id, fd, folder,
-                                             begin_amending(fetching), &info);
+        const struct backups_amending amending = begin_amending(fetching);
+        warn_of_successors(session, amending.carrying);
+        const int rc =
+            backups_fetch_amended(session->backups, fetching->id, fd, folder, amending, &info);
         progress_end(&session->progress);
         if (rc != ERR_NOT_FOUND && rc != ERR_CORRUPT) {
             return rc == 0 ? 0 : series_refuse(session, rc);

@@ -1,9 +1,8 @@
 /* Prunes a series or ends a former one, and says where data from before -before is left. */
 #include "backups/series_prune.h"
 
-#include "backups/series_session.h"
+#include "backups/series_relations.h"
 #include "base/clock.h"
-#include "base/errors.h"
 #include "cli/complain.h"
 #include "cli/prompt.h"
 
@@ -11,45 +10,12 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-/* Series are related through restores and changes of the key. */
-enum relation { RELATION_NONE, RELATION_UNKNOWN, RELATION_CERTAIN };
-
 struct pruning {
     struct series_session *session;
     struct backups_keep keep;
     bool is_empty;                                 /* the chosen series has nothing to lose */
     enum relation relations[BACKUPS_CLUSTERS_MAX]; /* of each other series to the chosen one */
 };
-
-static int read_lineage(struct series_session *session, const struct series_info *info,
-                        uint64_t *out)
-{
-    backups_select(session->backups, info->series.id);
-    const int rc = backups_read_lineage(session->backups, out);
-    backups_select(session->backups, session->chosen->series.id);
-    return rc;
-}
-
-static void find_relations(struct pruning *pruning)
-{
-    struct series_session *session = pruning->session;
-    uint64_t own = 0, other = 0;
-    const int rc = read_lineage(session, session->chosen, &own);
-    pruning->is_empty = rc == ERR_NOT_FOUND;
-    for (size_t i = 0; i < session->all_count; i++) {
-        const struct series_info *info = &session->all[i];
-        if (info == session->chosen) {
-            continue;
-        }
-        if (series_share_cluster(info, session->chosen)) {
-            pruning->relations[i] = RELATION_CERTAIN;
-        } else if (rc == 0 && read_lineage(session, info, &other) == 0) {
-            pruning->relations[i] = own == other ? RELATION_CERTAIN : RELATION_NONE;
-        } else {
-            pruning->relations[i] = RELATION_UNKNOWN;
-        }
-    }
-}
 
 static bool is_in_future(const struct pruning *pruning, int64_t unix_ms)
 {
@@ -258,7 +224,7 @@ static int prune(struct series_session *session)
     bool ends = false;
     int code = 0;
     if (has_time) {
-        find_relations(&pruning);
+        pruning.is_empty = series_find_relations(session, pruning.relations);
         progress_end(&session->progress);
         code = decide_end(&pruning, &ends);
     }

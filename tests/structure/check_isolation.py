@@ -42,6 +42,7 @@ HARMLESS = {
     "node/daemon/guard.c": {"audit_open_file"},  # daemon_load_config() leaves no path
     "node/daemon/main.c": {"syscall"},  # opens /dev/null
     "node/daemon/reload_request.c": {"socket", "bind", "listen", "connect"},  # the Unix socket of -reload
+    "node/daemon/restore.c": {"backups_open"},  # only names a series, and not with -isolated
     "node/daemon/series_guard.c": {"backups_open"},  # daemon_load_config() leaves no destination
     "node/fetch/fetch.c": {"transfer_start"},  # claims no exception
     "node/fetch/poster.c": {"transfer_start", "socket"},  # the same; the socket is for a transfer that has passed

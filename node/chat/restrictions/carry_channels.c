@@ -12,6 +12,7 @@
 #include "chat/make_private/move.h"
 #include "chat/messages/records.h"
 #include "chat/records/record_queries.h"
+#include "chat/trash/trash.h"
 
 /* One channel of the earlier backup. */
 struct place {
@@ -109,18 +110,37 @@ static bool make_private(const struct place *place, struct bytes private_id, str
     return carry_apply(place->carry, &entry);
 }
 
+static bool put_in_trash(const struct place *place)
+{
+    struct buf entry = {0};
+    trash_append_command(
+        &(struct trash_change){TRASH_PUT, bytes_of_text(place->info.id),
+                               .claims = claims_pack((struct claims){.grants = UINT32_MAX})},
+        (struct command){0}, &entry);
+    return carry_apply(place->carry, &entry);
+}
+
+/* If its members are unknown, or none of them had access, only the trash keeps it closed. */
 static void carry_move(const struct place *place)
 {
-    if (channel_is_private(&place->info) || (place->later.flags & CONVERSATION_IS_PRIVATE) == 0) {
+    const struct bytes id = later_find_private_id(place->carry->later, place->life);
+    if (channel_is_private(&place->info) ||
+        (id.size == 0 && (place->later.flags & CONVERSATION_IS_PRIVATE) == 0)) {
         return;
     }
-    const struct bytes id = later_find_private_id(place->carry->later, place->life);
     struct restriction restriction = restriction_at(place, "private", (struct bytes){0});
     struct buf stayers = {0};
     list_stayers(place, &stayers);
     if (carry_check(place->carry, buf_failed(&stayers) ? ERR_NOMEM : 0) && id.size > 0 &&
-        stayers.size > 0 && make_private(place, conversation_plain_id(id), buf_bytes(&stayers))) {
+        stayers.size > 0 && make_private(place, id, buf_bytes(&stayers))) {
         carry_report(place->carry, restriction, "channel \"%s\" is private", name_of(place));
+    } else if (place->info.is_trashed || put_in_trash(place)) {
+        restriction.is_warning = true;
+        carry_report(
+            place->carry, restriction,
+            "channel \"%s\" was made private since, and is in the trash: it is public once "
+            "you restore it from there",
+            name_of(place));
     } else {
         restriction.kind = "refused";
         restriction.is_warning = true;
@@ -228,6 +248,7 @@ static void carry_members(const struct place *place)
                                                 : RECORD_PREFIX(guest_member_record, place->life);
     struct record_key key = {0};
     struct buf value = {0};
+    bool has_removed = false;
     while (carry_next(carry, prefix, &key, &value)) {
         struct channel_member member = {.subject = buf_bytes(&value)};
         if (later_lacks(carry->later, key) &&
@@ -235,7 +256,16 @@ static void carry_members(const struct place *place)
                  ? carry_check(carry, RECORD_DECODE(member_record, buf_bytes(&value), &member))
                  : is_still_guest(carry, member.subject))) {
             take_out(place, member.subject);
+            has_removed = true;
         }
+    }
+    if (is_private && has_removed && !carry_next(carry, prefix, &(struct record_key){0}, NULL)) {
+        struct restriction restriction = restriction_at(place, "empty", (struct bytes){0});
+        restriction.is_warning = true;
+        carry_report(carry, restriction,
+                     "nobody is left in channel \"%s\": to give a new member its history, add "
+                     "them with conversations: [access]",
+                     name_of(place));
     }
     buf_finish(&value);
 }

@@ -69,10 +69,12 @@ static bool has_new_factor(const struct pair *pair)
     struct second_factor earlier;
     struct second_factor later;
     struct buf memory = {0};
+    const struct bytes value = account_has_second_factor(&pair->later)
+                                   ? later_get(pair->carry->later, key)
+                                   : (struct bytes){0};
     const bool is_new =
-        account_has_second_factor(&pair->later) &&
-        carry_check(pair->carry, RECORD_DECODE(second_factor_record,
-                                               later_get(pair->carry->later, key), &later)) &&
+        value.size > 0 &&
+        carry_check(pair->carry, RECORD_DECODE(second_factor_record, value, &later)) &&
         carry_check(pair->carry, CHAT_READ(pair->carry->chat, &memory, &earlier,
                                            second_factor_record, pair->id)) &&
         (!bytes_equal(earlier.secret, later.secret) || !account_has_second_factor(&pair->earlier));
@@ -255,9 +257,9 @@ static void disable(const struct pair *pair)
     }
 }
 
-/* Somebody who came after the earlier backup, and is out again, would be a newcomer for single
- * sign-on. So they get an account without roles, which is then disabled. */
-static void add_leaver(struct pair *pair)
+/* Single sign-on would take somebody who came after the earlier backup for a new member. So those
+ * who are disabled or guests get an account, without roles, channels or a password that works. */
+static void add_latecomer(struct pair *pair)
 {
     const struct account *later = &pair->later;
     struct record_access records = carry_begin_edit(pair->carry);
@@ -267,9 +269,11 @@ static void add_leaver(struct pair *pair)
         .folded = later->folded,
         .password = bytes_of_text(later->password.size > 0 ? ACCOUNT_LOCKED_PASSWORD : ""),
         .password_index = records.index,
-        .flags = later->flags & (ACCOUNT_IS_BOT | ACCOUNT_IS_EXTERNAL | ACCOUNT_IS_UNCLAIMED),
+        .flags = later->flags &
+                 (ACCOUNT_IS_BOT | ACCOUNT_IS_EXTERNAL | ACCOUNT_IS_UNCLAIMED | ACCOUNT_IS_GUEST),
         .email = later->email,
         .identities = later->identities,
+        .guest_until_ms = later->guest_until_ms,
     };
     records_put_account(&records, NULL, &pair->earlier);
     records_put(&records, RECORD_KEY(accounts_marker_record), bytes_of_text("1"));
@@ -282,11 +286,14 @@ static void carry_person(struct pair *pair, struct buf *memory)
     struct carry *carry = pair->carry;
     const bool is_out = has_flag(&pair->later, ACCOUNT_IS_DISABLED);
     if (!carry_check(carry, chat_find_account(carry->chat, pair->id, memory, &pair->earlier))) {
-        if (!is_out ||
+        if ((!is_out && !account_is_guest(&pair->later)) ||
             chat_get_record(carry->chat, RECORD_KEY(group_record, pair->id), NULL) == 0) {
             return;
         }
-        add_leaver(pair);
+        add_latecomer(pair);
+        if (!is_out) {
+            report(pair, "guest", "came later as a guest, and is one without channels");
+        }
     } else if (!has_flag(&pair->later, ACCOUNT_IS_ERASED)) {
         carry_login(pair);
         if (account_has_second_factor(&pair->later)) {

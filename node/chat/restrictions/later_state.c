@@ -7,6 +7,7 @@
 #include "chat/groups/group.h"
 #include "chat/guests/guest.h"
 #include "chat/holds/hold.h"
+#include "chat/make_private/move.h"
 #include "chat/messages/records.h"
 #include "chat/people/erasure.h"
 #include "chat/records/record_type.h"
@@ -75,10 +76,13 @@ static int add_channel(struct later_state *later, const struct store_dump_row *r
 {
     struct store_channel channel;
     const int rc = row_channel_decode(row->key, row->body, &channel);
-    if (rc == 0 && conversation_is_marked(channel.id)) {
+    if (rc == 0 && move_is_tombstone(&channel.state, channel.name)) {
+        buf_append_u64(&later->private_ids, channel.state.created_index);
+        account_list_add(&later->private_ids, channel.name);
+    } else if (rc == 0 && !channel.state.is_deleted && conversation_is_marked(channel.id)) {
         buf_append_u64(&later->private_ids,
                        channel_life(channel.number, channel.state.created_index));
-        account_list_add(&later->private_ids, channel.id);
+        account_list_add(&later->private_ids, conversation_plain_id(channel.id));
     }
     return rc;
 }
@@ -135,9 +139,10 @@ int later_add_row(struct later_state *later, const struct store_dump_row *row)
     }
     later->is_in_gap = false;
     later->has_passed_messages = row->kind > STORE_DUMP_MESSAGE;
-    return row->kind == STORE_DUMP_CHANNEL   ? add_channel(later, row)
-           : row->kind == STORE_DUMP_MESSAGE ? add_message(later, row)
-                                             : 0;
+    if (row->kind == STORE_DUMP_CHANNEL || row->kind == STORE_DUMP_DELETED) {
+        return add_channel(later, row);
+    }
+    return row->kind == STORE_DUMP_MESSAGE ? add_message(later, row) : 0;
 }
 
 void later_skip_rows(struct later_state *later)

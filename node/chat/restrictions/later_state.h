@@ -21,7 +21,7 @@ struct later_state {
     struct record_key last_key; /* of any type */
     bool is_in_gap;
     bool has_ended;         /* the records have */
-    struct buf private_ids; /* a numbered list (accounts/account.h) of lives and stored ids */
+    struct buf private_ids; /* a numbered list (accounts/account.h) of lives and private ids */
     void *authors;          /* a tsearch(3) tree of those who have a message with contents */
     bool has_passed_messages;
     bool may_lack_an_author;
@@ -43,7 +43,7 @@ bool later_lacks(struct later_state *later, struct record_key key);
  * at the end. */
 bool later_next(struct later_state *later, struct record_key prefix, struct record_key *key,
                 struct bytes *value);
-/* Returns the stored id of a private channel, or nothing. */
+/* Returns the id of a channel that is private, or was made so before its deletion; or nothing. */
 struct bytes later_find_private_id(const struct later_state *later, uint64_t life);
 /* True only if it is known that no message has contents of this account any more. */
 bool later_lacks_messages_of(struct later_state *later, struct bytes user_id);

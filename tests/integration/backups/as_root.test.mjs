@@ -85,7 +85,7 @@ describe('as root', needs(runs(...ROOT_RUNS, 'true'), 'not as root'), () => {
     copyNode('new');
     const restore = `${DAEMON} -config new.yaml -restore fetched 2>&1`;
     assert.doesNotMatch(shell(`${CTL} backup fetch latest fetched -config new.yaml; ${restore}`), /warning/);
-    assert.equal(shell('stat -c %u:%g new/data/*'), `${SERVICE}:${SERVICE}\n`);
+    assert.equal(shell('stat -c %u:%g new/data/* | sort -u'), `${SERVICE}:${SERVICE}\n`);
     assert.match(
       shell(`rm new/data/*; setpriv --bounding-set=-chown ${restore}`),
       /warning: the restored data belongs to root/,

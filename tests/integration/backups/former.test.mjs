@@ -30,6 +30,10 @@ test('after two restores, both former series go once the kept backups are all la
   cpSync(join(node.backups, await seriesOf(node)), join(node.backups, unmarked), { recursive: true });
   const former = [await restore(cluster, node), await restore(cluster, node)];
   const present = await seriesOf(node);
+  const { stderr } = await offline(node, ['fetch', 'latest', join(cluster.dir, 'old'), '-cluster', former[1]], {
+    code: 4,
+  });
+  assert.match(stderr, new RegExp(`the series ${present} continues this one`));
   // The node prunes only once its ownership is certain, and does so before it responds.
   await untilStatus('the ownership', cluster, node, ({ isRunning }) => !isRunning);
 

@@ -24,6 +24,7 @@ const SINCE = [
   'a subject without an account is blocked',
   'ann is erased, with their messages',
   'channel "board" is private',
+  'channel "hr" was made private since, and is in the trash: it is public once you restore it from there',
   'dan is no longer admin',
   'eve is disabled',
   'gil is a guest',
@@ -33,6 +34,7 @@ const SINCE = [
   'kim is erased',
   'lea is disabled',
   'lou is erased',
+  'nobody is left in channel "solo": to give a new member its history, add them with conversations: [access]',
   'pam has the newer password',
   'private channel "gone" was deleted since, and is back with its earlier members: check them',
   'rex is removed from channel "plans"',
@@ -44,6 +46,7 @@ const SINCE = [
   'una is no longer reader, and has no role',
   'val has the newer single sign-on',
   'val is disabled',
+  'vic came later as a guest, and is one without channels',
   'zoe has used recovery codes',
 ];
 
@@ -79,7 +82,7 @@ async function admit() {
   await call(boss, 'CreateUser', { userId: 'val' });
   [usedCode] = (await enableTotp((method, request) => call(people.zoe, method, request))).recoveryCodes;
   gone = await createPrivate(people.bob, 'gone', []);
-  for (const channelId of ['board', 'shared', 'mistake']) await call(people.bob, 'CreateChannel', { channelId });
+  for (const channelId of ['board', 'shared', 'mistake', 'hr']) await call(people.bob, 'CreateChannel', { channelId });
   for (const id of ['ann', 'kim']) await say(people[id], 'a', `by ${id}`);
   await say(people.kim, 'mistake', 'deleted by mistake');
   await call(people.gil, 'JoinChannel', { channelId: 'a' });
@@ -94,7 +97,9 @@ async function admit() {
 }
 
 async function restrict() {
-  for (const sub of ['lea', 'lou']) await signOn(sub);
+  for (const sub of ['lea', 'lou', 'vic']) await signOn(sub);
+  await call(boss, 'SetGuest', { userId: 'vic', isGuest: true });
+  const hr = (await call(people.bob, 'MakeChannelPrivate', { channelId: 'hr' })).channel.channelId;
   await call(boss, 'LinkIdentity', { userId: 'val', subject: 'valerie' });
   await call({}, 'Login', { userId: 'zoe', password: PASSWORD, secondFactor: usedCode });
   await call(people.rex, 'SetChannelOwner', { channelId: plans, userId: 'pam' });
@@ -114,7 +119,7 @@ async function restrict() {
   await call(boss, 'SetGroup', { groupId: 'oncall', memberIds: ['bob'] });
   await until('the group', async () => (await outcome(people.sue, 'ReadHistory', { channelId: plans })) !== 'OK');
   board = (await call(people.bob, 'MakeChannelPrivate', { channelId: 'board', memberIds: ['max'] })).channel.channelId;
-  for (const channelId of ['mistake', gone]) await call(boss, 'DeleteChannel', { channelId });
+  for (const channelId of ['mistake', gone, hr]) await call(boss, 'DeleteChannel', { channelId });
   await call(boss, 'SetHold', { holdId: 'case', userIds: ['rex'], channelIds: [board] });
   await upload(node, 'a', randomBytes(20000), { name: 'later.bin', headers: people.bob });
 }
@@ -184,6 +189,7 @@ async function assertAllAreOut() {
   for (const userId of ['ann', 'kim', 'lou']) assert.ok((await userOf(userId)).isErased, userId);
   for (const sub of ['lea', 'lou', 'valerie']) assert.equal((await signOn(sub)).status, 403, sub);
   assert.notEqual((await signOn('sam')).userId, 'sam');
+  assert.notEqual(await outcome(bearer((await signOn('vic')).token), 'ReadHistory', { channelId: 'a' }), 'OK');
   assert.notEqual(await outcome(subject('blocked', 'talker'), 'WhoAmI'), 'OK');
   assert.deepEqual((await userOf('dan')).roles, ['member']);
   assert.deepEqual((await userOf('ian')).roles, ['intern']);
@@ -193,6 +199,7 @@ async function assertAllAreOut() {
     ['sue', plans],
     ['sue', board],
     ['sue', 'board'],
+    ['sue', 'hr'],
     ['gus', 'shared'],
     ['gil', 'shared'],
   ])
@@ -234,7 +241,7 @@ test('an earlier backup gets them, the same each time, and nothing that was gran
   assert.notEqual(await outcome(people.max, 'ReadHistory', { channelId: solo }), 'OK');
   assert.deepEqual(await textsOf(boss, solo), ['kept for the next owner']);
   await call(boss, 'AddChannelMembers', { channelId: solo, userIds: ['max'] });
-  await say(people.max, solo, 'taken over');
+  assert.deepEqual(await textsOf(people.max, solo), ['kept for the next owner']);
 });
 
 test('-as-it-was leaves them out', async () => {
@@ -276,7 +283,9 @@ test('any damage invents no restriction, and is named if it may cost one', async
   const warned = new Set();
   for (const damaged of damagesAfter(earlier)) {
     const { texts } = await whileDamaged(damaged, () => fetchBackup(earlier));
-    const invented = texts.filter((text) => !isWarning(text) && !SINCE.some((known) => known.startsWith(text)));
+    const invented = texts.filter(
+      (text) => !isWarning(text) && !/is in the trash/.test(text) && !SINCE.some((known) => known.startsWith(text)),
+    );
     assert.deepEqual(invented, [], damaged[0].kind);
     if (!texts.some(isWarning)) assert.deepEqual(texts, SINCE, damaged[0].kind);
     assert.equal((await ctl(['backup', 'verify', out])).stderr, '');
