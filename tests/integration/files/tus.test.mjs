@@ -5,7 +5,7 @@ import { after, before, describe, test } from 'node:test';
 import { outcomeOf } from '../lib/accounts.mjs';
 import { Cluster, until } from '../lib/cluster.mjs';
 import { Conversations } from '../lib/conversations.mjs';
-import { download, post, sha256, upload as uploadWhole, verdictOf } from '../lib/files.mjs';
+import { download, sha256, upload as uploadWhole, verdictOf } from '../lib/files.mjs';
 import { call, exchange } from '../lib/http.mjs';
 import { PATCH, Upload, metadataOf, postUpload } from '../lib/tus.mjs';
 
