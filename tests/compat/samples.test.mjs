@@ -142,7 +142,7 @@ function testSeries(sample, name) {
 }
 
 function testSearchIndex(sample) {
-  const isOutdated = sample.release.format < 13;
+  const isOutdated = sample.release.format < 14;
   test(`its search index is ${isOutdated ? 'rebuilt once' : 'kept'}, and finds the same`, async (t) => {
     const { cluster, client, state } = await sample.prepare(t, 'node', ['stopped']);
     const once = state.reads.team.search;
