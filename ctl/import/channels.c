@@ -623,7 +623,7 @@ static int find_exposure(struct importer *importer, const struct source_conversa
     const bool may_close =
         conversation->kind == SOURCE_PRIVATE && !channel->is_key_free && !keeps_access;
     const int code = conversation->kind == SOURCE_PUBLIC && !keeps_access
-                         ? earlier_was_private(importer, conversation, &channel->was_private)
+                         ? earlier_find_kind(importer, conversation, key)
                          : 0;
     if (code != 0 || (!may_meet && !may_close)) {
         return code;

@@ -164,14 +164,18 @@ static int compare_members(struct comparison *with)
     return code;
 }
 
-int earlier_was_private(struct importer *importer, const struct source_conversation *conversation,
-                        bool *out)
+int earlier_find_kind(struct importer *importer, const struct source_conversation *conversation,
+                      const char *key)
 {
-    char key[IMPORT_KEY_BYTES];
+    struct import_channel *state = &importer->channels[conversation->index];
+    char plain[IMPORT_KEY_BYTES];
     Channel *channel;
-    const int code =
-        earlier_find_channel(importer, earlier_key(importer, conversation, 1, key), &channel);
-    *out = channel != NULL && channel->kind == KIND(PRIVATE) && !channel->is_made_private;
+    const int code = earlier_find_channel(
+        importer, state->is_key_free ? earlier_key(importer, conversation, 1, plain) : key,
+        &channel);
+    state->was_private =
+        channel != NULL && channel->kind == KIND(PRIVATE) && !channel->is_made_private;
+    state->was_public = channel != NULL && !state->was_private && !state->is_key_free;
     raftogram__v1__import_channel_response__free_unpacked(channel, NULL);
     return code;
 }

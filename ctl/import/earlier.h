@@ -43,8 +43,8 @@ int earlier_choose_variant(struct importer *importer,
 int earlier_find_new_message(struct importer *importer,
                              const struct source_conversation *conversation, char *channel_id,
                              bool *out);
-/* Tells whether an import has created the conversation's channel as a private one. */
-int earlier_was_private(struct importer *importer, const struct source_conversation *conversation,
-                        bool *out);
+/* Sets was_private and was_public for a public conversation, whose channel has this key. */
+int earlier_find_kind(struct importer *importer, const struct source_conversation *conversation,
+                      const char *key);
 
 #endif

@@ -33,20 +33,24 @@ static void explain_closing(const struct source_conversation *conversation, cons
     buf_finish(&word);
 }
 
-/* The cluster does not know whether -private had made it so, or the source. */
+/* The cluster does not record -private. But a run with it has imported no channel as public. */
 static bool explain_opening(const struct importer *importer)
 {
+    const struct source_conversation *opened = NULL;
+    char label[IMPORT_LABEL_BYTES];
     for (size_t i = 0; i < importer->contents->conversation_count; i++) {
-        char label[IMPORT_LABEL_BYTES];
-        if (importer->channels[i].was_private) {
-            complain("channel \"%s\" is public in this export, but was imported as a private one. "
-                     "To keep this export's channels private, add -private; to import new ones as "
-                     "public, add -keep-access",
-                     import_channel_label(importer->contents->conversations[i], label));
-            return true;
+        if (importer->channels[i].was_public) {
+            return false;
         }
+        opened = importer->channels[i].was_private ? importer->contents->conversations[i] : opened;
     }
-    return false;
+    if (opened != NULL) {
+        complain("channel \"%s\" is public in this export, but was imported as a private one. To "
+                 "keep this export's channels private, add -private; to import new ones as public, "
+                 "add -keep-access",
+                 import_channel_label(opened, label));
+    }
+    return opened != NULL;
 }
 
 bool exposure_explain(struct importer *importer)

@@ -45,10 +45,11 @@ struct import_channel {
     bool is_shared;       /* with messages that were imported from elsewhere under that key */
     bool is_public;
     enum retention_kind kind;
-    bool is_refused;        /* after it was found: somebody has written to it, or deleted it */
-    bool is_new;            /* this run creates it */
-    bool is_busy;           /* one of its batches is in flight */
-    bool was_private;       /* it is public, but an earlier run has imported it as a private one */
+    bool is_refused;  /* after it was found: somebody has written to it, or deleted it */
+    bool is_new;      /* this run creates it */
+    bool is_busy;     /* one of its batches is in flight */
+    bool was_private; /* these two: of a public conversation, as an earlier run imported it */
+    bool was_public;
     struct buf exposing_id; /* of the public channel that is in its way: see exposure.h */
     uint64_t pin_count;
     /* The messages that get the channel's last time, and their own times. */

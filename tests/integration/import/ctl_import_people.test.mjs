@@ -186,7 +186,10 @@ test('channels of the same team and name stay apart, and each still takes later 
     channel('empty', 'P', 'two', 2),
   ];
   await bring('same', users, first);
-  assert.match((await bring('same', users, second, '-rename', 'open=open2')).stdout, /closed .*kept apart/);
+  assert.match(
+    (await bring('same', users, second, '-rename', 'open=open2', '-keep-access')).stdout,
+    /closed .*kept apart/,
+  );
   second[0].members.push('late');
   second[0].posts.push(['late', 3, 'more']);
   for (const channels of [first, second]) await bring('same', users, channels);
