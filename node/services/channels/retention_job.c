@@ -68,7 +68,9 @@ static bool is_due(const struct job_step *step, const struct retention_ages *age
     uint64_t age_ms = 0;
     bool is_covered = false;
     int rc = chat_find_exceeded_age(step->chat, ages, info, now_ms, &ageing->kinds, &age_ms);
-    const bool is_over = age_ms != 0 || is_over_age(info, now_ms) || is_over_size(info);
+    /* After a restore, only the release of a hold still destroys. */
+    const bool is_over = (age_ms != 0 || is_over_age(info, now_ms) || is_over_size(info)) &&
+                         retention_pause_end(step->node->cluster_id, now_ms) == 0;
     if (rc == 0 && !is_over && info->kept_count > 0) {
         rc = chat_is_covered(step->chat, channel_info_life(info), &is_covered);
     }
@@ -97,8 +99,7 @@ static bool look(const struct job_step *step, struct findings *found)
     bool is_paused = false;
     rc = rc == 0 ? chat_get_retention(step->chat, &policy) : rc;
     rc = rc == 0 ? chat_holds_pause_expiry(step->chat, &is_paused) : rc;
-    is_paused |= step->node->is_expiry_held ||
-                 retention_pause_end(step->node->cluster_id, step->node->log_time_ms) != 0;
+    is_paused |= step->node->is_expiry_held;
     if (rc != 0) {
         found->rc = rc;
         return false;
