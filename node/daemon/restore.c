@@ -17,7 +17,6 @@
 #include "daemon/restore_objects.h"
 #include "services/backups/backups.h"
 #include "storage/data_dir.h"
-#include "storage/whole_file.h"
 #include "store/copy.h"
 
 #include <dirent.h>
@@ -152,11 +151,11 @@ static int void_credentials(struct restore *restore)
 
 /* The node runs as the owner of its data_dir, and could not open a file of root's. A failure is no
  * error, because a root without capabilities may be the node's own user. */
-static void give_to_owner(struct restore *restore)
+static void give_to_owner(struct restore *restore, int fd)
 {
     struct stat dir;
     if (geteuid() == 0 && fstat(restore->dir_fd, &dir) == 0 && dir.st_uid != 0) {
-        restore->stays_with_root = fchown(restore->fd, dir.st_uid, dir.st_gid) != 0;
+        restore->stays_with_root |= fchown(fd, dir.st_uid, dir.st_gid) != 0;
     }
 }
 
@@ -178,7 +177,7 @@ static int make_file(struct restore *restore)
         rc = void_credentials(restore);
     }
     if (rc == 0) {
-        give_to_owner(restore);
+        give_to_owner(restore, restore->fd);
     }
     return rc == 0 && fsync(restore->fd) != 0 ? fail_errno(restore) : rc;
 }
@@ -208,11 +207,10 @@ static int name_file(struct restore *restore)
 
 /* Lets the new cluster remove the backup's series in time. After a failure that series just stays.
  */
-static void note_former_series(const struct restore *restore, const struct config_backups *config)
+static void note_former_series(struct restore *restore, const struct config_backups *config)
 {
     char text[BACKUPS_ERROR_BYTES];
     struct backups *backups;
-    struct stat store;
     if (backups_open(config, NULL, &backups, text, sizeof(text)) != 0) {
         return;
     }
@@ -220,11 +218,12 @@ static void note_former_series(const struct restore *restore, const struct confi
         backups_series_of(backups, restore->backup.info.cluster_id);
     backups_close(backups);
     cluster_id_to_hex(series.id, text);
-    if (whole_file_replace(fs_posix(), restore->data_dir, BACKUPS_FORMER_NAME,
-                           bytes_of_text(text)) == 0 &&
-        fstat(restore->fd, &store) == 0 &&
-        fchownat(restore->dir_fd, BACKUPS_FORMER_NAME, store.st_uid, store.st_gid, 0) != 0) {
-        (void)unlinkat(restore->dir_fd, BACKUPS_FORMER_NAME, 0);
+    const int fd =
+        openat(restore->dir_fd, BACKUPS_FORMER_NAME, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+    if (fd >= 0) {
+        give_to_owner(restore, fd);
+        (void)write_all(fd, text, strlen(text));
+        (void)close(fd);
     }
 }
 
@@ -278,6 +277,9 @@ int daemon_restore(const struct config *config, const char *backup, bool keeps_c
             (void)unlinkat(restore.dir_fd, ISOLATED_MARK_NAME, 0);
         }
     }
+    if (rc == 0 && !isolation_is_on()) {
+        note_former_series(&restore, &config->backups);
+    }
     if (rc == 0) {
         *out = (struct restore_result){.backup = restore.backup.info,
                                        .has_voided = restore.removed_records > 0,
@@ -285,9 +287,6 @@ int daemon_restore(const struct config *config, const char *backup, bool keeps_c
                                        .object_count = restore.backup.object_count,
                                        .stored_count = stored_count};
         read_bucket(&restore, out);
-    }
-    if (rc == 0 && !isolation_is_on()) {
-        note_former_series(&restore, &config->backups);
     }
     if (restore.fd >= 0) {
         close(restore.fd);
