@@ -324,7 +324,7 @@ describe('accounts on three nodes', () => {
   });
 
   test('a follower that lags obeys an enabled user', async () => {
-    const headers = await team.join('pardoned');
+    const headers = bearer(team.issuer.token('pardoned', ['member'])); // a session would have ended
     const set = (isDisabled) => team.call(team.root, 'SetDisabled', { userId: 'pardoned', isDisabled });
     await set(true);
     assertAll(

@@ -157,7 +157,7 @@ const WAYS = {
     uses: 'ENROL /login/oidc /login/callback',
     prepare: enter,
     attempt: signOn,
-    results: 'out out out out member',
+    results: 'out out out out out',
   },
   'single sign-on that claims': { prepare: unclaimed, attempt: signOn, results: 'guest out out out -' },
   'single sign-on that claims a duplicate': {
@@ -615,7 +615,8 @@ describe('ways in', needsRelay(), () => {
     const session = bearer(team.issuer.token(userId, roles, { iss: provider.url }));
     assert.equal(await outcomeOf(own({ session }, 'SetEmail', { email })), 'PERMISSION_DENIED FORBIDDEN');
     await open('ConfirmEmail', await askFor(person, email));
-    assert.equal((await signOnAs(`${userId}b`, { email, email_verified: true })).userId, `${userId}b`);
+    const owner = await new Browser(node, provider).logIn({ sub: `${userId}b`, email, email_verified: true });
+    assert.match(owner.error, /connect single sign-on/);
     const pending = await askFor(person, somebody().email);
     await disable(person);
     await assert.rejects(open('ConfirmEmail', pending));

@@ -25,7 +25,7 @@ files: {quota: 64MiB}`;
 // ImportChannel finds its channel by the source key. The tests in import/ cover it, and those in guests/ GetUsers.
 // A trigger is looked up only in the caller's own channels, as private_access.test.mjs checks.
 // Only admins may call the last two, which the tests in groups/ and holds/ cover.
-const WITHOUT_ROW = ['SetView', 'GetViews', 'GetUsers', 'ImportChannel', 'SetGroupChannels', 'SetHold'];
+const WITHOUT_ROW = ['Export', 'SetView', 'GetViews', 'GetUsers', 'ImportChannel', 'SetGroupChannels', 'SetHold'];
 
 // Most calls are refused, and their stack traces would cost much of the CPU time.
 Error.stackTraceLimit = 0;

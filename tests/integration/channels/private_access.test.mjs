@@ -433,12 +433,13 @@ const LISTS = {
 };
 
 // These have tests of their own: CreateChannel, PostToHook, ListAdminEvents, OpenHome, UseView and those of groups
-// below, ListHandovers and SetDisabled in leavers.test.mjs, those of Import in import/, those of holds in holds/, the
-// others in private_channels.test.mjs.
+// below, ListHandovers and SetDisabled in leavers.test.mjs, those of Import in import/, those of holds in holds/,
+// Export in export/, the others in private_channels.test.mjs.
 const ELSEWHERE = [
   'SetHold',
   'ListHolds',
   'GetHold',
+  'Export',
   'SetGroup',
   'DeleteGroup',
   'ListGroups',
@@ -461,7 +462,7 @@ const ELSEWHERE = [
 // guest may call is in accounts/access.test.mjs.
 const UNRELATED =
   `Status TransferLeadership Compact ListKeys Backup Verify AddMember RemoveMember ReplaceMember UpdateMember
-  AddReplica PromoteMember DemoteMember FinalizeUpgrade TakeBackup BackupFiles Export
+  AddReplica PromoteMember DemoteMember FinalizeUpgrade TakeBackup BackupFiles
   Register Login ConfirmLogin RenewSession Logout WhoAmI SetProfile ChangePassword ListUsers CreateBot SetRoles
   SuggestUserId GetLoginOptions CreateUser LinkIdentity ConnectIdentity SetStatus SetAvatar GetAvatar GetOnline EraseUser
   CreateToken ListTokens RevokeToken AdoptToken

@@ -319,10 +319,10 @@ describe('a cluster with a backup', () => {
       const send = (id, clientMessageId) => client.send({ channelId: id, payload: Buffer.from('x'), clientMessageId });
       assert.deepEqual(await send(channelId, 'id-41'), { sequence: '42', deduplicated: true });
       assert.deepEqual(await send(channelId, 'new'), { sequence: '101', deduplicated: false });
-      // The message is gone, its id is not; and the limit holds on.
+      // The message is gone, its id is not; and the limit waits, as after every restore.
       assert.deepEqual(await send('trimmed', 't-1'), { sequence: '2', deduplicated: true });
       await send('trimmed', '');
-      assert.deepEqual((await client.all('trimmed')).map(({ sequence }) => sequence), ['6', '7', '8', '9', '10']);
+      assert.deepEqual((await client.all('trimmed')).map(({ sequence }) => sequence), ['5', '6', '7', '8', '9', '10']);
       const first = await until('a delivery', () => delivered.find((each) => each.clusterId === clusterId));
       assert.equal(first.sequence, '10', 'the outgoing hook goes on from its position');
       // What was restored outlives restarts, and a wiped node gets all of it.

@@ -182,7 +182,8 @@ describe('against three nodes with TLS', () => {
     await ann.run(['user', 'disable', 'bob']);
     assert.match(await bob.fails(1, ['whoami']), /USER_DISABLED/);
     await ann.run(['user', 'enable', 'bob']);
-    await bob.run(['whoami']);
+    assert.match(await bob.fails(1, ['whoami']), /TOKEN_INVALID/);
+    await bob.login('bob', ...at());
     assert.match(await ann.fails(1, ['user', 'disable', 'ann']), /LAST_ADMIN/);
     assert.match(await ann.fails(1, ['user', 'show', 'no\x1b[2Jbody']), /"no\\x1b\[2Jbody".*USER_NOT_FOUND/);
   });
@@ -232,7 +233,7 @@ describe('against three nodes with TLS', () => {
     assert.match((await runner.run(['login', ...at(), '-token-file', file])).stderr, /permission status/);
     assert.equal((await runner.json('whoami')).user.userId, 'ci');
     assert.deepEqual(await runner.json('logout'), { isRevoked: false });
-    const [, id] = /^(\S+) +api +\S+ +never +no +deploys$/m.exec((await ann.run(['token', 'list', 'ci'])).stdout);
+    const [, id] = /^(\S+) +api +\S+ +never +\S+ +no +deploys$/m.exec((await ann.run(['token', 'list', 'ci'])).stdout);
     await ann.run(['token', 'revoke', id]);
     assert.match(await ann.fails(1, ['whoami', '-token-file', file]), /TOKEN_INVALID/);
   });

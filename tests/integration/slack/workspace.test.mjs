@@ -40,7 +40,7 @@ before(async () => {
   team = await Team.create({
     size: 1,
     extra: 'slack: {enabled: true}',
-    auth: '    bot: {channels: {"*": [read, send]}}',
+    auth: '    bot: {channels: {"*": [read, send]}}\n    sender: {channels: {"*": [send]}}',
   });
   await team.start();
   [node] = team.cluster.nodes;
