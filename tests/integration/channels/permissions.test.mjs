@@ -24,8 +24,8 @@ files: {quota: 64MiB}`;
 
 // ImportChannel finds its channel by the source key. The tests in import/ cover it, and those in guests/ GetUsers.
 // A trigger is looked up only in the caller's own channels, as private_access.test.mjs checks.
-// Only admins may call the last two, which the tests in groups/ and holds/ cover.
-const WITHOUT_ROW = ['Export', 'SetView', 'GetViews', 'GetUsers', 'ImportChannel', 'SetGroupChannels', 'SetHold'];
+// Only admins may call the last three, which the tests in groups/, holds/ and export/ cover.
+const WITHOUT_ROW = ['SetView', 'GetViews', 'GetUsers', 'ImportChannel', 'SetGroupChannels', 'SetHold', 'Export'];
 
 // Most calls are refused, and their stack traces would cost much of the CPU time.
 Error.stackTraceLimit = 0;

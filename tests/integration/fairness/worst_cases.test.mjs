@@ -62,6 +62,7 @@ test('a member is denied every method that has no worst case', async () => {
     token_id: '0'.repeat(24),
     messages: [{}],
     to: 's3',
+    format: 'html',
     email: 'a@example.com',
     data: base64('{"op":"SET","key":"x","value":"x"}'),
   };
@@ -74,6 +75,7 @@ test('a member is denied every method that has no worst case', async () => {
       const request = Object.fromEntries(
         fields.map((field) => [field, field === 'channel_id' ? channelId : values[field]]),
       );
+      if (name === 'Export') delete request.hold_id; // it excludes user_ids
       const denial = (channelId === privateId && onlyPublic[name]) || 'PERMISSION_DENIED';
       await member.callOnce(name, request).then(
         () => undenied.push(`${name}: OK`),
