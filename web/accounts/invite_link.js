@@ -40,13 +40,3 @@ export function forgetInvite() {
   fragment = '';
   tabNotes.set('invite', '');
 }
-
-/**
- * @param {Invite} invite
- * @param {unknown} publicUrl from hello; without it, the link uses the address of this document
- */
-export function inviteLink({ code, userId }, publicUrl) {
-  const link = publicUrl ? new URL('.', String(publicUrl)) : new URL('../', import.meta.url);
-  link.hash = `invite=${encodeURIComponent(code)}${userId ? `&user=${encodeURIComponent(userId)}` : ''}`;
-  return link.href;
-}

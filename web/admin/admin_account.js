@@ -9,7 +9,7 @@ import { adminFactorSection } from '../second_factor/factor_sections.js';
 import { CALL_OPTIONS, button, field, form, input, secret } from '../lib/forms.js';
 import { guestSections } from '../guests/guest_account.js';
 import { HookList } from '../accounts/hook_list.js';
-import { inviteLink } from '../accounts/invite_link.js';
+import { inviteLink } from './invite_address.js';
 import { goUp } from '../lib/item_views.js';
 import { leaverSections } from './leaver.js';
 import { mail } from '../mail/mail.js';

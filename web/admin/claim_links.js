@@ -2,7 +2,7 @@
 import { openDialog } from '../lib/dialog.js';
 import { make, setText } from '../lib/dom.js';
 import { CALL_OPTIONS, copyButton, describe, field, form, input, select } from '../lib/forms.js';
-import { inviteLink } from '../accounts/invite_link.js';
+import { inviteLink } from './invite_address.js';
 import { linkTable } from './link_table.js';
 import { peoplePage } from '../people/people_search.js';
 import { DAY_MS } from '../lib/times.js';

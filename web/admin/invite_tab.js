@@ -6,7 +6,7 @@ import { endDateField } from '../guests/end_date.js';
 import { CALL_OPTIONS, field, form, secret, select } from '../lib/forms.js';
 import { CHANNELS_AT_ONCE_MAX } from '../guests/guest_account.js';
 import { InviteAddresses } from '../mail/invite_addresses.js';
-import { inviteLink } from '../accounts/invite_link.js';
+import { inviteLink } from './invite_address.js';
 import { mail } from '../mail/mail.js';
 import { section } from '../lib/tabbed_dialog.js';
 import { DAY_MS, timeText } from '../lib/times.js';

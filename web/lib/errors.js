@@ -85,20 +85,6 @@ const CODE_IN_TEXT =
  */
 export const isOfClocks = ({ data }) => Boolean(data?.clocksDiffer ?? data?.clocks_differ);
 
-/**
- * For the calls of a channel's managers, whose refusal a creator would not expect.
- * @param {{reason?: string}} error
- * @returns {never}
- */
-export function throwForManager(error) {
-  if (error.reason !== 'FORBIDDEN') throw error;
-  throw new Error(
-    t(
-      'It needs an admin. A channel’s creator may do it only until others have written there, and cannot undo what an admin has set.',
-    ),
-  );
-}
-
 /** @type {(message: string) => string} The messages of a node or a browser may lack a capital and a period. */
 export const asSentence = (message) =>
   message &&

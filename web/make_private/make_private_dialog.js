@@ -2,7 +2,7 @@
 import { lossIfPrivateText } from '../retention/ages.js';
 import { openDialog } from '../lib/dialog.js';
 import { make, setText } from '../lib/dom.js';
-import { throwForManager } from '../lib/errors.js';
+import { throwForManager } from '../lib/manager_errors.js';
 import { CALL_OPTIONS, form } from '../lib/forms.js';
 import { labelOf, titleOf } from '../people/channel_names.js';
 import { directory } from '../people/directory.js';

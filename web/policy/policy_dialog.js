@@ -1,7 +1,7 @@
 // The dialog that edits who may do what in a channel. It needs lib/dialogs.css.
 import { openDialog } from '../lib/dialog.js';
 import { make } from '../lib/dom.js';
-import { throwForManager } from '../lib/errors.js';
+import { throwForManager } from '../lib/manager_errors.js';
 import { CALL_OPTIONS, form } from '../lib/forms.js';
 import { labelOf, titleOf } from '../people/channel_names.js';
 import { PeoplePicker } from '../people/people_picker.js';

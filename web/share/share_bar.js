@@ -2,10 +2,24 @@
 import { make, part, setText } from '../lib/dom.js';
 import { filesExcerpt } from '../files/file_words.js';
 import { button } from '../lib/forms.js';
-import { finishShare, listShares, readShare } from './shares.js';
+import { CACHE, finishShare, listShares } from './shares.js';
 import { t } from '../languages/translate.js';
 
 const EXCERPT_MAX = 200;
+
+/** @param {string} key */
+async function readShare(key) {
+  const form = await caches
+    .match(key, { cacheName: CACHE })
+    .then((response) => response?.formData())
+    .catch(() => undefined);
+  return (
+    form && {
+      text: String(form.get('text')).replaceAll('\r\n', '\n'),
+      files: /** @type {File[]} */ (form.getAll('files')),
+    }
+  );
+}
 
 /** @type {string | undefined} */
 let shownKey;

@@ -7,7 +7,7 @@ import { onDemand } from '../lib/on_demand.js';
 import { watch } from '../store/effects.js';
 import { tab } from '../store/state.js';
 
-const CACHE = `raftogram-shares${new URL('../', import.meta.url).pathname}`; // another prefix may be another cluster
+export const CACHE = `raftogram-shares${new URL('../', import.meta.url).pathname}`; // another prefix may be another cluster
 const OWNERS = `${CACHE}#owners`; // the subject of each share, under its key
 const KEPT_MS = 24 * 3600000; // also in worker.js
 const ARRIVAL_MS = 60000;
@@ -35,20 +35,6 @@ export async function listShares(sinceUnixMs = Date.now() - KEPT_MS) {
   } catch {
     return []; // there is no such storage over plain HTTP
   }
-}
-
-/** @param {string} key */
-export async function readShare(key) {
-  const form = await caches
-    .match(key, { cacheName: CACHE })
-    .then((response) => response?.formData())
-    .catch(() => undefined);
-  return (
-    form && {
-      text: String(form.get('text')).replaceAll('\r\n', '\n'),
-      files: /** @type {File[]} */ (form.getAll('files')),
-    }
-  );
 }
 
 /**

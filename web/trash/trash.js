@@ -1,6 +1,6 @@
 // Moves a channel to the trash, and brings it back.
 import { confirmed } from '../lib/confirm.js';
-import { throwForManager } from '../lib/errors.js';
+import { throwForManager } from '../lib/manager_errors.js';
 import { CALL_OPTIONS } from '../lib/forms.js';
 import { t } from '../languages/translate.js';
 

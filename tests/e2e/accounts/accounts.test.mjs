@@ -330,6 +330,7 @@ test('an invite for another account warns of what is unsent, before the link is 
   await page.locator('#confirm-dialog', { hasText: '2 messages or changes have not been sent' }).waitFor();
   await shot(page, 'invite-unsent');
   await click(page, 'Cancel');
+  await page.locator('#confirm-dialog').waitFor({ state: 'detached' });
   assert.match(await traces(page), /drafted words.*unsent words/);
   await click(page, 'Create account');
   await Promise.all([page.waitForEvent('load'), click(page, 'Discard and log out')]);
