@@ -42,6 +42,7 @@ const NOT_ENGLISH = new Set(
     'um Uhr und oder UTC Tag Tage Jahre', // from Intl
     'raftogram raftogramctl ann desk ticket builds deploy Alertmanager', // names and ids
     'admin member bot sender monitor backup', // the roles of conf/roles.yaml
+    'Chrome Linux', // the device of a session
   ]
     .join(' ')
     .match(/\p{L}+/gu),
