@@ -116,7 +116,7 @@ static bool put_in_trash(const struct place *place)
     trash_append_command(
         &(struct trash_change){TRASH_PUT, bytes_of_text(place->info.id),
                                .claims = claims_pack((struct claims){.grants = UINT32_MAX})},
-        (struct command){0}, &entry);
+        (struct command){.kind = COMMAND_TRASH}, &entry);
     return carry_apply(place->carry, &entry);
 }
 
