@@ -324,7 +324,7 @@ test('an invite for another account warns of what is unsent, before the link is 
   await leaveUnsent(page);
   await page.setViewportSize({ width: 360, height: 640 });
   await page.goto(`${team.url}#invite=${await ownInvite()}`);
-  await fill(page, 'Username', 'dora');
+  await fill(page, 'Username', 'dana');
   await fill(page, 'Password', PASSWORD);
   await click(page, 'Create account');
   await page.locator('#confirm-dialog', { hasText: '2 messages or changes have not been sent' }).waitFor();
@@ -334,7 +334,7 @@ test('an invite for another account warns of what is unsent, before the link is 
   assert.match(await traces(page), /drafted words.*unsent words/);
   await click(page, 'Create account');
   await Promise.all([page.waitForEvent('load'), click(page, 'Discard and log out')]);
-  await seeName(page, 'dora');
+  await seeName(page, 'dana');
   assert.doesNotMatch(await traces(page), /(unsent|drafted) words/);
 });
 
