@@ -148,7 +148,7 @@ static void take_waiters(struct record_access *records, uint64_t life, struct by
 
 void grants_admit_waiters(struct record_access *records, uint64_t life, struct bytes stored_id)
 {
-    static const struct command nobody = {0};
+    static const struct command nobody = {.kind = COMMAND_GROUP_CHANNELS};
     struct record_key key = {0};
     struct buf channel = {0};
     struct buf user_ids = {0};
