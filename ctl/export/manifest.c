@@ -4,13 +4,15 @@
 #include "base/clock.h"
 #include "base/utc.h"
 
+#include <assert.h>
+
 static const struct {
     const char *what;
     const char *why;
     const char *why_with_deleted; /* NULL: the same */
 } omissions[OMISSION_COUNT] = {
     [OMITTED_TRASHED_CHANNELS] = {"trashedChannels",
-                                  "They are in the trash, and -deleted was not given."},
+                                  "They are in the trash, and -deleted was not given.", NULL},
     [OMITTED_OLDEST_MESSAGES] =
         {"oldestMessages",
          "Retention or a purge has removed the oldest messages of these conversations. "
@@ -19,7 +21,8 @@ static const struct {
          "has kept them."},
     [OMITTED_OUTSIDE_RANGE] = {"messagesOutsideRange",
                                "They were not written, edited, reacted to or deleted in the range "
-                               "of -since and -before."},
+                               "of -since and -before.",
+                               NULL},
     [OMITTED_DELETED_MESSAGES] = {"deletedMessages",
                                   "They were deleted. -deleted adds any that a hold has kept.",
                                   "They were deleted, and no hold has kept them."},
@@ -30,15 +33,19 @@ static const struct {
          "An edit has destroyed earlier texts of these messages, and no hold has kept them."},
     [OMITTED_EARLIER_VERSIONS] = {"earlierVersions",
                                   "These messages were edited. Slack's format has their earlier "
-                                  "texts only with -deleted."},
-    [OMITTED_DELETED_FILES] = {"deletedFiles", "They were deleted, although their messages stay."},
+                                  "texts only with -deleted.",
+                                  NULL},
+    [OMITTED_DELETED_FILES] = {"deletedFiles", "They were deleted, although their messages stay.",
+                               NULL},
     [OMITTED_FILES_IN_BUCKET] = {"filesInS3",
                                  "They are in S3. The backup does not include them, and no node "
-                                 "has sent them."},
-    [OMITTED_LOST_FILES] = {"lostFiles", "Their objects in S3 are missing or damaged."},
+                                 "has sent them.",
+                                 NULL},
+    [OMITTED_LOST_FILES] = {"lostFiles", "Their objects in S3 are missing or damaged.", NULL},
     [OMITTED_LIMITED_MEMBERS] = {"limitedMembers",
                                  "They cannot read a channel's oldest messages, which Slack's "
-                                 "format cannot express, so they are not listed as its members."},
+                                 "format cannot express, so they are not listed as its members.",
+                                 NULL},
 };
 
 void export_list_counts(const struct export_source *source, struct export_count out[EXPORT_COUNTS])
