@@ -55,10 +55,7 @@ static const char *const role_headers[] = {"USER", "KIND", "STATE", "ROLES", "NA
 static const char *const all_headers[] = {"USER",        "KIND",       "STATE", "ROLES",
                                           "LAST ACTIVE", "MANAGED BY", "NAME"};
 
-#define TABLE_OF(names)                                                   \
-    {                                                                     \
-        .headers = (names), .columns = sizeof(names) / sizeof((names)[0]) \
-    }
+#define TABLE_OF(names) {.headers = (names), .columns = sizeof(names) / sizeof((names)[0])}
 
 struct table accounts_user_table(enum user_columns columns)
 {

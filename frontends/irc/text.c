@@ -195,7 +195,7 @@ void irc_text_append_quoted(struct buf *out, struct bytes text, size_t budget)
     size_t at = out->size;
     for (irc_text_append_short(out, text, budget); at < out->size; at++) {
         const char *special = strchr(ending, out->data[at]);
-        out->data[at] = special != NULL       ? (uint8_t) "'()"[special - ending]
+        out->data[at] = special != NULL       ? (uint8_t)"'()"[special - ending]
                         : out->data[at] < ' ' ? ' '
                                               : out->data[at];
     }

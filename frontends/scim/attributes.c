@@ -6,11 +6,13 @@
 
 #define OF_USER(member) offsetof(Raftogram__V1__ProvisionedUser, member)
 #define OF_GROUP(member) offsetof(Raftogram__V1__ProvisionedGroup, member)
-#define ROW(name_, sub_, kind_, field_, offset_, ...)                            \
-    {                                                                            \
-        .name = (name_), .sub = (sub_), .kind = SCIM_##kind_, .field = (field_), \
-        .offset = (offset_), .description = __VA_ARGS__                          \
-    }
+#define ROW(name_, sub_, kind_, field_, offset_, ...) \
+    {.name = (name_),                                 \
+     .sub = (sub_),                                   \
+     .kind = SCIM_##kind_,                            \
+     .field = (field_),                               \
+     .offset = (offset_),                             \
+     .description = __VA_ARGS__}
 
 static const struct scim_attribute user_attributes[] = {
     ROW("id", "", ID, "userId", OF_USER(user_id), NULL),

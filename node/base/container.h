@@ -7,7 +7,7 @@
 /* Returns the structure of type `type` whose `member` is at `pointer`. */
 /* NOLINTBEGIN(bugprone-casting-through-void): the caller vouches for the type */
 #define CONTAINER_OF(pointer, type, member) \
-    ((type *)(void *)((char *)(pointer)-offsetof(type, member)))
+    ((type *)(void *)((char *)(pointer) - offsetof(type, member)))
 /* NOLINTEND(bugprone-casting-through-void) */
 
 #endif

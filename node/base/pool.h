@@ -27,9 +27,10 @@ struct pool {
     struct pool_block *free;
 };
 
-#define POOL(type)                                               \
-    {                                                            \
-        .lock = PTHREAD_MUTEX_INITIALIZER, .size = sizeof(type), \
+#define POOL(type)                         \
+    {                                      \
+        .lock = PTHREAD_MUTEX_INITIALIZER, \
+        .size = sizeof(type),              \
     }
 
 /* Zeroed. NULL: no memory. */

@@ -2,10 +2,8 @@
 #include "base/errors.h"
 #include "blocks/blocks_internal.h"
 
-#define TYPE(name_, member_, initial_, ...)                                              \
-    {                                                                                    \
-        .name = (name_), .member = (member_), .initial = (initial_), .kind = __VA_ARGS__ \
-    }
+#define TYPE(name_, member_, initial_, ...) \
+    {.name = (name_), .member = (member_), .initial = (initial_), .kind = __VA_ARGS__}
 #define ONE(name, noun, ...) TYPE(name, "selected_" noun, "initial_" noun, __VA_ARGS__)
 #define MANY(name, noun, ...) ONE(name, noun "s", __VA_ARGS__, .is_multiple = true)
 #define INPUT(name, kind) TYPE(name, "value", "initial_value", kind)

@@ -28,12 +28,14 @@ static bool is_setting(uint64_t value)
 
 #define KIND(name) (UINT64_C(1) << COMMAND_##name)
 #define ALL_KINDS .kinds = 0
-#define OPTION(its_number, its_name, member, its_max, its_format, ...)                          \
-    {                                                                                           \
-        .number = (its_number), .name = (its_name), .offset = offsetof(struct command, member), \
-        .size = sizeof(((struct command *)NULL)->member), .max = (its_max),                     \
-        .format = (its_format), __VA_ARGS__                                                     \
-    }
+#define OPTION(its_number, its_name, member, its_max, its_format, ...) \
+    {.number = (its_number),                                           \
+     .name = (its_name),                                               \
+     .offset = offsetof(struct command, member),                       \
+     .size = sizeof(((struct command *)NULL)->member),                 \
+     .max = (its_max),                                                 \
+     .format = (its_format),                                           \
+     __VA_ARGS__}
 
 /* A released row never changes. A later kind has no options of its own: they go into its value. */
 const struct command_option command_options[] = {

@@ -481,7 +481,7 @@ struct listed_infos {
     struct listed_info {
         struct channel_info info;
         bool is_absent; /* hides a row of the store */
-    } * rows;
+    } *rows;
     size_t count;
     size_t capacity;
 };

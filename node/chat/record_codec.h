@@ -30,10 +30,8 @@ struct record_field {
     enum record_meaning meaning;
 };
 
-#define RECORD_FIELD(type, member, max, meaning)                 \
-    {                                                            \
-        offsetof(struct type, member), (max), #member, (meaning) \
-    }
+#define RECORD_FIELD(type, member, max, meaning) \
+    {offsetof(struct type, member), (max), #member, (meaning)}
 #define RECORD_NUMBER(type, member) RECORD_FIELD(type, member, 0, MEANS_NUMBER)
 #define RECORD_BYTES(type, member, max) RECORD_FIELD(type, member, max, MEANS_BYTES)
 #define RECORD_INTERNAL(type, member, max) RECORD_FIELD(type, member, max, MEANS_INTERNAL)

@@ -106,11 +106,12 @@ static const struct config_key per_client_keys[] = {
 };
 static const struct config_section per_client_section = SECTION_OF(per_client_keys);
 
-#define SECTION_AT(key, place, keys_section, required)                                       \
-    {                                                                                        \
-        .name = (key), .kind = CONFIG_SECTION, .is_required = (required), .offset = (place), \
-        .section = &(keys_section)                                                           \
-    }
+#define SECTION_AT(key, place, keys_section, required) \
+    {.name = (key),                                    \
+     .kind = CONFIG_SECTION,                           \
+     .is_required = (required),                        \
+     .offset = (place),                                \
+     .section = &(keys_section)}
 static const struct config_key limits_keys[] = {
     NUMBER("max_payload_bytes", struct config_limits, max_payload_bytes, CONFIG_SIZE, 1, 3 * MIB,
            CONFIG_RESTART, CONFIG_ALL),

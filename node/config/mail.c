@@ -5,12 +5,13 @@
 #include <ctype.h>
 #include <string.h>
 
-#define OPTIONAL_TEXT(field, key_scope)                                                       \
-    {                                                                                         \
-        .name = #field, .kind = CONFIG_STRING, .offset = offsetof(struct config_mail, field), \
-        .text_size = SIZE_OF(struct config_mail, field), .reload = CONFIG_RELOAD,             \
-        .scope = (key_scope)                                                                  \
-    }
+#define OPTIONAL_TEXT(field, key_scope)               \
+    {.name = #field,                                  \
+     .kind = CONFIG_STRING,                           \
+     .offset = offsetof(struct config_mail, field),   \
+     .text_size = SIZE_OF(struct config_mail, field), \
+     .reload = CONFIG_RELOAD,                         \
+     .scope = (key_scope)}
 
 static const struct config_key keys[] = {
     OPTIONAL_TEXT(url, CONFIG_ALL),

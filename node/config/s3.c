@@ -5,11 +5,13 @@
 #include <string.h>
 
 #define NAME_CHARACTERS "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_"
-#define OPTIONAL_TEXT(field, when, where)                                                   \
-    {                                                                                       \
-        .name = #field, .kind = CONFIG_STRING, .offset = offsetof(struct config_s3, field), \
-        .text_size = SIZE_OF(struct config_s3, field), .reload = (when), .scope = (where)   \
-    }
+#define OPTIONAL_TEXT(field, when, where)           \
+    {.name = #field,                                \
+     .kind = CONFIG_STRING,                         \
+     .offset = offsetof(struct config_s3, field),   \
+     .text_size = SIZE_OF(struct config_s3, field), \
+     .reload = (when),                              \
+     .scope = (where)}
 
 static const struct config_word_value addressings[] = {
     {"path", CONFIG_S3_PATH},

@@ -11,11 +11,13 @@
 #include <string.h>
 #include <strings.h>
 
-#define TEXT_AT(key, type, field, when, where)                                 \
-    {                                                                          \
-        .name = (key), .kind = CONFIG_STRING, .offset = offsetof(type, field), \
-        .text_size = SIZE_OF(type, field), .reload = (when), .scope = (where)  \
-    }
+#define TEXT_AT(key, type, field, when, where) \
+    {.name = (key),                            \
+     .kind = CONFIG_STRING,                    \
+     .offset = offsetof(type, field),          \
+     .text_size = SIZE_OF(type, field),        \
+     .reload = (when),                         \
+     .scope = (where)}
 
 static const struct config_key tls_keys[] = {
     PATH_AT("cert_file", struct config_tls, cert_file, false, CONFIG_RELOAD_FILE, CONFIG_OWN),
@@ -203,21 +205,23 @@ static const struct config_word_value conversation_rights[] = {
     {"access", AUTH_PRIVATE_ACCESS},
 };
 
-#define RIGHTS(list)                                                                          \
-    {                                                                                         \
-        .kind = CONFIG_SET, .offset = offsetof(struct auth_pattern, rights), .words = (list), \
-        .word_count = ARRAY_SIZE(list)                                                        \
-    }
+#define RIGHTS(list)                                  \
+    {.kind = CONFIG_SET,                              \
+     .offset = offsetof(struct auth_pattern, rights), \
+     .words = (list),                                 \
+     .word_count = ARRAY_SIZE(list)}
 static const struct config_key channel_pattern = RIGHTS(channel_rights);
 static const struct config_key kv_pattern = RIGHTS(kv_rights);
 
-#define PATTERNS(key, field, count, pattern)                                              \
-    {                                                                                     \
-        .name = (key), .kind = CONFIG_MAP, .offset = offsetof(struct auth_role, field),   \
-        .text_size = SIZE_OF(struct auth_pattern, text), .item = &(pattern),              \
-        .item_size = sizeof(struct auth_pattern),                                         \
-        .count_offset = offsetof(struct auth_role, count), .count_max = AUTH_PATTERNS_MAX \
-    }
+#define PATTERNS(key, field, count, pattern)            \
+    {.name = (key),                                     \
+     .kind = CONFIG_MAP,                                \
+     .offset = offsetof(struct auth_role, field),       \
+     .text_size = SIZE_OF(struct auth_pattern, text),   \
+     .item = &(pattern),                                \
+     .item_size = sizeof(struct auth_pattern),          \
+     .count_offset = offsetof(struct auth_role, count), \
+     .count_max = AUTH_PATTERNS_MAX}
 static const struct config_key role_keys[] = {
     PATTERNS("channels", channels, channel_count, channel_pattern),
     PATTERNS("kv", kv, kv_count, kv_pattern),
@@ -253,12 +257,16 @@ static const struct config_key certificate_item = {
     .count_max = AUTH_CERTIFICATE_ROLES_MAX,
 };
 
-#define ROLE_LIST(key, type, field, count, when, where)                                          \
-    {                                                                                            \
-        .name = (key), .kind = CONFIG_LIST, .offset = offsetof(type, field), .item = &role_name, \
-        .item_size = AUTH_ROLE_BYTES_MAX + 1, .count_offset = offsetof(type, count),             \
-        .count_max = AUTH_MAPPED_ROLES_MAX, .reload = (when), .scope = (where)                   \
-    }
+#define ROLE_LIST(key, type, field, count, when, where) \
+    {.name = (key),                                     \
+     .kind = CONFIG_LIST,                               \
+     .offset = offsetof(type, field),                   \
+     .item = &role_name,                                \
+     .item_size = AUTH_ROLE_BYTES_MAX + 1,              \
+     .count_offset = offsetof(type, count),             \
+     .count_max = AUTH_MAPPED_ROLES_MAX,                \
+     .reload = (when),                                  \
+     .scope = (where)}
 static const struct config_key mapping_item =
     ROLE_LIST(NULL, struct auth_mapping, roles, role_count, CONFIG_RELOAD, CONFIG_ALL);
 

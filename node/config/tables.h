@@ -13,33 +13,44 @@
 
 #define ARRAY_SIZE(array) (sizeof(array) / sizeof((array)[0]))
 #define SIZE_OF(type, field) sizeof(((type *)0)->field)
-#define SECTION_OF(array)                               \
-    {                                                   \
-        .keys = (array), .key_count = ARRAY_SIZE(array) \
-    }
-#define TEXT(type, field, value_kind, required, when, where)                          \
-    {                                                                                 \
-        .name = #field, .kind = (value_kind), .is_required = (required),              \
-        .offset = offsetof(type, field), .text_size = SIZE_OF(type, field), .min = 1, \
-        .reload = (when), .scope = (where)                                            \
-    }
-#define PATH_AT(key, type, field, required, when, where)                                       \
-    {                                                                                          \
-        .name = (key), .kind = CONFIG_STRING, .is_required = (required), .is_path = true,      \
-        .offset = offsetof(type, field), .text_size = SIZE_OF(type, field), .min = (required), \
-        .reload = (when), .scope = (where)                                                     \
-    }
-#define LISTENER(key, type, field, required)                                                   \
-    {                                                                                          \
-        .name = (key), .kind = CONFIG_ADDRESS, .is_required = (required), .is_listener = true, \
-        .offset = offsetof(type, field), .text_size = SIZE_OF(type, field), .min = (required), \
-        .reload = CONFIG_RESTART, .scope = CONFIG_OWN                                          \
-    }
-#define NUMBER(key, type, field, value_kind, least, most, when, where)                        \
-    {                                                                                         \
-        .name = (key), .kind = (value_kind), .offset = offsetof(type, field), .min = (least), \
-        .max = (most), .reload = (when), .scope = (where)                                     \
-    }
+#define SECTION_OF(array) {.keys = (array), .key_count = ARRAY_SIZE(array)}
+#define TEXT(type, field, value_kind, required, when, where) \
+    {.name = #field,                                         \
+     .kind = (value_kind),                                   \
+     .is_required = (required),                              \
+     .offset = offsetof(type, field),                        \
+     .text_size = SIZE_OF(type, field),                      \
+     .min = 1,                                               \
+     .reload = (when),                                       \
+     .scope = (where)}
+#define PATH_AT(key, type, field, required, when, where) \
+    {.name = (key),                                      \
+     .kind = CONFIG_STRING,                              \
+     .is_required = (required),                          \
+     .is_path = true,                                    \
+     .offset = offsetof(type, field),                    \
+     .text_size = SIZE_OF(type, field),                  \
+     .min = (required),                                  \
+     .reload = (when),                                   \
+     .scope = (where)}
+#define LISTENER(key, type, field, required) \
+    {.name = (key),                          \
+     .kind = CONFIG_ADDRESS,                 \
+     .is_required = (required),              \
+     .is_listener = true,                    \
+     .offset = offsetof(type, field),        \
+     .text_size = SIZE_OF(type, field),      \
+     .min = (required),                      \
+     .reload = CONFIG_RESTART,               \
+     .scope = CONFIG_OWN}
+#define NUMBER(key, type, field, value_kind, least, most, when, where) \
+    {.name = (key),                                                    \
+     .kind = (value_kind),                                             \
+     .offset = offsetof(type, field),                                  \
+     .min = (least),                                                   \
+     .max = (most),                                                    \
+     .reload = (when),                                                 \
+     .scope = (where)}
 
 /* ---- config.c ---- */
 

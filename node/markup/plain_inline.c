@@ -641,9 +641,9 @@ static const char *take_sign(struct line *line, const char *at)
 /* Returns how many bytes are text, given that the first is: up to a case of take_sign(). */
 static size_t text_size(const struct line *line, const char *at)
 {
-    static const bool is_sign[256] = {
-        ['*'] = true,  ['_'] = true, ['~'] = true, ['`'] = true, ['['] = true,  ['<'] = true,
-        ['\\'] = true, [':'] = true, ['#'] = true, ['@'] = true, [0xe2] = true, [0xef] = true};
+    static const bool is_sign[256] = {['*'] = true, ['_'] = true, ['~'] = true,  ['`'] = true,
+                                      ['['] = true, ['<'] = true, ['\\'] = true, [':'] = true,
+                                      ['#'] = true, ['@'] = true, [0xe2] = true, [0xef] = true};
     const char *end = line->budget->signs_left > 0 ? at + 1 : line->end;
     while (end < line->end && !is_sign[(uint8_t)*end] && !markup_may_begin_address(end)) {
         end++;

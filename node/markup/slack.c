@@ -268,7 +268,7 @@ static struct bytes take_word(const char **at, const char *end)
 {
     const char *begin = *at;
     for (; *at < end; ++*at) {
-        const uint8_t byte = (uint8_t) * *at;
+        const uint8_t byte = (uint8_t)**at;
         const bool is_inside = utf8_is_continuation(byte) && *at > begin;
         if (!isalnum(byte) && !is_inside && (byte < 0xc3 || byte == 0xe2 || byte >= 0xef)) {
             if (*at > begin) {

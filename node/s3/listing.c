@@ -41,7 +41,7 @@ static const char *read_character(const char *text, uint8_t *out)
     static const char *const entities[] = {"&amp;", "&lt;", "&gt;", "&quot;", "&apos;"};
     for (size_t i = 0; i < sizeof(entities) / sizeof(entities[0]); i++) {
         if (strncmp(text, entities[i], strlen(entities[i])) == 0) {
-            *out = (uint8_t) "&<>\"'"[i];
+            *out = (uint8_t)"&<>\"'"[i];
             return text + strlen(entities[i]);
         }
     }

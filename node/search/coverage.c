@@ -15,7 +15,7 @@ struct goals {
         struct indexed_channel *channel;
         uint64_t sequence;
         uint64_t lag;
-    } * list;
+    } *list;
     size_t count;
     size_t capacity;
 };

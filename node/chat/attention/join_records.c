@@ -278,7 +278,7 @@ const struct record_type pin_list_record = {
     .format = 10,
     .key = {KEY_TAG("C"), KEY_LIFE, KEY_TAG("p")},
     .value = {VALUE_BYTES("pins", MEANS_NUMBERED_NAMES,
-                          ATTENTION_PINS_MAX *(sizeof(uint64_t) + STORE_ID_BYTES_MAX + 1))},
+                          ATTENTION_PINS_MAX * (sizeof(uint64_t) + STORE_ID_BYTES_MAX + 1))},
     .on_export = EXPORTED,
     .if_lost = "left out; pin the messages again",
     .reconcile = reconcile_pins,

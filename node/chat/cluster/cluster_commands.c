@@ -42,11 +42,16 @@ static void describe(const struct command *command, struct buf *out)
     }
 }
 
-#define FINALIZE(number_, name_, format_)                                                      \
-    {                                                                                          \
-        .number = (number_), .name = (name_), .format = (format_),                             \
-        .fields = {COMMAND_FIELD(value, FINALIZE_BYTES_MAX)}, .check = command_check_in_apply, \
-        .apply = apply, .footprint = footprint, .describe = describe,                          \
+#define FINALIZE(number_, name_, format_)                     \
+    {                                                         \
+        .number = (number_),                                  \
+        .name = (name_),                                      \
+        .format = (format_),                                  \
+        .fields = {COMMAND_FIELD(value, FINALIZE_BYTES_MAX)}, \
+        .check = command_check_in_apply,                      \
+        .apply = apply,                                       \
+        .footprint = footprint,                               \
+        .describe = describe,                                 \
     }
 
 const struct command_type cluster_commands[] = {

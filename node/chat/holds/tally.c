@@ -163,7 +163,7 @@ static int count_rows(struct step *step)
 
 int hold_tally_step(struct chat *chat, struct hold_tally *tally)
 {
-    static int (*const stages[])(struct step * step) = {
+    static int (*const stages[])(struct step *step) = {
         [TALLY_CHANNEL] = begin_channel,
         [TALLY_DELETED] = count_deleted,
         [TALLY_FILES] = count_deferred_file,

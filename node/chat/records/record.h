@@ -47,8 +47,7 @@ static inline struct bytes record_key_bytes(const struct record_key *key)
 #define RECORD_KEY(...)                                                                       \
     _Generic(RECORD_BY_COUNT(__VA_ARGS__, RECORD_CALL, RECORD_CALL, RECORD_CALL, RECORD_CALL, \
                              RECORD_CALL, RECORD_CALL_0, )(__VA_ARGS__),                      \
-             default                                                                          \
-             : record_key_make)(RECORD_ARGUMENTS(__VA_ARGS__))
+        default: record_key_make)(RECORD_ARGUMENTS(__VA_ARGS__))
 /* RECORD_PREFIX(type, first parts...) returns what the keys with these parts begin with. The last
  * one may be only the start of a text. Other types can share it, unless a tag ends it. */
 #define RECORD_PREFIX(...) record_key_make(RECORD_ARGUMENTS(__VA_ARGS__))
@@ -109,7 +108,7 @@ static inline struct record_argument record_bytes_argument(struct bytes bytes)
 }
 
 /* Pointers to different structs cannot be subtracted. */
-#define RECORD_VALUE(type, pointer) _Generic((pointer)-type##_value(), default : (pointer))
+#define RECORD_VALUE(type, pointer) _Generic((pointer) - type##_value(), default: (pointer))
 /* The type, and a pointer to its struct, from the arguments of a RECORD_KEY(). */
 #define RECORD_TYPED(pointer, ...) RECORD_TYPED_(pointer, __VA_ARGS__, )
 #define RECORD_TYPED_(pointer, type, ...) &(type), RECORD_VALUE(type, pointer)

@@ -88,7 +88,7 @@ struct user_rows {
     struct {
         char zone[NOTIFICATIONS_ZONE_BYTES_MAX + 1];
         char language[LANGUAGE_TAG_BYTES_MAX + 1];
-    } * locales;
+    } *locales;
     size_t count;
     Raftogram__V1__User *list[PAGE_LIMIT_MAX + 1];
 };

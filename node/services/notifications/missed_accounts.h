@@ -9,7 +9,7 @@ struct missed_accounts {
     struct missed_account {
         struct reader_key reader; /* first */
         char user_id[ACCOUNT_ID_BYTES_MAX + 1];
-    } * entries; /* sorted */
+    } *entries; /* sorted */
     size_t count;
     size_t capacity;
     uint64_t index;  /* of the log: it has every account that was created up to there */

@@ -337,7 +337,7 @@ enum { ROTATIONS = 200 };
 
 static void *rotate(void *context)
 {
-    char(*sets)[4096] = context;
+    char (*sets)[4096] = context;
     char reason[256];
     for (int i = 0; i < ROTATIONS; i++) {
         (void)auth_set_fetched_keys(auth, AUTH_KEYS_JWT, JWKS_URL, bytes_of_text(sets[i % 2]), NULL,

@@ -108,7 +108,8 @@ static void test_json_is_read_as_a_script_has_meant_it(void **state)
     assert_text("{\n'text': 'a\r\nb\tc \\\nd \\' \\\\'\n}", "a\nb\tc \\\nd \" \\");
     assert_text("payload=%7B%22text%22%3A%22a%0Ab%22%7D", "a\nb");
     assert_text("payload={'text':'a\nb'}", "a\nb");
-    assert_mrkdwn("\\ud83d\\ud83d\\uDE00\\ude00 \\\\ud83d \\ud83d", "\uFFFD😀\uFFFD \\ud83d \uFFFD");
+    assert_mrkdwn("\\ud83d\\ud83d\\uDE00\\ude00 \\\\ud83d \\ud83d",
+                  "\uFFFD😀\uFFFD \\ud83d \uFFFD");
     assert_text("{'text':'a\n\\", "{\"text\":\"a\n\\");
 }
 

@@ -71,10 +71,9 @@ static void test_references_and_emoji_are_converted_outside_code(void **state)
             "x@ann `@ann` http://a/@ann ~ops ~~ops~~ *a* :+1_medium_light_skin_tone:',"
             "'reactions':[{'user':'ann','emoji_name':'tada'},{'user':'ann','emoji_name':'ours'}]"),
         NULL);
-    assert_has(
-        "ann: @bob.b-2. @zed @anna @all x@ann `@ann` http://a/@ann #id0 ~~ops~~ *a* 👍🏼 "
-        "(bob.b) "
-        "{ann 🎉} {ann :ours:}\n");
+    assert_has("ann: @bob.b-2. @zed @anna @all x@ann `@ann` http://a/@ann #id0 ~~ops~~ *a* 👍🏼 "
+               "(bob.b) "
+               "{ann 🎉} {ann :ours:}\n");
 }
 
 static void test_a_webhook_keeps_its_name_and_cards(void **state)

@@ -114,9 +114,8 @@ static void test_emoji_are_converted_outside_code(void **state)
         " <http://a/:x:/b?t=xoxe-1>','reactions':[{'name':'+1','users':['U1']},{'name':'thumbsup',"
         "'users':['U1']},{'name':'+1::skin-tone-2','users':['U2']},{'name':'ours','users':['U2'],"
         "'count':3}]}]");
-    assert_has(
-        "ann: 👋🏿👍 :ours: 1:100:2 `:x: a.b` http://a/:x:/b {ann 👍} {bob 👍🏻} {bob "
-        ":ours:}\n");
+    assert_has("ann: 👋🏿👍 :ours: 1:100:2 `:x: a.b` http://a/:x:/b {ann 👍} {bob 👍🏻} {bob "
+               ":ours:}\n");
     assert_has("skipped 1 reactions whose people the export does not all list");
 }
 

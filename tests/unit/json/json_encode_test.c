@@ -11,10 +11,7 @@
 #include <cmocka.h>
 
 #define TEXT(literal) (unconst(literal))
-#define BYTES(literal)                                               \
-    {                                                                \
-        .len = sizeof(literal) - 1, .data = (uint8_t *)TEXT(literal) \
-    }
+#define BYTES(literal) {.len = sizeof(literal) - 1, .data = (uint8_t *)TEXT(literal)}
 
 static void assert_text(const ProtobufCMessage *message, enum json_names names,
                         const char *expected)

@@ -210,7 +210,7 @@ static int set_up_loops(void **state)
 #define ONE_AND_FOUR(test)                                      \
     PLAIN(test),                                                \
     {                                                           \
-#test " (4 loops)", test, set_up_loops, tear_down, NULL \
+        #test " (4 loops)", test, set_up_loops, tear_down, NULL \
     }
 
 int main(void)

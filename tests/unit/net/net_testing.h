@@ -421,7 +421,7 @@ static inline int tear_down(void **state)
 #define PLAIN_AND_TLS(test)                               \
     PLAIN(test),                                          \
     {                                                     \
-#test " (TLS)", test, set_up_tls, tear_down, NULL \
+        #test " (TLS)", test, set_up_tls, tear_down, NULL \
     }
 
 #endif

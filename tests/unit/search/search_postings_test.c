@@ -405,7 +405,7 @@ static void test_plain_text_folds_as_any_other(void **state)
                            random_below(&random, 37));
             }
             buf_append_byte(&text, random_below(&random, 2) == 0
-                                       ? (uint8_t) "vV1 aZ."[random_below(&random, 7)]
+                                       ? (uint8_t)"vV1 aZ."[random_below(&random, 7)]
                                        : (uint8_t)random_below(&random, 0x80));
         }
         (void)words_fold(buf_bytes(&text), &plain);

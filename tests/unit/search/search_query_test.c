@@ -232,7 +232,7 @@ static void test_any_text_is_found_by_itself(void **state)
 {
     static const char *const pieces[] = {
         "\"",     "*",    " ",  "a",  "É",      "_",   "(", "'",      "中",     "ก", "\u0e31",
-        "\u0301", "ﷺ",    "㍿", "🎉",  "\u3099", "か",  "½", "\u1112", "\u1161", "ͺ", "OR",
+        "\u0301", "ﷺ",    "㍿", "🎉", "\u3099", "か",  "½", "\u1112", "\u1161", "ͺ", "OR",
         "\\",     "\x7f", "+",  "++", "#",      "ing", "ى", "٣",      "\u200b", "ខ", "й"};
     struct searching s;
     struct random random;

@@ -272,7 +272,7 @@ int main(void)
 #define TEST(name)                                                \
     {#name " (TLS 1.2)", name, set_up, tear_down, &versions[0]},  \
     {                                                             \
-#name " (TLS 1.3)", name, set_up, tear_down, &versions[1] \
+        #name " (TLS 1.3)", name, set_up, tear_down, &versions[1] \
     }
     const struct CMUnitTest tests[] = {
         TEST(test_a_client_without_a_certificate_resumes_as_nobody),

@@ -6,7 +6,7 @@
 #include "chat/people/erasure_walk.h"
 #include "chat/record_codec.h"
 
-#define DAY(number) ((uint64_t)(number)*ACTIVITY_DAY_MS)
+#define DAY(number) ((uint64_t)(number) * ACTIVITY_DAY_MS)
 #define MONDAY_MS INT64_C(1704067200000) /* 2024-01-01 */
 
 static struct fixture fixture;

@@ -11,8 +11,8 @@ static struct command with_value(const char *value, size_t size)
 static void test_its_encoding_is_fixed(void **state)
 {
     /* The header, the value, and an empty guard. */
-    static const uint8_t expected[10 + 5 + 2 * ACCOUNT_KEY_BYTES + 8] = {11,
-                                                                         47, [10] = 1, [14] = 11};
+    static const uint8_t expected[10 + 5 + 2 * ACCOUNT_KEY_BYTES + 8] = {11, 47, [10] = 1,
+                                                                         [14] = 11};
     struct buf encoded = {0};
     finalize_encode_command(COMMAND_FINALIZE_FORMAT, &encoded);
     assert_int_equal(encoded.size, sizeof(expected));
@@ -22,8 +22,8 @@ static void test_its_encoding_is_fixed(void **state)
 
 static void test_format_12_has_a_kind_of_its_own(void **state)
 {
-    static const uint8_t expected[10 + 5 + 2 * ACCOUNT_KEY_BYTES + 8] = {12,
-                                                                         59, [10] = 1, [14] = 12};
+    static const uint8_t expected[10 + 5 + 2 * ACCOUNT_KEY_BYTES + 8] = {12, 59, [10] = 1,
+                                                                         [14] = 12};
     struct buf encoded = {0};
     finalize_encode_command(12, &encoded);
     assert_int_equal(encoded.size, sizeof(expected));
@@ -46,8 +46,8 @@ static void test_later_formats_have_kinds_of_their_own(void **state)
 {
     static const uint8_t kinds[COMMAND_FORMAT_VERSION + 1] = {[13] = 45, [14] = 64};
     for (uint8_t format = 13; format <= COMMAND_FORMAT_VERSION; format++) {
-        const uint8_t expected[10 + 5 + 2 * ACCOUNT_KEY_BYTES + 8] = {
-            format, kinds[format], [10] = 1, [14] = format};
+        const uint8_t expected[10 + 5 + 2 * ACCOUNT_KEY_BYTES + 8] = {format, kinds[format],
+                                                                      [10] = 1, [14] = format};
         struct buf encoded = {0};
         finalize_encode_command(format, &encoded);
         assert_int_equal(encoded.size, sizeof(expected));

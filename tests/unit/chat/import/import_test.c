@@ -88,10 +88,7 @@ static struct command batch(const char *channel_id, const struct line *lines, si
 #define BATCH(id, ...)                            \
     batch(id, (const struct line[]){__VA_ARGS__}, \
           sizeof((const struct line[]){__VA_ARGS__}) / sizeof(struct line))
-#define LINE(key_, ...)                     \
-    {                                       \
-        .key = key_, .time_ms = __VA_ARGS__ \
-    }
+#define LINE(key_, ...) {.key = key_, .time_ms = __VA_ARGS__}
 
 static struct import_result import_one(struct fixture *f, struct command command)
 {
