@@ -1,6 +1,6 @@
 # zlib: gzip.c.
 find_package(ZLIB REQUIRED)
-raftogram_module(base LIBS PkgConfig::XXHASH ZLIB::ZLIB Threads::Threads)
+raftogram_module(base LIBS PkgConfig::PROTOBUF_C PkgConfig::XXHASH ZLIB::ZLIB Threads::Threads)
 
 # The version is in a header, not in the flags, so that a release recompiles only the files that use it.
 file(STRINGS version.h version_line REGEX "^#define RAFTOGRAM_VERSION ")

@@ -5,6 +5,7 @@
 #include "dispatch/dispatch_internal.h"
 #include "dispatch/login/account_status.h"
 #include "dispatch/login/recent.h"
+#include "dispatch/response_memory.h"
 
 #include <assert.h>
 #include <stdlib.h>
@@ -353,6 +354,7 @@ void dispatch_submit_in_chain(struct dispatch *dispatch, struct dispatch_call *c
     }
     work->dispatch = dispatch;
     work->call = call;
+    work->arena.may_grow = response_memory_charge;
     if (call->caller.principal != NULL) {
         principal_keep(call->caller.principal);
     }

@@ -24,7 +24,9 @@
 #define RAFTOGRAM_DISPATCH_HANDLER_H
 
 #include "auth/account.h"
+#include "base/budget.h"
 #include "base/mailbox.h"
+#include "base/proto_builder.h"
 #include "chat/admin_events/admin_event.h"
 #include "dispatch/access/access.h"
 #include "dispatch/access/catch_up.h"
@@ -69,6 +71,11 @@ struct work {
      * Cleared before the call waits for anything: the caller's account may change meanwhile. */
     struct auth_rules *admission_rules;
     struct allowance_charge charge;
+    /* For the response, and whatever else lives until the call ends. It counts toward
+     * limits.memory. If it fails, dispatch sends an error in place of the command or the response.
+     */
+    struct arena arena;
+    struct budget_claim arena_claim;
     struct buf caller;  /* of a command that may be forwarded; then its admin event */
     struct buf command; /* the encoded command or scratch memory of a read, then result items */
     /* Set by prepare(): the node is not asked. applied() answers at once if the caller has the
@@ -191,11 +198,12 @@ static inline bool method_refuses_guests(const struct method_row *row)
 }
 
 /* After the flags come prepare, applied and, for a read, read; then other fields by their names. */
-#define METHOD(id_, name_, right_, flags_, ...)                                      \
-    {                                                                                \
-        .id = DISPATCH_##id_, .name = (name_), .right = (right_), .flags = (flags_), \
-        .prepare = __VA_ARGS__                                                       \
-    }
+#define METHOD(id_, name_, right_, flags_, ...) \
+    {.id = DISPATCH_##id_,                      \
+     .name = (name_),                           \
+     .right = (right_),                         \
+     .flags = (flags_),                         \
+     .prepare = __VA_ARGS__}
 
 /* ---- services ---- */
 
@@ -283,6 +291,15 @@ void dispatch_count_call(struct dispatch *dispatch, enum dispatch_method_id id, 
 /* Ends the call: runs done(), then frees the request message and the work. `response` is NULL
  * unless the status is OK; it must be valid during done() only. */
 void dispatch_finish_work(struct work *work, const ProtobufCMessage *response);
+/* Ends the call with the response if `rc` is 0, and otherwise as work_finish_with_error() does. */
+void work_respond(struct work *work, int rc, const ProtobufCMessage *response);
+/* The applied() of a write whose response has no fields. */
+void work_respond_empty(struct work *work);
+/* Ends the call with this status. Returns false, for prepare() to return. */
+[[gnu::format(printf, 4, 5)]] bool work_fail(struct work *work, int code, const char *reason,
+                                             const char *format, ...);
+/* The prepare() of a read that has no fields to check. */
+bool work_prepare_read(struct work *work);
 /* Keeps something between the steps of the call as work->kept, and destroys what was kept before.
  * `destroy` runs when the call has ended. `kept` may be NULL. */
 void work_keep(struct work *work, void *kept, void (*destroy)(void *kept));

@@ -54,6 +54,10 @@ void dispatch_finish_work(struct work *work, const ProtobufCMessage *response)
     struct dispatch_call *call = work->call;
     struct budget *memory = call->memory;
     struct budget_claim reserved = {0};
+    if (response != NULL && work->arena.has_failed) {
+        response_memory_refuse(call);
+        response = NULL;
+    }
     if (response != NULL && !response_memory_reserve(call, response, &reserved)) {
         response = NULL;
     }
@@ -83,10 +87,48 @@ void dispatch_finish_work(struct work *work, const ProtobufCMessage *response)
     principal_drop(principal);
     protobuf_c_message_free_unpacked(request, NULL);
     work_keep(work, NULL, NULL);
+    if (work->arena_claim.bytes > 0) {
+        budget_release(memory, &work->arena_claim);
+    }
+    arena_finish(&work->arena);
     buf_finish(&work->command);
     buf_finish(&work->caller);
     clients_leave(work->dispatch->clients, work->client, CLIENT_CALL);
     pool_give(&dispatch_works, work);
+}
+
+void work_respond(struct work *work, int rc, const ProtobufCMessage *response)
+{
+    if (rc == 0) {
+        dispatch_finish_work(work, response);
+    } else {
+        work_finish_with_error(work, rc);
+    }
+}
+
+void work_respond_empty(struct work *work)
+{
+    if (!work_refuse_result(work)) {
+        dispatch_finish_work(work, proto_new(&work->arena, work->call->method->output));
+    }
+}
+
+bool work_fail(struct work *work, int code, const char *reason, const char *format, ...)
+{
+    char text[sizeof(work->call->status.message)];
+    va_list arguments;
+    va_start(arguments, format);
+    vsnprintf(text, sizeof(text), format, arguments);
+    va_end(arguments);
+    dispatch_status_set(&work->call->status, code, reason, "%s", text);
+    dispatch_finish_work(work, NULL);
+    return false;
+}
+
+bool work_prepare_read(struct work *work)
+{
+    work->request.kind = NODE_REQUEST_READ;
+    return true;
 }
 
 struct reader *reader_pick(struct dispatch *dispatch)
@@ -121,17 +163,12 @@ void work_post(struct work *work, void (*run)(struct reader_job *job, struct rea
 
 bool work_refuse_field(struct work *work, const char *reason, const char *text)
 {
-    dispatch_status_set(&work->call->status, DISPATCH_INVALID_ARGUMENT, reason, "%s", text);
-    dispatch_finish_work(work, NULL);
-    return false;
+    return work_fail(work, DISPATCH_INVALID_ARGUMENT, reason, "%s", text);
 }
 
 bool work_refuse_unary(struct work *work)
 {
-    dispatch_status_set(&work->call->status, DISPATCH_UNIMPLEMENTED, NULL,
-                        "this method is a stream");
-    dispatch_finish_work(work, NULL);
-    return false;
+    return work_fail(work, DISPATCH_UNIMPLEMENTED, NULL, "this method is a stream");
 }
 
 bool work_refuse(struct work *work, enum command_outcome outcome)
@@ -271,7 +308,7 @@ bool work_prepare_command(struct work *work, const struct command *command)
 
 bool work_prepare_encoded(struct work *work)
 {
-    if (buf_failed(&work->command)) {
+    if (buf_failed(&work->command) || work->arena.has_failed) {
         dispatch_status_of_error(ERR_NOMEM, &work->call->status);
         dispatch_finish_work(work, NULL);
         return false;

@@ -1,7 +1,6 @@
 /* SetHold, ReleaseHold, ListHolds and GetHold. */
 #include "base/errors.h"
 #include "base/text_file.h"
-#include "base/unconst.h"
 #include "chat/holds/tally.h"
 #include "chat/make_private/move_queries.h"
 #include "chat/records/record_queries.h"
@@ -10,7 +9,6 @@
 #include "services/accounts/accounts.h"
 #include "services/holds/holds.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 #define PAGE_BYTES (3u << 20)
@@ -27,7 +25,7 @@ static int list_channels(struct chat *chat, struct bytes channels, struct buf *o
         }
         account_list_add(out, rc == 0 ? conversation_plain_id(private_id_bytes(&moved)) : id);
     }
-    return 0;
+    return buf_failed(out) ? ERR_NOMEM : 0;
 }
 
 /* ---- SetHold and ReleaseHold ---- */
@@ -83,15 +81,11 @@ static bool has_all(struct bytes list, struct bytes wanted)
 static bool only_adds(struct chat *chat, struct bytes hold_id, struct bytes people,
                       struct bytes channels)
 {
-    struct buf memory = {0}, held_channels = {0};
+    SCOPED(buf) memory = {}, held_channels = {};
     struct hold hold;
-    const bool keeps_all = CHAT_READ(chat, &memory, &hold, hold_record, hold_id) == 0 &&
-                           list_channels(chat, hold.channels, &held_channels) == 0 &&
-                           !buf_failed(&held_channels) && has_all(people, hold.user_ids) &&
-                           has_all(channels, buf_bytes(&held_channels));
-    buf_finish(&memory);
-    buf_finish(&held_channels);
-    return keeps_all;
+    return CHAT_READ(chat, &memory, &hold, hold_record, hold_id) == 0 &&
+           list_channels(chat, hold.channels, &held_channels) == 0 &&
+           has_all(people, hold.user_ids) && has_all(channels, buf_bytes(&held_channels));
 }
 
 static bool set_prepare(struct work *work)
@@ -105,7 +99,7 @@ static bool set_prepare(struct work *work)
         return work_refuse_field(work, "INVALID_FIELD",
                                  "name must be at most 256 bytes, without control characters");
     }
-    struct buf people = {0}, channels = {0};
+    SCOPED(buf) people = {}, channels = {};
     list_texts(request->user_ids, request->n_user_ids, &people);
     list_texts(request->channel_ids, request->n_channel_ids, &channels);
     work->waives_recent_login = only_adds(work->dispatch->chat, bytes_of_text(request->hold_id),
@@ -117,8 +111,6 @@ static bool set_prepare(struct work *work)
                                               .items = buf_bytes(&channels)},
                         &work->command);
     work->command.failed |= buf_failed(&people) || buf_failed(&channels);
-    buf_finish(&people);
-    buf_finish(&channels);
     return work_prepare_encoded(work);
 }
 
@@ -128,20 +120,16 @@ static void set_applied(struct work *work)
     const struct command_result *result = &work->request.result;
     const enum command_outcome outcome =
         work->request.outcome == NODE_OK ? result->outcome : COMMAND_OK;
-    Raftogram__V1__SetHoldResponse response = RAFTOGRAM__V1__SET_HOLD_RESPONSE__INIT;
     if (outcome == COMMAND_USER_NOT_FOUND && result->sequence < request->n_user_ids) {
-        dispatch_status_set(&work->call->status, DISPATCH_NOT_FOUND, "USER_NOT_FOUND",
-                            "%s has no account, or it is erased",
-                            request->user_ids[result->sequence]);
-        dispatch_finish_work(work, NULL);
+        work_fail(work, DISPATCH_NOT_FOUND, "USER_NOT_FOUND", "%s has no account, or it is erased",
+                  request->user_ids[result->sequence]);
     } else if (outcome == COMMAND_CHANNEL_NOT_FOUND && result->sequence < request->n_channel_ids) {
         const char *id = request->channel_ids[result->sequence];
         const bool is_printable = strlen(id) <= 100 && auth_is_subject(bytes_of_text(id));
-        dispatch_status_set(&work->call->status, DISPATCH_NOT_FOUND, "CHANNEL_NOT_FOUND",
-                            "there is no channel %s", is_printable ? id : "with one of these ids");
-        dispatch_finish_work(work, NULL);
-    } else if (!work_refuse_result(work)) {
-        dispatch_finish_work(work, &response.base);
+        work_fail(work, DISPATCH_NOT_FOUND, "CHANNEL_NOT_FOUND", "there is no channel %s",
+                  is_printable ? id : "with one of these ids");
+    } else {
+        work_respond_empty(work);
     }
 }
 
@@ -157,14 +145,6 @@ static bool release_prepare(struct work *work)
     return work_prepare_encoded(work);
 }
 
-static void release_applied(struct work *work)
-{
-    Raftogram__V1__ReleaseHoldResponse response = RAFTOGRAM__V1__RELEASE_HOLD_RESPONSE__INIT;
-    if (!work_refuse_result(work)) {
-        dispatch_finish_work(work, &response.base);
-    }
-}
-
 static bool hold_event(const struct command *command, struct admin_event *out)
 {
     struct hold_change change;
@@ -177,106 +157,43 @@ static bool hold_event(const struct command *command, struct admin_event *out)
 
 /* ---- ListHolds ---- */
 
-/* A list of texts, and the array that a message needs for it. */
-struct texts {
-    struct buf list;
-    char **items;
-};
-
-static int point_at(struct texts *texts, char ***items, size_t *count)
+static int fill_hold(struct work *work, struct bytes hold_id, const struct hold *hold,
+                     Raftogram__V1__Hold *out)
 {
-    struct bytes list = buf_bytes(&texts->list);
-    texts->items = calloc(account_list_count(list) + 1, sizeof(*texts->items));
-    if (texts->items == NULL || buf_failed(&texts->list)) {
-        return ERR_NOMEM;
-    }
-    *items = texts->items;
-    for (struct bytes text; account_list_next(&list, &text);) {
-        texts->items[(*count)++] = unconst(text.data);
-    }
-    return 0;
+    SCOPED(buf) channel_ids = {};
+    const int rc = list_channels(work->dispatch->chat, hold->channels, &channel_ids);
+    out->hold_id = arena_text(&work->arena, hold_id);
+    out->name = arena_text(&work->arena, hold->name);
+    PROTO_ADD_TEXTS(&work->arena, out, user_ids, hold->user_ids);
+    PROTO_ADD_TEXTS(&work->arena, out, channel_ids, buf_bytes(&channel_ids));
+    return rc;
 }
 
-static void texts_finish(struct texts *texts)
+static int add_holds(struct work *work, struct bytes after, Raftogram__V1__ListHoldsResponse *out)
 {
-    buf_finish(&texts->list);
-    free((void *)texts->items);
-}
-
-struct row {
-    Raftogram__V1__Hold message;
-    char hold_id[ACCOUNT_ID_BYTES_MAX + 1];
-    char name[HOLD_NAME_BYTES_MAX + 1];
-    struct texts people;
-    struct texts channels;
-};
-
-/* `row` starts zeroed. Finish it also after an error. */
-static int row_fill(struct chat *chat, struct bytes hold_id, const struct hold *hold,
-                    struct row *row)
-{
-    Raftogram__V1__Hold *message = &row->message;
-    raftogram__v1__hold__init(message);
-    message->hold_id = memcpy(row->hold_id, hold_id.data, hold_id.size);
-    message->name =
-        hold->name.size > 0 ? memcpy(row->name, hold->name.data, hold->name.size) : row->name;
-    buf_append(&row->people.list, hold->user_ids.data, hold->user_ids.size);
-    int rc = list_channels(chat, hold->channels, &row->channels.list);
-    rc = rc == 0 ? point_at(&row->people, &message->user_ids, &message->n_user_ids) : rc;
-    return rc == 0 ? point_at(&row->channels, &message->channel_ids, &message->n_channel_ids) : rc;
-}
-
-static void row_finish(struct row *row)
-{
-    texts_finish(&row->people);
-    texts_finish(&row->channels);
-}
-
-struct page {
-    Raftogram__V1__ListHoldsResponse response;
-    Raftogram__V1__Hold *list[HOLDS_MAX];
-    struct row rows[HOLDS_MAX];
-    struct texts erasures;
-    size_t bytes;
-};
-
-static int add_row(struct chat *chat, struct page *page, const struct record_key *key,
-                   struct bytes value)
-{
-    struct key_parts parts;
-    struct hold hold;
-    if (!record_key_parse(&hold_record, record_key_bytes(key), &parts) ||
-        RECORD_DECODE(hold_record, value, &hold) != 0) {
-        return ERR_CORRUPT;
-    }
-    struct row *row = &page->rows[page->response.n_holds];
-    page->list[page->response.n_holds++] = &row->message;
-    page->bytes += value.size;
-    return row_fill(chat, parts.text, &hold, row);
-}
-
-static int fill_page(struct chat *chat, struct bytes after, struct page *page)
-{
-    Raftogram__V1__ListHoldsResponse *response = &page->response;
     const struct record_key prefix = RECORD_PREFIX(hold_record);
     struct record_key key = after.size > 0 ? RECORD_KEY(hold_record, after) : prefix;
-    struct buf value = {0};
-    int rc = 0;
-    raftogram__v1__list_holds_response__init(response);
-    response->holds = page->list;
-    while (rc == 0 && !response->has_more) {
-        rc = chat_next_record(chat, &prefix, &key, &value);
-        response->has_more =
-            rc == 0 && (page->bytes + value.size > PAGE_BYTES || response->n_holds == HOLDS_MAX);
-        rc = rc == 0 && !response->has_more ? add_row(chat, page, &key, buf_bytes(&value)) : rc;
+    SCOPED(buf) value = {};
+    size_t bytes = 0;
+    int rc;
+    while ((rc = chat_next_record(work->dispatch->chat, &prefix, &key, &value)) == 0) {
+        struct key_parts parts;
+        struct hold hold;
+        bytes += value.size;
+        out->has_more = bytes > PAGE_BYTES || out->n_holds == HOLDS_MAX;
+        if (out->has_more) {
+            return 0;
+        }
+        if (!record_key_parse(&hold_record, record_key_bytes(&key), &parts) ||
+            RECORD_DECODE(hold_record, buf_bytes(&value), &hold) != 0) {
+            return ERR_CORRUPT;
+        }
+        rc = fill_hold(work, parts.text, &hold, PROTO_ADD(&work->arena, out, holds));
+        if (rc != 0) {
+            return rc;
+        }
     }
-    buf_finish(&value);
-    if (rc == 0 || rc == ERR_NOT_FOUND) {
-        rc = chat_list_waiting_erasures(chat, &page->erasures.list);
-    }
-    return rc == 0 ? point_at(&page->erasures, &response->waiting_erasure_user_ids,
-                              &response->n_waiting_erasure_user_ids)
-                   : rc;
+    return rc == ERR_NOT_FOUND ? 0 : rc;
 }
 
 static bool list_prepare(struct work *work)
@@ -290,22 +207,15 @@ static bool list_prepare(struct work *work)
 static void list_read(struct work *work)
 {
     const Raftogram__V1__ListHoldsRequest *request = (const void *)work->call->request;
-    struct page *page = calloc(1, sizeof(*page));
-    if (page == NULL) {
-        work_finish_with_error(work, ERR_NOMEM);
-        return;
-    }
-    const int rc = fill_page(work->dispatch->chat, bytes_of_text(request->after_hold_id), page);
+    Raftogram__V1__ListHoldsResponse response = RAFTOGRAM__V1__LIST_HOLDS_RESPONSE__INIT;
+    SCOPED(buf) erasures = {};
+    int rc = add_holds(work, bytes_of_text(request->after_hold_id), &response);
     if (rc == 0) {
-        dispatch_finish_work(work, &page->response.base);
-    } else {
-        work_finish_with_error(work, rc);
+        rc = chat_list_waiting_erasures(work->dispatch->chat, &erasures);
     }
-    for (size_t i = 0; i < page->response.n_holds; i++) {
-        row_finish(&page->rows[i]);
-    }
-    texts_finish(&page->erasures);
-    free(page);
+    work->arena.has_failed |= buf_failed(&erasures);
+    PROTO_ADD_TEXTS(&work->arena, &response, waiting_erasure_user_ids, buf_bytes(&erasures));
+    work_respond(work, rc, &response.base);
 }
 
 /* ---- GetHold ---- */
@@ -314,20 +224,13 @@ static void respond_with_tally(struct work *work, const struct hold_tally *tally
 {
     const Raftogram__V1__GetHoldRequest *request = (const void *)work->call->request;
     Raftogram__V1__GetHoldResponse response = RAFTOGRAM__V1__GET_HOLD_RESPONSE__INIT;
-    struct row row = {0};
-    response.hold = &row.message;
     response.is_complete = tally->scope->is_complete;
     response.conversation_count = tally->conversation_count;
     response.kept_message_count = tally->message_count;
     response.kept_file_count = tally->file_count;
-    const int rc =
-        row_fill(work->dispatch->chat, bytes_of_text(request->hold_id), &tally->scope->hold, &row);
-    if (rc == 0) {
-        dispatch_finish_work(work, &response.base);
-    } else {
-        work_finish_with_error(work, rc);
-    }
-    row_finish(&row);
+    const int rc = fill_hold(work, bytes_of_text(request->hold_id), &tally->scope->hold,
+                             PROTO_SET(&work->arena, &response, hold));
+    work_respond(work, rc, &response.base);
 }
 
 static void continue_tally(struct reader_job *job, struct reader *reader)
@@ -344,11 +247,9 @@ static void continue_tally(struct reader_job *job, struct reader *reader)
     }
 }
 
-static void destroy_tally(void *kept)
+static void finish_tally(void *kept)
 {
-    struct hold_tally *tally = kept;
-    hold_scope_destroy(tally->scope);
-    free(tally);
+    hold_scope_destroy(((struct hold_tally *)kept)->scope);
 }
 
 static bool get_prepare(struct work *work)
@@ -361,12 +262,8 @@ static bool get_prepare(struct work *work)
 static void get_read(struct work *work)
 {
     const Raftogram__V1__GetHoldRequest *request = (const void *)work->call->request;
-    struct hold_tally *tally = calloc(1, sizeof(*tally));
-    if (tally == NULL) {
-        work_finish_with_error(work, ERR_NOMEM);
-        return;
-    }
-    work_keep(work, tally, destroy_tally);
+    struct hold_tally *tally = ARENA_NEW(&work->arena, struct hold_tally);
+    work_keep(work, tally, finish_tally);
     struct node_status node;
     node_get_status(work->dispatch->node, &node);
     tally->trash_ms = node.trash_ms;
@@ -375,9 +272,7 @@ static void get_read(struct work *work)
     const int rc =
         hold_scope_create(work->dispatch->chat, bytes_of_text(request->hold_id), &tally->scope);
     if (rc == ERR_NOT_FOUND) {
-        dispatch_status_set(&work->call->status, DISPATCH_NOT_FOUND, "HOLD_NOT_FOUND",
-                            "there is no such hold");
-        dispatch_finish_work(work, NULL);
+        work_refuse(work, COMMAND_HOLD_NOT_FOUND);
     } else if (rc != 0) {
         work_finish_with_error(work, rc);
     } else {
@@ -391,8 +286,8 @@ static const struct method_row methods[] = {
     METHOD(SET_HOLD, "SetHold", AUTH_USERS, METHOD_WRITES | METHOD_AUDITED | METHOD_RECENT_LOGIN,
            set_prepare, set_applied, .request_size = DISPATCH_REQUEST_LARGE, .event = hold_event),
     METHOD(RELEASE_HOLD, "ReleaseHold", AUTH_USERS,
-           METHOD_WRITES | METHOD_AUDITED | METHOD_RECENT_LOGIN, release_prepare, release_applied,
-           .event = hold_event),
+           METHOD_WRITES | METHOD_AUDITED | METHOD_RECENT_LOGIN, release_prepare,
+           work_respond_empty, .event = hold_event),
     METHOD(LIST_HOLDS, "ListHolds", AUTH_USERS, 0, list_prepare, work_finish_with_outcome,
            list_read),
     METHOD(GET_HOLD, "GetHold", AUTH_USERS, 0, get_prepare, work_finish_with_outcome, get_read,
