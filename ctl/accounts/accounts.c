@@ -72,7 +72,7 @@ void accounts_add_user(struct table *table, const Raftogram__V1__User *user)
     if (user == NULL) {
         return;
     }
-    struct buf roles = {0};
+    SCOPED(buf) roles = {};
     for (size_t i = 0; i < user->n_roles; i++) {
         buf_printf(&roles, "%s%s", i == 0 ? "" : ",", user->roles[i]);
     }
@@ -98,7 +98,6 @@ void accounts_add_user(struct table *table, const Raftogram__V1__User *user)
         table_add_text(table, user->is_provisioned ? "provider" : "-");
     }
     table_add_text(table, user->display_name);
-    buf_finish(&roles);
 }
 
 void accounts_print_user(Raftogram__V1__UserResponse *response, bool is_json)
@@ -121,11 +120,10 @@ void accounts_say(FILE *file, const char *format, ...)
     va_start(list, format);
     vsnprintf(raw, sizeof(raw), format, list);
     va_end(list);
-    struct buf line = {0};
+    SCOPED(buf) line = {};
     text_append_printable(&line, bytes_of_text(raw));
     (void)fflush(stdout);
     fprintf(file, "%s\n", buf_text(&line));
-    buf_finish(&line);
 }
 
 const char *accounts_format_time(int64_t unix_ms, char out[ACCOUNTS_TIME_BYTES])

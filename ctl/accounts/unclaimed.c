@@ -31,7 +31,7 @@ static bool is_formula(struct bytes text)
  * That also goes for what follows a semicolon, which separates the cells in many locales. */
 static void print_cell(const char *text, char end)
 {
-    struct buf printable = {0};
+    SCOPED(buf) printable = {};
     text_append_printable(&printable, bytes_of_text(text));
     const char *cell = buf_text(&printable);
     const char *quote = strpbrk(cell, ",;\"") != NULL ? "\"" : "";
@@ -43,7 +43,6 @@ static void print_cell(const char *text, char end)
         printf(*at == '"' ? "\"%c" : "%c", *at);
     }
     printf("%s%c", quote, end);
-    buf_finish(&printable);
 }
 
 /* `mail` is NULL without -mail. */
@@ -54,14 +53,13 @@ static void print_json(const Raftogram__V1__User *user, const char *mail,
                                       {"displayName", user->display_name},
                                       {"email", user->email},
                                       {"mail", mail}};
-    struct buf before = {0};
+    SCOPED(buf) before = {};
     for (size_t i = 0; i < sizeof(members) / sizeof(members[0]) && members[i][1] != NULL; i++) {
         buf_printf(&before, "\"%s\":", members[i][0]);
         json_append_string(&before, bytes_of_text(members[i][1]));
         buf_append_byte(&before, ',');
     }
     output_json(invite, buf_text(&before));
-    buf_finish(&before);
 }
 
 static bool is_mailing(const struct arguments *arguments)

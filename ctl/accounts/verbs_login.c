@@ -74,7 +74,7 @@ static void print_login(const struct stored_login *login, Raftogram__V1__User *u
                      login->path);
         return;
     }
-    struct buf before = {0};
+    SCOPED(buf) before = {};
     buf_append_text(&before, "\"file\":");
     json_append_string(&before, bytes_of_text(login->path));
     for (size_t i = 0; i < login->address_count; i++) {
@@ -85,7 +85,6 @@ static void print_login(const struct stored_login *login, Raftogram__V1__User *u
     Raftogram__V1__UserResponse response = RAFTOGRAM__V1__USER_RESPONSE__INIT;
     response.user = user;
     output_json(&response.base, buf_text(&before));
-    buf_finish(&before);
 }
 
 /* The connection's calls carry `session->token` already. */
@@ -136,13 +135,12 @@ static int store_token(struct connection *connection)
         return code;
     }
     /* A copy, since a later call may read the file again. */
-    struct buf token = {0};
+    SCOPED(buf) token = {};
     buf_append_text(&token, credentials_authorization(credentials) + strlen("Bearer "));
     Raftogram__V1__LoginResponse session = RAFTOGRAM__V1__LOGIN_RESPONSE__INIT;
     session.token = field_of_text(buf_text(&token));
     session.user = response->user;
     code = store(connection, &session, false);
-    buf_finish(&token);
     protobuf_c_message_free_unpacked(&response->base, NULL);
     return code;
 }

@@ -30,7 +30,7 @@
 static int read_private_key(const char *path, struct token_key **out)
 {
     char error[PATH_MAX + 512];
-    struct buf pem = {0};
+    SCOPED(buf) pem = {};
     const char *reason = "out of memory";
     int rc = pem_file_read_private_key(path, &pem, error, sizeof(error));
     if (rc != 0) {
@@ -41,7 +41,6 @@ static int read_private_key(const char *path, struct token_key **out)
             complain("%s: %s", path, reason);
         }
     }
-    buf_finish(&pem);
     return rc == 0 ? 0 : EXIT_REFUSED;
 }
 
@@ -118,7 +117,7 @@ static int make_token(const struct arguments *arguments, const struct token_key 
         complain("the token's values are not UTF-8");
         return EXIT_USAGE;
     }
-    struct buf token = {0};
+    SCOPED(buf) token = {};
     int rc = token_sign(key, kid, claims, &token);
     free(claims);
     if (rc == 0 && token.size > TOKEN_BYTES_MAX) {
@@ -129,7 +128,6 @@ static int make_token(const struct arguments *arguments, const struct token_key 
     } else {
         print_token(arguments, &token, kid, expiry_s);
     }
-    buf_finish(&token);
     return rc == 0 ? EXIT_DONE : EXIT_REFUSED;
 }
 
@@ -173,7 +171,7 @@ static int read_token(const struct arguments *arguments, struct token **out)
         return code;
     }
     char error[PATH_MAX + 512];
-    struct buf text = {0};
+    SCOPED(buf) text = {};
     int rc =
         strcmp(path, "-") == 0
             ? text_file_read_fd(STDIN_FILENO, "stdin", CREDENTIALS_TOKEN_FILE_BYTES_MAX, &text,
@@ -188,7 +186,6 @@ static int read_token(const struct arguments *arguments, struct token **out)
             complain("the token %s", reason);
         }
     }
-    buf_finish(&text);
     return rc == 0 ? 0 : EXIT_REFUSED;
 }
 
@@ -200,7 +197,7 @@ static int check_signature(const struct arguments *arguments, const struct token
     if (arguments->key == NULL) {
         return 0;
     }
-    struct buf pem = {0};
+    SCOPED(buf) pem = {};
     struct token_key *key = NULL;
     const char *reason = "out of memory";
     char error[PATH_MAX + 512];
@@ -217,7 +214,6 @@ static int check_signature(const struct arguments *arguments, const struct token
         *result = token_verify(token, key, &reason) == 0 ? "valid" : reason;
     }
     token_key_destroy(key);
-    buf_finish(&pem);
     return code;
 }
 

@@ -45,7 +45,7 @@ static int change_user(struct cluster *cluster, const struct arguments *argument
 /* A link has no gRPC addresses, and most users may not ask for the list of members. */
 static void suggest_login(const struct arguments *arguments, bool needs_user)
 {
-    struct buf addresses = {0};
+    SCOPED(buf) addresses = {};
     for (size_t i = 0; i < arguments->address_count; i++) {
         buf_printf(&addresses, "%s%s", i == 0 ? "" : ",", arguments->addresses[i]);
     }
@@ -53,7 +53,6 @@ static void suggest_login(const struct arguments *arguments, bool needs_user)
                  "Without a browser: raftogramctl login %s%s-addr %s [-ca FILE] -invite 'LINK'",
                  needs_user ? "USER " : "", arguments->is_forwarding ? "-forward " : "",
                  buf_text(&addresses));
-    buf_finish(&addresses);
 }
 
 /* `user_id` is NULL, or the account whose password the invite resets. */
@@ -220,14 +219,13 @@ static void print_users(struct table *table, Raftogram__V1__User **users, size_t
 /* All pages form one list. */
 static void print_page_json(const Raftogram__V1__ListUsersResponse *page, bool is_first)
 {
-    struct buf text = {0};
+    SCOPED(buf) text = {};
     buf_append_text(&text, is_first ? "{\"users\":[" : "");
     for (size_t i = 0; i < page->n_users; i++) {
         buf_append_text(&text, is_first && i == 0 ? "" : ",");
         json_encode(&page->users[i]->base, JSON_NAMES_CAMEL, &text);
     }
     output_json_text(buf_text(&text));
-    buf_finish(&text);
 }
 
 static int list(struct cluster *cluster, const struct arguments *arguments)
@@ -243,7 +241,7 @@ static int list(struct cluster *cluster, const struct arguments *arguments)
         .request = &request.base,
         .response = &raftogram__v1__list_users_response__descriptor,
     };
-    struct table table = {0};
+    SCOPED(table) table = {};
     uint64_t left = arguments->limit != 0 ? arguments->limit : UINT64_MAX;
     bool has_more = true;
     int code = guests_read_filter(arguments, &request.filter);
@@ -269,7 +267,6 @@ static int list(struct cluster *cluster, const struct arguments *arguments)
     if (arguments->is_json && code == 0) {
         printf("],\"hasMore\":%s}\n", has_more ? "true" : "false");
     }
-    table_finish(&table);
     return code;
 }
 
@@ -307,9 +304,8 @@ static int show(struct cluster *cluster, const struct arguments *arguments)
         one.user = response->users[0];
         output_json(&one.base, NULL);
     } else {
-        struct table table = {0};
+        SCOPED(table) table = {};
         print_users(&table, response->users, response->n_users);
-        table_finish(&table);
     }
     protobuf_c_message_free_unpacked(&response->base, NULL);
     return code;

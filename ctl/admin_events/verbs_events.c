@@ -85,7 +85,7 @@ static int print(struct listing *listing)
         }
         return EXIT_DONE;
     }
-    struct buf text = {0};
+    SCOPED(buf) text = {};
     buf_printf(&text, "{\"events\":[%s],\"nextPageToken\":", buf_text(&listing->elements));
     json_append_string(&text, buf_bytes(&listing->page_token));
     buf_append_text(&text, "}");
@@ -96,7 +96,6 @@ static int print(struct listing *listing)
         output_json_text(buf_text(&text));
         putchar('\n');
     }
-    buf_finish(&text);
     return has_failed ? EXIT_REFUSED : EXIT_DONE;
 }
 

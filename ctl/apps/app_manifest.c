@@ -13,7 +13,7 @@
 
 static json_t *read_file(const char *path)
 {
-    struct buf text = {0};
+    SCOPED(buf) text = {};
     struct json_error error;
     const int rc =
         strcmp(path, "-") == 0
@@ -26,7 +26,6 @@ static json_t *read_file(const char *path)
     } else if (app == NULL) {
         complain("%s is not a valid Slack app manifest: %s", path, error.text);
     }
-    buf_finish(&text);
     return app;
 }
 

@@ -91,26 +91,24 @@ static int print_rows(struct listing *listing, const Raftogram__V1__ListInboxRes
 /* All pages together are one ListInboxResponse. */
 static int print_elements(struct listing *listing, const Raftogram__V1__ListInboxResponse *page)
 {
-    struct buf text = {0};
+    SCOPED(buf) text = {};
     buf_append_text(&text, listing->pages == 0 ? "{\"items\":[" : "");
     for (size_t i = 0; i < page->n_items; i++) {
         buf_append_text(&text, listing->items + i > 0 ? "," : "");
         json_encode(&page->items[i]->base, JSON_NAMES_CAMEL, &text);
     }
     output_json_text(buf_text(&text));
-    buf_finish(&text);
     return 0;
 }
 
 static void print_end(struct listing *listing)
 {
     if (listing->is_json) {
-        struct buf text = {0};
+        SCOPED(buf) text = {};
         buf_append_text(&text, "],\"nextPageToken\":");
         json_append_string(&text, buf_bytes(&listing->page_token));
         buf_append_text(&text, "}\n");
         output_json_text(buf_text(&text));
-        buf_finish(&text);
         return;
     }
     (void)fflush(stdout);

@@ -16,7 +16,7 @@ static void print_pins(const Raftogram__V1__ListPinsResponse *response)
 {
     static const char *const headers[] = {"PINNED BY", "SEQUENCE", "TIME", "AUTHOR", "MESSAGE"};
     struct table table = {.headers = headers, .columns = 5};
-    struct buf pinner = {0};
+    SCOPED(buf) pinner = {};
     for (size_t i = 0; i < response->n_pins; i++) {
         const Raftogram__V1__Pin *pin = response->pins[i];
         if (pin->message != NULL) {
@@ -30,7 +30,6 @@ static void print_pins(const Raftogram__V1__ListPinsResponse *response)
     }
     table_print(&table);
     table_finish(&table);
-    buf_finish(&pinner);
 }
 
 static int run_list(struct cluster *cluster, const struct arguments *arguments)

@@ -30,7 +30,7 @@ static bool share_series(const Raftogram__V1__BackupsStatus *a,
 
 static void print_line(const char *node_id, const char *text, const char *detail)
 {
-    struct buf line = {0};
+    SCOPED(buf) line = {};
     if (node_id != NULL) {
         text_append_printable(&line, bytes_of_text(node_id));
         buf_append_text(&line, ": ");
@@ -38,7 +38,6 @@ static void print_line(const char *node_id, const char *text, const char *detail
     buf_append_text(&line, text);
     text_append_printable(&line, bytes_of_text(detail));
     puts(buf_text(&line));
-    buf_finish(&line);
 }
 
 static void format_age(int64_t unix_ms, char out[AGE_BYTES])

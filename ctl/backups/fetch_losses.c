@@ -46,7 +46,7 @@ static void note_loss(void *context, const struct backups_loss *loss)
 static bool hash_file(const char *path, uint8_t hash[SHA256_DIGEST_LENGTH])
 {
     char error[BACKUPS_ERROR_BYTES];
-    struct buf text = {0};
+    SCOPED(buf) text = {};
     int fd;
     if (secret_file_open(path, &fd, error, sizeof(error)) != 0) {
         return false;
@@ -54,7 +54,6 @@ static bool hash_file(const char *path, uint8_t hash[SHA256_DIGEST_LENGTH])
     const int rc = text_file_read_fd(fd, path, SETUP_FILE_BYTES_MAX, &text, error, sizeof(error));
     close(fd);
     sha256(text_trim(buf_bytes(&text)), hash);
-    buf_finish(&text);
     return rc == 0;
 }
 

@@ -133,7 +133,7 @@ static void add_duration(struct table *table, const char *name, uint64_t ms, con
 
 static void add_name(struct table *table, const Raftogram__V1__Channel *channel, bool has_kind)
 {
-    struct buf text = {0};
+    SCOPED(buf) text = {};
     /* A public channel must not pass for a private one. */
     bool is_misleading = has_kind && (strcasestr(channel->name, "(direct") != NULL ||
                                       strcasestr(channel->name, "(private") != NULL ||
@@ -153,7 +153,6 @@ static void add_name(struct table *table, const Raftogram__V1__Channel *channel,
         buf_printf(&text, "%s(archived)", text.size == 0 ? "" : " ");
     }
     table_add_text(table, buf_text(&text));
-    buf_finish(&text);
 }
 
 void channel_add_name(struct table *table, const Raftogram__V1__Channel *channel)

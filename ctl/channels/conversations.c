@@ -71,12 +71,11 @@ int conversation_read_users(char *const *lists, size_t count, struct users *out)
 
 void conversation_add_users_cell(struct table *table, char *const *ids, size_t count)
 {
-    struct buf text = {0};
+    SCOPED(buf) text = {};
     for (size_t i = 0; i < count; i++) {
         buf_printf(&text, "%s%s", i == 0 ? "" : ",", ids[i]);
     }
     table_add_text(table, count > 0 ? buf_text(&text) : "-");
-    buf_finish(&text);
 }
 
 /* ---- reading the members ---- */
@@ -198,11 +197,10 @@ int conversation_add_members(struct cluster *cluster, const struct arguments *ar
         code = find_members(cluster, request.channel_id, users.ids, users.count, was_member);
     }
     if (code == 0) {
-        struct buf outcome = {0};
+        SCOPED(buf) outcome = {};
         describe_addition(&users, was_member, &outcome);
         code = conversation_change(cluster, arguments, CALL_ONCE, SERVICE "AddChannelMembers",
                                    request.channel_id, &request.base, buf_text(&outcome));
-        buf_finish(&outcome);
     }
     buf_finish(&users.text);
     return code;
@@ -279,14 +277,13 @@ static void print_members(const Raftogram__V1__ListChannelMembersResponse *page,
                           bool is_first, struct table *table)
 {
     if (is_json) {
-        struct buf text = {0};
+        SCOPED(buf) text = {};
         buf_append_text(&text, is_first ? "{\"members\":[" : "");
         for (size_t i = 0; i < page->n_members; i++) {
             buf_append_text(&text, is_first && i == 0 ? "" : ",");
             json_encode(&page->members[i]->base, JSON_NAMES_CAMEL, &text);
         }
         output_json_text(buf_text(&text));
-        buf_finish(&text);
         return;
     }
     for (size_t i = 0; i < page->n_members; i++) {

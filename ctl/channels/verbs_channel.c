@@ -56,7 +56,7 @@ static void print_channels(struct table *table, Raftogram__V1__ListChannelsRespo
 /* Prints the elements of one page. All pages together are one JSON object. */
 static void print_channels_json(const Raftogram__V1__ListChannelsResponse *page, bool is_first)
 {
-    struct buf text = {0};
+    SCOPED(buf) text = {};
     for (size_t i = 0; i < page->n_channels; i++) {
         if (!is_first || i > 0) {
             buf_append_byte(&text, ',');
@@ -64,7 +64,6 @@ static void print_channels_json(const Raftogram__V1__ListChannelsResponse *page,
         json_encode(&page->channels[i]->base, JSON_NAMES_CAMEL, &text);
     }
     output_json_text(buf_text(&text));
-    buf_finish(&text);
 }
 
 static int list_page(struct cluster *cluster, const Raftogram__V1__ListChannelsRequest *request,

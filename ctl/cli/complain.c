@@ -9,8 +9,8 @@
 
 void complain(const char *format, ...)
 {
-    struct buf text = {0};
-    struct buf line = {0};
+    SCOPED(buf) text = {};
+    SCOPED(buf) line = {};
     char raw[2048];
     va_list list;
     va_start(list, format);
@@ -21,6 +21,4 @@ void complain(const char *format, ...)
     buf_printf(&line, "raftogramctl: %s\n", buf_text(&text));
     progress_clear();
     fputs(buf_text(&line), stderr);
-    buf_finish(&text);
-    buf_finish(&line);
 }

@@ -120,7 +120,7 @@ void output_json_text(const char *text)
 
 void output_json(const ProtobufCMessage *message, const char *before)
 {
-    struct buf text = {0};
+    SCOPED(buf) text = {};
     json_encode(message, JSON_NAMES_CAMEL, &text);
     if (buf_failed(&text)) {
         complain("out of memory for the answer");
@@ -134,7 +134,6 @@ void output_json(const ProtobufCMessage *message, const char *before)
         output_json_text(buf_text(&text) + 1);
         putchar('\n');
     }
-    buf_finish(&text);
 }
 
 void output_format_time(uint64_t unix_ms, char *out, size_t size)

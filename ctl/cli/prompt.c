@@ -71,7 +71,7 @@ bool prompt_is_attended(const struct arguments *arguments)
 
 int prompt_confirm(const char *refusal)
 {
-    struct buf reply = {0};
+    SCOPED(buf) reply = {};
     /* After stop_catch(), a signal would only be recorded, and the read would go on. */
     const struct sigaction ending = {.sa_handler = SIG_DFL};
     struct sigaction on_interrupt, on_terminate;
@@ -85,7 +85,6 @@ int prompt_confirm(const char *refusal)
         complain("%s", refusal);
         code = EXIT_REFUSED;
     }
-    buf_finish(&reply);
     return code;
 }
 
@@ -128,13 +127,12 @@ static int ask(struct password *password)
     if (code != 0 || !password->is_new) {
         return code;
     }
-    struct buf again = {0};
+    SCOPED(buf) again = {};
     code = prompt_line("Repeat it", &again);
     if (code == 0 && !bytes_equal(buf_bytes(&again), buf_bytes(&password->text))) {
         complain("the two passwords differ; nothing was changed");
         code = EXIT_USAGE;
     }
-    buf_finish(&again);
     return code;
 }
 
@@ -222,12 +220,11 @@ int prompt_passwords(const char *path, struct password *passwords, size_t count)
     if (is_stdin && prompt_has_terminal()) {
         return ask_without_echo(passwords, count);
     }
-    struct buf text = {0};
+    SCOPED(buf) text = {};
     int code = prompt_read_secret(is_stdin ? "the password" : "-password-file",
                                   is_stdin ? "-" : path, &text);
     if (code == 0) {
         code = split_lines(is_stdin ? "stdin" : path, buf_text(&text), passwords, count);
     }
-    buf_finish(&text);
     return code;
 }

@@ -6,6 +6,7 @@
 #include "base/cluster.h"
 #include "base/errors.h"
 #include "base/list.h"
+#include "base/memory.h"
 #include "cli/complain.h"
 #include "client/credentials.h"
 #include "google/rpc/error_details.pb-c.h"
@@ -110,10 +111,7 @@ static int add_endpoint(struct cluster *cluster, const char *address)
 int cluster_create(char *const *addresses, size_t count, uint64_t timeout_ms,
                    struct credentials *credentials, struct cluster **out)
 {
-    struct cluster *cluster = calloc(1, sizeof(*cluster));
-    if (cluster == NULL) {
-        return ERR_NOMEM;
-    }
+    struct cluster *cluster = NEW(struct cluster);
     cluster->timeout_ms = timeout_ms;
     cluster->look_up_until_ns = now_ns() + timeout_ms * NS_PER_MS;
     cluster->credentials = credentials;
@@ -1096,7 +1094,7 @@ ProtobufCMessage *cluster_call_at(struct cluster *cluster, size_t index,
                                   const struct cluster_call *call, uint64_t timeout_ms,
                                   struct answer *answer)
 {
-    struct buf request = {0};
+    SCOPED(buf) request = {};
     if (!pack(call->request, &request)) {
         *answer =
             (struct answer){.code = GRPC_STATUS_RESOURCE_EXHAUSTED, .message = "out of memory"};
@@ -1106,7 +1104,6 @@ ProtobufCMessage *cluster_call_at(struct cluster *cluster, size_t index,
     cluster->current = index;
     ProtobufCMessage *response =
         attempt(cluster, call, buf_bytes(&request), now_ns() + timeout_ms * NS_PER_MS, answer);
-    buf_finish(&request);
     return response;
 }
 
@@ -1457,7 +1454,7 @@ static int call_until_done(struct cluster *cluster, const struct cluster_call *c
 
 int cluster_call(struct cluster *cluster, const struct cluster_call *call, ProtobufCMessage **out)
 {
-    struct buf request = {0};
+    SCOPED(buf) request = {};
     if (!pack(call->request, &request)) {
         complain("out of memory for the request");
         return EXIT_REFUSED;
@@ -1467,7 +1464,6 @@ int cluster_call(struct cluster *cluster, const struct cluster_call *call, Proto
     if (code == 0) {
         *out = response;
     }
-    buf_finish(&request);
     return code;
 }
 
@@ -1476,10 +1472,7 @@ int cluster_start(struct cluster *cluster, const struct cluster_call *call, stru
 {
     CHECK(call->kind != CALL_ONCE);
     CHECK(call->judge == NULL);
-    struct cluster_pending *pending = malloc(sizeof(*pending));
-    if (pending == NULL) {
-        return ERR_NOMEM;
-    }
+    struct cluster_pending *pending = NEW(struct cluster_pending);
     *pending = (struct cluster_pending){.cluster = cluster,
                                         .call = call,
                                         .request = request,

@@ -71,8 +71,8 @@ static bool describe_bad_token(const char *path, struct bytes token, char *error
 
 static int read_token(const char *path, struct buf *authorization, char *error)
 {
-    struct buf saved = {0};
-    struct buf text = {0};
+    SCOPED(buf) saved = {};
+    SCOPED(buf) text = {};
     int rc = secret_file_read(path, CREDENTIALS_TOKEN_FILE_BYTES_MAX, &saved, error, ERROR_BYTES);
     if (rc == 0) {
         rc = text_file_decode(path, buf_bytes(&saved), &text, error, ERROR_BYTES);
@@ -85,8 +85,6 @@ static int read_token(const char *path, struct buf *authorization, char *error)
         buf_append_text(authorization, "Bearer ");
         buf_append(authorization, token.data, token.size);
     }
-    buf_finish(&saved);
-    buf_finish(&text);
     return rc;
 }
 

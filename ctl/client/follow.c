@@ -94,7 +94,7 @@ static void on_closed(void *context, const struct rpc_result *result)
 
 static bool open_stream(struct follower *follower)
 {
-    struct buf packed = {0};
+    SCOPED(buf) packed = {};
     follower->stream->pack_request(follower->stream->context, &packed);
     struct rpc_channel *channel =
         cluster_channel(follower->cluster, follower->index, &follower->end);
@@ -113,7 +113,6 @@ static bool open_stream(struct follower *follower)
         (void)rpc_stream_send(follower->call, buf_bytes(&packed), false);
         rpc_stream_close_send(follower->call);
     }
-    buf_finish(&packed);
     return is_open;
 }
 

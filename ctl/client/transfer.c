@@ -85,7 +85,7 @@ static bool await_event(struct attempt *attempt)
 static bool send_next(struct attempt *attempt, bool is_first)
 {
     const struct transfer *transfer = attempt->transfer;
-    struct buf request = {0};
+    SCOPED(buf) request = {};
     bool is_last = false;
     attempt->code = transfer->pack(transfer->context, is_first, &request, &is_last);
     if (attempt->code == 0 && buf_failed(&request)) {
@@ -100,7 +100,6 @@ static bool send_next(struct attempt *attempt, bool is_first)
             rpc_stream_close_send(attempt->call);
         }
     }
-    buf_finish(&request);
     return is_last;
 }
 

@@ -227,24 +227,22 @@ static int write_table(struct completion *completion)
             complain("the file %s is missing from S3, or damaged", id);
         }
     }
-    struct buf table = {0};
+    SCOPED(buf) table = {};
     backup_append_objects(objects, count, completion->store_bytes, &table);
     const int code = append(completion, &table);
-    buf_finish(&table);
     free(objects);
     return code;
 }
 
 static int write_end(struct completion *completion)
 {
-    struct buf end = {0};
+    SCOPED(buf) end = {};
     int code = measure(completion, completion->end);
     if (code == 0) {
         completion->info.format = BACKUP_FORMAT_WITH_OBJECTS;
         backup_append_end(&completion->info, &completion->manifest, &end);
         code = append(completion, &end);
     }
-    buf_finish(&end);
     return code;
 }
 

@@ -255,7 +255,7 @@ static int export_message(void *context, const struct store_channel *channel,
 
 static int export_value(void *context, struct bytes key, struct bytes value)
 {
-    struct buf text = {0};
+    SCOPED(buf) text = {};
     buf_append_text(&text, "{\"type\":\"key\",\"key\":");
     json_append_string(&text, key);
     buf_append_text(&text, ",\"value\":");
@@ -266,7 +266,6 @@ static int export_value(void *context, struct bytes key, struct bytes value)
         output_json_text(buf_text(&text));
         rc = end_if_output_is_gone();
     }
-    buf_finish(&text);
     return rc;
 }
 

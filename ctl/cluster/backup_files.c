@@ -191,7 +191,7 @@ static int export_object(const uint8_t *id, struct bytes tag, const struct backu
     const struct file_object object = file_object_of(id, tag);
     char key[FILE_OBJECT_KEY_BYTES + 1];
     char path[sizeof(bucket->name) + sizeof(key)];
-    struct buf text = {0};
+    SCOPED(buf) text = {};
     file_object_write_key(&object, key);
     (void)snprintf(path, sizeof(path), "%s%s", bucket->message.bucket, key);
     buf_printf(&text, "{\"type\":\"object\",\"fileId\":\"%.*s\",\"path\":", FILE_ID_HEX_BYTES, key);
@@ -201,7 +201,6 @@ static int export_object(const uint8_t *id, struct bytes tag, const struct backu
     if (rc == 0) {
         output_json_text(buf_text(&text));
     }
-    buf_finish(&text);
     return rc;
 }
 

@@ -44,7 +44,7 @@ static int export_hook(struct store *store, struct store_read *read, const uint8
         return rc;
     }
     char hex[2 * HOOK_ID_BYTES + 1];
-    struct buf row = {0};
+    SCOPED(buf) row = {};
     hex_write(id, HOOK_ID_BYTES, hex);
     buf_printf(&row, "{\"type\":\"hook\",\"hookId\":\"%s\"", hex);
     append_member(&row, "channelId", conversation_plain_id(hook.channel_id));
@@ -61,7 +61,6 @@ static int export_hook(struct store *store, struct store_read *read, const uint8
     if (rc == 0) {
         output_json_text(buf_text(&row));
     }
-    buf_finish(&row);
     return rc;
 }
 

@@ -203,11 +203,9 @@ static json_t *show_bytes(const struct member *member)
         (void)hex_write(member->bytes.data, member->bytes.size, hex);
         return json_string(hex);
     }
-    struct buf text = {0};
+    SCOPED(buf) text = {};
     base64_append(&text, member->bytes, BASE64_PADDED);
-    json_t *value = buf_failed(&text) ? NULL : show_text(buf_bytes(&text));
-    buf_finish(&text);
-    return value;
+    return buf_failed(&text) ? NULL : show_text(buf_bytes(&text));
 }
 
 static json_t *show_id(json_t *found)
@@ -389,7 +387,7 @@ static int print_record(const struct record *record, struct backup_names *names)
     if (is_of_deleted_channel(record, names)) {
         return 0;
     }
-    struct buf text = {0};
+    SCOPED(buf) text = {};
     json_t *line = describe(record, names);
     json_append_value(&text, line);
     json_decref(line);
@@ -399,7 +397,6 @@ static int print_record(const struct record *record, struct backup_names *names)
         output_json_text(buf_text(&text));
         rc = ferror(stdout) != 0 ? ERR_CLOSED : 0;
     }
-    buf_finish(&text);
     return rc;
 }
 

@@ -426,7 +426,7 @@ int backup_save_to(struct cluster *cluster, const struct arguments *arguments, c
 static void print_json(const Raftogram__V1__BackupHeader *header, uint64_t included_count,
                        const char *path, const char *members, FILE *file)
 {
-    struct buf text = {0};
+    SCOPED(buf) text = {};
     buf_append_text(&text, "{");
     if (path != NULL) {
         buf_append_text(&text, "\"file\":");
@@ -436,12 +436,10 @@ static void print_json(const Raftogram__V1__BackupHeader *header, uint64_t inclu
     if (header->bucket_files != NULL) {
         buf_printf(&text, "\"includedBucketFileCount\":\"%" PRIu64 "\",", included_count);
     }
-    struct buf fields = {0};
+    SCOPED(buf) fields = {};
     json_encode(&header->base, JSON_NAMES_CAMEL, &fields);
     buf_append_text(&text, buf_text(&fields) + 1);
     fprintf(file, "%s\n", buf_text(&text));
-    buf_finish(&fields);
-    buf_finish(&text);
 }
 
 static void print_bucket(const Raftogram__V1__BucketFiles *files, uint64_t included_count,
@@ -454,12 +452,11 @@ static void print_bucket(const Raftogram__V1__BucketFiles *files, uint64_t inclu
         return;
     }
     char size[PROGRESS_SIZE_BYTES];
-    struct buf bucket = {0};
+    SCOPED(buf) bucket = {};
     text_append_printable(&bucket, bytes_of_text(files->bucket));
     progress_size(files->bytes, size);
     fprintf(file, "files in S3 %" PRIu64 " (%s), descriptions only: back up %s separately\n",
             files->file_count, size, buf_text(&bucket));
-    buf_finish(&bucket);
 }
 
 void backup_print(const Raftogram__V1__BackupHeader *header, uint64_t included_count,
@@ -474,10 +471,9 @@ void backup_print(const Raftogram__V1__BackupHeader *header, uint64_t included_c
     output_format_time(header->taken_unix_ms, taken, sizeof(taken));
     progress_size(header->size_bytes, size);
     if (path != NULL) {
-        struct buf shown = {0};
+        SCOPED(buf) shown = {};
         text_append_printable(&shown, bytes_of_text(path));
         fprintf(file, "file        %s\n", buf_text(&shown));
-        buf_finish(&shown);
     }
     fprintf(file,
             "taken       %s\n"

@@ -8,7 +8,7 @@ int backup_walk(struct store *store, struct store_read *read, struct record_key 
                 backup_visit_fn visit, void *context)
 {
     struct record_key after = prefix;
-    struct buf copy = {0};
+    SCOPED(buf) copy = {};
     int rc = 0;
     while (rc == 0) {
         struct bytes key, value;
@@ -25,6 +25,5 @@ int backup_walk(struct store *store, struct store_read *read, struct record_key 
             rc = visit(context, record_key_bytes(&after), buf_bytes(&copy));
         }
     }
-    buf_finish(&copy);
     return rc == ERR_NOT_FOUND ? 0 : rc;
 }

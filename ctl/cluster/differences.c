@@ -23,9 +23,9 @@ static void append_groups(const Raftogram__V1__ConfigDifference *difference, str
 /* Prints all keys with the groups of the one at `first`, unless an earlier key has these groups. */
 static void print_line(const Raftogram__V1__StatusResponse *status, size_t first)
 {
-    struct buf groups = {0};
-    struct buf other = {0};
-    struct buf keys = {0};
+    SCOPED(buf) groups = {};
+    SCOPED(buf) other = {};
+    SCOPED(buf) keys = {};
     bool is_printed = false;
     append_groups(status->config_differences[first], &groups);
     for (size_t i = 0; i < status->n_config_differences && !is_printed; i++) {
@@ -40,9 +40,6 @@ static void print_line(const Raftogram__V1__StatusResponse *status, size_t first
     if (!is_printed) {
         printf("SETTINGS DIFFER between %s: %s\n", buf_text(&groups), buf_text(&keys));
     }
-    buf_finish(&groups);
-    buf_finish(&other);
-    buf_finish(&keys);
 }
 
 void differences_print(const Raftogram__V1__StatusResponse *status)

@@ -147,7 +147,7 @@ static bool is_isolated(const Raftogram__V1__StatusResponse *status)
 static void print_certificate(const Raftogram__V1__StatusResponse *status)
 {
     const Raftogram__V1__AcmeStatus *acme = status->acme;
-    struct buf line = {0};
+    SCOPED(buf) line = {};
     char time[64];
     text_append_printable(&line, bytes_of_text(status->node_id));
     if (acme->expires_unix_ms > 0) {
@@ -163,13 +163,12 @@ static void print_certificate(const Raftogram__V1__StatusResponse *status)
         text_append_printable(&line, bytes_of_text(acme->error));
     }
     puts(buf_text(&line));
-    buf_finish(&line);
 }
 
 /* The table shows a replica that is down like a voter that is, though it endangers nothing. */
 static void print_missing_replicas(const struct node *nodes, size_t count)
 {
-    struct buf line = {0};
+    SCOPED(buf) line = {};
     for (size_t i = 0; i < count; i++) {
         if (nodes[i].is_replica && !is_reached(&nodes[i])) {
             buf_append_text(&line, line.size == 0 ? "" : ", ");
@@ -180,7 +179,6 @@ static void print_missing_replicas(const struct node *nodes, size_t count)
         printf("unreachable read replicas, which do not count toward the quorum: %s\n",
                buf_text(&line));
     }
-    buf_finish(&line);
 }
 
 /* Each node checks the bucket by itself. */
@@ -202,12 +200,11 @@ static void print_missing_objects(const struct node *nodes, size_t count)
 
 static void print_isolation(const Raftogram__V1__StatusResponse *status)
 {
-    struct buf id = {0};
+    SCOPED(buf) id = {};
     text_append_printable(&id, bytes_of_text(status->node_id));
     printf("%s: ISOLATED: it runs with -isolated, so without peers, mail, push, outgoing hooks and "
            "backups\n",
            buf_text(&id));
-    buf_finish(&id);
 }
 
 static void print_backups(const struct node *nodes, size_t count)
@@ -294,7 +291,7 @@ static void append_node(struct buf *out, const struct node *node)
 {
     const Raftogram__V1__StatusResponse *status =
         node->answer == NULL ? NULL : node->answer->status;
-    struct buf own = {0};
+    SCOPED(buf) own = {};
     buf_append_byte(out, '{');
     append_member(out, "grpcAddr", node->address);
     buf_printf(out, ",\"isReachable\":%s,", status != NULL ? "true" : "false");
@@ -311,13 +308,12 @@ static void append_node(struct buf *out, const struct node *node)
         append_member(out, "error", node->answer == NULL ? "" : node->answer->answer.message);
         buf_append_byte(out, '}');
     }
-    buf_finish(&own);
 }
 
 static void print_status_json(const struct node *nodes, size_t count,
                               const Raftogram__V1__StatusResponse *best, const char *leader_id)
 {
-    struct buf text = {0};
+    SCOPED(buf) text = {};
     buf_append_byte(&text, '{');
     append_member(&text, "clusterId", best->cluster_id);
     buf_append_byte(&text, ',');
@@ -334,7 +330,6 @@ static void print_status_json(const struct node *nodes, size_t count,
     differences_append_json(best, &text);
     buf_append_text(&text, "}\n");
     output_json_text(buf_text(&text));
-    buf_finish(&text);
 }
 
 /* ---- status ---- */

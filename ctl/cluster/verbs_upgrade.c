@@ -54,10 +54,9 @@ static void add_node(struct table *table, const struct upgrade_node *node)
 /* Prints a sentence with a text from a node in its middle. */
 static void print_sentence(FILE *file, const char *before, const char *text, const char *after)
 {
-    struct buf printable = {0};
+    SCOPED(buf) printable = {};
     text_append_printable(&printable, bytes_of_text(text));
     fprintf(file, "%s%s%s\n", before, buf_text(&printable), after);
-    buf_finish(&printable);
 }
 
 static void print_table(const struct upgrade_view *view)
@@ -116,7 +115,7 @@ static void append_node(struct buf *out, const struct upgrade_node *node)
 
 static void print_json(const struct upgrade_view *view)
 {
-    struct buf text = {0};
+    SCOPED(buf) text = {};
     buf_append_byte(&text, '{');
     append_rollback(&text, view->strictest);
     buf_append_text(&text, "\"nodes\":[");
@@ -126,7 +125,6 @@ static void print_json(const struct upgrade_view *view)
     }
     buf_append_text(&text, "]}\n");
     output_json_text(buf_text(&text));
-    buf_finish(&text);
 }
 
 /* Returns the exit code. */

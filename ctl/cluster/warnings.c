@@ -8,12 +8,11 @@
 
 static void print_line(const char *node_id, const char *label, const char *text)
 {
-    struct buf line = {0};
+    SCOPED(buf) line = {};
     text_append_printable(&line, bytes_of_text(node_id));
     buf_printf(&line, ": %s", label);
     text_append_printable(&line, bytes_of_text(text));
     puts(buf_text(&line));
-    buf_finish(&line);
 }
 
 bool warnings_is_refusal(const struct node_answer *answer)

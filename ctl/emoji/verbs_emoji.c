@@ -48,7 +48,7 @@ static int run_add(struct cluster *cluster, const struct arguments *arguments)
     if (code != 0) {
         return code;
     }
-    struct buf image = {0};
+    SCOPED(buf) image = {};
     const int error = emoji_read_file(path, &image);
     const char *problem =
         error != 0 ? strerror(error) : emoji_find_image_problem(buf_bytes(&image));
@@ -58,7 +58,6 @@ static int run_add(struct cluster *cluster, const struct arguments *arguments)
     } else {
         code = set(cluster, arguments, (struct emoji_item){.image = buf_bytes(&image)});
     }
-    buf_finish(&image);
     return code;
 }
 
@@ -99,7 +98,7 @@ static int run_list(struct cluster *cluster, const struct arguments *arguments)
 {
     static const char *const headers[] = {"NAME", "ALIAS OF", "CREATOR"};
     struct table table = {.headers = headers, .columns = 3};
-    struct buf json = {0};
+    SCOPED(buf) json = {};
     char after[NAME_BYTES] = "";
     Raftogram__V1__ListEmojiRequest request = RAFTOGRAM__V1__LIST_EMOJI_REQUEST__INIT;
     request.after_name = after;
@@ -131,7 +130,6 @@ static int run_list(struct cluster *cluster, const struct arguments *arguments)
         table_print(&table);
     }
     table_finish(&table);
-    buf_finish(&json);
     return code;
 }
 

@@ -168,9 +168,9 @@ static void name_listing(struct html *html, struct listing *listing)
 {
     const struct export_conversation *conversation = listing->conversation;
     struct export_source *source = html->source;
-    struct buf title = {0};
-    struct buf wanted = {0};
-    struct buf folder = {0};
+    SCOPED(buf) title = {};
+    SCOPED(buf) wanted = {};
+    SCOPED(buf) folder = {};
     if (conversation->kind == EXPORT_DIRECT) {
         for (size_t i = 0; i < source->member_count; i++) {
             buf_printf(&title, "%s%s", i > 0 ? ", " : "", source->members[i].person->name);
@@ -188,9 +188,6 @@ static void name_listing(struct html *html, struct listing *listing)
     (void)export_source_has_memory(source, !buf_failed(&title) && !buf_failed(&folder));
     listing->title = export_copy_text(source, buf_bytes(&title));
     listing->folder = export_copy_text(source, buf_bytes(&folder));
-    buf_finish(&title);
-    buf_finish(&wanted);
-    buf_finish(&folder);
 }
 
 static void write_conversation(struct html *html, struct listing *listing)

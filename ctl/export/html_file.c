@@ -92,7 +92,7 @@ static void add_present(struct html_page *page, const struct message_file *file,
         (void)html_page_check(page, false);
         return;
     }
-    struct buf name = {0};
+    SCOPED(buf) name = {};
     copy(page, file, folder, &name);
     (void)close(folder);
     char whole_path[PATH_MAX];
@@ -108,7 +108,6 @@ static void add_present(struct html_page *page, const struct message_file *file,
     }
     html_page_name(page, label);
     buf_append_text(&page->text, "</a>");
-    buf_finish(&name);
 }
 
 void html_file_add(struct html_page *page, const struct message_file *file)

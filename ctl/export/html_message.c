@@ -143,7 +143,7 @@ static void append_version(const struct writer *writer, const struct timeline_en
 
 static void append_streamed(const struct writer *writer, const struct timeline_entry *entry)
 {
-    struct buf texts = {0};
+    SCOPED(buf) texts = {};
     timeline_list_streamed(writer->timeline, entry, &texts);
     struct bytes rest = buf_bytes(&texts);
     for (struct bytes text; account_list_next(&rest, &text);) {
@@ -153,7 +153,6 @@ static void append_streamed(const struct writer *writer, const struct timeline_e
         buf_append_text(writer->out, "</p></div>");
         html_page_drain(writer->page);
     }
-    buf_finish(&texts);
 }
 
 /* Appends the current text, and then the others from the oldest on. A stand-in has no `row`. */

@@ -60,8 +60,8 @@ static bool is_device(const char *name)
 
 void export_name_append(struct bytes wanted, struct buf *out)
 {
-    struct buf allowed = {0};
-    struct buf name = {0};
+    SCOPED(buf) allowed = {};
+    SCOPED(buf) name = {};
     append_allowed(wanted.size > 0 ? wanted : bytes_of_text("_"), &allowed);
     const char *text = buf_text(&allowed);
     const char *dot = strrchr(text, '.');
@@ -77,8 +77,6 @@ void export_name_append(struct bytes wanted, struct buf *out)
     buf_append_text(out, is_device(buf_text(&name)) ? "_" : "");
     buf_append(out, name.data, name.size);
     out->failed |= buf_failed(&allowed) || buf_failed(&name);
-    buf_finish(&allowed);
-    buf_finish(&name);
 }
 
 void export_name_claim(json_t *taken, struct bytes wanted, const char *key, struct buf *out)

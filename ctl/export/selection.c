@@ -241,7 +241,7 @@ void export_select(struct export_source *source)
     }
     selector->source = source;
     read_flags(selector);
-    struct buf last = {0};
+    SCOPED(buf) last = {};
     struct progress progress;
     struct store_channel channel;
     progress_begin_count(&progress, "selecting", source->backup.info.channel_count);
@@ -258,7 +258,6 @@ void export_select(struct export_source *source)
         export_source_fail(source, "%s has no account, and none of these conversations is theirs",
                            selector->unknown_ids[0]);
     }
-    buf_finish(&last);
     buf_finish(&selector->named_lives);
     hold_scope_destroy(selector->hold);
     free(selector);

@@ -57,20 +57,19 @@ static void name_direct(struct export_source *source, const struct export_conver
         buf_printf(out, "%c%s", slack_export_id_letter(direct), direct->key);
         return;
     }
-    struct buf wanted = {0};
+    SCOPED(buf) wanted = {};
     for (size_t i = 0; i < source->member_count; i++) {
         buf_printf(&wanted, "%s%s", i == 0 ? "mpdm-" : "--", source->members[i].person->id);
     }
     buf_append_text(&wanted, "-1");
     export_name_claim(taken, buf_bytes(&wanted), direct->key, out);
-    buf_finish(&wanted);
 }
 
 static void name_conversations(struct slack_export *slack)
 {
     struct export_source *source = slack->source;
     json_t *taken = json_object();
-    struct buf name = {0};
+    SCOPED(buf) name = {};
     reserve_names(source, taken, &name);
     for (size_t i = 0;
          export_source_has_memory(source, !buf_failed(&name)) && i < source->conversation_count;
@@ -86,7 +85,6 @@ static void name_conversations(struct slack_export *slack)
         name.failed |= json_array_append_new(slack->names, json_string(buf_text(&name))) != 0;
     }
     json_decref(taken);
-    buf_finish(&name);
 }
 
 /* ---- messages ---- */

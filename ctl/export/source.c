@@ -76,11 +76,10 @@ void export_source_omit(struct export_source *source, enum export_omission kind,
 
 char *export_copy_text(struct export_source *source, struct bytes text)
 {
-    struct buf repaired = {0};
+    SCOPED(buf) repaired = {};
     utf8_append_repaired(&repaired, text);
     char *copy = strdup(buf_text(&repaired));
     (void)export_source_has_memory(source, copy != NULL && !buf_failed(&repaired));
-    buf_finish(&repaired);
     return copy;
 }
 

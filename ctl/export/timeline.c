@@ -456,7 +456,7 @@ void timeline_list_streamed(const struct timeline *timeline, const struct timeli
     }
     struct export_source *source = timeline->source;
     const struct timeline_entry *end = timeline_next_child(timeline, message, NULL, MESSAGE_EDIT);
-    struct buf texts = {0};
+    SCOPED(buf) texts = {};
     (void)export_source_ok(source,
                            chat_list_streamed_texts(source->chat, timeline->conversation->life,
                                                     timeline_sequence(timeline, message), &texts));
@@ -468,5 +468,4 @@ void timeline_list_streamed(const struct timeline *timeline, const struct timeli
         }
     }
     (void)export_source_has_memory(source, !buf_failed(out));
-    buf_finish(&texts);
 }

@@ -99,7 +99,7 @@ static void print_counts(const struct export_source *source, const char *path, b
 {
     struct export_count rows[EXPORT_COUNTS];
     export_list_counts(source, rows);
-    struct buf text = {0};
+    SCOPED(buf) text = {};
     buf_append_text(&text, is_json ? "{\"path\":" : "exported to        ");
     if (is_json) {
         json_append_string(&text, bytes_of_text(path));
@@ -115,7 +115,6 @@ static void print_counts(const struct export_source *source, const char *path, b
     }
     buf_append_text(&text, is_json ? "}\n" : "\n");
     output_json_text(buf_text(&text));
-    buf_finish(&text);
 }
 
 static int report(const struct export_source *source, const struct arguments *arguments,

@@ -123,14 +123,13 @@ static int fetch(struct cluster *cluster, const struct arguments *arguments,
 /* `path` is NULL if the file was not saved. */
 static void print_json(const Raftogram__V1__File *file, const char *path)
 {
-    struct buf before = {0};
+    SCOPED(buf) before = {};
     if (path != NULL) {
         buf_append_text(&before, "\"path\":");
         json_append_string(&before, bytes_of_text(path));
         buf_append_byte(&before, ',');
     }
     output_json(&file->base, buf_text(&before));
-    buf_finish(&before);
 }
 
 static void print_table(const Raftogram__V1__File *file, const char *path)

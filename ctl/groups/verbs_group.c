@@ -78,7 +78,7 @@ static void append_group_json(void *json, const Raftogram__V1__Group *group)
 static int run_list(struct cluster *cluster, const struct arguments *arguments)
 {
     struct table table = group_table();
-    struct buf json = {0};
+    SCOPED(buf) json = {};
     const int code = arguments->is_json ? visit_groups(cluster, &json, append_group_json)
                                         : visit_groups(cluster, &table, add_group);
     if (code == 0 && arguments->is_json) {
@@ -89,7 +89,6 @@ static int run_list(struct cluster *cluster, const struct arguments *arguments)
         table_print(&table);
     }
     table_finish(&table);
-    buf_finish(&json);
     return code;
 }
 
@@ -136,12 +135,11 @@ static void copy_if_wanted(void *context, const Raftogram__V1__Group *group)
     if (search->is_found || strcmp(group->group_id, search->id) != 0) {
         return;
     }
-    struct buf packed = {0};
+    SCOPED(buf) packed = {};
     json_pack_protobuf(&group->base, &packed);
     search->is_found = true;
     search->copy =
         buf_failed(&packed) ? NULL : raftogram__v1__group__unpack(NULL, packed.size, packed.data);
-    buf_finish(&packed);
 }
 
 /* Returns 0 or an exit code. `*out` is the caller's in both cases; NULL: there is no such group. */

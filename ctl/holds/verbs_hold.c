@@ -82,7 +82,7 @@ static int run_list(struct cluster *cluster, const struct arguments *arguments)
 {
     Raftogram__V1__ListHoldsResponse *page = NULL;
     struct table table = hold_table();
-    struct buf json = {0};
+    SCOPED(buf) json = {};
     int code = 0;
     while (code == 0 && has_next_page(page)) {
         code = turn_page(cluster, &page);
@@ -110,7 +110,6 @@ static int run_list(struct cluster *cluster, const struct arguments *arguments)
     }
     raftogram__v1__list_holds_response__free_unpacked(page, NULL);
     table_finish(&table);
-    buf_finish(&json);
     return code;
 }
 

@@ -86,7 +86,7 @@ static int add_incoming(struct cluster *cluster, const struct arguments *argumen
     if (arguments->is_json) {
         output_json(&response->base, NULL);
     } else {
-        struct buf url = {0};
+        SCOPED(buf) url = {};
         if (response->url[0] == '\0') {
             append_origin(cluster, arguments, &url);
         }
@@ -101,7 +101,6 @@ static int add_incoming(struct cluster *cluster, const struct arguments *argumen
             accounts_say(stderr, "Replace " UNKNOWN_ADDRESS " with the address of the web UI: "
                                  "the cluster has no http.public_url.");
         }
-        buf_finish(&url);
     }
     raftogram__v1__create_incoming_hook_response__free_unpacked(response, NULL);
     return EXIT_DONE;
@@ -145,12 +144,11 @@ static int run_add(struct cluster *cluster, const struct arguments *arguments)
         }
         return add_incoming(cluster, arguments);
     }
-    struct buf url = {0};
+    SCOPED(buf) url = {};
     int code = read_secret_operand(cluster, arguments->operands[3], &url);
     if (code == 0) {
         code = add_outgoing(cluster, arguments, buf_text(&url));
     }
-    buf_finish(&url);
     return code;
 }
 
@@ -459,12 +457,11 @@ static int run_test(struct cluster *cluster, const struct arguments *arguments)
     if (arguments->channel != NULL) {
         return test_outgoing(cluster, arguments);
     }
-    struct buf url = {0};
+    SCOPED(buf) url = {};
     int code = read_secret_operand(cluster, arguments->operands[1], &url);
     if (code == 0) {
         code = post(cluster, arguments, buf_text(&url));
     }
-    buf_finish(&url);
     return code;
 }
 

@@ -333,7 +333,7 @@ static int compare_account(struct importer *importer, const struct source_person
 
 static int report_existing(struct importer *importer, const struct source_person *person)
 {
-    struct buf outcome = {0};
+    SCOPED(buf) outcome = {};
     int code = person->is_unlisted ? 0 : compare_account(importer, person, &outcome);
     overlap_await_earlier(importer);
     if (importer->is_dry_run || outcome.size > 0) {
@@ -341,7 +341,6 @@ static int report_existing(struct importer *importer, const struct source_person
                     importer->accounts[person->index].id,
                     outcome.size > 0 ? buf_text(&outcome) : "existing account");
     }
-    buf_finish(&outcome);
     return code;
 }
 

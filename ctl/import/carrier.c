@@ -4,6 +4,7 @@
 
 #include "auth/secret_file.h"
 #include "base/errors.h"
+#include "base/memory.h"
 #include "base/write.h"
 #include "cli/complain.h"
 #include "client/credentials.h"
@@ -107,10 +108,7 @@ static int read_token(struct carrier *carrier, const char *path)
 int carrier_create(struct importer *importer, struct carrier **out)
 {
     const struct arguments *arguments = importer->arguments;
-    struct carrier *carrier = calloc(1, sizeof(*carrier));
-    if (carrier == NULL) {
-        return importer_fail_without_memory();
-    }
+    struct carrier *carrier = NEW(struct carrier);
     carrier->importer = importer;
     carrier->fd = memfd_create("import", MFD_CLOEXEC);
     int code = 0;

@@ -45,12 +45,11 @@ char *import_channel_label(const struct source_conversation *conversation,
     if (conversation->kind != SOURCE_DIRECT) {
         return importer_fit(conversation->name, out, IMPORT_LABEL_BYTES);
     }
-    struct buf names = {0};
+    SCOPED(buf) names = {};
     for (size_t i = 0; i < conversation->member_count && names.size < IMPORT_LABEL_BYTES; i++) {
         buf_printf(&names, "%s%s", i == 0 ? "" : ", ", conversation->members[i]->name);
     }
     importer_fit(names.size > 0 ? buf_text(&names) : conversation->key, out, IMPORT_LABEL_BYTES);
-    buf_finish(&names);
     return out;
 }
 
@@ -298,7 +297,7 @@ static void warn_of_late(const struct importer *importer,
     char last[32];
     output_format_time(channel->late_first_ms, first, sizeof(first));
     output_format_time(channel->late_last_ms, last, sizeof(last));
-    struct buf remedy = {0};
+    SCOPED(buf) remedy = {};
     if (channel->is_public) {
         buf_append_text(&remedy, "delete the channel, with all that was written in it here, and "
                                  "import the whole history: raftogramctl channel delete ");
@@ -321,7 +320,6 @@ static void warn_of_late(const struct importer *importer,
                  label, channel->late_count, first, last,
                  importer->is_dry_run ? "would get" : "got", buf_text(&remedy));
     }
-    buf_finish(&remedy);
 }
 
 bool import_channels_warn_of_late(struct importer *importer)

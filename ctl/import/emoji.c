@@ -64,14 +64,13 @@ static int import_packed(struct importer *importer, const struct source_emoji *e
     for (char *at = importer_fit(emoji->name, name, sizeof(name)); *at != '\0'; at++) {
         *at = (char)tolower((uint8_t)*at);
     }
-    struct buf image = {0};
+    SCOPED(buf) image = {};
     int code = 0;
     if (unpack(importer->contents->archive, emoji->path, &image)) {
         code = ensure(importer, (struct emoji_item){.name = name, .image = buf_bytes(&image)});
     } else {
         skip(importer, name, "the image is missing or damaged in the export");
     }
-    buf_finish(&image);
     return code;
 }
 

@@ -8,8 +8,8 @@ static void explain_meeting(struct importer *importer,
                             const struct source_conversation *conversation, const char *id)
 {
     char label[IMPORT_LABEL_BYTES];
-    struct buf apart = {0};
-    struct buf merged = {0};
+    SCOPED(buf) apart = {};
+    SCOPED(buf) merged = {};
     if (!import_channel_suggest_rename(importer, conversation, NULL, &apart)) {
         buf_append_text(&apart, "OLD=NEW");
     }
@@ -17,20 +17,17 @@ static void explain_meeting(struct importer *importer,
     complain("channel \"%s\" would be merged into %s, which has the history of another team, "
              "server or channel. To keep them apart, add -rename %s; to merge them, -rename %s",
              import_channel_label(conversation, label), id, buf_text(&apart), buf_text(&merged));
-    buf_finish(&apart);
-    buf_finish(&merged);
 }
 
 static void explain_closing(const struct source_conversation *conversation, const char *id)
 {
     char label[IMPORT_LABEL_BYTES];
-    struct buf word = {0};
+    SCOPED(buf) word = {};
     import_channel_append_word(id, "", &word);
     complain("channel \"%s\" is private now, but everybody can read its earlier import, %s. To "
              "replace that with a private one, first run: raftogramctl channel trash %s. To leave "
              "it open beside the private one, add -keep-access",
              import_channel_label(conversation, label), id, buf_text(&word));
-    buf_finish(&word);
 }
 
 /* The cluster does not record -private. But a run with it has imported no channel as public. */

@@ -21,7 +21,7 @@ typedef int key_finder(struct importer *importer, char *key, bool *out);
 static int look(struct survey *survey, const char *key, key_finder *find)
 {
     char full[IMPORT_KEY_BYTES];
-    struct buf garbled = {0};
+    SCOPED(buf) garbled = {};
     source_garble(key, &garbled);
     const char *spelling = buf_text(&garbled);
     int code = buf_failed(&garbled) ? importer_fail_without_memory() : 0;
@@ -42,7 +42,6 @@ static int look(struct survey *survey, const char *key, key_finder *find)
             code = importer_fail_without_memory();
         }
     }
-    buf_finish(&garbled);
     return code;
 }
 

@@ -235,11 +235,9 @@ static int judge_lookalike(struct importer *importer, const struct source_person
 
 static bool is_garbled_form(const char *garbled, const char *name)
 {
-    struct buf spelling = {0};
+    SCOPED(buf) spelling = {};
     source_garble(name, &spelling);
-    const bool is_same = strcmp(buf_text(&spelling), garbled) == 0 && !buf_failed(&spelling);
-    buf_finish(&spelling);
-    return is_same;
+    return strcmp(buf_text(&spelling), garbled) == 0 && !buf_failed(&spelling);
 }
 
 /* Also if the earlier import or this one has U+FFFD for its accented letters: see garbled.h. */

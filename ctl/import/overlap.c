@@ -178,12 +178,11 @@ int overlap_call(struct importer *importer, const struct cluster_call *call, Pro
     if (overlap->code != 0) {
         return overlap->code;
     }
-    struct buf request = {0};
+    SCOPED(buf) request = {};
     struct cluster_pending *pending;
     json_pack_protobuf(call->request, &request);
     if (buf_failed(&request) ||
         cluster_start(importer->cluster, call, buf_bytes(&request), &pending) != 0) {
-        buf_finish(&request);
         return importer_fail_without_memory();
     }
     give_way(overlap->running);
@@ -192,7 +191,6 @@ int overlap_call(struct importer *importer, const struct cluster_call *call, Pro
     } else {
         overlap->code = cluster_await(importer->cluster, pending, out);
     }
-    buf_finish(&request);
     return overlap->code;
 }
 

@@ -177,7 +177,7 @@ static void append_tallies(struct buf *out, const char *name, const struct talli
 
 void report_print_json(const struct report *report, bool is_dry_run)
 {
-    struct buf text = {0};
+    SCOPED(buf) text = {};
     buf_printf(&text,
                "{\"users\":%" PRIu64 ",\"channels\":%" PRIu64 ",\"messages\":%" PRIu64
                ",\"replies\":%" PRIu64 ",\"reactions\":%" PRIu64 ",\"files\":%" PRIu64,
@@ -212,7 +212,6 @@ void report_print_json(const struct report *report, bool is_dry_run)
     }
     output_json_text(buf_text(&text));
     puts("}");
-    buf_finish(&text);
 }
 
 void report_finish(struct report *report)

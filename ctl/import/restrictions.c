@@ -141,13 +141,12 @@ static int remove_from(const struct subject *subject,
                  .request = &request.base,
                  .response = &raftogram__v1__remove_channel_member_response__descriptor},
     };
-    struct buf word = {0};
+    SCOPED(buf) word = {};
     import_channel_append_word(request.channel_id, "", &word);
     (void)snprintf(there, sizeof(there), "is no guest of %s there", request.channel_id);
     (void)snprintf(restriction.fact, TEXT_BYTES, "out of %s", request.channel_id);
     (void)snprintf(restriction.command, TEXT_BYTES, "channel remove %s %s", buf_text(&word),
                    request.user_id);
-    buf_finish(&word);
     return follow(subject, &restriction);
 }
 

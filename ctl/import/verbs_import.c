@@ -54,7 +54,7 @@ static bool can_ask(void)
 /* `summary` stands in for the explanation on stderr, if that is not the terminal. */
 static int ask(const char *summary, const char *question)
 {
-    struct buf reply = {0};
+    SCOPED(buf) reply = {};
     if (isatty(STDERR_FILENO) != 1) { /* it may be a file that nobody is watching */
         (void)dprintf(STDIN_FILENO, "%s; see the warnings on stderr. %s: ", summary, question);
     }
@@ -64,7 +64,6 @@ static int ask(const char *summary, const char *question)
         complain("nothing was imported");
         code = EXIT_REFUSED;
     }
-    buf_finish(&reply);
     return code;
 }
 

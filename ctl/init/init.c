@@ -116,7 +116,7 @@ static int write_identity(const struct init *init, const struct init_node *node,
                           enum authority authority)
 {
     const struct init_pair *ca = &init->cas[authority];
-    struct buf names = {0};
+    SCOPED(buf) names = {};
     list_alt_names(init, node, authority, &names);
     const struct init_request request = {
         .common_name = node->name,
@@ -130,7 +130,6 @@ static int write_identity(const struct init *init, const struct init_node *node,
                           &pair);
     }
     init_pair_finish(&pair);
-    buf_finish(&names);
     return code != 0 ? code
                      : write_certificate(init, node->name, authorities[authority].ca_copy, ca);
 }
@@ -158,7 +157,7 @@ static int write_browser_ca(const struct init *init)
     if (init->cluster.acme.is_on) {
         return 0;
     }
-    struct buf constraints = {0};
+    SCOPED(buf) constraints = {};
     struct init_pair pair = {0};
     init_constraints_append(&init->cluster, &constraints);
     int code = init_pair_constrain(&init->cas[FOR_CLIENTS], buf_text(&constraints), &pair);
@@ -166,7 +165,6 @@ static int write_browser_ca(const struct init *init)
         code = write_certificate(init, "", INIT_BROWSER_CA_FILE, &pair);
     }
     init_pair_finish(&pair);
-    buf_finish(&constraints);
     return code;
 }
 
@@ -183,9 +181,9 @@ static int write_config(struct init *init, const struct init_node *node)
     struct init_inherit *inherit = &init->inherit;
     const bool has_acme =
         init->cluster.acme.is_on && (inherit->source == NULL || inherit->has_acme);
-    struct buf backups = {0};
-    struct buf own = {0};
-    struct buf text = {0};
+    SCOPED(buf) backups = {};
+    SCOPED(buf) own = {};
+    SCOPED(buf) text = {};
     if (!inherit->has_backup_bucket) {
         init_backups_append(&init->backups, node, &backups);
     }
@@ -199,9 +197,6 @@ static int write_config(struct init *init, const struct init_node *node)
         buf_append(&text, own.data, own.size);
     }
     code = code != 0 ? code : init_stage_write(&init->stage, node->name, INIT_CONFIG_FILE, &text);
-    buf_finish(&backups);
-    buf_finish(&own);
-    buf_finish(&text);
     return code;
 }
 
@@ -439,10 +434,9 @@ static int take_language(struct init *init, const struct arguments *arguments)
     if (init->cluster.language != NULL) {
         return 0;
     }
-    struct buf known = {0};
+    SCOPED(buf) known = {};
     language_append_tags(&known);
     complain("-language \"%s\" has no translation; use one of %s", tag, buf_text(&known));
-    buf_finish(&known);
     return EXIT_USAGE;
 }
 

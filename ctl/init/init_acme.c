@@ -87,7 +87,7 @@ static int take_binding(struct init_acme *acme, const struct init_acme_flags *gi
 int init_acme_read_eab_key(const char *path, struct buf *out)
 {
     char error[2 * PATH_MAX];
-    struct buf key = {0};
+    SCOPED(buf) key = {};
     int code = EXIT_REFUSED;
     if (secret_file_read(path, EAB_FILE_BYTES_MAX, out, error, sizeof(error)) != 0) {
         complain("%s", error);
@@ -96,7 +96,6 @@ int init_acme_read_eab_key(const char *path, struct buf *out)
     } else {
         code = 0;
     }
-    buf_finish(&key);
     return code;
 }
 

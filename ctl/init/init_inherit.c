@@ -156,12 +156,11 @@ static void choose_source(struct init_inherit *inherit, struct old_node *olds, s
         return;
     }
     for (size_t i = 0; i < count; i++) {
-        struct buf keys = {0};
+        SCOPED(buf) keys = {};
         if (olds[i].node != NULL && list_differences(best, &olds[i], &keys) > 0) {
             complain("the folders of %s and %s differ in %s; new nodes get the values of %s",
                      best->node->name, olds[i].node->name, buf_text(&keys), best->node->name);
         }
-        buf_finish(&keys);
     }
     inherit->source = best->node;
     inherit->has_backup_bucket = best->has_backup_bucket;

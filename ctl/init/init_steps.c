@@ -266,7 +266,7 @@ static void print_backups(const struct init_result *result)
 static void print_created(const struct init_result *result)
 {
     const struct init_node *first = &result->cluster->nodes[0];
-    struct buf url = {0};
+    SCOPED(buf) url = {};
     append_setup_url(result, &url);
     fputs("Wrote the cluster to ", stdout);
     print_path(result, "");
@@ -292,7 +292,6 @@ static void print_created(const struct init_result *result)
                first_host(result->cluster), first->ports[INIT_IRC]);
     }
     print_backups(result);
-    buf_finish(&url);
 }
 
 static void print_added(const struct init_result *result)

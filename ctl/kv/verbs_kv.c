@@ -63,10 +63,9 @@ static void print_value(const char *value)
         puts(value);
         return;
     }
-    struct buf text = {0};
+    SCOPED(buf) text = {};
     text_append_printable(&text, bytes_of_text(value));
     puts(buf_text(&text));
-    buf_finish(&text);
 }
 
 static int run_get(struct cluster *cluster, const struct arguments *arguments)
@@ -161,7 +160,7 @@ static int run_command(struct cluster *cluster, const struct arguments *argument
             "and binary data with base64");
         return EXIT_USAGE;
     }
-    struct buf data = {0};
+    SCOPED(buf) data = {};
     buf_printf(&data, "{\"op\":\"%s\",\"key\":", op);
     json_append_string(&data, key);
     if (value != NULL) {
@@ -175,7 +174,6 @@ static int run_command(struct cluster *cluster, const struct arguments *argument
     } else {
         code = propose(cluster, arguments, buf_bytes(&data));
     }
-    buf_finish(&data);
     return code;
 }
 
@@ -247,7 +245,7 @@ static void print_keys(struct table *table, const Raftogram__V1__ListKeysRespons
 /* Prints the elements of one page. All pages together are one JSON object. */
 static void print_keys_json(const Raftogram__V1__ListKeysResponse *page, bool is_first)
 {
-    struct buf text = {0};
+    SCOPED(buf) text = {};
     for (size_t i = 0; i < page->n_keys; i++) {
         if (!is_first || i > 0) {
             buf_append_byte(&text, ',');
@@ -255,7 +253,6 @@ static void print_keys_json(const Raftogram__V1__ListKeysResponse *page, bool is
         json_append_string(&text, bytes_of_text(page->keys[i]));
     }
     output_json_text(buf_text(&text));
-    buf_finish(&text);
 }
 
 static int run_keys(struct cluster *cluster, const struct arguments *arguments)

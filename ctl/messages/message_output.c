@@ -35,7 +35,7 @@ static void add_member_change(struct table *table, const Raftogram__V1__StoredMe
 {
     const struct bytes member = {message->payload.data, message->payload.len};
     bool is_join = message->kind == RAFTOGRAM__V1__MESSAGE_KIND__JOINED;
-    struct buf text = {0};
+    SCOPED(buf) text = {};
     speaker_append_id(&text, bytes_of_text(message->author_id));
     if (bytes_equal(member, bytes_of_text(message->author_id))) {
         buf_append_text(&text, is_join ? " joined" : " left");
@@ -45,13 +45,12 @@ static void add_member_change(struct table *table, const Raftogram__V1__StoredMe
     }
     table_add_text(table, "*");
     table_add(table, buf_bytes(&text));
-    buf_finish(&text);
 }
 
 static void add_text_and_files(struct table *table, const Raftogram__V1__StoredMessage *message,
                                struct bytes text)
 {
-    struct buf cell = {0};
+    SCOPED(buf) cell = {};
     /* Escaped on its own, because binary data would have the names escaped byte by byte too. */
     text_append_printable(&cell, text);
     for (size_t i = 0; i < message->n_files; i++) {
@@ -65,16 +64,14 @@ static void add_text_and_files(struct table *table, const Raftogram__V1__StoredM
         buf_printf(&cell, "%s[button: %s]", cell.size == 0 ? "" : " ", message->buttons[i]->label);
     }
     table_add(table, buf_bytes(&cell));
-    buf_finish(&cell);
 }
 
 static void add_author(struct table *table, const Raftogram__V1__StoredMessage *message,
                        const char *editor_id)
 {
-    struct buf cell = {0};
+    SCOPED(buf) cell = {};
     speaker_describe(message, editor_id, &cell);
     table_add(table, buf_bytes(&cell));
-    buf_finish(&cell);
 }
 
 void message_add_cells(struct table *table, const Raftogram__V1__StoredMessage *message,
@@ -96,7 +93,7 @@ void message_add_cells(struct table *table, const Raftogram__V1__StoredMessage *
 void message_output_json(const Raftogram__V1__StoredMessage *message, const char *before)
 {
     const struct bytes payload = {message->payload.data, message->payload.len};
-    struct buf json = {0};
+    SCOPED(buf) json = {};
     json_encode(&message->base, JSON_NAMES_CAMEL, &json);
     if (!buf_failed(&json) && bytes_is_utf8(payload)) {
         json.size--; /* the closing brace */
@@ -112,7 +109,6 @@ void message_output_json(const Raftogram__V1__StoredMessage *message, const char
         output_json_text(buf_text(&json) + 1);
         putchar('\n');
     }
-    buf_finish(&json);
 }
 
 void message_output_print(struct message_output *output, Raftogram__V1__StoredMessage **messages,

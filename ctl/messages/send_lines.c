@@ -299,7 +299,7 @@ static void print_summary(const struct sending *sending)
 
 static void print_summary_json(const struct sending *sending)
 {
-    struct buf text = {0};
+    SCOPED(buf) text = {};
     buf_append_text(&text, "{\"channelId\":");
     json_append_string(&text, bytes_of_text(sending->channel_id));
     buf_append_text(&text, ",\"id\":");
@@ -310,7 +310,6 @@ static void print_summary_json(const struct sending *sending)
                sending->sent, sending->deduplicated, sending->first_sequence,
                sending->last_sequence);
     output_json_text(buf_text(&text));
-    buf_finish(&text);
 }
 
 /* Tells how far it came, and how to go on. */

@@ -51,7 +51,7 @@ static void print_sent_json(const Raftogram__V1__SendMessageRequest *request,
                             const Raftogram__V1__SendMessageResponse *response,
                             const struct attachments *attachments)
 {
-    struct buf before = {0};
+    SCOPED(buf) before = {};
     buf_append_text(&before, "\"channelId\":");
     json_append_string(&before, bytes_of_text(request->channel_id));
     buf_append_text(&before, ",\"clientMessageId\":");
@@ -64,7 +64,6 @@ static void print_sent_json(const Raftogram__V1__SendMessageRequest *request,
     }
     buf_append_byte(&before, ',');
     output_json(&response->base, buf_text(&before));
-    buf_finish(&before);
 }
 
 static const char *author_of(const struct arguments *arguments)

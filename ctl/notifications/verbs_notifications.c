@@ -43,7 +43,7 @@ static int print(Raftogram__V1__NotificationsResponse *response, bool is_json)
         output_json(&response->base, NULL);
     } else {
         struct table table = {.headers = headers, .columns = 3};
-        struct buf text = {0};
+        SCOPED(buf) text = {};
         for (size_t i = 0; i < settings.n_hours; i++) {
             const Raftogram__V1__NotificationHours *hours = settings.hours[i];
             buf_printf(&text, "%s%s=%u:%02u-%u:%02u", i > 0 ? " " : "",
@@ -55,7 +55,6 @@ static int print(Raftogram__V1__NotificationsResponse *response, bool is_json)
         table_add_text(&table, text.size > 0 ? buf_text(&text) : "always");
         table_print(&table);
         table_finish(&table);
-        buf_finish(&text);
     }
     raftogram__v1__notifications_response__free_unpacked(response, NULL);
     return EXIT_DONE;

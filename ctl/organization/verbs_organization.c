@@ -127,7 +127,7 @@ static int read_logo(const char *operand, struct buf *out)
 
 static int run_logo(struct cluster *cluster, const struct arguments *arguments)
 {
-    struct buf logo = {0};
+    SCOPED(buf) logo = {};
     Raftogram__V1__OrganizationResponse *current = NULL;
     int code = arguments->operand_count > 1 ? read_logo(arguments->operands[1], &logo) : 0;
     code = code == 0 ? get(cluster, &current) : code;
@@ -135,7 +135,6 @@ static int run_logo(struct cluster *cluster, const struct arguments *arguments)
         code = set(cluster, current->name, buf_bytes(&logo), arguments->is_json);
         raftogram__v1__organization_response__free_unpacked(current, NULL);
     }
-    buf_finish(&logo);
     return code;
 }
 

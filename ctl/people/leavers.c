@@ -146,14 +146,11 @@ static bool wants_adoption(const struct arguments *arguments)
     if (has_flag || !prompt_is_attended(arguments)) {
         return has_flag;
     }
-    struct buf reply = {0};
+    SCOPED(buf) reply = {};
     (void)fflush(stdout);
-    const bool is_yes =
-        prompt_line("Adopt them? They keep working, also for whoever has a copy (yes/no)",
-                    &reply) == 0 &&
-        (strcasecmp(buf_text(&reply), "yes") == 0 || strcasecmp(buf_text(&reply), "y") == 0);
-    buf_finish(&reply);
-    return is_yes;
+    return prompt_line("Adopt them? They keep working, also for whoever has a copy (yes/no)",
+                       &reply) == 0 &&
+           (strcasecmp(buf_text(&reply), "yes") == 0 || strcasecmp(buf_text(&reply), "y") == 0);
 }
 
 int leavers_offer_tokens(struct cluster *cluster, const struct arguments *arguments, char *user_id)

@@ -113,7 +113,7 @@ static int schedule(struct cluster *cluster, const struct arguments *arguments,
     }
     Raftogram__V1__SendMessageRequest message = RAFTOGRAM__V1__SEND_MESSAGE_REQUEST__INIT;
     struct attachments attachments = {0};
-    struct buf input = {0};
+    SCOPED(buf) input = {};
     const bool is_from_stdin = strcmp(text, "-") == 0;
     int code = is_from_stdin ? input_read(cluster, &input, "a message") : 0;
     message.channel_id = field_of_text(channel_id);
@@ -132,7 +132,6 @@ static int schedule(struct cluster *cluster, const struct arguments *arguments,
         code = submit(cluster, arguments, when, message);
     }
     attachments_finish(&attachments);
-    buf_finish(&input);
     return code;
 }
 

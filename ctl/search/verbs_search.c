@@ -43,25 +43,23 @@ static void print_rows(struct results *results, const Raftogram__V1__SearchMessa
 static void print_elements(const struct results *results,
                            const Raftogram__V1__SearchMessagesResponse *page)
 {
-    struct buf text = {0};
+    SCOPED(buf) text = {};
     buf_append_text(&text, results->pages == 0 ? "{\"hits\":[" : "");
     for (size_t i = 0; i < page->n_hits; i++) {
         buf_append_text(&text, results->hits + i > 0 ? "," : "");
         json_encode(&page->hits[i]->base, JSON_NAMES_CAMEL, &text);
     }
     output_json_text(buf_text(&text));
-    buf_finish(&text);
 }
 
 static void print_end(struct results *results)
 {
     if (results->is_json) {
-        struct buf text = {0};
+        SCOPED(buf) text = {};
         buf_append_text(&text, "],\"nextPageToken\":");
         json_append_string(&text, buf_bytes(&results->page_token));
         buf_printf(&text, ",\"isPartial\":%s}\n", results->is_partial ? "true" : "false");
         output_json_text(buf_text(&text));
-        buf_finish(&text);
         return;
     }
     (void)fflush(stdout);
@@ -152,7 +150,7 @@ static int run_search(struct cluster *cluster, const struct arguments *arguments
         complain("search needs a word, -author, -has-file, -has-link or -file-type");
         return EXIT_USAGE;
     }
-    struct buf query = {0};
+    SCOPED(buf) query = {};
     join_query(arguments, &query);
     Raftogram__V1__SearchMessagesRequest request = RAFTOGRAM__V1__SEARCH_MESSAGES_REQUEST__INIT;
     request.query = field_of_text(buf_text(&query));
@@ -180,7 +178,6 @@ static int run_search(struct cluster *cluster, const struct arguments *arguments
     }
     table_finish(&results.table);
     buf_finish(&results.page_token);
-    buf_finish(&query);
     return code;
 }
 

@@ -22,13 +22,12 @@ int second_factor_call(struct cluster *cluster, const struct arguments *argument
     if (code != 0 || *out != NULL) {
         return code;
     }
-    struct buf typed = {0};
+    SCOPED(buf) typed = {};
     code = prompt_line("Code of your authenticator app, or a recovery code", &typed);
     if (code == 0) {
         *field = field_of_text(buf_text(&typed));
         code = cluster_call(cluster, call, out);
         *field = field_of_text(NULL);
     }
-    buf_finish(&typed);
     return code;
 }

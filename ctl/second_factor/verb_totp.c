@@ -179,7 +179,7 @@ static int begin(struct cluster *cluster, const char *password, bool is_json)
 static int run_setup(struct cluster *cluster, const struct arguments *arguments)
 {
     struct password password;
-    struct buf typed = {0};
+    SCOPED(buf) typed = {};
     int code = read_password(arguments, &password);
     code = code == 0 ? begin(cluster, buf_text(&password.text), arguments->is_json) : code;
     if (code == 0 && prompt_is_attended(arguments)) {
@@ -189,7 +189,6 @@ static int run_setup(struct cluster *cluster, const struct arguments *arguments)
         accounts_say(stderr, "Then, within an hour: raftogramctl totp confirm CODE");
     }
     buf_finish(&password.text);
-    buf_finish(&typed);
     return code;
 }
 

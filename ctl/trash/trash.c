@@ -102,7 +102,7 @@ int trash_list(struct cluster *cluster, const struct arguments *arguments)
     static const char *const headers[] = {"CHANNEL", "NAME", "MESSAGES", "TRASHED BY",
                                           "KEPT UNTIL"};
     struct table table = {.headers = headers, .columns = 5};
-    struct buf items = {0}; /* as JSON: all pages together are one object */
+    SCOPED(buf) items = {}; /* as JSON: all pages together are one object */
     char after[CLUSTER_ID_BYTES_MAX + 1] = "";
     int code = 0;
     for (bool has_more = true; has_more;) {
@@ -138,7 +138,6 @@ int trash_list(struct cluster *cluster, const struct arguments *arguments)
         table_print(&table);
     }
     table_finish(&table);
-    buf_finish(&items);
     return code;
 }
 

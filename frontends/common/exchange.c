@@ -43,10 +43,9 @@ static ProtobufCMessage *unpack(const ProtobufCMessageDescriptor *type, const st
 
 ProtobufCMessage *client_copy_message(const ProtobufCMessage *message)
 {
-    struct buf packed = {0};
+    SCOPED(buf) packed = {};
     pack(message, &packed);
     ProtobufCMessage *copy = unpack(message->descriptor, &packed);
-    buf_finish(&packed);
     return copy;
 }
 

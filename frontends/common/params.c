@@ -70,7 +70,7 @@ static int apply_command(const json_t *params, ProtobufCMessage *message, struct
 {
     static const char *const names[] = {"op", "key", "value"};
     Phalanx__ProposeRequest *request = (Phalanx__ProposeRequest *)(void *)message;
-    struct buf command = {0};
+    SCOPED(buf) command = {};
     size_t count = 0;
     for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
         const json_t *value = member(params, names[i]);
@@ -89,7 +89,6 @@ static int apply_command(const json_t *params, ProtobufCMessage *message, struct
     } else if (count > 0) {
         rc = set_bytes(&request->data, command.data, command.size);
     }
-    buf_finish(&command);
     return rc;
 }
 

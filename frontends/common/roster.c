@@ -95,12 +95,9 @@ void roster_update(struct roster *roster, void (*tell)(struct roster *, const st
 
 bool roster_has_left(struct roster *roster, const char *user_id)
 {
-    struct buf now = {0};
+    SCOPED(buf) now = {};
     dispatch_presence_list(roster->watcher, &now);
-    bool has_left =
-        !buf_failed(&now) && roster_has(&roster->users, user_id) && !roster_has(&now, user_id);
-    buf_finish(&now);
-    return has_left;
+    return !buf_failed(&now) && roster_has(&roster->users, user_id) && !roster_has(&now, user_id);
 }
 
 /* ---- the life of a roster ---- */

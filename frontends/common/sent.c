@@ -152,14 +152,13 @@ static void merge_stored(struct exchange *exchange)
     for (unsigned part = 0; list != NULL && part < SENT_PARTS; part++) {
         key_of(part, key);
         for (size_t i = 0; i < list->n_preferences; i++) {
-            struct buf stored = {0};
+            SCOPED(buf) stored = {};
             if (strcmp(list->preferences[i]->key, key) == 0) {
                 (void)base64_parse(bytes_of_text(list->preferences[i]->value), BASE64_ANY, &stored);
             }
             for (size_t at = 0; at + MARK_BYTES <= stored.size; at += MARK_BYTES) {
                 merge(exchange->context, stored.data + at);
             }
-            buf_finish(&stored);
         }
     }
 }
@@ -196,7 +195,7 @@ static void store_next(struct exchange *exchange)
     }
     unsigned part = (unsigned)__builtin_ctzll(exchange->sequence);
     char key[KEY_SIZE];
-    struct buf value = {0};
+    SCOPED(buf) value = {};
     exchange->sequence &= ~(1u << part);
     marks->unstored &= ~(1u << part);
     base64_append(&value, buf_bytes(&marks->parts[part]), BASE64_PADDED);
@@ -204,7 +203,6 @@ static void store_next(struct exchange *exchange)
     set.key = key_of(part, key);
     set.value = unconst(buf_text(&value));
     exchange_call(exchange, DISPATCH_SET_PREFERENCE, &set.base, store_next);
-    buf_finish(&value);
 }
 
 static void on_listed(struct exchange *exchange)

@@ -2,6 +2,7 @@
 #include "common/session.h"
 
 #include "base/check.h"
+#include "base/memory.h"
 #include "services/presence/presence.h"
 
 #include <stdio.h>
@@ -157,11 +158,7 @@ struct dispatch_credential client_credential(const struct client_session *sessio
 bool client_login(struct client_session *session, const struct dispatch_credential *credential,
                   struct dispatch_status *status)
 {
-    struct client_login *login = calloc(1, sizeof(*login));
-    if (login == NULL) {
-        client_set_overloaded(status, "out of memory");
-        return true;
-    }
+    struct client_login *login = NEW(struct client_login);
     login->dispatch.done = on_done;
     login->task.run = run_done;
     login->session = session;

@@ -183,7 +183,7 @@ void session_answer(struct session *session, struct answer *answer)
         is_passing_for_tus(session->tus_method, answer)) {
         answer->status = 423;
     }
-    struct buf fields = {0};
+    SCOPED(buf) fields = {};
     session->answer = *answer;
     *answer = (struct answer){0};
     append_fields(session, &fields);
@@ -201,7 +201,6 @@ void session_answer(struct session *session, struct answer *answer)
         .has_upgrade = session->answer.is_upgrade_required,
     };
     http1_respond(&session->http, &response);
-    buf_finish(&fields);
 }
 
 void answer_pack(struct answer *answer, bool accepts_gzip)

@@ -1,5 +1,6 @@
 /* POST /v1/files: passes the body, or the file in its form, on as it arrives. */
 #include "base/clock.h"
+#include "base/memory.h"
 #include "common/upload.h"
 #include "connect/connect.h"
 #include "files.h"
@@ -261,8 +262,8 @@ static bool read_argument(const struct http_head *head, const char *name, struct
 static bool begin_plain(struct file_upload *self, const struct http_head *head,
                         struct dispatch_status *status)
 {
-    struct buf channel_id = {0};
-    struct buf name = {0};
+    SCOPED(buf) channel_id = {};
+    SCOPED(buf) name = {};
     if (self->announced != NULL || (read_argument(head, "channel", &channel_id, status) &&
                                     read_argument(head, "name", &name, status))) {
         const struct dispatch_upload_head file = {.channel_id = buf_bytes(&channel_id),
@@ -273,8 +274,6 @@ static bool begin_plain(struct file_upload *self, const struct http_head *head,
             http1_read_body(&self->session->http, &self->responder);
         }
     }
-    buf_finish(&channel_id);
-    buf_finish(&name);
     return self->was_opened;
 }
 
@@ -309,13 +308,7 @@ static struct file_upload *create(struct session *session, struct answer *answer
     if (!accept_encoding(&session->http.filter.head, answer)) {
         return NULL;
     }
-    struct file_upload *self = malloc(sizeof(*self));
-    if (self == NULL) {
-        struct dispatch_status status;
-        client_set_overloaded(&status, "out of memory");
-        refuse(&status, answer);
-        return NULL;
-    }
+    struct file_upload *self = NEW(struct file_upload);
     *self = (struct file_upload){
         .responder = {.body = on_body, .body_end = on_body_end, .late = on_late, .gone = on_gone},
         .session = session,

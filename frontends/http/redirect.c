@@ -82,7 +82,7 @@ static void on_request(struct http1 *http)
     struct visitor *visitor = CONTAINER_OF(http, struct visitor, http);
     const struct redirect_server *server = visitor->server;
     const struct http_head *head = &http->filter.head;
-    struct buf fields = {0};
+    SCOPED(buf) fields = {};
     int status = head->status;
     buf_append_text(&fields, "x-content-type-options: nosniff\r\n");
     if (status != 0) {
@@ -103,7 +103,6 @@ static void on_request(struct http1 *http)
                                                      .body = buf_bytes(&visitor->body),
                                                      .is_last = true});
     }
-    buf_finish(&fields);
 }
 
 static size_t accept_no_body(struct http1 *http)

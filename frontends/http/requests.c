@@ -25,7 +25,7 @@ static bool is_open_call(const struct request *request)
 static void answer_refusal(struct session *session, struct answer *answer)
 {
     const struct http_head *head = &session->http.filter.head;
-    struct buf path = {0};
+    SCOPED(buf) path = {};
     (void)http_decode(head->path, &path);
     const struct request request = {.session = session, .path = buf_text(&path), .head = head};
     bool is_temporary = head->status == 408 || head->status == 503;
@@ -51,7 +51,6 @@ static void answer_refusal(struct session *session, struct answer *answer)
     } else {
         answer_error(answer, head->status, head->message);
     }
-    buf_finish(&path);
 }
 
 static void refuse_method(struct answer *answer)
@@ -357,7 +356,7 @@ static size_t on_head(struct http1 *http)
     session_check_host(session);
     const struct http_head *head = &session->http.filter.head;
     struct answer answer = {0};
-    struct buf path = {0};
+    SCOPED(buf) path = {};
     size_t bytes_max = 0;
     if (session->port == HTTP_PORT_CLIENTS &&
         (head->method == HTTP_METHOD_POST || head->method == HTTP_METHOD_PATCH ||
@@ -367,7 +366,6 @@ static size_t on_head(struct http1 *http)
         const struct request request = request_of(session, &path);
         bytes_max = body_bytes_max(&request, &answer);
     }
-    buf_finish(&path);
     answer_finish(&answer);
     return bytes_max;
 }

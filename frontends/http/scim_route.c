@@ -79,14 +79,13 @@ static bool admit(struct session *session, struct dispatch_status *status)
 static bool serve_caller(const struct request *request, struct answer *answer)
 {
     struct session *session = request->session;
-    struct buf base_url = {0};
+    SCOPED(buf) base_url = {};
     net_set_owner(session->http.net, client_owner(&session->client));
     request_base_url(request, &base_url);
     const char *base = buf_text(&base_url);
     const bool is_served =
         !buf_failed(&base_url) && scim_serve(&session->client, &session->http, base,
                                              request->path + strlen(SCIM_PATH), respond) == 0;
-    buf_finish(&base_url);
     return is_served || refuse(request, 503, "this node has no memory left for the call", answer);
 }
 

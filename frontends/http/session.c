@@ -1,6 +1,8 @@
 /* A connection's begin and end, and its wait for a password to be checked. */
 #include "http_internal.h"
 
+#include "base/memory.h"
+
 #include <stdlib.h>
 
 static void on_logged_in(struct client_session *client, const struct dispatch_status *status)
@@ -26,10 +28,7 @@ static void destroy(struct client_session *client)
 void session_create(struct http_frontend *frontend, struct net_connection *net, enum http_port port)
 {
     static const struct client_session_kind kind = {.logged_in = on_logged_in, .destroy = destroy};
-    struct session *session = calloc(1, sizeof(*session));
-    if (session == NULL) {
-        return;
-    }
+    struct session *session = NEW(struct session);
     session->frontend = frontend;
     session->port = port;
     session->login.late = on_login_late;

@@ -2,6 +2,7 @@
  * two, the state of a login is in a cookie, so any node can serve the callback. */
 #include "dispatch/login/sign_on.h"
 
+#include "base/memory.h"
 #include "connect/connect.h"
 #include "http_internal.h"
 #include "login_cookies.h"
@@ -124,10 +125,9 @@ static void answer_failure(struct answer *answer, bool is_json, int status, cons
         answer_json(answer, status, "error", text);
         return;
     }
-    struct buf json = {0};
+    SCOPED(buf) json = {};
     append_member("error", text, &json);
     answer_document(answer, status, &json, LAST_SCRIPT);
-    buf_finish(&json);
 }
 
 static void answer_status(struct pending *pending, const struct dispatch_status *status)
@@ -144,15 +144,14 @@ static void answer_status(struct pending *pending, const struct dispatch_status 
 /* A redirect that first lets the tab note that it has begun this login. */
 static void answer_departure(struct answer *answer, const char *url)
 {
-    struct buf json = {0};
+    SCOPED(buf) json = {};
     append_member("url", url, &json);
     answer_document(answer, 200, &json, FIRST_SCRIPT);
-    buf_finish(&json);
 }
 
 static void answer_result(struct answer *answer, const struct sign_on_result *result)
 {
-    struct buf json = {0};
+    SCOPED(buf) json = {};
     if (result->token != NULL) {
         buf_printf(&json,
                    "{\"token\":\"%s\",\"expiresUnixMs\":\"%" PRId64 "\",\"userId\":", result->token,
@@ -171,7 +170,6 @@ static void answer_result(struct answer *answer, const struct sign_on_result *re
     }
     buf_append_byte(&json, '}');
     answer_document(answer, 200, &json, LAST_SCRIPT);
-    buf_finish(&json);
 }
 
 /* ---- waiting ---- */
@@ -222,12 +220,7 @@ static struct pending *defer(const struct request *request, struct answer *answe
                        "A login needs HTTPS. Behind a proxy, list it in http.trusted_proxies.");
         return NULL;
     }
-    struct pending *pending = calloc(1, sizeof(*pending));
-    if (pending == NULL) {
-        answer_failure(answer, is_connection(request), 503,
-                       "The server is out of memory. Try again later.");
-        return NULL;
-    }
+    struct pending *pending = NEW(struct pending);
     pending->responder.late = on_late;
     pending->task.run = respond;
     pending->session = session;
@@ -381,11 +374,10 @@ bool serve_sign_on_connect(const struct request *request, struct answer *answer)
         return false;
     }
     if (!is_from_public_url(request)) {
-        struct buf text = {0};
+        SCOPED(buf) text = {};
         buf_printf(&text, "Single sign-on can be connected only at %s. Log in there.",
                    request->session->frontend->options.public_url);
         answer_failure(answer, true, 403, buf_text(&text));
-        buf_finish(&text);
         return false;
     }
     return begin(request, ticket, identity, answer);

@@ -5,6 +5,7 @@
 #ifdef RAFTOGRAM_FRONTEND_SLACK
 
 #include "base/media_type.h"
+#include "base/memory.h"
 #include "connect/connect.h"
 #include "files.h"
 #include "services/files/files.h"
@@ -48,11 +49,7 @@ static void on_late(struct http1_responder *responder)
 static struct transfer *begin(const struct request *request, struct answer *answer)
 {
     struct session *session = request->session;
-    struct transfer *self = calloc(1, sizeof(*self));
-    if (self == NULL) {
-        connect_refuse_body(503, "out of memory: try again later", answer);
-        return NULL;
-    }
+    struct transfer *self = NEW(struct transfer);
     self->responder = (struct http1_responder){.late = on_late, .gone = on_gone};
     self->session = session;
     http1_defer(&session->http, &self->responder, session_now_ns(session) + LOGIN_NS);
@@ -157,7 +154,7 @@ static void on_verified(struct dispatch_login *login)
 static void log_in(struct transfer *self, struct bytes authorization)
 {
     struct client_session *client = &self->session->client;
-    struct buf token = {0};
+    SCOPED(buf) token = {};
     slack_request_token(&(struct slack_request){.authorization = authorization}, &token);
     const struct dispatch_credential credential = {.token = token.size > 0 ? buf_bytes(&token)
                                                                            : (struct bytes){0},
@@ -172,7 +169,6 @@ static void log_in(struct transfer *self, struct bytes authorization)
     if (token.data != NULL) {
         explicit_bzero(token.data, token.size);
     }
-    buf_finish(&token);
 }
 
 bool slack_route_serve_download(const struct request *request, struct answer *answer)

@@ -5,6 +5,7 @@
 
 #include "base/errors.h"
 #include "base/isolation.h"
+#include "base/memory.h"
 #include "slack/socket/socket.h"
 
 #include <stdlib.h>
@@ -90,11 +91,7 @@ bool slack_route_serve_socket(const struct request *request, struct answer *answ
     if (!upgrade_is_possible(request, false, answer)) {
         return false;
     }
-    struct opening *opening = calloc(1, sizeof(*opening));
-    if (opening == NULL) {
-        slack_route_refuse(answer, 503, "service_unavailable", "out of memory: try again later");
-        return false;
-    }
+    struct opening *opening = NEW(struct opening);
     opening->session = session;
     opening->tickets.done = on_checked;
     request_base_url(request, &opening->base_url);

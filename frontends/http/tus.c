@@ -148,9 +148,9 @@ static bool serve_creation(const struct request *request, struct answer *answer)
         return refuse_header("Upload-Length is required: the size of the file in bytes", answer);
     }
     const struct bytes pairs = header_of(request, "upload-metadata");
-    struct buf channel_id = {0};
-    struct buf name = {0};
-    struct buf type = {0};
+    SCOPED(buf) channel_id = {};
+    SCOPED(buf) name = {};
+    SCOPED(buf) type = {};
     bool is_deferred = false;
     if (read_metadata(pairs, "channel", &channel_id) && read_metadata(pairs, "filename", &name) &&
         read_metadata(pairs, "filetype", &type) && channel_id.size > 0 && name.size > 0) {
@@ -164,9 +164,6 @@ static bool serve_creation(const struct request *request, struct answer *answer)
                             "texts in Base64",
                             answer);
     }
-    buf_finish(&channel_id);
-    buf_finish(&name);
-    buf_finish(&type);
     return is_deferred;
 }
 

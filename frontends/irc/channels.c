@@ -373,10 +373,9 @@ static void take_change(struct irc_client *client, const Raftogram__V1__ChannelC
     if (is_new && !client->is_listed) {
         find_replay(channel);
     } else if (is_first_news && channel->peer == NULL && client->is_listed) {
-        struct buf title = {0};
+        SCOPED(buf) title = {};
         irc_render_title(&title, described);
         irc_introduce(channel, buf_text(&title));
-        buf_finish(&title);
     }
     if (channel->room != NULL) {
         irc_tell_topic(channel, NULL, described->topic);

@@ -1,5 +1,6 @@
 /* Cuts the input into lines, and runs their commands. */
 #include "base/errors.h"
+#include "base/memory.h"
 #include "client.h"
 #include "common/lines.h"
 
@@ -57,11 +58,7 @@ static bool take_line(struct irc_client *client, struct bytes text)
         net_close(client->net);
         return true;
     }
-    struct irc_line *line = malloc(sizeof(*line));
-    if (line == NULL) {
-        irc_close(client, "Out of memory");
-        return true;
-    }
+    struct irc_line *line = NEW(struct irc_line);
     int rc = irc_line_parse(text, line);
     bool is_empty = rc == 0 && line->command[0] == '\0';
     client->has_spoken |= !is_empty;

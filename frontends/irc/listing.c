@@ -22,8 +22,8 @@ static irc_step list_on;
 static void reply_row(struct irc_request *request, const Raftogram__V1__Channel *channel,
                       unsigned count, const char *owner)
 {
-    struct buf title = {0};
-    struct buf text = {0};
+    SCOPED(buf) title = {};
+    SCOPED(buf) text = {};
     if (owner[0] != '\0') {
         buf_printf(&text, "(owner %s) ", IRC_NICK(owner));
     } else if (!channel->is_private && (namesake_looks_private(channel->channel_id) ||
@@ -38,8 +38,6 @@ static void reply_row(struct irc_request *request, const Raftogram__V1__Channel 
     buf_append_text(&text, channel->topic);
     irc_numeric(request, 322, "%s %u :%s", request->target, count,
                 IRC_SHORT(buf_text(&text), IRC_TOPIC_BYTES_MAX));
-    buf_finish(&text);
-    buf_finish(&title);
 }
 
 static void end_list(struct irc_request *request)

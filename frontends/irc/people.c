@@ -308,7 +308,7 @@ static void reply_online(struct irc_request *request)
 {
     const struct search *search = request->state;
     bool is_ison = strcmp(request->line->command, "ISON") == 0;
-    struct buf list = {0};
+    SCOPED(buf) list = {};
     for (size_t i = 0; i < search->count; i++) {
         const struct profile profile = profile_of(request->client, &search->people[i]);
         if (profile.is_online) {
@@ -319,7 +319,6 @@ static void reply_online(struct irc_request *request)
         }
     }
     irc_numeric(request, is_ison ? 303 : 302, ":%s", buf_text(&list));
-    buf_finish(&list);
 }
 
 /* Some clients send all nicks as one parameter. */

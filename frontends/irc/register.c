@@ -223,7 +223,7 @@ static void reply_cap(struct irc_request *request, const char *subcommand, const
 static void list_caps(struct irc_request *request, const char *subcommand, unsigned caps,
                       bool has_values)
 {
-    struct buf list = {0};
+    SCOPED(buf) list = {};
     for (size_t i = 0; i < CAPABILITY_COUNT; i++) {
         if ((caps & capabilities[i].bit) != 0) {
             buf_printf(&list, "%s%s%s", list.size > 0 ? " " : "", capabilities[i].name,
@@ -231,7 +231,6 @@ static void list_caps(struct irc_request *request, const char *subcommand, unsig
         }
     }
     reply_cap(request, subcommand, buf_text(&list));
-    buf_finish(&list);
 }
 
 static unsigned find_cap(struct bytes name)

@@ -154,10 +154,8 @@ static void append_mark(struct buf *out, const struct lines *lines, struct bytes
 
 static bool has_several_lines(struct irc_text text, size_t budget)
 {
-    struct buf first = {0};
-    bool has_more = irc_text_next(&text, budget, &first);
-    buf_finish(&first);
-    return has_more;
+    SCOPED(buf) first = {};
+    return irc_text_next(&text, budget, &first);
 }
 
 /* The batch has the message's tags. Its name is unique, and the same for all readers. */
@@ -184,8 +182,8 @@ static void append_text(struct lines *lines, const char *command, struct bytes p
     const unsigned multiline = IRC_CAP_BATCH | IRC_CAP_MULTILINE;
     size_t budget = budget_of(lines, command);
     struct irc_text text;
-    struct buf mark = {0};
-    struct buf first = {0}; /* what begins the first line */
+    SCOPED(buf) mark = {};
+    SCOPED(buf) first = {}; /* what begins the first line */
     char outer[sizeof(lines->batch)];
     irc_text_init(&text, payload);
     append_mark(&mark, lines, payload, budget - IRC_TEXT_BUDGET_MIN);
@@ -219,22 +217,19 @@ static void append_text(struct lines *lines, const char *command, struct bytes p
         end_multiline(lines, outer);
     }
     lines->out->failed |= buf_failed(&mark) || buf_failed(&first);
-    buf_finish(&mark);
-    buf_finish(&first);
 }
 
 /* Says in words what IRC has no command for. Takes ownership of the note, which has no line break.
  */
 static void append_note(struct lines *lines, struct buf *note)
 {
-    struct buf mark = {0};
+    SCOPED(buf) mark = {};
     size_t budget = budget_of(lines, "NOTICE");
     append_mark(&mark, lines, (struct bytes){0}, budget - IRC_TEXT_BUDGET_MIN);
     begin_line(lines, "NOTICE");
     buf_printf(lines->out, " :%s", buf_text(&mark));
     irc_text_append_short(lines->out, buf_bytes(note), budget - mark.size);
     buf_append_text(lines->out, "\r\n");
-    buf_finish(&mark);
     buf_finish(note);
 }
 
@@ -331,7 +326,7 @@ static bool is_notice(const Raftogram__V1__StoredMessage *message)
 static void append_buttons(struct lines *lines, const char *command)
 {
     const Raftogram__V1__StoredMessage *message = lines->message;
-    struct buf text = {0};
+    SCOPED(buf) text = {};
     if (message->n_buttons == 0) {
         return;
     }
@@ -343,7 +338,6 @@ static void append_buttons(struct lines *lines, const char *command)
     }
     append_text(lines, command, buf_bytes(&text));
     lines->out->failed |= buf_failed(&text);
-    buf_finish(&text);
 }
 
 /* Says where a command, a press or a private answer belongs, since IRC shows it in a query. */
@@ -385,7 +379,7 @@ static void append_message(struct lines *lines, struct bytes payload)
     }
     for (size_t i = 0; i < message->n_files; i++) {
         const Raftogram__V1__File *file = message->files[i];
-        struct buf text = {0};
+        SCOPED(buf) text = {};
         size_t budget = budget_of(lines, command);
         buf_printf(&text, "[file] %s (%llu bytes)", file->name, (unsigned long long)file->size);
         /* The URL gets a line of its own, rather than be split. */
@@ -393,7 +387,6 @@ static void append_message(struct lines *lines, struct bytes payload)
         buf_printf(&text, "%c%.*s#file=%s", fits ? ' ' : '\n', (int)url->size,
                    (const char *)url->data, file->file_id);
         append_text(lines, command, buf_bytes(&text));
-        buf_finish(&text);
     }
     append_buttons(lines, command);
 }
@@ -406,11 +399,10 @@ static void append_redaction(struct lines *lines)
                irc_msgid_format(bytes_of_text(lines->view->channel_id),
                                 lines->message->target_sequence, msgid));
     if (has_sender(lines->message)) {
-        struct buf mark = {0};
+        SCOPED(buf) mark = {};
         append_mark(&mark, lines, (struct bytes){0},
                     budget_of(lines, "REDACT") - IRC_MSGID_SIZE - strlen("deleted"));
         buf_printf(lines->out, " :%sdeleted", buf_text(&mark));
-        buf_finish(&mark);
     }
     buf_append_text(lines->out, "\r\n");
 }
@@ -472,7 +464,7 @@ void irc_render(struct buf *out, const struct irc_view *view,
     const struct irc_client *client = view->client;
     bool is_by_reader = !view->is_shared && strcmp(message->author_id, client->user_id) == 0;
     bool is_to_reader = !irc_is_channel(view->target) && !is_by_reader;
-    struct buf quote = {0};
+    SCOPED(buf) quote = {};
     struct lines lines = {.out = out,
                           .view = view,
                           .caps = client->caps,
@@ -498,7 +490,6 @@ void irc_render(struct buf *out, const struct irc_view *view,
         buf_printf(&quote, " message %" PRIu64, message->target_sequence);
     }
     append_entry(&lines, quote.size > 0 ? buf_text(&quote) : "");
-    buf_finish(&quote);
 }
 
 const char *irc_signal_of_typing(const char *state)

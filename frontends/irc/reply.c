@@ -32,10 +32,9 @@ const char *irc_word(const char *param)
 
 const char *irc_shorten(const char *text, size_t budget, char out[IRC_LINE_BYTES_MAX])
 {
-    struct buf shortened = {0};
+    SCOPED(buf) shortened = {};
     irc_text_append_short(&shortened, bytes_of_text(text), budget);
     snprintf(out, IRC_LINE_BYTES_MAX, "%s", buf_text(&shortened));
-    buf_finish(&shortened);
     return out;
 }
 
@@ -111,12 +110,11 @@ static void write_tagged(struct irc_client *client, const char *label, unsigned 
 
 static void write_labeled(struct irc_request *request, const char *text)
 {
-    struct buf line = {0};
+    SCOPED(buf) line = {};
     append_from(&line, request->client, NULL, text);
     if (!buf_failed(&line)) {
         write_tagged(request->client, request->label, 0, buf_bytes(&line));
     }
-    buf_finish(&line);
 }
 
 /* The first line of a labeled response is held until it is known whether a second one follows. */

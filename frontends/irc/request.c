@@ -1,5 +1,6 @@
 /* The steps of a request: calls and waits. */
 #include "base/check.h"
+#include "base/memory.h"
 #include "client.h"
 
 #include <stdlib.h>
@@ -9,11 +10,7 @@ static void on_timer(struct net_timer *timer);
 
 struct irc_request *irc_request_create(struct irc_client *client)
 {
-    struct irc_request *request = calloc(1, sizeof(*request));
-    if (request == NULL) {
-        irc_close(client, "Out of memory");
-        return NULL;
-    }
+    struct irc_request *request = NEW(struct irc_request);
     request->client = client;
     request->call = (struct exchange){
         .patience_ns = IRC_RETRY_NS, .reads_addressee = true, .reads_here = !client->is_bot};

@@ -340,11 +340,8 @@ static void tell_away(struct irc_request *request)
 /* False for an empty text, and for a CTCP other than ACTION. */
 static bool is_message(const char *text)
 {
-    struct buf payload = {0};
-    bool is_valid =
-        text[0] == '\x01' ? irc_text_to_payload(bytes_of_text(text), &payload) : text[0] != '\0';
-    buf_finish(&payload);
-    return is_valid;
+    SCOPED(buf) payload = {};
+    return text[0] == '\x01' ? irc_text_to_payload(bytes_of_text(text), &payload) : text[0] != '\0';
 }
 
 /* Clients send passwords to these nicks on their own, whoever may have such an id. */
@@ -359,7 +356,7 @@ static bool is_service(const char *nick)
 static void add_text(struct irc_request *request, const struct irc_line *line)
 {
     Raftogram__V1__SendMessageRequest draft = RAFTOGRAM__V1__SEND_MESSAGE_REQUEST__INIT;
-    struct buf payload = {0};
+    SCOPED(buf) payload = {};
     bool is_notice = strcmp(line->command, "NOTICE") == 0;
     (void)irc_text_to_payload(bytes_of_text(line->params[1]), &payload);
     draft.payload = (ProtobufCBinaryData){payload.size, payload.data};
@@ -379,7 +376,6 @@ static void add_text(struct irc_request *request, const struct irc_line *line)
     } else {
         (void)add_item(request, &draft, is_notice);
     }
-    buf_finish(&payload);
 }
 
 static bool gather(struct irc_client *client, const struct irc_line *line)
@@ -413,11 +409,10 @@ static void on_signalled(struct irc_request *request)
     const struct irc_client *client = request->client;
     const unsigned needed = IRC_CAP_ECHO_MESSAGE | IRC_CAP_MESSAGE_TAGS;
     if (request->call.response != NULL && (client->caps & needed) == needed) {
-        struct buf line = {0};
+        SCOPED(buf) line = {};
         irc_render_signal(&line, client, client->nick, request->target,
                           irc_signal_of_typing(irc_line_tag(request->line, "+typing")));
         irc_reply_lines(request, buf_bytes(&line));
-        buf_finish(&line);
     } else if (request->call.response == NULL && !client_is_transient(&request->call.status)) {
         report(request, false);
     }

@@ -50,7 +50,7 @@ static void show_text(struct file_read *self)
 {
     struct mcp_call *call = self->call;
     const uint8_t *data = self->data.data;
-    struct buf text = {0};
+    SCOPED(buf) text = {};
     size_t invalid_count = 0;
     size_t at = 0;
     for (size_t json_bytes = 0; at < self->data.size;) {
@@ -77,7 +77,6 @@ static void show_text(struct file_read *self)
         mcp_show_number(call, call->result, "nextOffset", has_more ? self->offset + at : 0);
     }
     call->lacks_memory |= buf_failed(&text);
-    buf_finish(&text);
 }
 
 static void show_file(struct file_read *self)

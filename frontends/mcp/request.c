@@ -43,7 +43,7 @@ static bool is_legacy(struct bytes version)
 static bool has_header(struct bytes headers, const char *name, const char *expected)
 {
     struct bytes value = {0};
-    struct buf encoded = {0};
+    SCOPED(buf) encoded = {};
     bool is_there = http_head_next_value(&headers, name, &value);
     if (strcmp(name, "mcp-name") == 0 && bytes_has_prefix(value, bytes_of_text("=?base64?"))) {
         buf_append_text(&encoded, "=?base64?");
@@ -52,7 +52,6 @@ static bool has_header(struct bytes headers, const char *name, const char *expec
         expected = buf_text(&encoded);
     }
     bool is_equal = is_there && is(value, expected);
-    buf_finish(&encoded);
     return is_equal && !http_head_next_value(&headers, name, &value);
 }
 

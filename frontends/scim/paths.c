@@ -107,15 +107,13 @@ json_t *scim_clean_text(const struct scim_attribute *row, json_t *value)
         return json_incref(value);
     }
     struct bytes rest = bytes_of_text(json_string_value(value));
-    struct buf text = {0};
+    SCOPED(buf) text = {};
     for (size_t size; (size = bytes_utf8_character(rest)) > 0; rest = ascii_skip(rest, size)) {
         const bool is_control = text_is_control(text_code_point((struct bytes){rest.data, size}));
         buf_append(&text, is_control ? " " : rest.data, is_control ? 1 : size);
     }
     const struct bytes trimmed = ascii_trim(bytes_of_text(buf_text(&text)));
-    json_t *clean = buf_failed(&text) ? NULL : json_stringn(trimmed.data, trimmed.size);
-    buf_finish(&text);
-    return clean;
+    return buf_failed(&text) ? NULL : json_stringn(trimmed.data, trimmed.size);
 }
 
 bool scim_is_id(struct bytes id)

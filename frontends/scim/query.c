@@ -82,7 +82,7 @@ bool scim_parse_query(const struct scim_type *type, struct bytes text, struct sc
                       struct scim_error *error)
 {
     *out = (struct scim_query){.count = SCIM_PAGE_DEFAULT, .shown = UINT32_MAX};
-    struct buf value = {0};
+    SCOPED(buf) value = {};
     bool is_read = true;
     for (struct bytes argument, name; is_read && take_item(&text, '&', &argument);) {
         buf_reset(&value);
@@ -98,7 +98,6 @@ bool scim_parse_query(const struct scim_type *type, struct bytes text, struct sc
             is_read = read_argument(type, name, buf_bytes(&value), out, error);
         }
     }
-    buf_finish(&value);
     return is_read;
 }
 

@@ -5,6 +5,7 @@
 #include "base/ascii.h"
 #include "base/clock.h"
 #include "base/errors.h"
+#include "base/memory.h"
 #include "common/errand.h"
 #include "common/exchange.h"
 #include "raftogram/v1/accounts.pb-c.h"
@@ -524,10 +525,7 @@ int scim_serve(struct client_session *session, struct http1 *http, const char *b
     const struct http_head *head = &http->filter.head;
     const size_t bytes =
         sizeof(struct call) + client_tree_bytes(session->host, http->filter.content.size);
-    struct call *call = calloc(1, sizeof(*call));
-    if (call == NULL) {
-        return ERR_NOMEM;
-    }
+    struct call *call = NEW(struct call);
     buf_printf(&call->base_url, "%s%s/", base_url, &SCIM_PATH[1]);
     if (buf_text(&call->base_url)[0] == '\0' || !budget_take(session->host->memory, bytes)) {
         buf_finish(&call->base_url);

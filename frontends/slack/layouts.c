@@ -60,11 +60,9 @@ static bool returns_unchanged(struct slack_content *content, const json_t *text)
     stored.payload = (ProtobufCBinaryData){content->text.size, content->text.data};
     stored.decision_case = RAFTOGRAM__V1__STORED_MESSAGE__DECISION_MENTIONED;
     stored.mentioned = &content->mentioned;
-    struct buf returned = {0};
+    SCOPED(buf) returned = {};
     slack_append_text(&stored, NULL, &returned);
-    const bool is_same = strcmp(buf_text(&returned), json_string_value(text)) == 0;
-    buf_finish(&returned);
-    return is_same;
+    return strcmp(buf_text(&returned), json_string_value(text)) == 0;
 }
 
 /* Most texts need no second copy. With link_names, Slack changes the text too. */
@@ -90,11 +88,10 @@ static int encode(struct slack_layout *layout, json_t *given)
                                                        : 0;
     }
     if (rc == 0) {
-        struct buf stored = {0};
+        SCOPED(buf) stored = {};
         const char *error;
         layout->members = json_deep_copy(given);
         rc = layout_encode(layout->members, &stored, &error);
-        buf_finish(&stored);
     }
     json_decref(given);
     return rc;

@@ -71,13 +71,12 @@ void slack_append_text(const Raftogram__V1__StoredMessage *entry, const json_t *
     const bool is_decided =
         entry->decision_case == RAFTOGRAM__V1__STORED_MESSAGE__DECISION_MENTIONED;
     struct referents referents = {is_decided ? entry->mentioned : NULL, channels};
-    struct buf text = {0};
+    SCOPED(buf) text = {};
     utf8_append_repaired(&text, (struct bytes){entry->payload.data, entry->payload.len});
     mrkdwn_from_markup(
         buf_bytes(&text),
         &(struct mrkdwn_references){.append = append_reference, .context = &referents}, out);
     out->failed |= buf_failed(&text);
-    buf_finish(&text);
 }
 
 /* ---- parts of a message: each returns the members that it adds ---- */

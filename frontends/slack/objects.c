@@ -13,12 +13,10 @@
 
 json_t *slack_string_json(struct bytes text)
 {
-    struct buf valid = {0};
+    SCOPED(buf) valid = {};
     utf8_append_repaired(&valid, text);
     const char *data = buf_text(&valid);
-    json_t *string = buf_failed(&valid) ? NULL : json_stringn_nocheck(data, valid.size);
-    buf_finish(&valid);
-    return string;
+    return buf_failed(&valid) ? NULL : json_stringn_nocheck(data, valid.size);
 }
 
 json_t *slack_take_string(struct buf *text)
@@ -53,11 +51,10 @@ static json_t *take_name(struct buf *name)
 json_t *slack_plain_json(const char *text)
 {
     struct buf escaped = {0};
-    struct buf coded = {0};
+    SCOPED(buf) coded = {};
     markup_append_with_codes(bytes_of_text(text), &coded);
     mrkdwn_escape(bytes_of_text(buf_text(&coded)), &escaped);
     escaped.failed |= buf_failed(&coded);
-    buf_finish(&coded);
     return slack_take_string(&escaped);
 }
 

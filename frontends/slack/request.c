@@ -170,8 +170,8 @@ static struct slack_problem read_form(struct bytes content_type, struct bytes te
 {
     struct slack_problem problem = NO_PROBLEM;
     struct form form;
-    struct buf name = {0};
-    struct buf value = {0};
+    SCOPED(buf) name = {};
+    SCOPED(buf) value = {};
     struct bytes raw_name;
     struct bytes raw_value;
     open_form(&form, content_type, text);
@@ -190,8 +190,6 @@ static struct slack_problem read_form(struct bytes content_type, struct bytes te
             problem = NO_MEMORY;
         }
     }
-    buf_finish(&name);
-    buf_finish(&value);
     return form.is_malformed
                ? (struct slack_problem){"invalid_form_data", "the multipart form is malformed"}
                : problem;
@@ -231,11 +229,9 @@ static bool holds_json(const char *name)
 static json_t *normal_value(const char *name, json_t *value)
 {
     if (json_is_number(value) || json_is_boolean(value) || json_is_written_number(value)) {
-        struct buf text = {0};
+        SCOPED(buf) text = {};
         json_append_scalar(&text, value);
-        json_t *string = buf_failed(&text) ? NULL : json_string_nocheck(buf_text(&text));
-        buf_finish(&text);
-        return string;
+        return buf_failed(&text) ? NULL : json_string_nocheck(buf_text(&text));
     }
     if (json_is_string(value) && holds_json(name)) {
         const struct bytes text = {json_string_value(value), json_string_length(value)};
@@ -374,10 +370,9 @@ void slack_request_token(const struct slack_request *request, struct buf *out)
     open_form(&form, request->content_type, request->body);
     for (size_t i = 0; i < SLACK_ARGUMENTS_MAX && next_field(&form, &name, &value); i++) {
         if (bytes_equal(name, bytes_of_text("token"))) {
-            struct buf token = {0};
+            SCOPED(buf) token = {};
             decode(&form, value, &token);
             append_token(buf_bytes(&token), out);
-            buf_finish(&token);
             return;
         }
     }

@@ -45,7 +45,7 @@ static json_t *metadata_of(struct slack_call *call)
 void slack_warn(struct slack_call *call, const char *warning)
 {
     json_t *warnings = member(call, metadata_of(call), "warnings", json_array);
-    struct buf joined = {0};
+    SCOPED(buf) joined = {};
     bool is_new = json_array_size(warnings) < WARNINGS_MAX;
     for (size_t i = 0; i < json_array_size(warnings); i++) {
         const char *other = json_string_value(json_array_get(warnings, i));
@@ -57,16 +57,14 @@ void slack_warn(struct slack_call *call, const char *warning)
         (void)slack_append(call, warnings, json_string_nocheck(warning));
         slack_put_text(call, call->result, "warning", buf_text(&joined));
     }
-    buf_finish(&joined);
 }
 
 void slack_put_cursor(struct slack_call *call, const char *position)
 {
-    struct buf cursor = {0};
+    SCOPED(buf) cursor = {};
     base64_append(&cursor, bytes_of_text(position), BASE64_URL);
     slack_put_text(call, metadata_of(call), "next_cursor", buf_text(&cursor));
     call->lacks_memory |= buf_failed(&cursor);
-    buf_finish(&cursor);
 }
 
 /* ---- as HTTP ---- */

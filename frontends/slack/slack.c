@@ -292,13 +292,12 @@ int slack_serve(struct slack_service *service, struct client_session *session, s
         (void)snprintf(served->unknown_name, sizeof(served->unknown_name), "%s", name);
     }
     struct slack_request request = served->request;
-    struct buf token = {0};
+    SCOPED(buf) token = {};
     request.authorization = http->filter.head.authorization;
     slack_request_token(&request, &token);
     log_in(served, buf_bytes(&token));
     if (token.data != NULL) {
         explicit_bzero(token.data, token.size);
     }
-    buf_finish(&token);
     return 0;
 }

@@ -65,7 +65,7 @@ void slack_put_permalink_of(struct slack_call *call, const Raftogram__V1__Stored
                             json_t *object)
 {
     const struct slack_place *place = slack_target(call);
-    struct buf url = {0};
+    SCOPED(buf) url = {};
     buf_printf(&url, "%s#", call->base_url);
     percent_append(&url, bytes_of_text(place->channel->channel_id));
     if (message->place_case == RAFTOGRAM__V1__STORED_MESSAGE__PLACE_IS_THREAD_ONLY) {
@@ -74,5 +74,4 @@ void slack_put_permalink_of(struct slack_call *call, const Raftogram__V1__Stored
     buf_printf(&url, "/%" PRIu64, message->sequence);
     slack_put_text(call, object, "permalink", buf_text(&url));
     call->lacks_memory |= buf_failed(&url);
-    buf_finish(&url);
 }

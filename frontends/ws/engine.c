@@ -86,12 +86,11 @@ long ws_engine_sysconf(int name)
 
 static void add_date(struct lws_process_html_args *args)
 {
-    struct buf date = {0};
+    SCOPED(buf) date = {};
     http1_append_date(&date);
     if (!buf_failed(&date) && date.size <= (size_t)args->max_len) {
         args->p = mempcpy(args->p, date.data, date.size);
     }
-    buf_finish(&date);
 }
 
 static int on_event(struct lws *wsi, enum lws_callback_reasons reason, void *user, void *in,

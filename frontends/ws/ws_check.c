@@ -15,14 +15,13 @@
 bool ws_make_tag(struct bytes result, char tag[WS_TAG_BYTES])
 {
     uint8_t digest[SHA256_DIGEST_LENGTH];
-    struct buf text = {0};
+    SCOPED(buf) text = {};
     sha256(result, digest);
     base64_append(&text, (struct bytes){digest, (size_t)WS_TAG_BYTES / 4 * 3}, BASE64_PADDED);
     const bool is_made = !buf_failed(&text);
     if (is_made) {
         memcpy(tag, text.data, WS_TAG_BYTES);
     }
-    buf_finish(&text);
     return is_made;
 }
 

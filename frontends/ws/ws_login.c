@@ -221,10 +221,9 @@ static void end_authenticate(struct ws_reply *reply, const struct dispatch_statu
         renew_subscriptions(ws);
         ws_check_leader(ws);
     }
-    struct buf result = {0};
+    SCOPED(buf) result = {};
     append_identity(session->host->dispatch, session->caller.principal, &result);
     ws_reply_result(reply, buf_bytes(&result));
-    buf_finish(&result);
 }
 
 void ws_authenticate(struct ws_reply *reply, const json_t *params)

@@ -1,5 +1,6 @@
 /* Subscriptions that also tell who is in the channel, and signals: Subscribe {presence: true}. */
 #include "base/errors.h"
+#include "base/memory.h"
 #include "services/presence/presence.h"
 #include "ws_internal.h"
 
@@ -84,10 +85,7 @@ static void run_delivery(struct net_task *task)
 static void on_notice(void *context, struct presence_notice *notice)
 {
     struct ws_subscription *subscription = context;
-    struct delivery *delivery = calloc(1, sizeof(*delivery));
-    if (delivery == NULL) {
-        return;
-    }
+    struct delivery *delivery = NEW(struct delivery);
     delivery->task.run = run_delivery;
     delivery->subscription = subscription;
     subscription->references++;

@@ -54,7 +54,7 @@ int acme_account_read_keys(struct acme_client *client, char *error, size_t error
 /* RFC 8555, 7.3.4. Returns NULL if there is no memory. */
 static json_t *create_binding(const struct acme_client *client, const char *url)
 {
-    struct buf text = {0};
+    SCOPED(buf) text = {};
     json_t *header =
         json_pack("{s:s, s:s, s:s}", "alg", "HS256", "kid", client->options.eab_key_id, "url", url);
     char *header_text = json_dumps(header, JSON_COMPACT);
@@ -65,7 +65,6 @@ static json_t *create_binding(const struct acme_client *client, const char *url)
     json_t *binding = json_loads(buf_text(&text), 0, NULL);
     free(header_text);
     json_decref(header);
-    buf_finish(&text);
     return binding;
 }
 

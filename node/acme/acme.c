@@ -9,6 +9,7 @@
 #include "base/clock.h"
 #include "base/errors.h"
 #include "base/log.h"
+#include "base/memory.h"
 #include "base/random.h"
 #include "base/thread.h"
 
@@ -317,10 +318,7 @@ int acme_create(const struct acme_options *options, struct acme **out, char *err
         return ERR_INVALID;
     }
     snprintf(error, error_size, "tls.acme: out of memory");
-    struct acme *acme = calloc(1, sizeof(*acme));
-    if (acme == NULL) {
-        return ERR_NOMEM;
-    }
+    struct acme *acme = NEW(struct acme);
     pthread_mutex_init(&acme->lock, NULL);
     acme->client.options = *options;
     int rc = acme_client_init(&acme->client);

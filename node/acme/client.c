@@ -63,10 +63,9 @@ int acme_client_pause(struct acme_client *client, int64_t time_ms)
 
 int acme_client_fail(struct acme_client *client, const char *what, const json_t *problem)
 {
-    struct buf reason = {0};
+    SCOPED(buf) reason = {};
     acme_append_problem(&reason, problem);
     snprintf(client->error, sizeof(client->error), "%s: %s", what, buf_text(&reason));
-    buf_finish(&reason);
     return ERR_INVALID;
 }
 
@@ -265,7 +264,7 @@ static int post_once(struct acme_client *client, const char *what, const char *u
     if (rc != 0) {
         return rc;
     }
-    struct buf body = {0};
+    SCOPED(buf) body = {};
     append_body(client, url, payload, &body);
     client->nonce[0] = '\0';
     if (buf_failed(&body)) {
@@ -274,7 +273,6 @@ static int post_once(struct acme_client *client, const char *what, const char *u
     } else {
         rc = send_request(client, what, url, buf_bytes(&body));
     }
-    buf_finish(&body);
     return rc;
 }
 

@@ -75,13 +75,12 @@ int acme_save_certificate(const struct acme_options *options, struct bytes pem)
 int acme_load_certificate(const struct acme_options *options, struct buf *pem,
                           bool *is_from_directory)
 {
-    struct buf heading = {0};
+    SCOPED(buf) heading = {};
     append_heading(options, &heading);
     int rc = read_file(options->data_dir, ACME_CERTIFICATE_FILE, pem);
     if (rc == 0) {
         *is_from_directory = bytes_has_prefix(buf_bytes(pem), buf_bytes(&heading));
     }
-    buf_finish(&heading);
     return rc;
 }
 
@@ -102,13 +101,12 @@ int acme_save_backoff(const struct acme_options *options, const struct acme_save
     if (saved->backoff.failures == 0) {
         return remove_file(options->data_dir, ACME_BACKOFF_FILE);
     }
-    struct buf order = {0};
+    SCOPED(buf) order = {};
     json_t *record =
         json_pack("{s:i, s:s, s:I, s:I, s:I, s:s}", "version", BACKOFF_VERSION, "order",
                   describe_order(options, &order), "failures", (json_int_t)saved->backoff.failures,
                   "savedUnixMs", (json_int_t)saved->wall_ms, "waitMs",
                   (json_int_t)saved->backoff.wait_ms, "error", saved->error);
-    buf_finish(&order);
     return write_record(options->data_dir, ACME_BACKOFF_FILE, record);
 }
 
@@ -138,16 +136,14 @@ static int decode_backoff(json_t *record, const char *wanted, struct acme_saved_
 
 int acme_load_backoff(const struct acme_options *options, struct acme_saved_backoff *out)
 {
-    struct buf text = {0};
-    struct buf order = {0};
+    SCOPED(buf) text = {};
+    SCOPED(buf) order = {};
     int rc = read_file(options->data_dir, ACME_BACKOFF_FILE, &text);
     if (rc == 0) {
         json_t *record = json_loads(buf_text(&text), 0, NULL);
         rc = decode_backoff(record, describe_order(options, &order), out);
         json_decref(record);
     }
-    buf_finish(&order);
-    buf_finish(&text);
     return rc;
 }
 
@@ -155,13 +151,12 @@ int acme_load_backoff(const struct acme_options *options, struct acme_saved_back
 
 int acme_save_order(const struct acme_options *options, struct acme_saved_order *order)
 {
-    struct buf description = {0};
+    SCOPED(buf) description = {};
     json_t *record =
         json_pack("{s:i, s:s, s:s, s:s, s:s, s:s, s:i, s:i}", "version", ORDER_VERSION, "order",
                   describe_order(options, &description), "account", order->account, "url",
                   order->url, "key", buf_text(&order->key), "csr", buf_text(&order->csr),
                   "failures", (int)order->failures, "refusals", (int)order->refusals);
-    buf_finish(&description);
     return write_record(options->data_dir, ACME_ORDER_FILE, record);
 }
 

@@ -52,7 +52,7 @@ static void append_coordinate(const EVP_PKEY *key, const char *name, struct buf 
 
 static bool describe(struct acme_account_key *account)
 {
-    struct buf text = {0};
+    SCOPED(buf) text = {};
     uint8_t digest[SHA256_DIGEST_LENGTH];
     buf_append_text(&text, "{\"crv\":\"P-256\",\"kty\":\"EC\",\"x\":\"");
     append_coordinate(account->key, OSSL_PKEY_PARAM_EC_PUB_X, &text);
@@ -66,7 +66,6 @@ static bool describe(struct acme_account_key *account)
         base64_append(&text, (struct bytes){digest, sizeof(digest)}, BASE64_URL);
         snprintf(account->thumbprint, sizeof(account->thumbprint), "%s", buf_text(&text));
     }
-    buf_finish(&text);
     return is_done;
 }
 
@@ -132,23 +131,21 @@ static void append_jws(struct buf *input, struct bytes signature, struct buf *ou
 void acme_append_signed(const struct acme_account_key *account, struct bytes header,
                         struct bytes payload, struct buf *out)
 {
-    struct buf input = {0};
+    SCOPED(buf) input = {};
     uint8_t signature[2 * NUMBER_BYTES];
     append_signing_input(header, payload, &input);
     input.failed |= !sign(account->key, buf_bytes(&input), signature);
     append_jws(&input, (struct bytes){signature, sizeof(signature)}, out);
-    buf_finish(&input);
 }
 
 void acme_append_maced(struct bytes key, struct bytes header, struct bytes payload, struct buf *out)
 {
-    struct buf input = {0};
+    SCOPED(buf) input = {};
     uint8_t mac[SHA256_DIGEST_LENGTH];
     append_signing_input(header, payload, &input);
     input.failed |=
         HMAC(EVP_sha256(), key.data, (int)key.size, input.data, input.size, mac, NULL) == NULL;
     append_jws(&input, (struct bytes){mac, sizeof(mac)}, out);
-    buf_finish(&input);
 }
 
 /* ---- certificates ---- */
@@ -156,7 +153,7 @@ void acme_append_maced(struct bytes key, struct bytes header, struct bytes paylo
 /* The subject stays empty, since a common name has only 64 characters (RFC 8555, 7.4). */
 static bool add_names(X509_REQ *request, const struct acme_options *options)
 {
-    struct buf names = {0};
+    SCOPED(buf) names = {};
     buf_append_text(&names, "critical");
     for (size_t i = 0; i < options->name_count; i++) {
         buf_printf(&names, ",DNS:%s", options->names[i]);
@@ -169,7 +166,6 @@ static bool add_names(X509_REQ *request, const struct acme_options *options)
                     X509_REQ_add_extensions(request, list) == 1;
     sk_X509_EXTENSION_free(list);
     X509_EXTENSION_free(extension);
-    buf_finish(&names);
     return is_added;
 }
 

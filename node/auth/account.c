@@ -20,7 +20,7 @@ enum { HASH_PASSES = 2, HASH_LANES = 1, SALT_BYTES = 16, HASH_BYTES = 32, SECRET
 static int load_setup_code(struct auth_account_rules *accounts, const char *path,
                            const struct auth_error *error)
 {
-    struct buf text = {0};
+    SCOPED(buf) text = {};
     int rc = secret_file_read(path, AUTH_SETUP_CODE_BYTES_MAX, &text, error->text, error->size);
     struct bytes code = text_trim(buf_bytes(&text));
     if (rc == 0 && (code.size < AUTH_SETUP_CODE_BYTES_MIN || !bytes_is_utf8(code) ||
@@ -38,7 +38,6 @@ static int load_setup_code(struct auth_account_rules *accounts, const char *path
     if (text.size > 0) {
         explicit_bzero(text.data, text.size);
     }
-    buf_finish(&text);
     return rc;
 }
 
@@ -145,7 +144,7 @@ void auth_digest(struct bytes text, uint8_t out[AUTH_DIGEST_BYTES])
 int auth_create_secret(const char *prefix, struct auth_secret *out)
 {
     uint8_t secret[SECRET_BYTES];
-    struct buf text = {0};
+    SCOPED(buf) text = {};
     random_bytes(secret, sizeof(secret));
     buf_append_text(&text, prefix);
     base64_append(&text, (struct bytes){secret, sizeof(secret)}, BASE64_URL);
@@ -158,7 +157,6 @@ int auth_create_secret(const char *prefix, struct auth_secret *out)
         explicit_bzero(text.data, text.size);
     }
     explicit_bzero(secret, sizeof(secret));
-    buf_finish(&text);
     return rc;
 }
 

@@ -2,6 +2,7 @@
 #include "auth/auth.h"
 
 #include "auth/auth_internal.h"
+#include "base/memory.h"
 #include "base/random.h"
 #include "base/references.h"
 #include "base/sha256.h"
@@ -56,7 +57,7 @@ static int is_key_entry(const struct dirent *entry)
 static void look(const struct auth *auth, uint8_t out[AUTH_DIGEST_BYTES])
 {
     const char *keys_dir = auth->keys_dir;
-    struct buf text = {0};
+    SCOPED(buf) text = {};
     struct dirent **entries = NULL;
     int count = keys_dir[0] == '\0' ? 0 : scandir(keys_dir, &entries, is_key_entry, alphasort);
     for (int i = 0; i < count; i++) {
@@ -70,7 +71,6 @@ static void look(const struct auth *auth, uint8_t out[AUTH_DIGEST_BYTES])
         note_file(&text, auth->files[i], "");
     }
     sha256(buf_bytes(&text), out);
-    buf_finish(&text);
 }
 
 static void remember(struct auth *auth, const struct auth_settings *settings)
@@ -148,10 +148,7 @@ static void destroy_rules(struct auth_rules *rules)
 
 static int create_rules(struct auth_rules **out)
 {
-    struct auth_rules *rules = calloc(1, sizeof(*rules));
-    if (rules == NULL) {
-        return ERR_NOMEM;
-    }
+    struct auth_rules *rules = NEW(struct auth_rules);
     if (auth_cache_init(&rules->tokens, AUTH_TOKENS_CACHED_MAX) != 0) {
         goto free_memory;
     }

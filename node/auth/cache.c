@@ -3,6 +3,7 @@
 
 #include "base/buf.h"
 #include "base/errors.h"
+#include "base/memory.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -71,10 +72,7 @@ struct principal *auth_cache_get(struct auth_cache *cache, const uint8_t key[AUT
 void auth_cache_put(struct auth_cache *cache, const uint8_t key[AUTH_DIGEST_BYTES],
                     struct principal *principal)
 {
-    struct auth_cache_entry *entry = calloc(1, sizeof(*entry));
-    if (entry == NULL) {
-        return;
-    }
+    struct auth_cache_entry *entry = NEW(struct auth_cache_entry);
     memcpy(entry->key, key, AUTH_DIGEST_BYTES);
     pthread_mutex_lock(&cache->lock);
     struct auth_cache_entry **place = find(cache, key);

@@ -323,7 +323,7 @@ static enum auth_result create_principal(struct check *check, struct bytes role_
 
 static enum auth_result admit(struct check *check, int64_t now_ms, struct principal **out)
 {
-    struct buf values = {0};
+    SCOPED(buf) values = {};
     enum auth_result result;
     if (!auth_collect_role_values(check->rules, find_roles_claim(check), &values)) {
         result = refuse(check, AUTH_TOKEN_INVALID,
@@ -337,7 +337,6 @@ static enum auth_result admit(struct check *check, int64_t now_ms, struct princi
         result =
             create_principal(check, values.size > 0 ? buf_bytes(&values) : bytes_of_text(""), out);
     }
-    buf_finish(&values);
     return result;
 }
 

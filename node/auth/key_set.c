@@ -2,6 +2,7 @@
 #include "auth/key_set.h"
 
 #include "base/errors.h"
+#include "base/memory.h"
 #include "base/references.h"
 #include "base/sha256.h"
 
@@ -10,10 +11,7 @@
 
 int key_set_create(struct key_set **out)
 {
-    struct key_set *set = calloc(1, sizeof(*set));
-    if (set == NULL) {
-        return ERR_NOMEM;
-    }
+    struct key_set *set = NEW(struct key_set);
     atomic_init(&set->references, 1);
     *out = set;
     return 0;

@@ -55,7 +55,7 @@ static int load_key(struct auth_rules *rules, const char *name, const struct aut
         return ERR_INVALID;
     }
     memcpy(kid, name, kid_size);
-    struct buf pem = {0};
+    SCOPED(buf) pem = {};
     const char *reason = NULL;
     int rc = pem_file_read_public_key(path, &pem, error->text, error->size);
     if (rc == 0) {
@@ -64,7 +64,6 @@ static int load_key(struct auth_rules *rules, const char *name, const struct aut
             snprintf(error->text, error->size, "%s: %s", path, reason);
         }
     }
-    buf_finish(&pem);
     return rc == 0 ? key_set_add(rules->key_sets[AUTH_KEYS_DIR], kid, NULL, key) : rc;
 }
 
@@ -107,7 +106,7 @@ int auth_load_jwks_file(struct auth_rules *rules, const char *path, const struct
     if (rc != 0) {
         return rc;
     }
-    struct buf text = {0};
+    SCOPED(buf) text = {};
     rc = secret_file_check_public(fd, path, error->text, error->size);
     if (rc == 0) {
         rc = text_file_read_fd(fd, path, AUTH_JWKS_BYTES_MAX, &text, error->text, error->size);
@@ -121,6 +120,5 @@ int auth_load_jwks_file(struct auth_rules *rules, const char *path, const struct
             snprintf(error->text, error->size, "%s: %s", path, reason);
         }
     }
-    buf_finish(&text);
     return rc;
 }

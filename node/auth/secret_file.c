@@ -132,14 +132,13 @@ int secret_file_check_private(int fd, const char *path, char *error, size_t erro
     if (who == NULL) {
         return 0;
     }
-    struct buf remedy = {0};
+    SCOPED(buf) remedy = {};
     append_remedy(&remedy, path, &status);
     snprintf(error, error_size, "%s: %s can read or write it (mode %04o); %s%s", path, who,
              (unsigned)(status.st_mode & 07777), buf_text(&remedy),
              is_on_read_only_mount(fd) ? " (the mount is read-only, so change its source; in "
                                          "Kubernetes set defaultMode: 0440 and fsGroup)"
                                        : "");
-    buf_finish(&remedy);
     return ERR_ACCESS;
 }
 

@@ -12,7 +12,7 @@
 /* One part, which must be a JSON object. */
 static int read_object(struct bytes text, struct json_t **out)
 {
-    struct buf decoded = {0};
+    SCOPED(buf) decoded = {};
     int rc = base64_parse(text, BASE64_URL, &decoded);
     if (rc == 0) {
         json_error_t fault;
@@ -26,7 +26,6 @@ static int read_object(struct bytes text, struct json_t **out)
             json_decref(json);
         }
     }
-    buf_finish(&decoded);
     return rc;
 }
 

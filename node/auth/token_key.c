@@ -3,6 +3,7 @@
 
 #include "base/base64.h"
 #include "base/errors.h"
+#include "base/memory.h"
 
 #include <jansson.h>
 #include <openssl/bio.h>
@@ -166,11 +167,7 @@ static const char *explain_pem(struct bytes pem, bool is_private)
 int token_key_adopt(EVP_PKEY *public_key, const char *algorithm, struct token_key **out,
                     const char **reason)
 {
-    struct token_key *key = calloc(1, sizeof(*key));
-    if (key == NULL) {
-        EVP_PKEY_free(public_key);
-        return ERR_NOMEM;
-    }
+    struct token_key *key = NEW(struct token_key);
     key->key = public_key;
     const char *problem = classify(key, algorithm);
     int rc = problem != NULL ? ERR_INVALID : write_public_pem(key->key, &key->public_pem);

@@ -2,6 +2,7 @@
 #include "backups/destination.h"
 
 #include "base/errors.h"
+#include "base/memory.h"
 #include "base/sha256.h"
 #include "base/write.h"
 
@@ -303,10 +304,7 @@ int destination_open_bucket(const struct config_s3 *config, struct errand *erran
 {
     static const struct destination_ops ops = {
         .put = put, .get = get, .remove = remove_objects, .list = list, .close = close_bucket};
-    struct bucket *bucket = malloc(sizeof(*bucket));
-    if (bucket == NULL) {
-        return ERR_NOMEM;
-    }
+    struct bucket *bucket = NEW(struct bucket);
     *bucket = (struct bucket){.base = {.ops = &ops, .errand = errand}, .config = *config};
     (void)snprintf(bucket->base.shown, sizeof(bucket->base.shown), "%s/%s", config->bucket,
                    config->prefix);

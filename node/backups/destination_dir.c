@@ -2,6 +2,7 @@
 #include "backups/destination.h"
 
 #include "base/errors.h"
+#include "base/memory.h"
 #include "base/random.h"
 #include "base/sync_folder.h"
 #include "base/write.h"
@@ -289,10 +290,7 @@ int destination_open_dir(const char *path, struct errand *errand, struct destina
                                                .lock = lock,
                                                .unlock = unlock,
                                                .close = close_dir};
-    struct dir *dir = malloc(sizeof(*dir));
-    if (dir == NULL) {
-        return ERR_NOMEM;
-    }
+    struct dir *dir = NEW(struct dir);
     *dir = (struct dir){.base = {.ops = &ops, .errand = errand}, .lock_fd = -1};
     (void)snprintf(dir->base.shown, sizeof(dir->base.shown), "%s%s", path,
                    path[strlen(path) - 1] == '/' ? "" : "/");

@@ -165,10 +165,9 @@ static int write_objects(struct fetch *fetch)
         fetch->store->ops->close(fetch->store);
     }
     if (rc == 0 && fetch->object_count > 0) {
-        struct buf table = {0};
+        SCOPED(buf) table = {};
         backup_append_objects(fetch->objects, fetch->object_count, fetch->store_bytes, &table);
         rc = buf_failed(&table) ? ERR_NOMEM : append(fetch, buf_bytes(&table));
-        buf_finish(&table);
     }
     return rc;
 }
@@ -204,7 +203,7 @@ static int write_end(struct fetch *fetch, const struct run *run, struct backup_i
     random_bytes(&manifest.id, sizeof(manifest.id));
     memcpy(info.cluster_id, meta->cluster_id, sizeof(info.cluster_id));
     memcpy(manifest.cluster_id, meta->cluster_id, sizeof(manifest.cluster_id));
-    struct buf end = {0};
+    SCOPED(buf) end = {};
     int rc = measure(fetch, &manifest);
     if (rc == 0) {
         backup_append_end(&info, &manifest, &end);
@@ -213,7 +212,6 @@ static int write_end(struct fetch *fetch, const struct run *run, struct backup_i
     if (rc == 0) {
         *out = info;
     }
-    buf_finish(&end);
     snapshot_manifest_finish(&manifest);
     return rc;
 }

@@ -84,12 +84,10 @@ int history_make_origin(struct source_read *read, struct origin *origin)
 int history_write_origin(struct backups *backups, const struct catalog *catalog, struct run *run,
                          const struct origin *origin)
 {
-    struct buf data = {0};
+    SCOPED(buf) data = {};
     origin_encode(origin, &data);
     manifest_encode(catalog, run, &data);
-    const int rc = part_write(backups, run, RUN_ORIGIN, &data);
-    buf_finish(&data);
-    return rc;
+    return part_write(backups, run, RUN_ORIGIN, &data);
 }
 
 /* ---- which head a store continues ---- */

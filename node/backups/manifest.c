@@ -65,12 +65,11 @@ int manifest_decode(struct bytes data, struct manifest *out)
 
 static int read_from(struct backups *backups, const struct run *run, struct manifest *out)
 {
-    struct buf data = {0};
+    SCOPED(buf) data = {};
     int rc = run->has[RUN_ORIGIN] ? part_read(backups, run, RUN_ORIGIN, &data) : ERR_CORRUPT;
     if (rc == 0) {
         rc = manifest_decode(buf_bytes(&data), out);
     }
-    buf_finish(&data);
     return rc == ERR_CORRUPT ? 0 : rc;
 }
 

@@ -52,13 +52,12 @@ int origin_decode(struct bytes_reader *reader, struct origin *out)
 
 int origin_read(struct backups *backups, const struct run *run, struct origin *out)
 {
-    struct buf data = {0};
+    SCOPED(buf) data = {};
     *out = (struct origin){0};
     int rc = part_read(backups, run, RUN_ORIGIN, &data);
     if (rc == 0) {
         struct bytes_reader reader = bytes_reader_of(buf_bytes(&data));
         rc = origin_decode(&reader, out);
     }
-    buf_finish(&data);
     return rc == ERR_CORRUPT ? 0 : rc;
 }

@@ -4,6 +4,7 @@
 #include "base/array.h"
 #include "base/check.h"
 #include "base/hex.h"
+#include "base/memory.h"
 
 #include <stdio.h>
 
@@ -24,11 +25,7 @@ static int open_destination(const struct config_backups *config, struct errand *
 int backups_open(const struct config_backups *config, const struct backups_watch *watch,
                  struct backups **out, char *error, size_t error_size)
 {
-    struct backups *backups = calloc(1, sizeof(*backups));
-    if (backups == NULL) {
-        (void)snprintf(error, error_size, "%s", error_text(ERR_NOMEM));
-        return ERR_NOMEM;
-    }
+    struct backups *backups = NEW(struct backups);
     struct errand *errand = &backups->errand;
     errand->watch = watch != NULL ? *watch : (struct backups_watch){0};
     backups->has_own_key = config->key_file[0] != '\0';
@@ -185,7 +182,7 @@ int series_put_checked(struct backups *backups, const char *key, struct bytes da
     if (rc != 0) {
         return rc;
     }
-    struct buf back = {0};
+    SCOPED(buf) back = {};
     rc = ERR_CORRUPT;
     for (int reads = 0; reads < S3_READS_MAX && s3_is_damage(rc); reads++) {
         rc = series_get(backups, key, data.size, &back);
@@ -196,7 +193,6 @@ int series_put_checked(struct backups *backups, const char *key, struct bytes da
                          "%s%s does not read back as it was written; check the destination",
                          backups->destination->shown, key);
     }
-    buf_finish(&back);
     return rc;
 }
 
@@ -260,7 +256,7 @@ int backups_read_note(struct backups *backups, const char *name, struct buf *out
 {
     series_begin(backups);
     char key[KEY_BYTES];
-    struct buf object = {0};
+    SCOPED(buf) object = {};
     series_write_key(backups, "notes", name, key);
     int rc = series_get(backups, key, NOTE_OBJECT_BYTES, &object);
     if (rc == 0 && load_u32(object.data) > BACKUPS_NOTE_BYTES_MAX) {
@@ -271,7 +267,6 @@ int backups_read_note(struct backups *backups, const char *name, struct buf *out
         buf_append(out, object.data + sizeof(uint32_t), load_u32(object.data));
         rc = buf_failed(out) ? ERR_NOMEM : 0;
     }
-    buf_finish(&object);
     return series_end(backups, rc);
 }
 

@@ -20,6 +20,7 @@
 #include "backups/prune.h"
 #include "backups/writer.h"
 #include "base/errors.h"
+#include "base/memory.h"
 #include "base/random.h"
 
 #include <stdlib.h>
@@ -101,11 +102,9 @@ static int claim(struct take *take)
 
 static int write_index(struct take *take)
 {
-    struct buf data = {0};
+    SCOPED(buf) data = {};
     index_encode(&take->writer.index, &data);
-    const int rc = part_write(take->backups, &take->run, RUN_INDEX, &data);
-    buf_finish(&data);
-    return rc;
+    return part_write(take->backups, &take->run, RUN_INDEX, &data);
 }
 
 /* A pruning may have withdrawn the claim, or a verification found the base damaged. */
@@ -281,10 +280,7 @@ int backups_take(struct backups *backups, const struct backups_source *source,
                  struct backups_taken *out)
 {
     series_begin(backups);
-    struct take *take = calloc(1, sizeof(*take));
-    if (take == NULL) {
-        return series_end(backups, ERR_NOMEM);
-    }
+    struct take *take = NEW(struct take);
     take->backups = backups;
     take->source = source;
     const int rc = take_backup(take);

@@ -260,7 +260,7 @@ static int read_chunks(struct verify *verify, bool only_marked)
 static int copy_chunk(struct backups *backups, const struct chunk *from, const char *to)
 {
     char key[KEY_BYTES];
-    struct buf object = {0}, contents = {0};
+    SCOPED(buf) object = {}, contents = {};
     chunk_write_key(backups, from, key);
     const int reads_max = from->stored_size <= CHUNK_BYTES_MAX ? S3_READS_MAX : 0;
     int rc = ERR_CORRUPT;
@@ -275,8 +275,6 @@ static int copy_chunk(struct backups *backups, const struct chunk *from, const c
     if (rc == 0) {
         rc = series_put_checked(backups, to, buf_bytes(&object));
     }
-    buf_finish(&object);
-    buf_finish(&contents);
     return rc;
 }
 

@@ -275,9 +275,8 @@ int writer_add_piece(struct writer *writer, const uint8_t source[CHUNK_HASH_BYTE
     struct chunk chunk = {.size = (uint32_t)contents.size, .is_piece = true};
     key_digest(writer->backups->key, KEY_FOR_CHUNKS, (struct bytes){0}, contents, chunk.hash);
     memcpy(chunk.source, source, sizeof(chunk.source));
-    struct buf frame = {0};
+    SCOPED(buf) frame = {};
     int rc = writer_compress(writer, contents, &frame);
     rc = rc == 0 ? add(writer, chunk, buf_bytes(&frame)) : rc;
-    buf_finish(&frame);
     return rc;
 }

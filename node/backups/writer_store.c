@@ -190,7 +190,7 @@ static void list_spare_tags(struct buf *tags)
 
 static int take_spans(struct cutter *cutter, struct source_read *read)
 {
-    struct buf tags = {0};
+    SCOPED(buf) tags = {};
     list_spare_tags(&tags);
     const struct store_dump_options options = {.scratch_dir = read->source->scratch_dir,
                                                .spare_tags = buf_bytes(&tags),
@@ -208,7 +208,6 @@ static int take_spans(struct cutter *cutter, struct source_read *read)
     }
     rc = rc == 0 ? store_dump_complete(dump, &cutter->writer->index.head, &cutter->new->mark) : rc;
     store_dump_destroy(dump);
-    buf_finish(&tags);
     return rc;
 }
 
@@ -247,7 +246,7 @@ int writer_read_store(struct writer *writer, struct source_read *read)
 int writer_add_store(struct writer *writer)
 {
     const struct backups_outline *outline = writer->outline;
-    struct buf frame = {0};
+    SCOPED(buf) frame = {};
     int rc = 0;
     for (size_t i = 0; i < outline->count && rc == 0; i++) {
         const struct span *span = &outline->spans[i];
@@ -257,6 +256,5 @@ int writer_add_store(struct writer *writer)
             rc = writer_add_rows(writer, span->hash, span->size, buf_bytes(&frame));
         }
     }
-    buf_finish(&frame);
     return rc;
 }

@@ -62,7 +62,7 @@ static void shorten(struct buf *text, size_t characters_max)
 /* A label has no markup, so its short codes become emoji. */
 static void append_label(const json_t *value, struct buf *out)
 {
-    struct buf source = {0};
+    SCOPED(buf) source = {};
     markup_phrase(json_is_object(value) ? json_object_get(value, "text") : value, &source);
     for (const char *at = buf_text(&source); *at != '\0';) {
         const size_t size = *at == ':' ? strcspn(at + 1, ": ") : 0;
@@ -73,7 +73,6 @@ static void append_label(const json_t *value, struct buf *out)
         at += emoji.size > 0 ? size + 2 : 1;
     }
     out->failed |= buf_failed(&source);
-    buf_finish(&source);
 }
 
 static bool is_free(const struct slack_content *content, const char *action_id)
@@ -303,8 +302,8 @@ static void append_first_line(const json_t *text, struct buf *out)
     const struct markup_dialect dialect = {.is_from_app = true, .append_reference = append_person};
     const struct plain_options options = {.size_max = PLAIN_SOURCE_BYTES_MAX,
                                           .append_mention = skip_mention};
-    struct buf marked = {0};
-    struct buf plain = {0};
+    SCOPED(buf) marked = {};
+    SCOPED(buf) plain = {};
     mrkdwn_append(json_object_get(text, "text"), markup_is(json_object_get(text, "type"), "mrkdwn"),
                   &dialect, &marked);
     plain_append(bytes_of_text(buf_text(&marked)), &options, &plain);
@@ -314,8 +313,6 @@ static void append_first_line(const json_t *text, struct buf *out)
     append_label(line, out);
     json_decref(line);
     out->failed |= buf_failed(&marked) || buf_failed(&plain);
-    buf_finish(&marked);
-    buf_finish(&plain);
 }
 
 void slack_label_rows(struct slack_content *content)
@@ -408,14 +405,12 @@ struct press {
 
 static bool has_label(const json_t *button, const json_t *action)
 {
-    struct buf label = {0};
+    SCOPED(buf) label = {};
     append_label(json_object_get(button, "text"), &label);
     const char *stored = blocks_member(json_object_get(action, "text"), "text");
     const char *rest =
         has_prefix(stored, buf_text(&label)) ? stored + strlen(buf_text(&label)) : NULL;
-    const bool is_same = rest != NULL && (rest[0] == '\0' || has_prefix(rest, ROW_SEPARATOR));
-    buf_finish(&label);
-    return is_same;
+    return rest != NULL && (rest[0] == '\0' || has_prefix(rest, ROW_SEPARATOR));
 }
 
 static int match_press(void *context, const struct blocks_element *element)

@@ -92,10 +92,9 @@ static void link_names(struct slack_content *content)
 {
     const struct plain_options options = {
         .size_max = SIZE_MAX, .append_mention = link_name, .context = content};
-    struct buf visible = {0};
+    SCOPED(buf) visible = {};
     plain_append(buf_bytes(&content->text), &options, &visible);
     content->lacks_memory |= buf_failed(&visible);
-    buf_finish(&visible);
 }
 
 /* ---- arguments ---- */

@@ -114,7 +114,7 @@ int layout_derive(Raftogram__V1__SendMessageRequest *request, size_t payload_byt
         layout_shorten(&content.text,
                        payload_bytes_max < LAYOUT_BYTES_MAX ? payload_bytes_max : LAYOUT_BYTES_MAX);
     }
-    struct buf stored = {0};
+    SCOPED(buf) stored = {};
     rc = layout_encode(layout, &stored, error);
     if (rc == 0 && refusal != NULL && !content.lacks_memory && strcmp(refusal, "no_text") != 0) {
         *error = "a button needs a text of 1 to 75 characters, and its value has at most 2000";
@@ -122,7 +122,6 @@ int layout_derive(Raftogram__V1__SendMessageRequest *request, size_t payload_byt
     } else if (rc == 0) {
         rc = complete(request, layout, &content, buf_text(&stored));
     }
-    buf_finish(&stored);
     slack_content_finish(&content);
     json_decref(layout);
     return rc;

@@ -74,12 +74,10 @@ static void append_parts(const json_t *parent, json_t *kept, struct buf *out)
 
 static json_t *text_of(const json_t *rich_text, json_t *kept)
 {
-    struct buf text = {0};
+    SCOPED(buf) text = {};
     append_parts(rich_text, kept, &text);
     const char *data = buf_text(&text);
-    json_t *string = buf_failed(&text) ? NULL : json_string(data);
-    buf_finish(&text);
-    return string;
+    return buf_failed(&text) ? NULL : json_string(data);
 }
 
 json_t *rich_input_text(const json_t *rich_text)

@@ -760,7 +760,7 @@ static int check_hosts(struct config_reader *reader, const struct config *config
 
 static int check_language(struct config_reader *reader, const char *language, size_t position)
 {
-    struct buf known = {0};
+    SCOPED(buf) known = {};
     const char **name = sb_stemmer_list();
     for (; *name != NULL && strcmp(*name, language) != 0; name++) {
         buf_printf(&known, "%s%s", known.size > 0 ? ", " : "", *name);
@@ -773,7 +773,6 @@ static int check_language(struct config_reader *reader, const char *language, si
                                 "\"%s\" is not a known language: use one of %s", language,
                                 buf_text(&known));
     }
-    buf_finish(&known);
     return rc;
 }
 
@@ -782,13 +781,10 @@ static int check_default_language(struct config_reader *reader, const char *tag)
     if (language_is_tag(bytes_of_text(tag)) && language_find(bytes_of_text(tag)) != NULL) {
         return 0;
     }
-    struct buf known = {0};
+    SCOPED(buf) known = {};
     language_append_tags(&known);
-    const int rc =
-        config_reader_fail(reader, config_reader_line(reader, tag), "defaults.language",
-                           "\"%s\" has no translation: use one of %s", tag, buf_text(&known));
-    buf_finish(&known);
-    return rc;
+    return config_reader_fail(reader, config_reader_line(reader, tag), "defaults.language",
+                              "\"%s\" has no translation: use one of %s", tag, buf_text(&known));
 }
 
 static int check_search(struct config_reader *reader, const struct config_search *search)
@@ -1032,7 +1028,7 @@ int config_load(const char *path, struct config **out, char *error, size_t error
         snprintf(error, error_size, "%.256s: %s", path, problem);
         return ERR_INVALID;
     }
-    struct buf text = {0};
+    SCOPED(buf) text = {};
     int rc = text_file_read(file, CONFIG_FILE_BYTES_MAX, &text, error, error_size);
     if (rc == 0 || (rc == ERR_NOT_FOUND && may_be_absent)) {
         rc = config_parse_with(rc == 0 ? file : "the environment", buf_bytes(&text), environment,
@@ -1042,7 +1038,6 @@ int config_load(const char *path, struct config **out, char *error, size_t error
     } else if (rc == ERR_INVALID) {
         add_key_to_error(file, error, error_size);
     }
-    buf_finish(&text);
     return rc;
 }
 

@@ -142,7 +142,7 @@ void config_digest_keys(const struct config *config, struct config_digests *out)
 static uint64_t digest_lines(const char *path)
 {
     struct stat status;
-    struct buf text = {0};
+    SCOPED(buf) text = {};
     char error[CONFIG_ERROR_BYTES_MAX];
     uint64_t sum = 0;
     if (stat(path, &status) == 0 && S_ISREG(status.st_mode) &&
@@ -157,7 +157,6 @@ static uint64_t digest_lines(const char *path)
             at += size + (at[size] == '\n');
         }
     }
-    buf_finish(&text);
     return sum;
 }
 

@@ -34,7 +34,7 @@ void daemon_describe_expiry(const struct daemon *daemon, struct buf *lines)
 
 void daemon_log_expiry(const struct daemon *daemon, struct expiry_log *log)
 {
-    struct buf lines = {0};
+    SCOPED(buf) lines = {};
     daemon_describe_expiry(daemon, &lines);
     const uint64_t now_ns = clock_monotonic_ns(clock_system());
     const uint64_t checksum = checksum64_seed(0, buf_text(&lines), lines.size);
@@ -47,5 +47,4 @@ void daemon_log_expiry(const struct daemon *daemon, struct expiry_log *log)
                      LOG_STR("reason", line));
         }
     }
-    buf_finish(&lines);
 }

@@ -287,14 +287,13 @@ static void commit(struct daemon *daemon, struct candidate *candidate)
 static void report_ignored(const struct config *running, const struct config *read, char *out,
                            size_t out_size)
 {
-    struct buf names = {0};
+    SCOPED(buf) names = {};
     config_list_restart_keys(running, read, &names);
     if (names.size > 0 || buf_failed(&names)) {
         log_warn("daemon", "the configuration has changes that take effect at the next start",
                  LOG_STR("event", "reload_needs_restart"), LOG_STR("keys", buf_text(&names)));
     }
     snprintf(out, out_size, "%s", buf_text(&names));
-    buf_finish(&names);
 }
 
 /* `text` gets the keys that need a restart, or the error. */

@@ -124,7 +124,7 @@ static int fail(const struct salvage *salvage, int rc, const char *reason)
                          : rc == ERR_FOREIGN ? "use that node's configuration"
                          : rc == ERR_NOMEM   ? "free some memory"
                                              : "check the disk of the backup file";
-    struct buf text = {0};
+    SCOPED(buf) text = {};
     const char *end = strstr(reason, "; ");
     end = end != NULL ? end : reason + strlen(reason);
     for (const char *at; (at = strstr(reason, salvage->copy.path)) != NULL && at < end;
@@ -133,7 +133,6 @@ static int fail(const struct salvage *salvage, int rc, const char *reason)
     }
     snprintf(salvage->error, salvage->error_size, "%s%.*s; %s", buf_text(&text),
              end > reason ? (int)(end - reason) : 0, reason, remedy);
-    buf_finish(&text);
     return rc;
 }
 
@@ -143,7 +142,7 @@ static int fail(const struct salvage *salvage, int rc, const char *reason)
 static void report(void *context, struct bytes line)
 {
     struct salvage *salvage = context;
-    struct buf text = {0};
+    SCOPED(buf) text = {};
     while (line.size > 0) {
         const uint8_t *at = line.data;
         size_t size = bytes_utf8_character(line);
@@ -157,7 +156,6 @@ static void report(void *context, struct bytes line)
     }
     salvage->damage->findings++;
     salvage->damage->report(buf_text(&text));
-    buf_finish(&text);
 }
 
 static int report_record(void *context, struct bytes key, bool is_corrected)
@@ -192,13 +190,12 @@ static int look_during_repair(void *context, const struct record_type *type)
 static const uint8_t *hash_setup_code(struct salvage *salvage)
 {
     char error[REASON_BYTES_MAX];
-    struct buf text = {0};
+    SCOPED(buf) text = {};
     const int rc = secret_file_read(salvage->accounts->setup_code_file, AUTH_SETUP_CODE_BYTES_MAX,
                                     &text, error, sizeof(error));
     if (rc == 0) {
         auth_digest(text_trim(buf_bytes(&text)), salvage->setup_code_hash);
     }
-    buf_finish(&text);
     return rc == 0 ? salvage->setup_code_hash : NULL;
 }
 
@@ -267,7 +264,7 @@ static void report_log(struct salvage *salvage)
     const struct boot *boot = &salvage->boot;
     const struct wal_report *log = &salvage->log;
     uint64_t stored = chat_durable_applied(boot->chat);
-    struct buf line = {0};
+    SCOPED(buf) line = {};
     if (log->condition == WAL_DAMAGED) {
         buf_printf(&line, "log: %s: ", log->description);
         if (log->has_hard_state && log->damage_last <= stored) {
@@ -290,7 +287,6 @@ static void report_log(struct salvage *salvage)
     if (line.size > 0) {
         report(salvage, buf_bytes(&line));
     }
-    buf_finish(&line);
 }
 
 /* ---- opening the copy ---- */

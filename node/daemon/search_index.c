@@ -33,11 +33,11 @@ int daemon_open_search(struct daemon *daemon, char *error, size_t error_size)
         }
         return rc;
     }
-    struct buf patterns = {0};
+    SCOPED(buf) patterns = {};
     for (size_t i = 0; i < config->channel_count; i++) {
         buf_append(&patterns, config->channels[i], strlen(config->channels[i]) + 1);
     }
-    struct buf languages = {0};
+    SCOPED(buf) languages = {};
     for (size_t i = 0; i < config->language_count; i++) {
         buf_append(&languages, config->languages[i], strlen(config->languages[i]) + 1);
     }
@@ -49,10 +49,6 @@ int daemon_open_search(struct daemon *daemon, char *error, size_t error_size)
         .spare_bytes = spare_bytes,
         .context = daemon,
     };
-    int rc = buf_failed(&patterns) || buf_failed(&languages)
-                 ? ERR_NOMEM
-                 : search_open(&options, &daemon->search);
-    buf_finish(&patterns);
-    buf_finish(&languages);
-    return rc;
+    return buf_failed(&patterns) || buf_failed(&languages) ? ERR_NOMEM
+                                                           : search_open(&options, &daemon->search);
 }

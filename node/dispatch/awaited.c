@@ -51,8 +51,8 @@ bool awaited_read(struct dispatch *dispatch, struct dispatch_status *status)
 bool awaited_propose(struct dispatch *dispatch, const struct dispatch_call *call,
                      struct buf *command, struct dispatch_status *status)
 {
-    struct buf described = {0};
-    struct buf event = {0};
+    SCOPED(buf) described = {};
+    SCOPED(buf) event = {};
     struct command_guard guard;
     bool is_done = false;
     if (call != NULL && !buf_failed(command)) {
@@ -74,7 +74,5 @@ bool awaited_propose(struct dispatch *dispatch, const struct dispatch_call *call
                                              .caller = buf_bytes(&described)};
         is_done = ask(dispatch, request, status) && awaited_read(dispatch, status);
     }
-    buf_finish(&described);
-    buf_finish(&event);
     return is_done;
 }

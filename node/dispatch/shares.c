@@ -3,6 +3,7 @@
 #include "dispatch/shares.h"
 
 #include "base/errors.h"
+#include "base/memory.h"
 #include "chat/accounts/account_command.h"
 #include "chat/accounts/share_queries.h"
 #include "dispatch/awaited.h"
@@ -26,10 +27,7 @@ struct waiter {
 
 int shares_create(struct dispatch *dispatch, struct shares **out)
 {
-    struct shares *shares = calloc(1, sizeof(*shares));
-    if (shares == NULL) {
-        return ERR_NOMEM;
-    }
+    struct shares *shares = NEW(struct shares);
     shares->dispatch = dispatch;
     pthread_mutex_init(&shares->lock, NULL);
     list_init(&shares->waiters);
@@ -58,11 +56,9 @@ static bool is_counted(struct shares *shares)
 bool shares_propose(struct dispatch *dispatch, const struct dispatch_call *call,
                     const struct share_change *change, struct dispatch_status *status)
 {
-    struct buf command = {0};
+    SCOPED(buf) command = {};
     share_change_append_command(change, &command);
-    bool is_done = awaited_propose(dispatch, call, &command, status);
-    buf_finish(&command);
-    return is_done;
+    return awaited_propose(dispatch, call, &command, status);
 }
 
 static bool count_all(struct dispatch *dispatch, enum share_operation operation,
@@ -144,11 +140,7 @@ static void serve(void *context)
 void shares_run(struct work *work, void (*next)(struct work *work))
 {
     struct shares *shares = work->dispatch->core->shares;
-    struct waiter *waiter = malloc(sizeof(*waiter));
-    if (waiter == NULL) {
-        work_finish_with_error(work, ERR_NOMEM);
-        return;
-    }
+    struct waiter *waiter = NEW(struct waiter);
     *waiter = (struct waiter){.work = work, .next = next};
     pthread_mutex_lock(&shares->lock);
     int rc = shares->has_thread ? 0 : dispatch_run_apart(shares->dispatch, serve, shares);

@@ -116,9 +116,9 @@ bool stream_await_read(struct dispatch_stream *stream, struct dispatch_status *s
 static enum node_outcome propose_event(struct dispatch_stream *stream)
 {
     const struct dispatch_call call = {.caller = stream->caller.caller, .method = stream->method};
-    struct buf command = {0};
-    struct buf caller = {0};
-    struct buf event = {0};
+    SCOPED(buf) command = {};
+    SCOPED(buf) caller = {};
+    SCOPED(buf) event = {};
     finalize_encode_command(COMMAND_RESTRICTIONS_FORMAT, &command);
     struct command_guard guard;
     if (account_status_make_guard(stream->dispatch, call.caller.principal, &guard)) {
@@ -135,9 +135,6 @@ static enum node_outcome propose_event(struct dispatch_stream *stream)
                                                     .event = buf_bytes(&event),
                                                     .may_forward = true});
     }
-    buf_finish(&event);
-    buf_finish(&caller);
-    buf_finish(&command);
     return stream->pending.outcome;
 }
 

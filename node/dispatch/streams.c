@@ -2,6 +2,7 @@
  * may wait for the disk and for the client. The methods bound their number. */
 #include "base/check.h"
 #include "base/errors.h"
+#include "base/memory.h"
 #include "base/thread.h"
 #include "dispatch/dispatch_internal.h"
 #include "dispatch/login/recent.h"
@@ -114,10 +115,7 @@ static void *run_apart(void *context)
 
 int dispatch_run_apart(struct dispatch *dispatch, void (*fn)(void *context), void *context)
 {
-    struct apart *apart = malloc(sizeof(*apart));
-    if (apart == NULL) {
-        return ERR_NOMEM;
-    }
+    struct apart *apart = NEW(struct apart);
     *apart = (struct apart){.dispatch = dispatch, .fn = fn, .context = context};
     count_threads(dispatch, 1);
     if (thread_start_masked(NULL, NULL, run_apart, apart) == 0) {

@@ -3,6 +3,7 @@
 
 #include "base/check.h"
 #include "base/errors.h"
+#include "base/memory.h"
 #include "dispatch/dispatch_internal.h"
 
 #include <stdlib.h>
@@ -40,10 +41,7 @@ static void wake_reader(struct hub_listener *listener)
 
 int waits_create(struct dispatch *dispatch, struct waits **out)
 {
-    struct waits *waits = calloc(1, sizeof(*waits));
-    if (waits == NULL) {
-        return ERR_NOMEM;
-    }
+    struct waits *waits = NEW(struct waits);
     waits->dispatch = dispatch;
     hub_listener_init(chat_hub(dispatch->chat), &waits->listener, wake_reader);
     waits->listener.is_internal = true;
@@ -151,10 +149,7 @@ static bool admit(struct waits *waits, uint32_t owner)
 static bool add_wait(struct work *work, uint64_t topic, uint64_t until_ns)
 {
     struct waits *waits = work->dispatch->core->waits;
-    struct wait *wait = calloc(1, sizeof(*wait));
-    if (wait == NULL) {
-        return false;
-    }
+    struct wait *wait = NEW(struct wait);
     wait->work = work;
     wait->owner = dispatch_owner_of(&work->call->caller);
     wait->until_ns = until_ns;

@@ -2,6 +2,7 @@
 #include "fetch/downloader.h"
 
 #include "base/errors.h"
+#include "base/memory.h"
 #include "base/write.h"
 #include "fetch/easy.h"
 #include "fetch/proxy.h"
@@ -28,10 +29,7 @@ struct sink {
 
 int downloader_create(struct downloader **out)
 {
-    struct downloader *downloader = calloc(1, sizeof(*downloader));
-    if (downloader == NULL) {
-        return ERR_NOMEM;
-    }
+    struct downloader *downloader = NEW(struct downloader);
     downloader->easy = curl_easy_init();
     if (downloader->easy == NULL) {
         free(downloader);

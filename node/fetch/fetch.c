@@ -4,6 +4,7 @@
 #include "base/check.h"
 #include "base/errors.h"
 #include "base/list.h"
+#include "base/memory.h"
 #include "base/thread.h"
 #include "fetch/easy.h"
 #include "fetch/proxy.h"
@@ -63,10 +64,7 @@ static bool set_options(CURL *easy, struct transfer *transfer)
 
 static int create_transfer(const struct fetch_request *request, struct transfer **out)
 {
-    struct transfer *transfer = calloc(1, sizeof(*transfer));
-    if (transfer == NULL) {
-        return ERR_NOMEM;
-    }
+    struct transfer *transfer = NEW(struct transfer);
     buf_init(&transfer->body, request->response_bytes_max);
     transfer->easy = curl_easy_init();
     int rc = transfer->easy != NULL ? easy_prepare(transfer->easy, request, &transfer->headers)
@@ -218,10 +216,7 @@ static int start_thread(struct fetch *fetch)
 
 int fetch_create(struct fetch **out)
 {
-    struct fetch *fetch = calloc(1, sizeof(*fetch));
-    if (fetch == NULL) {
-        return ERR_NOMEM;
-    }
+    struct fetch *fetch = NEW(struct fetch);
     pthread_mutex_init(&fetch->lock, NULL);
     list_init(&fetch->submitted);
     list_init(&fetch->running);

@@ -4,6 +4,7 @@
 #include "base/accept.h"
 #include "base/clock.h"
 #include "base/errors.h"
+#include "base/memory.h"
 #include "fetch/easy.h"
 #include "fetch/proxy.h"
 #include "fetch/transfer.h"
@@ -79,10 +80,7 @@ static bool set_options(CURL *easy, struct post *post)
 int poster_start(struct poster *poster, const struct fetch_request *request, fetch_done_fn done,
                  void *context, struct post **out)
 {
-    struct post *post = calloc(1, sizeof(*post));
-    if (post == NULL) {
-        return ERR_NOMEM;
-    }
+    struct post *post = NEW(struct post);
     *post = (struct post){.easy = curl_easy_init(),
                           .bytes_left = request->response_bytes_max,
                           .done = done,

@@ -115,7 +115,7 @@ static void append_encoded_words(struct buf *out, struct bytes text, size_t word
 
 static void append_text(struct buf *out, struct bytes text, bool is_name)
 {
-    struct buf line = {0};
+    SCOPED(buf) line = {};
     format_line(&line, text, MAIL_SUBJECT_BYTES_MAX);
     const char *plain = buf_text(&line);
     if (line.size > PLAIN_BYTES_MAX || !is_printable_ascii(plain) || strstr(plain, "=?") != NULL) {
@@ -132,7 +132,6 @@ static void append_text(struct buf *out, struct bytes text, bool is_name)
         buf_append_text(out, plain);
     }
     out->failed |= buf_failed(&line);
-    buf_finish(&line);
 }
 
 void mail_add_header(struct mail *mail, const char *name, const char *value)

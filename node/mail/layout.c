@@ -2,6 +2,7 @@
  * Nothing is loaded from anywhere. */
 #include "mail/layout.h"
 
+#include "base/memory.h"
 #include "base/random.h"
 #include "mail/format.h"
 
@@ -21,10 +22,7 @@
 struct mail *mail_create(enum mail_lane lane, const char *purpose, struct bytes to,
                          struct bytes user_id)
 {
-    struct mail *mail = calloc(1, sizeof(*mail));
-    if (mail == NULL) {
-        return NULL;
-    }
+    struct mail *mail = NEW(struct mail);
     mail->language = LANGUAGE_ENGLISH;
     mail->lane = lane;
     mail->purpose = purpose;
@@ -142,11 +140,10 @@ void mail_add_paragraph(struct mail *mail, const char *format, ...)
 
 void mail_add_translated(struct mail *mail, const char *const *arguments)
 {
-    struct buf text = {0};
+    SCOPED(buf) text = {};
     language_append(&text, mail->language, arguments);
     mail_add_paragraph(mail, "%s", buf_text(&text));
     mail->text.failed |= buf_failed(&text);
-    buf_finish(&text);
 }
 
 void mail_add_button(struct mail *mail, const char *label, const char *url)

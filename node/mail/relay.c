@@ -4,6 +4,7 @@
 #include "auth/pem_file.h"
 #include "auth/secret_file.h"
 #include "base/errors.h"
+#include "base/memory.h"
 #include "base/percent.h"
 #include "base/text_file.h"
 #include "fetch/url.h"
@@ -62,7 +63,7 @@ static int read_from(struct mail_relay *relay, const char *from, char *error, si
 static int read_credentials(struct mail_relay *relay, const char *path, char *error,
                             size_t error_size)
 {
-    struct buf file = {0};
+    SCOPED(buf) file = {};
     int rc = secret_file_read(path, CREDENTIALS_BYTES_MAX, &file, error, error_size);
     const struct bytes line = text_trim(bytes_of_text(buf_text(&file)));
     const char *end = (const char *)line.data + line.size;
@@ -79,7 +80,6 @@ static int read_credentials(struct mail_relay *relay, const char *path, char *er
     if (file.data != NULL) {
         explicit_bzero(file.data, file.size);
     }
-    buf_finish(&file);
     return rc;
 }
 
@@ -97,7 +97,7 @@ static enum relay_tls choose_tls(const struct mail_relay_options *options)
 
 static void set_url(struct buf *out, const struct mail_relay_options *options)
 {
-    struct buf name = {0};
+    SCOPED(buf) name = {};
     struct utsname host;
     if (options->ehlo_name[0] != '\0') {
         buf_append_text(&name, options->ehlo_name);
@@ -108,7 +108,6 @@ static void set_url(struct buf *out, const struct mail_relay_options *options)
     percent_append(out, buf_bytes(&name));
     (void)buf_text(out);
     out->failed |= buf_failed(&name);
-    buf_finish(&name);
 }
 
 static int read_all(struct mail_relay *relay, const struct mail_relay_options *options, char *error,
@@ -145,10 +144,7 @@ int mail_relay_create(const struct mail_relay_options *options, struct mail_rela
                       char *error, size_t error_size)
 {
     (void)snprintf(error, error_size, "mail: out of memory");
-    struct mail_relay *relay = calloc(1, sizeof(*relay));
-    if (relay == NULL) {
-        return ERR_NOMEM;
-    }
+    struct mail_relay *relay = NEW(struct mail_relay);
     atomic_init(&relay->references, 1);
     int rc = read_all(relay, options, error, error_size);
     if (rc == 0 && (buf_failed(&relay->url) || buf_failed(&relay->from_name) ||

@@ -138,8 +138,8 @@ static bool add_parts(struct transfer *transfer, const struct buf *page)
 
 static bool compose(struct smtp *smtp, const struct mail *mail, struct transfer *transfer)
 {
-    struct buf headers = {0};
-    struct buf page = {0};
+    SCOPED(buf) headers = {};
+    SCOPED(buf) page = {};
     format_headers(&headers, mail, smtp->relay, clock_wall_ms(clock_system()));
     layout_append_page(&page, mail);
     transfer->size = headers.size + mail->text.size + page.size;
@@ -151,8 +151,6 @@ static bool compose(struct smtp *smtp, const struct mail *mail, struct transfer 
         is_done = append_item(&transfer->headers, header);
         at += strlen(header) + 1;
     }
-    buf_finish(&headers);
-    buf_finish(&page);
     return is_done && append_item(&transfer->headers, "Content-Type: multipart/alternative");
 }
 
@@ -287,7 +285,7 @@ void smtp_send(struct smtp *smtp, struct mail_relay *relay, struct mail *mail,
                const atomic_uint_fast64_t *stop_ns)
 {
     const uint64_t deadline_ns = deadline_after(mail, MAIL_ATTEMPT_MAX_NS);
-    struct buf recipient = {0};
+    SCOPED(buf) recipient = {};
     idn_append_address(&recipient, bytes_of_text(mail->to));
     if (smtp->relay != relay) {
         smtp_close(smtp);
@@ -306,5 +304,4 @@ void smtp_send(struct smtp *smtp, struct mail_relay *relay, struct mail *mail,
                                     .transcript = {.extensions = smtp->extensions}};
         is_due = send_once(smtp, relay, &transfer);
     }
-    buf_finish(&recipient);
 }

@@ -38,7 +38,7 @@ static json_t *read_text(struct reading *reading, json_t *parent, const char *pa
                          size_t bytes_max)
 {
     const json_t *value = document_find(parent, path);
-    struct buf line = {0};
+    SCOPED(buf) line = {};
     if (json_is_integer(value)) {
         buf_printf(&line, "%" JSON_INTEGER_FORMAT, json_integer_value(value));
     } else if (value != NULL && !json_is_string(value)) {
@@ -48,9 +48,7 @@ static json_t *read_text(struct reading *reading, json_t *parent, const char *pa
                    bytes_max);
     }
     const char *text = buf_text(&line);
-    json_t *string = buf_failed(&line) ? NULL : json_string(text);
-    buf_finish(&line);
-    return string;
+    return buf_failed(&line) ? NULL : json_string(text);
 }
 
 static json_t *require_text(struct reading *reading, json_t *parent, const char *path,

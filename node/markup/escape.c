@@ -178,7 +178,7 @@ void markup_escape(size_t start, enum markup_plain kind, struct buf *out)
         return;
     }
     const char *others = kind == MARKUP_TITLE ? "" : kind == MARKUP_PLAIN ? "`" : "`@:";
-    struct buf copy = {0};
+    SCOPED(buf) copy = {};
     buf_append_byte(&copy, ' ');
     buf_append(&copy, out->data + start, out->size - start);
     buf_cut(out, start);
@@ -202,7 +202,6 @@ void markup_escape(size_t start, enum markup_plain kind, struct buf *out)
         buf_append(out, at, (size_t)(end - at));
     }
     out->failed |= buf_failed(&copy);
-    buf_finish(&copy);
 }
 
 /* ---- a line of a draft ---- */
@@ -675,7 +674,7 @@ void markup_finish(size_t start, struct buf *out)
     if (buf_failed(out) || strpbrk(buf_text(out) + start, DRAFT_BYTES) == NULL) {
         return;
     }
-    struct buf draft = {0};
+    SCOPED(buf) draft = {};
     struct line line = {0};
     buf_append(&draft, out->data + start, out->size - start);
     buf_cut(out, start);
@@ -695,5 +694,4 @@ void markup_finish(size_t start, struct buf *out)
     out->failed |= buf_failed(&draft);
     buf_finish(&line.bytes);
     buf_finish(&line.flags);
-    buf_finish(&draft);
 }

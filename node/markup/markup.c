@@ -189,7 +189,7 @@ static void append_bare_address(struct bytes url, struct buf *out)
 void markup_link(size_t start, struct bytes url, const char *emphasis, struct buf *out)
 {
     markup_join_lines(start, out);
-    struct buf text = {0};
+    SCOPED(buf) text = {};
     buf_append_text(&text, buf_failed(out) ? "" : buf_text(out) + start);
     buf_cut(out, start);
     const char *whole = buf_text(&text);
@@ -219,7 +219,6 @@ void markup_link(size_t start, struct bytes url, const char *emphasis, struct bu
     }
     buf_append_text(out, label.size > 0 || url.size > 0 ? first + label.size : "");
     out->failed |= buf_failed(&text);
-    buf_finish(&text);
 }
 
 void markup_append_link(struct bytes label, struct bytes url, struct buf *out)
@@ -233,16 +232,15 @@ void markup_append_link(struct bytes label, struct bytes url, struct buf *out)
 
 void markup_link_to_value(size_t start, const json_t *url, const char *emphasis, struct buf *out)
 {
-    struct buf text = {0};
+    SCOPED(buf) text = {};
     markup_value(url, &text);
     markup_link(start, buf_bytes(&text), emphasis, out);
     out->failed |= buf_failed(&text);
-    buf_finish(&text);
 }
 
 void markup_credit(const json_t *author, struct buf *out)
 {
-    struct buf name = {0};
+    SCOPED(buf) name = {};
     markup_phrase(author, &name);
     if (name.size > 0 && out->size > 0) {
         /* Blocks begin only at the start of a line, and so do their escapes. */
@@ -255,7 +253,6 @@ void markup_credit(const json_t *author, struct buf *out)
         markup_wrap(0, buf_text(&name), "", out);
     }
     out->failed |= buf_failed(&name);
-    buf_finish(&name);
 }
 
 /* Returns how many backticks stand in a row at `at`. */
@@ -285,7 +282,7 @@ void markup_code(size_t start, struct buf *out)
         return;
     }
     /* No span can hold runs of both one and two, so a run of two is shared by two spans. */
-    struct buf code = {0};
+    SCOPED(buf) code = {};
     for (size_t at = start, run; at < out->size; at += run) {
         run = count_ticks(out, at);
         if (run == 2) {
@@ -298,7 +295,6 @@ void markup_code(size_t start, struct buf *out)
     buf_cut(out, start);
     buf_printf(out, "`` %s ``", buf_text(&code));
     out->failed |= buf_failed(&code);
-    buf_finish(&code);
 }
 
 void markup_code_apart(size_t start, struct buf *out)
@@ -309,7 +305,7 @@ void markup_code_apart(size_t start, struct buf *out)
 
 void markup_quote(size_t start, struct buf *out)
 {
-    struct buf quoted = {0};
+    SCOPED(buf) quoted = {};
     for (size_t at = start; at < out->size; at++) {
         if (at == start || out->data[at - 1] == '\n') {
             buf_append_text(&quoted, "> ");
@@ -319,7 +315,6 @@ void markup_quote(size_t start, struct buf *out)
     buf_cut(out, start);
     buf_append(out, quoted.data, quoted.size);
     out->failed |= buf_failed(&quoted);
-    buf_finish(&quoted);
 }
 
 void markup_code_block(size_t start, struct buf *out)
@@ -329,7 +324,7 @@ void markup_code_block(size_t start, struct buf *out)
         run = count_ticks(out, at);
         size = run >= size ? run + 1 : size;
     }
-    struct buf fence = {0};
+    SCOPED(buf) fence = {};
     while (fence.size < size && !buf_failed(&fence)) {
         buf_append_byte(&fence, '`');
     }
@@ -339,7 +334,6 @@ void markup_code_block(size_t start, struct buf *out)
         markup_wrap(start, buf_text(&fence), buf_text(&fence), out);
     }
     out->failed |= buf_failed(&fence);
-    buf_finish(&fence);
 }
 
 /* ---- cards ---- */

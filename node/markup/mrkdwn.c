@@ -155,7 +155,7 @@ static void append_link(struct span span, const char *scheme, struct bytes targe
         mrkdwn_unescape(label.size > 0 ? label : target, out);
         return;
     }
-    struct buf url = {0};
+    SCOPED(buf) url = {};
     size_t start = out->size;
     buf_append_text(&url, scheme);
     mrkdwn_unescape(target, &url);
@@ -164,7 +164,6 @@ static void append_link(struct span span, const char *scheme, struct bytes targe
     }
     markup_link(start, buf_bytes(&url), "", out);
     out->failed |= buf_failed(&url);
-    buf_finish(&url);
 }
 
 /* As in <www.example.org> and <example.org/menu|the menu>, but not <notes.txt> or <1.5|2>.
@@ -189,7 +188,7 @@ static bool is_schemeless_link(const char *at, const char *end, bool has_label)
 void mrkdwn_append_reference(const struct markup_dialect *dialect, char sign, struct bytes id,
                              struct bytes label, struct buf *out)
 {
-    struct buf name = {0};
+    SCOPED(buf) name = {};
     if (label.size == 0 || *(const char *)label.data != sign) {
         buf_append_byte(&name, (uint8_t)sign);
     }
@@ -200,7 +199,6 @@ void mrkdwn_append_reference(const struct markup_dialect *dialect, char sign, st
         buf_append(out, name.data, name.size);
     }
     out->failed |= buf_failed(&name);
-    buf_finish(&name);
 }
 
 const struct markup_dialect *mrkdwn_dialect_of_group(const struct markup_dialect *dialect)
@@ -632,7 +630,7 @@ void mrkdwn_write(const struct slack_writer *writer, const json_t *value, bool h
         markup_data(value, writer->out);
         return;
     }
-    struct buf source = {0};
+    SCOPED(buf) source = {};
     markup_data(value, &source);
     if (source.size > 0 && !buf_failed(&source)) {
         const char *text = buf_text(&source);
@@ -643,7 +641,6 @@ void mrkdwn_write(const struct slack_writer *writer, const json_t *value, bool h
         append_span(span, has_marks, writer->out);
     }
     writer->out->failed |= buf_failed(&source);
-    buf_finish(&source);
 }
 
 void mrkdwn_write_markdown(const struct slack_writer *writer, const json_t *value)
@@ -652,14 +649,13 @@ void mrkdwn_write_markdown(const struct slack_writer *writer, const json_t *valu
         markup_value(value, writer->out);
         return;
     }
-    struct buf source = {0};
+    SCOPED(buf) source = {};
     markup_value(value, &source);
     const char *text = buf_text(&source);
     const struct span span = {
         .begin = text, .end = text + strlen(text), .dialect = writer->dialect, .is_verbatim = true};
     append_span(span, false, writer->out);
     writer->out->failed |= buf_failed(&source);
-    buf_finish(&source);
 }
 
 void mrkdwn_write_text(const char *text, struct buf *out)

@@ -237,7 +237,7 @@ static const char *append_table(struct reader *reader, const char *text, size_t 
         rule[strcspn(rule, "-\n")] != '-') {
         return NULL;
     }
-    struct buf row = {0};
+    SCOPED(buf) row = {};
     const size_t count = join_cells(rule, &row);
     const char *last = count <= COLUMNS_MAX && count == join_cells(text, &row) ? rule : NULL;
     while (last != NULL) {
@@ -252,7 +252,6 @@ static const char *append_table(struct reader *reader, const char *text, size_t 
         last = text;
     }
     reader->out->failed |= buf_failed(&row);
-    buf_finish(&row);
     return last;
 }
 
@@ -320,14 +319,13 @@ static struct bytes find_heading(const char *at)
 static void append_lines(struct reader *reader, const char *line, const char *last,
                          const struct plain_options *options)
 {
-    struct buf text = {0};
+    SCOPED(buf) text = {};
     for (; line < last; line = unquote(after(line), reader->depth)) {
         buf_append(&text, line, span(line, after(line)).size);
     }
     buf_append(&text, line, span(line, end_of(line)).size);
     plain_append_inline(buf_bytes(&text), options, reader->out);
     reader->out->failed |= buf_failed(&text);
-    buf_finish(&text);
 }
 
 /* Appends what follows the markers of quotations and of a list item. Returns its last line. */
@@ -493,8 +491,8 @@ static struct bytes copy_without_controls(struct bytes text, struct buf *out)
 
 void plain_append(struct bytes text, const struct plain_options *options, struct buf *out)
 {
-    struct buf source = {0};
-    struct buf plain = {0};
+    SCOPED(buf) source = {};
+    SCOPED(buf) plain = {};
     struct reader reader = {.options = options, .out = &plain};
     const struct bytes rest = copy_without_controls(text, &source);
     const char *line = buf_text(&source);
@@ -513,13 +511,11 @@ void plain_append(struct bytes text, const struct plain_options *options, struct
     buf_append_text(out,
                     rest.size > 0 || line[strspn(line, BLANKS "\n")] != '\0' ? PLAIN_ELLIPSIS : "");
     out->failed |= buf_failed(&source) || buf_failed(&plain);
-    buf_finish(&source);
-    buf_finish(&plain);
 }
 
 void plain_append_tokens(struct bytes text, const struct plain_options *options, struct buf *out)
 {
-    struct buf source = {0};
+    SCOPED(buf) source = {};
     struct reader reader = {.options = options, .out = out, .has_tokens = true};
     const struct bytes rest = copy_without_controls(text, &source);
     for (const char *line = buf_text(&source); *line != '\0' && !buf_failed(out);
@@ -529,5 +525,4 @@ void plain_append_tokens(struct bytes text, const struct plain_options *options,
     }
     buf_append(out, rest.data, rest.size);
     out->failed |= buf_failed(&source);
-    buf_finish(&source);
 }

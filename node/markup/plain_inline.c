@@ -655,7 +655,7 @@ static size_t text_size(const struct line *line, const char *at)
 static void append_text(struct bytes text, struct line line)
 {
     struct buf *out = line.out;
-    struct buf source = {0};
+    SCOPED(buf) source = {};
     buf_append(&source, text.data, text.size);
     line.text = buf_text(&source);
     line.end = line.text + strlen(line.text);
@@ -677,7 +677,6 @@ static void append_text(struct bytes text, struct line line)
         buf_cut(out, size);
     }
     buf_finish(&line.runs);
-    buf_finish(&source);
 }
 
 void plain_append_inline(struct bytes text, const struct plain_options *options, struct buf *out)

@@ -55,7 +55,7 @@ static void append_reference(struct slack_writer *writer, const struct markup_di
 
 static void append_emoji(const json_t *element, struct buf *out)
 {
-    struct buf name = {0};
+    SCOPED(buf) name = {};
     json_int_t tone = json_integer_value(member(element, "skin_tone"));
     markup_phrase(member(element, "name"), &name);
     if (tone >= 2 && tone <= 6) {
@@ -68,7 +68,6 @@ static void append_emoji(const json_t *element, struct buf *out)
         buf_printf(out, ":%s:", buf_text(&name));
     }
     out->failed |= buf_failed(&name);
-    buf_finish(&name);
 }
 
 static void append_date(const json_t *element, struct buf *out)
@@ -230,7 +229,7 @@ static json_t *parse_raw(const json_t *element)
 static void append_elements(struct slack_writer *writer, const json_t *parent, bool is_preformatted)
 {
     const json_t *elements = member(parent, "elements");
-    struct buf text = {0};
+    SCOPED(buf) text = {};
     unsigned current = 0;
     for (size_t i = 0; i < json_array_size(elements); i++) {
         json_t *raw = parse_raw(json_array_get(elements, i));
@@ -247,7 +246,6 @@ static void append_elements(struct slack_writer *writer, const json_t *parent, b
         json_decref(raw);
     }
     restyle(&current, 0, writer->out);
-    buf_finish(&text);
 }
 
 /* ---- the parts of a block ---- */

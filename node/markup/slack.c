@@ -130,7 +130,7 @@ static void append_section(struct slack_writer *writer, const json_t *block)
 static void append_cell(struct slack_writer *writer, const json_t *cell)
 {
     struct buf *out = writer->out;
-    struct buf text = {0};
+    SCOPED(buf) text = {};
     writer->out = &text;
     rich_text_append(writer, cell);
     writer->out = out;
@@ -146,7 +146,6 @@ static void append_cell(struct slack_writer *writer, const json_t *cell)
     }
     buf_append_text(out, " |");
     out->failed |= buf_failed(&text);
-    buf_finish(&text);
 }
 
 static void append_table(struct slack_writer *writer, const json_t *rows)

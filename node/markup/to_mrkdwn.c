@@ -214,8 +214,8 @@ static bool has_more_fences(struct buf *bare, struct buf *guarded)
 
 static void write_line(const char *begin, const char *end, bool keeps_emoji, struct buf *out)
 {
-    struct buf bare = {0};
-    struct buf guarded = {0};
+    SCOPED(buf) bare = {};
+    SCOPED(buf) guarded = {};
     struct line line = {.begin = begin, .end = end, .keeps_emoji = keeps_emoji, .out = &bare};
     write_tokens(&line);
     const struct buf *chosen = &bare;
@@ -230,8 +230,6 @@ static void write_line(const char *begin, const char *end, bool keeps_emoji, str
     }
     buf_append(out, chosen->data, chosen->size);
     out->failed |= buf_failed(&bare) || buf_failed(&guarded);
-    buf_finish(&bare);
-    buf_finish(&guarded);
 }
 
 /* Code may have several lines. */
@@ -272,7 +270,7 @@ void mrkdwn_from_markup(struct bytes text, const struct mrkdwn_references *refer
     struct mrkdwn_references context = *references;
     const struct plain_options options = {
         .append_mention = append_mention, .append_channel = append_channel, .context = &context};
-    struct buf tokens = {0};
+    SCOPED(buf) tokens = {};
     out->failed |= !bytes_is_utf8(text); /* its other bytes would be tokens */
     plain_append_tokens(text, &options, &tokens);
     const char *at = buf_text(&tokens);
@@ -283,5 +281,4 @@ void mrkdwn_from_markup(struct bytes text, const struct mrkdwn_references *refer
         buf_append_text(out, end < last ? "\n" : "");
         at = end < last ? end + 1 : last;
     }
-    buf_finish(&tokens);
 }

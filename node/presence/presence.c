@@ -1,6 +1,7 @@
 /* What the owner calls. */
 #include "base/check.h"
 #include "base/errors.h"
+#include "base/memory.h"
 #include "presence/presence_internal.h"
 
 #include <stdlib.h>
@@ -169,10 +170,7 @@ uint64_t presence_turn(struct presence *presence, uint64_t now_ns)
 
 int presence_create(const struct presence_options *options, struct presence **out)
 {
-    struct presence *presence = calloc(1, sizeof(*presence));
-    if (presence == NULL) {
-        return ERR_NOMEM;
-    }
+    struct presence *presence = NEW(struct presence);
     CHECK(options->member_count <= CLUSTER_MEMBERS_MAX);
     presence->options = *options;
     presence->last_session = options->seed;

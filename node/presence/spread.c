@@ -67,7 +67,7 @@ static void begin_session(struct presence *presence, int to, uint64_t now_ns)
 static void send_users(struct presence *presence, int to, uint64_t now_ns)
 {
     struct presence_node *node = &presence->nodes[to];
-    struct buf records = {0};
+    SCOPED(buf) records = {};
     while (node->cursor != &presence->local && records.size < USERS_BYTES) {
         append_user(&records, LIST_ENTRY(node->cursor, struct presence_user, local_link), true);
         node->cursor = node->cursor->next;
@@ -79,7 +79,6 @@ static void send_users(struct presence *presence, int to, uint64_t now_ns)
         (void)send_note(presence, to, node->is_whole ? NOTE_IS_WHOLE : 0, buf_bytes(&records),
                         now_ns);
     }
-    buf_finish(&records);
 }
 
 static void spread_to(struct presence *presence, int to, struct bytes records, uint64_t now_ns)

@@ -26,7 +26,7 @@ int cache_write(struct fs *fs, const char *dir, const char *name, const struct o
 {
     const struct bytes parts[PART_COUNT] = {
         bytes_of_text(origin->url), buf_bytes(&documents->discovery), buf_bytes(&documents->jwks)};
-    struct buf contents = {0};
+    SCOPED(buf) contents = {};
     buf_append_u32(&contents, CACHE_VERSION);
     for (size_t i = 0; i < PART_COUNT; i++) {
         buf_append_u32(&contents, (uint32_t)parts[i].size);
@@ -34,10 +34,8 @@ int cache_write(struct fs *fs, const char *dir, const char *name, const struct o
     }
     buf_append_u64(&contents, checksum64(contents.data, contents.size));
 
-    const int rc =
-        buf_failed(&contents) ? ERR_NOMEM : whole_file_replace(fs, dir, name, buf_bytes(&contents));
-    buf_finish(&contents);
-    return rc;
+    return buf_failed(&contents) ? ERR_NOMEM
+                                 : whole_file_replace(fs, dir, name, buf_bytes(&contents));
 }
 
 static int decode(const struct buf *contents, const struct origin *origin, struct documents *out)
@@ -78,11 +76,10 @@ int cache_read(struct fs *fs, const char *dir, const char *name, const struct or
 {
     char path[PATH_MAX];
     snprintf(path, sizeof(path), "%s/%s", dir, name);
-    struct buf contents = {0};
+    SCOPED(buf) contents = {};
     int rc = whole_file_read(fs, path, CACHE_BYTES_MIN, CACHE_BYTES_MAX, &contents);
     if (rc == 0) {
         rc = decode(&contents, origin, out);
     }
-    buf_finish(&contents);
     return rc;
 }

@@ -4,6 +4,7 @@
 #include "auth/pem_file.h"
 #include "auth/secret_file.h"
 #include "base/errors.h"
+#include "base/memory.h"
 #include "base/text_file.h"
 #include "fetch/fetch.h"
 
@@ -83,11 +84,7 @@ static int fill(struct provider_config *config, const struct auth_settings *sett
 int provider_config_read(const struct auth_settings *settings, struct provider_config **out,
                          char *error, size_t error_size)
 {
-    struct provider_config *config = calloc(1, sizeof(*config));
-    if (config == NULL) {
-        snprintf(error, error_size, "auth: out of memory");
-        return ERR_NOMEM;
-    }
+    struct provider_config *config = NEW(struct provider_config);
     atomic_init(&config->references, 1);
     int rc = settings->mode == AUTH_MODE_OFF ? 0 : fill(config, settings, error, error_size);
     if (rc != 0) {

@@ -160,14 +160,13 @@ int flow_check_callback(const struct provider_callback *callback, const char *is
 /* RFC 6749, 2.3.1: both parts are form-encoded first. */
 static void append_basic(const struct provider_config *config, struct buf *header)
 {
-    struct buf pair = {0};
+    SCOPED(buf) pair = {};
     percent_append(&pair, bytes_of_text(config->oidc.client_id));
     buf_append_byte(&pair, ':');
     percent_append(&pair, buf_bytes(&config->client_secret));
     buf_append_text(header, "Authorization: Basic ");
     base64_append(header, buf_bytes(&pair), BASE64_PADDED);
     header->failed |= buf_failed(&pair);
-    buf_finish(&pair);
 }
 
 void flow_append_token_request(const struct provider_config *config,

@@ -3,6 +3,7 @@
 #include "base/cluster_time.h"
 #include "base/errors.h"
 #include "base/log.h"
+#include "base/memory.h"
 #include "base/text_file.h"
 #include "provider/flow.h"
 #include "provider/provider_internal.h"
@@ -174,11 +175,10 @@ static void on_userinfo(void *context, const struct fetch_response *response)
 
 static void request_userinfo(struct login *login)
 {
-    struct buf header = {0};
+    SCOPED(buf) header = {};
     login->has_asked_userinfo = true;
     buf_printf(&header, "Authorization: Bearer %s", buf_text(&login->access_token));
     send_request(login, login->discovery.userinfo_endpoint, &header, NULL, on_userinfo);
-    buf_finish(&header);
 }
 
 static enum auth_result check_id_token(struct login *login, struct principal **person,
@@ -346,12 +346,11 @@ static void request_tokens(void *context)
         fail(login, ERR_ACCESS, "The response does not name its issuer. Log in again.", NULL);
         return;
     }
-    struct buf header = {0};
+    SCOPED(buf) header = {};
     struct buf body = {.failed = buf_failed(&login->code)};
     flow_append_token_request(login->config, &login->discovery, buf_bytes(&login->code),
                               login->redirect_uri, &login->secrets, &header, &body);
     send_request(login, login->discovery.token_endpoint, &header, &body, on_tokens);
-    buf_finish(&header);
     buf_finish(&body);
 }
 
@@ -396,11 +395,7 @@ static bool admit(struct login *login, const char *address)
 void provider_finish_login(struct provider *provider, const struct provider_callback *callback,
                            provider_login_fn done, void *context)
 {
-    struct login *login = calloc(1, sizeof(*login));
-    if (login == NULL) {
-        done(context, ERR_NOMEM, NULL, "", "The server is out of memory. Try again later.");
-        return;
-    }
+    struct login *login = NEW(struct login);
     list_init(&login->link);
     login->provider = provider;
     login->done = done;

@@ -1,6 +1,7 @@
 /* The provider's lifetime and metrics. */
 #include "base/errors.h"
 #include "base/log.h"
+#include "base/memory.h"
 #include "provider/provider_internal.h"
 
 #include <stdio.h>
@@ -64,11 +65,7 @@ bool provider_is_discovered(struct provider *provider)
 int provider_create(struct auth *auth, struct fetch *fetch, const char *data_dir,
                     struct provider_config *config, struct provider **out)
 {
-    struct provider *provider = calloc(1, sizeof(*provider));
-    if (provider == NULL) {
-        provider_config_release(config);
-        return ERR_NOMEM;
-    }
+    struct provider *provider = NEW(struct provider);
     provider->auth = auth;
     provider->fetch = fetch;
     provider->data_dir = data_dir;

@@ -2,6 +2,7 @@
 #include "base/check.h"
 #include "base/clock.h"
 #include "base/errors.h"
+#include "base/memory.h"
 #include "s3/s3_internal.h"
 
 #include <stdlib.h>
@@ -33,10 +34,7 @@ static int start(const struct s3_call *model, const char *key, struct s3_call **
     CHECK(key[key_size] == '\0');
     CHECK(key_size > 0);
     CHECK(key_size <= S3_KEY_BYTES_MAX);
-    struct s3_call *call = malloc(sizeof(*call));
-    if (call == NULL) {
-        return ERR_NOMEM;
-    }
+    struct s3_call *call = NEW(struct s3_call);
     struct s3 *s3 = model->s3;
     *call = *model;
     memcpy(call->key, key, key_size + 1);

@@ -56,7 +56,7 @@ int s3_request_prepare(CURL *easy, const struct s3_request *request,
     char range[64];
     char token[S3_CREDENTIAL_BYTES_MAX + 32];
     char scope[128];
-    struct buf checksum = {0};
+    SCOPED(buf) checksum = {};
     struct fetch_request common = {
         .url = request->url, .headers = {hash}, .ca = buf_bytes(&secrets->ca)};
     size_t count = 1;
@@ -79,7 +79,6 @@ int s3_request_prepare(CURL *easy, const struct s3_request *request,
                   EASY_SET(CURLOPT_USERNAME, secrets->key_id) &&
                   EASY_SET(CURLOPT_PASSWORD, secrets->secret_key) &&
                   EASY_SET(CURLOPT_MAXAGE_CONN, IDLE_CONNECTION_S);
-    buf_finish(&checksum);
     return is_set ? 0 : ERR_NOMEM;
 }
 
@@ -246,12 +245,11 @@ void s3_explain_response(CURL *easy, enum s3_method method, const char *body,
             method == S3_PUT && known.rc == ERR_INVALID && (status == 400 || status == 501),
         .retry_after_s = retry_after_s > 0 ? (uint64_t)retry_after_s : 0,
     };
-    struct buf text = {0};
+    SCOPED(buf) text = {};
     buf_printf(&text, "HTTP %ld %s", status, code[0] != '\0' ? code : "is not a response of S3");
     if (message[0] != '\0') {
         buf_printf(&text, " (%s)", message);
     }
     buf_printf(&text, "%s%s%s", detail, known.remedy[0] != '\0' ? "; " : "", known.remedy);
     snprintf(out->text, sizeof(out->text), "%s", buf_text(&text));
-    buf_finish(&text);
 }

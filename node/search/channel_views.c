@@ -2,6 +2,7 @@
 #include "search/channel_views.h"
 
 #include "base/errors.h"
+#include "base/memory.h"
 #include "chat/accounts/account.h"
 #include "chat/channels/conversation.h"
 
@@ -46,10 +47,7 @@ static int look_up(struct channel_views *views, const struct indexed_channel *ch
     if (rc != 0) {
         return rc == ERR_NOT_FOUND ? 0 : rc;
     }
-    struct view *view = malloc(sizeof(*view));
-    if (view == NULL) {
-        return ERR_NOMEM;
-    }
+    struct view *view = NEW(struct view);
     *view = (struct view){views->readable, channel->ordinal, info.first_sequence,
                           channel_key_of(&info)};
     view->key.id = id;
@@ -78,30 +76,27 @@ int channel_views_find(struct channel_views *views, uint64_t ordinal, const stru
 
 static int look_up_private(struct channel_views *views, struct bytes plain_id)
 {
-    struct buf id = {0};
+    SCOPED(buf) id = {};
     buf_append_text(&id, PRIVATE_MARK);
     buf_append(&id, plain_id.data, plain_id.size);
     if (buf_failed(&id)) {
-        buf_finish(&id);
         return ERR_NOMEM;
     }
     pthread_mutex_lock(&views->channels->lock);
     const struct indexed_channel *channel = channels_find(views->channels, buf_bytes(&id));
     pthread_mutex_unlock(&views->channels->lock);
-    buf_finish(&id);
     return look_up(views, channel);
 }
 
 static int find_private(struct channel_views *views, size_t count_max)
 {
-    struct buf ids = {0};
+    SCOPED(buf) ids = {};
     int rc = views->request->list_private(views->request->context, count_max + 1, &ids);
     struct bytes list = buf_bytes(&ids);
     rc = rc == 0 && account_list_count(list) > count_max ? ERR_FULL : rc;
     for (struct bytes id; rc == 0 && account_list_next(&list, &id);) {
         rc = look_up_private(views, id);
     }
-    buf_finish(&ids);
     return rc;
 }
 

@@ -2,6 +2,7 @@
 #include "search/channels.h"
 
 #include "base/array.h"
+#include "base/memory.h"
 #include "chat/channels/channel_news.h"
 #include "chat/channels/conversation.h"
 
@@ -136,10 +137,7 @@ void channels_rewind(struct channels *channels)
 
 int channels_create_replay(struct channels *channels, struct channels **out)
 {
-    struct channels *replay = malloc(sizeof(*replay));
-    if (replay == NULL) {
-        return ERR_NOMEM;
-    }
+    struct channels *replay = NEW(struct channels);
     init_entries(replay, channels->chat);
     int rc = 0;
     pthread_mutex_lock(&channels->lock);
@@ -286,13 +284,12 @@ static int follow(struct channels *channels, struct bytes news)
 
 int channels_refresh(struct channels *channels)
 {
-    struct buf news = {0};
+    SCOPED(buf) news = {};
     pthread_mutex_lock(&channels->refresh_lock);
     bool is_whole = chat_take_changes(channels->chat, &news);
     int rc =
         is_whole && !channels->needs_walk ? follow(channels, buf_bytes(&news)) : walk(channels);
     channels->needs_walk = rc != 0;
     pthread_mutex_unlock(&channels->refresh_lock);
-    buf_finish(&news);
     return rc;
 }

@@ -2,6 +2,7 @@
 #include "search/database.h"
 
 #include "base/errors.h"
+#include "base/memory.h"
 #include "search/checkpoints.h"
 
 #include <errno.h>
@@ -257,10 +258,7 @@ static void close_index(struct open_index *index)
 
 int database_open_writer(const char *dir, sqlite3 **out)
 {
-    struct open_index *index = calloc(1, sizeof(*index));
-    if (index == NULL) {
-        return ERR_NOMEM;
-    }
+    struct open_index *index = NEW(struct open_index);
     snprintf(index->dir, sizeof(index->dir), "%s", dir);
     index->checkpoints = (struct checkpoints){.vfs = &index->vfs, .fd = -1};
     int rc = checked_vfs_init(&index->vfs, index->dir);

@@ -4,6 +4,7 @@
 #include "base/check.h"
 #include "base/checksum.h"
 #include "base/errors.h"
+#include "base/memory.h"
 #include "search/words.h"
 
 #include <libstemmer.h>
@@ -19,10 +20,7 @@ struct forms {
 
 int forms_create(struct bytes languages, struct forms **out)
 {
-    struct forms *forms = calloc(1, sizeof(*forms));
-    if (forms == NULL) {
-        return ERR_NOMEM;
-    }
+    struct forms *forms = NEW(struct forms);
     const char *names = languages.data;
     for (size_t at = 0; at < languages.size; at += strlen(names + at) + 1) {
         CHECK(forms->count < FORMS_LANGUAGES_MAX);

@@ -208,14 +208,13 @@ static int add_parts(struct query *query, struct bytes text)
 
 int query_parse(struct query *query, struct bytes text, struct bytes languages)
 {
-    struct buf simple = {0};
+    SCOPED(buf) simple = {};
     *query = (struct query){0};
     simplify(text, &simple);
     int rc = languages.size > 0 ? forms_create(languages, &query->forms) : 0;
     if (rc == 0) {
         rc = buf_failed(&simple) ? ERR_NOMEM : add_parts(query, buf_bytes(&simple));
     }
-    buf_finish(&simple);
     return buf_failed(&query->patterns) || buf_failed(&query->expression) ? ERR_NOMEM : rc;
 }
 

@@ -1,6 +1,7 @@
 /* The life of a search, erasure and metrics. */
 #include "base/clock.h"
 #include "base/errors.h"
+#include "base/memory.h"
 #include "base/thread.h"
 #include "search/database.h"
 #include "search/search_internal.h"
@@ -68,10 +69,7 @@ struct metric_source *search_metrics(struct search *search)
 
 int search_open(const struct search_options *options, struct search **out)
 {
-    struct search *search = calloc(1, sizeof(*search));
-    if (search == NULL) {
-        return ERR_NOMEM;
-    }
+    struct search *search = NEW(struct search);
     search->options = *options;
     snprintf(search->dir, sizeof(search->dir), "%s", options->dir);
     search->metrics = (struct metric_source){

@@ -436,14 +436,13 @@ static void fold_content(struct folder *folder, const struct content *content)
 
 bool words_fold_content(const struct content *content, struct buf *out)
 {
-    struct buf signed_words = {0};
+    SCOPED(buf) signed_words = {};
     struct folder folder = {.out = out, .signed_words = &signed_words};
     fold_content(&folder, content);
     if (signed_words.size > 0) {
         buf_append(out, signed_words.data, signed_words.size);
     }
     out->failed |= buf_failed(&signed_words);
-    buf_finish(&signed_words);
     return !folder.has_non_ascii;
 }
 

@@ -8,6 +8,7 @@
 #include "base/list.h"
 #include "base/log.h"
 #include "base/log_limit.h"
+#include "base/memory.h"
 #include "tls/tickets.h"
 
 #include <errno.h>
@@ -70,10 +71,7 @@ struct tls_connection {
 
 int tls_port_create(struct tls *tls, enum tls_protocol protocol, struct tls_port **out)
 {
-    struct tls_port *port = calloc(1, sizeof(*port));
-    if (port == NULL) {
-        return ERR_NOMEM;
-    }
+    struct tls_port *port = NEW(struct tls_port);
     port->tls = tls;
     port->protocol = protocol;
     list_init(&port->handshakes);
@@ -285,10 +283,7 @@ static ssize_t greet(struct tls_connection *connection)
 
 int tls_connection_create(struct tls_port *port, int fd, struct tls_connection **out)
 {
-    struct tls_connection *connection = calloc(1, sizeof(*connection));
-    if (connection == NULL) {
-        return ERR_NOMEM;
-    }
+    struct tls_connection *connection = NEW(struct tls_connection);
     connection->port = port;
     connection->fd = fd;
     *out = connection;

@@ -4,6 +4,7 @@
 #include "base/container.h"
 #include "base/errors.h"
 #include "base/log.h"
+#include "base/memory.h"
 #include "base/references.h"
 #include "base/sha256.h"
 #include "base/unconst.h"
@@ -58,11 +59,7 @@ struct tls_nodes {
 static int create_identity(const struct tls_files *files, struct tls_node_identity **out,
                            char *error, size_t error_size)
 {
-    struct tls_node_identity *identity = calloc(1, sizeof(*identity));
-    if (identity == NULL) {
-        snprintf(error, error_size, "%s: out of memory", files->cert_file);
-        return ERR_NOMEM;
-    }
+    struct tls_node_identity *identity = NEW(struct tls_node_identity);
     atomic_init(&identity->references, 1);
     int rc = tls_material_init(&identity->material, files, error, error_size);
     if (rc != 0) {
@@ -309,13 +306,12 @@ static void remember(struct tls_nodes *nodes, uint64_t generation, const struct 
 
 static void digest_of(struct bytes cert, struct bytes chain, enum tls_use use, uint8_t *out)
 {
-    struct buf text = {0};
+    SCOPED(buf) text = {};
     buf_append_byte(&text, (uint8_t)use);
     buf_append_u64(&text, cert.size);
     buf_append(&text, cert.data, cert.size);
     buf_append(&text, chain.data, chain.size);
     sha256(buf_bytes(&text), out);
-    buf_finish(&text);
 }
 
 /* ",a,b," as people write it. */

@@ -5,6 +5,7 @@
 #include "backup/backup.h"
 #include "base/errors.h"
 #include "base/hex.h"
+#include "base/memory.h"
 #include "base/progress.h"
 #include "chat/attention/attention.h"
 #include "chat/channels/conversation.h"
@@ -453,7 +454,7 @@ static bool find_channel(struct channel_reader *reader, struct store_channel *ou
 static void refuse_unknown(struct channel_reader *reader)
 {
     const char *wanted = reader->query->channel_id;
-    struct buf last = {0}, ids = {0};
+    SCOPED(buf) last = {}, ids = {};
     struct store_channel channel;
     size_t count = 0;
     while (count < NAMESAKES_MAX && !buf_failed(&last) &&
@@ -475,8 +476,6 @@ static void refuse_unknown(struct channel_reader *reader)
                     "it has no channel %s; `raftogramctl backup export` lists its channels",
                     wanted);
     }
-    buf_finish(&last);
-    buf_finish(&ids);
 }
 
 /* Another backup or another name is another channel, and the same ones continue it. */
@@ -569,11 +568,7 @@ int channel_reader_open(const char *path, const struct channel_query *query,
                         struct channel_reader **out, struct source **source,
                         struct export_error *error)
 {
-    struct channel_reader *reader = calloc(1, sizeof(*reader));
-    if (reader == NULL) {
-        (void)snprintf(error->text, sizeof(error->text), "%s", error_text(ERR_NOMEM));
-        return ERR_NOMEM;
-    }
+    struct channel_reader *reader = NEW(struct channel_reader);
     reader->query = query;
     int rc = open_store(reader, path, error);
     rc = rc == 0 ? reader_open(read_channel, reader, source, error) : rc;

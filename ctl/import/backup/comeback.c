@@ -110,13 +110,12 @@ static void take_members(struct comeback *comeback,
 static int list_present_members(struct comeback *comeback, const char *id)
 {
     struct member_pages pages = {.channel_id = id, .may_be_refused = true};
-    struct buf others = {0};
+    SCOPED(buf) others = {};
     while (member_pages_next(comeback->importer->cluster, &pages)) {
         take_members(comeback, pages.page, &others);
     }
     buf_append(&comeback->members, others.data, others.size);
     comeback->members.failed |= buf_failed(&others) || buf_failed(&comeback->limited);
-    buf_finish(&others);
     return pages.code;
 }
 

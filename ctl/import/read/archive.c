@@ -2,6 +2,7 @@
 #include "import/archive.h"
 
 #include "base/errors.h"
+#include "base/memory.h"
 #include "import/read/scratch.h"
 #include "import/read/spelling.h"
 #include "import/read/zip.h"
@@ -230,18 +231,14 @@ static int fill_index(struct export_archive *archive, const char *path, struct e
     if (!S_ISDIR(status.st_mode)) {
         return export_fail(error, ERR_INVALID, "it is a pipe or a device; save it as a file first");
     }
-    struct buf inner = {0};
+    SCOPED(buf) inner = {};
     rc = add_folder(archive, archive->fd, ".", &inner, 0, error);
-    buf_finish(&inner);
     return rc;
 }
 
 int export_open(const char *path, struct export_archive **out, struct export_error *error)
 {
-    struct export_archive *archive = calloc(1, sizeof(*archive));
-    if (archive == NULL) {
-        return scratch_fail(SQLITE_NOMEM, error);
-    }
+    struct export_archive *archive = NEW(struct export_archive);
     archive->fd = open(path, OPEN_FLAGS);
     int rc = fill_index(archive, path, error);
     if (rc != 0) {
@@ -482,10 +479,7 @@ int export_file_open(struct export_archive *archive, const char *path, struct ex
                    ? export_check(archive, error)
                    : export_fail(error, ERR_NOT_FOUND, "the export has no such file");
     }
-    struct export_file *file = malloc(sizeof(*file));
-    if (file == NULL) {
-        return scratch_fail(SQLITE_NOMEM, error);
-    }
+    struct export_file *file = NEW(struct export_file);
     *file = (struct export_file){.archive = archive, .fd = archive->fd, .size_bytes = size_bytes};
     int rc = 0;
     if (archive->is_zip) {

@@ -60,7 +60,7 @@ static bool note_team(struct mattermost *state, const char *name, const char *di
 
 static void check_team(struct mattermost *state)
 {
-    struct buf names = {0};
+    SCOPED(buf) names = {};
     const char *name;
     const json_t *unused;
     json_object_foreach(state->teams, name, unused)
@@ -77,7 +77,6 @@ static void check_team(struct mattermost *state)
         reader_fail(state->source, ERR_INVALID, "the export has no team %s; -team may be: %s",
                     state->wanted_team, reader_either(buf_text(&names), "none"));
     }
-    buf_finish(&names);
 }
 
 /* Valid until the next call. */
@@ -274,7 +273,7 @@ static struct source_conversation *direct_of(struct mattermost *state, const jso
     for (size_t i = 0; i < json_array_size(members); i++) {
         has_insider |= member(state->outsiders, username_at(members, i)) == NULL;
     }
-    struct buf people = {0};
+    SCOPED(buf) people = {};
     for (size_t i = 0; has_insider && i < json_array_size(members); i++) {
         const struct source_person *person = person_of(state, username_at(members, i));
         buf_append(&people, (const void *)&person, person != NULL ? sizeof(void *) : 0);
@@ -287,7 +286,6 @@ static struct source_conversation *direct_of(struct mattermost *state, const jso
         reader_skip(state->source, "direct conversations and posts without a member of this team",
                     "");
     }
-    buf_finish(&people);
     return direct;
 }
 
@@ -366,7 +364,7 @@ static void write_text(struct mattermost *state, const json_t *post)
 
 static void read_files(struct mattermost *state, const json_t *attachments)
 {
-    struct buf path = {0};
+    SCOPED(buf) path = {};
     for (size_t i = 0; i < json_array_size(attachments); i++) {
         const char *given = reader_string(json_array_get(attachments, i), "path");
         const char *slash = strrchr(given, '/');
@@ -389,7 +387,6 @@ static void read_files(struct mattermost *state, const json_t *attachments)
         };
         reader_add_file(state->source, &file);
     }
-    buf_finish(&path);
 }
 
 static bool is_notice(const json_t *post)
@@ -442,8 +439,8 @@ static void read_thread(struct mattermost *state, const json_t *post,
                         struct source_conversation *conversation)
 {
     const json_t *replies = reader_list(state->source, post, "replies");
-    struct buf parent_key = {0};
-    struct buf key = {0};
+    SCOPED(buf) parent_key = {};
+    SCOPED(buf) key = {};
     struct reader_message message = {.conversation = conversation,
                                      .parent_key = "",
                                      .take_reference = take_reference,
@@ -459,8 +456,6 @@ static void read_thread(struct mattermost *state, const json_t *post,
         buf_reset(&key);
         (void)add_post(state, json_array_get(replies, i), message, &key);
     }
-    buf_finish(&parent_key);
-    buf_finish(&key);
 }
 
 static void read_post(struct mattermost *state, const json_t *post)

@@ -65,7 +65,7 @@ static void report(struct source *source, const char *reason, const char *detail
         return;
     }
     const struct place *place = &source->place;
-    struct buf example = {0};
+    SCOPED(buf) example = {};
     if (place->path != NULL) {
         buf_printf(&example, "%s, %s %" PRIu64 "%s", place->path, unit_of(place), place->number,
                    detail[0] != '\0' ? ": " : "");
@@ -75,7 +75,6 @@ static void report(struct source *source, const char *reason, const char *detail
     skip->is_altered = is_altered;
     skip->example = reader_keep(source, buf_text(&example));
     source->contents.skip_count++;
-    buf_finish(&example);
 }
 
 void reader_skip(struct source *source, const char *reason, const char *detail)
@@ -138,7 +137,7 @@ static void on_invalid(void *context, uint64_t number, struct bytes text, const 
     struct source *source = visit->source;
     struct source_contents *contents = &source->contents;
     if (!visit->is_invalid && contents->invalid_file_count < SOURCE_INVALID_FILES_MAX) {
-        struct buf place = {0};
+        SCOPED(buf) place = {};
         if (problem != NULL) {
             buf_printf(&place, "which would be left out, since it %s", problem);
         } else {
@@ -149,7 +148,6 @@ static void on_invalid(void *context, uint64_t number, struct bytes text, const 
         visit->listed->path = reader_keep(source, source->place.path);
         visit->listed->place = reader_keep(source, buf_text(&place));
         reader_check_memory(source, !buf_failed(&place));
-        buf_finish(&place);
     }
     contents->invalid_file_count += !visit->is_invalid;
     visit->is_invalid = true;
@@ -384,13 +382,12 @@ void source_garble(const char *text, struct buf *out)
 
 void reader_spell_key(struct source *source, const char *key, char *out)
 {
-    struct buf garbled = {0};
+    SCOPED(buf) garbled = {};
     if (source->options.garbles_keys) {
         source_garble(key, &garbled);
         reader_check_memory(source, !buf_failed(&garbled));
     }
     reader_fit_key(source->options.garbles_keys ? buf_bytes(&garbled) : bytes_of_text(key), out);
-    buf_finish(&garbled);
 }
 
 static void *find(struct source *source, const json_t *keys, const struct buf *list,
@@ -523,7 +520,7 @@ struct source_conversation *reader_conversation(struct source *source, const cha
 struct source_conversation *reader_direct(struct source *source, const char *key,
                                           const struct source_person **people, size_t count)
 {
-    struct buf members = {0};
+    SCOPED(buf) members = {};
     count = sort_people(people, count);
     for (size_t i = 0; i < count; i++) {
         /* The lengths keep two lists apart whatever the keys contain. */
@@ -543,7 +540,6 @@ struct source_conversation *reader_direct(struct source *source, const char *key
             reader_add_member(source, direct, people[i]);
         }
     }
-    buf_finish(&members);
     return direct;
 }
 
@@ -561,19 +557,17 @@ void reader_add_member(struct source *source, struct source_conversation *conver
 void reader_set_topic(struct source *source, struct source_conversation *conversation,
                       const char *topic, const char *purpose)
 {
-    struct buf both = {0};
+    SCOPED(buf) both = {};
     purpose = strcmp(topic, purpose) == 0 ? "" : purpose;
     buf_printf(&both, "%s%s%s", topic, topic[0] != '\0' && purpose[0] != '\0' ? " · " : "",
                purpose);
     markup_join_lines(0, &both);
-    struct buf prose = {0};
+    SCOPED(buf) prose = {};
     prose_append(buf_text(&both), &(struct reader_message){0}, &prose);
     if (conversation != NULL && prose.size > 0) {
         conversation->topic = reader_keep(source, buf_text(&prose));
     }
     reader_check_memory(source, !buf_failed(&both) && !buf_failed(&prose));
-    buf_finish(&both);
-    buf_finish(&prose);
 }
 
 /* ---- the end ---- */

@@ -57,7 +57,7 @@ static int parse(struct bytes text, json_t **out, bool *is_too_large, bool *has_
     if (rc != ERR_INVALID) {
         return rc;
     }
-    struct buf repaired = {0};
+    SCOPED(buf) repaired = {};
     const struct json_repairs repairs = json_repair(text, &repaired);
     *has_replaced |= repairs.has_replaced;
     *is_too_large = repairs.values_max > RECORD_VALUES_MAX;
@@ -67,7 +67,6 @@ static int parse(struct bytes text, json_t **out, bool *is_too_large, bool *has_
     } else if (rc == 0 && !*is_too_large) { /* Mattermost has a whole thread in one record */
         *out = json_loadb((const char *)repaired.data, repaired.size, JSON_ALLOW_NUL, NULL);
     }
-    buf_finish(&repaired);
     return rc == ERR_NOMEM ? rc : 0;
 }
 
@@ -75,13 +74,11 @@ static int parse(struct bytes text, json_t **out, bool *is_too_large, bool *has_
 static int parse_invalid(struct bytes text, void (*repair)(struct buf *out, struct bytes text),
                          json_t **out, bool *is_too_large)
 {
-    struct buf valid = {0};
+    SCOPED(buf) valid = {};
     bool has_replaced = true;
     repair(&valid, text);
-    const int rc =
-        buf_failed(&valid) ? ERR_NOMEM : parse(buf_bytes(&valid), out, is_too_large, &has_replaced);
-    buf_finish(&valid);
-    return rc;
+    return buf_failed(&valid) ? ERR_NOMEM
+                              : parse(buf_bytes(&valid), out, is_too_large, &has_replaced);
 }
 
 static void note_unicode(struct splitter *splitter)
@@ -268,7 +265,7 @@ static int read_chunk(struct export_file *file, char *chunk, size_t *size,
 static int split_file(struct splitter *splitter, struct export_file *file, char *chunk)
 {
     struct text_decoder decoder = {.marks_invalid = true};
-    struct buf text = {0};
+    SCOPED(buf) text = {};
     int rc = 0;
     for (size_t size = CHUNK_BYTES; rc == 0 && size == CHUNK_BYTES;) {
         rc = read_chunk(file, chunk, &size, splitter->error);
@@ -295,7 +292,6 @@ static int split_file(struct splitter *splitter, struct export_file *file, char 
         }
         rc = rc != 0 ? rc : splitter->handler->on_input(splitter->handler->context, size);
     }
-    buf_finish(&text);
     return rc != 0 ? rc : end_file(splitter);
 }
 

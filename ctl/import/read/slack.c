@@ -267,8 +267,8 @@ static void note_added_bot(struct slack *slack, const json_t *message)
 static bool find_upload(struct slack *slack, const char *workspace, const json_t *file,
                         struct buf *path)
 {
-    struct buf folder = {0};
-    struct buf name = {0};
+    SCOPED(buf) folder = {};
+    SCOPED(buf) name = {};
     uint64_t size_bytes;
     buf_printf(&folder, "%s%s" UPLOADS "/%s", workspace, workspace[0] != '\0' ? "/" : "",
                reader_string(file, "id"));
@@ -281,8 +281,6 @@ static bool find_upload(struct slack *slack, const char *workspace, const json_t
         }
     }
     reader_check_memory(slack->source, !buf_failed(&folder));
-    buf_finish(&folder);
-    buf_finish(&name);
     return is_found;
 }
 
@@ -341,8 +339,8 @@ static void read_file(struct slack *slack, const json_t *record)
     const char *name = reader_either(reader_string(record, "name"), reader_string(record, "title"));
     const json_int_t size = json_integer_value(member(record, "size"));
     const bool is_external = reader_is_set(record, "is_external") || strcmp(mode, "external") == 0;
-    struct buf path = {0};
-    struct buf link = {0};
+    SCOPED(buf) path = {};
+    SCOPED(buf) link = {};
     if (is_external && !is_gone) {
         write_document(record, &link);
     }
@@ -361,8 +359,6 @@ static void read_file(struct slack *slack, const json_t *record)
     };
     reader_check_memory(slack->source, !buf_failed(&path) && !buf_failed(&link));
     reader_add_file(slack->source, &file);
-    buf_finish(&path);
-    buf_finish(&link);
 }
 
 /* Until 2018, a message had one file, and a comment on the file repeated it. Returns the file or
@@ -544,9 +540,9 @@ static bool is_json_file(struct buf *name)
 /* Returns false if there is no such folder, or it is another conversation's. */
 static bool read_folder(struct slack *slack, const char *wanted)
 {
-    struct buf folder = {0};
-    struct buf name = {0};
-    struct buf path = {0};
+    SCOPED(buf) folder = {};
+    SCOPED(buf) name = {};
+    SCOPED(buf) path = {};
     buf_printf(&folder, "%s/%s", slack->workspace, wanted);
     const bool is_found = wanted[0] != '\0' && export_find_folder(slack->archive, &folder) &&
                           member(slack->folders, buf_text(&folder)) == NULL;
@@ -566,9 +562,6 @@ static bool read_folder(struct slack *slack, const char *wanted)
         }
     }
     reader_check_memory(slack->source, !buf_failed(&folder));
-    buf_finish(&folder);
-    buf_finish(&name);
-    buf_finish(&path);
     return is_found;
 }
 
@@ -591,8 +584,8 @@ static void describe_channel(struct slack *slack, const json_t *record)
                                            .append_reference = append_name,
                                            .context = slack->source};
     struct source_conversation *channel = slack->conversation;
-    struct buf topic = {0};
-    struct buf purpose = {0};
+    SCOPED(buf) topic = {};
+    SCOPED(buf) purpose = {};
     mrkdwn_append(member(member(record, "topic"), "value"), true, &dialect, &topic);
     mrkdwn_append(member(member(record, "purpose"), "value"), true, &dialect, &purpose);
     remove_tokens(&topic);
@@ -607,8 +600,6 @@ static void describe_channel(struct slack *slack, const json_t *record)
         channel->creator = reader_find_person(slack->source, reader_string(record, "creator"));
     }
     reader_check_memory(slack->source, !buf_failed(&topic) && !buf_failed(&purpose));
-    buf_finish(&topic);
-    buf_finish(&purpose);
 }
 
 /* Two workspaces of an organization have their own #general, and here names are shared. */
@@ -620,7 +611,7 @@ static void name_public_channel(struct slack *slack)
                     channel->name);
     }
     if (slack->workspace[0] != '\0' && member(slack->public_names, channel->name) != NULL) {
-        struct buf name = {0};
+        SCOPED(buf) name = {};
         buf_printf(&name, "%s-%s", channel->name, slack->workspace + strlen(WORKSPACES));
         for (size_t i = 0; i < name.size; i++) {
             name.data[i] = name.data[i] == ' ' ? '-' : (uint8_t)tolower(name.data[i]);
@@ -632,7 +623,6 @@ static void name_public_channel(struct slack *slack)
         reader_note(slack->source, "channels whose name was taken, which got their workspace's too",
                     channel->name);
         reader_check_memory(slack->source, !buf_failed(&name));
-        buf_finish(&name);
     }
     put(slack, slack->public_names, channel->name, 1);
 }
@@ -658,7 +648,7 @@ static struct source_conversation *add_conversation(struct slack *slack, const j
         conversation = reader_conversation(
             source, key, reader_is_set(record, "is_private") ? SOURCE_PRIVATE : slack->kind);
     }
-    struct buf people = {0};
+    SCOPED(buf) people = {};
     for (size_t i = 0; i < json_array_size(members); i++) {
         const char *id = json_string_value(json_array_get(members, i));
         const struct source_person *person = reader_person(source, id != NULL ? id : "");
@@ -670,7 +660,6 @@ static struct source_conversation *add_conversation(struct slack *slack, const j
         conversation = reader_direct(source, key, (const struct source_person **)people.data,
                                      people.size / sizeof(void *));
     }
-    buf_finish(&people);
     return conversation;
 }
 
@@ -709,7 +698,7 @@ static void read_conversation(void *context, const json_t *record)
 /* Without its record, nobody knows whether a conversation was private. */
 static void report_unlisted_folders(struct slack *slack)
 {
-    struct buf folder = {0};
+    SCOPED(buf) folder = {};
     struct buf name = {0};
     while (export_next_folder(slack->archive, &folder)) {
         const char *path = buf_text(&folder);
@@ -728,7 +717,6 @@ static void report_unlisted_folders(struct slack *slack)
             reader_skip(slack->source, "folders that belong to no listed conversation", path);
         }
     }
-    buf_finish(&folder);
     buf_finish(&name);
 }
 
@@ -736,7 +724,7 @@ static void report_unlisted_folders(struct slack *slack)
 
 static void find_workspaces(struct slack *slack)
 {
-    struct buf folder = {0};
+    SCOPED(buf) folder = {};
     while (export_next_folder(slack->archive, &folder)) {
         const char *path = buf_text(&folder);
         if (strncmp(path, WORKSPACES, strlen(WORKSPACES)) == 0 &&
@@ -746,14 +734,13 @@ static void find_workspaces(struct slack *slack)
             put(slack, slack->workspaces, path, 1);
         }
     }
-    buf_finish(&folder);
 }
 
 /* Returns false if the workspace has no such file. */
 static bool read_list(struct slack *slack, const char *name,
                       void (*visit)(void *context, const json_t *record))
 {
-    struct buf path = {0};
+    SCOPED(buf) path = {};
     uint64_t size_bytes;
     buf_printf(&path, "%s%s%s", slack->workspace, slack->workspace[0] != '\0' ? "/" : "", name);
     reader_check_memory(slack->source, !buf_failed(&path));
@@ -761,7 +748,6 @@ static bool read_list(struct slack *slack, const char *name,
     if (is_found) {
         reader_read(slack->source, buf_text(&path), RECORDS_ARRAY, true, visit, slack);
     }
-    buf_finish(&path);
     return is_found;
 }
 

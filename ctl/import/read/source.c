@@ -2,6 +2,7 @@
 #include "import/read/source_internal.h"
 
 #include "base/errors.h"
+#include "base/memory.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -108,10 +109,7 @@ int source_open(const struct source_options *options, struct source **out,
         return export_fail(error, ERR_INVALID, "a %s export has no teams; leave -team out",
                            (*format)->title);
     }
-    struct source *source = calloc(1, sizeof(*source));
-    if (source == NULL) {
-        return scratch_fail(SQLITE_NOMEM, error);
-    }
+    struct source *source = NEW(struct source);
     source->options = *options;
     int rc = export_open(options->path, &source->contents.archive, error);
     rc = rc != 0 ? rc : spool_init(&source->spool, error);
@@ -127,10 +125,7 @@ int source_open(const struct source_options *options, struct source **out,
 int reader_open(void (*read)(struct source *source, void *context), void *context,
                 struct source **out, struct export_error *error)
 {
-    struct source *source = calloc(1, sizeof(*source));
-    if (source == NULL) {
-        return scratch_fail(SQLITE_NOMEM, error);
-    }
+    struct source *source = NEW(struct source);
     int rc = spool_init(&source->spool, error);
     if (rc == 0) {
         begin_reading(source);

@@ -83,7 +83,7 @@ void connect_append_error(const struct dispatch_status *status, struct buf *out)
 
 void connect_append_error_members(const struct dispatch_status *status, struct buf *out)
 {
-    struct buf encoded = {0};
+    SCOPED(buf) encoded = {};
     dispatch_status_encode(status, &encoded);
     Google__Rpc__Status *rpc = google__rpc__status__unpack(NULL, encoded.size, encoded.data);
     CHECK(status->code > 0);
@@ -99,7 +99,6 @@ void connect_append_error_members(const struct dispatch_status *status, struct b
     }
     buf_append_byte(out, ']');
     google__rpc__status__free_unpacked(rpc, NULL);
-    buf_finish(&encoded);
 }
 
 void connect_answer_status(const struct dispatch_status *status, struct answer *answer)

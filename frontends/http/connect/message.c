@@ -52,7 +52,7 @@ int connect_decode(const struct session *session, const struct connect_request *
                    struct bytes body, ProtobufCMessage **out, bool *is_text,
                    struct dispatch_status *status)
 {
-    struct buf plain = {0};
+    SCOPED(buf) plain = {};
     const char *excess;
     size_t bytes_max = limit_of(session->frontend, call->method, &excess);
     int rc = 0;
@@ -75,6 +75,5 @@ int connect_decode(const struct session *session, const struct connect_request *
     } else if (rc == 0) {
         rc = dispatch_decode(call->method, body, out, status);
     }
-    buf_finish(&plain);
     return rc;
 }

@@ -2,6 +2,7 @@
  * envelope holds the error, if there was one. */
 #include "base/clock.h"
 #include "base/errors.h"
+#include "base/memory.h"
 #include "common/feed.h"
 #include "connect.h"
 
@@ -220,11 +221,7 @@ static enum dispatch_page_format format_of(const struct connect_request *call, b
 static int begin(struct session *session, const struct connect_request *call,
                  ProtobufCMessage *message, enum dispatch_page_format format)
 {
-    struct connect_feed *stream = calloc(1, sizeof(*stream));
-    if (stream == NULL) {
-        protobuf_c_message_free_unpacked(message, NULL);
-        return ERR_NOMEM;
-    }
+    struct connect_feed *stream = NEW(struct connect_feed);
     feed_init(&stream->feed, &session->client, session->http.net, &feed_events);
     if (feed_add(&stream->feed, &stream->source, message, format) != 0) {
         free(stream);

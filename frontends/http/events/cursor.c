@@ -44,8 +44,8 @@ static struct cursor_channel *find(struct cursor *cursor, const char *channel_id
 
 static int add_channel(struct cursor *cursor, struct bytes value, const char **fault)
 {
-    struct buf id = {0};
-    struct buf encoded = {0};
+    SCOPED(buf) id = {};
+    SCOPED(buf) encoded = {};
     int rc = 0;
     if (!http_decode_value(value, &id) || (id.size > 0 && memchr(id.data, 0, id.size) != NULL) ||
         !bytes_is_utf8(buf_bytes(&id))) {
@@ -66,8 +66,6 @@ static int add_channel(struct cursor *cursor, struct bytes value, const char **f
         cursor->count++;
         rc = channel->channel_id != NULL && channel->encoded != NULL ? 0 : ERR_NOMEM;
     }
-    buf_finish(&id);
-    buf_finish(&encoded);
     return rc;
 }
 

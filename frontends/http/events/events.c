@@ -215,7 +215,7 @@ static const struct feed_events feed_events = {
 static int read_cursor(const struct request *request, struct cursor *out, bool *is_ended,
                        const char **fault)
 {
-    struct buf argument = {0};
+    SCOPED(buf) argument = {};
     struct bytes value;
     struct bytes last_id = request->head->last_event_id;
     int rc = cursor_parse(request->head->query, out, fault);
@@ -229,7 +229,6 @@ static int read_cursor(const struct request *request, struct cursor *out, bool *
     if (rc == 0 && last_id.size > 0 && !*is_ended) {
         rc = cursor_resume(out, last_id, fault);
     }
-    buf_finish(&argument);
     return rc;
 }
 

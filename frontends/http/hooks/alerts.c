@@ -161,7 +161,7 @@ static bool is_default_message(const char *message)
 
 static void append_templates(const json_t *root, bool has_values, struct buf *out)
 {
-    struct buf text = {0};
+    SCOPED(buf) text = {};
     markup_phrase(json_object_get(root, "title"), &text);
     if (text.size > 0 && !repeats_labels(buf_text(&text), buf_bytes(out))) {
         markup_end_title(0, "", NULL, &text);
@@ -175,7 +175,6 @@ static void append_templates(const json_t *root, bool has_values, struct buf *ou
         buf_append(out, text.data, text.size);
     }
     out->failed |= buf_failed(&text);
-    buf_finish(&text);
 }
 
 void alerts_append(const json_t *root, struct buf *out)

@@ -182,7 +182,7 @@ static void convert_formats(json_t *root, struct hook_post *out)
 {
     static const char *const names[] = {"text", "content"};
     struct buf *text = &out->text;
-    struct buf part = {0};
+    SCOPED(buf) part = {};
     json_t *rest = json_copy(root);
     text->failed |= rest == NULL;
     /* Alone, a list or an object there is other JSON. */
@@ -210,7 +210,6 @@ static void convert_formats(json_t *root, struct hook_post *out)
         }
     }
     json_decref(rest);
-    buf_finish(&part);
 }
 
 static void convert_json(json_t *root, size_t text_bytes_max, struct hook_post *out)

@@ -60,7 +60,7 @@ static const char *take_spoiler(const char *at, struct buf *out)
 
 static void append_text(const json_t *value, struct buf *out)
 {
-    struct buf source = {0};
+    SCOPED(buf) source = {};
     markup_data(value, &source);
     for (const char *at = buf_text(&source), *end; *at != '\0'; at = end) {
         end = *at == '<' ? take_time(at, out) : NULL;
@@ -72,7 +72,6 @@ static void append_text(const json_t *value, struct buf *out)
         }
     }
     out->failed |= buf_failed(&source);
-    buf_finish(&source);
 }
 
 static void append_line(const json_t *text, struct buf *out)

@@ -87,7 +87,7 @@ static void drop_cut_header(struct buf *text)
 /* Quotes the first lines that are not empty. The link leads to the rest. */
 static void append_quotation(const json_t *value, struct buf *out)
 {
-    struct buf text = {0};
+    SCOPED(buf) text = {};
     forge_text_append(value, &text);
     const bool is_cut = shorten(0, LINE_BYTES_MAX, &text);
     if (is_cut) {
@@ -107,7 +107,6 @@ static void append_quotation(const json_t *value, struct buf *out)
         buf_append_text(out, has_table ? "\n> …" : " …");
     }
     out->failed |= buf_failed(&text);
-    buf_finish(&text);
 }
 
 static void append_repository(const struct forge_origin *origin, struct buf *out)
@@ -182,7 +181,7 @@ void forge_append_push(const struct forge_origin *origin, const json_t *push, co
     size_t count = json_array_size(commits);
     count =
         json_integer_value(total) > (json_int_t)count ? (size_t)json_integer_value(total) : count;
-    struct buf name = {0};
+    SCOPED(buf) name = {};
     const bool is_tag = read_ref(forge_get(push, "ref"), &name);
     const char *noun = is_tag ? "tag" : "branch";
     const char *verb = json_is_true(forge_get(push, "forced")) ? "force-pushed" : "pushed";
@@ -201,7 +200,6 @@ void forge_append_push(const struct forge_origin *origin, const json_t *push, co
         append_commits(commits, count, out);
     }
     out->failed |= buf_failed(&name);
-    buf_finish(&name);
 }
 
 /* ---- the others ---- */

@@ -148,7 +148,7 @@ static const char *take_link(struct page *page, const char *at, bool is_in_label
 
 void forge_text_append(const json_t *value, struct buf *out)
 {
-    struct buf source = {0};
+    SCOPED(buf) source = {};
     struct page page = {.out = out};
     markup_value(value, &source);
     const char *text = buf_text(&source);
@@ -186,5 +186,4 @@ void forge_text_append(const json_t *value, struct buf *out)
         buf_cut(out, out->size - 1);
     }
     out->failed |= buf_failed(&source);
-    buf_finish(&source);
 }

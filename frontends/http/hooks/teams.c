@@ -63,8 +63,8 @@ static void append_text(const json_t *value, bool is_verbatim, struct buf *out)
         {"<b>", "**"},  {"</b>", "**"}, {"<strong>", "**"}, {"</strong>", "**"}, {"<p>", ""},
         {"</p>", "\n"}, {"&lt;", "<"},  {"&gt;", ">"},      {"&amp;", "&"},      {"&nbsp;", " "},
     };
-    struct buf source = {0};
-    struct buf url = {0}; /* of the anchor that is open */
+    SCOPED(buf) source = {};
+    SCOPED(buf) url = {}; /* of the anchor that is open */
     size_t label = 0;
     bool has_comment_end = true;
     (is_verbatim ? markup_verbatim : markup_data)(value, &source);
@@ -102,8 +102,6 @@ static void append_text(const json_t *value, bool is_verbatim, struct buf *out)
     }
     end_anchor(label, &url, out);
     out->failed |= buf_failed(&source) || buf_failed(&url);
-    buf_finish(&url);
-    buf_finish(&source);
 }
 
 static void append_line(const json_t *value, struct buf *out)

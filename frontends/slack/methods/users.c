@@ -235,12 +235,11 @@ static void find_holder(struct slack_call *call)
         slack_fail_status(call);
         return;
     }
-    struct buf id = {0};
+    SCOPED(buf) id = {};
     buf_printf(&id, "mailto:%s", slack_text(call, "email"));
     char *ids[] = {unconst(buf_text(&id))};
     call->lacks_memory |= buf_failed(&id);
     get_users(call, ids, 1, on_holder);
-    buf_finish(&id);
 }
 
 /* GetUsers finds nobody for a caller who may not see addresses. A filter needs the same permission,

@@ -17,7 +17,7 @@ void socket_close(struct socket *socket, int code, const char *reason)
 
 void socket_send(struct socket *socket, json_t *message)
 {
-    struct buf text = {0};
+    SCOPED(buf) text = {};
     (void)buf_extend(&text, WS_HEADROOM_BYTES);
     json_append_value(&text, message);
     json_decref(message);
@@ -27,7 +27,6 @@ void socket_send(struct socket *socket, json_t *message)
         ws_engine_write(&socket->engine, WS_TEXT, text.data + WS_HEADROOM_BYTES,
                         text.size - WS_HEADROOM_BYTES);
     }
-    buf_finish(&text);
 }
 
 void socket_disconnect(struct socket *socket, const char *why, int code, const char *reason)

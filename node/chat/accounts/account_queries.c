@@ -31,24 +31,22 @@ int chat_find_login(struct chat *chat, struct bytes login, struct buf *memory, s
     if (account_is_id(login) || login.size > ACCOUNT_EMAIL_BYTES_MAX) {
         return chat_find_account(chat, login, memory, out);
     }
-    struct buf holders = {0};
+    SCOPED(buf) holders = {};
     int rc = chat_read_record(chat, account_key_of_email(login), &holders);
     if (rc == 0) {
         rc = chat_find_account(chat, account_sole_holder(buf_bytes(&holders)), memory, out);
     }
-    buf_finish(&holders);
     return rc == 0 && !account_has_email(out, login) ? ERR_NOT_FOUND : rc;
 }
 
 int chat_find_external(struct chat *chat, const uint8_t hash[ACCOUNT_HASH_BYTES],
                        struct buf *memory, struct account *out)
 {
-    struct buf id = {0};
+    SCOPED(buf) id = {};
     int rc = chat_get_record(chat, RECORD_KEY(identity_record, hash), &id);
     if (rc == 0) {
         rc = chat_find_account(chat, buf_bytes(&id), memory, out);
     }
-    buf_finish(&id);
     return rc == 0 && !account_has_identity(out, hash) ? ERR_NOT_FOUND : rc;
 }
 
@@ -61,14 +59,13 @@ bool chat_refuses_newcomer(struct chat *chat, const struct account_change *chang
         (chat_find_standing(chat, key, &standing) == 0 && standing.is_disabled == 0)) {
         return false;
     }
-    struct buf memory = {0};
+    SCOPED(buf) memory = {};
     struct account account;
     int rc = chat_find_external(chat, change->proof.data, &memory, &account);
     for (size_t at = 0; rc != 0 && at < change->previous.size; at += ACCOUNT_HASH_BYTES) {
         const uint8_t *earlier = (const uint8_t *)change->previous.data + at;
         rc = chat_find_external(chat, earlier, &memory, &account);
     }
-    buf_finish(&memory);
     return rc != 0;
 }
 

@@ -13,11 +13,9 @@
 
 bool chat_has_holdings(struct chat *chat)
 {
-    struct buf value = {0};
-    bool is_complete = chat_get_record(chat, RECORD_KEY(recount_record), &value) == 0 &&
-                       value.size == 1 && value.data[0] == RECOUNT_COMPLETE;
-    buf_finish(&value);
-    return is_complete;
+    SCOPED(buf) value = {};
+    return chat_get_record(chat, RECORD_KEY(recount_record), &value) == 0 && value.size == 1 &&
+           value.data[0] == RECOUNT_COMPLETE;
 }
 
 static int copy_end(struct bytes key, void *out, size_t size)

@@ -21,13 +21,12 @@ int chat_get_last_activity(struct chat *chat, struct bytes user_id, uint64_t *da
 static int find_use_new(struct chat *chat, const uint8_t id[ACCOUNT_KEY_BYTES], uint64_t day_ms,
                         int64_t now_ms, bool *out)
 {
-    struct buf memory = {0};
+    SCOPED(buf) memory = {};
     struct account_token token;
     const int rc = chat_find_token(chat, id, &memory, &token);
     if (rc == 0 || rc == ERR_NOT_FOUND) {
         *out = rc == 0 && activity_replaces(day_ms, token.used_day_ms, activity_day_of(now_ms));
     }
-    buf_finish(&memory);
     return rc == ERR_NOT_FOUND ? 0 : rc;
 }
 

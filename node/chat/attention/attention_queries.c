@@ -13,7 +13,7 @@
 
 int chat_find_reader(struct chat *chat, struct bytes id, bool is_logged_in, struct chat_reader *out)
 {
-    struct buf value = {0};
+    SCOPED(buf) value = {};
     struct account account;
     struct join_migration migration = {.is_done =
                                            !is_logged_in || atomic_load(&chat->has_migrated_joins)};
@@ -27,7 +27,6 @@ int chat_find_reader(struct chat *chat, struct bytes id, bool is_logged_in, stru
         atomic_store(&chat->has_migrated_joins, rc == 0 && migration.is_done != 0);
     }
     out->is_migrating = migration.is_done == 0;
-    buf_finish(&value);
     return rc;
 }
 
@@ -35,7 +34,7 @@ int chat_find_reader_state(struct chat *chat, const struct channel_info *channel
                            const struct chat_reader *reader, struct reader_state *out)
 {
     const uint64_t life = channel_info_life(channel);
-    struct buf value = {0};
+    SCOPED(buf) value = {};
     struct channel_settings settings = {0};
     int rc = chat_read_record(chat, RECORD_KEY(read_mark_record, life, &reader->key), &value);
     const uint64_t mark = value.size == sizeof(mark) ? load_u64(value.data) : 0;
@@ -50,7 +49,6 @@ int chat_find_reader_state(struct chat *chat, const struct channel_info *channel
         .floor = settings.floor,
         .mark = mark,
     };
-    buf_finish(&value);
     return rc;
 }
 

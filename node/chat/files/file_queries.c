@@ -59,7 +59,7 @@ int chat_read_file_sums(struct chat *chat, const uint8_t id[FILE_ID_BYTES], stru
 static int judge(struct chat *chat, const uint8_t *id, uint64_t now_ms, bool *is_obsolete,
                  uint64_t *life)
 {
-    struct buf memory = {0};
+    SCOPED(buf) memory = {};
     struct file file;
     struct channel_info channel;
     struct file_home home = {0};
@@ -73,7 +73,6 @@ static int judge(struct chat *chat, const uint8_t *id, uint64_t now_ms, bool *is
     }
     *is_obsolete = rc == 0 && file_is_obsolete(&file, home, now_ms);
     *life = rc == 0 && file.state == FILE_ATTACHED ? file.life : 0;
-    buf_finish(&memory);
     return rc == ERR_NOT_FOUND ? 0 : rc;
 }
 
@@ -121,10 +120,8 @@ int obsolete_files_encode(const struct obsolete_files *found, struct buf *out)
 {
     const struct file_change change = {.operation = FILE_SWEEP,
                                        .ids = {found->ids, found->count * FILE_ID_BYTES}};
-    struct buf value = {0};
+    SCOPED(buf) value = {};
     file_change_encode(&change, &value);
     command_encode(&(struct command){.kind = COMMAND_FILE, .value = buf_bytes(&value)}, out);
-    int rc = buf_failed(&value) || buf_failed(out) ? ERR_NOMEM : 0;
-    buf_finish(&value);
-    return rc;
+    return buf_failed(&value) || buf_failed(out) ? ERR_NOMEM : 0;
 }

@@ -40,8 +40,8 @@ int chat_list_group_members(struct chat *chat, struct bytes group_id, struct buf
 
 static int append_group(struct chat *chat, struct bytes id, struct bytes name, struct buf *out)
 {
-    struct buf members = {0};
-    struct buf channels = {0};
+    SCOPED(buf) members = {};
+    SCOPED(buf) channels = {};
     struct group_details details = {0};
     int rc = CHAT_READ(chat, NULL, &details, group_details_record, id);
     if (rc == 0 && details.member_count <= GROUP_MEMBERS_MAX) {
@@ -61,8 +61,6 @@ static int append_group(struct chat *chat, struct bytes id, struct bytes name, s
         .channels = buf_bytes(&channels),
     };
     group_change_encode(&group, out);
-    buf_finish(&members);
-    buf_finish(&channels);
     return rc == 0 && buf_failed(out) ? ERR_NOMEM : rc;
 }
 
@@ -71,13 +69,12 @@ int chat_next_group(struct chat *chat, struct bytes after_id, struct buf *out)
     const struct record_key groups = RECORD_PREFIX(group_record);
     struct record_key key =
         after_id.size > 0 ? RECORD_KEY(group_record, after_id) : (struct record_key){0};
-    struct buf name = {0};
+    SCOPED(buf) name = {};
     int rc = chat_next_record(chat, &groups, &key, &name);
     if (rc == 0) {
         const struct bytes id = {key.data + groups.size, key.size - groups.size};
         rc = append_group(chat, id, buf_bytes(&name), out);
     }
-    buf_finish(&name);
     return rc;
 }
 
@@ -101,8 +98,8 @@ int chat_list_group_channels(struct chat *chat, struct bytes channels, struct bu
 
 static int append_step(uint64_t kind, struct group_task task, struct buf *out)
 {
-    struct buf closed_ids = {0};
-    struct buf value = {0};
+    SCOPED(buf) closed_ids = {};
+    SCOPED(buf) value = {};
     uint64_t life;
     struct bytes id;
     if (kind == GROUP_TASK_REMOVE && account_list_next_numbered(&task.channels, &life, &id)) {
@@ -114,8 +111,6 @@ static int append_step(uint64_t kind, struct group_task task, struct buf *out)
     command_encode(&(struct command){.kind = COMMAND_GROUP_CHANNELS, .value = buf_bytes(&value)},
                    out);
     const bool is_complete = !buf_failed(&closed_ids) && !buf_failed(&value) && !buf_failed(out);
-    buf_finish(&closed_ids);
-    buf_finish(&value);
     return is_complete ? 0 : ERR_NOMEM;
 }
 
@@ -123,7 +118,7 @@ int chat_find_group_step(struct chat *chat, struct buf *out)
 {
     const struct record_key tasks = RECORD_PREFIX(group_task_record);
     struct record_key key = {0};
-    struct buf value = {0};
+    SCOPED(buf) value = {};
     struct key_parts parts;
     struct group_task task;
     int rc = chat_next_record(chat, &tasks, &key, &value);
@@ -133,6 +128,5 @@ int chat_find_group_step(struct chat *chat, struct buf *out)
                  ? append_step(parts.number, task, out)
                  : ERR_CORRUPT;
     }
-    buf_finish(&value);
     return rc;
 }

@@ -130,7 +130,7 @@ static int read_stream_log(struct chat *chat, uint64_t life, uint64_t sequence, 
 
 int chat_list_streamed_texts(struct chat *chat, uint64_t life, uint64_t sequence, struct buf *out)
 {
-    struct buf log = {0}, text = {0};
+    SCOPED(buf) log = {}, text = {};
     int rc = read_stream_log(chat, life, sequence, &log);
     struct bytes rest = buf_bytes(&log);
     for (struct stream_piece piece; rc == 0 && stream_log_next(&rest, &piece);) {
@@ -146,7 +146,5 @@ int chat_list_streamed_texts(struct chat *chat, uint64_t life, uint64_t sequence
         account_list_add(out, buf_bytes(&text));
     }
     rc = rc == 0 && (buf_failed(&text) || buf_failed(out)) ? ERR_NOMEM : rc;
-    buf_finish(&log);
-    buf_finish(&text);
     return rc;
 }

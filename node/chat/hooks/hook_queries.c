@@ -32,13 +32,12 @@ int chat_find_hook(struct chat *chat, const uint8_t id[HOOK_ID_BYTES], struct bu
 int chat_find_hook_id(struct chat *chat, const uint8_t hash[HOOK_SECRET_BYTES],
                       uint8_t out[HOOK_ID_BYTES])
 {
-    struct buf value = {0};
+    SCOPED(buf) value = {};
     int rc = get_record(chat, RECORD_KEY(hook_secret_record, hash), &value);
     rc = rc == 0 && value.size != HOOK_ID_BYTES ? ERR_CORRUPT : rc;
     if (rc == 0) {
         memcpy(out, value.data, HOOK_ID_BYTES);
     }
-    buf_finish(&value);
     return rc;
 }
 

@@ -73,8 +73,8 @@ static int choose_id(struct chat *chat, const struct account_change *change,
 int chat_preview_import_user(struct chat *chat, const struct account_change *change,
                              struct import_user_preview *out)
 {
-    struct buf id = {0};
-    struct buf memory = {0};
+    SCOPED(buf) id = {};
+    SCOPED(buf) memory = {};
     struct account account;
     *out = (struct import_user_preview){0};
     int rc = find_source(chat, change, &id);
@@ -88,8 +88,6 @@ int chat_preview_import_user(struct chat *chat, const struct account_change *cha
             out->is_erased = (account.flags & ACCOUNT_IS_ERASED) != 0;
         }
     }
-    buf_finish(&memory);
-    buf_finish(&id);
     return rc;
 }
 
@@ -177,7 +175,7 @@ static int preview_members(struct chat *chat, const struct command *command,
 {
     const bool is_private = plan->exists && plan->kind == IMPORT_PRIVATE;
     struct conversation conversation = {0};
-    struct buf memory = {0};
+    SCOPED(buf) memory = {};
     int rc = is_private
                  ? CHAT_READ(chat, NULL, &conversation, conversation_record, plan->target.life)
                  : 0;
@@ -200,7 +198,6 @@ static int preview_members(struct chat *chat, const struct command *command,
             plan->kind == IMPORT_PUBLIC ? is_erased : !is_settled && (is_erased || is_barred);
         out->is_complete &= is_settled || (is_erased && plan->kind == IMPORT_PUBLIC);
     }
-    buf_finish(&memory);
     return rc;
 }
 
@@ -305,7 +302,7 @@ static int find_state(struct chat *chat, struct bytes channel_id, struct channel
                       struct import_state *state)
 {
     struct private_id memory;
-    struct buf value = {0};
+    SCOPED(buf) value = {};
     int rc = chat_find_channel(chat, import_stored_id(channel_id, &memory), info);
     rc = rc == 0 ? chat_read_record(chat, RECORD_KEY(import_state_record, channel_info_life(info)),
                                     &value)
@@ -313,7 +310,6 @@ static int find_state(struct chat *chat, struct bytes channel_id, struct channel
     rc = rc == 0 ? RECORD_DECODE(import_state_record, buf_bytes(&value), state) : rc;
     rc = rc == 0 && state->source.size == 0 ? ERR_NOT_FOUND : rc;
     state->source = (struct bytes){0};
-    buf_finish(&value);
     return rc;
 }
 
@@ -459,11 +455,10 @@ int chat_summarize_import(struct chat *chat, struct bytes channel_id, char *cons
     rc = chat_walk_records(chat, NULL, RECORD_PREFIX(imported_member_record, life), SIZE_MAX,
                            count_member, out);
     for (size_t i = 0; rc == 0 && i < count; i++) {
-        struct buf value = {0};
+        SCOPED(buf) value = {};
         account_subject_key(bytes_of_text(user_ids[i]), subject);
         rc = chat_read_record(chat, RECORD_KEY(imported_member_record, life, subject), &value);
         is_listed[i] = value.size > 0;
-        buf_finish(&value);
     }
     return rc;
 }
@@ -502,7 +497,7 @@ static int take_listed(void *context, struct bytes key, struct bytes value)
 static int find_listed(struct member_search *search, struct bytes owner)
 {
     const uint64_t life = channel_info_life(&search->info);
-    struct buf listed = {0}; /* each subject's key, and the value of its record */
+    SCOPED(buf) listed = {}; /* each subject's key, and the value of its record */
     int rc = chat_walk_records(search->chat, NULL, RECORD_PREFIX(imported_member_record, life),
                                SIZE_MAX, take_listed, &listed);
     for (size_t at = 0; rc == 0 && at < listed.size; at += ACCOUNT_KEY_BYTES + 1) {
@@ -521,7 +516,6 @@ static int find_listed(struct member_search *search, struct bytes owner)
         }
         rc = rc == ERR_NOT_FOUND ? 0 : rc;
     }
-    buf_finish(&listed);
     return rc == 0 && buf_failed(&search->members) ? ERR_NOMEM : rc;
 }
 
@@ -573,7 +567,7 @@ int chat_list_imported_members(struct chat *chat, struct bytes channel_id, struc
     struct member_search search = {.chat = chat, .admin_roles = admin_roles};
     struct import_state state = {0};
     struct conversation conversation = {0};
-    struct buf memory = {0};
+    SCOPED(buf) memory = {};
     int rc = find_state(chat, channel_id, &search.info, &state);
     rc = rc == 0 ? CHAT_READ(chat, &memory, &conversation, conversation_record,
                              channel_info_life(&search.info))
@@ -598,6 +592,5 @@ int chat_list_imported_members(struct chat *chat, struct bytes channel_id, struc
         import_kind_of(&conversation) == IMPORT_PRIVATE && count < conversation.member_count;
     buf_finish(&search.members);
     buf_finish(&search.memory);
-    buf_finish(&memory);
     return rc == 0 && buf_failed(ids) ? ERR_NOMEM : rc;
 }

@@ -103,12 +103,11 @@ int chat_find_move_cleanup(struct chat *chat, struct record_key *turn, struct bu
     if (!record_key_parse(&move_cleanup_record, record_key_bytes(turn), &parts)) {
         return ERR_CORRUPT;
     }
-    struct buf value = {0};
+    SCOPED(buf) value = {};
     move_change_encode(&(struct move_change){.operation = MOVE_CLEAN_UP, .life = parts.life},
                        &value);
     command_encode(&(struct command){.kind = COMMAND_MAKE_PRIVATE, .value = buf_bytes(&value)},
                    out);
     out->failed |= buf_failed(&value);
-    buf_finish(&value);
     return 0;
 }

@@ -27,7 +27,7 @@ bool chat_has_policy(struct chat *chat, struct bytes id)
 int chat_find_closed(struct chat *chat, const struct channel_info *channel, bool has_claims,
                      bool *out)
 {
-    struct buf value = {0};
+    SCOPED(buf) value = {};
     struct conversation conversation = {0};
     int rc = chat_find_conversation(chat, channel, &value);
     rc = rc == 0 ? RECORD_DECODE(conversation_record, buf_bytes(&value), &conversation) : rc;
@@ -36,6 +36,5 @@ int chat_find_closed(struct chat *chat, const struct channel_info *channel, bool
     channel_facts_read(&facts, &conversation);
     *out = !channel_allows(&facts, &anybody, CHANNEL_POST) ||
            (conversation.rules != 0 && !has_claims && !channel_is_private(channel));
-    buf_finish(&value);
     return rc;
 }

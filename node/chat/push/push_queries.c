@@ -14,20 +14,19 @@
 int chat_find_push_key(struct chat *chat, uint8_t out[PUSH_KEY_BYTES])
 {
     const struct record_key key = RECORD_KEY(push_key_record);
-    struct buf value = {0};
+    SCOPED(buf) value = {};
     int rc = chat_get_value(chat, record_key_bytes(&key), &value);
     rc = rc == 0 && value.size != PUSH_KEY_BYTES ? ERR_CORRUPT : rc;
     if (rc == 0) {
         memcpy(out, value.data, PUSH_KEY_BYTES);
     }
-    buf_finish(&value);
     return rc;
 }
 
 int chat_find_push_position(struct chat *chat, uint64_t *out_ms, struct buf *backlog)
 {
     const struct record_key key = RECORD_KEY(push_position_record);
-    struct buf value = {0};
+    SCOPED(buf) value = {};
     int rc = chat_get_value(chat, record_key_bytes(&key), &value);
     rc = rc == 0 && value.size < sizeof(*out_ms) ? ERR_CORRUPT : rc;
     if (rc == 0) {
@@ -37,7 +36,6 @@ int chat_find_push_position(struct chat *chat, uint64_t *out_ms, struct buf *bac
     if (rc == 0) {
         *out_ms = load_u64(value.data);
     }
-    buf_finish(&value);
     return rc;
 }
 
@@ -182,7 +180,7 @@ static int take_stream_end(struct audience *audience, uint64_t sequence, struct 
 {
     struct push_range *range = audience->range;
     struct stream_number answer;
-    struct buf memory = {0};
+    SCOPED(buf) memory = {};
     int rc = RECORD_DECODE(stream_end_record, value, &answer);
     if (rc != 0 || answer.value == 0) {
         return rc;
@@ -194,7 +192,6 @@ static int take_stream_end(struct audience *audience, uint64_t sequence, struct 
         audience->chat,
         RECORD_KEY(recipients_record, channel_info_life(audience->channel), answer.value), &memory);
     rc = rc == 0 ? add_recipients(audience, sequence, buf_bytes(&memory)) : rc;
-    buf_finish(&memory);
     return rc;
 }
 
@@ -250,12 +247,11 @@ static int walk_crowd(struct audience *audience, uint64_t life, uint64_t root)
 
 static int find_direct(struct chat *chat, const struct channel_info *channel, bool *out)
 {
-    struct buf value = {0};
+    SCOPED(buf) value = {};
     struct conversation conversation = {0};
     int rc = channel_is_private(channel) ? chat_find_conversation(chat, channel, &value) : 0;
     rc = rc == 0 ? RECORD_DECODE(conversation_record, buf_bytes(&value), &conversation) : rc;
     *out = (conversation.flags & CONVERSATION_IS_DIRECT) != 0;
-    buf_finish(&value);
     return rc;
 }
 

@@ -7,10 +7,8 @@
 
 int chat_get_record(struct chat *chat, struct record_key key, struct buf *out)
 {
-    struct buf unused = {0};
-    int rc = chat_get_value(chat, record_key_bytes(&key), out != NULL ? out : &unused);
-    buf_finish(&unused);
-    return rc;
+    SCOPED(buf) unused = {};
+    return chat_get_value(chat, record_key_bytes(&key), out != NULL ? out : &unused);
 }
 
 int chat_read_record(struct chat *chat, struct record_key key, struct buf *out)
@@ -23,12 +21,11 @@ int chat_read_record(struct chat *chat, struct record_key key, struct buf *out)
 int chat_find_value(struct chat *chat, struct buf *memory, const struct record_type *type,
                     void *out, struct record_key key)
 {
-    struct buf own = {0};
+    SCOPED(buf) own = {};
     memory = memory != NULL ? memory : &own;
     buf_reset(memory);
     int rc = chat_get_value(chat, record_key_bytes(&key), memory);
     rc = rc == 0 ? record_value_decode(type, buf_bytes(memory), out) : rc;
-    buf_finish(&own);
     return rc;
 }
 

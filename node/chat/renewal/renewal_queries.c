@@ -22,8 +22,8 @@ bool chat_may_complete_renewal(struct chat *chat, struct bytes user_id,
     if (atomic_load(&chat->command_format) < COMMAND_RESTRICTIONS_FORMAT) {
         return false;
     }
-    struct buf list = {0};
-    struct buf memory = {0};
+    SCOPED(buf) list = {};
+    SCOPED(buf) memory = {};
     struct account_token previous;
     struct account_token token;
     const uint8_t *previous_id = chat_list_tokens(chat, user_id, &list) == 0
@@ -32,8 +32,6 @@ bool chat_may_complete_renewal(struct chat *chat, struct bytes user_id,
     const bool are_found = previous_id != NULL &&
                            chat_find_token(chat, previous_id, &memory, &previous) == 0 &&
                            chat_find_token(chat, id, &memory, &token) == 0;
-    buf_finish(&list);
-    buf_finish(&memory);
     return are_found && previous.created_index == token.created_index &&
            previous.expires_ms > until_ms;
 }

@@ -15,7 +15,7 @@ bool chat_may_have_streams(struct chat *chat)
 int chat_read_stream_log(struct chat *chat, uint64_t life, uint64_t sequence, uint64_t offset,
                          uint64_t end, struct buf *out)
 {
-    struct buf segment = {0};
+    SCOPED(buf) segment = {};
     int rc = 0;
     buf_reset(out);
     while (rc == 0 && offset < end) {
@@ -30,7 +30,6 @@ int chat_read_stream_log(struct chat *chat, uint64_t life, uint64_t sequence, ui
         }
         offset += size;
     }
-    buf_finish(&segment);
     return rc == 0 && buf_failed(out) ? ERR_NOMEM : rc;
 }
 
@@ -39,7 +38,7 @@ int chat_find_stream_end(struct chat *chat, const struct channel_info *channel, 
 {
     const struct channel_key key = channel_key_of(channel);
     struct message_page *page = NULL;
-    struct buf edits = {0};
+    SCOPED(buf) edits = {};
     int rc = chat_read_record(
         chat, RECORD_KEY(edit_list_record, channel_info_life(channel), sequence), &edits);
     if (rc == 0 && edits.size >= sizeof(uint64_t)) {
@@ -52,7 +51,6 @@ int chat_find_stream_end(struct chat *chat, const struct channel_info *channel, 
         rc = ERR_NOT_FOUND;
     }
     page_unref(page);
-    buf_finish(&edits);
     return rc;
 }
 

@@ -3,6 +3,7 @@
 
 #include "base/check.h"
 #include "base/errors.h"
+#include "base/memory.h"
 #include "dispatch/dispatch_internal.h"
 
 #include <stdlib.h>
@@ -90,10 +91,7 @@ bool catch_up_await(struct dispatch *dispatch, struct catch_up *waiter)
 
 int catch_ups_create(struct dispatch *dispatch, struct catch_ups **out)
 {
-    struct catch_ups *catch_ups = calloc(1, sizeof(*catch_ups));
-    if (catch_ups == NULL) {
-        return ERR_NOMEM;
-    }
+    struct catch_ups *catch_ups = NEW(struct catch_ups);
     catch_ups->dispatch = dispatch;
     catch_ups->job.run = release;
     list_init(&catch_ups->covered);

@@ -147,7 +147,7 @@ static int decide_loaded(struct chat *chat, const struct access_view *view,
 {
     struct channel_facts facts = {.is_trashed = channel->is_trashed};
     struct conversation conversation = {0};
-    struct buf memory = {0};
+    SCOPED(buf) memory = {};
     int rc = 0;
     if (channel_action_needs_record(question->action, channel_is_private(channel))) {
         rc = chat_find_conversation(chat, channel, &memory);
@@ -158,7 +158,6 @@ static int decide_loaded(struct chat *chat, const struct access_view *view,
             channel_access_describe_in(view, channel, &conversation, &facts);
         rc = conclude(question, &facts, caller);
     }
-    buf_finish(&memory);
     return rc;
 }
 

@@ -47,14 +47,13 @@ static void append_patterns(struct buf *out, const struct auth_grants *grants, b
     buf_append_byte(out, '{');
     for (size_t i = 0; i < (is_key ? grants->kv_count : grants->channel_count); i++) {
         const struct auth_grant grant = auth_grant_at(grants, is_key, i);
-        struct buf pattern = {0};
+        SCOPED(buf) pattern = {};
         buf_append(&pattern, grant.prefix.data, grant.prefix.size);
         buf_append_text(&pattern, grant.is_open ? "*" : "");
         buf_append_text(out, i == 0 ? "" : ",");
         json_append_string(out, buf_bytes(&pattern));
         buf_append_byte(out, ':');
         append_rights(out, grant.rights);
-        buf_finish(&pattern);
     }
     buf_append_byte(out, '}');
 }

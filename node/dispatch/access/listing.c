@@ -144,7 +144,7 @@ static int add_private(struct chat *chat, struct channel_search *search, struct 
     const struct bytes prefix = search->names.prefix;
     const size_t wanted = search->limit + 1;
     struct private_id last;
-    struct buf list = {0};
+    SCOPED(buf) list = {};
     size_t at = 0;
     int rc = 0;
     for (size_t count = wanted; rc == 0 && count == wanted;) {
@@ -166,7 +166,6 @@ static int add_private(struct chat *chat, struct channel_search *search, struct 
             rc = rc == ERR_NOT_FOUND ? 0 : rc;
         }
     }
-    buf_finish(&list);
     return rc;
 }
 

@@ -159,7 +159,7 @@ static int check_forms(const char *hash, struct bytes password)
 int accounts_check_password(struct dispatch *dispatch, struct bytes user_id, struct bytes password,
                             char hash[AUTH_HASH_BYTES_MAX])
 {
-    struct buf memory = {0};
+    SCOPED(buf) memory = {};
     struct account account = {0};
     int rc = chat_find_account(dispatch->chat, user_id, &memory, &account);
     hash[0] = '\0';
@@ -167,7 +167,6 @@ int accounts_check_password(struct dispatch *dispatch, struct bytes user_id, str
         (void)snprintf(hash, AUTH_HASH_BYTES_MAX, "%.*s", (int)account.password.size,
                        (const char *)account.password.data);
     }
-    buf_finish(&memory);
     return rc == 0 || rc == ERR_NOT_FOUND ? check_forms(hash, password) : rc;
 }
 

@@ -69,7 +69,7 @@ uint64_t account_status_role_bits(const struct auth_rules *rules, struct bytes r
 static int make_guest(struct dispatch *dispatch, const struct auth_rules *rules,
                       struct principal **principal)
 {
-    struct buf channels = {0};
+    SCOPED(buf) channels = {};
     struct principal *guest = NULL;
     int rc = chat_list_guest_channels(dispatch->chat, (*principal)->standing.key, &channels);
     rc = rc == 0 ? auth_from_guest(rules, *principal, buf_bytes(&channels), &guest) : rc;
@@ -77,7 +77,6 @@ static int make_guest(struct dispatch *dispatch, const struct auth_rules *rules,
         principal_drop(*principal);
         *principal = guest;
     }
-    buf_finish(&channels);
     return rc;
 }
 
@@ -85,12 +84,11 @@ static int make_guest(struct dispatch *dispatch, const struct auth_rules *rules,
 static int check_guest(struct dispatch *dispatch, const struct auth_rules *rules,
                        struct principal **principal)
 {
-    struct buf memory = {0};
+    SCOPED(buf) memory = {};
     struct account account;
     int rc =
         chat_find_account(dispatch->chat, bytes_of_text((*principal)->subject), &memory, &account);
     rc = rc == 0 && account_is_guest(&account) ? make_guest(dispatch, rules, principal) : rc;
-    buf_finish(&memory);
     return rc == ERR_NOT_FOUND ? 0 : rc;
 }
 
@@ -170,7 +168,7 @@ static int look_up_guard(struct dispatch *dispatch, const struct auth_rules *rul
                          struct principal_standing *standing)
 {
     static const uint8_t no_token[ACCOUNT_KEY_BYTES];
-    struct buf memory = {0};
+    SCOPED(buf) memory = {};
     struct account account;
     struct account_token token;
     int rc = chat_find_account(dispatch->chat, subject, &memory, &account);
@@ -181,7 +179,6 @@ static int look_up_guard(struct dispatch *dispatch, const struct auth_rules *rul
         rc = chat_find_token(dispatch->chat, guard->token, &memory, &token);
         standing->is_restricted = rc == 0 && token.kind == ACCOUNT_SESSION;
     }
-    buf_finish(&memory);
     return rc == ERR_NOT_FOUND ? 0 : rc;
 }
 
@@ -237,7 +234,7 @@ static enum auth_result find_owner(struct dispatch *dispatch, const struct auth_
                                    struct bytes user_id, const uint8_t *password,
                                    int64_t expires_ms, struct principal **out)
 {
-    struct buf memory = {0};
+    SCOPED(buf) memory = {};
     struct account account;
     uint8_t digest[AUTH_DIGEST_BYTES];
     enum auth_result result =
@@ -265,7 +262,6 @@ static enum auth_result find_owner(struct dispatch *dispatch, const struct auth_
         (*out)->standing.has_second_factor = account_has_second_factor(&account);
         restrict_standing(rules, &account, &(*out)->standing);
     }
-    buf_finish(&memory);
     return result;
 }
 
@@ -281,7 +277,7 @@ enum auth_result account_status_find_token(struct dispatch *dispatch, struct aut
                                            struct principal **out)
 {
     uint64_t as_of = begin_look_up(dispatch);
-    struct buf memory = {0};
+    SCOPED(buf) memory = {};
     struct account_token token = {0};
     enum auth_result result = result_of(chat_find_token(dispatch->chat, digest, &memory, &token));
     int64_t expires_ms = token.expires_ms == 0 ? PRINCIPAL_NEVER : (int64_t)token.expires_ms;
@@ -305,7 +301,6 @@ enum auth_result account_status_find_token(struct dispatch *dispatch, struct aut
         atomic_store(&(*out)->standing.as_of, as_of);
         auth_remember_token(rules, *out);
     }
-    buf_finish(&memory);
     return result;
 }
 
@@ -365,14 +360,13 @@ static enum auth_result recheck_account(struct dispatch *dispatch, struct auth_r
 static int check_identity(struct dispatch *dispatch, const struct principal *principal)
 {
     uint8_t hash[ACCOUNT_HASH_BYTES];
-    struct buf memory = {0};
+    SCOPED(buf) memory = {};
     struct account account;
     account_status_hash_identity(principal->profile.issuer, principal->profile.sub, hash);
     int rc = chat_find_external(dispatch->chat, hash, &memory, &account);
     if (rc == 0 && !bytes_equal(account.id, bytes_of_text(principal->subject))) {
         rc = ERR_NOT_FOUND;
     }
-    buf_finish(&memory);
     return rc;
 }
 

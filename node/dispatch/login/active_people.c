@@ -136,7 +136,7 @@ static size_t take_due(struct active_people *people, int64_t now_ms,
 static void encode_due(struct active_people *people, int64_t now_ms)
 {
     struct active_person due[ACTIVITY_REPORTED_MAX];
-    struct buf report = {0};
+    SCOPED(buf) report = {};
     const size_t count = take_due(people, now_ms, due);
     for (size_t i = 0; i < count; i++) {
         const struct bytes id = bytes_of_text(due[i].id);
@@ -152,7 +152,6 @@ static void encode_due(struct active_people *people, int64_t now_ms)
     if (buf_failed(&people->command)) {
         buf_reset(&people->command);
     }
-    buf_finish(&report);
 }
 
 static void on_done(struct node_request *request)

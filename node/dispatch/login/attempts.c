@@ -2,6 +2,7 @@
 #include "dispatch/login/attempts.h"
 
 #include "base/errors.h"
+#include "base/memory.h"
 #include "chat/accounts/account.h"
 #include "chat/hash_table.h"
 
@@ -45,10 +46,7 @@ struct attempt attempt_of(const char *address, struct bytes user)
 
 int attempts_create(struct attempts **out)
 {
-    struct attempts *attempts = calloc(1, sizeof(*attempts));
-    if (attempts == NULL) {
-        return ERR_NOMEM;
-    }
+    struct attempts *attempts = NEW(struct attempts);
     pthread_mutex_init(&attempts->lock, NULL);
     *out = attempts;
     return 0;

@@ -189,13 +189,11 @@ static bool is_disabled(struct dispatch *dispatch, const struct principal *perso
 {
     struct account_standing standing;
     struct account namesake;
-    struct buf memory = {0};
-    bool is_disabled =
-        chat_find_standing(dispatch->chat, person->standing.key, &standing) == 0 &&
-        standing.is_disabled != 0 &&
-        chat_find_account(dispatch->chat, bytes_of_text(person->subject), &memory, &namesake) != 0;
-    buf_finish(&memory);
-    return is_disabled;
+    SCOPED(buf) memory = {};
+    return chat_find_standing(dispatch->chat, person->standing.key, &standing) == 0 &&
+           standing.is_disabled != 0 &&
+           chat_find_account(dispatch->chat, bytes_of_text(person->subject), &memory, &namesake) !=
+               0;
 }
 
 void enrol(struct dispatch *dispatch, struct enrolment *enrolment)

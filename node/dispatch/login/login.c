@@ -204,7 +204,7 @@ static bool verify_any_case(struct dispatch *dispatch, struct auth_rules *rules,
 {
     struct dispatch_credential folded = *credential;
     struct auth_basic basic = {0};
-    struct buf header = {0};
+    SCOPED(buf) header = {};
     struct bytes secret;
     uint64_t roles;
     if (credential->token.data == NULL &&
@@ -225,7 +225,6 @@ static bool verify_any_case(struct dispatch *dispatch, struct auth_rules *rules,
     if (header.data != NULL) {
         explicit_bzero(header.data, header.size);
     }
-    buf_finish(&header);
     return is_over;
 }
 

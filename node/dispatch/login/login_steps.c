@@ -224,13 +224,11 @@ static bool is_for_account(struct dispatch *dispatch, const struct auth_rules *r
     if (!auth_accounts_of(rules)->is_enabled) {
         return false;
     }
-    struct buf memory = {0};
+    SCOPED(buf) memory = {};
     struct account account;
     uint64_t roles;
-    bool is_account = !auth_find_name(rules, name, &roles) ||
-                      chat_find_account(dispatch->chat, name, &memory, &account) == 0;
-    buf_finish(&memory);
-    return is_account;
+    return !auth_find_name(rules, name, &roles) ||
+           chat_find_account(dispatch->chat, name, &memory, &account) == 0;
 }
 
 /* AUTH_TOKEN_MISSING: the name is locked out, and the login has its status. */

@@ -3,6 +3,7 @@
 
 #include "base/check.h"
 #include "base/errors.h"
+#include "base/memory.h"
 #include "base/thread.h"
 #include "dispatch/login/login.h"
 
@@ -154,10 +155,7 @@ bool passwords_submit(struct passwords *passwords, struct password_job *job,
 
 int passwords_create(struct passwords **out)
 {
-    struct passwords *passwords = calloc(1, sizeof(*passwords));
-    if (passwords == NULL) {
-        return ERR_NOMEM;
-    }
+    struct passwords *passwords = NEW(struct passwords);
     list_init(&passwords->waiting);
     pthread_mutex_init(&passwords->lock, NULL);
     pthread_cond_init(&passwords->changed, NULL);

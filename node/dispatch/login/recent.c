@@ -27,8 +27,8 @@ bool recent_is_confirmation(const struct account_token *token)
 
 static bool is_confirmed(struct chat *chat, const struct account_token *session)
 {
-    struct buf list = {0};
-    struct buf memory = {0};
+    SCOPED(buf) list = {};
+    SCOPED(buf) memory = {};
     bool is_found = false;
     const int rc = chat_list_tokens(chat, session->owner, &list);
     const struct account_owned *items = (const void *)list.data;
@@ -38,8 +38,6 @@ static bool is_confirmed(struct chat *chat, const struct account_token *session)
                    chat_find_token(chat, items[i].id, &memory, &token) == 0 &&
                    recent_is_confirmation(&token) && is_recent(&token);
     }
-    buf_finish(&memory);
-    buf_finish(&list);
     return is_found;
 }
 
@@ -49,13 +47,10 @@ bool recent_allows(struct dispatch *dispatch, const struct principal *caller)
     if (caller == NULL || caller->standing.token_kind != ACCOUNT_SESSION) {
         return true;
     }
-    struct buf memory = {0};
+    SCOPED(buf) memory = {};
     struct account_token session;
-    const bool is_allowed =
-        chat_find_token(dispatch->chat, caller->token, &memory, &session) == 0 &&
-        (is_recent(&session) || is_confirmed(dispatch->chat, &session));
-    buf_finish(&memory);
-    return is_allowed;
+    return chat_find_token(dispatch->chat, caller->token, &memory, &session) == 0 &&
+           (is_recent(&session) || is_confirmed(dispatch->chat, &session));
 }
 
 void recent_refuse(struct dispatch_status *status)
@@ -68,13 +63,12 @@ void recent_refuse(struct dispatch_status *status)
 int recent_make_confirmation(struct dispatch *dispatch, const struct principal *caller,
                              uint8_t hash[ACCOUNT_HASH_BYTES])
 {
-    struct buf memory = {0};
+    SCOPED(buf) memory = {};
     struct account_token session;
     const int rc = chat_find_token(dispatch->chat, caller->token, &memory, &session);
     if (rc == 0) {
         store_u64(hash, session.created_index);
         memset(hash + ACCOUNT_KEY_BYTES, 0, ZERO_BYTES);
     }
-    buf_finish(&memory);
     return rc;
 }

@@ -3,6 +3,7 @@
 #include "base/check.h"
 #include "base/cluster_time.h"
 #include "base/errors.h"
+#include "base/memory.h"
 #include "chat/accounts/account_queries.h"
 #include "chat/accounts/newcomers.h"
 #include "chat/mail/mail.h"
@@ -59,12 +60,7 @@ static void refuse(sign_on_done_fn done, void *context, int code, const char *te
 static struct step *create_step(struct dispatch *dispatch, const struct sign_on_request *request,
                                 sign_on_done_fn done, void *context)
 {
-    struct step *step = malloc(sizeof(*step));
-    if (step == NULL) {
-        refuse(done, context, DISPATCH_UNAVAILABLE,
-               "The server is out of memory. Try again later.");
-        return NULL;
-    }
+    struct step *step = NEW(struct step);
     *step = (struct step){.dispatch = dispatch,
                           .redirect_uri = request->redirect_uri,
                           .address = request->address,
@@ -96,8 +92,8 @@ static bool adds_email(const struct step *step)
 static void redirect(void *context)
 {
     struct step *step = context;
-    struct buf location = {0};
-    struct buf secrets = {0};
+    SCOPED(buf) location = {};
+    SCOPED(buf) secrets = {};
     int rc = provider_begin_login(step->dispatch->options.provider, step->redirect_uri,
                                   wants_email(step) && !step->is_retry, &location, &secrets);
     if (step->ticket[0] != '\0') {
@@ -125,8 +121,6 @@ static void redirect(void *context)
                rc == ERR_NOMEM ? "The server is out of memory. Try again later."
                                : "The identity provider cannot be reached. Try again later.");
     }
-    buf_finish(&location);
-    buf_finish(&secrets);
     free(step);
 }
 
@@ -179,7 +173,7 @@ static void on_enrolled(struct enrolment *enrolment)
 static bool check_confirmed(const struct step *step, const struct auth_profile *profile)
 {
     uint8_t hash[ACCOUNT_HASH_BYTES];
-    struct buf identity = {0};
+    SCOPED(buf) identity = {};
     bool is_confirmed = false;
     account_status_hash_identity(profile->issuer, profile->sub, hash);
     base64_append(&identity, (struct bytes){hash, sizeof(hash)}, BASE64_URL);
@@ -201,7 +195,6 @@ static bool check_confirmed(const struct step *step, const struct auth_profile *
                "The identity provider named someone other than the identity that you confirmed. "
                "Start again.");
     }
-    buf_finish(&identity);
     return is_confirmed;
 }
 
@@ -210,8 +203,8 @@ enum known { KNOWN_NOT, KNOWN_WITHOUT_EMAIL, KNOWN_WITH_EMAIL };
 static enum known look_up(struct dispatch *dispatch, const struct auth_profile *profile)
 {
     uint8_t hash[ACCOUNT_HASH_BYTES];
-    struct buf previous = {0};
-    struct buf memory = {0};
+    SCOPED(buf) previous = {};
+    SCOPED(buf) memory = {};
     struct account account;
     struct auth_rules *rules = auth_acquire(dispatch->options.auth);
     account_status_hash_previous(rules, profile->sub, &previous);
@@ -228,8 +221,6 @@ static enum known look_up(struct dispatch *dispatch, const struct auth_profile *
         known = was_proven || account_has_proven_email(&account) ? KNOWN_WITH_EMAIL
                                                                  : KNOWN_WITHOUT_EMAIL;
     }
-    buf_finish(&previous);
-    buf_finish(&memory);
     return known;
 }
 

@@ -4,6 +4,7 @@
 
 #include "base/errors.h"
 #include "base/log.h"
+#include "base/memory.h"
 #include "chat/command_type.h"
 #include "dispatch/dispatch_internal.h"
 
@@ -45,10 +46,7 @@ struct allowances {
 
 int allowances_create(struct allowances **out)
 {
-    struct allowances *allowances = calloc(1, sizeof(*allowances));
-    if (allowances == NULL) {
-        return ERR_NOMEM;
-    }
+    struct allowances *allowances = NEW(struct allowances);
     pthread_mutex_init(&allowances->lock, NULL);
     list_init(&allowances->holders);
     *out = allowances;
@@ -97,10 +95,7 @@ static struct holder *add(struct allowances *allowances, const struct principal 
                           uint64_t now_ns)
 {
     forget_oldest(allowances, now_ns);
-    struct holder *holder = calloc(1, sizeof(*holder));
-    if (holder == NULL) {
-        return NULL;
-    }
+    struct holder *holder = NEW(struct holder);
     list_init(&holder->link);
     memcpy(holder->key, caller->standing.key, ACCOUNT_KEY_BYTES);
     HASH_ADD(by_key, allowances->table, key, ACCOUNT_KEY_BYTES, holder);

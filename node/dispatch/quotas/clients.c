@@ -6,6 +6,7 @@
 #include "base/clock.h"
 #include "base/errors.h"
 #include "base/list.h"
+#include "base/memory.h"
 
 #include <pthread.h>
 #include <stdio.h>
@@ -54,10 +55,7 @@ static bool is_fixed(enum client_share share)
 
 int clients_create(const struct dispatch_client_limits *limits, struct clients **out)
 {
-    struct clients *clients = calloc(1, sizeof(*clients));
-    if (clients == NULL) {
-        return ERR_NOMEM;
-    }
+    struct clients *clients = NEW(struct clients);
     clients->limits[CLIENT_CONNECTION] = limits->connections;
     clients->limits[CLIENT_CALL] = limits->calls;
     clients->limits[CLIENT_SUBSCRIPTION] = limits->subscriptions;

@@ -180,10 +180,9 @@ static int fill_row(const struct channel_info *info, struct bytes record,
 int channel_row_load(struct chat *chat, const struct channel_info *info,
                      const struct channel_viewer *viewer, struct channel_row *out)
 {
-    struct buf record = {0};
+    SCOPED(buf) record = {};
     int rc = chat_find_conversation(chat, info, &record);
     rc = rc == 0 ? channel_row_load_from(chat, info, buf_bytes(&record), viewer, out) : rc;
-    buf_finish(&record);
     return rc;
 }
 

@@ -1,6 +1,7 @@
 /* Opening, renewing and closing subscriptions. A linearizable read comes first: subscriptions that
  * arrive together share its barrier, so that a burst of them takes few of the node's requests. */
 #include "base/errors.h"
+#include "base/memory.h"
 #include "chat/channels/channel_news.h"
 #include "dispatch/access/moved.h"
 #include "dispatch/subscriptions/watch.h"
@@ -173,12 +174,7 @@ static void barrier_done(struct node_request *request)
 static void submit_barrier(struct reader *reader, struct list *subscriptions, uint64_t deadline_ns)
 {
     struct dispatch *dispatch = reader->dispatch;
-    struct barrier *barrier = malloc(sizeof(*barrier));
-    if (barrier == NULL) {
-        const struct node_request read = {.kind = NODE_REQUEST_READ, .outcome = NODE_OVERLOADED};
-        open_all(dispatch, subscriptions, &read);
-        return;
-    }
+    struct barrier *barrier = NEW(struct barrier);
     *barrier = (struct barrier){
         .request = {.kind = NODE_REQUEST_READ, .deadline_ns = deadline_ns, .done = barrier_done},
         .job.run = end_barrier,

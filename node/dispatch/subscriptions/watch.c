@@ -5,6 +5,7 @@
 #include "base/array.h"
 #include "base/check.h"
 #include "base/errors.h"
+#include "base/memory.h"
 #include "base/table_hash.h"
 #include "chat/channels/channel_news.h"
 #include "chat/retention/retention_queries.h"
@@ -36,10 +37,7 @@ struct watches {
 
 int watches_create(struct watches **out)
 {
-    struct watches *watches = calloc(1, sizeof(*watches));
-    if (watches == NULL) {
-        return ERR_NOMEM;
-    }
+    struct watches *watches = NEW(struct watches);
     list_init(&watches->wide);
     list_init(&watches->personal);
     list_init(&watches->narrow);
@@ -325,10 +323,7 @@ static void tell_deferred(struct reader_job *job, struct reader *reader)
 static int defer(struct dispatch *dispatch, const struct channel_news_item *item, uint32_t owner)
 {
     struct ordered *all = &dispatch->core->watches->deferred;
-    struct deferred_item *deferred = malloc(sizeof(*deferred));
-    if (deferred == NULL) {
-        return ERR_NOMEM;
-    }
+    struct deferred_item *deferred = NEW(struct deferred_item);
     *deferred = (struct deferred_item){
         .job = {.run = tell_deferred, .owner = owner},
         .node.key = {deferred->key, 2 + item->stored_id.size},
@@ -430,7 +425,7 @@ static bool tell_all(struct dispatch *dispatch, struct bytes news)
 
 static void take_news(struct dispatch *dispatch)
 {
-    struct buf news = {0};
+    SCOPED(buf) news = {};
     bool is_whole = chat_take_news(dispatch->chat, &news);
     memset(dispatch->core->watches->notes, 0, sizeof(dispatch->core->watches->notes));
     memset(dispatch->core->watches->visits, 0, sizeof(dispatch->core->watches->visits));
@@ -438,7 +433,6 @@ static void take_news(struct dispatch *dispatch)
     if (!is_whole) {
         fail_all(dispatch->core->watches);
     }
-    buf_finish(&news);
 }
 
 /* Comparing the record also notices a policy that a snapshot has brought. After a failed read, the
@@ -509,10 +503,7 @@ static void open_lister(const struct watch *watch, const struct dispatch_caller 
 int watch_open(struct dispatch_subscription *subscription, const struct dispatch_caller *caller)
 {
     struct dispatch *dispatch = subscription->reader->dispatch;
-    struct watch *watch = calloc(1, sizeof(*watch));
-    if (watch == NULL) {
-        return ERR_NOMEM;
-    }
+    struct watch *watch = NEW(struct watch);
     if (ordered_first(&dispatch->core->watches->by_reader) == NULL) {
         take_news(dispatch); /* what was lost before the first watcher concerns nobody */
         check_retention(dispatch);

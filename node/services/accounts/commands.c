@@ -34,10 +34,9 @@ static bool enrols_by_other_rules(const struct leader_check *leader,
         change->previous.size <= oidc->previous_issuer_count * ACCOUNT_HASH_BYTES) {
         return false;
     }
-    struct buf memory = {0};
+    SCOPED(buf) memory = {};
     struct account account;
     int rc = chat_find_external(leader->dispatch->chat, change->proof.data, &memory, &account);
-    buf_finish(&memory);
     return rc != 0;
 }
 

@@ -331,7 +331,7 @@ static void run_query(const struct directory *directory, struct query *query)
 int directory_find(struct directory *directory, struct bytes query_text, uint64_t flags,
                    const char *after, size_t limit, struct buf *out)
 {
-    struct buf folded = {0};
+    SCOPED(buf) folded = {};
     (void)words_fold(query_text, &folded);
     struct bytes rest = buf_bytes(&folded);
     struct bytes word;
@@ -350,13 +350,12 @@ int directory_find(struct directory *directory, struct bytes query_text, uint64_
     }
     pthread_mutex_unlock(&directory->lock);
     free((void *)query.found);
-    buf_finish(&folded);
     return rc == 0 && buf_failed(out) ? ERR_NOMEM : rc;
 }
 
 bool directory_matches(struct bytes query_text, const struct account *account, struct buf *memory)
 {
-    struct buf wanted = {0};
+    SCOPED(buf) wanted = {};
     struct bytes word;
     buf_reset(memory);
     (void)words_fold(query_text, &wanted);
@@ -364,10 +363,8 @@ bool directory_matches(struct bytes query_text, const struct account *account, s
     (void)words_fold(account->name, memory);
     memory->failed |= buf_failed(&wanted);
     struct bytes rest = buf_bytes(&wanted);
-    const bool is_found = !buf_failed(memory) && words_next(&rest, &word) &&
-                          is_match(buf_bytes(&wanted), buf_bytes(memory));
-    buf_finish(&wanted);
-    return is_found;
+    return !buf_failed(memory) && words_next(&rest, &word) &&
+           is_match(buf_bytes(&wanted), buf_bytes(memory));
 }
 
 void directory_init(struct directory *directory, struct chat *chat)

@@ -2,6 +2,7 @@
  * stored. */
 #include "base/cluster_time.h"
 #include "base/errors.h"
+#include "base/memory.h"
 #include "base/text_file.h"
 #include "chat/accounts/account_email.h"
 #include "chat/accounts/account_queries.h"
@@ -34,11 +35,7 @@ static void destroy_work(void *kept)
 /* NULL: the call has been ended. */
 static struct address_work *begin(struct work *work)
 {
-    struct address_work *task = calloc(1, sizeof(*task));
-    if (task == NULL) {
-        work_finish_with_error(work, ERR_NOMEM);
-        return NULL;
-    }
+    struct address_work *task = NEW(struct address_work);
     task->work = work;
     work_keep(work, task, destroy_work);
     return task;
@@ -83,12 +80,11 @@ static void set_email_submit(struct work *work, struct bytes verified)
 
 static bool is_caller_external(const struct work *work)
 {
-    struct buf memory = {0};
+    SCOPED(buf) memory = {};
     struct account account;
     const int rc =
         chat_find_account(work->dispatch->chat,
                           bytes_of_text(work->call->caller.principal->subject), &memory, &account);
-    buf_finish(&memory);
     return rc == 0 && (account.flags & ACCOUNT_IS_EXTERNAL) != 0;
 }
 

@@ -134,7 +134,7 @@ static int open_survey(struct account_work *task, struct survey *survey)
 {
     struct chat *chat = task->work->dispatch->chat;
     const struct bytes id = task->change.user_id;
-    struct buf memory = {0};
+    SCOPED(buf) memory = {};
     struct account account;
     int rc = chat_find_account(chat, id, &memory, &account);
     if (rc == 0 && !account_is_guest(&account)) {
@@ -143,7 +143,6 @@ static int open_survey(struct account_work *task, struct survey *survey)
                               PRINCIPAL_NEVER, &survey->person);
         rc = rc == 0 ? chat_find_reader(chat, id, true, &survey->reader) : rc;
     }
-    buf_finish(&memory);
     return rc == ERR_NOT_FOUND ? 0 : rc;
 }
 

@@ -220,13 +220,12 @@ static int check_creator(struct account_work *task, const struct account_token *
 static void prepare_notice(struct account_work *task, const struct account_token *invite)
 {
     struct dispatch *dispatch = task->work->dispatch;
-    struct buf memory = {0};
+    SCOPED(buf) memory = {};
     struct account account;
     if (chat_find_account(dispatch->chat, invite->user_id, &memory, &account) == 0) {
         task->notice = mail_create_reset_notice(dispatch, &account, invite->email);
         task->work->request.deadline_ns = UINT64_MAX; /* see mail_send_notice() */
     }
-    buf_finish(&memory);
 }
 
 /* Errors: ERR_NOT_FOUND (the code is not valid), ERR_TIMEOUT (it has expired by a clock that may be
@@ -245,7 +244,7 @@ static int check_code(struct account_work *task, bool *is_reset)
         }
         return rc;
     }
-    struct buf memory = {0};
+    SCOPED(buf) memory = {};
     struct account_token invite;
     int rc = chat_find_token(chat, task->proof, &memory, &invite);
     if (rc == 0 &&
@@ -264,7 +263,6 @@ static int check_code(struct account_work *task, bool *is_reset)
         rc = invite.mailing == ACCOUNT_REQUESTED ? 0 : check_creator(task, &invite);
         prepare_notice(task, &invite);
     }
-    buf_finish(&memory);
     return rc;
 }
 

@@ -141,7 +141,7 @@ static void create_invite_respond(struct work *work)
 {
     struct account_work *task = work->kept;
     char token_id[TOKEN_ID_TEXT_BYTES];
-    struct buf url = {0};
+    SCOPED(buf) url = {};
     append_invite_url(work, &url);
     hex_write(task->secret.digest, ACCOUNT_KEY_BYTES, token_id);
     Raftogram__V1__CreateInviteResponse response = RAFTOGRAM__V1__CREATE_INVITE_RESPONSE__INIT;
@@ -150,7 +150,6 @@ static void create_invite_respond(struct work *work)
     response.token_id = token_id;
     response.expires_unix_ms = end_of_new_invite(work);
     dispatch_finish_work(work, &response.base);
-    buf_finish(&url);
 }
 
 static void create_invite_send(struct reader_job *job, struct reader *reader)
@@ -158,7 +157,7 @@ static void create_invite_send(struct reader_job *job, struct reader *reader)
     struct work *work = CONTAINER_OF(job, struct work, job);
     const struct account_work *task = work->kept;
     const Raftogram__V1__CreateInviteRequest *request = (const void *)work->call->request;
-    struct buf url = {0};
+    SCOPED(buf) url = {};
     (void)reader;
     append_invite_url(work, &url);
     const struct mail_invite invite = {.email = bytes_of_text(task->email),
@@ -169,7 +168,6 @@ static void create_invite_send(struct reader_job *job, struct reader *reader)
                                        .expires_ms = end_of_new_invite(work),
                                        .hash = task->secret.digest};
     mail_send_invite(work, &invite, create_invite_respond);
-    buf_finish(&url);
 }
 
 /* The link will prove the address that the account had when the invite was applied. */
@@ -208,10 +206,9 @@ static bool is_for_other(const struct work *work, const char *user_id)
 
 static bool is_external(const struct account_work *task)
 {
-    struct buf memory = {0};
+    SCOPED(buf) memory = {};
     struct account account;
     int rc = chat_find_account(task->work->dispatch->chat, task->change.actor, &memory, &account);
-    buf_finish(&memory);
     return rc == 0 && (account.flags & ACCOUNT_IS_EXTERNAL) != 0;
 }
 
@@ -264,7 +261,7 @@ static void create_token_applied(struct work *work)
     response.token = accounts_work_of(work)->secret.text;
     response.expires_unix_ms = (int64_t)work->request.result.sequence;
     response.token_id = token_id;
-    struct buf url = {0};
+    SCOPED(buf) url = {};
     if (work->dispatch->options.has_slack) {
         accounts_append_web_url(work->dispatch, &url);
     }
@@ -274,7 +271,6 @@ static void create_token_applied(struct work *work)
         response.slack_api_url = unconst(buf_text(&url));
     }
     dispatch_finish_work(work, &response.base);
-    buf_finish(&url);
 }
 
 /* ---- GetLoginOptions ---- */
@@ -329,10 +325,9 @@ static bool list_tokens_prepare(struct work *work)
 
 static uint64_t flags_of(struct chat *chat, struct bytes user_id)
 {
-    struct buf memory = {0};
+    SCOPED(buf) memory = {};
     struct account account;
     const int rc = chat_find_account(chat, user_id, &memory, &account);
-    buf_finish(&memory);
     return rc == 0 ? account.flags : 0;
 }
 
@@ -379,7 +374,7 @@ static void name_invite(struct chat *chat, const struct account_token *invite,
 static int fill_row(struct work *work, const struct account_owned *item, struct token_row *row)
 {
     const struct principal *caller = work->call->caller.principal;
-    struct buf memory = {0};
+    SCOPED(buf) memory = {};
     struct account_token token;
     int rc = chat_find_token(work->dispatch->chat, item->id, &memory, &token);
     if (rc == 0 && recent_is_confirmation(&token)) {
@@ -406,7 +401,6 @@ static int fill_row(struct work *work, const struct account_owned *item, struct 
             (int64_t)(row->token.is_current ? activity_day_of(cluster_time_ms())
                                             : token.used_day_ms);
     }
-    buf_finish(&memory);
     return rc;
 }
 
@@ -524,12 +518,10 @@ static void logout_applied(struct work *work)
 /* The request may name the token's creator instead of its bot. */
 static bool is_harmless_token(const struct work *work, const uint8_t id[ACCOUNT_KEY_BYTES])
 {
-    struct buf memory = {0};
+    SCOPED(buf) memory = {};
     struct account_token token;
-    const bool is_harmless = chat_find_token(work->dispatch->chat, id, &memory, &token) == 0 &&
-                             !accounts_has_powerful_roles(work, token.owner);
-    buf_finish(&memory);
-    return is_harmless;
+    return chat_find_token(work->dispatch->chat, id, &memory, &token) == 0 &&
+           !accounts_has_powerful_roles(work, token.owner);
 }
 
 static bool adopt_token_prepare(struct work *work)
@@ -549,12 +541,11 @@ static bool adopt_token_prepare(struct work *work)
                                  "user_id must be 1 to 256 bytes without control characters");
     }
     work->waives_recent_login = is_harmless_token(work, id);
-    struct buf value = {0};
+    SCOPED(buf) value = {};
     token_adoption_encode(&adoption, &value);
     command_encode(&(struct command){.kind = COMMAND_ADOPT_TOKEN, .value = buf_bytes(&value)},
                    &work->command);
     work->command.failed |= buf_failed(&value);
-    buf_finish(&value);
     return work_prepare_encoded(work);
 }
 

@@ -1,5 +1,6 @@
 /* Finding, creating and administering accounts. */
 #include "base/errors.h"
+#include "base/memory.h"
 #include "base/unconst.h"
 #include "chat/activity/activity_queries.h"
 #include "chat/notifications/notifications.h"
@@ -98,11 +99,7 @@ static_assert(ACCOUNTS_IDS_MAX <= KNOWN_PEOPLE_MAX, "a guest may ask for as many
 
 static struct user_rows *create_rows(struct work *work)
 {
-    struct user_rows *rows = calloc(1, sizeof(*rows));
-    if (rows == NULL) {
-        work_finish_with_error(work, ERR_NOMEM);
-        return NULL;
-    }
+    struct user_rows *rows = NEW(struct user_rows);
     rows->work = work;
     rows->is_admin = accounts_is_admin(work);
     return rows;
@@ -213,14 +210,13 @@ static int add_named_row(struct user_rows *rows, const char *name)
         strchr(name, '@') == NULL) {
         return has_row(rows, bytes_of_text(name)) ? 0 : add_row(rows, bytes_of_text(name));
     }
-    struct buf memory = {0};
+    SCOPED(buf) memory = {};
     struct account account;
     int rc = chat_find_login(rows->work->dispatch->chat, bytes_of_text(name + strlen(scheme)),
                              &memory, &account);
     if (rc == 0 && !has_row(rows, account.id)) {
         rc = add_row(rows, account.id);
     }
-    buf_finish(&memory);
     return rc == ERR_NOT_FOUND ? 0 : rc;
 }
 
@@ -369,7 +365,7 @@ static int list_indexed(struct user_rows *rows, size_t count, struct buf *ids, b
 static int list_candidates(struct user_rows *rows)
 {
     struct contact_page *page = rows->contacts;
-    struct buf ids = {0};
+    SCOPED(buf) ids = {};
     bool has_more;
     int rc = list_indexed(rows, CONTACTS_SIFTED_MAX, &ids, &has_more);
     struct bytes rest = buf_bytes(&ids);
@@ -382,7 +378,6 @@ static int list_candidates(struct user_rows *rows)
     if (rc == 0 && has_more) {
         memcpy(rows->sifted_to, page->ids[page->count - 1], sizeof(rows->sifted_to));
     }
-    buf_finish(&ids);
     return rc;
 }
 

@@ -5,6 +5,7 @@
 #include "base/check.h"
 #include "base/checksum.h"
 #include "base/errors.h"
+#include "base/memory.h"
 #include "chat/hash_table.h"
 #include "services/accounts/skeleton.h"
 
@@ -75,10 +76,7 @@ static struct namesake_skeleton *find_skeleton(const struct namesakes *namesakes
 
 static struct namesake_person *add_person(struct namesakes *namesakes, struct bytes id)
 {
-    struct namesake_person *person = calloc(1, sizeof(*person));
-    if (person == NULL) {
-        return NULL;
-    }
+    struct namesake_person *person = NEW(struct namesake_person);
     memcpy(person->id, id.data, id.size);
     HASH_ADD(hh, namesakes->people, id, id.size, person);
     if (person->hh.tbl == NULL) {
@@ -92,10 +90,7 @@ static int count_in(struct namesakes *namesakes, uint64_t skeleton)
 {
     struct namesake_skeleton *entry = find_skeleton(namesakes, skeleton);
     if (entry == NULL) {
-        entry = calloc(1, sizeof(*entry));
-        if (entry == NULL) {
-            return ERR_NOMEM;
-        }
+        entry = NEW(*entry);
         entry->skeleton = skeleton;
         HASH_ADD(hh, namesakes->counts, skeleton, sizeof(skeleton), entry);
         if (entry->hh.tbl == NULL) {
@@ -195,8 +190,8 @@ static int read_all(struct namesakes *namesakes)
 /* Errors: ERR_NOT_FOUND (the changes are not known that far back), those of the store. */
 static int read_renamed(struct namesakes *namesakes)
 {
-    struct buf ids = {0};
-    struct buf memory = {0};
+    SCOPED(buf) ids = {};
+    SCOPED(buf) memory = {};
     struct bytes id;
     int rc = chat_list_renamed(namesakes->chat, namesakes->as_of, &ids);
     for (struct bytes rest = buf_bytes(&ids); rc == 0 && account_list_next(&rest, &id);) {
@@ -205,8 +200,6 @@ static int read_renamed(struct namesakes *namesakes)
         /* An account is noted before its entry is published, and is listed again after that. */
         rc = rc == 0 ? put_account(namesakes, &account) : rc == ERR_NOT_FOUND ? 0 : rc;
     }
-    buf_finish(&memory);
-    buf_finish(&ids);
     return rc;
 }
 

@@ -98,14 +98,13 @@ static bool map(struct bytes text, void (*append)(struct buf *, int32_t), struct
 /* Returns what skeleton_hash() does. Finish `out` in every case. */
 static bool make_skeletons(struct bytes name, struct buf out[static SKELETONS])
 {
-    struct buf lowered = {0};
+    SCOPED(buf) lowered = {};
     bool is_known = map(name, append_visible, &out[0]);
     is_known &= map(buf_bytes(&out[0]), append_prototype, &out[1]);
     for (size_t i = 0; i < SKELETONS; i++) {
         is_known &= map(buf_bytes(&out[i]), append_lower_prototype, &lowered);
         is_known &= map(buf_bytes(&lowered), append_significant, &out[i]);
     }
-    buf_finish(&lowered);
     return is_known;
 }
 
@@ -170,7 +169,7 @@ static bool is_own_word(const struct buf *skeleton)
 
 bool skeleton_is_misleading(struct bytes name)
 {
-    struct buf visible = {0};
+    SCOPED(buf) visible = {};
     struct buf skeletons[SKELETONS] = {0};
     bool is_misleading = !map(name, append_visible, &visible) || !make_skeletons(name, skeletons) ||
                          contains(&visible, "@") || contains(&visible, "\"") ||
@@ -180,6 +179,5 @@ bool skeleton_is_misleading(struct bytes name)
                          has_translated_label(&skeletons[i]) || is_own_word(&skeletons[i]);
         buf_finish(&skeletons[i]);
     }
-    buf_finish(&visible);
     return is_misleading;
 }

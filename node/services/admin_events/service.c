@@ -1,6 +1,7 @@
 /* ListAdminEvents. */
 #include "base/errors.h"
 #include "base/hex.h"
+#include "base/memory.h"
 #include "base/percent.h"
 #include "chat/admin_events/admin_event.h"
 #include "chat/make_private/move_queries.h"
@@ -191,13 +192,12 @@ static int consider(void *context, const struct admin_event *event)
     if (page->count == page->limit) {
         return ERR_FULL;
     }
-    struct buf detail = {0};
+    SCOPED(buf) detail = {};
     if (!page->shows_private) {
         rc = hide_listed_channels(page->chat, event->detail, &detail);
         shown.detail = buf_bytes(&detail);
     }
     rc = rc == 0 ? add_row(page, &shown) : rc;
-    buf_finish(&detail);
     return rc;
 }
 
@@ -241,11 +241,7 @@ static void destroy_page(void *kept)
 static void list_read(struct work *work)
 {
     const Raftogram__V1__ListAdminEventsRequest *request = (const void *)work->call->request;
-    struct page *page = calloc(1, sizeof(*page));
-    if (page == NULL) {
-        work_finish_with_error(work, ERR_NOMEM);
-        return;
-    }
+    struct page *page = NEW(struct page);
     page->chat = work->dispatch->chat;
     page->shows_private = channel_access_manages_private(work);
     page->actor_id = bytes_of_text(request->actor_id);

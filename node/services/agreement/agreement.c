@@ -369,7 +369,7 @@ static void forget_absent(struct agreement *agreement, const struct view *view, 
 
 static void log_news(struct agreement *agreement, const struct view *view)
 {
-    struct buf names = {0};
+    SCOPED(buf) names = {};
     const uint64_t count = count_differences(agreement, view, &names);
     if (count > 0 && count != agreement->logged_count) {
         log_warn("cluster", "settings differ between nodes; raftogramctl status says where",
@@ -377,7 +377,6 @@ static void log_news(struct agreement *agreement, const struct view *view)
     }
     agreement->logged_count = count;
     agreement->has_news = false;
-    buf_finish(&names);
 }
 
 void agreement_exchange(struct dispatch *dispatch, uint64_t now_ns)

@@ -74,9 +74,9 @@ static const char *list_muted_events(const Raftogram__V1__AppFeatures *given, st
 static const char *encode_change(struct features_change change,
                                  const Raftogram__V1__AppFeatures *given, struct buf *out)
 {
-    struct buf shortcuts = {0};
-    struct buf prompts = {0};
-    struct buf events = {0};
+    SCOPED(buf) shortcuts = {};
+    SCOPED(buf) prompts = {};
+    SCOPED(buf) events = {};
     const char *error = list_shortcuts(given, &shortcuts);
     if (error == NULL) {
         error = list_prompts(given, &prompts);
@@ -97,9 +97,6 @@ static const char *encode_change(struct features_change change,
     } else if (error == NULL) {
         features_change_encode(&change, out);
     }
-    buf_finish(&events);
-    buf_finish(&prompts);
-    buf_finish(&shortcuts);
     return error;
 }
 
@@ -120,15 +117,13 @@ static bool set_prepare(struct work *work)
     work->further_right = bytes_equal(change.bot_id, subject) ? 0 : AUTH_USERS;
     change.is_by_admin = work->further_right != 0 ||
                          access_is_granted(work->dispatch, caller, AUTH_USERS, (struct bytes){0});
-    struct buf value = {0};
+    SCOPED(buf) value = {};
     const char *error =
         encode_change(change, request->features != NULL ? request->features : &none, &value);
     const struct command command = {.kind = COMMAND_APP_FEATURES, .value = buf_bytes(&value)};
     work->command.failed |= buf_failed(&value);
-    const bool is_prepared = error == NULL ? work_prepare_command(work, &command)
-                                           : work_refuse_field(work, "INVALID_FIELD", error);
-    buf_finish(&value);
-    return is_prepared;
+    return error == NULL ? work_prepare_command(work, &command)
+                         : work_refuse_field(work, "INVALID_FIELD", error);
 }
 
 static void set_applied(struct work *work)

@@ -76,7 +76,7 @@ static int ask_positions(const struct dispatch *dispatch, uint64_t life, struct 
 {
     struct chat *chat = dispatch->chat;
     const struct reader_key bot = reader_key_of(bot_id);
-    struct buf memory = {0};
+    SCOPED(buf) memory = {};
     struct slack_lease lease;
     struct slack_position position;
     int rc = chat_read_record(chat, record_of_reader(life, bot_id), &memory);
@@ -90,7 +90,6 @@ static int ask_positions(const struct dispatch *dispatch, uint64_t life, struct 
             *is_acknowledged = rc == 0 && has_passed(&position, sequence);
         }
     }
-    buf_finish(&memory);
     return rc;
 }
 

@@ -84,14 +84,12 @@ static void set_start(struct work *work)
 
 static bool prepare_change(struct work *work, const struct app_change *change)
 {
-    struct buf value = {0};
+    SCOPED(buf) value = {};
     app_change_encode(change, &value);
     work->command.failed |= buf_failed(&value);
     work->start = set_start;
-    const bool is_prepared = work_prepare_command(
+    return work_prepare_command(
         work, &(struct command){.kind = COMMAND_APPS, .value = buf_bytes(&value)});
-    buf_finish(&value);
-    return is_prepared;
 }
 
 #define UNUSED_ID_BYTES 16
@@ -122,7 +120,7 @@ static bool set_prepare(struct work *work)
         return work_refuse_field(work, "INVALID_FIELD", "bot_id must be the id of a bot");
     }
     work->further_right = bytes_equal(bot_id, subject) ? 0 : AUTH_USERS;
-    struct buf commands = {0};
+    SCOPED(buf) commands = {};
     const char *fault = list_commands(request, &commands);
     const struct app_change change = {
         .bot_id = bot_id,
@@ -131,22 +129,19 @@ static bool set_prepare(struct work *work)
         .commands = buf_bytes(&commands),
     };
     work->command.failed |= buf_failed(&commands);
-    const bool is_prepared = fault == NULL ? prepare_change(work, &change)
-                                           : work_refuse_field(work, "INVALID_FIELD", fault);
-    buf_finish(&commands);
-    return is_prepared;
+    return fault == NULL ? prepare_change(work, &change)
+                         : work_refuse_field(work, "INVALID_FIELD", fault);
 }
 
 static bool is_full(struct chat *chat)
 {
     const struct record_key prefix = RECORD_PREFIX(app_record);
     struct record_key key = {0};
-    struct buf record = {0};
+    SCOPED(buf) record = {};
     size_t count = 0;
     while (count < APPS_MAX && chat_next_record(chat, &prefix, &key, &record) == 0) {
         count++;
     }
-    buf_finish(&record);
     return count == APPS_MAX;
 }
 
@@ -156,7 +151,7 @@ static void end_trial(struct reader_job *job, struct reader *reader)
     struct work *work = CONTAINER_OF(job, struct work, job);
     const Raftogram__V1__SetCommandsRequest *request = (const void *)work->call->request;
     struct chat *chat = work->dispatch->chat;
-    struct buf holder = {0};
+    SCOPED(buf) holder = {};
     size_t at = 0;
     (void)reader;
     while (at < request->n_commands &&
@@ -171,7 +166,6 @@ static void end_trial(struct reader_job *job, struct reader *reader)
         Raftogram__V1__SetCommandsResponse response = RAFTOGRAM__V1__SET_COMMANDS_RESPONSE__INIT;
         dispatch_finish_work(work, &response.base);
     }
-    buf_finish(&holder);
 }
 
 static bool is_trial(const struct work *work)

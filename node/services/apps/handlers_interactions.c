@@ -48,7 +48,7 @@ bool interactions_prepare(struct work *work, struct interaction interaction)
     char id[PRIVATE_ID_BYTES + 1];
     interactions_complete(work, &interaction, id);
     const bool is_plain = interaction.type == INTERACTION_PLAIN && interaction.thread_sequence == 0;
-    struct buf value = {0};
+    SCOPED(buf) value = {};
     (is_plain ? interaction_encode : app_event_encode)(&interaction, &value);
     struct command command = {.kind = is_plain ? COMMAND_INTERACTION : COMMAND_APP_EVENT,
                               .value = buf_bytes(&value)};
@@ -64,7 +64,6 @@ bool interactions_prepare(struct work *work, struct interaction interaction)
     } else {
         is_prepared = work_prepare_command(work, &command);
     }
-    buf_finish(&value);
     return is_prepared;
 }
 

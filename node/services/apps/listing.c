@@ -2,6 +2,7 @@
 #include "services/apps/listing.h"
 
 #include "base/errors.h"
+#include "base/memory.h"
 #include "chat/records/record_queries.h"
 
 #include <stdlib.h>
@@ -20,7 +21,7 @@ static int load_apps(struct chat *chat, struct app_listing *listing)
 {
     const struct record_key prefix = RECORD_PREFIX(app_record);
     struct record_key key = {0};
-    struct buf memory = {0};
+    SCOPED(buf) memory = {};
     int rc = 0;
     while (rc == 0 && listing->count < APPS_MAX) {
         struct listed_app *listed = &listing->apps[listing->count];
@@ -38,7 +39,6 @@ static int load_apps(struct chat *chat, struct app_listing *listing)
             listing->ids[listing->count++] = listed->id;
         }
     }
-    buf_finish(&memory);
     return rc == ERR_NOT_FOUND ? 0 : rc;
 }
 
@@ -71,11 +71,7 @@ static void choose_visible(struct reader_job *job, struct reader *reader)
 
 void app_listing_load(struct work *work, app_listing_fn *then)
 {
-    struct app_listing *listing = calloc(1, sizeof(*listing));
-    if (listing == NULL) {
-        work_finish_with_error(work, ERR_NOMEM);
-        return;
-    }
+    struct app_listing *listing = NEW(struct app_listing);
     listing->cursor.skips_direct = true;
     listing->then = then;
     work_keep(work, listing, destroy_listing);

@@ -48,8 +48,8 @@ struct reading {
 int assistants_find(struct chat *chat, const struct channel_info *channel, struct bytes user_id,
                     struct buf *id, struct buf *prompts)
 {
-    struct buf value = {0};
-    struct buf memory = {0};
+    SCOPED(buf) value = {};
+    SCOPED(buf) memory = {};
     struct conversation conversation = {0};
     struct app_features features = {0};
     int rc = channel->is_direct ? chat_find_conversation(chat, channel, &value) : 0;
@@ -64,8 +64,6 @@ int assistants_find(struct chat *chat, const struct channel_info *channel, struc
             buf_append(prompts, features.prompts.data, features.prompts.size);
         }
     }
-    buf_finish(&memory);
-    buf_finish(&value);
     return rc == 0 && features.is_assistant == 0 ? ERR_NOT_FOUND : rc;
 }
 

@@ -121,8 +121,8 @@ static void list_prompts(const Raftogram__V1__SuggestedPrompts *suggested, struc
 static bool set_prepare(struct work *work)
 {
     const Raftogram__V1__SetAssistantThreadRequest *request = (const void *)work->call->request;
-    struct buf status = {0};
-    struct buf prompts = {0};
+    SCOPED(buf) status = {};
+    SCOPED(buf) prompts = {};
     list_status(request->status, &status);
     list_prompts(request->suggested, &prompts);
     work->command.failed |= buf_failed(&status) || buf_failed(&prompts);
@@ -134,10 +134,7 @@ static bool set_prepare(struct work *work)
         .thread = {.status = buf_bytes(&status),
                    .title = line_of(request->title),
                    .prompts = buf_bytes(&prompts)}};
-    const bool is_prepared = prepare_change(work, request->channel_id, change);
-    buf_finish(&prompts);
-    buf_finish(&status);
-    return is_prepared;
+    return prepare_change(work, request->channel_id, change);
 }
 
 static void set_applied(struct work *work)

@@ -75,15 +75,13 @@ static bool prepare_change(struct work *work, struct join_change *change)
     if ((change->options & JOINS_OF_ACCOUNTS) != 0 && !check_readers(work, change)) {
         return false;
     }
-    struct buf value = {0};
+    SCOPED(buf) value = {};
     claims_write_joins(sender_claims_on(work, change->channel_id), change);
     join_change_encode(change, &value);
     struct command command = {.kind = COMMAND_CHANGE_JOINS, .value = buf_bytes(&value)};
     work_name_sender(work, &command);
     work->command.failed |= buf_failed(&value);
-    const bool is_prepared = work_prepare_command(work, &command);
-    buf_finish(&value);
-    return is_prepared;
+    return work_prepare_command(work, &command);
 }
 
 static bool prepare_addition(struct work *work)
@@ -98,15 +96,13 @@ static bool prepare_addition(struct work *work)
         return deny(work, change.channel_id,
                     "adding people to a public channel needs the permission send");
     }
-    struct buf ids = {0};
+    SCOPED(buf) ids = {};
     for (size_t i = 0; i < request->n_user_ids; i++) {
         account_list_add(&ids, bytes_of_text(request->user_ids[i]));
     }
     change.user_ids = buf_bytes(&ids);
     work->command.failed |= buf_failed(&ids);
-    const bool is_prepared = prepare_change(work, &change) && work_take_channel(work);
-    buf_finish(&ids);
-    return is_prepared;
+    return prepare_change(work, &change) && work_take_channel(work);
 }
 
 static bool prepare_removal(struct work *work)

@@ -65,7 +65,7 @@ static void list_read(struct work *work)
         return;
     }
     struct pin_rows rows = {0};
-    struct buf record = {0};
+    SCOPED(buf) record = {};
     int rc =
         chat_read_record(chat, RECORD_KEY(pin_list_record, channel_info_life(&channel)), &record);
     struct bytes rest = buf_bytes(&record);
@@ -84,7 +84,6 @@ static void list_read(struct work *work)
     for (size_t i = 0; i < rows.count; i++) {
         current_message_finish(&rows.messages[i]);
     }
-    buf_finish(&record);
 }
 
 const struct method_row pin_methods[] = {

@@ -115,7 +115,7 @@ int notes_save_memory(struct dispatch *dispatch, const struct backup_memory *mem
 static int read_note_once(struct backups *notes, const char *name, uint8_t *out, size_t size_min,
                           size_t size)
 {
-    struct buf data = {0};
+    SCOPED(buf) data = {};
     int rc = backups_read_note(notes, name, &data);
     memset(out, 0, size);
     if (rc == 0 && data.size == size_min) {
@@ -126,7 +126,6 @@ static int read_note_once(struct backups *notes, const char *name, uint8_t *out,
     } else if (rc == 0) {
         rc = ERR_CORRUPT;
     }
-    buf_finish(&data);
     return rc;
 }
 

@@ -58,7 +58,7 @@ static void write_details(const struct element_search *search, json_t *values, s
 static void propose(struct work *work, const struct element_search *search, json_t *values)
 {
     struct interaction interaction = interaction_of(work, search->edit_sequence);
-    struct buf details = {0};
+    SCOPED(buf) details = {};
     write_details(search, values, &details);
     const json_t *value = blocks_value_of(values, &search->element);
     interaction.value = (struct bytes){json_string_value(value), json_string_length(value)};
@@ -72,7 +72,6 @@ static void propose(struct work *work, const struct element_search *search, json
     } else if (interactions_prepare(work, interaction)) {
         work_submit(work);
     }
-    buf_finish(&details);
 }
 
 static void check_element(struct reader_job *job, struct reader *reader)

@@ -18,11 +18,10 @@ bool blocks_are_kept(const struct dispatch *dispatch, const struct dispatch_call
     if (principal == NULL || !principal->standing.has_account) {
         return false;
     }
-    struct buf memory = {0};
+    SCOPED(buf) memory = {};
     struct account account;
     const int rc =
         chat_find_account(dispatch->chat, bytes_of_text(principal->subject), &memory, &account);
-    buf_finish(&memory);
     return rc == 0 && (account.flags & ACCOUNT_IS_BOT) != 0;
 }
 
@@ -31,15 +30,13 @@ bool blocks_may_attach(struct dispatch *dispatch, const struct dispatch_caller *
 {
     uint8_t id[FILE_ID_BYTES];
     uint8_t owner[ACCOUNT_KEY_BYTES];
-    struct buf memory = {0};
+    SCOPED(buf) memory = {};
     struct file file;
     account_subject_key(bytes_of_text(caller->principal->subject), owner);
-    const bool may_attach = hex_read(file_id, sizeof(id), id) &&
-                            chat_find_file(dispatch->chat, id, &memory, &file) == 0 &&
-                            file.state == FILE_UNATTACHED && file_is_unbound(&file) &&
-                            bytes_equal(file.owner, (struct bytes){owner, sizeof(owner)});
-    buf_finish(&memory);
-    return may_attach;
+    return hex_read(file_id, sizeof(id), id) &&
+           chat_find_file(dispatch->chat, id, &memory, &file) == 0 &&
+           file.state == FILE_UNATTACHED && file_is_unbound(&file) &&
+           bytes_equal(file.owner, (struct bytes){owner, sizeof(owner)});
 }
 
 static int copy_version(struct message *version, ProtobufCMessage **out)

@@ -77,7 +77,7 @@ static int is_successor(void *context, const struct blocks_element *element)
 static int find_replaced(struct element_search *search)
 {
     json_t *latest = json_incref(search->layout);
-    struct buf edits = {0};
+    SCOPED(buf) edits = {};
     int rc = content_list_edits(search->chat, &search->channel, search->sequence, &edits);
     if (rc == 0) {
         rc = search_former(search, buf_bytes(&edits));
@@ -85,7 +85,6 @@ static int find_replaced(struct element_search *search)
     if (rc == 0 && blocks_walk(latest, is_successor, &search->element) == 0) {
         rc = ERR_NOT_FOUND;
     }
-    buf_finish(&edits);
     json_decref(latest);
     return rc;
 }

@@ -61,12 +61,11 @@ static int find_id(struct finding *finding, const char *text, struct channel_inf
 static bool is_bot(const struct finding *finding)
 {
     const struct principal *caller = finding->work->call->caller.principal;
-    struct buf memory = {0};
+    SCOPED(buf) memory = {};
     struct account account = {0};
     if (caller != NULL && caller->standing.has_account) {
         (void)chat_find_account(finding->chat, bytes_of_text(caller->subject), &memory, &account);
     }
-    buf_finish(&memory);
     return (account.flags & ACCOUNT_IS_BOT) != 0;
 }
 

@@ -190,13 +190,12 @@ int names_resolve(struct chat *chat, const struct channel_lister *lister, struct
                             .lister = lister,
                             .digest = name_digest_bytes(&digest),
                             .usable_index = UINT64_MAX};
-    struct buf memory = {0};
+    SCOPED(buf) memory = {};
     search.rc = CHAT_READ(chat, &memory, &search.binding, name_binding_record, lister->reader,
                           search.digest);
     if (search.rc == 0) {
         *out = resolve(&search, name);
     }
-    buf_finish(&memory);
     buf_finish(&search.memory);
     return search.rc;
 }
@@ -217,7 +216,7 @@ static bool is_slack_name(const char *name)
 static int find_default_name(struct chat *chat, const struct channel_info *channel,
                              char out[COMMAND_NAME_BYTES_MAX + 1])
 {
-    struct buf memory = {0};
+    SCOPED(buf) memory = {};
     struct conversation conversation = {0};
     int rc = 0;
     struct bytes name = bytes_of_text(channel->id);
@@ -230,7 +229,6 @@ static int find_default_name(struct chat *chat, const struct channel_info *chann
     const bool is_direct = (conversation.flags & CONVERSATION_IS_DIRECT) != 0;
     (void)snprintf(out, COMMAND_NAME_BYTES_MAX + 1, "%.*s", is_direct ? 0 : (int)name.size,
                    (const char *)name.data);
-    buf_finish(&memory);
     return rc;
 }
 

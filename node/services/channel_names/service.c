@@ -44,13 +44,12 @@ static bool bind_prepare(struct work *work)
         return false;
     }
     work->further_right = is_admin || !caller->standing.has_account ? AUTH_USERS : 0;
-    struct buf value = {0};
+    SCOPED(buf) value = {};
     name_change_encode(&change, &value);
     buf_reset(&work->command);
     command_encode(&(struct command){.kind = COMMAND_CHANNEL_NAME, .value = buf_bytes(&value)},
                    &work->command);
     work->command.failed |= buf_failed(&value);
-    buf_finish(&value);
     return work_prepare_encoded(work);
 }
 

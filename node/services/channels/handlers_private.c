@@ -107,7 +107,7 @@ static const char *find_unknown_user(const struct work *work)
     size_t count = is_create   ? create->n_member_ids
                    : is_direct ? direct->n_user_ids
                                : add->n_user_ids;
-    struct buf memory = {0};
+    SCOPED(buf) memory = {};
     struct account account;
     const char *id = NULL;
     int rc = 0;
@@ -123,7 +123,6 @@ static const char *find_unknown_user(const struct work *work)
             }
         }
     }
-    buf_finish(&memory);
     return rc == ERR_NOT_FOUND ? id : NULL;
 }
 

@@ -77,7 +77,7 @@ static Raftogram__V1__BucketFiles *describe_bucket(struct chat *chat,
                                                    Raftogram__V1__BucketFiles *out,
                                                    char name[FILE_BUCKET_BYTES_MAX + 1])
 {
-    struct buf memory = {0};
+    SCOPED(buf) memory = {};
     struct file_bucket bucket;
     if (chat_get_file_bucket(chat, &memory, &bucket) == 0 && bucket.file_count > 0) {
         (void)snprintf(name, FILE_BUCKET_BYTES_MAX + 1, "%.*s", (int)bucket.name.size,
@@ -86,7 +86,6 @@ static Raftogram__V1__BucketFiles *describe_bucket(struct chat *chat,
         out->file_count = bucket.file_count;
         out->bytes = bucket.bytes;
     }
-    buf_finish(&memory);
     return out->file_count > 0 ? out : NULL;
 }
 
@@ -123,7 +122,7 @@ static bool send_header(struct dispatch_stream *stream, const struct backup_sour
 /* Sends all of the file. Errors: those of the source, ERR_CLOSED. */
 static int send_data(struct dispatch_stream *stream, struct backup_source *source)
 {
-    struct buf data = {0};
+    SCOPED(buf) data = {};
     int rc = backup_source_read(source, &data);
     while (rc == 0 && data.size > 0) {
         Raftogram__V1__BackupChunk chunk = RAFTOGRAM__V1__BACKUP_CHUNK__INIT;
@@ -134,7 +133,6 @@ static int send_data(struct dispatch_stream *stream, struct backup_source *sourc
             rc = backup_source_read(source, &data);
         }
     }
-    buf_finish(&data);
     return rc;
 }
 

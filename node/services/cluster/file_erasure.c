@@ -9,12 +9,10 @@
 static bool sweep(struct dispatch *dispatch, const struct dispatch_call *call,
                   const struct obsolete_files *found, struct dispatch_status *status)
 {
-    struct buf command = {0};
+    SCOPED(buf) command = {};
     int rc = obsolete_files_encode(found, &command);
     command.failed |= rc != 0;
-    bool is_done = awaited_propose(dispatch, call, &command, status);
-    buf_finish(&command);
-    return is_done;
+    return awaited_propose(dispatch, call, &command, status);
 }
 
 bool file_erasure_run(struct dispatch *dispatch, const struct dispatch_call *call,

@@ -96,13 +96,12 @@ void cluster_report_if_due(struct dispatch *dispatch, uint64_t now_ns)
     if (own_report_init(&report, dispatch, &node, false) != 0) {
         return;
     }
-    struct buf note = {0};
+    SCOPED(buf) note = {};
     buf_append_byte(&note, NOTE_KIND);
     json_pack_protobuf(&report.message.base, &note);
     RAFT_FOR_EACH (i, buf_failed(&note) ? 0 : peers) {
         (void)dispatch_send_note(dispatch, i, buf_bytes(&note));
     }
-    buf_finish(&note);
     own_report_finish(&report);
 }
 

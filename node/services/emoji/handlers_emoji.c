@@ -93,13 +93,12 @@ static bool prepare_change(struct work *work, struct emoji_change change)
     change.actor_id = bytes_of_text(caller->principal->subject);
     change.is_admin = access_is_granted(work->dispatch, caller, AUTH_USERS, (struct bytes){0});
     work->further_right = caller->principal->standing.has_account ? 0 : AUTH_USERS;
-    struct buf value = {0};
+    SCOPED(buf) value = {};
     emoji_change_encode(&change, &value);
     buf_reset(&work->command);
     command_encode(&(struct command){.kind = COMMAND_EMOJI, .value = buf_bytes(&value)},
                    &work->command);
     work->command.failed |= buf_failed(&value);
-    buf_finish(&value);
     return work_prepare_encoded(work);
 }
 
@@ -297,7 +296,7 @@ static void list_read(struct work *work)
 /* The version is computed again, because the two records may be of different moments. */
 static int read_image(struct chat *chat, struct bytes name, struct buf *out, char url[URL_BYTES])
 {
-    struct buf memory = {0};
+    SCOPED(buf) memory = {};
     struct emoji emoji;
     int rc = CHAT_FIND(chat, &memory, &emoji, emoji_record, name);
     if (rc == 0) {
@@ -311,7 +310,6 @@ static int read_image(struct chat *chat, struct bytes name, struct buf *out, cha
         uint8_t version[ACCOUNT_KEY_BYTES];
         write_url(name, emoji_version_of(buf_bytes(out), version), url);
     }
-    buf_finish(&memory);
     return rc;
 }
 

@@ -94,12 +94,11 @@ static bool export_prepare(struct work *work)
     if (error != NULL) {
         return work_refuse_field(work, "INVALID_FIELD", error);
     }
-    struct buf detail = {0};
+    SCOPED(buf) detail = {};
     describe(request, &detail);
     command_encode(&(struct command){.kind = COMMAND_EXPORT, .value = buf_bytes(&detail)},
                    &work->command);
     work->command.failed |= buf_failed(&detail);
-    buf_finish(&detail);
     return work_prepare_encoded(work);
 }
 

@@ -45,17 +45,15 @@ static bool is_owned(const struct bucket *bucket, const struct file_bucket *reco
 
 bool bucket_is_unowned(const struct bucket *bucket)
 {
-    struct buf memory = {0};
+    SCOPED(buf) memory = {};
     struct file_bucket record;
-    bool is_unowned = chat_get_file_bucket(bucket->dispatch->chat, &memory, &record) == 0 &&
-                      record.object_count > 0 && !is_owned(bucket, &record);
-    buf_finish(&memory);
-    return is_unowned;
+    return chat_get_file_bucket(bucket->dispatch->chat, &memory, &record) == 0 &&
+           record.object_count > 0 && !is_owned(bucket, &record);
 }
 
 bool bucket_check_owned(const struct bucket *bucket, struct dispatch_status *status)
 {
-    struct buf memory = {0};
+    SCOPED(buf) memory = {};
     struct file_bucket record;
     const int rc = chat_get_file_bucket(bucket->dispatch->chat, &memory, &record);
     const bool is_owner = rc == 0 && is_owned(bucket, &record);
@@ -71,7 +69,6 @@ bool bucket_check_owned(const struct bucket *bucket, struct dispatch_status *sta
                             "removed files stay in S3, because this cluster was restored: run "
                             "raftogramctl file own once the original cluster is gone");
     }
-    buf_finish(&memory);
     return is_owner;
 }
 
@@ -85,12 +82,10 @@ void bucket_fail(struct bucket *bucket, struct dispatch_status *status)
 
 bool bucket_is_of_cluster(const struct bucket *bucket)
 {
-    struct buf memory = {0};
+    SCOPED(buf) memory = {};
     struct file_bucket record;
-    bool is_same = chat_get_file_bucket(bucket->dispatch->chat, &memory, &record) != 0 ||
-                   bytes_equal(record.name, bytes_of_text(bucket->name));
-    buf_finish(&memory);
-    return is_same;
+    return chat_get_file_bucket(bucket->dispatch->chat, &memory, &record) != 0 ||
+           bytes_equal(record.name, bytes_of_text(bucket->name));
 }
 
 void bucket_fail_read(struct bucket *bucket, const struct file_object *object, int error,
@@ -192,7 +187,7 @@ int bucket_read_chunk(struct bucket_waiter *waiter, struct s3_call *get, uint64_
 bool bucket_propose(struct bucket *bucket, const struct dispatch_call *call,
                     struct file_change change, struct bytes payload, struct dispatch_status *status)
 {
-    struct buf value = {0};
+    SCOPED(buf) value = {};
     struct buf command = {0};
     change.bucket = bytes_of_text(bucket->name);
     file_change_encode(&change, &value);
@@ -203,7 +198,6 @@ bool bucket_propose(struct bucket *bucket, const struct dispatch_call *call,
                    &command);
     command.failed |= buf_failed(&value);
     bool is_done = awaited_propose(bucket->dispatch, call, &command, status);
-    buf_finish(&value);
     buf_finish(&command);
     return is_done;
 }

@@ -116,7 +116,7 @@ static bool delete_due(struct pass *pass)
 /* False: the status says why this node must not delete. */
 static bool may_delete(struct pass *pass)
 {
-    struct buf memory = {0};
+    SCOPED(buf) memory = {};
     struct file_bucket record = {0};
     int rc = chat_get_file_bucket(pass->bucket->dispatch->chat, &memory, &record);
     pass->has_waiting = rc != 0 || record.waiting_count > 0;
@@ -127,7 +127,6 @@ static bool may_delete(struct pass *pass)
                !bytes_equal(record.name, bytes_of_text(pass->bucket->name))) {
         dispatch_status_of_refusal(COMMAND_OTHER_BUCKET, &pass->status);
     }
-    buf_finish(&memory);
     return pass->status.code == DISPATCH_OK;
 }
 

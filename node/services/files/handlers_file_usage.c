@@ -56,8 +56,8 @@ static void try_name(const struct usage_rows *usage, struct bytes subject)
 
 static int try_accounts(struct chat *chat, const struct usage_rows *usage)
 {
-    struct buf after = {0};
-    struct buf ids = {0};
+    SCOPED(buf) after = {};
+    SCOPED(buf) ids = {};
     int rc;
     do {
         buf_reset(&ids);
@@ -71,14 +71,12 @@ static int try_accounts(struct chat *chat, const struct usage_rows *usage)
         }
         rc = buf_failed(&after) ? ERR_NOMEM : rc;
     } while (rc == 0 && ids.size > 0);
-    buf_finish(&after);
-    buf_finish(&ids);
     return rc;
 }
 
 static void try_author(struct chat *chat, const struct usage_rows *usage, const uint8_t *file_id)
 {
-    struct buf memory = {0};
+    SCOPED(buf) memory = {};
     struct file file;
     struct channel_info channel;
     if (chat_find_file(chat, file_id, &memory, &file) == 0 && file.state == FILE_ATTACHED &&
@@ -92,7 +90,6 @@ static void try_author(struct chat *chat, const struct usage_rows *usage, const 
             page_unref(page);
         }
     }
-    buf_finish(&memory);
 }
 
 /* A subject without an account is found as the author of one of its files' messages. */
@@ -151,7 +148,7 @@ static void list_usage(struct work *work)
     struct chat *chat = work->dispatch->chat;
     size_t limit = work_clamp_limit(request->limit);
     struct usage_rows usage = {.rows = calloc(limit, sizeof(*usage.rows))};
-    struct buf held = {0};
+    SCOPED(buf) held = {};
     int rc = usage.rows != NULL ? chat_list_file_holders(chat, &held) : ERR_NOMEM;
     size_t held_count = held.size / sizeof(struct held_files);
     usage.count = held_count < limit ? held_count : limit;
@@ -166,7 +163,6 @@ static void list_usage(struct work *work)
     } else {
         work_finish_with_error(work, rc);
     }
-    buf_finish(&held);
     free(usage.rows);
 }
 

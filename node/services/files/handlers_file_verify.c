@@ -26,8 +26,8 @@ struct check_response {
 
 static void log_message_of(struct chat *chat, const uint8_t *id, const char *hex_id)
 {
-    struct buf record = {0};
-    struct buf channel = {0};
+    SCOPED(buf) record = {};
+    SCOPED(buf) channel = {};
     struct file file;
     if (chat_find_file(chat, id, &record, &file) == 0) {
         const struct bytes plain = conversation_plain_id(file.channel_id);
@@ -37,8 +37,6 @@ static void log_message_of(struct chat *chat, const uint8_t *id, const char *hex
                  LOG_STR("event", "file_unreadable"), LOG_STR("file_id", hex_id),
                  LOG_STR("channel", buf_text(&channel)), LOG_U64("sequence", file.sequence));
     }
-    buf_finish(&channel);
-    buf_finish(&record);
 }
 
 static void describe(const struct object_check *check, const struct bucket *bucket,

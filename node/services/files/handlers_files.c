@@ -143,7 +143,7 @@ static bool discard_prepare(struct work *work)
     if (!dispatch_may_have_files(work->dispatch)) {
         return work_refuse(work, COMMAND_FILES_DISABLED);
     }
-    struct buf value = {0};
+    SCOPED(buf) value = {};
     file_change_encode(&(struct file_change){.operation = FILE_ABORT, .ids = {id, sizeof(id)}},
                        &value);
     struct command command = {.kind = COMMAND_FILE,
@@ -152,9 +152,7 @@ static bool discard_prepare(struct work *work)
     work_name_sender(work, &command);
     work->request.may_repeat = true;
     work->command.failed = buf_failed(&value);
-    bool is_prepared = work_prepare_command(work, &command);
-    buf_finish(&value);
-    return is_prepared;
+    return work_prepare_command(work, &command);
 }
 
 static void discard_applied(struct work *work)
@@ -211,7 +209,7 @@ int files_find_message(struct work *work, const char *file_id, struct channel_in
     if (!hex_read(file_id, FILE_ID_BYTES, id)) {
         return ERR_NOT_FOUND;
     }
-    struct buf memory = {0};
+    SCOPED(buf) memory = {};
     struct file file;
     int rc = chat_find_file(work->dispatch->chat, id, &memory, &file);
     if (rc == 0) {
@@ -220,7 +218,6 @@ int files_find_message(struct work *work, const char *file_id, struct channel_in
     if (rc == 0) {
         *sequence = file.sequence;
     }
-    buf_finish(&memory);
     return rc;
 }
 
@@ -291,7 +288,7 @@ static void download_read(struct work *work)
     const Raftogram__V1__DownloadFileRequest *request = (const void *)work->call->request;
     Raftogram__V1__DownloadFileResponse response = RAFTOGRAM__V1__DOWNLOAD_FILE_RESPONSE__INIT;
     uint8_t id[FILE_ID_BYTES];
-    struct buf memory = {0};
+    SCOPED(buf) memory = {};
     struct file file;
     struct channel_info channel;
     enum object_result result = OBJECT_CHANGED;
@@ -323,7 +320,6 @@ static void download_read(struct work *work)
     } else {
         work_finish_with_error(work, rc);
     }
-    buf_finish(&memory);
 }
 
 const struct method_row file_methods[] = {

@@ -3,6 +3,7 @@
 
 #include "base/check.h"
 #include "base/errors.h"
+#include "base/memory.h"
 #include "chat/files/file_queries.h"
 #include "services/files/files.h"
 
@@ -74,10 +75,7 @@ static int open_reader(struct bucket *bucket, const struct dispatch_call *call,
                        const struct object_piece *piece)
 {
     struct dispatch_download *download = call->download;
-    struct object_reader *reader = calloc(1, sizeof(*reader));
-    if (reader == NULL) {
-        return ERR_NOMEM;
-    }
+    struct object_reader *reader = NEW(struct object_reader);
     pthread_mutex_init(&reader->lock, NULL);
     download->reader = reader;
     reader->object = file_object_of(piece->id, piece->file->tag);

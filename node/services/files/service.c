@@ -49,7 +49,7 @@ static void read_metrics(void *context, void *figures)
 {
     struct files_state *files = context;
     struct bucket *bucket = &files->bucket;
-    struct buf memory = {0};
+    SCOPED(buf) memory = {};
     struct file_bucket record = {0};
     (void)chat_get_file_bucket(bucket->dispatch->chat, &memory, &record);
     *(struct bucket_metrics *)figures = (struct bucket_metrics){
@@ -64,7 +64,6 @@ static void read_metrics(void *context, void *figures)
         .damaged_reads = atomic_load(&bucket->damaged_reads),
         .spool_bytes = atomic_load(&files->spools.bytes),
     };
-    buf_finish(&memory);
 }
 
 static int start(struct dispatch *dispatch, void *state)

@@ -30,7 +30,7 @@ void survey_init(struct survey *survey, struct bucket *bucket)
 {
     char name[sizeof(bucket->name)] = "";
     size_t size;
-    struct buf memory = {0};
+    SCOPED(buf) memory = {};
     struct file_bucket record;
     *survey = (struct survey){.bucket = bucket, .check.is_quick = true};
     const int rc = data_dir_read_file(dir_of(survey), FILE_NAME, name, sizeof(name), &size);
@@ -39,7 +39,6 @@ void survey_init(struct survey *survey, struct bucket *bucket)
         chat_get_file_bucket(bucket->dispatch->chat, &memory, &record) == 0) {
         set_needed(survey, record.file_count > 0);
     }
-    buf_finish(&memory);
 }
 
 static void pause_for(struct survey *survey, uint64_t file_count)

@@ -70,7 +70,7 @@ static int restore_hash(struct chat *chat, struct dispatch_upload *upload, const
     if (rest == 0) {
         return 0;
     }
-    struct buf chunk = {0};
+    SCOPED(buf) chunk = {};
     int rc = chat_get_record(chat, RECORD_KEY(file_chunk_record, upload->id, file->chunk_count - 1),
                              &chunk);
     if (rc == 0 && chunk.size < end) {
@@ -79,7 +79,6 @@ static int restore_hash(struct chat *chat, struct dispatch_upload *upload, const
     if (rc == 0) {
         file_hash_add(upload->hashing, (struct bytes){chunk.data + end - rest, rest});
     }
-    buf_finish(&chunk);
     return rc;
 }
 
@@ -104,7 +103,7 @@ bool upload_look_up(struct work *work)
     struct dispatch_upload *upload = CONTAINER_OF(work->call, struct upload_step, call)->upload;
     struct dispatch_status *status = &work->call->status;
     struct chat *chat = work->dispatch->chat;
-    struct buf memory = {0};
+    SCOPED(buf) memory = {};
     struct file file;
     int rc = chat_find_file(chat, upload->id, &memory, &file);
     if (rc == 0) {
@@ -120,16 +119,14 @@ bool upload_look_up(struct work *work)
     } else if (rc != 0) {
         dispatch_status_of_error(rc, status);
     }
-    buf_finish(&memory);
     return status->code == DISPATCH_OK;
 }
 
 bool upload_is_in_store(const struct dispatch_upload *upload)
 {
-    struct buf memory = {0};
+    SCOPED(buf) memory = {};
     struct file file;
     const int rc = chat_find_file(upload->uploads->dispatch->chat, upload->id, &memory, &file);
-    buf_finish(&memory);
     return rc == 0 ? file_is_open(&file) : rc != ERR_NOT_FOUND;
 }
 

@@ -13,7 +13,7 @@
 static int append_channels(struct work *work, struct bytes channels, struct buf *out)
 {
     const bool is_admin = work_is_granted(work, AUTH_USERS);
-    struct buf shown = {0};
+    SCOPED(buf) shown = {};
     uint64_t life;
     for (struct bytes id; account_list_next_numbered(&channels, &life, &id);) {
         if (is_admin || (!conversation_is_marked(id) &&
@@ -21,11 +21,9 @@ static int append_channels(struct work *work, struct bytes channels, struct buf 
             groups_append_channel(&shown, life, id);
         }
     }
-    const int rc = buf_failed(&shown)
-                       ? ERR_NOMEM
-                       : chat_list_group_channels(work->dispatch->chat, buf_bytes(&shown), out);
-    buf_finish(&shown);
-    return rc;
+    return buf_failed(&shown)
+               ? ERR_NOMEM
+               : chat_list_group_channels(work->dispatch->chat, buf_bytes(&shown), out);
 }
 
 int group_row_fill(struct work *work, struct bytes result, struct group_row *row)

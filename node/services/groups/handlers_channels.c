@@ -19,7 +19,7 @@ static void encode(struct work *work, struct bytes former)
 {
     const Raftogram__V1__SetGroupChannelsRequest *request = (const void *)work->call->request;
     struct access_view view = {0};
-    struct buf ids = {0}, public_ids = {0}, value = {0};
+    SCOPED(buf) ids = {}, public_ids = {}, value = {};
     uint64_t life;
     (void)access_open_view(work->dispatch, &work->call->caller, AUTH_READ, &view);
     for (size_t i = 0; i < request->n_channel_ids; i++) {
@@ -45,9 +45,6 @@ static void encode(struct work *work, struct bytes former)
     work_name_sender(work, &command);
     command_encode(&command, &work->command);
     work->command.failed |= buf_failed(&ids) || buf_failed(&public_ids) || buf_failed(&value);
-    buf_finish(&ids);
-    buf_finish(&public_ids);
-    buf_finish(&value);
 }
 
 static void propose(struct catch_up *catch_up, const struct dispatch_status *status)

@@ -16,13 +16,11 @@
 
 static bool prepare_change(struct work *work, const struct group_change *change)
 {
-    struct buf value = {0};
+    SCOPED(buf) value = {};
     group_change_encode(change, &value);
     work->command.failed |= buf_failed(&value);
-    const bool is_prepared = work_prepare_command(
+    return work_prepare_command(
         work, &(struct command){.kind = COMMAND_GROUP, .value = buf_bytes(&value)});
-    buf_finish(&value);
-    return is_prepared;
 }
 
 static int compare_ids(const void *a, const void *b)
@@ -90,7 +88,7 @@ static bool set_prepare(struct work *work)
         return work_refuse_field(work, "INVALID_FIELD",
                                  "name must be at most 128 bytes, without control characters");
     }
-    struct buf members = {0};
+    SCOPED(buf) members = {};
     const char *fault = list_members(request, &members);
     const struct group_change change = {.operation = GROUP_SET,
                                         .group_id = id,
@@ -98,10 +96,8 @@ static bool set_prepare(struct work *work)
                                         .members = buf_bytes(&members)};
     work->command.failed |= buf_failed(&members);
     work->start = set_start;
-    const bool is_prepared = fault == NULL ? prepare_change(work, &change)
-                                           : work_refuse_field(work, "INVALID_FIELD", fault);
-    buf_finish(&members);
-    return is_prepared;
+    return fault == NULL ? prepare_change(work, &change)
+                         : work_refuse_field(work, "INVALID_FIELD", fault);
 }
 
 static bool delete_prepare(struct work *work)

@@ -41,7 +41,7 @@ static int propose_sweep(struct job_step *step, struct sweeping *sweeping)
 {
     const struct record_reader reader = record_reader_of_published(step->chat);
     const struct record_key prefix = record_key_make(swept_types[sweeping->type], NULL, 0);
-    struct buf keys = {0};
+    SCOPED(buf) keys = {};
     int rc = 0;
     for (size_t i = 0, count = 0; rc == 0 && i < LOOKS_MAX && count < HOLD_SWEPT_MAX; i++) {
         bool is_needed = true;
@@ -63,7 +63,6 @@ static int propose_sweep(struct job_step *step, struct sweeping *sweeping)
             step->command);
     }
     rc = buf_failed(&keys) ? ERR_NOMEM : rc;
-    buf_finish(&keys);
     return rc;
 }
 

@@ -6,11 +6,10 @@
 static int check_deletion(struct dispatch *dispatch, const struct dispatch_caller *caller,
                           const uint8_t *id)
 {
-    struct buf memory = {0};
+    SCOPED(buf) memory = {};
     struct hook hook;
     int rc = chat_find_hook(dispatch->chat, id, &memory, &hook);
     rc = rc == 0 ? hook_check_deletion(dispatch, caller, &hook) : rc;
-    buf_finish(&memory);
     return rc;
 }
 

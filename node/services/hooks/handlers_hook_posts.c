@@ -122,7 +122,7 @@ static int find_hook(struct dispatch *dispatch, struct bytes secret, uint8_t id[
                      struct channel_info *channel, struct principal **creator)
 {
     uint8_t hash[AUTH_DIGEST_BYTES];
-    struct buf memory = {0};
+    SCOPED(buf) memory = {};
     struct hook hook;
     auth_digest(secret, hash);
     int rc = chat_find_hook_id(dispatch->chat, hash, id);
@@ -132,7 +132,6 @@ static int find_hook(struct dispatch *dispatch, struct bytes secret, uint8_t id[
     if (rc == 0) {
         rc = hook_check(dispatch, &hook, channel, creator);
     }
-    buf_finish(&memory);
     return rc;
 }
 

@@ -110,8 +110,8 @@ static void submit_as_creator(struct work *work, struct hook_change change,
 {
     const struct principal *caller = work->call->caller.principal;
     const struct bytes former_creator = hook.creator;
-    struct buf roles = {0};
-    struct buf data = {0};
+    SCOPED(buf) roles = {};
+    SCOPED(buf) data = {};
     if (!may_add(work, channel, hook.kind)) {
         return;
     }
@@ -131,8 +131,6 @@ static void submit_as_creator(struct work *work, struct hook_change change,
         hook_call_submit_in_share(work, &change, channel, former_creator,
                                   shares_limit(work, share_kind_of(&hook)));
     }
-    buf_finish(&roles);
-    buf_finish(&data);
 }
 
 /* The digest is the hash of an incoming hook's secret, and serves an outgoing one as its key. */
@@ -202,7 +200,7 @@ static void incoming_applied(struct work *work)
     char id[FILE_ID_HEX_BYTES + 1];
     hex_write(creation->id, HOOK_ID_BYTES, id);
     /* The path is the end of the URL, and public_url ends with its slash. */
-    struct buf url = {0};
+    SCOPED(buf) url = {};
     buf_printf(&url, "%shooks/%s", has_url ? public_url : "/", creation->secret.text);
     Raftogram__V1__CreateIncomingHookResponse response =
         RAFTOGRAM__V1__CREATE_INCOMING_HOOK_RESPONSE__INIT;
@@ -215,7 +213,6 @@ static void incoming_applied(struct work *work)
         response.url = has_url ? text : response.url;
         dispatch_finish_work(work, &response.base);
     }
-    buf_finish(&url);
 }
 
 static void outgoing_submit(struct work *work)
@@ -256,7 +253,7 @@ static void outgoing_applied(struct work *work)
     }
     const struct creation *creation = work->kept;
     char id[FILE_ID_HEX_BYTES + 1];
-    struct buf secret = {0};
+    SCOPED(buf) secret = {};
     hex_write(creation->id, HOOK_ID_BYTES, id);
     buf_append_text(&secret, "whsec_");
     base64_append(&secret, (struct bytes){creation->secret.digest, HOOK_SECRET_BYTES},
@@ -270,7 +267,6 @@ static void outgoing_applied(struct work *work)
     } else {
         dispatch_finish_work(work, &response.base);
     }
-    buf_finish(&secret);
 }
 
 /* ---- DeleteHook ---- */
@@ -389,7 +385,7 @@ static void adopt_submit(struct work *work)
 {
     const Raftogram__V1__AdoptHookRequest *request = (const void *)work->call->request;
     uint8_t id[HOOK_ID_BYTES];
-    struct buf memory = {0};
+    SCOPED(buf) memory = {};
     struct hook hook;
     struct channel_info channel;
     struct channel_info as_creator;
@@ -407,7 +403,6 @@ static void adopt_submit(struct work *work)
     } else if (!hook_call_look_again(work, ERR_ACCESS)) {
         (void)work_refuse(work, COMMAND_HOOK_NOT_PAUSED);
     }
-    buf_finish(&memory);
 }
 
 static void adopt_start(struct work *work)
@@ -573,7 +568,7 @@ static void respond_with_page(struct work *work, const struct hook_query *query,
 static void list_by_channel(struct work *work, const struct hook_query *query)
 {
     struct channel_info channel;
-    struct buf ids = {0};
+    SCOPED(buf) ids = {};
     int rc = channel_access_find_named(work->dispatch, &work->call->caller,
                                        bytes_of_text(query->request.channel_id),
                                        CHANNEL_MANAGE_HOOKS, &channel);
@@ -582,7 +577,6 @@ static void list_by_channel(struct work *work, const struct hook_query *query)
         rc = chat_list_hooks(work->dispatch->chat, &channel, &ids);
     }
     respond_with_page(work, query, rc, buf_bytes(&ids));
-    buf_finish(&ids);
 }
 
 /* A search for one creator's hooks, between its slices. Without a recount it visits all hooks. */

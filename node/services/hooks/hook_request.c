@@ -31,7 +31,7 @@ bool hook_request_is_wanted(uint64_t kind, const struct message *message)
 static void append_json(const struct hook_attempt *attempt, struct buf *out)
 {
     struct stored_messages *messages = stored_messages_create(attempt->page);
-    struct buf array = {0};
+    SCOPED(buf) array = {};
     if (messages != NULL) {
         dispatch_messages_json(messages->list, 1, true, &array);
     }
@@ -45,7 +45,6 @@ static void append_json(const struct hook_attempt *attempt, struct buf *out)
         buf_append(out, (const char *)array.data + 1, array.size - 2);
         buf_append_byte(out, '}');
     }
-    buf_finish(&array);
     stored_messages_destroy(messages);
 }
 
@@ -70,7 +69,7 @@ static void append_slack_escaped(struct buf *out, struct bytes text)
 
 static void append_slack(const struct message *message, struct buf *out)
 {
-    struct buf text = {0};
+    SCOPED(buf) text = {};
     struct message_file file;
     if (bytes_is_utf8(message_payload(message))) {
         append_slack_escaped(&text, message_payload(message));
@@ -95,7 +94,6 @@ static void append_slack(const struct message *message, struct buf *out)
     json_append_string(out, buf_bytes(&text));
     buf_append_byte(out, '}');
     out->failed |= buf_failed(&text);
-    buf_finish(&text);
 }
 
 static int sign(struct bytes key, struct hook_request *request)
@@ -105,12 +103,11 @@ static int sign(struct bytes key, struct hook_request *request)
     if (rc != 0) {
         return rc;
     }
-    struct buf text = {0};
+    SCOPED(buf) text = {};
     base64_append(&text, (struct bytes){signature, sizeof(signature)}, BASE64_PADDED);
     snprintf(request->signature_header, HOOK_HEADER_BYTES_MAX, "webhook-signature: v1,%s",
              buf_text(&text));
     rc = buf_failed(&text) ? ERR_NOMEM : 0;
-    buf_finish(&text);
     return rc;
 }
 

@@ -67,8 +67,8 @@ static bool has_news(void *context)
 
 static void report(void *context, struct buf *command)
 {
-    struct buf list = {0};
-    struct buf value = {0};
+    SCOPED(buf) list = {};
+    SCOPED(buf) value = {};
     deliveries_report(((struct hook_sender *)context)->deliveries, &list);
     if (list.size > 0) {
         hook_change_encode(&(struct hook_change){.operation = HOOK_PROGRESS}, &value);
@@ -78,8 +78,6 @@ static void report(void *context, struct buf *command)
                        command);
     }
     command->failed |= buf_failed(&list) || buf_failed(&value);
-    buf_finish(&value);
-    buf_finish(&list);
 }
 
 static void repeat_report(void *context)

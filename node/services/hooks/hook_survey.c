@@ -72,7 +72,7 @@ static void note_paused(struct hook_survey *survey, const uint8_t *id, const str
 static int look_at_page(struct hook_survey *survey, struct dispatch *dispatch)
 {
     struct id_page *page = &survey->page;
-    struct buf memory = {0};
+    SCOPED(buf) memory = {};
     int rc = chat_turn_id_page(dispatch->chat, RECORD_PREFIX(hook_record), page);
     for (size_t i = 0; rc == 0 && i < page->count; i++) {
         struct hook hook;
@@ -86,7 +86,6 @@ static int look_at_page(struct hook_survey *survey, struct dispatch *dispatch)
         }
         rc = rc == ERR_ACCESS || rc == ERR_NOT_FOUND ? 0 : rc;
     }
-    buf_finish(&memory);
     return rc == 0 && buf_failed(&survey->found) ? ERR_NOMEM : rc;
 }
 

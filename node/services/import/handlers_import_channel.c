@@ -129,8 +129,8 @@ static bool channel_prepare(struct work *work)
     }
     const unsigned kind = request->removes_members ? IMPORT_REMOVAL : (unsigned)request->kind;
     uint8_t source[ACCOUNT_HASH_BYTES];
-    struct buf members = {0};
-    struct buf value = {0};
+    SCOPED(buf) members = {};
+    SCOPED(buf) value = {};
     import_hash_source(bytes_of_text(request->source_key), source);
     const size_t count = list_members(request, &members);
     import_channel_encode(&(struct import_channel){.source = {source, sizeof(source)},
@@ -143,13 +143,9 @@ static bool channel_prepare(struct work *work)
                                                    .message_bytes = request->message_bytes},
                           &value);
     work->command.failed = buf_failed(&members) || buf_failed(&value);
-    const bool is_prepared =
-        (unsigned)request->kind == IMPORT_DIRECT && count > CONVERSATION_DIRECT_MAX
-            ? work_refuse_field(work, "INVALID_FIELD", "a direct channel has at most 9 people")
-            : prepare_command(work, buf_bytes(&value));
-    buf_finish(&members);
-    buf_finish(&value);
-    return is_prepared;
+    return (unsigned)request->kind == IMPORT_DIRECT && count > CONVERSATION_DIRECT_MAX
+               ? work_refuse_field(work, "INVALID_FIELD", "a direct channel has at most 9 people")
+               : prepare_command(work, buf_bytes(&value));
 }
 
 static void respond(struct work *work, const struct import_channel_preview *channel,
@@ -179,7 +175,7 @@ static void respond(struct work *work, const struct import_channel_preview *chan
     if (request->dry_run && request->reports_space) {
         response.space = import_fill_space(work->dispatch, &space);
     }
-    struct buf url = {0};
+    SCOPED(buf) url = {};
     accounts_append_web_url(work->dispatch, &url);
     response.web_url = unconst(buf_text(&url));
     if (buf_failed(&url)) {
@@ -187,7 +183,6 @@ static void respond(struct work *work, const struct import_channel_preview *chan
     } else {
         dispatch_finish_work(work, &response.base);
     }
-    buf_finish(&url);
 }
 
 static void run_dry(struct reader_job *job, struct reader *reader)

@@ -270,8 +270,8 @@ static void respond_with_members(struct work *work, Raftogram__V1__FindImportedR
 {
     const Raftogram__V1__FindImportedRequest *request = (const void *)work->call->request;
     struct chat *chat = work->dispatch->chat;
-    struct buf admin_roles = {0};
-    struct buf ids = {0};
+    SCOPED(buf) admin_roles = {};
+    SCOPED(buf) ids = {};
     bool has_others = false;
     struct auth_rules *rules = auth_acquire(work->dispatch->options.auth);
     accounts_list_roles(rules, auth_roles_with(rules, AUTH_USERS), &admin_roles);
@@ -296,8 +296,6 @@ static void respond_with_members(struct work *work, Raftogram__V1__FindImportedR
         work_finish_with_error(work, rc);
     }
     free((void *)pointers);
-    buf_finish(&ids);
-    buf_finish(&admin_roles);
 }
 
 static void find_read(struct work *work)

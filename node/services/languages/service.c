@@ -19,14 +19,13 @@ int languages_read_tag(struct dispatch *dispatch, struct bytes user_id,
                        char out[LANGUAGE_TAG_BYTES_MAX + 1])
 {
     const struct reader_key reader = reader_key_of(user_id);
-    struct buf memory = {0};
+    SCOPED(buf) memory = {};
     struct notification_language stored;
     const int rc = CHAT_READ(dispatch->chat, &memory, &stored, language_record, &reader);
     if (rc == 0) {
         (void)snprintf(out, LANGUAGE_TAG_BYTES_MAX + 1, "%.*s", (int)stored.tag.size,
                        stored.tag.size > 0 ? (const char *)stored.tag.data : "");
     }
-    buf_finish(&memory);
     return rc;
 }
 

@@ -5,6 +5,7 @@
 #include "base/errors.h"
 #include "base/hex.h"
 #include "base/log.h"
+#include "base/memory.h"
 #include "base/thread.h"
 #include "chat/mail/mail.h"
 #include "services/mail/letters.h"
@@ -183,12 +184,7 @@ static uint64_t deadline_of(const struct dispatch_call *call)
 static void start(struct work *work, struct mail *mail, enum link_kind kind, const uint8_t *hash,
                   void (*respond)(struct work *work))
 {
-    struct awaited_mail *awaited = calloc(1, sizeof(*awaited));
-    if (awaited == NULL) {
-        mail_destroy(mail);
-        work_finish_with_error(work, ERR_NOMEM);
-        return;
-    }
+    struct awaited_mail *awaited = NEW(struct awaited_mail);
     *awaited = (struct awaited_mail){.state = mail_state_of(work->dispatch),
                                      .work = work,
                                      .respond_ns = deadline_of(work->call),

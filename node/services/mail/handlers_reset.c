@@ -6,6 +6,7 @@
  * or if the leader is lost or the node shuts down during it. */
 #include "base/cluster_time.h"
 #include "base/errors.h"
+#include "base/memory.h"
 #include "base/text_file.h"
 #include "chat/accounts/account_queries.h"
 #include "chat/mail/mail.h"
@@ -180,8 +181,8 @@ static bool check_invites(struct mail_state *state, struct bytes user_id, uint64
 static void consider(struct mail_state *state, struct bytes login, struct pending_call *call)
 {
     struct chat *chat = state->dispatch->chat;
-    struct buf account_memory = {0};
-    struct buf times_memory = {0};
+    SCOPED(buf) account_memory = {};
+    SCOPED(buf) times_memory = {};
     struct account account;
     struct mail_times times;
     if (chat_find_login(chat, login, &account_memory, &account) == 0 && mail_may_reset(&account) &&
@@ -192,8 +193,6 @@ static void consider(struct mail_state *state, struct bytes login, struct pendin
             grant(state, &account, call);
         }
     }
-    buf_finish(&times_memory);
-    buf_finish(&account_memory);
 }
 
 static struct bytes login_of(const struct work *work)
@@ -207,11 +206,7 @@ static bool request_prepare(struct work *work)
     if (!accounts_check_enabled(work) || !mail_check_enabled(work)) {
         return false;
     }
-    struct pending_call *call = calloc(1, sizeof(*call));
-    if (call == NULL) {
-        work_finish_with_error(work, ERR_NOMEM);
-        return false;
-    }
+    struct pending_call *call = NEW(struct pending_call);
     call->work = work;
     call->begin_ns = clock_monotonic_ns(clock_system());
     work_keep(work, call, free);

@@ -48,7 +48,7 @@ static struct mail *end(struct letter *letter)
 
 static void append_name(struct dispatch *dispatch, const char *subject, struct buf *out)
 {
-    struct buf memory = {0};
+    SCOPED(buf) memory = {};
     struct account account;
     if (chat_find_account(dispatch->chat, bytes_of_text(subject), &memory, &account) == 0 &&
         account.name.size > 0) {
@@ -56,13 +56,12 @@ static void append_name(struct dispatch *dispatch, const char *subject, struct b
     } else {
         buf_append_text(out, subject);
     }
-    buf_finish(&memory);
 }
 
 static void add_expiry(struct mail *mail, int64_t expires_ms)
 {
     const struct utc_text until = utc_format(expires_ms, UTC_MINUTES);
-    struct buf text = {0};
+    SCOPED(buf) text = {};
     TRANSLATE(
         &text, mail->language,
         N_("The link works once, until {time}. It is only for you, so do not forward this mail."),
@@ -70,7 +69,6 @@ static void add_expiry(struct mail *mail, int64_t expires_ms)
     mail_add_note(mail, buf_text(&text), NULL, NULL);
     mail_add_note(mail, N_("Replies to this mail are not read."), NULL, NULL);
     mail->subject.failed |= buf_failed(&text);
-    buf_finish(&text);
 }
 
 struct mail *letter_invite(struct dispatch *dispatch, const char *inviter,
@@ -86,7 +84,7 @@ struct mail *letter_invite(struct dispatch *dispatch, const char *inviter,
     struct mail *mail = letter.mail;
     const struct language *chosen = language_find(bytes_of_text(invite->language));
     mail->language = chosen != NULL ? chosen : mail->language;
-    struct buf name = {0};
+    SCOPED(buf) name = {};
     append_name(dispatch, inviter, &name);
     if (is_reset) {
         add_heading(&letter, N_("Set a new password for {site}"), "");
@@ -106,7 +104,6 @@ struct mail *letter_invite(struct dispatch *dispatch, const char *inviter,
     mail_add_button(mail, is_reset ? N_("Set a new password") : N_("Accept the invite"),
                     invite->url);
     add_expiry(mail, invite->expires_ms);
-    buf_finish(&name);
     return end(&letter);
 }
 

@@ -3,6 +3,7 @@
 
 #include "base/errors.h"
 #include "base/log.h"
+#include "base/memory.h"
 #include "base/random.h"
 #include "base/table_hash.h"
 #include "base/thread.h"
@@ -84,7 +85,7 @@ static bool is_current(const struct mail *mail)
     if (!is_owed || !held->is_reset) {
         return is_owed;
     }
-    struct buf memory = {0};
+    SCOPED(buf) memory = {};
     struct account account;
     const int rc = chat_find_account(held->state->dispatch->chat, bytes_of_text(mail->user_id),
                                      &memory, &account);
@@ -92,7 +93,6 @@ static bool is_current(const struct mail *mail)
     if (rc == 0) {
         is_open = mail_may_reset(&account) && account.password_index == mail->version;
     }
-    buf_finish(&memory);
     return is_open;
 }
 
@@ -139,12 +139,7 @@ static void on_done(const struct mail *mail)
 static struct held *hold(struct mail_state *state, struct mail *mail, const uint8_t *hash,
                          const uint8_t *former_hash)
 {
-    struct held *held = calloc(1, sizeof(*held));
-    if (held == NULL) {
-        mail_report_drop(state, mail->purpose, mail->user_id, "out of memory");
-        mail_destroy(mail);
-        return NULL;
-    }
+    struct held *held = NEW(struct held);
     held->state = state;
     held->mail = mail;
     held->is_reset = strcmp(mail->purpose, "reset") == 0;
@@ -351,7 +346,7 @@ static void take_over(struct mail_state *state, const struct mail_owed *owed, ui
 static void scan(struct mail_state *state, struct record_key *cursor, uint64_t now_ms)
 {
     const struct record_key prefix = RECORD_PREFIX(mail_owed_record);
-    struct buf value = {0};
+    SCOPED(buf) value = {};
     for (size_t i = 0; i < SCAN_MAX; i++) {
         struct mail_owed owed;
         if (chat_next_record(state->dispatch->chat, &prefix, cursor, &value) != 0) {
@@ -363,7 +358,6 @@ static void scan(struct mail_state *state, struct record_key *cursor, uint64_t n
             take_over(state, &owed, now_ms);
         }
     }
-    buf_finish(&value);
 }
 
 /* ---- the thread ---- */

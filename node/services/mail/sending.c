@@ -52,7 +52,7 @@ bool mail_check_address(struct work *work, struct bytes email)
 
 void mail_append_site_name(struct dispatch *dispatch, struct buf *out)
 {
-    struct buf memory = {0};
+    SCOPED(buf) memory = {};
     struct organization organization;
     if (CHAT_FIND(dispatch->chat, &memory, &organization, organization_record) == 0 &&
         organization.name.size > 0) {
@@ -61,5 +61,4 @@ void mail_append_site_name(struct dispatch *dispatch, struct buf *out)
         const char *host = strstr(dispatch->options.public_url, "://") + 3;
         buf_append(out, host, strcspn(host, "/"));
     }
-    buf_finish(&memory);
 }

@@ -56,7 +56,7 @@ static int find_here(struct chat *chat, const struct inbox_item *item, bool *out
 static int check_reply(const struct notice_reader *person, const struct inbox_position *at)
 {
     const struct reader_key *reader = &person->reader.key;
-    struct buf memory = {0};
+    SCOPED(buf) memory = {};
     struct recipients recipients = {0};
     struct follower follower = {0};
     int rc =
@@ -67,7 +67,6 @@ static int check_reply(const struct notice_reader *person, const struct inbox_po
     const bool is_reply =
         rc == 0 && ((recipient_causes(&recipients, reader) & RECIPIENT_REPLIED_TO) != 0 ||
                     (follower.state == FOLLOWER_FOLLOWING && at->sequence > follower.floor));
-    buf_finish(&memory);
     return rc == 0 && !is_reply ? ERR_NOT_FOUND : rc;
 }
 

@@ -28,7 +28,7 @@ static void index_row(json_t *index, json_t *row)
 static json_t *load_index(const struct notice_reader *reader)
 {
     json_t *index = json_object();
-    struct buf memory = {0};
+    SCOPED(buf) memory = {};
     uint8_t owner[ACCOUNT_KEY_BYTES];
     account_subject_key(reader->reader.id, owner);
     for (int i = 0; i < KEY_COUNT; i++) {
@@ -48,7 +48,6 @@ static json_t *load_index(const struct notice_reader *reader)
         }
         json_decref(rows);
     }
-    buf_finish(&memory);
     return index;
 }
 

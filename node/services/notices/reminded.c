@@ -73,7 +73,7 @@ static int read_as(struct dispatch *dispatch, const char *user_id, struct bytes 
 int notice_read_reminded(struct dispatch *dispatch, const struct content *reminder,
                          struct content *out)
 {
-    struct buf channel_id = {0};
+    SCOPED(buf) channel_id = {};
     uint64_t sequence;
     int rc = ERR_NOT_FOUND;
     char cluster_id[CLUSTER_ID_HEX_BYTES + 1];
@@ -86,6 +86,5 @@ int notice_read_reminded(struct dispatch *dispatch, const struct content *remind
                        (const char *)author.data);
         rc = read_as(dispatch, user_id, buf_bytes(&channel_id), sequence, out);
     }
-    buf_finish(&channel_id);
     return rc;
 }

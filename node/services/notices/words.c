@@ -77,7 +77,7 @@ static void append_id(struct buf *out, struct bytes id)
  * the name could imitate one or push it out of sight. */
 static void append_person(const struct notice_writer *writer, struct buf *out, struct bytes id)
 {
-    struct buf memory = {0};
+    SCOPED(buf) memory = {};
     struct account account;
     const bool has_account = chat_find_account(writer->dispatch->chat, id, &memory, &account) == 0;
     const struct bytes name = has_account && account.name.size > 0 ? account.name : id;
@@ -99,7 +99,6 @@ static void append_person(const struct notice_writer *writer, struct buf *out, s
         append_id(out, id);
         append_quoted(out, "", name);
     }
-    buf_finish(&memory);
 }
 
 static void append_author(const struct notice_writer *writer, struct buf *out,
@@ -135,7 +134,7 @@ static void append_labels(const struct notice_writer *writer, struct buf *out,
 void notice_append_marked_author(const struct notice_writer *writer, const struct message *message,
                                  struct buf *out)
 {
-    struct buf memory = {0};
+    SCOPED(buf) memory = {};
     struct account account;
     const bool has_account = !message->is_from_hook &&
                              chat_find_account(writer->dispatch->chat, message_author_id(message),
@@ -150,7 +149,6 @@ void notice_append_marked_author(const struct notice_writer *writer, const struc
             append_labels(writer, out, &account);
         }
     }
-    buf_finish(&memory);
 }
 
 static int count_member(void *context, const uint8_t key[ACCOUNT_KEY_BYTES],
@@ -177,8 +175,8 @@ void notice_append_title(const struct notice_writer *writer, const struct channe
         notice_append_channel(writer, channel, out);
         return;
     }
-    struct buf name = {0};
-    struct buf place = {0};
+    SCOPED(buf) name = {};
+    SCOPED(buf) place = {};
     const char *text;
     append_author(writer, &name, message);
     if (channel->is_direct) {
@@ -191,8 +189,6 @@ void notice_append_title(const struct notice_writer *writer, const struct channe
     }
     TRANSLATE(out, writer->language, text, "name", buf_text(&name), "channel", buf_text(&place));
     out->failed |= buf_failed(&name) || buf_failed(&place);
-    buf_finish(&name);
-    buf_finish(&place);
 }
 
 void notice_append_channel(const struct notice_writer *writer, const struct channel_info *channel,
@@ -230,12 +226,11 @@ static bool append_mention(void *context, struct bytes written, struct buf *out)
                     0) {
                 return false;
             }
-            struct buf name = {0};
+            SCOPED(buf) name = {};
             append_person(mentions->writer, &name, id);
             const char *text = buf_text(&name);
             buf_printf(out, "@%s", text + (text[0] == '@'));
             out->failed |= buf_failed(&name);
-            buf_finish(&name);
             return true;
         }
     }
@@ -258,14 +253,13 @@ void notice_append_coauthors(const struct notice_writer *writer, const struct co
         if (i == 0 && message_is_reminder(content->original)) {
             buf_printf(out, " (%s)", language_text(writer->language, N_("reminder")));
         } else if (others[i].size > 0) {
-            struct buf name = {0};
+            SCOPED(buf) name = {};
             append_person(writer, &name, others[i]);
             buf_append_text(out, " (");
             TRANSLATE(out, writer->language, i == 0 ? N_("sent by {name}") : N_("edited by {name}"),
                       "name", buf_text(&name));
             buf_append_byte(out, ')');
             out->failed |= buf_failed(&name);
-            buf_finish(&name);
         }
     }
 }
@@ -277,7 +271,7 @@ static bool translate_failure(const struct language *language, struct bytes text
     if (!scheduled_parse_notice(text, &notice)) {
         return false;
     }
-    struct buf channel = {0};
+    SCOPED(buf) channel = {};
     append_name(&channel, notice.channel);
     TRANSLATE(
         out, language,
@@ -289,7 +283,6 @@ static bool translate_failure(const struct language *language, struct bytes text
                                 "your scheduled messages."),
         "channel", buf_text(&channel), "reason", language_text(language, notice.words));
     out->failed |= buf_failed(&channel);
-    buf_finish(&channel);
     return true;
 }
 
@@ -317,7 +310,7 @@ static void append_content(const struct notice_writer *writer, const struct cont
         writer, message_mentions(content->edit != NULL ? content->edit : message).user_ids,
         size_max, guest_channel};
     const struct plain_options options = {size_max, append_mention, &mentions, NULL};
-    struct buf plain = {0};
+    SCOPED(buf) plain = {};
     const bool is_cut = source.size > source_bytes_max;
     plain_append((struct bytes){source.data, utf8_fit(source, source_bytes_max)}, &options, &plain);
     const struct bytes text = text_trim(buf_bytes(&plain));
@@ -332,7 +325,6 @@ static void append_content(const struct notice_writer *writer, const struct cont
         TRANSLATE(out, writer->language, N_("a new message"));
     }
     out->failed |= buf_failed(&plain);
-    buf_finish(&plain);
 }
 
 void notice_append_text(const struct notice_writer *writer, const struct content *content,

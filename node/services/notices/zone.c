@@ -233,7 +233,7 @@ static int read_file(struct bytes name, struct buf *out)
  * tzdata-legacy. The source that tzdata ships has each as a line "L TARGET NAME". */
 static int read_link(struct bytes name, struct buf *out)
 {
-    struct buf source = {0};
+    SCOPED(buf) source = {};
     char ending[NOTIFICATIONS_ZONE_BYTES_MAX + 3];
     (void)snprintf(ending, sizeof(ending), " %.*s\n", (int)name.size, (const char *)name.data);
     int rc = read_file(bytes_of_text("tzdata.zi"), &source);
@@ -247,7 +247,6 @@ static int read_link(struct bytes name, struct buf *out)
     if (rc == 0) {
         rc = is_name(target) ? read_file(target, out) : ERR_NOT_FOUND;
     }
-    buf_finish(&source);
     return rc;
 }
 

@@ -188,7 +188,7 @@ static bool set_prepare(struct work *work)
         !languages_check_tag(work, settings.language)) {
         return false;
     }
-    struct buf list = {0};
+    SCOPED(buf) list = {};
     for (size_t i = 0; i < settings.n_hours; i++) {
         const struct notification_hours hours = hours_of(settings.hours[i]);
         notification_hours_add(&list, &hours);
@@ -201,9 +201,7 @@ static bool set_prepare(struct work *work)
                 .hours = buf_bytes(&list)},
         .tag = bytes_of_text(strcasecmp(settings.language, "und") == 0 ? "" : settings.language),
         .is_suggestion = request->is_language_suggestion != 0};
-    const bool is_prepared = buf_failed(&list) ? fail(work, ERR_NOMEM) : encode_set(work, &change);
-    buf_finish(&list);
-    return is_prepared;
+    return buf_failed(&list) ? fail(work, ERR_NOMEM) : encode_set(work, &change);
 }
 
 static void set_applied(struct work *work)
@@ -222,8 +220,8 @@ static int check_stop(struct dispatch *dispatch, const struct stop_code *code,
 {
     struct chat *chat = dispatch->chat;
     const struct reader_key reader = reader_key_of(code->user_id);
-    struct buf key = {0};
-    struct buf memory = {0};
+    SCOPED(buf) key = {};
+    SCOPED(buf) memory = {};
     struct account account;
     struct notification_settings settings;
     int rc = chat_get_record(chat, RECORD_KEY(missed_key_record), &key);
@@ -234,8 +232,6 @@ static int check_stop(struct dispatch *dispatch, const struct stop_code *code,
     buf_reset(&memory);
     rc = rc == 0 ? CHAT_READ(chat, &memory, &settings, notification_settings_record, &reader) : rc;
     *is_done = rc == 0 && settings.is_mail_off != 0;
-    buf_finish(&memory);
-    buf_finish(&key);
     return rc;
 }
 

@@ -26,7 +26,7 @@ static void add_creator(struct missed_cause *cause, struct chat *chat, uint64_t 
                         struct bytes name)
 {
     struct buf ids = {0};
-    struct buf memory = {0};
+    SCOPED(buf) memory = {};
     int rc = chat_read_record(chat, RECORD_KEY(hook_list_record, life), &ids);
     for (size_t i = 0;
          rc == 0 && i < ids.size / HOOK_ID_BYTES && cause->hooks_read < HOOKS_READ_MAX; i++) {
@@ -39,7 +39,6 @@ static void add_creator(struct missed_cause *cause, struct chat *chat, uint64_t 
             break;
         }
     }
-    buf_finish(&memory);
     buf_finish(&ids);
 }
 

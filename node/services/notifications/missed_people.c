@@ -363,7 +363,7 @@ static bool may_quote(struct missed_people *people, const struct account *accoun
     if (!term->options.includes_text || (account->flags & ACCOUNT_IS_EXTERNAL) == 0) {
         return term->options.includes_text;
     }
-    struct buf list = {0};
+    SCOPED(buf) list = {};
     const int rc = chat_list_tokens(term->dispatch->chat, account->id, &list);
     const struct account_owned *tokens = (const void *)list.data;
     bool has_access = false;
@@ -373,7 +373,6 @@ static bool may_quote(struct missed_people *people, const struct account *accoun
             tokens[i].kind != ACCOUNT_INVITE && (expires_ms == 0 || expires_ms > term->now_ms);
     }
     missed_people_note_error(people, rc == ERR_NOT_FOUND ? 0 : rc);
-    buf_finish(&list);
     return has_access;
 }
 

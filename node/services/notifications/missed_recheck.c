@@ -38,7 +38,7 @@ bool missed_recheck(const struct mail *mail)
     if (clock_monotonic_ns(clock_system()) < flight->written_ns + FRESH_NS) {
         return true;
     }
-    struct buf memory = {0};
+    SCOPED(buf) memory = {};
     struct account account;
     struct mail *again = NULL;
     const bool is_current =
@@ -46,6 +46,5 @@ bool missed_recheck(const struct mail *mail)
                           &account) == 0 &&
         write_again(flight, &account, mail->user_id, &again) == 0 && mail_equals(mail, again);
     mail_destroy(again);
-    buf_finish(&memory);
     return is_current;
 }

@@ -3,6 +3,7 @@
 #include "services/notifications/missed_shares.h"
 
 #include "base/clock.h"
+#include "base/memory.h"
 #include "services/notifications/missed_budget.h"
 
 #include <stdlib.h>
@@ -46,10 +47,7 @@ static struct share_entry *keep(struct missed_shares *shares, struct bytes key, 
         entry = CONTAINER_OF(node, struct share_entry, by_key);
         list_remove(&entry->by_age);
     } else {
-        entry = calloc(1, sizeof(*entry));
-        if (entry == NULL) {
-            return NULL;
-        }
+        entry = NEW(*entry);
         memcpy(entry->key, key.data, key.size);
         entry->by_key.key = (struct bytes){entry->key, key.size};
         ordered_insert(&shares->by_key, &entry->by_key);

@@ -80,8 +80,8 @@ static void append_summary(const struct notice_writer *writer, const struct miss
     while (top->rank != top->section.rank) {
         top++;
     }
-    struct buf author = {0};
-    struct buf channel = {0};
+    SCOPED(buf) author = {};
+    SCOPED(buf) channel = {};
     notice_append_marked_author(writer, top->content.original, &author);
     if (top->rank != MISSED_DIRECT) {
         notice_append_channel(writer, &digest->channels[top->channel].info, &channel);
@@ -98,14 +98,12 @@ static void append_summary(const struct notice_writer *writer, const struct miss
     }
     buf_printf(out, " [%s]", site);
     out->failed |= buf_failed(&author) || buf_failed(&channel);
-    buf_finish(&author);
-    buf_finish(&channel);
 }
 
 void missed_subject_append(const struct notice_writer *writer, const struct missed_digest *digest,
                            bool includes_text, struct buf *out)
 {
-    struct buf site = {0};
+    SCOPED(buf) site = {};
     mail_append_site_name(writer->dispatch, &site);
     (void)plain_shorten(&site, SITE_BYTES_MAX, PLAIN_STRUCK_MARK);
     if (includes_text) {
@@ -121,5 +119,4 @@ void missed_subject_append(const struct notice_writer *writer, const struct miss
                          "site", buf_text(&site));
     }
     out->failed |= buf_failed(&site);
-    buf_finish(&site);
 }

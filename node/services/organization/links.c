@@ -134,7 +134,7 @@ static bool set_prepare(struct work *work)
     if (!accounts_check_enabled(work) || !check_request(work, request)) {
         return false;
     }
-    struct buf patterns = {0};
+    SCOPED(buf) patterns = {};
     for (size_t i = 0; i < request->n_patterns; i++) {
         const Raftogram__V1__LinkPattern *pattern = request->patterns[i];
         buf_append(&patterns, pattern->prefix, strlen(pattern->prefix) + 1);
@@ -143,7 +143,6 @@ static bool set_prepare(struct work *work)
     links_encode_command(&(struct links){bytes_of_text(request->call_url), buf_bytes(&patterns)},
                          &work->command);
     work->command.failed |= buf_failed(&patterns);
-    buf_finish(&patterns);
     return work_prepare_encoded(work);
 }
 

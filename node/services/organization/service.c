@@ -136,7 +136,7 @@ static void get_organization_read(struct work *work)
     struct organization organization;
     int rc = CHAT_READ(work->dispatch->chat, &work->command, &organization, organization_record);
     struct links links = {0};
-    struct buf memory = {0};
+    SCOPED(buf) memory = {};
     if (rc == 0 && work->has_login) {
         rc = CHAT_READ(work->dispatch->chat, &memory, &links, links_record);
     }
@@ -145,7 +145,6 @@ static void get_organization_read(struct work *work)
     } else {
         respond(work, &organization, &links);
     }
-    buf_finish(&memory);
 }
 
 static void get_logo_read(struct work *work)

@@ -2,6 +2,7 @@
 #include "base/accept.h"
 #include "base/errors.h"
 #include "base/isolation.h"
+#include "base/memory.h"
 #include "base/thread.h"
 #include "dispatch/handler.h"
 #include "driver/jobs/job_runner.h"
@@ -246,10 +247,7 @@ static void note_change(struct dispatch_watcher *watcher)
 int outbound_sender_create(struct dispatch *dispatch, const struct outbound_ops *ops, void *context,
                            struct outbound_sender **out)
 {
-    struct outbound_sender *sender = calloc(1, sizeof(*sender));
-    if (sender == NULL) {
-        return ERR_NOMEM;
-    }
+    struct outbound_sender *sender = NEW(struct outbound_sender);
     sender->dispatch = dispatch;
     sender->watcher.changed = note_change;
     sender->ops = ops;

@@ -2,6 +2,7 @@
 #include "base/cluster_time.h"
 #include "base/errors.h"
 #include "base/hex.h"
+#include "base/memory.h"
 #include "chat/accounts/account_queries.h"
 #include "chat/accounts/origins.h"
 #include "chat/channels/conversation_queries.h"
@@ -118,10 +119,7 @@ static int add_channel(struct handovers *list, struct bytes id)
         response->has_more |= rc == 0;
         return rc;
     }
-    struct channel_item *item = malloc(sizeof(*item));
-    if (item == NULL) {
-        return ERR_NOMEM;
-    }
+    struct channel_item *item = NEW(struct channel_item);
     raftogram__v1__owned_channel__init(&item->message);
     list->channels[response->n_channels++] = &item->message;
     item->message.channel_id = COPY_TEXT(item->id, id);
@@ -146,10 +144,7 @@ static int add_token(struct handovers *list, struct bytes bot_id, const uint8_t 
         list->response.has_more = true;
         return 0;
     }
-    struct token_item *item = malloc(sizeof(*item));
-    if (item == NULL) {
-        return ERR_NOMEM;
-    }
+    struct token_item *item = NEW(struct token_item);
     raftogram__v1__bot_token__init(&item->message);
     raftogram__v1__token__init(&item->token);
     list->tokens[list->response.n_bot_tokens++] = &item->message;
@@ -222,11 +217,7 @@ static void run_slice(struct reader_job *job, struct reader *reader)
 static void list_read(struct work *work)
 {
     const Raftogram__V1__ListHandoversRequest *request = (const void *)work->call->request;
-    struct handovers *list = calloc(1, sizeof(*list));
-    if (list == NULL) {
-        work_finish_with_error(work, ERR_NOMEM);
-        return;
-    }
+    struct handovers *list = NEW(struct handovers);
     work_keep(work, list, destroy);
     list->chat = work->dispatch->chat;
     list->user_id = bytes_of_text(request->user_id);

@@ -41,27 +41,23 @@ static bool set_prepare(struct work *work)
 {
     const Raftogram__V1__SetChannelPolicyRequest *request = (const void *)work->call->request;
     struct policy_change change = {.channel_id = bytes_of_text(request->channel_id)};
-    struct buf posters = {0};
+    SCOPED(buf) posters = {};
     const char *fault = dispatch_channel_id_fault(request->channel_id);
     if (fault == NULL && request->policy != NULL) {
         fault = read_policy(request->policy, &change.rules, &posters);
     }
     if (fault != NULL) {
-        buf_finish(&posters);
         return work_refuse_field(work, "INVALID_FIELD", fault);
     }
     struct command command = {.kind = COMMAND_SET_POLICY};
-    struct buf value = {0};
+    SCOPED(buf) value = {};
     change.claims = claims_pack(sender_claims_on(work, change.channel_id));
     work_name_sender(work, &command);
     change.posters = buf_bytes(&posters);
     policy_change_encode(&change, &value);
     command.value = buf_bytes(&value);
     work->command.failed |= buf_failed(&posters) || buf_failed(&value);
-    const bool is_prepared = work_prepare_command(work, &command);
-    buf_finish(&value);
-    buf_finish(&posters);
-    return is_prepared;
+    return work_prepare_command(work, &command);
 }
 
 static bool set_event(const struct command *command, struct admin_event *out)

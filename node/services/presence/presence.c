@@ -2,6 +2,7 @@
 #include "services/presence/presence.h"
 #include "base/check.h"
 #include "base/errors.h"
+#include "base/memory.h"
 #include "base/random.h"
 #include "base/thread.h"
 #include "dispatch/access/access.h"
@@ -232,10 +233,7 @@ int dispatch_presence_open(struct dispatch *dispatch, const struct dispatch_call
                            struct dispatch_presence **out)
 {
     struct dispatch_presences *presences = dispatch_state_of(dispatch, &presence_service);
-    struct dispatch_presence *presence = calloc(1, sizeof(*presence));
-    if (presence == NULL) {
-        return ERR_NOMEM;
-    }
+    struct dispatch_presence *presence = NEW(struct dispatch_presence);
     presence->dispatch = dispatch;
     presence->events = *events;
     struct channel_info channel;

@@ -365,10 +365,9 @@ static void decode(struct previews *self, const struct preview_ticket *ticket)
 
 static bool is_deleted(struct chat *chat, const struct preview_key *key)
 {
-    struct buf memory = {0};
+    SCOPED(buf) memory = {};
     struct file file;
     int rc = chat_find_file(chat, key->file_id, &memory, &file);
-    buf_finish(&memory);
     return rc == ERR_NOT_FOUND || (rc == 0 && !file_is_in_share(&file));
 }
 

@@ -139,17 +139,14 @@ static bool provision_prepare(struct work *work)
     if (change.is_new != 0) {
         change.id = bytes_of_text(readable_id_make(change.name, id) ? id : "group");
     }
-    struct buf added = {0}, removed = {0};
+    SCOPED(buf) added = {}, removed = {};
     const char *fault = list_members(request, sent, (change.fields & PROVISION_GROUP_MEMBERS) != 0,
                                      &added, &removed);
     change.added = buf_bytes(&added);
     change.removed = buf_bytes(&removed);
     work->command.failed |= buf_failed(&added) || buf_failed(&removed);
-    const bool is_prepared = fault == NULL ? provisioning_encode(work, change)
-                                           : work_refuse_field(work, "INVALID_FIELD", fault);
-    buf_finish(&added);
-    buf_finish(&removed);
-    return is_prepared;
+    return fault == NULL ? provisioning_encode(work, change)
+                         : work_refuse_field(work, "INVALID_FIELD", fault);
 }
 
 static void provision_applied(struct work *work)

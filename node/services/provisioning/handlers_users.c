@@ -36,11 +36,10 @@ static char **text_in(const Raftogram__V1__ProvisionedUser *user, size_t text)
 
 static void hash_user_name(struct bytes name, struct buf *memory, uint8_t out[ACCOUNT_HASH_BYTES])
 {
-    struct buf folded = {0};
+    SCOPED(buf) folded = {};
     accounts_fold(name, SIZE_MAX, &folded);
     (void)address_hash(buf_bytes(&folded), out);
     memory->failed |= buf_failed(&folded);
-    buf_finish(&folded);
 }
 
 static bool check_texts(struct work *work, const Raftogram__V1__ProvisionedUser *user,
@@ -187,7 +186,7 @@ static bool provision_prepare(struct work *work)
     }
     char id[ACCOUNT_ID_BYTES_MAX + 1];
     uint8_t identity[ACCOUNT_HASH_BYTES];
-    struct buf user = {0};
+    SCOPED(buf) user = {};
     if (change.is_new != 0) {
         change.id = choose_id(sent, id);
         change.identity = hash_identity(
@@ -197,9 +196,7 @@ static bool provision_prepare(struct work *work)
     encode_user(sent, change.fields, &user);
     change.user = buf_bytes(&user);
     work->command.failed |= buf_failed(&user);
-    const bool is_prepared = provisioning_encode(work, change);
-    buf_finish(&user);
-    return is_prepared;
+    return provisioning_encode(work, change);
 }
 
 static void provision_applied(struct work *work)

@@ -126,7 +126,7 @@ static void send_if_due(struct provisioning_status *status, int to, bool is_conn
                         uint64_t now_ns)
 {
     struct provisioning_peer *peer = &status->peers[to];
-    struct buf note = {0};
+    SCOPED(buf) note = {};
     pthread_mutex_lock(&status->lock);
     const bool has_changed = peer->sent_requests_total != status->counts.requests_total;
     if (!is_connected) {
@@ -144,7 +144,6 @@ static void send_if_due(struct provisioning_status *status, int to, bool is_conn
     if (note.size > 0 && !buf_failed(&note)) {
         (void)dispatch_send_note(status->dispatch, to, buf_bytes(&note));
     }
-    buf_finish(&note);
 }
 
 void provisioning_exchange(struct dispatch *dispatch, uint64_t now_ns)

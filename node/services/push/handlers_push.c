@@ -49,17 +49,14 @@ static bool check_caller(struct work *work)
 
 static bool prepare_change(struct work *work, struct push_change change)
 {
-    struct buf value = {0};
+    SCOPED(buf) value = {};
     change.user_id = bytes_of_text(work->call->caller.principal->subject);
     push_change_encode(&change, &value);
     work->request.may_repeat = change.operation != PUSH_TEST;
-    bool is_prepared =
-        buf_failed(&value)
-            ? fail(work, ERR_NOMEM)
-            : work_prepare_command(
-                  work, &(struct command){.kind = COMMAND_PUSH, .value = buf_bytes(&value)});
-    buf_finish(&value);
-    return is_prepared;
+    return buf_failed(&value)
+               ? fail(work, ERR_NOMEM)
+               : work_prepare_command(
+                     work, &(struct command){.kind = COMMAND_PUSH, .value = buf_bytes(&value)});
 }
 
 static void respond_empty(struct work *work)
@@ -110,7 +107,7 @@ static void key_applied(struct work *work)
     const struct bytes point =
         work->is_local ? buf_bytes(&work->command) : work->request.result.items;
     Raftogram__V1__GetPushKeyResponse response = RAFTOGRAM__V1__GET_PUSH_KEY_RESPONSE__INIT;
-    struct buf text = {0};
+    SCOPED(buf) text = {};
     base64_append(&text, point, BASE64_URL);
     response.public_key = unconst(buf_text(&text));
     if (point.size != PUSH_POINT_BYTES || buf_failed(&text)) {
@@ -118,7 +115,6 @@ static void key_applied(struct work *work)
     } else {
         dispatch_finish_work(work, &response.base);
     }
-    buf_finish(&text);
 }
 
 /* ---- RegisterPush ---- */

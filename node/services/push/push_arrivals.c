@@ -149,7 +149,7 @@ static void survey(struct push_arrivals *arrivals)
 static void take(struct push_arrivals *arrivals)
 {
     struct chat *chat = chat_of(arrivals);
-    struct buf list = {0};
+    SCOPED(buf) list = {};
     const uint64_t seen_ms = arrivals->seen_ms;
     arrivals->has_taken = true;
     if (!chat_take_arrivals(chat, &list)) {
@@ -171,7 +171,6 @@ static void take(struct push_arrivals *arrivals)
         }
         push_deliveries_note_error(arrivals->deliveries, rc);
     }
-    buf_finish(&list);
 }
 
 /* Spreads PUSH_WINDOWS_MAX over the delay. If one sender's channels could use them up early, all
@@ -259,9 +258,8 @@ uint64_t push_arrivals_position(const struct push_arrivals *arrivals, struct buf
 
 static void forget_arrivals(struct chat *chat)
 {
-    struct buf list = {0};
+    SCOPED(buf) list = {};
     (void)chat_take_arrivals(chat, &list);
-    buf_finish(&list);
 }
 
 int push_arrivals_init(struct push_arrivals *arrivals, struct push_term *term,

@@ -10,7 +10,7 @@
 
 static uint32_t owner_of_channel(struct chat *chat, const struct channel_info *channel)
 {
-    struct buf value = {0};
+    SCOPED(buf) value = {};
     struct conversation conversation = {0};
     const bool has_owner =
         chat_find_conversation(chat, channel, &value) == 0 &&
@@ -18,7 +18,6 @@ static uint32_t owner_of_channel(struct chat *chat, const struct channel_info *c
         conversation.owner.size > 0;
     const uint32_t owner =
         has_owner ? table_hash(conversation.owner.data, conversation.owner.size) : 0;
-    buf_finish(&value);
     return owner;
 }
 

@@ -142,14 +142,13 @@ static int check_time(const struct push_term *term, const struct account *accoun
         return ERR_NOT_FOUND;
     }
     const struct reader_key reader = reader_key_of(account->id);
-    struct buf memory = {0};
+    SCOPED(buf) memory = {};
     struct notification_settings settings;
     int rc =
         CHAT_READ(term->dispatch->chat, &memory, &settings, notification_settings_record, &reader);
     if (rc == 0) {
         *is_off_hours = !notice_is_in_hours(&settings, term->now_ms);
     }
-    buf_finish(&memory);
     return rc;
 }
 
@@ -172,7 +171,7 @@ static int check_account(const struct push_term *term, const char *user_id,
                          bool *is_off_hours)
 {
     struct chat *chat = term->dispatch->chat;
-    struct buf memory = {0};
+    SCOPED(buf) memory = {};
     struct account_token session;
     struct account account;
     int rc = push_is_expired(subscription, term->now_ms)
@@ -181,7 +180,6 @@ static int check_account(const struct push_term *term, const char *user_id,
     rc = rc == 0 ? chat_find_account(chat, bytes_of_text(user_id), &memory, &account) : rc;
     rc = rc == 0 && is_restricted(term->dispatch, &account) ? ERR_NOT_FOUND : rc;
     rc = rc == 0 && !is_test ? check_time(term, &account, is_off_hours) : rc;
-    buf_finish(&memory);
     return rc;
 }
 

@@ -41,7 +41,7 @@ void push_content_make(struct dispatch *dispatch, const struct push_choice *choi
 {
     const bool is_test = choice->content.original == NULL;
     const struct notice_writer writer = {dispatch, choice->language};
-    struct buf text = {0};
+    SCOPED(buf) text = {};
     append_place(choice, out);
     buf_printf(out, ",\"inboxUnread\":%zu,\"title\":", choice->inbox_unread);
     if (includes_text && !is_test) {
@@ -64,5 +64,4 @@ void push_content_make(struct dispatch *dispatch, const struct push_choice *choi
     }
     append_cut(out, &text, MIN(BODY_BYTES_MAX, PUSH_CONTENT_BYTES_MAX - out->size - 1));
     buf_append_byte(out, '}');
-    buf_finish(&text);
 }

@@ -654,7 +654,7 @@ static void add_waiter(struct buf *waiters, const struct delivery *delivery, uin
 uint64_t push_deliveries_position(struct push_deliveries *deliveries, uint64_t position_ms,
                                   struct buf *backlog)
 {
-    struct buf waiters = {0};
+    SCOPED(buf) waiters = {};
     uint64_t waiting = 0;
     for (struct ordered_node *node = ordered_first(&deliveries->all); node != NULL;
          node = ordered_next(node)) {
@@ -670,7 +670,6 @@ uint64_t push_deliveries_position(struct push_deliveries *deliveries, uint64_t p
     position_ms = push_backlog_make((void *)waiters.data, waiters.size / sizeof(struct push_waiter),
                                     position_ms, backlog);
     backlog->failed |= buf_failed(&waiters);
-    buf_finish(&waiters);
     return position_ms;
 }
 

@@ -43,7 +43,7 @@ static int renew_token(const struct push_attempt *attempt)
         return 0;
     }
     struct web_push_key key;
-    struct buf claims = {0};
+    SCOPED(buf) claims = {};
     buf_append_text(&claims, "{\"aud\":");
     json_append_string(&claims, bytes_of_text(attempt->origin->text));
     buf_printf(&claims, ",\"exp\":%" PRId64 ",\"sub\":", (now_ms + TOKEN_LIFE_MS) / 1000);
@@ -56,7 +56,6 @@ static int renew_token(const struct push_attempt *attempt)
     rc = rc == 0 ? web_push_authorize(&key, buf_bytes(&claims), &token->header) : rc;
     token->renew_ms = rc == 0 ? now_ms + TOKEN_USE_MS : 0;
     explicit_bzero(&key, sizeof(key));
-    buf_finish(&claims);
     return rc;
 }
 
@@ -64,7 +63,7 @@ static int renew_token(const struct push_attempt *attempt)
 static int write_topic(const struct push_attempt *attempt, struct push_request *out)
 {
     uint8_t digest[HMAC_SHA256_BYTES];
-    struct buf text = {0};
+    SCOPED(buf) text = {};
     buf_printf(&text, "topic of %s", attempt->choice->channel.id);
     int rc = hmac_sha256(attempt->subscription->auth, buf_bytes(&text), digest);
     if (rc == 0 && !buf_failed(&text)) {
@@ -73,7 +72,6 @@ static int write_topic(const struct push_attempt *attempt, struct push_request *
         snprintf(out->topic, sizeof(out->topic), "Topic: %s", topic);
     }
     rc = buf_failed(&text) ? ERR_NOMEM : rc;
-    buf_finish(&text);
     return rc;
 }
 
@@ -82,15 +80,12 @@ static int write_body(const struct push_attempt *attempt, struct buf *out)
     const struct push_term *term = attempt->term;
     const struct push_subscription *subscription = attempt->subscription;
     const struct web_push_receiver receiver = {subscription->point.data, subscription->auth.data};
-    struct buf content = {0};
+    SCOPED(buf) content = {};
     push_content_make(term->dispatch, attempt->choice,
                       term->settings.includes_text && !attempt->is_short &&
                           !push_is_expired(subscription, term->now_ms),
                       &content);
-    int rc =
-        buf_failed(&content) ? ERR_NOMEM : web_push_encrypt(&receiver, buf_bytes(&content), out);
-    buf_finish(&content);
-    return rc;
+    return buf_failed(&content) ? ERR_NOMEM : web_push_encrypt(&receiver, buf_bytes(&content), out);
 }
 
 /* The push service keeps it until the message is a day old. With 0 it would keep nothing. */

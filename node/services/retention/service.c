@@ -127,7 +127,7 @@ struct preview {
 
 static int count_pins(struct chat *chat, struct preview *preview)
 {
-    struct buf value = {0};
+    SCOPED(buf) value = {};
     const int rc = chat_read_record(
         chat, RECORD_KEY(pin_list_record, channel_info_life(&preview->channel)), &value);
     struct bytes list = buf_bytes(&value);
@@ -135,7 +135,6 @@ static int count_pins(struct chat *chat, struct preview *preview)
         preview->response.pin_count +=
             pin.sequence > preview->expired.after && pin.sequence <= preview->expired.last;
     }
-    buf_finish(&value);
     return rc;
 }
 

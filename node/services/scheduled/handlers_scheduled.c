@@ -35,15 +35,13 @@ static uint64_t read_removed_id(const char *text)
 static bool prepare_change(struct work *work, const struct scheduled_change *change)
 {
     enum { ROWS = 16 };
-    struct buf value = {0};
+    SCOPED(buf) value = {};
     scheduled_change_encode(change, &value);
     struct command command = {.kind = COMMAND_SCHEDULED, .value = buf_bytes(&value)};
     work_name_sender(work, &command);
     work->expected_rows += ROWS;
     work->command.failed |= buf_failed(&value);
-    const bool is_prepared = work_prepare_command(work, &command);
-    buf_finish(&value);
-    return is_prepared;
+    return work_prepare_command(work, &command);
 }
 
 /* ---- ScheduleMessage ---- */

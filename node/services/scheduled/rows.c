@@ -161,7 +161,7 @@ int scheduled_row_create(struct chat *chat, const uint8_t *subject, uint64_t id,
 
 int scheduled_row_load_files(struct chat *chat, struct scheduled_row *row)
 {
-    struct buf memory = {0};
+    SCOPED(buf) memory = {};
     int rc = 0;
     for (size_t at = 0; rc == 0 && at < row->stored.file_ids.size; at += FILE_ID_BYTES) {
         const uint8_t *id = (const uint8_t *)row->stored.file_ids.data + at;
@@ -173,7 +173,6 @@ int scheduled_row_load_files(struct chat *chat, struct scheduled_row *row)
         }
         rc = rc == ERR_NOT_FOUND ? 0 : rc;
     }
-    buf_finish(&memory);
     return rc;
 }
 

@@ -82,7 +82,7 @@ static int take_entry(void *context, struct bytes key, struct bytes value)
 
 static int add_item(const struct job_step *step, struct due_item item, struct buf *list)
 {
-    struct buf memory = {0};
+    SCOPED(buf) memory = {};
     struct scheduled scheduled;
     int rc =
         CHAT_FIND(step->chat, &memory, &scheduled, scheduled_record, item.subject.data, item.id);
@@ -92,7 +92,6 @@ static int add_item(const struct job_step *step, struct due_item item, struct bu
     if (rc == 0) {
         due_list_add(list, &item);
     }
-    buf_finish(&memory);
     return rc == ERR_NOT_FOUND ? 0 : rc;
 }
 
@@ -100,7 +99,7 @@ static int add_item(const struct job_step *step, struct due_item item, struct bu
 static int propose(struct job_step *step, struct search *search)
 {
     const uint64_t as_of = chat_applied(step->chat);
-    struct buf list = {0};
+    SCOPED(buf) list = {};
     int rc = 0;
     for (size_t i = 0; i < search->count; i++) {
         search->items[i].as_of = as_of;
@@ -115,7 +114,6 @@ static int propose(struct job_step *step, struct search *search)
         search->pass->after = search->last;
     }
     step->command->failed |= buf_failed(&list);
-    buf_finish(&list);
     return rc;
 }
 

@@ -133,8 +133,8 @@ static void append_label_part(struct bytes text, size_t size_max, struct buf *ou
 
 static int write_uri(struct work *work, struct bytes user_id, struct shown *shown)
 {
-    struct buf memory = {0};
-    struct buf place = {0};
+    SCOPED(buf) memory = {};
+    SCOPED(buf) place = {};
     struct buf *uri = &shown->uri;
     struct organization organization = {0};
     const int rc = CHAT_READ(work->dispatch->chat, &memory, &organization, organization_record);
@@ -149,8 +149,6 @@ static int write_uri(struct work *work, struct bytes user_id, struct shown *show
     append_label_part(issuer, ISSUER_BYTES_MAX, uri);
     buf_append_byte(uri, 0);
     uri->failed |= buf_failed(&place);
-    buf_finish(&place);
-    buf_finish(&memory);
     return rc == 0 && buf_failed(uri) ? ERR_NOMEM : rc;
 }
 

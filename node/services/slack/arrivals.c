@@ -229,7 +229,7 @@ static bool survey_channels(struct bot *bot, bool is_private)
     struct survey *survey = &bot->survey;
     const struct chat_reader reader = bot_reader(bot);
     const struct bytes after = bytes_of_text(survey->after_id);
-    struct buf ids = {0};
+    SCOPED(buf) ids = {};
     const int rc = is_private ? chat_list_private(bot_chat(bot), bot->subject, after,
                                                   (struct bytes){0}, SURVEYED_AT_ONCE, &ids)
                               : chat_list_joined(bot_chat(bot), &reader, after, (struct bytes){0},
@@ -242,7 +242,6 @@ static bool survey_channels(struct bot *bot, bool is_private)
         survey_channel(bot, is_private ? conversation_mark_id(id, &memory) : id);
         (void)snprintf(survey->after_id, sizeof(survey->after_id), "%s", (const char *)id.data);
     }
-    buf_finish(&ids);
     return count > 0;
 }
 

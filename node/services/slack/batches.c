@@ -179,21 +179,19 @@ static int find_removed_reaction(const struct reading *reading, struct candidate
 static int refuse_marked(const struct reading *reading, const struct message *deletion)
 {
     const struct reader_key nobody = {0};
-    struct buf memory = {0};
+    SCOPED(buf) memory = {};
     struct slack_removed_reaction mark;
     const int rc = CHAT_FIND(bot_chat(reading->bot), &memory, &mark, slack_removed_reaction_record,
                              channel_info_life(&reading->channel), deletion->sequence, &nobody);
-    buf_finish(&memory);
     return rc == 0 ? ERR_NOT_FOUND : rc == ERR_NOT_FOUND ? 0 : rc;
 }
 
 static int find_assistant(const struct reading *reading, struct candidate *candidate)
 {
-    struct buf id = {0};
+    SCOPED(buf) id = {};
     const int rc = assistants_find(bot_chat(reading->bot), &reading->channel,
                                    message_author_id(candidate->entry), &id, NULL);
     candidate->is_to_assistant = bytes_equal(buf_bytes(&id), bytes_of_text(reading->bot->id));
-    buf_finish(&id);
     return rc == ERR_NOT_FOUND ? 0 : rc;
 }
 
@@ -229,14 +227,13 @@ static int find_message(const struct reading *reading, struct candidate *candida
 
 int bot_check_event(const struct bot *bot, const char *name)
 {
-    struct buf memory = {0};
+    SCOPED(buf) memory = {};
     struct app_features features;
     int rc =
         CHAT_READ(bot_chat(bot), &memory, &features, app_features_record, bytes_of_text(bot->id));
     if (rc == 0 && !app_gets_event(&features, name)) {
         rc = ERR_NOT_FOUND;
     }
-    buf_finish(&memory);
     return rc;
 }
 

@@ -125,7 +125,7 @@ static int create(struct bot *bot, const struct channel_info *channel, enum slac
 static int load(struct bot *bot, const struct channel_info *channel, enum slack_lane lane,
                 uint64_t needed, struct cursor **out)
 {
-    struct buf memory = {0};
+    SCOPED(buf) memory = {};
     struct slack_position position;
     int rc =
         lane == SLACK_LANE_MEMBERS
@@ -135,7 +135,6 @@ static int load(struct bot *bot, const struct channel_info *channel, enum slack_
     if (rc == 0 && (position.sequence < needed || position.unacknowledged.size > 0)) {
         rc = create(bot, channel, lane, &position, out);
     }
-    buf_finish(&memory);
     return rc;
 }
 

@@ -1,5 +1,6 @@
 /* Decides which changes of chat/slack/members.h are events for a bot. Each is a batch. */
 #include "base/errors.h"
+#include "base/memory.h"
 #include "chat/messages/records.h"
 #include "chat/slack/members.h"
 #include "dispatch/access/moved.h"
@@ -88,10 +89,7 @@ static char *copy_id(struct bytes id, char out[COMMAND_ID_BYTES_MAX + 1])
 static struct slack_batch *create_batch(const struct slack_member_change *change, uint64_t number,
                                         uint32_t attempt, const char *name)
 {
-    struct member_batch *made = calloc(1, sizeof(*made));
-    if (made == NULL) {
-        return NULL;
-    }
+    struct member_batch *made = NEW(struct member_batch);
     raftogram__v1__channel__init(&made->channel);
     made->channel.channel_id = copy_id(conversation_plain_id(change->stored_id), made->stored_id);
     made->channel.is_private = conversation_is_marked(change->stored_id);
@@ -149,7 +147,7 @@ static int consider(struct reading *reading, struct slack_member_change change, 
 int reading_consider_member(struct reading *reading, uint64_t number, uint32_t attempt,
                             enum verdict *out)
 {
-    struct buf memory = {0};
+    SCOPED(buf) memory = {};
     struct slack_member_change change;
     int rc =
         CHAT_FIND(bot_chat(reading->bot), &memory, &change, slack_member_change_record, number);
@@ -167,6 +165,5 @@ int reading_consider_member(struct reading *reading, uint64_t number, uint32_t a
         change.time_ms >= reading->bot->first_ms) {
         rc = consider(reading, change, number, attempt, out);
     }
-    buf_finish(&memory);
     return rc == ERR_NOT_FOUND ? 0 : rc;
 }

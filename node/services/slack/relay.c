@@ -5,6 +5,7 @@
 #include "base/errors.h"
 #include "base/isolation.h"
 #include "base/log.h"
+#include "base/memory.h"
 #include "base/thread.h"
 #include "chat/accounts/account_queries.h"
 #include "services/slack/relay_internal.h"
@@ -29,10 +30,7 @@ static struct bot *find_or_add_bot(struct relay *relay, const char *id)
     if (bot != NULL) {
         return bot;
     }
-    bot = calloc(1, sizeof(*bot));
-    if (bot == NULL) {
-        return NULL;
-    }
+    bot = NEW(*bot);
     bot->relay = relay;
     bot->key = key;
     bot->node.key = (struct bytes){&bot->key, sizeof(bot->key)};
@@ -306,15 +304,13 @@ static bool start_thread(struct relay *relay)
 
 static bool is_of_bot(struct dispatch *dispatch, const struct dispatch_caller *caller)
 {
-    struct buf memory = {0};
+    SCOPED(buf) memory = {};
     struct account account;
     const struct principal *principal = caller->principal;
-    const bool is_bot = principal != NULL && principal->standing.has_account &&
-                        chat_find_account(dispatch->chat, bytes_of_text(principal->subject),
-                                          &memory, &account) == 0 &&
-                        (account.flags & ACCOUNT_IS_BOT) != 0;
-    buf_finish(&memory);
-    return is_bot;
+    return principal != NULL && principal->standing.has_account &&
+           chat_find_account(dispatch->chat, bytes_of_text(principal->subject), &memory,
+                             &account) == 0 &&
+           (account.flags & ACCOUNT_IS_BOT) != 0;
 }
 
 int slack_stream_open(struct dispatch *dispatch, const struct dispatch_caller *caller,

@@ -109,7 +109,7 @@ static void add_position(struct cursor *cursor, struct buf *items)
 static void submit(struct relay *relay)
 {
     struct reports *reports = &relay->reports;
-    struct buf items = {0};
+    SCOPED(buf) items = {};
     reports->number++;
     for (size_t count = 0; count < SLACK_CHANGE_ITEMS_MAX &&
                            items.size + SLACK_ITEM_BYTES_MAX <= SLACK_CHANGE_BYTES_MAX;
@@ -138,7 +138,6 @@ static void submit(struct relay *relay)
         node_submit(relay->dispatch->node, &reports->request) != 0) {
         settle(relay, false);
     }
-    buf_finish(&items);
 }
 
 uint64_t reports_serve(struct relay *relay)

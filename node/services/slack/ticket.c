@@ -50,7 +50,7 @@ static struct bytes *carrier_of(struct wire *wire)
 static void encode_sealed(const struct keyring_key *key, struct wire wire, struct buf *out)
 {
     struct bytes *carrier = carrier_of(&wire);
-    struct buf field = {0};
+    SCOPED(buf) field = {};
     uint8_t suffix[SUFFIX_BYTES] = {0};
     record_encode(fields, RECORD_COUNT(fields), &wire, out);
     const bool is_sealed =
@@ -61,7 +61,6 @@ static void encode_sealed(const struct keyring_key *key, struct wire wire, struc
     buf_reset(out);
     record_encode(fields, RECORD_COUNT(fields), &wire, out);
     out->failed |= !is_sealed || buf_failed(&field);
-    buf_finish(&field);
 }
 
 void ticket_append(const struct ticket_signer *signer, const struct ticket *ticket, struct buf *out)
@@ -80,14 +79,13 @@ void ticket_append(const struct ticket_signer *signer, const struct ticket *tick
         wire.first_number = ticket->upload.size;
         wire.second = bytes_of_text(ticket->upload.name);
     }
-    struct buf data = {0};
+    SCOPED(buf) data = {};
     uint8_t mac[HMAC_SHA256_BYTES] = {0};
     encode_sealed(&signer->sealer, wire, &data);
     out->failed |= !sign(signer, buf_bytes(&data), mac);
     buf_append(&data, mac, sizeof(mac));
     out->failed |= buf_failed(&data);
     base64_append(out, buf_bytes(&data), BASE64_URL);
-    buf_finish(&data);
 }
 
 /* Returns the fields, which the HMAC follows in `memory`. Empty: `text` is no ticket. */
@@ -155,12 +153,9 @@ int ticket_check_seal(const struct keyring *ring, struct bytes text)
     if (suffix[0] != 0) {
         return ERR_NOT_FOUND;
     }
-    struct buf content = {0};
+    SCOPED(buf) content = {};
     record_encode(fields, RECORD_COUNT(fields), &wire, &content);
-    const int rc = buf_failed(&content)
-                       ? ERR_NOMEM
-                       : keyring_check(ring, SEAL_PURPOSE, buf_bytes(&content),
-                                       (struct bytes){suffix + 1, KEYRING_SEAL_BYTES});
-    buf_finish(&content);
-    return rc;
+    return buf_failed(&content) ? ERR_NOMEM
+                                : keyring_check(ring, SEAL_PURPOSE, buf_bytes(&content),
+                                                (struct bytes){suffix + 1, KEYRING_SEAL_BYTES});
 }

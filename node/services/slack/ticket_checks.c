@@ -104,7 +104,7 @@ static void propose(struct steps *steps, const struct ticket_change *change)
 /* Errors: ERR_NOT_FOUND (the cluster has no secret), those of the store. */
 static int derive_signer(const struct steps *steps, struct ticket_signer *out)
 {
-    struct buf secret = {0};
+    SCOPED(buf) secret = {};
     int rc = chat_get_record(steps->dispatch->chat, RECORD_KEY(ticket_secret_record), &secret);
     if (rc == 0) {
         struct keyring ring;
@@ -115,7 +115,6 @@ static int derive_signer(const struct steps *steps, struct ticket_signer *out)
         rc = hmac_sha256(buf_bytes(&secret), (struct bytes){steps->digest, sizeof(steps->digest)},
                          out->key);
     }
-    buf_finish(&secret);
     return rc;
 }
 

@@ -8,7 +8,7 @@
 /* Returns a new {"blocks": chunks}, or NULL. */
 static json_t *parse_chunks(struct bytes chunks)
 {
-    struct buf text = {0};
+    SCOPED(buf) text = {};
     json_t *root = NULL;
     buf_append_text(&text, "{\"blocks\":");
     buf_append(&text, chunks.data, chunks.size);
@@ -16,7 +16,6 @@ static json_t *parse_chunks(struct bytes chunks)
     if (!buf_failed(&text)) {
         (void)blocks_parse(buf_bytes(&text), &root);
     }
-    buf_finish(&text);
     return root;
 }
 

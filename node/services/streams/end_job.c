@@ -17,7 +17,7 @@ static int propose(struct job_step *step, const struct key_parts *at, uint64_t s
                                    .size_bytes = size_bytes};
     struct final_edit edit = {.payload_bytes_max = STREAM_BYTES_MAX};
     struct stream_answer answer = {0};
-    struct buf memory = {0};
+    SCOPED(buf) memory = {};
     int rc = chat_read_stream_log(step->chat, at->life, at->sequence, 0, size_bytes, &memory);
     if (rc == 0) {
         stream_answer_add_log(&answer, buf_bytes(&memory));
@@ -32,7 +32,6 @@ static int propose(struct job_step *step, const struct key_parts *at, uint64_t s
     }
     final_edit_finish(&edit);
     stream_answer_finish(&answer);
-    buf_finish(&memory);
     return rc == ERR_NOT_FOUND ? 0 : rc;
 }
 
@@ -66,7 +65,7 @@ static int take_step(struct job_step *step)
 {
     const struct record_key prefix = RECORD_PREFIX(stream_record);
     struct record_key *key = step->state;
-    struct buf value = {0};
+    SCOPED(buf) value = {};
     int rc = 0;
     for (size_t i = 0; rc == 0 && i < LOOKS_MAX && step->command->size == 0; i++) {
         rc = chat_next_record(step->chat, &prefix, key, &value);
@@ -76,7 +75,6 @@ static int take_step(struct job_step *step)
     if (!step->has_more) {
         key->size = 0;
     }
-    buf_finish(&value);
     return rc == ERR_NOT_FOUND ? 0 : rc;
 }
 

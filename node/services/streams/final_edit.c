@@ -69,7 +69,7 @@ static int compose(struct final_edit *edit, struct stream_answer *answer, json_t
     json_t *plan = is_plain ? NULL : stream_answer_make_plan(answer);
     const bool is_markdown = (answer->flags & PIECE_IS_MARKDOWN) != 0;
     struct slack_content content = {.has_layout = true};
-    struct buf stored = {0};
+    SCOPED(buf) stored = {};
     int failed = is_markdown ? json_array_insert_new(blocks, 0, make_text_block(answer)) : 0;
     const char *refusal = slack_content_read(&content, layout);
     if (!is_markdown && (plan != NULL || layout_is_drawn(layout))) {
@@ -89,7 +89,6 @@ static int compose(struct final_edit *edit, struct stream_answer *answer, json_t
         write_mentions(edit, answer, &content.mentioned);
         write_extras(edit, &content, &stored);
     }
-    buf_finish(&stored);
     slack_content_finish(&content);
     return rc == ERR_FULL ? ERR_INVALID : rc;
 }

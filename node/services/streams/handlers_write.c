@@ -48,14 +48,13 @@ static bool check_account(struct work *work)
 
 static bool prepare_change(struct work *work, struct stream_change *change)
 {
-    struct buf value = {0};
+    SCOPED(buf) value = {};
     change->claims = claims_pack(sender_claims_on(work, change->channel_id));
     stream_change_encode(change, &value);
     struct command command = {.kind = COMMAND_STREAM, .value = buf_bytes(&value)};
     work_name_sender(work, &command);
     command_encode(&command, &work->command);
     work->command.failed |= buf_failed(&value);
-    buf_finish(&value);
     return work_prepare_encoded(work);
 }
 
@@ -106,7 +105,7 @@ static void append_applied(struct work *work)
 static int read_own(struct chat *chat, uint64_t life, struct stream_change *change,
                     struct stream_answer *out)
 {
-    struct buf memory = {0};
+    SCOPED(buf) memory = {};
     struct stream stream;
     int rc = CHAT_FIND(chat, &memory, &stream, stream_record, life, change->sequence);
     if (rc == 0 && bytes_equal(stream.bot_id, change->bot_id)) {
@@ -116,7 +115,6 @@ static int read_own(struct chat *chat, uint64_t life, struct stream_change *chan
             stream_answer_add_log(out, buf_bytes(&memory));
         }
     }
-    buf_finish(&memory);
     return rc == ERR_NOT_FOUND ? 0 : rc;
 }
 

@@ -4,6 +4,7 @@
 #include "auth/ranges.h"
 #include "base/array.h"
 #include "base/errors.h"
+#include "base/memory.h"
 #include "chat/messages/records.h"
 #include "chat/records/record_queries.h"
 #include "chat/trash/trash.h"
@@ -282,11 +283,7 @@ static void run_slice(struct reader_job *job, struct reader *reader)
 static void list_read(struct work *work)
 {
     const Raftogram__V1__ListTrashRequest *request = (const void *)work->call->request;
-    struct listing *list = calloc(1, sizeof(*list));
-    if (list == NULL) {
-        work_finish_with_error(work, ERR_NOMEM);
-        return;
-    }
+    struct listing *list = NEW(struct listing);
     work_keep(work, list, destroy);
     list->chat = work->dispatch->chat;
     list->limit = work_clamp_limit(request->limit);

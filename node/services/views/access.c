@@ -30,8 +30,8 @@ static int find_direct(const struct work *work, const char *bot_id, char out[PRI
 {
     const char *user_id = work->call->caller.principal->subject;
     const bool is_first = strcmp(user_id, bot_id) < 0;
-    struct buf people = {0};
-    struct buf id = {0};
+    SCOPED(buf) people = {};
+    SCOPED(buf) id = {};
     account_list_add(&people, bytes_of_text(is_first ? user_id : bot_id));
     account_list_add(&people, bytes_of_text(is_first ? bot_id : user_id));
     int rc = buf_failed(&people)
@@ -42,8 +42,6 @@ static int find_direct(const struct work *work, const char *bot_id, char out[PRI
     if (rc == 0) {
         (void)snprintf(out, PRIVATE_ID_BYTES + 1, "%.*s", (int)id.size, (const char *)id.data);
     }
-    buf_finish(&id);
-    buf_finish(&people);
     return rc;
 }
 

@@ -69,7 +69,7 @@ static int find_external_id(struct work *work, struct bytes external_id, struct 
     const struct record_key prefix =
         RECORD_PREFIX(view_name_record, out->pair.bot, view_digest_of(external_id));
     struct record_key key = {0};
-    struct buf value = {0};
+    SCOPED(buf) value = {};
     int rc = chat_next_record(work->dispatch->chat, &prefix, &key, &value);
     if (rc == 0 && value.size != sizeof(uint64_t)) {
         rc = ERR_CORRUPT;
@@ -77,7 +77,6 @@ static int find_external_id(struct work *work, struct bytes external_id, struct 
         memcpy(out->pair.person, key.data + prefix.size, ACCOUNT_KEY_BYTES);
         out->ids[0] = load_u64(value.data);
     }
-    buf_finish(&value);
     return rc;
 }
 

@@ -18,7 +18,7 @@ struct reading {
 
 static int read_view(struct chat *chat, struct record_key key, struct reading *reading)
 {
-    struct buf memory = {0};
+    SCOPED(buf) memory = {};
     struct view view;
     int rc = chat_find_value(chat, &memory, &modal_record, &view, key);
     if (rc == 0) {
@@ -26,7 +26,6 @@ static int read_view(struct chat *chat, struct record_key key, struct reading *r
         reading->response.view = &reading->row.view;
         reading->response.values = reading->row.values;
     }
-    buf_finish(&memory);
     return rc;
 }
 

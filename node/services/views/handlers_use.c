@@ -16,7 +16,7 @@ static void add_interaction(struct view_write *write, enum interaction_type type
                             const struct blocks_element *used)
 {
     const struct view_change *change = &write->change;
-    struct buf details = {0};
+    SCOPED(buf) details = {};
     buf_printf(&details, "{\"view_id\":\"%s\"", view_id_of(&write->pair, change->view.id).text);
     if (used != NULL) {
         buf_append_text(&details, ",\"block_id\":");
@@ -38,7 +38,6 @@ static void add_interaction(struct view_write *write, enum interaction_type type
     app_event_encode(&interaction, &write->interaction);
     write->interaction.failed |= buf_failed(&details);
     write->change.interaction = buf_bytes(&write->interaction);
-    buf_finish(&details);
 }
 
 static void forget_content(struct view_write *write)

@@ -8,7 +8,7 @@
 static int find_pair(struct chat *chat, const struct channel_info *direct, struct bytes user_id,
                      struct view_pair *out)
 {
-    struct buf memory = {0};
+    SCOPED(buf) memory = {};
     struct conversation conversation;
     const int rc =
         CHAT_FIND(chat, &memory, &conversation, conversation_record, channel_info_life(direct));
@@ -17,7 +17,6 @@ static int find_pair(struct chat *chat, const struct channel_info *direct, struc
             *out = view_pair_of(id, user_id);
         }
     }
-    buf_finish(&memory);
     return rc;
 }
 
@@ -55,13 +54,12 @@ int views_find_trigger(const struct work *work, const char *channel_id, uint64_t
 
 int views_read_ledger(struct chat *chat, const struct view_pair *pair, struct ledger *out)
 {
-    struct buf value = {0};
+    SCOPED(buf) value = {};
     int rc =
         chat_read_record(chat, RECORD_KEY(view_ledger_record, pair->bot, pair->person), &value);
     if (rc == 0) {
         rc = ledger_decode(buf_bytes(&value), out);
     }
-    buf_finish(&value);
     return rc;
 }
 

@@ -1,5 +1,6 @@
 /* The steps of a write that reads state and parses JSON first, in its caller's turn on a reader. */
 #include "base/errors.h"
+#include "base/memory.h"
 #include "services/views/views_internal.h"
 
 #include <stdlib.h>
@@ -48,11 +49,7 @@ static void on_caught_up(struct catch_up *catch_up, const struct dispatch_status
 
 void views_start_write(struct work *work, bool (*plan)(struct view_write *write))
 {
-    struct view_write *write = calloc(1, sizeof(*write));
-    if (write == NULL) {
-        work_finish_with_error(work, ERR_NOMEM);
-        return;
-    }
+    struct view_write *write = NEW(struct view_write);
     write->work = work;
     write->plan = plan;
     write->catch_up.done = on_caught_up;
