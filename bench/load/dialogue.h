@@ -4,7 +4,6 @@
 #define RAFTOGRAM_BENCH_DIALOGUE_H
 
 #include <jansson.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

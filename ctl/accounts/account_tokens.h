@@ -8,6 +8,6 @@
 /* True if the first operand is one of the three. */
 bool account_tokens_are_meant(const struct arguments *arguments);
 /* Requires account_tokens_are_meant(). Returns an exit code. */
-int account_tokens_run(struct cluster *cluster, const struct arguments *arguments);
+[[nodiscard]] int account_tokens_run(struct cluster *cluster, const struct arguments *arguments);
 
 #endif

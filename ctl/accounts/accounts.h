@@ -12,7 +12,7 @@
 #define ACCOUNTS_PATH(method) "/raftogram.v1.Accounts/" method
 
 /* Returns 0 and the caller's description, or an exit code as cluster_call() does. */
-int accounts_ask_who(struct cluster *cluster, Raftogram__V1__UserResponse **out);
+[[nodiscard]] int accounts_ask_who(struct cluster *cluster, Raftogram__V1__UserResponse **out);
 /* For a command that has found nothing of a user: says on stderr if the cluster has accounts, and
  * none with this id. That is no error, since the subject of a JWT needs no account. */
 void accounts_warn_if_unknown(struct cluster *cluster, const struct arguments *arguments,

@@ -5,6 +5,6 @@
 #include "client/cluster.h"
 
 /* Needs a terminal. Returns 0, or an exit code after a line on stderr. */
-int confirm_login(struct cluster *cluster);
+[[nodiscard]] int confirm_login(struct cluster *cluster);
 
 #endif

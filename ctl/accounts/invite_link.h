@@ -4,8 +4,6 @@
 
 #include "base/buf.h"
 
-#include <stdbool.h>
-
 struct invite_link {
     struct buf code;
     struct buf user_id; /* of a password reset; else empty */

@@ -17,7 +17,7 @@ struct roles {
 };
 
 /* Splits a list with commas, which may be NULL. Returns 0, or EXIT_USAGE after a line on stderr. */
-int roles_split(const char *list, struct roles *out);
+[[nodiscard]] int roles_split(const char *list, struct roles *out);
 /* The list for a new person: -roles, or else ROLES_DEFAULT unless they are a guest. */
 const char *roles_of_newcomer(const struct arguments *arguments);
 

@@ -5,6 +5,6 @@
 #include "cli/arguments.h"
 
 /* Prints CSV, or a line of JSON for each person. Returns an exit code. */
-int unclaimed_invite(struct cluster *cluster, const struct arguments *arguments);
+[[nodiscard]] int unclaimed_invite(struct cluster *cluster, const struct arguments *arguments);
 
 #endif

@@ -18,10 +18,11 @@ struct app_manifest {
 };
 
 /* Prints what is not supported. `path` may be "-", and `bot_id` NULL for the manifest's own. */
-int app_manifest_read(struct app_manifest *manifest, const char *path, const char *bot_id);
+[[nodiscard]] int app_manifest_read(struct app_manifest *manifest, const char *path,
+                                    const char *bot_id);
 /* Finds out whether the cluster would refuse a later step, and changes nothing. */
-int app_manifest_check(const struct app_manifest *manifest, struct cluster *cluster);
-int app_manifest_apply(const struct app_manifest *manifest, struct cluster *cluster);
+[[nodiscard]] int app_manifest_check(const struct app_manifest *manifest, struct cluster *cluster);
+[[nodiscard]] int app_manifest_apply(const struct app_manifest *manifest, struct cluster *cluster);
 void app_manifest_finish(struct app_manifest *manifest);
 
 #endif

@@ -5,12 +5,12 @@
 
 #include "cli/arguments.h"
 
-int joining_join(struct cluster *cluster, const struct arguments *arguments);
+[[nodiscard]] int joining_join(struct cluster *cluster, const struct arguments *arguments);
 /* Of a private channel, this ends the caller's membership. */
-int joining_leave(struct cluster *cluster, const struct arguments *arguments);
+[[nodiscard]] int joining_leave(struct cluster *cluster, const struct arguments *arguments);
 /* archive and unarchive. */
-int joining_set_archived(struct cluster *cluster, const struct arguments *arguments);
+[[nodiscard]] int joining_set_archived(struct cluster *cluster, const struct arguments *arguments);
 /* default and undefault. */
-int joining_set_default(struct cluster *cluster, const struct arguments *arguments);
+[[nodiscard]] int joining_set_default(struct cluster *cluster, const struct arguments *arguments);
 
 #endif

@@ -11,7 +11,8 @@ void thread_set_reply(const struct arguments *arguments,
 
 /* As ReadHistory with after_sequence, but only the replies in the thread of `sequence`, which is
  * its root or one of them. Returns as cluster_call(). */
-int thread_read_page(struct cluster *cluster, const Raftogram__V1__ReadHistoryRequest *range,
-                     uint64_t sequence, Raftogram__V1__ReadHistoryResponse **out);
+[[nodiscard]] int thread_read_page(struct cluster *cluster,
+                                   const Raftogram__V1__ReadHistoryRequest *range,
+                                   uint64_t sequence, Raftogram__V1__ReadHistoryResponse **out);
 
 #endif

@@ -5,8 +5,8 @@
 #include "verbs.h"
 
 /* Asks for one backup in each series: of one node for a bucket, and of every node with a folder. */
-int backup_now(struct cluster *cluster, const struct arguments *arguments);
+[[nodiscard]] int backup_now(struct cluster *cluster, const struct arguments *arguments);
 /* Makes every node the owner of its series, and takes a backup. */
-int backup_own(struct cluster *cluster, const struct arguments *arguments);
+[[nodiscard]] int backup_own(struct cluster *cluster, const struct arguments *arguments);
 
 #endif

@@ -5,6 +5,6 @@
 #include "cli/arguments.h"
 
 /* Forks, so no thread may be running. Returns an exit code. */
-int drill_run(struct cluster *cluster, const struct arguments *arguments);
+[[nodiscard]] int drill_run(struct cluster *cluster, const struct arguments *arguments);
 
 #endif

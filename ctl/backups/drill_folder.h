@@ -9,7 +9,6 @@
 #define RAFTOGRAM_CTL_DRILL_FOLDER_H
 
 #include <limits.h>
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/types.h>
 

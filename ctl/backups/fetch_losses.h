@@ -18,7 +18,7 @@ struct fetch_losses {
 const struct backups_skipping *fetch_losses_begin(struct fetch_losses *losses,
                                                   const struct series_session *session);
 /* Prints them on stderr, once the file is written. Returns the exit code. */
-int fetch_losses_print(struct fetch_losses *losses);
+[[nodiscard]] int fetch_losses_print(struct fetch_losses *losses);
 void fetch_losses_finish(struct fetch_losses *losses);
 
 /* Appends a further member to a JSON object, unless the text is empty. */

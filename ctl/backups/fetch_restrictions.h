@@ -20,7 +20,7 @@ struct fetch_restrictions {
 const struct carry_options *fetch_restrictions_begin(struct fetch_restrictions *restrictions,
                                                      const struct auth_settings *auth);
 /* Prints them on stderr, once the file is written. Returns the exit code. */
-int fetch_restrictions_print(struct fetch_restrictions *restrictions);
+[[nodiscard]] int fetch_restrictions_print(struct fetch_restrictions *restrictions);
 void fetch_restrictions_finish(struct fetch_restrictions *restrictions);
 
 #endif

@@ -10,6 +10,6 @@ const struct action *series_find_action(const struct arguments *arguments);
 
 struct series_session;
 /* Prints its summary on stdout, and returns an exit code. Root may lose its privileges. */
-int series_verify(struct series_session *session);
+[[nodiscard]] int series_verify(struct series_session *session);
 
 #endif

@@ -5,8 +5,8 @@
 #include "backups/series_session.h"
 
 /* Returns an exit code. */
-int series_fetch(struct cluster *cluster, const struct arguments *arguments);
+[[nodiscard]] int series_fetch(struct cluster *cluster, const struct arguments *arguments);
 /* The same in an open session. Sets `is_damaged` if that is why it has failed. */
-int series_fetch_from(struct series_session *session, bool *is_damaged);
+[[nodiscard]] int series_fetch_from(struct series_session *session, bool *is_damaged);
 
 #endif

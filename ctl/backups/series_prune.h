@@ -5,6 +5,6 @@
 #include "cli/arguments.h"
 
 /* Returns an exit code. */
-int series_prune(struct cluster *cluster, const struct arguments *arguments);
+[[nodiscard]] int series_prune(struct cluster *cluster, const struct arguments *arguments);
 
 #endif

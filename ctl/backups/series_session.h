@@ -34,11 +34,11 @@ struct series_session {
 };
 
 /* These four return 0 or an exit code. */
-int series_run(const struct arguments *arguments, const char *what,
-               int (*run)(struct series_session *session));
-int series_refuse(struct series_session *session, int rc);
-int series_refuse_empty(const struct series_session *session);
-int series_prepare_writing(const struct series_session *session);
+[[nodiscard]] int series_run(const struct arguments *arguments, const char *what,
+                             int (*run)(struct series_session *session));
+[[nodiscard]] int series_refuse(struct series_session *session, int rc);
+[[nodiscard]] int series_refuse_empty(const struct series_session *session);
+[[nodiscard]] int series_prepare_writing(const struct series_session *session);
 /* Of several histories, takes the head with the most messages, then the longest log. `count` is not
  * 0. */
 const struct backups_entry *series_latest(const struct backups_entry *entries, size_t count);

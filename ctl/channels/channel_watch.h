@@ -5,6 +5,6 @@
 #include "cli/arguments.h"
 
 /* Prints every channel, then each one that changes, until Ctrl-C. Returns an exit code. */
-int channel_watch(struct cluster *cluster, const struct arguments *arguments);
+[[nodiscard]] int channel_watch(struct cluster *cluster, const struct arguments *arguments);
 
 #endif

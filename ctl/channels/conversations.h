@@ -16,21 +16,26 @@ struct users {
 
 /* Splits lists with commas between ids. Returns 0, or an exit code after a line on stderr. Finish
  * `out->text` in every case. */
-int conversation_read_users(char *const *lists, size_t count, struct users *out);
+[[nodiscard]] int conversation_read_users(char *const *lists, size_t count, struct users *out);
 /* Adds the ids to a table as one cell; "-" for none. */
 void conversation_add_users_cell(struct table *table, char *const *ids, size_t count);
 /* Calls a method that returns the channel. Prints it as JSON, or else its id and `outcome`. */
-int conversation_change(struct cluster *cluster, const struct arguments *arguments,
-                        enum call_kind kind, const char *path, const char *channel_id,
-                        const ProtobufCMessage *request, const char *outcome);
+[[nodiscard]] int conversation_change(struct cluster *cluster, const struct arguments *arguments,
+                                      enum call_kind kind, const char *path, const char *channel_id,
+                                      const ProtobufCMessage *request, const char *outcome);
 
 /* The cluster chooses the id, so the operand is the name. */
-int conversation_create(struct cluster *cluster, const struct arguments *arguments);
-int conversation_set_topic(struct cluster *cluster, const struct arguments *arguments);
-int conversation_list_members(struct cluster *cluster, const struct arguments *arguments);
-int conversation_add_members(struct cluster *cluster, const struct arguments *arguments);
+[[nodiscard]] int conversation_create(struct cluster *cluster, const struct arguments *arguments);
+[[nodiscard]] int conversation_set_topic(struct cluster *cluster,
+                                         const struct arguments *arguments);
+[[nodiscard]] int conversation_list_members(struct cluster *cluster,
+                                            const struct arguments *arguments);
+[[nodiscard]] int conversation_add_members(struct cluster *cluster,
+                                           const struct arguments *arguments);
 /* Without a user, the caller leaves. */
-int conversation_remove_member(struct cluster *cluster, const struct arguments *arguments);
-int conversation_set_owner(struct cluster *cluster, const struct arguments *arguments);
+[[nodiscard]] int conversation_remove_member(struct cluster *cluster,
+                                             const struct arguments *arguments);
+[[nodiscard]] int conversation_set_owner(struct cluster *cluster,
+                                         const struct arguments *arguments);
 
 #endif

@@ -18,7 +18,7 @@ struct action {
 const struct action *action_find(const struct action *actions, size_t count,
                                  const struct arguments *arguments);
 /* Checks the operands and flags, and runs the action. Returns an exit code. */
-int action_run(const struct action *action, struct cluster *cluster,
-               const struct arguments *arguments);
+[[nodiscard]] int action_run(const struct action *action, struct cluster *cluster,
+                             const struct arguments *arguments);
 
 #endif

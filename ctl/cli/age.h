@@ -2,7 +2,6 @@
 #ifndef RAFTOGRAM_CTL_AGE_H
 #define RAFTOGRAM_CTL_AGE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #define AGE_DAY_MS UINT64_C(86400000)
@@ -20,7 +19,7 @@ bool age_parse(const char *text, uint64_t *out_ms);
 bool age_parse_short(const char *text, uint64_t *out_ms);
 /* Says why `text` is not a value of `name`. `expected` continues "NAME is ", and is not used if the
  * text is an ambiguous age. Returns EXIT_USAGE. */
-int age_complain(const char *name, const char *expected, const char *text);
+[[nodiscard]] int age_complain(const char *name, const char *expected, const char *text);
 /* Spells out the largest exact unit, as in "90 days", or "forever" for 0. Returns `out`. */
 const char *age_format(uint64_t ms, char out[AGE_TEXT_BYTES]);
 

@@ -2,7 +2,6 @@
 #ifndef RAFTOGRAM_CTL_MOMENT_H
 #define RAFTOGRAM_CTL_MOMENT_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* Parses a date (2026-03-01), or a date with a time as in RFC 3339, where the seconds and the

@@ -8,7 +8,6 @@
 #include "base/buf.h"
 #include "cli/arguments.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 
 struct password {
@@ -19,21 +18,21 @@ struct password {
 
 bool prompt_has_terminal(void);
 /* Reads one line from the terminal, with echo. */
-int prompt_line(const char *label, struct buf *out);
+[[nodiscard]] int prompt_line(const char *label, struct buf *out);
 
 /* Whether to ask before a step that cannot be undone. A script that passes -yes, redirects its
  * input or its errors, or reads JSON is never asked. */
 bool prompt_is_attended(const struct arguments *arguments);
 /* Asks whether to go on. `refusal` is the error message for any reply but yes. */
-int prompt_confirm(const char *refusal);
+[[nodiscard]] int prompt_confirm(const char *refusal);
 /* The same unless -yes is given, for an action that a script must not take without that flag. */
-int prompt_require_yes(const struct arguments *arguments, const char *refusal);
+[[nodiscard]] int prompt_require_yes(const struct arguments *arguments, const char *refusal);
 
 /* Reads passwords from `path`, one a line. If it is NULL or "-", reads them from stdin, where a
  * terminal prompts for each without echo. */
-int prompt_passwords(const char *path, struct password *passwords, size_t count);
+[[nodiscard]] int prompt_passwords(const char *path, struct password *passwords, size_t count);
 
 /* Reads a pipe, or a file that others cannot read. `flag` begins the error message. */
-int prompt_read_secret(const char *flag, const char *path, struct buf *out);
+[[nodiscard]] int prompt_read_secret(const char *flag, const char *path, struct buf *out);
 
 #endif

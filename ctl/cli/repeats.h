@@ -4,8 +4,6 @@
 
 #include "cli/flags.h"
 
-#include <stdbool.h>
-
 /* Zeroed memory is valid. */
 struct repeats {
     char *values[FLAGS_COUNT];     /* copies of the values so far; NULL: not given */

@@ -4,7 +4,6 @@
 
 #include "cli/flags.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -27,8 +27,8 @@ struct connection {
 
 /* Completes `arguments` from the stored login; they are valid until connection_close(). Returns 0,
  * or an exit code after a line on stderr. */
-int connection_open(struct connection *connection, struct arguments *arguments,
-                    enum connection_purpose purpose);
+[[nodiscard]] int connection_open(struct connection *connection, struct arguments *arguments,
+                                  enum connection_purpose purpose);
 void connection_close(struct connection *connection);
 
 /* After a command that failed with `code`, says on stderr what the stored login has to do with it.

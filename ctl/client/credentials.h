@@ -7,8 +7,6 @@
 #include "client/stored_login.h"
 #include "rpc/rpc.h"
 
-#include <stdbool.h>
-
 /* Twice the largest token, as UTF-16. */
 #define CREDENTIALS_TOKEN_FILE_BYTES_MAX 32768
 
@@ -33,7 +31,7 @@ struct credentials {
 };
 
 /* Reads `files`. The buffers must be zeroed. Returns 0, or EXIT_USAGE after a line on stderr. */
-int credentials_load(struct credentials *credentials);
+[[nodiscard]] int credentials_load(struct credentials *credentials);
 void credentials_finish(struct credentials *credentials);
 
 /* Reads the files again, and returns whether any has changed. An invalid file may be in the middle

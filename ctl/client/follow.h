@@ -20,11 +20,11 @@ struct followed {
 
 /* Learns the members' addresses and the cluster's id. Without the permission status it learns
  * nothing, which is no error. Returns 0, or an exit code as cluster_call() does. */
-int follow_learn_cluster(struct cluster *cluster, const char *channel_id,
-                         char cluster_id[CLUSTER_ID_BYTES_MAX + 1]);
+[[nodiscard]] int follow_learn_cluster(struct cluster *cluster, const char *channel_id,
+                                       char cluster_id[CLUSTER_ID_BYTES_MAX + 1]);
 
 /* Returns an exit code. */
-int follow_stream(struct cluster *cluster, const struct arguments *arguments,
-                  const struct followed *stream);
+[[nodiscard]] int follow_stream(struct cluster *cluster, const struct arguments *arguments,
+                                const struct followed *stream);
 
 #endif

@@ -6,7 +6,6 @@
 #include "client/cluster.h"
 
 #include <limits.h>
-#include <stdbool.h>
 #include <stddef.h>
 
 #define STORED_LOGIN_ERROR_BYTES (2 * PATH_MAX + 512)
@@ -27,13 +26,14 @@ struct stored_login {
 
 /* Errors: ERR_NOT_FOUND (there is no login), ERR_ACCESS (others can read it), ERR_INVALID, ERR_IO,
  * ERR_NOMEM. `out` is zeroed then. */
-int stored_login_read(struct stored_login *out, char error[STORED_LOGIN_ERROR_BYTES]);
+[[nodiscard]] int stored_login_read(struct stored_login *out, char error[STORED_LOGIN_ERROR_BYTES]);
 void stored_login_finish(struct stored_login *login);
 
 /* Creates the directory, and checks that a login can be written. Errors: ERR_IO. */
-int stored_login_prepare(char error[STORED_LOGIN_ERROR_BYTES]);
+[[nodiscard]] int stored_login_prepare(char error[STORED_LOGIN_ERROR_BYTES]);
 /* Replaces the file in one step, and sets `login->path`. Errors: ERR_IO. */
-int stored_login_write(struct stored_login *login, char error[STORED_LOGIN_ERROR_BYTES]);
+[[nodiscard]] int stored_login_write(struct stored_login *login,
+                                     char error[STORED_LOGIN_ERROR_BYTES]);
 
 bool stored_login_has_address(const struct stored_login *login, const char *address);
 /* True if the token of `later` is of the same user, and may go wherever that of `earlier` went. */

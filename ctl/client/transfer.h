@@ -25,12 +25,12 @@ struct transfer {
 };
 
 /* Returns 0, or an exit code after a line on stderr. */
-int transfer_run(struct cluster *cluster, const struct arguments *arguments,
-                 const struct transfer *transfer);
+[[nodiscard]] int transfer_run(struct cluster *cluster, const struct arguments *arguments,
+                               const struct transfer *transfer);
 
 /* Starts a SHA-256, or starts it again. `*digest` is NULL at first; EVP_MD_CTX_free() frees it.
  * Returns 0, or an exit code after a line on stderr. */
-int transfer_digest_begin(EVP_MD_CTX **digest);
+[[nodiscard]] int transfer_digest_begin(EVP_MD_CTX **digest);
 /* Ends the digest, and compares it with the hex digits of File.sha256. */
 bool transfer_digest_matches(EVP_MD_CTX *digest, const char *sha256);
 

@@ -17,7 +17,8 @@ struct backup_completed {
 /* Rewrites the backup in `fd`, whose place errors call `name`. With `is_for_stdout`, the result
  * goes there instead, and `fd` is left with holes. The caller has called stop_catch(). Returns an
  * exit code, which is 0 even if files are lost. */
-int backup_complete(struct cluster *cluster, const struct arguments *arguments, const char *name,
-                    int fd, bool is_for_stdout, struct backup_completed *out);
+[[nodiscard]] int backup_complete(struct cluster *cluster, const struct arguments *arguments,
+                                  const char *name, int fd, bool is_for_stdout,
+                                  struct backup_completed *out);
 
 #endif

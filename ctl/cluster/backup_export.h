@@ -6,7 +6,7 @@
 
 /* Also writes the messages' files to `files_path`, unless that is NULL. With `has_records`, the
  * lines of backup_records.h follow the others. On failure, `error` says why. */
-int backup_export(struct backup_file *backup, const char *files_path, bool has_records, char *error,
-                  size_t error_size);
+[[nodiscard]] int backup_export(struct backup_file *backup, const char *files_path,
+                                bool has_records, char *error, size_t error_size);
 
 #endif

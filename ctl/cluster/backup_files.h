@@ -31,12 +31,13 @@ struct backup_bucket {
     char name[FILE_BUCKET_BYTES_MAX + 1];
 };
 /* Errors: ERR_CORRUPT, those of the store. */
-int backup_files_read_bucket(struct store *store, struct store_read *read,
-                             struct backup_bucket *out);
+[[nodiscard]] int backup_files_read_bucket(struct store *store, struct store_read *read,
+                                           struct backup_bucket *out);
 
 /* Prints a line with the key of each file of the list that is in S3. Errors: ERR_NOMEM. */
-int backup_files_export_objects(struct store *store, struct store_read *read, struct bytes list,
-                                const struct backup_bucket *bucket);
+[[nodiscard]] int backup_files_export_objects(struct store *store, struct store_read *read,
+                                              struct bytes list,
+                                              const struct backup_bucket *bucket);
 
 /* Returns the record of a message's file, as views. Its state is FILE_DISCARDED if it is gone. */
 struct file backup_files_find(struct store *store, struct store_read *read, const uint8_t *id);
@@ -45,16 +46,18 @@ bool backup_files_is_only_in_bucket(struct backup_file *backup, const struct mes
                                     const struct file *record);
 /* Leaves a failure to write in the error indicator of `out`. Errors: ERR_NOT_FOUND (the file is
  * only in S3), ERR_CORRUPT (also for a wrong hash), ERR_IO, ERR_NOMEM. */
-int backup_files_copy(struct backup_file *backup, struct store *store, struct store_read *read,
-                      const struct message_file *file, FILE *out);
+[[nodiscard]] int backup_files_copy(struct backup_file *backup, struct store *store,
+                                    struct store_read *read, const struct message_file *file,
+                                    FILE *out);
 
 /* Creates the directory unless it exists. Returns its descriptor, or -1 with errno. */
-int backup_files_open_directory(const char *path);
+[[nodiscard]] int backup_files_open_directory(const char *path);
 
 /* Writes each file of the list that the backup has, named by its id. A file gets that name when it
  * is complete and its hash is right. Errors: ERR_CORRUPT, ERR_NOMEM, those of the store, and ERR_IO
  * with `*write_errno` set if the directory is at fault. */
-int backup_files_write(struct backup_file *backup, struct store *store, struct store_read *read,
-                       struct bytes list, int directory, int *write_errno);
+[[nodiscard]] int backup_files_write(struct backup_file *backup, struct store *store,
+                                     struct store_read *read, struct bytes list, int directory,
+                                     int *write_errno);
 
 #endif

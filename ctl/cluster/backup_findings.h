@@ -7,6 +7,7 @@
 /* Prints a warning for each of the first findings, and counts the rest. They are no error, since
  * the backup is a true copy and can be restored. Errors: those of the store; `error` gets a line.
  */
-int backup_warn_of_findings(struct backup_file *backup, char *error, size_t error_size);
+[[nodiscard]] int backup_warn_of_findings(struct backup_file *backup, char *error,
+                                          size_t error_size);
 
 #endif

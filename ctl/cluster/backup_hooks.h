@@ -6,6 +6,6 @@
 
 /* Prints one JSON object for each hook, ascending by id, without its secret and with only the
  * origin of its URL. Errors: ERR_CORRUPT, ERR_NOMEM, those of the store. */
-int backup_hooks_export(struct store *store, struct store_read *read);
+[[nodiscard]] int backup_hooks_export(struct store *store, struct store_read *read);
 
 #endif

@@ -14,8 +14,9 @@ struct backup_names {
     json_t *users;    /* by subject key, and by reader key */
 };
 
-int backup_names_add_channel(struct backup_names *names, const struct store_channel *channel);
-int backup_names_add_user(struct backup_names *names, struct bytes user_id);
+[[nodiscard]] int backup_names_add_channel(struct backup_names *names,
+                                           const struct store_channel *channel);
+[[nodiscard]] int backup_names_add_user(struct backup_names *names, struct bytes user_id);
 void backup_names_finish(struct backup_names *names);
 
 /* These return the id as a string that `names` owns, or NULL if it was not added. */

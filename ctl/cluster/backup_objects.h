@@ -24,7 +24,7 @@ struct backup_objects_item {
 /* Writes the objects to `fd`, and sets their states. It continues at another node if one fails.
  * Errors: ERR_IO with errno (of `fd`), ERR_CLOSED (after a signal, or after a line on stderr that
  * says why no node sends them). */
-int backup_objects_fetch(struct cluster *cluster, const struct arguments *arguments,
-                         struct backup_objects_item *items, size_t count, int fd);
+[[nodiscard]] int backup_objects_fetch(struct cluster *cluster, const struct arguments *arguments,
+                                       struct backup_objects_item *items, size_t count, int fd);
 
 #endif

@@ -9,6 +9,7 @@
 
 /* `names` must have all channels. The user ids in the records are added to it. Errors: those of the
  * store, ERR_CORRUPT, ERR_NOMEM, ERR_CLOSED (stdout). */
-int backup_records_export(struct store *store, struct store_read *read, struct backup_names *names);
+[[nodiscard]] int backup_records_export(struct store *store, struct store_read *read,
+                                        struct backup_names *names);
 
 #endif

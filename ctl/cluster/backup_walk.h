@@ -9,7 +9,7 @@
 typedef int (*backup_visit_fn)(void *context, struct bytes key, struct bytes value);
 
 /* Ascends by key. Errors: ERR_CLOSED (after a signal), ERR_NOMEM, the store's, the visitor's. */
-int backup_walk(struct store *store, struct store_read *read, struct record_key prefix,
-                backup_visit_fn visit, void *context);
+[[nodiscard]] int backup_walk(struct store *store, struct store_read *read,
+                              struct record_key prefix, backup_visit_fn visit, void *context);
 
 #endif

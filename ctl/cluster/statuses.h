@@ -16,6 +16,7 @@ const struct node_answer *statuses_find_member(const struct node_answer *answers
                                                const Raftogram__V1__Member *member);
 /* Says that a command for all nodes has left out this member, and returns the exit code. `answer`
  * is its error, or NULL if no address has led to it. */
-int statuses_report_left_out(const Raftogram__V1__Member *member, const struct node_answer *answer);
+[[nodiscard]] int statuses_report_left_out(const Raftogram__V1__Member *member,
+                                           const struct node_answer *answer);
 
 #endif

@@ -9,8 +9,9 @@
 #define EMOJI_METHOD(name) "/raftogram.v1.Messenger/" name
 
 /* `refusal` is that of struct cluster_call, and may be NULL. */
-int emoji_call_list(struct cluster *cluster, const Raftogram__V1__ListEmojiRequest *request,
-                    struct answer *refusal, Raftogram__V1__ListEmojiResponse **out);
+[[nodiscard]] int emoji_call_list(struct cluster *cluster,
+                                  const Raftogram__V1__ListEmojiRequest *request,
+                                  struct answer *refusal, Raftogram__V1__ListEmojiResponse **out);
 
 struct emoji_item {
     const char *name;
@@ -20,8 +21,8 @@ struct emoji_item {
     bool is_dry_run;
 };
 
-int emoji_call_set(struct cluster *cluster, const struct emoji_item *item, struct answer *refusal,
-                   Raftogram__V1__SetEmojiResponse **out);
+[[nodiscard]] int emoji_call_set(struct cluster *cluster, const struct emoji_item *item,
+                                 struct answer *refusal, Raftogram__V1__SetEmojiResponse **out);
 
 struct emoji_outcome {
     bool is_new;
@@ -31,6 +32,7 @@ struct emoji_outcome {
 /* Returns NULL, or why no emoji can have this name. */
 const char *emoji_find_name_problem(const char *name);
 /* Adds an emoji unless the cluster has the same one. A refusal is no error. */
-int emoji_ensure(struct cluster *cluster, const struct emoji_item *item, struct emoji_outcome *out);
+[[nodiscard]] int emoji_ensure(struct cluster *cluster, const struct emoji_item *item,
+                               struct emoji_outcome *out);
 
 #endif

@@ -6,8 +6,8 @@
 #include "cli/arguments.h"
 
 /* Reads a file, but stops once it is too large for an emoji. Returns 0 or an errno. */
-int emoji_read_file(const char *path, struct buf *out);
+[[nodiscard]] int emoji_read_file(const char *path, struct buf *out);
 /* Runs `emoji import DIR`. Returns an exit code. */
-int emoji_import_folder(struct cluster *cluster, const struct arguments *arguments);
+[[nodiscard]] int emoji_import_folder(struct cluster *cluster, const struct arguments *arguments);
 
 #endif

@@ -4,8 +4,6 @@
 #include "base/clock.h"
 #include "base/utc.h"
 
-#include <assert.h>
-
 static const struct {
     const char *what;
     const char *why;

@@ -5,7 +5,6 @@
 #define RAFTOGRAM_CTL_EXPORT_TARGET_H
 
 #include <limits.h>
-#include <stdbool.h>
 
 struct export_target {
     char path[PATH_MAX];
@@ -16,8 +15,9 @@ struct export_target {
 };
 
 /* These return 0 or an errno, which is EEXIST if the name is taken. */
-int export_target_open(struct export_target *target, const char *path, bool is_folder);
-int export_target_commit(struct export_target *target);
+[[nodiscard]] int export_target_open(struct export_target *target, const char *path,
+                                     bool is_folder);
+[[nodiscard]] int export_target_commit(struct export_target *target);
 /* Removes everything unless it was committed. Also after a failed open. */
 void export_target_close(struct export_target *target);
 

@@ -13,11 +13,11 @@ struct attachments {
 
 /* Checks -file and -name, without reading a file or calling the cluster. Returns 0, or an exit code
  * after a line on stderr. */
-int attachments_check(const struct arguments *arguments);
+[[nodiscard]] int attachments_check(const struct arguments *arguments);
 /* Uploads the checked files, if any, to the channel in the first operand. Returns as above. Finish
  * `out` in every case. */
-int attachments_upload(struct cluster *cluster, const struct arguments *arguments,
-                       struct attachments *out);
+[[nodiscard]] int attachments_upload(struct cluster *cluster, const struct arguments *arguments,
+                                     struct attachments *out);
 void attachments_finish(struct attachments *attachments);
 
 #endif

@@ -5,8 +5,8 @@
 #include "cli/arguments.h"
 #include "client/cluster.h"
 
-int bucket_move(struct cluster *cluster, const struct arguments *arguments);
-int bucket_verify(struct cluster *cluster, const struct arguments *arguments);
-int bucket_own(struct cluster *cluster, const struct arguments *arguments);
+[[nodiscard]] int bucket_move(struct cluster *cluster, const struct arguments *arguments);
+[[nodiscard]] int bucket_verify(struct cluster *cluster, const struct arguments *arguments);
+[[nodiscard]] int bucket_own(struct cluster *cluster, const struct arguments *arguments);
 
 #endif

@@ -18,12 +18,13 @@ struct destination {
 };
 
 /* `target` is a file, a directory, or NULL for the current one. Close it in every case. */
-int destination_open(struct destination *destination, const char *target, bool may_replace);
+[[nodiscard]] int destination_open(struct destination *destination, const char *target,
+                                   bool may_replace);
 /* Creates the file. In a directory, its name is a harmless form of `uploaded_name`. */
-int destination_begin(struct destination *destination, const char *uploaded_name);
-int destination_write(struct destination *destination, struct bytes data);
+[[nodiscard]] int destination_begin(struct destination *destination, const char *uploaded_name);
+[[nodiscard]] int destination_write(struct destination *destination, struct bytes data);
 /* Syncs the file, and gives it its name. */
-int destination_commit(struct destination *destination);
+[[nodiscard]] int destination_commit(struct destination *destination);
 /* Removes a file that was not committed. */
 void destination_close(struct destination *destination);
 

@@ -6,7 +6,7 @@
 #include "cli/arguments.h"
 #include "client/cluster.h"
 
-int file_usage_list(struct cluster *cluster, const struct arguments *arguments);
-int file_usage_purge(struct cluster *cluster, const struct arguments *arguments);
+[[nodiscard]] int file_usage_list(struct cluster *cluster, const struct arguments *arguments);
+[[nodiscard]] int file_usage_purge(struct cluster *cluster, const struct arguments *arguments);
 
 #endif

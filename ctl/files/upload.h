@@ -21,7 +21,7 @@ struct upload {
 };
 
 /* Returns 0 and the file, which the caller frees, or an exit code after a line on stderr. */
-int upload_run(struct cluster *cluster, const struct arguments *arguments,
-               const struct upload *upload, Raftogram__V1__File **out);
+[[nodiscard]] int upload_run(struct cluster *cluster, const struct arguments *arguments,
+                             const struct upload *upload, Raftogram__V1__File **out);
 
 #endif

@@ -16,12 +16,13 @@ struct invited_channels {
 };
 
 /* Takes -guest, -channels and -until. */
-int guests_fill_invite(const struct arguments *arguments, struct invited_channels *memory,
-                       Raftogram__V1__CreateInviteRequest *request);
+[[nodiscard]] int guests_fill_invite(const struct arguments *arguments,
+                                     struct invited_channels *memory,
+                                     Raftogram__V1__CreateInviteRequest *request);
 /* Takes -until. */
-int guests_read_end(const struct arguments *arguments, int64_t *out_unix_ms);
+[[nodiscard]] int guests_read_end(const struct arguments *arguments, int64_t *out_unix_ms);
 /* Takes -filter. */
-int guests_read_filter(const struct arguments *arguments,
-                       Raftogram__V1__ListUsersRequest__Filter *out);
+[[nodiscard]] int guests_read_filter(const struct arguments *arguments,
+                                     Raftogram__V1__ListUsersRequest__Filter *out);
 
 #endif

@@ -5,9 +5,10 @@
 #include "accounts/accounts.h"
 
 /* Reads the page after a hold, or the first one for "". */
-int holds_read_page(struct cluster *cluster, const char *after_id,
-                    Raftogram__V1__ListHoldsResponse **out);
+[[nodiscard]] int holds_read_page(struct cluster *cluster, const char *after_id,
+                                  Raftogram__V1__ListHoldsResponse **out);
 /* Finds whether the person's erasure has skipped a conversation that is on hold. */
-int holds_delay_erasure(struct cluster *cluster, const char *user_id, bool *is_waiting);
+[[nodiscard]] int holds_delay_erasure(struct cluster *cluster, const char *user_id,
+                                      bool *is_waiting);
 
 #endif

@@ -17,7 +17,7 @@ struct affected_hooks {
 
 /* Call it before the change. Returns 0, or an exit code after a line on stderr if no node responds.
  */
-int affected_hooks_load(struct cluster *cluster, struct affected_hooks *hooks);
+[[nodiscard]] int affected_hooks_load(struct cluster *cluster, struct affected_hooks *hooks);
 /* Prints the loaded hooks on stderr. */
 void affected_hooks_preview(const struct affected_hooks *hooks);
 /* Prints what has changed on stderr. */

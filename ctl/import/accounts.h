@@ -5,12 +5,12 @@
 #include "import/importer.h"
 
 /* Checks that the caller may import, and that the roles exist. Needs no export. */
-int import_accounts_probe(struct importer *importer);
+[[nodiscard]] int import_accounts_probe(struct importer *importer);
 /* Checks every -user, and then finds or creates the accounts. */
-int import_accounts(struct importer *importer);
+[[nodiscard]] int import_accounts(struct importer *importer);
 /* Creates the account of one person, by preference with this id, or finds that of an earlier run.
  */
-int import_account_as(struct importer *importer, const struct source_person *person,
-                      const char *id);
+[[nodiscard]] int import_account_as(struct importer *importer, const struct source_person *person,
+                                    const char *id);
 
 #endif

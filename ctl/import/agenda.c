@@ -3,8 +3,6 @@
 
 #include "base/check.h"
 
-#include <stdbool.h>
-
 static bool is_before(struct agenda_entry a, struct agenda_entry b)
 {
     return a.unix_ms != b.unix_ms ? a.unix_ms < b.unix_ms : a.index < b.index;

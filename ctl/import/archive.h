@@ -26,19 +26,20 @@ struct export_file;
 
 /* Errors: ERR_NOT_FOUND, ERR_ACCESS, ERR_INVALID (another kind of archive), ERR_CORRUPT (cut off or
  * damaged), ERR_IO, ERR_NO_SPACE, ERR_NOMEM. */
-int export_open(const char *path, struct export_archive **out, struct export_error *error);
+[[nodiscard]] int export_open(const char *path, struct export_archive **out,
+                              struct export_error *error);
 void export_close(struct export_archive *archive);
 
 /* ---- one file ---- */
 
 /* Several files may be open at a time. Close them before the archive.
  * Errors: ERR_NOT_FOUND, ERR_ACCESS, ERR_CORRUPT, ERR_INVALID (encrypted), ERR_IO, ERR_NOMEM. */
-int export_file_open(struct export_archive *archive, const char *path, struct export_file **out,
-                     struct export_error *error);
+[[nodiscard]] int export_file_open(struct export_archive *archive, const char *path,
+                                   struct export_file **out, struct export_error *error);
 /* Reads up to `capacity` bytes; `*size` is 0 at the end. A file never yields more bytes than
  * export_find() reports. A wrong checksum shows only at the end. Errors: ERR_CORRUPT, ERR_IO. */
-int export_file_read(struct export_file *file, void *data, size_t capacity, size_t *size,
-                     struct export_error *error);
+[[nodiscard]] int export_file_read(struct export_file *file, void *data, size_t capacity,
+                                   size_t *size, struct export_error *error);
 void export_file_close(struct export_file *file);
 
 /* ---- for readers ----
@@ -51,8 +52,8 @@ bool export_find(struct export_archive *archive, const char *path, uint64_t *siz
  * the least depth whose name matches one of `patterns`, a list for fnmatch() that ends with NULL.
  * An earlier pattern wins. One with slashes matches that many folders too, and the root lies above
  * them. Errors: ERR_NOT_FOUND (without a text), ERR_INVALID (several exports). */
-int export_find_root(struct export_archive *archive, const char *const *patterns, struct buf *name,
-                     struct export_error *error);
+[[nodiscard]] int export_find_root(struct export_archive *archive, const char *const *patterns,
+                                   struct buf *name, struct export_error *error);
 /* Replaces `folder` by its stored spelling. Returns false if it has no files of its own. */
 bool export_find_folder(struct export_archive *archive, struct buf *folder);
 /* Replaces `name` by that of the folder's next file, in byte order. Start with an empty one.
@@ -75,6 +76,6 @@ struct export_summary {
 
 const struct export_summary *export_summary(const struct export_archive *archive);
 /* Errors: ERR_IO, ERR_NOMEM. */
-int export_check(const struct export_archive *archive, struct export_error *error);
+[[nodiscard]] int export_check(const struct export_archive *archive, struct export_error *error);
 
 #endif

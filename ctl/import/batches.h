@@ -27,12 +27,13 @@ struct batches *batches_create(struct importer *importer);
 void batches_destroy(struct batches *batches);
 
 /* Copies the message, which has at most BATCH_REACTIONS_MAX. It may wait for earlier batches. */
-int batches_add(struct batches *batches, const struct source_conversation *conversation,
-                Raftogram__V1__ImportedMessage *message, enum part_kind kind);
+[[nodiscard]] int batches_add(struct batches *batches,
+                              const struct source_conversation *conversation,
+                              Raftogram__V1__ImportedMessage *message, enum part_kind kind);
 /* Begins a new batch. */
-int batches_close(struct batches *batches);
+[[nodiscard]] int batches_close(struct batches *batches);
 /* Waits until all messages have their results. */
-int batches_drain(struct batches *batches);
+[[nodiscard]] int batches_drain(struct batches *batches);
 /* Returns how many uploads wait to be attached. */
 size_t batches_count_uploads(const struct batches *batches);
 

@@ -10,7 +10,7 @@
 struct carrier;
 
 /* Checks -files-origin, and reads -files-token-file. Needs no export. */
-int carrier_create(struct importer *importer, struct carrier **out);
+[[nodiscard]] int carrier_create(struct importer *importer, struct carrier **out);
 /* Accepts NULL. */
 void carrier_destroy(struct carrier *carrier);
 
@@ -23,8 +23,8 @@ struct carried {
 };
 
 /* A file that cannot be had is no error. A dry run neither downloads nor uploads it. */
-int carrier_carry(struct carrier *carrier, const char *channel_id, const struct source_file *file,
-                  struct carried *out);
+[[nodiscard]] int carrier_carry(struct carrier *carrier, const char *channel_id,
+                                const struct source_file *file, struct carried *out);
 
 struct fetched {
     struct buf body;                   /* finish it in every case */
@@ -35,8 +35,10 @@ struct fetched {
 
 /* Downloads into memory, from a host that a file's redirect may reach. The token goes only to
  * -files-origin, and follows no redirect. Requires a token. */
-int carrier_fetch(struct carrier *carrier, const char *url, size_t bytes_max, struct fetched *out);
+[[nodiscard]] int carrier_fetch(struct carrier *carrier, const char *url, size_t bytes_max,
+                                struct fetched *out);
 /* The same for emoji.list: from Slack if an origin is Slack's, and otherwise from the first one. */
-int carrier_fetch_emoji_list(struct carrier *carrier, size_t bytes_max, struct fetched *out);
+[[nodiscard]] int carrier_fetch_emoji_list(struct carrier *carrier, size_t bytes_max,
+                                           struct fetched *out);
 
 #endif

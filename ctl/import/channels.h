@@ -7,9 +7,9 @@
 #define IMPORT_LABEL_BYTES 128
 
 /* Checks every -rename. Calls nothing. */
-int import_channels_rename(struct importer *importer);
+[[nodiscard]] int import_channels_rename(struct importer *importer);
 /* Finds or creates the channels. One that is refused is reported, and is no error. */
-int import_channels(struct importer *importer);
+[[nodiscard]] int import_channels(struct importer *importer);
 
 /* Reports that a channel gets no messages, and says on stderr what helps. */
 void import_channel_refuse(struct importer *importer,

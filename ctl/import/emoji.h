@@ -5,6 +5,6 @@
 #include "import/carrier.h"
 
 /* An emoji that cannot be had is no error: the report names each one. */
-int import_emoji(struct importer *importer, struct carrier *carrier);
+[[nodiscard]] int import_emoji(struct importer *importer, struct carrier *carrier);
 
 #endif

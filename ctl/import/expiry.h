@@ -6,7 +6,7 @@
 #include "import/importer.h"
 
 /* Reads the policy, and warns if the export has older messages. Before the first write. */
-int expiry_warn(struct importer *importer);
+[[nodiscard]] int expiry_warn(struct importer *importer);
 /* Counts a message that this run adds, if the policy will delete it. */
 void expiry_count(struct importer *importer, const struct source_conversation *conversation,
                   uint64_t unix_ms);

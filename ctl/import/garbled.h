@@ -7,13 +7,15 @@
 #include "import/importer.h"
 
 /* Decides whether the export must be read again with source_options.garbles_keys. */
-int garbled_is_needed(struct importer *importer, const struct source_contents *contents, bool *out);
+[[nodiscard]] int garbled_is_needed(struct importer *importer,
+                                    const struct source_contents *contents, bool *out);
 
 /* Whether keys of this export have lost bytes that were not UTF-8. */
 bool garbled_has_lost_bytes(const struct source_contents *contents);
 /* Decides whether the cluster has one of those keys as `earlier` spells it, which is the same
  * export with source_options.keeps_earlier_names. */
-int garbled_has_earlier_names(struct importer *importer, const struct source_contents *contents,
-                              const struct source_contents *earlier, bool *out);
+[[nodiscard]] int garbled_has_earlier_names(struct importer *importer,
+                                            const struct source_contents *contents,
+                                            const struct source_contents *earlier, bool *out);
 
 #endif

@@ -4,6 +4,6 @@
 
 #include "import/carrier.h"
 
-int import_history(struct importer *importer, struct carrier *carrier);
+[[nodiscard]] int import_history(struct importer *importer, struct carrier *carrier);
 
 #endif

@@ -21,31 +21,32 @@ char *identity_key(const struct importer *importer, const struct source_person *
                    char out[IMPORT_KEY_BYTES]);
 
 /* Fills the person's import_account with what the cluster has under their keys. */
-int identity_look_up(struct importer *importer, const struct source_person *person);
+[[nodiscard]] int identity_look_up(struct importer *importer, const struct source_person *person);
 
 /* Once everybody is looked up: sets the id if the person is the holder of the plain key.
  * `mapped_id` is that of -user, or NULL. It writes nothing, and may set `needs_mapping`. */
-int identity_decide(struct importer *importer, const struct source_person *person,
-                    const char *mapped_id);
+[[nodiscard]] int identity_decide(struct importer *importer, const struct source_person *person,
+                                  const char *mapped_id);
 
 /* Stores the other keys, once the account has the full one. */
-int identity_store(struct importer *importer, const struct source_person *person);
+[[nodiscard]] int identity_store(struct importer *importer, const struct source_person *person);
 
 /* Finds out whether a source key has an account. */
-int identity_has_key(struct importer *importer, char *key, bool *out);
+[[nodiscard]] int identity_has_key(struct importer *importer, char *key, bool *out);
 
 /* A *fact* is a further key of the account, by which one run tells later ones what it has seen or
  * done. A dry run stores none. */
-int identity_has_fact(struct importer *importer, const struct source_person *person,
-                      const char *fact, bool *out);
-int identity_store_fact(struct importer *importer, const struct source_person *person,
-                        const char *fact);
+[[nodiscard]] int identity_has_fact(struct importer *importer, const struct source_person *person,
+                                    const char *fact, bool *out);
+[[nodiscard]] int identity_store_fact(struct importer *importer, const struct source_person *person,
+                                      const char *fact);
 
 /* Writes the id of the caller's account, or "". */
-int identity_find_caller(struct importer *importer, char out[IMPORT_USER_ID_BYTES_MAX + 1]);
+[[nodiscard]] int identity_find_caller(struct importer *importer,
+                                       char out[IMPORT_USER_ID_BYTES_MAX + 1]);
 
 /* Calls GetUsers for one account. The caller frees the response. */
-int identity_get_user(struct importer *importer, const char *id,
-                      Raftogram__V1__GetUsersResponse **out);
+[[nodiscard]] int identity_get_user(struct importer *importer, const char *id,
+                                    Raftogram__V1__GetUsersResponse **out);
 
 #endif

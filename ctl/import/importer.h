@@ -89,7 +89,7 @@ struct importer {
 };
 
 /* Returns EXIT_REFUSED. */
-int importer_fail_without_memory(void);
+[[nodiscard]] int importer_fail_without_memory(void);
 
 /* Writes the key of a person or a conversation for the cluster. Returns `out`. */
 char *importer_key(const struct importer *importer, const char *key, char out[IMPORT_KEY_BYTES]);

@@ -17,10 +17,11 @@ struct roll {
 
 /* Sets `is_outdated` if the channel has imported messages from after the export, which then must
  * neither add nor remove members. It reports that, if they differ. */
-int leavers_check_age(struct importer *importer, const struct roll *roll, bool *is_outdated);
+[[nodiscard]] int leavers_check_age(struct importer *importer, const struct roll *roll,
+                                    bool *is_outdated);
 
 /* Call it after the export's members were added. Sets `is_held` if a leaver has to stay, and so the
  * channel must not get the export's messages. It reports that. */
-int leavers_remove(struct importer *importer, const struct roll *roll, bool *is_held);
+[[nodiscard]] int leavers_remove(struct importer *importer, const struct roll *roll, bool *is_held);
 
 #endif

@@ -14,12 +14,12 @@ typedef int overlap_fn(void *context, size_t index);
 
 /* Runs the items from 0 to `count` - 1, with a progress bar for `what`. Returns the first result
  * that is not 0. No item begins after that, and the calls of the others fail without a message. */
-int overlap_run(struct importer *importer, const char *what, size_t count, overlap_fn *run,
-                void *context);
+[[nodiscard]] int overlap_run(struct importer *importer, const char *what, size_t count,
+                              overlap_fn *run, void *context);
 
 /* As cluster_call(). Other items run meanwhile, and may move the source's cursor. */
-int overlap_call(struct importer *importer, const struct cluster_call *call,
-                 ProtobufCMessage **out);
+[[nodiscard]] int overlap_call(struct importer *importer, const struct cluster_call *call,
+                               ProtobufCMessage **out);
 
 /* Waits until all earlier items have ended. Call it before anything whose order shows, such as a
  * line of the report. */

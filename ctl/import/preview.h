@@ -24,8 +24,9 @@ void preview_batch(struct importer *importer, const struct source_conversation *
 
 /* Calls FindImported for a channel that the importer has found. `*out` is NULL
  * if the channel has no imported messages: it is gone, or only a dry run has planned it. */
-int preview_find(struct importer *importer, const struct source_conversation *conversation,
-                 Raftogram__V1__FindImportedRequest *request,
-                 Raftogram__V1__FindImportedResponse **out);
+[[nodiscard]] int preview_find(struct importer *importer,
+                               const struct source_conversation *conversation,
+                               Raftogram__V1__FindImportedRequest *request,
+                               Raftogram__V1__FindImportedResponse **out);
 
 #endif

@@ -7,6 +7,6 @@
 
 /* Disables those who have left, makes guests of those who have become one, and removes guests from
  * the public channels that no longer list them. Reports each, and also what it leaves alone. */
-int import_restrictions(struct importer *importer);
+[[nodiscard]] int import_restrictions(struct importer *importer);
 
 #endif

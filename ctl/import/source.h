@@ -200,8 +200,8 @@ struct source;
  * is unusable.
  * Errors: those of export_open(); ERR_INVALID also for an unknown format, an export of another
  * format, and a missing or unknown team; ERR_FULL for too many people or conversations. */
-int source_open(const struct source_options *options, struct source **out,
-                struct export_error *error);
+[[nodiscard]] int source_open(const struct source_options *options, struct source **out,
+                              struct export_error *error);
 void source_close(struct source *source);
 const struct source_contents *source_contents(const struct source *source);
 
@@ -214,8 +214,8 @@ void source_seek_to(struct source *source, const struct source_conversation *con
                     struct source_position position, const struct source_names *names);
 /* `*out` is NULL after the last message, and otherwise valid until the next call.
  * Errors: ERR_IO, ERR_NOMEM. */
-int source_next(struct source *source, const struct source_message **out,
-                struct export_error *error);
+[[nodiscard]] int source_next(struct source *source, const struct source_message **out,
+                              struct export_error *error);
 
 /* Appends a text as 85894dbe has read it from Latin-1: with U+FFFD for all that is not ASCII. */
 void source_garble(const char *text, struct buf *out);

@@ -9,6 +9,6 @@
 bool space_fits_everything(struct importer *importer);
 
 /* After a dry run: writes into its report what is needed, and what each node has. */
-int space_fill_report(struct importer *importer);
+[[nodiscard]] int space_fill_report(struct importer *importer);
 
 #endif

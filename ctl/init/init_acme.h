@@ -19,12 +19,12 @@ struct init_acme_flags {
 };
 
 /* Before the first node is added. Does nothing without a contact. */
-int init_acme_take(struct init_cluster *cluster, const struct init_acme_flags *given);
+[[nodiscard]] int init_acme_take(struct init_cluster *cluster, const struct init_acme_flags *given);
 /* Appends the text of a private file with an external account's key. */
-int init_acme_read_eab_key(const char *path, struct buf *out);
+[[nodiscard]] int init_acme_read_eab_key(const char *path, struct buf *out);
 /* After the last node: checks that each new one has a name to order and leaves the port for
  * challenges free, and chooses the public URL of a new cluster. */
-int init_acme_settle(struct init_cluster *cluster);
+[[nodiscard]] int init_acme_settle(struct init_cluster *cluster);
 
 /* True if the node orders its own host, beside the domain. */
 bool init_acme_has_own_name(const struct init_cluster *cluster, const struct init_node *node);

@@ -20,8 +20,8 @@ struct init_backups {
 };
 
 /* Takes the flags, which are for a new cluster. */
-int init_backups_take(struct init_backups *backups, const struct arguments *arguments,
-                      const struct init_cluster *cluster);
+[[nodiscard]] int init_backups_take(struct init_backups *backups, const struct arguments *arguments,
+                                    const struct init_cluster *cluster);
 void init_backups_finish(struct init_backups *backups);
 
 bool init_backups_use_s3(const struct init_backups *backups);

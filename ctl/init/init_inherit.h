@@ -22,15 +22,16 @@ struct init_inherit {
 
 /* Reads the old nodes' configurations, chooses one, and warns of those that disagree with it.
  * `directory` and `cluster` must outlive `inherit`. */
-int init_inherit_read(struct init_inherit *inherit, const char *directory,
-                      const struct init_cluster *cluster);
+[[nodiscard]] int init_inherit_read(struct init_inherit *inherit, const char *directory,
+                                    const struct init_cluster *cluster);
 void init_inherit_finish(struct init_inherit *inherit);
 
 /* Appends the configuration of a new node, whose own keys are in `own`. Needs a source. */
-int init_inherit_append(struct init_inherit *inherit, const struct init_node *node,
-                        struct bytes own, struct buf *out);
+[[nodiscard]] int init_inherit_append(struct init_inherit *inherit, const struct init_node *node,
+                                      struct bytes own, struct buf *out);
 /* Copies the files that the last such configuration names, except those that are staged already. */
-int init_inherit_copy_files(struct init_inherit *inherit, const struct init_stage *stage,
-                            const struct init_node *node);
+[[nodiscard]] int init_inherit_copy_files(struct init_inherit *inherit,
+                                          const struct init_stage *stage,
+                                          const struct init_node *node);
 
 #endif

@@ -6,7 +6,6 @@
 #include "base/address.h"
 #include "base/cluster.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -67,10 +66,11 @@ const char *init_host_read(const char *text, size_t size, struct init_host *out)
 bool init_host_is_same_address(const struct init_host *a, const struct init_host *b);
 
 /* Adds NAME=HOST or NAME=HOST:RAFT,GRPC,HTTP[,IRC], unless it collides with an earlier node. */
-int init_cluster_add_node(struct init_cluster *cluster, const char *text, bool is_in_place);
+[[nodiscard]] int init_cluster_add_node(struct init_cluster *cluster, const char *text,
+                                        bool is_in_place);
 /* Adds hosts that are separated by commas, except those that it has. */
-int init_cluster_add_sans(struct init_cluster *cluster, const char *list);
+[[nodiscard]] int init_cluster_add_sans(struct init_cluster *cluster, const char *list);
 /* After the last node: decides which of the new nodes run in place, and checks their ports. */
-int init_cluster_place(struct init_cluster *cluster);
+[[nodiscard]] int init_cluster_place(struct init_cluster *cluster);
 
 #endif

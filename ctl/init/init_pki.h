@@ -6,7 +6,6 @@
 #include "base/buf.h"
 
 #include <openssl/types.h>
-#include <stdbool.h>
 
 #define INIT_CA_DAYS 3650
 #define INIT_CERTIFICATE_DAYS 730 /* Apple accepts at most 825 from a private CA */
@@ -24,24 +23,26 @@ struct init_request {
     const char *usages;    /* such as "serverAuth,clientAuth" */
 };
 
-int init_pair_create_ca(const char *purpose, struct init_pair *out);
-int init_pair_issue(const struct init_pair *ca, const struct init_request *request,
-                    struct init_pair *out);
+[[nodiscard]] int init_pair_create_ca(const char *purpose, struct init_pair *out);
+[[nodiscard]] int init_pair_issue(const struct init_pair *ca, const struct init_request *request,
+                                  struct init_pair *out);
 /* Copies a CA's certificate, with its name and key, and limits it to TLS servers and to
  * `constraints`, such as "permitted;DNS:example.com". `out` gets no key. */
-int init_pair_constrain(const struct init_pair *ca, const char *constraints, struct init_pair *out);
+[[nodiscard]] int init_pair_constrain(const struct init_pair *ca, const char *constraints,
+                                      struct init_pair *out);
 /* `out` gets no certificate. */
-int init_pair_create_key(struct init_pair *out);
+[[nodiscard]] int init_pair_create_key(struct init_pair *out);
 void init_pair_finish(struct init_pair *pair);
 
 /* Refuses a CA that has expired, or whose key does not match. */
-int init_pair_read_ca(const char *certificate_path, const char *key_path, struct init_pair *out);
-int init_pair_read_certificate(const char *path, struct init_pair *out);
-int init_pair_read_key(const char *path, struct init_pair *out);
+[[nodiscard]] int init_pair_read_ca(const char *certificate_path, const char *key_path,
+                                    struct init_pair *out);
+[[nodiscard]] int init_pair_read_certificate(const char *path, struct init_pair *out);
+[[nodiscard]] int init_pair_read_key(const char *path, struct init_pair *out);
 
 bool init_pair_is_issued_by(const struct init_pair *pair, const struct init_pair *ca);
 /* Signs the same names and key again, with a new serial number and validity period. */
-int init_pair_renew(struct init_pair *pair, const struct init_pair *ca);
+[[nodiscard]] int init_pair_renew(struct init_pair *pair, const struct init_pair *ca);
 
 /* These mark `out` as failed on error. */
 void init_pair_append_certificate(const struct init_pair *pair, struct buf *out);

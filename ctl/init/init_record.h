@@ -12,6 +12,6 @@ void init_record_append(const struct init_cluster *cluster, const struct init_no
 
 /* Reads the records in the directory's folders into an empty cluster, as its old nodes. Returns 0,
  * or an exit code after a line on stderr, also if there are none. */
-int init_record_read_all(const char *directory, struct init_cluster *cluster);
+[[nodiscard]] int init_record_read_all(const char *directory, struct init_cluster *cluster);
 
 #endif

@@ -8,7 +8,6 @@
 
 #include <limits.h>
 #include <signal.h>
-#include <stdbool.h>
 
 /* Leaves room in PATH_MAX for the longest name below the directory. */
 #define INIT_DIRECTORY_BYTES_MAX (PATH_MAX - 256)
@@ -26,20 +25,22 @@ const char *init_path(char out[static PATH_MAX], const char *directory, const ch
 
 /* The stage lies beside a target that is new, and inside one that exists. Signals that would end
  * the process are delayed until it is closed. `target` must outlive it. */
-int init_stage_open(struct init_stage *stage, const char *target, bool is_new);
+[[nodiscard]] int init_stage_open(struct init_stage *stage, const char *target, bool is_new);
 /* Deletes whatever was not moved. */
 void init_stage_close(struct init_stage *stage);
 
 /* Writes and syncs FOLDER/FILE, with its directories. Empties `text`, which may have failed. */
-int init_stage_write(const struct init_stage *stage, const char *folder, const char *file,
-                     struct buf *text);
+[[nodiscard]] int init_stage_write(const struct init_stage *stage, const char *folder,
+                                   const char *file, struct buf *text);
 
 /* Creates the directory FOLDER/NAME, with its parents, unless it exists. */
-int init_stage_create_folder(const struct init_stage *stage, const char *folder, const char *name);
+[[nodiscard]] int init_stage_create_folder(const struct init_stage *stage, const char *folder,
+                                           const char *name);
 
 /* Moves FOLDER/FILE to the same place in the target. It replaces a file, but never a directory
  * that has contents. With both names empty, the stage becomes the target. */
-int init_stage_move(const struct init_stage *stage, const char *folder, const char *file);
+[[nodiscard]] int init_stage_move(const struct init_stage *stage, const char *folder,
+                                  const char *file);
 /* Takes back a folder that was moved. */
 void init_stage_undo(const struct init_stage *stage, const char *folder);
 

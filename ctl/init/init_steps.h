@@ -19,6 +19,6 @@ struct init_result {
 
 void init_steps_print(const struct init_result *result);
 /* The same facts for scripts. Returns an exit code. */
-int init_steps_print_json(const struct init_result *result);
+[[nodiscard]] int init_steps_print_json(const struct init_result *result);
 
 #endif

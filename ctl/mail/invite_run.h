@@ -21,7 +21,7 @@ typedef void (*invite_row_fn)(const struct arguments *arguments, const Raftogram
                               const Raftogram__V1__CreateInviteResponse *invite, const char *mail);
 
 /* `people` are sorted by id. Prints progress and a summary on stderr. Returns an exit code. */
-int invite_run(struct cluster *cluster, const struct arguments *arguments, struct invitee *people,
-               size_t count, invite_row_fn print);
+[[nodiscard]] int invite_run(struct cluster *cluster, const struct arguments *arguments,
+                             struct invitee *people, size_t count, invite_row_fn print);
 
 #endif

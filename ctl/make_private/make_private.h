@@ -5,6 +5,6 @@
 #include "cli/arguments.h"
 
 /* The operands are the action's name and the channel's id. Returns an exit code. */
-int make_private_run(struct cluster *cluster, const struct arguments *arguments);
+[[nodiscard]] int make_private_run(struct cluster *cluster, const struct arguments *arguments);
 
 #endif

@@ -5,6 +5,6 @@
 #include "cli/arguments.h"
 
 /* The operands are the action's name, the channel's id, and the changes. Returns an exit code. */
-int policy_run(struct cluster *cluster, const struct arguments *arguments);
+[[nodiscard]] int policy_run(struct cluster *cluster, const struct arguments *arguments);
 
 #endif

@@ -20,10 +20,10 @@ struct retention_view {
 struct retention_view retention_view_of(const Raftogram__V1__RetentionPolicyResponse *response);
 /* Calls GetRetentionPolicy, and returns as cluster_call() does. With a `refusal`, `*out` is NULL
  * for a cluster that cannot have a policy. */
-int retention_get(struct cluster *cluster, struct answer *refusal,
-                  Raftogram__V1__RetentionPolicyResponse **out);
+[[nodiscard]] int retention_get(struct cluster *cluster, struct answer *refusal,
+                                Raftogram__V1__RetentionPolicyResponse **out);
 /* The same. A cluster that cannot have a policy keeps everything. */
-int retention_load(struct cluster *cluster, struct retention_view *out);
+[[nodiscard]] int retention_load(struct cluster *cluster, struct retention_view *out);
 /* Prints a line for each age of the kind, present or pending. Each begins with `prefix`. */
 void retention_explain(FILE *file, const char *prefix, const struct retention_view *view,
                        enum retention_kind kind);

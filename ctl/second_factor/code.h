@@ -7,7 +7,8 @@
 
 /* As cluster_call(), for a CALL_ONCE. `field` is the request's field for the code, which gets that
  * of -code. Without the flag, a terminal is asked if the cluster needs a code. */
-int second_factor_call(struct cluster *cluster, const struct arguments *arguments,
-                       const struct cluster_call *call, char **field, ProtobufCMessage **out);
+[[nodiscard]] int second_factor_call(struct cluster *cluster, const struct arguments *arguments,
+                                     const struct cluster_call *call, char **field,
+                                     ProtobufCMessage **out);
 
 #endif

@@ -4,15 +4,16 @@
 
 #include "cli/arguments.h"
 
-int trash_put(struct cluster *cluster, const struct arguments *arguments);
-int trash_restore(struct cluster *cluster, const struct arguments *arguments);
-int trash_list(struct cluster *cluster, const struct arguments *arguments);
+[[nodiscard]] int trash_put(struct cluster *cluster, const struct arguments *arguments);
+[[nodiscard]] int trash_restore(struct cluster *cluster, const struct arguments *arguments);
+[[nodiscard]] int trash_list(struct cluster *cluster, const struct arguments *arguments);
 /* Finds out whether the caller sees this channel in the trash. Returns an exit code. */
-int trash_find(struct cluster *cluster, const char *channel_id, bool *is_there);
+[[nodiscard]] int trash_find(struct cluster *cluster, const char *channel_id, bool *is_there);
 
 /* Without -yes, asks before `what`, such as "messages of", and the channel in the second operand
  * are removed, and refuses if there is no terminal. `more` ends that sentence.
  * Returns 0 to go on, or an exit code after a line on stderr. */
-int trash_confirm(const struct arguments *arguments, const char *what, const char *more);
+[[nodiscard]] int trash_confirm(const struct arguments *arguments, const char *what,
+                                const char *more);
 
 #endif

@@ -53,8 +53,8 @@ struct download {
 
 /* Selects the whole file. The caller's principal must stay valid until download_close().
  * Errors: ERR_NOMEM (no event follows). */
-int download_open(struct download *download, struct dispatch *dispatch,
-                  const struct dispatch_caller *caller, const char *file_id);
+[[nodiscard]] int download_open(struct download *download, struct dispatch *dispatch,
+                                const struct dispatch_caller *caller, const char *file_id);
 /* Selects a part of the file; a `length` of 0 selects the rest. Not while a piece is being read. */
 void download_seek(struct download *download, uint64_t offset, uint64_t length);
 /* Reads the next piece. One at a time. Only the first can fail for lack of memory, so a later one

@@ -15,7 +15,8 @@ struct client_port {
 
 /* Creates the port, initializes the host and begins to serve. `error` is set if the address cannot
  * be used. */
-int client_port_open(struct client_host *host, const struct frontend_options *options,
-                     const struct client_port *described, char *error, size_t error_size);
+[[nodiscard]] int client_port_open(struct client_host *host, const struct frontend_options *options,
+                                   const struct client_port *described, char *error,
+                                   size_t error_size);
 
 #endif

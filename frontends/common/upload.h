@@ -35,9 +35,10 @@ struct upload {
 };
 
 /* Copies `caller` and `head`. Errors: ERR_CLOSED (refused: `status` says why; no event follows). */
-int upload_open(struct upload *upload, struct dispatch *dispatch,
-                const struct dispatch_caller *caller, const struct dispatch_upload_head *head,
-                struct dispatch_status *status);
+[[nodiscard]] int upload_open(struct upload *upload, struct dispatch *dispatch,
+                              const struct dispatch_caller *caller,
+                              const struct dispatch_upload_head *head,
+                              struct dispatch_status *status);
 /* Returns how many bytes it has taken. If not all, `writable` or `ended` follows. */
 size_t upload_write(struct upload *upload, struct bytes data);
 /* Says that all bytes have been written. */

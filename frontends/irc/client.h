@@ -275,7 +275,7 @@ bool irc_select_next(struct irc_request *request, bool is_joined_only);
  * direct channel. The channel need not exist. Sends nothing.
  * Errors: ERR_INVALID (no valid name), ERR_NOT_FOUND (no such direct channel, "&" name or hash);
  * `target` is then irc_word(name), and `channel_id` is empty. */
-int irc_resolve(struct irc_request *request, const char *name);
+[[nodiscard]] int irc_resolve(struct irc_request *request, const char *name);
 /* True if the client is in this channel, and knows it by a channel's name. Accepts NULL. */
 bool irc_is_joined(const struct irc_channel *channel);
 

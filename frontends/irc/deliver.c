@@ -3,7 +3,6 @@
 #include "client.h"
 #include "common/rendering.h"
 
-#include <assert.h>
 #include <string.h>
 
 #define QUOTE_PATIENCE_NS NS_PER_S

@@ -23,7 +23,7 @@ struct irc_line {
 /* Parses `text`: a line with or without its LF or CR LF. It need not be UTF-8. After an error,
  * `out` is an empty line, but has the tags if they were valid, so that a response can be labeled.
  * Errors: ERR_FULL (the tags or the rest are too long), ERR_INVALID (a NUL, CR or LF inside). */
-int irc_line_parse(struct bytes text, struct irc_line *out);
+[[nodiscard]] int irc_line_parse(struct bytes text, struct irc_line *out);
 
 /* Returns the unescaped value of the last tag with this key: "" if it has none, and NULL if the
  * line has no such tag. The key of a client tag includes the "+". */

@@ -29,8 +29,8 @@ uint32_t irc_name_to_likeness(const char *name);
  * itself. Several spellings lead to one id: encode the id again for the name that others see.
  * Errors: ERR_INVALID (empty, too long, a byte that IRC forbids there, or the id would not be UTF-8
  * or would have a NUL), ERR_NOT_FOUND (a hash: compare it with the names of known ids). */
-int irc_name_to_channel(const char *name, char out[IRC_ID_SIZE]);
-int irc_name_to_user(const char *nick, char out[IRC_ID_SIZE]);
+[[nodiscard]] int irc_name_to_channel(const char *name, char out[IRC_ID_SIZE]);
+[[nodiscard]] int irc_name_to_user(const char *nick, char out[IRC_ID_SIZE]);
 
 /* True if the two are equal but for the case of ASCII letters. */
 bool irc_name_equal(const char *a, const char *b);

@@ -74,7 +74,7 @@ struct mcp_call {
 
 /* request.c. Returns the HTTP status of a complete call->response. With 0, its result still lacks
  * the outcome of call->tool, or the list of tools if that is NULL. */
-int mcp_read_request(struct mcp_call *call, struct bytes headers);
+[[nodiscard]] int mcp_read_request(struct mcp_call *call, struct bytes headers);
 
 /* arguments.c. The check removes empty arguments. If it fails, the exchange's status says why. */
 json_t *mcp_describe_tool(struct mcp_call *call, const struct mcp_tool *tool);

@@ -25,7 +25,7 @@ typedef void mcp_responder(struct client_session *session, int http_status, stru
 
 /* Serves the request whose body `http` has read. `respond` runs once, perhaps inside this call,
  * unless the connection is lost. Errors: ERR_NOMEM (it does not run). */
-int mcp_serve(struct mcp_service *service, struct client_session *session, struct http1 *http,
-              mcp_responder *respond);
+[[nodiscard]] int mcp_serve(struct mcp_service *service, struct client_session *session,
+                            struct http1 *http, mcp_responder *respond);
 
 #endif

@@ -28,8 +28,8 @@ size_t scim_body_bytes_max(const char *path);
 
 /* Serves the request whose body `http` has read. `base_url` ends with a slash. `respond` runs once,
  * perhaps inside this call, unless the connection is lost. Errors: ERR_NOMEM (it does not run). */
-int scim_serve(struct client_session *session, struct http1 *http, const char *base_url,
-               const char *path, scim_responder *respond);
+[[nodiscard]] int scim_serve(struct client_session *session, struct http1 *http,
+                             const char *base_url, const char *path, scim_responder *respond);
 
 /* Return the response to a request that does not get so far, and report it to the admins. */
 struct scim_response scim_refuse(struct dispatch *dispatch, int http_status, const char *detail);

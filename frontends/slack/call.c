@@ -3,7 +3,6 @@
 
 #include "base/clock.h"
 
-#include <stdalign.h>
 #include <stdio.h>
 #include <stdlib.h>
 

@@ -43,8 +43,9 @@ typedef void slack_responder(struct client_session *session, struct slack_respon
 /* Serves a request for the method `name`, whose body `http` has read. It logs the caller in.
  * `respond` runs once, perhaps inside this call, unless the connection is lost.
  * Errors: ERR_NOMEM (it does not run). */
-int slack_serve(struct slack_service *service, struct client_session *session, struct http1 *http,
-                const char *base_url, const char *name, slack_responder *respond);
+[[nodiscard]] int slack_serve(struct slack_service *service, struct client_session *session,
+                              struct http1 *http, const char *base_url, const char *name,
+                              slack_responder *respond);
 
 /* A response that only says why a request was not served. `message` may be NULL. */
 struct slack_response slack_refusal(int http_status, const char *error, const char *message);

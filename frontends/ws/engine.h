@@ -58,8 +58,9 @@ struct lws_vhost *ws_engines_create(long descriptors_max);
 void ws_engines_destroy(struct lws_vhost *engines);
 
 /* Writes the 101 response. `engine` is zeroed. Errors: ERR_NOMEM (nothing is written). */
-int ws_engine_open(struct ws_engine *engine, struct lws_vhost *engines, struct net_connection *net,
-                   const struct http_head *head, const struct ws_engine_events *events);
+[[nodiscard]] int ws_engine_open(struct ws_engine *engine, struct lws_vhost *engines,
+                                 struct net_connection *net, const struct http_head *head,
+                                 const struct ws_engine_events *events);
 void ws_engine_finish(struct ws_engine *engine);
 /* Consumes input, at most up to the end of a frame. Returns how many bytes. */
 size_t ws_engine_read(struct ws_engine *engine, struct bytes input);
@@ -74,6 +75,6 @@ void ws_engine_write_ping(struct ws_engine *engine);
 void ws_engine_write_pongs(struct ws_engine *engine);
 void ws_engine_write_close(struct ws_engine *engine, int code, const char *reason);
 /* Returns the code that answers the client's close frame. */
-int ws_engine_answer_close(const struct ws_engine *engine, struct bytes payload);
+[[nodiscard]] int ws_engine_answer_close(const struct ws_engine *engine, struct bytes payload);
 
 #endif

@@ -25,7 +25,8 @@ struct ws_service {
 };
 
 /* Before the port starts. A failed init owes a finish too. Errors: ERR_NOMEM. */
-int ws_service_init(struct ws_service *service, struct client_host *host, size_t loop_count);
+[[nodiscard]] int ws_service_init(struct ws_service *service, struct client_host *host,
+                                  size_t loop_count);
 /* Begins and ends the notifications about the leader, while the port runs. */
 void ws_service_watch(struct ws_service *service);
 void ws_service_unwatch(struct ws_service *service);
@@ -35,7 +36,8 @@ void ws_service_finish(struct ws_service *service);
 /* Responds to a valid handshake, upgrades the connection and takes the client out of `from`.
  * `password` is the credential that is still to be checked, or NULL.
  * Errors: ERR_NOMEM (the connection is unchanged). */
-int ws_open(struct ws_service *service, struct net_connection *net, struct client_session *from,
-            const struct http_head *head, const struct dispatch_credential *password);
+[[nodiscard]] int ws_open(struct ws_service *service, struct net_connection *net,
+                          struct client_session *from, const struct http_head *head,
+                          const struct dispatch_credential *password);
 
 #endif

@@ -5,9 +5,10 @@
 #include "acme/client.h"
 
 /* Reads the account key, and the external account's if there is one. Errors: as acme_create(). */
-int acme_account_read_keys(struct acme_client *client, char *error, size_t error_size);
+[[nodiscard]] int acme_account_read_keys(struct acme_client *client, char *error,
+                                         size_t error_size);
 /* After acme_client_read_directory(). Sets the client's `account`, and registers it if it is new.
  * Errors: as in client.h. */
-int acme_account_find(struct acme_client *client);
+[[nodiscard]] int acme_account_find(struct acme_client *client);
 
 #endif

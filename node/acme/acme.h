@@ -42,13 +42,13 @@ struct acme;
 
 /* Reads the keys and ca_file, and touches neither data_dir nor the network. On error,
  * `error` is one line. Errors: ERR_INVALID, ERR_NOT_FOUND, ERR_ACCESS, ERR_IO, ERR_NOMEM. */
-int acme_create(const struct acme_options *options, struct acme **out, char *error,
-                size_t error_size);
+[[nodiscard]] int acme_create(const struct acme_options *options, struct acme **out, char *error,
+                              size_t error_size);
 /* Reads data_dir, and installs the stored certificate if there is a usable one. Later ones are
  * installed on the client's thread. */
 void acme_load(struct acme *acme, acme_install_fn install, void *context);
 /* After acme_load(), once challenges are served. Errors: ERR_NOMEM. */
-int acme_start(struct acme *acme);
+[[nodiscard]] int acme_start(struct acme *acme);
 /* Interrupts an order, which the next start resumes. Returns false if the thread hangs with a file:
  * then the client must not be destroyed. Accepts NULL. */
 bool acme_stop(struct acme *acme);

@@ -48,28 +48,29 @@ struct acme_client {
 };
 
 /* Errors: ERR_NOMEM. acme_client_finish() is required even then. */
-int acme_client_init(struct acme_client *client);
+[[nodiscard]] int acme_client_init(struct acme_client *client);
 void acme_client_finish(struct acme_client *client);
 /* Makes the current and all later requests and pauses end with ERR_CLOSED. */
 void acme_client_close(struct acme_client *client);
 
 /* Waits for so long. Errors: ERR_CLOSED. */
-int acme_client_pause(struct acme_client *client, int64_t time_ms);
+[[nodiscard]] int acme_client_pause(struct acme_client *client, int64_t time_ms);
 /* Sets `error` to "WHAT: " and the CA's reason in `problem`. Returns ERR_INVALID. */
-int acme_client_fail(struct acme_client *client, const char *what, const json_t *problem);
+[[nodiscard]] int acme_client_fail(struct acme_client *client, const char *what,
+                                   const json_t *problem);
 /* True if the last response was an error that the same request will meet again. */
 bool acme_client_was_refused(const struct acme_client *client);
 
 /* An unsigned GET. Succeeds if the status is 2xx. */
-int acme_client_get(struct acme_client *client, const char *what, const char *url);
+[[nodiscard]] int acme_client_get(struct acme_client *client, const char *what, const char *url);
 /* Begins a conversation: fetches `directory`, and forgets the account and the nonce. */
-int acme_client_read_directory(struct acme_client *client);
+[[nodiscard]] int acme_client_read_directory(struct acme_client *client);
 /* Sends a signed request, and again if its nonce is rejected. A `payload` of NULL only reads
  * (RFC 8555, 6.3). Succeeds if the status is 2xx. `what` names the step in errors. */
-int acme_client_post(struct acme_client *client, const char *what, const char *url,
-                     const json_t *payload);
+[[nodiscard]] int acme_client_post(struct acme_client *client, const char *what, const char *url,
+                                   const json_t *payload);
 /* The same, and takes `payload`, which is NULL if there was no memory for it. */
-int acme_client_post_new(struct acme_client *client, const char *what, const char *url,
-                         json_t *payload);
+[[nodiscard]] int acme_client_post_new(struct acme_client *client, const char *what,
+                                       const char *url, json_t *payload);
 
 #endif

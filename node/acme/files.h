@@ -15,10 +15,10 @@
 void acme_warn_of_file(const char *name, int rc);
 
 /* The file has a line that names the directory, and then `pem`. */
-int acme_save_certificate(const struct acme_options *options, struct bytes pem);
+[[nodiscard]] int acme_save_certificate(const struct acme_options *options, struct bytes pem);
 /* Appends the file to `pem`. `*is_from_directory` is false if another CA has issued it. */
-int acme_load_certificate(const struct acme_options *options, struct buf *pem,
-                          bool *is_from_directory);
+[[nodiscard]] int acme_load_certificate(const struct acme_options *options, struct buf *pem,
+                                        bool *is_from_directory);
 
 struct acme_saved_backoff {
     struct acme_backoff backoff;
@@ -27,10 +27,12 @@ struct acme_saved_backoff {
 };
 
 /* Removes the file if there are no failures. */
-int acme_save_backoff(const struct acme_options *options, const struct acme_saved_backoff *saved);
+[[nodiscard]] int acme_save_backoff(const struct acme_options *options,
+                                    const struct acme_saved_backoff *saved);
 /* Further errors: ERR_CORRUPT, ERR_VERSION; ERR_FOREIGN if it is about another CA or other names.
  */
-int acme_load_backoff(const struct acme_options *options, struct acme_saved_backoff *out);
+[[nodiscard]] int acme_load_backoff(const struct acme_options *options,
+                                    struct acme_saved_backoff *out);
 
 /* An order whose certificate is not stored yet. */
 struct acme_saved_order {
@@ -42,10 +44,11 @@ struct acme_saved_order {
     uint32_t refusals; /* those that the CA refused, since it last showed the order as valid */
 };
 
-int acme_save_order(const struct acme_options *options, struct acme_saved_order *order);
+[[nodiscard]] int acme_save_order(const struct acme_options *options,
+                                  struct acme_saved_order *order);
 /* `out` is zeroed before, and passed to acme_saved_order_finish() after. Errors: as for the
  * backoff. */
-int acme_load_order(const struct acme_options *options, struct acme_saved_order *out);
+[[nodiscard]] int acme_load_order(const struct acme_options *options, struct acme_saved_order *out);
 void acme_remove_order(const struct acme_options *options);
 /* Leaves it zeroed. */
 void acme_saved_order_finish(struct acme_saved_order *order);

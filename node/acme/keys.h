@@ -19,7 +19,7 @@ struct acme_account_key {
 };
 
 /* Errors: ERR_INVALID (not a P-256 private key). */
-int acme_account_key_init(struct acme_account_key *account, struct bytes pem);
+[[nodiscard]] int acme_account_key_init(struct acme_account_key *account, struct bytes pem);
 void acme_account_key_finish(struct acme_account_key *account);
 /* Appends a JWS in flattened JSON (RFC 8555, 6.2). */
 void acme_append_signed(const struct acme_account_key *account, struct bytes header,
@@ -39,8 +39,8 @@ struct acme_certificate {
 
 /* Reads a key and the chain after it. Errors: ERR_CORRUPT (one is missing), ERR_FOREIGN (they do
  * not match). */
-int acme_read_certificate(const struct acme_options *options, struct bytes pem,
-                          struct acme_certificate *out);
+[[nodiscard]] int acme_read_certificate(const struct acme_options *options, struct bytes pem,
+                                        struct acme_certificate *out);
 
 /* As buf_finish(), for a buffer that holds a private key. */
 void acme_forget(struct buf *secret);

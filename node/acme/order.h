@@ -28,6 +28,6 @@ struct acme_order {
 
 /* After acme_client_read_directory(). Obtains and installs a certificate. The caller stores it, and
  * only then calls acme_remove_order(). Errors: as in client.h. */
-int acme_order(struct acme_client *client, struct acme_order *order);
+[[nodiscard]] int acme_order(struct acme_client *client, struct acme_order *order);
 
 #endif

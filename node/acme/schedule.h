@@ -5,7 +5,6 @@
 #ifndef RAFTOGRAM_ACME_SCHEDULE_H
 #define RAFTOGRAM_ACME_SCHEDULE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #define ACME_HOUR_MS INT64_C(3600000)

@@ -50,9 +50,9 @@ bool auth_is_subject(struct bytes subject);
 /* ---- passwords: each call takes tens of milliseconds ---- */
 
 /* Errors: ERR_NOMEM. */
-int auth_hash_password(struct bytes password, char out[AUTH_HASH_BYTES_MAX]);
+[[nodiscard]] int auth_hash_password(struct bytes password, char out[AUTH_HASH_BYTES_MAX]);
 /* An empty hash matches nothing, and takes as long as any other. Errors: ERR_ACCESS, ERR_NOMEM. */
-int auth_check_password(const char *hash, struct bytes password);
+[[nodiscard]] int auth_check_password(const char *hash, struct bytes password);
 
 /* The decoded credentials of the Basic scheme. */
 struct auth_basic {
@@ -61,7 +61,7 @@ struct auth_basic {
     struct bytes password;
 };
 /* Needs auth_forget_basic() in every case. Errors: ERR_INVALID, ERR_NOMEM. */
-int auth_read_basic(struct bytes credentials, struct auth_basic *out);
+[[nodiscard]] int auth_read_basic(struct bytes credentials, struct auth_basic *out);
 void auth_forget_basic(struct auth_basic *basic);
 /* For auth_recall_basic(). */
 void auth_remember_basic(struct auth_rules *rules, const struct auth_basic *basic,
@@ -78,7 +78,7 @@ struct auth_secret {
     uint8_t digest[AUTH_DIGEST_BYTES];
 };
 /* Errors: ERR_NOMEM. */
-int auth_create_secret(const char *prefix, struct auth_secret *out);
+[[nodiscard]] int auth_create_secret(const char *prefix, struct auth_secret *out);
 /* SHA-256. */
 void auth_digest(struct bytes text, uint8_t out[AUTH_DIGEST_BYTES]);
 /* True for the form of an account's token, which no JWT has. */
@@ -90,11 +90,11 @@ struct principal *auth_recall_token(struct auth_rules *rules,
 void auth_remember_token(struct auth_rules *rules, struct principal *principal);
 
 /* Creates a PRINCIPAL_ACCOUNT. The caller completes it before sharing it. Errors: ERR_NOMEM. */
-int auth_from_account(const struct auth_rules *rules, struct bytes user_id, uint64_t role_bits,
-                      int64_t expires_ms, struct principal **out);
+[[nodiscard]] int auth_from_account(const struct auth_rules *rules, struct bytes user_id,
+                                    uint64_t role_bits, int64_t expires_ms, struct principal **out);
 /* Creates the principal of a JWT of the OpenID provider again, as that of the person's account.
  * `person` is of these rules. Errors: ERR_NOMEM. */
-int auth_from_person(const struct auth_rules *rules, const struct principal *person,
-                     struct bytes user_id, struct principal **out);
+[[nodiscard]] int auth_from_person(const struct auth_rules *rules, const struct principal *person,
+                                   struct bytes user_id, struct principal **out);
 
 #endif

@@ -17,8 +17,8 @@ struct principal_guest {
 
 /* Creates a guest with the identity of `credential`, which is of these rules. Each id in `channels`
  * is followed by a 0 byte. The caller completes the standing. Errors: ERR_NOMEM. */
-int auth_from_guest(const struct auth_rules *rules, struct principal *credential,
-                    struct bytes channels, struct principal **out);
+[[nodiscard]] int auth_from_guest(const struct auth_rules *rules, struct principal *credential,
+                                  struct bytes channels, struct principal **out);
 
 /* Returns the position of the first channel that is not before `id`; channel_count if none is. */
 size_t auth_guest_seek(const struct principal_guest *guest, struct bytes id);

@@ -7,7 +7,8 @@
 #define HMAC_SHA256_BYTES 32
 
 /* Errors: ERR_NOMEM. */
-int hmac_sha256(struct bytes key, struct bytes content, uint8_t out[HMAC_SHA256_BYTES]);
+[[nodiscard]] int hmac_sha256(struct bytes key, struct bytes content,
+                              uint8_t out[HMAC_SHA256_BYTES]);
 /* Compares in constant time. */
 bool hmac_is_equal(const void *a, const void *b, size_t size);
 

@@ -5,7 +5,6 @@
 #include "base/base64.h"
 #include "base/errors.h"
 
-#include <assert.h>
 #include <jansson.h>
 #include <openssl/core_names.h>
 #include <openssl/ec.h>

@@ -20,10 +20,11 @@ struct key_set {
 };
 
 /* Errors: ERR_NOMEM. */
-int key_set_create(struct key_set **out);
+[[nodiscard]] int key_set_create(struct key_set **out);
 /* Takes ownership of `key`, also on error. `kid` and `algorithm` may be NULL. A repeated entry is
  * dropped. Errors: ERR_FULL, ERR_NOMEM. */
-int key_set_add(struct key_set *set, const char *kid, const char *algorithm, struct token_key *key);
+[[nodiscard]] int key_set_add(struct key_set *set, const char *kid, const char *algorithm,
+                              struct token_key *key);
 
 /* These accept NULL, as an empty set. */
 struct key_set *key_set_keep(struct key_set *set);
@@ -36,6 +37,7 @@ bool key_set_equal(const struct key_set *a, const struct key_set *b);
 /* Reads a JWK Set (RFC 7517), and skips the keys that cannot verify a signature. `error` is a
  * phrase to follow the name of the source. Errors: ERR_INVALID (not a JWK Set, too large, too many
  * keys or no usable one), ERR_NOMEM. */
-int key_set_parse(struct bytes text, struct key_set **out, char *error, size_t error_size);
+[[nodiscard]] int key_set_parse(struct bytes text, struct key_set **out, char *error,
+                                size_t error_size);
 
 #endif

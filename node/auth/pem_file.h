@@ -16,17 +16,20 @@
 #define PEM_FILE_BYTES_MAX (1u << 20)
 
 /* Reads one or more certificates. Accepts any mode, and a pipe, for which it waits. */
-int pem_file_read_certificates(const char *path, struct buf *out, char *error, size_t error_size);
+[[nodiscard]] int pem_file_read_certificates(const char *path, struct buf *out, char *error,
+                                             size_t error_size);
 
 /* Reads an unencrypted private key from a regular file that others can neither read nor write. */
-int pem_file_read_private_key(const char *path, struct buf *out, char *error, size_t error_size);
+[[nodiscard]] int pem_file_read_private_key(const char *path, struct buf *out, char *error,
+                                            size_t error_size);
 
 /* Reads a regular file that others cannot write. token_key_read_public() checks the contents. */
-int pem_file_read_public_key(const char *path, struct buf *out, char *error, size_t error_size);
+[[nodiscard]] int pem_file_read_public_key(const char *path, struct buf *out, char *error,
+                                           size_t error_size);
 
 /* Reads a certificate with its chain, and its private key. The key's certificate comes first in
  * `cert`, wherever the file has it. */
-int pem_file_read_pair(const char *cert_path, const char *key_path, struct buf *cert,
-                       struct buf *key, char *error, size_t error_size);
+[[nodiscard]] int pem_file_read_pair(const char *cert_path, const char *key_path, struct buf *cert,
+                                     struct buf *key, char *error, size_t error_size);
 
 #endif

@@ -27,8 +27,9 @@ const char *auth_key_origin(const struct auth_settings *settings, enum auth_key_
  * On error the current keys stay, and `error` says why, as a phrase to follow the URL.
  * Errors: ERR_INVALID (not a JWK Set, too large, or no usable key), ERR_NOT_FOUND (the current
  * rules have another origin), ERR_NOMEM. */
-int auth_set_fetched_keys(struct auth *auth, enum auth_key_source source, const char *origin,
-                          struct bytes jwks, bool *is_changed, char *error, size_t error_size);
+[[nodiscard]] int auth_set_fetched_keys(struct auth *auth, enum auth_key_source source,
+                                        const char *origin, struct bytes jwks, bool *is_changed,
+                                        char *error, size_t error_size);
 
 struct auth_id_token {
     struct bytes text;

@@ -16,7 +16,7 @@ struct web_push_key {
     uint8_t scalar[WEB_PUSH_SCALAR_BYTES];
 };
 
-int web_push_create_key(struct web_push_key *out);
+[[nodiscard]] int web_push_create_key(struct web_push_key *out);
 /* True for an uncompressed point on the curve. */
 bool web_push_is_point(struct bytes data);
 
@@ -27,14 +27,16 @@ struct web_push_receiver {
 };
 
 /* Appends the body of a request, with a key and a salt of its own. */
-int web_push_encrypt(const struct web_push_receiver *receiver, struct bytes content,
-                     struct buf *out);
+[[nodiscard]] int web_push_encrypt(const struct web_push_receiver *receiver, struct bytes content,
+                                   struct buf *out);
 /* The same with given ones, which must never be used again. */
-int web_push_encrypt_with(const struct web_push_receiver *receiver, const struct web_push_key *key,
-                          const uint8_t salt[WEB_PUSH_SALT_BYTES], struct bytes content,
-                          struct buf *out);
+[[nodiscard]] int web_push_encrypt_with(const struct web_push_receiver *receiver,
+                                        const struct web_push_key *key,
+                                        const uint8_t salt[WEB_PUSH_SALT_BYTES],
+                                        struct bytes content, struct buf *out);
 
 /* Appends the value of an Authorization header. `claims` is the token's JSON. */
-int web_push_authorize(const struct web_push_key *key, struct bytes claims, struct buf *out);
+[[nodiscard]] int web_push_authorize(const struct web_push_key *key, struct bytes claims,
+                                     struct buf *out);
 
 #endif

@@ -6,7 +6,7 @@
 
 /* Adds the file's bytes from manifest->size up to `end`. Only the last call may end inside a chunk.
  * Errors: ERR_IO with errno, ERR_FULL, ERR_NOMEM, the watch's. */
-int backup_measure(int fd, uint64_t end, const struct backup_watch *watch,
-                   struct snapshot_manifest *manifest);
+[[nodiscard]] int backup_measure(int fd, uint64_t end, const struct backup_watch *watch,
+                                 struct snapshot_manifest *manifest);
 
 #endif

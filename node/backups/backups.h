@@ -45,8 +45,9 @@ struct backups_watch {
 /* Reads the credentials and the key, but does not touch the destination. Copies both arguments;
  * `watch` may be NULL. Errors: ERR_INVALID (there is no destination), those of s3_secrets_read()
  * and age_read_identity(). */
-int backups_open(const struct config_backups *config, const struct backups_watch *watch,
-                 struct backups **out, char *error, size_t error_size);
+[[nodiscard]] int backups_open(const struct config_backups *config,
+                               const struct backups_watch *watch, struct backups **out, char *error,
+                               size_t error_size);
 /* Accepts NULL. */
 void backups_close(struct backups *backups);
 const char *backups_error(const struct backups *backups);
@@ -60,7 +61,8 @@ struct backups_series {
 struct backups_series backups_series_of(const struct backups *backups,
                                         const uint8_t cluster_id[CLUSTER_ID_BYTES]);
 /* The caller frees `*out`. */
-int backups_list_series(struct backups *backups, struct backups_series **out, size_t *count);
+[[nodiscard]] int backups_list_series(struct backups *backups, struct backups_series **out,
+                                      size_t *count);
 /* Chooses the series for the functions below. backups_take() chooses that of its store. One of
  * another key can only be listed and removed. With a key, an unencrypted one can also be pruned.
  * All else fails with ERR_ACCESS. */
@@ -90,14 +92,14 @@ struct backups_entry {
 };
 /* Lists the complete backups in the order in which they were taken. The caller frees `*out`.
  * Errors, here and below: ERR_VERSION, ERR_FULL, the destination's, the watch's. */
-int backups_list(struct backups *backups, struct backups_entry **out, size_t *count);
+[[nodiscard]] int backups_list(struct backups *backups, struct backups_entry **out, size_t *count);
 
 /* The same, and reads the origin of each backup, or only of the heads if there are several. */
-int backups_list_origins(struct backups *backups, bool only_heads, struct backups_entry **out,
-                         size_t *count);
+[[nodiscard]] int backups_list_origins(struct backups *backups, bool only_heads,
+                                       struct backups_entry **out, size_t *count);
 /* Gives a number that is the same for a cluster and those restored from it. Needs no key.
  * Errors: ERR_NOT_FOUND (the series has no backup, listed or not, and no unfinished run). */
-int backups_read_lineage(struct backups *backups, uint64_t *out);
+[[nodiscard]] int backups_read_lineage(struct backups *backups, uint64_t *out);
 
 /* What a node knows of its own history. May be zeroed. */
 struct backups_author {
@@ -143,8 +145,8 @@ struct backups_taken {
 };
 /* Stores a backup, reads back what it has written, and only then lists it. Prunes nothing.
  * Errors: ERR_BUSY (another process has finished a later one), ERR_CORRUPT, ERR_NO_SPACE. */
-int backups_take(struct backups *backups, const struct backups_source *source,
-                 struct backups_taken *out);
+[[nodiscard]] int backups_take(struct backups *backups, const struct backups_source *source,
+                               struct backups_taken *out);
 
 struct backups_keep {
     uint64_t last;
@@ -164,16 +166,16 @@ struct backups_pruned {
 };
 /* Removes the backups that `keep` does not name, and frees what no other needs. The newest backup
  * of each history always stays, and so does its newest that is not damaged. Reads no clock. */
-int backups_prune(struct backups *backups, const struct backups_keep *keep,
-                  struct backups_pruned *out);
+[[nodiscard]] int backups_prune(struct backups *backups, const struct backups_keep *keep,
+                                struct backups_pruned *out);
 
 /* Sets `*out` if the series has as many intact backups of its owner as `keep` names, and all of
  * those are later than `unix_ms`. */
-int backups_keep_only_later(struct backups *backups, const struct backups_keep *keep,
-                            int64_t unix_ms, bool *out);
+[[nodiscard]] int backups_keep_only_later(struct backups *backups, const struct backups_keep *keep,
+                                          int64_t unix_ms, bool *out);
 
 /* Removes the whole series. Needs no key. No cluster may be using it. */
-int backups_remove_series(struct backups *backups, struct backups_pruned *out);
+[[nodiscard]] int backups_remove_series(struct backups *backups, struct backups_pruned *out);
 
 struct backups_verified {
     uint64_t backup_count;
@@ -187,23 +189,24 @@ struct backups_verified {
 typedef void (*backups_report_fn)(void *context, const char *line);
 /* Reads every object once, rewrites a damaged one if the destination has a copy, and marks exactly
  * the damaged backups. Damage is no error, and neither is a destination that cannot be written. */
-int backups_verify(struct backups *backups, backups_report_fn report, void *context,
-                   struct backups_verified *out);
+[[nodiscard]] int backups_verify(struct backups *backups, backups_report_fn report, void *context,
+                                 struct backups_verified *out);
 /* The same for `count` of the BACKUPS_SLICES, from `first` on. An object stays in its slice.
  * Even with a `count` of 0, it looks the chunks of each head up in the listing. Removes no mark,
  * and must be able to write. */
-int backups_verify_slices(struct backups *backups, unsigned first, unsigned count,
-                          backups_report_fn report, void *context, struct backups_verified *out);
+[[nodiscard]] int backups_verify_slices(struct backups *backups, unsigned first, unsigned count,
+                                        backups_report_fn report, void *context,
+                                        struct backups_verified *out);
 /* Follows a backups_take(), which rewrites what the marked backups share with the live data.
  * Verifies all, and sets `is_unrepaired` where a mark has to stay. */
-int backups_repair(struct backups *backups, backups_report_fn report, void *context,
-                   struct backups_verified *out);
+[[nodiscard]] int backups_repair(struct backups *backups, backups_report_fn report, void *context,
+                                 struct backups_verified *out);
 
 /* Notes are small objects beside a cluster's backups, which the functions above ignore. A name has
  * up to 64 letters, digits, '-' and '_'. Each is replaced whole. `out` is reset first.
  * Errors: ERR_NOT_FOUND, ERR_CORRUPT, the destination's. */
-int backups_read_note(struct backups *backups, const char *name, struct buf *out);
-int backups_write_note(struct backups *backups, const char *name, struct bytes data);
-int backups_remove_note(struct backups *backups, const char *name);
+[[nodiscard]] int backups_read_note(struct backups *backups, const char *name, struct buf *out);
+[[nodiscard]] int backups_write_note(struct backups *backups, const char *name, struct bytes data);
+[[nodiscard]] int backups_remove_note(struct backups *backups, const char *name);
 
 #endif

@@ -105,11 +105,11 @@ void run_write_key(const struct backups *backups, const struct run *run, enum ru
 void run_add_keys(const struct backups *backups, const struct run *run, enum run_part part,
                   struct batch *batch);
 /* Writes one of the empty parts. */
-int run_mark(struct backups *backups, const struct run *run, enum run_part part);
-int run_unmark(struct backups *backups, const struct run *run, enum run_part part);
+[[nodiscard]] int run_mark(struct backups *backups, const struct run *run, enum run_part part);
+[[nodiscard]] int run_unmark(struct backups *backups, const struct run *run, enum run_part part);
 
 /* Replaces `catalog`, which may be zeroed, by a state that the destination has had. */
-int catalog_read(struct backups *backups, struct catalog *catalog);
+[[nodiscard]] int catalog_read(struct backups *backups, struct catalog *catalog);
 /* Repeats the last step of that, after a change of the runs. */
 void catalog_find_histories(struct catalog *catalog);
 void catalog_finish(struct catalog *catalog);
@@ -117,6 +117,7 @@ void catalog_finish(struct catalog *catalog);
 const struct run *catalog_find(const struct catalog *catalog, uint64_t id);
 const struct run *catalog_newest(const struct catalog *catalog);
 /* Reads the catalog again, to tell a backup that was pruned meanwhile from a damaged one. */
-int run_find_unlisted(struct backups *backups, const struct run *run, bool *is_unlisted);
+[[nodiscard]] int run_find_unlisted(struct backups *backups, const struct run *run,
+                                    bool *is_unlisted);
 
 #endif

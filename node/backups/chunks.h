@@ -31,7 +31,7 @@ struct chunk {
 };
 
 /* As memcmp(). The first bytes nearly always decide, without a call. */
-static inline int chunk_compare_hashes(const uint8_t *left, const uint8_t *right)
+[[nodiscard]] static inline int chunk_compare_hashes(const uint8_t *left, const uint8_t *right)
 {
     const uint64_t a = load_u64_be(left), b = load_u64_be(right);
     return a != b ? (a > b) - (a < b) : memcmp(left, right, CHUNK_HASH_BYTES);
@@ -44,7 +44,7 @@ struct chunks {
 };
 
 /* Errors: ERR_FULL, ERR_NOMEM. */
-int chunks_add(struct chunks *chunks, const struct chunk *chunk);
+[[nodiscard]] int chunks_add(struct chunks *chunks, const struct chunk *chunk);
 void chunks_finish(struct chunks *chunks);
 /* Sorts by hash and run, and drops repetitions. */
 void chunks_sort(struct chunks *chunks);
@@ -55,28 +55,28 @@ struct chunk *chunks_find(const struct chunks *chunks, const struct chunk *wante
 /* `stock` is a result of chunks_list(). */
 bool chunks_can_replace(const struct chunks *stock, const struct chunk *chunk);
 /* Fills an empty list with what the destination has: hashes, runs and stored sizes, sorted. */
-int chunks_list(struct backups *backups, struct chunks *out);
+[[nodiscard]] int chunks_list(struct backups *backups, struct chunks *out);
 
 void chunk_write_key(const struct backups *backups, const struct chunk *chunk, char out[KEY_BYTES]);
 /* Decrypts `stored` in place, decompresses it into `out`, never beyond the chunk's size, and
  * compares the hash. Errors: ERR_CORRUPT, ERR_NOMEM. */
-int chunk_open(const struct series_key *key, const struct chunk *chunk, struct buf *stored,
-               struct buf *out);
+[[nodiscard]] int chunk_open(const struct series_key *key, const struct chunk *chunk,
+                             struct buf *stored, struct buf *out);
 
 /* `rc` is 0, ERR_NOT_FOUND or ERR_CORRUPT. Returns 0 to go on. */
 typedef int (*chunk_fn)(void *context, struct chunk *chunk, int rc, struct bytes contents);
 /* Reads and verifies chunks in order, and a damaged one twice. Their stored sizes are taken from
  * `stock`, a result of chunks_list(), unless that is NULL. */
-int chunks_read(struct backups *backups, struct chunk *chunks, size_t count,
-                const struct chunks *stock, chunk_fn each, void *context);
+[[nodiscard]] int chunks_read(struct backups *backups, struct chunk *chunks, size_t count,
+                              const struct chunks *stock, chunk_fn each, void *context);
 
 /* ---- the rows in a chunk ---- */
 
 void chunk_append_row(struct buf *contents, const struct store_dump_row *row);
 /* Returns 0 to go on. */
 typedef int (*chunk_row_fn)(void *context, const struct store_dump_row *row);
-int chunk_visit_rows(struct bytes contents, chunk_row_fn each, void *context);
+[[nodiscard]] int chunk_visit_rows(struct bytes contents, chunk_row_fn each, void *context);
 /* Errors: those of store_loader_add(). */
-int chunk_load_rows(struct bytes contents, struct store_loader *loader);
+[[nodiscard]] int chunk_load_rows(struct bytes contents, struct store_loader *loader);
 
 #endif

@@ -57,18 +57,19 @@ struct destination {
     char shown[CONFIG_PATH_BYTES_MAX + 2]; /* what people would put before a key */
 };
 
-int destination_open_dir(const char *path, struct errand *errand, struct destination **out);
-int destination_open_bucket(const struct config_s3 *config, struct errand *errand,
-                            struct destination **out);
+[[nodiscard]] int destination_open_dir(const char *path, struct errand *errand,
+                                       struct destination **out);
+[[nodiscard]] int destination_open_bucket(const struct config_s3 *config, struct errand *errand,
+                                          struct destination **out);
 /* Reads a range from another client's bucket into `out`. Errors: those of s3_poll(), the watch's.
  */
-int destination_read_object(struct s3 *s3, struct errand *errand, const char *key, uint64_t offset,
-                            uint64_t size, struct buf *out);
+[[nodiscard]] int destination_read_object(struct s3 *s3, struct errand *errand, const char *key,
+                                          uint64_t offset, uint64_t size, struct buf *out);
 
 /* Sets the error line, and returns `rc`. */
-int errand_fail(struct errand *errand, int rc, const char *format, ...)
+[[nodiscard]] int errand_fail(struct errand *errand, int rc, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
-int errand_look(struct errand *errand);
+[[nodiscard]] int errand_look(struct errand *errand);
 
 /* Returns the next item of a batch that is not full, with no key and no data. */
 struct transfer *batch_add(struct batch *batch);

@@ -8,8 +8,8 @@
 /* Writes a backup file (backup/backup.h) into `fd`, an empty regular file that is open for reading
  * and writing. Does not sync it. If the backup is damaged, it reads the others, so that the error
  * can name the newest intact one. Errors: ERR_NOT_FOUND, ERR_CORRUPT, ERR_NO_SPACE. */
-int backups_fetch(struct backups *backups, const char *id, int fd, const char *scratch_dir,
-                  struct backup_info *out);
+[[nodiscard]] int backups_fetch(struct backups *backups, const char *id, int fd,
+                                const char *scratch_dir, struct backup_info *out);
 
 /* Its views last for the call, and may hold any bytes that users have chosen. */
 struct backups_loss {
@@ -41,7 +41,8 @@ struct backups_amending {
 };
 
 /* As backups_fetch(), but the file need not equal the backup. */
-int backups_fetch_amended(struct backups *backups, const char *id, int fd, const char *scratch_dir,
-                          struct backups_amending amending, struct backup_info *out);
+[[nodiscard]] int backups_fetch_amended(struct backups *backups, const char *id, int fd,
+                                        const char *scratch_dir, struct backups_amending amending,
+                                        struct backup_info *out);
 
 #endif

@@ -28,21 +28,21 @@ struct fetch {
 
 /* fetch_rescue.c: writes a store of the rows that can be read, and sets `store_bytes` and the
  * index's head. Only the destination's errors have a line. */
-int fetch_rescue_store(struct fetch *fetch);
+[[nodiscard]] int fetch_rescue_store(struct fetch *fetch);
 /* Also ERR_NOT_FOUND: the store has no file for this piece. */
-int fetch_find_file(struct fetch *fetch, const struct chunk *piece);
+[[nodiscard]] int fetch_find_file(struct fetch *fetch, const struct chunk *piece);
 /* Reports each file in S3 that is not among `objects`: a piece of it is damaged, or the bucket
  * lacked it when the backup was taken. */
-int fetch_report_absent_files(struct fetch *fetch);
+[[nodiscard]] int fetch_report_absent_files(struct fetch *fetch);
 
 /* fetch_restrictions.c: follows the writing of the store, and updates its size and the index's
  * head.
  */
-int fetch_carry_restrictions(struct fetch *fetch, const struct run *run,
-                             const struct carry_options *options);
+[[nodiscard]] int fetch_carry_restrictions(struct fetch *fetch, const struct run *run,
+                                           const struct carry_options *options);
 
 /* fetch_intact.c: reads the other backups, newest first, until one is whole. `out` is 0 if none is.
  */
-int fetch_find_intact(struct fetch *fetch, uint64_t except, uint64_t *out);
+[[nodiscard]] int fetch_find_intact(struct fetch *fetch, uint64_t except, uint64_t *out);
 
 #endif

@@ -5,7 +5,6 @@
 #include "base/errors.h"
 #include "base/sha256.h"
 
-#include <assert.h>
 #include <stddef.h>
 
 static_assert(INDEX_BYTES_MAX <= BUF_MAX_BYTES, "an index is one buffer");

@@ -34,14 +34,14 @@ struct index {
 void index_encode(const struct index *index, struct buf *out);
 /* `out` is zeroed, and needs index_finish() in every case. Errors: ERR_CORRUPT, ERR_VERSION,
  * ERR_NOMEM. */
-int index_decode(struct bytes data, struct index *out);
+[[nodiscard]] int index_decode(struct bytes data, struct index *out);
 /* The same from the destination. A missing index is ERR_CORRUPT, which sets no error line. */
-int index_read(struct backups *backups, const struct run *run, struct index *out);
+[[nodiscard]] int index_read(struct backups *backups, const struct run *run, struct index *out);
 /* If its index is intact, gives `run` its claim and its RUN_DONE, in memory. An unencrypted index
  * has no date. */
-int index_recover_run(struct backups *backups, struct run *run);
+[[nodiscard]] int index_recover_run(struct backups *backups, struct run *run);
 /* As catalog_read(), but follows backups_accept_unlisted(). */
-int index_read_catalog(struct backups *backups, struct catalog *catalog);
+[[nodiscard]] int index_read_catalog(struct backups *backups, struct catalog *catalog);
 /* The same for a cluster and those restored from it: the first little-endian u64 of the SHA-256 of
  * the store's secret, with its lowest bit set. It identifies a former series without its key, and
  * reveals nothing else. */

@@ -27,14 +27,15 @@ struct series_key {
 };
 
 /* Errors: those of age_read_identity(). */
-int key_read(const char *path, struct series_key *out, char *error, size_t error_size);
+[[nodiscard]] int key_read(const char *path, struct series_key *out, char *error,
+                           size_t error_size);
 /* HMAC-SHA256 of `context`, whose size the purpose fixes, and `data`. If `key` is NULL, the SHA-256
  * of `data` alone. */
 void key_digest(const struct series_key *key, enum key_purpose purpose, struct bytes context,
                 struct bytes data, uint8_t out[KEY_DIGEST_BYTES]);
 /* Replaces `data` by its age file, unless `key` is NULL. Errors: ERR_NOMEM. */
-int key_encrypt(const struct series_key *key, struct buf *data);
+[[nodiscard]] int key_encrypt(const struct series_key *key, struct buf *data);
 /* The way back. Errors: ERR_CORRUPT, ERR_NOMEM. */
-int key_decrypt(const struct series_key *key, struct buf *data);
+[[nodiscard]] int key_decrypt(const struct series_key *key, struct buf *data);
 
 #endif

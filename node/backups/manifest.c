@@ -4,7 +4,6 @@
 #include "backups/index.h"
 #include "base/errors.h"
 
-#include <assert.h>
 #include <stdlib.h>
 
 static_assert(sizeof(struct manifest_entry) == 48, "stored as it is");

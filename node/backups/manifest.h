@@ -31,9 +31,10 @@ struct manifest {
 void manifest_encode(const struct catalog *catalog, const struct run *run, struct buf *out);
 /* Takes a whole origin, and ignores what a later release may append.
  * Errors: ERR_CORRUPT, ERR_NOMEM. */
-int manifest_decode(struct bytes data, struct manifest *out);
+[[nodiscard]] int manifest_decode(struct bytes data, struct manifest *out);
 /* Reads the newest manifest. `out` is zeroed if that backup has none. */
-int manifest_read(struct backups *backups, const struct catalog *catalog, struct manifest *out);
+[[nodiscard]] int manifest_read(struct backups *backups, const struct catalog *catalog,
+                                struct manifest *out);
 void manifest_finish(struct manifest *manifest);
 
 /* Returns NULL if there is none. */
@@ -44,7 +45,7 @@ bool manifest_has_vanished(const struct manifest *manifest, const struct catalog
 void manifest_complete_run(const struct manifest_entry *entry, struct run *run);
 /* Lists the vanished backups again, also those after the manifest's that have an intact index, and
  * updates `catalog`. They count as damaged until they are verified. */
-int manifest_relist(struct backups *backups, const struct manifest *manifest,
-                    struct catalog *catalog);
+[[nodiscard]] int manifest_relist(struct backups *backups, const struct manifest *manifest,
+                                  struct catalog *catalog);
 
 #endif

@@ -33,8 +33,8 @@ struct origin {
 
 void origin_encode(const struct origin *origin, struct buf *out);
 /* Leaves the reader at the manifest (manifest.h), which follows. Errors: ERR_CORRUPT. */
-int origin_decode(struct bytes_reader *reader, struct origin *out);
+[[nodiscard]] int origin_decode(struct bytes_reader *reader, struct origin *out);
 /* `out` is zeroed for a backup of 0.2.0, which has no origin, and for a damaged one. */
-int origin_read(struct backups *backups, const struct run *run, struct origin *out);
+[[nodiscard]] int origin_read(struct backups *backups, const struct run *run, struct origin *out);
 
 #endif

@@ -28,8 +28,9 @@ struct backups_outline {
 };
 
 /* Errors, for both: ERR_NOMEM. The second makes an outline with only the empty spans. */
-int outline_add(struct backups_outline *outline, struct span span, struct bytes place);
-int outline_create_blank(struct backups_outline **out);
+[[nodiscard]] int outline_add(struct backups_outline *outline, struct span span,
+                              struct bytes place);
+[[nodiscard]] int outline_create_blank(struct backups_outline **out);
 struct bytes outline_place(const struct backups_outline *outline, size_t number);
 /* Marks the spans whose chunks a change from `first` to `last` can affect. */
 void outline_mark_stale(struct backups_outline *outline, struct bytes first, struct bytes last);

@@ -16,19 +16,21 @@
 #define ORIGIN_BYTES_MAX (256u << 10)
 
 /* Turns contents into the object. Errors: ERR_NOMEM, also for a buffer that has failed. */
-int part_seal(const struct backups *backups, const struct run *run, enum run_part part,
-              struct buf *data);
+[[nodiscard]] int part_seal(const struct backups *backups, const struct run *run,
+                            enum run_part part, struct buf *data);
 /* Seals `data`, stores it twice, reads both back, and sets the run's sizes. */
-int part_write(struct backups *backups, struct run *run, enum run_part part, struct buf *data);
+[[nodiscard]] int part_write(struct backups *backups, struct run *run, enum run_part part,
+                             struct buf *data);
 /* Replaces `out` by the contents. A missing object is ERR_CORRUPT too, which sets no error line.
  * ERR_ACCESS: the configured key, or the lack of one, is not that of the run. */
-int part_read_twin(struct backups *backups, const struct run *run, enum run_part part, size_t twin,
-                   struct buf *out);
+[[nodiscard]] int part_read_twin(struct backups *backups, const struct run *run, enum run_part part,
+                                 size_t twin, struct buf *out);
 /* The same from whichever twin is intact. */
-int part_read(struct backups *backups, const struct run *run, enum run_part part, struct buf *out);
+[[nodiscard]] int part_read(struct backups *backups, const struct run *run, enum run_part part,
+                            struct buf *out);
 /* The same. With a key, a run without RUN_DONE also gets its fields, which count on success. */
-int part_read_with_date(struct backups *backups, struct run *run, enum run_part part,
-                        struct buf *out);
+[[nodiscard]] int part_read_with_date(struct backups *backups, struct run *run, enum run_part part,
+                                      struct buf *out);
 
 /* Decodes a field. Leaves `out` alone on failure, which the reader keeps. */
 static inline void part_take(struct bytes_reader *reader, void *out, size_t size)

@@ -8,7 +8,7 @@
 void keep_choose(const struct catalog *catalog, const struct backups_keep *keep, bool *is_kept);
 
 /* backups_prune() for a caller that has called series_lock(). */
-int prune_locked(struct backups *backups, const struct backups_keep *keep,
-                 struct backups_pruned *out);
+[[nodiscard]] int prune_locked(struct backups *backups, const struct backups_keep *keep,
+                               struct backups_pruned *out);
 
 #endif

@@ -19,22 +19,25 @@ struct backups {
 /* Every public function runs between these two. The second returns `rc`, and sees to it that an
  * error has a line. */
 void series_begin(struct backups *backups);
-int series_end(struct backups *backups, int rc);
+[[nodiscard]] int series_end(struct backups *backups, int rc);
 
 /* These do nothing in a destination without locks. */
-int series_lock(struct backups *backups);
+[[nodiscard]] int series_lock(struct backups *backups);
 void series_unlock(struct backups *backups);
 
 void series_write_key(const struct backups *backups, const char *folder, const char *name,
                       char out[KEY_BYTES]);
-int series_list(struct backups *backups, const char *folder, listed_fn each, void *context);
-int series_put(struct backups *backups, const char *key, struct bytes data, bool is_atomic);
+[[nodiscard]] int series_list(struct backups *backups, const char *folder, listed_fn each,
+                              void *context);
+[[nodiscard]] int series_put(struct backups *backups, const char *key, struct bytes data,
+                             bool is_atomic);
 /* Replaces `out`. Also ERR_NOT_FOUND and ERR_CORRUPT, which set no error line. */
-int series_get(struct backups *backups, const char *key, uint64_t size, struct buf *out);
+[[nodiscard]] int series_get(struct backups *backups, const char *key, uint64_t size,
+                             struct buf *out);
 /* Puts an object that is not empty, and reads it back. */
-int series_put_checked(struct backups *backups, const char *key, struct bytes data);
+[[nodiscard]] int series_put_checked(struct backups *backups, const char *key, struct bytes data);
 /* Removes the objects of a batch, and empties it. */
-int series_remove(struct backups *backups, struct batch *batch);
-int series_remove_one(struct backups *backups, const char *key);
+[[nodiscard]] int series_remove(struct backups *backups, struct batch *batch);
+[[nodiscard]] int series_remove_one(struct backups *backups, const char *key);
 
 #endif

@@ -11,8 +11,8 @@ struct source_read {
     struct store_read *read;
 };
 
-static inline int source_read_begin(const struct backups_source *source, bool is_long,
-                                    struct source_read *out)
+[[nodiscard]] static inline int source_read_begin(const struct backups_source *source, bool is_long,
+                                                  struct source_read *out)
 {
     struct store *store;
     int rc = source->hold(source->context, is_long, &store);
@@ -32,7 +32,8 @@ static inline void source_read_end(struct source_read *read)
     read->source->release(read->source->context);
 }
 
-static inline int source_read_meta(const struct backups_source *source, struct store_meta *out)
+[[nodiscard]] static inline int source_read_meta(const struct backups_source *source,
+                                                 struct store_meta *out)
 {
     struct source_read read;
     int rc = source_read_begin(source, false, &read);

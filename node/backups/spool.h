@@ -16,9 +16,9 @@ struct backup_spool {
 };
 
 /* Errors, for both: ERR_NO_SPACE, ERR_IO, ERR_NOMEM. */
-int backup_spool_put(struct backup_spool *spool, struct bytes data);
+[[nodiscard]] int backup_spool_put(struct backup_spool *spool, struct bytes data);
 /* Appends what the puts have given, in their order and sizes. No put may follow. */
-int backup_spool_take(struct backup_spool *spool, size_t size, struct buf *out);
+[[nodiscard]] int backup_spool_take(struct backup_spool *spool, size_t size, struct buf *out);
 void backup_spool_finish(struct backup_spool *spool);
 
 #endif

@@ -30,29 +30,31 @@ struct writer {
 };
 
 /* `base` may be NULL. Finish the writer in every case. */
-int writer_init(struct writer *writer, struct backups *backups, const struct backups_source *source,
-                uint64_t run, const struct run *base);
+[[nodiscard]] int writer_init(struct writer *writer, struct backups *backups,
+                              const struct backups_source *source, uint64_t run,
+                              const struct run *base);
 void writer_finish(struct writer *writer);
 /* True if the listing lacks a chunk of the base, or gives it another size. */
 bool writer_misses_chunks(const struct writer *writer);
 
-int writer_verify_base(struct writer *writer);
+[[nodiscard]] int writer_verify_base(struct writer *writer);
 
 /* True if writer_reuse() will add the chunk. */
 bool writer_can_reuse(const struct writer *writer, const uint8_t source[CHUNK_HASH_BYTES]);
 /* Adds the base's chunk of that source, if it is intact. */
-int writer_reuse(struct writer *writer, const uint8_t source[CHUNK_HASH_BYTES], bool *is_reused);
+[[nodiscard]] int writer_reuse(struct writer *writer, const uint8_t source[CHUNK_HASH_BYTES],
+                               bool *is_reused);
 /* Replaces `frame`. Errors: ERR_NOMEM. */
-int writer_compress(struct writer *writer, struct bytes contents, struct buf *frame);
+[[nodiscard]] int writer_compress(struct writer *writer, struct bytes contents, struct buf *frame);
 /* `frame` may be empty if writer_can_reuse(). */
-int writer_add_rows(struct writer *writer, const uint8_t hash[CHUNK_HASH_BYTES], uint32_t size,
-                    struct bytes frame);
-int writer_add_piece(struct writer *writer, const uint8_t source[CHUNK_HASH_BYTES],
-                     struct bytes contents);
+[[nodiscard]] int writer_add_rows(struct writer *writer, const uint8_t hash[CHUNK_HASH_BYTES],
+                                  uint32_t size, struct bytes frame);
+[[nodiscard]] int writer_add_piece(struct writer *writer, const uint8_t source[CHUNK_HASH_BYTES],
+                                   struct bytes contents);
 /* Forgets the chunks after the first `count`. */
 void writer_cut(struct writer *writer, size_t count);
 /* Sends what is waiting, and reads it back. */
-int writer_flush(struct writer *writer);
+[[nodiscard]] int writer_flush(struct writer *writer);
 /* True if the chunks are those of the base, and all were there. */
 bool writer_is_unchanged(const struct writer *writer);
 
@@ -60,11 +62,11 @@ bool writer_is_unchanged(const struct writer *writer);
 
 /* Sets the index's head, and uses up the source's outline. writer_finish() hands back the new one.
  */
-int writer_read_store(struct writer *writer, struct source_read *read);
-int writer_read_files(struct writer *writer, struct source_read *read);
-int writer_add_store(struct writer *writer);
+[[nodiscard]] int writer_read_store(struct writer *writer, struct source_read *read);
+[[nodiscard]] int writer_read_files(struct writer *writer, struct source_read *read);
+[[nodiscard]] int writer_add_store(struct writer *writer);
 /* Adds the objects of the files in files.s3, and counts those that are lost. */
-int writer_add_files(struct writer *writer, const struct backups_source *source,
-                     uint64_t *missing_count);
+[[nodiscard]] int writer_add_files(struct writer *writer, const struct backups_source *source,
+                                   uint64_t *missing_count);
 
 #endif

@@ -5,8 +5,6 @@
 #include "base/errors.h"
 #include "chat/files/bucket.h"
 
-#include <assert.h>
-
 #define PIECE_CHUNKS 32
 #define PIECE_BYTES ((uint64_t)PIECE_CHUNKS * FILE_CHUNK_BYTES)
 

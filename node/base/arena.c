@@ -2,7 +2,6 @@
 #include "base/arena.h"
 
 #include "base/check.h"
-#include "base/memory.h"
 #include "base/pool.h"
 #include "base/unconst.h"
 

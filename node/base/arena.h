@@ -8,6 +8,7 @@
 #define RAFTOGRAM_BASE_ARENA_H
 
 #include "base/buf.h"
+#include "base/memory.h"
 
 /* Enough for any id, any protobuf message, and the pointers to a page of 2,048 items. */
 #define ARENA_SMALL_BYTES_MAX ((size_t)16 << 10)
@@ -27,10 +28,8 @@ void arena_finish(struct arena *arena);
 
 /* Returns a zeroed object of this type, or of this expression's type. A type that is not small does
  * not compile. */
-#define ARENA_NEW(arena, object)          \
-    ((typeof(object) *)arena_new(         \
-        (arena), sizeof(typeof(object)) + \
-                     0 * sizeof(char[sizeof(typeof(object)) <= ARENA_SMALL_BYTES_MAX ? 1 : -1])))
+#define ARENA_NEW(arena, object) \
+    ((typeof(object) *)arena_new((arena), SIZE_WITHIN(object, ARENA_SMALL_BYTES_MAX)))
 /* `size` is at most ARENA_SMALL_BYTES_MAX (CHECKed). */
 [[nodiscard, gnu::returns_nonnull]] void *arena_new(struct arena *arena, size_t size);
 

@@ -14,7 +14,8 @@
 #define ARRAY_RESERVE(array, count, capacity) \
     array_reserve((void *)(array), (count), (capacity), sizeof(**(array)))
 
-static inline int array_reserve(void *array, size_t count, size_t *capacity, size_t element_size)
+[[nodiscard]] static inline int array_reserve(void *array, size_t count, size_t *capacity,
+                                              size_t element_size)
 {
     if (count < *capacity) {
         return 0;

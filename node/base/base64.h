@@ -17,7 +17,7 @@ enum base64_form {
 /* The buffer has the error. */
 void base64_append(struct buf *out, struct bytes data, enum base64_form form);
 /* Appends to `out`, on success only. Errors: ERR_INVALID, ERR_NOMEM (see buf_failed()). */
-int base64_parse(struct bytes text, enum base64_form form, struct buf *out);
+[[nodiscard]] int base64_parse(struct bytes text, enum base64_form form, struct buf *out);
 
 /* Returns how many bytes base64_decode() writes. */
 size_t base64_decoded_size(struct bytes text);

@@ -5,8 +5,6 @@
 
 #include "base/clock.h"
 
-#include <stdbool.h>
-
 #define CLUSTER_TIME_TOLERANCE_MS 5000
 
 /* Milliseconds since 1970. It is the wall clock if that is within the tolerance of log time, or if

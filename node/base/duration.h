@@ -7,6 +7,6 @@
 /* Parses whole numbers with the units d (24 hours), h, m, s and ms, largest unit first and each at
  * most once: 150ms, 7d, 1h30m. A bare number is an error.
  * Errors: ERR_INVALID, also on overflow. */
-int duration_parse(const char *text, uint64_t *out_ns);
+[[nodiscard]] int duration_parse(const char *text, uint64_t *out_ns);
 
 #endif

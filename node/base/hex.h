@@ -2,7 +2,6 @@
 #ifndef RAFTOGRAM_BASE_HEX_H
 #define RAFTOGRAM_BASE_HEX_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <string.h>
@@ -22,7 +21,7 @@ static inline char *hex_write(const void *data, size_t size, char *out)
 }
 
 /* The value of a digit in either case, or -1. */
-static inline int hex_digit(uint8_t byte)
+[[nodiscard]] static inline int hex_digit(uint8_t byte)
 {
     int letter = byte | ('a' - 'A');
     if (letter >= 'a' && letter <= 'f') {
@@ -32,7 +31,7 @@ static inline int hex_digit(uint8_t byte)
 }
 
 /* The value of two digits in either case, or -1. It does not read past a NUL. */
-static inline int hex_byte(const void *text)
+[[nodiscard]] static inline int hex_byte(const void *text)
 {
     const uint8_t *digits = text;
     int high = hex_digit(digits[0]);

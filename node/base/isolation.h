@@ -6,8 +6,6 @@
 #ifndef RAFTOGRAM_BASE_ISOLATION_H
 #define RAFTOGRAM_BASE_ISOLATION_H
 
-#include <stdbool.h>
-
 #define ISOLATION_REASON "this node runs with -isolated"
 
 /* Call it before any thread starts. It cannot be undone. */

@@ -12,6 +12,6 @@ void percent_append(struct buf *out, struct bytes text);
 void percent_append_escape(struct buf *out, uint8_t byte);
 
 /* Returns the byte for which the escape at `offset` stands, or -1 if no escape begins there. */
-int percent_escape_at(struct bytes text, size_t offset);
+[[nodiscard]] int percent_escape_at(struct bytes text, size_t offset);
 
 #endif

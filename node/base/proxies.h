@@ -6,7 +6,6 @@
 #include "base/buf.h"
 #include "base/client_address.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -8,7 +8,7 @@
 
 /* Parses a whole number of bytes, or of KiB, MiB, GiB or TiB: 1000000, 64KiB.
  * Errors: ERR_INVALID, also on overflow. */
-int size_parse(const char *text, uint64_t *out_bytes);
+[[nodiscard]] int size_parse(const char *text, uint64_t *out_bytes);
 /* Uses the largest unit that divides the size. */
 void size_format(uint64_t size_bytes, char out[SIZE_TEXT_BYTES]);
 

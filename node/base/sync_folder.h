@@ -8,7 +8,7 @@
 
 /* SMB and some FUSE file systems lack this operation, and leave the names' durability to their
  * server. That is no error. Returns 0 or an errno, which is also in `errno`. */
-static inline int sync_folder(const char *path)
+[[nodiscard]] static inline int sync_folder(const char *path)
 {
     const int fd = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     if (fd < 0) {

@@ -7,7 +7,6 @@
 #define RAFTOGRAM_BASE_TALLY_H
 
 #include <stdatomic.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 #define TALLY_COUNTERS 4096

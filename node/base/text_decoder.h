@@ -5,7 +5,6 @@
 
 #include "base/buf.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #define TEXT_INVALID_MARK 0xff /* a byte that UTF-8 never has */

@@ -17,22 +17,23 @@
  * Errors: ERR_NOT_FOUND, ERR_ACCESS, ERR_IO, ERR_NOMEM; ERR_INVALID for a directory, and for
  * contents that are too large or not text; ERR_CLOSED if a blocked SIGTERM or SIGINT is pending
  * while a pipe has no data. The signal stays pending. */
-int text_file_read(const char *path, size_t max_bytes, struct buf *out, char *error,
-                   size_t error_size);
+[[nodiscard]] int text_file_read(const char *path, size_t max_bytes, struct buf *out, char *error,
+                                 size_t error_size);
 
 /* Does the same for an open descriptor, which stays open. */
-int text_file_read_fd(int fd, const char *name, size_t max_bytes, struct buf *out, char *error,
-                      size_t error_size);
+[[nodiscard]] int text_file_read_fd(int fd, const char *name, size_t max_bytes, struct buf *out,
+                                    char *error, size_t error_size);
 
 /* The two steps of text_file_read_fd(), for a caller that recognises binary formats in between. */
-int text_file_read_bytes(int fd, const char *name, size_t max_bytes, struct buf *out, char *error,
-                         size_t error_size);
-int text_file_decode(const char *name, struct bytes saved, struct buf *out, char *error,
-                     size_t error_size);
+[[nodiscard]] int text_file_read_bytes(int fd, const char *name, size_t max_bytes, struct buf *out,
+                                       char *error, size_t error_size);
+[[nodiscard]] int text_file_decode(const char *name, struct bytes saved, struct buf *out,
+                                   char *error, size_t error_size);
 
 /* Describes the errno of a failed open or read in `error`.
  * Returns ERR_NOT_FOUND, ERR_ACCESS, ERR_INVALID (a directory) or ERR_IO. */
-int text_file_fail(const char *name, int error_number, char *error, size_t error_size);
+[[nodiscard]] int text_file_fail(const char *name, int error_number, char *error,
+                                 size_t error_size);
 
 /* Returns `text` without the spaces, tabs, line ends, no-break spaces and zero-width characters
  * around it. */

@@ -4,6 +4,6 @@
 
 /* Returns a descriptor, or -1 and sets errno. Where the file system lacks O_TMPFILE, as NFS does,
  * the file has a name for a moment, while it is empty. */
-int unnamed_file_create(const char *directory);
+[[nodiscard]] int unnamed_file_create(const char *directory);
 
 #endif

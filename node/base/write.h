@@ -6,7 +6,7 @@
 #include <unistd.h>
 
 /* Continues after partial writes and signals. Returns 0 or an errno, which is also in `errno`. */
-static inline int write_all(int fd, const void *data, size_t size)
+[[nodiscard]] static inline int write_all(int fd, const void *data, size_t size)
 {
     for (size_t done = 0; done < size;) {
         ssize_t written = write(fd, (const char *)data + done, size - done);

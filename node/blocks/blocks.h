@@ -29,12 +29,12 @@ struct blocks_error {
 
 /* Parses an object, for json_append_value() to write again. An empty text is an empty object. The
  * caller owns `*out`. Errors: ERR_INVALID (also beyond BLOCKS_DEPTH_MAX), ERR_NOMEM. */
-int blocks_parse(struct bytes text, json_t **out);
+[[nodiscard]] int blocks_parse(struct bytes text, json_t **out);
 /* For a tree from json_parse(): makes numbers of its written numbers. Errors: as above. */
-int blocks_restore_numbers(json_t *tree);
+[[nodiscard]] int blocks_restore_numbers(json_t *tree);
 /* Checks a root, and adds each missing block_id and action_id. An element gets the same ids in an
  * update that only moves it or changes texts around it. Errors: ERR_INVALID, ERR_NOMEM. */
-int blocks_normalize(json_t *root, struct blocks_error *error);
+[[nodiscard]] int blocks_normalize(json_t *root, struct blocks_error *error);
 
 /* ---- elements.c: these need a normalized root ---- */
 
@@ -49,8 +49,9 @@ struct blocks_element {
 };
 
 /* Calls `each` for the interactive elements of known types, until it returns other than 0. */
-int blocks_walk(const json_t *root,
-                int (*each)(void *context, const struct blocks_element *element), void *context);
+[[nodiscard]] int blocks_walk(const json_t *root,
+                              int (*each)(void *context, const struct blocks_element *element),
+                              void *context);
 bool blocks_find(const json_t *root, const char *block_id, const char *action_id,
                  struct blocks_element *out);
 /* False for that of an input block without `dispatch_action`: its use is not sent to the app. */
@@ -69,8 +70,9 @@ const char *blocks_response_channel(const json_t *values, const struct blocks_el
  * in. Otherwise an invalid value counts as empty, since it may be half typed. Values of elements
  * that the root lacks are dropped. `given` and `used` may be NULL.
  * Errors: ERR_INVALID, ERR_NOMEM. */
-int blocks_check_values(const json_t *root, const json_t *given, const struct blocks_element *used,
-                        bool is_submission, json_t **out, struct blocks_error *error);
+[[nodiscard]] int blocks_check_values(const json_t *root, const json_t *given,
+                                      const struct blocks_element *used, bool is_submission,
+                                      json_t **out, struct blocks_error *error);
 
 /* A person or a channel that was chosen, and that the app has not preselected. */
 struct blocks_choice {
@@ -81,15 +83,15 @@ struct blocks_choice {
 enum blocks_channel_kind { BLOCKS_PUBLIC, BLOCKS_PRIVATE, BLOCKS_PAIR, BLOCKS_GROUP };
 
 /* As blocks_walk(), over checked values. services/blocks/choices.h checks access with it. */
-int blocks_walk_choices(const json_t *root, const json_t *values,
-                        int (*each)(void *context, const struct blocks_choice *choice),
-                        void *context);
+[[nodiscard]] int
+blocks_walk_choices(const json_t *root, const json_t *values,
+                    int (*each)(void *context, const struct blocks_choice *choice), void *context);
 /* Slack's id of a channel depends on its kind. Unless it is public, this notes its letter in the
  * values, under the block id "". Errors: ERR_INVALID (the element excludes the kind), ERR_NOMEM. */
-int blocks_accept_channel(json_t *values, const struct blocks_choice *choice,
-                          enum blocks_channel_kind kind);
+[[nodiscard]] int blocks_accept_channel(json_t *values, const struct blocks_choice *choice,
+                                        enum blocks_channel_kind kind);
 /* The same for a conversation that is "@" and a person's id. Errors: as above. */
-int blocks_accept_person(json_t *values, const struct blocks_choice *choice);
+[[nodiscard]] int blocks_accept_person(json_t *values, const struct blocks_choice *choice);
 
 /* ---- state.c: Slack's JSON of checked values. The caller owns it; NULL without memory ---- */
 

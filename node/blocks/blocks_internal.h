@@ -38,14 +38,15 @@ const char *blocks_member(const json_t *object, const char *key);
 size_t blocks_item_count(const json_t *value);
 json_t *blocks_item(json_t *value, size_t position);
 /* Sets values[block_id][action_id]. Takes ownership of `value`. Errors: ERR_NOMEM. */
-int blocks_put(json_t *values, const char *block_id, const char *action_id, json_t *value);
+[[nodiscard]] int blocks_put(json_t *values, const char *block_id, const char *action_id,
+                             json_t *value);
 
-int blocks_walk_blocks(const json_t *root,
-                       int (*each)(void *context, json_t *block, size_t attachment_id),
-                       void *context);
-int blocks_walk_block(json_t *block, size_t attachment_id,
-                      int (*each)(void *context, const struct blocks_element *element),
-                      void *context);
+[[nodiscard]] int
+blocks_walk_blocks(const json_t *root,
+                   int (*each)(void *context, json_t *block, size_t attachment_id), void *context);
+[[nodiscard]] int
+blocks_walk_block(json_t *block, size_t attachment_id,
+                  int (*each)(void *context, const struct blocks_element *element), void *context);
 
 /* NULL: it is unknown, or not interactive. */
 const struct element_type *element_type_of(const json_t *element);

@@ -16,13 +16,13 @@ bool layout_is_drawn(const json_t *layout);
 bool layout_has_content(const json_t *layout);
 /* Checks and normalizes it, and appends it as it is stored.
  * Errors: ERR_INVALID and ERR_FULL, which set `*error`; ERR_NOMEM. */
-int layout_encode(json_t *layout, struct buf *out, const char **error);
+[[nodiscard]] int layout_encode(json_t *layout, struct buf *out, const char **error);
 /* Cuts a derived text to a size, with an ellipsis. */
 void layout_shorten(struct buf *text, size_t size_max);
 /* Normalizes the layout of an unpacked request, and derives its payload. The text of blocks is cut
  * to `payload_bytes_max`. It also derives the buttons and `mentioned`, unless they are given.
  * Every pointer into the request becomes invalid. Errors: as above. */
-int layout_derive(Raftogram__V1__SendMessageRequest *request, size_t payload_bytes_max,
-                  const char **error);
+[[nodiscard]] int layout_derive(Raftogram__V1__SendMessageRequest *request,
+                                size_t payload_bytes_max, const char **error);
 
 #endif

@@ -20,7 +20,7 @@ struct record_access {
 };
 
 /* Returns `rc`. */
-int records_finish(struct record_access *records);
+[[nodiscard]] int records_finish(struct record_access *records);
 
 /* Keeps `rc` unless there is an earlier error. */
 void records_fail(struct record_access *records, int rc);
@@ -31,8 +31,9 @@ bool records_next(struct record_access *records, struct record_key prefix, struc
                   struct bytes *value);
 /* Calls `each` for every record with the prefix, and frees what it has read after each. For the
  * indexes that a new format adds. */
-int records_visit_all(struct chat *chat, uint64_t now_ms, struct record_key prefix,
-                      void (*each)(struct record_access *records, struct bytes value));
+[[nodiscard]] int records_visit_all(struct chat *chat, uint64_t now_ms, struct record_key prefix,
+                                    void (*each)(struct record_access *records,
+                                                 struct bytes value));
 /* Returns an empty value if there is no such record. */
 struct bytes records_get(struct record_access *records, struct record_key key);
 /* An empty value removes the record. */

@@ -61,8 +61,8 @@ static inline void command_append_sized(struct buf *out, struct bytes bytes)
 }
 
 /* Reads a length, in which `flag` is set and is no part of it, and that many bytes. */
-static inline int command_take_flagged(struct bytes_reader *reader, size_t size_max, uint32_t flag,
-                                       struct bytes *out)
+[[nodiscard]] static inline int command_take_flagged(struct bytes_reader *reader, size_t size_max,
+                                                     uint32_t flag, struct bytes *out)
 {
     const uint8_t *prefix = bytes_reader_take(reader, sizeof(uint32_t));
     size_t size = prefix != NULL ? load_u32(prefix) ^ flag : 0;
@@ -74,8 +74,8 @@ static inline int command_take_flagged(struct bytes_reader *reader, size_t size_
     return 0;
 }
 
-static inline int command_take_sized(struct bytes_reader *reader, size_t size_max,
-                                     struct bytes *out)
+[[nodiscard]] static inline int command_take_sized(struct bytes_reader *reader, size_t size_max,
+                                                   struct bytes *out)
 {
     return command_take_flagged(reader, size_max, 0, out);
 }

@@ -35,7 +35,7 @@ size_t command_options_put(const struct command *command, uint8_t out[COMMAND_OP
                            uint8_t *format);
 /* Takes the options, then the file ids, the extras and the event, and raises `*format` to what they
  * need. `is_in_batch`: the command is a message of a SEND_MESSAGES. Errors: ERR_CORRUPT. */
-int command_options_take(struct bytes_reader *reader, bool is_in_batch, struct command *command,
-                         uint8_t *format);
+[[nodiscard]] int command_options_take(struct bytes_reader *reader, bool is_in_batch,
+                                       struct command *command, uint8_t *format);
 
 #endif

@@ -16,8 +16,8 @@ struct markers {
 };
 
 /* Errors: those of the store. */
-int markers_read(struct store *store, struct store_read *read, const struct store_meta *meta,
-                 struct markers *out);
+[[nodiscard]] int markers_read(struct store *store, struct store_read *read,
+                               const struct store_meta *meta, struct markers *out);
 /* `index` is the store's applied index. */
 void markers_take(struct chat *chat, uint64_t index, const struct markers *markers);
 

@@ -40,6 +40,7 @@ struct record_field {
 void record_encode(const struct record_field *fields, size_t count, const void *object,
                    struct buf *out);
 /* The bytes are views into `data`. Errors: ERR_CORRUPT. */
-int record_decode(const struct record_field *fields, size_t count, struct bytes data, void *object);
+[[nodiscard]] int record_decode(const struct record_field *fields, size_t count, struct bytes data,
+                                void *object);
 
 #endif

@@ -18,6 +18,6 @@ void record_index_finish(struct record_index *index);
 /* Returns NULL if it has no value with this key. */
 const struct overlay_value *record_index_find(const struct record_index *index, struct bytes key);
 /* Replaces the value that has the same key. Errors: ERR_NOMEM. */
-int record_index_put(struct record_index *index, const struct overlay_value *value);
+[[nodiscard]] int record_index_put(struct record_index *index, const struct overlay_value *value);
 
 #endif

@@ -20,7 +20,7 @@ struct config_syntax_error {
 
 /* Loads the only document of `text`. The caller frees `out` with yaml_document_delete().
  * Errors: ERR_INVALID, with `error` written; ERR_NOMEM. */
-int config_document_load(struct bytes text, yaml_document_t *out,
-                         struct config_syntax_error *error);
+[[nodiscard]] int config_document_load(struct bytes text, yaml_document_t *out,
+                                       struct config_syntax_error *error);
 
 #endif

@@ -7,8 +7,8 @@
 /* As config_parse(), for the file of another host: it looks for nothing on this one. That host's
  * environment is unknown, so a missing key or a broken rule between keys is no error. On success,
  * `error` describes one of these, or is empty. */
-int config_parse_elsewhere(const char *name, struct bytes text, struct config **out, char *error,
-                           size_t error_size);
+[[nodiscard]] int config_parse_elsewhere(const char *name, struct bytes text, struct config **out,
+                                         char *error, size_t error_size);
 
 struct config_inheritance {
     struct bytes own; /* what the new node would have by itself */
@@ -24,6 +24,6 @@ struct config_inheritance {
 /* Appends the YAML. A key that may differ is taken from `own` if `old` lacks it, and such a list
  * has the items of both. A section that needs no change keeps its comments.
  * Errors: ERR_INVALID (a text is not YAML), ERR_NOMEM. */
-int config_inherit(const struct config_inheritance *inheritance, struct buf *out);
+[[nodiscard]] int config_inherit(const struct config_inheritance *inheritance, struct buf *out);
 
 #endif

@@ -5,6 +5,6 @@
 #include "daemon/daemon_internal.h"
 
 /* After dispatch_attach(). Errors: ERR_NOMEM. */
-int daemon_start_backups(struct daemon *daemon, char *error, size_t error_size);
+[[nodiscard]] int daemon_start_backups(struct daemon *daemon, char *error, size_t error_size);
 
 #endif

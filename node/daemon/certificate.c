@@ -1,7 +1,6 @@
 /* Connects the ACME client to the configuration, the client ports, the status and the metrics. */
 #include "daemon/daemon_internal.h"
 
-#include <assert.h>
 #include <stdio.h>
 
 static_assert(CONFIG_ACME_NAMES_MAX <= ACME_NAMES_MAX, "the client takes all names");

@@ -9,13 +9,13 @@
 /* Fails where a start or a reload would, in the same order, with one line in `error`. Creates,
  * changes and locks nothing, so the node may be running. Does not read the log or the store.
  * Last, it writes, reads and deletes an object in each bucket, which a start does not. */
-int daemon_check_config(const struct config *config, char *error, size_t error_size);
+[[nodiscard]] int daemon_check_config(const struct config *config, char *error, size_t error_size);
 /* Within a node that was started with `running` and has reloaded `next`: checks the files and
  * addresses that only a restart would use. Touches no bucket, and no destination of backups. */
-int daemon_check_next_start(const struct config *running, const struct config *next, char *error,
-                            size_t error_size);
+[[nodiscard]] int daemon_check_next_start(const struct config *running, const struct config *next,
+                                          char *error, size_t error_size);
 /* Loads a running node's configuration with this process's environment, and checks its files.
  * `config_path` is as for config_load(). Touches no address, bucket or destination of backups. */
-int daemon_check_beside_node(const char *config_path, char *error, size_t error_size);
+[[nodiscard]] int daemon_check_beside_node(const char *config_path, char *error, size_t error_size);
 
 #endif

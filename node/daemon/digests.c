@@ -4,8 +4,6 @@
 #include "config/digests.h"
 #include "services/agreement/agreement.h"
 
-#include <assert.h>
-
 static_assert(CONFIG_DIGESTS_MAX <= AGREEMENT_KEYS_MAX, "every key is compared");
 static_assert(CONFIG_KEY_BYTES_MAX <= AGREEMENT_KEY_BYTES_MAX, "names are kept whole");
 

@@ -3,8 +3,6 @@
 #ifndef RAFTOGRAM_DAEMON_DIGESTS_H
 #define RAFTOGRAM_DAEMON_DIGESTS_H
 
-#include <stdbool.h>
-
 struct config;
 struct dispatch;
 

@@ -11,7 +11,6 @@
 
 #include <limits.h>
 #include <signal.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <sys/signalfd.h>
 #include <sys/types.h>
@@ -25,13 +24,13 @@
  * `config_path` gets the node's -config, or "" if it has none.
  * Errors: ERR_INVALID (the node has rejected a file, or would not start again), ERR_IO (there is no
  * result). */
-int reload_request_send(pid_t node, char config_path[static PATH_MAX], char *text,
-                        size_t text_size);
+[[nodiscard]] int reload_request_send(pid_t node, char config_path[static PATH_MAX], char *text,
+                                      size_t text_size);
 
 /* True if the signal is such a request. */
 bool reload_request_is_signal(const struct signalfd_siginfo *signal);
 /* Returns the connection to the signal's client, or -1 if that is gone. Never blocks. */
-int reload_request_accept(const struct signalfd_siginfo *signal);
+[[nodiscard]] int reload_request_accept(const struct signalfd_siginfo *signal);
 /* Sends what reload_request_send() returns, and closes the connection. Never blocks. */
 void reload_request_respond(int connection, bool is_success, const char *text,
                             const char *config_path);

@@ -7,7 +7,6 @@
 #include "chat/files/bucket.h"
 #include "daemon/daemon_internal.h"
 
-#include <assert.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <semaphore.h>

@@ -9,7 +9,8 @@
  * caller has checked the backup's chunks. Objects pass through unnamed files in `dir_fd`. Without
  * an endpoint it does nothing. Errors: those of s3_poll() and of the backup; `error` gets one line.
  */
-int restore_objects(struct backup_file *backup, const struct config_s3 *config, int dir_fd,
-                    uint64_t *stored_count, char *error, size_t error_size);
+[[nodiscard]] int restore_objects(struct backup_file *backup, const struct config_s3 *config,
+                                  int dir_fd, uint64_t *stored_count, char *error,
+                                  size_t error_size);
 
 #endif

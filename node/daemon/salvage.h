@@ -23,7 +23,8 @@ struct salvage_damage {
  * Requires daemon_hold_signals(): a pending SIGINT or SIGTERM ends it with ERR_CLOSED.
  * Errors: ERR_LOCKED (the node is running), ERR_EXISTS, ERR_CORRUPT, ERR_NOT_FOUND (no data), and
  * those of boot_open(). */
-int daemon_salvage(const struct config *config, const char *path, struct salvage_damage *damage,
-                   struct backup_info *out, char *error, size_t error_size);
+[[nodiscard]] int daemon_salvage(const struct config *config, const char *path,
+                                 struct salvage_damage *damage, struct backup_info *out,
+                                 char *error, size_t error_size);
 
 #endif

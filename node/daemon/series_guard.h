@@ -11,9 +11,9 @@
  * never bootstraps. */
 bool series_guard_applies(const struct config *config);
 /* Writes what to do into `error`. Returns ERR_EXISTS. */
-int series_guard_explain(const struct config *config, char *error, size_t error_size);
+[[nodiscard]] int series_guard_explain(const struct config *config, char *error, size_t error_size);
 /* For the time before the data_dir is opened, so that it stays empty for -restore. Only a sole
  * voter knows then that it would bootstrap, and others get a warning. Errors: ERR_EXISTS. */
-int series_guard_check(const struct config *config, char *error, size_t error_size);
+[[nodiscard]] int series_guard_check(const struct config *config, char *error, size_t error_size);
 
 #endif

@@ -4,7 +4,6 @@
 #include "daemon/daemon_internal.h"
 #include "services/hooks/hooks.h"
 
-#include <assert.h>
 #include <ctype.h>
 #include <stdio.h>
 #include <string.h>

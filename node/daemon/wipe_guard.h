@@ -38,8 +38,8 @@ bool wipe_guard_note_missed(struct wipe_guard *guard, const struct node *node, c
                             const char *asker_addr, const struct peer_missing *missing);
 
 /* Any thread. Errors: ERR_FOREIGN (the process must end; `error` says what to do). */
-int wipe_guard_check(const struct wipe_guard *guard, char *error, size_t error_size);
+[[nodiscard]] int wipe_guard_check(const struct wipe_guard *guard, char *error, size_t error_size);
 /* The same before a start, for what an earlier process has found. */
-int wipe_guard_check_dir(struct data_dir *dir, char *error, size_t error_size);
+[[nodiscard]] int wipe_guard_check_dir(struct data_dir *dir, char *error, size_t error_size);
 
 #endif

@@ -18,8 +18,9 @@ struct work_copy {
 /* Copies what a start reads into the new directory `beside`.tmp-XXXXXX. No node can start on
  * `data_dir` meanwhile. After an error nothing is left, and `error` has one line.
  * Errors: ERR_LOCKED (the node is running), ERR_IO, the watch's (without a line). */
-int work_copy_create(struct work_copy *copy, const char *data_dir, const char *beside,
-                     const struct backup_watch *watch, char *error, size_t error_size);
+[[nodiscard]] int work_copy_create(struct work_copy *copy, const char *data_dir, const char *beside,
+                                   const struct backup_watch *watch, char *error,
+                                   size_t error_size);
 /* Removes the directory's contents. */
 void work_copy_clear(const struct work_copy *copy);
 /* Removes the directory with its contents. */

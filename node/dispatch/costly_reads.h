@@ -7,7 +7,6 @@
 #include "base/clock.h"
 
 #include <stdatomic.h>
-#include <stdbool.h>
 
 #define COSTLY_READ_NS (4 * NS_PER_MS) /* of CPU time */
 #define COSTLY_OWNER_SECONDS 3

@@ -262,14 +262,17 @@ struct value_page {
     size_t limit;
 };
 /* As chat_walk_values(), over the keys that the caller may read. */
-int dispatch_list_values(struct dispatch *dispatch, const struct dispatch_caller *caller,
-                         const struct value_page *page, chat_value_fn each, void *context);
+[[nodiscard]] int dispatch_list_values(struct dispatch *dispatch,
+                                       const struct dispatch_caller *caller,
+                                       const struct value_page *page, chat_value_fn each,
+                                       void *context);
 
 /* ---- streams.c, stream_answers.c ---- */
 
 /* Runs `fn(context)` on a thread of its own, which may wait. The caller bounds their number.
  * Errors: ERR_NOMEM. */
-int dispatch_run_apart(struct dispatch *dispatch, void (*fn)(void *context), void *context);
+[[nodiscard]] int dispatch_run_apart(struct dispatch *dispatch, void (*fn)(void *context),
+                                     void *context);
 
 /* These run on the stream's thread. */
 struct dispatch *stream_dispatch(const struct dispatch_stream *stream);

@@ -3,8 +3,6 @@
 #include "dispatch/handler.h"
 #include "driver/jobs/job_runner.h"
 
-#include <assert.h>
-
 static_assert(DISPATCH_JOBS_MAX >= JOBS_MAX, "every job has metrics");
 
 size_t dispatch_get_job_metrics(struct dispatch *dispatch,

@@ -10,7 +10,7 @@ struct shares;
 struct work;
 
 /* Errors: ERR_NOMEM. */
-int shares_create(struct dispatch *dispatch, struct shares **out);
+[[nodiscard]] int shares_create(struct dispatch *dispatch, struct shares **out);
 /* After dispatch_streams_finish(). Accepts NULL. */
 void shares_destroy(struct shares *shares);
 

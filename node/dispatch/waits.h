@@ -29,7 +29,7 @@ bool work_wait(struct work *work, uint64_t topic, uint32_t wait_ms);
 /* ---- for dispatch ---- */
 
 /* Errors: ERR_NOMEM. */
-int waits_create(struct dispatch *dispatch, struct waits **out);
+[[nodiscard]] int waits_create(struct dispatch *dispatch, struct waits **out);
 /* Every call must have ended. Accepts NULL. */
 void waits_destroy(struct waits *waits);
 /* Resumes the reads that are woken or due. The first reader calls it in every iteration. */

@@ -16,6 +16,6 @@ struct dispatch_warnings {
 };
 
 /* Those of the driver, and of each metric_source.warn. Errors: ERR_NOMEM. */
-int dispatch_list_warnings(struct dispatch *dispatch, struct dispatch_warnings *out);
+[[nodiscard]] int dispatch_list_warnings(struct dispatch *dispatch, struct dispatch_warnings *out);
 
 #endif

@@ -12,7 +12,7 @@ struct log_screen;
  * Changes of members are skipped, so the result is only fit for a backup: a restore drops the
  * members. No other thread may use `wal` or `chat`. `screen` may be NULL.
  * Errors: those of wal_read(), chat_apply(), chat_flush(), the screen and the watch. */
-int replay_whole_log(struct wal *wal, struct chat *chat, struct log_screen *screen,
-                     const struct backup_watch *watch);
+[[nodiscard]] int replay_whole_log(struct wal *wal, struct chat *chat, struct log_screen *screen,
+                                   const struct backup_watch *watch);
 
 #endif

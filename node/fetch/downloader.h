@@ -20,7 +20,7 @@ struct download {
 };
 
 /* Errors: ERR_NOMEM. */
-int downloader_create(struct downloader **out);
+[[nodiscard]] int downloader_create(struct downloader **out);
 /* Accepts NULL. */
 void downloader_destroy(struct downloader *downloader);
 
@@ -28,7 +28,7 @@ void downloader_destroy(struct downloader *downloader);
  * progress. Errors, with `out->error`: ERR_INVALID (a header has a line break), ERR_FULL (larger
  * than response_bytes_max), ERR_ACCESS (a proxy refuses it, with `out->status`), ERR_IO, ERR_NOMEM.
  */
-int downloader_get(struct downloader *downloader, const struct fetch_request *request, int fd,
-                   struct download *out);
+[[nodiscard]] int downloader_get(struct downloader *downloader, const struct fetch_request *request,
+                                 int fd, struct download *out);
 
 #endif

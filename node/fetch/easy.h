@@ -14,6 +14,7 @@ bool easy_use_system_cas(CURL *easy);
 
 /* Sets all but what concerns the response. The caller frees `*headers` after the handle, also on
  * error. Errors: ERR_INVALID (a header has a line break), ERR_NOMEM. */
-int easy_prepare(CURL *easy, const struct fetch_request *request, struct curl_slist **headers);
+[[nodiscard]] int easy_prepare(CURL *easy, const struct fetch_request *request,
+                               struct curl_slist **headers);
 
 #endif

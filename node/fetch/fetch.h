@@ -48,7 +48,7 @@ void fetch_copy_header(const struct fetch_response *response, const char *name, 
 typedef void (*fetch_done_fn)(void *context, const struct fetch_response *response);
 
 /* Errors: ERR_NOMEM. */
-int fetch_create(struct fetch **out);
+[[nodiscard]] int fetch_create(struct fetch **out);
 /* Ends all requests with ERR_CLOSED, waits for their callbacks, and refuses new requests. May be
  * repeated, by one thread at a time and not from a callback. Accepts NULL. */
 void fetch_stop(struct fetch *fetch);
@@ -58,8 +58,8 @@ void fetch_destroy(struct fetch *fetch);
 /* Starts a request. On success `done` runs exactly once, never inside this call.
  * Errors: ERR_INVALID (see fetch_check_url(), or a header has a line break), ERR_FULL, ERR_CLOSED,
  * ERR_NOMEM. */
-int fetch_start(struct fetch *fetch, const struct fetch_request *request, fetch_done_fn done,
-                void *context);
+[[nodiscard]] int fetch_start(struct fetch *fetch, const struct fetch_request *request,
+                              fetch_done_fn done, void *context);
 
 /* Returns NULL if the URL may be fetched. Otherwise a static phrase that continues a sentence about
  * the URL, such as "must begin with https://". */

@@ -16,7 +16,7 @@ struct post;
 
 /* `wake_fd` ends poster_run() while it is readable. The caller keeps its requests within
  * `connections_max`. Errors: ERR_NOMEM. */
-int poster_create(int wake_fd, size_t connections_max, struct poster **out);
+[[nodiscard]] int poster_create(int wake_fd, size_t connections_max, struct poster **out);
 /* Closes the connections. No request may be running. Accepts NULL. */
 void poster_destroy(struct poster *poster);
 
@@ -24,8 +24,8 @@ void poster_destroy(struct poster *poster);
  * the first POSTER_BODY_BYTES_MAX of its body. The body is not read beyond response_bytes_max,
  * which includes the headers: that is no error. A response's `error` names nothing of the URL.
  * Errors: ERR_INVALID, ERR_IO (the node is isolated), ERR_NOMEM. */
-int poster_start(struct poster *poster, const struct fetch_request *request, fetch_done_fn done,
-                 void *context, struct post **out);
+[[nodiscard]] int poster_start(struct poster *poster, const struct fetch_request *request,
+                               fetch_done_fn done, void *context, struct post **out);
 /* Ends a request without calling `done`. */
 void poster_cancel(struct poster *poster, struct post *post);
 /* Waits for events, at most `timeout_ns`, and handles them. */

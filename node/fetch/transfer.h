@@ -11,7 +11,8 @@ enum transfer_kind {
 };
 
 /* As curl_multi_add_handle(). Errors: ERR_IO (isolated; `error` says so), ERR_NOMEM. */
-int transfer_start(CURLM *multi, CURL *easy, enum transfer_kind kind, char error[CURL_ERROR_SIZE]);
+[[nodiscard]] int transfer_start(CURLM *multi, CURL *easy, enum transfer_kind kind,
+                                 char error[CURL_ERROR_SIZE]);
 /* As curl_easy_perform(). In isolation it returns CURLE_COULDNT_CONNECT, and `error` says why. */
 CURLcode transfer_perform(CURL *easy, char error[CURL_ERROR_SIZE]);
 

@@ -2,8 +2,6 @@
 #ifndef RAFTOGRAM_FETCH_URL_H
 #define RAFTOGRAM_FETCH_URL_H
 
-#include <stdbool.h>
-
 /* True if the host, as libcurl reads it, is localhost, in 127.0.0.0/8 or [::1]. */
 bool url_is_loopback(const char *url);
 

@@ -4,7 +4,6 @@
 
 #include "grpc/health/v1/health.pb-c.h"
 
-#include <stdbool.h>
 #include <string.h>
 
 #define HEALTH_STATUS(name) GRPC__HEALTH__V1__HEALTH_CHECK_RESPONSE__SERVING_STATUS__##name
@@ -37,7 +36,7 @@ static inline const struct health_service *health_find_service(const char *name)
 }
 
 /* Returns the ServingStatus of the service `name`. */
-static inline int health_status(const char *name, bool is_ready, bool is_closing)
+[[nodiscard]] static inline int health_status(const char *name, bool is_ready, bool is_closing)
 {
     const struct health_service *service = health_find_service(name);
     if (service == NULL) {

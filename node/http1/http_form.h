@@ -5,8 +5,6 @@
 
 #include "base/buf.h"
 
-#include <stdbool.h>
-
 #define HTTP_FORM_BOUNDARY_BYTES_MAX 70       /* RFC 2046 5.1.1 */
 #define HTTP_FORM_LINE_BYTES_MAX 2048         /* of a part's header */
 #define HTTP_FORM_VALUE_BYTES_MAX 255         /* of the file's name, and of its type */

@@ -12,7 +12,7 @@ struct http_range {
 /* Returns the status of a GET or HEAD of `size` bytes with this strong tag, as Range and If-Range
  * decide: 200, 206 or 416. `out` is what to send. A malformed Range is ignored, and so is one with
  * several ranges. */
-int http_range_select(const struct http_head *head, const char *etag, uint64_t size,
-                      struct http_range *out);
+[[nodiscard]] int http_range_select(const struct http_head *head, const char *etag, uint64_t size,
+                                    struct http_range *out);
 
 #endif

@@ -14,6 +14,6 @@ struct json_repairs {
 struct json_repairs json_repair(struct bytes text, struct buf *out);
 
 /* As json_parse(), with these repairs. */
-int json_parse_repaired(struct bytes text, json_t **out);
+[[nodiscard]] int json_parse_repaired(struct bytes text, json_t **out);
 
 #endif

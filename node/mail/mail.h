@@ -137,8 +137,8 @@ struct mail_relay_options {
 
 /* `error` names the key and the cause.
  * Errors: ERR_INVALID, ERR_NOT_FOUND, ERR_ACCESS, ERR_IO, ERR_NOMEM. */
-int mail_relay_create(const struct mail_relay_options *options, struct mail_relay **out,
-                      char *error, size_t error_size);
+[[nodiscard]] int mail_relay_create(const struct mail_relay_options *options,
+                                    struct mail_relay **out, char *error, size_t error_size);
 /* Accepts NULL. */
 void mail_relay_release(struct mail_relay *relay);
 
@@ -151,13 +151,13 @@ void mail_relay_release(struct mail_relay *relay);
 struct mailer;
 
 /* `on_attempt` runs after each attempt, before the mail's done(). Errors: ERR_NOMEM. */
-int mailer_create(void (*on_attempt)(void *context, const struct mail *mail), void *context,
-                  struct mailer **out);
+[[nodiscard]] int mailer_create(void (*on_attempt)(void *context, const struct mail *mail),
+                                void *context, struct mailer **out);
 /* Takes the reference. NULL switches mail off, which fails the mails in the queues. */
 void mailer_set_relay(struct mailer *mailer, struct mail_relay *relay);
 /* Takes the mail. On error it is destroyed, and its done() does not run.
  * Errors: ERR_FULL, ERR_CLOSED, ERR_NOMEM. */
-int mailer_submit(struct mailer *mailer, struct mail *mail);
+[[nodiscard]] int mailer_submit(struct mailer *mailer, struct mail *mail);
 /* True if the mail would be taken after `count` others, of which `own_count` have its owner. */
 bool mailer_has_room(struct mailer *mailer, const struct mail *mail, size_t count,
                      size_t own_count);

@@ -22,7 +22,6 @@
 
 #include <ev.h>
 #include <stdatomic.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 #define NET_LOOPS_MAX 64
@@ -120,7 +119,7 @@ struct net_loop *net_loop_of(const struct net_connection *connection);
 /* NULL: the listener has no TLS. */
 const struct tls_connection *net_tls(const struct net_connection *connection);
 /* Only to identify the connection: all I/O is this module's. */
-int net_descriptor(const struct net_connection *connection);
+[[nodiscard]] int net_descriptor(const struct net_connection *connection);
 
 /* Queues a copy, which is sent at the end of the iteration. The protocol bounds the queue. Without
  * memory the connection is closed. */
@@ -206,13 +205,13 @@ struct net_listener_options {
 };
 
 /* Errors: ERR_NOMEM, ERR_IO. */
-int net_port_create(const struct net_port_options *options, struct net_port **out);
+[[nodiscard]] int net_port_create(const struct net_port_options *options, struct net_port **out);
 /* Before net_port_start(), at most three times. `number` may be NULL.
  * Errors: those of listen_sockets_open(). */
-int net_port_listen(struct net_port *port, const struct net_listener_options *options,
-                    struct listen_fault *fault, int *number);
+[[nodiscard]] int net_port_listen(struct net_port *port, const struct net_listener_options *options,
+                                  struct listen_fault *fault, int *number);
 /* Starts the threads. Errors: ERR_NOMEM. */
-int net_port_start(struct net_port *port);
+[[nodiscard]] int net_port_start(struct net_port *port);
 struct net_loop *net_port_loop(struct net_port *port, size_t index);
 size_t net_port_connections(const struct net_port *port);
 /* Calls `notice` for every connection, soon. */

@@ -213,7 +213,7 @@ void net_destroy_doomed(struct net_loop *loop);
 /* ---- loop.c ---- */
 
 /* A failed init owes a finish too. Errors: ERR_NOMEM, ERR_IO. */
-int net_loop_init(struct net_loop *loop, struct net_port *port);
+[[nodiscard]] int net_loop_init(struct net_loop *loop, struct net_port *port);
 void net_loop_finish(struct net_loop *loop);
 void *net_loop_main(void *context);
 

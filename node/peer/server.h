@@ -41,9 +41,10 @@ struct rpc_server_options {
 /* Listens on all addresses of a name. Address reuse is off, so that a port in use is an error.
  * Calls may arrive before it returns. Errors: ERR_BUSY, ERR_ACCESS, ERR_INVALID (cannot listen; see
  * `fault`), ERR_NOMEM. */
-int rpc_server_create(struct rpc_loop *loop, const struct rpc_server_options *options,
-                      const struct rpc_server_handler *handler, struct rpc_server **out);
-int rpc_server_port(const struct rpc_server *server);
+[[nodiscard]] int rpc_server_create(struct rpc_loop *loop, const struct rpc_server_options *options,
+                                    const struct rpc_server_handler *handler,
+                                    struct rpc_server **out);
+[[nodiscard]] int rpc_server_port(const struct rpc_server *server);
 /* Refuses new connections and sends GOAWAY. Running calls continue. */
 void rpc_server_close(struct rpc_server *server);
 /* Closes, waits up to grace_ms for running calls, cancels the rest, waits for them. Blocks; not
@@ -97,7 +98,7 @@ void rpc_call_receive(struct rpc_call *call);
 void rpc_call_send_headers(struct rpc_call *call);
 /* Sends one message. The next may be sent after on_sent (CHECKed). Copies `message`.
  * Errors: ERR_CLOSED (the call is over), ERR_FULL (it was ended for its memory), ERR_NOMEM. */
-int rpc_call_send(struct rpc_call *call, struct bytes message);
+[[nodiscard]] int rpc_call_send(struct rpc_call *call, struct bytes message);
 /* Ends the call. Later functions do nothing, and the only event left is on_closed. If several
  * threads finish the call, the first wins. `message` (may be NULL) is the unary answer, sent in one
  * batch. The status follows an outstanding send. Any thread. Copies everything. */

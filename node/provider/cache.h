@@ -15,11 +15,11 @@ struct documents {
 void documents_finish(struct documents *documents);
 
 /* Replaces the file `name` in `dir` atomically. Errors: those of fs. */
-int cache_write(struct fs *fs, const char *dir, const char *name, const struct origin *origin,
-                const struct documents *documents);
+[[nodiscard]] int cache_write(struct fs *fs, const char *dir, const char *name,
+                              const struct origin *origin, const struct documents *documents);
 /* Fills `out`, which is empty.
  * Errors: ERR_FOREIGN (saved for another origin), ERR_CORRUPT, ERR_VERSION, those of fs. */
-int cache_read(struct fs *fs, const char *dir, const char *name, const struct origin *origin,
-               struct documents *out);
+[[nodiscard]] int cache_read(struct fs *fs, const char *dir, const char *name,
+                             const struct origin *origin, struct documents *out);
 
 #endif

@@ -23,7 +23,7 @@ void discovery_url(const char *issuer, char out[FETCH_URL_BYTES_MAX + 1]);
 /* Reads the document of `issuer`. Without `is_for_login` only jwks_uri is read, because an issuer
  * such as Kubernetes has nothing else. `error` is a phrase to follow the document's URL.
  * Errors: ERR_INVALID. */
-int discovery_parse(struct bytes text, const char *issuer, bool is_for_login, struct discovery *out,
-                    char *error, size_t error_size);
+[[nodiscard]] int discovery_parse(struct bytes text, const char *issuer, bool is_for_login,
+                                  struct discovery *out, char *error, size_t error_size);
 
 #endif

@@ -28,8 +28,9 @@ void flow_append_authentication_url(const struct auth_oidc *oidc, const struct d
 
 /* Decides whether the code of a callback may be redeemed. `error` is a sentence for the person.
  * Errors: ERR_INVALID (the browser did not start this login), ERR_ACCESS. */
-int flow_check_callback(const struct provider_callback *callback, const char *issuer,
-                        struct flow_secrets *secrets, char error[PROVIDER_ERROR_BYTES_MAX]);
+[[nodiscard]] int flow_check_callback(const struct provider_callback *callback, const char *issuer,
+                                      struct flow_secrets *secrets,
+                                      char error[PROVIDER_ERROR_BYTES_MAX]);
 
 /* `header` stays empty unless the client authenticates with client_secret_basic. */
 void flow_append_token_request(const struct provider_config *config,
@@ -39,8 +40,9 @@ void flow_append_token_request(const struct provider_config *config,
 
 /* `access_token` stays empty if there is none. `error` is a sentence for the person.
  * Errors: ERR_ACCESS (refused), ERR_IO (any other response). */
-int flow_read_token_response(int status, struct bytes body, struct buf *id_token,
-                             struct buf *access_token, char error[PROVIDER_ERROR_BYTES_MAX]);
+[[nodiscard]] int flow_read_token_response(int status, struct bytes body, struct buf *id_token,
+                                           struct buf *access_token,
+                                           char error[PROVIDER_ERROR_BYTES_MAX]);
 /* What a token response says of the scopes that show an address: `email`, and `profile` if it is
  * configured, because a user name can be one. */
 enum flow_grant { FLOW_GRANT_UNSTATED, FLOW_GRANT_PARTIAL, FLOW_GRANT_FULL };

@@ -9,7 +9,6 @@
 #include "provider/provider_internal.h"
 
 #include <arpa/inet.h>
-#include <assert.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

@@ -28,8 +28,9 @@ struct provider_config;
 /* Copies the settings, and reads auth.ca_file and the client secret. On error `error` is one line
  * that begins with the path or the key.
  * Errors: ERR_INVALID, ERR_NOT_FOUND, ERR_ACCESS, ERR_IO, ERR_NOMEM. */
-int provider_config_read(const struct auth_settings *settings, struct provider_config **out,
-                         char *error, size_t error_size);
+[[nodiscard]] int provider_config_read(const struct auth_settings *settings,
+                                       struct provider_config **out, char *error,
+                                       size_t error_size);
 /* Accepts NULL. */
 void provider_config_release(struct provider_config *config);
 
@@ -37,10 +38,10 @@ void provider_config_release(struct provider_config *config);
 
 /* Hands the saved keys to auth. Takes ownership of `config`, also on error.
  * `auth`, `fetch` and `data_dir` must outlive the provider. Errors: ERR_NOMEM. */
-int provider_create(struct auth *auth, struct fetch *fetch, const char *data_dir,
-                    struct provider_config *config, struct provider **out);
+[[nodiscard]] int provider_create(struct auth *auth, struct fetch *fetch, const char *data_dir,
+                                  struct provider_config *config, struct provider **out);
 /* Starts fetching. Errors: ERR_NOMEM. */
-int provider_start(struct provider *provider);
+[[nodiscard]] int provider_start(struct provider *provider);
 /* Call it after auth_commit() of the same settings. Takes ownership of `config`. */
 void provider_reconfigure(struct provider *provider, struct provider_config *config);
 /* Call it once, after fetch_stop(). Returns false if a thread hangs on the disk: the provider must
@@ -75,8 +76,8 @@ bool provider_can_add_email(struct provider *provider);
  * and the text that the browser must present at the callback to `secrets`. Both are empty before.
  * `wants_email` adds the scope `email` if the provider offers it.
  * Errors: ERR_NOT_FOUND (the provider's endpoints are not known), ERR_NOMEM. */
-int provider_begin_login(struct provider *provider, const char *redirect_uri, bool wants_email,
-                         struct buf *location, struct buf *secrets);
+[[nodiscard]] int provider_begin_login(struct provider *provider, const char *redirect_uri,
+                                       bool wants_email, struct buf *location, struct buf *secrets);
 
 /* The provider's response, as a browser delivers it. An absent argument has data NULL. */
 struct provider_callback {

@@ -60,6 +60,6 @@ struct provider {
 void source_restore(struct source *source, const struct provider_config *config);
 /* Adapts a source to provider->config, which replaces `before` (may be NULL), and has its keys
  * fetched. Called with the lock held. Errors: ERR_NOMEM (no thread). */
-int source_configure(struct source *source, const struct provider_config *before);
+[[nodiscard]] int source_configure(struct source *source, const struct provider_config *before);
 
 #endif

@@ -4,8 +4,6 @@
 
 #include "base/clock.h"
 
-#include <stdbool.h>
-
 #define SCHEDULE_INTERVAL_NS (3600 * NS_PER_S)
 #define SCHEDULE_DEMAND_NS (10 * NS_PER_S) /* between two fetches that clients cause */
 #define SCHEDULE_RETRY_MIN_NS (10 * NS_PER_S)

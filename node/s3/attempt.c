@@ -9,7 +9,6 @@
 #include "fetch/url.h"
 #include "s3/s3_internal.h"
 
-#include <assert.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>

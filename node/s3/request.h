@@ -5,7 +5,6 @@
 #include "s3/s3.h"
 
 #include <curl/curl.h>
-#include <stdbool.h>
 
 enum s3_method { S3_PUT, S3_GET, S3_DELETE, S3_LIST, S3_METHODS };
 
@@ -21,8 +20,8 @@ struct s3_request {
 
 /* Sets all but the callbacks. The caller frees `*headers` after the handle, also on error.
  * Errors: ERR_NOMEM. */
-int s3_request_prepare(CURL *easy, const struct s3_request *request,
-                       const struct s3_secrets *secrets, struct curl_slist **headers);
+[[nodiscard]] int s3_request_prepare(CURL *easy, const struct s3_request *request,
+                                     const struct s3_secrets *secrets, struct curl_slist **headers);
 
 struct s3_outcome {
     int rc; /* as s3_poll() */

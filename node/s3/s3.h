@@ -16,7 +16,6 @@
 #include "base/buf.h"
 #include "base/metric.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -45,8 +44,8 @@ struct s3_secrets;
 /* Reads the profile `default` of a private file in AWS's format. A `ca_file` of "" stands for the
  * system's CAs. `error` is "PATH: cause; remedy", and quotes no value.
  * Errors: ERR_INVALID, ERR_NOT_FOUND, ERR_ACCESS, ERR_IO, ERR_NOMEM. */
-int s3_secrets_read(const char *credentials_file, const char *ca_file, struct s3_secrets **out,
-                    char *error, size_t error_size);
+[[nodiscard]] int s3_secrets_read(const char *credentials_file, const char *ca_file,
+                                  struct s3_secrets **out, char *error, size_t error_size);
 /* Accepts NULL. */
 void s3_secrets_destroy(struct s3_secrets *secrets);
 
@@ -65,7 +64,8 @@ struct s3_options {
 };
 
 /* Starts the thread, and sends nothing. Takes `secrets`, also on error. Errors: ERR_NOMEM. */
-int s3_create(const struct s3_options *options, struct s3_secrets *secrets, struct s3 **out);
+[[nodiscard]] int s3_create(const struct s3_options *options, struct s3_secrets *secrets,
+                            struct s3 **out);
 /* All calls must be closed. Accepts NULL. */
 void s3_destroy(struct s3 *s3);
 /* Takes `secrets`, for every attempt from now on. */
@@ -93,23 +93,24 @@ struct s3_events {
 /* Stores the first `size` bytes of `fd`, which is read with pread() and must stay open until
  * s3_close(). A put that failed or was closed early may have stored the object, or may still do so
  * for as long as the store holds the request. */
-int s3_put(struct s3 *s3, const char *key, int fd, uint64_t size,
-           const uint8_t sha256[S3_SHA256_BYTES], const struct s3_events *events,
-           struct s3_call **out);
+[[nodiscard]] int s3_put(struct s3 *s3, const char *key, int fd, uint64_t size,
+                         const uint8_t sha256[S3_SHA256_BYTES], const struct s3_events *events,
+                         struct s3_call **out);
 
 /* Reads `size` bytes from `offset` on, for s3_read(). `size` is not 0. A broken connection is
  * resumed where it ended. A get that is not read gives up its connection and its buffer, soon if
  * others need them, and continues with the next s3_read(): it may be left alone for any time. */
-int s3_get(struct s3 *s3, const char *key, uint64_t offset, uint64_t size,
-           const struct s3_events *events, struct s3_call **out);
+[[nodiscard]] int s3_get(struct s3 *s3, const char *key, uint64_t offset, uint64_t size,
+                         const struct s3_events *events, struct s3_call **out);
 
 /* Succeeds also if there is no such object. */
-int s3_delete(struct s3 *s3, const char *key, const struct s3_events *events, struct s3_call **out);
+[[nodiscard]] int s3_delete(struct s3 *s3, const char *key, const struct s3_events *events,
+                            struct s3_call **out);
 
 /* Finds the first object behind the key `after` whose key has the same first `shared_bytes`.
  * After deletions, stores send empty pages that are truncated. The call continues past those. */
-int s3_list(struct s3 *s3, const char *after, size_t shared_bytes, const struct s3_events *events,
-            struct s3_call **out);
+[[nodiscard]] int s3_list(struct s3 *s3, const char *after, size_t shared_bytes,
+                          const struct s3_events *events, struct s3_call **out);
 struct s3_object {
     /* "": there is none. A key that this client could not use is cut, and ends with 'z'. */
     char key[S3_KEY_BYTES_MAX + 1];
@@ -120,8 +121,9 @@ struct s3_object s3_listed(const struct s3_call *call);
 
 /* As s3_list(), but finds up to S3_PAGE_OBJECTS objects. Unless `token` is empty, it says where
  * they begin. It is copied. */
-int s3_list_page(struct s3 *s3, const char *after, size_t shared_bytes, struct bytes token,
-                 const struct s3_events *events, struct s3_call **out);
+[[nodiscard]] int s3_list_page(struct s3 *s3, const char *after, size_t shared_bytes,
+                               struct bytes token, const struct s3_events *events,
+                               struct s3_call **out);
 /* Takes the next object of a page that has succeeded. Returns false at its end. */
 bool s3_page_next(struct s3_call *call, struct s3_object *out);
 /* True if more objects may follow that page. */
@@ -145,7 +147,7 @@ size_t s3_read(struct s3_call *call, void *out, size_t size);
  *   ERR_INVALID    the store rejects the request: no such bucket, another region, a redirect
  *   ERR_CLOSED     s3_end_calls()
  *   ERR_TIMEOUT, ERR_IO, ERR_NOMEM */
-int s3_poll(struct s3_call *call);
+[[nodiscard]] int s3_poll(struct s3_call *call);
 /* True for the errors of a get, or of the check of its bytes, that blame the object. */
 bool s3_is_damage(int rc);
 /* Why the call failed, in one line of less than S3_ERROR_BYTES, valid until s3_close(). It names
@@ -157,6 +159,6 @@ void s3_close(struct s3_call *call);
 /* Writes, reads and deletes a small object named `key`, tries s3:ListBucket, and waits for that.
  * Errors: those of s3_poll(), with `error` written. ERR_TIMEOUT and ERR_IO mean that the store is
  * unavailable. */
-int s3_check(struct s3 *s3, const char *key, char *error, size_t error_size);
+[[nodiscard]] int s3_check(struct s3 *s3, const char *key, char *error, size_t error_size);
 
 #endif

@@ -10,9 +10,9 @@
 
 /* Sets `*count` to the messages that it has passed. Returns the writer's error. An error of the
  * chat only ends the batch early, and is left in `*read_error`. */
-int batch_index(struct channels *channels, struct writer *writer, uint64_t *count, bool *has_more,
-                int *read_error);
+[[nodiscard]] int batch_index(struct channels *channels, struct writer *writer, uint64_t *count,
+                              bool *has_more, int *read_error);
 /* Commits with the chat's cluster id. */
-int batch_commit(struct chat *chat, struct writer *writer);
+[[nodiscard]] int batch_commit(struct chat *chat, struct writer *writer);
 
 #endif

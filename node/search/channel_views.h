@@ -24,14 +24,15 @@ struct channel_views {
 };
 
 /* Errors: ERR_NOMEM. Finish them in every case. */
-int channel_views_init(struct channel_views *views, struct channels *channels,
-                       const struct search_request *request);
+[[nodiscard]] int channel_views_init(struct channel_views *views, struct channels *channels,
+                                     const struct search_request *request);
 void channel_views_finish(struct channel_views *views);
 /* Errors: ERR_NOT_FOUND (it is not readable, or newer than the search), ERR_NOMEM, those of the
  * store. */
-int channel_views_find(struct channel_views *views, uint64_t ordinal, const struct view **out);
+[[nodiscard]] int channel_views_find(struct channel_views *views, uint64_t ordinal,
+                                     const struct view **out);
 /* Completes `readable`. It looks up none of the private channels of others.
  * Errors: ERR_FULL (there may be more than `count_max`), ERR_NOMEM, those of the store. */
-int channel_views_find_all(struct channel_views *views, size_t count_max);
+[[nodiscard]] int channel_views_find_all(struct channel_views *views, size_t count_max);
 
 #endif

@@ -57,17 +57,19 @@ struct channels {
 };
 
 /* Errors: ERR_NOMEM. Finish it in every case. */
-int channels_init(struct channels *channels, struct chat *chat, struct bytes patterns);
+[[nodiscard]] int channels_init(struct channels *channels, struct chat *chat,
+                                struct bytes patterns);
 void channels_finish(struct channels *channels);
 /* A writer_cursor_fn, before the first refresh. Errors: ERR_NOMEM, ERR_CORRUPT. */
-int channels_load(void *channels, uint64_t ordinal, struct bytes id, uint64_t sequence);
+[[nodiscard]] int channels_load(void *channels, uint64_t ordinal, struct bytes id,
+                                uint64_t sequence);
 /* Brings the extents up to what the chat has applied. Its cost depends on the channels that have
  * changed. Without the lock. Errors: ERR_NOMEM, those of the store. */
-int channels_refresh(struct channels *channels);
+[[nodiscard]] int channels_refresh(struct channels *channels);
 
 /* A *replay* has the messages that were indexed when it was created, with cursors of its own, so
  * that batch_index() indexes them again. Without the lock. Errors: ERR_NOMEM. */
-int channels_create_replay(struct channels *channels, struct channels **out);
+[[nodiscard]] int channels_create_replay(struct channels *channels, struct channels **out);
 /* Takes over what has been trimmed or deleted since. */
 void channels_update_replay(struct channels *channels, struct channels *replay);
 /* Accepts NULL. */

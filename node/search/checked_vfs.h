@@ -34,7 +34,7 @@ struct checked_vfs {
 };
 
 /* Registers the VFS. `name` must outlive it. Errors: ERR_IO. */
-int checked_vfs_init(struct checked_vfs *vfs, const char *name);
+[[nodiscard]] int checked_vfs_init(struct checked_vfs *vfs, const char *name);
 /* No connection may be open. */
 void checked_vfs_finish(struct checked_vfs *vfs);
 

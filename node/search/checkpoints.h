@@ -8,8 +8,6 @@
 
 #include "search/checked_vfs.h"
 
-#include <stdbool.h>
-
 struct checkpoints {
     sqlite3 *database; /* the writer */
     struct checked_vfs *vfs;
@@ -19,7 +17,7 @@ struct checkpoints {
 
 /* Checks the recovered log against the record, and takes over the automatic checkpoints.
  * Errors: ERR_FOREIGN (there is no record), ERR_CORRUPT, ERR_IO. */
-int checkpoints_start(struct checkpoints *checkpoints, bool is_new);
+[[nodiscard]] int checkpoints_start(struct checkpoints *checkpoints, bool is_new);
 /* Returns true if the database has all of the log afterwards. */
 bool checkpoints_run(struct checkpoints *checkpoints);
 

@@ -7,7 +7,7 @@
 
 /* Sets `*is_covered` if the index of `*generation` has everything that the chat had applied before
  * the call. Errors: ERR_NOMEM, those of the store. */
-int coverage_await(struct search *search, const struct search_request *request, bool *is_covered,
-                   uint64_t *generation);
+[[nodiscard]] int coverage_await(struct search *search, const struct search_request *request,
+                                 bool *is_covered, uint64_t *generation);
 
 #endif

@@ -33,8 +33,8 @@ struct dictionary_key {
 
 /* Finds or adds at most DICTIONARY_GROUP_MAX terms, of 1 to 255 bytes without a NUL. `entries` may
  * move. Errors: ERR_NOMEM. */
-int dictionary_add(struct dictionary *dictionary, const struct bytes *terms, size_t count,
-                   uint32_t *ids);
+[[nodiscard]] int dictionary_add(struct dictionary *dictionary, const struct bytes *terms,
+                                 size_t count, uint32_t *ids);
 /* Completes keys that have only their ids, and sorts them by the terms' bytes. `spare` has space
  * for as many. */
 void dictionary_sort(const struct dictionary *dictionary, struct dictionary_key *keys,

@@ -23,8 +23,8 @@ struct document_set {
 
 /* Sets the words of `out` that the segment needs to the documents that match.
  * Errors: ERR_NOT_FOUND (there is none), those of database.h. */
-int expression_match(struct bytes expression, struct postings_cursor *cursor,
-                     struct segment segment, struct document_set *scratch,
-                     struct document_set *out);
+[[nodiscard]] int expression_match(struct bytes expression, struct postings_cursor *cursor,
+                                   struct segment segment, struct document_set *scratch,
+                                   struct document_set *out);
 
 #endif

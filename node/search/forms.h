@@ -11,7 +11,7 @@ struct forms;
 
 /* `languages` has Snowball's names, each ending with a NUL. Errors: ERR_NOMEM (also for an unknown
  * name, which the configuration rules out). */
-int forms_create(struct bytes languages, struct forms **out);
+[[nodiscard]] int forms_create(struct bytes languages, struct forms **out);
 /* Accepts NULL. */
 void forms_destroy(struct forms *forms);
 /* Changes with the languages, but not with their order. */
@@ -27,8 +27,10 @@ struct stem {
 /* Calls `each` for every language and every word of `spelled` (words_spell()) that can be
  * inflected. Errors: ERR_NOMEM. */
 typedef void (*forms_stem_fn)(void *context, const struct stem *stem);
-int forms_walk(struct forms *forms, const struct buf *spelled, forms_stem_fn each, void *context);
+[[nodiscard]] int forms_walk(struct forms *forms, const struct buf *spelled, forms_stem_fn each,
+                             void *context);
 /* The same for one of its words. */
-int forms_walk_word(struct forms *forms, struct bytes word, forms_stem_fn each, void *context);
+[[nodiscard]] int forms_walk_word(struct forms *forms, struct bytes word, forms_stem_fn each,
+                                  void *context);
 
 #endif

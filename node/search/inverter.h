@@ -15,19 +15,19 @@
 struct inverter;
 
 /* `languages`: see forms.h; may be empty. Errors: ERR_NOMEM. */
-int inverter_create(struct bytes languages, struct inverter **out);
+[[nodiscard]] int inverter_create(struct bytes languages, struct inverter **out);
 /* Accepts NULL. */
 void inverter_destroy(struct inverter *inverter);
 
 /* Adds a document with the terms of the content and of its channel, and adds the size of its folded
  * text to `*text_bytes`. Errors: ERR_NOMEM. */
-int inverter_add(struct inverter *inverter, uint64_t ordinal, const struct content *content,
-                 uint64_t *text_bytes);
+[[nodiscard]] int inverter_add(struct inverter *inverter, uint64_t ordinal,
+                               const struct content *content, uint64_t *text_bytes);
 uint32_t inverter_count(const struct inverter *inverter);
 bool inverter_is_full(const struct inverter *inverter);
 /* Calls postings_add() for each term, and forgets the documents. It keeps the words and their
  * stems, unless they are at their limit. Errors: those of database.h. */
-int inverter_flush(struct inverter *inverter, struct postings_writer *out);
+[[nodiscard]] int inverter_flush(struct inverter *inverter, struct postings_writer *out);
 /* Frees what it has kept. It must have no documents. */
 void inverter_release(struct inverter *inverter);
 

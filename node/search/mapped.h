@@ -13,7 +13,7 @@ void mapped_free(void *memory, size_t bytes);
 /* As ARRAY_RESERVE(). */
 #define MAPPED_RESERVE(array, count, capacity) \
     ((count) < *(capacity) ? 0 : mapped_grow((void *)(array), (capacity), sizeof(**(array))))
-int mapped_grow(void *array, size_t *capacity, size_t element_size);
+[[nodiscard]] int mapped_grow(void *array, size_t *capacity, size_t element_size);
 
 /* Zeroed memory is an empty one. */
 struct mapped_space {
@@ -22,7 +22,7 @@ struct mapped_space {
 };
 
 /* If the space is smaller than `bytes`, replaces it with a zeroed one. Errors: ERR_NOMEM. */
-int mapped_ensure(struct mapped_space *space, size_t bytes);
+[[nodiscard]] int mapped_ensure(struct mapped_space *space, size_t bytes);
 void mapped_finish(struct mapped_space *space);
 
 #endif

@@ -14,7 +14,7 @@
 #define MERGE_LAZY_SEGMENTS 32
 
 /* Call it after each new segment. With `is_full` it leaves only one. */
-int merge_shard(struct segments *segments, struct postings_writer *out, int64_t shard,
-                bool is_full);
+[[nodiscard]] int merge_shard(struct segments *segments, struct postings_writer *out, int64_t shard,
+                              bool is_full);
 
 #endif

@@ -4,7 +4,6 @@
 #include "base/check.h"
 #include "base/errors.h"
 
-#include <assert.h>
 #include <sys/param.h>
 
 #define NUMBER_BYTES_MAX 3

@@ -53,9 +53,9 @@ struct postings_writer {
 void postings_begin(struct postings_writer *writer, struct segment segment);
 /* Terms must ascend. So must the documents, of which there is at least one; they may repeat,
  * and are overwritten. */
-int postings_add(struct postings_writer *writer, const struct postings_term *term,
-                 uint32_t *documents, size_t count);
-int postings_end(struct postings_writer *writer);
+[[nodiscard]] int postings_add(struct postings_writer *writer, const struct postings_term *term,
+                               uint32_t *documents, size_t count);
+[[nodiscard]] int postings_end(struct postings_writer *writer);
 void postings_writer_finish(struct postings_writer *writer);
 
 /* Set `database`, and zero the rest. Between calls it holds no row of the database. */
@@ -72,14 +72,15 @@ struct postings_cursor {
 };
 
 /* Goes to the first term that is not less than `term`. Errors: also ERR_NOT_FOUND. */
-int postings_seek(struct postings_cursor *cursor, struct segment segment, struct bytes term);
+[[nodiscard]] int postings_seek(struct postings_cursor *cursor, struct segment segment,
+                                struct bytes term);
 /* Errors: also ERR_NOT_FOUND. */
-int postings_next(struct postings_cursor *cursor);
+[[nodiscard]] int postings_next(struct postings_cursor *cursor);
 /* Appends the term's documents, each plus `offset`. `out` needs space for all of the segment. */
-int postings_read(const struct postings_cursor *cursor, uint32_t offset, uint32_t *out,
-                  size_t *count);
+[[nodiscard]] int postings_read(const struct postings_cursor *cursor, uint32_t offset,
+                                uint32_t *out, size_t *count);
 /* Sets the bits of the term's documents. */
-int postings_mark(const struct postings_cursor *cursor, uint8_t *bitmap);
+[[nodiscard]] int postings_mark(const struct postings_cursor *cursor, uint8_t *bitmap);
 void postings_cursor_finish(struct postings_cursor *cursor);
 
 #endif

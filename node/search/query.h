@@ -26,18 +26,20 @@ struct query {
 
 /* Single words also match their forms in `languages` (forms.h), which may be empty.
  * Errors: ERR_NOMEM. Finish the query in every case. */
-int query_parse(struct query *query, struct bytes text, struct bytes languages);
+[[nodiscard]] int query_parse(struct query *query, struct bytes text, struct bytes languages);
 void query_finish(struct query *query);
 /* Adds to `*cost_bytes` what the text grows by when it is folded, and the stems that it finds.
  * Errors: ERR_NOT_FOUND (the content does not match), ERR_NOMEM. */
-int query_check(struct query *query, const struct content *content, size_t *cost_bytes);
+[[nodiscard]] int query_check(struct query *query, const struct content *content,
+                              size_t *cost_bytes);
 /* The opposite, for a query of exclusions: no term or phrase may occur. Each one that is sought
  * adds to `*cost_bytes`. Errors: ERR_NOT_FOUND (one occurs), ERR_NOMEM. */
-int query_check_absent(struct query *query, const struct content *content, size_t *cost_bytes);
+[[nodiscard]] int query_check_absent(struct query *query, const struct content *content,
+                                     size_t *cost_bytes);
 /* Adds the content's other forms of the query's words to `out`, each once and between spaces, while
  * that has fewer than `max_bytes`. Adds the size of the words to `*cost_bytes`. Errors: ERR_NOMEM.
  */
-int query_list_forms(struct query *query, const struct content *content, size_t max_bytes,
-                     struct buf *out, size_t *cost_bytes);
+[[nodiscard]] int query_list_forms(struct query *query, const struct content *content,
+                                   size_t max_bytes, struct buf *out, size_t *cost_bytes);
 
 #endif

@@ -16,7 +16,7 @@ struct reclaim {
 };
 
 /* Does a bounded part of the work, if any is due. Errors: as batch_index(). */
-int reclaim_step(struct reclaim *reclaim, struct channels *channels, struct writer *writer,
-                 int *read_error);
+[[nodiscard]] int reclaim_step(struct reclaim *reclaim, struct channels *channels,
+                               struct writer *writer, int *read_error);
 
 #endif

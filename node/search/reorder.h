@@ -23,10 +23,11 @@ struct reorder {
 
 /* Does a bounded part of the work, if any is due. `has_space`: a second index would fit.
  * Errors: as batch_index(). */
-int reorder_step(struct reorder *reorder, struct channels *channels, struct writer *writer,
-                 bool has_space, bool *has_more, int *read_error);
+[[nodiscard]] int reorder_step(struct reorder *reorder, struct channels *channels,
+                               struct writer *writer, bool has_space, bool *has_more,
+                               int *read_error);
 /* Ends an unfinished copy, and removes a part of it. It is made again after a rest. */
-int reorder_give_up(struct reorder *reorder, struct writer *writer);
+[[nodiscard]] int reorder_give_up(struct reorder *reorder, struct writer *writer);
 void reorder_finish(struct reorder *reorder);
 
 #endif

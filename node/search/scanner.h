@@ -16,10 +16,10 @@ struct scan {
     int (*enters_zone)(struct scan *scan);
 };
 
-int scanner_open(const char *dir, struct scanner **out);
+[[nodiscard]] int scanner_open(const char *dir, struct scanner **out);
 /* Accepts NULL. */
 void scanner_close(struct scanner *scanner);
 /* Scans the index as of its last commit. */
-int scanner_run(struct scanner *scanner, struct scan *scan);
+[[nodiscard]] int scanner_run(struct scanner *scanner, struct scan *scan);
 
 #endif

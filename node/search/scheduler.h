@@ -41,12 +41,13 @@ void scheduler_init(struct scheduler *scheduler);
 void scheduler_finish(struct scheduler *scheduler);
 
 /* Waits for a slot. Call scheduler_leave() in every case. Errors: ERR_TIMEOUT. */
-int scheduler_enter(struct scheduler *scheduler, struct scheduler_entry *entry);
+[[nodiscard]] int scheduler_enter(struct scheduler *scheduler, struct scheduler_entry *entry);
 /* True if the entry keeps its slot until it leaves. */
 bool scheduler_is_among_oldest(struct scheduler *scheduler, const struct scheduler_entry *entry);
 /* Once the slice has ended, lets the ready searches go first, unless this one is among the oldest.
  * Errors: ERR_TIMEOUT (the entry must leave). */
-int scheduler_yield(struct scheduler *scheduler, struct scheduler_entry *entry, uint64_t now_ns);
+[[nodiscard]] int scheduler_yield(struct scheduler *scheduler, struct scheduler_entry *entry,
+                                  uint64_t now_ns);
 void scheduler_leave(struct scheduler *scheduler, struct scheduler_entry *entry);
 
 #endif

@@ -42,18 +42,18 @@ struct search_options {
 
 /* Loads the index and starts its thread. Nothing may be applied to the chat meanwhile. The options
  * are copied. A problem with the index is no error. Errors: ERR_NOMEM. */
-int search_open(const struct search_options *options, struct search **out);
+[[nodiscard]] int search_open(const struct search_options *options, struct search **out);
 /* Ends the thread. Returns false if the disk hangs: the thread then
  * still uses the chat, and the search must not be destroyed. Accepts NULL. */
 bool search_stop(struct search *search);
 /* Accepts NULL. */
 void search_destroy(struct search *search);
 /* Removes the index of a node that no longer has search. Errors: ERR_IO. */
-int search_remove(const char *dir);
+[[nodiscard]] int search_remove(const char *dir);
 
 /* Discards the index, so that no file has text that was deleted before the call. Waits for that,
  * but not for the rebuild. Errors: ERR_IO, ERR_CLOSED. */
-int search_erase(struct search *search);
+[[nodiscard]] int search_erase(struct search *search);
 /* True while the indexer works on a backlog, as after search_erase(). Any thread. */
 bool search_is_catching_up(const struct search *search);
 struct metric_source *search_metrics(struct search *search);
@@ -108,8 +108,8 @@ struct search_result {
 
 /* Searches on the calling thread, which may wait. Finish the result in every case.
  * Errors: ERR_TIMEOUT (the deadline has passed), ERR_NOMEM, those of the store, ERR_IO. */
-int search_find(struct search *search, const struct search_request *request,
-                struct search_result *out);
+[[nodiscard]] int search_find(struct search *search, const struct search_request *request,
+                              struct search_result *out);
 void search_result_finish(struct search_result *result);
 
 #endif

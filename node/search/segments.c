@@ -3,8 +3,6 @@
 
 #include "base/errors.h"
 
-#include <assert.h>
-
 #define FIELD_MASK ((1u << SEGMENT_FIELD_BITS) - 1)
 
 static_assert(SHARD_DOCUMENTS_MAX <= FIELD_MASK, "an id has a segment's first and count");

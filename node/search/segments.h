@@ -36,9 +36,9 @@ static inline uint32_t segments_count_documents(const struct segments *segments)
 }
 
 /* It ends at a gap. */
-int segments_load(struct segments *segments, int64_t shard);
+[[nodiscard]] int segments_load(struct segments *segments, int64_t shard);
 /* Removes the posting lists of the shard's documents from `first` on, but not those of `kept`. */
-int segments_remove(sqlite3 *database, int64_t shard, uint32_t first, int64_t kept);
+[[nodiscard]] int segments_remove(sqlite3 *database, int64_t shard, uint32_t first, int64_t kept);
 void segments_finish(struct segments *segments);
 
 #endif

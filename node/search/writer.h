@@ -19,20 +19,22 @@ struct writer_options {
 
 /* Creates the index if there is none. Errors: also ERR_FOREIGN (it has other settings, or is of
  * another cluster). */
-int writer_open(const struct writer_options *options, struct writer **out);
+[[nodiscard]] int writer_open(const struct writer_options *options, struct writer **out);
 /* Drops what is not committed. Accepts NULL. */
 void writer_close(struct writer *writer);
 
 /* Calls `each` for every channel, in the order of their ordinals, until it returns an error. */
 typedef int (*writer_cursor_fn)(void *context, uint64_t ordinal, struct bytes id,
                                 uint64_t sequence);
-int writer_walk_cursors(struct writer *writer, writer_cursor_fn each, void *context);
+[[nodiscard]] int writer_walk_cursors(struct writer *writer, writer_cursor_fn each, void *context);
 
-int writer_begin(struct writer *writer);
+[[nodiscard]] int writer_begin(struct writer *writer);
 /* Adds a document, unless the content is not searchable (words.h). */
-int writer_add(struct writer *writer, uint64_t ordinal, const struct content *content);
-int writer_set_cursor(struct writer *writer, uint64_t ordinal, struct bytes id, uint64_t sequence);
-int writer_commit(struct writer *writer, const uint8_t cluster_id[CLUSTER_ID_BYTES]);
+[[nodiscard]] int writer_add(struct writer *writer, uint64_t ordinal,
+                             const struct content *content);
+[[nodiscard]] int writer_set_cursor(struct writer *writer, uint64_t ordinal, struct bytes id,
+                                    uint64_t sequence);
+[[nodiscard]] int writer_commit(struct writer *writer, const uint8_t cluster_id[CLUSTER_ID_BYTES]);
 /* Returns the space of removed shards, and forgets the recent words, which are kept to save
  * stemming them again. Not in a transaction. */
 void writer_release_unused(struct writer *writer);
@@ -42,15 +44,16 @@ void writer_release_unused(struct writer *writer);
 /* Returns how many documents the shards that are not hidden were given. */
 uint64_t writer_document_count(const struct writer *writer);
 /* Finds the first closed shard after `after`. Errors: also ERR_NOT_FOUND. */
-int writer_next_shard(struct writer *writer, int64_t after, int64_t *shard, uint64_t *documents);
+[[nodiscard]] int writer_next_shard(struct writer *writer, int64_t after, int64_t *shard,
+                                    uint64_t *documents);
 /* Reads the shard's first block with an id above `*id`, and sets `*id`. Start with 0.
  * Errors: also ERR_NOT_FOUND. */
-int writer_next_block(struct writer *writer, int64_t shard, int64_t *id,
-                      struct document out[BLOCK_DOCUMENTS], size_t *count);
+[[nodiscard]] int writer_next_block(struct writer *writer, int64_t shard, int64_t *id,
+                                    struct document out[BLOCK_DOCUMENTS], size_t *count);
 /* Searches no longer find the documents of a removed block. */
-int writer_remove_block(struct writer *writer, int64_t id);
+[[nodiscard]] int writer_remove_block(struct writer *writer, int64_t id);
 /* Removes a shard, and returns its space to the file system. */
-int writer_remove_shard(struct writer *writer, int64_t shard);
+[[nodiscard]] int writer_remove_shard(struct writer *writer, int64_t shard);
 
 /* ---- restoring the order of time; none of these in a transaction ---- */
 
@@ -59,12 +62,12 @@ int writer_remove_shard(struct writer *writer, int64_t shard);
  */
 uint64_t writer_late_count(const struct writer *writer);
 /* Closes the open shard, and begins a *copy*: hidden shards that will replace all closed ones. */
-int writer_begin_copy(struct writer *writer);
+[[nodiscard]] int writer_begin_copy(struct writer *writer);
 /* Switches between the open shard and the copy. In the copy, writer_set_cursor() does nothing. */
-int writer_switch(struct writer *writer);
+[[nodiscard]] int writer_switch(struct writer *writer);
 /* In the copy: shows it, hides what it replaces, and switches back. */
-int writer_end_copy(struct writer *writer);
+[[nodiscard]] int writer_end_copy(struct writer *writer);
 /* Removes one hidden shard. There must be no copy. Errors: also ERR_NOT_FOUND. */
-int writer_remove_hidden(struct writer *writer);
+[[nodiscard]] int writer_remove_hidden(struct writer *writer);
 
 #endif

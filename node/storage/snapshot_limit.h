@@ -5,10 +5,10 @@
 
 #include "storage/snapshot.h"
 
-int snapshot_manifest_add_within(struct snapshot_manifest *manifest, struct bytes chunk,
-                                 uint32_t chunks_max);
+[[nodiscard]] int snapshot_manifest_add_within(struct snapshot_manifest *manifest,
+                                               struct bytes chunk, uint32_t chunks_max);
 /* Allocates no more than the size of `data`. */
-int snapshot_manifest_decode_within(struct bytes data, uint32_t chunks_max,
-                                    struct snapshot_manifest *out);
+[[nodiscard]] int snapshot_manifest_decode_within(struct bytes data, uint32_t chunks_max,
+                                                  struct snapshot_manifest *out);
 
 #endif

@@ -7,11 +7,12 @@
 
 /* Appends the file to `out`.
  * Errors: those of `fs`; ERR_CORRUPT if its size is outside the limits; ERR_NOMEM. */
-int whole_file_read(struct fs *fs, const char *path, size_t size_min, size_t size_max,
-                    struct buf *out);
+[[nodiscard]] int whole_file_read(struct fs *fs, const char *path, size_t size_min, size_t size_max,
+                                  struct buf *out);
 
 /* Writes NAME.new, and renames it. After a crash, the file has the old or the new contents.
  * Errors: those of `fs`. */
-int whole_file_replace(struct fs *fs, const char *dir, const char *name, struct bytes contents);
+[[nodiscard]] int whole_file_replace(struct fs *fs, const char *dir, const char *name,
+                                     struct bytes contents);
 
 #endif

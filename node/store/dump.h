@@ -102,16 +102,17 @@ struct store_dump;
  * of this open store, and its commits since then have changed less than 16 MiB of keys. `options`
  * must outlive the dump. Errors, here and below: ERR_CORRUPT, ERR_VERSION, ERR_IO, ERR_NOMEM,
  * ERR_NO_SPACE, the callbacks'. */
-int store_dump_begin(struct store_read *read, const struct store_dump_options *options,
-                     const struct store_dump_mark *before, struct store_dump **out);
+[[nodiscard]] int store_dump_begin(struct store_read *read,
+                                   const struct store_dump_options *options,
+                                   const struct store_dump_mark *before, struct store_dump **out);
 /* The next two go through the dump in its order. The first verifies and visits the rows from
  * `place` to the end of its part, or to STORE_DUMP_STOP, which it returns. The second passes over
  * rows that have not changed. */
-int store_dump_from(struct store_dump *dump, struct bytes place);
+[[nodiscard]] int store_dump_from(struct store_dump *dump, struct bytes place);
 void store_dump_skip(struct store_dump *dump, const struct store_dump_tally *tally);
 /* Checks that the rows add up to the store's state. */
-int store_dump_complete(struct store_dump *dump, struct store_dump_head *head,
-                        struct store_dump_mark *mark);
+[[nodiscard]] int store_dump_complete(struct store_dump *dump, struct store_dump_head *head,
+                                      struct store_dump_mark *mark);
 /* Accepts NULL. */
 void store_dump_destroy(struct store_dump *dump);
 
@@ -127,23 +128,24 @@ struct store_loader;
 
 /* Begins a store in the empty file `fd`, for rows of about `row_bytes` in all. They need not be
  * trusted. Errors, here and below: ERR_CORRUPT, ERR_VERSION, ERR_IO, ERR_NOMEM, ERR_NO_SPACE. */
-int store_loader_create(int fd, const char *scratch_dir, const struct store_dump_head *head,
-                        uint64_t row_bytes, struct store_loader **out);
+[[nodiscard]] int store_loader_create(int fd, const char *scratch_dir,
+                                      const struct store_dump_head *head, uint64_t row_bytes,
+                                      struct store_loader **out);
 /* Lets rows be missing, and uses the spares. The loader keeps `gaps` (gaps.h) up to date. Its
  * result is then fit only for store_rescue_dump(), and for reading channels and records. */
 void store_loader_allow_gaps(struct store_loader *loader, struct store_gaps *gaps);
-int store_loader_add(struct store_loader *loader, const struct store_dump_row *row);
+[[nodiscard]] int store_loader_add(struct store_loader *loader, const struct store_dump_row *row);
 /* Compares the result with the head, and sets the size of the file. Does not sync it. */
-int store_loader_complete(struct store_loader *loader, uint64_t *file_bytes);
+[[nodiscard]] int store_loader_complete(struct store_loader *loader, uint64_t *file_bytes);
 /* Accepts NULL. */
 void store_loader_destroy(struct store_loader *loader);
 
 /* A store in an open file, as a loader writes it. The first begins an empty one, which the second
  * closes, also on error. The third opens a complete one for reading. */
-int store_loaded_create(int fd, uint64_t row_bytes, struct store **out);
-int store_loaded_close(struct store *store, int fd, uint64_t *file_bytes);
-int store_loaded_open(int fd, struct store **out);
+[[nodiscard]] int store_loaded_create(int fd, uint64_t row_bytes, struct store **out);
+[[nodiscard]] int store_loaded_close(struct store *store, int fd, uint64_t *file_bytes);
+[[nodiscard]] int store_loaded_open(int fd, struct store **out);
 /* Opens a complete one for commits, which may rewrite all of it. store_loaded_close() closes it. */
-int store_loaded_change(int fd, uint64_t file_bytes, struct store **out);
+[[nodiscard]] int store_loaded_change(int fd, uint64_t file_bytes, struct store **out);
 
 #endif

@@ -57,6 +57,6 @@ static inline struct file_tree file_tree_load(const uint8_t *data)
 
 /* Reads the newer of the two meta pages. Errors: ERR_CORRUPT, ERR_VERSION, ERR_IO, with `reason`.
  */
-int store_file_read_meta(int fd, struct file_meta *out, const char **reason);
+[[nodiscard]] int store_file_read_meta(int fd, struct file_meta *out, const char **reason);
 
 #endif

@@ -31,9 +31,9 @@ struct store_gaps {
 
 /* Takes the next row. If that is a spare, `row` becomes the row in it. Errors: ERR_NOT_FOUND (there
  * is nothing to load), ERR_CORRUPT, ERR_NOMEM. */
-int store_gaps_take_row(struct store_gaps *gaps, struct store_dump_row *row);
+[[nodiscard]] int store_gaps_take_row(struct store_gaps *gaps, struct store_dump_row *row);
 /* Notes that the next chunk is lost. Errors: ERR_NOMEM. */
-int store_gaps_skip_chunk(struct store_gaps *gaps);
+[[nodiscard]] int store_gaps_skip_chunk(struct store_gaps *gaps);
 /* Follows the last chunk, and narrows the gaps by what the dump should have had. */
 void store_gaps_end(struct store_gaps *gaps, const struct store_meta *expected);
 /* Says that no row of this kind is missing. */

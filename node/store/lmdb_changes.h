@@ -51,7 +51,9 @@ static inline struct bytes place_of_sequence(struct place *place, uint64_t part,
 
 /* Reports the changes between `before` and the read, whose lanes are in `now`, and completes `now`.
  * Errors: ERR_NOMEM. */
-int store_changes_take(struct store_read *read, const struct store_dump_options *options,
-                       const struct store_dump_mark *before, struct store_dump_mark *now);
+[[nodiscard]] int store_changes_take(struct store_read *read,
+                                     const struct store_dump_options *options,
+                                     const struct store_dump_mark *before,
+                                     struct store_dump_mark *now);
 
 #endif

@@ -6,8 +6,6 @@
 #include "base/checksum.h"
 #include "store/ids/sorted.h"
 
-#include <assert.h>
-
 enum {
     RELEASE_BYTES = 64 << 20, /* the node's readers then have to map their pages again too */
     FAULT_BYTES = 64 << 10,   /* what Linux maps around a page that is touched */

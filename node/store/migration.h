@@ -47,24 +47,24 @@ extern const struct migration_format migration_format_1; /* lmdb_upgrade.c */
  * ERR_NO_SPACE, ERR_NOMEM, ERR_IO. */
 
 /* Runs the format's migration into the empty store `target`, and commits it durably. */
-int migration_run(struct migration *migration, const struct migration_format *format,
-                  struct lmdb_store *target);
+[[nodiscard]] int migration_run(struct migration *migration, const struct migration_format *format,
+                                struct lmdb_store *target);
 
 /* Takes a verified row. For an item `key` is the whole key (row.h), and `body` is empty. */
 typedef int (*migration_row_fn)(void *context, struct bytes key, struct bytes body);
 /* Calls `each` for every row of an old database in key order, and counts the rows. Compares their
  * number and hash with old_state. */
-int migration_read(struct migration *migration, enum row_database database, migration_row_fn each,
-                   void *context);
+[[nodiscard]] int migration_read(struct migration *migration, enum row_database database,
+                                 migration_row_fn each, void *context);
 /* Copies a database whose rows do not change. */
-int migration_copy(struct migration *migration, enum row_database database);
+[[nodiscard]] int migration_copy(struct migration *migration, enum row_database database);
 /* Counts a row that does not come from migration_read(). */
-int migration_count_row(struct migration *migration);
+[[nodiscard]] int migration_count_row(struct migration *migration);
 
 /* Writes a row. `flags` is MDB_APPEND, or MDB_NOOVERWRITE for a few rows that are out of order. */
-int migration_put_row(struct migration *migration, enum row_database database, struct bytes key,
-                      struct bytes body, unsigned flags);
-int migration_append_item(struct migration *migration, enum row_database database,
-                          const struct row_key *key);
+[[nodiscard]] int migration_put_row(struct migration *migration, enum row_database database,
+                                    struct bytes key, struct bytes body, unsigned flags);
+[[nodiscard]] int migration_append_item(struct migration *migration, enum row_database database,
+                                        const struct row_key *key);
 
 #endif

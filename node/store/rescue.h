@@ -55,8 +55,8 @@ struct store_rescue {
  * a crash may leave it unusable. Leaves a file alone whose databases cannot be found.
  * Errors: ERR_CORRUPT (the meta rows are beyond repair), ERR_VERSION, ERR_NO_SPACE, ERR_NOMEM,
  * ERR_IO, the callbacks'. */
-int store_rescue(const char *dir, const struct store_rescue *options);
+[[nodiscard]] int store_rescue(const char *dir, const struct store_rescue *options);
 /* Fills the empty LMDB store `to` from the file of a loader that has allowed gaps (dump.h). */
-int store_rescue_dump(int fd, struct store *to, const struct store_rescue *options);
+[[nodiscard]] int store_rescue_dump(int fd, struct store *to, const struct store_rescue *options);
 
 #endif

@@ -23,20 +23,21 @@ typedef int (*rescue_row_fn)(void *context, struct bytes key, struct bytes body)
 
 /* Reads a database, and reports what is corrected or missing. `lost` gets the damaged rows as they
  * are; if it is NULL, their number is reported. */
-int rescue_read(struct rescue *rescue, enum row_database database, rescue_row_fn each,
-                store_scan_fn lost, void *context);
+[[nodiscard]] int rescue_read(struct rescue *rescue, enum row_database database, rescue_row_fn each,
+                              store_scan_fn lost, void *context);
 /* Both ignore a key that is there already. */
-int rescue_put_row(struct rescue *rescue, enum row_database database, struct bytes key,
-                   struct bytes body);
-int rescue_put_item(struct rescue *rescue, enum row_database database, const struct row_key *key);
+[[nodiscard]] int rescue_put_row(struct rescue *rescue, enum row_database database,
+                                 struct bytes key, struct bytes body);
+[[nodiscard]] int rescue_put_item(struct rescue *rescue, enum row_database database,
+                                  const struct row_key *key);
 /* Commits what is written, and begins the next transaction. */
-int rescue_commit(struct rescue *rescue);
+[[nodiscard]] int rescue_commit(struct rescue *rescue);
 /* Returns a channel's id as a report shows it. */
 struct bytes rescue_shown_id(const struct rescue *rescue, struct bytes id);
 void rescue_report(struct rescue *rescue, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
 
 /* rescue_channels.c: writes channels, messages, runs, sums and client ids. */
-int rescue_channels(struct rescue *rescue);
+[[nodiscard]] int rescue_channels(struct rescue *rescue);
 
 #endif

@@ -12,10 +12,12 @@
 
 /* Writes the newest commit to a new data.mdb in `dir`, durably. After an error there is no file.
  * Errors: ERR_NO_SPACE, ERR_CORRUPT, ERR_IO, ERR_NOMEM, ERR_CLOSED (`is_cancelled` was set). */
-int store_lmdb_rewrite(struct store *store, const char *dir, const atomic_bool *is_cancelled);
+[[nodiscard]] int store_lmdb_rewrite(struct store *store, const char *dir,
+                                     const atomic_bool *is_cancelled);
 
 /* Estimates the size of the rewritten file by reading the rows. Errors: ERR_FULL (it exceeds
  * `bytes_max`; reading stops there), ERR_CORRUPT, ERR_IO, ERR_NOMEM. */
-int store_lmdb_rewritten_bytes(struct store *store, uint64_t bytes_max, uint64_t *out);
+[[nodiscard]] int store_lmdb_rewritten_bytes(struct store *store, uint64_t bytes_max,
+                                             uint64_t *out);
 
 #endif

@@ -20,12 +20,12 @@ typedef int (*store_scan_fn)(void *context, struct bytes key, struct bytes value
 
 /* Errors: ERR_NOT_FOUND (no file, or an empty one), ERR_CORRUPT (a meta page is damaged),
  * ERR_VERSION (the databases are not those of the present format), ERR_IO, ERR_NOMEM. */
-int store_scan_open(struct store_scan *scan, const char *path);
+[[nodiscard]] int store_scan_open(struct store_scan *scan, const char *path);
 void store_scan_close(struct store_scan *scan);
 /* Calls `each` for the rows of a database, in their order. Among records, a key whose data is NULL
  * stands for a page or node that cannot be followed. Errors: ERR_NOMEM, those of `each`. */
-int store_scan_rows(const struct store_scan *scan, enum row_database database, store_scan_fn each,
-                    void *context);
+[[nodiscard]] int store_scan_rows(const struct store_scan *scan, enum row_database database,
+                                  store_scan_fn each, void *context);
 /* Returns the part of a database's root page that holds its nodes, without the free space, where
  * outdated ones may lie. */
 struct bytes store_scan_root_nodes(const struct store_scan *scan, enum row_database database);

@@ -8,7 +8,6 @@
 
 #include <openssl/ssl.h>
 #include <pthread.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 struct tls_ticket_key {
@@ -28,7 +27,7 @@ struct tls_tickets {
 };
 
 /* Errors: ERR_NOMEM. */
-int tls_tickets_init(struct tls_tickets *tickets);
+[[nodiscard]] int tls_tickets_init(struct tls_tickets *tickets);
 void tls_tickets_finish(struct tls_tickets *tickets);
 /* Makes the connections of `context` issue and accept tickets. `tickets` outlives them. */
 void tls_tickets_attach(struct tls_tickets *tickets, SSL_CTX *context);

@@ -30,9 +30,9 @@ struct channel_reader;
 /* Checks and reads the backup at `path`, which must outlive the reader. Erased people, and all that
  * is theirs, are left out. Errors: ERR_NOT_FOUND (no such channel), ERR_INVALID (a direct one),
  * those of backup_open(), those of the query's functions. */
-int channel_reader_open(const char *path, const struct channel_query *query,
-                        struct channel_reader **out, struct source **source,
-                        struct export_error *error);
+[[nodiscard]] int channel_reader_open(const char *path, const struct channel_query *query,
+                                      struct channel_reader **out, struct source **source,
+                                      struct export_error *error);
 /* Leaves the source open. Accepts NULL. */
 void channel_reader_close(struct channel_reader *reader);
 
@@ -46,7 +46,7 @@ struct channel_facts channel_reader_facts(const struct channel_reader *reader);
 
 /* Writes the contents of a file that has a path. A failure to write is in the error indicator of
  * `out`. Errors: ERR_NOT_FOUND (only in S3), ERR_CORRUPT, ERR_IO, ERR_NOMEM. */
-int channel_reader_copy_file(struct channel_reader *reader, const struct source_file *file,
-                             FILE *out);
+[[nodiscard]] int channel_reader_copy_file(struct channel_reader *reader,
+                                           const struct source_file *file, FILE *out);
 
 #endif

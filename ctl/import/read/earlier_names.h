@@ -13,6 +13,6 @@ void earlier_names_decode(struct buf *out, struct bytes text);
 
 /* Gives `record` the names of people, teams and channels that `earlier` has. That is the same
  * record after earlier_names_decode(), or NULL. Errors: ERR_NOMEM. */
-int earlier_names_restore(json_t *record, json_t *earlier);
+[[nodiscard]] int earlier_names_restore(json_t *record, json_t *earlier);
 
 #endif

@@ -30,8 +30,8 @@ extern const struct reader_format slack_format;
 extern const struct reader_format mattermost_format;
 
 /* As source_open(), for a source that is no archive. The paths of its files are its own affair. */
-int reader_open(void (*read)(struct source *source, void *context), void *context,
-                struct source **out, struct export_error *error);
+[[nodiscard]] int reader_open(void (*read)(struct source *source, void *context), void *context,
+                              struct source **out, struct export_error *error);
 
 /* ---- files and records ---- */
 

@@ -34,7 +34,8 @@ struct records_handler {
 
 /* The records before an error have been delivered.
  * Errors: those of export_file_open(); ERR_CORRUPT also if an array is cut off or there is none. */
-int records_read(struct export_archive *archive, const char *path, enum records_layout layout,
-                 const struct records_handler *handler, struct export_error *error);
+[[nodiscard]] int records_read(struct export_archive *archive, const char *path,
+                               enum records_layout layout, const struct records_handler *handler,
+                               struct export_error *error);
 
 #endif

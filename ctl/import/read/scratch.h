@@ -9,19 +9,20 @@
 #define SCRATCH_GIB_MAX 64
 
 /* Writes the text and returns `code`. */
-int export_fail(struct export_error *error, int code, const char *format, ...)
+[[nodiscard]] int export_fail(struct export_error *error, int code, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
 /* Does the same for an errno. */
-int export_fail_errno(struct export_error *error, int number, const char *path);
+[[nodiscard]] int export_fail_errno(struct export_error *error, int number, const char *path);
 
 /* Creates a database with `schema` in an unlinked file in TMPDIR or /var/tmp, and prepares `count`
  * statements. It may grow to SCRATCH_GIB_MAX, and to three quarters of the free space, since a node
  * may share that disk. Call scratch_close() also after an error. */
-int scratch_open(const char *schema, const char *const *texts, size_t count, sqlite3 **database,
-                 sqlite3_stmt **statements, struct export_error *error);
+[[nodiscard]] int scratch_open(const char *schema, const char *const *texts, size_t count,
+                               sqlite3 **database, sqlite3_stmt **statements,
+                               struct export_error *error);
 void scratch_close(sqlite3 *database);
 /* Describes one of SQLite's result codes. Returns ERR_NOMEM, ERR_NO_SPACE or ERR_IO. */
-int scratch_fail(int result, struct export_error *error);
+[[nodiscard]] int scratch_fail(int result, struct export_error *error);
 
 /* `value` must outlive the statement's next steps. */
 void scratch_bind(sqlite3_stmt *statement, int index, struct bytes value);

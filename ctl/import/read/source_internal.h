@@ -87,7 +87,7 @@ void reader_finish(struct source *source);
 
 /* ---- spool.c ---- */
 
-int spool_init(struct spool *spool, struct export_error *error);
+[[nodiscard]] int spool_init(struct spool *spool, struct export_error *error);
 /* Sorts the messages, once the reader has returned, and removes repeated ones. */
 void spool_sort(struct source *source);
 void spool_finish(struct spool *spool);

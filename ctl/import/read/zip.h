@@ -16,18 +16,19 @@ struct zip_entry {
 
 /* Calls `visit` for each entry but folders. A result other than 0 ends the listing.
  * Errors: ERR_CORRUPT, ERR_INVALID (encrypted, or in several parts), ERR_IO, ERR_NOMEM. */
-int zip_list(int fd, uint64_t size_bytes,
-             int (*visit)(void *context, const struct zip_entry *entry, struct export_error *error),
-             void *context, struct export_error *error);
+[[nodiscard]] int zip_list(int fd, uint64_t size_bytes,
+                           int (*visit)(void *context, const struct zip_entry *entry,
+                                        struct export_error *error),
+                           void *context, struct export_error *error);
 
 struct zip_stream;
 
 /* Begins to unpack the entry at `offset`. `*stream` is NULL, or a stream that has read an entry to
  * its end, which is cheaper if the entries are neighbors. Destroy it also after an error. */
-int zip_stream_seek(struct zip_stream **stream, int fd, uint64_t offset,
-                    struct export_error *error);
-int zip_stream_read(struct zip_stream *stream, void *data, size_t capacity, size_t *size,
-                    struct export_error *error);
+[[nodiscard]] int zip_stream_seek(struct zip_stream **stream, int fd, uint64_t offset,
+                                  struct export_error *error);
+[[nodiscard]] int zip_stream_read(struct zip_stream *stream, void *data, size_t capacity,
+                                  size_t *size, struct export_error *error);
 void zip_stream_destroy(struct zip_stream *stream);
 
 #endif

@@ -6,6 +6,6 @@
 
 /* Sets `*root` to an object or an array, which the caller owns, or `*refusal` to a static text. If
  * it sets neither, the body is plain text. Errors: ERR_NOMEM. */
-int hook_body_parse(struct bytes body, json_t **root, const char **refusal);
+[[nodiscard]] int hook_body_parse(struct bytes body, json_t **root, const char **refusal);
 
 #endif

@@ -26,7 +26,7 @@ struct hook_post {
 /* `out` is zeroed, and the caller finishes its text, also on error. A text that is too long keeps
  * one character beyond `text_bytes_max`, so that PostToHook cuts it and adds its note.
  * Errors: ERR_NOMEM. */
-int hook_convert(struct bytes body, enum hook_source source, size_t text_bytes_max,
-                 struct hook_post *out);
+[[nodiscard]] int hook_convert(struct bytes body, enum hook_source source, size_t text_bytes_max,
+                               struct hook_post *out);
 
 #endif

@@ -26,6 +26,7 @@ struct slack_handshake {
 /* Responds to a valid handshake, upgrades the connection and takes the client out of `from`, which
  * has logged in. After an error the connection is unchanged.
  * Errors: ERR_ACCESS (the client is no bot), ERR_CLOSED (the node is stopping), ERR_NOMEM. */
-int slack_socket_open(const struct slack_handshake *handshake, struct client_session *from);
+[[nodiscard]] int slack_socket_open(const struct slack_handshake *handshake,
+                                    struct client_session *from);
 
 #endif

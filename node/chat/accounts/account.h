@@ -365,9 +365,9 @@ struct account_change {
 };
 void account_change_encode(const struct account_change *change, struct buf *out);
 /* Also checks that the operation is known and has its fields. */
-int account_change_decode(struct bytes data, struct account_change *out);
-int account_change_decode_extended(struct bytes data, struct account_change *out);
-int account_change_decode_of_guests(struct bytes data, struct account_change *out);
+[[nodiscard]] int account_change_decode(struct bytes data, struct account_change *out);
+[[nodiscard]] int account_change_decode_extended(struct bytes data, struct account_change *out);
+[[nodiscard]] int account_change_decode_of_guests(struct bytes data, struct account_change *out);
 /* "register" and so on, for a decoded change. */
 const char *account_change_name(const struct account_change *change);
 /* True if the change creates accounts or long-lived tokens, which can wait while a disk is full. */

@@ -11,7 +11,8 @@ void account_change_append_command(const struct account_change *change, struct b
 void share_change_append_command(const struct share_change *change, struct buf *out);
 
 /* Decodes the change of an ACCOUNT, ACCOUNT_EXTENDED or GUEST. Errors: ERR_CORRUPT. */
-static inline int command_read_account(const struct command *command, struct account_change *out)
+[[nodiscard]] static inline int command_read_account(const struct command *command,
+                                                     struct account_change *out)
 {
     if (command->kind == COMMAND_GUEST) {
         return account_change_decode_of_guests(command->value, out);

@@ -12,37 +12,40 @@ const struct account_changes *chat_account_changes(const struct chat *chat);
 /* True once an account command has succeeded. */
 bool chat_has_accounts(const struct chat *chat);
 
-int chat_find_account(struct chat *chat, struct bytes id, struct buf *memory, struct account *out);
+[[nodiscard]] int chat_find_account(struct chat *chat, struct bytes id, struct buf *memory,
+                                    struct account *out);
 /* Finds the account of a person at the OpenID provider, by the hash of issuer and `sub`. */
-int chat_find_external(struct chat *chat, const uint8_t hash[ACCOUNT_HASH_BYTES],
-                       struct buf *memory, struct account *out);
+[[nodiscard]] int chat_find_external(struct chat *chat, const uint8_t hash[ACCOUNT_HASH_BYTES],
+                                     struct buf *memory, struct account *out);
 /* By its id, or by an address that no other enabled person has. */
-int chat_find_login(struct chat *chat, struct bytes login, struct buf *memory, struct account *out);
+[[nodiscard]] int chat_find_login(struct chat *chat, struct bytes login, struct buf *memory,
+                                  struct account *out);
 /* Appends the hashes of issuer and `sub` whose records name the account. Reads those of all. */
-int chat_list_identities(struct chat *chat, struct bytes id, struct buf *out);
+[[nodiscard]] int chat_list_identities(struct chat *chat, struct bytes id, struct buf *out);
 /* Fills `out` with the account's picture. */
-int chat_find_avatar(struct chat *chat, struct bytes id, struct buf *out);
+[[nodiscard]] int chat_find_avatar(struct chat *chat, struct bytes id, struct buf *out);
 /* All zero for a subject to which nothing has happened. */
-int chat_find_standing(struct chat *chat, const uint8_t subject[ACCOUNT_KEY_BYTES],
-                       struct account_standing *out);
+[[nodiscard]] int chat_find_standing(struct chat *chat, const uint8_t subject[ACCOUNT_KEY_BYTES],
+                                     struct account_standing *out);
 /* All zero for a subject that has none. */
-int chat_find_account_origin(struct chat *chat, const uint8_t subject[ACCOUNT_KEY_BYTES],
-                             struct account_origin *out);
+[[nodiscard]] int chat_find_account_origin(struct chat *chat,
+                                           const uint8_t subject[ACCOUNT_KEY_BYTES],
+                                           struct account_origin *out);
 /* Also finds an expired one. */
-int chat_find_token(struct chat *chat, const uint8_t id[ACCOUNT_KEY_BYTES], struct buf *memory,
-                    struct account_token *out);
+[[nodiscard]] int chat_find_token(struct chat *chat, const uint8_t id[ACCOUNT_KEY_BYTES],
+                                  struct buf *memory, struct account_token *out);
 /* Fills `out` with struct account_owned, oldest first. */
-int chat_list_tokens(struct chat *chat, struct bytes owner, struct buf *out);
+[[nodiscard]] int chat_list_tokens(struct chat *chat, struct bytes owner, struct buf *out);
 /* Returns 0 if the setup code is used up. */
-int chat_find_setup_code(struct chat *chat, const uint8_t hash[ACCOUNT_HASH_BYTES]);
+[[nodiscard]] int chat_find_setup_code(struct chat *chat, const uint8_t hash[ACCOUNT_HASH_BYTES]);
 
 /* Appends up to `limit` ids after `after` to a list (account.h), ascending: those of the accounts
  * whose id or folded name starts with `prefix`, which has at most ACCOUNT_FOLDED_BYTES_MAX. The
  * cost depends on `limit`, not on the number of accounts. */
-int chat_list_accounts(struct chat *chat, struct bytes prefix, struct bytes after, size_t limit,
-                       struct buf *out);
+[[nodiscard]] int chat_list_accounts(struct chat *chat, struct bytes prefix, struct bytes after,
+                                     size_t limit, struct buf *out);
 /* Appends the ids of the accounts that were created or renamed after a log index to a list, and
  * perhaps others. Errors: ERR_NOT_FOUND (they are not known that far back), ERR_NOMEM. */
-int chat_list_renamed(struct chat *chat, uint64_t since, struct buf *out);
+[[nodiscard]] int chat_list_renamed(struct chat *chat, uint64_t since, struct buf *out);
 
 #endif

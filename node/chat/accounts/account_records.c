@@ -9,8 +9,6 @@
 #include "chat/records/checker.h"
 #include "chat/records/checking.h"
 
-#include <assert.h>
-
 static_assert(sizeof(struct account_owned) == 1 + ACCOUNT_KEY_BYTES + 8, "stored as it is");
 static_assert(sizeof(struct account_holders) == 8 + ACCOUNT_ID_BYTES_MAX, "stored as it is");
 

@@ -7,12 +7,12 @@
 #include "chat/apply_record_access.h"
 
 /* Sets `*outcome` to COMMAND_ACCOUNT_CHANGED if the guard no longer holds. */
-int apply_check_guard(struct chat *chat, const struct command_guard *guard,
-                      enum command_outcome *outcome);
+[[nodiscard]] int apply_check_guard(struct chat *chat, const struct command_guard *guard,
+                                    enum command_outcome *outcome);
 /* out->created means that an ACCOUNT_IMPORT has made its account, that an ACCOUNT_REGISTER has
  * made one without some channel of its invite, or that disabling has ended a shared invite. */
-int apply_account(struct chat *chat, uint64_t index, const struct command *command,
-                  struct command_result *out);
+[[nodiscard]] int apply_account(struct chat *chat, uint64_t index, const struct command *command,
+                                struct command_result *out);
 /* True if no new account or group can have this id. */
 bool records_is_id_taken(struct record_access *records, struct bytes id);
 /* Returns the preferred id, or else that with a number as a view of `memory`. */

@@ -13,7 +13,7 @@
 #include "chat/apply_record_access.h"
 
 /* Indexes the accounts and invites of earlier formats. Errors: those of the store. */
-int addresses_build_indexes(struct chat *chat, uint64_t now_ms);
+[[nodiscard]] int addresses_build_indexes(struct chat *chat, uint64_t now_ms);
 
 /* What holds for a new account with the address, if no admin has chosen otherwise. */
 struct address_check {

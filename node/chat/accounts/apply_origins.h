@@ -7,7 +7,7 @@
 #include "chat/apply_record_access.h"
 
 /* Before the first command of format 13. Reads all API tokens. */
-int origins_build_index(struct chat *chat);
+[[nodiscard]] int origins_build_index(struct chat *chat);
 
 /* Sets the origins of a bot's token or an invite from the caller's token, which `guard` names. */
 void origins_inherit(struct record_access *records, const struct command_guard *guard,
@@ -31,6 +31,7 @@ void origins_note_revocation(struct record_access *records, const struct account
  * NULL. */
 void origins_note_reset(struct record_access *records, struct bytes user_id, const uint8_t *kept);
 
-int apply_adopt_token(struct chat *chat, const struct command *command, struct command_result *out);
+[[nodiscard]] int apply_adopt_token(struct chat *chat, const struct command *command,
+                                    struct command_result *out);
 
 #endif

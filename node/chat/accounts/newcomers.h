@@ -3,8 +3,6 @@
 #ifndef RAFTOGRAM_CHAT_NEWCOMERS_H
 #define RAFTOGRAM_CHAT_NEWCOMERS_H
 
-#include <stdbool.h>
-
 struct account_change;
 struct chat;
 

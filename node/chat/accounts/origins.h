@@ -26,7 +26,8 @@ static inline bool origin_has_person(const struct account_token *token, struct b
 
 struct chat;
 /* Reads the store. Any thread. Errors: ERR_CORRUPT, ERR_IO, ERR_NOMEM. */
-int chat_find_token_pause(struct chat *chat, const struct account_token *token, bool *is_paused);
+[[nodiscard]] int chat_find_token_pause(struct chat *chat, const struct account_token *token,
+                                        bool *is_paused);
 
 /* The value of a COMMAND_ADOPT_TOKEN. The token in the command's guard may become an ancestor. */
 struct token_adoption {
@@ -37,6 +38,6 @@ struct token_adoption {
 #define TOKEN_ADOPTION_BYTES_MAX (2 * ACCOUNT_SUBJECT_BYTES_MAX + 64)
 void token_adoption_encode(const struct token_adoption *adoption, struct buf *out);
 /* Errors: ERR_CORRUPT. */
-int token_adoption_decode(struct bytes value, struct token_adoption *out);
+[[nodiscard]] int token_adoption_decode(struct bytes value, struct token_adoption *out);
 
 #endif

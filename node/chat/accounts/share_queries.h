@@ -15,15 +15,17 @@ struct id_page {
     uint8_t ids[SHARE_STEP_IDS][SHARE_ID_BYTES];
 };
 /* Replaces the page with the next one of the records whose key is `prefix` and an id. */
-int chat_turn_id_page(struct chat *chat, struct record_key prefix, struct id_page *page);
+[[nodiscard]] int chat_turn_id_page(struct chat *chat, struct record_key prefix,
+                                    struct id_page *page);
 /* The same for the items that SHARE_COUNT_FILES or SHARE_COUNT_HOOKS counts. */
-int chat_turn_counted_page(struct chat *chat, enum share_operation operation, struct id_page *page);
+[[nodiscard]] int chat_turn_counted_page(struct chat *chat, enum share_operation operation,
+                                         struct id_page *page);
 
 struct held_files {
     struct share share;
     struct holding holding;
 };
 /* Appends a struct held_files for each holder of files. */
-int chat_list_file_holders(struct chat *chat, struct buf *out);
+[[nodiscard]] int chat_list_file_holders(struct chat *chat, struct buf *out);
 
 #endif

@@ -59,7 +59,7 @@ struct share_change {
 };
 void share_change_encode(const struct share_change *change, struct buf *out);
 /* Errors: ERR_CORRUPT. */
-int share_change_decode(struct bytes data, struct share_change *out);
+[[nodiscard]] int share_change_decode(struct bytes data, struct share_change *out);
 const char *share_change_name(const struct share_change *change);
 
 #endif

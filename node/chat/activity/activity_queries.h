@@ -10,10 +10,10 @@
 #define ACTIVITY_WEEK_MS (7 * (int64_t)ACTIVITY_DAY_MS)
 
 /* `*day_ms` is 0 if none is known. */
-int chat_get_last_activity(struct chat *chat, struct bytes user_id, uint64_t *day_ms);
+[[nodiscard]] int chat_get_last_activity(struct chat *chat, struct bytes user_id, uint64_t *day_ms);
 /* Finds whether a report of this day would change anything. `user_id` may be a token's name. */
-int chat_is_activity_new(struct chat *chat, struct bytes user_id, uint64_t day_ms, int64_t now_ms,
-                         bool *out);
+[[nodiscard]] int chat_is_activity_new(struct chat *chat, struct bytes user_id, uint64_t day_ms,
+                                       int64_t now_ms, bool *out);
 
 struct activity_weeks {
     int64_t start_ms; /* of the oldest week */
@@ -22,7 +22,7 @@ struct activity_weeks {
 /* Returns the weeks up to the current one, with no messages yet. */
 struct activity_weeks activity_weeks_until(int64_t now_ms);
 /* Adds the channel's messages, with a binary search for each week. */
-int chat_count_weeks(struct chat *chat, const struct channel_info *channel,
-                     struct activity_weeks *weeks);
+[[nodiscard]] int chat_count_weeks(struct chat *chat, const struct channel_info *channel,
+                                   struct activity_weeks *weeks);
 
 #endif

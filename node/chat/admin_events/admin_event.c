@@ -4,8 +4,6 @@
 #include "base/errors.h"
 #include "chat/record_codec.h"
 
-#include <assert.h>
-
 static const struct record_field fields[] = {
     RECORD_BYTES(admin_event, actor_id, ACCOUNT_SUBJECT_BYTES_MAX),
     RECORD_BYTES(admin_event, method, ADMIN_EVENT_METHOD_BYTES_MAX),

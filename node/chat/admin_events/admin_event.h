@@ -68,7 +68,7 @@ RECORD_TYPE(admin_event_record, struct admin_event, uint64_t list, uint64_t sequ
 /* The value of the option `event`. */
 void admin_event_encode(const struct admin_event *event, struct buf *out);
 /* Errors: ERR_CORRUPT. */
-int admin_event_decode(struct bytes data, struct admin_event *out);
+[[nodiscard]] int admin_event_decode(struct bytes data, struct admin_event *out);
 /* Adds the event to the encoded command that `command` holds, for a job. It then has format 11. */
 void admin_event_attach(const struct admin_event *event, struct buf *command);
 
@@ -104,7 +104,8 @@ struct admin_event_cursor {
  * views are valid during the call. A result other than 0 ends the walk before that event, and is
  * returned. Any thread. Errors: ERR_CORRUPT, ERR_IO, ERR_NOMEM. */
 typedef int (*chat_admin_event_fn)(void *context, const struct admin_event *event);
-int chat_walk_admin_events(struct chat *chat, struct admin_event_cursor *cursor, size_t limit,
-                           chat_admin_event_fn each, void *context, bool *has_more);
+[[nodiscard]] int chat_walk_admin_events(struct chat *chat, struct admin_event_cursor *cursor,
+                                         size_t limit, chat_admin_event_fn each, void *context,
+                                         bool *has_more);
 
 #endif

@@ -26,7 +26,7 @@ void events_note_change(struct record_access *records, const struct command *com
 void events_note_membership(struct record_access *records, const struct command *command,
                             struct bytes stored_id, struct bytes user_id, uint64_t *count);
 /* An event if the command's retention is shorter in any respect. Errors: those of the store. */
-int events_note_retention(struct chat *chat, const struct command *command,
-                          const struct store_retention *before);
+[[nodiscard]] int events_note_retention(struct chat *chat, const struct command *command,
+                                        const struct store_retention *before);
 
 #endif

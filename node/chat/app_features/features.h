@@ -70,6 +70,6 @@ struct features_change {
 };
 void features_change_encode(const struct features_change *change, struct buf *out);
 /* Errors: ERR_CORRUPT. */
-int features_change_decode(struct bytes value, struct features_change *out);
+[[nodiscard]] int features_change_decode(struct bytes value, struct features_change *out);
 
 #endif

@@ -43,7 +43,7 @@ struct app_change {
 #define APP_CHANGE_BYTES_MAX (APP_COMMANDS_BYTES_MAX + ACCOUNT_ID_BYTES_MAX + 32)
 void app_change_encode(const struct app_change *change, struct buf *out);
 /* Errors: ERR_CORRUPT. */
-int app_change_decode(struct bytes value, struct app_change *out);
+[[nodiscard]] int app_change_decode(struct bytes value, struct app_change *out);
 
 /* ---- lookups, which take any bytes as an id or a name ---- */
 
@@ -52,8 +52,8 @@ struct bytes records_find_command(struct record_access *records, struct bytes na
 
 /* On any thread. Both return ERR_NOT_FOUND for "no". Errors: also ERR_CORRUPT, ERR_IO, ERR_NOMEM.
  */
-int chat_find_app(struct chat *chat, struct bytes id);
+[[nodiscard]] int chat_find_app(struct chat *chat, struct bytes id);
 /* Appends the id of the command's bot to `bot_id`. */
-int chat_find_command(struct chat *chat, struct bytes name, struct buf *bot_id);
+[[nodiscard]] int chat_find_command(struct chat *chat, struct bytes name, struct buf *bot_id);
 
 #endif

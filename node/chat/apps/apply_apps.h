@@ -7,7 +7,8 @@
 
 /* After COMMAND_COMMAND_TAKEN, out->items is a list of the name and the bot that has it. */
 #define APP_RESULT_BYTES_MAX 80
-int apply_app_change(struct chat *chat, const struct command *command, struct command_result *out);
+[[nodiscard]] int apply_app_change(struct chat *chat, const struct command *command,
+                                   struct command_result *out);
 /* Decides whether the change is allowed. Appends to `result` only if a command's name is taken. */
 enum command_outcome records_check_app(struct record_access *records,
                                        const struct app_change *change, bool is_app,

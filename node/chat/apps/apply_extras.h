@@ -7,9 +7,10 @@
 
 /* For the channel's next message, if it has extras or its target has. Decides whether the sender
  * may store it, and keeps an aside from bringing a hidden channel back. `target` may be NULL. */
-int apply_check_extras(struct chat *chat, struct overlay_channel *channel,
-                       const uint8_t sender[ACCOUNT_KEY_BYTES], const struct command *message,
-                       const struct message *target, enum command_outcome *outcome);
+[[nodiscard]] int apply_check_extras(struct chat *chat, struct overlay_channel *channel,
+                                     const uint8_t sender[ACCOUNT_KEY_BYTES],
+                                     const struct command *message, const struct message *target,
+                                     enum command_outcome *outcome);
 
 /* Hides a direct channel for the person, until an ordinary message follows the next one. */
 void extras_hide_channel(const struct attended *at, struct bytes person);

@@ -16,10 +16,12 @@ struct interaction_hooks {
 
 /* `interaction` has passed app_event_decode(). The command's row needs `creates` and `may_post`,
  * and its guard must name the person. `hooks` may be NULL. */
-int apply_interaction_with(struct chat *chat, const struct command *command,
-                           const struct interaction *interaction,
-                           const struct interaction_hooks *hooks, struct command_result *out);
+[[nodiscard]] int apply_interaction_with(struct chat *chat, const struct command *command,
+                                         const struct interaction *interaction,
+                                         const struct interaction_hooks *hooks,
+                                         struct command_result *out);
 /* Applies a COMMAND_INTERACTION or a COMMAND_APP_EVENT. */
-int apply_interaction(struct chat *chat, const struct command *command, struct command_result *out);
+[[nodiscard]] int apply_interaction(struct chat *chat, const struct command *command,
+                                    struct command_result *out);
 
 #endif

@@ -5,7 +5,6 @@
 #include "chat/command_fields.h"
 #include "store/message_extras.h"
 
-#include <assert.h>
 #include <string.h>
 
 static_assert(MESSAGE_BUTTONS_MAX *

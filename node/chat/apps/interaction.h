@@ -75,12 +75,12 @@ static inline bool interaction_is_of_view(uint64_t type)
 
 void interaction_encode(const struct interaction *interaction, struct buf *out);
 /* The texts are views into `value`. Errors: ERR_CORRUPT. */
-int interaction_decode(struct bytes value, struct interaction *out);
+[[nodiscard]] int interaction_decode(struct bytes value, struct interaction *out);
 /* The same with all fields. */
 void app_event_encode(const struct interaction *interaction, struct buf *out);
-int app_event_decode(struct bytes value, struct interaction *out);
+[[nodiscard]] int app_event_decode(struct bytes value, struct interaction *out);
 /* Decodes a command of either kind. */
-int interaction_of_command(const struct command *command, struct interaction *out);
+[[nodiscard]] int interaction_of_command(const struct command *command, struct interaction *out);
 
 /* Where a person has lately interacted with the bot of a direct channel. Each entry is a time in 8
  * bytes, a channel id and a 0 byte; the latest comes first. */

@@ -2,7 +2,6 @@
 #ifndef RAFTOGRAM_CHAT_APPS_RESERVED_H
 #define RAFTOGRAM_CHAT_APPS_RESERVED_H
 
-#include <stdbool.h>
 #include <string.h>
 
 static inline bool app_is_reserved_command(const char *name)

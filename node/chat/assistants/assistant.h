@@ -64,6 +64,6 @@ struct assistant_change {
 };
 void assistant_change_encode(const struct assistant_change *change, struct buf *out);
 /* The bytes are views of `value`. Errors: ERR_CORRUPT. */
-int assistant_change_decode(struct bytes value, struct assistant_change *out);
+[[nodiscard]] int assistant_change_decode(struct bytes value, struct assistant_change *out);
 
 #endif

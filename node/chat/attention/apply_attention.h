@@ -20,15 +20,18 @@ static inline bool command_is_of_person(const struct command *command)
 
 /* ---- apply_attend.c ---- */
 
-int apply_attend(struct chat *chat, const struct command *command, struct command_result *out);
+[[nodiscard]] int apply_attend(struct chat *chat, const struct command *command,
+                               struct command_result *out);
 
 /* ---- apply_join_change.c ---- */
 
-int apply_join_change(struct chat *chat, const struct command *command, struct command_result *out);
+[[nodiscard]] int apply_join_change(struct chat *chat, const struct command *command,
+                                    struct command_result *out);
 
 /* ---- apply_upkeep.c ---- */
 
-int apply_upkeep(struct chat *chat, const struct command *command, struct command_result *out);
+[[nodiscard]] int apply_upkeep(struct chat *chat, const struct command *command,
+                               struct command_result *out);
 /* For somebody who is removed from a private channel. */
 void attention_note_departure(struct record_access *records, struct bytes member_id);
 
@@ -39,10 +42,10 @@ void attention_order_sweep(struct record_access *records, struct bytes user_id);
 
 /* Takes one step of turning the read marks of older releases into joins, before any other change
  * of the command. */
-int attention_migrate_joins(struct chat *chat);
+[[nodiscard]] int attention_migrate_joins(struct chat *chat);
 /* For a public channel that is about to be created. `deleted` is its predecessor, or NULL. */
-int attention_note_creator(struct chat *chat, uint64_t life, struct bytes id,
-                           struct overlay_channel *deleted, struct bytes creator_id);
+[[nodiscard]] int attention_note_creator(struct chat *chat, uint64_t life, struct bytes id,
+                                         struct overlay_channel *deleted, struct bytes creator_id);
 /* For a new member of a private channel. */
 void attention_note_member(struct record_access *records, const struct overlay_channel *channel,
                            struct bytes member_id);
@@ -56,24 +59,24 @@ bool attention_forget_reader(struct record_access *records, struct bytes user_id
 
 /* Creates a deleted message that stands in for the trimmed root of a thread that still has replies.
  * Errors: ERR_NOT_FOUND (there is no such thread), ERR_NOMEM, those of the store. */
-int attention_find_gone_root(struct chat *chat, struct overlay_channel *channel, uint64_t sequence,
-                             struct message **out);
+[[nodiscard]] int attention_find_gone_root(struct chat *chat, struct overlay_channel *channel,
+                                           uint64_t sequence, struct message **out);
 
 /* ---- apply_recipients.c ---- */
 
 /* For a message that is about to be the channel's next one. `target` may be NULL. Fills in
  * thread_sequence and is_thread_only, and leaves only accounts in `mentions`, followed by the
  * groups (store/message.h). That is then a view of `memory`. */
-int attention_note_message(struct chat *chat, struct overlay_channel *channel,
-                           struct command *message, const struct message *target,
-                           struct buf *memory, enum command_outcome *outcome);
+[[nodiscard]] int attention_note_message(struct chat *chat, struct overlay_channel *channel,
+                                         struct command *message, const struct message *target,
+                                         struct buf *memory, enum command_outcome *outcome);
 /* Removes a message that is being deleted from pins, inboxes and its thread's count. */
-int attention_note_deletion(struct chat *chat, struct overlay_channel *channel,
-                            const struct message *target);
+[[nodiscard]] int attention_note_deletion(struct chat *chat, struct overlay_channel *channel,
+                                          const struct message *target);
 /* After a reader's mark in the channel has moved. */
-int attention_note_mark(struct chat *chat, struct overlay_channel *channel, struct bytes reader_id,
-                        uint64_t mark);
+[[nodiscard]] int attention_note_mark(struct chat *chat, struct overlay_channel *channel,
+                                      struct bytes reader_id, uint64_t mark);
 /* Before a stale record is dropped: removes what depends on it. */
-int attention_note_drop(struct chat *chat, struct bytes key);
+[[nodiscard]] int attention_note_drop(struct chat *chat, struct bytes key);
 
 #endif

@@ -5,8 +5,8 @@
 #include "chat/apply_record_access.h"
 
 /* Applies a COMMAND_SET_PREFERENCE. */
-int apply_set_preference(struct chat *chat, const struct command *command,
-                         struct command_result *out);
+[[nodiscard]] int apply_set_preference(struct chat *chat, const struct command *command,
+                                       struct command_result *out);
 
 /* Removes all preferences of a user: at most PREFERENCES_MAX + 1 records. */
 void records_forget_preferences(struct record_access *records, struct bytes user_id);

@@ -52,7 +52,8 @@ struct inbox_position {
     uint64_t sequence;
 };
 /* Negative if `a` is older. */
-int inbox_position_compare(const struct inbox_position *a, const struct inbox_position *b);
+[[nodiscard]] int inbox_position_compare(const struct inbox_position *a,
+                                         const struct inbox_position *b);
 
 /* ---- records (*_records.c). The value of most indexes is the channel's stored id ---- */
 

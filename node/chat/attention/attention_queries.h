@@ -13,8 +13,8 @@ struct chat_reader {
     bool is_migrating; /* its read marks count as joins: apply has not got to all of them yet */
 };
 /* `is_logged_in`: callers are known. Without logins, read marks never count as joins. */
-int chat_find_reader(struct chat *chat, struct bytes id, bool is_logged_in,
-                     struct chat_reader *out);
+[[nodiscard]] int chat_find_reader(struct chat *chat, struct bytes id, bool is_logged_in,
+                                   struct chat_reader *out);
 
 /* A reader in a channel. */
 struct reader_state {
@@ -25,18 +25,20 @@ struct reader_state {
     uint64_t mark;
 };
 /* A private channel counts as joined if `channel` is a member's view. */
-int chat_find_reader_state(struct chat *chat, const struct channel_info *channel,
-                           const struct chat_reader *reader, struct reader_state *out);
+[[nodiscard]] int chat_find_reader_state(struct chat *chat, const struct channel_info *channel,
+                                         const struct chat_reader *reader,
+                                         struct reader_state *out);
 /* A few edits, deletions and reactions do not end it. */
-int chat_find_hidden(struct chat *chat, const struct channel_info *channel,
-                     const struct reader_state *state, bool *out);
+[[nodiscard]] int chat_find_hidden(struct chat *chat, const struct channel_info *channel,
+                                   const struct reader_state *state, bool *out);
 /* Appends the ids of the reader's public channels after `after`, ascending, to a list (account.h):
  * at least `limit` if there are so many. Some may no longer be joined, or have another prefix. */
-int chat_list_joined(struct chat *chat, const struct chat_reader *reader, struct bytes after,
-                     struct bytes prefix, size_t limit, struct buf *out);
+[[nodiscard]] int chat_list_joined(struct chat *chat, const struct chat_reader *reader,
+                                   struct bytes after, struct bytes prefix, size_t limit,
+                                   struct buf *out);
 
-int chat_find_follower(struct chat *chat, uint64_t life, uint64_t root,
-                       const struct reader_key *reader, struct follower *out);
+[[nodiscard]] int chat_find_follower(struct chat *chat, uint64_t life, uint64_t root,
+                                     const struct reader_key *reader, struct follower *out);
 
 /* ---- thread_queries.c ---- */
 
@@ -58,12 +60,13 @@ struct thread_summary {
     char authors[THREAD_AUTHORS_MAX][COMMAND_ID_BYTES_MAX + 1];
 };
 /* `reader` may be NULL. Adds the replies that it has looked at to `*scanned`. */
-int chat_summarize_thread(struct chat *chat, const struct channel_info *channel, uint64_t root,
-                          const struct chat_reader *reader, size_t *scanned,
-                          struct thread_summary *out);
+[[nodiscard]] int chat_summarize_thread(struct chat *chat, const struct channel_info *channel,
+                                        uint64_t root, const struct chat_reader *reader,
+                                        size_t *scanned, struct thread_summary *out);
 /* Reads replies after `after_sequence`: at most `limit` and PAGE_BYTES_MAX. `*out` is a new page,
  * with has_more. */
-int chat_read_thread(struct chat *chat, const struct channel_info *channel, uint64_t root,
-                     uint64_t after_sequence, size_t limit, struct message_page **out);
+[[nodiscard]] int chat_read_thread(struct chat *chat, const struct channel_info *channel,
+                                   uint64_t root, uint64_t after_sequence, size_t limit,
+                                   struct message_page **out);
 
 #endif

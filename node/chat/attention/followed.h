@@ -37,10 +37,11 @@ struct followed_list {
 };
 
 /* Errors: those of the store and of `find`. Finish the list in every case. */
-int followed_list_load(struct followed_list *list);
+[[nodiscard]] int followed_list_load(struct followed_list *list);
 void followed_list_finish(struct followed_list *list);
 /* `*out` lasts until the next call. Errors: also ERR_NOT_FOUND (the reader may not read it). */
-int followed_find_channel(struct followed_list *list, const struct followed_thread *thread,
-                          const struct channel_info **out);
+[[nodiscard]] int followed_find_channel(struct followed_list *list,
+                                        const struct followed_thread *thread,
+                                        const struct channel_info **out);
 
 #endif

@@ -64,6 +64,6 @@ struct inbox_walk {
 
 /* Runs one slice. Call it again to continue a paused walk.
  * Errors: those of the store, and of the functions. */
-int inbox_walk(struct inbox_walk *walk);
+[[nodiscard]] int inbox_walk(struct inbox_walk *walk);
 
 #endif

@@ -33,7 +33,7 @@ static inline bool join_change_needs_manager(const struct join_change *change)
 }
 
 /* Errors: ERR_CORRUPT. */
-int join_change_decode(struct bytes value, struct join_change *out);
+[[nodiscard]] int join_change_decode(struct bytes value, struct join_change *out);
 void join_change_encode(const struct join_change *change, struct buf *out);
 
 #endif

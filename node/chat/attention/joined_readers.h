@@ -26,6 +26,6 @@ struct joined_readers {
 
 /* Runs one slice. Call it again while `is_paused`, and finish `ids` in every case.
  * Errors: those of the store. */
-int joined_readers_load(struct chat *chat, struct joined_readers *list);
+[[nodiscard]] int joined_readers_load(struct chat *chat, struct joined_readers *list);
 
 #endif

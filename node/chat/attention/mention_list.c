@@ -4,7 +4,6 @@
 #include "chat/accounts/account.h"
 #include "store/message.h"
 
-#include <assert.h>
 #include <string.h>
 
 #define HERE_MARK 255

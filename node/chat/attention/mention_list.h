@@ -7,8 +7,6 @@
 
 #include "base/buf.h"
 
-#include <stdbool.h>
-
 #define MENTION_HERE_FORMAT 11 /* of a command with an entry that has is_here */
 
 struct mention_entry {

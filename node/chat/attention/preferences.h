@@ -25,7 +25,7 @@ RECORD_TYPE(preference_list_record, struct bytes, const uint8_t subject[ACCOUNT_
  * call. A result other than 0 ends the walk, and is returned. Any thread.
  * Errors: ERR_CORRUPT, ERR_IO, ERR_NOMEM. */
 typedef int (*chat_preference_fn)(void *context, const struct preference *preference);
-int chat_walk_preferences(struct chat *chat, struct bytes subject, chat_preference_fn each,
-                          void *context);
+[[nodiscard]] int chat_walk_preferences(struct chat *chat, struct bytes subject,
+                                        chat_preference_fn each, void *context);
 
 #endif

@@ -26,7 +26,7 @@ struct upkeep_change {
     struct bytes reader; /* the struct reader_key whose sweep goes on; empty: the backfill does */
 };
 /* Errors: ERR_CORRUPT. */
-int upkeep_change_decode(struct bytes value, struct upkeep_change *out);
+[[nodiscard]] int upkeep_change_decode(struct bytes value, struct upkeep_change *out);
 void upkeep_change_encode(const struct upkeep_change *change, struct buf *out);
 
 enum backfill_stage { BACKFILL_FOLLOWS, BACKFILL_ACCOUNTS, BACKFILL_JOINS, BACKFILL_DONE };
@@ -50,7 +50,7 @@ struct inbox_sweep {
 RECORD_TYPE(inbox_sweep_record, struct inbox_sweep, const struct reader_key *reader);
 
 /* For apply, in a cluster that has no follows or joins from before. */
-int attention_skip_backfill(struct chat *chat);
+[[nodiscard]] int attention_skip_backfill(struct chat *chat);
 
 /* ---- upkeep_steps.c; any thread ---- */
 
@@ -60,6 +60,6 @@ void upkeep_append_command(const struct upkeep_change *change, struct buf *out);
 bool chat_has_upkeep(const struct chat *chat);
 /* Appends the next command to `out`. Readers take turns: `turn` is the key of the last one's sweep,
  * and empty at first. Errors: ERR_NOT_FOUND (nothing is left to do), those of the store. */
-int upkeep_find_step(struct chat *chat, struct record_key *turn, struct buf *out);
+[[nodiscard]] int upkeep_find_step(struct chat *chat, struct record_key *turn, struct buf *out);
 
 #endif

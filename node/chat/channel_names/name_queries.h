@@ -5,6 +5,7 @@
 #include "chat/chat.h"
 
 /* Finds what Slack's ts adds to the channel's sequences. */
-int chat_find_ts_offset(struct chat *chat, const struct channel_info *channel, uint32_t *out);
+[[nodiscard]] int chat_find_ts_offset(struct chat *chat, const struct channel_info *channel,
+                                      uint32_t *out);
 
 #endif

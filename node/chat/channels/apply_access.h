@@ -24,9 +24,9 @@ enum command_outcome records_find_access(struct record_access *records,
                                          struct claims claims, enum channel_action action,
                                          struct channel_access *out);
 /* The same by the channel_id and the options of a command, or of a message of a batch. */
-int apply_find_access(struct chat *chat, const uint8_t sender[ACCOUNT_KEY_BYTES],
-                      const struct command *command, enum channel_action action,
-                      struct channel_access *out, enum command_outcome *outcome);
+[[nodiscard]] int apply_find_access(struct chat *chat, const uint8_t sender[ACCOUNT_KEY_BYTES],
+                                    const struct command *command, enum channel_action action,
+                                    struct channel_access *out, enum command_outcome *outcome);
 /* Repeats a finding of CHANNEL_WRITE without a look-up, and without the floor. */
 struct channel_access apply_access_of_writer(struct overlay_channel *channel,
                                              const uint8_t sender[ACCOUNT_KEY_BYTES],
@@ -44,8 +44,8 @@ static inline bool channel_access_is_by_role(const struct channel_access *access
 /* For what adds to a pinned channel, once it is known to be no repeat: sets `outcome` to
  * COMMAND_CHANNEL_ARCHIVED if the channel is. Caches that and its `rules`, so that a send needs no
  * look-up. */
-int apply_refuse_archived(struct chat *chat, struct overlay_channel *channel,
-                          enum command_outcome *outcome);
+[[nodiscard]] int apply_refuse_archived(struct chat *chat, struct overlay_channel *channel,
+                                        enum command_outcome *outcome);
 
 /* All zero for a public channel without a topic. */
 struct conversation records_get_conversation(struct record_access *records, uint64_t life);

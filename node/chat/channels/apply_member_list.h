@@ -33,6 +33,6 @@ void members_store(struct member_list *members);
 void members_note_private(const struct member_list *members);
 
 /* Removes the records of a channel that is being deleted, public or private. */
-int apply_forget_conversation(struct chat *chat, struct overlay_channel *channel);
+[[nodiscard]] int apply_forget_conversation(struct chat *chat, struct overlay_channel *channel);
 
 #endif

@@ -5,21 +5,21 @@
 
 #include "chat/apply_base.h"
 
-int apply_create_private(struct chat *chat, uint64_t index, const struct command *command,
-                         struct command_result *out);
+[[nodiscard]] int apply_create_private(struct chat *chat, uint64_t index,
+                                       const struct command *command, struct command_result *out);
 /* ADD_MEMBERS, REMOVE_MEMBER, SET_OWNER and SET_TOPIC. */
-int apply_change_conversation(struct chat *chat, const struct command *command,
-                              struct command_result *out);
+[[nodiscard]] int apply_change_conversation(struct chat *chat, const struct command *command,
+                                            struct command_result *out);
 /* An ADD_MEMBERS within an import, which may later remove them again. */
-int apply_add_imported_members(struct chat *chat, const struct command *command);
+[[nodiscard]] int apply_add_imported_members(struct chat *chat, const struct command *command);
 /* Adds the people of command->payload, a list, to a pinned private channel, or removes them, as a
  * manager who is no member would. The command is an ADD_MEMBERS or a REMOVE_MEMBER. It adds only as
  * many as fit, and removes only those whom grants_allow_removal(). The channel outlives its last
  * member, because a group may bring new ones, of whom the first then owns it. */
-int apply_group_membership(struct chat *chat, const struct command *command,
-                           struct overlay_channel *channel);
+[[nodiscard]] int apply_group_membership(struct chat *chat, const struct command *command,
+                                         struct overlay_channel *channel);
 /* The same for a REMOVE_MEMBER, which takes out anybody (restrictions/restrictions.h). */
-int apply_restored_removal(struct chat *chat, const struct command *command,
-                           struct overlay_channel *channel);
+[[nodiscard]] int apply_restored_removal(struct chat *chat, const struct command *command,
+                                         struct overlay_channel *channel);
 
 #endif

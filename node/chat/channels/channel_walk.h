@@ -20,7 +20,8 @@ static inline void walk_charge(size_t *budget, size_t cost)
 /* Moves `channel` to the next one, or from an empty id to the first. Those in the trash count.
  * Private ones come last, so a channel that is made private meanwhile is not missed.
  * Errors: also ERR_NOT_FOUND, at the end. */
-int walk_next_channel(struct chat *chat, struct channel_info *channel, size_t *budget);
+[[nodiscard]] int walk_next_channel(struct chat *chat, struct channel_info *channel,
+                                    size_t *budget);
 
 /* The messages that are left to visit. Empty: `after` is not below `last`. */
 struct walk_range {
@@ -44,7 +45,8 @@ static inline bool walk_is_done(const struct walk_range *range)
 typedef int (*walk_message_fn)(void *context, const struct message *message);
 /* Calls `each` for the messages at the front of the range until the budget is used up, and takes
  * them off the range. Skips those that have gone meanwhile. */
-int walk_messages(struct chat *chat, const struct channel_info *channel, struct walk_range *range,
-                  size_t *budget, walk_message_fn each, void *context);
+[[nodiscard]] int walk_messages(struct chat *chat, const struct channel_info *channel,
+                                struct walk_range *range, size_t *budget, walk_message_fn each,
+                                void *context);
 
 #endif

@@ -5,7 +5,6 @@
 #include "base/sha256.h"
 #include "store/store.h"
 
-#include <assert.h>
 #include <string.h>
 
 static_assert(CONVERSATION_TOPIC_BYTES_MAX +

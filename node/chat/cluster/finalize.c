@@ -5,8 +5,6 @@
 #include "chat/cluster/finalize_value.h"
 #include "chat/command.h"
 
-#include <assert.h>
-
 static_assert(COMMAND_FORMAT_VERSION == 14,
               "a newer format needs a finalize command of that format, or it fences nothing");
 

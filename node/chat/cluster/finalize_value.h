@@ -14,6 +14,6 @@ struct finalize {
 
 void finalize_encode(const struct finalize *finalize, struct buf *out);
 /* Errors: ERR_CORRUPT. */
-int finalize_decode(struct bytes value, struct finalize *out);
+[[nodiscard]] int finalize_decode(struct bytes value, struct finalize *out);
 
 #endif

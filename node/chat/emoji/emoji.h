@@ -80,6 +80,6 @@ struct emoji_change {
 };
 void emoji_change_encode(const struct emoji_change *change, struct buf *out);
 /* Errors: ERR_CORRUPT. */
-int emoji_change_decode(struct bytes value, struct emoji_change *out);
+[[nodiscard]] int emoji_change_decode(struct bytes value, struct emoji_change *out);
 
 #endif

@@ -4,8 +4,6 @@
 #include "chat/command_type.h"
 #include "chat/emoji/emoji.h"
 
-#include <assert.h>
-
 #define FIELDS_BYTES_MAX 512 /* of a change or an emoji, apart from the image */
 #define NO_BYTES ((struct bytes){0})
 

@@ -4,12 +4,14 @@
 
 #include "chat/apply_record_access.h"
 
-int apply_file(struct chat *chat, const struct command *command, struct command_result *out);
+[[nodiscard]] int apply_file(struct chat *chat, const struct command *command,
+                             struct command_result *out);
 /* Attaches the files of `message`, which becomes the next one of the pinned channel, and appends
  * them to `list` (store/message_files.h). */
-int apply_attach_files(struct chat *chat, const struct overlay_channel *channel,
-                       const uint8_t sender[ACCOUNT_KEY_BYTES], const struct command *message,
-                       struct buf *list, enum command_outcome *outcome);
+[[nodiscard]] int apply_attach_files(struct chat *chat, const struct overlay_channel *channel,
+                                     const uint8_t sender[ACCOUNT_KEY_BYTES],
+                                     const struct command *message, struct buf *list,
+                                     enum command_outcome *outcome);
 /* Keeps them for a scheduled message. False: one could not be attached in the pinned channel. */
 bool records_hold_files(struct record_access *records, struct bytes ids,
                         const struct overlay_channel *channel,

@@ -165,7 +165,7 @@ struct file_change {
 };
 void file_change_encode(const struct file_change *change, struct buf *out);
 /* Also checks the fields. Errors: ERR_CORRUPT. */
-int file_change_decode(struct bytes data, struct file_change *out);
+[[nodiscard]] int file_change_decode(struct bytes data, struct file_change *out);
 const char *file_change_name(const struct file_change *change);
 
 /* 1 to FILE_TEXT_BYTES_MAX bytes of UTF-8 without control characters. */

@@ -12,19 +12,22 @@
 
 /* True once the log has had an upload. */
 bool chat_has_files(const struct chat *chat);
-int chat_get_file_usage(struct chat *chat, struct file_usage *out);
+[[nodiscard]] int chat_get_file_usage(struct chat *chat, struct file_usage *out);
 /* `out` has views into `memory`, which is reset. Also ERR_NOT_FOUND. */
-int chat_find_file(struct chat *chat, const uint8_t id[FILE_ID_BYTES], struct buf *memory,
-                   struct file *out);
+[[nodiscard]] int chat_find_file(struct chat *chat, const uint8_t id[FILE_ID_BYTES],
+                                 struct buf *memory, struct file *out);
 /* Appends a chunk of a complete file. ERR_NOT_FOUND: it has just been moved or removed. */
-int chat_read_file_chunk(struct chat *chat, const uint8_t id[FILE_ID_BYTES],
-                         const struct file *file, uint64_t number, struct buf *out);
+[[nodiscard]] int chat_read_file_chunk(struct chat *chat, const uint8_t id[FILE_ID_BYTES],
+                                       const struct file *file, uint64_t number, struct buf *out);
 /* `out` has views into `memory`, and is all zero if there has been no object. */
-int chat_get_file_bucket(struct chat *chat, struct buf *memory, struct file_bucket *out);
+[[nodiscard]] int chat_get_file_bucket(struct chat *chat, struct buf *memory,
+                                       struct file_bucket *out);
 /* The same from a store that has no chat, with views of `read`. Also ERR_NOT_FOUND. */
-int file_bucket_read(const struct store *store, struct store_read *read, struct file_bucket *out);
+[[nodiscard]] int file_bucket_read(const struct store *store, struct store_read *read,
+                                   struct file_bucket *out);
 /* Appends the checksums of a file in the bucket. ERR_NOT_FOUND: it has just left the bucket. */
-int chat_read_file_sums(struct chat *chat, const uint8_t id[FILE_ID_BYTES], struct buf *out);
+[[nodiscard]] int chat_read_file_sums(struct chat *chat, const uint8_t id[FILE_ID_BYTES],
+                                      struct buf *out);
 
 /* A walk over the files in one state. */
 struct file_walk {
@@ -39,9 +42,9 @@ struct obsolete_files {
 
 /* Continues the walk, and adds to `found` as far as it has space. The walk stays before the first
  * file that it adds, so that it meets it again unless it is removed by then. */
-int chat_find_obsolete_files(struct chat *chat, struct file_walk *walk, uint64_t now_ms,
-                             struct obsolete_files *found);
+[[nodiscard]] int chat_find_obsolete_files(struct chat *chat, struct file_walk *walk,
+                                           uint64_t now_ms, struct obsolete_files *found);
 /* Appends the command that removes some of them. */
-int obsolete_files_encode(const struct obsolete_files *found, struct buf *out);
+[[nodiscard]] int obsolete_files_encode(const struct obsolete_files *found, struct buf *out);
 
 #endif

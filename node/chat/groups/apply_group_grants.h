@@ -9,7 +9,7 @@
 
 /* When format 14 comes into use: gives a grant to each member who is in a group that has the
  * channel, or whose removal is under way. Errors: those of the store. */
-int grants_put_all(struct chat *chat);
+[[nodiscard]] int grants_put_all(struct chat *chat);
 
 /* A group has added or removed the member. */
 void grants_put(struct record_access *records, uint64_t life, const struct channel_member *member);

@@ -4,7 +4,6 @@
 #include "base/errors.h"
 #include "chat/admin_events/admin_event.h"
 
-#include <assert.h>
 #include <string.h>
 
 #define TASKS_OF_COMMAND_BITS 12 /* a task's sequence is its log index, and then these */

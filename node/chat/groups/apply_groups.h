@@ -5,7 +5,8 @@
 
 #include "chat/attention/apply_shared.h"
 
-int apply_group(struct chat *chat, const struct command *command, struct command_result *out);
+[[nodiscard]] int apply_group(struct chat *chat, const struct command *command,
+                              struct command_result *out);
 
 /* Appends the part of a message's stored mentions that is about groups (store/message.h), or
  * nothing if none counts. `ids` is a list of what the message names, and is no account. The first

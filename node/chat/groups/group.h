@@ -110,8 +110,8 @@ struct group_change {
 };
 
 /* Errors: ERR_CORRUPT. */
-int group_change_decode(struct bytes value, struct group_change *out);
-int group_result_decode(struct bytes items, struct group_change *out);
+[[nodiscard]] int group_change_decode(struct bytes value, struct group_change *out);
+[[nodiscard]] int group_result_decode(struct bytes items, struct group_change *out);
 void group_change_encode(const struct group_change *change, struct buf *out);
 /* True for a sorted list of at most so many different ids. */
 bool group_is_member_list(struct bytes list, size_t count_max);
@@ -142,7 +142,7 @@ struct group_channels_change {
 #define GROUP_CHANNELS_CHANGE_BYTES_MAX (3 * GROUP_CHANNELS_BYTES_MAX + 128)
 
 /* Errors: ERR_CORRUPT. */
-int group_channels_decode(struct bytes value, struct group_channels_change *out);
+[[nodiscard]] int group_channels_decode(struct bytes value, struct group_channels_change *out);
 void group_channels_encode(const struct group_channels_change *change, struct buf *out);
 
 #endif

@@ -38,6 +38,6 @@ void guests_end(struct record_access *records, struct bytes user_id);
 /* Takes the next step of marking the person's private channels, if there is one. */
 void guests_mark_more(struct record_access *records, struct bytes user_id);
 /* Has the leader mark every guest's private channels again, which passes on those that they own. */
-int guests_mark_all(struct chat *chat);
+[[nodiscard]] int guests_mark_all(struct chat *chat);
 
 #endif

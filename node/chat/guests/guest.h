@@ -47,10 +47,11 @@ static inline uint64_t guest_end_of(const struct account *account)
 
 /* Appends the ids of a guest's public channels to a list (account.h), also of those in the trash.
  */
-int chat_list_guest_channels(struct chat *chat, const uint8_t subject[ACCOUNT_KEY_BYTES],
-                             struct buf *out);
+[[nodiscard]] int chat_list_guest_channels(struct chat *chat,
+                                           const uint8_t subject[ACCOUNT_KEY_BYTES],
+                                           struct buf *out);
 /* Appends the next command of the leader's job to `out`. Errors: also ERR_NOT_FOUND (nothing is
  * left to do). */
-int guest_find_step(struct chat *chat, uint64_t now_ms, struct buf *out);
+[[nodiscard]] int guest_find_step(struct chat *chat, uint64_t now_ms, struct buf *out);
 
 #endif

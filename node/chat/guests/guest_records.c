@@ -3,8 +3,6 @@
 #include "chat/guests/guest.h"
 #include "chat/records/checking.h"
 
-#include <assert.h>
-
 static_assert(ACCOUNT_CHANNEL_ID_BYTES_MAX == STORE_ID_BYTES_MAX, "an account names any channel");
 
 static bool is_guest(struct checker *checker, struct bytes user_id)

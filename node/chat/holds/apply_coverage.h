@@ -13,11 +13,12 @@ static inline bool holds_keep_evidence(const struct chat *chat)
 }
 
 /* Whatever destroys a message, a version or an attached file asks this first. */
-int holds_cover(struct chat *chat, uint64_t life, bool *is_covered);
+[[nodiscard]] int holds_cover(struct chat *chat, uint64_t life, bool *is_covered);
 /* The same. True after an error. */
 bool records_is_covered(struct record_access *records, uint64_t life);
 /* The same for a command that fails then: it sets COMMAND_ON_HOLD. Pins the channel itself. */
-int holds_refuse(struct chat *chat, struct overlay_channel *channel, enum command_outcome *outcome);
+[[nodiscard]] int holds_refuse(struct chat *chat, struct overlay_channel *channel,
+                               enum command_outcome *outcome);
 
 /* Marks an attached file to be discarded once no hold covers its channel. False if none does. */
 bool holds_defer_file(struct record_access *records, const uint8_t *id);
@@ -25,7 +26,7 @@ bool holds_defer_file(struct record_access *records, const uint8_t *id);
 bool records_is_on_hold(struct record_access *records, struct bytes user_id);
 
 /* The person writes in the channel. */
-int holds_note_writer(struct chat *chat, uint64_t life, struct bytes user_id);
+[[nodiscard]] int holds_note_writer(struct chat *chat, uint64_t life, struct bytes user_id);
 /* The person enters or leaves the channel. */
 void holds_note_member(struct record_access *records, uint64_t life,
                        const struct reader_key *reader);

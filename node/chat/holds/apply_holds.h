@@ -5,9 +5,11 @@
 #include "chat/apply_base.h"
 
 /* For an unknown person or channel, the result's `sequence` is its position in the list. */
-int apply_hold(struct chat *chat, const struct command *command, struct command_result *out);
-int apply_coverage(struct chat *chat, const struct command *command, struct command_result *out);
+[[nodiscard]] int apply_hold(struct chat *chat, const struct command *command,
+                             struct command_result *out);
+[[nodiscard]] int apply_coverage(struct chat *chat, const struct command *command,
+                                 struct command_result *out);
 /* When COMMAND_EVIDENCE_FORMAT comes into use: orders a search for every hold that names people. */
-int holds_search_all(struct chat *chat);
+[[nodiscard]] int holds_search_all(struct chat *chat);
 
 #endif

@@ -96,7 +96,7 @@ void hold_change_encode(const struct hold_change *change, struct buf *out);
 /* Appends the whole command. */
 void hold_append_command(const struct hold_change *change, struct buf *out);
 /* Also checks the fields. Errors: ERR_CORRUPT. */
-int hold_change_decode(struct bytes data, struct hold_change *out);
+[[nodiscard]] int hold_change_decode(struct bytes data, struct hold_change *out);
 
 #define COVERAGE_TRACES_MAX 128 /* of one command */
 #define COVERAGE_TRACE_BYTES (sizeof(uint64_t) + sizeof(struct reader_key))
@@ -114,6 +114,6 @@ void coverage_change_encode(const struct coverage_change *change, struct buf *ou
 /* Appends the whole command. */
 void coverage_append_command(const struct coverage_change *change, struct buf *out);
 /* Also checks the fields. Errors: ERR_CORRUPT. */
-int coverage_change_decode(struct bytes data, struct coverage_change *out);
+[[nodiscard]] int coverage_change_decode(struct bytes data, struct coverage_change *out);
 
 #endif

@@ -7,7 +7,6 @@
 #include "chat/messages/records.h"
 #include "chat/records/record_queries.h"
 
-#include <assert.h>
 #include <string.h>
 #include <sys/param.h>
 

@@ -43,12 +43,13 @@ struct participation_scan {
 #define PARTICIPATION_FIND_COST (WALK_STEP_BUDGET / COVERAGE_TRACES_MAX + 1)
 /* Reads on until the budget is used up. For each person whose conversation the channel turns out to
  * be, it appends a trace to `traces`, as in struct coverage_change. */
-int participation_scan(struct chat *chat, struct participants *people,
-                       const struct channel_info *channel, struct participation_scan *scan,
-                       size_t *budget, struct buf *traces);
+[[nodiscard]] int participation_scan(struct chat *chat, struct participants *people,
+                                     const struct channel_info *channel,
+                                     struct participation_scan *scan, size_t *budget,
+                                     struct buf *traces);
 
 /* Whether the channel is a conversation of any of the people. It may read all its messages. */
-int participation_check(struct chat *chat, struct participants *people,
-                        const struct channel_info *channel, bool *out);
+[[nodiscard]] int participation_check(struct chat *chat, struct participants *people,
+                                      const struct channel_info *channel, bool *out);
 
 #endif

@@ -19,6 +19,7 @@ struct hold_search {
 /* Reads for one step, and appends a command if it has found anything. That must be applied before
  * the next step, or else the pass must begin again.
  * Errors: ERR_NOT_FOUND (all holds are complete), those of the store. */
-int hold_search_step(struct chat *chat, struct hold_search *search, struct buf *command);
+[[nodiscard]] int hold_search_step(struct chat *chat, struct hold_search *search,
+                                   struct buf *command);
 
 #endif

@@ -27,6 +27,6 @@ struct hold_tally {
 };
 
 /* Reads for one step. Errors: ERR_CORRUPT, ERR_IO, ERR_NOMEM. */
-int hold_tally_step(struct chat *chat, struct hold_tally *tally);
+[[nodiscard]] int hold_tally_step(struct chat *chat, struct hold_tally *tally);
 
 #endif

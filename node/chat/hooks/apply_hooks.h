@@ -13,10 +13,10 @@ struct hook_post {
 };
 
 /* Applies the command, except that the caller stores the message of a post. */
-int apply_hook(struct chat *chat, const struct command *command, struct hook_post *post,
-               enum command_outcome *outcome);
+[[nodiscard]] int apply_hook(struct chat *chat, const struct command *command,
+                             struct hook_post *post, enum command_outcome *outcome);
 /* Removes the hooks of a channel that is deleted. */
-int apply_forget_hooks(struct chat *chat, struct overlay_channel *channel);
+[[nodiscard]] int apply_forget_hooks(struct chat *chat, struct overlay_channel *channel);
 /* For a channel that is made private, once it has its members. Their incoming hooks get the
  * creator, roles and channel of `heir`, also beyond that creator's share. The others end. */
 void records_move_hooks(struct record_access *records, const struct hook *heir);

@@ -75,7 +75,7 @@ struct hook_change {
 };
 void hook_change_encode(const struct hook_change *change, struct buf *out);
 /* Errors: ERR_CORRUPT. */
-int hook_change_decode(struct bytes data, struct hook_change *out);
+[[nodiscard]] int hook_change_decode(struct bytes data, struct hook_change *out);
 
 /* What the leader says of one outgoing hook. A position never goes back. */
 struct hook_report {

@@ -14,16 +14,17 @@ bool chat_has_hooks(const struct chat *chat);
  * changed its owner. Queries show that change once chat_applied() has reached it. */
 uint64_t chat_hooks_index(const struct chat *chat);
 
-int chat_find_hook(struct chat *chat, const uint8_t id[HOOK_ID_BYTES], struct buf *memory,
-                   struct hook *out);
+[[nodiscard]] int chat_find_hook(struct chat *chat, const uint8_t id[HOOK_ID_BYTES],
+                                 struct buf *memory, struct hook *out);
 /* Finds the id of an incoming hook by the SHA-256 of its secret. */
-int chat_find_hook_id(struct chat *chat, const uint8_t hash[HOOK_SECRET_BYTES],
-                      uint8_t out[HOOK_ID_BYTES]);
-int chat_find_hook_position(struct chat *chat, const uint8_t id[HOOK_ID_BYTES], struct buf *memory,
-                            struct hook_position *out);
+[[nodiscard]] int chat_find_hook_id(struct chat *chat, const uint8_t hash[HOOK_SECRET_BYTES],
+                                    uint8_t out[HOOK_ID_BYTES]);
+[[nodiscard]] int chat_find_hook_position(struct chat *chat, const uint8_t id[HOOK_ID_BYTES],
+                                          struct buf *memory, struct hook_position *out);
 /* Append ids, ascending: those of a channel's hooks, and of all outgoing ones. Never
  * ERR_NOT_FOUND. */
-int chat_list_hooks(struct chat *chat, const struct channel_info *channel, struct buf *out);
-int chat_list_outgoing_hooks(struct chat *chat, struct buf *out);
+[[nodiscard]] int chat_list_hooks(struct chat *chat, const struct channel_info *channel,
+                                  struct buf *out);
+[[nodiscard]] int chat_list_outgoing_hooks(struct chat *chat, struct buf *out);
 
 #endif

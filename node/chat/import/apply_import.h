@@ -4,9 +4,9 @@
 
 #include "chat/apply_base.h"
 
-int apply_import_channel(struct chat *chat, uint64_t index, const struct command *command,
-                         struct command_result *out);
-int apply_import_messages(struct chat *chat, const struct command *command,
-                          struct command_result *out);
+[[nodiscard]] int apply_import_channel(struct chat *chat, uint64_t index,
+                                       const struct command *command, struct command_result *out);
+[[nodiscard]] int apply_import_messages(struct chat *chat, const struct command *command,
+                                        struct command_result *out);
 
 #endif

@@ -7,7 +7,6 @@
 #include "chat/command.h"
 #include "chat/record_codec.h"
 
-#include <assert.h>
 #include <string.h>
 
 static_assert(IMPORT_MESSAGES_MAX * sizeof(struct import_result) <= CONVERSATION_BYTES_MAX,

@@ -97,7 +97,7 @@ struct import_channel {
 };
 void import_channel_encode(const struct import_channel *change, struct buf *out);
 /* Also checks the fields. Errors: ERR_CORRUPT. */
-int import_channel_decode(struct bytes data, struct import_channel *out);
+[[nodiscard]] int import_channel_decode(struct bytes data, struct import_channel *out);
 
 /* Why an import skips a channel. The numbers are hashed. */
 enum import_skip {

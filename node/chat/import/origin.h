@@ -13,6 +13,7 @@ enum origin {
 /* For a reader's thread. ORIGIN_SLACK and ORIGIN_OTHER may take a scan, so the process keeps
  * them for up to an hour.
  * Errors: ERR_CORRUPT, ERR_IO, ERR_NOMEM. */
-int chat_find_origin(struct chat *chat, struct bytes user_id, int64_t now_ms, enum origin *out);
+[[nodiscard]] int chat_find_origin(struct chat *chat, struct bytes user_id, int64_t now_ms,
+                                   enum origin *out);
 
 #endif

@@ -148,6 +148,6 @@ void mail_change_encode(const struct mail_change *change, struct buf *out);
 /* Appends the whole command. */
 void mail_encode_command(const struct mail_change *change, struct buf *out);
 /* Also checks that the operation is known and has its fields. Errors: ERR_CORRUPT. */
-int mail_change_decode(struct bytes value, struct mail_change *out);
+[[nodiscard]] int mail_change_decode(struct bytes value, struct mail_change *out);
 
 #endif

@@ -13,8 +13,8 @@ static inline bool apply_is_tombstone(const struct overlay_channel *channel)
 }
 
 /* As apply_find_kept_channel(), for an id that a record holds. */
-static inline int apply_find_recorded_channel(struct chat *chat, struct bytes stored_id,
-                                              struct overlay_channel **out)
+[[nodiscard]] static inline int
+apply_find_recorded_channel(struct chat *chat, struct bytes stored_id, struct overlay_channel **out)
 {
     struct private_id memory;
     int rc = apply_find_channel(chat, stored_id, out);

@@ -5,9 +5,9 @@
 #include "chat/apply_record_access.h"
 #include "chat/make_private/move.h"
 
-int apply_move(struct chat *chat, const struct command *command, const struct move_change *change,
-               struct command_result *out);
+[[nodiscard]] int apply_move(struct chat *chat, const struct command *command,
+                             const struct move_change *change, struct command_result *out);
 /* Takes one step of a channel's cleanup, if it has one. */
-int apply_move_cleanup(struct chat *chat, uint64_t life);
+[[nodiscard]] int apply_move_cleanup(struct chat *chat, uint64_t life);
 
 #endif

@@ -56,7 +56,7 @@ struct move_change {
     struct bytes roles;      /* the caller's, as a list, for the hooks that they adopt */
 };
 /* Errors: ERR_CORRUPT. */
-int move_change_decode(struct bytes value, struct move_change *out);
+[[nodiscard]] int move_change_decode(struct bytes value, struct move_change *out);
 void move_change_encode(const struct move_change *change, struct buf *out);
 
 /* ---- records ---- */

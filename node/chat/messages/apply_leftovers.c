@@ -10,8 +10,6 @@
 #include "chat/messages/masks.h"
 #include "store/message_extras.h"
 
-#include <assert.h>
-
 static_assert(LEFTOVERS_BYTES_MAX + STORE_PAYLOAD_BYTES_MAX + MESSAGE_EXTRAS_BYTES_MAX <
                   HOLD_PRESERVED_BYTES_MAX / 2,
               "a hold gets a copy of everything that one command erases");

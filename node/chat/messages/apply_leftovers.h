@@ -4,8 +4,9 @@
 
 #include "chat/apply_base.h"
 
-int apply_leftovers(struct chat *chat, const struct command *command, struct command_result *out);
+[[nodiscard]] int apply_leftovers(struct chat *chat, const struct command *command,
+                                  struct command_result *out);
 /* For the first command of COMMAND_EVIDENCE_FORMAT. Errors: ERR_NOMEM. */
-int leftovers_begin_scan(struct chat *chat);
+[[nodiscard]] int leftovers_begin_scan(struct chat *chat);
 
 #endif

@@ -7,8 +7,8 @@
 
 /* `edit` is about to be the channel's next message, and has its final mentions and extras.
  * apply_prepare_kind() has already erased the earlier edits. May set `*outcome` to a refusal. */
-int apply_prepare_rewrite(struct chat *chat, const struct overlay_channel *channel,
-                          const struct command *edit, const struct message *original,
-                          enum command_outcome *outcome);
+[[nodiscard]] int apply_prepare_rewrite(struct chat *chat, const struct overlay_channel *channel,
+                                        const struct command *edit, const struct message *original,
+                                        enum command_outcome *outcome);
 
 #endif

@@ -11,15 +11,15 @@ struct content {
 
 /* Reads a message without its edits. `*out` is a new reference. Errors: ERR_NOT_FOUND (it is gone,
  * deleted or of another kind), those of the store. */
-int content_read_original(struct chat *chat, const struct channel_key *channel, uint64_t sequence,
-                          struct message **out);
+[[nodiscard]] int content_read_original(struct chat *chat, const struct channel_key *channel,
+                                        uint64_t sequence, struct message **out);
 /* Reads a message with its latest edit. Errors: as above. A failed read owes no finish. */
-int content_read(struct chat *chat, const struct channel_key *channel, uint64_t sequence,
-                 struct content *out);
+[[nodiscard]] int content_read(struct chat *chat, const struct channel_key *channel,
+                               uint64_t sequence, struct content *out);
 void content_finish(struct content *content);
 /* Reads the sequences of a message's edits, 8 bytes each. Errors: ERR_NOT_FOUND (it has none). */
-int content_list_edits(struct chat *chat, const struct channel_key *channel, uint64_t sequence,
-                       struct buf *out);
+[[nodiscard]] int content_list_edits(struct chat *chat, const struct channel_key *channel,
+                                     uint64_t sequence, struct buf *out);
 
 /* Returns the current text; empty if the payload is not UTF-8. */
 struct bytes content_text(const struct content *content);

@@ -47,10 +47,10 @@ struct leftovers_change {
 void leftovers_append_command(const struct leftovers_change *change, struct buf *out);
 void leftovers_change_encode(const struct leftovers_change *change, struct buf *out);
 /* Also checks the fields. Errors: ERR_CORRUPT. */
-int leftovers_change_decode(struct bytes data, struct leftovers_change *out);
+[[nodiscard]] int leftovers_change_decode(struct bytes data, struct leftovers_change *out);
 
 /* Appends the command for the next step of the scan. Any thread.
  * Errors: ERR_NOT_FOUND (no scan is running), ERR_NOMEM, those of the store. */
-int leftovers_scan_step(struct chat *chat, struct buf *command);
+[[nodiscard]] int leftovers_scan_step(struct chat *chat, struct buf *command);
 
 #endif

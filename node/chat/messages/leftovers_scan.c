@@ -5,7 +5,6 @@
 #include "chat/messages/masks.h"
 #include "chat/records/record_queries.h"
 
-#include <assert.h>
 #include <string.h>
 #include <sys/param.h>
 

@@ -12,7 +12,7 @@ static inline bool message_is_leftover(const struct message *message, uint64_t t
            message->target_sequence <= trimmed_sequence && !message->is_deleted;
 }
 
-int masks_hide_leftovers(struct message_page **page, uint64_t trimmed_sequence);
-int masks_hide_rewritten(struct message_page **page);
+[[nodiscard]] int masks_hide_leftovers(struct message_page **page, uint64_t trimmed_sequence);
+[[nodiscard]] int masks_hide_rewritten(struct message_page **page);
 
 #endif

@@ -8,7 +8,6 @@
 #include "chat/scheduled/reminder.h"
 #include "store/message_extras.h"
 
-#include <assert.h>
 #include <stdlib.h>
 
 #define MENTIONS_MAX 4096 /* of a block that is not dense */

@@ -73,8 +73,8 @@ bool unread_block_may_name(const struct unread_block *block, const struct mentio
 /* Without the lock. Reads one page into the block, from `sequence` on and before the place `end`,
  * and returns its cost in `*cost`. A block has one range, so a page that begins apart from it
  * begins it anew. Errors: those of chat_read_page(). */
-int unread_block_read(struct unread *unread, const struct channel_info *channel,
-                      const struct unread_key *key, uint64_t sequence, uint32_t end,
-                      const struct mention_reader *reader, size_t *cost);
+[[nodiscard]] int unread_block_read(struct unread *unread, const struct channel_info *channel,
+                                    const struct unread_key *key, uint64_t sequence, uint32_t end,
+                                    const struct mention_reader *reader, size_t *cost);
 
 #endif

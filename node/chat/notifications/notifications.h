@@ -90,7 +90,7 @@ bool missed_mail_next(struct bytes *list, struct bytes *user_id, struct missed_m
 void notifications_encode_command(const struct notifications_change *change, struct buf *out);
 void notifications_change_encode(const struct notifications_change *change, struct buf *out);
 /* Also checks that the operation is known and has its fields. Errors: ERR_CORRUPT. */
-int notifications_change_decode(struct bytes value, struct notifications_change *out);
+[[nodiscard]] int notifications_change_decode(struct bytes value, struct notifications_change *out);
 
 /* Derives the secret of the account's unsubscribe links. It changes with the address. */
 void notifications_derive_secret(struct bytes key, const struct account *account,
@@ -111,6 +111,6 @@ struct language_change {
 void language_encode_command(const struct language_change *change, struct buf *out);
 void language_change_encode(const struct language_change *change, struct buf *out);
 /* Errors: ERR_CORRUPT. */
-int language_change_decode(struct bytes value, struct language_change *out);
+[[nodiscard]] int language_change_decode(struct bytes value, struct language_change *out);
 
 #endif

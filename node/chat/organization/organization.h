@@ -29,7 +29,7 @@ struct organization_change {
 };
 void organization_change_encode(const struct organization_change *change, struct buf *out);
 /* Errors: ERR_CORRUPT. */
-int organization_change_decode(struct bytes value, struct organization_change *out);
+[[nodiscard]] int organization_change_decode(struct bytes value, struct organization_change *out);
 
 /* Appends the whole command. */
 void organization_encode_command(const struct organization_change *change, struct buf *out);

@@ -4,8 +4,8 @@
 
 #include "chat/apply_base.h"
 
-int apply_erasure(struct chat *chat, uint64_t index, const struct command *command,
-                  struct command_result *out);
+[[nodiscard]] int apply_erasure(struct chat *chat, uint64_t index, const struct command *command,
+                                struct command_result *out);
 
 struct record_access;
 /* Begins the search again for an account that is erased. */

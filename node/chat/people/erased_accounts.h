@@ -15,7 +15,7 @@ struct erased_accounts {
 uint64_t chat_erasure_index(const struct chat *chat);
 
 /* Reads all accounts. Owes a finish, also on error. Errors: those of the store, ERR_NOMEM. */
-int erased_accounts_read(struct chat *chat, struct erased_accounts *out);
+[[nodiscard]] int erased_accounts_read(struct chat *chat, struct erased_accounts *out);
 void erased_accounts_finish(struct erased_accounts *erased);
 bool erased_accounts_have(const struct erased_accounts *erased, struct bytes subject_key);
 

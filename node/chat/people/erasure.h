@@ -56,7 +56,7 @@ struct erasure_change {
 };
 void erasure_change_encode(const struct erasure_change *change, struct buf *out);
 /* Errors: ERR_CORRUPT. */
-int erasure_change_decode(struct bytes data, struct erasure_change *out);
+[[nodiscard]] int erasure_change_decode(struct bytes data, struct erasure_change *out);
 const char *erasure_change_name(const struct erasure_change *change);
 
 #endif

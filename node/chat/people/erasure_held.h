@@ -22,7 +22,7 @@ struct held_walk {
 };
 
 /* Does a bounded part of the search, and may append a command. ERR_NOT_FOUND: it is at the end. */
-int erasure_held_step(struct chat *chat, struct held_walk *walk, struct bytes user_id,
-                      uint64_t round, struct buf *command);
+[[nodiscard]] int erasure_held_step(struct chat *chat, struct held_walk *walk, struct bytes user_id,
+                                    uint64_t round, struct buf *command);
 
 #endif

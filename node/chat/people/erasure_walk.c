@@ -9,7 +9,6 @@
 #include "chat/records/record_queries.h"
 #include "chat/records/record_types.h"
 
-#include <assert.h>
 #include <string.h>
 
 #define LOOKS_MAX 16 /* pages and channels of one step */

@@ -39,13 +39,14 @@ struct erasure_walk {
 /* Does a bounded part of the search, and may append a command. That must have been applied before
  * the next call; if it has not, or after an error, call erasure_walk_skip(). ERR_NOT_FOUND: nobody
  * is being erased. */
-int erasure_walk_step(struct chat *chat, struct erasure_walk *walk, struct buf *command);
+[[nodiscard]] int erasure_walk_step(struct chat *chat, struct erasure_walk *walk,
+                                    struct buf *command);
 
 /* Leaves the current person until the others have had their turn. */
 void erasure_walk_skip(struct erasure_walk *walk);
 
 /* Returns 0 while the account is being erased, else ERR_NOT_FOUND. An empty id means any. */
-int chat_find_erasure(struct chat *chat, struct bytes user_id);
+[[nodiscard]] int chat_find_erasure(struct chat *chat, struct bytes user_id);
 
 /* Appends a COMMAND_ERASURE. */
 void erasure_append_command(const struct erasure_change *change, struct buf *out);

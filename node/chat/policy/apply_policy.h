@@ -5,6 +5,7 @@
 #include "chat/apply_record_access.h"
 #include "chat/policy/policy.h"
 
-int apply_set_policy(struct chat *chat, const struct command *command, struct command_result *out);
+[[nodiscard]] int apply_set_policy(struct chat *chat, const struct command *command,
+                                   struct command_result *out);
 
 #endif

@@ -7,9 +7,9 @@
 
 /* For a message in a channel with `rules`. `target` may be NULL. Sets `outcome` if the message is
  * refused. If it loses its mention of everyone, its `mentions` become a view of `memory`. */
-int policy_check_message(struct chat *chat, struct overlay_channel *channel,
-                         const uint8_t sender[ACCOUNT_KEY_BYTES], struct command *message,
-                         const struct message *target, struct buf *memory,
-                         enum command_outcome *outcome);
+[[nodiscard]] int policy_check_message(struct chat *chat, struct overlay_channel *channel,
+                                       const uint8_t sender[ACCOUNT_KEY_BYTES],
+                                       struct command *message, const struct message *target,
+                                       struct buf *memory, enum command_outcome *outcome);
 
 #endif

@@ -49,7 +49,7 @@ struct policy_change {
 };
 
 /* Errors: ERR_CORRUPT. */
-int policy_change_decode(struct bytes value, struct policy_change *out);
+[[nodiscard]] int policy_change_decode(struct bytes value, struct policy_change *out);
 void policy_change_encode(const struct policy_change *change, struct buf *out);
 
 #endif

@@ -13,7 +13,7 @@ bool chat_has_policy(struct chat *chat, struct bytes id);
 /* Returns whether a plain message may be refused in the channel, since it is archived or its
  * posting is restricted. Under any policy, one without claims may be (policy.h).
  * Errors: those of chat_find_conversation(). */
-int chat_find_closed(struct chat *chat, const struct channel_info *channel, bool has_claims,
-                     bool *out);
+[[nodiscard]] int chat_find_closed(struct chat *chat, const struct channel_info *channel,
+                                   bool has_claims, bool *out);
 
 #endif

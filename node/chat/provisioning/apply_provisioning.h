@@ -16,7 +16,8 @@ static inline bool provisioning_may_change(const struct record_access *records,
 
 /* ---- apply_people.c ---- */
 
-int apply_provision(struct chat *chat, const struct command *command, struct command_result *out);
+[[nodiscard]] int apply_provision(struct chat *chat, const struct command *command,
+                                  struct command_result *out);
 
 /* ---- apply_provided_groups.c ---- */
 

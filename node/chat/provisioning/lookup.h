@@ -16,19 +16,20 @@ struct provisioned_person {
     uint8_t hash[ACCOUNT_HASH_BYTES];
 };
 /* Errors: also ERR_NOT_FOUND, unless provisioning_covers() the account. */
-int lookup_person(const struct record_reader *reader, struct bytes user_id,
-                  struct provisioned_person *out);
+[[nodiscard]] int lookup_person(const struct record_reader *reader, struct bytes user_id,
+                                struct provisioned_person *out);
 void lookup_finish(struct provisioned_person *person);
 
 /* These append ids to a list (account.h). The accounts may be ones that the provider cannot see. */
-int lookup_index(const struct record_reader *reader, enum provisioned_index index,
-                 const uint8_t hash[ACCOUNT_HASH_BYTES], struct buf *out);
+[[nodiscard]] int lookup_index(const struct record_reader *reader, enum provisioned_index index,
+                               const uint8_t hash[ACCOUNT_HASH_BYTES], struct buf *out);
 /* The only enabled holder of the address, or a disabled one if none is enabled. */
-int lookup_address(const struct record_reader *reader, struct bytes email, struct buf *out);
+[[nodiscard]] int lookup_address(const struct record_reader *reader, struct bytes email,
+                                 struct buf *out);
 /* At most one id, also of a person who is not provisioned. `hash` is as in struct provisioned_user.
  */
-int lookup_user_name(const struct record_reader *reader, struct bytes user_name,
-                     const uint8_t hash[ACCOUNT_HASH_BYTES], struct buf *out);
+[[nodiscard]] int lookup_user_name(const struct record_reader *reader, struct bytes user_name,
+                                   const uint8_t hash[ACCOUNT_HASH_BYTES], struct buf *out);
 
 /* Returns whether two names of groups are the same, regardless of the case of ASCII letters. */
 bool lookup_is_same_name(struct bytes a, struct bytes b);

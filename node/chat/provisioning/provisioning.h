@@ -113,7 +113,7 @@ struct provision_change {
 
 void provision_change_encode(const struct provision_change *change, struct buf *out);
 /* Errors: ERR_CORRUPT. */
-int provision_change_decode(struct bytes value, struct provision_change *out);
+[[nodiscard]] int provision_change_decode(struct bytes value, struct provision_change *out);
 /* True if it disables a person, or only takes members out of a group. */
 bool provision_change_revokes(const struct provision_change *change);
 

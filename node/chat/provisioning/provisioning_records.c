@@ -3,7 +3,6 @@
 #include "chat/provisioning/provisioning.h"
 #include "chat/records/checking.h"
 
-#include <assert.h>
 #include <string.h>
 
 /* clang-format off */

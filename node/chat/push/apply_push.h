@@ -4,6 +4,7 @@
 
 #include "chat/apply_base.h"
 
-int apply_push(struct chat *chat, const struct command *command, struct command_result *out);
+[[nodiscard]] int apply_push(struct chat *chat, const struct command *command,
+                             struct command_result *out);
 
 #endif

@@ -93,7 +93,7 @@ struct push_change {
 };
 void push_change_encode(const struct push_change *change, struct buf *out);
 /* Also checks that the operation is known and has its fields. */
-int push_change_decode(struct bytes data, struct push_change *out);
+[[nodiscard]] int push_change_decode(struct bytes data, struct push_change *out);
 /* "register" and so on, for a decoded change. */
 const char *push_change_name(const struct push_change *change);
 

@@ -7,14 +7,14 @@
 #include "chat/push/push.h"
 
 /* Errors: also ERR_NOT_FOUND. */
-int chat_find_push_key(struct chat *chat, uint8_t out[PUSH_KEY_BYTES]);
+[[nodiscard]] int chat_find_push_key(struct chat *chat, uint8_t out[PUSH_KEY_BYTES]);
 /* Appends the backlog to `backlog`. Errors: also ERR_NOT_FOUND. */
-int chat_find_push_position(struct chat *chat, uint64_t *out_ms, struct buf *backlog);
+[[nodiscard]] int chat_find_push_position(struct chat *chat, uint64_t *out_ms, struct buf *backlog);
 /* Returns 0 if any account may have a subscription. Errors: also ERR_NOT_FOUND. */
-int chat_find_any_push_account(struct chat *chat);
+[[nodiscard]] int chat_find_any_push_account(struct chat *chat);
 /* `out` is a view of `memory`, and all zero for an account without subscriptions. */
-int chat_find_push_account(struct chat *chat, const struct reader_key *reader, struct buf *memory,
-                           struct push_account *out);
+[[nodiscard]] int chat_find_push_account(struct chat *chat, const struct reader_key *reader,
+                                         struct buf *memory, struct push_account *out);
 
 /* The messages of one channel with after < sequence <= end. */
 struct push_range {
@@ -37,16 +37,17 @@ struct push_audience_walk {
  * matters to them. A result other than 0 ends the walk. Unless a message mentions everyone, the
  * cost does not depend on how many have joined. */
 typedef int (*chat_audience_fn)(void *context, const struct reader_key *reader, uint64_t sequence);
-int chat_walk_push_audience(struct chat *chat, const struct channel_info *channel,
-                            struct push_range *range, struct push_audience_walk *walk,
-                            chat_audience_fn each, void *context);
+[[nodiscard]] int chat_walk_push_audience(struct chat *chat, const struct channel_info *channel,
+                                          struct push_range *range, struct push_audience_walk *walk,
+                                          chat_audience_fn each, void *context);
 
 #define PUSH_SCANNED_MAX 1000 /* for one person */
 
 /* Finds the newest message after `after`, up to `end`, that is plain, not deleted, not thread-only,
  * no aside and not by `user_id`, which may be empty. Gives up after about `scanned_max`. `*out` is
  * 0 if there is none. A streamed answer is found as its final EDIT. */
-int chat_find_push_message(struct chat *chat, const struct channel_info *channel, uint64_t after,
-                           uint64_t end, struct bytes user_id, size_t scanned_max, uint64_t *out);
+[[nodiscard]] int chat_find_push_message(struct chat *chat, const struct channel_info *channel,
+                                         uint64_t after, uint64_t end, struct bytes user_id,
+                                         size_t scanned_max, uint64_t *out);
 
 #endif

@@ -5,7 +5,6 @@
 #include "chat/records/checker_internal.h"
 #include "chat/records/record_types.h"
 
-#include <assert.h>
 #include <stdio.h>
 
 static_assert(sizeof(struct reader_key) >= ACCOUNT_KEY_BYTES, "a known_person has its start");

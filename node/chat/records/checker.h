@@ -66,19 +66,20 @@ struct checker_options {
 
 /* Reads one state of the store, so flush a chat first. Findings are no errors.
  * Errors: those of the store's reads. */
-int checker_check(struct store *store, const struct checker_options *options);
+[[nodiscard]] int checker_check(struct store *store, const struct checker_options *options);
 
 /* ---- salvage: for a rescued store (store/rescue.h) that nothing else writes to. In doubt, access
  * is taken away. Only FINDING_LOSS is reported. Errors: those of the store ---- */
 
 /* As store_rescue.report_record: adds a key to the list `damaged`. Errors: ERR_NOMEM. */
-int checker_note_damage(struct buf *damaged, struct bytes key, bool is_corrected);
+[[nodiscard]] int checker_note_damage(struct buf *damaged, struct bytes key, bool is_corrected);
 /* Reports the damaged records, and makes the store fit for the rest of the log.
  * ERR_CORRUPT also if a private channel has lost the mark of its id. */
-int checker_repair(struct store *store, struct bytes damaged,
-                   const struct checker_options *options);
+[[nodiscard]] int checker_repair(struct store *store, struct bytes damaged,
+                                 const struct checker_options *options);
 /* Removes what the log could still have needed, such as a file that lacks a chunk. */
-int checker_repair_after_log(struct store *store, const struct checker_options *options);
+[[nodiscard]] int checker_repair_after_log(struct store *store,
+                                           const struct checker_options *options);
 /* Reports each type that can have had records in the gaps, unless it is derived. */
 void checker_report_gaps(const struct checker_options *options);
 /* Writes the line of a finding about a file. */

@@ -41,27 +41,28 @@ struct log_screen {
 
 void log_screen_finish(struct log_screen *screen);
 /* Takes the key of a damaged record that was not corrected. Errors: ERR_NOMEM. */
-int log_screen_note_loss(struct log_screen *screen, struct bytes key);
+[[nodiscard]] int log_screen_note_loss(struct log_screen *screen, struct bytes key);
 /* Follows the last loss. The damage may be in the key, so another record between the same neighbors
  * may be the lost one. Narrows the gaps to the types that such a key fits. Errors: ERR_NOMEM. */
-int log_screen_narrow_gaps(struct log_screen *screen);
+[[nodiscard]] int log_screen_narrow_gaps(struct log_screen *screen);
 /* Notes whose the reset links are, before the repair removes some. Errors: those of the store. */
-int log_screen_read_links(struct log_screen *screen, struct store *store);
+[[nodiscard]] int log_screen_read_links(struct log_screen *screen, struct store *store);
 /* Adds the lost members that the membership index names to `lost`, and notes the owners, before the
  * repair removes both traces. Errors: ERR_NOMEM, those of the store. */
-int log_screen_read_members(struct log_screen *screen, struct store *store);
+[[nodiscard]] int log_screen_read_members(struct log_screen *screen, struct store *store);
 bool log_screen_is_needed(const struct log_screen *screen);
 
 /* These report each entry whose effect may differ from the original one. All earlier entries must
  * be published. Errors: ERR_NOMEM, those of the store. */
 
 /* May replace the next entry's data, until the next call. Without data, the entry is a no-op. */
-int log_screen_entry(struct log_screen *screen, struct chat *chat, struct bytes *data);
+[[nodiscard]] int log_screen_entry(struct log_screen *screen, struct chat *chat,
+                                   struct bytes *data);
 /* For that entry, after apply. */
-int log_screen_take_result(struct log_screen *screen, struct bytes data,
-                           const struct command_result *result);
+[[nodiscard]] int log_screen_take_result(struct log_screen *screen, struct bytes data,
+                                         const struct command_result *result);
 /* Carries out the doubtful revocations. If one had been refused, doing so earlier would fail the
  * commands after it. Call it after the last flush, and before checker_repair_after_log(). */
-int log_screen_revoke(struct log_screen *screen, struct store *store);
+[[nodiscard]] int log_screen_revoke(struct log_screen *screen, struct store *store);
 
 #endif

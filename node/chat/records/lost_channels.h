@@ -10,12 +10,13 @@
 struct lost_channels;
 
 /* Reads all records of `store`, which must outlive the result, as must the options' gaps. */
-int lost_channels_create(struct store *store, const struct checker_options *options,
-                         struct lost_channels **out);
+[[nodiscard]] int lost_channels_create(struct store *store, const struct checker_options *options,
+                                       struct lost_channels **out);
 /* Accepts NULL. */
 void lost_channels_destroy(struct lost_channels *lost);
 /* As store_rescue.identify_channel and store_rescue.next_deleted. */
-int lost_channels_identify(struct lost_channels *lost, struct store_channel *channel);
-int lost_channels_next_tombstone(struct lost_channels *lost, struct store_channel *out);
+[[nodiscard]] int lost_channels_identify(struct lost_channels *lost, struct store_channel *channel);
+[[nodiscard]] int lost_channels_next_tombstone(struct lost_channels *lost,
+                                               struct store_channel *out);
 
 #endif

@@ -66,7 +66,7 @@ struct key_parts {
 /* Returns false unless the key is of this type. */
 bool record_key_parse(const struct record_type *type, struct bytes key, struct key_parts *out);
 /* Errors: ERR_CORRUPT (too long for a record). */
-int record_key_copy(struct bytes key, struct record_key *out);
+[[nodiscard]] int record_key_copy(struct bytes key, struct record_key *out);
 /* Appends to a prefix. */
 void record_key_extend(struct record_key *key, const void *data, size_t size);
 
@@ -90,7 +90,7 @@ struct record_argument {
 struct record_key record_key_make(const struct record_type *type,
                                   const struct record_argument *arguments, size_t count);
 void record_value_encode(const struct record_type *type, const void *value, struct buf *out);
-int record_value_decode(const struct record_type *type, struct bytes data, void *out);
+[[nodiscard]] int record_value_decode(const struct record_type *type, struct bytes data, void *out);
 
 static inline struct record_argument record_number_argument(uint64_t number)
 {

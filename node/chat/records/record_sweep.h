@@ -25,8 +25,10 @@ struct person_sweep {
 /* Appends up to COMMAND_RECORDS_MAX of the person's keys to `keys`, for a TRIM_CHANNELS. It reads
  * all records of a type whose key does not begin with the person. `type_at` is record_type_at().
  * Errors: ERR_NOT_FOUND when no type is left; ERR_CORRUPT, ERR_IO, ERR_NOMEM. */
-int record_sweep_person(struct chat *chat, const struct record_type *(*type_at)(size_t index),
-                        struct bytes user_id, struct person_sweep *sweep, struct buf *keys);
+[[nodiscard]] int record_sweep_person(struct chat *chat,
+                                      const struct record_type *(*type_at)(size_t index),
+                                      struct bytes user_id, struct person_sweep *sweep,
+                                      struct buf *keys);
 
 /* Returns whether the sweeps can carry out the type's policies, or need not. */
 bool record_sweep_covers(const struct record_type *type);

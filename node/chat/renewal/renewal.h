@@ -26,7 +26,7 @@ struct renewal_change {
 
 void renewal_change_encode(const struct renewal_change *change, struct buf *out);
 /* Errors: ERR_CORRUPT. */
-int renewal_change_decode(struct bytes value, struct renewal_change *out);
+[[nodiscard]] int renewal_change_decode(struct bytes value, struct renewal_change *out);
 /* Appends the whole command. Errors are those of `out`. */
 void renewal_append_command(const struct renewal_change *change, struct buf *out);
 

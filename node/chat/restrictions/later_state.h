@@ -28,11 +28,11 @@ struct later_state {
 };
 
 /* Takes the rows in their order. Errors: ERR_CORRUPT, ERR_VERSION, ERR_NOMEM. */
-int later_add_row(struct later_state *later, const struct store_dump_row *row);
+[[nodiscard]] int later_add_row(struct later_state *later, const struct store_dump_row *row);
 /* Rows are missing at this point. */
 void later_skip_rows(struct later_state *later);
 /* After the last row. Errors: ERR_NOMEM. */
-int later_complete(struct later_state *later);
+[[nodiscard]] int later_complete(struct later_state *later);
 void later_finish(struct later_state *later);
 
 /* Returns an empty value for a record that is absent or unknown. */

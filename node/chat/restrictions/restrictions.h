@@ -32,7 +32,8 @@ struct carry_options {
 /* Changes the store of an earlier backup of the same cluster, which nothing else may be using. The
  * result depends on the two backups and the roles alone. Without restrictions it writes nothing.
  * `first_index` is that backup's own, from before any such change. Errors: those of the store. */
-int restrictions_carry(struct store *store, uint64_t first_index, struct later_state *later,
-                       const struct carry_options *options);
+[[nodiscard]] int restrictions_carry(struct store *store, uint64_t first_index,
+                                     struct later_state *later,
+                                     const struct carry_options *options);
 
 #endif

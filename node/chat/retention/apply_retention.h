@@ -8,13 +8,13 @@
 
 /* Returns false if there is none; `out` is then all zero. */
 bool records_get_retention(struct record_access *records, struct retention_policy *out);
-int retention_settle(struct chat *chat, int64_t now_ms);
+[[nodiscard]] int retention_settle(struct chat *chat, int64_t now_ms);
 
 /* Finds the policy's age for the channel at that time; 0: it has none. */
-int retention_find_age(struct chat *chat, const struct overlay_channel *channel, int64_t now_ms,
-                       uint64_t *age_ms);
+[[nodiscard]] int retention_find_age(struct chat *chat, const struct overlay_channel *channel,
+                                     int64_t now_ms, uint64_t *age_ms);
 /* As apply_trim(), by the policy. */
-int retention_trim(struct chat *chat, struct overlay_channel *channel,
-                   struct store_channel_state *state, int64_t now_ms);
+[[nodiscard]] int retention_trim(struct chat *chat, struct overlay_channel *channel,
+                                 struct store_channel_state *state, int64_t now_ms);
 
 #endif

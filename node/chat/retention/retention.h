@@ -69,7 +69,7 @@ void retention_change_encode(const struct retention_change *change, struct buf *
 /* Appends the whole command. */
 void retention_append_command(const struct retention_change *change, struct buf *out);
 /* Errors: ERR_CORRUPT. */
-int retention_change_decode(struct bytes data, struct retention_change *out);
+[[nodiscard]] int retention_change_decode(struct bytes data, struct retention_change *out);
 /* For the log and the admin event. */
 void retention_change_describe(const struct retention_change *change, struct buf *out);
 

@@ -6,7 +6,7 @@
 #include "chat/retention/retention.h"
 
 /* All zero if there is none. */
-int chat_get_retention(struct chat *chat, struct retention_policy *out);
+[[nodiscard]] int chat_get_retention(struct chat *chat, struct retention_policy *out);
 
 /* Remembers which private channels are direct, since only a record says so. Zeroed at first. */
 #define RETENTION_KINDS 16384
@@ -15,8 +15,8 @@ struct retention_kinds {
 };
 
 /* Finds the age that the channel's oldest message is over at that time; 0: it is over none. */
-int chat_find_exceeded_age(struct chat *chat, const struct retention_ages *ages,
-                           const struct channel_info *channel, int64_t now_ms,
-                           struct retention_kinds *kinds, uint64_t *age_ms);
+[[nodiscard]] int chat_find_exceeded_age(struct chat *chat, const struct retention_ages *ages,
+                                         const struct channel_info *channel, int64_t now_ms,
+                                         struct retention_kinds *kinds, uint64_t *age_ms);
 
 #endif

@@ -7,7 +7,6 @@
 #include "chat/channels/claims.h"
 #include "chat/scheduled/apply_scheduled.h"
 
-#include <assert.h>
 #include <string.h>
 
 void scheduled_complete(struct command *message, const struct command *command,

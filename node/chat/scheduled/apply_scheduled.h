@@ -4,8 +4,10 @@
 
 #include "chat/scheduled/apply_list.h"
 
-int apply_scheduled(struct chat *chat, const struct command *command, struct command_result *out);
-int apply_send_due(struct chat *chat, const struct command *command, struct command_result *out);
+[[nodiscard]] int apply_scheduled(struct chat *chat, const struct command *command,
+                                  struct command_result *out);
+[[nodiscard]] int apply_send_due(struct chat *chat, const struct command *command,
+                                 struct command_result *out);
 
 /* ---- apply_destination.c ---- */
 

@@ -114,7 +114,7 @@ struct scheduled_change {
 };
 void scheduled_change_encode(const struct scheduled_change *change, struct buf *out);
 /* Also checks the fields. Errors: ERR_CORRUPT. */
-int scheduled_change_decode(struct bytes value, struct scheduled_change *out);
+[[nodiscard]] int scheduled_change_decode(struct bytes value, struct scheduled_change *out);
 
 /* ---- the value of a COMMAND_SEND_DUE: a list of these ---- */
 

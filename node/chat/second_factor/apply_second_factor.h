@@ -14,7 +14,7 @@ void records_drop_second_factor(struct record_access *records, struct account *a
 
 /* For the feature's own row. `inner` is from second_factor_read_command(). */
 const struct command_type *second_factor_type_of(const struct command *inner);
-int apply_second_factor(struct chat *chat, const struct command *command,
-                        struct command_result *out);
+[[nodiscard]] int apply_second_factor(struct chat *chat, const struct command *command,
+                                      struct command_result *out);
 
 #endif

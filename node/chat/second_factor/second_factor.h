@@ -84,8 +84,9 @@ void second_factor_change_encode(const struct second_factor_change *change, stru
 void second_factor_append_command(const struct second_factor_change *change, struct buf *out);
 /* Also checks that the operation is known and has its fields. `inner` is set for
  * SECOND_FACTOR_PROVE. Errors: ERR_CORRUPT, also for another kind of command. */
-int second_factor_read_command(const struct command *command, struct second_factor_change *out,
-                               struct command *inner);
+[[nodiscard]] int second_factor_read_command(const struct command *command,
+                                             struct second_factor_change *out,
+                                             struct command *inner);
 /* "begin" and so on, for a decoded change. */
 const char *second_factor_change_name(const struct second_factor_change *change);
 

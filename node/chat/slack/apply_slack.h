@@ -4,9 +4,10 @@
 
 #include "chat/apply_base.h"
 
-int apply_slack(struct chat *chat, const struct command *command, struct command_result *out);
+[[nodiscard]] int apply_slack(struct chat *chat, const struct command *command,
+                              struct command_result *out);
 /* `deletion` is about to become the next message of the pinned channel. */
-int slack_note_deletion(struct chat *chat, const struct overlay_channel *channel,
-                        const struct command *deletion, const struct message *target);
+[[nodiscard]] int slack_note_deletion(struct chat *chat, const struct overlay_channel *channel,
+                                      const struct command *deletion, const struct message *target);
 
 #endif

@@ -58,8 +58,8 @@ void slack_note_new_channel(struct record_access *records, uint64_t life, struct
                             struct bytes creator_id);
 /* For the last four kinds, and SLACK_CHANGE_NEW_CHANNEL for one that returns from the trash.
  * Errors: those of records_finish(). */
-int slack_note_channel(struct chat *chat, struct overlay_channel *channel,
-                       enum slack_change_kind kind);
+[[nodiscard]] int slack_note_channel(struct chat *chat, struct overlay_channel *channel,
+                                     enum slack_change_kind kind);
 void slack_note_channel_in(struct record_access *records, const struct overlay_channel *channel,
                            enum slack_change_kind kind);
 /* `before` is zeroed for a new account. */

@@ -7,9 +7,9 @@
 
 /* Looks at some records behind `after`, and encodes a command if any is over a day old, or its
  * reaction is trimmed. `after` is empty at first, and again at the end. Errors: the store's. */
-int slack_find_stale_reactions(struct chat *chat, uint64_t now_ms, struct record_key *after,
-                               struct buf *command);
+[[nodiscard]] int slack_find_stale_reactions(struct chat *chat, uint64_t now_ms,
+                                             struct record_key *after, struct buf *command);
 /* The same for the oldest changes of members (members.h). */
-int slack_find_stale_changes(struct chat *chat, uint64_t now_ms, struct buf *command);
+[[nodiscard]] int slack_find_stale_changes(struct chat *chat, uint64_t now_ms, struct buf *command);
 
 #endif

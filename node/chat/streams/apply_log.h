@@ -13,10 +13,10 @@ enum command_outcome streams_append(struct record_access *records, uint64_t life
 bool streams_remove(struct record_access *records, uint64_t life, uint64_t sequence);
 /* For the channel's next message, which may begin or end a stream. `target` may be NULL. It may
  * change the message's mentions, and its extras to a view of `memory`. */
-int streams_note_message(struct chat *chat, struct overlay_channel *channel,
-                         struct command *message, const struct message *target, struct buf *memory,
-                         enum command_outcome *outcome);
-int streams_note_deletion(struct chat *chat, const struct overlay_channel *channel,
-                          const struct message *target);
+[[nodiscard]] int streams_note_message(struct chat *chat, struct overlay_channel *channel,
+                                       struct command *message, const struct message *target,
+                                       struct buf *memory, enum command_outcome *outcome);
+[[nodiscard]] int streams_note_deletion(struct chat *chat, const struct overlay_channel *channel,
+                                        const struct message *target);
 
 #endif

@@ -100,6 +100,6 @@ struct stream_change {
 };
 void stream_change_encode(const struct stream_change *change, struct buf *out);
 /* The bytes are views of `value`. Errors: ERR_CORRUPT. */
-int stream_change_decode(struct bytes value, struct stream_change *out);
+[[nodiscard]] int stream_change_decode(struct bytes value, struct stream_change *out);
 
 #endif

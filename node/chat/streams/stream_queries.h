@@ -8,13 +8,13 @@
 bool chat_may_have_streams(struct chat *chat);
 /* Replaces `out` with the log from `offset` to `end`, which is a size that the stream has had.
  * ERR_NOT_FOUND: it has ended meanwhile. */
-int chat_read_stream_log(struct chat *chat, uint64_t life, uint64_t sequence, uint64_t offset,
-                         uint64_t end, struct buf *out);
+[[nodiscard]] int chat_read_stream_log(struct chat *chat, uint64_t life, uint64_t sequence,
+                                       uint64_t offset, uint64_t end, struct buf *out);
 /* Finds the EDIT that has ended an answer. */
-int chat_find_stream_end(struct chat *chat, const struct channel_info *channel, uint64_t sequence,
-                         uint64_t *out_sequence, uint64_t *out_ms);
+[[nodiscard]] int chat_find_stream_end(struct chat *chat, const struct channel_info *channel,
+                                       uint64_t sequence, uint64_t *out_sequence, uint64_t *out_ms);
 /* The reverse. For any other entry, `*out` is `sequence`. */
-int chat_find_ended_answer(struct chat *chat, const struct channel_info *channel, uint64_t sequence,
-                           uint64_t *out);
+[[nodiscard]] int chat_find_ended_answer(struct chat *chat, const struct channel_info *channel,
+                                         uint64_t sequence, uint64_t *out);
 
 #endif

@@ -4,7 +4,8 @@
 
 #include "chat/apply_record_access.h"
 
-int apply_trash(struct chat *chat, const struct command *command, struct command_result *out);
+[[nodiscard]] int apply_trash(struct chat *chat, const struct command *command,
+                              struct command_result *out);
 /* Moves a pinned channel to the trash, without any check, as a command's last change. */
 void trash_put_channel(struct record_access *records, const struct command *command,
                        struct overlay_channel *channel, struct bytes user_id, struct bytes keeper);

@@ -13,7 +13,7 @@ void records_put_trashed(struct record_access *records, uint64_t life,
 struct trashed records_take_trashed(struct record_access *records,
                                     const struct overlay_channel *channel);
 /* For a channel that is about to be deleted, from the trash or not. */
-int apply_forget_trashed(struct chat *chat, struct overlay_channel *channel);
+[[nodiscard]] int apply_forget_trashed(struct chat *chat, struct overlay_channel *channel);
 /* For a private channel in the trash, which is pinned, after an erasure has removed its owner. */
 void records_set_keeper(struct record_access *records, const struct overlay_channel *channel,
                         struct bytes owner);

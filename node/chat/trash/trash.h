@@ -34,7 +34,7 @@ struct trash_change {
 };
 
 /* Errors: ERR_CORRUPT. */
-int trash_change_decode(struct bytes value, struct trash_change *out);
+[[nodiscard]] int trash_change_decode(struct bytes value, struct trash_change *out);
 void trash_change_encode(const struct trash_change *change, struct buf *out);
 /* Appends the encoding of `command` with this change as its kind and value. */
 void trash_append_command(const struct trash_change *change, struct command command,

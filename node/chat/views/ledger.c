@@ -1,7 +1,6 @@
 /* Encodes and changes a ledger in memory. */
 #include "chat/views/ledger.h"
 
-#include <assert.h>
 #include <string.h>
 
 #define ENTRY_NUMBERS (LEDGER_ENTRY_BYTES / sizeof(uint64_t))

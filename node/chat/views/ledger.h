@@ -50,7 +50,7 @@ struct stored_ledger {
 RECORD_TYPE(view_ledger_record, struct stored_ledger, const uint8_t *bot, const uint8_t *person);
 
 /* No data is an empty ledger, as is `out` after an error. Errors: ERR_CORRUPT. */
-int ledger_decode(struct bytes data, struct ledger *out);
+[[nodiscard]] int ledger_decode(struct bytes data, struct ledger *out);
 /* Appends nothing for an empty one. */
 void ledger_encode(const struct ledger *ledger, struct buf *out);
 

@@ -13,7 +13,7 @@ struct view_scan {
 };
 
 /* Looks at a limited number of records, and may encode a sweep. Errors: those of the store. */
-int views_find_stale(struct chat *chat, uint64_t now_ms, struct view_scan *scan,
-                     struct buf *command, bool *has_more);
+[[nodiscard]] int views_find_stale(struct chat *chat, uint64_t now_ms, struct view_scan *scan,
+                                   struct buf *command, bool *has_more);
 
 #endif

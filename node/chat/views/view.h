@@ -105,6 +105,6 @@ struct view_change {
 #define VIEW_CHANGE_BYTES_MAX (VIEW_BYTES_MAX + (16u << 10))
 void view_change_encode(const struct view_change *change, struct buf *out);
 /* Errors: ERR_CORRUPT. */
-int view_change_decode(struct bytes value, struct view_change *out);
+[[nodiscard]] int view_change_decode(struct bytes value, struct view_change *out);
 
 #endif

@@ -18,7 +18,7 @@ struct catch_up {
 };
 
 /* Errors: ERR_NOMEM. */
-int catch_ups_create(struct dispatch *dispatch, struct catch_ups **out);
+[[nodiscard]] int catch_ups_create(struct dispatch *dispatch, struct catch_ups **out);
 /* Nobody may be waiting. Accepts NULL. */
 void catch_ups_destroy(struct catch_ups *catch_ups);
 

@@ -7,7 +7,6 @@
 #include "dispatch/dispatch_internal.h"
 #include "dispatch/fields.h"
 
-#include <assert.h>
 #include <string.h>
 
 #define IS_SAME(name) ((int)GRANT_##name == (int)AUTH_##name)

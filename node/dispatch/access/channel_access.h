@@ -35,20 +35,21 @@ bool channel_access_manages_private(const struct work *work);
 /* Finds a channel as the caller sees it, if the action is allowed there. A public one is
  * judged by its id first, if that is enough.
  * Errors: ERR_NOT_FOUND (also: the caller may not know of it), ERR_ACCESS, those of the store. */
-int channel_access_find(struct dispatch *dispatch, const struct dispatch_caller *caller,
-                        struct bytes stored_id, enum channel_action action,
-                        struct channel_info *out);
+[[nodiscard]] int channel_access_find(struct dispatch *dispatch,
+                                      const struct dispatch_caller *caller, struct bytes stored_id,
+                                      enum channel_action action, struct channel_info *out);
 /* The same by the id that clients know. */
-int channel_access_find_named(struct dispatch *dispatch, const struct dispatch_caller *caller,
-                              struct bytes id, enum channel_action action,
-                              struct channel_info *out);
+[[nodiscard]] int channel_access_find_named(struct dispatch *dispatch,
+                                            const struct dispatch_caller *caller, struct bytes id,
+                                            enum channel_action action, struct channel_info *out);
 /* Finds a private channel for a member, whatever their roles.
  * Errors: ERR_NOT_FOUND, those of the store. */
-int channel_access_find_own(struct chat *chat, struct bytes id,
-                            const uint8_t subject[ACCOUNT_KEY_BYTES], struct channel_info *out);
+[[nodiscard]] int channel_access_find_own(struct chat *chat, struct bytes id,
+                                          const uint8_t subject[ACCOUNT_KEY_BYTES],
+                                          struct channel_info *out);
 /* Loads a channel about which a decision has been made, also from the trash. Errors: the same. */
-int channel_access_load(struct chat *chat, const struct access_view *view, struct bytes stored_id,
-                        struct channel_info *out);
+[[nodiscard]] int channel_access_load(struct chat *chat, const struct access_view *view,
+                                      struct bytes stored_id, struct channel_info *out);
 /* Completes the facts of a loaded channel. */
 struct caller_facts channel_access_describe_in(const struct access_view *view,
                                                const struct channel_info *channel,
@@ -100,12 +101,12 @@ void channel_lister_close(struct channel_lister *lister);
 /* True if the roles allow a public channel with this id. No look-up. */
 bool channel_lister_sees_public(const struct channel_lister *lister, struct bytes id);
 /* Finds one channel of the list. Errors: ERR_NOT_FOUND, those of the store. */
-int channel_lister_find(struct chat *chat, const struct channel_lister *lister,
-                        struct bytes stored_id, struct channel_info *out);
+[[nodiscard]] int channel_lister_find(struct chat *chat, const struct channel_lister *lister,
+                                      struct bytes stored_id, struct channel_info *out);
 
 /* In listing.c: as chat_list_channels(), with private channels in the order of their plain ids. */
-int channel_lister_list(struct chat *chat, const struct channel_lister *lister, struct bytes after,
-                        struct bytes prefix, size_t limit, struct channel_info *out,
-                        size_t *out_count, bool *has_more);
+[[nodiscard]] int channel_lister_list(struct chat *chat, const struct channel_lister *lister,
+                                      struct bytes after, struct bytes prefix, size_t limit,
+                                      struct channel_info *out, size_t *out_count, bool *has_more);
 
 #endif

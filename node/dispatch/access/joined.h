@@ -16,18 +16,19 @@ struct joined_details {
 };
 
 /* Finds a channel that the reader has joined. Errors: ERR_NOT_FOUND, those of the store. */
-int joined_find(struct chat *chat, const struct channel_lister *lister,
-                const struct chat_reader *reader, struct bytes stored_id, struct channel_info *out,
-                struct joined_details *details);
+[[nodiscard]] int joined_find(struct chat *chat, const struct channel_lister *lister,
+                              const struct chat_reader *reader, struct bytes stored_id,
+                              struct channel_info *out, struct joined_details *details);
 /* channel_lister_list() for a lister with `joined_reader`. */
-int joined_list(struct chat *chat, const struct channel_lister *lister, struct bytes after,
-                struct bytes prefix, size_t limit, struct channel_info *out, size_t *out_count,
-                bool *has_more);
+[[nodiscard]] int joined_list(struct chat *chat, const struct channel_lister *lister,
+                              struct bytes after, struct bytes prefix, size_t limit,
+                              struct channel_info *out, size_t *out_count, bool *has_more);
 /* Fills in the walk's chat, reader, subject and `find`, and runs it. */
-int joined_walk_inbox(struct chat *chat, const struct channel_lister *lister,
-                      const struct chat_reader *reader, struct inbox_walk *walk);
+[[nodiscard]] int joined_walk_inbox(struct chat *chat, const struct channel_lister *lister,
+                                    const struct chat_reader *reader, struct inbox_walk *walk);
 /* Fills in the list's chat, reader and `find`, and loads it. */
-int joined_load_followed(struct chat *chat, const struct channel_lister *lister,
-                         const struct chat_reader *reader, struct followed_list *list);
+[[nodiscard]] int joined_load_followed(struct chat *chat, const struct channel_lister *lister,
+                                       const struct chat_reader *reader,
+                                       struct followed_list *list);
 
 #endif

@@ -5,7 +5,6 @@
 #include "chat/make_private/move_queries.h"
 #include "dispatch/handler.h"
 
-#include <assert.h>
 #include <string.h>
 
 static_assert(sizeof(((struct dispatch_status *)NULL)->moved_to) > PRIVATE_ID_BYTES,

@@ -13,11 +13,11 @@ void moved_amend_status(struct dispatch *dispatch, const struct dispatch_caller 
 bool moved_may_amend(const struct dispatch_status *status);
 
 /* As channel_lister_find(), for an id that a record holds. */
-int moved_find_listed(struct chat *chat, const struct channel_lister *lister,
-                      struct bytes stored_id, struct channel_info *out);
+[[nodiscard]] int moved_find_listed(struct chat *chat, const struct channel_lister *lister,
+                                    struct bytes stored_id, struct channel_info *out);
 /* Finds the channel that had this id, if the lister's reader is a member.
  * Errors: ERR_NOT_FOUND, those of the store. */
-int moved_find_own(struct chat *chat, const struct channel_lister *lister, struct bytes former_id,
-                   struct channel_info *out);
+[[nodiscard]] int moved_find_own(struct chat *chat, const struct channel_lister *lister,
+                                 struct bytes former_id, struct channel_info *out);
 
 #endif

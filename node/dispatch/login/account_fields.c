@@ -4,7 +4,6 @@
 #include "base/errors.h"
 #include "dispatch/handler.h"
 
-#include <assert.h>
 #include <malloc.h>
 #include <stdio.h>
 #include <stdlib.h>

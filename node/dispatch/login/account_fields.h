@@ -23,13 +23,13 @@ void accounts_list_roles(const struct auth_rules *rules, uint64_t bits, struct b
 bool accounts_is_email(struct bytes email);
 
 /* Hashes a new password, in Unicode's form NFKC. On the password thread. Errors: ERR_NOMEM. */
-int accounts_hash_password(struct bytes password, char hash[AUTH_HASH_BYTES_MAX]);
+[[nodiscard]] int accounts_hash_password(struct bytes password, char hash[AUTH_HASH_BYTES_MAX]);
 /* Sets `*out` to why this cannot be a new password, or to NULL. Errors: ERR_NOMEM. */
-int accounts_find_weakness(struct bytes password, const char **out);
+[[nodiscard]] int accounts_find_weakness(struct bytes password, const char **out);
 /* Checks an account's password, as it is typed and in that form, and copies the hash that it
  * matched. Takes as long for an unknown user. On the password thread. Errors: ERR_ACCESS,
  * ERR_NOMEM, those of the store. */
-int accounts_check_password(struct dispatch *dispatch, struct bytes user_id, struct bytes password,
-                            char hash[AUTH_HASH_BYTES_MAX]);
+[[nodiscard]] int accounts_check_password(struct dispatch *dispatch, struct bytes user_id,
+                                          struct bytes password, char hash[AUTH_HASH_BYTES_MAX]);
 
 #endif

@@ -8,7 +8,6 @@
 #include "chat/guests/guest.h"
 #include "dispatch/dispatch_internal.h"
 
-#include <assert.h>
 #include <string.h>
 
 static_assert(AUTH_KEY_BYTES == ACCOUNT_KEY_BYTES, "a principal holds its subject key");

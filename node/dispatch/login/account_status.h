@@ -44,8 +44,8 @@ enum auth_result account_status_find_subject(struct dispatch *dispatch, struct a
                                              struct bytes roles, struct principal **out);
 /* For the caller of a forwarded command: replaces a principal without roles with that of the guest
  * who has its subject, if there is one. Errors: ERR_NOMEM, those of the store. */
-int account_status_find_forwarded(struct dispatch *dispatch, struct auth_rules *rules,
-                                  struct principal **principal);
+[[nodiscard]] int account_status_find_forwarded(struct dispatch *dispatch, struct auth_rules *rules,
+                                                struct principal **principal);
 /* Exchanges the principal of a JWT from the OpenID provider for one of the person's account.
  * AUTH_TOKEN_MISSING: there is no such account yet. */
 enum auth_result account_status_find_person(struct dispatch *dispatch, struct auth_rules *rules,
@@ -67,9 +67,10 @@ bool account_status_needs_factor(const struct auth_rules *rules, const struct ac
 /* For the leader: sets is_restricted and needs_sign_on in a zeroed `out`, if its own rules restrict
  * the session or refuse the password behind a forwarded command. It looks them up only after a
  * change of the account. Errors: those of the store. */
-int account_status_restrict_guard(struct dispatch *dispatch, struct auth_rules *rules,
-                                  const struct principal *caller, const struct command_guard *guard,
-                                  struct principal_standing *out);
+[[nodiscard]] int account_status_restrict_guard(struct dispatch *dispatch, struct auth_rules *rules,
+                                                const struct principal *caller,
+                                                const struct command_guard *guard,
+                                                struct principal_standing *out);
 
 /* Fills in the guard for a command of a principal that was just rechecked. False: it needs none,
  * because there are no accounts. */

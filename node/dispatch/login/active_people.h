@@ -13,7 +13,7 @@ struct active_people;
 struct dispatch;
 
 /* Errors: ERR_NOMEM. */
-int active_people_create(struct dispatch *dispatch, struct active_people **out);
+[[nodiscard]] int active_people_create(struct dispatch *dispatch, struct active_people **out);
 /* The node's requests must have ended. Accepts NULL. */
 void active_people_destroy(struct active_people *people);
 

@@ -29,7 +29,7 @@ struct attempt attempt_of(const char *address, struct bytes user);
 struct attempts;
 
 /* Errors: ERR_NOMEM. */
-int attempts_create(struct attempts **out);
+[[nodiscard]] int attempts_create(struct attempts **out);
 /* Accepts NULL. */
 void attempts_destroy(struct attempts *attempts);
 

@@ -5,7 +5,6 @@
 #include "dispatch/dispatch_internal.h"
 #include "dispatch/login/account_status.h"
 
-#include <assert.h>
 #include <string.h>
 
 static_assert(LAST_TOKEN_DIGEST_BYTES == AUTH_DIGEST_BYTES, "frontends cannot include auth");

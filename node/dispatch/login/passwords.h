@@ -29,7 +29,7 @@ struct password_job {
 };
 
 /* Errors: ERR_NOMEM. */
-int passwords_create(struct passwords **out);
+[[nodiscard]] int passwords_create(struct passwords **out);
 /* Waits for the jobs that are queued. Accepts NULL. */
 void passwords_destroy(struct passwords *passwords);
 

@@ -15,8 +15,9 @@ void recent_refuse(struct dispatch_status *status);
 
 /* Turns a random hash into that of a confirmation of the caller's login, which is a session that
  * no token opens. Errors: ERR_NOT_FOUND (the session has ended), those of the store. */
-int recent_make_confirmation(struct dispatch *dispatch, const struct principal *caller,
-                             uint8_t hash[ACCOUNT_HASH_BYTES]);
+[[nodiscard]] int recent_make_confirmation(struct dispatch *dispatch,
+                                           const struct principal *caller,
+                                           uint8_t hash[ACCOUNT_HASH_BYTES]);
 bool recent_is_confirmation(const struct account_token *token);
 
 #endif

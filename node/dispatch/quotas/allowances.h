@@ -4,7 +4,6 @@
 #ifndef RAFTOGRAM_DISPATCH_ALLOWANCES_H
 #define RAFTOGRAM_DISPATCH_ALLOWANCES_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct allowances;
@@ -17,7 +16,7 @@ struct allowance_charge {
 };
 
 /* Errors: ERR_NOMEM. */
-int allowances_create(struct allowances **out);
+[[nodiscard]] int allowances_create(struct allowances **out);
 /* Accepts NULL. */
 void allowances_destroy(struct allowances *allowances);
 

@@ -33,11 +33,12 @@ struct store_retention channel_retention_of(const Raftogram__V1__Retention *rete
 
 /* Reads the rest of the channel. `viewer` may be NULL. On success, finish the row.
  * Errors: ERR_NOT_FOUND (it was deleted meanwhile), those of the store. */
-int channel_row_load(struct chat *chat, const struct channel_info *info,
-                     const struct channel_viewer *viewer, struct channel_row *out);
+[[nodiscard]] int channel_row_load(struct chat *chat, const struct channel_info *info,
+                                   const struct channel_viewer *viewer, struct channel_row *out);
 /* The same with the result of chat_find_conversation(). */
-int channel_row_load_from(struct chat *chat, const struct channel_info *info, struct bytes record,
-                          const struct channel_viewer *viewer, struct channel_row *out);
+[[nodiscard]] int channel_row_load_from(struct chat *chat, const struct channel_info *info,
+                                        struct bytes record, const struct channel_viewer *viewer,
+                                        struct channel_row *out);
 void channel_row_finish(struct channel_row *row);
 /* For `applied`: fills in the channel of a command's result. False: the call has been ended. */
 bool channel_row_of_result(struct work *work, struct channel_info *info, struct channel_row *out);
@@ -57,9 +58,10 @@ struct unread_tally {
  * `progress` and `budget` are those of unread_count(); without a budget nothing is counted. After
  * several slices, the row has the last sequence that the channel had at the first.
  * Errors: ERR_NOT_FOUND as above, ERR_BUSY (the budget is spent), those of the store. */
-int unread_row_load(struct dispatch *dispatch, struct channel_info *info,
-                    const struct chat_reader *reader, const struct reader_state *known,
-                    struct unread_tally *tally, struct unread_progress *progress, size_t *budget,
-                    Raftogram__V1__UnreadRow *out);
+[[nodiscard]] int unread_row_load(struct dispatch *dispatch, struct channel_info *info,
+                                  const struct chat_reader *reader,
+                                  const struct reader_state *known, struct unread_tally *tally,
+                                  struct unread_progress *progress, size_t *budget,
+                                  Raftogram__V1__UnreadRow *out);
 
 #endif

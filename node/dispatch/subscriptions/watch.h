@@ -111,12 +111,13 @@ static inline void watch_enlist(const struct watch *watch, struct list *list, st
 /* ---- watch.c: who is told of what ---- */
 
 /* Errors: ERR_NOMEM. */
-int watches_create(struct watches **out);
+[[nodiscard]] int watches_create(struct watches **out);
 /* All watchers must have left. Accepts NULL. */
 void watches_destroy(struct watches *watches);
 
 /* Makes an admitted subscription a watcher. Errors: ERR_NOMEM. */
-int watch_open(struct dispatch_subscription *subscription, const struct dispatch_caller *caller);
+[[nodiscard]] int watch_open(struct dispatch_subscription *subscription,
+                             const struct dispatch_caller *caller);
 /* After a check of the caller: its rights may have changed. */
 void watch_renew(struct watch *watch, const struct dispatch_caller *caller);
 /* Accepts NULL. */
@@ -147,13 +148,14 @@ struct watch_interest *watch_next_interest(struct watch_channel *const *by_chann
 
 /* Counts again if the inbox is stale. `*has_changed`: the client is to be told.
  * Errors: those of the store. */
-int watch_count_inbox(struct watch *watch, const struct chat_reader *reader, bool *has_changed);
+[[nodiscard]] int watch_count_inbox(struct watch *watch, const struct chat_reader *reader,
+                                    bool *has_changed);
 
 /* ---- watch_pages.c ---- */
 
 /* Makes the next page in this format; `*out` is NULL if there is nothing to send. `*has_more`: call
  * again soon. Errors: ERR_FULL (has_failed), those of the store. */
-int watch_read(struct watch *watch, enum dispatch_page_format format, struct message_page **out,
-               bool *has_more);
+[[nodiscard]] int watch_read(struct watch *watch, enum dispatch_page_format format,
+                             struct message_page **out, bool *has_more);
 
 #endif

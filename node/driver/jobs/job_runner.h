@@ -14,7 +14,8 @@ struct job_runner;
 
 /* `features` has an array of jobs for each feature. Both kinds of array end with NULL, and must
  * outlive the runner. Errors: ERR_NOMEM. */
-int job_runner_create(const struct leader_job *const *const *features, struct job_runner **out);
+[[nodiscard]] int job_runner_create(const struct leader_job *const *const *features,
+                                    struct job_runner **out);
 /* Before the first step, unless no job reads them. */
 void job_runner_configure(struct job_runner *runner, struct job_settings settings);
 /* The node's requests must have ended (node_fail_all()). Accepts NULL. */

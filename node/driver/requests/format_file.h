@@ -18,9 +18,9 @@ struct format_file {
 };
 
 /* Errors: ERR_NOT_FOUND, ERR_CORRUPT, those of fs. */
-int format_file_read(struct data_dir *dir, struct format_file *out);
+[[nodiscard]] int format_file_read(struct data_dir *dir, struct format_file *out);
 /* Errors: those of fs. The old contents are then removed if possible, as they may promise too much.
  */
-int format_file_write(struct data_dir *dir, const struct format_file *file);
+[[nodiscard]] int format_file_write(struct data_dir *dir, const struct format_file *file);
 
 #endif

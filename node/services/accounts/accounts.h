@@ -4,8 +4,6 @@
 
 #include "base/buf.h"
 
-#include <stdbool.h>
-
 /* User.avatar_url is this, the user id, a slash and the version of the picture. */
 #define ACCOUNTS_AVATARS_PATH "/v1/avatars/"
 

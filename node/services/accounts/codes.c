@@ -10,7 +10,6 @@
 #include "dispatch/login/attempts.h"
 #include "services/accounts/account_calls.h"
 
-#include <assert.h>
 #include <inttypes.h>
 #include <string.h>
 #include <utf8proc.h>

@@ -32,8 +32,8 @@ void directory_finish(struct directory *directory);
  * which each word of the query begins a word of the id or the name, and which have all `flags`.
  * With flags the query may be empty. ACCOUNT_IS_QUIET may be out of date. May read the store. Any
  * thread. Errors: ERR_NOMEM, those of the store. */
-int directory_find(struct directory *directory, struct bytes query_text, uint64_t flags,
-                   const char *after, size_t limit, struct buf *out);
+[[nodiscard]] int directory_find(struct directory *directory, struct bytes query_text,
+                                 uint64_t flags, const char *after, size_t limit, struct buf *out);
 /* True if the query would find the account. Without memory it is false, and `memory` has failed. */
 bool directory_matches(struct bytes query_text, const struct account *account, struct buf *memory);
 

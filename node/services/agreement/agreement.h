@@ -18,8 +18,8 @@ extern const struct service agreement_service;
 
 /* Sets config_differences. Returns their memory, for free() once the response is encoded.
  * Errors: ERR_NOMEM. */
-int agreement_fill_report(struct dispatch *dispatch, Raftogram__V1__StatusResponse *response,
-                          void **memory);
+[[nodiscard]] int agreement_fill_report(struct dispatch *dispatch,
+                                        Raftogram__V1__StatusResponse *response, void **memory);
 
 struct agreement_gaps {
     char *node_ids[CLUSTER_MEMBERS_MAX]; /* sorted; valid as long as the process */

@@ -10,7 +10,6 @@
 #include "services/apps/apps.h"
 #include "services/apps/listing.h"
 
-#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 

@@ -44,8 +44,9 @@ struct current_message {
 };
 /* Cuts the text to `text_bytes_max`. Errors: ERR_NOT_FOUND, those of the store. Finish it on
  * success. */
-int current_message_load(struct chat *chat, const struct channel_info *channel, uint64_t sequence,
-                         size_t text_bytes_max, struct current_message *out);
+[[nodiscard]] int current_message_load(struct chat *chat, const struct channel_info *channel,
+                                       uint64_t sequence, size_t text_bytes_max,
+                                       struct current_message *out);
 void current_message_finish(struct current_message *current);
 
 #endif

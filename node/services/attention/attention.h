@@ -4,8 +4,6 @@
 
 #include "base/buf.h"
 
-#include <stdbool.h>
-
 struct channel_info;
 struct chat;
 struct dispatch_call;

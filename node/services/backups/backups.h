@@ -7,7 +7,6 @@
 
 #include "raftogram/v1/cluster.pb-c.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #define BACKUPS_PROBLEM_BYTES 1024
@@ -31,8 +30,8 @@ struct backups_schedule_options {
 
 /* Starts the thread `backups` if there is a destination, without touching that. Call it after
  * dispatch_attach() and before the first request. Errors: ERR_NOMEM. */
-int backups_start_schedule(struct dispatch *dispatch,
-                           const struct backups_schedule_options *options);
+[[nodiscard]] int backups_start_schedule(struct dispatch *dispatch,
+                                         const struct backups_schedule_options *options);
 /* Returns false if the thread hangs in the destination. Dispatch must then not be destroyed. */
 bool backups_stop_schedule(struct dispatch *dispatch);
 /* Logs a destination that hangs, which the thread `backups` cannot. Call it regularly, always from

@@ -15,8 +15,8 @@
 /* After a failure the series just stays. */
 void former_remember(const struct board *board, const struct backups_series *series);
 /* `node` is the hash of the node's id. Leaves any series selected. Errors: the destination's. */
-int former_remove(const struct board *board, struct backups *backups,
-                  const struct backups_series *present, uint64_t node,
-                  const struct backups_keep *keep);
+[[nodiscard]] int former_remove(const struct board *board, struct backups *backups,
+                                const struct backups_series *present, uint64_t node,
+                                const struct backups_keep *keep);
 
 #endif

@@ -16,8 +16,8 @@ struct inventory {
 };
 
 /* Lists the catalog again. Errors: those of backups_list(), which leave `inventory` as it was. */
-int inventory_read(struct inventory *inventory, struct backups *backups, const char *last_id,
-                   bool is_unowned);
+[[nodiscard]] int inventory_read(struct inventory *inventory, struct backups *backups,
+                                 const char *last_id, bool is_unowned);
 
 static inline bool inventory_has_lost(const struct inventory *inventory, const char *id)
 {

@@ -58,7 +58,7 @@ bool keeper_extend(struct keeper *keeper, uint64_t extra_ms);
 void keeper_release(struct keeper *keeper);
 
 /* Refuses with ERR_NO_SPACE what would not leave enough of the data_dir's volume. */
-int keeper_reserve(struct keeper *keeper, uint64_t bytes);
+[[nodiscard]] int keeper_reserve(struct keeper *keeper, uint64_t bytes);
 /* Sets one of the keeper's errors, and counts and logs the failure. */
 void keeper_fail(struct keeper *keeper, char out[BACKUPS_PROBLEM_BYTES], const char *cause);
 /* A run has failed with `poll_error`. That then stays as `run_error`, since the next poll only

@@ -22,13 +22,14 @@ struct lease {
 /* Errors of all: the destination's. */
 
 /* Clears `is_held` if another node has taken over. */
-int lease_read(struct lease *lease, struct backups *notes);
+[[nodiscard]] int lease_read(struct lease *lease, struct backups *notes);
 /* As of the last read. */
 bool lease_is_free(const struct lease *lease);
 /* Acquires or renews it, for its length and `extra_ms`. A following lease_read() tells whether that
  * has worked. */
-int lease_write(struct lease *lease, struct backups *notes, uint64_t extra_ms);
+[[nodiscard]] int lease_write(struct lease *lease, struct backups *notes, uint64_t extra_ms);
 /* Passes on the last success and the verification's progress. */
-int lease_release(struct lease *lease, struct backups *notes, const struct backup_memory *memory);
+[[nodiscard]] int lease_release(struct lease *lease, struct backups *notes,
+                                const struct backup_memory *memory);
 
 #endif

@@ -2,7 +2,6 @@
 #ifndef RAFTOGRAM_SERVICES_BACKUPS_MOUNTS_H
 #define RAFTOGRAM_SERVICES_BACKUPS_MOUNTS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 /* True, with a line in `error`, if `fstab` puts `folder` on a file system that is not mounted. Bind

@@ -29,7 +29,7 @@ struct backup_memory {
 /* Leaves `out` zeroed if the file is missing or damaged. */
 void notes_load_memory(struct dispatch *dispatch, struct backup_memory *out);
 /* Errors: those of fs. */
-int notes_save_memory(struct dispatch *dispatch, const struct backup_memory *memory);
+[[nodiscard]] int notes_save_memory(struct dispatch *dispatch, const struct backup_memory *memory);
 
 /* One for each node: see ownership.h. */
 struct owner_note {
@@ -55,17 +55,21 @@ struct former_note {
 
 /* Errors: ERR_NOT_FOUND (of a read; also for a damaged note, and `out` is then zeroed), the
  * destination's. */
-int notes_read_owner(struct backups *notes, uint64_t node, struct owner_note *out);
-int notes_write_owner(struct backups *notes, uint64_t node, const struct owner_note *note);
+[[nodiscard]] int notes_read_owner(struct backups *notes, uint64_t node, struct owner_note *out);
+[[nodiscard]] int notes_write_owner(struct backups *notes, uint64_t node,
+                                    const struct owner_note *note);
 /* In a folder: the node's last backup on this very disk. */
-int notes_read_last(struct backups *notes, uint64_t node, struct backup_success *out);
-int notes_write_last(struct backups *notes, uint64_t node, const struct backup_success *last);
+[[nodiscard]] int notes_read_last(struct backups *notes, uint64_t node, struct backup_success *out);
+[[nodiscard]] int notes_write_last(struct backups *notes, uint64_t node,
+                                   const struct backup_success *last);
 /* Nodes that do not own the series have their own note, and so never delay the owner's backups. */
-int notes_read_schedule(struct backups *notes, bool is_unowned, struct schedule_note *out);
-int notes_write_schedule(struct backups *notes, bool is_unowned, const struct schedule_note *note);
-int notes_read_former(struct backups *notes, struct former_note *out);
-int notes_write_former(struct backups *notes, const struct former_note *note);
+[[nodiscard]] int notes_read_schedule(struct backups *notes, bool is_unowned,
+                                      struct schedule_note *out);
+[[nodiscard]] int notes_write_schedule(struct backups *notes, bool is_unowned,
+                                       const struct schedule_note *note);
+[[nodiscard]] int notes_read_former(struct backups *notes, struct former_note *out);
+[[nodiscard]] int notes_write_former(struct backups *notes, const struct former_note *note);
 /* For a cluster that has taken the ownership. */
-int notes_remove_unowned_schedule(struct backups *notes);
+[[nodiscard]] int notes_remove_unowned_schedule(struct backups *notes);
 
 #endif

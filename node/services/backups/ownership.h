@@ -34,9 +34,9 @@ void ownership_init(struct ownership *ownership, const struct board *board,
                     struct backup_memory *memory, uint64_t poll_ms);
 /* Reads the note, and updates `state`. Errors: ERR_NOT_FOUND (a folder that has held the series is
  * empty), the destination's. */
-int ownership_check(struct ownership *ownership, struct backups *notes);
+[[nodiscard]] int ownership_check(struct ownership *ownership, struct backups *notes);
 /* Makes this node the owner. Errors: the destination's; ERR_BUSY (the data_dir cannot be written).
  */
-int ownership_take(struct ownership *ownership, struct backups *notes);
+[[nodiscard]] int ownership_take(struct ownership *ownership, struct backups *notes);
 
 #endif

@@ -2,7 +2,6 @@
 #ifndef RAFTOGRAM_SERVICES_BACKUPS_POLLS_H
 #define RAFTOGRAM_SERVICES_BACKUPS_POLLS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct polls {

@@ -3,7 +3,6 @@
 #ifndef RAFTOGRAM_SERVICES_BACKUPS_URGENCY_H
 #define RAFTOGRAM_SERVICES_BACKUPS_URGENCY_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <stdlib.h>
 

@@ -13,8 +13,9 @@ bool blocks_are_kept(const struct dispatch *dispatch, const struct dispatch_call
  * frees. Unlike ReadRelated, it reads no earlier edit and needs only the permission to send. It has
  * no read barrier, and may wait for the store.
  * Errors: ERR_ACCESS (somebody else's), ERR_NOT_FOUND, ERR_NOMEM, those of the store. */
-int blocks_read_own(struct dispatch *dispatch, const struct dispatch_caller *caller,
-                    const char *channel_id, uint64_t sequence, ProtobufCMessage **out);
+[[nodiscard]] int blocks_read_own(struct dispatch *dispatch, const struct dispatch_caller *caller,
+                                  const char *channel_id, uint64_t sequence,
+                                  ProtobufCMessage **out);
 /* True if the caller has uploaded this file without a channel, and no message has it yet. It has no
  * read barrier, and may wait for the store. */
 bool blocks_may_attach(struct dispatch *dispatch, const struct dispatch_caller *caller,

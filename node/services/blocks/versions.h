@@ -19,6 +19,6 @@ struct element_search {
 };
 
 /* Reader's thread. Errors: ERR_NOT_FOUND, ERR_NOMEM, those of the store. */
-int versions_find_element(struct element_search *search);
+[[nodiscard]] int versions_find_element(struct element_search *search);
 
 #endif

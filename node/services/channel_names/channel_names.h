@@ -14,11 +14,12 @@ struct resolved_name {
     bool needs_binding; /* to go on meaning this channel */
 };
 
-int names_resolve(struct chat *chat, const struct channel_lister *lister, struct bytes name,
-                  struct resolved_name *out);
+[[nodiscard]] int names_resolve(struct chat *chat, const struct channel_lister *lister,
+                                struct bytes name, struct resolved_name *out);
 /* `out` is empty for a direct channel, and if each of its names means another one. */
-int names_describe(struct chat *chat, const struct channel_lister *lister,
-                   const struct channel_info *channel, char out[COMMAND_NAME_BYTES_MAX + 1]);
+[[nodiscard]] int names_describe(struct chat *chat, const struct channel_lister *lister,
+                                 const struct channel_info *channel,
+                                 char out[COMMAND_NAME_BYTES_MAX + 1]);
 /* True if the roles allow reading, or posting to, a public channel with this id. */
 bool names_may_use_public(const struct access_view *view, struct bytes id);
 

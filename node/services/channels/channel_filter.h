@@ -36,11 +36,12 @@ struct channel_candidates {
 bool channel_filter_check(struct work *work);
 bool channel_filter_is_empty(const Raftogram__V1__ListChannelsRequest *request);
 /* After the read barrier. */
-int channel_filter_init(struct channel_filter *filter, const struct work *work);
+[[nodiscard]] int channel_filter_init(struct channel_filter *filter, const struct work *work);
 /* Errors: also ERR_BUSY (call it again in the caller's next turn). */
-int channel_filter_list(const struct channel_filter *filter, const struct channel_lister *lister,
-                        struct bytes after, struct channel_candidates *out);
-int channel_filter_match(const struct channel_filter *filter, const struct channel_info *channel,
-                         bool *is_match);
+[[nodiscard]] int channel_filter_list(const struct channel_filter *filter,
+                                      const struct channel_lister *lister, struct bytes after,
+                                      struct channel_candidates *out);
+[[nodiscard]] int channel_filter_match(const struct channel_filter *filter,
+                                       const struct channel_info *channel, bool *is_match);
 
 #endif

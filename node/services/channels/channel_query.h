@@ -17,12 +17,13 @@ struct channel_query {
 };
 
 /* Finish it in every case. Errors: ERR_NOMEM. */
-int channel_query_init(struct channel_query *query, struct bytes text);
+[[nodiscard]] int channel_query_init(struct channel_query *query, struct bytes text);
 void channel_query_finish(struct channel_query *query);
 
 /* Adds the size of the texts that it has folded to `*cost_bytes`. A channel that the reader has
  * lost since it was listed does not match. Errors: ERR_NOMEM, those of the store. */
-int channel_query_match(struct channel_query *query, struct chat *chat,
-                        const struct channel_info *channel, bool *is_match, size_t *cost_bytes);
+[[nodiscard]] int channel_query_match(struct channel_query *query, struct chat *chat,
+                                      const struct channel_info *channel, bool *is_match,
+                                      size_t *cost_bytes);
 
 #endif

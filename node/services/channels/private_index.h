@@ -25,9 +25,10 @@ void private_index_finish(struct private_index *index);
 
 /* Returns 0 if it has all channels as of the log index `needed`, from chat_private_index().
  * Errors: also ERR_BUSY (it has done a slice of the work; call it again). */
-int private_index_update(struct private_index *index, struct chat *chat, uint64_t needed);
+[[nodiscard]] int private_index_update(struct private_index *index, struct chat *chat,
+                                       uint64_t needed);
 /* As chat_list_private(). `context` is the index. */
-int private_index_list(void *context, struct bytes after, struct bytes prefix, size_t limit,
-                       struct buf *out);
+[[nodiscard]] int private_index_list(void *context, struct bytes after, struct bytes prefix,
+                                     size_t limit, struct buf *out);
 
 #endif

@@ -11,9 +11,10 @@ bool copy_erasure_is_needed(struct dispatch *dispatch);
 /* Removes the search index, and the copy of the old store that a backup has in the data_dir if it
  * began before the store was replaced. For a thread that may wait. Errors: those of search_erase().
  */
-int copy_erasure_run(struct dispatch *dispatch);
+[[nodiscard]] int copy_erasure_run(struct dispatch *dispatch);
 /* Warns of each quarantined folder, which only an operator may remove, and appends the paths of the
  * first ones, each with a NUL. Errors: those of fs, ERR_NOMEM. */
-int copy_erasure_find_damaged(struct dispatch *dispatch, struct buf *paths, size_t *count);
+[[nodiscard]] int copy_erasure_find_damaged(struct dispatch *dispatch, struct buf *paths,
+                                            size_t *count);
 
 #endif

@@ -16,8 +16,8 @@ struct own_report {
 };
 
 /* `node` must outlive `out`. `is_watched` is as for backups_fill_report(). Errors: ERR_NOMEM. */
-int own_report_init(struct own_report *out, struct dispatch *dispatch,
-                    const struct dispatch_node_status *node, bool is_watched);
+[[nodiscard]] int own_report_init(struct own_report *out, struct dispatch *dispatch,
+                                  const struct dispatch_node_status *node, bool is_watched);
 void own_report_finish(struct own_report *report);
 
 struct peer_reports {

@@ -51,11 +51,13 @@ struct bucket_waiter {
 void bucket_waiter_init(struct bucket_waiter *waiter, struct bucket *bucket);
 void bucket_waiter_finish(struct bucket_waiter *waiter);
 /* These two return as s3_poll() does at the end, or ERR_CLOSED if the node is stopping. */
-int bucket_await(struct bucket_waiter *waiter, struct s3_call *call);
-int bucket_read(struct bucket_waiter *waiter, struct s3_call *call, uint8_t *out, size_t size);
+[[nodiscard]] int bucket_await(struct bucket_waiter *waiter, struct s3_call *call);
+[[nodiscard]] int bucket_read(struct bucket_waiter *waiter, struct s3_call *call, uint8_t *out,
+                              size_t size);
 /* Replaces `out` with the next chunk of a file. Also ERR_CORRUPT if it does not match `sums`. */
-int bucket_read_chunk(struct bucket_waiter *waiter, struct s3_call *get, uint64_t size_bytes,
-                      struct bytes sums, uint64_t number, struct buf *out);
+[[nodiscard]] int bucket_read_chunk(struct bucket_waiter *waiter, struct s3_call *get,
+                                    uint64_t size_bytes, struct bytes sums, uint64_t number,
+                                    struct buf *out);
 
 /* As awaited_propose(). Adds the bucket's name to the change. */
 bool bucket_propose(struct bucket *bucket, const struct dispatch_call *call,

@@ -29,7 +29,7 @@ struct deleter {
 };
 
 /* Starts no thread without files.s3. Errors: ERR_NOMEM. */
-int deleter_start(struct deleter *deleter, struct bucket *bucket);
+[[nodiscard]] int deleter_start(struct deleter *deleter, struct bucket *bucket);
 void deleter_stop(struct deleter *deleter);
 /* Deletes them all, for a thread that may wait. False: the call's status says why not. */
 bool deleter_delete_all(struct bucket *bucket, struct dispatch_call *call, uint64_t *deleted_count);

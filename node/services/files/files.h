@@ -30,8 +30,8 @@ void dispatch_download_finish(struct dispatch_download *download);
 
 /* For a read: finds the message that has a file which the caller may download.
  * Errors: ERR_NOT_FOUND (also: it is not attached), those of the store. */
-int files_find_message(struct work *work, const char *file_id, struct channel_info *channel,
-                       uint64_t *sequence);
+[[nodiscard]] int files_find_message(struct work *work, const char *file_id,
+                                     struct channel_info *channel, uint64_t *sequence);
 
 /* For Compact: deletes the objects of all removed files from S3. On a thread that may wait. False:
  * the call's status says why not. `deleted_count` is set then too. */
@@ -94,10 +94,12 @@ bool dispatch_upload_check(const struct dispatch *dispatch, const struct dispatc
                            struct dispatch_status *status);
 /* Copies `caller` and `head`. `*out` is valid until dispatch_upload_close().
  * Errors: ERR_CLOSED (refused: `status` says why). */
-int dispatch_upload_open(struct dispatch *dispatch, const struct dispatch_caller *caller,
-                         const struct dispatch_upload_head *head,
-                         const struct dispatch_upload_events *events, struct dispatch_upload **out,
-                         struct dispatch_status *status);
+[[nodiscard]] int dispatch_upload_open(struct dispatch *dispatch,
+                                       const struct dispatch_caller *caller,
+                                       const struct dispatch_upload_head *head,
+                                       const struct dispatch_upload_events *events,
+                                       struct dispatch_upload **out,
+                                       struct dispatch_status *status);
 
 enum dispatch_upload_state {
     DISPATCH_UPLOAD_OPENING, /* the cluster has not accepted it yet */

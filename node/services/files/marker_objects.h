@@ -15,12 +15,13 @@
 #define MARKER_LISTED_MAX 256
 
 /* These two: `*is_found` is false if the object is missing or holds something else. */
-int marker_get_owner(struct bucket_waiter *waiter, uint8_t cluster_id[CLUSTER_ID_BYTES],
-                     bool *is_found);
-int marker_get_token(struct bucket_waiter *waiter, const uint8_t *cluster_id,
-                     uint8_t token[FILE_TAG_BYTES], bool *is_found);
-int marker_put_owner(struct bucket_waiter *waiter, const uint8_t *cluster_id);
-int marker_put_token(struct bucket_waiter *waiter, const uint8_t *cluster_id, const uint8_t *token);
+[[nodiscard]] int marker_get_owner(struct bucket_waiter *waiter,
+                                   uint8_t cluster_id[CLUSTER_ID_BYTES], bool *is_found);
+[[nodiscard]] int marker_get_token(struct bucket_waiter *waiter, const uint8_t *cluster_id,
+                                   uint8_t token[FILE_TAG_BYTES], bool *is_found);
+[[nodiscard]] int marker_put_owner(struct bucket_waiter *waiter, const uint8_t *cluster_id);
+[[nodiscard]] int marker_put_token(struct bucket_waiter *waiter, const uint8_t *cluster_id,
+                                   const uint8_t *token);
 
 struct marker_list {
     size_t count;
@@ -28,7 +29,7 @@ struct marker_list {
     bool has_rival; /* one of them runs a release that does not look at the prefix's owner */
 };
 /* Finds the other clusters that have a token. Finds none if the store refuses listings. */
-int marker_list_others(struct bucket_waiter *waiter, const uint8_t *cluster_id,
-                       struct marker_list *out);
+[[nodiscard]] int marker_list_others(struct bucket_waiter *waiter, const uint8_t *cluster_id,
+                                     struct marker_list *out);
 
 #endif

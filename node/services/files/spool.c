@@ -6,7 +6,6 @@
 #include "base/write.h"
 #include "chat/files/file.h"
 
-#include <assert.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>

@@ -7,7 +7,6 @@
 #include "dispatch/access/sender_claims.h"
 #include "services/files/upload_resume.h"
 
-#include <assert.h>
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>

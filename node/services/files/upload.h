@@ -231,7 +231,7 @@ struct dispatch_upload *upload_evict_for(const struct dispatch_upload *asking,
                                          enum upload_resource resource, uint64_t wanted);
 
 /* Starts the `spool` thread, with files.s3. uploads_stop() ends it. Errors: ERR_NOMEM. */
-int upload_objects_start(struct uploads *uploads);
+[[nodiscard]] int upload_objects_start(struct uploads *uploads);
 
 /* The service's start and stop. All uploads must be closed; it waits for their last commands. */
 void uploads_start(struct uploads *uploads, struct bucket *bucket, struct spools *spools);

@@ -9,7 +9,6 @@
 #include "chat/records/record_queries.h"
 #include "dispatch/access/moved.h"
 
-#include <assert.h>
 #include <inttypes.h>
 #include <string.h>
 

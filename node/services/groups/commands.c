@@ -2,8 +2,6 @@
 #include "chat/groups/group.h"
 #include "dispatch/command_rows.h"
 
-#include <assert.h>
-
 static enum node_outcome check(const struct leader_check *leader, const struct command *command)
 {
     return auth_accounts_of(leader->rules)->is_enabled &&

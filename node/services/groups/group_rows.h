@@ -14,7 +14,7 @@ struct group_row {
 
 /* `result` is as group_result_decode() reads it. Only admins get its channels. Reader's thread.
  * Errors: ERR_CORRUPT, ERR_IO, ERR_NOMEM. */
-int group_row_fill(struct work *work, struct bytes result, struct group_row *row);
+[[nodiscard]] int group_row_fill(struct work *work, struct bytes result, struct group_row *row);
 void group_row_finish(struct group_row *row);
 
 /* For `applied`: responds with the group of the command's result, or with its refusal. */

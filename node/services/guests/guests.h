@@ -31,16 +31,16 @@ struct contact_page {
 
 /* Runs one slice of finding the first contacts after an id, for a call of a guest.
  * Errors: ERR_BUSY (call it again), those of the store. */
-int contacts_list(const struct work *work, struct contact_page *page);
+[[nodiscard]] int contacts_list(const struct work *work, struct contact_page *page);
 
 /* Runs one slice of reducing a page of up to CONTACTS_SIFTED_MAX ids to the contacts among them.
  * Its cost does not depend on the size of any channel. Errors: as contacts_list(). */
-int contacts_sift(const struct work *work, struct contact_page *page);
+[[nodiscard]] int contacts_sift(const struct work *work, struct contact_page *page);
 
 /* Runs one slice of finding the contacts among `ids`, which it moves to the front. `*found_count`
  * is 0 at first. Errors: as contacts_list(). */
-int contacts_find(const struct work *work, struct contact_cursor *cursor, char **ids, size_t count,
-                  size_t *found_count);
+[[nodiscard]] int contacts_find(const struct work *work, struct contact_cursor *cursor, char **ids,
+                                size_t count, size_t *found_count);
 
 /* For work->start of a guest's command: submits it if all of `ids` are contacts. They are at most
  * CONVERSATION_DIRECT_MAX, and last as long as the call. */
@@ -51,7 +51,8 @@ void contacts_expect_search(struct work *work);
 
 /* Returns 0 if the person is in the channel. Any thread.
  * Errors: ERR_NOT_FOUND, those of the store. */
-int contacts_find_in(struct chat *chat, const struct channel_info *channel, struct bytes id);
+[[nodiscard]] int contacts_find_in(struct chat *chat, const struct channel_info *channel,
+                                   struct bytes id);
 
 /* ---- known_people.c, for a read(): a guest may see the names and pictures of their contacts, and
  * of the authors of readable messages that the request names ---- */

@@ -11,7 +11,6 @@
 #include "services/hooks/hook_sender.h"
 #include "services/hooks/hook_state.h"
 
-#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 

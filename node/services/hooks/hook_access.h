@@ -16,18 +16,20 @@ static inline enum channel_action hook_action_of(uint64_t kind)
  * principal_drop(); NULL with auth.mode off.
  * Errors: ERR_NOT_FOUND (the channel is gone), ERR_ACCESS (the hook is paused), those of the store.
  */
-int hook_check(struct dispatch *dispatch, const struct hook *hook, struct channel_info *channel,
-               struct principal **creator);
+[[nodiscard]] int hook_check(struct dispatch *dispatch, const struct hook *hook,
+                             struct channel_info *channel, struct principal **creator);
 
 /* ---- a public channel's creator, once the action is allowed ----
  * Errors: ERR_ACCESS, ERR_NOT_FOUND, those of the store. */
 
 /* An incoming hook is exempt from a policy, so adding one takes what adding a poster does. */
-int hook_check_addition(struct dispatch *dispatch, const struct dispatch_caller *caller,
-                        struct bytes stored_id, uint64_t kind);
+[[nodiscard]] int hook_check_addition(struct dispatch *dispatch,
+                                      const struct dispatch_caller *caller, struct bytes stored_id,
+                                      uint64_t kind);
 /* A channel's creator must not end what a holder of `manage` runs there. */
-int hook_check_deletion(struct dispatch *dispatch, const struct dispatch_caller *caller,
-                        const struct hook *hook);
+[[nodiscard]] int hook_check_deletion(struct dispatch *dispatch,
+                                      const struct dispatch_caller *caller,
+                                      const struct hook *hook);
 /* True if the caller has hooks in this channel only as its creator. */
 bool hook_is_by_creator(struct dispatch *dispatch, const struct dispatch_caller *caller,
                         struct bytes stored_id);

@@ -34,7 +34,8 @@ struct deliveries_options {
 struct deliveries;
 
 /* The positions of earlier leaders must have been applied. Errors: ERR_NOMEM. */
-int deliveries_create(const struct deliveries_options *options, struct deliveries **out);
+[[nodiscard]] int deliveries_create(const struct deliveries_options *options,
+                                    struct deliveries **out);
 /* Abandons the requests in flight. Accepts NULL. */
 void deliveries_destroy(struct deliveries *deliveries);
 /* Takes a reference. If the targets are new, failing hooks try again at once. */

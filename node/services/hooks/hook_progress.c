@@ -1,7 +1,6 @@
 /* The rules for retrying and skipping. lastError is the loss, "; " and the failure. */
 #include "services/hooks/hook_progress.h"
 
-#include <assert.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>

@@ -28,6 +28,6 @@ struct hook_request {
 /* False if a hook of this kind passes over the message. */
 bool hook_request_is_wanted(uint64_t kind, const struct message *message);
 /* Errors: ERR_NOMEM. */
-int hook_request_make(const struct hook_attempt *attempt, struct hook_request *out);
+[[nodiscard]] int hook_request_make(const struct hook_attempt *attempt, struct hook_request *out);
 
 #endif

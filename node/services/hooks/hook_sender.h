@@ -8,7 +8,7 @@
 struct hook_sender;
 
 /* Starts no thread yet. Errors: ERR_NOMEM. */
-int hook_sender_create(struct dispatch *dispatch, struct hook_sender **out);
+[[nodiscard]] int hook_sender_create(struct dispatch *dispatch, struct hook_sender **out);
 /* The node must have ended all requests. Accepts NULL. */
 void hook_sender_destroy(struct hook_sender *sender);
 /* Returns a reference to the current targets. Any thread. */

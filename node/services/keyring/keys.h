@@ -26,14 +26,14 @@ struct keyring {
 struct bytes keyring_encode(const struct keyring *ring, uint8_t memory[KEYRING_BYTES_MAX]);
 /* Adds the keys of an encoded keyring, and keeps the oldest. The order of merges does not matter.
  * Errors: ERR_CORRUPT, ERR_VERSION. */
-int keyring_merge(struct keyring *ring, struct bytes encoded, bool *has_changed);
+[[nodiscard]] int keyring_merge(struct keyring *ring, struct bytes encoded, bool *has_changed);
 
 /* A seal is valid for one `purpose` only. Errors: ERR_NOMEM. */
-int keyring_seal(const struct keyring_key *key, const char *purpose, struct bytes content,
-                 uint8_t out[KEYRING_SEAL_BYTES]);
+[[nodiscard]] int keyring_seal(const struct keyring_key *key, const char *purpose,
+                               struct bytes content, uint8_t out[KEYRING_SEAL_BYTES]);
 /* Checks that one of the keys has made `seal`, which may be its first 12 bytes or more.
  * Errors: ERR_NOT_FOUND (none has), ERR_NOMEM. */
-int keyring_check(const struct keyring *ring, const char *purpose, struct bytes content,
-                  struct bytes seal);
+[[nodiscard]] int keyring_check(const struct keyring *ring, const char *purpose,
+                                struct bytes content, struct bytes seal);
 
 #endif

@@ -11,8 +11,8 @@ struct work;
 extern const struct service languages_service;
 
 /* Finds the account's own tag, or "". Errors: those of the store. */
-int languages_read_tag(struct dispatch *dispatch, struct bytes user_id,
-                       char out[LANGUAGE_TAG_BYTES_MAX + 1]);
+[[nodiscard]] int languages_read_tag(struct dispatch *dispatch, struct bytes user_id,
+                                     char out[LANGUAGE_TAG_BYTES_MAX + 1]);
 /* The account's language if it is shipped, and otherwise defaults.language: also for an empty id,
  * and after an error. May read the store. */
 const struct language *languages_choose(struct dispatch *dispatch, struct bytes user_id);

@@ -4,7 +4,6 @@
 #include "dispatch/handler.h"
 #include "services/languages/languages.h"
 
-#include <assert.h>
 #include <stdio.h>
 
 static_assert(LANGUAGE_TAG_BYTES_MAX == NOTIFICATIONS_LANGUAGE_BYTES_MAX, "a record holds any tag");

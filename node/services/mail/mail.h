@@ -22,7 +22,7 @@ struct mail_options mail_options_of(const struct dispatch *dispatch);
 
 /* As mailer_submit(). `mail` may be NULL, which is ERR_NOMEM. Failures are logged, counted and
  * shown by GetMailStatus. Every done() has run before any service's finish(). */
-int mail_send(struct dispatch *dispatch, struct mail *mail);
+[[nodiscard]] int mail_send(struct dispatch *dispatch, struct mail *mail);
 /* Appends what mails call this cluster: the organization's name, or else the host of
  * http.public_url. May read the store. */
 void mail_append_site_name(struct dispatch *dispatch, struct buf *out);
@@ -75,6 +75,6 @@ struct mail_settings {
 /* Replaces the settings, and takes the reference to their relay. Any thread. */
 void dispatch_set_mail(struct dispatch *dispatch, const struct mail_settings *settings);
 /* Resumes unsent resets and notices. After dispatch_attach(). Errors: ERR_NOMEM. */
-int dispatch_start_mail(struct dispatch *dispatch);
+[[nodiscard]] int dispatch_start_mail(struct dispatch *dispatch);
 
 #endif

@@ -6,7 +6,6 @@
 #include "chat/mail/mail.h"
 #include "services/mail/proposals.h"
 
-#include <assert.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

@@ -34,7 +34,7 @@ struct reset_queue {
 /* `queue` is zeroed. Its thread releases the holds in the order of their arrival. */
 void reset_queue_init(struct reset_queue *queue);
 /* Errors: ERR_FULL, ERR_CLOSED, ERR_NOMEM. */
-int reset_queue_push(struct reset_queue *queue, struct reset_hold *hold);
+[[nodiscard]] int reset_queue_push(struct reset_queue *queue, struct reset_hold *hold);
 /* Releases all holds at once, and takes no more. May be called again. */
 void reset_queue_stop(struct reset_queue *queue);
 void reset_queue_finish(struct reset_queue *queue);

@@ -2,8 +2,6 @@
 #include "dispatch/command_rows.h"
 #include "services/messages/extras.h"
 
-#include <assert.h>
-
 static enum node_outcome check_message(const struct leader_check *leader,
                                        const struct command *message)
 {

@@ -8,7 +8,6 @@
 #include "dispatch/handler.h"
 #include "dispatch/sends.h"
 
-#include <assert.h>
 #include <stdlib.h>
 
 /* NOLINTNEXTLINE(misc-redundant-expression): the modules cannot include each other */

@@ -42,22 +42,24 @@ struct dispatch_publish_events {
 /* Without `may_forward` a follower refuses: the first dispatch_publish_take() says so. `caller` is
  * copied. `*out` is valid until dispatch_publish_close(), which must be called once.
  * Errors: ERR_NOMEM (no callback). */
-int dispatch_publish_open(struct dispatch *dispatch, const struct dispatch_caller *caller,
-                          bool may_forward, const struct dispatch_publish_events *events,
-                          struct dispatch_publish **out);
+[[nodiscard]] int dispatch_publish_open(struct dispatch *dispatch,
+                                        const struct dispatch_caller *caller, bool may_forward,
+                                        const struct dispatch_publish_events *events,
+                                        struct dispatch_publish **out);
 /* Takes a frame (a Raftogram__V1__PublishRequest; freed in every case) of `bytes` encoded bytes.
  * It may wait for dispatch_publish_submit() or dispatch_publish_take(), so that frames that arrive
  * together share a log entry. Errors: ERR_NOMEM. */
-int dispatch_publish_frame(struct dispatch_publish *publish, ProtobufCMessage *request,
-                           size_t bytes);
+[[nodiscard]] int dispatch_publish_frame(struct dispatch_publish *publish,
+                                         ProtobufCMessage *request, size_t bytes);
 /* The same for a frame in protobuf, with less work if it is a usual one. Errors: ERR_INVALID (it is
  * not, and was not taken: decode it), ERR_NOMEM. */
-int dispatch_publish_encoded(struct dispatch_publish *publish, struct bytes body);
+[[nodiscard]] int dispatch_publish_encoded(struct dispatch_publish *publish, struct bytes body);
 /* Submits the frames that need not wait for earlier ones. */
 void dispatch_publish_submit(struct dispatch_publish *publish);
 /* In place of a frame that does not decode: ends the stream after the frames before it. Errors:
  * ERR_NOMEM. */
-int dispatch_publish_fail(struct dispatch_publish *publish, const struct dispatch_status *status);
+[[nodiscard]] int dispatch_publish_fail(struct dispatch_publish *publish,
+                                        const struct dispatch_status *status);
 /* True at a bound: no frame should be read now. */
 bool dispatch_publish_is_full(const struct dispatch_publish *publish);
 /* Memory of the frames that are not acknowledged, unpacked messages included. */

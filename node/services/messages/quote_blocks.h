@@ -41,7 +41,8 @@ struct quote_reader {
 };
 
 /* Lists the quotes of the block that begins after this sequence, as far as the channel reaches. */
-int quote_reader_list(struct quote_reader *reader, uint64_t after_sequence, struct quote_list *out);
+[[nodiscard]] int quote_reader_list(struct quote_reader *reader, uint64_t after_sequence,
+                                    struct quote_list *out);
 
 /* The messages after `after_sequence` and up to `last_sequence`. */
 struct quote_gap {
@@ -50,7 +51,8 @@ struct quote_gap {
 };
 /* Finds messages that are all imported. It goes back from the channel's end until it has met all
  * others. The gap is empty if that would pass `after_sequence` or the limits. */
-int quote_reader_find_gap(struct quote_reader *reader, uint64_t after_sequence, size_t messages_max,
-                          size_t bytes_max, struct quote_gap *out);
+[[nodiscard]] int quote_reader_find_gap(struct quote_reader *reader, uint64_t after_sequence,
+                                        size_t messages_max, size_t bytes_max,
+                                        struct quote_gap *out);
 
 #endif

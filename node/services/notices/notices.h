@@ -25,22 +25,24 @@ struct notice_reader {
 
 /* `user_id` must outlive the reader. A failed open owes no close. Errors: ERR_NOT_FOUND (there is
  * no such enabled account), ERR_NOMEM, those of the store. */
-int notice_reader_open(struct dispatch *dispatch, const char *user_id, struct notice_reader *out);
+[[nodiscard]] int notice_reader_open(struct dispatch *dispatch, const char *user_id,
+                                     struct notice_reader *out);
 void notice_reader_close(struct notice_reader *reader);
 
 /* Decides whether an unread item notifies the reader, whose state in its channel is `state`.
  * Errors: ERR_NOT_FOUND (it does not), those of the store. */
-int notice_choose_item(struct notice_reader *reader, const struct reader_state *state,
-                       const struct inbox_item *item, enum inbox_reason *out);
+[[nodiscard]] int notice_choose_item(struct notice_reader *reader, const struct reader_state *state,
+                                     const struct inbox_item *item, enum inbox_reason *out);
 /* True if every message of the channel notifies the reader. */
 bool notice_wants_all(const struct channel_info *channel, const struct reader_state *state);
 /* For such a channel: finds the newest unread and unopened message that was sent, or whose stream
  * has ended, after `after` and up to `*end`, and moves `*end` before that entry. `*out` is 0 if
  * there is none.
  */
-int notice_find_message(struct notice_reader *reader, const struct channel_info *channel,
-                        const struct reader_state *state, uint64_t after, uint64_t *end,
-                        uint64_t *out);
+[[nodiscard]] int notice_find_message(struct notice_reader *reader,
+                                      const struct channel_info *channel,
+                                      const struct reader_state *state, uint64_t after,
+                                      uint64_t *end, uint64_t *out);
 bool notice_is_quiet(const struct account *account, uint64_t now_ms);
 
 /* ---- opened.c ---- */
@@ -54,8 +56,8 @@ bool notice_is_opened(struct notice_reader *reader, const struct channel_info *c
 
 /* Reads the message that a reminder without a note links to, if its owner may read that now. The
  * caller finishes `out`. Errors: ERR_NOT_FOUND, ERR_ACCESS, ERR_NOMEM, those of the store. */
-int notice_read_reminded(struct dispatch *dispatch, const struct content *reminder,
-                         struct content *out);
+[[nodiscard]] int notice_read_reminded(struct dispatch *dispatch, const struct content *reminder,
+                                       struct content *out);
 
 /* ---- hours.c, zone.c ---- */
 
@@ -64,9 +66,9 @@ bool notice_is_in_hours(const struct notification_settings *settings, uint64_t n
 
 /* Finds how many seconds an IANA zone is ahead of UTC at a time, in the system's tzdata.
  * Errors: ERR_NOT_FOUND (no such zone), ERR_CORRUPT, ERR_IO, ERR_NOMEM. */
-int zone_find_offset(struct bytes name, int64_t unix_s, int32_t *out_s);
+[[nodiscard]] int zone_find_offset(struct bytes name, int64_t unix_s, int32_t *out_s);
 /* The same from the contents of a zone's file (RFC 9636). Errors: ERR_CORRUPT. */
-int zone_parse_offset(struct bytes file, int64_t unix_s, int32_t *out_s);
+[[nodiscard]] int zone_parse_offset(struct bytes file, int64_t unix_s, int32_t *out_s);
 
 /* ---- words.c: plain text, as in the web UI's own notifications. The buffer has the error ---- */
 

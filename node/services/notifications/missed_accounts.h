@@ -17,8 +17,8 @@ struct missed_accounts {
 };
 
 /* `*out` is valid until the next call. Errors: ERR_NOT_FOUND, ERR_NOMEM, those of the store. */
-int missed_accounts_find(struct missed_accounts *accounts, struct chat *chat,
-                         const struct reader_key *reader, const char **out);
+[[nodiscard]] int missed_accounts_find(struct missed_accounts *accounts, struct chat *chat,
+                                       const struct reader_key *reader, const char **out);
 void missed_accounts_finish(struct missed_accounts *accounts);
 
 #endif

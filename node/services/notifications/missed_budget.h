@@ -3,7 +3,6 @@
 #ifndef RAFTOGRAM_SERVICES_NOTIFICATIONS_MISSED_BUDGET_H
 #define RAFTOGRAM_SERVICES_NOTIFICATIONS_MISSED_BUDGET_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* Starts zeroed. */

@@ -42,8 +42,8 @@ struct missed_digest {
 
 /* Clear it afterwards in every case. Errors: ERR_NOT_FOUND (there is nothing to send), ERR_NOMEM,
  * those of the store. */
-int missed_digest_gather(struct missed_digest *digest, struct dispatch *dispatch,
-                         const char *user_id);
+[[nodiscard]] int missed_digest_gather(struct missed_digest *digest, struct dispatch *dispatch,
+                                       const char *user_id);
 void missed_digest_clear(struct missed_digest *digest);
 /* Returns a time before which no message of the span is unread. */
 uint64_t missed_digest_oldest_ms(const struct missed_digest *digest);

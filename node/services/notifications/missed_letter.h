@@ -7,7 +7,8 @@
 
 /* The digest is not empty. Its end and the account decide the Message-ID. The caller owns `*out`.
  * Errors: ERR_NOMEM, those of the store. */
-int missed_letter_write(struct dispatch *dispatch, const struct account *account,
-                        const struct missed_digest *digest, bool includes_text, struct mail **out);
+[[nodiscard]] int missed_letter_write(struct dispatch *dispatch, const struct account *account,
+                                      const struct missed_digest *digest, bool includes_text,
+                                      struct mail **out);
 
 #endif

@@ -14,14 +14,14 @@
 struct missed_people;
 
 /* Errors: ERR_NOMEM. */
-int missed_people_create(struct missed_term *term, struct missed_people **out);
+[[nodiscard]] int missed_people_create(struct missed_term *term, struct missed_people **out);
 /* Mails that the mailer has are still sent. Accepts NULL. */
 void missed_people_destroy(struct missed_people *people);
 
 /* A message of that span, whose delay is over, may notify the person.
  * Errors: ERR_NOMEM, those of the store. */
-int missed_people_add(struct missed_people *people, const struct reader_key *reader,
-                      const char *user_id, uint64_t after_ms, uint64_t until_ms);
+[[nodiscard]] int missed_people_add(struct missed_people *people, const struct reader_key *reader,
+                                    const char *user_id, uint64_t after_ms, uint64_t until_ms);
 /* Does a short part of what is due. Returns true if more is. */
 bool missed_people_serve(struct missed_people *people, uint64_t now_ns);
 /* Logs an error of the store or of memory. */

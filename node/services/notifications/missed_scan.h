@@ -28,7 +28,7 @@ void missed_scan_begin(struct missed_scan *scan, uint64_t until_ms);
 /* Takes a step of the running pass, which may end it. `each` may get a reader several times.
  * Errors: those of the store and of `each`. The pass then goes on with the next channel, or repeats
  * the listing that failed. */
-int missed_scan_step(struct missed_scan *scan, struct chat *chat, chat_audience_fn each,
-                     void *context);
+[[nodiscard]] int missed_scan_step(struct missed_scan *scan, struct chat *chat,
+                                   chat_audience_fn each, void *context);
 
 #endif

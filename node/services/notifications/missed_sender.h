@@ -30,7 +30,7 @@ struct missed_sender {
     bool is_report_lost;
 };
 
-int missed_sender_start(struct dispatch *dispatch, void *state);
+[[nodiscard]] int missed_sender_start(struct dispatch *dispatch, void *state);
 void missed_sender_stop(void *state);
 void missed_sender_finish(void *state);
 

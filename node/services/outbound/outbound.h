@@ -20,8 +20,9 @@ struct outbound_targets;
 /* A port of 0 stands for 80 and 443, and a host "*.DOMAIN" for all names below the domain.
  * `ca_file` "": the system's CAs. On error `error` gets one line. Errors: those of
  * pem_file_read_certificates(). */
-int outbound_targets_create(const struct address *hosts, size_t host_count, const char *ca_file,
-                            struct outbound_targets **out, char *error, size_t error_size);
+[[nodiscard]] int outbound_targets_create(const struct address *hosts, size_t host_count,
+                                          const char *ca_file, struct outbound_targets **out,
+                                          char *error, size_t error_size);
 /* These accept NULL, which allows no host. */
 struct outbound_targets *outbound_targets_hold(struct outbound_targets *targets);
 void outbound_targets_release(struct outbound_targets *targets);
@@ -63,8 +64,8 @@ struct outbound_ops {
 struct outbound_sender;
 
 /* Starts no thread yet. Errors: ERR_NOMEM. */
-int outbound_sender_create(struct dispatch *dispatch, const struct outbound_ops *ops, void *context,
-                           struct outbound_sender **out);
+[[nodiscard]] int outbound_sender_create(struct dispatch *dispatch, const struct outbound_ops *ops,
+                                         void *context, struct outbound_sender **out);
 /* The node must have ended all requests. Accepts NULL. */
 void outbound_sender_destroy(struct outbound_sender *sender);
 /* Starts the thread unless it runs. The node must be attached. Any thread, as the next three. */

@@ -5,7 +5,6 @@
 #include "base/errors.h"
 #include "fetch/fetch.h"
 
-#include <assert.h>
 #include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>

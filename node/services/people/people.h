@@ -2,7 +2,6 @@
 #ifndef RAFTOGRAM_SERVICES_PEOPLE_H
 #define RAFTOGRAM_SERVICES_PEOPLE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 extern const struct service people_service;

@@ -27,10 +27,11 @@ bool dispatch_presence_allow(struct dispatch *dispatch, const struct dispatch_ca
                              struct dispatch_status *status);
 /* `user_id` may be empty: the subscriber is not seen. `*out` is valid until
  * dispatch_presence_close(). Errors: ERR_NOMEM, ERR_FULL. */
-int dispatch_presence_open(struct dispatch *dispatch, const struct dispatch_caller *caller,
-                           const char *channel_id, const char *user_id,
-                           const struct dispatch_presence_events *events,
-                           struct dispatch_presence **out);
+[[nodiscard]] int dispatch_presence_open(struct dispatch *dispatch,
+                                         const struct dispatch_caller *caller,
+                                         const char *channel_id, const char *user_id,
+                                         const struct dispatch_presence_events *events,
+                                         struct dispatch_presence **out);
 /* No event runs after it. Accepts NULL. */
 void dispatch_presence_close(struct dispatch_presence *presence);
 /* Appends the users in the channel now, as GetPresence lists them, each with a NUL after it. */
@@ -66,6 +67,6 @@ void dispatch_set_notes(struct dispatch *dispatch,
 /* Takes a note of another node. Any thread; does not block. */
 void dispatch_take_note(struct dispatch *dispatch, int from, struct bytes note);
 /* Sends a note to another node, which may be lost. Errors: ERR_CLOSED, ERR_FULL. */
-int dispatch_send_note(struct dispatch *dispatch, int to, struct bytes note);
+[[nodiscard]] int dispatch_send_note(struct dispatch *dispatch, int to, struct bytes note);
 
 #endif

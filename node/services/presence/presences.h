@@ -17,7 +17,7 @@ struct dispatch_presences {
 };
 
 /* All subscriptions to presence must be closed before the finish. Errors: ERR_NOMEM, ERR_IO. */
-int presences_start(struct dispatch *dispatch, void *state);
+[[nodiscard]] int presences_start(struct dispatch *dispatch, void *state);
 void presences_finish(void *state);
 void presences_read_metrics(void *state, struct dispatch_metrics *out);
 

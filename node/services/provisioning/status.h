@@ -39,7 +39,7 @@ struct provisioning_status {
     struct provisioning_peer peers[CLUSTER_MEMBERS_MAX];
 };
 
-int provisioning_status_start(struct dispatch *dispatch, void *state);
+[[nodiscard]] int provisioning_status_start(struct dispatch *dispatch, void *state);
 void provisioning_status_finish(void *state);
 
 #endif

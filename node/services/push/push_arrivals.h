@@ -27,8 +27,8 @@ struct push_arrivals {
 };
 
 /* Resumes from the position in the log. Errors: those of the store. */
-int push_arrivals_init(struct push_arrivals *arrivals, struct push_term *term,
-                       struct push_deliveries *deliveries);
+[[nodiscard]] int push_arrivals_init(struct push_arrivals *arrivals, struct push_term *term,
+                                     struct push_deliveries *deliveries);
 void push_arrivals_finish(struct push_arrivals *arrivals);
 /* Does a bounded part of what is due. Returns the monotonic time at which more is. */
 uint64_t push_arrivals_serve(struct push_arrivals *arrivals, uint64_t now_ns);

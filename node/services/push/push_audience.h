@@ -20,8 +20,9 @@ struct push_audience {
 };
 
 /* Takes one step; repeat it until `walk.is_done`. Errors: ERR_NOMEM, those of the store. */
-int push_audience_collect(struct push_audience *audience, struct chat *chat,
-                          const struct channel_info *channel, struct push_range *range);
+[[nodiscard]] int push_audience_collect(struct push_audience *audience, struct chat *chat,
+                                        const struct channel_info *channel,
+                                        struct push_range *range);
 void push_audience_finish(struct push_audience *audience);
 
 /* Returns the owner (base/fair_queue.h) of the work that a message causes; 0 if it is gone. */

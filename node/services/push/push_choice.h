@@ -30,8 +30,8 @@ struct push_choice {
 
 /* The caller finishes `content`. Errors: ERR_NOT_FOUND (there is nothing to send), ERR_TIMEOUT (it
  * is too old), those of the store. */
-int push_choose(const struct push_term *term, struct push_unread_cache *cache, const char *user_id,
-                const struct push_subscription *subscription, const struct push_wish *wish,
-                struct push_choice *out);
+[[nodiscard]] int push_choose(const struct push_term *term, struct push_unread_cache *cache,
+                              const char *user_id, const struct push_subscription *subscription,
+                              const struct push_wish *wish, struct push_choice *out);
 
 #endif

@@ -14,8 +14,8 @@
 struct push_deliveries;
 
 /* `term` and `bell` must outlive them. Errors: ERR_NOMEM. */
-int push_deliveries_create(struct push_term *term, struct mailbox *bell,
-                           struct push_deliveries **out);
+[[nodiscard]] int push_deliveries_create(struct push_term *term, struct mailbox *bell,
+                                         struct push_deliveries **out);
 /* Abandons the requests in flight. */
 void push_deliveries_destroy(struct push_deliveries *deliveries);
 /* After the settings have changed: tokens are signed again, and no lane pauses. */
@@ -25,9 +25,11 @@ void push_deliveries_reconfigure(struct push_deliveries *deliveries);
 typedef int (*push_wish_fn)(void *context, const struct push_route *route, struct push_wish *out);
 /* Adds a wish for each of the reader's subscriptions. Beyond its owner's share it is dropped, and
  * that is reported. Errors: those of the store. */
-int push_deliveries_add(struct push_deliveries *deliveries, const struct reader_key *reader,
-                        push_wish_fn find_wish, void *context);
-int push_deliveries_add_test(struct push_deliveries *deliveries, const struct push_id *id);
+[[nodiscard]] int push_deliveries_add(struct push_deliveries *deliveries,
+                                      const struct reader_key *reader, push_wish_fn find_wish,
+                                      void *context);
+[[nodiscard]] int push_deliveries_add_test(struct push_deliveries *deliveries,
+                                           const struct push_id *id);
 /* True if the owner's share may not suffice for another person's subscriptions. */
 bool push_deliveries_are_full(const struct push_deliveries *deliveries, uint32_t owner);
 /* Counts and logs notifications that were lost before they had a delivery. Ignores 0 and

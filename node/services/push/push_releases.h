@@ -26,7 +26,7 @@ void push_releases_init(struct push_releases *releases, struct chat *chat,
                         struct buf backlog);
 void push_releases_finish(struct push_releases *releases);
 /* Copies the wish. Errors: ERR_NOMEM. */
-int push_releases_add(struct push_releases *releases, const struct push_wish *wish);
+[[nodiscard]] int push_releases_add(struct push_releases *releases, const struct push_wish *wish);
 /* Lets those that are held try again. */
 void push_releases_retry(struct push_releases *releases);
 /* Works for one slice. Returns true if there is more to do. */

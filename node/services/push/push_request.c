@@ -10,7 +10,6 @@
 #include "services/push/push_content.h"
 #include "json/json.h"
 
-#include <assert.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>

@@ -35,6 +35,6 @@ struct push_attempt {
 };
 
 /* `out` is zeroed, and the caller finishes its body in every case. Errors: those of the store. */
-int push_request_make(const struct push_attempt *attempt, struct push_request *out);
+[[nodiscard]] int push_request_make(const struct push_attempt *attempt, struct push_request *out);
 
 #endif

@@ -29,7 +29,7 @@ static inline struct push_sender *push_sender_of(const struct dispatch *dispatch
 }
 
 /* For the struct service. */
-int push_sender_start(struct dispatch *dispatch, void *state);
+[[nodiscard]] int push_sender_start(struct dispatch *dispatch, void *state);
 void push_sender_stop(void *state);
 
 #endif

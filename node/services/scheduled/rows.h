@@ -33,10 +33,10 @@ struct scheduled_row {
 };
 
 /* Errors: ERR_NOT_FOUND, ERR_NOMEM, those of the store. */
-int scheduled_row_create(struct chat *chat, const uint8_t *subject, uint64_t id,
-                         struct scheduled_row **out);
+[[nodiscard]] int scheduled_row_create(struct chat *chat, const uint8_t *subject, uint64_t id,
+                                       struct scheduled_row **out);
 /* Leaves out those that an admin has deleted. */
-int scheduled_row_load_files(struct chat *chat, struct scheduled_row *row);
+[[nodiscard]] int scheduled_row_load_files(struct chat *chat, struct scheduled_row *row);
 /* Accepts NULL. */
 void scheduled_row_destroy(struct scheduled_row *row);
 

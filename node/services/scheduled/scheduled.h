@@ -12,8 +12,8 @@ struct scheduled_claims;
 extern const struct service scheduled_service;
 
 /* The find_claims of a struct job_settings, whose context is the dispatch. */
-int scheduled_find_claims(void *context, const struct scheduled *scheduled,
-                          struct scheduled_claims *out);
+[[nodiscard]] int scheduled_find_claims(void *context, const struct scheduled *scheduled,
+                                        struct scheduled_claims *out);
 
 /* The permission on the cluster that this caller needs for a reminder, or 0. A reminder opens a
  * channel in which its member can write, so one who may send nowhere needs that of OpenDirect. */

@@ -10,7 +10,6 @@
 #include "dispatch/login/login.h"
 #include "services/scheduled/scheduled.h"
 
-#include <assert.h>
 #include <string.h>
 
 extern const struct method_row scheduled_methods[];

@@ -5,7 +5,7 @@
 struct dispatch;
 
 /* These are the functions of the service, whose state is a struct relay. */
-int relay_start(struct dispatch *dispatch, void *state);
+[[nodiscard]] int relay_start(struct dispatch *dispatch, void *state);
 void relay_end_streams(void *state);
 void relay_stop(void *state);
 void relay_finish(void *state);

@@ -252,24 +252,24 @@ struct reading {
 enum verdict { VERDICT_NO_EVENT, VERDICT_EXPIRED, VERDICT_ADDED };
 
 /* Errors: ERR_NOT_FOUND (the bot does not get Slack's event of this name), those of the store. */
-int bot_check_event(const struct bot *bot, const char *name);
+[[nodiscard]] int bot_check_event(const struct bot *bot, const char *name);
 /* Adds the entry to the batch if it is an event now. Errors: those of the store. */
-int reading_consider(struct reading *reading, struct message *entry, uint32_t attempt,
-                     enum verdict *out);
+[[nodiscard]] int reading_consider(struct reading *reading, struct message *entry, uint32_t attempt,
+                                   enum verdict *out);
 /* In member_events.c: the same for a change of members. */
-int reading_consider_member(struct reading *reading, uint64_t number, uint32_t attempt,
-                            enum verdict *out);
+[[nodiscard]] int reading_consider_member(struct reading *reading, uint64_t number,
+                                          uint32_t attempt, enum verdict *out);
 bool reading_is_full(const struct reading *reading);
 /* Ends the reading. `*out` is NULL if it has no event. Errors: ERR_NOMEM, those of the store. */
-int reading_complete(struct reading *reading, struct slack_batch **out);
+[[nodiscard]] int reading_complete(struct reading *reading, struct slack_batch **out);
 
 /* ---- cursors.c ---- */
 
 /* Has a lane read if its position is before `needed`, or has unacknowledged events. The caller may
  * know that nothing up to `skipped` is a new event; otherwise that is 0.
  * Errors: ERR_FULL (RELAY_CURSORS_MAX), ERR_NOMEM, those of the store. */
-int cursors_open(struct bot *bot, const struct channel_info *channel, enum slack_lane lane,
-                 uint64_t needed, uint64_t skipped);
+[[nodiscard]] int cursors_open(struct bot *bot, const struct channel_info *channel,
+                               enum slack_lane lane, uint64_t needed, uint64_t skipped);
 /* Reads a part of one channel for one hungry stream. False: there was nothing to do. */
 bool cursors_serve(struct bot *bot);
 void cursors_acknowledge(struct slack_stream *stream, const struct slack_event_key *key);

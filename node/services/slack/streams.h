@@ -97,8 +97,9 @@ struct slack_stream_news {
 /* `wake` runs on another thread, and must only signal.
  * Errors: ERR_ACCESS (the caller is no bot), ERR_CLOSED (the node is stopping or isolated),
  * ERR_NOMEM. */
-int slack_stream_open(struct dispatch *dispatch, const struct dispatch_caller *caller,
-                      void (*wake)(void *context), void *context, struct slack_stream **out);
+[[nodiscard]] int slack_stream_open(struct dispatch *dispatch, const struct dispatch_caller *caller,
+                                    void (*wake)(void *context), void *context,
+                                    struct slack_stream **out);
 void slack_stream_take(struct slack_stream *stream, struct slack_stream_news *out);
 /* Asks for a batch, after the previous one was taken. */
 void slack_stream_next(struct slack_stream *stream);

@@ -63,7 +63,7 @@ bool ticket_parse(struct bytes text, struct ticket *ticket,
 /* True if this signer has made `text`, which ticket_parse() accepts. */
 bool ticket_is_signed(const struct ticket_signer *signer, struct bytes text);
 /* Checks the seal of such a text. Errors: those of keyring_check(). */
-int ticket_check_seal(const struct keyring *ring, struct bytes text);
+[[nodiscard]] int ticket_check_seal(const struct keyring *ring, struct bytes text);
 
 /* ---- ticket_checks.c ---- */
 

@@ -9,7 +9,6 @@
 #include "dispatch/login/account_status.h"
 #include "services/slack/ticket.h"
 
-#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 

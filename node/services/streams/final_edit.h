@@ -23,8 +23,8 @@ struct final_edit {
 /* Fills in the EDIT of `change`, with views of `edit`, which needs a finish in every case. If the
  * answer's own tasks or blocks make no valid layout, they are left out.
  * Errors: ERR_INVALID (only because of `layout`), ERR_NOMEM. */
-int final_edit_make(struct final_edit *edit, struct stream_answer *answer,
-                    struct stream_change *change);
+[[nodiscard]] int final_edit_make(struct final_edit *edit, struct stream_answer *answer,
+                                  struct stream_change *change);
 void final_edit_finish(struct final_edit *edit);
 
 #endif

@@ -3,8 +3,6 @@
 #include "dispatch/access/sender_claims.h"
 #include "services/streams/streams.h"
 
-#include <assert.h>
-
 extern const struct method_row stream_read_methods[];
 extern const struct method_row stream_write_methods[];
 

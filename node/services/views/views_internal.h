@@ -36,7 +36,7 @@ struct view_row {
     struct buf texts;
 };
 /* Errors: ERR_NOMEM. */
-int view_row_fill(const struct view *view, enum view_side side, struct view_row *row);
+[[nodiscard]] int view_row_fill(const struct view *view, enum view_side side, struct view_row *row);
 
 /* ---- lookups.c. Errors: ERR_NOT_FOUND, those of the store ---- */
 
@@ -48,22 +48,23 @@ struct trigger {
     struct view_pair pair;
 };
 /* Finds an interaction that the caller has received or sent. */
-int views_find_trigger(const struct work *work, const char *channel_id, uint64_t sequence,
-                       enum view_side side, struct trigger *out);
+[[nodiscard]] int views_find_trigger(const struct work *work, const char *channel_id,
+                                     uint64_t sequence, enum view_side side, struct trigger *out);
 /* An absent one is empty. */
-int views_read_ledger(struct chat *chat, const struct view_pair *pair, struct ledger *out);
+[[nodiscard]] int views_read_ledger(struct chat *chat, const struct view_pair *pair,
+                                    struct ledger *out);
 /* `out` has views of `memory`. */
-int views_find(struct chat *chat, const struct view_pair *pair, uint64_t id, struct buf *memory,
-               struct view *out);
+[[nodiscard]] int views_find(struct chat *chat, const struct view_pair *pair, uint64_t id,
+                             struct buf *memory, struct view *out);
 /* Ends the call, with `missing` for ERR_NOT_FOUND. Returns false. */
 bool views_fail(struct work *work, int rc, enum command_outcome missing);
 
 /* ---- access.c. Errors: ERR_NOT_FOUND (the caller may not), those of the store ---- */
 
 /* A guest may use only the apps that are in one of their channels. */
-int views_check_app(const struct work *work, char *bot_id);
+[[nodiscard]] int views_check_app(const struct work *work, char *bot_id);
 /* Checks that the caller could still do what has opened this stack of theirs. */
-int views_check_stack(const struct work *work, struct ledger *ledger, uint64_t stack);
+[[nodiscard]] int views_check_stack(const struct work *work, struct ledger *ledger, uint64_t stack);
 
 /* ---- writes.c ---- */
 
@@ -89,9 +90,9 @@ void views_start_write(struct work *work, bool (*plan)(struct view_write *write)
 /* ---- content.c. Errors: ERR_INVALID (`status` says why), ERR_NOMEM ---- */
 
 /* Checks an app's JSON, and sets the view's flags and texts, as views of `memory`. */
-int view_read_content(const char *text, bool is_home, struct buf *memory, struct view *view,
-                      struct dispatch_status *status);
-int view_read_errors(const char *text, struct buf *memory, struct view *view,
-                     struct dispatch_status *status);
+[[nodiscard]] int view_read_content(const char *text, bool is_home, struct buf *memory,
+                                    struct view *view, struct dispatch_status *status);
+[[nodiscard]] int view_read_errors(const char *text, struct buf *memory, struct view *view,
+                                   struct dispatch_status *status);
 
 #endif

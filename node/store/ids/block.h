@@ -99,7 +99,7 @@ struct id_block {
 
 /* Takes a row of `recent` whose checksum is right. Errors: ERR_NOT_FOUND (it is no block),
  * ERR_CORRUPT. */
-int id_block_open(struct bytes key, struct bytes body, struct id_block *out);
+[[nodiscard]] int id_block_open(struct bytes key, struct bytes body, struct id_block *out);
 struct id_entry id_block_get(const struct id_block *block, size_t index);
 /* Returns the index of the first id that is not before `wanted`; the count if there is none. */
 size_t id_block_search(const struct id_block *block, const struct id_entry *wanted);

@@ -26,7 +26,7 @@ struct id_catalog {
 /* `body` has ID_CATALOG_BYTES_MAX. Returns the size. */
 size_t id_catalog_encode(const struct id_catalog *catalog, uint8_t *body);
 /* Takes the row's value, with its checksum. Errors: ERR_CORRUPT (`out` is undefined). */
-int id_catalog_open(struct bytes value, struct id_catalog *out);
+[[nodiscard]] int id_catalog_open(struct bytes value, struct id_catalog *out);
 /* Returns NULL if there is no such table. */
 struct id_table *id_catalog_find(struct id_catalog *catalog, uint64_t number);
 /* Adds an empty table. There must be a free slot. */

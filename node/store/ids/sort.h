@@ -5,6 +5,7 @@
 #include "store/ids/block.h"
 
 /* The caller frees `out`. Errors: ERR_NOMEM. */
-int id_sort_batch(const struct store_batch *batch, struct id_entry **out, size_t *out_count);
+[[nodiscard]] int id_sort_batch(const struct store_batch *batch, struct id_entry **out,
+                                size_t *out_count);
 
 #endif

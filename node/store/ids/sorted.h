@@ -15,9 +15,9 @@ struct sorted_ids {
 };
 
 /* Errors: those of the sorter. */
-int sorted_ids_add(struct sorted_ids *ids, const struct sorter_record *record);
+[[nodiscard]] int sorted_ids_add(struct sorted_ids *ids, const struct sorter_record *record);
 /* Skips repetitions. Also ERR_NOT_FOUND: none is left. */
-int sorted_ids_next(struct sorted_ids *ids, struct sorter_record *out);
+[[nodiscard]] int sorted_ids_next(struct sorted_ids *ids, struct sorter_record *out);
 void sorted_ids_finish(struct sorted_ids *ids);
 
 /* Both orders begin with the channel. */

@@ -21,21 +21,22 @@
 /* lookup.c. Errors: ERR_CORRUPT, ERR_IO, ERR_NOMEM. */
 
 /* Raises `newest` to the id's highest sequence, if a table has it. */
-int id_tables_find(struct store_read *read, const struct store_client_id *wanted, uint64_t *newest);
+[[nodiscard]] int id_tables_find(struct store_read *read, const struct store_client_id *wanted,
+                                 uint64_t *newest);
 /* Counts the ids in all tables, and the rows of `recent` that they take. */
-int id_tables_count(struct store_read *read, uint64_t *ids, uint64_t *rows);
+[[nodiscard]] int id_tables_count(struct store_read *read, uint64_t *ids, uint64_t *rows);
 /* Takes whole blocks until `rows_left` is 0. ERR_NOT_FOUND: the last one was taken. */
-int id_tables_walk(struct store_read *read, struct store_id_place *place, uint64_t *rows_left,
-                   store_id_fn each, void *context);
+[[nodiscard]] int id_tables_walk(struct store_read *read, struct store_id_place *place,
+                                 uint64_t *rows_left, store_id_fn each, void *context);
 
 /* write.c. Errors: as store_ops.commit. */
 
 /* Writes the batch's ids as a table, and with `merges` takes a step of each merge. Clears
  * `is_written` if there are too many tables: the caller must store the ids as rows. */
-int id_tables_add(struct store_writer *writer, const struct store_batch *batch, bool merges,
-                  bool *is_written);
+[[nodiscard]] int id_tables_add(struct store_writer *writer, const struct store_batch *batch,
+                                bool merges, bool *is_written);
 /* Continues the writer's sweep of one channel until `left` is 0. ERR_NOT_FOUND: it has passed all
  * tables. */
-int id_tables_sweep(struct store_writer *writer, uint64_t *left);
+[[nodiscard]] int id_tables_sweep(struct store_writer *writer, uint64_t *left);
 
 #endif

@@ -93,7 +93,7 @@ static inline void download_sent(struct rpc_call *call, void *context)
         return;
     }
     served->to_send--;
-    rpc_call_send(call, (struct bytes){chunk, sizeof(chunk)});
+    (void)rpc_call_send(call, (struct bytes){chunk, sizeof(chunk)});
 }
 
 static inline void download_message(struct rpc_call *call, struct bytes message, void *context)
@@ -126,7 +126,7 @@ static inline void upload_half_close(struct rpc_call *call, void *context)
 
 static inline void chat_message(struct rpc_call *call, struct bytes message, void *context)
 {
-    rpc_call_send(call, message);
+    (void)rpc_call_send(call, message);
 }
 
 static inline void chat_sent(struct rpc_call *call, void *context)
