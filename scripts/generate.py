@@ -15,6 +15,7 @@ import generate_api
 import generate_cli
 import generate_config
 import generate_js
+import generate_rows
 
 GO = Path("clients/go")
 PYTHON = Path("clients/python/src/raftogram")
@@ -117,7 +118,7 @@ def main() -> int:
         sys.exit(f"generate: add {', '.join(missing)} to {JS_TYPES}")
     wanted |= {file: generate_js.with_part(file.read_text("utf-8"), part(schema)) for file, part in JS_PARTS.items()}
     wanted[API] = generate_api.page(API.read_text("utf-8"), descriptors)
-    wanted |= references()
+    wanted |= references() | generate_rows.files(descriptors)
     present = read_stubs(Path()) | {file: file.read_bytes() for file in wanted if file.exists()}
     stale = sorted(file for file in wanted.keys() | present.keys() if wanted.get(file) != present.get(file))
     if is_check and stale:

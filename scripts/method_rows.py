@@ -5,7 +5,7 @@ import sys
 from dataclasses import dataclass
 from pathlib import Path
 
-ROW = re.compile(r'\bMETHOD\(\w+,\s*"(\w+)",([^,]+),([^,]+),(.*?)\),\s*(?=METHOD\(|\{0\}|/\*)', re.DOTALL)
+ROW = re.compile(r'\bMETHOD\(\s*\w+,\s*"(\w+)",([^,]+),([^,]+),(.*?)\),\s*(?=METHOD\(|\{0\}|/\*)', re.DOTALL)
 # The tables of node/config/security.c, and the key of a role that each one is for.
 SCOPES = {"channel": "channels", "kv": "kv", "cluster": "cluster", "conversation": "conversations"}
 
@@ -27,6 +27,7 @@ class Row:
     is_about_hooks: bool
     flags: set[str]  # without "METHOD_"
     route: str | None  # its own HTTP route
+    activity: str | None  # what the web UI shows while it holds the call
 
     def permission(self) -> str:
         recent = "; a session may need a [recent login](#confirmlogin)"
@@ -88,6 +89,7 @@ def read_rows(names: set[str]) -> dict[str, Row]:
     for file in Path("node/services").rglob("*.c"):
         for name, right, flags, rest in ROW.findall(file.read_text("utf-8")):
             route = re.search(r'\.http_hint =\s*"[^"]*\buse ((?:GET|POST) [^"]+)"', rest)
+            activity = re.search(r'\.activity =\s*"([^"]+)"', rest)
             action = "".join(actions[each] for each in re.findall(r"\.action = CHANNEL_(\w+)", rest))
             rows[name] = Row(
                 permissions=[permissions[constant] for constant in constants([right])],
@@ -95,7 +97,8 @@ def read_rows(names: set[str]) -> dict[str, Row]:
                 is_granted_to_guests=not set(constants([right])).isdisjoint(constants(of_guests)),
                 is_about_hooks=file.parent.name == "hooks",
                 flags=set(re.findall(r"METHOD_(\w+)", flags) + re.findall("NO_GUESTS", action)),
-                route=route[1] if route else None)
+                route=route[1] if route else None,
+                activity=activity[1] if activity else None)
     if unmatched := sorted(names ^ rows.keys()):
         sys.exit(f"generate: {', '.join(unmatched)} must be in proto/ and have a METHOD() row in node/services/")
     return rows

@@ -1,5 +1,6 @@
 /* The subcommand events. */
 #include "accounts/accounts.h"
+#include "admin_events/methods.h"
 #include "cli/complain.h"
 #include "cli/field.h"
 #include "verbs.h"
@@ -21,12 +22,14 @@ struct listing {
     uint64_t count;
 };
 
-/* Any other method's target is empty only if the caller may not see it. */
 static bool may_lack_target(const char *method)
 {
-    return strcmp(method, "CreateInvite") == 0 || strcmp(method, "Backup") == 0 ||
-           strcmp(method, "Export") == 0 || strcmp(method, "SetLinks") == 0 ||
-           strcmp(method, "SetRetentionPolicy") == 0;
+    for (const char *const *name = methods_with_optional_target; *name != NULL; name++) {
+        if (strcmp(*name, method) == 0) {
+            return true;
+        }
+    }
+    return false;
 }
 
 static void add_event(struct listing *listing, const Raftogram__V1__AdminEvent *event)

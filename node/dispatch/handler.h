@@ -131,9 +131,16 @@ enum method_flag {
     METHOD_SEES_LOGIN = 1 << 8, /* with METHOD_OPEN: its response depends on work->has_login */
     /* It acts for a person who does not send it, and must not hold up that person's own writes. */
     METHOD_OWN_WINDOW = 1 << 9,
-    METHOD_FOR_APPS = 1 << 10,  /* an app may call it without the permission (access/apps.h) */
+    METHOD_FOR_APPS = 1 << 10, /* an app may call it without the permission (access/apps.h) */
+    /* These three are for the web UI, which holds a call while it is offline. After a long wait it
+     * asks again before one that cannot be undone, or that adds or removes members. */
+    METHOD_IRREVERSIBLE = 1 << 11,
+    METHOD_CHANGES_MEMBERS = 1 << 12,
+    METHOD_ASKS_APP = 1 << 13,  /* it waits for an app, and its id makes a repeat safe */
     METHOD_NO_GUESTS = 1 << 14, /* not even with the permission; an action says that itself */
-    METHOD_PROBE = 1 << 16,     /* served at every capacity limit */
+    /* Its admin event may have no target. Any other has none only if the reader may not see it. */
+    METHOD_TARGET_OPTIONAL = 1 << 15,
+    METHOD_PROBE = 1 << 16,           /* served at every capacity limit */
     METHOD_CHANGES_CLUSTER = 1 << 17, /* has effects, but is never forwarded as a command */
     METHOD_SUBSCRIBES = 1 << 18,      /* its stream is served by dispatch_subscribe() */
     METHOD_TEXT_ENCODING = 1 << 19,   /* its JSON request may have `encoding` */
@@ -186,6 +193,9 @@ struct method_row {
     /* Of a unary method, a command format above the floor: until it is in use, calls fail with
      * MEMBER_TOO_OLD. */
     uint8_t format;
+    /* With it, the web UI holds the call while it is offline, and shows this: "Changing a group".
+     */
+    const char *activity;
     const char *http_hint; /* see struct dispatch_method */
     /* For a method whose success is an admin event: if the command is such a change of this method,
      * sets the event's target and returns true. It gets unchecked commands of every kind. */

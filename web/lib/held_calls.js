@@ -10,6 +10,7 @@ import { DEFER_MS, isUnreachable } from '../store/actions.js';
 import { session, tab } from '../store/state.js';
 import { isOfClocks } from './errors.js';
 import { CALL_OPTIONS } from './forms.js';
+import { ANONYMOUS, IRREVERSIBLE, LABELS, OF_BOTS, OF_MEMBERS } from './held_methods.js';
 import { sleep } from '../client/timing.js';
 import { t } from '../languages/translate.js';
 
@@ -33,54 +34,6 @@ export const MEMBERS_WARNING = t('People may have joined or left the channel mea
 
 const PROVEN_MS = 250; // a response that recent stands in for the probe
 const PAUSE_MS = 1000;
-const OF_BOTS = ['RunCommand', 'PressButton', 'UseElement', 'UseView', 'RunShortcut']; // their ids make them repeatable
-const IRREVERSIBLE = [
-  'EraseUser',
-  'PurgeChannel',
-  'DeleteChannel',
-  'DeleteEmoji',
-  'MakeChannelPrivate',
-  'FinalizeUpgrade',
-  'SetHold',
-  'ReleaseHold',
-];
-const OF_MEMBERS = ['AddChannelMembers', 'RemoveChannelMember'];
-const ANONYMOUS = ['Login', 'Register', 'RequestPasswordReset', 'ConfirmEmail']; // not translated: methods
-
-/** By method. */
-export const LABELS = new Map(
-  Object.entries({
-    'CreateChannel CreatePrivateChannel': t('Creating a channel'),
-    'UpdateChannel SetChannelPolicy SetChannelDefault SetChannelOwner ArchiveChannel': t('Changing a channel'),
-    MakeChannelPrivate: t('Making a channel private'),
-    PurgeChannel: t('Removing messages'),
-    'TrashChannel DeleteChannel': t('Deleting a channel'),
-    RestoreChannel: t('Restoring a channel'),
-    'SetRoles SetGuest SetAvatar LinkIdentity ConnectIdentity AddChannelMembers RemoveChannelMember':
-      t('Changing an account'),
-    SetDisabled: t('Disabling or enabling an account'),
-    EraseUser: t('Erasing an account'),
-    'ChangePassword RequestPasswordReset': t('Changing your password'),
-    'SetEmail ConfirmEmail': t('Changing your email address'),
-    'BeginTotp ConfirmTotp RemoveTotp': t('Changing a second factor'),
-    'Login ConfirmLogin Register': t('Logging in'),
-    CreateInvite: t('Creating an invite'),
-    CreateToken: t('Creating a token'),
-    RevokeToken: t('Revoking access'),
-    'CreateIncomingHook CreateOutgoingHook AdoptHook DeleteHook': t('Changing a webhook'),
-    'CreateBot AdoptToken SetCommands SetAppFeatures': t('Setting up a bot'),
-    'SetGroup SetGroupChannels DeleteGroup': t('Changing a group'),
-    'SetEmoji DeleteEmoji': t('Changing an emoji'),
-    'SetOrganization SetLinks SetRetentionPolicy SetHold ReleaseHold': t('Changing the organization'),
-    'ScheduleMessage CancelScheduled': t('Changing what is scheduled'),
-    TakeBackup: t('Taking a backup'),
-    FinalizeUpgrade: t('Finalizing the upgrade'),
-    'TestMail TestPush': t('Sending a test'),
-    RunCommand: t('Running a command'),
-    PressButton: t('Pressing a button'),
-    'UseElement UseView RunShortcut StartAssistantThread': t('Using an app'),
-  }).flatMap(([methods, label]) => methods.split(' ').map((method) => [method, label])),
-);
 
 /** @type {{client: Client, notify: Notify} | undefined} */
 let host;

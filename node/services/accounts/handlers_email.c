@@ -250,9 +250,9 @@ static void confirm_applied(struct work *work)
 
 const struct method_row email_methods[] = {
     METHOD(SET_EMAIL, "SetEmail", ANY_CALLER, METHOD_WRITES | METHOD_AUDITED | METHOD_NO_ALLOWANCE,
-           set_email_prepare, set_email_applied),
+           set_email_prepare, set_email_applied, .activity = "Changing your email address"),
     METHOD(CONFIRM_EMAIL, "ConfirmEmail", ANY_CALLER,
            METHOD_WRITES | METHOD_OPEN | METHOD_AUDITED | METHOD_NO_ALLOWANCE, confirm_prepare,
-           confirm_applied),
+           confirm_applied, .activity = "Changing your email address"),
     {0},
 };

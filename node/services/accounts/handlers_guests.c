@@ -256,6 +256,7 @@ static bool set_guest_event(const struct command *command, struct admin_event *o
 
 const struct method_row guest_methods[] = {
     METHOD(SET_GUEST, "SetGuest", AUTH_USERS, METHOD_WRITES | METHOD_AUDITED | METHOD_RECENT_LOGIN,
-           set_guest_prepare, accounts_respond_user, .event = set_guest_event),
+           set_guest_prepare, accounts_respond_user, .event = set_guest_event,
+           .activity = "Changing an account"),
     {0},
 };

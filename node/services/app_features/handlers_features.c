@@ -259,7 +259,7 @@ static void list_read(struct work *work)
 const struct method_row app_features_methods[] = {
     METHOD(SET_APP_FEATURES, "SetAppFeatures", AUTH_USERS,
            METHOD_WRITES | METHOD_AUDITED | METHOD_FOR_APPS, set_prepare, set_applied,
-           .event = set_event),
+           .event = set_event, .activity = "Setting up a bot"),
     METHOD(LIST_APPS, "ListApps", ANY_CALLER, 0, list_prepare, work_finish_with_outcome, list_read),
     {0},
 };

@@ -50,8 +50,9 @@ static bool home_prepare(struct work *work)
 }
 
 const struct method_row app_features_use_methods[] = {
-    METHOD(RUN_SHORTCUT, "RunShortcut", AUTH_READ, METHOD_WRITES | METHOD_CHANNEL_OPTIONAL,
-           shortcut_prepare, interactions_respond, .action = CHANNEL_READ),
+    METHOD(RUN_SHORTCUT, "RunShortcut", AUTH_READ,
+           METHOD_WRITES | METHOD_CHANNEL_OPTIONAL | METHOD_ASKS_APP, shortcut_prepare,
+           interactions_respond, .action = CHANNEL_READ, .activity = "Using an app"),
     METHOD(OPEN_HOME, "OpenHome", ANY_CALLER, METHOD_WRITES, home_prepare, interactions_respond),
     {0},
 };

@@ -266,7 +266,8 @@ static void list_read(struct work *work)
 const struct method_row apps_command_methods[] = {
     METHOD(SET_COMMANDS, "SetCommands", AUTH_USERS,
            METHOD_WRITES | METHOD_AUDITED | METHOD_FOR_APPS, set_prepare, set_applied,
-           .request_size = DISPATCH_REQUEST_LARGE, .event = set_event),
+           .request_size = DISPATCH_REQUEST_LARGE, .event = set_event,
+           .activity = "Setting up a bot"),
     METHOD(LIST_COMMANDS, "ListCommands", ANY_CALLER, 0, list_prepare, work_finish_with_outcome,
            list_read),
     {0},

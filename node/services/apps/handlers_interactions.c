@@ -165,9 +165,11 @@ enum node_outcome apps_check_interaction(const struct leader_check *leader,
 }
 
 const struct method_row apps_interaction_methods[] = {
-    METHOD(RUN_COMMAND, "RunCommand", AUTH_SEND, METHOD_WRITES, run_command_prepare,
-           interactions_respond, .action = CHANNEL_WRITE),
-    METHOD(PRESS_BUTTON, "PressButton", AUTH_READ, METHOD_WRITES, press_button_prepare,
-           interactions_respond, .action = CHANNEL_READ),
+    METHOD(RUN_COMMAND, "RunCommand", AUTH_SEND, METHOD_WRITES | METHOD_ASKS_APP,
+           run_command_prepare, interactions_respond, .action = CHANNEL_WRITE,
+           .activity = "Running a command"),
+    METHOD(PRESS_BUTTON, "PressButton", AUTH_READ, METHOD_WRITES | METHOD_ASKS_APP,
+           press_button_prepare, interactions_respond, .action = CHANNEL_READ,
+           .activity = "Pressing a button"),
     {0},
 };

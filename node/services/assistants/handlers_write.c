@@ -148,7 +148,7 @@ static void set_applied(struct work *work)
 
 const struct method_row assistant_write_methods[] = {
     METHOD(START_ASSISTANT_THREAD, "StartAssistantThread", AUTH_SEND, METHOD_WRITES, start_prepare,
-           start_applied, .action = CHANNEL_WRITE),
+           start_applied, .action = CHANNEL_WRITE, .activity = "Using an app"),
     METHOD(SET_ASSISTANT_THREAD, "SetAssistantThread", AUTH_SEND, METHOD_WRITES, set_prepare,
            set_applied, .action = CHANNEL_WRITE),
     {0},

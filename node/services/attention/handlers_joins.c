@@ -68,13 +68,14 @@ const struct method_row join_methods[] = {
            METHOD_WRITES | METHOD_NO_ALLOWANCE, settings_prepare, attend_respond_empty,
            .action = CHANNEL_READ),
     METHOD(SET_CHANNEL_DEFAULT, "SetChannelDefault", AUTH_MANAGE, METHOD_WRITES | METHOD_AUDITED,
-           default_prepare, channel_row_respond, .action = CHANNEL_SET_DEFAULT),
+           default_prepare, channel_row_respond, .action = CHANNEL_SET_DEFAULT,
+           .activity = "Changing a channel"),
     METHOD(ARCHIVE_CHANNEL, "ArchiveChannel", AUTH_MANAGE | AUTH_CREATE,
            METHOD_WRITES | METHOD_AUDITED | METHOD_NO_ALLOWANCE, archive_prepare,
            channel_row_respond, .event = archive_event,
            .forbidden = "only a public channel's creator, a private one's owner, or a holder of "
                         "manage may archive it; a default channel needs manage, and so does "
                         "undoing what a holder of manage has archived",
-           .action = CHANNEL_ARCHIVE),
+           .action = CHANNEL_ARCHIVE, .activity = "Changing a channel"),
     {0},
 };

@@ -99,6 +99,6 @@ static void take_applied(struct work *work)
 
 const struct method_row backups_methods[] = {
     METHOD(TAKE_BACKUP, "TakeBackup", AUTH_BACKUP, METHOD_AUDITED | METHOD_CHANGES_CLUSTER,
-           take_prepare, take_applied),
+           take_prepare, take_applied, .activity = "Taking a backup"),
     {0},
 };

@@ -428,31 +428,31 @@ static bool update_channel_event(const struct command *command, struct admin_eve
 const struct method_row channel_methods[] = {
     METHOD(CREATE_CHANNEL, "CreateChannel", AUTH_CREATE, METHOD_WRITES | METHOD_AUDITED,
            create_channel_prepare, create_channel_applied,
-           .forbidden =
-               "this channel id is not available: choose another"), /* said to outsiders too */
+           .forbidden = "this channel id is not available: choose another",
+           .activity = "Creating a channel"), /* said to outsiders too */
     METHOD(LIST_CHANNELS, "ListChannels", AUTH_READ, METHOD_LISTS | METHOD_COMPRESSIBLE,
            list_channels_prepare, work_finish_with_outcome, list_channels_read,
            .action = CHANNEL_SEE),
     METHOD(WATCH_CHANNELS, "WatchChannels", AUTH_READ,
            METHOD_STREAMS | METHOD_LISTS | METHOD_SUBSCRIBES | METHOD_COMPRESSIBLE,
            work_refuse_unary, work_finish_with_outcome, .action = CHANNEL_READ),
-    METHOD(UPDATE_CHANNEL, "UpdateChannel", AUTH_MANAGE | AUTH_CREATE,
-           METHOD_WRITES | METHOD_AUDITED | METHOD_NO_ALLOWANCE, update_channel_prepare,
-           update_channel_applied,
-           .forbidden =
-               "only the owner, or a holder of conversations: [access], may update a private "
-               "channel; a public one needs manage, but its creator may rename it",
-           .action = CHANNEL_RENAME, .event = update_channel_event),
+    METHOD(
+        UPDATE_CHANNEL, "UpdateChannel", AUTH_MANAGE | AUTH_CREATE,
+        METHOD_WRITES | METHOD_AUDITED | METHOD_NO_ALLOWANCE, update_channel_prepare,
+        update_channel_applied,
+        .forbidden = "only the owner, or a holder of conversations: [access], may update a private "
+                     "channel; a public one needs manage, but its creator may rename it",
+        .action = CHANNEL_RENAME, .event = update_channel_event, .activity = "Changing a channel"),
     METHOD(PURGE_CHANNEL, "PurgeChannel", AUTH_MODERATE,
-           METHOD_WRITES | METHOD_AUDITED | METHOD_NO_ALLOWANCE, purge_channel_prepare,
-           purge_channel_applied, .event = purge_channel_event, .forbidden = owner_only,
-           .action = CHANNEL_PURGE),
+           METHOD_WRITES | METHOD_AUDITED | METHOD_NO_ALLOWANCE | METHOD_IRREVERSIBLE,
+           purge_channel_prepare, purge_channel_applied, .event = purge_channel_event,
+           .forbidden = owner_only, .action = CHANNEL_PURGE, .activity = "Removing messages"),
     METHOD(DELETE_CHANNEL, "DeleteChannel", AUTH_MANAGE,
-           METHOD_WRITES | METHOD_AUDITED | METHOD_NO_ALLOWANCE, delete_channel_prepare,
-           delete_channel_applied, .event = delete_channel_event,
+           METHOD_WRITES | METHOD_AUDITED | METHOD_NO_ALLOWANCE | METHOD_IRREVERSIBLE,
+           delete_channel_prepare, delete_channel_applied, .event = delete_channel_event,
            .forbidden =
                "only the owner, or a holder of conversations: [manage] or [access], may delete a "
                "private channel; a direct channel has no owner",
-           .action = CHANNEL_DELETE),
+           .action = CHANNEL_DELETE, .activity = "Deleting a channel"),
     {0},
 };

@@ -536,24 +536,28 @@ static bool remove_member_event(const struct command *command, struct admin_even
 const struct method_row private_methods[] = {
     METHOD(CREATE_PRIVATE_CHANNEL, "CreatePrivateChannel", AUTH_PRIVATE_CREATE,
            METHOD_NO_GUESTS | METHOD_WRITES | METHOD_AUDITED, create_private_prepare,
-           respond_channel, .request_size = DISPATCH_REQUEST_LARGE, .event = create_private_event),
+           respond_channel, .request_size = DISPATCH_REQUEST_LARGE, .event = create_private_event,
+           .activity = "Creating a channel"),
     METHOD(OPEN_DIRECT, "OpenDirect", AUTH_PRIVATE_CREATE, METHOD_WRITES | METHOD_FOR_APPS,
            open_direct_prepare, open_direct_applied),
     METHOD(ADD_CHANNEL_MEMBERS, "AddChannelMembers", AUTH_READ | AUTH_SEND,
-           METHOD_WRITES | METHOD_AUDITED, add_members_prepare, respond_channel,
+           METHOD_WRITES | METHOD_AUDITED | METHOD_CHANGES_MEMBERS, add_members_prepare,
+           respond_channel,
            .forbidden =
                "the permission conversations: [manage] does not allow joining a private channel: "
                "ask a member to add you",
            .request_size = DISPATCH_REQUEST_LARGE, .action = CHANNEL_ADD_MEMBERS,
-           .event = add_members_event),
+           .event = add_members_event, .activity = "Changing an account"),
     METHOD(REMOVE_CHANNEL_MEMBER, "RemoveChannelMember", AUTH_READ | AUTH_MANAGE | AUTH_CREATE,
-           METHOD_WRITES | METHOD_NAMES_OTHERS | METHOD_AUDITED | METHOD_NO_ALLOWANCE,
+           METHOD_WRITES | METHOD_NAMES_OTHERS | METHOD_AUDITED | METHOD_NO_ALLOWANCE |
+               METHOD_CHANGES_MEMBERS,
            remove_member_prepare, remove_member_applied,
            .forbidden =
                "only the owner, or a holder of conversations: [manage] or [access], may remove "
                "another member; in a public channel, a holder of manage may, or its creator "
                "unless it is a default",
-           .action = CHANNEL_REMOVE_SELF, .event = remove_member_event),
+           .action = CHANNEL_REMOVE_SELF, .event = remove_member_event,
+           .activity = "Changing an account"),
     METHOD(SET_CHANNEL_OWNER, "SetChannelOwner", AUTH_READ,
            METHOD_WRITES | METHOD_NAMES_OTHERS | METHOD_AUDITED | METHOD_NO_ALLOWANCE,
            set_owner_prepare, respond_channel,
@@ -561,7 +565,7 @@ const struct method_row private_methods[] = {
                "only the owner, or a holder of conversations: [manage] or [access], may change "
                "the owner; while the owner is disabled, so may the enabled member of longest "
                "standing",
-           .action = CHANNEL_SET_OWNER),
+           .action = CHANNEL_SET_OWNER, .activity = "Changing a channel"),
     METHOD(SET_TOPIC, "SetTopic", AUTH_SEND, METHOD_WRITES, set_topic_prepare, respond_channel,
            .action = CHANNEL_CURATE),
     METHOD(LIST_CHANNEL_MEMBERS, "ListChannelMembers", AUTH_READ, METHOD_COMPRESSIBLE,

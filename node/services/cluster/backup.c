@@ -190,7 +190,8 @@ static enum node_outcome check_event(const struct leader_check *leader,
 const struct command_rule backup_rules[] = {{COMMAND_FINALIZE_12, .check = check_event}, {0}};
 
 const struct method_row backup_methods[] = {
-    METHOD(BACKUP, "Backup", AUTH_BACKUP, METHOD_STREAMS | METHOD_AUDITED | METHOD_RECENT_LOGIN,
-           NULL, .stream = &stream_handler, .event = backup_event),
+    METHOD(BACKUP, "Backup", AUTH_BACKUP,
+           METHOD_STREAMS | METHOD_AUDITED | METHOD_RECENT_LOGIN | METHOD_TARGET_OPTIONAL, NULL,
+           .stream = &stream_handler, .event = backup_event),
     {0},
 };

@@ -59,7 +59,7 @@ static void finalize_applied(struct work *work)
 
 const struct method_row upgrade_methods[] = {
     METHOD(FINALIZE_UPGRADE, "FinalizeUpgrade", AUTH_OPERATE,
-           METHOD_AUDITED | METHOD_CHANGES_CLUSTER | METHOD_NO_ALLOWANCE, finalize_prepare,
-           finalize_applied),
+           METHOD_AUDITED | METHOD_CHANGES_CLUSTER | METHOD_NO_ALLOWANCE | METHOD_IRREVERSIBLE,
+           finalize_prepare, finalize_applied, .activity = "Finalizing the upgrade"),
     {0},
 };

@@ -351,9 +351,11 @@ static void get_read(struct work *work)
 
 const struct method_row emoji_methods[] = {
     METHOD(SET_EMOJI, "SetEmoji", ANY_CALLER, METHOD_WRITES | METHOD_AUDITED | METHOD_NO_GUESTS,
-           set_prepare, set_applied, .request_size = DISPATCH_REQUEST_LARGE),
-    METHOD(DELETE_EMOJI, "DeleteEmoji", ANY_CALLER, METHOD_WRITES | METHOD_AUDITED, delete_prepare,
-           delete_applied),
+           set_prepare, set_applied, .request_size = DISPATCH_REQUEST_LARGE,
+           .activity = "Changing an emoji"),
+    METHOD(DELETE_EMOJI, "DeleteEmoji", ANY_CALLER,
+           METHOD_WRITES | METHOD_AUDITED | METHOD_IRREVERSIBLE, delete_prepare, delete_applied,
+           .activity = "Changing an emoji"),
     METHOD(LIST_EMOJI, "ListEmoji", ANY_CALLER, 0, list_prepare, work_finish_with_outcome,
            list_read),
     METHOD(GET_EMOJI, "GetEmoji", ANY_CALLER, 0, prepare_read, work_finish_with_outcome, get_read),

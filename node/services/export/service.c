@@ -121,9 +121,9 @@ static enum node_outcome check(const struct leader_check *leader, const struct c
 }
 
 static const struct method_row methods[] = {
-    METHOD(EXPORT, "Export", AUTH_BACKUP, METHOD_WRITES | METHOD_AUDITED, export_prepare,
-           export_applied, .request_size = DISPATCH_REQUEST_LARGE, .event = export_event,
-           .format = COMMAND_EVIDENCE_FORMAT),
+    METHOD(EXPORT, "Export", AUTH_BACKUP, METHOD_WRITES | METHOD_AUDITED | METHOD_TARGET_OPTIONAL,
+           export_prepare, export_applied, .request_size = DISPATCH_REQUEST_LARGE,
+           .event = export_event, .format = COMMAND_EVIDENCE_FORMAT),
     {0},
 };
 

@@ -134,6 +134,6 @@ static bool describe_event(const struct command *command, struct admin_event *ou
 
 const struct method_row group_channels_methods[] = {
     METHOD(SET_GROUP_CHANNELS, "SetGroupChannels", AUTH_USERS, METHOD_WRITES | METHOD_AUDITED,
-           prepare, applied, .event = describe_event),
+           prepare, applied, .event = describe_event, .activity = "Changing a group"),
     {0},
 };

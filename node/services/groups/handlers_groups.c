@@ -203,10 +203,11 @@ static void list_read(struct work *work)
 
 const struct method_row groups_methods[] = {
     METHOD(SET_GROUP, "SetGroup", AUTH_USERS, METHOD_WRITES | METHOD_AUDITED, set_prepare,
-           respond_group, .request_size = DISPATCH_REQUEST_LARGE, .event = set_event),
+           respond_group, .request_size = DISPATCH_REQUEST_LARGE, .event = set_event,
+           .activity = "Changing a group"),
     METHOD(DELETE_GROUP, "DeleteGroup", AUTH_USERS,
            METHOD_WRITES | METHOD_AUDITED | METHOD_NO_ALLOWANCE, delete_prepare, respond_group,
-           .event = delete_event),
+           .event = delete_event, .activity = "Changing a group"),
     METHOD(LIST_GROUPS, "ListGroups", ANY_CALLER, METHOD_NO_GUESTS | METHOD_COMPRESSIBLE,
            list_prepare, work_finish_with_outcome, list_read),
     {0},

@@ -283,11 +283,14 @@ static void get_read(struct work *work)
 /* ---- the service ---- */
 
 static const struct method_row methods[] = {
-    METHOD(SET_HOLD, "SetHold", AUTH_USERS, METHOD_WRITES | METHOD_AUDITED | METHOD_RECENT_LOGIN,
-           set_prepare, set_applied, .request_size = DISPATCH_REQUEST_LARGE, .event = hold_event),
+    METHOD(SET_HOLD, "SetHold", AUTH_USERS,
+           METHOD_WRITES | METHOD_AUDITED | METHOD_RECENT_LOGIN | METHOD_IRREVERSIBLE, set_prepare,
+           set_applied, .request_size = DISPATCH_REQUEST_LARGE, .event = hold_event,
+           .activity = "Changing the organization"),
     METHOD(RELEASE_HOLD, "ReleaseHold", AUTH_USERS,
-           METHOD_WRITES | METHOD_AUDITED | METHOD_RECENT_LOGIN, release_prepare,
-           work_respond_empty, .event = hold_event),
+           METHOD_WRITES | METHOD_AUDITED | METHOD_RECENT_LOGIN | METHOD_IRREVERSIBLE,
+           release_prepare, work_respond_empty, .event = hold_event,
+           .activity = "Changing the organization"),
     METHOD(LIST_HOLDS, "ListHolds", AUTH_USERS, 0, list_prepare, work_finish_with_outcome,
            list_read),
     METHOD(GET_HOLD, "GetHold", AUTH_USERS, 0, get_prepare, work_finish_with_outcome, get_read,

@@ -246,6 +246,6 @@ static void request_read(struct work *work)
 const struct method_row mail_reset_methods[] = {
     METHOD(REQUEST_PASSWORD_RESET, "RequestPasswordReset", ANY_CALLER,
            METHOD_WRITES | METHOD_OPEN | METHOD_AUDITED | METHOD_NO_ALLOWANCE, request_prepare,
-           work_finish_with_outcome, request_read),
+           work_finish_with_outcome, request_read, .activity = "Changing your password"),
     {0},
 };

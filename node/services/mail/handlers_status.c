@@ -123,7 +123,7 @@ static void status_read(struct work *work)
 
 const struct method_row mail_status_methods[] = {
     METHOD(TEST_MAIL, "TestMail", AUTH_USERS, METHOD_CHANGES_CLUSTER | METHOD_AUDITED, test_prepare,
-           work_finish_with_outcome),
+           work_finish_with_outcome, .activity = "Sending a test"),
     METHOD(GET_MAIL_STATUS, "GetMailStatus", AUTH_USERS, 0, status_prepare,
            work_finish_with_outcome, status_read),
     {0},

@@ -363,11 +363,11 @@ static bool find_event(const struct command *command, struct admin_event *out)
 
 const struct method_row make_private_methods[] = {
     METHOD(MAKE_CHANNEL_PRIVATE, "MakeChannelPrivate", AUTH_MANAGE | AUTH_CREATE,
-           METHOD_WRITES | METHOD_AUDITED, prepare, respond,
+           METHOD_WRITES | METHOD_AUDITED | METHOD_IRREVERSIBLE, prepare, respond,
            .forbidden =
                "only a holder of manage may make a public channel private, or its creator "
                "unless it is a default, or such a holder has archived it or set its policy",
            .event = find_event, .request_size = DISPATCH_REQUEST_LARGE,
-           .action = CHANNEL_MAKE_PRIVATE),
+           .action = CHANNEL_MAKE_PRIVATE, .activity = "Making a channel private"),
     {0},
 };

@@ -165,7 +165,9 @@ static bool set_event(const struct command *command, struct admin_event *out)
 }
 
 const struct method_row links_methods[] = {
-    METHOD(SET_LINKS, "SetLinks", AUTH_USERS, METHOD_WRITES | METHOD_AUDITED, set_prepare,
-           set_applied, .request_size = DISPATCH_REQUEST_LARGE, .event = set_event),
+    METHOD(SET_LINKS, "SetLinks", AUTH_USERS,
+           METHOD_WRITES | METHOD_AUDITED | METHOD_TARGET_OPTIONAL, set_prepare, set_applied,
+           .request_size = DISPATCH_REQUEST_LARGE, .event = set_event,
+           .activity = "Changing the organization"),
     {0},
 };

@@ -173,7 +173,8 @@ static void get_logo_read(struct work *work)
 
 static const struct method_row methods[] = {
     METHOD(SET_ORGANIZATION, "SetOrganization", AUTH_USERS, METHOD_WRITES | METHOD_AUDITED,
-           set_prepare, set_applied, .request_size = DISPATCH_REQUEST_LARGE),
+           set_prepare, set_applied, .request_size = DISPATCH_REQUEST_LARGE,
+           .activity = "Changing the organization"),
     METHOD(GET_ORGANIZATION, "GetOrganization", ANY_CALLER, METHOD_OPEN | METHOD_SEES_LOGIN,
            get_prepare, read_locally, get_organization_read),
     METHOD(GET_LOGO, "GetLogo", ANY_CALLER, METHOD_OPEN, get_prepare, read_locally, get_logo_read),

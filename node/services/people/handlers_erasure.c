@@ -145,7 +145,8 @@ static bool erase_event(const struct command *command, struct admin_event *out)
 }
 
 const struct method_row erasure_methods[] = {
-    METHOD(ERASE_USER, "EraseUser", AUTH_USERS, METHOD_WRITES | METHOD_AUDITED, erase_prepare,
-           erase_applied, .event = erase_event),
+    METHOD(ERASE_USER, "EraseUser", AUTH_USERS,
+           METHOD_WRITES | METHOD_AUDITED | METHOD_IRREVERSIBLE, erase_prepare, erase_applied,
+           .event = erase_event, .activity = "Erasing an account"),
     {0},
 };

@@ -74,7 +74,7 @@ const struct method_row policy_methods[] = {
            .forbidden = "only a private channel's owner or a holder of conversations: [manage] may "
                         "set its policy; a public one needs manage, but its creator may, unless it "
                         "is a default or a holder of manage has set one",
-           .request_size = DISPATCH_REQUEST_LARGE, .event = set_event,
-           .action = CHANNEL_SET_POLICY),
+           .request_size = DISPATCH_REQUEST_LARGE, .event = set_event, .action = CHANNEL_SET_POLICY,
+           .activity = "Changing a channel"),
     {0},
 };

@@ -220,6 +220,7 @@ const struct method_row push_methods[] = {
            respond_empty),
     METHOD(UNREGISTER_PUSH, "UnregisterPush", ANY_CALLER, METHOD_WRITES | METHOD_NO_ALLOWANCE,
            unregister_prepare, respond_empty),
-    METHOD(TEST_PUSH, "TestPush", ANY_CALLER, METHOD_WRITES, test_prepare, respond_empty),
+    METHOD(TEST_PUSH, "TestPush", ANY_CALLER, METHOD_WRITES, test_prepare, respond_empty,
+           .activity = "Sending a test"),
     {0},
 };

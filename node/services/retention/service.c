@@ -223,8 +223,8 @@ static void preview_read(struct work *work)
 
 static const struct method_row methods[] = {
     METHOD(SET_RETENTION_POLICY, "SetRetentionPolicy", AUTH_USERS,
-           METHOD_WRITES | METHOD_AUDITED | METHOD_RECENT_LOGIN, set_prepare, set_applied,
-           .event = set_event),
+           METHOD_WRITES | METHOD_AUDITED | METHOD_RECENT_LOGIN | METHOD_TARGET_OPTIONAL,
+           set_prepare, set_applied, .event = set_event, .activity = "Changing the organization"),
     METHOD(GET_RETENTION_POLICY, "GetRetentionPolicy", ANY_CALLER, 0, get_prepare,
            work_finish_with_outcome, get_read),
     METHOD(PREVIEW_RETENTION_POLICY, "PreviewRetentionPolicy", AUTH_USERS, 0, preview_prepare,

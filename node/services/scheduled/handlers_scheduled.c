@@ -315,10 +315,11 @@ static void list_read(struct work *work)
 
 const struct method_row scheduled_methods[] = {
     METHOD(SCHEDULE_MESSAGE, "ScheduleMessage", AUTH_SEND, METHOD_WRITES | METHOD_CHANNEL_OPTIONAL,
-           schedule_prepare, schedule_applied, .action = CHANNEL_WRITE),
+           schedule_prepare, schedule_applied, .action = CHANNEL_WRITE,
+           .activity = "Changing what is scheduled"),
     METHOD(LIST_SCHEDULED, "ListScheduled", ANY_CALLER, 0, list_prepare, work_finish_with_outcome,
            list_read),
     METHOD(CANCEL_SCHEDULED, "CancelScheduled", ANY_CALLER, METHOD_WRITES | METHOD_NO_ALLOWANCE,
-           cancel_prepare, cancel_applied),
+           cancel_prepare, cancel_applied, .activity = "Changing what is scheduled"),
     {0},
 };

@@ -336,12 +336,13 @@ static bool remove_event(const struct command *command, struct admin_event *out)
 
 const struct method_row totp_methods[] = {
     METHOD(BEGIN_TOTP, "BeginTotp", ANY_CALLER,
-           METHOD_BEFORE_FACTOR | METHOD_WRITES | METHOD_AUDITED, begin_prepare, begin_applied),
+           METHOD_BEFORE_FACTOR | METHOD_WRITES | METHOD_AUDITED, begin_prepare, begin_applied,
+           .activity = "Changing a second factor"),
     METHOD(CONFIRM_TOTP, "ConfirmTotp", ANY_CALLER,
            METHOD_BEFORE_FACTOR | METHOD_WRITES | METHOD_AUDITED, confirm_prepare, confirm_applied,
-           .event = confirm_event),
+           .event = confirm_event, .activity = "Changing a second factor"),
     METHOD(REMOVE_TOTP, "RemoveTotp", ANY_CALLER,
            METHOD_WRITES | METHOD_AUDITED | METHOD_RECENT_LOGIN, remove_prepare, remove_applied,
-           .event = remove_event),
+           .event = remove_event, .activity = "Changing a second factor"),
     {0},
 };

@@ -68,13 +68,13 @@ const struct method_row trash_methods[] = {
            .forbidden = "only the owner, or a holder of conversations: [manage], may trash a "
                         "private channel; a public one needs manage, but its creator may unless it "
                         "is a default",
-           .action = CHANNEL_TRASH),
+           .action = CHANNEL_TRASH, .activity = "Deleting a channel"),
     METHOD(RESTORE_CHANNEL, "RestoreChannel", AUTH_MANAGE | AUTH_CREATE,
            METHOD_WRITES | METHOD_AUDITED, restore_prepare, channel_row_respond,
            .event = restore_event,
            .forbidden = "only the owner, or a holder of conversations: [manage], may restore a "
                         "private channel; a public one needs manage, but its creator may if they "
                         "have trashed it",
-           .action = CHANNEL_RESTORE),
+           .action = CHANNEL_RESTORE, .activity = "Restoring a channel"),
     {0},
 };

@@ -231,7 +231,8 @@ static bool prepare(struct work *work)
 }
 
 const struct method_row views_use_methods[] = {
-    METHOD(USE_VIEW, "UseView", ANY_CALLER, METHOD_WRITES, prepare, interactions_respond,
-           .request_size = DISPATCH_REQUEST_LARGE),
+    METHOD(USE_VIEW, "UseView", ANY_CALLER, METHOD_WRITES | METHOD_ASKS_APP, prepare,
+           interactions_respond, .request_size = DISPATCH_REQUEST_LARGE,
+           .activity = "Using an app"),
     {0},
 };

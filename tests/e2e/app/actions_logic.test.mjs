@@ -4,7 +4,8 @@ import { readFileSync, readdirSync } from 'node:fs';
 import { test } from 'node:test';
 import { ACTIONS_MAX, Actions } from '../../../web/store/actions.js';
 import { beginAttempt } from '../../../web/store/attempts.js';
-import { LABELS, holdCalls } from '../../../web/lib/held_calls.js';
+import { holdCalls } from '../../../web/lib/held_calls.js';
+import { LABELS } from '../../../web/lib/held_methods.js';
 import { withChange } from '../../../web/notifications/hours.js';
 
 function tabOf(storage = { actions: [], attempts: [], clusterId: 'one' }) {
