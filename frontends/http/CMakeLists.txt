@@ -48,7 +48,6 @@ add_custom_command(
           -D ESBUILD=${ESBUILD} -D OUTPUT=${EMBEDDED_FILES}
           -P ${CMAKE_CURRENT_SOURCE_DIR}/embed.cmake
   DEPENDS ${WEB_FILES} ${OPENAPI} embed.cmake bundle.cmake
-          ${CMAKE_SOURCE_DIR}/cmake/embed_bytes.cmake
   VERBATIM)
 target_sources(raftogram_frontend_http PRIVATE ${EMBEDDED_FILES})
 target_include_directories(raftogram_frontend_http PRIVATE ${CMAKE_CURRENT_SOURCE_DIR})

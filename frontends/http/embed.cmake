@@ -2,9 +2,7 @@
 #       -D OUTPUT=embedded_files.c -P embed.cmake
 # The files of a folder, their bundle, and one more file, as arrays of bytes: as they are, and
 # compressed where that makes them smaller. Hidden files, tests, notes and the English catalog stay out.
-cmake_minimum_required(VERSION 3.22)
 include(${CMAKE_CURRENT_LIST_DIR}/bundle.cmake)
-include(${CMAKE_CURRENT_LIST_DIR}/../../cmake/embed_bytes.cmake)
 
 get_filename_component(BUNDLE ${OUTPUT}/../bundle ABSOLUTE)
 bundle(${ROOT} ${BUNDLE} script_hash)
@@ -19,10 +17,11 @@ list(SORT files)
 file(WRITE ${OUTPUT} "/* Generated: the files of web/, and the OpenAPI document. */
 #include \"static_files.h\"
 
-${EMBED_PRAGMA}
 ")
 set(rows "")
 set(number 0)
+get_filename_component(PACKED ${OUTPUT}/../packed ABSOLUTE)
+file(MAKE_DIRECTORY ${PACKED})
 foreach(path IN LISTS files)
   if(path MATCHES "(^|/)[.]|^languages/en[.]json$" OR NOT path MATCHES
      "[.](html|js|mjs|css|svg|png|ico|json|webmanifest|woff2|txt)$")
@@ -40,22 +39,25 @@ foreach(path IN LISTS files)
     string(APPEND rows "    {\"/${path}\", ${row_${digest}}},\n")
     continue()
   endif()
-  embed_bytes(${file} bytes size)
   # It stores no name and time, so that each build makes the same.
-  execute_process(COMMAND ${GZIP} -12 -c ${file} OUTPUT_FILE ${OUTPUT}.gz
+  execute_process(COMMAND ${GZIP} -12 -c ${file} OUTPUT_FILE ${PACKED}/${number}.gz
                   COMMAND_ERROR_IS_FATAL ANY)
-  embed_bytes(${OUTPUT}.gz packed_bytes packed_size)
+  file(SIZE ${file} size)
+  file(SIZE ${PACKED}/${number}.gz packed_size)
   if(NOT packed_size LESS size)
-    set(packed_bytes "\"\"")
     set(packed_size 0)
   endif()
-  file(APPEND ${OUTPUT} "static const unsigned char file_${number}[] =\n${bytes};\n"
-                        "static const unsigned char packed_${number}[] =\n${packed_bytes};\n")
+  file(APPEND ${OUTPUT} "static const unsigned char file_${number}[] = {
+#embed \"${file}\" suffix(,)
+0};
+static const unsigned char packed_${number}[] = {
+#embed \"${PACKED}/${number}.gz\" limit(${packed_size}) suffix(,)
+0};
+")
   set(row_${digest} "file_${number}, ${size}, packed_${number}, ${packed_size}")
   string(APPEND rows "    {\"/${path}\", ${row_${digest}}},\n")
   math(EXPR number "${number} + 1")
 endforeach()
-file(REMOVE ${OUTPUT}.gz)
 file(APPEND ${OUTPUT} "
 const unsigned char embedded_script_hash[STATIC_HASH_BYTES] = {${script_hash}};
 

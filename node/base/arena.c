@@ -13,7 +13,7 @@ struct arena_block {
     struct arena_block *next;
     size_t used;
     size_t capacity;
-    alignas(max_align_t) uint8_t data[];
+    alignas(max_align_t) uint8_t data[] __attribute__((counted_by(capacity)));
 };
 
 static constexpr size_t BLOCK_BYTES_MIN = 2 << 10;
