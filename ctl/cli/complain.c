@@ -6,6 +6,7 @@
 
 #include <stdarg.h>
 #include <stdio.h>
+#include <unistd.h>
 
 void complain(const char *format, ...)
 {
@@ -21,4 +22,12 @@ void complain(const char *format, ...)
     buf_printf(&line, "raftogramctl: %s\n", buf_text(&text));
     progress_clear();
     fputs(buf_text(&line), stderr);
+}
+
+void complain_out_of_memory(void)
+{
+    fflush(stdout);
+    progress_clear();
+    fputs("raftogramctl: out of memory\n", stderr);
+    _exit(EXIT_REFUSED); /* exit() would run destructors under gRPC's threads */
 }

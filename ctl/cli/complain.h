@@ -12,5 +12,15 @@ enum {
 
 /* Prints one line to stderr: "raftogramctl: …". Control characters in it are escaped. */
 void complain(const char *format, ...) __attribute__((format(printf, 1, 2)));
+[[noreturn]] void complain_out_of_memory(void);
+
+/* Unless `has_memory`, complains and exits with EXIT_REFUSED. It is for memory whose size the
+ * arguments or a bounded response decide, where no file or terminal needs to be cleaned up. */
+static inline void require_memory(bool has_memory)
+{
+    if (!has_memory) {
+        complain_out_of_memory();
+    }
+}
 
 #endif

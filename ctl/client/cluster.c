@@ -9,6 +9,7 @@
 #include "base/memory.h"
 #include "cli/complain.h"
 #include "client/credentials.h"
+#include "client/method.h"
 #include "google/rpc/error_details.pb-c.h"
 #include "google/rpc/status.pb-c.h"
 #include "raftogram/v1/messaging.pb-c.h"
@@ -1060,6 +1061,19 @@ static uint64_t attempt_deadline_ns(const struct cluster *cluster, const struct 
     return deadline_ns < attempts->deadline_ns ? deadline_ns : attempts->deadline_ns;
 }
 
+static void start_call(struct exchange *exchange, struct crowd *crowd, struct rpc_channel *channel,
+                       const struct cluster_call *call, struct bytes request, uint64_t deadline_ns)
+{
+    if (call->method == NULL) {
+        exchange_start(exchange, crowd, channel, call->path, request, call->response, deadline_ns);
+        return;
+    }
+    char path[METHOD_PATH_BYTES_MAX];
+    const ProtobufCMethodDescriptor *method = method_find(call->method, path);
+    CHECK(call->request == NULL || call->request->descriptor == method->input);
+    exchange_start(exchange, crowd, channel, path, request, method->output, deadline_ns);
+}
+
 static ProtobufCMessage *attempt(struct cluster *cluster, const struct cluster_call *call,
                                  struct bytes request, uint64_t deadline_ns, struct answer *answer)
 {
@@ -1068,7 +1082,7 @@ static ProtobufCMessage *attempt(struct cluster *cluster, const struct cluster_c
     struct exchange exchange = {.may_forward = cluster->is_forwarding};
     struct rpc_channel *channel =
         open_channel(cluster, cluster->current, deadline_ns, &exchange.answer);
-    exchange_start(&exchange, &crowd, channel, call->path, request, call->response, deadline_ns);
+    start_call(&exchange, &crowd, channel, call, request, deadline_ns);
     crowd_wait(&crowd, 1);
     crowd_finish(&crowd);
     exchange_release(&exchange);
@@ -1086,13 +1100,14 @@ static ProtobufCMessage *attempt(struct cluster *cluster, const struct cluster_c
 
 static bool pack(const ProtobufCMessage *request, struct buf *out)
 {
-    json_pack_protobuf(request, out);
+    if (request != NULL) {
+        json_pack_protobuf(request, out);
+    }
     return !buf_failed(out);
 }
 
-ProtobufCMessage *cluster_call_at(struct cluster *cluster, size_t index,
-                                  const struct cluster_call *call, uint64_t timeout_ms,
-                                  struct answer *answer)
+void *cluster_call_at(struct cluster *cluster, size_t index, const struct cluster_call *call,
+                      uint64_t timeout_ms, struct answer *answer)
 {
     SCOPED(buf) request = {};
     if (!pack(call->request, &request)) {
@@ -1102,9 +1117,7 @@ ProtobufCMessage *cluster_call_at(struct cluster *cluster, size_t index,
     }
     cluster_renew_credentials(cluster);
     cluster->current = index;
-    ProtobufCMessage *response =
-        attempt(cluster, call, buf_bytes(&request), now_ns() + timeout_ms * NS_PER_MS, answer);
-    return response;
+    return attempt(cluster, call, buf_bytes(&request), now_ns() + timeout_ms * NS_PER_MS, answer);
 }
 
 /* Finds out which nodes answer. Returns false, with the answer, when there are only wrong ports. */
@@ -1452,7 +1465,16 @@ static int call_until_done(struct cluster *cluster, const struct cluster_call *c
     }
 }
 
-int cluster_call(struct cluster *cluster, const struct cluster_call *call, ProtobufCMessage **out)
+static void give_response(ProtobufCMessage *response, void *out)
+{
+    if (out == NULL) {
+        protobuf_c_message_free_unpacked(response, NULL);
+    } else {
+        memcpy(out, (const void *)&response, sizeof(void *));
+    }
+}
+
+int cluster_call(struct cluster *cluster, const struct cluster_call *call, void *out)
 {
     SCOPED(buf) request = {};
     if (!pack(call->request, &request)) {
@@ -1462,7 +1484,7 @@ int cluster_call(struct cluster *cluster, const struct cluster_call *call, Proto
     ProtobufCMessage *response = NULL;
     int code = call_until_done(cluster, call, buf_bytes(&request), &response);
     if (code == 0) {
-        *out = response;
+        give_response(response, out);
     }
     return code;
 }
@@ -1482,8 +1504,7 @@ int cluster_start(struct cluster *cluster, const struct cluster_call *call, stru
     struct rpc_channel *channel =
         open_channel(cluster, cluster->current, deadline_ns, &pending->exchange.answer);
     crowd_init(&pending->crowd);
-    exchange_start(&pending->exchange, &pending->crowd, channel, call->path, request,
-                   call->response, deadline_ns);
+    start_call(&pending->exchange, &pending->crowd, channel, call, request, deadline_ns);
     list_push_back(&cluster->pendings, &pending->link);
     *out = pending;
     return 0;
@@ -1498,16 +1519,18 @@ static ProtobufCMessage *end_pending(struct cluster_pending *pending)
     return response;
 }
 
-int cluster_await(struct cluster *cluster, struct cluster_pending *pending, ProtobufCMessage **out)
+int cluster_await(struct cluster *cluster, struct cluster_pending *pending, void *out)
 {
     const struct cluster_call *call = pending->call;
     struct bytes request = pending->request;
-    *out = end_pending(pending);
-    if (*out != NULL) {
-        return 0;
+    ProtobufCMessage *response = end_pending(pending);
+    int code = 0;
+    if (response == NULL) {
+        settle_all(cluster);
+        code = call_until_done(cluster, call, request, &response);
     }
-    settle_all(cluster);
-    return call_until_done(cluster, call, request, out);
+    give_response(response, out);
+    return code;
 }
 
 void cluster_abandon(struct cluster_pending *pending)

@@ -7,6 +7,7 @@
 
 #include "base/address.h"
 #include "base/buf.h"
+#include "base/proto_builder.h"
 #include "raftogram/v1/cluster.pb-c.h"
 #include "rpc/name.h"
 #include "rpc/rpc.h"
@@ -105,9 +106,10 @@ enum call_kind {
 /* A call that was certainly not done is repeated, whatever its kind. */
 struct cluster_call {
     enum call_kind kind;
-    const char *path; /* /package.Service/Method */
-    const char *what; /* subject in the error text: "channel"; NULL: the cluster itself */
-    const char *name; /* the subject's id */
+    const char *method; /* "ListHolds". No two services have a method of the same name. */
+    const char *path;   /* with `response`, in place of `method`: /package.Service/Method */
+    const char *what;   /* subject in the error text: "channel"; NULL: the cluster itself */
+    const char *name;   /* the subject's id */
     /* The lines of input that the messages of the request came from; 0: none. */
     uint64_t first_line;
     uint64_t last_line;
@@ -119,18 +121,27 @@ struct cluster_call {
     /* If set, a refusal of the request, but not of its caller, is no error: it is written here, and
      * the response is NULL. */
     struct answer *refusal;
-    const ProtobufCMessage *request;
+    const ProtobufCMessage *request; /* of the method's type (CHECKed); NULL: an empty one */
     const ProtobufCMessageDescriptor *response;
     /* Finds the error inside an answer that gRPC calls OK, and writes it to `answer`; may be
      * NULL. */
     void (*judge)(const ProtobufCMessage *response, struct answer *answer);
 };
 
-/* Returns 0 and the response (protobuf_c_message_free_unpacked()), or EXIT_REFUSED, EXIT_USAGE (an
- * address is of a wrong port) or EXIT_UNAVAILABLE (complain.h) after one line on stderr that says
- * why.
+/* Returns 0, or EXIT_REFUSED, EXIT_USAGE (an address is of a wrong port) or EXIT_UNAVAILABLE
+ * (complain.h) after one line on stderr that says why. `out` is the address of a pointer to the
+ * method's response, which the caller frees (SCOPED_PROTO), or NULL to discard the response. */
+int cluster_call(struct cluster *cluster, const struct cluster_call *call, void *out);
+/* The same in one expression. Any other fields of the call come last:
+ *
+ *     CLUSTER_CALL(cluster, CALL_READ, "GetHold", &request.base, &hold, .what = "hold", .name = id)
  */
-int cluster_call(struct cluster *cluster, const struct cluster_call *call, ProtobufCMessage **out);
+#define CLUSTER_CALL(cluster, call_kind, method_name, message, out, ...)                      \
+    cluster_call(                                                                             \
+        (cluster),                                                                            \
+        &(const struct cluster_call){                                                         \
+            .kind = (call_kind), .method = (method_name), .request = (message), __VA_ARGS__}, \
+        (out))
 
 /* A call that runs while the caller does other things, and makes other calls. */
 struct cluster_pending;
@@ -144,7 +155,7 @@ size_t cluster_window(const struct cluster *cluster);
 int cluster_start(struct cluster *cluster, const struct cluster_call *call, struct bytes request,
                   struct cluster_pending **out);
 /* Waits for that attempt, and goes on as cluster_call() does if it has failed. Frees `pending`. */
-int cluster_await(struct cluster *cluster, struct cluster_pending *pending, ProtobufCMessage **out);
+int cluster_await(struct cluster *cluster, struct cluster_pending *pending, void *out);
 /* Ends a call with an unknown outcome, and frees it. Accepts NULL. */
 void cluster_abandon(struct cluster_pending *pending);
 
@@ -201,10 +212,9 @@ const struct node_answer *cluster_find_leader(const struct node_answer *answers,
 
 size_t cluster_address_count(const struct cluster *cluster);
 const char *cluster_address(const struct cluster *cluster, size_t index);
-/* Calls that node alone, once. Returns NULL on failure: `answer` says why. */
-ProtobufCMessage *cluster_call_at(struct cluster *cluster, size_t index,
-                                  const struct cluster_call *call, uint64_t timeout_ms,
-                                  struct answer *answer);
+/* Calls that node alone, once. Returns the response, or NULL on failure: `answer` says why. */
+void *cluster_call_at(struct cluster *cluster, size_t index, const struct cluster_call *call,
+                      uint64_t timeout_ms, struct answer *answer);
 /* Returns the index of the address that answered last. */
 size_t cluster_current(const struct cluster *cluster);
 /* The cluster's to keep; NULL: `fault` says why. Forgets the backoff of earlier dials, and waits
