@@ -1,5 +1,12 @@
-cmake_minimum_required(VERSION 3.25...4.4) # 3.25 is Debian 12's
+cmake_minimum_required(VERSION 4.4)
 project(raftogram VERSION 0.4.0 LANGUAGES C)
+
+if(NOT (CMAKE_C_COMPILER_ID STREQUAL "GNU" AND CMAKE_C_COMPILER_VERSION VERSION_GREATER_EQUAL 16) AND
+   NOT (CMAKE_C_COMPILER_ID STREQUAL "Clang" AND CMAKE_C_COMPILER_VERSION VERSION_GREATER_EQUAL 22))
+  message(FATAL_ERROR "raftogram needs GCC 16 or later, or clang 22 for the sanitizers, but ${CMAKE_C_COMPILER} is "
+                      "${CMAKE_C_COMPILER_ID} ${CMAKE_C_COMPILER_VERSION}. Run ./do build with CC unset, which "
+                      "fetches GCC 16, or name another compiler: CC=gcc-16 cmake --fresh ...")
+endif()
 
 # Store files are in LMDB's native layout, and snapshots and backups carry them between machines.
 if(NOT CMAKE_SIZEOF_VOID_P EQUAL 8 OR NOT CMAKE_C_BYTE_ORDER STREQUAL "LITTLE_ENDIAN")

@@ -14,7 +14,11 @@ ARG BASE=docker.io/library/debian:bookworm-slim
 
 FROM ${BASE} AS build
 COPY debian/control /dependencies/debian/control
-RUN apt-get update && apt-get build-dep -y --no-install-recommends /dependencies
+RUN apt-get update && apt-get build-dep -y --no-install-recommends /dependencies \
+    && apt-get install -y --no-install-recommends curl ca-certificates unzip zstd
+COPY scripts/toolchain scripts/toolchain.txt /dependencies/
+RUN /dependencies/toolchain /toolchain gcc cmake
+ENV PATH=/toolchain/bin:$PATH
 COPY . /src
 # The build's context has no .git: --build-arg COMMIT=$(release/commit) tells the programs their commit.
 ARG COMMIT=

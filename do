@@ -21,7 +21,8 @@ usage() {
 usage: ./do COMMAND [ARGUMENT...]
 
   setup            install what any test needs: Debian packages (as root, or through sudo), and into
-                   build-tools/ Node.js and the third-party clients
+                   build-tools/ Node.js and the third-party clients, and GCC, CMake, Python and Go unless the
+                   machine has the required versions
   build            build the daemon, raftogramctl and the tests into build/
   run              build, then start the local three-node cluster; Ctrl-C stops it. A node that exits
                    is restarted after a few seconds
@@ -66,8 +67,8 @@ usage: ./do COMMAND [ARGUMENT...]
   release          what is published of this commit, in build-release/: packages, the archive for any
                    Linux, the source, client libraries, changes, SBOM (SPDX), checksums. Builds twice, and
                    fails unless both builds are the same
-  release VERSION  gives the unreleased changes a version, in CMakeLists.txt, CHANGELOG.md and the
-                   libraries' manifests
+  release VERSION  gives the unreleased changes a version, in CMakeLists.txt, CHANGELOG.md, the Helm chart
+                   and the libraries' manifests
   generate [--check]  write the stubs, the generated parts of raftogram.js, the reference pages and raftogramctl's man
                    page, and carry a changed module path in clients/go/go.mod into all files; with --check only
                    list what is out of date

@@ -1,5 +1,7 @@
 # A module is a folder with one static library, raftogram_<name>. It may include only the modules in
 # its DEPS; tests/structure/check_layers.py checks that.
+include(CheckCCompilerFlag)
+include(CheckLinkerFlag)
 
 set(RAFTOGRAM_WARNINGS -Wall -Wextra -Wpedantic -Wshadow -Wstrict-prototypes -Wmissing-prototypes
     -Wpointer-arith -Wundef -Wvla -Wwrite-strings -Wformat=2 -Wno-unused-parameter)
@@ -12,7 +14,6 @@ if(RAFTOGRAM_SANITIZE)
   set(RAFTOGRAM_SANITIZE_FLAGS -fsanitize=${RAFTOGRAM_SANITIZE} -fno-omit-frame-pointer
       -fno-sanitize-recover=all)
   # Each test links the sanitizer's runtime, which lld does several times as fast.
-  include(CheckLinkerFlag)
   check_linker_flag(C -fuse-ld=lld HAS_LLD)
   if(HAS_LLD)
     add_link_options(-fuse-ld=lld)

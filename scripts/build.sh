@@ -2,9 +2,6 @@
 # ./do build, format and clean.
 set -euo pipefail
 
-# Without it, each miss of the cache costs a second run of the preprocessor.
-export CCACHE_DEPEND=1
-
 # Lets ccache use what another clone on this machine has compiled. Debug information may then name that clone.
 share_ccache() {
     export CCACHE_BASEDIR=$PWD CCACHE_NOHASHDIR=1
@@ -13,6 +10,13 @@ share_ccache() {
 # configure PRESET: configures the build directory of a preset of CMakePresets.json.
 configure() {
     local preset=$1 options=(-DCMAKE_EXPORT_COMPILE_COMMANDS=ON "-DCMAKE_C_COMPILER_LAUNCHER=$PWD/scripts/compile") log
+    local dir=build-$preset compiler
+    [[ $preset != dev ]] || dir=$BUILD
+    # CMake keeps the compiler that it found first, also after we have raised the required version.
+    if [[ -f $dir/CMakeCache.txt ]]; then
+        compiler=$(sed -n 's/^CMAKE_C_COMPILER:[A-Z]*=//p' "$dir/CMakeCache.txt")
+        scripts/toolchain --accepts "$compiler" || options+=(--fresh)
+    fi
     log=$(cmake --preset "$preset" "${options[@]}" 2>&1) || {
         printf '%s\n' "$log" >&2
         fail "cmake failed; ./do setup installs what is missing"
@@ -20,7 +24,7 @@ configure() {
 }
 
 do_build() {
-    ensure_run
+    ensure_build
     say "build: $BUILD/"
     configure dev
     ninja -C "$BUILD" "$@"
@@ -44,7 +48,6 @@ formatted_files() {
 # clang_format [--check] [FILE...]: with the version of `setup`, so that all releases of Debian format alike.
 clang_format() {
     local program=$TOOLS/python/bin/clang-format options=(-i) files
-    [[ -x $program ]] || program=clang-format
     if [[ ${1:-} == --check ]]; then
         options=(--dry-run -Werror)
         shift
@@ -64,8 +67,12 @@ do_format() {
         *) fail "format: $file is neither C nor JavaScript" ;;
         esac
     done
-    (($# > 0 && ${#c_files[@]} == 0)) || clang_format "${c_files[@]}"
+    if (($# == 0 || ${#c_files[@]} > 0)); then
+        setup_quick_python
+        clang_format "${c_files[@]}"
+    fi
     (($# == 0 || ${#scripts[@]} > 0)) || return 0
+    ensure_toolchain python
     ensure_node
     setup_packages scripts/lint
     run_linters --format "${scripts[@]}"

@@ -223,7 +223,7 @@ set_up_check() {
         [[ $group != */* ]] || ! is_long_test "${group#*:}" || setup=setup_long
     done
     share_ccache
-    ensure_packages "${DAEMON_PACKAGES[@]}" "${RUN_PACKAGES[@]}" "${BUILD_PACKAGES[@]}"
+    ensure_build "${BUILD_PACKAGES[@]}"
     configure_for_tidy
     start_background nice ninja -C "$BUILD" "${CHECK_TARGETS[@]}"
     ensure_packages "${QUICK_PACKAGES[@]}" "${LINT_PACKAGES[@]}" "${GENERATE_PACKAGES[@]}" groff-base

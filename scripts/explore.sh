@@ -4,8 +4,10 @@ set -euo pipefail
 
 do_sim() {
     local program=raftogram-sim arguments=("$@")
+    ensure_build
     case ${1:-} in
     --mutants)
+        ensure_toolchain python
         configure dev
         ninja -C "$BUILD" raftogram-sim raftogram-core-sim
         exec tests/sim/mutants.py --build "$BUILD" "${@:2}"
@@ -52,6 +54,7 @@ do_fuzz() {
             shift
         fi
     done
+    ensure_build "${SANITIZER_PACKAGES[@]}"
     configure fuzz
     ninja -C "$BUILD_FUZZ" "${names[@]/%/_fuzz}"
     if [[ -n $seconds ]]; then
@@ -79,6 +82,7 @@ do_chaos() {
 
 do_bench() {
     ensure_packages nghttp2-client age libvips-tools
+    ensure_toolchain python
     if [[ " $* " != *" --only"* || " $* " =~ [\ =](browser|phone|previews)" " ]]; then
         # In a subshell, because the other sections use the machine's own tools.
         (

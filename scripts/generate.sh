@@ -2,7 +2,7 @@
 # ./do generate: installs the code generators, and runs them through scripts/generate.py.
 set -euo pipefail
 
-GENERATE_PACKAGES=(cpp protobuf-compiler protobuf-compiler-grpc python3 python3-venv ca-certificates git)
+GENERATE_PACKAGES=(cpp protobuf-compiler protobuf-compiler-grpc ca-certificates git)
 
 # Without a full setup, the generators get a folder of their own, so that the quick tests cannot come to depend on them.
 use_generators() {
@@ -30,6 +30,7 @@ do_generate() {
         missing_go
     )
     ensure "${missing[@]}"
+    ensure_toolchain python
     use_generators
     python3 -B scripts/generate.py "$@"
     node scripts/languages/generate.mjs "$@"

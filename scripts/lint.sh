@@ -2,11 +2,12 @@
 # ./do lint: installs the linters and type checkers, and runs them through scripts/lint/lint.py.
 set -euo pipefail
 
-# Debian 12 and 13 have the same clang-tidy 19. lint.py calls it by this name.
-LINT_PACKAGES=(clang-tidy-19 shellcheck python3 python3-venv ca-certificates)
+# Debian 12 and 13 have the same clang-tidy 22. checkers.py calls it by this name.
+LINT_PACKAGES=(clang-tidy-22 shellcheck ca-certificates)
 
 setup_lint() {
     ensure_packages "${LINT_PACKAGES[@]}"
+    ensure_toolchain python
     ensure_node
     setup_venv "$BUILD_LINT/python" scripts/lint/requirements.txt
     setup_packages scripts/lint
@@ -23,7 +24,7 @@ run_linters() {
 }
 
 do_lint() {
-    ensure_run
+    ensure_build
     setup_lint
     configure_for_tidy
     run_linters "$@"

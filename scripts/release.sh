@@ -2,12 +2,12 @@
 # ./do package and release. The programs that they call are in release/ and debian/.
 set -euo pipefail
 
-PACKAGE_PACKAGES=(debhelper dpkg-dev fakeroot lintian git python3)
+PACKAGE_PACKAGES=(debhelper dpkg-dev fakeroot lintian git)
 
 # Builds in a fixed folder from the tree's own files, with the date of the last commit, so that the same tree
 # gives the same packages, byte for byte.
 do_package() {
-    ensure_packages "${DAEMON_PACKAGES[@]}" "${PACKAGE_PACKAGES[@]}"
+    ensure_build "${PACKAGE_PACKAGES[@]}"
     local tree=$BUILD_PACKAGE/raftogram
     rm -rf "$BUILD_PACKAGE"
     release/tree copy "$tree"
@@ -24,7 +24,7 @@ do_package() {
 build_release() {
     do_package
     ensure_node
-    ensure_packages python3-venv ca-certificates
+    ensure_packages ca-certificates
     setup_venv "$TOOLS/python" "${PYTHON_PACKAGES[@]}"
     PATH=$PWD/$TOOLS/python/bin:$PATH release/archives "$(release/version)" "$BUILD_PACKAGE" "$BUILD_RELEASE"
     ls -1 "$BUILD_RELEASE"/*

@@ -5,7 +5,7 @@ set -euo pipefail
 set +o hashall
 
 DAEMON_PACKAGES=(
-    build-essential cmake ninja-build pkg-config esbuild libdeflate-tools
+    build-essential ninja-build pkg-config esbuild libdeflate-tools
     liblmdb-dev libgrpc-dev libnghttp2-dev libprotobuf-c-dev protobuf-c-compiler protobuf-compiler
     libprotobuf-dev libwebsockets-dev liburing-dev libjansson-dev libyaml-dev libcmocka-dev libxxhash-dev
     libsystemd-dev libev-dev libcap-dev uthash-dev libargon2-dev libssl-dev libcurl4-openssl-dev libutf8proc-dev
@@ -13,20 +13,21 @@ DAEMON_PACKAGES=(
     liblcms2-dev libzxcvbn-dev
 )
 RUN_PACKAGES=(curl)
+# What scripts/toolchain needs if it downloads anything.
+DOWNLOAD_PACKAGES=(curl ca-certificates unzip zstd)
 # They only make the build of the tests faster.
 BUILD_PACKAGES=(ccache lld)
 # What the quick tests need. The long ones also get TEST_PACKAGES.
-QUICK_PACKAGES=(
-    python3 python3-venv ca-certificates tzdata git chromium chromium-headless-shell jq util-linux mount openssl
-)
-SANITIZER_PACKAGES=(clang libclang-rt-dev)
+QUICK_PACKAGES=(python3 ca-certificates tzdata git chromium chromium-headless-shell jq util-linux mount openssl)
+# Debian 12 has them in bookworm-security. llvm-22 has the symbolizer, without which reports name no functions.
+SANITIZER_PACKAGES=(clang-22 libclang-rt-22-dev lld-22 llvm-22)
 # The driver of Debian 13 would also accept the library for GTK 4; see tests/webkit/webkit.mjs.
 WEBKIT_PACKAGES=(webkit2gtk-driver libwebkit2gtk-4.1-0 xvfb)
 TEST_PACKAGES=(
     "${BUILD_PACKAGES[@]}"
     systemd strace groff-base zsh fish argon2 iproute2 apprise protobuf-compiler-grpc
     weechat-headless weechat-plugins ii oathtool pebble firefox-esr python3-aiosmtpd zbar-tools zstd age
-    debootstrap systemd-container openssh-client procps libvips-tools python3-tuspy fonts-noto-core
+    debootstrap systemd-container openssh-client procps libvips-tools python3-tuspy python3-venv fonts-noto-core
 )
 # The foreign clients of README's examples, which Debian has not, or too old; see setup_tools.
 GO_VERSION=1.27.5
@@ -49,6 +50,10 @@ SEAWEEDFS=seaweedfs-4.18-hfc2019e_0
 SEAWEEDFS_SHA256=9267bfd6eaa3b3c0fd8278f28cca98b8f63c8593b1ab02b309aad26043445288
 KEYCLOAK_VERSION=26.7.3
 KEYCLOAK_SHA256=77657f30b7e90d70f727712ce1c967f430fd6a5e9f458d32d8c6df0635345f47
+
+# Empty on a machine that has the right GCC, CMake and Python. use_tools puts the virtual environment before it.
+TOOLCHAIN=$PWD/$TOOLS/toolchain
+export PATH=$TOOLCHAIN/bin:$PATH
 
 is_installed() {
     [[ $(dpkg-query -W -f='${db:Status-Status}' "$1" 2>/dev/null) == installed ]]
@@ -97,8 +102,19 @@ ensure_packages() {
     ensure "${missing[@]}"
 }
 
-ensure_run() {
-    ensure_packages "${DAEMON_PACKAGES[@]}" "${RUN_PACKAGES[@]}"
+# ensure_toolchain TOOL...: of gcc, cmake and python.
+ensure_toolchain() {
+    local missing
+    missing=$(scripts/toolchain --missing "$TOOLCHAIN" "$@")
+    [[ -n $missing ]] || return 0
+    ensure_packages "${DOWNLOAD_PACKAGES[@]}"
+    scripts/toolchain "$TOOLCHAIN" "$@"
+}
+
+# ensure_build [PACKAGE...]: what building and running the daemon needs, and these Debian packages.
+ensure_build() {
+    ensure_packages "${DAEMON_PACKAGES[@]}" "${RUN_PACKAGES[@]}" "$@"
+    ensure_toolchain gcc cmake
 }
 
 has_go() {
@@ -152,19 +168,21 @@ setup_go_tools() {
 # has_venv DIRECTORY REQUIREMENTS...
 has_venv() {
     local dir=$1 file
+    [[ -x $dir/bin/python3 && (-n ${VENV_PYTHON:-} || -d $dir/lib/python$(<.python-version)) ]] || return 1
     for file in "${@:2}"; do
         cmp -s "$file" "$dir/${file##*/}" || return 1
     done
 }
 
 # setup_venv DIRECTORY REQUIREMENTS...: the files must list the indirect dependencies too, so that pip chooses no
-# version. Each must install on the Python of .python-version, and on that of a bare Debian 12.
+# version. VENV_PYTHON may name another Python than that of .python-version.
 setup_venv() {
     ! has_venv "$@" || return 0
     local dir=$1
     shift
+    ensure_toolchain python
     say "setup: $*"
-    "${VENV_PYTHON:-python3}" -m venv --clear "$dir"
+    "${VENV_PYTHON:-python$(<.python-version)}" -m venv --clear "$dir"
     "$dir/bin/pip" install --quiet --disable-pip-version-check --no-deps "${@/#/--requirement=}"
     "$dir/bin/pip" check --disable-pip-version-check || fail "setup: add the missing dependencies to ${*: -1}"
     cp "$@" "$dir/"
@@ -173,6 +191,7 @@ setup_venv() {
 # setup_python_packages NAME...: a part of PYTHON_PACKAGES.
 setup_python_packages() {
     local name list=$TOOLS/requirements-quick.txt
+    mkdir -p "$TOOLS"
     for name in "$@"; do
         grep -h "^$name==" "${PYTHON_PACKAGES[@]}" || fail "setup: no version of $name in ${PYTHON_PACKAGES[*]}"
     done >"$list"
@@ -295,13 +314,13 @@ setup_conda_program() {
         command -v "$program" >/dev/null || say "setup: $package is for x86-64 only; for its tests, put $program on PATH"
         return 0
     fi
-    ensure_packages curl ca-certificates python3 zstd
+    ensure_packages "${DOWNLOAD_PACKAGES[@]}"
     say "setup: $package"
     rm -rf "$dir"
     mkdir -p "$dir" "$TOOLS/bin"
     curl -fsSL --retry 3 -o "$dir/package.zip" "https://conda.anaconda.org/conda-forge/linux-64/$package.conda"
     sha256sum --check --quiet <<<"$4  $dir/package.zip" || fail "setup: $package has another checksum"
-    /usr/bin/python3 -m zipfile -e "$dir/package.zip" "$dir"
+    unzip -q "$dir/package.zip" -d "$dir"
     tar --zstd --no-same-owner -xf "$dir/pkg-$package.tar.zst" -C "$dir" "bin/$program"
     mv "$dir/bin/$program" "$TOOLS/bin/"
     rm -rf "$dir"
@@ -375,6 +394,7 @@ setup_common() {
         missing_go
     )
     ensure "${missing[@]}"
+    ensure_toolchain gcc cmake python
     ensure_node
     setup_go
     ensure_node_modules

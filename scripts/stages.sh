@@ -85,7 +85,7 @@ prepare_tsan() {
 
 # The unit tests with threads, then the daemon with several event loops.
 stage_tsan() {
-    # clang 14's runtime cannot place its shadow when the kernel randomises addresses widely.
+    # The runtime cannot place its shadow when the kernel randomises addresses widely.
     if setarch -R true 2>/dev/null; then
         ctest() { setarch -R ctest "$@"; }
         node() { setarch -R node "$@"; }

@@ -156,7 +156,7 @@ setup_steps() {
 # set_up_and_build STEP...: setup mostly waits for downloads. If the build beside it fails, the next one reports it.
 set_up_and_build() {
     local status=0
-    ensure_packages "${DAEMON_PACKAGES[@]}" "${RUN_PACKAGES[@]}" "${BUILD_PACKAGES[@]}"
+    ensure_build "${BUILD_PACKAGES[@]}"
     start_background do_build
     setup_steps "$@"
     say "build: waiting for it"

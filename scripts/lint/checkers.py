@@ -20,12 +20,12 @@ ROOT = HERE.parent.parent
 NODE_MODULES = HERE / "node_modules"
 PYTHON_BIN = ROOT / "build-lint/python/bin"
 GUARDED = Path("scripts/lint/guarded.txt")
-CLANG_TIDY = "clang-tidy-19"
+CLANG_TIDY = "clang-tidy-22"
 INCLUDED = re.compile(r"^\.+ (.+)\n", re.MULTILINE)  # what -H prints
 # The flags for warnings, debug information and code generation. clang-tidy does not get them, so that all kinds of
 # build share its results. Fortified headers would hide library calls from the checks.
 IGNORED_FLAGS = re.compile(r" (-W(?!p,)\S+|-[gO]\S*|-fPI[CE]|-fstack-\S+|-fcf-protection=\S+|-fmacro-prefix-map=\S+"
-                           r"|-fno-plt|-fno-semantic-interposition|-m(stringop-strategy|branch-protection)=\S+"
+                           r"|-fhardened|-fno-plt|-fno-semantic-interposition|-m(stringop-strategy|branch-protection)=\S+"
                            r"|-[DU]_FORTIFY_SOURCE\S*)(?= )")
 # The analyzer's memory is large and read at random, so huge pages make it faster.
 HUGE_PAGES = "GLIBC_TUNABLES=glibc.malloc.hugetlb=1:glibc.malloc.top_pad=67108864"
@@ -154,7 +154,7 @@ def tsc(files: list[Path], exempt: set[Path]) -> list[Job]:
 def mypy(files: list[Path], exempt: set[Path], scratch: Path) -> list[Job]:
     """Runs once per directory, since scripts in different ones may share a name."""
     command: list[str | Path] = ["env", "MYPYPATH=clients/python/src", PYTHON_BIN / "mypy"]
-    options = ["--strict", "--python-version=3.11", "--scripts-are-modules", "--follow-imports=silent"]
+    options = ["--strict", "--python-version=3.15", "--scripts-are-modules", "--follow-imports=silent"]
     # Exempt modules have no annotations, and may be called all the same.
     options += [f"--untyped-calls-exclude={file.stem}" for file in sorted(exempt) if file.suffix == ".py"]
     jobs = []

@@ -3,13 +3,13 @@
 # corpus/<name>/.
 #
 # With RAFTOGRAM_FUZZ they are libFuzzer's, and the code under test is instrumented, for clang:
-#   cmake -S . -B build/fuzz -G Ninja -DCMAKE_C_COMPILER=clang -DRAFTOGRAM_FUZZ=ON \
+#   cmake -S . -B build/fuzz -G Ninja -DCMAKE_C_COMPILER=clang-22 -DRAFTOGRAM_FUZZ=ON \
 #         -DRAFTOGRAM_SANITIZE=address,undefined
 #   build/fuzz/json_fuzz -max_total_time=60 build/fuzz/corpus_json tests/fuzz/corpus/json
 # Without it replay.c stands in for libFuzzer, so that each build tries the seeds.
 option(RAFTOGRAM_FUZZ "build the fuzz targets for libFuzzer (clang only)" OFF)
 if(RAFTOGRAM_FUZZ AND NOT CMAKE_C_COMPILER_ID MATCHES "Clang")
-  message(FATAL_ERROR "RAFTOGRAM_FUZZ needs -DCMAKE_C_COMPILER=clang")
+  message(FATAL_ERROR "RAFTOGRAM_FUZZ needs -DCMAKE_C_COMPILER=clang-22")
 endif()
 
 set(FUZZ_MODULES)

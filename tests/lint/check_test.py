@@ -12,7 +12,7 @@ import unittest
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[2]
-COPIED = ["do", ".clang-format", ".clang-tidy", ".gitignore", ".prettierignore", ".prettierrc.json",
+COPIED = ["do", ".clang-format", ".clang-tidy", ".gitignore", ".prettierignore", ".prettierrc.json", ".python-version",
           "tests/run_files.mjs", "tests/sim/mutants.py",
           "tests/integration/package-lock.json", "tests/integration/requirements.txt",
           "tests/integration/requirements-indirect.txt", "tests/e2e/package-lock.json"]
@@ -137,9 +137,10 @@ class Check(unittest.TestCase):
 
     def test_nothing_is_compiled_again_when_ccache_arrives(self):
         without = Path(self.enterContext(tempfile.TemporaryDirectory()))
-        for program in Path("/usr/bin").iterdir():
-            if program.name != "ccache":
-                (without / program.name).symlink_to(program)
+        for folder in os.get_exec_path():
+            for program in Path(folder).glob("*"):
+                if program.name != "ccache" and not (without / program.name).is_symlink():
+                    (without / program.name).symlink_to(program)
         self.assertEqual(self.run_in_tree("env", f"PATH={without}", "./do", "build").count("Building C"), 2)
         self.env["CCACHE_BASEDIR"] = str(self.root)
         self.assertNotIn("Building C", self.run_in_tree("./do", "build"))

@@ -129,7 +129,7 @@ class Cache(Tree):
 
     def setUp(self):
         super().setUp()
-        spy = self.outside / "clang-tidy-19"
+        spy = self.outside / "clang-tidy-22"
         spy.write_text(f'#!/bin/sh\necho >>"$0.runs"\nexec {shutil.which(spy.name)} "$@"\n')
         spy.chmod(0o755)
         self.env["PATH"] = f"{self.outside}:{self.env['PATH']}"
@@ -147,7 +147,7 @@ class Cache(Tree):
     def test_a_file_that_has_passed_is_not_checked_in_another_clone(self):
         self.root = shutil.copytree(self.root, self.outside / "clone")
         self.check(0)
-        self.assertEqual((self.outside / "clang-tidy-19.runs").read_text(), "\n")
+        self.assertEqual((self.outside / "clang-tidy-22.runs").read_text(), "\n")
 
     def test_a_changed_include_is_noticed_and_a_failure_is_not_kept(self):
         self.root = shutil.copytree(self.root, self.outside / "clone")
@@ -164,7 +164,7 @@ class Cache(Tree):
                     "node/new.c": '#include "old.h"\nint f(void) { return g(0); }\n'})
         self.check(0)
         self.check(0)
-        self.assertEqual((self.outside / "clang-tidy-19.runs").read_text(), "\n\n")
+        self.assertEqual((self.outside / "clang-tidy-22.runs").read_text(), "\n\n")
         self.write({LIST: ""})
         self.check(1)
 
@@ -174,7 +174,7 @@ class Cache(Tree):
     def test_flags_and_comments_that_change_no_finding_are_ignored(self):
         self.write({"include/inner.h": f"/* It's new,\n * \"and\" long. */\n\n{self.HEADER}// So is this.\n"})
         self.check(0, "-O0 -g1 -Wall -Werror -fPIC -fstack-protector-strong -D_FORTIFY_SOURCE=2")
-        self.assertEqual((self.outside / "clang-tidy-19.runs").read_text(), "\n")
+        self.assertEqual((self.outside / "clang-tidy-22.runs").read_text(), "\n")
 
     def test_code_that_looks_like_a_comment_is_noticed(self):
         for header in ['#define A "/*"\n#define DIVISOR {}\n#define B "*/"\n',

@@ -21,8 +21,9 @@ class FreshClone(unittest.TestCase):
     def setUp(self) -> None:
         self.root = Path(self.enterContext(tempfile.TemporaryDirectory()))
         shutil.copy(ROOT / "do", self.root)
+        shutil.copy(ROOT / ".python-version", self.root)
         (self.root / "scripts").mkdir()
-        for script in (ROOT / "scripts").glob("*.sh"):
+        for script in [*(ROOT / "scripts").glob("*.sh"), ROOT / "scripts/toolchain"]:
             shutil.copy(script, self.root / "scripts")
 
     def last_line_of(self, commands: str) -> str:
@@ -41,6 +42,7 @@ class FreshClone(unittest.TestCase):
         python.parent.mkdir()
         python.write_text(MACHINE_PYTHON)
         python.chmod(0o755)
+        python.with_name(f"python{(ROOT / '.python-version').read_text().strip()}").symlink_to(python)
         output = self.last_line_of("""
             setup_venv "$TOOLS/python" requirements.txt
             python3 environment""")
