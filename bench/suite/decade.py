@@ -70,7 +70,7 @@ def write_export(path: pathlib.Path, *arguments: str) -> int:
 class Company:
     """One node as `init` configures it, with an export imported."""
 
-    def __init__(self, section: "Section", name: str, messages: int, stack: contextlib.ExitStack) -> None:
+    def __init__(self, section: Section, name: str, messages: int, stack: contextlib.ExitStack) -> None:
         self.messages, self.ctl_program = messages, section.build / "raftogramctl"
         self.export = section.folder / f"{name}.zip"
         small = ["--channels", "60", "--people", "50"] if section.arguments.quick else []

@@ -5,7 +5,7 @@ import pathlib
 import statistics
 import time
 from collections.abc import Callable, Iterable, Mapping, Sequence
-from typing import NamedTuple, Protocol, TypeVar
+from typing import NamedTuple, Protocol
 
 import report
 from clusters import Failure
@@ -13,8 +13,6 @@ from connection_clients import Result
 
 HEADINGS = ["row", "metric", "baseline", "measured", "ratio", "goal", "result"]
 SETTLE_SECONDS = 3  # until the stores have written what was sent
-
-Item = TypeVar("Item")
 
 
 class Section:
@@ -35,7 +33,7 @@ def add_group(parser: argparse.ArgumentParser, section: str, rows: Sequence[str]
     return group
 
 
-def alternating(pair: tuple[Item, Item], number: int) -> tuple[Item, Item]:
+def alternating[Item](pair: tuple[Item, Item], number: int) -> tuple[Item, Item]:
     return (pair[1], pair[0]) if number % 2 else pair
 
 

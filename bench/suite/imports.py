@@ -54,7 +54,7 @@ class Section(accounts.Section):
         return path
 
     @contextlib.contextmanager
-    def importing(self, team: Team, export: pathlib.Path) -> Iterator["subprocess.Popen[bytes]"]:
+    def importing(self, team: Team, export: pathlib.Path) -> Iterator[subprocess.Popen[bytes]]:
         token = team.cluster.folder / "token"
         token.touch(mode=0o600)
         token.write_text(team.tokens["session"])

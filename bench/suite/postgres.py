@@ -9,7 +9,6 @@ import signal
 import subprocess
 import tempfile
 from collections.abc import Callable, Iterator
-from typing import TypeVar
 
 import clusters
 import peers
@@ -65,11 +64,8 @@ class Server(clusters.Cluster):
         self.await_sql("SHOW fsync", "on")
 
 
-Kind = TypeVar("Kind", bound=Server)
-
-
 @contextlib.contextmanager
-def running(kind: type[Kind], folder: pathlib.Path, build: pathlib.Path, major: str) -> Iterator[Kind]:
+def running[Kind: Server](kind: type[Kind], folder: pathlib.Path, build: pathlib.Path, major: str) -> Iterator[Kind]:
     # The database is outside `folder`, which another user cannot enter.
     with tempfile.TemporaryDirectory(prefix="raftogram-bench-") as database:
         server = kind(folder, build, major, database)

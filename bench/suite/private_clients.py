@@ -11,7 +11,7 @@ import secrets
 import ssl
 import time
 from collections.abc import Awaitable, Callable, Iterable
-from typing import Any, TypeVar, cast
+from typing import Any, cast
 
 from account_clients import CALL_SECONDS
 from clusters import HOST, Failure
@@ -24,8 +24,6 @@ EVP_PKEY_ED25519 = 1087
 ED25519_PUBLIC_DER_PREFIX = bytes.fromhex("302a300506032b6570032100")
 
 SESSION: contextvars.ContextVar[ssl.SSLSession | None] = contextvars.ContextVar("session", default=None)
-
-Item = TypeVar("Item")
 
 
 class Signer:
@@ -61,7 +59,7 @@ class Signer:
         return (text + b"." + encode(signature.raw)).decode()
 
 
-async def in_time(what: str, awaited: Awaitable[Item]) -> Item:
+async def in_time[Item](what: str, awaited: Awaitable[Item]) -> Item:
     try:
         async with asyncio.timeout(CALL_SECONDS):
             return await awaited
@@ -69,7 +67,7 @@ async def in_time(what: str, awaited: Awaitable[Item]) -> Item:
         raise Failure(f"waited {CALL_SECONDS} s for {what}") from error
 
 
-async def for_each(items: Iterable[Item], action: Callable[[Item], Awaitable[object]]) -> None:
+async def for_each[Item](items: Iterable[Item], action: Callable[[Item], Awaitable[object]]) -> None:
     """AT_ONCE at a time."""
     left = iter(items)
 

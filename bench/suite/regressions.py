@@ -40,7 +40,7 @@ class Ratio(NamedTuple):
     interval: tuple[float, float] | None
 
     @classmethod
-    def of(cls, ratios: list[float]) -> "Ratio":
+    def of(cls, ratios: list[float]) -> Ratio:
         logs = [math.log(ratio) for ratio in ratios]
         mean = statistics.fmean(logs)
         if len(logs) < ROUNDS_MIN:

@@ -76,7 +76,8 @@ def stream_all(addresses: tuple[str, str], token: str, readers: dict[str, str], 
             return await stream(bot, reader, channel, pace)
 
     async def together() -> list[float]:
-        return [delay for delays in await asyncio.gather(*map(one, range(len(readers)), readers)) for delay in delays]
+        of_readers = await asyncio.gather(*map(one, range(len(readers)), readers, strict=True))
+        return [delay for delays in of_readers for delay in delays]
 
     return asyncio.run(together())
 

@@ -92,7 +92,7 @@ async def median_ms(calls: Iterable[Awaitable[list[Result] | None]], expected: i
 
 
 async def delivery_ms(team: Team) -> float:
-    async def arrival(reader: AsyncGenerator[str, None], text: str) -> float:
+    async def arrival(reader: AsyncGenerator[str], text: str) -> float:
         while await anext(reader) != text:
             pass
         return time.perf_counter()

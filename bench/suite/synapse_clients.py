@@ -31,7 +31,7 @@ class Http:
         while self.idle:
             self.idle.pop()[1].close()
 
-    async def chunks(self, line: str, token: str, request: Result | None = None) -> AsyncGenerator[bytes, None]:
+    async def chunks(self, line: str, token: str, request: Result | None = None) -> AsyncGenerator[bytes]:
         """`line` is the method and the target."""
         reader, writer = self.idle.pop() if self.idle else await asyncio.open_connection(HOST, self.port)
         body = "" if request is None else json.dumps(request)
@@ -104,7 +104,7 @@ class Raftogram(Team):
         request = {"query": word, "limit": PAGE_HITS, "matchForms": True}
         return list((await self.call(f"POST {MESSENGER}SearchMessages", token, request))["hits"])
 
-    async def follow(self, token: str, channel: str) -> AsyncGenerator[str, None]:
+    async def follow(self, token: str, channel: str) -> AsyncGenerator[str]:
         """Yields "" when it knows its position, and then the text of each message."""
         after = (await self.latest(token, channel))[-1]["sequence"]
         yield ""
@@ -151,7 +151,7 @@ class Synapse(Team):
         found = await self.call(f"POST {MATRIX}search", token, {"search_categories": request})
         return list(found["search_categories"]["room_events"]["results"])
 
-    async def follow(self, token: str, channel: str) -> AsyncGenerator[str, None]:
+    async def follow(self, token: str, channel: str) -> AsyncGenerator[str]:
         only = {"room": {"rooms": [channel], "state": {"lazy_load_members": True}}}
         line = f"GET {MATRIX}sync?filter={urllib.parse.quote(json.dumps(only))}"
         batch = await self.call(line, token)

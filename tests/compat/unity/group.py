@@ -27,7 +27,7 @@ class Group:
     owners: dict[str, str]  # the file that declares each name
     texts: list[str]
 
-    def accepts(self, other: "Group") -> bool:
+    def accepts(self, other: Group) -> bool:
         shared = self.owners.keys() & other.owners.keys()
         return len(self.texts) < GROUP_SOURCES_MAX and all(self.owners[name] == other.owners[name] for name in shared)
 

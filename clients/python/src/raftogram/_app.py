@@ -6,13 +6,13 @@ import contextlib
 import copy
 import json
 from collections.abc import Awaitable, Callable, Iterable, Iterator
-from typing import Any, Generic, Literal, TypeVar
+from typing import Any, Literal
 
 from google.protobuf.message import Message as Proto
 from grpc import StatusCode
 
 from raftogram._calls import APPS, MESSENGER, call
-from raftogram._cluster import DISCOVER, Cluster, P
+from raftogram._cluster import DISCOVER, Cluster
 from raftogram._consumer import AsyncDelivery, BaseDelivery, Intake, reply_id
 from raftogram._consumer_lanes import Lanes
 from raftogram._errors import ClosedError, DeadlineExceededError, Error, NotFoundError
@@ -35,10 +35,6 @@ _AWAITED_TYPES = ("", "element", "message_shortcut", "shortcut", "view_submissio
 _READABLE_TYPES = ("home_opened", "message_shortcut", "view_closed", "view_element", "view_submission")
 
 Response = Literal["CLOSE", "CLEAR", "REJECT", "UPDATE", "PUSH"]
-
-V = TypeVar("V", bound="BaseInvocation")
-D = TypeVar("D", bound=BaseDelivery)
-R = TypeVar("R")
 
 
 class BaseInvocation:
@@ -142,7 +138,9 @@ class BaseInvocation:
         self.message = to_message(self.channel_id, found.message) if found.HasField("message") else None
         return True
 
-    async def _call(self, method: str, request: Proto, response: builtins.type[P], timeout: float | None) -> P:
+    async def _call[P: Proto](
+        self, method: str, request: Proto, response: builtins.type[P], timeout: float | None
+    ) -> P:
         return await call(self._sender._cluster, APPS + method, request, response, timeout, self._marks.cluster_id)
 
     async def _send(self, request: pb.SendMessageRequest, timeout: float | None) -> int:
@@ -188,7 +186,7 @@ class AsyncInvocation(BaseInvocation):
         return await self._set_view(operation, content, timeout)
 
 
-class BaseApp(Generic[V, D, R]):
+class BaseApp[V: BaseInvocation, D: BaseDelivery, R]:
     def __init__(self) -> None:
         self._commands: dict[str, tuple[pb.Command, Callable[[V], R]]] = {}
         self._on: dict[str, Callable[[V], R]] = {}
@@ -249,7 +247,7 @@ async def _register(cluster: Cluster, request: pb.SetCommandsRequest, timeout: f
         await asyncio.sleep(_REGISTER_PAUSE_S)
 
 
-class AppServer(Generic[V, D, R]):
+class AppServer[V: BaseInvocation, D: BaseDelivery, R]:
     _session: Session
     _intake: Intake
     _lanes: Lanes

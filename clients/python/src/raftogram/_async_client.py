@@ -20,7 +20,7 @@ from raftogram import _files, _process
 from raftogram._answer import Answer
 from raftogram._app import AppServer, AsyncApp, AsyncInvocation
 from raftogram._calls import APPS, MESSENGER, call
-from raftogram._cluster import Cluster, P, Settings
+from raftogram._cluster import Cluster, Settings
 from raftogram._consumer import AsyncConsumer, AsyncDelivery, Intake, close_timeout
 from raftogram._consumer_sources import Gap
 from raftogram._current import apply_edits, stands
@@ -86,7 +86,7 @@ class AsyncClient:
         await session.close(self._timeout_or_default(timeout))
 
     @property
-    def grpc_channel(self) -> "grpc.aio.Channel":
+    def grpc_channel(self) -> grpc.aio.Channel:
         """A channel for the generated stubs, with this client's failover, token and exceptions."""
         return cast("grpc.aio.Channel", StubChannel(lambda: self._cluster, self._timeout))
 
@@ -236,7 +236,7 @@ class AsyncClient:
         """
         request = pb.ReadThreadRequest(channel_id=channel_id, root_sequence=root_sequence, limit=_PAGE_ITEMS)
 
-        async def pages() -> AsyncGenerator[list[Message], None]:
+        async def pages() -> AsyncGenerator[list[Message]]:
             while True:
                 page = await self._call("ReadThread", request, pb.ReadThreadResponse, timeout)
                 messages = [to_message(channel_id, stored) for stored in page.messages]
@@ -273,7 +273,7 @@ class AsyncClient:
         request.match_forms, request.excluded, request.has_file = match_forms, excluded, has_file
         request.has_link, request.file_type = has_link, file_type
 
-        async def pages() -> AsyncGenerator[list[SearchPage], None]:
+        async def pages() -> AsyncGenerator[list[SearchPage]]:
             while True:
                 page = await self._call("SearchMessages", request, pb.SearchMessagesResponse, timeout)
                 hits = [SearchHit(to_message(h.channel_id, h.message), h.text, h.editor_id) for h in page.hits]
@@ -526,7 +526,7 @@ class AsyncClient:
         timeout = self._timeout_or_default(timeout)
         return Intake(self._cluster, self._session.consumers, channel_id, name, inbox, direct, from_now, timeout)
 
-    async def _call(self, method: str, request: Proto, response: type[P], timeout: float | None) -> P:
+    async def _call[P: Proto](self, method: str, request: Proto, response: type[P], timeout: float | None) -> P:
         """`method` is a path, or the name of a method of Messenger."""
         path = method if method.startswith("/") else MESSENGER + method
         return await call(self._cluster, path, request, response, self._timeout_or_default(timeout))
@@ -536,7 +536,7 @@ class AsyncClient:
     ) -> AsyncFeed[Any]:
         """Yields the items in `field` of all pages. An item has a `key` or is one, and the request an `after_<key>`."""
 
-        async def pages() -> AsyncGenerator[Iterable[Any], None]:
+        async def pages() -> AsyncGenerator[Iterable[Any]]:
             while True:
                 page: Any = await self._call(method, request, response, timeout)
                 items = getattr(page, field)
@@ -553,7 +553,7 @@ class AsyncClient:
 
     async def _history(
         self, request: pb.ReadHistoryRequest, current: bool, timeout: float | None
-    ) -> AsyncGenerator[list[Message], None]:
+    ) -> AsyncGenerator[list[Message]]:
         while True:
             try:
                 page = await self._call("ReadHistory", request, pb.ReadHistoryResponse, timeout)

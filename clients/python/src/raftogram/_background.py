@@ -4,12 +4,8 @@ import asyncio
 import concurrent.futures
 import threading
 from collections.abc import Awaitable, Callable
-from typing import ParamSpec, TypeVar
 
 from raftogram._future import InterruptibleFuture
-
-T = TypeVar("T")
-A = ParamSpec("A")
 
 
 class Background:
@@ -24,7 +20,7 @@ class Background:
         if threading.current_thread() is self._thread:
             raise RuntimeError("a future's callback must not wait for the client: it runs in the client's own thread")
 
-    def run(self, function: Callable[A, Awaitable[T]], /, *args: A.args, **kwargs: A.kwargs) -> T:
+    def run[**A, T](self, function: Callable[A, Awaitable[T]], /, *args: A.args, **kwargs: A.kwargs) -> T:
         """Waits for an async function, and cancels it if the wait is interrupted.
 
         The loop's thread calls it, so that an interrupt leaves no coroutine that was never awaited.
@@ -60,7 +56,7 @@ class Background:
         return future.result()
 
 
-async def in_thread(function: Callable[[], T]) -> T:
+async def in_thread[T](function: Callable[[], T]) -> T:
     """Like asyncio.to_thread, but it also works during atexit, and a function that hangs does not delay the exit."""
     future: concurrent.futures.Future[T] = concurrent.futures.Future()
 

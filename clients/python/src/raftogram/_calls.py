@@ -6,7 +6,7 @@ from google.protobuf import descriptor_pb2, descriptor_pool
 from google.protobuf.message import Message as Proto
 from grpc import StatusCode
 
-from raftogram._cluster import Cluster, Link, P
+from raftogram._cluster import Cluster, Link
 from raftogram._errors import Error, InvalidArgumentError
 from raftogram._retry import Retry
 from raftogram.phalanx import kv_pb2
@@ -69,7 +69,7 @@ def _kv_error(text: str) -> Error:
     return Error(text, StatusCode.UNKNOWN)
 
 
-async def call(
+async def call[P: Proto](
     cluster: Cluster, path: str, request: Proto, response: type[P], timeout: float | None, cluster_id: str | None = None
 ) -> P:
     """Without `timeout`, it keeps trying. `cluster_id` is that of `Link.unary`, for quick methods."""

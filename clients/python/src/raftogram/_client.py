@@ -5,7 +5,7 @@ import contextlib
 import functools
 import time
 from collections.abc import Awaitable, Callable, Coroutine, Iterable, Iterator
-from typing import Any, Concatenate, Generic, ParamSpec, Self, TypeVar, cast
+from typing import Any, Concatenate, Self, cast
 
 import grpc
 
@@ -27,19 +27,16 @@ from raftogram._tls import TLS
 from raftogram.v1 import apps_pb2
 from raftogram.v1.messaging_pb2 import Button, File
 
-T = TypeVar("T")
-A = ParamSpec("A")
-
 
 def _background() -> Background:
     return _process.current().background
 
 
-def _run(function: Callable[A, Awaitable[T]], /, *args: A.args, **kwargs: A.kwargs) -> T:
+def _run[**A, T](function: Callable[A, Awaitable[T]], /, *args: A.args, **kwargs: A.kwargs) -> T:
     return _background().run(function, *args, **kwargs)
 
 
-class _Feed(Generic[T]):
+class _Feed[T]:
     """Takes items in the caller's thread, so that an interrupted wait loses none, and a batch costs one handover."""
 
     def __init__(self, feed: AsyncFeed[T]) -> None:
@@ -257,21 +254,21 @@ def _awaited() -> Iterator[_SendFuture]:
         raise
 
 
-def _blocking(
+def _blocking[**A, T](
     method: Callable[Concatenate[AsyncClient, A], Coroutine[Any, Any, T]],
-) -> Callable[Concatenate["Client", A], T]:
+) -> Callable[Concatenate[Client, A], T]:
     @functools.wraps(method)
-    def wrapper(self: "Client", /, *args: A.args, **kwargs: A.kwargs) -> T:
+    def wrapper(self: Client, /, *args: A.args, **kwargs: A.kwargs) -> T:
         return _run(method, self._core, *args, **kwargs)
 
     return wrapper
 
 
-def _iterating(
+def _iterating[**A, T](
     method: Callable[Concatenate[AsyncClient, A], AsyncFeed[T]],
-) -> Callable[Concatenate["Client", A], Iterator[T]]:
+) -> Callable[Concatenate[Client, A], Iterator[T]]:
     @functools.wraps(method)
-    def wrapper(self: "Client", /, *args: A.args, **kwargs: A.kwargs) -> Iterator[T]:
+    def wrapper(self: Client, /, *args: A.args, **kwargs: A.kwargs) -> Iterator[T]:
         return _Feed(method(self._core, *args, **kwargs))
 
     return wrapper

@@ -11,7 +11,7 @@ import threading
 import time
 from collections.abc import Awaitable, Callable, Coroutine, Iterable, Mapping
 from types import TracebackType
-from typing import Any, Self, TypeVar
+from typing import Any, Self
 
 import grpc
 from google.protobuf.message import Message as Proto
@@ -23,9 +23,6 @@ from raftogram._background import in_thread
 from raftogram._errors import ClosedError, Error, from_status, is_transport_failure
 from raftogram._token import Token, Tokens
 from raftogram.v1.cluster_pb2 import DiscoverRequest, DiscoverResponse
-
-T = TypeVar("T")
-P = TypeVar("P", bound=Proto)
 
 SILENCE_S = 3.0
 DISCOVER = "/raftogram.v1.Cluster/Discover"
@@ -152,7 +149,7 @@ class Link:
     Nothing may refer to the call once the link has ended or was interrupted, or a fork would find gRPC in use.
     """
 
-    def __init__(self, cluster: "Cluster", node: Node, token: Token) -> None:
+    def __init__(self, cluster: Cluster, node: Node, token: Token) -> None:
         self.node = node
         self.token = token
         self.call: Any = None
@@ -201,7 +198,7 @@ class Link:
         response = await self._live_call().read()
         return None if response is grpc.aio.EOF else response
 
-    async def headers(self) -> "grpc.aio.Metadata":
+    async def headers(self) -> grpc.aio.Metadata:
         metadata: grpc.aio.Metadata = await self._live_call().initial_metadata()
         self._live_call()  # A cancelled call has empty headers.
         return metadata
@@ -220,7 +217,7 @@ class Link:
         self.call = method(*request, timeout=timeout, metadata=(*self.token.metadata, *headers.items()))
         return self.call
 
-    async def unary(self, path: str, request: Proto, response: type[P], cluster_id: str | None = None) -> P:
+    async def unary[P: Proto](self, path: str, request: Proto, response: type[P], cluster_id: str | None = None) -> P:
         """With `cluster_id`, the call fails on any other cluster, where its sequences would name other messages."""
         headers = {"raftogram-cluster-id": cluster_id} if cluster_id else {}
         began = time.monotonic()
@@ -230,14 +227,14 @@ class Link:
             self.node.needed_s = needed_s
         return result
 
-    async def unless_silent(self, step: Awaitable[T]) -> T:
+    async def unless_silent[T](self, step: Awaitable[T]) -> T:
         try:
             async with asyncio.timeout(self.node.silence_s):
                 return await step
         except TimeoutError:
             raise self._give_up() from None
 
-    async def while_alive(self, step: Awaitable[T]) -> T:
+    async def while_alive[T](self, step: Awaitable[T]) -> T:
         """Waits for something that may take long, as long as the node responds to Discover."""
         watchdog = self._cluster.spawn(self._watch())
         try:
@@ -393,7 +390,7 @@ class Cluster:
             thread.join()
         return True
 
-    def spawn(self, work: Coroutine[Any, Any, T]) -> asyncio.Task[T]:
+    def spawn[T](self, work: Coroutine[Any, Any, T]) -> asyncio.Task[T]:
         """Starts a task that ends with the client."""
         task = asyncio.create_task(work)
         self._tasks.add(task)

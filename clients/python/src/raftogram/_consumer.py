@@ -67,7 +67,7 @@ class _Progress:
 
 
 class BaseDelivery(Message):
-    def __init__(self, message: Message, intake: "Intake", sender: Sender) -> None:
+    def __init__(self, message: Message, intake: Intake, sender: Sender) -> None:
         super().__init__(**fields_of(message))
         self.reason: Reason | None = message.reason if isinstance(message, InboxItem) else None
         self.is_direct = isinstance(message, InboxItem) and message.is_direct  # only for a consumer with `direct`
@@ -159,7 +159,7 @@ class Intake(AsyncFeed[Message | Gap]):
     def __init__(
         self,
         cluster: Cluster,
-        opened: set["Intake"],
+        opened: set[Intake],
         channel_id: str | None,
         name: str,
         inbox: bool,

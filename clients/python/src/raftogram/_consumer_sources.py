@@ -16,7 +16,7 @@ from raftogram._subscription import ChannelStream, Cursor
 from raftogram.v1 import messaging_pb2 as pb
 
 Gap = CursorTrimmedError | AccessLostError
-Batches = AsyncGenerator[Sequence[Message | Gap], None]
+Batches = AsyncGenerator[Sequence[Message | Gap]]
 
 _PAGE_MESSAGES = 100  # of one channel, before the others have their turn
 _SEQUENCE_MAX = 2**63 - 1

@@ -138,7 +138,7 @@ _TRANSPORT_CODES = {
 }
 
 
-def from_status(status: "grpc.aio.AioRpcError") -> Error:
+def from_status(status: grpc.aio.AioRpcError) -> Error:
     info = error_details_pb2.ErrorInfo()
     for key, value in status.trailing_metadata() or ():
         if key == "grpc-status-details-bin":

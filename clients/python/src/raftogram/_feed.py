@@ -4,28 +4,26 @@ import asyncio
 import collections
 import contextlib
 from collections.abc import AsyncGenerator, Iterable
-from typing import Generic, Self, TypeVar
+from typing import Self
 
 from raftogram._cluster import Cluster
 from raftogram._errors import ClosedError
 
-T = TypeVar("T")
 
-
-async def _next_batch(batches: AsyncGenerator[Iterable[T], None]) -> Iterable[T] | Exception | None:
+async def _next_batch[T](batches: AsyncGenerator[Iterable[T]]) -> Iterable[T] | Exception | None:
     try:
         return await anext(batches, None)
     except Exception as error:
         return error
 
 
-class AsyncFeed(Generic[T]):
+class AsyncFeed[T]:
     """An async iterator that fetches its items in batches, when they are needed.
 
     A wait for the next item may be cancelled, for example by `asyncio.timeout`, and repeated later.
     """
 
-    def __init__(self, cluster: Cluster, batches: AsyncGenerator[Iterable[T], None]) -> None:
+    def __init__(self, cluster: Cluster, batches: AsyncGenerator[Iterable[T]]) -> None:
         self._cluster = cluster
         self._batches = batches
         self._buffer: collections.deque[T] = collections.deque()

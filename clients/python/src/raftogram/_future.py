@@ -17,9 +17,7 @@ import queue
 import threading
 import time
 from collections.abc import Callable
-from typing import Any, TypeVar, cast
-
-T = TypeVar("T")
+from typing import Any, cast
 
 _SIGNAL_CHECK_S = 0.1  # A signal that arrives just before a wait does not end it.
 
@@ -32,7 +30,7 @@ def _deadline(timeout: float | None) -> float:
     return math.inf if timeout is None else time.monotonic() + timeout
 
 
-class InterruptibleFuture(concurrent.futures.Future[T]):
+class InterruptibleFuture[T](concurrent.futures.Future[T]):
     def __init__(self) -> None:  # The base class's attributes are not used.
         self._outcomes: list[_Outcome] = []  # The first one counts.
         self._callbacks: collections.deque[Callable[[concurrent.futures.Future[T]], object]] = collections.deque()
@@ -126,13 +124,13 @@ class InterruptibleFuture(concurrent.futures.Future[T]):
             _log.exception("exception calling callback for %r", self)
 
     def _get_snapshot(self) -> tuple[bool, bool, T | None, BaseException | None]:
-        """What `asyncio.wrap_future` uses after Python 3.14."""
+        """What `asyncio.wrap_future` uses."""
         return (True, self.cancelled(), *self._outcomes[0]) if self.done() else (False, False, None, None)
 
     # What `concurrent.futures.wait` and `as_completed` use.
 
     @property
-    def _condition(self) -> "_Watch":  # type: ignore[override]
+    def _condition(self) -> _Watch:  # type: ignore[override]
         return _Watch(self)
 
     _waiters = _condition  # type: ignore[assignment]

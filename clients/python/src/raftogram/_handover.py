@@ -2,12 +2,9 @@
 
 import collections
 from collections.abc import Callable
-from typing import Generic, TypeVar
-
-T = TypeVar("T")
 
 
-class Handover(Generic[T]):
+class Handover[T]:
     def __init__(self) -> None:
         self._items: collections.deque[T] = collections.deque()
         self._round = 0

@@ -5,11 +5,9 @@ import datetime
 import enum
 import json
 import re
-from typing import Any, TypeVar
+from typing import Any
 
 from raftogram.v1 import messaging_pb2 as pb
-
-_E = TypeVar("_E", bound=enum.IntEnum)
 
 Json = dict[str, Any] | str  # an object, or its JSON text
 
@@ -18,7 +16,7 @@ def json_of(value: Json) -> str:
     return value if isinstance(value, str) else json.dumps(value, ensure_ascii=False, separators=(",", ":"))
 
 
-def by_name(members: type[_E], name: str) -> _E:
+def by_name[E: enum.IntEnum](members: type[E], name: str) -> E:
     if name.isdigit():
         return members(int(name))
     if name.upper() not in members.__members__:
@@ -35,7 +33,7 @@ class Kind(enum.IntEnum):
     LEFT = 5
 
     @classmethod
-    def _missing_(cls, value: object) -> "Kind | None":
+    def _missing_(cls, value: object) -> Kind | None:
         """Finds a kind by its name too. One from a later release must not end a subscription."""
         if isinstance(value, str):
             return by_name(cls, value)
@@ -55,7 +53,7 @@ class Reason(enum.IntEnum):
     REPLY = 3
 
     @classmethod
-    def _missing_(cls, value: object) -> "Reason":
+    def _missing_(cls, value: object) -> Reason:
         return by_name(cls, value) if isinstance(value, str) else cls.UNSPECIFIED
 
 

@@ -91,7 +91,7 @@ def _run_all(works: Iterable[tuple[asyncio.AbstractEventLoop | None, Coroutine[A
 
 
 class Process:
-    def __init__(self, parent: "Process | None") -> None:
+    def __init__(self, parent: Process | None) -> None:
         self.pid = os.getpid()
         self.lock = threading.RLock()  # for the attributes below; a fork holds it
         self.members: weakref.WeakSet[Member] = weakref.WeakSet()

@@ -6,7 +6,6 @@ import logging
 import random
 import time
 from collections.abc import AsyncGenerator, Awaitable, Callable, Iterator
-from typing import TypeVar
 
 import grpc
 from google.protobuf.message import Message as Proto
@@ -14,9 +13,6 @@ from grpc import StatusCode
 
 from raftogram._cluster import Cluster, Link
 from raftogram._errors import ClusterChangedError, DeadlineExceededError, Error, is_transient, may_be_stored
-
-T = TypeVar("T")
-P = TypeVar("P", bound=Proto)
 
 log = logging.getLogger("raftogram")
 
@@ -93,7 +89,7 @@ class Retry:
         self._cluster.refresh()
         return True
 
-    async def run(
+    async def run[T](
         self,
         attempt: Callable[[Link], Awaitable[T]],
         timeout: float | None,
@@ -149,9 +145,9 @@ class Stream:
         self._cluster = cluster
         self._timeout = timeout
 
-    async def read(
+    async def read[P: Proto](
         self, path: str, request: Callable[[], Proto], response: type[P]
-    ) -> AsyncGenerator[P | dict[str, str], None]:
+    ) -> AsyncGenerator[P | dict[str, str]]:
         """Yields the headers whenever a stream opens, and its responses. Only the first opening has a timeout."""
         retry = Retry(self._cluster, prefers_leader=False)
         deadline = None if self._timeout is None else asyncio.get_running_loop().time() + self._timeout
@@ -188,7 +184,7 @@ class Stream:
         except TimeoutError:
             raise DeadlineExceededError(retry.last_failure) from retry.last_failure
 
-    def _accept(self, metadata: "grpc.aio.Metadata") -> dict[str, str]:
+    def _accept(self, metadata: grpc.aio.Metadata) -> dict[str, str]:
         headers = {key: value for key, value in metadata if isinstance(value, str)}
         cluster_id = headers.get("raftogram-cluster-id")
         if cluster_id is None:

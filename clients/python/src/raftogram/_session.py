@@ -23,7 +23,7 @@ class Session:
         self.cluster = Cluster(settings, tokens, self._guard_loop)
         self.sender = Sender(self.cluster, timeout)
         self.consumers: set[Intake] = set()
-        self._guard: AsyncGenerator[None, None] | None = None
+        self._guard: AsyncGenerator[None] | None = None
         self._has_loop_ended = False
         with self.cluster.process.lock:
             self.cluster.process.members.add(self)
@@ -65,7 +65,7 @@ class Session:
     def _guard_loop(self) -> None:
         """A loop has no hook for its end, but asyncio.run closes its async generators once all tasks have ended."""
 
-        async def guard() -> AsyncGenerator[None, None]:
+        async def guard() -> AsyncGenerator[None]:
             try:
                 yield
             finally:

@@ -69,7 +69,7 @@ class StubChannel:
 
     async def _stream(
         self, cluster: Cluster, path: str, request: Proto, response: type[Proto], timeout: float | None
-    ) -> AsyncGenerator[list[Proto], None]:
+    ) -> AsyncGenerator[list[Proto]]:
         """Fails over only until the first response: where to resume depends on the method."""
         retry = Retry(cluster, prefers_leader=False)
         deadline = time.monotonic() + (self._timeout if timeout is None else timeout)

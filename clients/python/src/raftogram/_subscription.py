@@ -51,7 +51,7 @@ class ChannelStream(Stream):
         self.channel_id = channel_id
         self.after = after
 
-    async def batches(self) -> AsyncGenerator[list[Message], None]:
+    async def batches(self) -> AsyncGenerator[list[Message]]:
         """Starts after `self.after`. The first batch is empty, and says that the stream is open."""
         cursor: Cursor | None = None
 

@@ -55,7 +55,7 @@ class Tokens:
             self._current = None
         return self._function is not None
 
-    def successor(self) -> "Tokens":
+    def successor(self) -> Tokens:
         """Has the same token, for another event loop or process."""
         tokens = copy.copy(self)
         tokens._renewal = None

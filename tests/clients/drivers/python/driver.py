@@ -32,7 +32,7 @@ Json = dict[str, Any]
 Client = raftogram.Client | raftogram.AsyncClient
 
 clients: dict[str, Client] = {}
-readers: dict[int, "Reader"] = {}
+readers: dict[int, Reader] = {}
 output_lock = threading.Lock()
 
 
