@@ -9,8 +9,10 @@
 import { readFileSync, readdirSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import * as css from 'css-tree';
-import ts from 'typescript';
+import * as ts from 'typescript/ast';
+import { API, ScriptTarget, TypeFlags } from 'typescript/sync';
 
+/** @import { Type } from 'typescript/sync' */
 /** @typedef {Record<string, any>} Features a node of the data */
 
 /** @type {Features} */
@@ -83,8 +85,9 @@ for (const file of files.filter((name) => name.endsWith('.css'))) {
 // ---- scripts ----------------------------------------------------------------------------------------
 
 const scripts = files.filter((name) => name.endsWith('.js'));
-const program = ts.createProgram(scripts, { allowJs: true, target: ts.ScriptTarget.ESNext, types: [], noEmit: true });
-const checker = program.getTypeChecker();
+const api = new API();
+const program = api.createProgram(scripts, { allowJs: true, target: ScriptTarget.ESNext, types: [], noEmit: true });
+const { checker } = program.getProject();
 
 /** @type {Map<string, string[]>} the paths of all members with a name */
 const members = new Map();
@@ -97,14 +100,14 @@ for (const group of ['api', 'javascript.builtins', 'javascript.builtins.Intl']) 
   }
 }
 
-/** @type {(type: ts.Type) => string[]} its name and those of its bases, as in the data */
+/** @type {(type: Type) => string[]} its name and those of its bases, as in the data */
 function ownersOf(type) {
-  if (type.isUnionOrIntersection()) return type.types.flatMap(ownersOf);
-  const { symbol } = checker.getApparentType(type);
+  if (type.isUnionType() || type.isIntersectionType()) return type.getTypes().flatMap(ownersOf);
+  const symbol = checker.getApparentType(type).getSymbol();
   const declared = symbol && checker.getDeclaredTypeOfSymbol(symbol);
   const bases = declared?.isClassOrInterface() ? checker.getBaseTypes(declared) : [];
   const name = symbol?.name.replace(/^Readonly|Constructor$/g, '').replace(/^\w+\dArray$/, 'TypedArray');
-  return [name, ...bases.flatMap(ownersOf)];
+  return [...(name ? [name] : []), ...bases.flatMap(ownersOf)];
 }
 
 /** @type {(name: string) => string[]} */
@@ -119,7 +122,7 @@ function memberFeatures(object, name) {
   if (!paths.some(isLacking)) return [];
   const type = checker.getTypeAtLocation(object);
   const isTelling = /[a-z][A-Z]/.test(name) && paths.every(isLacking); // a plain word may be anything
-  if (type.flags & ts.TypeFlags.Any)
+  if (type.flags & TypeFlags.Any)
     return isTelling ? paths.filter((path) => find(path)?.__compat.status.standard_track) : [];
   const owners = [object.getText(), ...ownersOf(type)];
   return paths.filter((path) => owners.includes(path.split('.').at(-2) ?? ''));
@@ -143,7 +146,7 @@ function scriptFeatures(node) {
     return memberFeatures(parent.parent, node.text);
   if (!globalsNamed(node.text).some(isLacking)) return [];
   const declarations = checker.getSymbolAtLocation(node)?.declarations ?? [];
-  const isOwn = declarations.some((each) => !program.isSourceFileDefaultLibrary(each.getSourceFile()));
+  const isOwn = declarations.some((each) => !program.getSourceFileMetadataByPath(each.path)?.isDefaultLibrary);
   return isOwn ? [] : globalsNamed(node.text);
 }
 
@@ -152,10 +155,11 @@ for (const file of scripts) {
   const visit = (/** @type {ts.Node} */ node) => {
     const features = scriptFeatures(node);
     if (features.length > 0) note(file, source.getLineAndCharacterOfPosition(node.getStart()).line + 1, ...features);
-    ts.forEachChild(node, visit);
+    node.forEachChild(visit);
   };
   visit(source);
 }
+api.close();
 
 // ---- the result -------------------------------------------------------------------------------------
 

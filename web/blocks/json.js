@@ -6,7 +6,10 @@
 
 const BASE32 = 'ABCDEFGHIJKLMNOPQRSTUVWXYZ234567';
 
-/** @type {(value: unknown) => value is Json} */
+/**
+ * @param {unknown} value
+ * @returns {value is Json}
+ */
 export const isObject = (value) => typeof value === 'object' && value !== null && !Array.isArray(value);
 
 /** @type {(value: unknown) => any[]} */
