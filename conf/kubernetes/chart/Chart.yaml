@@ -2,5 +2,6 @@ apiVersion: v2
 name: raftogram
 description: A replicated messenger with gRPC, WebSocket and HTTP
 type: application
-version: 0.2.0
+version: 0.4.0
+appVersion: "0.4.0"
 kubeVersion: ">=1.27.0-0"
