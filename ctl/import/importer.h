@@ -1,10 +1,9 @@
-/* The state of one run of `import`, which its steps share: accounts.h, channels.h, restrictions.h
- * and history.h, in this order. Nothing is kept between runs, because the cluster knows what it has
- * imported.
+/* `raftogramctl import` copies an export of another chat system (source.h) into a cluster. This is
+ * the state that the steps of one run share: accounts.h, channels.h, restrictions.h and history.h,
+ * in this order. Nothing is kept between runs, because the cluster knows what it has imported.
  *
- * In the importer, a function that returns an int returns 0, or an exit code after a line on
- * stderr.
- */
+ * In the importer, a function that returns an int returns 0, or prints a line on stderr and returns
+ * an exit code. */
 #ifndef RAFTOGRAM_CTL_IMPORT_IMPORTER_H
 #define RAFTOGRAM_CTL_IMPORT_IMPORTER_H
 
@@ -17,22 +16,23 @@
 #define IMPORT_PATH(method) "/raftogram.v1.Import/" method
 #define IMPORT_USER_ID_BYTES_MAX 32
 #define IMPORT_DISPLAY_NAME_BYTES_MAX 128
-/* A key of the source, with the format's name before it or the name of a part after it. */
+/* Fits a key of the source, prefixed with the format's name or followed by the name of a part. */
 #define IMPORT_KEY_BYTES (SOURCE_KEY_BYTES_MAX + 48)
 #define IMPORT_FINGERPRINTS_MAX 7
-/* No key and no channel of an import has a control character at its start. */
+/* A name for look-ups that must find nothing: no imported key or channel begins with a control
+ * character. */
 #define IMPORT_UNUSED_NAME "\traftogramctl"
 
 struct import_account {
     char id[IMPORT_USER_ID_BYTES_MAX + 1]; /* empty: an author in a backup who has no account */
-    char holder_id[IMPORT_USER_ID_BYTES_MAX + 1]; /* of the plain key: see identity.h */
-    bool has_keys;                                /* from an earlier run */
+    char holder_id[IMPORT_USER_ID_BYTES_MAX + 1]; /* who has the plain key (identity.h) */
+    bool has_keys;                                /* an earlier run stored their keys */
     bool is_namesake;                             /* the holder is somebody else */
-    bool is_assumed;                              /* to be the holder, for this run only */
+    bool is_assumed;                              /* taken to be the holder, in this run only */
     bool is_new;                                  /* this run creates it */
     bool is_newly_mapped;                         /* this run follows a -user for it */
     bool is_erased;
-    bool is_guest_only_here; /* it gets no public channel */
+    bool is_guest_only_here; /* a guest here but not in the source, so gets no public channel */
     bool has_own_key;        /* identity_key() has its account already */
 };
 
@@ -42,17 +42,18 @@ struct import_channel {
     unsigned variant;     /* of its key: see earlier.h */
     bool is_key_free;     /* that variant had no channel */
     bool is_merged;       /* into a channel with other messages */
-    bool is_shared;       /* with messages that were imported from elsewhere under that key */
+    bool is_shared;       /* may hold messages of another server with the same key */
     bool is_public;
     enum retention_kind kind;
-    bool is_refused;  /* after it was found: somebody has written to it, or deleted it */
+    bool is_refused;  /* rejected during the run: somebody wrote to it or deleted it */
     bool is_new;      /* this run creates it */
     bool is_busy;     /* one of its batches is in flight */
     bool was_private; /* these two: of a public conversation, as an earlier run imported it */
     bool was_public;
-    struct buf exposing_id; /* of the public channel that is in its way: see exposure.h */
+    struct buf exposing_id; /* a public channel that would expose it: see exposure.h */
     uint64_t pin_count;
-    /* The messages that get the channel's last time, and their own times. */
+    /* *Late* messages are older than the channel's last message, and get its time instead of their
+     * own. These are their number and their original times. */
     uint64_t late_count;
     uint64_t late_first_ms;
     uint64_t late_last_ms;
@@ -77,7 +78,7 @@ struct importer {
     uint64_t file_bytes_max;  /* 0: files are off */
     uint64_t file_bytes_left; /* of the quota; only in a dry run */
     struct buf web_url;       /* empty: unknown */
-    bool may_be_other_server; /* than the one that an older release has imported */
+    bool may_be_other_server; /* an older release may have imported a different server */
     uint64_t fingerprints[IMPORT_FINGERPRINTS_MAX]; /* of the server: see identity.h */
     size_t fingerprint_count;
     bool needs_mapping; /* only -user can tell who somebody is */

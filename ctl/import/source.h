@@ -20,7 +20,7 @@
 #define SOURCE_KEY_BYTES_MAX 120
 #define SOURCE_PEOPLE_MAX 200000        /* an export with more is rejected */
 #define SOURCE_CONVERSATIONS_MAX 200000 /* the same */
-#define SOURCE_HELD_MIB_MAX 256         /* the same, of names, topics and memberships */
+#define SOURCE_HELD_MIB_MAX 256         /* the same limit on memory for names, topics and members */
 #define SOURCE_MENTIONS_MAX 64          /* of one message; later ones are only text */
 #define SOURCE_INVALID_FILES_MAX 100    /* further ones are only counted */
 #define SOURCE_LINKS_MAX 1000           /* of one message; later ones stay as they are */
@@ -39,7 +39,7 @@ struct source_person {
     bool has_left;   /* deactivated, erased, removed or never admitted */
     bool is_guest;   /* or of another organization */
     bool is_foreign; /* restricted only in this team or workspace, and may be a member of another */
-    bool is_of_other_team;   /* or of none; an account of theirs may well have a role */
+    bool is_of_other_team;   /* or of no team; their account may still have a role */
     uint64_t guest_until_ms; /* when a guest's access ends; 0: never */
     /* The export has no record of them, but they wrote, reacted or are a member. Unless they are a
      * bot or a guest, `has_left` is set too. */
@@ -59,7 +59,7 @@ struct source_conversation {
     const char *name;         /* as in #name; may be empty only for SOURCE_DIRECT */
     const char *display_name; /* if the source has one besides the name */
     const char *topic;        /* in markup: the topic and the purpose, joined */
-    bool has_id;              /* as for a person */
+    bool has_id;              /* the source has generated the key, which is not a name */
     bool is_archived;
     const struct source_person *creator;        /* NULL: unknown */
     const struct source_person *const *members; /* distinct; authors need not be among them */
@@ -94,7 +94,7 @@ struct source_file {
     uint64_t size_bytes;      /* exact with a path; else as the source claims, or 0 */
 };
 
-/* An address in a text, which leads to a message or a conversation of the source. */
+/* A URL in a message's text that points to a message or a conversation of the source. */
 struct source_link {
     size_t offset;
     size_t size;
@@ -144,7 +144,7 @@ struct source_skip {
     const char *reason; /* a short phrase, such as "join and leave notices" */
     uint64_t count;
     const char *example; /* where the first one is: "general/2024-05-01.json, record 3" */
-    bool is_altered;     /* they are delivered */
+    bool is_altered;     /* they were altered and delivered, not left out */
 };
 
 /* A file with bytes that are neither UTF-8, nor UTF-16 after a byte order mark. */
@@ -185,9 +185,9 @@ struct source_options {
     size_t held_mib_max;      /* for names, topics and memberships; 0: SOURCE_HELD_MIB_MAX */
 };
 
-/* What the importer has made of people and conversations. Each function returns an id that stays
- * valid during the call of source_next(), or NULL if there is none. The text then has the name from
- * the source, which refers to nothing here. */
+/* Maps the source's people and conversations to their ids in the cluster, for mentions in texts.
+ * Each function returns an id that stays valid during the call of source_next(), or NULL if there
+ * is none. The text then keeps the name from the source, which refers to nothing in the cluster. */
 struct source_names {
     const char *(*user_id)(void *context, const struct source_person *person);
     const char *(*channel_id)(void *context, const struct source_conversation *conversation);
@@ -196,8 +196,8 @@ struct source_names {
 
 struct source;
 
-/* A bad record is skipped, and so is a bad file of messages. It fails only if the export as a whole
- * is unusable.
+/* Reads the whole export. Invalid records and invalid files of messages are skipped, so it fails
+ * only if the export as a whole is unusable.
  * Errors: those of export_open(); ERR_INVALID also for an unknown format, an export of another
  * format, and a missing or unknown team; ERR_FULL for too many people or conversations. */
 [[nodiscard]] int source_open(const struct source_options *options, struct source **out,
@@ -217,7 +217,8 @@ void source_seek_to(struct source *source, const struct source_conversation *con
 [[nodiscard]] int source_next(struct source *source, const struct source_message **out,
                               struct export_error *error);
 
-/* Appends a text as 85894dbe has read it from Latin-1: with U+FFFD for all that is not ASCII. */
+/* Appends `text` with U+FFFD for each character that is not ASCII. The importer of commit 85894dbe
+ * read Latin-1 exports that way, so this finds the keys that it stored. */
 void source_garble(const char *text, struct buf *out);
 
 struct source_match {
@@ -225,7 +226,8 @@ struct source_match {
     uint64_t unix_ms;
     char parent_key[SOURCE_KEY_BYTES_MAX + 1];
 };
-/* Looks a message up, and leaves the one of source_next() alone. Its errors show there. */
+/* Looks up a message by its key, without disturbing source_next(). If the look-up fails,
+ * source_next() reports the error. */
 struct source_match source_find(struct source *source,
                                 const struct source_conversation *conversation, const char *key);
 

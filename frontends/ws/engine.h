@@ -1,9 +1,10 @@
-/* libwebsockets as an engine without I/O: it answers the handshake, parses and unmasks the client's
- * frames, and frames what is sent. node/net owns the socket, with TLS or without.
+/* The WebSocket protocol for a connection of node/net. libwebsockets responds to the handshake,
+ * parses and unmasks the client's frames, and frames the output, but does no I/O: node/net owns the
+ * socket, with or without TLS.
  *
- * The build renames the library's recv(), send(), shutdown(), close() and sysconf() to functions of
- * engine.c. Its recv() passes the input through ws_frames.h, and its send() queues on the
- * connection. The library's poll loop and timers never run.
+ * To that end, the build renames the library's recv(), send(), shutdown(), close() and sysconf() to
+ * functions of engine.c. Its recv() passes the input through ws_frames.h, and its send() queues on
+ * the connection. The library's poll loop and timers never run.
  *
  * The library's public API would adopt a socket instead. A TLS connection would then need a socket
  * pair too, and ws_frames.h could not check a frame before the library parses it. The price is
@@ -16,7 +17,7 @@
 #include "net/net.h"
 #include "ws_frames.h"
 
-#define WS_HEADROOM_BYTES 16 /* before the payload of ws_engine_write() */
+#define WS_HEADROOM_BYTES 16 /* reserved before the payload of ws_engine_write() */
 
 enum ws_close_code {
     WS_CLOSE_NORMAL = 1000,
@@ -52,7 +53,8 @@ struct ws_engine {
 
 enum ws_frame_kind { WS_TEXT, WS_BINARY, WS_PING };
 
-/* One for each loop. It can serve the descriptors below `descriptors_max`. NULL: no memory. */
+/* Creates the library state that the engines of one event loop share. It can serve file descriptors
+ * below `descriptors_max`. NULL: no memory. */
 struct lws_vhost *ws_engines_create(long descriptors_max);
 /* After all its engines are finished. Accepts NULL. */
 void ws_engines_destroy(struct lws_vhost *engines);
@@ -64,7 +66,8 @@ void ws_engines_destroy(struct lws_vhost *engines);
 void ws_engine_finish(struct ws_engine *engine);
 /* Consumes input, at most up to the end of a frame. Returns how many bytes. */
 size_t ws_engine_read(struct ws_engine *engine, struct bytes input);
-/* `payload` has WS_HEADROOM_BYTES before it. */
+/* Queues a frame. The WS_HEADROOM_BYTES before `payload` must be writable, for the frame's
+ * header. */
 void ws_engine_write(struct ws_engine *engine, enum ws_frame_kind kind, uint8_t *payload,
                      size_t size);
 
@@ -74,7 +77,7 @@ void ws_engine_write_ping(struct ws_engine *engine);
 /* Queues the pongs that are due. */
 void ws_engine_write_pongs(struct ws_engine *engine);
 void ws_engine_write_close(struct ws_engine *engine, int code, const char *reason);
-/* Returns the code that answers the client's close frame. */
+/* Returns the close code with which to respond to the client's close frame. */
 [[nodiscard]] int ws_engine_answer_close(const struct ws_engine *engine, struct bytes payload);
 
 #endif

@@ -1,14 +1,17 @@
-/* A series of backups in a directory or a bucket, stored as compressed chunks that are named by
- * their content. Any number of processes may use a destination at once, and be killed at any point:
- * take.c says why. Listing, fetching and verifying take no lock, and work with read-only
+/* Takes, lists, prunes and verifies incremental backups. A *destination* is a directory or an S3
+ * bucket, with one *series* of backups for each cluster. Backups are stored as compressed chunks
+ * that are named by their content, so they share what has not changed.
+ *
+ * Any number of processes may use a destination at once, and be killed at any point: take.c says
+ * why that is safe. Listing, fetching and verifying take no lock, and work with read-only
  * credentials.
  *
  * The format is in catalog.h (the objects and their names), chunks.h, index.h, origin.h, parts.h
- * and key.h. The destination is untrusted input, so sizes and counts are limited before memory is
- * allocated.
+ * and key.h. history.h defines *history* and *head*. The destination is untrusted input, so sizes
+ * and counts are limited before memory is allocated.
  *
- * Every function blocks. One thread at a time for each object. After an error, backups_error() has
- * one line for operators. */
+ * Every function blocks. One thread at a time may use a `struct backups`. After an error,
+ * backups_error() has one line for operators. */
 #ifndef RAFTOGRAM_BACKUPS_BACKUPS_H
 #define RAFTOGRAM_BACKUPS_BACKUPS_H
 
@@ -26,13 +29,13 @@
 #define BACKUPS_CONTENT_BYTES_MAX (UINT64_C(16) << 40) /* so that a backup file can hold it */
 #define BACKUPS_NOTE_BYTES_MAX 4092
 #define BACKUPS_HOST_BYTES 65       /* with its NUL */
-#define BACKUPS_SLICES 32           /* of a verification */
+#define BACKUPS_SLICES 32           /* the parts into which a verification can be split */
 #define BACKUPS_CLOCK_SKEW_MS 60000 /* a date that is further ahead is wrong */
 
 struct backups;
 
-/* Both callbacks may be NULL. They return 0 to go on; another value ends the work, which returns
- * it. */
+/* Lets the caller follow, throttle or cancel an operation. Both callbacks may be NULL. They return
+ * 0 to go on; any other value ends the operation, which returns it. */
 struct backups_watch {
     /* Called for each chunk, and ten times a second while waiting. `done` of `total` is the
      * progress in bytes, or 0 of 0. It may sleep, to slow the work down. */
@@ -52,8 +55,8 @@ struct backups_watch {
 void backups_close(struct backups *backups);
 const char *backups_error(const struct backups *backups);
 
-/* Names a folder of the destination. Without a key, it is the cluster's id. With one, the second
- * half of that is replaced by a MAC of the first. */
+/* The name of a series, and of its folder in the destination. Without an encryption key it is the
+ * cluster's id. With a key, the second half of the id is replaced by a MAC of the first. */
 struct backups_series {
     uint8_t id[CLUSTER_ID_BYTES];
 };
@@ -63,11 +66,12 @@ struct backups_series backups_series_of(const struct backups *backups,
 /* The caller frees `*out`. */
 [[nodiscard]] int backups_list_series(struct backups *backups, struct backups_series **out,
                                       size_t *count);
-/* Chooses the series for the functions below. backups_take() chooses that of its store. One of
- * another key can only be listed and removed. With a key, an unencrypted one can also be pruned.
- * All else fails with ERR_ACCESS. */
+/* Selects the series for the functions below; backups_take() selects that of its store. A series
+ * that is encrypted with another key can only be listed and removed. If a key is configured, an
+ * unencrypted series can be listed, removed and pruned. All else fails with ERR_ACCESS. */
 void backups_select(struct backups *backups, const uint8_t series_id[CLUSTER_ID_BYTES]);
-/* From now on, lists and fetches also take a run with an intact index for a backup. */
+/* Makes later lists and fetches treat any run with an intact index as a backup, even if the empty
+ * objects that list it (catalog.h) are lost. */
 void backups_accept_unlisted(struct backups *backups);
 
 struct backups_entry {
@@ -82,13 +86,13 @@ struct backups_entry {
     bool is_unrepaired; /* it is damaged, and backups_repair() could not change that */
     bool is_encrypted;
     bool is_unlisted;        /* see backups_accept_unlisted(). Without a key, its date may be 0. */
-    bool has_leftovers;      /* of a run after the newest backup, which only a later one frees */
+    bool has_leftovers;      /* an unfinished run follows the newest backup; the next frees it */
     bool has_unlisted_index; /* such a run has written its index */
-    uint64_t history;        /* the same for backups that continue each other */
+    uint64_t history;        /* equal for backups that continue each other */
     bool is_head;            /* the newest of its history */
     char host[BACKUPS_HOST_BYTES]; /* these two: printable; empty unless the origin was read */
     char parent[BACKUPS_ID_BYTES];
-    uint64_t message_count; /* of one of several heads, with its origin; 0: unknown */
+    uint64_t message_count; /* only for one of several heads, if its origin was read; else 0 */
 };
 /* Lists the complete backups in the order in which they were taken. The caller frees `*out`.
  * Errors, here and below: ERR_VERSION, ERR_FULL, the destination's, the watch's. */
@@ -97,11 +101,13 @@ struct backups_entry {
 /* The same, and reads the origin of each backup, or only of the heads if there are several. */
 [[nodiscard]] int backups_list_origins(struct backups *backups, bool only_heads,
                                        struct backups_entry **out, size_t *count);
-/* Gives a number that is the same for a cluster and those restored from it. Needs no key.
+/* Reads the series' *lineage*, a number that is the same for a cluster and for those restored from
+ * it. Needs no key.
  * Errors: ERR_NOT_FOUND (the series has no backup, listed or not, and no unfinished run). */
 [[nodiscard]] int backups_read_lineage(struct backups *backups, uint64_t *out);
 
-/* What a node knows of its own history. May be zeroed. */
+/* What the node that takes a backup knows of its earlier ones. history.h uses it to tell the
+ * cluster from a copy. May be zeroed. */
 struct backups_author {
     uint64_t node; /* a hash of its id */
     char host[BACKUPS_HOST_BYTES];
@@ -113,14 +119,15 @@ struct backups_author {
     bool ends_histories;            /* all earlier backups become part of its own */
 };
 
-/* What a backup leaves for the next one, which then reads only the rows that have changed. It takes
- * about 100 bytes for each chunk. The function accepts NULL. */
+/* A cache that one backup leaves for the next, which then reads only the rows that have changed. It
+ * takes about 100 bytes for each chunk. The function accepts NULL. */
 struct backups_outline;
 void backups_outline_destroy(struct backups_outline *outline);
 
 struct backups_source {
-    /* Lends the live LMDB store. Until its release, nothing waits for the destination, and the
-     * watch should not either. One hold is long: it reads the rows. */
+    /* Lends the live LMDB store to the backup. Until release(), the backup does not wait for the
+     * destination, and the watch should not wait either. `is_long` marks the one hold that reads
+     * the rows. */
     int (*hold)(void *context, bool is_long, struct store **out);
     void (*release)(void *context);
     /* Called before `bytes` more are written to scratch_dir. Returns 0 to go on. */
@@ -130,13 +137,13 @@ struct backups_source {
     int64_t unix_ms;
     const char *scratch_dir; /* for unnamed files: the new chunks, and client ids that are sorted */
     struct s3 *files;        /* the client of files.s3, or NULL */
-    bool is_foreign;         /* of a node that does not own the series: it displaces no backup */
-    bool is_extra;           /* beside the schedule: it displaces none either */
+    bool is_foreign;         /* from a node that does not own the series: evicts no backup */
+    bool is_extra;           /* taken outside the schedule: evicts no backup either */
     struct backups_author author;
 };
 struct backups_taken {
     bool is_unchanged;     /* nothing was stored: `backup` is the newest, and has this state */
-    bool has_found_damage; /* and has marked the previous backup */
+    bool has_found_damage; /* the previous backup was marked as damaged */
     struct backups_entry backup;
     uint64_t total_bytes;        /* that the backup needs in the destination */
     uint64_t sent_bytes;         /* of those, what this run has written */
@@ -152,11 +159,11 @@ struct backups_keep {
     uint64_t last;
     uint64_t daily;
     uint64_t weekly;
-    int64_t before_ms; /* earlier backups go, whatever the rest says; 0: none */
-    int64_t now_ms;    /* with before_ms: tells wrong dates, which count as earlier; 0: unknown */
-    /* Only the history whose head this is loses backups. NULL: each does. */
+    int64_t before_ms; /* removes earlier backups despite the counts above; 0: none */
+    int64_t now_ms;    /* with before_ms: dates too far ahead count as earlier; 0: unknown */
+    /* The id of a head: only its history is pruned. NULL: all histories are. */
     const char *own_id;
-    bool drops_lost; /* a backup whose index is lost goes at once, and is no longer reported */
+    bool drops_lost; /* removes a backup whose index is lost at once, ending its reports */
 };
 struct backups_pruned {
     uint64_t removed_count;
@@ -169,8 +176,9 @@ struct backups_pruned {
 [[nodiscard]] int backups_prune(struct backups *backups, const struct backups_keep *keep,
                                 struct backups_pruned *out);
 
-/* Sets `*out` if the series has as many intact backups of its owner as `keep` names, and all of
- * those are later than `unix_ms`. */
+/* Tells whether the backups up to `unix_ms` are no longer needed to satisfy `keep`. Sets `*out` if
+ * the owner's history has as many intact backups as `keep` asks for, and all of those are later
+ * than `unix_ms`. */
 [[nodiscard]] int backups_keep_only_later(struct backups *backups, const struct backups_keep *keep,
                                           int64_t unix_ms, bool *out);
 
@@ -183,22 +191,24 @@ struct backups_verified {
     uint64_t spared_count;   /* damaged objects that have an intact copy */
     uint64_t vanished_count; /* backups that had left the catalog without a pruning */
     uint64_t read_bytes;
-    bool is_unrecorded; /* the destination has refused a write */
+    bool is_unrecorded; /* the result could not be written to the destination */
 };
 /* Gets a line for each finding. */
 typedef void (*backups_report_fn)(void *context, const char *line);
-/* Reads every object once, rewrites a damaged one if the destination has a copy, and marks exactly
- * the damaged backups. Damage is no error, and neither is a destination that cannot be written. */
+/* Verifies the series: reads every object once, rewrites a damaged one if the destination has a
+ * copy, and leaves exactly the damaged backups marked. Neither damage nor a destination that cannot
+ * be written is returned as an error. */
 [[nodiscard]] int backups_verify(struct backups *backups, backups_report_fn report, void *context,
                                  struct backups_verified *out);
-/* The same for `count` of the BACKUPS_SLICES, from `first` on. An object stays in its slice.
- * Even with a `count` of 0, it looks the chunks of each head up in the listing. Removes no mark,
- * and must be able to write. */
+/* The same for a part of the objects: `count` of the BACKUPS_SLICES, starting at `first`. An object
+ * always falls into the same slice. Even with a `count` of 0, it checks that the chunks of each
+ * head are in the destination's listing. It removes no mark, and needs write access. */
 [[nodiscard]] int backups_verify_slices(struct backups *backups, unsigned first, unsigned count,
                                         backups_report_fn report, void *context,
                                         struct backups_verified *out);
-/* Follows a backups_take(), which rewrites what the marked backups share with the live data.
- * Verifies all, and sets `is_unrepaired` where a mark has to stay. */
+/* Completes a repair. Call it after backups_take(), which rewrites the chunks that the damaged
+ * backups share with the live data. It verifies everything, and sets `is_unrepaired` on backups
+ * that are still damaged. */
 [[nodiscard]] int backups_repair(struct backups *backups, backups_report_fn report, void *context,
                                  struct backups_verified *out);
 

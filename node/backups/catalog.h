@@ -1,4 +1,5 @@
-/* The catalog: what has become of each run, read from the names of its objects alone.
+/* The catalog tells which backups a series has, and the state of each. It is read from the names of
+ * objects alone, without fetching any.
  *
  * A *run* is one attempt at a backup. Its id, such as 0000002a-9f3c01ab, is also the backup's. The
  * folder of a series (struct backups_series, in hex) has these objects:
@@ -15,9 +16,10 @@
  *   lock                                       empty; only in a directory, for flock()
  *
  * The fields are those of struct run, in lower-case hex. BASE, LABEL and EPOCH are ids of runs.
- * TIME has 12 digits, INDEX and HASH have 16, and FLAGS has one. A twin's name ends in "-copy". A
- * backup is listed while it has both its claim and its RUN_DONE. A series of an older release may
- * have no origins, no twins of indexes, and neither of the last two marks.
+ * TIME has 12 digits, INDEX and HASH have 16, and FLAGS has one. Most catalog objects have a
+ * duplicate, or *twin*, whose name ends in "-copy". A run is *listed* as a backup while it has both
+ * its claim and its RUN_DONE. A series of an older release may have no origins, no twins of
+ * indexes, and no "unrepaired" or "pruned" marks.
  *
  * "v1" is the format, and "v2" its encrypted form (key.h). A program that finds a later one refuses
  * to list, write or prune. */
@@ -44,10 +46,10 @@ enum run_part {
 #define RUN_TIME_MS_MAX ((INT64_C(1) << 48) - 1)
 #define RUN_FLAGS_MAX 15
 
-/* 0.2.0 takes any flag for the first. */
+/* Release 0.2.0 reads any of these flags as RUN_IS_FOREIGN. */
 enum run_flag {
     RUN_IS_FOREIGN = 1,
-    RUN_HAS_LABEL = 2, /* so that it stays out of the first history if its origin is lost */
+    RUN_HAS_LABEL = 2, /* keeps it out of the first history even if its origin is lost */
     RUN_IS_EXTRA = 4,  /* see backups_source. 0.4.0 ignores it. */
 };
 
@@ -77,26 +79,28 @@ struct catalog {
     size_t history_count;
 };
 
-/* Removing a claim unlists a backup, even one that is finished later. */
+/* A backup needs both parts, so a pruning can cancel an unfinished run by removing its claim: the
+ * run is not listed even if it finishes later. */
 static inline bool run_is_backup(const struct run *run)
 {
     return run->has[RUN_CLAIM] && run->has[RUN_DONE];
 }
 
-/* After the newest backup, such a run is a later one whose empty objects are lost. The twin of the
- * index alone is what a pruning by 0.2.0 leaves. */
+/* True if the run has an index, but neither a claim nor a mark of pruning. If it follows the newest
+ * backup, it is a later backup whose empty objects were lost. The twin of an unencrypted index does
+ * not count, because a pruning by release 0.2.0 leaves it behind. */
 static inline bool run_has_lost_claim(const struct run *run)
 {
     const bool has_index = run->is_encrypted ? run->has[RUN_INDEX] : run->has_twin[RUN_INDEX][0];
     return has_index && !run->has[RUN_CLAIM] && !run->has[RUN_PRUNED];
 }
 
-/* Of its objects in the catalog. */
+/* Returns the total size of the run's objects in the catalog. */
 uint64_t run_bytes(const struct run *run);
 void run_write_id(uint64_t id, char out[BACKUPS_ID_BYTES]);
 /* Reads the id at the beginning of `text`. */
 bool run_read_id(const char *text, uint64_t *out);
-/* Returns 0 if it is none. */
+/* Returns 0 if `text` is not the id of a run. */
 uint64_t run_id_of(const char *text);
 struct backups_entry run_describe(const struct run *run);
 void run_write_key(const struct backups *backups, const struct run *run, enum run_part part,
@@ -108,9 +112,11 @@ void run_add_keys(const struct backups *backups, const struct run *run, enum run
 [[nodiscard]] int run_mark(struct backups *backups, const struct run *run, enum run_part part);
 [[nodiscard]] int run_unmark(struct backups *backups, const struct run *run, enum run_part part);
 
-/* Replaces `catalog`, which may be zeroed, by a state that the destination has had. */
+/* Reads the catalog into `catalog`, which may be zeroed, and replaces its contents. It lists until
+ * two listings agree, so the result is a state that the destination really had. */
 [[nodiscard]] int catalog_read(struct backups *backups, struct catalog *catalog);
-/* Repeats the last step of that, after a change of the runs. */
+/* Recomputes the histories and their heads, as catalog_read() does. Call it after changing
+ * `runs`. */
 void catalog_find_histories(struct catalog *catalog);
 void catalog_finish(struct catalog *catalog);
 /* Both return NULL if there is none. */

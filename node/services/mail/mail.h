@@ -1,4 +1,5 @@
-/* The service `mail`: sending mail, addresses and reset links. */
+/* The service `mail`: sends invites, reset links and security notices, and confirms addresses.
+ * Other services send their mail through it. The SMTP client is in node/mail/. */
 #ifndef RAFTOGRAM_SERVICES_MAIL_H
 #define RAFTOGRAM_SERVICES_MAIL_H
 
@@ -27,7 +28,8 @@ struct mail_options mail_options_of(const struct dispatch *dispatch);
  * http.public_url. May read the store. */
 void mail_append_site_name(struct dispatch *dispatch, struct buf *out);
 
-/* Refuse if mail is off, or for what is no address. False: the call has been ended. */
+/* These fail the call if mail is off, or if `email` is not a valid address. False: the call has
+ * been ended. */
 bool mail_check_enabled(struct work *work);
 bool mail_check_address(struct work *work, struct bytes email);
 
@@ -41,8 +43,8 @@ struct mail_invite {
     int64_t expires_ms;
     const uint8_t *hash; /* of its code; lasts as long as the call */
 };
-/* Calls `respond`, on any thread, once the relay has accepted the mail. Otherwise ends the
- * call, and revokes the invite unless the mail may arrive. May read the store. */
+/* Mails the invite, and calls `respond`, on any thread, once the relay has accepted it. On failure
+ * it ends the call, and revokes the invite unless the mail may still arrive. May read the store. */
 void mail_send_invite(struct work *work, const struct mail_invite *invite,
                       void (*respond)(struct work *work));
 
@@ -50,17 +52,17 @@ void mail_send_invite(struct work *work, const struct mail_invite *invite,
 void mail_send_confirmation(struct work *work, struct bytes email, const char *code,
                             void (*respond)(struct work *work));
 
-/* Returns the mail that tells the account's present address about a new one; NULL if none is due.
- * May read the store. */
+/* Returns a notice to the account's current address that `email` replaces it; NULL if none is
+ * needed. May read the store. */
 struct mail *mail_create_notice(struct dispatch *dispatch, const struct account *account,
                                 struct bytes email);
-/* The same for a link that resets the password, and gives the account `email` unless that is empty.
- */
+/* The same for a used reset link, which also sets the address to `email` unless that is empty. */
 struct mail *mail_create_reset_notice(struct dispatch *dispatch, const struct account *account,
                                       struct bytes email);
-/* Takes a notice, which may be NULL, and calls `respond` once it would outlast this node. Its text
- * enters the log, so it has no code, and it must suit mail/plain.h. The call's command must have
- * had no deadline, or a caller could have it applied after the call has ended, without a notice. */
+/* Stores a notice in the log, so that it is sent even if this node fails, and then calls `respond`.
+ * Takes ownership of `mail`, which may be NULL. Because its text enters the log, it must contain no
+ * secret code, and must suit mail/plain.h. The call's command must have had no deadline. Otherwise
+ * a caller could have it applied after the call has ended, without a notice. */
 void mail_send_notice(struct work *work, struct mail *mail, void (*respond)(struct work *work));
 
 /* ---- for the daemon ---- */

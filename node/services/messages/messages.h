@@ -10,31 +10,32 @@ extern const struct service messages_service;
 struct command;
 struct work;
 struct Raftogram__V1__SendMessageRequest;
-/* Checks a message as SendMessage does, and ends a prepare() with its SEND_MESSAGE, which has no
- * claims yet. False: the call has been ended. */
+/* For a method that sends a message: validates it as SendMessage does, and passes the SEND_MESSAGE
+ * command, still without claims, to `prepare`. False: the call has been ended. */
 bool messages_prepare_send(struct work *work,
                            const struct Raftogram__V1__SendMessageRequest *request,
                            bool (*prepare)(struct work *work, const struct command *message));
 
-/* Frames of messages, many at a time, stored and acknowledged in order (Messenger.Publish).
+/* One stream of Messenger.Publish. The client sends *frames*, each a batch of messages, without
+ * waiting for responses. They are stored and acknowledged in order. A frame that cannot be stored
+ * ends the stream, and no later frame is proposed.
  *
- * The owner calls all functions, one at a time, from any thread. A frame that cannot be stored ends
- * the stream: no later frame is proposed. */
+ * The frontend that owns the stream calls these functions one at a time, from any thread. */
 struct dispatch_publish;
 
-/* At one of these bounds the owner stops reading frames. */
+/* Backpressure: at either limit the owner stops reading frames. */
 #define DISPATCH_PUBLISH_FRAMES_MAX 1024
 #define DISPATCH_PUBLISH_BYTES_MAX (4u << 20)
-/* Of the frames that share a log entry. A larger frame has one of its own. */
+/* Limits on the frames that share a log entry. A larger frame gets an entry of its own. */
 #define DISPATCH_PUBLISH_GROUP_MESSAGES_MAX 256
 #define DISPATCH_PUBLISH_GROUP_BYTES_MAX (64u << 10)
 
 struct dispatch_publish_events {
-    /* dispatch_publish_take() may have news. Any thread, also inside the owner's calls; must only
-     * signal. */
+    /* dispatch_publish_take() may have something to return. Runs on any thread, also inside the
+     * owner's calls, so it must only signal. */
     void (*changed)(void *context);
-    /* The last, after dispatch_publish_close(): the context may be freed. Any thread, also inside
-     * dispatch_publish_close(). */
+    /* The last callback, after dispatch_publish_close(): the context may be freed. Runs on any
+     * thread, also inside dispatch_publish_close(). */
     void (*closed)(void *context);
     void *context;
 };
@@ -46,13 +47,13 @@ struct dispatch_publish_events {
                                         const struct dispatch_caller *caller, bool may_forward,
                                         const struct dispatch_publish_events *events,
                                         struct dispatch_publish **out);
-/* Takes a frame (a Raftogram__V1__PublishRequest; freed in every case) of `bytes` encoded bytes.
- * It may wait for dispatch_publish_submit() or dispatch_publish_take(), so that frames that arrive
- * together share a log entry. Errors: ERR_NOMEM. */
+/* Queues a frame: a Raftogram__V1__PublishRequest, freed in every case, whose encoding had `bytes`
+ * bytes. It may be held until dispatch_publish_submit() or dispatch_publish_take(), so that frames
+ * that arrive together share a log entry. Errors: ERR_NOMEM. */
 [[nodiscard]] int dispatch_publish_frame(struct dispatch_publish *publish,
                                          ProtobufCMessage *request, size_t bytes);
-/* The same for a frame in protobuf, with less work if it is a usual one. Errors: ERR_INVALID (it is
- * not, and was not taken: decode it), ERR_NOMEM. */
+/* A fast path for a frame that is still encoded as protobuf. It handles only the common form.
+ * Errors: ERR_INVALID (not taken: decode it and call dispatch_publish_frame()), ERR_NOMEM. */
 [[nodiscard]] int dispatch_publish_encoded(struct dispatch_publish *publish, struct bytes body);
 /* Submits the frames that need not wait for earlier ones. */
 void dispatch_publish_submit(struct dispatch_publish *publish);
@@ -60,7 +61,7 @@ void dispatch_publish_submit(struct dispatch_publish *publish);
  * ERR_NOMEM. */
 [[nodiscard]] int dispatch_publish_fail(struct dispatch_publish *publish,
                                         const struct dispatch_status *status);
-/* True at a bound: no frame should be read now. */
+/* True at either limit: the owner should not read another frame yet. */
 bool dispatch_publish_is_full(const struct dispatch_publish *publish);
 /* Memory of the frames that are not acknowledged, unpacked messages included. */
 size_t dispatch_publish_held_bytes(const struct dispatch_publish *publish);
@@ -76,7 +77,7 @@ enum dispatch_publish_news {
 enum dispatch_publish_news dispatch_publish_take(struct dispatch_publish *publish,
                                                  const ProtobufCMessage **response,
                                                  struct dispatch_status *status);
-/* `closed` follows when the frames that are on their way have come back. */
+/* Closes the stream. `closed` is called once the frames in flight have completed. */
 void dispatch_publish_close(struct dispatch_publish *publish);
 
 #endif

@@ -1,8 +1,10 @@
-/* The `missed` thread, which mails missed messages while this node leads.
+/* The `missed` thread, which mails people the messages that they have missed, while this node
+ * leads.
  *
- * The delay is long, so the leader reads afterwards what has happened. Reading order:
- * missed_scan.h, missed_people.h, missed_digest.h, missed_shares.h, missed_letter.h,
- * missed_recheck.h. */
+ * A mail is due only after a long delay, so sends do no work for it: the leader scans the channels
+ * afterwards. It keeps its position in the log, in a command called a *report*, for the next leader
+ * to continue from. Reading order: missed_scan.h, missed_people.h, missed_digest.h,
+ * missed_shares.h, missed_letter.h, missed_recheck.h. */
 #ifndef RAFTOGRAM_SERVICES_NOTIFICATIONS_MISSED_SENDER_H
 #define RAFTOGRAM_SERVICES_NOTIFICATIONS_MISSED_SENDER_H
 
@@ -17,14 +19,14 @@ struct missed_sender {
     struct metric_source metrics;
     struct missed_term term;
 
-    /* The thread's. */
+    /* Used only by the `missed` thread. */
     struct missed_people *people; /* NULL: mail is off, or the time is not known yet */
     struct missed_scan scan;
     struct missed_accounts accounts;
     uint64_t poll_ns;
     uint64_t pass_ns;       /* the earliest time for the next pass */
-    uint64_t sampled_ms;    /* the next `now_ms`, */
-    uint64_t sampled_index; /* once this entry is applied */
+    uint64_t sampled_ms;    /* a log time, which becomes term.now_ms */
+    uint64_t sampled_index; /* when this index is applied */
     uint64_t reported_ms;   /* the position in the log; 0: none */
     bool is_unreported;     /* the position may have to be written */
     bool is_report_lost;

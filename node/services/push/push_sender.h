@@ -1,5 +1,6 @@
-/* The state of the service, and its `push` thread, which turns new messages into requests while
- * this node leads. push.h has the functions for the daemon.
+/* The `push` thread, which turns new messages into Web Push requests while this node leads, and the
+ * state of its service. It keeps its position in the log, in a command called a *report*, for the
+ * next leader to continue from. push.h has the functions for the daemon.
  *
  * Reading order: push_arrivals.h, push_releases.h, push_audience.h, push_deliveries.h,
  * push_choice.h, push_request.h, push_response.h. */
@@ -15,11 +16,11 @@ struct push_sender {
     pthread_mutex_t lock;
     struct push_settings settings; /* under the lock; without targets, which `outbound` has */
 
-    /* The thread's. */
+    /* Used only by the `push` thread. */
     struct push_term term;
     struct push_deliveries *deliveries;
     struct push_arrivals arrivals;
-    uint64_t reported_ms; /* the position in the last report; 0: there has to be another */
+    uint64_t reported_ms; /* the position in the last report; 0: another report is needed */
     struct buf reported_backlog;
 };
 
